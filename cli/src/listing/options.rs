@@ -9,7 +9,10 @@ use muster_dialect::state::Reason;
 use super::field::{Columns, Field, Record};
 use super::query_error::QueryError;
 use super::value::{Durations, FieldPrinter};
-use crate::connect::{Variables, zone};
+use crate::connect::{Variables, user_id, zone};
+
+/// A uid that no user has.
+const UNKNOWN_UID: u32 = u32::MAX;
 
 /// The options of a command line, and the variables that replace missing ones.
 #[derive(Clone, Copy)]
@@ -28,6 +31,17 @@ impl<'a> Options<'a> {
     /// The words of a list: `a,b`, without empty ones.
     pub(crate) fn words(&self, option: &str, variable: &str) -> Vec<String> {
         self.text(option, variable).map_or_else(Vec::new, words)
+    }
+
+    /// The uids of `--user`. Names that nobody has are added to `unknown`, and select no job.
+    pub(crate) fn users(&self, variable: &str, unknown: &mut Vec<String>) -> Vec<u32> {
+        let uid = |name: String| {
+            user_id(&name).unwrap_or_else(|_| {
+                unknown.push(name);
+                UNKNOWN_UID
+            })
+        };
+        self.words("user", variable).into_iter().map(uid).collect()
     }
 
     /// The names of a host list.

@@ -2,11 +2,7 @@
 
 use muster_proto::wire::{ListPriorities, PriorityInfo, PriorityWeights};
 
-use crate::connect::user_id;
 use crate::listing::{Listing, Options, PRIORITIES, Priority, QueryError, Titles, order, words};
-
-/// A user id that no user has.
-const NOBODY: u32 = u32::MAX;
 
 /// See the module.
 pub(super) struct PriorityQuery {
@@ -36,17 +32,13 @@ impl PriorityQuery {
         let jobs = parsed.last("jobs").map(|value| value.or(operand).unwrap_or_default()).unwrap_or_default();
         let id = |word: &String| word.parse().map_err(|_| QueryError::Value(format!("Invalid job id: {word}")));
         check_order(sort_keys(options))?;
-        let names = options.words("user", "");
-        let (known, unknown): (Vec<_>, Vec<_>) = names.into_iter().partition(|name| user_id(name).is_ok());
+        let mut unknown_users = Vec::new();
         Ok(Self {
             jobs: words(jobs).iter().map(id).collect::<Result<_, _>>()?,
-            users: match known.is_empty() && !unknown.is_empty() {
-                true => vec![NOBODY],
-                false => known.iter().filter_map(|name| user_id(name).ok()).collect(),
-            },
+            users: options.users("", &mut unknown_users),
             partitions: options.words("partition", ""),
             are_weights: parsed.has("weights"),
-            unknown_users: unknown,
+            unknown_users,
         })
     }
 

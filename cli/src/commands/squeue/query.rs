@@ -4,7 +4,6 @@ use muster_dialect::format::Format;
 use muster_dialect::jobid::JobSpec;
 use muster_dialect::state::{JobFlags, JobState, SQUEUE_STATES, StateFilter};
 
-use crate::connect::user_id;
 use crate::listing::{
     Columns, Field, JOBS, Job, JobFilter, Listing, Options, QueryError, Record, STEPS, Step, Titles, order, words,
 };
@@ -37,8 +36,6 @@ const FORMAT_LONG: &str = "%.18i %.9P %.8j %.8u %.8T %.10M %.9l %.6D %R";
 const FORMAT_START: &str = "%.18i %.9P %.8j %.8u %.2t %.19S %.6D %20Y %R";
 const FORMAT_STEPS: &str = "%.15i %.8j %.9P %.8u %.9M %N";
 
-/// A user id that no user has.
-const NOBODY: u32 = u32::MAX;
 impl ListQuery {
     pub(super) fn read(options: Options<'_>) -> Result<Self, QueryError> {
         let parsed = options.parsed;
@@ -147,15 +144,9 @@ fn step_ids(text: &str) -> Result<Vec<JobSpec>, QueryError> {
     ids(text).map_err(|_| QueryError::Value(format!("Invalid job_step id: {text}.??")))
 }
 
-/// Users to show. Those that do not exist are named, and have no jobs.
+/// Users to show.
 fn users(options: Options<'_>, unknown: &mut Vec<String>) -> Vec<u32> {
-    let mut users = Vec::new();
-    for name in options.words("user", "SQUEUE_USERS") {
-        users.push(user_id(&name).unwrap_or_else(|_| {
-            unknown.push(name);
-            NOBODY
-        }));
-    }
+    let mut users = options.users("SQUEUE_USERS", unknown);
     if options.parsed.has("me") {
         users.push(rustix::process::getuid().as_raw());
     }
