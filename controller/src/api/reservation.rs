@@ -10,6 +10,11 @@ use crate::services::next_start_ms;
 impl Call<'_> {
     pub(super) async fn put_reservation(&self, mut request: PutReservation) -> ApiResult {
         self.require_leader()?;
+        // Before the name service is asked, possibly many times.
+        let origin = self.caller.origin(&self.caller_name().await);
+        if !self.member.local.read(|cluster| cluster.may_reserve(&origin)) {
+            return Err(Refusal::slurm(errno::ESLURM_USER_ID_MISSING));
+        }
         if let Some(users) = &mut request.users {
             users.uids.clear();
             for name in &users.names {

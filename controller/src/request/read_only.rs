@@ -4,7 +4,7 @@
 use prost::encoding::{DecodeContext, decode_key, skip_field};
 
 /// Fields of `Request.body` that only read, by their numbers in `client.proto`: listings and the like, but not fences.
-const READS: [std::ops::RangeInclusive<u32>; 3] = [40..=48, 92..=93, 101..=106];
+const READS: [std::ops::RangeInclusive<u32>; 3] = [40..=48, 92..=93, 101..=107];
 /// All fields of the body. If there are several, the last one counts.
 const BODY: std::ops::RangeInclusive<u32> = 10..=199;
 
@@ -25,7 +25,8 @@ pub(crate) fn only_reads(mut request: &[u8]) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use muster_proto::wire::{ListJobs, Ping, Request, Stats, Submit, request::Body};
+    use muster_proto::durable::ChangeAccounting;
+    use muster_proto::wire::{ListJobs, Ping, Request, Stats, Submit, WhyJob, request::Body};
     use prost::Message;
 
     use super::*;
@@ -38,6 +39,8 @@ mod tests {
             only_reads(&request.encode_to_vec())
         };
         assert!(reads(Body::ListJobs(ListJobs::default())) && reads(Body::Stats(Stats::default())));
+        assert!(reads(Body::WhyJob(WhyJob::default())));
+        assert!(!reads(Body::ChangeAccounting(ChangeAccounting::default())));
         assert!(!reads(Body::Submit(Submit::default())) && !reads(Body::Ping(Ping {})));
         assert!(!only_reads(b"") && !only_reads(b"\xff\xff\xff") && !only_reads(&[0xc2, 0x02, 0x7f]));
     }

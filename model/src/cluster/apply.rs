@@ -1,9 +1,9 @@
 //! Applies the commands of a batch, in order. Each command is implemented in a file of its own.
 
 use muster_dialect::errno;
-use muster_proto::durable::{AdminLevel, Batch, Channel, Command, Origin, command::Body};
+use muster_proto::durable::{AdminLevel, Batch, Channel, Command, Origin, PutReservation, command::Body};
 
-use crate::cluster::command_result::{Refusal, done, outcome_of};
+use crate::cluster::command_result::{Refusal, done, is_admin, outcome_of};
 use crate::cluster::level::{POLICY_LEVEL, PROOF_LEVEL};
 use crate::cluster::outcome::Outcome;
 use crate::cluster::tables::changes::Changes;
@@ -43,6 +43,11 @@ impl Cluster {
         let outcome = self.answer(&origin, command, body);
         self.refresh_settled();
         outcome
+    }
+
+    /// Whether the user may create and change reservations.
+    pub fn may_reserve(&self, origin: &Origin) -> bool {
+        is_admin(origin) || self.has_rights(origin, &Body::PutReservation(PutReservation::default()))
     }
 
     /// An account administrator may do everything, an operator everything except what concerns the site itself.
