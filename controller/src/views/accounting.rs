@@ -2,10 +2,8 @@
 
 use std::sync::Arc;
 
-use muster_model::accounting::{Accounting, Association};
-use muster_proto::durable::{
-    AccountRow, AdminLevel, AssociationRow, ChangeAccounting, Limit, LimitKind, NameChanges, Origin, UserRow,
-};
+use muster_model::accounting::{Accounting, Association, is_of_group};
+use muster_proto::durable::{AccountRow, AdminLevel, AssociationRow, ChangeAccounting, NameChanges, Origin, UserRow};
 use muster_proto::wire::{AccountingList, AccountingPlan, AssociationInfo};
 
 use crate::context::ReplicaContext;
@@ -83,7 +81,7 @@ impl AccountingView<'_> {
 fn in_force(accounting: &Accounting, association: &Arc<Association>) -> AssociationRow {
     let lineage = || accounting.lineage(association).map(|it| &it.row);
     let mut limits = association.row.limits.clone();
-    for limit in lineage().skip(1).flat_map(|row| &row.limits).filter(|limit| is_inherited(limit)) {
+    for limit in lineage().skip(1).flat_map(|row| &row.limits).filter(|limit| !is_of_group(limit.kind())) {
         if !limits.iter().any(|own| (own.kind, &own.tres) == (limit.kind, &limit.tres)) {
             limits.push(limit.clone());
         }
@@ -96,18 +94,4 @@ fn in_force(accounting: &Accounting, association: &Arc<Association>) -> Associat
         limits,
         ..association.row.clone()
     }
-}
-
-/// Whether a limit of an account holds for each user and job below it by itself.
-fn is_inherited(limit: &Limit) -> bool {
-    !matches!(
-        limit.kind(),
-        LimitKind::GrpJobs
-            | LimitKind::GrpJobsAccrue
-            | LimitKind::GrpSubmitJobs
-            | LimitKind::GrpTres
-            | LimitKind::GrpTresMins
-            | LimitKind::GrpTresRunMins
-            | LimitKind::GrpWall
-    )
 }

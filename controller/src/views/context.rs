@@ -49,7 +49,7 @@ impl DisplayContext {
         self.accounts.preempt_mode(partition)
     }
 
-    /// From when on other jobs may preempt a running one; 0: never.
+    /// The time from which other jobs may preempt the job, ms. 0: they may not.
     pub(super) fn preempt_eligible_ms(&self, job: &Job) -> u64 {
         self.accounts.preempt_eligible_ms(job).unwrap_or(0)
     }

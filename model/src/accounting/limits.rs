@@ -8,6 +8,20 @@ use muster_proto::durable::{Limit, LimitKind};
 /// The value that removes a limit.
 pub const NO_LIMIT: u64 = u64::MAX;
 
+/// Whether a limit holds for an account as a whole (`Grp…`). All others are inherited by what is below the account.
+pub fn is_of_group(kind: LimitKind) -> bool {
+    matches!(
+        kind,
+        LimitKind::GrpJobs
+            | LimitKind::GrpJobsAccrue
+            | LimitKind::GrpSubmitJobs
+            | LimitKind::GrpTres
+            | LimitKind::GrpTresMins
+            | LimitKind::GrpTresRunMins
+            | LimitKind::GrpWall
+    )
+}
+
 /// By kind. Times are in minutes, memory in MiB.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Limits {

@@ -24,7 +24,7 @@ pub use fraction::ONE;
 pub(crate) use fraction::halved;
 pub use group::{Group, Owner};
 pub(crate) use limits::merge;
-pub use limits::{Limits, NO_LIMIT};
+pub use limits::{Limits, NO_LIMIT, is_of_group};
 pub use load::{JobLoad, Load, Loads};
 pub use period::{Period, Periods, Span};
 pub(crate) use period::{hour_start, hours, local_day, month_of};

@@ -177,6 +177,11 @@ impl Accounting {
         associations.map(|(id, _)| Group::Association(*id)).chain(qos.map(|it| Group::Qos(it.row.qos)))
     }
 
+    /// Whether the user coordinates any account.
+    pub fn is_any_coordinator(&self, user: &str) -> bool {
+        self.accounts.values().any(|row| row.coordinators.iter().any(|name| name == user))
+    }
+
     /// Whether the user coordinates the account, or one above it.
     pub fn is_coordinator(&self, user: &str, account: &str) -> bool {
         let is_named = |account: &str| {

@@ -48,7 +48,7 @@ impl AccountState {
         partition.preempt_mode.unwrap_or(self.preemption.mode)
     }
 
-    /// From when on other jobs may preempt it, ms. `None`: nobody preempts, or it does not run.
+    /// The time from which other jobs may preempt the job, ms. `None`: preemption is off, or the job does not run.
     pub fn preempt_eligible_ms(&self, job: &Job) -> Option<u64> {
         let attempt = job.live_attempt().filter(|attempt| attempt.start_ms != 0 && attempt.end_ms == 0)?;
         let rules = PreemptRules { settings: self.preemption, accounting: &self.priorities.accounts.accounting };

@@ -5,7 +5,7 @@
 //! (scripts, environments) is stored separately. The limits are far above normal use.
 
 use muster_dialect::errno;
-use muster_proto::durable::{JobSpec, PutReservation, Request, StepSpec};
+use muster_proto::durable::{ChangeAccounting, JobSpec, PutReservation, Request, StepSpec};
 
 use crate::cluster::command_result::Refusal;
 
@@ -104,6 +104,12 @@ pub(crate) const RESERVATION: &[Bound<PutReservation>] = &[
     bound!("reservation's node list", HOSTS_BYTES_MAX, HOSTS, |it| it.nodes.as_ref().map_or(0, String::len)),
     bound!("reservation's counts", 65_536, "one for each node", |it| it.node_counts.len().max(it.core_counts.len())),
     bound!("reservation's texts together", JOB_BYTES_MAX, "looked at for each job", prost::Message::encoded_len),
+];
+
+/// For `sacctmgr`. `sacctmgr load` sends several commands.
+pub(crate) const ACCOUNTING: &[Bound<ChangeAccounting>] = &[
+    bound!("list of changes", 1_000, "each may look at all associations", |it| it.changes.len()),
+    bound!("changes' names and texts together", 1024 * 1024, "looked up one by one", prost::Message::encoded_len),
 ];
 
 fn gres_bytes(request: &Request) -> usize {

@@ -9,7 +9,7 @@ use muster_dialect::state::Reason;
 use muster_dialect::tres::TresName;
 use muster_proto::durable::{Allocation, LimitKind as Kind};
 
-use crate::accounting::{Accounting, Association, Group, Limits, Loads, Owner, Qos, Usages};
+use crate::accounting::{Accounting, Association, Group, Limits, Loads, Owner, Qos, Usages, is_of_group};
 use crate::inventory::{Inventory, InventoryPartition};
 use crate::policy::Denial;
 use crate::policy::limit_reason::{Level, number_reason, tres_reason};
@@ -142,14 +142,6 @@ const ASSOCIATION_STEPS: &[(Kind, Part)] = &[
     (Kind::GrpTresMins, Part::Nodes), (Kind::GrpTresMins, Part::Others), (Kind::GrpTres, Part::Others),
     (Kind::GrpTresRunMins, Part::Nodes), (Kind::GrpTresRunMins, Part::Others),
 ];
-
-/// `Grp` limits are not inherited.
-fn is_of_group(kind: Kind) -> bool {
-    matches!(
-        kind,
-        Kind::GrpJobs | Kind::GrpSubmitJobs | Kind::GrpTres | Kind::GrpTresMins | Kind::GrpTresRunMins | Kind::GrpWall
-    )
-}
 
 impl LimitCheck<'_> {
     /// Whether the job may start now.

@@ -1,7 +1,7 @@
 //! Charges jobs to their association, the accounts above it, and their QOS.
 //!
-//! A running job is charged at each `AdvanceUsage` and at its end, each time for the seconds since the last time. So all
-//! of it is counted once, whoever leads.
+//! A running job is charged at each `AdvanceUsage` and at its end, each time for the seconds since the last time. So each
+//! second is counted once, also after a change of the leader.
 
 use muster_proto::durable::{UsageSubject, usage_subject::Kind};
 

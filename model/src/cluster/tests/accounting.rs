@@ -151,6 +151,21 @@ fn a_coordinator_manages_what_is_below_the_account() {
     assert!(change(&mut scene, ALICE, [qos]).unwrap_err().starts_with("2002"));
 }
 
+/// Each of these looks at all associations, and finds none.
+#[test]
+fn users_without_rights_cannot_send_many_changes() {
+    let mut scene = site();
+    let resets = |count: usize| {
+        let filter = Some(AssociationFilter { users: texts("nosuch"), ..AssociationFilter::default() });
+        let reset = Change::ModifyUsers(ModifyUsers { filter, reset_usage: true, ..ModifyUsers::default() });
+        vec![reset; count]
+    };
+    assert_eq!(change(&mut scene, BOB, resets(1)), Ok(0));
+    assert!(change(&mut scene, BOB, resets(2)).unwrap_err().starts_with("2002"));
+    assert_eq!(change(&mut scene, 0, resets(1_000)), Ok(0));
+    assert!(change(&mut scene, 0, resets(1_001)).unwrap_err().contains("at most 1000 are allowed"));
+}
+
 #[test]
 fn only_administrators_change_admin_levels() {
     let mut scene = site();

@@ -9,6 +9,7 @@ use muster_proto::durable::{
 };
 
 use crate::accounting::{Accounting, Group};
+use crate::cluster::bounds;
 use crate::cluster::command_result::{CommandResult, Refusal, done, is_admin};
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
@@ -54,6 +55,13 @@ impl Cluster {
 
 impl<'a> Draft<'a> {
     fn of(cluster: &'a Cluster, origin: &'a Origin, command: &ChangeAccounting) -> Result<Self, Refusal> {
+        bounds::check(bounds::ACCOUNTING, command)?;
+        // Other users change their own defaults, which is one change. More of them would only cost time.
+        let manages =
+            level(cluster, origin) != AdminLevel::None || cluster.accounting.is_any_coordinator(&origin.user_name);
+        if !manages && command.changes.len() > 1 {
+            return Err(errno::ESLURM_ACCESS_DENIED.into());
+        }
         let mut draft = Draft {
             accounting: (*cluster.accounting).clone(),
             next_association: cluster.meta.next_association,
@@ -115,10 +123,7 @@ impl<'a> Draft<'a> {
 
     /// The rights of the user who asks.
     pub(super) fn level(&self) -> AdminLevel {
-        if is_admin(self.origin) {
-            return AdminLevel::Administrator;
-        }
-        self.cluster.accounting.admin_level(&self.origin.user_name)
+        level(self.cluster, self.origin)
     }
 
     /// For what concerns the whole site.
@@ -147,6 +152,10 @@ impl<'a> Draft<'a> {
         self.next_association += 1;
         self.next_association - 1
     }
+}
+
+fn level(cluster: &Cluster, origin: &Origin) -> AdminLevel {
+    if is_admin(origin) { AdminLevel::Administrator } else { cluster.accounting.admin_level(&origin.user_name) }
 }
 
 /// Whether the change may take a QOS away from an association that has it as its default.

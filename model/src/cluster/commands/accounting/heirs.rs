@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use muster_proto::durable::{AssociationRow, AssociationSettings, LimitKind};
 
 use super::draft::Draft;
+use crate::accounting::is_of_group;
 use crate::cluster::command_result::Refusal;
 
 /// Settings that pass on to the members of an account, until one of them has its own.
@@ -47,11 +48,6 @@ impl Legacy {
     fn is_empty(&self) -> bool {
         self.numbers.is_empty() && !(self.has_tres || self.priority || self.qos || self.default_qos)
     }
-}
-
-/// Limits of an account as a whole. They do not pass on.
-fn is_of_group(kind: LimitKind) -> bool {
-    kind <= LimitKind::GrpWall
 }
 
 impl Draft<'_> {

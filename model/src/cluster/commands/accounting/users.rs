@@ -1,5 +1,7 @@
 //! Adds and changes users, their associations and workload keys.
 
+use std::collections::BTreeSet;
+
 use muster_dialect::errno;
 use muster_proto::durable::accounting_effect::Kind;
 use muster_proto::durable::{
@@ -217,14 +219,15 @@ impl Draft<'_> {
 
     /// The associations of users that match.
     pub(super) fn user_associations(&self, filter: &AssociationFilter) -> Result<Vec<AssociationRow>, Refusal> {
-        let lower = |names: &[String]| names.iter().map(|it| name(it)).collect::<Result<Vec<_>, _>>();
+        let lower = |names: &[String]| names.iter().map(|it| name(it)).collect::<Result<BTreeSet<_>, _>>();
         let (accounts, users) = (lower(&filter.accounts)?, lower(&filter.users)?);
-        let is_meant = |names: &[String], own: &String| names.is_empty() || names.contains(own);
+        let partitions: BTreeSet<String> = filter.partitions.iter().cloned().collect();
+        let is_meant = |names: &BTreeSet<String>, own: &String| names.is_empty() || names.contains(own);
         let rows = self.accounting.associations.values().map(|it| &it.row).filter(|row| {
             !row.user.is_empty()
                 && is_meant(&accounts, &row.account)
                 && is_meant(&users, &row.user)
-                && is_meant(&filter.partitions, &row.partition)
+                && is_meant(&partitions, &row.partition)
         });
         Ok(rows.cloned().collect())
     }

@@ -4,7 +4,7 @@
 //! Preempt { job, victims } ─► each victim ends, with GraceTime later ─► the job is first in the queue until it starts
 //! ```
 //!
-//! The claim of the waiting job is stored with it. So whoever leads, the freed resources go to it and to nobody else.
+//! The claim is stored with the waiting job. So the job gets the freed resources, also after a change of the leader.
 
 use muster_dialect::step::StepId;
 use muster_proto::durable::{EndCause, Origin, Preempt};
