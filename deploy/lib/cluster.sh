@@ -1,4 +1,5 @@
-# A private cluster on loopback: munged, controllers, nodes. Sourced by deploy/demo; $DIR is its directory, $BIN its commands.
+# A private cluster on loopback: munged, controllers, nodes. Sourced by deploy/demo and by the scenarios.
+# $DIR is its directory, $BIN its commands.
 # shellcheck shell=bash
 
 # port_free PORT: succeeds if no process listens on it on any local address.
@@ -89,6 +90,16 @@ make_certificates() {
   rm -rf "$DIR/etc/pki"
   said=$("$BIN/muster" pki init 2>&1 && "$BIN/muster" pki issue all 2>&1) || { echo "$said" >&2; return 1; }
 }
+
+# Gives the program `muster` the names of Slurm's commands.
+link_commands() {
+  local name
+  for name in sbatch srun salloc squeue sinfo scontrol scancel sbcast sdiag sacct sacctmgr sshare sprio sreport; do
+    ln -sf muster "$BIN/$name"
+  done
+}
+
+leader() { muster status | awk '/leader/ { print $1; exit }'; }
 
 start_munged() {
   [ -s "$DIR/etc/munge.key" ] || (

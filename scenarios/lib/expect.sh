@@ -1,0 +1,52 @@
+# Assertions. Each ends the scenario with one line if it does not hold. WHAT is a text for that line.
+# shellcheck shell=bash
+
+# Waits are so many times as long as a scenario says, because several scenarios share the machine.
+WAIT_FACTOR=3
+
+# fail WANTED GOT
+fail() {
+  echo "line ${BASH_LINENO[-2]}: expected $1, got $2" | one_line
+  exit 1
+}
+
+one_line() { awk '{ printf "%s%s", (NR > 1 ? " / " : ""), $0 } END { print "" }'; }
+
+# expect WANTED GOT [WHAT]
+expect() { [ "$2" = "$1" ] || fail "$3'$1'" "'$2'"; }
+
+# expect_part PART GOT [WHAT]
+expect_part() { [[ $2 == *"$1"* ]] || fail "$3'...$1...'" "'$2'"; }
+
+# expect_near WANTED GOT TOLERANCE [WHAT]
+expect_near() {
+  awk -v wanted="$1" -v got="$2" -v most="$3" \
+    'BEGIN { exit !(got != "" && wanted - got <= most && got - wanted <= most) }' || fail "$4$1 (+-$3)" "$2"
+}
+
+# await SECONDS PATTERN COMMAND...: repeats the command until its output matches the shell pattern.
+await() {
+  local limit=$((SECONDS + $1 * WAIT_FACTOR)) pattern=$2 got
+  shift 2
+  while true; do
+    got=$("$@" 2>&1)
+    # shellcheck disable=SC2053 # it is a pattern
+    [[ $got == $pattern ]] && return 0
+    [ $SECONDS -lt $limit ] || fail "'$pattern' from $*" "'$got'"
+    sleep 0.2
+  done
+}
+
+# run COMMAND...: one step of a scenario. Sets RC, OUT and ERR.
+run() {
+  OUT=$("$@" 2>"$DIR/run/stderr" </dev/null)
+  RC=$?
+  ERR=$(<"$DIR/run/stderr")
+  [ $RC -ne 0 ] || end_step
+}
+
+# must COMMAND...: a step that has to succeed.
+must() {
+  run "$@"
+  [ $RC -eq 0 ] || fail "'$*' to succeed" "exit code $RC: $OUT $ERR"
+}

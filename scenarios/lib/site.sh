@@ -1,0 +1,107 @@
+# The cluster of one scenario: three controllers, the nodes of its configuration, and three users.
+# shellcheck shell=bash
+
+USERS=(alice bob carol)
+CONTROLLERS=(c1 c2 c3)
+
+# set_local_time HOUR MINUTE SECOND: chooses the time zone in which it is this time now. So an hour or a day ends during
+# a scenario only if the scenario wants that. Call it before start_site.
+set_local_time() {
+  local west=$((EPOCHSECONDS % 86400 - ($1 * 3600 + $2 * 60 + $3))) sign=+
+  if [ $west -lt 0 ]; then sign=- west=$((-west)); fi
+  printf -v TZ 'LOCAL%s%d:%02d:%02d' $sign $((west / 3600)) $((west / 60 % 60)) $((west % 60))
+  export TZ
+}
+
+# start_site NAME [LINE]...: starts a cluster with sites/NAME.conf. Each LINE replaces the one with the same key.
+start_site() {
+  local name
+  make_directory
+  add_users
+  write_site "$@"
+  ip link set lo up
+  start_munged || exit 1
+  for name in "${CONTROLLERS[@]}"; do start_controller "$name"; done
+  muster init >"$DIR/log/init.out" 2>&1 || fail "a cluster" "$(cat "$DIR"/log/{init,c1}.out)"
+  for name in $(sinfo -ahN -o %N | sort -u); do start_node "$name"; done
+  until_true 60 "the nodes" are_all_idle || exit 1
+  until_true 60 "the controllers" do_all_vote || exit 1
+}
+
+# Everything is in memory, and readable for the users wherever the programs were built.
+make_directory() {
+  local built=${MUSTER_BIN_DIR:-${CARGO_TARGET_DIR:-$SCENARIOS/../target}/debug} name
+  DIR=/run/scenario BIN=/run/scenario/bin
+  mount -t tmpfs -o mode=755 scenario /run || exit 1
+  mkdir -p "$DIR"/{bin,etc,log,run,spool,state}
+  mkdir -m 1777 "$DIR/work"
+  for name in muster muster-controller muster-noded; do
+    [ -x "$built/$name" ] || fail "$built/$name" "no such program: run cargo build --workspace --bins"
+    touch "$BIN/$name"
+    mount --bind "$built/$name" "$BIN/$name"
+  done
+  link_commands
+  if [ -n "${SCENARIO_LOGS:-}" ]; then mount --bind "$SCENARIO_LOGS" "$DIR/log"; fi
+  export PATH=$BIN:$PATH SLURM_CONF=$DIR/etc/slurm.conf TMPDIR=$DIR/work
+  cd "$DIR/work" || exit 1
+}
+
+add_users() {
+  local name id=1000
+  grep -E '^(root|nobody):' /etc/passwd >"$DIR/etc/passwd"
+  grep -E '^(root|tty|nogroup):' /etc/group >"$DIR/etc/group"
+  for name in "${USERS[@]}"; do
+    id=$((id + 1))
+    echo "$name:x:$id:$id::$DIR/work:/bin/bash" >>"$DIR/etc/passwd"
+    echo "$name:x:$id:" >>"$DIR/etc/group"
+  done
+  mount --bind "$DIR/etc/passwd" /etc/passwd
+  mount --bind "$DIR/etc/group" /etc/group
+}
+
+write_site() {
+  local line
+  cp -r "$SCENARIOS"/sites/. "$DIR/etc"
+  cat >"$SLURM_CONF" <<CONF
+SlurmctldHost=c1(127.0.0.1)
+SlurmctldHost=c2(127.0.0.2)
+SlurmctldHost=c3(127.0.0.3)
+SlurmUser=root
+AuthInfo=socket=$DIR/run/munge.sock
+StateSaveLocation=$DIR/state
+SlurmdSpoolDir=$DIR/spool/%n
+SlurmdPidFile=$DIR/run/%n.self.pid
+SlurmdParameters=config_overrides
+Include $1.conf
+CONF
+  for line in "${@:2}"; do
+    [[ $line == NodeName=* || $line == PartitionName=* ]] || sed -i "/^${line%%=*}=/d" "$DIR"/etc/*.conf
+    echo "$line" >>"$SLURM_CONF"
+  done
+}
+
+are_all_idle() { [ "$(sinfo -ahN -o %T | sort -u)" = idle ]; }
+do_all_vote() { [ "$(muster status | grep -cE 'leader|follower')" -eq ${#CONTROLLERS[@]} ]; }
+find_leader() {
+  LEADER=$(leader)
+  [ -n "$LEADER" ]
+}
+is_gone() { ! alive "$DIR/run/$1.pid"; }
+
+# Kills the leader with SIGKILL, and starts it again. The next command meets the election.
+kill_leader() {
+  until_true 60 "a leader" find_leader || exit 1
+  kill -9 "$(cat "$DIR/run/$LEADER.pid")"
+  until_true 60 "the end of $LEADER" is_gone "$LEADER" || exit 1
+  start_controller "$LEADER"
+  echo "$LEADER" >>"$DIR/log/kills"
+}
+
+# Called after each step that the cluster has accepted.
+end_step() { [ -z "${SCENARIO_KILL_LEADER:-}" ] || kill_leader; }
+
+# as USER COMMAND...
+as() { HOME=$DIR/work USER=$1 LOGNAME=$1 setpriv --reuid "$1" --regid "$1" --init-groups "${@:2}"; }
+
+# conf KEY: its value in `scontrol show config`.
+conf() { scontrol show config | sed -n "s/^$1 *= //p" | head -1; }

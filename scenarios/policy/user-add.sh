@@ -1,0 +1,32 @@
+#!/bin/bash
+# A user is added to an account; the first account becomes the default; unknown accounts and a missing account are
+# refused with exit 1.
+# sacctmgr(1): SPECIFICATIONS FOR USERS (Account, DefaultAccount); accounting web page
+. "$(dirname "$0")/../lib/scenario.sh"
+start_site qos
+
+add_account pa
+add_account pb
+C=$(conf ClusterName)
+run sacctmgr -i add user alice account=pa
+expect "0: Adding User(s)
+  alice
+ Associations =
+  U = alice     A = pa         C = $C       
+ Non Default Settings" "$RC:$OUT"
+run sacctmgr -i add user alice account=pb fairshare=5 maxjobs=3
+expect "0: Associations =
+  U = alice     A = pb         C = $C       
+ Non Default Settings
+  Fairshare     = 5
+  MaxJobs       = 3" "$RC:$OUT"
+expect 'alice|pa|None' "$(sacctmgr -nP list user alice format=user,defaultaccount,admin)"
+expect 'alice|pa|1|
+alice|pb|5|3' "$(sacctmgr -nP list user alice withassoc format=user,account,share,maxjobs | sort)"
+run sacctmgr -i add user alice account=pa
+expect "1: Nothing new added." "$RC:$OUT"
+run sacctmgr -i add user bob account=nosuch
+expect "1" "$RC" "exit code "
+expect_part "This account 'nosuch' doesn't exist." "$ERR"
+run sacctmgr -i add user bob
+expect "1: Need name of account to add user to." "$RC:$ERR"
