@@ -208,7 +208,10 @@ impl Cycle<'_> {
 
     /// Starts jobs on nodes that are free until the next planned start there.
     fn fill_gaps(&mut self, queue: &Queue) {
-        let order = if self.limits.shortest_first { Order::Shortest } else { Order::Waited(self.pool.now) };
+        let order = match self.limits.shortest_first_s {
+            Some(passed_s) => Order::Shortest(self.pool.now.saturating_sub(passed_s)),
+            None => Order::Waited(self.pool.now),
+        };
         let mut walk = queue.walk(order);
         while self.has_room() {
             let Some(turn) = self.next_that_may_fit(&mut walk) else { return };

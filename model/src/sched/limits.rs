@@ -4,6 +4,9 @@ use muster_dialect::conf::SchedulerType;
 
 use crate::config::InForce;
 
+/// How long shorter jobs may pass a job, if `bf_shortest_first` has no value: a week.
+const PASSED_MINUTES: u32 = 7 * 1_440;
+
 /// Limits of one scheduling cycle.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Limits {
@@ -19,9 +22,9 @@ pub struct Limits {
     pub bf_window_s: u32,
     /// Starts that are closer to each other are treated as equal, seconds (`bf_resolution`).
     pub bf_resolution_s: u32,
-    /// Whether free nodes take the job with the shortest time limit first (`bf_shortest_first`). This never delays jobs
-    /// with a planned start.
-    pub shortest_first: bool,
+    /// `bf_shortest_first`: free nodes take the job with the shortest time limit first. It passes only jobs that have
+    /// waited for less than this, seconds. `None`: off.
+    pub shortest_first_s: Option<u32>,
     /// Placements of one plan.
     pub max_placements: usize,
     /// Reasons in one plan why jobs wait. Applying them blocks all other commands, so the rest follows in the next plan.
@@ -39,7 +42,7 @@ impl Default for Limits {
             reserved: 1,
             bf_window_s: 24 * 3600,
             bf_resolution_s: 60,
-            shortest_first: false,
+            shortest_first_s: None,
             max_placements: 1_000,
             max_waiting_jobs: 1_000,
             estimates: true,
@@ -69,7 +72,11 @@ impl Limits {
             bf_interval_s: number("bf_interval").unwrap_or(default.bf_interval_s).max(1),
             bf_window_s: window_min.unwrap_or(default.bf_window_s),
             bf_resolution_s: number("bf_resolution").unwrap_or(default.bf_resolution_s).max(1),
-            shortest_first: config.conf.scheduler_parameters.contains_key("bf_shortest_first"),
+            shortest_first_s: config
+                .conf
+                .scheduler_parameters
+                .get("bf_shortest_first")
+                .map(|minutes| minutes.parse().unwrap_or(PASSED_MINUTES).saturating_mul(60)),
             ..default
         }
     }
@@ -93,7 +100,8 @@ mod tests {
         assert_eq!((asked.bf_window_s, asked.max_jobs_backfill, asked.bf_resolution_s), (3600, 7, 30));
         assert_eq!(asked.max_jobs_main, 50);
         assert_eq!(limits("SchedulerType=sched/builtin").max_jobs_backfill, 0);
-        assert!(limits("SchedulerParameters=bf_shortest_first").shortest_first);
+        assert_eq!(limits("SchedulerParameters=bf_shortest_first").shortest_first_s, Some(7 * 86_400));
+        assert_eq!(limits("SchedulerParameters=bf_shortest_first=90").shortest_first_s, Some(5_400));
         assert_eq!(limits("SchedulerParameters=bf_job_part_count_reserve=3").reserved, 3);
         assert_eq!(limits("SchedulerParameters=bf_job_part_count_reserve=0").reserved, u32::MAX);
         assert_eq!(limits(""), Limits::default());

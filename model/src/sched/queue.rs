@@ -281,8 +281,9 @@ impl Queue {
 pub(super) enum Order {
     /// By `PriorityTier`, priority, and submission.
     Priority,
-    /// Those with short time limits first, by powers of two.
-    Shortest,
+    /// By `PriorityTier`. Then those that were submitted until this time, by priority. Then those with short time limits,
+    /// by powers of two.
+    Shortest(Time),
     /// At this time: by `PriorityTier` and priority, then those that have waited for longest, by powers of two. Of those
     /// that have waited about equally long, the smallest comes first.
     Waited(Time),
@@ -296,7 +297,8 @@ impl Order {
     fn preference(self, place: &Place, rank: Rank, least: &Demand) -> Preference {
         match self {
             Self::Priority => Preference::default(),
-            Self::Shortest => (Reverse(0), Reverse(0), least.alike().0, 0),
+            Self::Shortest(until) if rank.since <= until => (Reverse(place.tier), Reverse(0), 0, 0),
+            Self::Shortest(_) => (Reverse(place.tier), Reverse(0), 1, least.alike().0),
             Self::Waited(now) => {
                 let steps = now.saturating_sub(rank.since) / YOUNG_S;
                 let age = (Time::BITS - steps.leading_zeros()) as u8;

@@ -183,12 +183,23 @@ fn the_shortest_job_can_be_the_first_to_fill_a_gap() {
     for (sluid, length) in [(2, 900), (3, 800), (4, 700), (5, 60)] {
         world.job(sluid, 100 - sluid as u32, &format!("-N1 -n4 -t {length}"));
     }
-    let started = |shortest_first| {
-        let limits = Limits { max_jobs_backfill: 1, shortest_first, ..Limits::default() };
+    let started = |shortest_first_s| {
+        let limits = Limits { max_jobs_backfill: 1, shortest_first_s, ..Limits::default() };
         let plan = world.standing().plan(&limits);
         plan.placements.iter().map(|placement| placement.sluid).collect::<Vec<u64>>()
     };
-    assert_eq!((started(false), started(true)), (vec![2, 3, 4], vec![5, 2, 3]));
+    assert_eq!((started(None), started(Some(600))), (vec![2, 3, 4], vec![5, 2, 3]));
+}
+
+#[test]
+fn shorter_jobs_pass_a_job_only_for_a_bounded_time() {
+    let first = |waited_s: u64| {
+        let mut world = one_waits();
+        world.job(2, 90, "-N1 -n4 -t 900").submit_ms -= waited_s * 1_000;
+        world.job(3, 90, "-N1 -n4 -t 60");
+        world.standing().plan(&Limits { shortest_first_s: Some(600), ..Limits::default() }).placements[0].sluid
+    };
+    assert_eq!((first(599), first(600)), (3, 2));
 }
 
 /// Of jobs that have waited about equally long, the smallest is the first to fill a gap.

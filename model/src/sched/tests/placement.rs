@@ -10,7 +10,7 @@ const MAIN_ONLY: Limits = Limits {
     reserved: 1,
     bf_window_s: 86_400,
     bf_resolution_s: 60,
-    shortest_first: false,
+    shortest_first_s: None,
     max_placements: 1_000,
     max_waiting_jobs: 10_000,
     estimates: true,
