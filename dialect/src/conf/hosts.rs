@@ -4,7 +4,7 @@ use super::diagnostics::{Findings, Place};
 use crate::hostlist;
 
 /// A cluster has at most this many nodes.
-pub const NODES_MAX: usize = 65_536;
+pub const NODES_MAX: usize = crate::hostlist::HOSTS_MAX;
 
 /// The names of a host expression. `None`, with an error: the expression is not valid, empty or too long.
 pub(super) fn expand(text: &str, at: Place, findings: &mut Findings) -> Option<Vec<String>> {

@@ -7,7 +7,9 @@ use std::ops::ControlFlow;
 use thiserror::Error;
 
 /// Most hosts that one expression may name.
-pub const HOSTS_MAX: usize = 65_536;
+pub const HOSTS_MAX: usize = 131_072;
+/// Most hosts in one range, as in Slurm.
+const RANGE_HOSTS_MAX: u64 = 65_536;
 /// Longest host name, in bytes.
 pub const NAME_BYTES_MAX: usize = 255;
 /// Most bracket groups in one item: each multiplies the hosts, so more only hides a mistake.
@@ -44,7 +46,7 @@ pub fn parse(expression: &str) -> Result<Vec<String>, HostlistError> {
     all.map(|_| hosts)
 }
 
-/// Calls `take` with each name until it breaks. A short text can describe 65,536 names,
+/// Calls `take` with each name until it breaks. A short text can describe 131,072 names,
 /// and the first ones may be enough.
 pub fn each<B>(
     expression: &str,
@@ -171,7 +173,7 @@ fn ranges(text: &str, position: usize) -> Result<(Vec<Range>, usize), HostlistEr
     for part in text.split(',') {
         let range = range(part, at)?;
         let count = range.high - range.low + 1;
-        if count > HOSTS_MAX as u64 {
+        if count > RANGE_HOSTS_MAX {
             return Err(HostlistError::RangeTooLarge { range: part.to_owned(), position: at });
         }
         hosts += count as usize;

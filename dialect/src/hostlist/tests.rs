@@ -54,9 +54,9 @@ fn bad_ranges_say_which_and_where() {
 
 #[test]
 fn expansion_is_bounded_before_it_allocates() {
-    assert_eq!(parse("n[1-65536]").unwrap().len(), HOSTS_MAX);
+    assert_eq!(parse("n[1-65536,65537-131072]").unwrap().len(), HOSTS_MAX);
     assert!(matches!(parse("n[1-1000]m[1-1000]"), Err(HostlistError::TooManyHosts { position: 0 })));
-    assert!(matches!(parse("n[1-60000],m[1-60000]"), Err(HostlistError::TooManyHosts { position: 11 })));
+    assert!(matches!(parse("n[1-60000],m[1-60000],k[1-60000]"), Err(HostlistError::TooManyHosts { position: 22 })));
     assert!(matches!(parse(&"[0-9]".repeat(17)), Err(HostlistError::TooManyGroups { .. })));
     assert!(matches!(parse(&"x".repeat(300)), Err(HostlistError::NameTooLong { .. })));
 }

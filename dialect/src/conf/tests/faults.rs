@@ -129,7 +129,7 @@ fn node_lists_of_other_length_are_refused() {
     assert!(one("NodeName=DEFAULT NodeAddr=a").ends_with("NodeAddr not allowed with NodeName=DEFAULT"));
     assert!(one("NodeName=ALL").ends_with("'ALL' is a reserved word disallowed for use with NodeName"));
     assert!(one("DownNodes=n[3-4]").ends_with("DownNodes names an unknown node: n4"));
-    assert!(one("NodeName=a[0-65535]").ends_with("error: more than 65536 nodes"));
+    assert!(one("NodeName=a[0-65535],b[0-65535]").ends_with("error: more than 131072 nodes"));
 }
 
 #[test]
