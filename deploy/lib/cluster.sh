@@ -69,6 +69,7 @@ SlurmdParameters=config_overrides
 NodeName=n[1-$nodes] NodeAddr=127.0.0.1 Port=[$((port + 2))-$((port + 1 + nodes))] CPUs=$cpus Boards=1 SocketsPerBoard=1 CoresPerSocket=$cpus ThreadsPerCore=1 RealMemory=20000 State=UNKNOWN
 PartitionName=debug Nodes=n[1-$nodes] Default=YES MaxTime=INFINITE State=UP
 CONF
+    echo "${MUSTER_DEMO_CONF:-}"
     # Only for benchmarks: nodes that another process simulates.
     if [ "$simulated" -gt 0 ]; then
       echo "NodeName=s[1-$simulated] NodeAddr=127.0.0.1 Port=9 CPUs=64 Boards=1 SocketsPerBoard=1 CoresPerSocket=64 ThreadsPerCore=1 RealMemory=20000 State=UNKNOWN"

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use crate::run::JobRun;
+use crate::run::{JobRun, Runs};
 use crate::setting::Setting;
 use crate::trace::{Trace, TraceJob};
 
@@ -56,6 +56,10 @@ pub struct Figures {
     pub length_s: u64,
     /// Jobs that started before one that came earlier.
     pub backfilled: usize,
+    /// Runs that preemption or a limit ended early.
+    pub ended_early: usize,
+    /// The number of refused jobs, by the text of the refusal.
+    pub refused: BTreeMap<String, usize>,
 }
 
 /// The result of a simulation.
@@ -75,8 +79,8 @@ pub struct Report {
 
 impl Report {
     /// `runs` are those of each setting, in the same order.
-    pub fn new(trace: &Trace, settings: &[Setting], runs: &[Vec<Option<JobRun>>]) -> Self {
-        let figures = settings.iter().zip(runs).map(|(setting, runs)| figures(trace, setting, runs)).collect();
+    pub fn new(trace: &Trace, settings: &[Setting], runs: &[Runs]) -> Self {
+        let figures = settings.iter().zip(runs).map(|(setting, runs)| figures(setting, runs)).collect();
         let mut members: BTreeMap<(u8, String), Vec<usize>> = BTreeMap::new();
         for (at, job) in trace.jobs.iter().enumerate() {
             members.entry((0, String::new())).or_default().push(at);
@@ -89,7 +93,7 @@ impl Report {
         let group = |((kind, name), jobs): ((u8, String), Vec<usize>)| Group {
             kind: ["all", "partition", "account", "cpus"][usize::from(kind)],
             name: name.trim_start().to_owned(),
-            waits: runs.iter().map(|runs| waits(trace, runs, &jobs)).collect(),
+            waits: runs.iter().map(|runs| waits(trace, &runs.jobs, &jobs)).collect(),
         };
         Self {
             jobs: trace.jobs.len(),
@@ -111,17 +115,19 @@ fn size(job: &TraceJob) -> String {
     format!("{range:>24}")
 }
 
-fn figures(trace: &Trace, setting: &Setting, runs: &[Option<JobRun>]) -> Figures {
-    let ran = || trace.jobs.iter().zip(runs).filter_map(|(job, run)| Some((job, run.as_ref()?)));
-    let cpus: u64 = setting.config.conf.nodes.iter().map(|node| u64::from(node.cpus)).sum();
-    let length_s = ran().map(|(job, run)| run.start_s + u64::from(job.run_s)).max().unwrap_or(0);
-    let work: f64 = ran().map(|(job, run)| f64::from(job.run_s) * f64::from(run.cpus)).sum();
+fn figures(setting: &Setting, runs: &Runs) -> Figures {
+    let ran = || runs.jobs.iter().flatten();
+    let cpus = setting.cluster.state().inventory().total.cpus;
+    let length_s = ran().map(|run| run.start_s + run.run_s).max().unwrap_or(0);
+    let work: f64 = ran().map(|run| run.run_s as f64 * f64::from(run.cpus)).sum();
     Figures {
         setting: setting.name.clone(),
         cpus,
         used: work / (cpus as f64 * length_s as f64).max(1.0),
         length_s,
-        backfilled: ran().filter(|(_, run)| run.backfill).count(),
+        backfilled: ran().filter(|run| run.backfill).count(),
+        ended_early: runs.ended_early,
+        refused: runs.refused.clone(),
     }
 }
 

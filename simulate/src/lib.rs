@@ -5,17 +5,23 @@
 //!                         ├─► run ─► figures ─► table, JSON, HTML page
 //! slurm.conf ─► setting ──┘
 //! ```
+//!
+//! A setting is a [`VirtualCluster`]: the real state and its commands, without a log and without nodes.
 
+mod accounts;
+mod cluster;
 mod figures;
 mod page;
 mod run;
 mod setting;
+mod submission;
 mod table;
 mod trace;
 
+pub use cluster::VirtualCluster;
 pub use figures::{Figures, Group, Report, Waits};
 pub use page::page;
-pub use run::{JobRun, Progress, simulate, simulate_all};
+pub use run::{JobRun, Progress, Runs, simulate, simulate_all};
 pub use setting::{Setting, SettingError};
 pub use table::table;
 pub use trace::{Trace, TraceError, TraceJob};

@@ -6,7 +6,7 @@ use plotters::coord::Shift;
 use plotters::prelude::*;
 
 use crate::figures::{Group, Report};
-use crate::run::JobRun;
+use crate::run::{JobRun, Runs};
 use crate::table::table;
 use crate::trace::Trace;
 
@@ -18,11 +18,11 @@ type Drawn = Result<(), DrawingAreaErrorKind<std::io::Error>>;
 type Canvas<'a> = DrawingArea<SVGBackend<'a>, Shift>;
 
 /// `runs` are those of each setting. `None`: a chart could not be drawn.
-pub fn page(trace: &Trace, report: &Report, runs: &[Vec<Option<JobRun>>]) -> Option<String> {
+pub fn page(trace: &Trace, report: &Report, runs: &[Runs]) -> Option<String> {
     let charts = [
         ("How many jobs wait no longer than this", chart(|canvas| waits(canvas, trace, runs))?),
         ("Mean wait by number of CPUs", chart(|canvas| by_size(canvas, report))?),
-        ("CPUs in use", chart(|canvas| in_use(canvas, trace, runs))?),
+        ("CPUs in use", chart(|canvas| in_use(canvas, runs))?),
     ];
     let mut page = "<!DOCTYPE html>\n<html lang=\"en\"><head><meta charset=\"utf-8\"><title>muster simulate</title>\n\
         <style>body{font-family:sans-serif;max-width:60em;margin:2em auto}pre{overflow-x:auto}svg{max-width:100%;height:auto}</style>\n\
@@ -84,10 +84,10 @@ fn curves(canvas: &Canvas, curves: &[Vec<(f64, f64)>], unit: &str) -> Drawn {
     Ok(())
 }
 
-fn waits(canvas: &Canvas, trace: &Trace, runs: &[Vec<Option<JobRun>>]) -> Drawn {
-    let curve = |runs: &Vec<Option<JobRun>>| {
+fn waits(canvas: &Canvas, trace: &Trace, runs: &[Runs]) -> Drawn {
+    let curve = |runs: &Runs| {
         let wait = |(job, run): (&crate::TraceJob, &Option<JobRun>)| Some(run.as_ref()?.start_s - job.submit_s);
-        let mut waits: Vec<u64> = trace.jobs.iter().zip(runs).filter_map(wait).collect();
+        let mut waits: Vec<u64> = trace.jobs.iter().zip(&runs.jobs).filter_map(wait).collect();
         waits.sort_unstable();
         let part = |at: usize| at * waits.len().saturating_sub(1) / POINTS;
         let point = |at: usize| (waits[part(at)] as f64 / 3_600.0, 100.0 * at as f64 / POINTS as f64);
@@ -96,11 +96,11 @@ fn waits(canvas: &Canvas, trace: &Trace, runs: &[Vec<Option<JobRun>>]) -> Drawn 
     curves(canvas, &runs.iter().map(curve).collect::<Vec<_>>(), "% of jobs")
 }
 
-fn in_use(canvas: &Canvas, trace: &Trace, runs: &[Vec<Option<JobRun>>]) -> Drawn {
-    let curve = |runs: &Vec<Option<JobRun>>| {
-        let ran = trace.jobs.iter().zip(runs).filter_map(|(job, run)| Some((job, run.as_ref()?)));
+fn in_use(canvas: &Canvas, runs: &[Runs]) -> Drawn {
+    let curve = |runs: &Runs| {
+        let ran = runs.jobs.iter().flatten();
         let spans: Vec<(u64, u64, f64)> =
-            ran.map(|(job, run)| (run.start_s, run.start_s + u64::from(job.run_s), f64::from(run.cpus))).collect();
+            ran.map(|run| (run.start_s, run.start_s + run.run_s, f64::from(run.cpus))).collect();
         let end_s = spans.iter().map(|(_, end, _)| *end).max().unwrap_or(0);
         let step_s = (end_s / POINTS as u64).max(1);
         let mut work = vec![0.0; POINTS + 2];

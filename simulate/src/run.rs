@@ -5,30 +5,45 @@ use std::panic::resume_unwind;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 
-use muster_model::config::InForce;
-use muster_model::inventory::Inventory;
-use muster_model::resources::JobClass;
-use muster_model::sched::VirtualSite;
-use muster_proto::durable::Request;
+use muster_model::cluster::{Job, Outcome};
+use muster_model::sched::{Limits, Standing};
+use muster_proto::durable::command::Body;
 
+use crate::cluster::VirtualCluster;
 use crate::setting::Setting;
-use crate::trace::{Trace, TraceJob};
+use crate::submission::Submitters;
+use crate::trace::Trace;
 
-/// Virtual time of the first submit, seconds. Any time after the epoch would do.
-const BEGIN_S: u64 = 1_000_000_000;
+/// How often timers are checked between events, seconds.
+const TICK_S: u64 = 30;
+/// If nothing has run for so long, seconds, the waiting jobs do not start before the next submit.
+const IDLE_S: u64 = 3_600;
+
+/// What became of the jobs of a trace.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Runs {
+    /// The last run of each job, in the order of the trace; `None`: it never started.
+    pub jobs: Vec<Option<JobRun>>,
+    /// The number of refused jobs, by the text of the refusal.
+    pub refused: BTreeMap<String, usize>,
+    /// Runs that preemption or a limit ended early.
+    pub ended_early: usize,
+}
 
 /// How a job ran.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct JobRun {
     /// Seconds since the first submit.
     pub start_s: u64,
+    /// How long it worked, seconds.
+    pub run_s: u64,
     /// CPUs that it had.
     pub cpus: u32,
     /// Whether it started before a job that came earlier.
     pub backfill: bool,
 }
 
-/// Counts the jobs that have ended, in all settings.
+/// Counts the jobs that were submitted, in all settings.
 #[derive(Debug, Default)]
 pub struct Progress(AtomicUsize);
 
@@ -40,7 +55,7 @@ impl Progress {
 }
 
 /// Runs all settings, as many at once as there are processors. For each: see [`simulate`].
-pub fn simulate_all(settings: &[Setting], trace: &Trace, progress: &Progress) -> Vec<Vec<Option<JobRun>>> {
+pub fn simulate_all(settings: &[Setting], trace: &Trace, progress: &Progress) -> Vec<Runs> {
     let workers = thread::available_parallelism().map_or(1, usize::from).min(settings.len());
     let next = AtomicUsize::new(0);
     let work = || {
@@ -48,77 +63,157 @@ pub fn simulate_all(settings: &[Setting], trace: &Trace, progress: &Progress) ->
         loop {
             let at = next.fetch_add(1, Ordering::Relaxed);
             let Some(setting) = settings.get(at) else { return done };
-            done.push((at, simulate(&setting.config, trace, progress)));
+            done.push((at, simulate(setting, trace, progress)));
         }
     };
-    let done: BTreeMap<usize, Vec<Option<JobRun>>> = thread::scope(|scope| {
+    let done: BTreeMap<usize, Runs> = thread::scope(|scope| {
         let workers: Vec<_> = (0..workers).map(|_| scope.spawn(work)).collect();
         workers.into_iter().flat_map(|worker| worker.join().unwrap_or_else(|panic| resume_unwind(panic))).collect()
     });
     done.into_values().collect()
 }
 
-/// The run of each job of the trace; `None`: it never starts on this site.
-pub fn simulate(config: &InForce, trace: &Trace, progress: &Progress) -> Vec<Option<JobRun>> {
-    let mut site = VirtualSite::new(config, BEGIN_S * 1_000);
-    let mut runs = vec![None; trace.jobs.len()];
-    // (end, index of the job)
-    let mut ends: BTreeSet<(u64, usize)> = BTreeSet::new();
+/// Submits each job of the trace at its time, and ends it when it has run for as long as it did in the trace.
+pub fn simulate(setting: &Setting, trace: &Trace, progress: &Progress) -> Runs {
+    let mut simulation = Simulation::new(setting.cluster.clone(), trace);
     let mut coming = trace.jobs.iter().enumerate().peekable();
-    loop {
-        let submit_s = coming.peek().map(|(_, job)| job.submit_s);
-        let Some(now_s) = submit_s.into_iter().chain(ends.first().map(|(at, _)| *at)).min() else { return runs };
-        let now_ms = (BEGIN_S + now_s) * 1_000;
-        while let Some((_, job)) = ends.first().copied().filter(|(at, _)| *at <= now_s) {
-            ends.pop_first();
-            site.end(job as u64 + 1);
+    while let Some(now_s) = coming.peek().map(|(_, job)| job.submit_s).into_iter().chain(simulation.next_s()).min() {
+        let mut has_news = simulation.pass_until(now_s);
+        while let Some((at, _)) = coming.next_if(|(_, job)| job.submit_s <= now_s) {
+            simulation.submit(at);
             progress.0.fetch_add(1, Ordering::Relaxed);
+            has_news = true;
         }
-        while let Some((at, job)) = coming.next_if(|(_, job)| job.submit_s <= now_s) {
-            let class = class_of(job, site.inventory());
-            if !site.submit(at as u64 + 1, class, now_ms) {
-                progress.0.fetch_add(1, Ordering::Relaxed);
-            }
-        }
-        for start in site.schedule(now_ms) {
-            let at = start.job as usize - 1;
-            runs[at] = Some(JobRun { start_s: now_s, cpus: start.cpus, backfill: start.backfill });
-            let job = &trace.jobs[at];
-            ends.insert((now_s + u64::from(job.run_s.min(job.limit_s.unwrap_or(u32::MAX)).max(1)), at));
+        while has_news {
+            has_news = simulation.schedule();
         }
     }
+    simulation.runs
 }
 
-/// The job as its user submitted it, as far as the trace tells.
-fn class_of(job: &TraceJob, inventory: &Inventory) -> JobClass {
-    let named = job.partition.split(',').filter(|name| inventory.partitions.contains_key(*name));
-    let mut partitions: Vec<String> = named.map(str::to_owned).collect();
-    if partitions.is_empty() {
-        let mut all = inventory.partitions.values().map(|partition| &partition.rules);
-        let default = all.clone().find(|rules| rules.default).or_else(|| all.next());
-        partitions.extend(default.map(|rules| rules.name.clone()));
+/// Times are seconds since the first submit.
+struct Simulation<'a> {
+    trace: &'a Trace,
+    cluster: VirtualCluster,
+    standing: Standing,
+    limits: Limits,
+    submitters: Submitters,
+    /// Cluster time of the first submit.
+    begin_ms: u64,
+    now_s: u64,
+    /// When a job last ran.
+    busy_s: u64,
+    /// Jobs that are not over, by sluid.
+    live: BTreeMap<u64, LiveJob>,
+    /// When the scripts of running jobs end: (time, sluid).
+    ends: BTreeSet<(u64, u64)>,
+    runs: Runs,
+}
+
+struct LiveJob {
+    /// Its index in the trace.
+    at: usize,
+    /// Its time in `ends`; `None`: it waits, or is suspended.
+    end_s: Option<u64>,
+}
+
+impl<'a> Simulation<'a> {
+    fn new(cluster: VirtualCluster, trace: &'a Trace) -> Self {
+        let limits = cluster.state().config().map_or_else(Limits::default, |config| Limits::of(config));
+        Self {
+            standing: Standing::default(),
+            // Nobody reads estimates and reasons.
+            limits: Limits { estimates: false, max_waiting_jobs: 0, ..limits },
+            submitters: Submitters::default(),
+            begin_ms: cluster.now_ms,
+            now_s: 0,
+            busy_s: 0,
+            live: BTreeMap::new(),
+            ends: BTreeSet::new(),
+            runs: Runs { jobs: vec![None; trace.jobs.len()], ..Runs::default() },
+            trace,
+            cluster,
+        }
     }
-    let rules = partitions.first().and_then(|name| inventory.partitions.get(name)).map(|partition| &partition.rules);
-    let mem = |parts: u32| (job.mem_mib != 0).then(|| job.mem_mib.div_ceil(u64::from(parts)));
-    let request = Request {
-        min_nodes: job.nodes,
-        max_nodes: job.nodes,
-        ntasks: job.cpus,
-        ntasks_set: true,
-        cpus_per_task: 1,
-        mem_per_node_mib: mem(job.nodes.max(1)).filter(|_| job.nodes != 0),
-        mem_per_cpu_mib: mem(job.cpus).filter(|_| job.nodes == 0),
-        tres_per_job: if job.gpus == 0 { String::new() } else { format!("gres:gpu:{}", job.gpus) },
-        ..Request::default()
-    };
-    JobClass {
-        request,
-        partitions,
-        time_limit_s: Some(job.limit_s.unwrap_or(job.run_s)),
-        account: job.account.clone(),
-        // It ran there, so its user is in the right groups.
-        groups: rules.and_then(|rules| rules.allow_groups.clone()).unwrap_or_default(),
-        user: u32::MAX - 1,
-        ..JobClass::default()
+
+    /// When something may happen without a submit.
+    fn next_s(&self) -> Option<u64> {
+        let may_start = self.live.len() > self.ends.len() && self.now_s < self.busy_s + IDLE_S;
+        self.ends.first().map(|(at, _)| *at).into_iter().chain(may_start.then_some(self.now_s + TICK_S)).min()
+    }
+
+    /// Returns whether other jobs may start now.
+    fn pass_until(&mut self, now_s: u64) -> bool {
+        (self.now_s, self.cluster.now_ms) = (now_s, self.begin_ms + now_s * 1_000);
+        if !self.ends.is_empty() {
+            self.busy_s = now_s;
+        }
+        let mut has_news = self.standing.is_due(self.cluster.now_ms);
+        while let Some((_, sluid)) = self.ends.first().copied().filter(|(at, _)| *at <= now_s) {
+            self.ends.pop_first();
+            self.live.remove(&sluid);
+            self.cluster.end(sluid);
+            has_news = true;
+        }
+        has_news |= self.cluster.run_timers();
+        self.run_nodes();
+        has_news
+    }
+
+    fn submit(&mut self, at: usize) {
+        let spec = self.submitters.spec(&self.trace.jobs[at], &self.cluster.state().inventory());
+        self.busy_s = self.now_s;
+        match self.cluster.submit(spec) {
+            Ok(sluid) => drop(self.live.insert(sluid, LiveJob { at, end_s: None })),
+            Err(why) => *self.runs.refused.entry(why).or_default() += 1,
+        }
+    }
+
+    /// One scheduling cycle. Returns whether another one may start more jobs at once.
+    fn schedule(&mut self) -> bool {
+        self.standing.catch_up(self.cluster.state(), self.cluster.now_ms);
+        self.standing.leave_out_refused();
+        if self.standing.has_nothing_to_do() {
+            return false;
+        }
+        let plan = self.standing.plan(&self.limits);
+        let has_more = plan.placements.len() >= self.limits.max_placements || !plan.preempts.is_empty();
+        if let Some(Outcome::Planned { refused, .. }) = self.cluster.apply(vec![Body::CommitPlan(plan)]).pop() {
+            self.standing.note_refused(refused);
+        }
+        self.run_nodes() && has_more
+    }
+
+    /// Returns whether any job has changed.
+    fn run_nodes(&mut self) -> bool {
+        let changed = self.cluster.run_nodes();
+        for sluid in &changed {
+            if let Some(job) = self.cluster.state().jobs.get(*sluid).cloned() {
+                self.follow(&job);
+            }
+        }
+        !changed.is_empty()
+    }
+
+    /// Notes that a job started, was suspended or resumed, or was ended early.
+    fn follow(&mut self, job: &Job) {
+        let Some(live) = self.live.get_mut(&job.sluid()) else { return };
+        let expected_s = live.end_s.take();
+        expected_s.iter().for_each(|end_s| _ = self.ends.remove(&(*end_s, job.sluid())));
+        let (traced, run) = (&self.trace.jobs[live.at], &mut self.runs.jobs[live.at]);
+        if let Some(attempt) = job.live_attempt() {
+            let start_s = (attempt.placed_ms - self.begin_ms) / 1_000;
+            let run_s = u64::from(traced.run_s.min(traced.limit_s.unwrap_or(u32::MAX)).max(1));
+            let cpus = attempt.allocation.iter().flat_map(|it| &it.nodes).map(|part| part.cpus).sum();
+            *run = Some(JobRun { start_s, run_s, cpus, backfill: job.row.backfilled });
+            live.end_s = (attempt.suspended_since_ms == 0).then_some(start_s + run_s + attempt.suspended_ms / 1_000);
+            self.ends.extend(live.end_s.map(|end_s| (end_s, job.sluid())));
+        } else if let (Some(run), Some(end_s)) = (run, expected_s) {
+            run.run_s = run.run_s.saturating_sub(end_s - self.now_s);
+            self.runs.ended_early += 1;
+        }
+        if job.is_over() {
+            self.live.remove(&job.sluid());
+        }
     }
 }

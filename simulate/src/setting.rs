@@ -1,16 +1,22 @@
 //! A configuration to try: that of the site, with changes.
 
-use muster_model::config::InForce;
-use muster_proto::durable::ConfigFiles;
+use muster_proto::durable::{AccountingChange, ChangeAccounting, ConfigFiles, command::Body};
 use thiserror::Error;
+
+use crate::accounts::missing;
+use crate::cluster::VirtualCluster;
+use crate::trace::Trace;
+
+/// Changes of every setting. All jobs of the trace found room in the queue, and nobody lists finished jobs.
+const ALWAYS: [&str; 2] = ["MaxJobCount=60000000", "MinJobAge=2"];
 
 /// See the module.
 #[derive(Clone, Debug)]
 pub struct Setting {
     /// The changes as they were given, or "as it is".
     pub name: String,
-    /// The result.
-    pub config: InForce,
+    /// A cluster with this configuration, before the first job.
+    pub cluster: VirtualCluster,
 }
 
 /// The changed configuration has errors.
@@ -26,14 +32,30 @@ impl Setting {
     /// keys that it names. Any other line replaces those with the same key. Empty: no change.
     pub fn new(files: &ConfigFiles, changes: &str) -> Result<Self, SettingError> {
         let mut files = files.clone();
-        for change in changes.split(';').map(str::trim).filter(|change| !change.is_empty()) {
+        for change in changes.split(';').map(str::trim).filter(|change| !change.is_empty()).chain(ALWAYS) {
             apply(&mut files, change);
         }
         let name = if changes.trim().is_empty() { "as it is" } else { changes.trim() }.to_owned();
-        match InForce::parse(0, &files) {
-            Ok(config) => Ok(Self { name, config }),
-            Err(errors) => Err(SettingError { setting: name, errors: errors.join("; ") }),
+        match VirtualCluster::new(&files) {
+            Ok(cluster) => Ok(Self { name, cluster }),
+            Err(errors) => Err(SettingError { setting: name, errors }),
         }
+    }
+
+    /// Adds the accounts, users and QOS of the trace that the cluster does not have yet.
+    ///
+    /// # Errors
+    /// The cluster refuses a name.
+    pub fn add_accounts(&mut self, trace: &Trace) -> Result<(), SettingError> {
+        if !self.cluster.state().config().is_some_and(|config| config.settings.accounting) {
+            return Ok(());
+        }
+        for change in missing(trace, &self.cluster.state().accounting) {
+            let changes = vec![AccountingChange { change: Some(change) }];
+            let added = self.cluster.request(Body::ChangeAccounting(ChangeAccounting { changes }));
+            added.map_err(|errors| SettingError { setting: "the accounts of the trace".to_owned(), errors })?;
+        }
+        Ok(())
     }
 }
 
@@ -92,11 +114,11 @@ mod tests {
     #[test]
     fn changes_replace_a_line_or_the_keys_of_a_record() {
         let now = set("").unwrap();
-        assert_eq!((now.name.as_str(), now.config.conf.nodes.len()), ("as it is", 2));
+        assert_eq!((now.name.as_str(), now.cluster.state().inventory().nodes.len()), ("as it is", 2));
         let new = set(
             "schedulerparameters=bf_window=5; PartitionName=p MaxTime=UNLIMITED Nodes=n[1-2],m[1-3]; NodeName=m[1-3] CPUs=8",
         );
-        let new = new.unwrap().config;
+        let new = new.unwrap().cluster.state().config().unwrap().clone();
         assert_eq!((new.conf.nodes.len(), new.conf.partitions.len()), (5, 1));
         assert_eq!(new.conf.scheduler_parameters["bf_window"], "5");
         assert!(new.conf.partitions[0].max_time.seconds().is_none());

@@ -28,6 +28,12 @@ pub fn table(report: &Report) -> String {
             "    {} CPUs, {used:.1} % used in {length}; {} backfilled",
             setting.cpus, setting.backfilled
         );
+        if setting.ended_early > 0 {
+            let _ = writeln!(text, "    {} runs ended early, by preemption or by a limit", setting.ended_early);
+        }
+        for (why, jobs) in &setting.refused {
+            let _ = writeln!(text, "    {jobs} refused: {why}");
+        }
     }
     let head = ["GROUP", "", "JOBS", "MEAN", "MEDIAN", "95%", "LONGEST", "SLOWDOWN", "STARVED"];
     let _ = writeln!(text, "\nWaits:\n{}", line(&head.map(str::to_owned)));

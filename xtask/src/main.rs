@@ -28,11 +28,18 @@ usage: cargo xtask COMMAND
     --jobs N             in the queue (100000)
     --stops N            planned stops of the leader (20)
     --rate N             submits a second while latencies are taken (2000)
-  bench sched [OPTION]... the cost of a scheduling cycle on a cluster in memory
-    --nodes N            of 64 cores (1000)
+    --users              the jobs belong to 10,000 users (root)
+    --accounts           the same with 1,000 accounts and 200 QOS, with limits and fair share
+  bench sched [OPTION]... the cost of a scheduling cycle on a cluster in memory; without options: a table of many
+    --nodes N            of the cluster (1000)
+    --types N            of hardware among them (1)
+    --busy N             percent of the nodes (95)
     --jobs N             that wait (10000)
     --kinds N            of requests among them (1000)
-    --events N           that are measured (20)
+    --arrays             every tenth job is an array
+    --wide               all jobs request 1 to 1,000 whole nodes
+    --accounts           1,000 accounts, 10,000 users and 200 QOS, with limits and fair share
+    --events N           that are measured (100)
   bench quality TRACE [OPTION]... waits in a simulation, beside FCFS, EASY and conservative backfill
                          a trace in SWF, or made, made-narrow, made-wide: a year of 547,500 jobs
     --cpus N             processors of the site (128)
@@ -108,7 +115,8 @@ fn bench(mut parser: lexopt::Parser) -> Result<()> {
     }
     if first == "sched" {
         let _ = parser.next()?;
-        return bench::run_sched(&sched(parser)?);
+        let has_options = parser.raw_args()?.peek().is_some();
+        return if has_options { bench::run_sched(&sched(parser)?) } else { bench::run_sched_table() };
     }
     if first == "quality" {
         let _ = parser.next()?;
@@ -134,11 +142,24 @@ fn nodes(mut parser: lexopt::Parser) -> Result<bench::Nodes> {
 }
 
 fn sched(mut parser: lexopt::Parser) -> Result<bench::Sched> {
-    let mut sched = bench::Sched { nodes: 1_000, jobs: 10_000, kinds: 1_000, events: 20 };
+    let mut sched = bench::Sched {
+        nodes: 1_000,
+        node_types: 1,
+        busy: 95,
+        jobs: 10_000,
+        kinds: 1_000,
+        mix: bench::Mix::Usual,
+        events: 100,
+    };
     while let Some(argument) = parser.next()? {
         match argument {
             Long("nodes") => sched.nodes = parser.value()?.parse()?,
             Long("jobs") => sched.jobs = parser.value()?.parse()?,
+            Long("types") => sched.node_types = parser.value()?.parse()?,
+            Long("busy") => sched.busy = parser.value()?.parse()?,
+            Long("arrays") => sched.mix = bench::Mix::Arrays,
+            Long("wide") => sched.mix = bench::Mix::Wide,
+            Long("accounts") => sched.mix = bench::Mix::Accounts,
             Long("kinds") => sched.kinds = parser.value()?.parse()?,
             Long("events") => sched.events = parser.value()?.parse()?,
             argument => return Err(argument.unexpected()).context(USAGE),
@@ -178,10 +199,12 @@ fn quality(mut parser: lexopt::Parser) -> Result<bench::Quality> {
 }
 
 fn scale(mut parser: lexopt::Parser) -> Result<bench::Scale> {
-    let mut scale = bench::Scale { jobs: 100_000, stops: 20, rate: 2_000.0 };
+    let mut scale = bench::Scale { jobs: 100_000, stops: 20, rate: 2_000.0, owners: bench::Owners::Caller };
     while let Some(argument) = parser.next()? {
         match argument {
             Long("jobs") => scale.jobs = parser.value()?.parse()?,
+            Long("users") => scale.owners = bench::Owners::Users,
+            Long("accounts") => scale.owners = bench::Owners::Accounts,
             Long("stops") => scale.stops = parser.value()?.parse()?,
             Long("rate") => scale.rate = parser.value()?.parse()?,
             argument => return Err(argument.unexpected()).context(USAGE),

@@ -6,7 +6,8 @@ use muster_proto::durable::{AdminLevel, Batch, Channel, Command, Origin, PutRese
 use crate::cluster::command_result::{Refusal, done, is_admin, outcome_of};
 use crate::cluster::level::{POLICY_LEVEL, PROOF_LEVEL};
 use crate::cluster::outcome::Outcome;
-use crate::cluster::tables::changes::Changes;
+use crate::cluster::tables::changed_rows::ChangedRows;
+use crate::cluster::tables::changes::{Changes, Event};
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::step_edit::MOVED_BY_COMMAND;
 
@@ -16,10 +17,23 @@ impl Cluster {
     ///
     /// A command of a newer version gives [`Outcome::Halt`]: the replica must stop, and never skips it.
     pub fn apply(&mut self, _index: u64, batch: &Batch, changes: &mut Changes) -> Vec<Outcome> {
+        let outcomes = self.apply_commands(batch);
+        self.collect_changes(changes);
+        outcomes
+    }
+
+    /// The same for a state that is never stored, as in a simulation. Afterwards its digest is not valid.
+    pub fn apply_without_rows(&mut self, batch: &Batch, events: &mut Vec<Event>) -> Vec<Outcome> {
+        let outcomes = self.apply_commands(batch);
+        self.changed = ChangedRows::default();
+        events.append(&mut self.events);
+        outcomes
+    }
+
+    fn apply_commands(&mut self, batch: &Batch) -> Vec<Outcome> {
         self.meta.cluster_ms = self.meta.cluster_ms.max(batch.stamp_ms);
         let outcomes = batch.commands.iter().map(|command| self.apply_command(batch, command)).collect();
         self.move_past_steps(batch.commands.len() * MOVED_BY_COMMAND);
-        self.collect_changes(changes);
         outcomes
     }
 

@@ -11,7 +11,7 @@ use muster_dialect::conf::{AccountingEnforce, Consumable, SelectType};
 use muster_dialect::hostlist;
 use muster_dialect::tres::TresName;
 
-use crate::config::{InForce, NodeLine, Partition};
+use crate::config::{InForce, Partition};
 use crate::inventory::node_types::{NodeType, NodeTypes};
 use crate::inventory::priority_rules::PriorityRules;
 use crate::resources::{BitSet, NodeTotal, Tres};
@@ -203,17 +203,6 @@ impl Inventory {
             inventory.add_partition(rules);
         }
         inventory
-    }
-
-    /// All nodes and partitions as configured.
-    pub fn configured(config: &InForce) -> Self {
-        let lines: Vec<NodeLine> = config.node_lines().collect();
-        let indexes: BTreeMap<String, u32> = lines.iter().map(|line| line.name.clone()).zip(0..).collect();
-        let nodes = (0..).zip(&lines).map(|(index, line)| {
-            let node = InventoryNode { index, name: line.name.clone(), node_type: 0, weight: line.weight };
-            (node, line.total.clone(), line.features.as_str())
-        });
-        Self::new(config, nodes, config.partitions(&indexes, std::iter::empty()).into_values())
     }
 
     fn add_partition(&mut self, rules: Partition) {

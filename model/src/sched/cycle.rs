@@ -78,7 +78,6 @@ impl Standing {
             placements: Vec::new(),
             preempts: Vec::new(),
             preempt_again_ms: None,
-            running: Vec::new(),
             reasons: Reasons::default(),
             considered: BTreeSet::new(),
         };
@@ -95,11 +94,11 @@ impl Standing {
         }
         immediate.into_iter().for_each(|sluid| cycle.reasons.note(sluid, PendingReason::of(Reason::Priority)));
         let reasons = cycle.reasons_of_waiting();
-        let Cycle { placements, preempts, preempt_again_ms, running, considered, .. } = cycle;
+        let Cycle { placements, preempts, preempt_again_ms, considered, .. } = cycle;
         self.preempt_again_ms = preempt_again_ms;
         self.opened = placements.len() >= limits.max_placements;
         let waiting_jobs = self.news(&reasons, limits);
-        self.expect(&placements, running);
+        self.expect(&placements);
         CommitPlan { waiting_jobs, placements, preempts, pass_us: 0, considered: considered.len() as u32 }
     }
 }
@@ -125,8 +124,6 @@ struct Cycle<'s> {
     preempts: Vec<Preempt>,
     /// When a running job may be preempted for one that waits, ms.
     preempt_again_ms: Option<u64>,
-    /// The same jobs as they will run.
-    running: Vec<Arc<Running>>,
     reasons: Reasons,
     /// Jobs that were considered.
     considered: BTreeSet<u64>,
@@ -384,7 +381,6 @@ impl Cycle<'_> {
         let mut positions = allocation.nodes.iter().filter_map(|part| self.inventory.position_of(part.node));
         let backfill = positions.any(|position| self.known.awaited.contains(position));
         self.pool.start(&running, allocation.nodes.iter());
-        self.running.push(running);
         let started = self.started.entry(sluid).or_default();
         let array_task = job.array.as_ref().and_then(|array| nth(&array.tasks, *started));
         *started += 1;

@@ -125,10 +125,16 @@ impl Standing {
     /// Everything about the cluster.
     pub fn of(cluster: &Cluster) -> Self {
         let mut standing = Self::default();
-        while !standing.is_complete() {
-            standing.follow(standing.look(cluster, 0));
-        }
+        standing.catch_up(cluster, 0);
         standing
+    }
+
+    /// Reads what changed, in one go. For callers that do not share the state with others.
+    pub fn catch_up(&mut self, cluster: &Cluster, now_ms: u64) {
+        self.follow(self.look(cluster, now_ms));
+        while !self.is_complete() {
+            self.follow(self.look(cluster, now_ms));
+        }
     }
 
     /// Whether [`Standing::follow`] has seen all records, so that a plan can be made.

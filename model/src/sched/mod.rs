@@ -18,7 +18,7 @@
 //! | `scopes` | the nodes that jobs of a partition or a reservation may get |
 //! | `preempt` | running jobs that end for others |
 //! | `pending_reason`, `never`, `reserved_reason`, `refusals` | why a job waits |
-//! | `will_run`, `why`, `virtual_site` | for `--test-only`, `muster why`, and simulations |
+//! | `will_run`, `why` | for `--test-only` and `muster why` |
 //!
 //! A plan is only a proposal: apply checks every placement again, against the newest state. Nothing here is needed by the
 //! next leader. The same state always gives the same plan: the scheduler uses only integers and ordered maps, and no
@@ -48,7 +48,6 @@ mod shape;
 mod standing;
 mod start_now;
 mod timeline;
-mod virtual_site;
 mod why;
 mod will_run;
 
@@ -60,6 +59,5 @@ mod tests;
 pub use follow::Update;
 pub use limits::Limits;
 pub use standing::Standing;
-pub use virtual_site::{VirtualSite, VirtualStart};
 pub use why::{Cause, Remedy, Why};
 pub use will_run::{Estimate, will_run};

@@ -106,8 +106,6 @@ pub struct Standing {
     /// By class, and by number of the partition.
     pub(super) class_plans: BTreeMap<(u64, usize), ClassPlan>,
     pub(super) refusals: Refusals,
-    /// The jobs of the last plan as they will run.
-    pub(super) planned_running: Vec<Arc<Running>>,
     /// Indexes of the nodes of the last plan.
     pub(super) planned_nodes: BTreeSet<u32>,
     /// Jobs whose readiness may change without an event.
@@ -328,7 +326,7 @@ impl Standing {
     }
 
     /// These placements count as carried out until the state is read again.
-    pub(super) fn expect(&mut self, placements: &[Placement], running: Vec<Arc<Running>>) {
+    pub(super) fn expect(&mut self, placements: &[Placement]) {
         let mut planned = BTreeMap::new();
         for placement in placements {
             let Some(job) = self.jobs.get(&placement.sluid) else { continue };
@@ -338,7 +336,6 @@ impl Standing {
                 self.put_waiting(placement.sluid, None);
             }
         }
-        self.planned_running = running;
         self.refusals.expect(planned);
     }
 }

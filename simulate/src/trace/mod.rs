@@ -5,6 +5,9 @@ mod swf;
 
 use thiserror::Error;
 
+/// Length of a trace, seconds: 20 years. Jobs that end later have a wrong time, and are left out.
+const LENGTH_S_MAX: u64 = 20 * 365 * 86_400;
+
 /// One job as it ran.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TraceJob {
@@ -28,6 +31,8 @@ pub struct TraceJob {
     pub account: String,
     /// Empty: not known.
     pub user: String,
+    /// Empty: not known.
+    pub qos: String,
 }
 
 /// See the module.
@@ -45,7 +50,7 @@ pub enum TraceError {
     /// A column that is needed.
     #[error(
         "the first line has no column {0}: use sacct -a -X -P \
-         --format=JobID,User,Account,Partition,Submit,ElapsedRaw,TimelimitRaw,AllocNodes,AllocCPUS,ReqTRES"
+         --format=JobID,User,Account,QOS,Partition,Submit,ElapsedRaw,TimelimitRaw,AllocNodes,AllocCPUS,ReqTRES"
     )]
     Column(&'static str),
     /// There is no job in it.
@@ -56,12 +61,15 @@ pub enum TraceError {
 impl Trace {
     /// Reads either format. `sacct -P` begins with the names of its columns.
     pub fn read(text: &str) -> Result<Self, TraceError> {
+        let text = text.trim_start_matches('\u{feff}');
         let first = text.lines().find(|line| !line.trim().is_empty()).unwrap_or_default();
         let (mut jobs, left_out) = if first.contains('|') { sacct::read(text)? } else { swf::read(text) };
         jobs.sort_by_key(|job| job.submit_s);
         let begin_s = jobs.first().ok_or(TraceError::Empty)?.submit_s;
         jobs.iter_mut().for_each(|job| job.submit_s -= begin_s);
-        Ok(Self { jobs, left_out })
+        let read = jobs.len();
+        jobs.retain(|job| job.submit_s.saturating_add(job.run_s.into()) <= LENGTH_S_MAX);
+        Ok(Self { left_out: left_out + read - jobs.len(), jobs })
     }
 
     /// Whether some jobs have no time limit. Their run time is used instead, so the scheduler knows more than a real one.

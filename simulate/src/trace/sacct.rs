@@ -61,7 +61,8 @@ fn job(columns: &Columns, fields: &[&str]) -> Option<TraceJob> {
         Err(_) => duration_s(text),
     };
     Some(TraceJob {
-        submit_s: seconds_of(get(&["Submit"])?)?,
+        // Until it was eligible, the job was held, or waited for other jobs or for its begin time.
+        submit_s: get(&["Eligible"]).and_then(seconds_of).or_else(|| seconds_of(get(&["Submit"])?))?,
         run_s: duration_s(get(&ELAPSED)?).filter(|seconds| *seconds > 0)?,
         cpus: number(&CPUS).filter(|cpus| *cpus > 0)?,
         limit_s: get(&["TimelimitRaw"]).and_then(limit).or_else(|| duration_s(get(&["Timelimit"])?)),
@@ -71,6 +72,7 @@ fn job(columns: &Columns, fields: &[&str]) -> Option<TraceJob> {
         partition: text("Partition"),
         account: text("Account"),
         user: text("User"),
+        qos: text("QOS"),
     })
 }
 
@@ -113,6 +115,7 @@ mod tests {
             partition: "gpu".into(),
             account: "physics".into(),
             user: "alice".into(),
+            qos: String::new(),
         };
         assert_eq!(trace.jobs[1], job);
         assert_eq!((trace.jobs[0].run_s, trace.jobs[0].limit_s), (100, Some(UNLIMITED)));

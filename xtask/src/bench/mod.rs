@@ -4,6 +4,7 @@
 //! Each measurement runs on every system in turn, for several rounds, because test machines are busy. Prints medians
 //! and ratios. There is no pass or fail.
 
+mod accounts;
 mod caller;
 mod commands;
 mod cost;
@@ -21,6 +22,7 @@ mod quality;
 mod scale;
 mod sched;
 mod site;
+mod users;
 
 pub(crate) use flood::{Flood, run as run_flood};
 pub(crate) use history::run as run_history;
@@ -28,8 +30,8 @@ pub(crate) use nodes::{Nodes, run as run_nodes};
 pub(crate) use optimised::measured_elsewhere;
 pub(crate) use pipelined::run as run_pipelined;
 pub(crate) use quality::{Quality, run as run_quality};
-pub(crate) use scale::{Scale, run as run_scale};
-pub(crate) use sched::{Sched, run as run_sched};
+pub(crate) use scale::{Owners, Scale, run as run_scale};
+pub(crate) use sched::{Mix, Sched, run as run_sched, run_table as run_sched_table};
 
 use std::path::PathBuf;
 

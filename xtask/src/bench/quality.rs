@@ -6,9 +6,9 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use anyhow::{Context, Result, anyhow};
+use anyhow::{Context, Result, anyhow, ensure};
 use muster_proto::durable::{ConfigFile, ConfigFiles};
-use muster_simulate::{JobRun, Progress, Report, Setting, Trace, TraceJob, simulate};
+use muster_simulate::{JobRun, Progress, Report, Runs, Setting, Trace, TraceJob, simulate};
 
 /// What to run.
 pub(crate) struct Quality {
@@ -71,9 +71,10 @@ pub(crate) fn run(asked: &Quality) -> Result<()> {
     for (name, ahead) in TEXTBOOK.into_iter().filter(|_| !asked.alone) {
         print(name, &trace, &setting, textbook(&trace, asked.cpus, ahead))?;
     }
-    let begun = std::time::Instant::now();
-    print("Muster", &trace, &setting, simulate(&setting.config, &trace, &Progress::default()))?;
-    println!("{} jobs in {:.1} s", trace.jobs.len(), begun.elapsed().as_secs_f64());
+    let (runs, took_ms) = super::sched::timed(|| simulate(&setting, &trace, &Progress::default()));
+    ensure!(runs.jobs.iter().all(Option::is_some), "some jobs never started; refused: {:?}", runs.refused);
+    print("Muster", &trace, &setting, runs.jobs)?;
+    println!("{} jobs in {:.1} s of processor time", trace.jobs.len(), took_ms / 1e3);
     Ok(())
 }
 
@@ -115,7 +116,7 @@ fn made(cpus: u32, width: Width) -> Trace {
 }
 
 fn print(name: &str, trace: &Trace, setting: &Setting, runs: Vec<Option<JobRun>>) -> Result<()> {
-    let report = Report::new(trace, std::slice::from_ref(setting), &[runs]);
+    let report = Report::new(trace, std::slice::from_ref(setting), &[Runs { jobs: runs, ..Runs::default() }]);
     let waits = report.groups.first().and_then(|group| group.waits.first()).ok_or(anyhow!("no jobs"))?;
     println!(
         "{name:<14} {:>9.0} {:>9} {:>9} {:>9} {:>9.1} {:>7.1}",
@@ -206,7 +207,8 @@ fn textbook(trace: &Trace, cpus: u32, ahead: usize) -> Vec<Option<JobRun>> {
                 plan.take(now, now + length, wanted);
                 free -= wanted;
                 running.insert((now + u64::from(job.run_s), at), now + length);
-                runs[at] = Some(JobRun { start_s: now, cpus: job.cpus, backfill: waiting > 0 });
+                runs[at] =
+                    Some(JobRun { start_s: now, run_s: job.run_s.into(), cpus: job.cpus, backfill: waiting > 0 });
                 return false;
             }
             if waiting < ahead {

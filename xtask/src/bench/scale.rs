@@ -19,9 +19,9 @@ use tokio::runtime::Runtime;
 
 use super::caller::{client_with_session_tokens, config, fill_with, job, submit, submit_job};
 use super::failover::{leader, start, wait_whole};
-use super::http;
 use super::latency::{Latencies, paced};
 use super::site::Site;
+use super::{accounts, http, users};
 
 /// The size of the benchmark.
 pub(crate) struct Scale {
@@ -31,6 +31,17 @@ pub(crate) struct Scale {
     pub(crate) stops: usize,
     /// Submits each second while latencies are measured.
     pub(crate) rate: f64,
+    pub(crate) owners: Owners,
+}
+
+/// Whose jobs fill the queue.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Owners {
+    Caller,
+    /// Many users, without accounting.
+    Users,
+    /// The same users with accounts, QOS, limits and fair share.
+    Accounts,
 }
 
 const CONTROLLERS: [&str; 3] = ["c1", "c2", "c3"];
@@ -47,16 +58,24 @@ const START_MAX: Duration = Duration::from_secs(120);
 
 /// Runs the benchmark and prints the results.
 pub(crate) fn run(scale: &Scale) -> Result<()> {
-    let site = Site::muster_with(&[("MUSTER_DEMO_MAX_JOBS", (scale.jobs + JOBS_MORE).to_string())])?;
+    if scale.owners != Owners::Caller && users::measured_with_users()? {
+        return Ok(());
+    }
+    let more = if scale.owners == Owners::Accounts { accounts::CONF } else { "" };
+    let max_jobs = (scale.jobs + JOBS_MORE).to_string();
+    let site = Site::muster_with(&[("MUSTER_DEMO_MAX_JOBS", max_jobs), ("MUSTER_DEMO_CONF", more.to_owned())])?;
     println!("machine: {}", super::disk::machine());
     println!("disk: {:.0} fsyncs/s", super::disk::fsyncs(&site)?);
     let config = config(&site)?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let client = runtime.block_on(async { client_with_session_tokens(&site, &config) })?;
+    for command in accounts::commands().into_iter().filter(|_| scale.owners == Owners::Accounts) {
+        runtime.block_on(client.call(request::Body::ChangeAccounting(command)))?;
+    }
     print_memory(&site, scale, "before")?;
     runtime.block_on(take_all_nodes(&client))?;
     let begun = Instant::now();
-    let kind = |number: usize| job(&format!("bench{}", number % KINDS), false);
+    let kind = |number: usize| waiting_job(number, scale.owners);
     runtime.block_on(fill_with(&client, scale.jobs, kind, |number| progress(number, scale.jobs)))?;
     row("jobs in the queue", format!("{}", scale.jobs));
     row("submits/s while filling", format!("{:.0}", scale.jobs as f64 / begun.elapsed().as_secs_f64()));
@@ -78,6 +97,11 @@ pub(crate) fn run(scale: &Scale) -> Result<()> {
     row("restart of all until a submit is accepted, s", format!("{:.1}", restart_all(&site, &runtime, &client)?));
     wait_whole(&site)?;
     print_memory(&site, scale, "restarted")
+}
+
+fn waiting_job(number: usize, owners: Owners) -> JobSpec {
+    let spec = job(&format!("bench{}", number % KINDS), false);
+    if owners == Owners::Caller { spec } else { accounts::of_user(spec, number as u32 % accounts::USERS) }
 }
 
 fn row(name: &str, figure: String) {

@@ -1,149 +1,191 @@
-//! `cargo xtask bench sched`: the cost of scheduling cycles on a large cluster, which exists only in memory.
+//! `cargo xtask bench sched`: the cost of scheduling cycles on large clusters, which exist only in memory.
 //!
-//! 95 % of the nodes are busy, and jobs with many different requests wait. Then a job ends, or a new one is submitted.
+//! Most nodes are busy, and many jobs wait. Then a job ends, or a new one is submitted. All times are processor time of
+//! the thread, so other work on the machine changes them little.
 
-mod cluster;
+mod workload;
 
-use std::time::Instant;
+use std::process::Command;
 
-use anyhow::{Result, ensure};
+use anyhow::{Error, Result, bail, ensure};
+use muster_model::cluster::Outcome;
 use muster_model::sched::{Limits, Standing};
-use muster_proto::durable::{Request, command::Body};
+use muster_proto::durable::{CommitPlan, command::Body};
+use muster_simulate::VirtualCluster;
+use rustix::time::{ClockId, clock_gettime};
 
-use cluster::{CORES, InMemory};
-
-/// The size of the cluster and its queue.
+/// One row of the table: a cluster and its queue.
 pub(crate) struct Sched {
-    /// Nodes of 64 cores.
     pub(crate) nodes: u32,
+    /// Kinds of hardware among them.
+    pub(crate) node_types: u32,
+    /// Percent of the nodes that are busy before the first cycle.
+    pub(crate) busy: u32,
     /// Waiting jobs.
     pub(crate) jobs: u32,
     /// Different requests among them.
     pub(crate) kinds: u32,
+    pub(crate) mix: Mix,
     /// Events that are measured.
     pub(crate) events: usize,
 }
 
+/// What is special about the waiting jobs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Mix {
+    Usual,
+    /// Every tenth one is an array.
+    Arrays,
+    /// All request 1 to 1,000 whole nodes.
+    Wide,
+    /// They belong to many accounts with limits and fair share.
+    Accounts,
+}
+
+/// The options of each row.
+const TABLE: [&str; 18] = [
+    "--nodes 100 --jobs 1000",
+    "--nodes 1000 --jobs 1000 --kinds 1",
+    "--nodes 1000 --jobs 1000",
+    "--nodes 1000 --types 30 --jobs 10000",
+    "--nodes 1000 --jobs 100000 --kinds 100000",
+    "--nodes 10000 --types 30 --jobs 10000",
+    "--nodes 10000 --types 30 --jobs 100000 --busy 70",
+    "--nodes 10000 --types 30 --jobs 100000",
+    "--nodes 10000 --types 30 --jobs 100000 --busy 99",
+    "--nodes 10000 --types 30 --jobs 100000 --arrays",
+    "--nodes 10000 --jobs 100000 --kinds 1",
+    "--nodes 10000 --jobs 10000 --wide",
+    "--nodes 10000 --types 30 --jobs 100000 --kinds 100000",
+    "--nodes 50000 --types 30 --jobs 10000",
+    "--nodes 10000 --types 30 --jobs 1000000",
+    "--nodes 10000 --types 30 --jobs 1000000 --kinds 1000000",
+    "--nodes 10000 --types 30 --jobs 1000000 --kinds 100000 --accounts",
+    "--nodes 100000 --types 30 --jobs 1000000",
+];
+
+const HEAD: &str = "| nodes, types, waiting, requests, busy % | submit, µs | first reading | holds the state | apply \
+    | after an end (longest) | after a submit | with estimates | MiB |\n|---|---|---|---|---|---|---|---|---|";
+
 /// Durations in ms.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug)]
 struct Cycle {
     /// Reading the state, during which no command is applied.
     read: f64,
-    /// Making the view and the plan.
-    plan: f64,
     apply: f64,
+    /// Reading, planning and applying.
+    all: f64,
     started: usize,
 }
 
-/// Runs the benchmark, and prints medians.
-pub(crate) fn run(size: &Sched) -> Result<()> {
-    ensure!(size.nodes >= 20 && size.kinds > 0 && size.events > 0, "at least 20 nodes, one kind and one event");
-    let mut cluster = InMemory::with(size.nodes)?;
-    let running = fill(&mut cluster, size.nodes)?;
-    let (before, begun) = (resident_bytes(), Instant::now());
-    for number in 0..size.jobs {
-        cluster.submit(request(number % size.kinds, size.nodes), limit_s(number % size.kinds))?;
+/// Prints all rows. Each has a process of its own, so that its memory can be measured.
+pub(crate) fn run_table() -> Result<()> {
+    println!("{HEAD}");
+    for options in TABLE {
+        let row = Command::new(std::env::current_exe()?).args(["bench", "sched"]).args(options.split(' ')).output()?;
+        ensure!(row.status.success(), "{options}: {}", String::from_utf8_lossy(&row.stderr));
+        println!("{}", String::from_utf8_lossy(&row.stdout).lines().last().unwrap_or_default());
     }
-    row("submit, µs", begun.elapsed().as_secs_f64() * 1e6 / f64::from(size.jobs.max(1)));
-    row("memory of a waiting job, bytes", (resident_bytes() - before) / f64::from(size.jobs.max(1)));
-    let mut standing = Standing::default();
-    let (_, read) = timed(|| {
-        while !standing.is_complete() {
-            standing.follow(standing.look(&cluster.cluster, cluster.now_ms));
-        }
-    });
-    row("reading everything, as a new leader does, ms", read);
-    let mut settling = 0.0;
-    while let Cycle { read, plan, apply, started: 1.. } = cycle(&mut cluster, &mut standing)? {
-        settling += read + plan + apply;
-    }
-    row("all cycles until nothing more starts, ms", settling);
-    let ended = running.iter().step_by(running.len().div_ceil(size.events)).map(|sluid| {
-        cluster.end(*sluid)?;
-        cycle(&mut cluster, &mut standing)
-    });
-    print("after the end of a job", &ended.collect::<Result<Vec<_>>>()?);
-    let submitted = (0..size.events).map(|_| {
-        cluster.submit(Request { min_nodes: 1, ntasks: 1, cpus_per_task: 1, ..Request::default() }, 300)?;
-        cycle(&mut cluster, &mut standing)
-    });
-    print("after a submit", &submitted.collect::<Result<Vec<_>>>()?);
     Ok(())
 }
 
-/// Four jobs on each of 19 of 20 nodes.
-fn fill(cluster: &mut InMemory, nodes: u32) -> Result<Vec<u64>> {
-    let share = CORES / 4;
-    let mut running = Vec::new();
-    for node in (0..nodes).filter(|node| node % 20 != 0) {
-        for part in 0..4 {
-            let request = Request { min_nodes: 1, ntasks: 1, cpus_per_task: share, ..Request::default() };
-            let sluid = cluster.submit(request, 3_600 + mixed(node * 4 + part) % 86_400)?;
-            cluster.start(sluid, node, part * share..(part + 1) * share)?;
-            running.push(sluid);
-        }
-    }
-    Ok(running)
-}
-
-fn cycle(cluster: &mut InMemory, standing: &mut Standing) -> Result<Cycle> {
-    cluster.now_ms += 100;
-    let limits = Limits { estimates: false, ..Limits::default() };
-    let (update, read) = timed(|| standing.look(&cluster.cluster, cluster.now_ms));
-    let (wanted, plan) = timed(|| {
-        standing.follow(update);
-        standing.plan(&limits)
+/// Prints one row, with medians in ms.
+pub(crate) fn run(size: &Sched) -> Result<()> {
+    ensure!(size.nodes >= size.node_types.max(20), "at least 20 nodes, and one of each type");
+    ensure!(size.node_types.min(size.kinds).min(size.jobs) > 0 && size.events > 0, "no number may be 0");
+    let mut site = Scheduled { cluster: size.cluster()?, standing: Standing::default() };
+    let running = size.fill(&mut site.cluster)?;
+    site.cluster.encodes_rows = true;
+    let (accepted, submits) =
+        timed(|| (0..size.jobs).try_for_each(|at| site.cluster.submit(size.waiting(at)).map(drop)));
+    accepted.map_err(Error::msg)?;
+    let first_reading = site.settle()?;
+    let ended = running.iter().step_by(running.len().div_ceil(size.events).max(1)).map(|sluid| {
+        site.cluster.end(*sluid);
+        site.cycle(false)
     });
-    let started = wanted.placements.len();
-    let (outcome, apply) = timed(|| cluster.lead(Body::CommitPlan(wanted)));
-    outcome?;
-    Ok(Cycle { read, plan, apply, started })
+    let ended = ended.collect::<Result<Vec<_>>>()?;
+    let submitted = (0..size.events as u32).map(|number| {
+        site.cluster.submit(size.small(number)).map_err(Error::msg)?;
+        site.cycle(false)
+    });
+    let submitted = submitted.collect::<Result<Vec<_>>>()?;
+    let estimated = (0..3).map(|_| site.cycle(true)).collect::<Result<Vec<_>>>()?;
+    let median = |cycles: &[Cycle], part: fn(&Cycle) -> f64| super::median(cycles.iter().map(part).collect());
+    println!(
+        "{HEAD}\n| {} | {:.0} | {first_reading:.0} | {:.2} | {:.2} | {:.1} ({:.1}) | {:.2} | {:.0} | {:.0} |",
+        size.title(),
+        submits * 1e3 / f64::from(size.jobs),
+        median(&ended, |cycle| cycle.read),
+        median(&ended, |cycle| cycle.apply),
+        median(&ended, |cycle| cycle.all),
+        ended.iter().map(|cycle| cycle.all).fold(0.0, f64::max),
+        median(&submitted, |cycle| cycle.all),
+        median(&estimated, |cycle| cycle.all),
+        resident_mib(),
+    );
+    Ok(())
 }
 
-fn timed<T>(work: impl FnOnce() -> T) -> (T, f64) {
-    let begun = Instant::now();
-    let made = work();
-    (made, begun.elapsed().as_secs_f64() * 1e3)
-}
-
-/// Most jobs are small, and few are wide.
-fn request(kind: u32, nodes: u32) -> Request {
-    let pick = |list: &[u32], salt: u32| list[mixed(kind * 7 + salt) as usize % list.len()];
-    let min_nodes = pick(&[1, 1, 1, 1, 1, 2, 4, 8, 16, 64], 1).min(nodes / 4);
-    Request {
-        min_nodes,
-        max_nodes: min_nodes,
-        ntasks: min_nodes,
-        cpus_per_task: pick(&[1, 2, 4, 8, 16, 32, 64], 2),
-        ..Request::default()
+impl Sched {
+    fn title(&self) -> String {
+        let Self { nodes, node_types, jobs, kinds, busy, mix, .. } = self;
+        let mix = if *mix == Mix::Usual { String::new() } else { format!(", {mix:?}").to_lowercase() };
+        format!("{nodes}, {node_types}, {jobs}, {kinds}, {busy}{mix}")
     }
 }
 
-fn limit_s(kind: u32) -> u32 {
-    60 * (1 + mixed(kind) % 1_440)
+/// A cluster with its scheduler.
+struct Scheduled {
+    cluster: VirtualCluster,
+    standing: Standing,
 }
 
-/// Spreads numbers evenly. The same in each run.
-fn mixed(number: u32) -> u32 {
-    let mut mixed = number.wrapping_add(0x9e37_79b9);
-    for factor in [0x85eb_ca6b, 0xc2b2_ae35] {
-        mixed = (mixed ^ (mixed >> 16)).wrapping_mul(factor);
+impl Scheduled {
+    /// Reads the state as a new leader does, and starts all jobs that can start. Returns the time of the reading.
+    fn settle(&mut self) -> Result<f64> {
+        self.cluster.run_nodes();
+        self.cluster.now_ms += 60_000;
+        self.cluster.run_timers();
+        let ((), took) = timed(|| self.standing = Standing::of(self.cluster.state()));
+        while self.cycle(false)?.started > 0 {}
+        Ok(took)
     }
-    mixed ^ (mixed >> 16)
+
+    fn cycle(&mut self, estimates: bool) -> Result<Cycle> {
+        let Self { cluster, standing } = self;
+        cluster.run_nodes();
+        cluster.now_ms += 100;
+        let (update, read) = timed(|| standing.look(cluster.state(), cluster.now_ms));
+        let (plan, planning) = timed(|| {
+            standing.follow(update);
+            standing.catch_up(cluster.state(), cluster.now_ms);
+            standing.plan(&Limits { estimates, ..Limits::default() })
+        });
+        let started = plan.placements.len();
+        let (outcome, apply) = timed(|| commit(cluster, plan));
+        outcome.map(|()| Cycle { read, apply, all: read + planning + apply, started })
+    }
 }
 
-fn resident_bytes() -> f64 {
+fn commit(cluster: &mut VirtualCluster, plan: CommitPlan) -> Result<()> {
+    match cluster.apply(vec![Body::CommitPlan(plan)]).pop() {
+        Some(Outcome::Planned { refused, .. }) if refused.is_empty() => Ok(()),
+        other => bail!("a plan was refused: {other:?}"),
+    }
+}
+
+/// The result, and the processor time in ms.
+pub(super) fn timed<T>(work: impl FnOnce() -> T) -> (T, f64) {
+    let now = || {
+        let time = clock_gettime(ClockId::ThreadCPUTime);
+        time.tv_sec as f64 * 1e3 + time.tv_nsec as f64 / 1e6
+    };
+    let begun = now();
+    (work(), now() - begun)
+}
+
+fn resident_mib() -> f64 {
     let statm = std::fs::read_to_string("/proc/self/statm").unwrap_or_default();
-    statm.split(' ').nth(1).and_then(|pages| pages.parse::<f64>().ok()).unwrap_or(0.0) * 4096.0
-}
-
-fn print(event: &str, cycles: &[Cycle]) {
-    let median = |part: fn(&Cycle) -> f64| super::median(cycles.iter().map(part).collect());
-    row(&format!("{event}, ms: reading the state"), median(|cycle| cycle.read));
-    row(&format!("{event}, ms: planning"), median(|cycle| cycle.plan));
-    row(&format!("{event}, ms: applying the plan"), median(|cycle| cycle.apply));
-}
-
-fn row(name: &str, figure: f64) {
-    println!("{name:<52} {figure:>10.2}");
+    statm.split(' ').nth(1).and_then(|pages| pages.parse::<f64>().ok()).unwrap_or(0.0) / 256.0
 }

@@ -6,7 +6,7 @@ use std::thread;
 use std::time::Duration;
 
 use muster_proto::durable::{ConfigFile, ConfigFiles};
-use muster_simulate::{Progress, Report, Setting, Trace, page, simulate_all, table};
+use muster_simulate::{Progress, Report, Runs, Setting, Trace, page, simulate_all, table};
 
 use super::{print, told};
 use crate::connect::Site;
@@ -78,7 +78,10 @@ fn answer(asked: &Asked, json: bool) -> Result<String, String> {
     let site = asked.conf.map_or_else(Site::read_all, Site::read_all_from).map_err(|error| error.to_string())?;
     let files = site.files.into_iter().map(|(path, text)| ConfigFile { path, text });
     let files = ConfigFiles { files: files.collect() };
-    let settings = asked.changes.iter().map(|changes| Setting::new(&files, changes));
+    let settings = asked
+        .changes
+        .iter()
+        .map(|changes| Setting::new(&files, changes).and_then(|mut it| it.add_accounts(&trace).map(|()| it)));
     let settings = settings.collect::<Result<Vec<_>, _>>().map_err(|error| error.to_string())?;
     let runs = simulate_with_progress(&settings, &trace);
     let report = Report::new(&trace, &settings, &runs);
@@ -101,7 +104,7 @@ fn text_of(path: &str) -> Result<String, String> {
     read.map(|()| text).map_err(|error| format!("{path}: {error}"))
 }
 
-fn simulate_with_progress(settings: &[Setting], trace: &Trace) -> Vec<Vec<Option<muster_simulate::JobRun>>> {
+fn simulate_with_progress(settings: &[Setting], trace: &Trace) -> Vec<Runs> {
     let (progress, (done, is_done)) = (Progress::default(), channel());
     let all = settings.len() * trace.jobs.len();
     thread::scope(|scope| {

@@ -1,0 +1,128 @@
+//! The nodes and jobs of the benchmark. They are the same in each run.
+
+use anyhow::{Error, Result};
+use muster_model::resources::BitSet;
+use muster_proto::durable::{
+    Allocation, ArraySpec, CommitPlan, ConfigFile, ConfigFiles, JobSpec, NodeAllocation, Placement, Request, TaskRange,
+    Timing, command::Body,
+};
+use muster_simulate::VirtualCluster;
+
+use super::{Mix, Sched, commit};
+use crate::bench::accounts;
+
+/// Users on a site without accounts.
+const USERS: u32 = 500;
+/// Running jobs on each busy node.
+const JOBS_ON_NODE: u32 = 4;
+
+impl Sched {
+    /// The cluster without jobs.
+    pub(super) fn cluster(&self) -> Result<VirtualCluster> {
+        let nodes: String = (0..self.node_types).map(|node_type| self.node_line(node_type)).collect();
+        let text = format!(
+            "ClusterName=bench\nSlurmctldHost=c1\nSelectType=select/cons_tres\nSelectTypeParameters=CR_Core_Memory\n\
+             GresTypes=gpu\nMaxJobCount=10000000\n{}{nodes}PartitionName=p Nodes=ALL Default=YES MaxTime=INFINITE\n",
+            if self.mix == Mix::Accounts { accounts::CONF } else { "" },
+        );
+        let files = ConfigFiles { files: vec![ConfigFile { path: "slurm.conf".into(), text }] };
+        let mut cluster = VirtualCluster::new(&files).map_err(Error::msg)?;
+        for command in accounts::commands().into_iter().filter(|_| self.mix == Mix::Accounts) {
+            cluster.request(Body::ChangeAccounting(command)).map_err(Error::msg)?;
+        }
+        Ok(cluster)
+    }
+
+    fn node_line(&self, node_type: u32) -> String {
+        let count = (self.nodes + node_type) / self.node_types;
+        let (cores, gib, gres) = match node_type {
+            0 => (64, 256, ""),
+            _ => (
+                pick(&[16, 24, 32, 40, 48, 64, 96, 128], node_type, 1),
+                pick(&[64, 128, 256, 512, 1024], node_type, 2),
+                pick(&["", "", "", "Gres=gpu:4", "Gres=gpu:8"], node_type, 3),
+            ),
+        };
+        // One range has at most 65,536 names.
+        let ranges = (0..count).step_by(50_000).map(|first| format!("{first}-{}", count.min(first + 50_000) - 1));
+        let ranges = ranges.collect::<Vec<_>>().join(",");
+        format!("NodeName=t{node_type}n[{ranges}] CoresPerSocket={cores} RealMemory={} {gres}\n", gib * 1_024)
+    }
+
+    /// Starts jobs on the busy nodes, and returns their sluids.
+    pub(super) fn fill(&self, cluster: &mut VirtualCluster) -> Result<Vec<u64>> {
+        let (inventory, mut running) = (cluster.state().inventory(), Vec::new());
+        for node in (0..self.nodes).filter(|node| mixed(*node) % 100 < self.busy) {
+            let cpus = inventory.node_type(node).total.cores / JOBS_ON_NODE;
+            for part in 0..JOBS_ON_NODE {
+                let number = node * JOBS_ON_NODE + part;
+                let spec = self.job(one_task(cpus, 100), 3_600 + mixed(number) % 86_400, number);
+                let sluid = cluster.submit(spec).map_err(Error::msg)?;
+                let placements = vec![placement(sluid, inventory.node(node).index, part, cpus)];
+                commit(cluster, CommitPlan { placements, ..CommitPlan::default() })?;
+                running.push(sluid);
+            }
+        }
+        Ok(running)
+    }
+
+    /// The waiting job with this number.
+    pub(super) fn waiting(&self, number: u32) -> JobSpec {
+        let kind = number % self.kinds;
+        let spec = self.job(self.request(kind), 60 * (1 + mixed(kind) % 1_440), kind);
+        let array = ArraySpec { ranges: vec![TaskRange { first: 0, last: 99, step: 1 }], ..ArraySpec::default() };
+        JobSpec { array: Some(array).filter(|_| self.mix == Mix::Arrays && number.is_multiple_of(10)), ..spec }
+    }
+
+    /// A job of one CPU and five minutes.
+    pub(super) fn small(&self, number: u32) -> JobSpec {
+        self.job(one_task(1, 500), 300, number)
+    }
+
+    fn job(&self, request: Request, limit_s: u32, number: u32) -> JobSpec {
+        let timing = Timing { time_limit_s: Some(limit_s), ..Timing::default() };
+        let users = if self.mix == Mix::Accounts { accounts::USERS } else { USERS };
+        accounts::of_user(JobSpec { request, timing, ..JobSpec::default() }, number % users)
+    }
+
+    /// As on real sites: most jobs are small, and few are huge.
+    fn request(&self, kind: u32) -> Request {
+        let on_nodes = |nodes: u32, cpus: u32| {
+            let nodes = nodes.min(self.nodes / 4);
+            Request { min_nodes: nodes, max_nodes: nodes, ntasks: nodes, ..one_task(cpus, 1_000) }
+        };
+        match mixed(!kind) % 10 {
+            _ if self.mix == Mix::Wide => on_nodes(1 + mixed(!kind) % 1_000, 64),
+            0..6 => one_task(pick(&[1, 1, 2, 4, 8, 16], kind, 1), pick(&[500, 1_000, 2_000, 4_000], kind, 2)),
+            6..9 => on_nodes(pick(&[1, 2, 4, 8, 16], kind, 1), 16),
+            _ => on_nodes(pick(&[32, 64, 128, 256, 512, 1_000], kind, 1), 16),
+        }
+    }
+}
+
+fn one_task(cpus_per_task: u32, mem_per_cpu_mib: u64) -> Request {
+    Request { min_nodes: 1, ntasks: 1, cpus_per_task, mem_per_cpu_mib: Some(mem_per_cpu_mib), ..Request::default() }
+}
+
+/// The job gets this part of the node.
+fn placement(sluid: u64, node: u32, part: u32, cpus: u32) -> Placement {
+    let mut cores = BitSet::default();
+    (part * cpus..(part + 1) * cpus).for_each(|core| cores.insert(core));
+    let (cores, mem_mib) = (cores.to_bytes().into(), u64::from(cpus) * 100);
+    let nodes = vec![NodeAllocation { node, cores, cpus, mem_mib, tasks: 1, ..NodeAllocation::default() }];
+    let allocation = Some(Allocation { partition: "p".into(), nodes, ..Allocation::default() });
+    Placement { sluid, allocation, ..Placement::default() }
+}
+
+fn pick<T: Copy>(list: &[T], number: u32, salt: u32) -> T {
+    list[mixed(number.wrapping_mul(7).wrapping_add(salt)) as usize % list.len()]
+}
+
+/// Spreads numbers evenly.
+fn mixed(number: u32) -> u32 {
+    let mut mixed = number.wrapping_add(0x9e37_79b9);
+    for factor in [0x85eb_ca6b, 0xc2b2_ae35] {
+        mixed = (mixed ^ (mixed >> 16)).wrapping_mul(factor);
+    }
+    mixed ^ (mixed >> 16)
+}
