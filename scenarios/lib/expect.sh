@@ -2,26 +2,39 @@
 # shellcheck shell=bash
 
 # Waits are so many times as long as a scenario says, because several scenarios share the machine.
-WAIT_FACTOR=3
+WAIT_FACTOR=${WAIT_FACTOR:-3}
 
-# fail WANTED GOT
-fail() {
-  echo "line ${BASH_LINENO[-2]}: expected $1, got $2" | one_line
+# wrong TEXT
+wrong() {
+  echo "line ${BASH_LINENO[-2]}: $*" | one_line
   exit 1
+}
+
+# fail WANTED GOT [WHAT]
+fail() { wrong "${3:+$3: }expected $1, got $2"; }
+
+# need PROGRAM...: without them the scenario is not tried.
+need() {
+  hash "$@" 2>/dev/null && return 0
+  echo "it needs $*"
+  exit 77
 }
 
 one_line() { awk '{ printf "%s%s", (NR > 1 ? " / " : ""), $0 } END { print "" }'; }
 
 # expect WANTED GOT [WHAT]
-expect() { [ "$2" = "$1" ] || fail "$3'$1'" "'$2'"; }
+expect() { [ "$2" = "$1" ] || fail "'$1'" "'$2'" "$3"; }
 
 # expect_part PART GOT [WHAT]
-expect_part() { [[ $2 == *"$1"* ]] || fail "$3'...$1...'" "'$2'"; }
+expect_part() { [[ $2 == *"$1"* ]] || fail "'...$1...'" "'$2'" "$3"; }
+
+# expect_match REGEX GOT [WHAT]: the whole text.
+expect_match() { [[ $2 =~ ^($1)$ ]] || fail "/$1/" "'$2'" "$3"; }
 
 # expect_near WANTED GOT TOLERANCE [WHAT]
 expect_near() {
   awk -v wanted="$1" -v got="$2" -v most="$3" \
-    'BEGIN { exit !(got != "" && wanted - got <= most && got - wanted <= most) }' || fail "$4$1 (+-$3)" "$2"
+    'BEGIN { exit !(got != "" && wanted - got <= most && got - wanted <= most) }' || fail "$1 (+-$3)" "$2" "$4"
 }
 
 # await SECONDS PATTERN COMMAND...: repeats the command until its output matches the shell pattern.
@@ -36,6 +49,19 @@ await() {
     sleep 0.2
   done
 }
+
+# eventually SECONDS COMMAND...: repeats the command until it succeeds. Returns 1 if it never does.
+eventually() {
+  local limit=$((SECONDS + $1 * WAIT_FACTOR))
+  shift
+  until "$@" >/dev/null 2>&1; do
+    [ $SECONDS -lt $limit ] || return 1
+    sleep 0.2
+  done
+}
+
+# has_lines FILE COUNT: at least so many.
+has_lines() { [ "$(wc -l <"$1")" -ge "$2" ]; }
 
 # run COMMAND...: one step of a scenario. Sets RC, OUT and ERR.
 run() {

@@ -23,7 +23,10 @@ start_site() {
   start_munged || exit 1
   for name in "${CONTROLLERS[@]}"; do start_controller "$name"; done
   muster init >"$DIR/log/init.out" 2>&1 || fail "a cluster" "$(cat "$DIR"/log/{init,c1}.out)"
-  for name in $(sinfo -ahN -o %N | sort -u); do start_node "$name"; done
+  for name in $(sinfo -ahN -o %N | sort -u); do
+    mkdir -m 1777 "$DIR/tmp/$name"
+    start_node "$name"
+  done
   until_true 60 "the nodes" are_all_idle || exit 1
   until_true 60 "the controllers" do_all_vote || exit 1
 }
@@ -33,8 +36,13 @@ make_directory() {
   local built=${MUSTER_BIN_DIR:-${CARGO_TARGET_DIR:-$SCENARIOS/../target}/debug} name
   DIR=/run/scenario BIN=/run/scenario/bin
   mount -t tmpfs -o mode=755 scenario /run || exit 1
-  mkdir -p "$DIR"/{bin,etc,log,run,spool,state}
-  mkdir -m 1777 "$DIR/work"
+  # Scenarios and their jobs work in WORK. The programs of the site write into RECORDS.
+  WORK=$DIR/work RECORDS=$DIR/records
+  mkdir -p "$DIR"/{bin,dev,etc,log,run,spool,state,tmp}
+  mkdir -m 1777 "$WORK" "$RECORDS"
+  # The GPUs have the numbers of /dev/full and /dev/random, so that they can be opened.
+  mknod -m 666 "$DIR/dev/gpu0" c 1 7
+  mknod -m 666 "$DIR/dev/gpu1" c 1 8
   for name in muster muster-controller muster-noded; do
     [ -x "$built/$name" ] || fail "$built/$name" "no such program: run cargo build --workspace --bins"
     touch "$BIN/$name"
@@ -62,6 +70,7 @@ add_users() {
 write_site() {
   local line
   cp -r "$SCENARIOS"/sites/. "$DIR/etc"
+  if [ -e "$DIR/etc/$1.gres.conf" ]; then mv "$DIR/etc/$1.gres.conf" "$DIR/etc/gres.conf"; fi
   cat >"$SLURM_CONF" <<CONF
 SlurmctldHost=c1(127.0.0.1)
 SlurmctldHost=c2(127.0.0.2)
@@ -86,7 +95,12 @@ find_leader() {
   LEADER=$(leader)
   [ -n "$LEADER" ]
 }
-is_gone() { ! alive "$DIR/run/$1.pid"; }
+# A killed process stays a zombie until the scenario's shell reaps it. Its files are closed when one thread is left.
+is_gone() {
+  local status
+  status=$(cat "/proc/$(cat "$DIR/run/$1.pid")/status") || return 0
+  [[ $status == *zombie* && $status == *$'Threads:\t1\n'* ]]
+}
 
 # Kills the leader with SIGKILL, and starts it again. The next command meets the election.
 kill_leader() {

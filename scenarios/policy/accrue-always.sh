@@ -9,5 +9,5 @@ add_user alice pa
 submit alice -b now+1hour
 await 20 '20*' shown job $JOB AccrueTime
 seconds_of() { date -d "$(shown job $JOB $1)" +%s; }
-expect_near "$(seconds_of SubmitTime)" "$(seconds_of AccrueTime)" 3 "AccrueTime "
+expect_near "$(seconds_of SubmitTime)" "$(seconds_of AccrueTime)" 3 "AccrueTime"
 await 10 '[1-9]*' priority $JOB

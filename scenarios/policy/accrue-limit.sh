@@ -12,6 +12,6 @@ submit alice
 A=$JOB
 submit alice
 await 15 '20*' shown job $A AccrueTime
-expect Unknown "$(shown job $JOB AccrueTime)" "AccrueTime of the second job "
+expect Unknown "$(shown job $JOB AccrueTime)" "AccrueTime of the second job"
 scancel $A
 await 75 '20*' shown job $JOB AccrueTime

@@ -12,11 +12,11 @@ A=$JOB
 submit alice -d afterany:$A
 D=$JOB
 submit alice -b now+1hour
-expect Unknown "$(shown job $JOB AccrueTime)" "AccrueTime of a job with a later begin "
-expect Unknown "$(shown job $D AccrueTime)" "AccrueTime of a dependent job "
+expect Unknown "$(shown job $JOB AccrueTime)" "AccrueTime of a job with a later begin"
+expect Unknown "$(shown job $D AccrueTime)" "AccrueTime of a dependent job"
 sleep 4
 submit alice
 B=$JOB
 accrue_time() { date -d "$(shown job $1 AccrueTime)" +%s; }
 await 75 '[1-9]*' priority $B %A
-expect_near "$(($(accrue_time $B) - $(accrue_time $A)))" "$(($(priority $A %A) - $(priority $B %A)))" 1 "difference of two jobs' ages (86400 a day: 1 a second) "
+expect_near "$(($(accrue_time $B) - $(accrue_time $A)))" "$(($(priority $A %A) - $(priority $B %A)))" 1 "difference of two jobs' ages (86400 a day: 1 a second)"

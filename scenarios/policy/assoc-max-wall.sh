@@ -13,7 +13,7 @@ A=$JOB
 await_reason $A AssocMaxWallDurationPerJobLimit
 submit alice -p pp
 await_state $JOB RUNNING
-expect 00:05:00 "$(shown job $JOB TimeLimit)" "time limit "
+expect 00:05:00 "$(shown job $JOB TimeLimit)" "time limit"
 run as alice scontrol update job $A timelimit=4
 expect 0 $RC "lowering the limit: exit code "
 await_state $A RUNNING 30

@@ -6,12 +6,12 @@ start_site qos
 
 OUT=$(echo n | timeout 20 sacctmgr add account pa 2>&1)
 RC=$?
-expect 0 $RC "exit code "
+expect 0 $RC "exit code"
 expect_part "Would you like to commit changes? (You have 30 seconds to decide)
 (N/y): 
  Changes Discarded" "$OUT"
 expect '' "$(sacctmgr -nP list account pa)"
 OUT=$(echo y | timeout 20 sacctmgr add account pa 2>&1)
 RC=$?
-expect 0 $RC "exit code "
+expect 0 $RC "exit code"
 expect 'pa' "$(sacctmgr -nP list account pa format=account)"

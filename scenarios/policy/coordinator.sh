@@ -32,6 +32,6 @@ expect 1 $RC "plain user's modify: exit code "
 expect_part "Your user doesn't have privilege to perform this action" "$ERR"
 expect 'pb|bob|3' "$(sacctmgr -nP list assoc user=bob format=account,user,maxjobs)"
 run sacctmgr -i delete coordinator account=pa names=alice
-expect 0 $RC "exit code "
+expect 0 $RC "exit code"
 run as alice sacctmgr -i modify user bob where account=pb set maxjobs=4
 expect 1 $RC "former coordinator's modify: exit code "

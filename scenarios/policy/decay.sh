@@ -16,4 +16,4 @@ while
   V=$(share pa alice rawusage)
   [ "$V" = "$U" ] && [ $((n -= 1)) -gt 0 ]
 do sleep 0.2; done
-expect_near 0.7071 "$(awk -v u=$U -v v=$V 'BEGIN {print v/u}')" 0.006 "part of the usage left "
+expect_near 0.7071 "$(awk -v u=$U -v v=$V 'BEGIN {print v/u}')" 0.006 "part of the usage left"

@@ -9,16 +9,16 @@ add_qos pq2
 add_account pa
 add_user alice pa
 submit alice --hold
-expect normal "$(shown job $JOB QOS)" "QOS without a default "
+expect normal "$(shown job $JOB QOS)" "QOS without a default"
 manage modify user alice set qos=normal,pq1
 manage modify user alice set defaultqos=pq1
 expect 'alice|normal,pq1|pq1' "$(sacctmgr -nP list assoc user=alice format=user,qos,defaultqos)"
 submit alice --hold
-expect pq1 "$(shown job $JOB QOS)" "default QOS "
+expect pq1 "$(shown job $JOB QOS)" "default QOS"
 run sacctmgr -i modify user alice set defaultqos=pq2 # refused in words; the exit code is 0 all the same
 expect_part "These associations don't have access to their default qos.
  Please give them access before they the default can be set to this." "$OUT$ERR"
 expect 'alice|normal,pq1|pq1' "$(sacctmgr -nP list assoc user=alice format=user,qos,defaultqos)"
 manage modify user alice set defaultqos=-1
 submit alice --hold
-expect normal "$(shown job $JOB QOS)" "QOS after defaultqos=-1 "
+expect normal "$(shown job $JOB QOS)" "QOS after defaultqos=-1"

@@ -10,7 +10,7 @@ add_user alice pa
 add_user bob pb fairshare=3 maxjobs=4
 D=$(mktemp -d)
 run sacctmgr dump "$(conf ClusterName)" file="$D/c.cfg"
-expect 0 $RC "exit code "
+expect 0 $RC "exit code"
 expect "Account - 'pa':Description='y':Organization='yo':Fairshare=7:GrpTRES=cpu=9
 Parent - 'pa'
 User - 'alice':DefaultAccount='pa':Fairshare=1

@@ -34,8 +34,8 @@ expect_level pa bob 0.333333 pa
 expect_level pb carol 1 pb
 N=$(sacctmgr -nP list assoc format=user | grep -c .)
 rank() { awk -v f="$(share $1 $2 fairshare)" -v n=$N 'BEGIN {printf "%.3f", f * n}'; }
-expect_near "$(awk -v c=$(rank pb carol) 'BEGIN {print c + 2}')" "$(rank pa bob)" 0.001 "rank of bob (two before carol; FairShare x $N users) "
-expect_near "$(awk -v c=$(rank pb carol) 'BEGIN {print c + 1}')" "$(rank pa alice)" 0.001 "rank of alice "
+expect_near "$(awk -v c=$(rank pb carol) 'BEGIN {print c + 2}')" "$(rank pa bob)" 0.001 "rank of bob (two before carol; FairShare x $N users)"
+expect_near "$(awk -v c=$(rank pb carol) 'BEGIN {print c + 1}')" "$(rank pa alice)" 0.001 "rank of alice"
 manage modify account pt set grpjobs=0
 submit bob
-expect_near "$(awk -v f=$(share pa bob fairshare) 'BEGIN {print f * 100000}')" "$(priority $JOB %F)" 1 "fair-share part of a new job's priority "
+expect_near "$(awk -v f=$(share pa bob fairshare) 'BEGIN {print f * 100000}')" "$(priority $JOB %F)" 1 "fair-share part of a new job's priority"

@@ -9,7 +9,7 @@ add_user alice pa
 submit alice --hold
 expect "0 JobHeldUser" "$(queued $JOB '%Q %r')"
 run as alice scontrol release $JOB
-expect 0 $RC "exit code "
+expect 0 $RC "exit code"
 await_reason $JOB AssocGrpJobsLimit
 [ "$(queued $JOB %Q)" -gt 0 ] || fail "a priority after release" 0
 run as alice scontrol hold $JOB
@@ -24,4 +24,4 @@ expect_part "Access/permission denied for job $JOB" "$OUT$ERR"
 run scontrol uhold $JOB
 expect "0 JobHeldUser" "$(queued $JOB '%Q %r')"
 run as alice scontrol release $JOB
-expect 0 $RC "exit code "
+expect 0 $RC "exit code"

@@ -16,7 +16,7 @@ manage add user carol account=pa
 sed -i "s/Fairshare=3\$/Fairshare=13:MaxJobs=2/" "$D/c.cfg"
 echo "User - 'bob':DefaultAccount='pa':Fairshare=2" >>"$D/c.cfg"
 run sacctmgr -i load "$D/c.cfg"
-expect 0 $RC "exit code "
+expect 0 $RC "exit code"
 expect_part " Changed fairshare             for User    alice             3 -> 13" "$OUT"
 expect 'pa||7|
 pa|alice|13|2

@@ -19,7 +19,7 @@ block() {
 }
 block
 sleep 5
-expect PENDING "$(queued $JOB)" "long job beside a reserving one "
+expect PENDING "$(queued $JOB)" "long job beside a reserving one"
 submit bob -p pp -N1 -t 5
 await_state $JOB RUNNING 20
 scancel -u alice

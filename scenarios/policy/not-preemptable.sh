@@ -17,7 +17,7 @@ await_state $A RUNNING
 submit bob -p pp -n8
 await_reason $JOB Resources
 sleep 3
-expect RUNNING "$(queued $A)" "job of a QOS not in the list "
+expect RUNNING "$(queued $A)" "job of a QOS not in the list"
 cancel_all
 submit alice -p pp -q qh -n8
 A=$JOB
@@ -25,11 +25,11 @@ await_state $A RUNNING
 submit bob -p pp -n8
 await_reason $JOB Resources
 sleep 3
-expect RUNNING "$(queued $A)" "job of the same QOS "
+expect RUNNING "$(queued $A)" "job of the same QOS"
 cancel_all
 submit alice -p pp -q ql -n8
 A=$JOB
 await_state $A RUNNING
 submit bob -p p2 -n8 -N1
 await_state $JOB RUNNING
-expect "RUNNING n2" "$(queued $A) $(queued $JOB %N)" "with a free node "
+expect "RUNNING n2" "$(queued $A) $(queued $JOB %N)" "with a free node"

@@ -28,12 +28,12 @@ left() {
 start_victims 1 2 1 4
 submit bob -p ph -N1 -n1
 await_state $JOB RUNNING 30
-expect "2 1 4" "$(left)" "1 CPU needed; left of 1 2 1 4: "
+expect "2 1 4" "$(left)" "1 CPU needed; left of 1 2 1 4"
 cancel_all
 start_victims 1 1 2 4
 submit bob -p ph -N1 -n3
 await_state $JOB RUNNING 30
-expect "1 4" "$(left)" "3 CPUs needed; left of 1 1 2 4: "
+expect "1 4" "$(left)" "3 CPUs needed; left of 1 1 2 4"
 cancel_all
 submit alice -p pp -n4
 A=$JOB
@@ -45,4 +45,4 @@ await_state $B RUNNING
 submit bob -p ph -n3
 await_state $JOB RUNNING 30
 await_state $B PREEMPTED
-expect RUNNING "$(queued $A)" "older job of the higher tier "
+expect RUNNING "$(queued $A)" "older job of the higher tier"

@@ -30,9 +30,9 @@ cancel_all
 compete OFF
 await_reason $JOB Resources
 sleep 3
-expect RUNNING "$(queued $V)" "victim with PreemptMode=OFF "
+expect RUNNING "$(queued $V)" "victim with PreemptMode=OFF"
 cancel_all
 compete CANCEL pe
 await_reason $JOB Resources
 sleep 3
-expect RUNNING "$(queued $V)" "job of an equal tier "
+expect RUNNING "$(queued $V)" "job of an equal tier"

@@ -16,7 +16,7 @@ await_reason $JOB QOSMaxCpuPerJobLimit
 scancel $JOB
 submit alice -p pp
 await_state $JOB RUNNING
-expect pq "$(shown job $JOB QOS)" "the job's own QOS "
+expect pq "$(shown job $JOB QOS)" "the job's own QOS"
 submit alice -p pp
 await_reason $JOB QOSMaxJobsPerUserLimit
 cancel_all

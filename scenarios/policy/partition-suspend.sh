@@ -19,7 +19,7 @@ await_state $V SUSPENDED
 expect "S n1" "$(queued $V '%t %N')"
 T=$(queued $V %M)
 sleep 3
-expect "$T" "$(queued $V %M)" "run time while suspended "
+expect "$T" "$(queued $V %M)" "run time while suspended"
 submit alice -p pl -n1
 await_reason $JOB '*'
 scancel -u bob

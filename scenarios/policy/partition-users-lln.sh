@@ -27,8 +27,8 @@ B=$(
   queued $JOB %N
 )
 [ "$A" != "$B" ] || fail "another node than alice's" "$B"
-expect "$A $B" "$(start_job alice -p p1) $(start_job bob -p p1)" "next jobs "
+expect "$A $B" "$(start_job alice -p p1) $(start_job bob -p p1)" "next jobs"
 cancel_all
-expect "n1 n2 n3" "$(echo $(for i in 1 2 3; do start_job alice -p p2; done | sort))" "LLN=YES "
+expect "n1 n2 n3" "$(echo $(for i in 1 2 3; do start_job alice -p p2; done | sort))" "LLN=YES"
 cancel_all
-expect "n1 n1 n1" "$(echo $(for i in 1 2 3; do start_job alice -p p3; done))" "LLN=NO "
+expect "n1 n1 n1" "$(echo $(for i in 1 2 3; do start_job alice -p p3; done))" "LLN=NO"

@@ -29,10 +29,10 @@ left() {
 start_victims 1 2 1 4
 submit bob -p pp -N1 -n1
 await_state $JOB RUNNING 30
-expect "2 1 4" "$(left)" "1 CPU needed; left of 1 2 1 4: "
+expect "2 1 4" "$(left)" "1 CPU needed; left of 1 2 1 4"
 cancel_all
 start_victims 1 1 2 4
 submit bob -p pp -N1 -n3
 await_state $JOB RUNNING 30
-expect "1 4" "$(left)" "3 CPUs needed; left of 1 1 2 4: "
+expect "1 4" "$(left)" "3 CPUs needed; left of 1 1 2 4"
 cancel_all

@@ -22,7 +22,7 @@ await_state $B RUNNING
 submit bob -p pp -n3
 await_state $JOB RUNNING 30
 await_state $B PREEMPTED
-expect RUNNING "$(queued $A)" "job of the better QOS "
+expect RUNNING "$(queued $A)" "job of the better QOS"
 cancel_all
 submit alice -p p2 -q l1 -N2 -n8 --ntasks-per-node=4
 A=$JOB
@@ -34,4 +34,4 @@ await_state $B RUNNING
 submit bob -p pp -n3
 await_state $JOB RUNNING 30
 await_state $B PREEMPTED
-expect RUNNING "$(queued $A)" "older job of two nodes "
+expect RUNNING "$(queued $A)" "older job of two nodes"

@@ -17,7 +17,7 @@ await_state $V RUNNING
 submit bob -p pp -n8
 await_state $JOB RUNNING 30
 await_reason $V BeginTime
-expect 1 "$(shown job $V Restarts)" "Restarts "
+expect 1 "$(shown job $V Restarts)" "Restarts"
 await 10 "PREEMPTED / PENDING" sh -c "sacct -nXPD -j $V -o state | paste -sd/ | sed 's,/, / ,g'"
 cancel_all
 submit alice -p pp -n8 --no-requeue

@@ -15,7 +15,7 @@ expect 'pq1|77|DenyOnLimit,NoDecay|00:00:30|pq2|2.500000|2.000000|cancel|01:30:0
 manage modify qos pq1 set maxtresperuser=cpu=-1 maxwall=-1 priority=-1 preempt= flags=-1
 expect 'pq1|0||||gres/gpu=1' "$(sacctmgr -nP list qos pq1 format=name,priority,flags,preempt,maxwall,maxtrespu)"
 run sacctmgr -i modify qos pq1 set flags=bogus
-expect 1 $RC "exit code "
+expect 1 $RC "exit code"
 expect_part "Unknown QOS flag used in:
   'bogus'" "$OUT$ERR"
 run sacctmgr -i add qos pq1

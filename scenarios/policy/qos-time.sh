@@ -25,7 +25,7 @@ check grptresrunmins cpu=11 QOSGrpCPURunMinutesLimit cpu=-1
 manage modify qos pq set maxwall=7
 submit alice -p pp
 await_state $JOB RUNNING
-expect 00:07:00 "$(shown job $JOB TimeLimit)" "time limit "
+expect 00:07:00 "$(shown job $JOB TimeLimit)" "time limit"
 cancel $JOB
 manage modify qos pq set maxwall=-1 grpwall=7
 submit alice -t 8

@@ -22,4 +22,4 @@ submit alice --reservation=r3 -n3
 await_state $JOB RUNNING
 submit alice --reservation=r3 -n1
 sleep 3
-expect "PENDING PENDING" "$(queued $B) $(queued $JOB)" "jobs over each side's cores "
+expect "PENDING PENDING" "$(queued $B) $(queued $JOB)" "jobs over each side's cores"

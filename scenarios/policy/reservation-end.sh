@@ -23,4 +23,4 @@ D=$JOB
 await_state $A TIMEOUT 75
 await 20 "RESV_DEL_HOLD Reservation r1 was deleted" queued $B "%T %r"
 await_state $D RUNNING
-expect "(null)" "$(queued $D %v)" "reservation of the job that was let go "
+expect "(null)" "$(queued $D %v)" "reservation of the job that was let go"

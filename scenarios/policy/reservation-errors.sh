@@ -29,7 +29,7 @@ expect_error "Error creating the reservation: Invalid partition name specified" 
 expect_error "Error creating the reservation: Invalid time specified" r2 starttime=now-2hours duration=10 users=alice nodes=n3
 expect_error "Error parsing flags bogus.  No reservation created." r2 starttime=now duration=10 users=alice nodes=n3 flags=bogus
 run scontrol delete reservation=nosuch
-expect 1 $RC "exit code "
+expect 1 $RC "exit code"
 expect_part "Requested reservation is invalid" "$OUT$ERR"
 run as alice scontrol create reservation=r2 starttime=now duration=10 users=alice nodes=n3
 expect 1 $RC "a plain user's create: exit code "

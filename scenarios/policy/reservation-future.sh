@@ -21,4 +21,4 @@ await_reason $A Reservation
 run scontrol update reservation=r1 starttime=now+1hour
 expect "0:Reservation updated." "$RC:$OUT"
 await_state $B RUNNING 30
-expect PENDING "$(queued $A)" "job of the reservation "
+expect PENDING "$(queued $A)" "job of the reservation"

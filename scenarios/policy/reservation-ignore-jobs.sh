@@ -12,7 +12,7 @@ submit bob -w n1 -t 10
 A=$JOB
 await_state $A RUNNING
 run scontrol create reservation=r1 starttime=now duration=10 users=alice nodes=n1
-expect 1 $RC "exit code "
+expect 1 $RC "exit code"
 expect_part "Error creating the reservation: Requested nodes are busy" "$OUT$ERR"
 add_reservation r2 starttime=now+11minutes duration=10 users=alice nodes=n1
 add_reservation r3 starttime=now duration=10 users=alice nodes=n1 flags=ignore_jobs

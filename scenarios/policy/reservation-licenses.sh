@@ -18,5 +18,5 @@ await_state $JOB RUNNING
 submit alice --reservation=r1 -L matlab:3
 await_state $JOB RUNNING
 run scontrol create reservation=r2 starttime=now duration=10 users=alice licenses=matlab:9 flags=any_nodes
-expect 1 $RC "exit code "
+expect 1 $RC "exit code"
 expect_part "Error creating the reservation: Invalid license specification" "$OUT$ERR"

@@ -28,8 +28,8 @@ await 10 maint sinfo -h -p main -n n3 -o %t
 update users= accounts=pa
 expect "(null) pa" "$(shown reservation r1 Users) $(shown reservation r1 Accounts)"
 run scontrol update reservation=r1 starttime=now+1hour
-expect 1 $RC "exit code "
+expect 1 $RC "exit code"
 expect_part "Error updating the reservation: Reservation already started" "$OUT$ERR"
 run scontrol update reservation=nosuch duration=20
-expect 1 $RC "exit code "
+expect 1 $RC "exit code"
 expect_part "Error updating the reservation: Requested reservation is invalid" "$OUT$ERR"

@@ -22,9 +22,9 @@ expect_refusal alice "Requested reservation is invalid" --reservation=nosuch
 expect_refusal alice "Requested node configuration is not available" --reservation=r1 -w n3
 expect_refusal alice "Requested node configuration is not available" --reservation=r1 -N2
 run scontrol delete reservation=r1
-expect 1 $RC "exit code "
+expect 1 $RC "exit code"
 expect_part "Requested reservation is in use" "$OUT$ERR"
 cancel $A
 run scontrol delete reservation=r1
-expect 0 $RC "exit code "
+expect 0 $RC "exit code"
 await_state $B RUNNING 30

@@ -16,7 +16,7 @@ await_state $J FAILED
 await 20 "$J|jn|alice|pa|pq|main|FAILED|3:0|first one|wk1" sacct -nXP -j $J -o jobid,jobname,user,account,qos,partition,state,exitcode,comment,wckey
 expect "billing=2,cpu=2,gres/gpu=1,mem=150M,node=1|2|1|150M|00:05:00" "$(sacct -nXP -j $J -o alloctres,ncpus,nnodes,reqmem,timelimit)"
 T=$(sacct -nXP -j $J -o elapsedraw)
-expect $((2 * T)) "$(sacct -nXP -j $J -o cputimeraw)" "CPUTimeRAW (2 x $T) "
+expect $((2 * T)) "$(sacct -nXP -j $J -o cputimeraw)" "CPUTimeRAW (2 x $T)"
 expect "$J|FAILED
 $J.batch|FAILED" "$(sacct -nP -j $J -o jobid,state)"
 expect "$J|alice" "$(as bob sacct -nXP -j $J -o jobid,user)"

@@ -11,9 +11,9 @@ scontrol update job $JOB priority=777
 expect 777 "$(queued $JOB %Q)"
 await 10 "777 0 0 0" priority $JOB "%Y %J %P %N"
 scontrol update job $JOB nice=10
-expect 777 "$(queued $JOB %Q)" "nice on a fixed priority: "
+expect 777 "$(queued $JOB %Q)" "nice on a fixed priority"
 run as alice scontrol update job $JOB priority=999999
-expect 1 $RC "exit code "
+expect 1 $RC "exit code"
 expect_part "Access/permission denied for job $JOB" "$OUT$ERR"
 expect 777 "$(queued $JOB %Q)"
 run scontrol update job $JOB priority=0

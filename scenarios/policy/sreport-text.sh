@@ -22,5 +22,5 @@ $L
 expect_part "Top 10 Users 2001-01-01T00:00:00 - 2001-01-01T23:59:59 (86400 secs)" "$(sreport user top start=2001-01-01 end=2001-01-02)"
 expect "" "$(sreport -nP user top start=2001-01-01 end=2001-01-02)"
 run sreport cluster bogus
-expect 1 $RC "exit code "
+expect 1 $RC "exit code"
 expect_part "Not valid report bogus" "$OUT$ERR"

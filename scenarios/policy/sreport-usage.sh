@@ -14,9 +14,9 @@ report() { sreport -t seconds -nP "$@" "${hour[@]}"; }
 await 70 '*alice*bob*' report cluster AccountUtilizationByUser
 end_step
 
-expect 0 "$(report cluster utilization | awk -F'|' '{ print $2 + $3 + $4 + $5 + $6 - $7 }')" "time not reported: "
+expect 0 "$(report cluster utilization | awk -F'|' '{ print $2 + $3 + $4 + $5 + $6 - $7 }')" "time not reported"
 used() { report cluster AccountUtilizationByUser | awk -F'|' -v key="$1" '$2 "/" $3 == key { print $5 }'; }
-expect $(($(used pa/alice) + $(used pa/bob))) "$(used root/)" "usage of root "
+expect $(($(used pa/alice) + $(used pa/bob))) "$(used root/)" "usage of root"
 recorded=$(sacct -a -X -D -T -nP -S 11:00 -E 12:00 -o cputimeraw | awk '{ sum += $1 } END { print sum }')
-expect_near "$recorded" "$(used root/)" 5 "the CPU seconds of sacct: "
-expect "alice|pa|$(used pa/alice)" "$(report user top | head -1 | cut -d'|' -f2,4,5)" "top user "
+expect_near "$recorded" "$(used root/)" 5 "the CPU seconds of sacct"
+expect "alice|pa|$(used pa/alice)" "$(report user top | head -1 | cut -d'|' -f2,4,5)" "top user"

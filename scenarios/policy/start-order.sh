@@ -24,4 +24,4 @@ enqueue
 await_reason ${L[0]} '*'
 scancel $F
 for j in ${L[*]}; do await_state $j COMPLETED 40; done
-expect "${L[2]} ${L[1]} ${L[0]} ${L[3]}" "$(for j in ${L[*]}; do echo "$(shown job $j StartTime) $j"; done | sort -s -k1,1 | awk '{printf "%s%s", s, $2; s=" "}')" "order of start "
+expect "${L[2]} ${L[1]} ${L[0]} ${L[3]}" "$(for j in ${L[*]}; do echo "$(shown job $j StartTime) $j"; done | sort -s -k1,1 | awk '{printf "%s%s", s, $2; s=" "}')" "order of start"

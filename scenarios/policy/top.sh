@@ -16,9 +16,9 @@ O=$JOB
 submit alice
 C=$JOB
 run as alice scontrol top $C
-expect 0 $RC "exit code "
-expect "$C" "$(squeue -h -u alice -S -p -o %i | head -1)" "first job "
+expect 0 $RC "exit code"
+expect "$C" "$(squeue -h -u alice -S -p -o %i | head -1)" "first job"
 [ "$(queued $C %Q)" -gt "$(queued $A %Q)" ] || fail "priority of the top job over $(queued $A %Q)" "$(queued $C %Q)"
 run as alice scontrol top $O
 expect 1 $RC "another user's job: exit code "
-expect 0 "$(shown job $O Nice)" "bob's nice value "
+expect 0 "$(shown job $O Nice)" "bob's nice value"

@@ -16,11 +16,11 @@ submit alice -n2 -q pf --wrap 'sleep 3'
 await_state $JOB COMPLETED
 S=$(sacct -nXP -j $JOB -o elapsedraw)
 await 5 '[1-9]*' usage alice
-expect_near $((2000 * S)) "$(usage alice)" 2001 "usage of 2 cpus for $S s at factor 1000: "
+expect_near $((2000 * S)) "$(usage alice)" 2001 "usage of 2 cpus for $S s at factor 1000"
 submit alice -n2 -q pz --wrap 'sleep 2'
 await_state $JOB COMPLETED
 sleep 1
-expect_near $((2000 * S)) "$(usage alice)" 2001 "usage after a job at factor 0: "
-expect_near "$(usage alice)" "$(sshare -nP -A pa -o rawusage | head -1)" 5 "usage of the parent account: "
+expect_near $((2000 * S)) "$(usage alice)" 2001 "usage after a job at factor 0"
+expect_near "$(usage alice)" "$(sshare -nP -A pa -o rawusage | head -1)" 5 "usage of the parent account"
 manage modify user alice where account=pb set rawusage=0
-expect 0 "$(usage alice)" "after RawUsage=0 "
+expect 0 "$(usage alice)" "after RawUsage=0"

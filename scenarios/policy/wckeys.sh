@@ -21,5 +21,5 @@ submit alice --hold --wckey=k1
 expect k1 "$(queued $JOB %w)"
 await 15 "k1" sacct -nXP -j $JOB -o wckey
 run sacctmgr -i delete user alice wckeys=k1
-expect 0 $RC "exit code "
+expect 0 $RC "exit code"
 expect "k2|$C|alice" "$(keys)"

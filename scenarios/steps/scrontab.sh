@@ -1,0 +1,21 @@
+#!/bin/bash
+# scrontab installs a crontab from a file or `-`, lists it with -l, removes it with -r; each entry is a job that waits
+# for its time.
+# scrontab(1). From the manual alone: Debian's Slurm has no scrontab, so this was not seen on real Slurm.
+# Not built yet.
+. "$(dirname "$0")/../lib/scenario.sh"
+start_site steps
+
+need scrontab
+printf '%s\n' '#SCRON -J nightly -t 5' '0 3 * * * /bin/true' >tab
+as alice scrontab tab 2>err
+expect 0 $? "install"
+expect "$(cat tab)" "$(as alice scrontab -l | grep -v '^# ')" "-l"
+eventually 5 eval '[ -n "$(squeue -h -u alice -n nightly -o %i)" ]' || fail "a job named nightly" none
+d=$(squeue -h -u alice -n nightly -o %S)
+expect "03:00:00" "${d#*T}" "its start"
+expect "PD" "$(squeue -h -u alice -n nightly -o %t)"
+echo '99 * * * * /bin/true' | as alice scrontab - 2>err
+expect_match "[1-9][0-9]*" $? "a bad minute"
+as alice scrontab -r
+expect "" "$(squeue -h -u alice)" "-r cancels what has not begun"
