@@ -27,12 +27,12 @@ pub fn parse_mib(text: &str) -> Result<u64, MemoryError> {
     mib.filter(|mib| *mib <= MIB_MAX).ok_or(MemoryError)
 }
 
-const UNITS: [char; 6] = ['K', 'M', 'G', 'T', 'P', 'E'];
+const UNITS: [&str; 7] = ["", "K", "M", "G", "T", "P", "E"];
 
 /// MiB as scontrol and squeue print them: `0`, `100M`, `1G`, `1.50G`, `16000M`. See [`exact`].
 #[must_use]
 pub fn print_mib(mib: u64) -> String {
-    exact(mib, 1)
+    exact(mib, 2)
 }
 
 /// MiB without conversion, as `--noconvert` asks: `0`, `4096M`.
@@ -41,30 +41,55 @@ pub fn print_mib_unconverted(mib: u64) -> String {
     if mib == 0 { "0".to_owned() } else { format!("{mib}M") }
 }
 
-/// KiB, as sacct and sstat print resident sizes: `132K`, `1500K`, `2M`. See [`exact`].
+/// Bytes, as sacct and sstat print measured sizes: `3218090`, `132K`, `1500K`, `2M`. See [`exact`].
 #[must_use]
-pub fn print_kib(kib: u64) -> String {
-    exact(kib, 0)
+pub fn print_bytes(bytes: u64) -> String {
+    exact(bytes, 0)
+}
+
+/// The unit of `sacct --units`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct SizeUnit(usize);
+
+impl SizeUnit {
+    /// MiB.
+    pub const MIB: Self = Self(2);
+
+    /// By its first letter, one of `KMGTP` in any case.
+    #[must_use]
+    pub fn parse(text: &str) -> Option<Self> {
+        let letter = text.get(..1)?;
+        (1..=5).find(|unit| UNITS[*unit].eq_ignore_ascii_case(letter)).map(Self)
+    }
+
+    /// `0`, `300M`, `0.29G`.
+    #[must_use]
+    pub fn print(self, bytes: u64) -> String {
+        scaled(bytes, 10 * self.0, self.0)
+    }
 }
 
 /// Climbs to a bigger unit only while the number is a multiple of half of it, so that little but a half is rounded:
-/// 1536M is `1.50G`, 1537M stays. `unit` is an index into K, M, G, ….
+/// 1536M is `1.50G`, 1537M stays. `unit` is an index into bytes, K, M, G, ….
 fn exact(number: u64, mut unit: usize) -> String {
-    if number == 0 {
-        return "0".to_owned();
-    }
     let mut shift = 0;
     while number >> shift >= 1024 && (number >> shift).is_multiple_of(512) && unit + 1 < UNITS.len() {
         shift += 10;
         unit += 1;
     }
-    let whole = number >> shift;
-    let fraction = u128::from(number - (whole << shift));
-    if fraction == 0 {
-        return format!("{whole}{}", UNITS[unit]);
+    scaled(number, shift, unit)
+}
+
+/// `number` / 2^`shift`, with two digits after the point unless it is whole.
+fn scaled(number: u64, shift: usize, unit: usize) -> String {
+    if number == 0 {
+        return "0".to_owned();
     }
-    let hundredths = (fraction * 100 + (1 << (shift - 1))) >> shift;
-    format!("{whole}.{hundredths:02}{}", UNITS[unit])
+    if number.is_multiple_of(1 << shift) {
+        return format!("{}{}", number >> shift, UNITS[unit]);
+    }
+    let hundredths = (u128::from(number) * 100 + (1 << (shift - 1))) >> shift;
+    format!("{}.{:02}{}", hundredths / 100, hundredths % 100, UNITS[unit])
 }
 
 #[cfg(test)]
@@ -116,7 +141,11 @@ mod tests {
             assert_eq!(print_mib(mib), text, "{mib}");
         }
         assert_eq!(print_mib_unconverted(4096), "4096M");
-        assert_eq!(print_kib(221_236), "221236K");
-        assert_eq!(print_kib(2048), "2M");
+        assert_eq!(print_bytes(221_236 << 10), "221236K");
+        assert_eq!(print_bytes(2048 << 10), "2M");
+        assert_eq!(print_bytes(3_218_090), "3218090");
+        let in_unit = |unit, bytes| SizeUnit::parse(unit).unwrap().print(bytes);
+        assert_eq!([in_unit("g", 300 << 20), in_unit("K", 300 << 20)], ["0.29G", "307200K"]);
+        assert_eq!(in_unit("M", (1 << 20) - 1), "1.00M");
     }
 }

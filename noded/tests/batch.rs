@@ -7,7 +7,7 @@ mod support;
 
 use std::fs;
 
-use muster_proto::durable::EndCause;
+use muster_proto::durable::{EndCause, measure::Kind};
 use muster_proto::wire::{EndAttempt, Forget, SignalTasks, order};
 use support::*;
 
@@ -298,4 +298,19 @@ async fn each_attempt_has_its_own_script() {
     }
     assert!(!place.spool().join("steps/100.1.4294967291/launch").exists(), "its environment needs no room");
     node.stop().await;
+}
+
+#[tokio::test]
+async fn the_exit_has_what_the_children_of_the_task_used() {
+    let place = Place::new();
+    let mut leader = Leader::start().await;
+    let _node = place.start(&leader).await;
+    leader.order(100, 1, prepare(&place.work())).await;
+    leader.prepared().await;
+    let script = "#!/bin/sh\ndd if=/dev/zero of=/dev/null bs=64M count=2 status=none\nexit 0\n";
+    leader.order(100, 1, order::Body::LaunchStep(batch(&place.work(), script))).await;
+    let measures = leader.exit().await.exit.usage.measures;
+    let mib = |kind| measures.iter().find(|measure| measure.kind() == kind).unwrap().max >> 20;
+    assert_eq!((mib(Kind::ReadBytes), mib(Kind::WrittenBytes)), (128, 128));
+    assert!((64..128).contains(&mib(Kind::ResidentBytes)), "{measures:?}");
 }

@@ -17,7 +17,9 @@ mod tls;
 pub(crate) use blob::{is_large, send_ahead};
 pub(crate) use client::{Client, block_on};
 pub(crate) use clock::{local, now_ms, repeat, zone};
-pub(crate) use process::{Export, ExportError, Here, Propagate, Variables, captured, own_name, proper_name, user_id};
+pub(crate) use process::{
+    Export, ExportError, Here, Propagate, Variables, captured, group_id, own_name, proper_name, user_id,
+};
 pub(crate) use reach::{Reach, open};
 pub(crate) use refusal::{ONE_TRY, Refusal, failed, submission_failed, unexpected};
 pub(crate) use site::Site;

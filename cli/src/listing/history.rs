@@ -10,7 +10,8 @@ use muster_proto::wire::StepInfo;
 
 use super::field::Record;
 use super::job::{Job, has_begun};
-use super::value::{Value, made, seconds};
+use super::measured::Measurements;
+use super::value::{Value, made};
 
 /// A job or one of its steps.
 #[derive(Debug, Clone)]
@@ -28,6 +29,7 @@ pub(super) struct RunStep {
     pub(super) usage: Usage,
     pub(super) nodes: Vec<String>,
     pub(super) cpus: u32,
+    pub(super) mem_mib: u64,
     pub(super) tres: String,
 }
 
@@ -55,10 +57,10 @@ impl Record for Run {
 impl Run {
     /// The lines of a job: its own, then batch, extern and interactive, then the numbered steps. `steps` chooses among
     /// them.
-    pub(crate) fn lines(job: Job, node_names: &[String], own: bool, steps: impl Fn(u32) -> bool) -> Vec<Self> {
+    pub(crate) fn lines(job: Job, own: bool, steps: impl Fn(u32) -> bool) -> Vec<Self> {
         let number = |info: &StepInfo| info.step.as_ref()?.spec.as_ref().map(|spec| spec.step_id);
         let shown = job.info.steps.iter().filter(|info| number(info).is_some_and(&steps)).cloned();
-        let mut steps: Vec<RunStep> = shown.map(|info| RunStep::new(info, node_names)).collect();
+        let mut steps: Vec<RunStep> = shown.map(RunStep::new).collect();
         steps.sort_by_key(RunStep::order);
         let job = Rc::new(job);
         let own = own.then(|| Self { job: job.clone(), step: None });
@@ -72,14 +74,15 @@ impl Run {
 }
 
 impl RunStep {
-    fn new(info: StepInfo, node_names: &[String]) -> Self {
+    fn new(info: StepInfo) -> Self {
         let record = info.step.unwrap_or_default();
         let progress = record.progress.unwrap_or_default();
         Self {
-            usage: progress.usage,
+            usage: progress.usage.clone(),
             spec: record.spec.unwrap_or_default(),
             progress,
-            nodes: record.nodes.iter().filter_map(|node| node_names.get(node.node as usize).cloned()).collect(),
+            nodes: hostlist::parse(&info.nodes).unwrap_or_default(),
+            mem_mib: record.nodes.iter().map(|node| node.mem_mib).sum(),
             cpus: info.cpus,
             tres: info.tres,
         }
@@ -87,6 +90,10 @@ impl RunStep {
 
     pub(super) fn id(&self) -> StepId {
         StepId(self.spec.step_id)
+    }
+
+    pub(super) fn measured(&self) -> Measurements<'_> {
+        Measurements { measures: &self.usage.measures, nodes: &self.nodes }
     }
 
     fn order(&self) -> (bool, u32) {
@@ -139,6 +146,8 @@ impl Job {
                 attempt.start_ms = attempt.placed_ms;
             }
             cut(&mut attempt.start_ms, &mut self.row.end_ms);
+            let until_ms = if self.row.end_ms == 0 { end_ms } else { self.row.end_ms };
+            self.info.run_ms = self.info.run_ms.min(until_ms.saturating_sub(attempt.start_ms));
         }
         for step in self.info.steps.iter_mut().filter_map(|info| info.step.as_mut()?.progress.as_mut()) {
             cut(&mut step.start_ms, &mut step.end_ms);
@@ -146,14 +155,19 @@ impl Job {
     }
 
     /// When the run began; 0: it did not.
-    pub(super) fn run_start_ms(&self) -> u64 {
+    pub(crate) fn run_start_ms(&self) -> u64 {
         if has_begun(&self.row) { self.start_ms() } else { 0 }
     }
 
     /// How long it waited after it could have started.
-    pub(super) fn planned(&self) -> Value<'static> {
+    pub(super) fn planned_s(&self) -> u64 {
         let start_ms = self.run_start_ms();
-        seconds(between_s(self, self.row.eligible_ms, if start_ms == 0 { self.row.end_ms } else { start_ms }))
+        between_s(self, self.row.eligible_ms, if start_ms == 0 { self.row.end_ms } else { start_ms })
+    }
+
+    /// Why the job waited, if it never ran. After a run, the state shows how it ended.
+    pub(crate) fn run_reason(&self) -> &str {
+        if has_begun(&self.row) { "None" } else { self.reason() }
     }
 
     /// `CANCELLED by 1000` names the user. Accounting has no COMPLETING, so such a job shows only its base state.
@@ -167,7 +181,7 @@ impl Job {
 
     /// All that the steps used.
     pub(super) fn usage(&self) -> Usage {
-        let parts = self.info.steps.iter().filter_map(|info| Some(info.step.as_ref()?.progress.as_ref()?.usage));
+        let parts = self.info.steps.iter().filter_map(|info| Some(&info.step.as_ref()?.progress.as_ref()?.usage));
         parts.fold(Usage::default(), |all, part| Usage {
             user_us: all.user_us + part.user_us,
             system_us: all.system_us + part.system_us,

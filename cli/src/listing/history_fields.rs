@@ -2,14 +2,15 @@
 
 use muster_dialect::format::{Column, Width};
 use muster_dialect::time::TimeLimit;
-use muster_dialect::tres::sorted_by_name;
+use muster_proto::durable::measure::Kind;
 use muster_proto::wire::RequestedTres;
 
 use super::field::{Field, by_name};
 use super::history::{Run, RunStep, Take};
 use super::job::{Job, has_begun};
+use super::measured::{IN, OUT, Statistic};
 use super::step::layout;
-use super::value::{Value, exit_code, limit, made, number, seconds, text, time};
+use super::value::{Value, asked, exit_code, limit, made, number, seconds, text, time, tres};
 
 type OfJob = fn(&Job) -> Value<'_>;
 type OfStep = fn(&Run, &RunStep) -> Value<'static>;
@@ -84,23 +85,24 @@ pub(crate) const HISTORY: &[Field<Run>] = &[
     both(
         "AllocTRES",
         10,
-        |j| if has_begun(&j.row) { made(sorted_by_name(&j.info.tres)) } else { Value::Absent },
-        |_, s| made(s.tres.clone()),
+        |j| if has_begun(&j.row) { tres(&j.info.tres, j.info.mem_mib) } else { Value::Absent },
+        |_, s| tres(&s.tres, s.mem_mib),
     ),
-    none("AssocID", 7),
-    none("AveCPU", 10),
+    both("AssocID", 7, |j| number(j.row.association), |run, _| number(run.job.row.association)),
+    step("AveCPU", 10, |_, s| s.measured().one(Kind::CpuMs, Statistic::Mean)),
     none("AveCPUFreq", 10),
-    none("AveDiskRead", 14),
-    none("AveDiskWrite", 14),
-    none("AvePages", 10),
-    step("AveRSS", 10, |_, s| kib(s.usage.max_rss_kib)),
-    step("AveVMSize", 10, |_, s| kib(s.usage.max_vsize_kib)),
+    step("AveDiskRead", 14, |_, s| s.measured().one(Kind::ReadBytes, Statistic::Mean)),
+    step("AveDiskWrite", 14, |_, s| s.measured().one(Kind::WrittenBytes, Statistic::Mean)),
+    step("AvePages", 10, |_, s| s.measured().one(Kind::Pages, Statistic::Mean)),
+    step("AveRSS", 10, |_, s| s.measured().one(Kind::ResidentBytes, Statistic::Mean)),
+    step("AveVMSize", 10, |_, s| s.measured().one(Kind::VirtualBytes, Statistic::Mean)),
     none("BlockID", 16),
-    step("Cluster", 10, |run, _| made(run.job.cluster.to_string())),
+    both("Cluster", 10, |j| text(&j.cluster), |run, _| made(run.job.cluster.to_string())),
     job("Comment", 14, |j| text(&j.spec.comment)),
     job("Constraints", 19, |j| text(&j.spec.request.features)),
-    none("ConsumedEnergy", 14),
-    none("ConsumedEnergyRaw", 17),
+    // As in Slurm without `AcctGatherEnergyType`.
+    both("ConsumedEnergy", 14, |_| number(0), |_, _| number(0)),
+    both("ConsumedEnergyRaw", 17, |_| number(0), |_, _| number(0)),
     none("Container", 19),
     both("CPUTime", 10, |j| seconds(cpu_s(j)), |run, s| seconds(run.elapsed_s(s) * u64::from(s.cpus))),
     both("CPUTimeRAW", 10, |j| number(cpu_s(j)), |run, s| number(run.elapsed_s(s) * u64::from(s.cpus))),
@@ -108,7 +110,7 @@ pub(crate) const HISTORY: &[Field<Run>] = &[
     job("DerivedExitCode", 15, |j| exit_code(j.row.derived_exit)),
     both("Elapsed", 10, |j| seconds(j.info.run_ms / 1000), |run, s| seconds(run.elapsed_s(s))),
     both("ElapsedRaw", 10, |j| number(j.info.run_ms / 1000), |run, s| number(run.elapsed_s(s))),
-    job("Eligible", 19, |j| time(j.row.eligible_ms)).or("Unknown"),
+    both("Eligible", 19, |j| time(j.row.eligible_ms), |_, s| time(s.progress.start_ms)).or("Unknown"),
     both("End", 19, |j| time(j.row.end_ms), |_, s| time(s.progress.end_ms)).or("Unknown"),
     none("Exclusive", 14).newer(),
     both("ExitCode", 8, |j| exit_code(j.row.exit_status), |_, s| exit_code(s.progress.wait_status)),
@@ -133,26 +135,26 @@ pub(crate) const HISTORY: &[Field<Run>] = &[
         },
     ),
     step("Layout", 9, |_, s| text(if s.id().is_normal() { layout(s.spec.ntasks, s.nodes.len()) } else { "Unknown" })),
-    none("Licenses", 10).newer(),
-    none("MaxDiskRead", 12),
-    none("MaxDiskReadNode", 15),
-    none("MaxDiskReadTask", 15),
-    none("MaxDiskWrite", 12),
-    none("MaxDiskWriteNode", 16),
-    none("MaxDiskWriteTask", 16),
-    none("MaxPages", 8),
-    none("MaxPagesNode", 12),
-    none("MaxPagesTask", 14),
-    step("MaxRSS", 10, |_, s| kib(s.usage.max_rss_kib)),
-    none("MaxRSSNode", 10),
-    none("MaxRSSTask", 10),
-    step("MaxVMSize", 10, |_, s| kib(s.usage.max_vsize_kib)),
-    none("MaxVMSizeNode", 14),
-    none("MaxVMSizeTask", 14),
+    job("Licenses", 10, |j| text(&j.spec.request.licenses)).newer(),
+    step("MaxDiskRead", 12, |_, s| s.measured().one(Kind::ReadBytes, Statistic::Max)),
+    step("MaxDiskReadNode", 15, |_, s| s.measured().one(Kind::ReadBytes, Statistic::MaxNode)),
+    step("MaxDiskReadTask", 15, |_, s| s.measured().one(Kind::ReadBytes, Statistic::MaxTask)),
+    step("MaxDiskWrite", 12, |_, s| s.measured().one(Kind::WrittenBytes, Statistic::Max)),
+    step("MaxDiskWriteNode", 16, |_, s| s.measured().one(Kind::WrittenBytes, Statistic::MaxNode)),
+    step("MaxDiskWriteTask", 16, |_, s| s.measured().one(Kind::WrittenBytes, Statistic::MaxTask)),
+    step("MaxPages", 8, |_, s| s.measured().one(Kind::Pages, Statistic::Max)),
+    step("MaxPagesNode", 12, |_, s| s.measured().one(Kind::Pages, Statistic::MaxNode)),
+    step("MaxPagesTask", 14, |_, s| s.measured().one(Kind::Pages, Statistic::MaxTask)),
+    step("MaxRSS", 10, |_, s| s.measured().one(Kind::ResidentBytes, Statistic::Max)),
+    step("MaxRSSNode", 10, |_, s| s.measured().one(Kind::ResidentBytes, Statistic::MaxNode)),
+    step("MaxRSSTask", 10, |_, s| s.measured().one(Kind::ResidentBytes, Statistic::MaxTask)),
+    step("MaxVMSize", 10, |_, s| s.measured().one(Kind::VirtualBytes, Statistic::Max)),
+    step("MaxVMSizeNode", 14, |_, s| s.measured().one(Kind::VirtualBytes, Statistic::MaxNode)),
+    step("MaxVMSizeTask", 14, |_, s| s.measured().one(Kind::VirtualBytes, Statistic::MaxTask)),
     job("McsLabel", 12, |j| text(&j.spec.mcs_label)),
-    none("MinCPU", 10),
-    none("MinCPUNode", 10),
-    none("MinCPUTask", 10),
+    step("MinCPU", 10, |_, s| s.measured().one(Kind::CpuMs, Statistic::Min)),
+    step("MinCPUNode", 10, |_, s| s.measured().one(Kind::CpuMs, Statistic::MinNode)),
+    step("MinCPUTask", 10, |_, s| s.measured().one(Kind::CpuMs, Statistic::MinTask)),
     both("NCPUS", 10, |j| number(j.info.num_cpus), |_, s| number(s.cpus)),
     both("NNodes", 8, |j| number(j.info.num_nodes), |_, s| number(s.nodes.len())),
     both(
@@ -165,30 +167,30 @@ pub(crate) const HISTORY: &[Field<Run>] = &[
     none("OriginalSLUID", 14).newer(),
     none("OverSubscribe", 14).newer(),
     job("Partition", 10, |j| text(&j.info.effective_partition)),
-    job("Planned", 10, Job::planned).newer(),
-    none("PlannedCPU", 10).newer(),
-    none("PlannedCPURAW", 13).newer(),
+    job("Planned", 10, |j| seconds(j.planned_s())).newer(),
+    job("PlannedCPU", 10, |j| seconds(planned_cpu_s(j))).newer(),
+    job("PlannedCPURAW", 13, |j| number(planned_cpu_s(j))).newer(),
     job("Priority", 10, |j| number(j.row.priority)),
     job("QOS", 10, |j| text(&j.spec.policy.qos)),
     none("QOSRAW", 6),
     none("QOSREQ", 10).newer(),
-    // Why the job waited, if it never ran. After a run, the state shows how it ended.
-    job("Reason", 22, |j| text(if has_begun(&j.row) { "None" } else { j.reason() })),
+    job("Reason", 22, |j| text(j.run_reason())),
     none("ReqCPUFreq", 10),
     none("ReqCPUFreqGov", 13),
     none("ReqCPUFreqMax", 13),
     none("ReqCPUFreqMin", 13),
     both("ReqCPUS", 8, |j| number(requested(j).cpus), |_, s| number(s.cpus)),
     job("ReqMem", 10, |j| Value::Mib(requested(j).mem_mib)),
-    job("ReqNodes", 8, |j| number(requested(j).nodes)),
+    both("ReqNodes", 8, |j| number(requested(j).nodes), |_, s| number(s.nodes.len())),
     none("ReqReservation", 20).newer(),
-    job("ReqTRES", 10, |j| made(sorted_by_name(&requested(j).tres))),
+    job("ReqTRES", 10, |j| tres(&requested(j).tres, requested(j).mem_mib)),
     job("Reservation", 20, |j| text(j.reservation())),
-    none("ReservationId", 8).titled("Reservat"),
-    job("Reserved", 10, Job::planned),
+    job("ReservationId", 8, |j| asked(j.attempt().filter(|_| has_begun(&j.row)).map_or(0, |it| it.reservation)))
+        .titled("Reservat"),
+    job("Reserved", 10, |j| seconds(j.planned_s())),
     job("Restarts", 8, |j| number(j.row.restarts)).newer(),
-    none("ResvCPU", 10),
-    none("ResvCPURAW", 10),
+    job("ResvCPU", 10, |j| seconds(planned_cpu_s(j))),
+    job("ResvCPURAW", 10, |j| number(planned_cpu_s(j))),
     none("SegmentSize", 11).newer(),
     none("SLUID", 14).newer(),
     both(
@@ -225,22 +227,22 @@ pub(crate) const HISTORY: &[Field<Run>] = &[
         },
         |_, s| Value::CpuTime(s.usage.user_us + s.usage.system_us),
     ),
-    none("TRESUsageInAve", 14),
-    none("TRESUsageInMax", 14),
-    none("TRESUsageInMaxNode", 18),
-    none("TRESUsageInMaxTask", 18),
-    none("TRESUsageInMin", 14),
-    none("TRESUsageInMinNode", 18),
-    none("TRESUsageInMinTask", 18),
-    none("TRESUsageInTot", 14),
-    none("TRESUsageOutAve", 15),
-    none("TRESUsageOutMax", 15),
-    none("TRESUsageOutMaxNode", 19),
-    none("TRESUsageOutMaxTask", 19),
-    none("TRESUsageOutMin", 15),
-    none("TRESUsageOutMinNode", 19),
-    none("TRESUsageOutMinTask", 19),
-    none("TRESUsageOutTot", 15),
+    step("TRESUsageInAve", 14, |_, s| s.measured().list(IN, Statistic::Mean)),
+    step("TRESUsageInMax", 14, |_, s| s.measured().list(IN, Statistic::Max)),
+    step("TRESUsageInMaxNode", 18, |_, s| s.measured().list(IN, Statistic::MaxNode)),
+    step("TRESUsageInMaxTask", 18, |_, s| s.measured().list(IN, Statistic::MaxTask)),
+    step("TRESUsageInMin", 14, |_, s| s.measured().list(IN, Statistic::Min)),
+    step("TRESUsageInMinNode", 18, |_, s| s.measured().list(IN, Statistic::MinNode)),
+    step("TRESUsageInMinTask", 18, |_, s| s.measured().list(IN, Statistic::MinTask)),
+    step("TRESUsageInTot", 14, |_, s| s.measured().list(IN, Statistic::Total)),
+    step("TRESUsageOutAve", 15, |_, s| s.measured().list(OUT, Statistic::Mean)),
+    step("TRESUsageOutMax", 15, |_, s| s.measured().list(OUT, Statistic::Max)),
+    step("TRESUsageOutMaxNode", 19, |_, s| s.measured().list(OUT, Statistic::MaxNode)),
+    step("TRESUsageOutMaxTask", 19, |_, s| s.measured().list(OUT, Statistic::MaxTask)),
+    step("TRESUsageOutMin", 15, |_, s| s.measured().list(OUT, Statistic::Min)),
+    step("TRESUsageOutMinNode", 19, |_, s| s.measured().list(OUT, Statistic::MinNode)),
+    step("TRESUsageOutMinTask", 19, |_, s| s.measured().list(OUT, Statistic::MinTask)),
+    step("TRESUsageOutTot", 15, |_, s| s.measured().list(OUT, Statistic::Total)),
     job("UID", 6, |j| number(j.spec.identity.uid)),
     job("User", 9, |j| text(&j.spec.identity.user_name)),
     both("UserCPU", 10, |j| Value::CpuTime(j.usage().user_us), |_, s| Value::CpuTime(s.usage.user_us)),
@@ -254,9 +256,9 @@ fn cpu_s(job: &Job) -> u64 {
     job.info.run_ms / 1000 * u64::from(job.info.num_cpus)
 }
 
-/// A size that was measured.
-fn kib(kib: u64) -> Value<'static> {
-    if kib == 0 { Value::Absent } else { Value::Kib(kib) }
+/// Its time in the queue, times its processors.
+fn planned_cpu_s(job: &Job) -> u64 {
+    job.planned_s() * u64::from(job.info.num_cpus)
 }
 
 fn requested(job: &Job) -> RequestedTres {

@@ -20,6 +20,7 @@ mod history_fields;
 mod job;
 mod job_fields;
 mod lines;
+mod measured;
 mod node;
 mod node_fields;
 mod options;
@@ -49,4 +50,4 @@ pub(crate) use reservation::{Reservation, flag_word, reservation_lines, show_res
 pub(crate) use share::{SHARES, Share, share_columns};
 pub(crate) use step::{STEPS, Step, show_step};
 pub(crate) use template::Form;
-pub(crate) use value::{Durations, FieldPrinter, Value};
+pub(crate) use value::{Durations, FieldPrinter, Sizes, Value};

@@ -3,12 +3,13 @@
 use muster_dialect::date::TimeFormat;
 use muster_dialect::format::Format;
 use muster_dialect::hostlist;
+use muster_dialect::memory::SizeUnit;
 use muster_dialect::options::Parsed;
 use muster_dialect::state::Reason;
 
 use super::field::{Columns, Field, Record};
 use super::query_error::QueryError;
-use super::value::{Durations, FieldPrinter};
+use super::value::{Durations, FieldPrinter, Sizes};
 use crate::connect::{Variables, user_id, zone};
 
 /// A uid that no user has.
@@ -31,6 +32,12 @@ impl<'a> Options<'a> {
     /// The words of a list: `a,b`, without empty ones.
     pub(crate) fn words(&self, option: &str, variable: &str) -> Vec<String> {
         self.text(option, variable).map_or_else(Vec::new, words)
+    }
+
+    /// The lists of an option that may be given several times, as one text.
+    pub(crate) fn joined(&self, option: &str) -> String {
+        let given = self.parsed.options.iter().filter(|found| found.means() == option);
+        given.filter_map(|found| found.value.as_deref()).collect::<Vec<_>>().join(",")
     }
 
     /// The uids of `--user`. Names that nobody has are added to `unknown`, and select no job.
@@ -84,7 +91,12 @@ impl<'a> Options<'a> {
     /// Prints values as `SLURM_TIME_FORMAT` asks.
     pub(crate) fn printer(&self, now_ms: u64, durations: Durations) -> FieldPrinter {
         let times = TimeFormat::from_variable(self.variables.get("SLURM_TIME_FORMAT"));
-        FieldPrinter { now_ms, zone: zone(), times, durations, plain_sizes: self.parsed.has("noconvert") }
+        let sizes = match self.text("units", "").and_then(SizeUnit::parse) {
+            Some(unit) => Sizes::In(unit),
+            None if self.parsed.has("noconvert") => Sizes::Plain,
+            None => Sizes::Exact,
+        };
+        FieldPrinter { now_ms, zone: zone(), times, durations, sizes }
     }
 }
 

@@ -163,7 +163,13 @@ mod tests {
     #[test]
     fn sinfo_lists_reservations_under_its_titles() {
         let (zone, times) = (TimeZone::UTC, TimeFormat::Standard);
-        let printer = FieldPrinter { now_ms: 0, zone, times, durations: Durations::Infinite, plain_sizes: false };
+        let printer = FieldPrinter {
+            now_ms: 0,
+            zone,
+            times,
+            durations: Durations::Infinite,
+            sizes: crate::listing::Sizes::Exact,
+        };
         let listed = "\
 RESV_NAME     STATE           START_TIME             END_TIME     DURATION  NODELIST
 r1           ACTIVE  2026-11-21T22:39:20  2026-11-21T23:39:20     01:00:00  n1

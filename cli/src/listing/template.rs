@@ -8,7 +8,7 @@ use muster_dialect::date::TimeFormat;
 use muster_dialect::printable::printable;
 
 use super::field::{Field, Record};
-use super::value::{Durations, FieldPrinter, Value, time};
+use super::value::{Durations, FieldPrinter, Sizes, Value, time};
 use jiff::tz::TimeZone;
 
 /// How records are printed.
@@ -25,7 +25,7 @@ pub(crate) struct Form {
 impl Form {
     fn printer(&self) -> FieldPrinter {
         let (zone, times) = (self.zone.clone(), TimeFormat::Standard);
-        FieldPrinter { now_ms: 0, zone, times, durations: Durations::Long, plain_sizes: false }
+        FieldPrinter { now_ms: 0, zone, times, durations: Durations::Long, sizes: Sizes::Exact }
     }
 
     /// `2026-11-21T22:33:06`, or `absent` for 0.

@@ -5,8 +5,9 @@ use std::cmp::Ordering;
 
 use muster_dialect::date::TimeFormat;
 use muster_dialect::exit_code::ExitCode;
-use muster_dialect::memory::{print_kib, print_mib, print_mib_unconverted};
+use muster_dialect::memory::{SizeUnit, print_bytes, print_mib, print_mib_unconverted};
 use muster_dialect::time::{self, TimeLimit};
+use muster_dialect::tres::sorted_by_name;
 
 use jiff::tz::TimeZone;
 
@@ -33,7 +34,12 @@ pub(crate) enum Value<'a> {
     /// Microseconds on processors.
     CpuTime(u64),
     Mib(u64),
-    Kib(u64),
+    /// A measured size.
+    Bytes(u64),
+    /// Bytes that were read or written, which are shown in MiB.
+    Transferred(u64),
+    /// Amounts of resources: `cpu=2,mem=4G`.
+    Tres(Vec<(String, Value<'static>)>),
 }
 
 /// A text; an empty one counts as no value.
@@ -71,6 +77,15 @@ pub(super) fn limit(seconds: u32) -> Value<'static> {
     Value::Limit(TimeLimit::from_field(seconds))
 }
 
+/// A list of resources, sorted by name. Its memory, `mem_mib`, is printed like other sizes.
+pub(super) fn tres(list: &str, mem_mib: u64) -> Value<'static> {
+    let item = |(name, amount): (&str, &str)| match name {
+        "mem" => (name.to_owned(), Value::Mib(mem_mib)),
+        _ => (name.to_owned(), made(amount.to_owned())),
+    };
+    Value::Tres(sorted_by_name(list).split(',').filter_map(|it| it.split_once('=')).map(item).collect())
+}
+
 /// wait(2)'s status as `code:signal`.
 pub(super) fn exit_code(wait_status: u32) -> Value<'static> {
     Value::Ranked(wait_status.into(), ExitCode::from_wait_status(wait_status.cast_signed()).to_string().into())
@@ -96,7 +111,7 @@ impl Value<'_> {
 
     fn rank(&self) -> i128 {
         match self {
-            Self::Absent | Self::Text(_) => i128::MAX,
+            Self::Absent | Self::Text(_) | Self::Tres(_) => i128::MAX,
             Self::Number(number) | Self::Seconds(number) => i128::from(*number),
             Self::Flag(flag) => i128::from(*flag),
             Self::Share(share) => i128::from(*share),
@@ -105,7 +120,8 @@ impl Value<'_> {
             | Self::Time(size)
             | Self::CpuTime(size)
             | Self::Mib(size)
-            | Self::Kib(size) => i128::from(*size),
+            | Self::Bytes(size)
+            | Self::Transferred(size) => i128::from(*size),
             Self::Limit(limit) => limit.seconds().map_or(i128::from(i64::MAX), i128::from),
         }
     }
@@ -122,6 +138,17 @@ pub(crate) enum Durations {
     Long,
 }
 
+/// How a command writes sizes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Sizes {
+    /// In the largest unit that is exact.
+    Exact,
+    /// `--noconvert`
+    Plain,
+    /// `--units`
+    In(SizeUnit),
+}
+
 /// Turns values into text.
 #[derive(Debug, Clone)]
 pub(crate) struct FieldPrinter {
@@ -130,8 +157,7 @@ pub(crate) struct FieldPrinter {
     pub(crate) zone: TimeZone,
     pub(crate) times: TimeFormat,
     pub(crate) durations: Durations,
-    /// `--noconvert`.
-    pub(crate) plain_sizes: bool,
+    pub(crate) sizes: Sizes,
 }
 
 impl FieldPrinter {
@@ -155,9 +181,21 @@ impl FieldPrinter {
                 Durations::Long => limit.to_string(),
             },
             Value::CpuTime(us) => time::cpu(us / 1_000_000, (us % 1_000_000) as u32),
-            Value::Mib(mib) if self.plain_sizes => print_mib_unconverted(mib),
-            Value::Mib(mib) => print_mib(mib),
-            Value::Kib(kib) => print_kib(kib),
+            Value::Mib(mib) => match self.sizes {
+                Sizes::Exact => print_mib(mib),
+                Sizes::Plain => print_mib_unconverted(mib),
+                Sizes::In(unit) => unit.print(mib.saturating_mul(1 << 20)),
+            },
+            Value::Transferred(bytes) if self.sizes == Sizes::Exact => SizeUnit::MIB.print(bytes),
+            Value::Bytes(bytes) | Value::Transferred(bytes) => match self.sizes {
+                Sizes::Exact => print_bytes(bytes),
+                Sizes::Plain => bytes.to_string(),
+                Sizes::In(unit) => unit.print(bytes),
+            },
+            Value::Tres(items) => {
+                let items = items.into_iter().map(|(name, amount)| format!("{name}={}", self.text(amount, "")));
+                items.collect::<Vec<_>>().join(",")
+            }
         }
     }
 }

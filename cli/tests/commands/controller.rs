@@ -50,7 +50,7 @@ fn answer(question: request::Body, program: &str) -> reply::Body {
     let now_ms = world::NOW_MS;
     let jobs = |jobs: Vec<JobInfo>, targets: &[JobTarget]| {
         let jobs = jobs_of(jobs, targets);
-        reply::Body::Jobs(JobList { jobs, now_ms, node_names: world::node_names(), ..JobList::default() })
+        reply::Body::Jobs(JobList { jobs, now_ms, ..JobList::default() })
     };
     match question {
         request::Body::ListJobs(list) => jobs(world::queue(), &list.targets),

@@ -35,6 +35,7 @@ const LINES: &[(&str, &str)] = &[
     ("sacct --allusers", "user sacct *"),
     ("sacct --delimiter", "sacct * -a -P"),
     ("sacct --truncate", "sacct * -a -S 2026-11-22T00:00 -o elapsed"),
+    ("sacct --units", "sacct * -a -o reqmem"),
     ("sacct --noconvert", "sacct * -a -o reqmem"),
     ("sacctmgr --immediate", "sacctmgr * add account new"),
     ("sacctmgr --quiet", "root sacctmgr * dump base file=base.cfg"),
@@ -103,6 +104,7 @@ const VALUES: &[(&str, &str)] = &[
     ("states", "down"),
     ("tres", "mem"),
     ("tres-per-task", "gres:gpu:1"),
+    ("units", "K"),
     ("user", "1"),
 ];
 

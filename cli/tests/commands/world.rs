@@ -11,8 +11,8 @@ pub(crate) use policy::{priorities, shares, usage};
 use muster_dialect::state::{JobState, Reason};
 use muster_dialect::step::StepId;
 use muster_proto::durable::{
-    Allocation, Attempt, Counters, EndCause, Exec, Identity, JobKind, JobRow, JobSpec, NodeAllocation, Policy, Request,
-    Sharing, StepNode, StepProgress, StepRecord, StepSpec, StepState, TaskRange, Usage,
+    Allocation, Attempt, Counters, EndCause, Exec, Identity, JobKind, JobRow, JobSpec, Measure, NodeAllocation, Policy,
+    Request, Sharing, StepNode, StepProgress, StepRecord, StepSpec, StepState, TaskRange, Usage, measure::Kind,
 };
 use muster_proto::wire::{DurationStat, JobInfo, NodeDetail, RequestedTres, RpcStat, StatsText, StepInfo};
 
@@ -25,10 +25,6 @@ pub(crate) const FINDINGS: &str = "/etc/slurm/slurm.conf:7:1: note: MpiParams: n
     /etc/slurm/slurm.conf:9:1: warning: JobSubmitPlugins: not supported by this version: no job is checked by them";
 const MINUTE_MS: u64 = 60_000;
 const UNLIMITED: u32 = u32::MAX;
-
-pub(crate) fn node_names() -> Vec<String> {
-    (1..=6).map(|number| format!("n{number}")).collect()
-}
 
 fn minutes_ago(minutes: u64) -> u64 {
     NOW_MS - minutes * MINUTE_MS
@@ -282,13 +278,7 @@ fn step(spec: StepSpec, ended: bool) -> StepRecord {
         end_ms: if ended { minutes_ago(30) } else { 0 },
         cause: if ended { EndCause::Exited } else { EndCause::None }.into(),
         usage: if ended {
-            Usage {
-                user_us: 61_500_000,
-                system_us: 2_250_000,
-                max_rss_kib: 1_234_567,
-                max_vsize_kib: 4_000_000,
-                ..Usage::default()
-            }
+            Usage { user_us: 61_500_000, system_us: 2_250_000, measures: measures(spec.ntasks), ..Usage::default() }
         } else {
             Usage::default()
         },
@@ -297,6 +287,30 @@ fn step(spec: StepSpec, ended: bool) -> StepRecord {
     let node = |node| StepNode { node, tasks: 2, cores: vec![0x0f].into(), mem_mib: 4000, ..StepNode::default() };
     let nodes = if spec.ntasks > 1 { vec![node(0), node(1)] } else { vec![node(0)] };
     StepRecord { spec: Some(spec), user: 1001, nodes, progress: Some(progress) }
+}
+
+/// Each task has used one unit more than the one before it. Two tasks share a node.
+fn measures(tasks: u32) -> Vec<Measure> {
+    let count = u64::from(tasks);
+    let measure = |(kind, unit): (Kind, u64)| Measure {
+        kind: kind.into(),
+        tasks,
+        total: unit * count * (count + 1) / 2,
+        max: unit * count,
+        max_task: tasks - 1,
+        max_node: (tasks - 1) / 2,
+        min: unit,
+        ..Measure::default()
+    };
+    let units = [
+        (Kind::CpuMs, 6_375),
+        (Kind::ResidentBytes, 1_234_567 << 10),
+        (Kind::VirtualBytes, 4_000_000 << 10),
+        (Kind::Pages, 3),
+        (Kind::ReadBytes, 10_503_693),
+        (Kind::WrittenBytes, 1_000),
+    ];
+    units.map(measure).into()
 }
 
 fn batch(ended: bool) -> StepRecord {
@@ -322,11 +336,11 @@ fn numbered(step_id: u32, name: &str, ended: bool) -> StepRecord {
 }
 
 fn with_resources(record: StepRecord) -> StepInfo {
-    let (cpus, tres) = match record.nodes.len() {
-        1 => (4, "cpu=4,mem=4000M,node=1"),
-        _ => (8, "cpu=8,mem=8000M,node=2"),
+    let (nodes, cpus, tres) = match record.nodes.len() {
+        1 => ("n1", 4, "cpu=4,mem=4000M,node=1"),
+        _ => ("n[1-2]", 8, "cpu=8,mem=8000M,node=2"),
     };
-    StepInfo { cpus, tres: tres.into(), step: Some(record), ..StepInfo::default() }
+    StepInfo { nodes: nodes.into(), cpus, tres: tres.into(), step: Some(record), ..StepInfo::default() }
 }
 
 pub(crate) fn steps() -> Vec<StepInfo> {

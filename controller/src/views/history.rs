@@ -39,8 +39,11 @@ pub(crate) async fn history(
     let living = walk::records(member, visibility, &request.targets, &request.users).await;
     let context = DisplayContext::of(member);
     let mut found: BTreeMap<Run, Job> = BTreeMap::new();
-    for job in living.iter().filter(|job| wanted(job)) {
-        found.insert((job.sluid(), job.run()), Job::clone(job));
+    let (accounting, enforced) = member.local.read(|cluster| (cluster.accounting.clone(), cluster.enforced()));
+    for job in living.iter().filter(|job| !enforced.no_jobs && wanted(job)) {
+        let mut job = Job::clone(job);
+        job.row.association = job.association(&accounting);
+        found.insert((job.sluid(), job.run()), job);
     }
     let (replica, failed) =
         (&member.local.replica, |why: ReadError| Refusal::with(errno::ESLURM_INTERNAL, why.to_string()));
@@ -49,7 +52,9 @@ pub(crate) async fn history(
     past_runs(rows, row, visibility, request, |job, bytes| {
         if wanted(&job) {
             memory.take(bytes)?;
-            found.entry((job.sluid(), job.run())).or_insert(job);
+            // The association may have been deleted since the run ended.
+            let association = job.row.association;
+            found.entry((job.sluid(), job.run())).or_insert(job).row.association = association;
         }
         Ok(())
     })
@@ -84,11 +89,12 @@ fn newest_of_each(found: BTreeMap<Run, Job>) -> Vec<Job> {
 
 /// Adds the steps. `jobs` are sorted by sluid and run.
 async fn with_steps(member: &ReplicaContext, jobs: Vec<Job>) -> Result<Vec<(Job, Vec<StepRecord>)>, Refusal> {
+    let no_steps = member.local.read(|cluster| cluster.enforced().no_steps);
     let mut past = PastSteps::of(member);
     let mut found = Vec::with_capacity(jobs.len());
     for jobs in jobs.chunks(CHUNK_JOBS) {
         for job in jobs {
-            let living = job.step_records();
+            let living = if no_steps { Vec::new() } else { job.step_records() };
             let steps = if living.is_empty() { past.of_run(job)? } else { living };
             found.push((job.clone(), steps.into_iter().map(step_record).collect()));
         }

@@ -35,7 +35,6 @@ fn of_job(context: &DisplayContext, job: &Job, only: Option<u32>) -> Vec<StepInf
 }
 
 pub(super) fn info(context: &DisplayContext, job: &Job, step: StepRecord) -> StepInfo {
-    let nodes = step.nodes.iter().map(|place| place.node);
     let (start_ms, end_ms) = step.progress.as_ref().map_or((0, 0), |progress| (progress.start_ms, progress.end_ms));
     let end_ms = if end_ms == 0 { context.now_ms } else { end_ms };
     StepInfo {
@@ -46,7 +45,6 @@ pub(super) fn info(context: &DisplayContext, job: &Job, step: StepRecord) -> Ste
         user: job.spec().identity.uid,
         user_name: job.spec().identity.user_name.clone(),
         partition: partition(job),
-        nodes: allocation::fold(&context.nodes, nodes),
         run_ms: if start_ms == 0 { 0 } else { end_ms.saturating_sub(start_ms) },
         ..with_resources(context, step_record(step))
     }
@@ -57,7 +55,8 @@ pub(super) fn with_resources(context: &DisplayContext, step: StepRecord) -> Step
     let part = |place: &StepNode| Tres::on_node(cpus(&context.nodes, place), place.mem_mib, &place.gres);
     let tres: Tres = step.nodes.iter().map(part).sum();
     let text = tres.list(&context.inventory.tracked_tres).to_string();
-    StepInfo { cpus: narrow(tres.cpus), tres: sorted_by_name(&text), step: Some(step), ..StepInfo::default() }
+    let nodes = allocation::fold(&context.nodes, step.nodes.iter().map(|place| place.node));
+    StepInfo { nodes, cpus: narrow(tres.cpus), tres: sorted_by_name(&text), step: Some(step), ..StepInfo::default() }
 }
 
 fn partition(job: &Job) -> String {

@@ -131,8 +131,8 @@ pub struct Config {
     pub accounting_enforce: AccountingEnforce,
     /// `AccountingStorageTRES`: the resources that are tracked, the built-in ones first.
     pub accounting_tres: Vec<TresName>,
-    /// `jobacct_gather/linux` …
-    pub job_acct_gather_type: String,
+    /// Seconds between two samples of running tasks (`JobAcctGatherType`, `JobAcctGatherFrequency`); 0: no samples.
+    pub task_sample_s: u32,
 
     /// In the order of the file; partitions and node sets refer to them by index.
     pub nodes: Vec<NodeConf>,

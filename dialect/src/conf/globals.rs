@@ -179,9 +179,29 @@ impl Globals {
         }
     }
 
-    pub(super) fn accounting_storage(&self) -> AccountingStorage {
+    /// `JobAcctGatherFrequency` is `30` or `task=30,energy=60`. Only tasks are sampled.
+    pub(super) fn task_sample_s(&self, findings: &mut Findings) -> u32 {
+        const KEY: &str = "JobAcctGatherFrequency";
+        let mut sample_s = 30;
+        for word in self.list(KEY) {
+            match word.to_lowercase().trim_start_matches("task=").parse() {
+                Ok(seconds) => sample_s = seconds,
+                Err(_) => {
+                    let message = format!("{KEY}={word} is accepted, but this version does not act on it");
+                    findings.note(self.fields.place(KEY), message);
+                }
+            }
+        }
+        if self.text("JobAcctGatherType") == "jobacct_gather/none" { 0 } else { sample_s }
+    }
+
+    pub(super) fn accounting_storage(&self, findings: &mut Findings) -> AccountingStorage {
         match self.text("AccountingStorageType").as_str() {
-            "accounting_storage/slurmdbd" => AccountingStorage::Slurmdbd,
+            "accounting_storage/slurmdbd" => {
+                let message = "accounting is on and needs no slurmdbd: the controllers keep accounts and usage";
+                findings.note(self.fields.place("AccountingStorageType"), message.to_owned());
+                AccountingStorage::Slurmdbd
+            }
             _ => AccountingStorage::None,
         }
     }

@@ -8,13 +8,14 @@
 //! | signal | [`process::Process::signal`], [`killing::kill`] | the same |
 //! | end all | [`own_step::kill_all`] | [`emptying::Emptying`], [`orphaned_steps`] |
 //! | is empty | [`own_step::reap`] finds no child | [`emptying::Emptying::round`] |
-//! | usage | [`own_step::usage`] | |
+//! | usage | [`own_step::usage`]; of one task: [`consumption::Consumption`] | |
 //!
 //! The mechanism is that of the kernel's process tree: subreapers, pidfds and /proc. Nothing is confined to CPUs, memory or devices
 //! yet, and nothing can be frozen.
 
 mod oom;
 
+pub(crate) mod consumption;
 pub(crate) mod daemon_children;
 pub(crate) mod emptying;
 pub(crate) mod killing;

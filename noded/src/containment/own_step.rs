@@ -16,6 +16,7 @@ use nix::sys::prctl::set_child_subreaper;
 use nix::sys::resource::{UsageWho, getrusage};
 use nix::sys::time::TimeValLike;
 
+use super::consumption::{Consumption, own_io};
 use super::killing::kill;
 use super::process::{self, Process};
 
@@ -25,8 +26,6 @@ pub(crate) const MARKER: &str = "MUSTER_STEP";
 /// Between two rounds of killing.
 const ROUND_FIRST: Duration = Duration::from_millis(1);
 const ROUND_MAX: Duration = Duration::from_millis(200);
-/// Unit of the kernel's counters of input and output, bytes.
-const BLOCK_BYTES: u64 = 512;
 
 /// Makes this process the root of the step: its descendants cannot leave it.
 pub(crate) fn create() -> io::Result<()> {
@@ -43,17 +42,20 @@ pub(crate) fn members() -> Vec<Process> {
     process::descendants(std::process::id() as i32)
 }
 
-/// Reaps every dead child and passes on its pid and raw status. Returns whether a child is left.
-pub(crate) fn reap(mut on_reaped: impl FnMut(i32, i32)) -> bool {
+/// Reaps every dead child and passes on its pid, raw status and usage. Returns whether a child is left.
+pub(crate) fn reap(mut on_reaped: impl FnMut(i32, i32, Consumption)) -> bool {
     let mut status = 0;
+    // SAFETY: the struct has only integers.
+    let mut used: libc::rusage = unsafe { std::mem::zeroed() };
     loop {
+        let io_before = own_io();
         // __WALL: clones that were made without SIGCHLD are children too.
-        // SAFETY: the pointer is to a live variable. nix's waitpid would lose the raw status that the cluster keeps.
-        let waited = unsafe { libc::waitpid(-1, &mut status, libc::WNOHANG | libc::__WALL) };
+        // SAFETY: the pointers are to live variables. nix's waitpid would lose the raw status that the cluster keeps.
+        let waited = unsafe { libc::wait4(-1, &mut status, libc::WNOHANG | libc::__WALL, &mut used) };
         match Errno::result(waited) {
             Err(Errno::EINTR) => {}
             Err(Errno::ECHILD) => return false,
-            Ok(pid) if pid > 0 => on_reaped(pid, status),
+            Ok(pid) if pid > 0 => on_reaped(pid, status, Consumption::of_reaped(&used, &io_before)),
             Ok(_) | Err(_) => return true,
         }
     }
@@ -69,17 +71,13 @@ pub(crate) async fn kill_all(mut reap: impl FnMut() -> bool) {
     }
 }
 
-/// Resource usage of all processes that were reaped.
+/// Processor time of all processes that were reaped.
 pub(crate) fn usage() -> Usage {
     let Ok(used) = getrusage(UsageWho::RUSAGE_CHILDREN) else { return Usage::default() };
     let unsigned = |number: i64| u64::try_from(number).unwrap_or(0);
     Usage {
         user_us: unsigned(used.user_time().num_microseconds()),
         system_us: unsigned(used.system_time().num_microseconds()),
-        max_rss_kib: unsigned(used.max_rss()),
-        pages: unsigned(used.major_page_faults()),
-        read_bytes: unsigned(used.block_reads()) * BLOCK_BYTES,
-        write_bytes: unsigned(used.block_writes()) * BLOCK_BYTES,
         ..Usage::default()
     }
 }

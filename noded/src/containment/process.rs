@@ -13,6 +13,7 @@ use rustix::process::{Pid, PidfdFlags, Signal, pidfd_open, pidfd_send_signal};
 pub(crate) struct Process {
     pub(crate) pid: i32,
     pub(crate) parent: i32,
+    pub(crate) group: i32,
     pub(crate) session: i32,
     pub(crate) name: String,
     /// `R`, `S`, `D`, `Z`, …
@@ -68,11 +69,12 @@ fn parse(stat: &str) -> Option<Process> {
     let mut fields = rest.split(' ');
     let state = fields.next()?.chars().next()?;
     let parent = fields.next()?.parse().ok()?;
-    // Fields 6, 20 and 22 of proc(5), counted from the field after the parent.
-    let session = fields.nth(1)?.parse().ok()?;
+    // Fields 5, 6, 20 and 22 of proc(5), counted from the field after the parent.
+    let group = fields.next()?.parse().ok()?;
+    let session = fields.next()?.parse().ok()?;
     let threads = fields.nth(13)?.parse().ok()?;
     let started = fields.nth(1)?.parse().ok()?;
-    Some(Process { pid: pid.parse().ok()?, parent, session, name: name.to_owned(), state, threads, started })
+    Some(Process { pid: pid.parse().ok()?, parent, group, session, name: name.to_owned(), state, threads, started })
 }
 
 /// Every process of this host.
@@ -82,7 +84,7 @@ pub(crate) fn all() -> Vec<Process> {
     pids.filter_map(read).collect()
 }
 
-/// The descendants of `root`, including those that are dead and not reaped yet.
+/// The descendants of `root`, each after its parent, including those that are dead and not reaped yet.
 pub(crate) fn descendants(root: i32) -> Vec<Process> {
     if Path::new("/proc/thread-self/children").exists() {
         return walk(root, children);

@@ -184,6 +184,7 @@ impl Configuration {
             hooks,
             attach_wait_ms: ATTACH_WAIT_MS,
             resume_wait_ms: RESUME_WAIT_MS,
+            sample_s: self.config.task_sample_s,
             unkillable_s: self.config.unkillable_step_timeout_s,
         }
     }

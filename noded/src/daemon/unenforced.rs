@@ -19,8 +19,7 @@ pub(super) fn unenforced(config: &Config) -> Vec<String> {
         ("TaskPlugin", "affinity", "tasks are not bound to CPUs"),
         ("TaskPlugin", "cgroup", "tasks are not confined"),
         ("ProctrackType", "cgroup", "processes are tracked by the process tree"),
-        ("JobAcctGatherType", "cgroup", "usage is measured when a step ends"),
-        ("JobAcctGatherType", "linux", "usage is measured when a step ends"),
+        ("JobAcctGatherType", "cgroup", "usage is read from /proc, as with jobacct_gather/linux"),
     ];
     let plugins = plugins.into_iter().filter(|(key, plugin, _)| names(config.setting(key), plugin));
     lines.extend(

@@ -29,6 +29,7 @@ fn launch() -> Launch {
         host_name: "h".into(),
         mark: "m".into(),
         lease_until_ms: 16,
+        sample_s: 20,
     }
 }
 

@@ -60,6 +60,9 @@ pub struct Launch {
     /// End of the node's lease at launch, by the boot-time clock, ms. Renewals are in the spool. 0: the node has no lease.
     #[prost(uint64, tag = "16")]
     pub lease_until_ms: u64,
+    /// Seconds between two samples of running tasks; 0: no samples.
+    #[prost(uint32, tag = "20")]
+    pub sample_s: u32,
 }
 
 impl Launch {

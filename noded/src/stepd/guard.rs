@@ -62,7 +62,7 @@ fn close_inherited() {
 
 fn end_the_rest() {
     let (began, mut pause) = (Instant::now(), ROUND_FIRST);
-    while own_step::reap(|_, _| ()) {
+    while own_step::reap(|_, _, _| ()) {
         kill(&own_step::members(), began.elapsed());
         sleep(pause);
         pause = (pause * 2).min(ROUND_MAX);

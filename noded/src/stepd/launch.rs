@@ -102,6 +102,7 @@ async fn start_task(
         pid: pid.as_raw(),
         is_started: false,
         status: None,
+        used: Default::default(),
     });
     match reports {
         None => {}

@@ -28,6 +28,7 @@ mod stdio;
 mod supervise;
 mod task;
 mod tasks;
+mod usage;
 
 pub use guard::guarded;
 pub use start::main;

@@ -17,7 +17,7 @@ use tracing::error;
 
 use super::plan::Plan;
 use super::state::StepState;
-use super::{connection, lease, supervise};
+use super::{connection, lease, supervise, usage};
 use crate::containment::{own_step, protect_supervisor};
 use crate::spool::{exit_record, paths};
 use crate::step_protocol::messages::{EXIT_CODE_1, Launch};
@@ -93,6 +93,9 @@ async fn supervise(Inheritance { launch, lock, connection, listener }: Inheritan
     let accepting = tokio::task::spawn_local(connection::accept_loop(state.clone(), listener, connection));
     if state.launch.lease_until_ms != 0 {
         tokio::task::spawn_local(lease::keep(state.clone()));
+    }
+    if state.launch.sample_s != 0 {
+        tokio::task::spawn_local(usage::sample_loop(state.clone()));
     }
     let ran = supervise::run(&state, plan.as_ref()).await;
     supervise::end_all(&state).await;

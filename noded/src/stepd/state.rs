@@ -96,11 +96,11 @@ impl StepState {
 
     /// Reaps dead children, orphans of tasks included. Returns whether anything of the step lives.
     pub(crate) fn reap(&self) -> bool {
-        own_step::reap(|pid, status| {
+        own_step::reap(|pid, status, used| {
             if self.notice_writer.get() == Some(pid) {
                 self.notice_writer.set(None);
             }
-            if let Some(exited) = self.tasks.on_reaped(pid, status) {
+            if let Some(exited) = self.tasks.on_reaped(pid, status, &used) {
                 self.outbox.push(exited);
             }
         })

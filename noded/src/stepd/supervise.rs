@@ -12,11 +12,11 @@ use tokio::task::JoinSet;
 use tokio::time::{Duration, Instant, sleep, sleep_until, timeout};
 use tracing::{debug, error, warn};
 
-use super::epilog;
 use super::launch::{self, StartFailure};
 use super::plan::Plan;
 use super::state::{Stage, StepState};
 use super::task::child::TaskContext;
+use super::{epilog, usage};
 use crate::containment::own_step;
 use crate::spool::exit_record;
 use crate::step_protocol::messages::{EXIT_CODE_1, End};
@@ -41,7 +41,8 @@ pub(super) async fn run(state: &Rc<StepState>, plan: Option<&Plan>) -> io::Resul
         Some(plan) => run_tasks(state, plan).await?,
     };
     let void = record.void || state.is_ended_by_lease.get();
-    let record = StepExit { empty: !state.reap(), void, killed_ms: state.killed_ms(), ..record };
+    let record =
+        StepExit { empty: !state.reap(), void, killed_ms: state.killed_ms(), usage: usage::so_far(state), ..record };
     if !record.drain_reason.is_empty() {
         report_node_failure(state, record).await;
         return Ok(());
@@ -115,7 +116,6 @@ fn exit(wait_status: u32, error: &str) -> StepExit {
         wait_status,
         end_ms: (muster_channel::Platform::real().wall_ms)(),
         error: error.into(),
-        usage: own_step::usage(),
         ..StepExit::default()
     }
 }

@@ -1,11 +1,15 @@
 //! The tasks of the step on this node: which were started, and how each ended.
 
 use std::cell::RefCell;
+use std::collections::BTreeMap;
 
+use muster_model::resources::measures::{add_measure, of_task};
+use muster_proto::durable::Measure;
 use muster_proto::wire::{PidInfo, TaskExited, TaskStarted, from_tasks};
 use nix::libc;
 use rustix::process::Pid;
 
+use crate::containment::consumption::Consumption;
 use crate::containment::process::Process;
 
 /// A task that was forked.
@@ -17,6 +21,8 @@ pub(super) struct Task {
     /// Whether its files are open, and its start was reported to srun.
     pub(super) is_started: bool,
     pub(super) status: Option<i32>,
+    /// The highest amounts so far.
+    pub(super) used: Consumption,
 }
 
 /// All of them, in the order in which they were forked.
@@ -57,13 +63,41 @@ impl Tasks {
     }
 
     /// A child was reaped. Returns what to tell srun if it was a task.
-    pub(super) fn on_reaped(&self, pid: i32, status: i32) -> Option<from_tasks::Body> {
+    pub(super) fn on_reaped(&self, pid: i32, status: i32, used: &Consumption) -> Option<from_tasks::Body> {
         let mut tasks = self.0.borrow_mut();
         let task = tasks.iter_mut().find(|task| task.pid == pid && task.status.is_none())?;
         // Without the bit for a core dump, as Slurm shows it.
         let status = status & !0x80;
         task.status = Some(status);
+        task.used.raise_to(used);
         task.is_started.then(|| exited(task.global, status))
+    }
+
+    /// Measures the tasks that live. `members`: the processes of the step, each after its parent. A process belongs to
+    /// the task of its parent, and an orphan to the task that leads its process group.
+    pub(super) fn sample(&self, members: &[Process]) {
+        let mut tasks = self.0.borrow_mut();
+        let live = tasks.iter().enumerate().filter(|(_, task)| task.status.is_none());
+        let mut task_of: BTreeMap<i32, usize> = live.map(|(at, task)| (task.pid, at)).collect();
+        let mut sums = vec![Consumption::default(); tasks.len()];
+        for process in members {
+            let found = [process.pid, process.parent, process.group].iter().find_map(|pid| task_of.get(pid).copied());
+            let Some(at) = found else { continue };
+            task_of.insert(process.pid, at);
+            sums[at].add(&Consumption::of_process(process.pid));
+        }
+        tasks.iter_mut().zip(&sums).for_each(|(task, sum)| task.used.raise_to(sum));
+    }
+
+    /// What all tasks have used so far. `node`: the position of this node in the step.
+    pub(super) fn measures(&self, node: u32) -> Vec<Measure> {
+        let mut sums = Vec::new();
+        for task in self.0.borrow().iter() {
+            for (kind, amount) in task.used.amounts() {
+                add_measure(&mut sums, &of_task(kind, amount, task.global, node));
+            }
+        }
+        sums
     }
 
     /// A process as scontrol lists it, with the numbers of its task if it is one.

@@ -33,6 +33,8 @@ pub struct StepSettings {
     pub resume_wait_ms: u64,
     /// `UnkillableStepTimeout`, seconds.
     pub unkillable_s: u32,
+    /// Seconds between two samples of running tasks; 0: no samples.
+    pub sample_s: u32,
 }
 
 pub(super) struct Context {
@@ -136,6 +138,7 @@ impl Context {
             task_epilog: settings.hooks.task_epilog.clone().unwrap_or_default(),
             attach_wait_ms: settings.attach_wait_ms,
             resume_wait_ms: settings.resume_wait_ms,
+            sample_s: settings.sample_s,
             unkillable_s: settings.unkillable_s,
             host_name: rustix::system::uname().nodename().to_string_lossy().into_owned(),
             mark: self.mark.clone(),

@@ -298,6 +298,7 @@ impl Place {
             attach_wait_ms: self.attach_wait_ms,
             resume_wait_ms: self.resume_wait_ms,
             unkillable_s: 60,
+            sample_s: 1,
         };
         let journal = Arc::new(FileJournal::open(&spool.journal()).unwrap().with_room());
         let steps: Arc<dyn Steps> = Arc::new(Supervisors::new(&spool, steps));

@@ -21,7 +21,7 @@ known! {
         AccountRow AccountingChange AccountingEffect AddAccounts AddQos AddUsers AssociationFilter AssociationRow
         AssociationSettings ChangeAccounting Coordinators Limit ModifyAccounts ModifyQos ModifyUsers NameChanges
         Preempt QosNames QosRow QosSettings TopJobs UserRow WorkloadKeys
-        AdvanceUsage UsageRow UsageSubject
+        AdvanceUsage UsageRow UsageSubject Measure
         AdvanceReservations DeleteReservation NameListChange NextOccurrence PutReservation ReservationRow ReservationUser
         ReservedNode
         AdmitReplica Allocation Answer ApplyConfig ArraySpec Attempt AttemptNode Batch BeginFenceCall

@@ -1,6 +1,6 @@
 //! The question, and its listing: a line a job, and a line a step.
 
-use muster_proto::wire::ListHistory;
+use muster_proto::wire::{ListAccounting, ListHistory, reply, request};
 
 use super::query::HistoryQuery;
 use crate::connect::{Reach, Reporter, to_stdout};
@@ -25,7 +25,18 @@ pub(super) async fn run(reach: &Reach, query: &HistoryQuery, options: Options<'_
         Err(refusal) => return refusal.report(reporter, &refusal.text),
     };
     let mut jobs = Job::all(list.jobs, list.now_ms, &reach.cluster);
-    jobs.retain(|job| query.filter.takes(job));
+    let period_ms = query.start_ms..=if query.end_ms == 0 { u64::MAX } else { query.end_ms };
+    jobs.retain(|job| query.filter.takes(job, &period_ms));
+    if jobs.is_empty()
+        && let Some(complaint) = unknown_qos(reach, query.filter.qos()).await
+    {
+        reporter.error(&complaint);
+        reporter.fatal("problem processing qos list");
+        return 1;
+    }
+    if options.parsed.has("array") {
+        jobs = jobs.into_iter().flat_map(by_task).collect();
+    }
     if query.is_truncated {
         jobs.iter_mut().for_each(|job| job.truncate(query.start_ms, query.end_ms));
     }
@@ -33,7 +44,31 @@ pub(super) async fn run(reach: &Reach, query: &HistoryQuery, options: Options<'_
     jobs.sort_by_key(|job| (job.row.submit_ms, job.order(), job.row.sluid));
     let asked: Vec<u32> = query.jobs.iter().filter_map(|id| id.step).map(|step| step.0).collect();
     let is_shown = |step| !query.allocations && (asked.is_empty() || asked.contains(&step));
-    let lines = jobs.into_iter().flat_map(|job| Run::lines(job, &list.node_names, asked.is_empty(), is_shown));
+    let lines = jobs.into_iter().flat_map(|job| Run::lines(job, asked.is_empty(), is_shown));
     let text = query.listing.print(&lines.collect::<Vec<_>>(), &options.printer(list.now_ms, Durations::Long));
     u8::from(!to_stdout(&text))
+}
+
+/// What Slurm says if one of the names is no QOS.
+async fn unknown_qos(reach: &Reach, names: &[String]) -> Option<String> {
+    names.first()?;
+    let answer = reach.client.call(request::Body::ListAccounting(ListAccounting::default())).await;
+    let Ok(reply::Body::Accounting(list)) = answer else { return None };
+    let known: Vec<String> = list.qos.into_iter().map(|qos| qos.name).collect();
+    let name = names.iter().find(|name| !known.contains(name))?;
+    Some(format!("You gave a bad qos '{name}'. Valid QOS's are {}", known.join(",")))
+}
+
+/// `--array`: a job for each task that has no record of its own.
+fn by_task(mut job: Job) -> Vec<Job> {
+    let ranges = std::mem::take(&mut job.row.pending_tasks);
+    if ranges.is_empty() {
+        return vec![job];
+    }
+    let tasks = ranges.iter().flat_map(|range| (range.first..=range.last).step_by(range.step.max(1) as usize));
+    let of_task = |task| {
+        job.row.array_task = Some(task);
+        job.clone()
+    };
+    tasks.map(of_task).collect()
 }

@@ -1,6 +1,7 @@
 //! `sacct`: what became of jobs and their steps.
 
 mod ask;
+mod filter;
 mod query;
 
 use muster_dialect::conf::AccountingStorage;

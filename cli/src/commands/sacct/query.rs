@@ -3,11 +3,12 @@
 use muster_dialect::date;
 use muster_dialect::format::{Format, parse_widths};
 use muster_dialect::jobid::JobSpec;
+use muster_dialect::memory::SizeUnit;
 use muster_dialect::options::Parsed;
-use muster_dialect::state::{JobState, StateFilter};
 
+use super::filter::RunFilter;
 use crate::connect::{user_id, zone};
-use crate::listing::{Field, JobFilter, Listing, Options, QueryError, Run, Titles, history_columns};
+use crate::listing::{Field, Listing, Options, QueryError, Run, Titles, history_columns, words};
 
 /// Which runs, and how they are shown.
 pub(super) struct HistoryQuery {
@@ -18,7 +19,7 @@ pub(super) struct HistoryQuery {
     pub(super) partitions: Vec<String>,
     pub(super) names: Vec<String>,
     /// Filters that the request does not have.
-    pub(super) filter: JobFilter,
+    pub(super) filter: RunFilter,
     /// ms; 0: open.
     pub(super) start_ms: u64,
     pub(super) end_ms: u64,
@@ -45,20 +46,23 @@ const FORMAT_LONG: &str = "jobid,jobidraw,jobname,partition,maxvmsize,maxvmsizen
 impl HistoryQuery {
     pub(super) fn read(options: Options<'_>, now_ms: u64) -> Result<Self, QueryError> {
         let parsed = options.parsed;
-        let jobs = options.text("jobs", "").map(ids).transpose()?.unwrap_or_default();
-        let states = options.words("state", "").iter().map(|word| state(word)).collect::<Result<Vec<_>, _>>()?;
-        let (start_ms, end_ms) = window(parsed, !jobs.is_empty(), !states.is_empty(), now_ms)?;
+        let list = |option| words(&options.joined(option));
+        let jobs = Some(options.joined("jobs")).filter(|text| !text.is_empty());
+        let jobs = jobs.as_deref().map(ids).transpose()?.unwrap_or_default();
+        let (start_ms, end_ms) = window(parsed, !jobs.is_empty(), !list("state").is_empty(), now_ms)?;
+        if let Some(unit) = options.text("units", "").filter(|unit| SizeUnit::parse(unit).is_none()) {
+            return Err(QueryError::Value(format!("Invalid unit type '{unit}'. Possible options are 'KMGTP'")));
+        }
+        // With accounting, names of accounts are in lower case. Without it, they are as the job gave them.
+        let mut accounts: Vec<String> =
+            list("accounts").into_iter().flat_map(|name| [name.to_lowercase(), name]).collect();
+        accounts.dedup();
         Ok(Self {
-            users: users(parsed, &options.words("user", ""), !jobs.is_empty())?,
-            accounts: options.words("accounts", ""),
-            partitions: options.words("partition", ""),
-            names: options.words("name", ""),
-            filter: JobFilter {
-                qos: options.words("qos", ""),
-                nodes: options.nodes("nodelist", "")?,
-                states,
-                ..JobFilter::default()
-            },
+            users: users(parsed, &list("user"), !jobs.is_empty())?,
+            accounts,
+            partitions: list("partition"),
+            names: list("name"),
+            filter: RunFilter::read(options)?,
             start_ms,
             end_ms,
             is_truncated: parsed.has("truncate"),
@@ -90,9 +94,7 @@ fn listing(options: Options<'_>) -> Result<Listing<Run>, QueryError> {
 
 fn format(options: Options<'_>) -> Format<&'static Field<Run>> {
     let parsed = options.parsed;
-    let given =
-        parsed.options.iter().filter(|found| found.means() == "format").filter_map(|found| found.value.as_deref());
-    let given = given.collect::<Vec<_>>().join(",");
+    let given = options.joined("format");
     let text = match given.as_str() {
         "" if parsed.has("long") => FORMAT_LONG,
         "" if parsed.has("brief") => FORMAT_BRIEF,
@@ -104,15 +106,6 @@ fn format(options: Options<'_>) -> Format<&'static Field<Run>> {
 
 fn ids(text: &str) -> Result<Vec<JobSpec>, QueryError> {
     JobSpec::parse_list(text).map_err(|_| QueryError::Fatal(format!("Bad job/step specified: {text}")))
-}
-
-fn state(word: &str) -> Result<StateFilter, QueryError> {
-    // sacct calls these by names of its own.
-    match word.to_ascii_uppercase().as_str() {
-        "RQ" | "REQUEUED" => return Ok(StateFilter::Base(JobState::Pending)),
-        _ => {}
-    }
-    StateFilter::parse(word).ok_or_else(|| QueryError::Fatal(format!("unrecognized job state value '{word}'")))
 }
 
 /// The users whose jobs are listed. Default: the caller; for root or with job ids, all users.

@@ -83,6 +83,11 @@ pub(crate) fn user_id(text: &str) -> Result<u32, UserError> {
     found.map(|user| Uid::as_raw(user.uid)).ok_or(UserError)
 }
 
+/// A group's id by name or number; `None`: the name service knows no such name.
+pub(crate) fn group_id(text: &str) -> Option<u32> {
+    text.parse().ok().or_else(|| Some(nix::unistd::Group::from_name(text).ok()??.gid.as_raw()))
+}
+
 /// The name of the user who runs this process; its number if the name service knows none.
 pub(crate) fn own_name() -> String {
     let uid = Uid::current();

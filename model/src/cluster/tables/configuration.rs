@@ -1,6 +1,6 @@
 //! Applies the configuration in force to nodes and partitions. Derived, never stored.
 
-use muster_dialect::conf::FenceConf;
+use muster_dialect::conf::{AccountingEnforce, FenceConf};
 use std::collections::BTreeMap;
 
 use crate::cluster::tables::cluster::Cluster;
@@ -29,6 +29,11 @@ impl Cluster {
         let index_of = nodes.map(|node| (node.row.name.clone(), node.index())).collect();
         self.partitions.rebuild(in_force, &index_of);
         self.take_partition_qos();
+    }
+
+    /// `AccountingStorageEnforce` of the configuration in force.
+    pub fn enforced(&self) -> AccountingEnforce {
+        self.settings().map(|settings| settings.enforce_accounting).unwrap_or_default()
     }
 
     /// fence.conf of the configuration in force.

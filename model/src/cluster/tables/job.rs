@@ -14,6 +14,7 @@ use muster_proto::durable::{
 use prost::Message;
 use prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, skip_field};
 
+use crate::accounting::Accounting;
 use crate::cluster::tables::specs::{InternedSpec, SpecTable};
 use crate::cluster::tables::step::{NO_STEPS, Step, Steps, settle};
 use crate::inventory::Inventory;
@@ -162,6 +163,14 @@ impl Job {
         let waits = self.state() == JobState::Pending && !self.row.requeue_pending;
         let own = |attempt: &&Attempt| attempt.number > self.row.restarts;
         self.newest_attempt().filter(|attempt| !waits || !is_over(attempt)).filter(own)
+    }
+
+    /// The id of the association that its run counts for; 0: none.
+    pub fn association(&self, accounting: &Accounting) -> u32 {
+        let class = &self.interned().class;
+        let placed = self.shown_attempt().and_then(|attempt| attempt.allocation.as_ref());
+        let partition = placed.map(|it| &it.partition).or(class.partitions.first()).map_or("", String::as_str);
+        accounting.association_of(&class.user_name, &class.account, partition).map_or(0, |it| it.row.association)
     }
 
     /// The number of the current run. Each requeue begins a new one.

@@ -91,6 +91,9 @@ impl Cluster {
             if !step.has_ended() {
                 self.drop_step_references(step.made());
             }
+            if self.enforced().no_steps {
+                continue;
+            }
             let value = Some(step.record().encode_to_vec());
             self.changed.write_to_disk(Row { table: Table::StepHistory, key: key.bytes(), value });
             self.past_steps.note_moved(key, step);

@@ -16,7 +16,7 @@ use super::session::{Layout, Session};
 use super::stop::Stop;
 use super::word::{Word, is_short_for};
 use crate::connect::{now_ms, to_stdout, zone};
-use crate::listing::{AccountingLine, Durations, FieldPrinter, Listing, Titles, accounting_columns};
+use crate::listing::{AccountingLine, Durations, FieldPrinter, Listing, Sizes, Titles, accounting_columns};
 
 pub(super) use account::matching_accounts;
 pub(super) use other::require_level;
@@ -92,7 +92,7 @@ pub(super) fn table(session: &Session, format: &str, lines: &[AccountingLine]) -
         zone: zone(),
         times: TimeFormat::Standard,
         durations: Durations::Long,
-        plain_sizes: false,
+        sizes: Sizes::Exact,
     };
     listing.print(lines, &printer)
 }

@@ -128,12 +128,14 @@ impl Cluster {
                 note: String::new(),
             })
             .collect();
+        let reservation = self.reservations.row(&allocation.reservation).map_or(0, |row| row.id);
         self.edit_job(sluid, |row| {
             let number = row.attempts.last().map_or(0, |attempt| attempt.number) + 1;
             row.last_partition.clone_from(&allocation.partition);
             row.state = JobState::Running.code();
             let allocation = Some(allocation);
-            row.attempts = vec![Attempt { number, allocation, nodes, placed_ms: now, billing, ..Attempt::default() }];
+            row.attempts =
+                vec![Attempt { number, allocation, reservation, nodes, placed_ms: now, billing, ..Attempt::default() }];
             clear_plan(row);
             row.claimed_ms = 0;
             row.reason = u32::from(Reason::None.code());

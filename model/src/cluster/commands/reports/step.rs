@@ -1,9 +1,7 @@
 //! Reports of nodes about steps: started, exited, signalled.
 
 use muster_dialect::step::StepId;
-use muster_proto::durable::{
-    EndCause, RecordSignalled, RecordStepExit, RecordStepStarted, StepProgress, StepState, Usage,
-};
+use muster_proto::durable::{EndCause, RecordSignalled, RecordStepExit, RecordStepStarted, StepProgress, StepState};
 
 use crate::cluster::command_result::{ReportResult, done, stale};
 use crate::cluster::lifecycle::ending::Ending;
@@ -11,6 +9,7 @@ use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::is_ending;
 use crate::cluster::tables::step::{has, living_on, with};
+use crate::resources::measures::add_usage;
 
 const NO_SUCH_STEP: &str = "no such step on this node";
 
@@ -128,7 +127,7 @@ fn count(bits: &[u8]) -> usize {
 fn note_exit(step: &mut StepProgress, report: &RecordStepExit, position: u32, end_ms: u64) {
     step.started = with(&step.started, position, true);
     step.ended = with(&step.ended, position, true);
-    step.usage = total(step.usage, report.exit.usage);
+    add_usage(&mut step.usage, &report.exit.usage);
     for signal in &mut step.signals {
         signal.nodes_left = with(&signal.nodes_left, position, false);
     }
@@ -147,19 +146,6 @@ fn close(step: &mut StepProgress, report: &RecordStepExit, end_ms: u64) {
     if step.cause() == EndCause::None {
         let cause = if out_of_memory(step) { EndCause::OutOfMemory } else { EndCause::Exited };
         step.set_cause(if report.exit.timed_out { EndCause::Timeout } else { cause });
-    }
-}
-
-fn total(one: Usage, other: Usage) -> Usage {
-    Usage {
-        user_us: one.user_us.saturating_add(other.user_us),
-        system_us: one.system_us.saturating_add(other.system_us),
-        max_rss_kib: one.max_rss_kib.max(other.max_rss_kib),
-        max_vsize_kib: one.max_vsize_kib.max(other.max_vsize_kib),
-        pages: one.pages.saturating_add(other.pages),
-        read_bytes: one.read_bytes.saturating_add(other.read_bytes),
-        write_bytes: one.write_bytes.saturating_add(other.write_bytes),
-        out_of_memory: one.out_of_memory || other.out_of_memory,
     }
 }
 

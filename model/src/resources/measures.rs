@@ -1,0 +1,63 @@
+//! Adds up what tasks have used: on a node over its tasks, and in the cluster over the nodes of a step.
+
+use muster_proto::durable::{Measure, Usage, measure::Kind};
+
+/// The amount of one task. `node`: its position in the step's nodes.
+pub fn of_task(kind: Kind, amount: u64, task: u32, node: u32) -> Measure {
+    Measure {
+        kind: kind.into(),
+        tasks: 1,
+        total: amount,
+        max: amount,
+        max_task: task,
+        max_node: node,
+        min: amount,
+        min_task: task,
+        min_node: node,
+    }
+}
+
+/// Adds the usage of other tasks.
+pub fn add_usage(sum: &mut Usage, more: &Usage) {
+    sum.user_us = sum.user_us.saturating_add(more.user_us);
+    sum.system_us = sum.system_us.saturating_add(more.system_us);
+    sum.out_of_memory |= more.out_of_memory;
+    more.measures.iter().for_each(|measure| add_measure(&mut sum.measures, measure));
+}
+
+/// Adds one quantity of other tasks. Unknown kinds are left out, so the list stays short whatever a node reports.
+pub fn add_measure(sums: &mut Vec<Measure>, more: &Measure) {
+    if Kind::try_from(more.kind).is_err() {
+        return;
+    }
+    let Some(sum) = sums.iter_mut().find(|sum| sum.kind == more.kind) else { return sums.push(*more) };
+    sum.tasks = sum.tasks.saturating_add(more.tasks);
+    sum.total = sum.total.saturating_add(more.total);
+    // Of tasks with equal amounts the first one is named, in whatever order their nodes report.
+    if (more.max, sum.max_task) > (sum.max, more.max_task) {
+        (sum.max, sum.max_task, sum.max_node) = (more.max, more.max_task, more.max_node);
+    }
+    if (more.min, more.min_task) < (sum.min, sum.min_task) {
+        (sum.min, sum.min_task, sum.min_node) = (more.min, more.min_task, more.min_node);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_sum_names_the_extreme_tasks_in_any_order_of_reports() {
+        let mut tasks = [(5, 0, 0), (9, 1, 0), (2, 2, 1), (9, 3, 1), (2, 4, 2)];
+        for _ in 0..tasks.len() {
+            tasks.rotate_left(1);
+            let mut sums = Vec::new();
+            for (amount, task, node) in tasks {
+                add_measure(&mut sums, &of_task(Kind::Pages, amount, task, node));
+                add_measure(&mut sums, &Measure { kind: 77, ..Measure::default() });
+            }
+            let least = of_task(Kind::Pages, 2, 2, 1);
+            assert_eq!(sums, [Measure { tasks: 5, total: 27, max: 9, max_task: 1, max_node: 0, ..least }]);
+        }
+    }
+}

@@ -1,0 +1,29 @@
+//! Measures the tasks of the step: by samples while they run, and exactly when each ends.
+
+use std::rc::Rc;
+
+use muster_proto::durable::Usage;
+use tokio::time::{Duration, sleep};
+
+use super::state::{Stage, StepState};
+use crate::containment::own_step;
+
+/// The pause before the first sample. It doubles up to `JobAcctGatherFrequency`, so that short steps have samples too.
+const FIRST_PAUSE: Duration = Duration::from_millis(250);
+
+/// Takes samples from the start of the tasks until none lives.
+pub(super) async fn sample_loop(state: Rc<StepState>) {
+    let _ = state.stage.subscribe().wait_for(|stage| *stage != Stage::Waiting).await;
+    let mut pause = FIRST_PAUSE;
+    while state.tasks.has_live() {
+        sleep(pause).await;
+        state.tasks.sample(&own_step::members());
+        pause = (pause * 2).min(Duration::from_secs(state.launch.sample_s.into()));
+    }
+}
+
+/// What the step has used on this node. Tasks that still run count as of their last sample.
+pub(super) fn so_far(state: &StepState) -> Usage {
+    let position = state.launch.order.as_ref().map_or(0, |order| order.step_position);
+    Usage { measures: state.tasks.measures(position), ..own_step::usage() }
+}
