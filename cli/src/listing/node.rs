@@ -118,7 +118,8 @@ impl Line {
 
 /// Whether a partition is listed only where hidden ones are asked for.
 pub(crate) fn is_hidden(partition: &PartitionInfo) -> bool {
-    matches!(key(partition, "Hidden"), Value::Text(hidden) if hidden.eq_ignore_ascii_case("yes"))
+    partition.of_other_groups
+        || matches!(key(partition, "Hidden"), Value::Text(hidden) if hidden.eq_ignore_ascii_case("yes"))
 }
 
 /// A key of slurm.conf's partition line with its effective value, in any case.

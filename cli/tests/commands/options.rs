@@ -52,6 +52,7 @@ const LINES: &[(&str, &str)] = &[
     ("sbatch --wrap", "sbatch *"),
     ("sbcast --jobid", "sbcast * slurm.conf /tmp/x"),
     ("scancel --quiet", "scancel * -s USR1 4711"),
+    ("scontrol --all", "scontrol * show partition"),
     ("scontrol --hide", "scontrol * show partition"),
     ("scontrol --quiet", "scontrol * show job 4711"),
     ("sinfo --exact", "sinfo * -o %m"),

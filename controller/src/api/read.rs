@@ -68,17 +68,23 @@ impl Call<'_> {
         let mut query = Vec::with_capacity(body.encoded_len());
         body.encode(&mut query);
         for _ in 0..BUILDS_MAX {
+            let visibility = self.member.visibility(self.caller, subject);
             let key = ListingKey {
                 query: query.clone(),
                 own: self.reads_own(),
-                visibility: self.member.visibility(self.caller, subject),
+                visibility: visibility.clone(),
                 config: config_version(self.member),
                 admin: self.caller.admin,
             };
             let (controller, member) = (self.controller.clone(), self.member.clone());
             let listing = Listing { controller, member, body: body.clone(), key: key.clone() };
             let runtime = self.controller.settings.listing_handle();
-            match self.controller.listings.answer(&runtime, self.caller.holder(), key, listing).await? {
+            let answer = self.controller.listings.answer(&runtime, self.caller.holder(), key, listing).await;
+            // This replica may have learnt only now that the caller's rights have changed.
+            if self.member.visibility(self.caller, subject) != visibility {
+                continue;
+            }
+            match answer? {
                 Some(answer) => {
                     if !self.caller.admin {
                         self.controller.limits.charge_rows(self.caller.uid, answer.rows, Instant::now());
@@ -96,8 +102,10 @@ impl Call<'_> {
         use request::Body;
         let (controller, member, caller) = (self.controller, &**self.member, self.caller);
         Ok(match body {
-            Body::ListPartitions(request) => Reply::Partitions(views::partitions(member, caller, &request)?),
-            Body::ListReservations(_) => Reply::Reservations(views::reservations(member, caller)),
+            Body::ListPartitions(request) => {
+                Reply::Partitions(views::partitions(controller, member, caller, &request).await?)
+            }
+            Body::ListReservations(_) => Reply::Reservations(views::reservations(controller, member, caller).await),
             Body::ListLicenses(_) => Reply::Licenses(views::licenses(member)),
             Body::ShowConfig(_) => Reply::Config(views::config_text(controller, member).await?),
             Body::ConfigVersions(request) => Reply::ConfigVersions(views::config_versions(member, caller, &request)?),
@@ -115,7 +123,7 @@ impl Call<'_> {
                 let runtime = controller.settings.listing_handle();
                 Reply::JobWhy(views::why(self.member, &controller.why, &target, &runtime).await?)
             }
-            Body::ListAccounting(_) => Reply::Accounting(views::accounting(member, caller, &self.caller_name().await)),
+            Body::ListAccounting(_) => Reply::Accounting(views::accounting(member, caller)),
             Body::PlanAccounting(request) => {
                 let origin = caller.origin(&self.caller_name().await);
                 Reply::AccountingPlan(views::accounting_plan(member, &origin, &request)?)
@@ -155,7 +163,7 @@ impl Listing {
     async fn encode(&self, mut memory: ReservedMemory) -> Result<EncodedListing, Refusal> {
         use reply::Body as Reply;
         use request::Body;
-        let (controller, member, visibility) = (&self.controller, &*self.member, self.key.visibility);
+        let (controller, member, visibility) = (&self.controller, &*self.member, &self.key.visibility);
         match &self.body {
             Body::ListJobs(request) => {
                 let (rows, list) = views::jobs(member, visibility, request).await;
@@ -178,11 +186,11 @@ impl Listing {
                 encode(memory, rows, Reply::Priorities(list)).await
             }
             Body::ReportUsage(request) => {
-                let (rows, report) = views::report(controller, member, visibility, request).await?;
+                let (rows, report) = views::report(member, visibility, request).await?;
                 encode(memory, rows, Reply::UsageReport(report)).await
             }
             Body::ListShares(request) => {
-                let rows = views::shares(controller, member, visibility, request).await;
+                let rows = views::shares(member, visibility, request);
                 encode(memory, rows.into_iter(), Reply::Shares(ShareList::default())).await
             }
             _ => Err(Refusal::slurm(errno::SLURM_UNEXPECTED_MSG_ERROR)),

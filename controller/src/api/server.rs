@@ -75,7 +75,7 @@ impl ApiServer {
         let place_of_address = self.place(limits.enter(peer.holder(), reads, bytes))?;
         let turn = if reads { limits.check_reader().await } else { None };
         let authenticated = self.controller.auth.authenticate(signed, peer).await;
-        let (caller, body) = authenticated.map_err(|refusal| self.add_leader(refusal))?;
+        let (mut caller, body) = authenticated.map_err(|refusal| self.add_leader(refusal))?;
         drop((turn, place_of_address));
         if !peer.proved(caller.holder()) {
             add_one(&self.controller.counters.refused_busy);
@@ -83,7 +83,17 @@ impl ApiServer {
         }
         self.charge(&caller)?;
         let place = self.place(limits.enter(caller.holder(), reads, bytes))?;
+        caller.name = self.name_for_private_data(&caller).await.unwrap_or_default();
         Ok(AuthenticatedRequest { caller, body, place })
+    }
+
+    /// Accounts know users by name. Without a name, the caller is neither an operator nor a coordinator.
+    async fn name_for_private_data(&self, caller: &Caller) -> Option<String> {
+        let config = self.controller.member().filter(|_| !caller.admin)?.config()?;
+        if !config.settings.accounting || config.conf.private_data.is_empty() {
+            return None;
+        }
+        Some(self.controller.users.by_uid(caller.uid).await.ok()??.name)
     }
 
     pub(super) fn place(&self, place: Option<Share>) -> Result<Share, Refusal> {

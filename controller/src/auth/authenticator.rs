@@ -63,6 +63,7 @@ impl Authenticator {
         let caller = Caller {
             uid: speaker.uid,
             gid: speaker.gid,
+            name: String::new(),
             admin: self.administrators.is_admin(speaker.uid),
             sender: speaker.claim.sender,
             token_key: Some(TokenKey(speaker.claim.session_key)).filter(|key| !key.0.is_empty()),

@@ -92,8 +92,15 @@ impl ReplicaContext {
 
     /// The records of `subject` ("jobs", "nodes", …) that `caller` may see under the configuration in force.
     pub(crate) fn visibility(&self, caller: &Caller, subject: &str) -> Visibility {
-        let config = self.config();
-        Visibility::of(caller, config.as_ref().map_or(&[][..], |config| &config.conf.private_data[..]), subject)
+        self.visibility_if(caller, |word| word.eq_ignore_ascii_case(subject))
+    }
+
+    /// The same of records that are private if `PrivateData` has a word that `hides` them.
+    pub(crate) fn visibility_if(&self, caller: &Caller, hides: impl Fn(&str) -> bool) -> Visibility {
+        if !self.config().is_some_and(|config| config.conf.private_data.iter().any(|word| hides(word))) {
+            return Visibility::All;
+        }
+        Visibility::of_private(caller, &self.local.read(|cluster| cluster.accounting.clone()))
     }
 
     /// Cluster time as it would be stamped now.

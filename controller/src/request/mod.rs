@@ -15,4 +15,4 @@ pub(crate) use caller::{Caller, TokenKey, peer_of};
 pub(crate) use kind::Kind;
 pub(crate) use read_only::only_reads;
 pub(crate) use refusal::Refusal;
-pub(crate) use visibility::Visibility;
+pub(crate) use visibility::{Viewer, Visibility};

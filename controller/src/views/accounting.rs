@@ -3,34 +3,31 @@
 use std::sync::Arc;
 
 use muster_model::accounting::{Accounting, Association, is_of_group};
-use muster_proto::durable::{AccountRow, AdminLevel, AssociationRow, ChangeAccounting, NameChanges, Origin, UserRow};
+use muster_proto::durable::{AssociationRow, ChangeAccounting, NameChanges, Origin};
 use muster_proto::wire::{AccountingList, AccountingPlan, AssociationInfo};
 
 use crate::context::ReplicaContext;
-use crate::request::{Caller, Refusal, Visibility};
+use crate::request::{Caller, Refusal};
 
-/// What the caller may see. `user`: the caller's name.
-pub(crate) fn accounting(member: &ReplicaContext, caller: &Caller, user: &str) -> AccountingList {
+/// What the caller may see. A coordinator sees the associations of other users, but not these users themselves.
+pub(crate) fn accounting(member: &ReplicaContext, caller: &Caller) -> AccountingList {
     let (accounting, cluster) = member.local.read(|it| (it.accounting.clone(), it.meta().cluster_name.clone()));
-    let view = AccountingView {
-        user,
-        sees_all: caller.admin || accounting.admin_level(user) >= AdminLevel::Operator,
-        hides_accounts: member.visibility(caller, "accounts") != Visibility::All,
-        hides_users: member.visibility(caller, "users") != Visibility::All,
-        accounting: &accounting,
+    let info = |it: &Arc<Association>| AssociationInfo {
+        row: Some(it.row.clone()),
+        in_force: Some(in_force(&accounting, it)),
     };
-    AccountingList {
-        accounts: accounting
-            .accounts
-            .values()
-            .filter(|row| view.shows_account(row))
-            .map(|row| (**row).clone())
-            .collect(),
-        users: accounting.users.values().filter(|row| view.shows_user(row)).map(|row| (**row).clone()).collect(),
-        associations: view.associations(),
+    let mut list = AccountingList {
+        accounts: accounting.accounts.values().map(|row| (**row).clone()).collect(),
+        users: accounting.users.values().map(|row| (**row).clone()).collect(),
+        associations: accounting.associations.values().map(info).collect(),
         qos: accounting.qos.values().map(|qos| qos.row.clone()).collect(),
         cluster,
-    }
+    };
+    let [of_accounts, of_users] = ["accounts", "users"].map(|subject| member.visibility(caller, subject));
+    list.accounts.retain(|row| of_accounts.shows_member(&row.name, ""));
+    list.users.retain(|row| of_users.shows_member("", &row.name));
+    list.associations.retain(|it| it.row.as_ref().is_some_and(|row| of_users.shows_member(&row.account, &row.user)));
+    list
 }
 
 /// What the change would do.
@@ -41,40 +38,6 @@ pub(crate) fn accounting_plan(
 ) -> Result<AccountingPlan, Refusal> {
     let effects = member.local.read(|cluster| cluster.plan_accounting(origin, change));
     effects.map(|effects| AccountingPlan { effects }).map_err(Refusal::rejected)
-}
-
-/// The accounts as one caller may see them. `PrivateData` hides records of others, but not from operators, and not from
-/// the coordinators of an account.
-struct AccountingView<'a> {
-    accounting: &'a Accounting,
-    user: &'a str,
-    sees_all: bool,
-    hides_accounts: bool,
-    hides_users: bool,
-}
-
-impl AccountingView<'_> {
-    fn shows_account(&self, row: &AccountRow) -> bool {
-        self.sees_all || !self.hides_accounts || self.accounting.is_coordinator(self.user, &row.name)
-    }
-
-    fn shows_user(&self, row: &UserRow) -> bool {
-        self.sees_all || !self.hides_users || row.name == self.user
-    }
-
-    fn shows_association(&self, row: &AssociationRow) -> bool {
-        let is_own = row.user == self.user || self.accounting.is_coordinator(self.user, &row.account);
-        self.sees_all || !self.hides_users || is_own
-    }
-
-    fn associations(&self) -> Vec<AssociationInfo> {
-        let shown = self.accounting.associations.values().filter(|it| self.shows_association(&it.row));
-        let info = |it: &Arc<Association>| AssociationInfo {
-            row: Some(it.row.clone()),
-            in_force: Some(in_force(self.accounting, it)),
-        };
-        shown.map(info).collect()
-    }
 }
 
 /// The association with what it inherits.

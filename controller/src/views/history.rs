@@ -30,12 +30,12 @@ type Run = (u64, u32);
 /// The oldest first. Returns the rows, and the list without them. Rows that are read from the table are counted in `memory`.
 pub(crate) async fn history(
     member: &ReplicaContext,
-    visibility: Visibility,
+    visibility: &Visibility,
     request: &ListHistory,
     memory: &mut ReservedMemory,
 ) -> Result<(impl Iterator<Item = JobInfo> + use<>, JobList), Refusal> {
     let index = member.local.applied();
-    let wanted = |job: &Job| is_wanted(request, job) && visibility.shows(job.spec().identity.uid);
+    let wanted = |job: &Job| is_wanted(request, job) && visibility.shows(job);
     let living = walk::records(member, visibility, &request.targets, &request.users).await;
     let context = DisplayContext::of(member);
     let mut found: BTreeMap<Run, Job> = BTreeMap::new();

@@ -16,7 +16,7 @@ const TASK_ROWS_MAX: usize = 1_000_000;
 /// Jobs that have not ended, or ended recently. Returns the rows, and the list without them.
 pub(crate) async fn jobs(
     member: &ReplicaContext,
-    visibility: Visibility,
+    visibility: &Visibility,
     request: &ListJobs,
 ) -> (impl Iterator<Item = JobInfo>, JobList) {
     let index = member.local.applied();

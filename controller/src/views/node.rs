@@ -29,14 +29,17 @@ pub(super) fn node_address(node: &Node) -> String {
 pub(crate) async fn nodes(
     controller: &ControllerContext,
     member: &ReplicaContext,
-    visibility: Visibility,
+    visibility: &Visibility,
     request: &ListNodes,
 ) -> Result<(impl Iterator<Item = NodeInfo>, NodeList), Refusal> {
+    if *visibility != Visibility::All {
+        return Err(Refusal::denied());
+    }
     let list = NodeList { now_ms: member.now_ms(), index: member.local.applied(), nodes: Vec::new() };
     let names = names(&request.names)?;
     let is_shown = |node: &Arc<Node>| {
         let is_named = names.as_ref().is_none_or(|names| names.contains(node.name()));
-        is_named && !node.row.removed && visibility == Visibility::All
+        is_named && !node.row.removed
     };
     let nodes: Vec<Arc<Node>> = context::nodes(member).into_values().filter(is_shown).collect();
     let (usage, users) = (NodeUsage::of(member), reason_users(controller, &nodes).await);

@@ -13,7 +13,7 @@ use super::job::info;
 use super::node::node_address;
 use super::{allocation, step};
 use crate::context::ReplicaContext;
-use crate::request::{Caller, Refusal, Visibility};
+use crate::request::{Caller, Refusal};
 use crate::state::PART_RECORDS;
 
 /// `reached` means: the job has ended everywhere if `until_ended`, or else it has started or never will.
@@ -81,8 +81,8 @@ pub(crate) fn step_now(member: &ReplicaContext, sluid: u64, step_id: u32) -> Ste
 
 /// Whether `PrivateData` hides the job from the caller. The caller then gets the same answer as for an unknown job.
 pub(crate) fn is_hidden_job(member: &ReplicaContext, caller: &Caller, sluid: u64, job_id: u32) -> bool {
-    let owner = member.local.read(|cluster| cluster.jobs.find(sluid, job_id, None).map(|job| job.spec().identity.uid));
-    owner.is_some_and(|owner| owner != caller.uid) && member.visibility(caller, "jobs") != Visibility::All
+    let job = member.local.read(|cluster| cluster.jobs.find(sluid, job_id, None).cloned());
+    job.is_some_and(|job| !member.visibility(caller, "jobs").shows(&job))
 }
 
 /// The addresses of a job's nodes, for `sbcast` and `srun`.

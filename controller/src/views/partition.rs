@@ -9,23 +9,26 @@ use muster_dialect::hostlist;
 use muster_dialect::time::TimeLimit;
 use muster_model::cluster::Node;
 use muster_model::config::Partition;
+use muster_model::policy::partition::admits_groups;
 use muster_model::policy::tres::billing;
 use muster_model::resources::{Tres, UNLIMITED};
+use muster_proto::durable::AdminLevel;
 use muster_proto::wire::{ListPartitions, PartitionInfo, PartitionList};
 
 use super::context::DisplayContext;
 use super::derived_fields::narrow;
-use crate::context::ReplicaContext;
+use crate::context::{ControllerContext, ReplicaContext};
 use crate::request::{Caller, Refusal, Visibility};
 
 /// Partitions, in the order of the configuration.
-pub(crate) fn partitions(
+pub(crate) async fn partitions(
+    controller: &ControllerContext,
     member: &ReplicaContext,
     caller: &Caller,
     request: &ListPartitions,
 ) -> Result<PartitionList, Refusal> {
     if member.visibility(caller, "partitions") != Visibility::All {
-        return Ok(PartitionList::default());
+        return Err(Refusal::denied());
     }
     let mut found = member.local.read(|cluster| {
         let wanted = |it: &&Arc<Partition>| request.name.is_empty() || it.name == request.name;
@@ -36,10 +39,25 @@ pub(crate) fn partitions(
         return Err(Refusal::slurm(errno::ESLURM_INVALID_PARTITION_NAME));
     }
     found.sort_by_key(|partition| partition.order);
-    Ok(PartitionList { partitions: found.iter().map(|it| info(&context, it)).collect() })
+    let groups = match !caller.admin && found.iter().any(|it| it.allow_groups.is_some()) {
+        true => groups_of_ordinary_user(controller, member, caller.uid).await,
+        false => None,
+    };
+    Ok(PartitionList { partitions: found.iter().map(|it| info(&context, it, groups.as_deref())).collect() })
 }
 
-fn info(context: &DisplayContext, partition: &Partition) -> PartitionInfo {
+/// `None`: an operator, or the name service does not answer. No partition is hidden then.
+async fn groups_of_ordinary_user(
+    controller: &ControllerContext,
+    member: &ReplicaContext,
+    uid: u32,
+) -> Option<Vec<String>> {
+    let user = controller.users.by_uid(uid).await.ok()??;
+    let level = member.local.read(|cluster| cluster.accounting.admin_level(&user.name));
+    (level == AdminLevel::None).then(|| user.group_names())
+}
+
+fn info(context: &DisplayContext, partition: &Partition, groups: Option<&[String]>) -> PartitionInfo {
     let members: Vec<&Arc<Node>> = partition.nodes.iter().filter_map(|index| context.nodes.get(index)).collect();
     let names: Vec<&str> = members.iter().map(|node| node.name()).collect();
     let inventory = &context.inventory;
@@ -55,6 +73,7 @@ fn info(context: &DisplayContext, partition: &Partition) -> PartitionInfo {
         total_nodes: narrow(tres.nodes),
         max_time_s: partition.max_time_s.unwrap_or(UNLIMITED),
         default_time_s: partition.default_time_s,
+        of_other_groups: groups.is_some_and(|groups| !admits_groups(groups, partition)),
         keys: keys(context, partition),
         tres: tres.list(&inventory.tracked_tres).to_string(),
     }

@@ -25,7 +25,7 @@ const CHUNK_ROWS: usize = 1_000;
 pub(super) async fn past_runs(
     rows: impl Fn(Table, &[u8], &[u8], usize) -> Result<Vec<KeyAndValue>, Refusal>,
     row: impl Fn(&[u8]) -> Result<Option<Vec<u8>>, Refusal>,
-    visibility: Visibility,
+    visibility: &Visibility,
     request: &ListHistory,
     mut take: impl FnMut(Job, usize) -> Result<(), Refusal>,
 ) -> Result<(), Refusal> {
@@ -52,13 +52,16 @@ pub(super) async fn past_runs(
 }
 
 /// Filters of one kind that find all runs that the request means.
-fn narrowest(visibility: Visibility, request: &ListHistory) -> Vec<HistoryFilter<'_>> {
+fn narrowest<'a>(visibility: &'a Visibility, request: &'a ListHistory) -> Vec<HistoryFilter<'a>> {
     let ListHistory { targets, users, accounts, .. } = request;
     // The history has no index by sluid. Commands name jobs by id.
     let by_id = !targets.is_empty() && targets.iter().all(|target| target.sluid == 0);
     match visibility {
         _ if by_id => targets.iter().map(|target| HistoryFilter::Job(target.job_id)).collect(),
-        Visibility::Own(uid) => vec![HistoryFilter::User(uid)],
+        Visibility::Own(viewer) => {
+            let coordinated = viewer.accounts.iter().map(|name| HistoryFilter::Account(name));
+            coordinated.chain([HistoryFilter::User(viewer.uid)]).collect()
+        }
         Visibility::All if !users.is_empty() => users.iter().map(|uid| HistoryFilter::User(*uid)).collect(),
         Visibility::All if !accounts.is_empty() => accounts.iter().map(|name| HistoryFilter::Account(name)).collect(),
         Visibility::All => vec![HistoryFilter::All],
@@ -76,6 +79,7 @@ mod tests {
 
     use super::super::history::is_wanted;
     use super::*;
+    use crate::request::Viewer;
 
     const ACCOUNTS: [&str; 4] = ["", "phys", "physics", "x"];
     const HOUR_MS: u64 = 3_600_000;
@@ -102,7 +106,7 @@ mod tests {
         }
 
         /// The SLUIDs of the jobs that are listed.
-        fn list(&self, visibility: Visibility, request: &ListHistory) -> BTreeSet<u64> {
+        fn list(&self, visibility: &Visibility, request: &ListHistory) -> BTreeSet<u64> {
             let mut listed = BTreeSet::new();
             let take = |job: Job, _| {
                 listed.extend(Some(job.sluid()).filter(|_| is_listed(visibility, request, &job)));
@@ -116,8 +120,8 @@ mod tests {
         }
     }
 
-    fn is_listed(visibility: Visibility, request: &ListHistory, job: &Job) -> bool {
-        is_wanted(request, job) && visibility.shows(job.spec().identity.uid)
+    fn is_listed(visibility: &Visibility, request: &ListHistory, job: &Job) -> bool {
+        is_wanted(request, job) && visibility.shows(job)
     }
 
     /// As many short times as long ones, up to 35 years.
@@ -182,7 +186,8 @@ mod tests {
 
         #[test]
         fn each_query_lists_what_a_look_at_every_finished_job_finds(jobs in jobs(), request in request(), own: bool) {
-            let visibility = if own { Visibility::Own(1) } else { Visibility::All };
+            let coordinator = Viewer { uid: 1, accounts: ["phys".to_owned()].into(), ..Viewer::default() };
+            let visibility = &if own { Visibility::Own(coordinator) } else { Visibility::All };
             let wanted = jobs.iter().filter(|job| is_listed(visibility, &request, &Job::of((*job).clone()).unwrap()));
             let wanted: BTreeSet<u64> = wanted.map(|job| job.sluid).collect();
             prop_assert_eq!(Store::of(&jobs).list(visibility, &request), wanted);
@@ -221,7 +226,7 @@ mod tests {
         for (listed, query) in queries {
             let [few, many] = [&few, &many].map(|jobs| {
                 let store = Store::of(jobs);
-                (store.list(Visibility::All, &query).len(), store.read.get())
+                (store.list(&Visibility::All, &query).len(), store.read.get())
             });
             assert!(few == many && few.0 == listed && few.1 <= 2 * listed, "{query:?}: {few:?}, {many:?}");
         }

@@ -14,7 +14,7 @@ use crate::request::Visibility;
 /// Jobs that wait and could run, once in each of their partitions. Returns the rows, and the list without them.
 pub(crate) async fn priorities(
     member: &ReplicaContext,
-    visibility: Visibility,
+    visibility: &Visibility,
     request: &ListPriorities,
 ) -> (impl Iterator<Item = PriorityInfo>, PriorityList) {
     let target = |job_id: &u32| JobTarget { job_id: *job_id, ..JobTarget::default() };

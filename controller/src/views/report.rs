@@ -11,7 +11,7 @@ use muster_proto::wire::{AccountPlace, ReportUsage, UsageReport, UsageTotal};
 use muster_raft_store::ReadError;
 use prost::Message;
 
-use crate::context::{ControllerContext, ReplicaContext};
+use crate::context::ReplicaContext;
 use crate::request::{Refusal, Visibility};
 use crate::services::spans;
 
@@ -25,19 +25,12 @@ type Amounts = BTreeMap<String, u64>;
 
 /// Returns the sums, and the report without them. `PrivateData=usage` leaves a user only its own usage.
 pub(crate) async fn report(
-    controller: &ControllerContext,
     member: &ReplicaContext,
-    visibility: Visibility,
+    visibility: &Visibility,
     request: &ReportUsage,
 ) -> Result<(impl Iterator<Item = UsageTotal>, UsageReport), Refusal> {
-    let viewer = match visibility {
-        Visibility::All => None,
-        Visibility::Own(uid) => {
-            Some(controller.users.by_uid(uid).await.ok().flatten().map(|user| user.name).unwrap_or_default())
-        }
-    };
-    let shows = move |subject: &UsageSubject| {
-        subject.kind() != Kind::Allocated || viewer.as_ref().is_none_or(|own| *own == subject.user)
+    let shows = |subject: &UsageSubject| {
+        subject.kind() != Kind::Allocated || visibility.shows_member(&subject.account, &subject.user)
     };
     let (accounting, inventory, open_day) =
         member.local.read(|cluster| (cluster.accounting.clone(), cluster.inventory(), cluster.meta().report_day));

@@ -2,29 +2,48 @@
 
 use std::sync::Arc;
 
+use muster_model::accounting::Accounting;
 use muster_model::cluster::Cluster;
 use muster_model::inventory::Inventory;
 use muster_model::policy::reservation::Reservation;
 use muster_model::policy::reserved::unused;
-use muster_model::resources::Tres;
 use muster_model::resources::licenses::Licenses;
+use muster_model::resources::{JobClass, Tres};
 use muster_proto::durable::{ReservationFlag, ReservationRow};
 use muster_proto::wire::{LicenseInfo, LicenseList, ReservationInfo, ReservationList};
 
 use super::derived_fields::narrow;
-use crate::context::ReplicaContext;
-use crate::request::{Caller, Visibility};
+use crate::context::{ControllerContext, ReplicaContext};
+use crate::request::{Caller, Viewer, Visibility};
 
-/// In the order of their creation.
-pub(crate) fn reservations(member: &ReplicaContext, caller: &Caller) -> ReservationList {
+/// In the order of their creation. `PrivateData=reservations` leaves those that the caller can use.
+pub(crate) async fn reservations(
+    controller: &ControllerContext,
+    member: &ReplicaContext,
+    caller: &Caller,
+) -> ReservationList {
     let now_ms = member.now_ms();
-    if member.visibility(caller, "reservations") != Visibility::All {
-        return ReservationList { now_ms, ..ReservationList::default() };
-    }
-    let (all, inventory) = member.local.read(|cluster| (cluster.reservations.in_force().clone(), cluster.inventory()));
-    let mut reservations: Vec<_> = all.iter().map(|it| info(it, &inventory, now_ms)).collect();
+    let (all, inventory, accounting) = member
+        .local
+        .read(|cluster| (cluster.reservations.in_force().clone(), cluster.inventory(), cluster.accounting.clone()));
+    let classes = match member.visibility(caller, "reservations") {
+        Visibility::All => None,
+        Visibility::Own(viewer) => Some(possible_jobs(controller, &accounting, &viewer).await),
+    };
+    let is_shown = |it: &&Arc<Reservation>| classes.as_ref().is_none_or(|own| own.iter().any(|class| it.admits(class)));
+    let mut reservations: Vec<_> = all.iter().filter(is_shown).map(|it| info(it, &inventory, now_ms)).collect();
     reservations.sort_by_key(|it| it.row.as_ref().map_or(0, |row| row.id));
     ReservationList { reservations, now_ms }
+}
+
+/// A job of the user in each of the user's accounts, or one without an account.
+async fn possible_jobs(controller: &ControllerContext, accounting: &Accounting, viewer: &Viewer) -> Vec<JobClass> {
+    let user = controller.users.by_uid(viewer.uid).await.ok().flatten();
+    let groups = user.map(|user| user.group_names()).unwrap_or_default();
+    let class = |account| JobClass { user: viewer.uid, groups: groups.clone(), account, ..JobClass::default() };
+    let own = accounting.associations.values().filter(|it| !it.row.user.is_empty() && it.row.user == viewer.name);
+    let classes: Vec<JobClass> = own.map(|it| class(it.row.account.clone())).collect();
+    if classes.is_empty() { vec![class(String::new())] } else { classes }
 }
 
 fn info(reservation: &Reservation, inventory: &Inventory, now_ms: u64) -> ReservationInfo {

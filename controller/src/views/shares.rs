@@ -12,23 +12,12 @@ use muster_model::resources::Tres;
 use muster_proto::durable::{AssociationRow, LimitKind};
 use muster_proto::wire::{ListShares, ShareInfo};
 
-use crate::context::{ControllerContext, ReplicaContext};
+use crate::context::ReplicaContext;
 use crate::request::Visibility;
 
 /// Accounts with their users, each account after the one above it. `PrivateData=usage` leaves a user only its own
 /// associations, and the accounts that it coordinates.
-pub(crate) async fn shares(
-    controller: &ControllerContext,
-    member: &ReplicaContext,
-    visibility: Visibility,
-    request: &ListShares,
-) -> Vec<ShareInfo> {
-    let viewer = match visibility {
-        Visibility::All => None,
-        Visibility::Own(uid) => {
-            Some(controller.users.by_uid(uid).await.ok().flatten().map(|user| user.name).unwrap_or_default())
-        }
-    };
+pub(crate) fn shares(member: &ReplicaContext, visibility: &Visibility, request: &ListShares) -> Vec<ShareInfo> {
     let now_s = member.now_ms() / 1_000;
     let (priorities, usages, loads) =
         member.local.read(|cluster| (cluster.priorities(), cluster.usages.clone(), cluster.loads.clone()));
@@ -40,7 +29,7 @@ pub(crate) async fn shares(
         usages: &usages,
         running: &running,
         request,
-        viewer: viewer.as_deref(),
+        visibility,
     };
     let mut shown = Vec::new();
     view.list(ROOT, 0, &mut shown);
@@ -54,8 +43,7 @@ struct ShareView<'a> {
     /// What running jobs may still use, by association.
     running: &'a BTreeMap<u32, Tres>,
     request: &'a ListShares,
-    /// The user who may see only its own usage; `None`: everything is shown.
-    viewer: Option<&'a str>,
+    visibility: &'a Visibility,
 }
 
 impl ShareView<'_> {
@@ -77,8 +65,7 @@ impl ShareView<'_> {
     fn shows(&self, row: &AssociationRow) -> bool {
         let is_meant = |names: &[String], name: &String| names.is_empty() || names.contains(name);
         let is_user_meant = row.user.is_empty() || is_meant(&self.request.users, &row.user);
-        let accounting = &self.accounts.accounting;
-        let is_visible = self.viewer.is_none_or(|own| row.user == own || accounting.is_coordinator(own, &row.account));
+        let is_visible = self.visibility.shows_member(&row.account, &row.user);
         is_visible && is_user_meant && is_meant(&self.request.accounts, &row.account)
     }
 

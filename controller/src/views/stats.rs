@@ -28,8 +28,8 @@ pub(crate) async fn stats(
         let running = cluster.jobs.active().filter(|job| job.state() == JobState::Running).count();
         (cluster.meta().counters, cluster.jobs.startable_count(), running)
     });
-    let config = member.config();
-    let private_data = config.as_ref().map_or(&[][..], |config| &config.conf.private_data[..]);
+    // Any word of `PrivateData` hides which users are active, as in `/metrics`.
+    let visibility = member.visibility_if(caller, |_| true);
     let text = StatsText {
         now_ms: wall_ms,
         since_ms: controller.counters.since_ms(),
@@ -37,16 +37,16 @@ pub(crate) async fn stats(
         pending: count(pending),
         running: count(running),
         rpcs: controller.counters.by_kind(),
-        users: users(controller, Visibility::of_activity(caller, private_data)).await,
+        users: users(controller, &visibility).await,
         ..StatsText::default()
     };
     Ok(with_raft(with_requests(text, controller, member), controller, &member.local.replica.metrics()))
 }
 
 /// How many requests each user sent.
-async fn users(controller: &ControllerContext, visibility: Visibility) -> Vec<RpcStat> {
+async fn users(controller: &ControllerContext, visibility: &Visibility) -> Vec<RpcStat> {
     let mut users = controller.counters.by_user();
-    users.retain(|user| visibility.shows(user.number));
+    users.retain(|user| visibility.viewer().is_none_or(|viewer| viewer.uid == user.number));
     for user in &mut users {
         let found = controller.users.by_uid(user.number).await.ok().flatten();
         user.name = found.map_or_else(|| user.number.to_string(), |found| found.name);

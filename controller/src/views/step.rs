@@ -18,7 +18,7 @@ use crate::request::Visibility;
 /// Steps that have not ended. Returns the rows, and the list without them.
 pub(crate) async fn steps(
     member: &ReplicaContext,
-    visibility: Visibility,
+    visibility: &Visibility,
     request: &ListSteps,
 ) -> (impl Iterator<Item = StepInfo>, StepList) {
     let records = walk::records(member, visibility, &request.targets, &request.users).await;

@@ -36,7 +36,7 @@ fn has_task_of(target: &JobTarget, row: &JobRow) -> bool {
 /// left out.
 pub(super) fn split<'a>(
     cluster: &Cluster,
-    visibility: Visibility,
+    visibility: &Visibility,
     targets: &'a [JobTarget],
 ) -> (Vec<Arc<Job>>, Vec<&'a JobTarget>) {
     let (mut single, mut arrays) = (Vec::new(), Vec::new());
@@ -47,9 +47,9 @@ pub(super) fn split<'a>(
             0 => cluster.jobs.by_job_id(target.job_id, None),
             sluid => cluster.jobs.get(sluid),
         };
-        single.extend(job.filter(|job| visibility.shows(job.spec().identity.uid)).cloned());
+        single.extend(job.filter(|job| visibility.shows(job)).cloned());
         // All records of an array have the same owner.
-        if array.is_some_and(|job| visibility.shows(job.spec().identity.uid)) {
+        if array.is_some_and(|job| visibility.shows(job)) {
             arrays.push(target);
         }
     }

@@ -14,7 +14,7 @@ use tokio::task::yield_now;
 
 use super::target;
 use crate::context::ReplicaContext;
-use crate::request::Visibility;
+use crate::request::{Viewer, Visibility};
 use crate::state::PART_RECORDS;
 
 /// Targets that are looked up under one lock. Each means one record, or a few.
@@ -23,16 +23,16 @@ const TARGETS_AT_ONCE: usize = 64;
 /// The records meant by `targets` and `users` that `visibility` shows, by sluid.
 pub(super) async fn records(
     member: &ReplicaContext,
-    visibility: Visibility,
+    visibility: &Visibility,
     targets: &[JobTarget],
     users: &[u32],
 ) -> Vec<Arc<Job>> {
-    let users = match &visibility {
-        Visibility::Own(uid) if users.is_empty() || users.contains(uid) => std::slice::from_ref(uid),
-        Visibility::Own(_) => return Vec::new(),
-        Visibility::All => users,
+    let users = match visibility.viewer().filter(|viewer| viewer.accounts.is_empty()) {
+        Some(Viewer { uid, .. }) if users.is_empty() || users.contains(uid) => std::slice::from_ref(uid),
+        Some(_) => return Vec::new(),
+        None => users,
     };
-    match (targets, users) {
+    let mut found = match (targets, users) {
         ([], []) => walk(member, |cluster, after| part(cluster.jobs.after(after))).await,
         ([], [user]) => of_user(member, *user).await,
         ([], users) => {
@@ -47,7 +47,9 @@ pub(super) async fn records(
             found.retain(|job| users.is_empty() || users.contains(&job.spec().identity.uid));
             found
         }
-    }
+    };
+    found.retain(|job| visibility.shows(job));
+    found
 }
 
 async fn of_user(member: &ReplicaContext, user: u32) -> Vec<Arc<Job>> {
@@ -55,7 +57,7 @@ async fn of_user(member: &ReplicaContext, user: u32) -> Vec<Arc<Job>> {
 }
 
 /// Single records are looked up in groups. Arrays are walked.
-async fn of_targets(member: &ReplicaContext, visibility: Visibility, targets: &[JobTarget]) -> Vec<Arc<Job>> {
+async fn of_targets(member: &ReplicaContext, visibility: &Visibility, targets: &[JobTarget]) -> Vec<Arc<Job>> {
     let mut found = BTreeMap::new();
     for some in targets.chunks(TARGETS_AT_ONCE) {
         let (ones, arrays): (Vec<_>, Vec<_>) = member.local.read(|cluster| target::split(cluster, visibility, some));

@@ -141,7 +141,7 @@ impl WatchView {
         let all = visibility == Visibility::All && self.filter.is_empty();
         for (sluid, job) in jobs {
             match job {
-                Some(job) if all || (self.filter.wants(job) && visibility.shows(job.spec().identity.uid)) => {
+                Some(job) if all || (self.filter.wants(job) && visibility.shows(job)) => {
                     watched.jobs.push(info(context, job));
                     if !all {
                         self.add_sent(*sluid);
@@ -169,7 +169,7 @@ impl WatchView {
         steps: &[(Arc<Job>, u32)],
     ) {
         let visibility = member.visibility(&self.caller, "jobs");
-        let wanted = |job: &Job| self.filter.wants(job) && visibility.shows(job.spec().identity.uid);
+        let wanted = |job: &Job| self.filter.wants(job) && visibility.shows(job);
         for (job, number) in steps.iter().filter(|(job, _)| wanted(job)) {
             let record = job.step(*number).map(|step| job.step_record(step));
             watched.steps.extend(record.map(|record| step::info(context, job, record)));
@@ -185,7 +185,7 @@ impl WatchView {
     ) {
         let visibility = member.visibility(&self.caller, "nodes");
         let request = ListNodes { names };
-        let found = nodes(controller, member, visibility, &request).await;
+        let found = nodes(controller, member, &visibility, &request).await;
         // The node may have been removed since.
         watched.nodes = found.map(|(rows, _)| rows.collect()).unwrap_or_default();
     }

@@ -1,10 +1,12 @@
 //! What `sacctmgr` asks: changes, what a change would do, and the list.
 
+use muster_controller::{Controller, Settings};
 use muster_proto::durable::accounting_change::Change;
-use muster_proto::durable::{AccountingChange, AddAccounts, AddUsers, ChangeAccounting};
-use muster_proto::wire::{ListAccounting, reply, request};
+use muster_proto::durable::{AccountingChange, AddAccounts, AddUsers, AdminLevel, ChangeAccounting, Coordinators};
+use muster_proto::wire::{JobInfo, ListAccounting, ListHistory, ListNodes, ListPartitions, reply, request};
+use muster_raft_store::MemoryDisk;
 
-use crate::stage::{ALICE, SLURM, call, client, one, refused};
+use crate::stage::{ALICE, BOB, SLURM, call, client, files, found, jobs, one, refused, settings, start_with, submit};
 
 fn physics_with_alice() -> ChangeAccounting {
     let physics = || vec!["physics".to_owned()];
@@ -34,5 +36,58 @@ async fn a_plan_changes_nothing_and_names_what_the_change_then_does() {
     assert_eq!((done.count, list().await.accounts.len()), (4, 2));
     let of_alice = list().await.associations.pop().and_then(|info| info.in_force).unwrap();
     assert_eq!((&of_alice.user[..], &of_alice.qos.unwrap().add[..]), ("alice", &["normal".to_owned()][..]));
+    controller.stop().await;
+}
+
+/// A controller with accounting and these lines, and with Alice in the account physics.
+async fn with_accounts(lines: &str) -> Controller {
+    let mut files = files();
+    files.files[0].text += &format!("AccountingStorageType=accounting_storage/slurmdbd\n{lines}");
+    let controller = start_with(Settings { files, ..settings("a", &MemoryDisk::new(1), Vec::new()) }).await;
+    found(&controller).await;
+    call(&client(SLURM, &controller), request::Body::ChangeAccounting(physics_with_alice())).await;
+    controller
+}
+
+fn change(change: Change) -> request::Body {
+    request::Body::ChangeAccounting(ChangeAccounting { changes: vec![AccountingChange { change: Some(change) }] })
+}
+
+async fn history(uid: u32, controller: &Controller) -> Vec<JobInfo> {
+    match call(&client(uid, controller), request::Body::ListHistory(ListHistory::default())).await {
+        reply::Body::Jobs(list) => list.jobs,
+        other => panic!("no list: {other:?}"),
+    }
+}
+
+#[tokio::test]
+async fn coordinators_see_private_jobs_of_their_accounts_and_operators_see_everything() {
+    let controller = with_accounts("PrivateData=jobs,nodes\n").await;
+    let [root, alice, bob] = [0, ALICE, BOB].map(|uid| client(uid, &controller));
+    submit(&alice, "of physics").await;
+    submit(&root, "of root").await;
+    let seen = async || (jobs(&bob).await.len(), history(BOB, &controller).await.len());
+    let (users, accounts) = (vec!["bob".to_owned()], vec!["physics".to_owned()]);
+    let member = AddUsers { names: users.clone(), accounts: accounts.clone(), ..AddUsers::default() };
+    call(&root, change(Change::AddUsers(member.clone()))).await;
+    assert_eq!(seen().await, (0, 0));
+    call(&root, change(Change::AddCoordinators(Coordinators { accounts, users }))).await;
+    assert_eq!(seen().await, (1, 1));
+    let nodes = || request::Body::ListNodes(ListNodes::default());
+    assert_eq!(refused(&bob, nodes()).await.0, 2002);
+    call(&root, change(Change::AddUsers(AddUsers { admin_level: Some(AdminLevel::Operator.into()), ..member }))).await;
+    assert_eq!(seen().await, (2, 2));
+    call(&bob, nodes()).await;
+    controller.stop().await;
+}
+
+#[tokio::test]
+async fn a_partition_is_marked_for_users_outside_of_its_groups() {
+    let controller = with_accounts("PartitionName=staff Nodes=n1 AllowGroups=bob\n").await;
+    for (uid, is_hidden) in [(ALICE, true), (BOB, false), (0, false)] {
+        let answer = call(&client(uid, &controller), request::Body::ListPartitions(ListPartitions::default())).await;
+        let reply::Body::Partitions(list) = answer else { panic!("no list") };
+        assert_eq!(list.partitions.iter().map(|it| it.of_other_groups).collect::<Vec<_>>(), [false, is_hidden]);
+    }
     controller.stop().await;
 }

@@ -182,6 +182,18 @@ impl Accounting {
         self.accounts.values().any(|row| row.coordinators.iter().any(|name| name == user))
     }
 
+    /// The accounts that the user coordinates, with those below them.
+    pub fn coordinated(&self, user: &str) -> BTreeSet<String> {
+        let named = self.accounts.values().filter(|row| row.coordinators.iter().any(|name| name == user));
+        let (mut next, mut found): (Vec<&str>, _) = (named.map(|row| row.name.as_str()).collect(), BTreeSet::new());
+        while let Some(account) = next.pop() {
+            if found.insert(account.to_owned()) {
+                next.extend(self.accounts_below(account));
+            }
+        }
+        found
+    }
+
     /// Whether the user coordinates the account, or one above it.
     pub fn is_coordinator(&self, user: &str, account: &str) -> bool {
         let is_named = |account: &str| {

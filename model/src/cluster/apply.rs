@@ -190,6 +190,8 @@ fn concerns_site(body: &Body) -> bool {
             | Body::ConfirmNodeDead(_)
             | Body::RequestFence(_)
             | Body::CancelFence(_)
+            | Body::UpdateNode(_)
+            | Body::UpdatePartition(_)
             | Body::ChangeAccounting(_)
     )
 }

@@ -50,11 +50,15 @@ pub fn admits_user(class: &JobClass, rules: &Partition) -> Result<(), Denial> {
     if if is_root { rules.disable_root_jobs } else { rules.root_only } {
         return Err(Denial::User);
     }
-    let is_member = |groups: &Vec<String>| groups.iter().any(|group| class.groups.contains(group));
-    if !is_root && !rules.allow_groups.as_ref().is_none_or(is_member) {
+    if !is_root && !admits_groups(&class.groups, rules) {
         return Err(Denial::Group);
     }
     Ok(())
+}
+
+/// `AllowGroups`, for a user who is in these groups.
+pub fn admits_groups(groups: &[String], rules: &Partition) -> bool {
+    rules.allow_groups.as_ref().is_none_or(|allowed| allowed.iter().any(|group| groups.contains(group)))
 }
 
 /// Whether the account and the QOS may use the partition. Without accounting, jobs have no QOS.

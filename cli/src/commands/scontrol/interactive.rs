@@ -31,7 +31,7 @@ pub(super) fn run(mut control: Control) -> u8 {
             Some("quiet") => control.reporter.verbosity = -1,
             Some("verbose") => control.reporter.verbosity = 1,
             Some("hide") => control.hide = true,
-            Some("all") => control.hide = false,
+            Some("all") => (control.hide, control.all) = (false, true),
             None => {}
             Some(_) => last = verb::run(&control, &words),
         }

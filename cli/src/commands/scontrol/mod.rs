@@ -23,6 +23,8 @@ struct Control {
     form: Form,
     /// `--hide`: hidden partitions are left out.
     hide: bool,
+    /// `--all`: partitions of other groups are shown.
+    all: bool,
     reporter: Reporter,
 }
 
@@ -33,7 +35,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
         Err(code) => return code,
     };
     let form = Form { one_line: parsed.has("oneliner"), details: parsed.has("details"), zone: zone() };
-    let control = Control { form, hide: parsed.has("hide"), reporter };
+    let control = Control { form, hide: parsed.has("hide"), all: parsed.has("all"), reporter };
     if parsed.operands.is_empty() { interactive::run(control) } else { verb::run(&control, &parsed.operands) }
 }
 

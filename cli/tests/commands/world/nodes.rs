@@ -126,5 +126,11 @@ pub(crate) fn partitions() -> Vec<PartitionInfo> {
         keys: keys(&[("Hidden", "YES")]),
         ..PartitionInfo::default()
     };
-    vec![debug, short, closed, secret]
+    let staff = PartitionInfo {
+        name: "staff".into(),
+        keys: keys(&[("AllowGroups", "staff")]),
+        of_other_groups: true,
+        ..secret.clone()
+    };
+    vec![debug, short, closed, secret, staff]
 }

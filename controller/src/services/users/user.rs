@@ -32,6 +32,11 @@ pub struct Group {
 }
 
 impl User {
+    /// The names of all groups.
+    pub(crate) fn group_names(&self) -> Vec<String> {
+        self.groups.iter().map(|group| group.name.clone()).collect()
+    }
+
     /// The name of the group, if the user is in it.
     pub fn group_name(&self, gid: u32) -> Option<&str> {
         self.groups.iter().find(|group| group.gid == gid).map(|group| group.name.as_str())

@@ -6,9 +6,7 @@ use super::super::{Opt, Table};
 pub const SCONTROL: Table = Table {
     command: "scontrol",
     options: &[
-        Opt::short('a', "all", No)
-            .about("", "show hidden partitions too")
-            .met("hidden partitions are shown unless `--hide` is given"),
+        Opt::short('a', "all", No).about("", "show hidden partitions too"),
         Opt::short('M', "clusters", Required).about("names", "send the request to these clusters").refused(),
         Opt::short('d', "details", No).about("", "show more of each job"),
         Opt::long("federation", No).about("", "show the whole federation").met("there are no federations"),

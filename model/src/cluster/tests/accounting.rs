@@ -213,3 +213,16 @@ fn accounts_with_jobs_stay() {
     assert_eq!(accounting(&scene).users.keys().collect::<Vec<_>>(), ["alice", "bob", "root"]);
     assert_eq!(accounting(&scene).users["alice"].default_account, "");
 }
+
+#[test]
+fn a_coordinator_cannot_make_a_new_user_an_administrator() {
+    let mut scene = site();
+    let bob = Coordinators { accounts: texts("physics"), users: texts("bob") };
+    change(&mut scene, 0, [Change::AddCoordinators(bob)]).unwrap();
+    let carol = |level: AdminLevel| {
+        let (names, accounts, admin_level) = (texts("carol"), texts("lattice"), Some(level.into()));
+        Change::AddUsers(AddUsers { names, accounts, admin_level, ..AddUsers::default() })
+    };
+    assert_eq!(change(&mut scene, BOB, [carol(AdminLevel::Administrator)]), Err("2002 ".to_owned()));
+    assert_eq!(change(&mut scene, BOB, [carol(AdminLevel::None)]), Ok(2));
+}

@@ -17,7 +17,8 @@ pub(super) fn run(control: &Control, id: Option<&str>) -> u8 {
     };
     let is_meant = |partition: &PartitionInfo| match id {
         Some(id) => partition.name == id,
-        None => !(control.hide && is_hidden(partition)),
+        None if control.hide => !is_hidden(partition),
+        None => control.all || !partition.of_other_groups,
     };
     let shown = partitions.into_iter().filter(is_meant);
     let shown: Vec<String> = shown.map(|partition| show_partition(partition, &control.form)).collect();

@@ -41,9 +41,10 @@ impl Draft<'_> {
                 admin_level: change.admin_level,
                 ..ModifyUsers::default()
             };
-            if !is_new {
-                self.check_rights(&user, &settings)?;
-            }
+            // A coordinator chooses the defaults of a new user, but not the admin level.
+            let admin_level = change.admin_level.filter(|level| *level != i32::from(AdminLevel::None));
+            let of_new = ModifyUsers { admin_level, ..ModifyUsers::default() };
+            self.check_rights(&user, if is_new { &of_new } else { &settings })?;
             self.set_user(&user, &settings)?;
         }
         Ok(())
