@@ -3,50 +3,30 @@
 //! Two clusters of one controller each run in this process, with their stores on disk. In both, 100 jobs of a user have
 //! ended. In one, a million jobs of another user ended later. The same queries list the first 100 jobs in both.
 
+mod site;
+
 use std::path::Path;
-use std::sync::{Arc, PoisonError};
+use std::sync::PoisonError;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
-use lexopt::prelude::*;
-use muster_channel::{Client, ClientOptions, NoAuth, Platform};
-use muster_controller::{Controller, Group, NoAgents, NoMail, Settings, Timers, User, UserTable};
-use muster_proto::durable::{
-    ArraySpec, CancelJobs, ConfigFile, ConfigFiles, Exec, JobKind, JobSpec, JobTarget, Policy, Request, TaskRange,
-};
+use muster_channel::Client;
+use muster_controller::Controller;
+use muster_proto::durable::{ArraySpec, CancelJobs, Exec, JobKind, JobSpec, JobTarget, Policy, Request, TaskRange};
 use muster_proto::wire::{InitCluster, ListHistory, Submit, reply, request};
-use muster_raft_store::StoreKind;
+use site::{ALICE, BOB, ROOT, client, read_jobs, start};
 
-const ROOT: u32 = 0;
-const ALICE: u32 = 1001;
-const BOB: u32 = 1002;
 /// Number of Alice's jobs.
 const LISTED: usize = 100;
 /// Tasks of each of Bob's arrays. One command cancels this many.
 const TASKS: u32 = 1_000;
 /// Queries of each kind.
 const QUERIES: u32 = 300;
-const CONF: &str = "ClusterName=bench\nSlurmctldHost=a(127.0.0.1)\nAuthType=auth/none\nSlurmUser=root\n\
-    StateSaveLocation=/nowhere\nMinJobAge=2\nMaxJobCount=3000000\nNodeName=n1 CPUs=4\n\
-    PartitionName=all Nodes=ALL Default=YES\n";
 
 fn main() -> Result<()> {
-    let jobs = read_jobs()?;
+    let jobs = read_jobs(1_000_000)?;
     let directory = tempfile::tempdir()?;
     tokio::runtime::Runtime::new()?.block_on(run(directory.path(), jobs))
-}
-
-fn read_jobs() -> Result<u32> {
-    let (mut parser, mut jobs) = (lexopt::Parser::from_env(), 1_000_000);
-    while let Some(argument) = parser.next()? {
-        match argument {
-            Long("jobs") => jobs = parser.value()?.parse()?,
-            // Cargo adds this flag.
-            Long("bench") => {}
-            argument => return Err(argument.unexpected().into()),
-        }
-    }
-    Ok(jobs)
 }
 
 async fn run(directory: &Path, jobs: u32) -> Result<()> {
@@ -104,7 +84,7 @@ struct Site {
 impl Site {
     /// Runs Alice's jobs, then `jobs` jobs of Bob.
     async fn start(directory: &Path, jobs: u32) -> Result<Self> {
-        let controller = start(directory).await?;
+        let controller = start(directory, "").await?;
         let [root, alice, bob] = [ROOT, ALICE, BOB].map(|uid| client(uid, &controller));
         root.call(request::Body::InitCluster(InitCluster::default())).await?;
         for _ in 0..LISTED {
@@ -120,51 +100,6 @@ impl Site {
         let (finished, ended_ms) = (finished(&controller).await, ended.into_iter().max().context("no job has ended")?);
         Ok(Self { controller, root, finished, ended_ms })
     }
-}
-
-async fn start(directory: &Path) -> Result<Controller> {
-    let files = ConfigFiles { files: vec![ConfigFile { path: "/etc/slurm/slurm.conf".into(), text: CONF.into() }] };
-    let settings = Settings {
-        name: "a".into(),
-        client_listen: "127.0.0.1:0".into(),
-        replica_listen: "127.0.0.1:0".into(),
-        advertise: None,
-        store: StoreKind::Disk(directory.into()),
-        files: files.clone(),
-        read_files: Arc::new(move || Ok(files.clone())),
-        controllers: Vec::new(),
-        mailer: Arc::new(NoMail),
-        fence_agents: Arc::new(NoAgents),
-        own_uid: ROOT,
-        timers: Timers::default(),
-        raft_runtime: None,
-        listing_runtime: None,
-        random_seed: None,
-        snapshot_every: None,
-        feature_level_max: None,
-    };
-    let user = |name: &str, uid| User {
-        uid,
-        name: name.into(),
-        gid: uid,
-        groups: vec![Group { gid: uid, name: name.into() }],
-        home: "/".into(),
-        shell: "/bin/sh".into(),
-    };
-    let users = UserTable(vec![user("root", ROOT), user("alice", ALICE), user("bob", BOB)]);
-    Ok(Controller::start(settings, Platform::real(), Arc::new(NoAuth::new(ROOT, ROOT)), Arc::new(users)).await?)
-}
-
-fn client(uid: u32, controller: &Controller) -> Client {
-    let options = ClientOptions {
-        cluster: "bench".into(),
-        controllers: vec![controller.client_address().to_owned()],
-        host: "bench".into(),
-        program: "bench".into(),
-        one_try: Duration::from_secs(30),
-        give_up: Duration::from_secs(60),
-    };
-    Client::new(Platform::real(), Arc::new(NoAuth::new(uid, uid)), options)
 }
 
 /// A held job, or a held array. Returns its id.

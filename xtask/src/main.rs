@@ -55,6 +55,8 @@ usage: cargo xtask COMMAND
     --kills N            of the leader (3)
   bench history [OPTION] how long sacct takes with a long history
     --jobs N             that have finished (1000000)
+  bench report [OPTION]  how long sreport takes for a year
+    --jobs N             in that year (10000000)
   bench pipelined        durable submits a second, with a credential a request and with a pass
   mutants [--list] [NAME]...
                          put bugs back, one at a time, in a scratch tree: the seed or test named must catch each
@@ -96,8 +98,8 @@ fn run() -> Result<()> {
 
 fn bench(mut parser: lexopt::Parser) -> Result<()> {
     let first = parser.try_raw_args().and_then(|raw| raw.peek().map(ToOwned::to_owned)).unwrap_or_default();
-    if first == "history" {
-        return bench::run_history(parser.raw_args()?.skip(1));
+    if let Some(name) = ["history", "report"].into_iter().find(|name| first == *name) {
+        return bench::run_history(name, parser.raw_args()?.skip(1));
     }
     if bench::measured_elsewhere()? {
         return Ok(());

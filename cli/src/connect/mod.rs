@@ -18,7 +18,7 @@ pub(crate) use blob::{is_large, send_ahead};
 pub(crate) use client::{Client, block_on};
 pub(crate) use clock::{local, now_ms, repeat, zone};
 pub(crate) use process::{
-    Export, ExportError, Here, Propagate, Variables, captured, group_id, own_name, proper_name, user_id,
+    Export, ExportError, Here, Propagate, Variables, captured, group_id, own_name, proper_name, user_id, user_name,
 };
 pub(crate) use reach::{Reach, open};
 pub(crate) use refusal::{ONE_TRY, Refusal, failed, submission_failed, unexpected};

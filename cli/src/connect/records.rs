@@ -2,9 +2,9 @@
 
 use muster_channel::CallError;
 use muster_proto::wire::{
-    JobList, ListHistory, ListJobs, ListNodes, ListPartitions, ListPriorities, ListReservations, ListShares, ListSteps,
-    NodeList, PartitionInfo, PriorityList, ReportUsage, ReservationList, ShareInfo, StepList, UsageReport, reply,
-    request,
+    JobList, ListHistory, ListJobs, ListNodes, ListPartitions, ListPriorities, ListRecords, ListReservations,
+    ListShares, ListSteps, NodeList, PartitionInfo, PriorityList, RecordList, ReportUsage, ReservationList, ShareInfo,
+    StepList, UsageReport, reply, request,
 };
 
 use super::{Client, Refusal, unexpected};
@@ -49,6 +49,13 @@ impl Client {
     pub(crate) async fn shares(&self, question: ListShares) -> Result<Vec<ShareInfo>, Refusal> {
         match self.call(request::Body::ListShares(question)).await {
             Ok(reply::Body::Shares(list)) => Ok(list.shares),
+            other => Err(refusal(other)),
+        }
+    }
+
+    pub(crate) async fn records(&self, question: ListRecords) -> Result<RecordList, Refusal> {
+        match self.call(request::Body::ListRecords(question)).await {
+            Ok(reply::Body::Records(list)) => Ok(list),
             other => Err(refusal(other)),
         }
     }

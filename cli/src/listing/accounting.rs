@@ -34,6 +34,9 @@ pub(crate) struct AssociationLine {
     /// The account above; empty for users.
     pub(crate) parent: String,
     pub(crate) parent_id: u32,
+    /// The way from the root: `/physics/0-alice/`.
+    pub(crate) lineage: String,
+    pub(crate) is_deleted: bool,
     /// `tree`: the level of the account. Else 0.
     pub(crate) indent: usize,
 }

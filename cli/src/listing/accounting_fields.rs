@@ -75,7 +75,7 @@ const ACCOUNTING: &[Field<AccountingLine>] = &[
     cell("federation", 3, "Federation", 10),
     cell("fedstate", 4, "FedState", 12),
     cell("fedstateraw", 9, "FedStateRaw", 11),
-    field("flags", 2, "Flags", 20, |l| l.qos.as_ref().map_or(Value::Absent, |it| made(it.flags.join(",")))),
+    field("flags", 2, "Flags", 20, flags),
     field("gracetime", 3, "GraceTime", 10, |l| l.qos.as_ref().map_or(Value::Absent, |it| seconds(it.grace_s.into()))),
     field("grpcpumins", 7, "GrpCPUMins", 11, |l| l.limit_of(LimitKind::GrpTresMins, "cpu")),
     field("grpcpurunmins", 7, "GrpCPURunMins", 13, |l| l.limit_of(LimitKind::GrpTresRunMins, "cpu")),
@@ -91,6 +91,7 @@ const ACCOUNTING: &[Field<AccountingLine>] = &[
     field("grpwall", 4, "GrpWall", 11, |l| wall(l, LimitKind::GrpWall)),
     field("id", 2, "ID", 6, id),
     cell("info", 2, "Info", 20),
+    field("lineage", 3, "Lineage", 20, |l| l.association.as_ref().map_or(Value::Absent, |it| text(&it.lineage))),
     cell("lft", 1, "LFT", 6),
     field("limitfactor", 6, "LimitFactor", 11, |l| factor(l, |it| it.limit_factor)),
     field("maxcpuminsperjob", 7, "MaxCPUMins", 11, |l| l.limit_of(LimitKind::MaxTresMinsPerJob, "cpu")),
@@ -200,6 +201,14 @@ fn description(line: &AccountingLine) -> Value<'_> {
         (Some(it), _) => text(&it.description),
         (None, Some(it)) => text(&it.description),
         (None, None) => Value::Absent,
+    }
+}
+
+fn flags(line: &AccountingLine) -> Value<'_> {
+    match (&line.association, &line.qos) {
+        (Some(it), _) if it.is_deleted => text("Deleted"),
+        (None, Some(it)) => made(it.flags.join(",")),
+        _ => Value::Absent,
     }
 }
 

@@ -210,7 +210,7 @@ pub(crate) const HISTORY: &[Field<Run>] = &[
     both("Submit", 19, |j| time(j.row.submit_ms), |_, s| time(s.progress.start_ms)).or("Unknown"),
     job("SubmitLine", 20, |j| text(&j.spec.submit_line)),
     job("Suspended", 10, |j| seconds(j.attempt().map_or(0, |attempt| attempt.suspended_ms / 1000))),
-    none("SystemComment", 15),
+    job("SystemComment", 15, |j| text(&j.row.system_comment)),
     both("SystemCPU", 10, |j| Value::CpuTime(j.usage().system_us), |_, s| Value::CpuTime(s.usage.system_us)),
     job("Timelimit", 10, |j| limit(j.info.effective_time_limit_s)),
     job("TimelimitRaw", 10, |j| match TimeLimit::from_field(j.info.effective_time_limit_s) {

@@ -87,6 +87,7 @@ fn answer(question: request::Body, program: &str) -> reply::Body {
             reply::Body::Priorities(found)
         }
         request::Body::ReportUsage(_) => reply::Body::UsageReport(world::usage()),
+        request::Body::ListRecords(list) => reply::Body::Records(world::records(list.series())),
         request::Body::Stats(_) => reply::Body::Stats(world::stats()),
         request::Body::Submit(_) => {
             let message = "the partition will be closed tomorrow".to_owned();

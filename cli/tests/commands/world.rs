@@ -3,10 +3,12 @@
 mod accounts;
 mod nodes;
 mod policy;
+mod records;
 
 pub(crate) use accounts::{ACCOUNTS, accounting, plan};
 pub(crate) use nodes::{nodes, partitions};
 pub(crate) use policy::{priorities, shares, usage};
+pub(crate) use records::records;
 
 use muster_dialect::state::{JobState, Reason};
 use muster_dialect::step::StepId;

@@ -2,7 +2,7 @@
 //! cancels, reports of nodes, and changes by operators.
 
 use muster_dialect::errno;
-use muster_proto::durable::command::Body;
+use muster_proto::durable::{accounting_change::Change, command::Body};
 use muster_raft_store::Room;
 
 use super::call::Call;
@@ -32,6 +32,9 @@ impl Call<'_> {
 }
 
 fn grows(body: &Body) -> bool {
+    if let Body::ChangeAccounting(command) = body {
+        return command.changes.iter().any(|it| matches!(it.change, Some(Change::ModifyJobs(_))));
+    }
     matches!(body, Body::SubmitJob(_) | Body::CreateStep(_) | Body::PutBlobChunk(_))
 }
 

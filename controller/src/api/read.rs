@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use muster_dialect::errno;
+use muster_proto::durable::Series;
 use muster_proto::wire::{Age, ShareList, reply, request};
 use tokio::time::Instant;
 
@@ -123,7 +124,7 @@ impl Call<'_> {
                 let runtime = controller.settings.listing_handle();
                 Reply::JobWhy(views::why(self.member, &controller.why, &target, &runtime).await?)
             }
-            Body::ListAccounting(_) => Reply::Accounting(views::accounting(member, caller)),
+            Body::ListAccounting(request) => Reply::Accounting(views::accounting(member, caller, &request)),
             Body::PlanAccounting(request) => {
                 let origin = caller.origin(&self.caller_name().await);
                 Reply::AccountingPlan(views::accounting_plan(member, &origin, &request)?)
@@ -135,7 +136,7 @@ impl Call<'_> {
     }
 }
 
-/// The keyword in `PrivateData` for a listing with up to one row for each job, node or association; `None`: a short one.
+/// The words of `PrivateData` for a listing with up to one row for each job, node or association; `None`: a short one.
 fn subject(body: &request::Body) -> Option<&'static str> {
     use request::Body;
     match body {
@@ -143,6 +144,11 @@ fn subject(body: &request::Body) -> Option<&'static str> {
         Body::ListPriorities(_) => Some("jobs"),
         Body::ListNodes(_) => Some("nodes"),
         Body::ListShares(_) | Body::ReportUsage(_) => Some("usage"),
+        Body::ListRecords(request) => Some(match request.series() {
+            Series::NodeEvents | Series::ClusterEvents => "events",
+            Series::Reservations => "reservations",
+            Series::Transactions | Series::UserTransactions | Series::Deletions => "accounts,jobs,users",
+        }),
         _ => None,
     }
 }
@@ -186,8 +192,12 @@ impl Listing {
                 encode(memory, rows, Reply::Priorities(list)).await
             }
             Body::ReportUsage(request) => {
-                let (rows, report) = views::report(member, visibility, request).await?;
+                let (rows, report) = views::report(member, visibility, request, &mut memory).await?;
                 encode(memory, rows, Reply::UsageReport(report)).await
+            }
+            Body::ListRecords(request) => {
+                let (rows, list) = views::records(member, visibility, request)?;
+                encode(memory, rows, Reply::Records(list)).await
             }
             Body::ListShares(request) => {
                 let rows = views::shares(member, visibility, request);

@@ -90,9 +90,9 @@ impl ReplicaContext {
         self.local.read(|cluster| cluster.config().cloned())
     }
 
-    /// The records of `subject` ("jobs", "nodes", …) that `caller` may see under the configuration in force.
+    /// The records of `subject` ("jobs", or "accounts,users") that `caller` may see under the configuration in force.
     pub(crate) fn visibility(&self, caller: &Caller, subject: &str) -> Visibility {
-        self.visibility_if(caller, |word| word.eq_ignore_ascii_case(subject))
+        self.visibility_if(caller, |word| subject.split(',').any(|subject| word.eq_ignore_ascii_case(subject)))
     }
 
     /// The same of records that are private if `PrivateData` has a word that `hides` them.

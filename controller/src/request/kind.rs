@@ -67,6 +67,7 @@ kinds! {
     ChangeAccounting(Body::ChangeAccounting(_)) = "MUSTER_CHANGE_ACCOUNTING" 9030,
     PlanAccounting(Body::PlanAccounting(_)) = "MUSTER_PLAN_ACCOUNTING" 9031,
     ListAccounting(Body::ListAccounting(_)) = "MUSTER_LIST_ACCOUNTING" 9032,
+    ListRecords(Body::ListRecords(_)) = "MUSTER_LIST_RECORDS" 9034,
     ListShares(Body::ListShares(_)) = "REQUEST_SHARE_INFO" 2022,
     ReportUsage(Body::ReportUsage(_)) = "MUSTER_REPORT_USAGE" 9033,
     ListPriorities(Body::ListPriorities(_)) = "REQUEST_PRIORITY_FACTORS" 2026,

@@ -1,20 +1,23 @@
 //! Accounts, users, associations and QOS, as `sacctmgr` shows them.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use muster_model::accounting::{Accounting, Association, is_of_group};
-use muster_proto::durable::{AssociationRow, ChangeAccounting, NameChanges, Origin};
-use muster_proto::wire::{AccountingList, AccountingPlan, AssociationInfo};
+use muster_proto::durable::{AssociationRow, ChangeAccounting, NameChanges, Origin, Series, record_row::About};
+use muster_proto::wire::{AccountingList, AccountingPlan, AssociationInfo, ListAccounting};
 
+use super::records::of_series;
 use crate::context::ReplicaContext;
 use crate::request::{Caller, Refusal};
 
 /// What the caller may see. A coordinator sees the associations of other users, but not these users themselves.
-pub(crate) fn accounting(member: &ReplicaContext, caller: &Caller) -> AccountingList {
+pub(crate) fn accounting(member: &ReplicaContext, caller: &Caller, request: &ListAccounting) -> AccountingList {
     let (accounting, cluster) = member.local.read(|it| (it.accounting.clone(), it.meta().cluster_name.clone()));
     let info = |it: &Arc<Association>| AssociationInfo {
         row: Some(it.row.clone()),
         in_force: Some(in_force(&accounting, it)),
+        deleted: false,
     };
     let mut list = AccountingList {
         accounts: accounting.accounts.values().map(|row| (**row).clone()).collect(),
@@ -23,11 +26,37 @@ pub(crate) fn accounting(member: &ReplicaContext, caller: &Caller) -> Accounting
         qos: accounting.qos.values().map(|qos| qos.row.clone()).collect(),
         cluster,
     };
+    if request.with_deleted {
+        add_deleted(member, &accounting, &mut list);
+    }
     let [of_accounts, of_users] = ["accounts", "users"].map(|subject| member.visibility(caller, subject));
     list.accounts.retain(|row| of_accounts.shows_member(&row.name, ""));
     list.users.retain(|row| of_users.shows_member("", &row.name));
     list.associations.retain(|it| it.row.as_ref().is_some_and(|row| of_users.shows_member(&row.account, &row.user)));
     list
+}
+
+/// Adds the last row of each name that is no longer in use.
+fn add_deleted(member: &ReplicaContext, accounting: &Accounting, list: &mut AccountingList) {
+    let (mut accounts, mut users, mut qos) = (BTreeMap::new(), BTreeMap::new(), BTreeMap::new());
+    let mut associations = BTreeMap::new();
+    for about in of_series(member, Series::Deletions).filter_map(|row| row.about) {
+        match about {
+            About::DeletedAccount(row) => _ = accounts.insert(row.name.clone(), row),
+            About::DeletedUser(row) => _ = users.insert(row.name.clone(), row),
+            About::DeletedQos(row) => _ = qos.insert(row.name.clone(), row),
+            About::DeletedAssociation(row) => {
+                associations.insert([&row.account, &row.user, &row.partition].map(String::clone), row);
+            }
+            About::Transaction(_) | About::NodeEvent(_) | About::ClusterEvent(_) | About::ReservedTime(_) => {}
+        }
+    }
+    list.accounts.extend(accounts.into_values().filter(|row| !accounting.accounts.contains_key(&row.name)));
+    list.users.extend(users.into_values().filter(|row| !accounting.users.contains_key(&row.name)));
+    list.qos.extend(qos.into_values().filter(|row| !accounting.qos.contains_key(&row.name)));
+    associations.retain(|[account, user, partition], _| accounting.association(account, user, partition).is_none());
+    let info = |row: AssociationRow| AssociationInfo { row: Some(row.clone()), in_force: Some(row), deleted: true };
+    list.associations.extend(associations.into_values().map(info));
 }
 
 /// What the change would do.

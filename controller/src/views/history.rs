@@ -8,6 +8,7 @@ use muster_proto::durable::StepRecord;
 use muster_proto::wire::{JobInfo, JobList, ListHistory, RequestedTres};
 use muster_raft_store::ReadError;
 
+use super::amendments::Amendments;
 use super::context::DisplayContext;
 use super::derived_fields::narrow;
 use super::job::info;
@@ -87,16 +88,16 @@ fn newest_of_each(found: BTreeMap<Run, Job>) -> Vec<Job> {
     newest.into_values().collect()
 }
 
-/// Adds the steps. `jobs` are sorted by sluid and run.
+/// Adds the steps and amendments. `jobs` are sorted by sluid and run.
 async fn with_steps(member: &ReplicaContext, jobs: Vec<Job>) -> Result<Vec<(Job, Vec<StepRecord>)>, Refusal> {
     let no_steps = member.local.read(|cluster| cluster.enforced().no_steps);
-    let mut past = PastSteps::of(member);
+    let (mut past, mut amendments) = (PastSteps::of(member), Amendments::of(member));
     let mut found = Vec::with_capacity(jobs.len());
     for jobs in jobs.chunks(CHUNK_JOBS) {
         for job in jobs {
             let living = if no_steps { Vec::new() } else { job.step_records() };
             let steps = if living.is_empty() { past.of_run(job)? } else { living };
-            found.push((job.clone(), steps.into_iter().map(step_record).collect()));
+            found.push((amendments.amended(job)?, steps.into_iter().map(step_record).collect()));
         }
         tokio::task::yield_now().await;
     }

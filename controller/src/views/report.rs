@@ -1,18 +1,19 @@
 //! What was used in a time, for `sreport`. Reads sums of hours, days and months, never jobs.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
 use jiff::tz::TimeZone;
 use muster_dialect::errno;
-use muster_model::accounting::{Accounting, Period, ROOT};
+use muster_model::accounting::{Accounting, ROOT};
 use muster_model::cluster::Table;
-use muster_proto::durable::{UsageRow, UsageSubject, usage_subject::Kind};
+use muster_proto::durable::{UsageSubject, usage_subject::Kind};
 use muster_proto::wire::{AccountPlace, ReportUsage, UsageReport, UsageTotal};
-use muster_raft_store::ReadError;
-use prost::Message;
+use muster_raft_store::{KeyAndValue, ReadError};
 
+use super::usage_sums::UsageSums;
 use crate::context::ReplicaContext;
 use crate::request::{Refusal, Visibility};
+use crate::services::limits::ReservedMemory;
 use crate::services::spans;
 
 /// Sums that are read for one report: a year of 10,000 users has about 4 million in days.
@@ -20,52 +21,56 @@ const SUMS_MAX: usize = 10_000_000;
 /// Rows read at once.
 const CHUNK_ROWS: usize = 10_000;
 
-/// Amounts by resource.
-type Amounts = BTreeMap<String, u64>;
-
-/// Returns the sums, and the report without them. `PrivateData=usage` leaves a user only its own usage.
-pub(crate) async fn report(
+/// Returns the sums, and the report without them. The sums are counted in `memory`.
+pub(crate) async fn report<'a>(
     member: &ReplicaContext,
-    visibility: &Visibility,
-    request: &ReportUsage,
-) -> Result<(impl Iterator<Item = UsageTotal>, UsageReport), Refusal> {
-    let shows = |subject: &UsageSubject| {
-        subject.kind() != Kind::Allocated || visibility.shows_member(&subject.account, &subject.user)
-    };
-    let (accounting, inventory, open_day) =
-        member.local.read(|cluster| (cluster.accounting.clone(), cluster.inventory(), cluster.meta().report_day));
-    let sums = sums(member, request, open_day).await?;
-    let total = |(subject, tres_seconds): (Vec<u8>, _)| Some((UsageSubject::decode(&subject[..]).ok()?, tres_seconds));
-    let totals = sums.into_iter().filter_map(total).filter(move |(subject, _)| shows(subject));
-    let totals = totals.map(|(subject, tres_seconds)| UsageTotal { subject: Some(subject), tres_seconds });
+    visibility: &'a Visibility,
+    request: &'a ReportUsage,
+    memory: &mut ReservedMemory,
+) -> Result<(impl Iterator<Item = UsageTotal> + use<'a>, UsageReport), Refusal> {
+    let totals = sums(member, request, memory).await?.totals(|subject| group(subject, visibility, request));
+    let (accounting, inventory) = member.local.read(|cluster| (cluster.accounting.clone(), cluster.inventory()));
     let mut accounts = Vec::new();
     add_accounts(&accounting, ROOT, &mut accounts);
+    if *visibility != Visibility::All {
+        let own = accounting.associations.values().filter(|it| visibility.shows_member(&it.row.account, &it.row.user));
+        let above: BTreeSet<&str> = own.flat_map(|it| accounting.lineage(it)).map(|it| &*it.row.account).collect();
+        accounts.retain(|it| it.name == ROOT || above.contains(&*it.name));
+    }
     let tres = inventory.tracked_tres.iter().map(ToString::to_string).collect();
     Ok((totals, UsageReport { totals: Vec::new(), accounts, tres }))
 }
 
-/// By subject, in the form of keys.
+/// The subject without the details that were not asked for. `None`: `PrivateData=usage` hides it.
+fn group(subject: UsageSubject, visibility: &Visibility, request: &ReportUsage) -> Option<UsageSubject> {
+    let is_of_member = matches!(subject.kind(), Kind::Allocated | Kind::Unused);
+    (!is_of_member || visibility.shows_member(&subject.account, &subject.user)).then(|| UsageSubject {
+        wckey: if request.by_wckey { subject.wckey } else { String::new() },
+        qos: if request.by_qos { subject.qos } else { String::new() },
+        cpus: if request.by_size { subject.cpus } else { 0 },
+        ..subject
+    })
+}
+
+/// Of the hours that are closed. Reservations are reported up to now, as in Slurm.
 async fn sums(
     member: &ReplicaContext,
     request: &ReportUsage,
-    open_day: u64,
-) -> Result<BTreeMap<Vec<u8>, Amounts>, Refusal> {
-    let mut sums: BTreeMap<Vec<u8>, Amounts> = BTreeMap::new();
-    let mut left = SUMS_MAX;
-    for (from, to) in spans(request.start_s, request.end_s, open_day, &TimeZone::system()) {
+    memory: &mut ReservedMemory,
+) -> Result<UsageSums, Refusal> {
+    let (start_s, end_s) = (request.start_s, request.end_s);
+    let (horizon, open) = member.local.read(|it| (it.report_horizon(), it.periods.reserved_use(start_s, end_s)));
+    let (mut sums, mut left) = (UsageSums::default(), SUMS_MAX);
+    let mut add = |rows: Vec<KeyAndValue>| memory.take(rows.iter().map(|(key, value)| sums.add(key, value)).sum());
+    add(open)?;
+    for (from, to) in spans(start_s, end_s.min(horizon.hour_s).max(start_s), horizon.day, &TimeZone::system()) {
         let (mut next, end) = (Some(from.prefix()), to.prefix());
         while let Some(from) = next {
             let rows = member.local.replica.rows(Table::UsageReports, &from, Some(&end), CHUNK_ROWS);
             let rows = rows.map_err(|why: ReadError| Refusal::with(errno::ESLURM_INTERNAL, why.to_string()))?;
             left = left.checked_sub(rows.len()).ok_or_else(|| Refusal::slurm(errno::ESLURM_RESULT_TOO_LARGE))?;
             next = rows.last().filter(|_| rows.len() == CHUNK_ROWS).map(|(last, _)| [&last[..], &[0]].concat());
-            for (key, value) in rows {
-                let own = sums.entry(Period::subject_bytes(&key).to_vec()).or_default();
-                for (name, amount) in UsageRow::decode(&value[..]).unwrap_or_default().tres_seconds {
-                    let sum = own.entry(name).or_default();
-                    *sum = sum.saturating_add(amount);
-                }
-            }
+            add(rows)?;
             tokio::task::yield_now().await;
         }
     }

@@ -2,11 +2,16 @@
 
 use muster_controller::{Controller, Settings};
 use muster_proto::durable::accounting_change::Change;
-use muster_proto::durable::{AccountingChange, AddAccounts, AddUsers, AdminLevel, ChangeAccounting, Coordinators};
+use muster_proto::durable::{
+    AccountingChange, AddAccounts, AddUsers, AdminLevel, AssociationFilter, CancelJobs, ChangeAccounting, Coordinators,
+    JobAmendment, ModifyJobs, PastJob, job_amendment::Field,
+};
 use muster_proto::wire::{JobInfo, ListAccounting, ListHistory, ListNodes, ListPartitions, reply, request};
 use muster_raft_store::MemoryDisk;
 
-use crate::stage::{ALICE, BOB, SLURM, call, client, files, found, jobs, one, refused, settings, start_with, submit};
+use crate::stage::{
+    ALICE, BOB, SLURM, call, client, files, found, jobs, one, refused, settings, soon, start_with, submit,
+};
 
 fn physics_with_alice() -> ChangeAccounting {
     let physics = || vec!["physics".to_owned()];
@@ -20,7 +25,7 @@ fn physics_with_alice() -> ChangeAccounting {
 async fn a_plan_changes_nothing_and_names_what_the_change_then_does() {
     let controller = one().await;
     let (admin, alice) = (client(SLURM, &controller), client(ALICE, &controller));
-    let list = async || match call(&alice, request::Body::ListAccounting(ListAccounting {})).await {
+    let list = async || match call(&alice, request::Body::ListAccounting(ListAccounting::default())).await {
         reply::Body::Accounting(list) => list,
         other => panic!("no list: {other:?}"),
     };
@@ -89,5 +94,53 @@ async fn a_partition_is_marked_for_users_outside_of_its_groups() {
         let reply::Body::Partitions(list) = answer else { panic!("no list") };
         assert_eq!(list.partitions.iter().map(|it| it.of_other_groups).collect::<Vec<_>>(), [false, is_hidden]);
     }
+    controller.stop().await;
+}
+
+#[tokio::test]
+async fn the_owner_changes_a_job_that_is_only_on_disk_and_others_cannot() {
+    let controller = with_accounts("MinJobAge=1\n").await;
+    let [root, alice, bob] = [0, ALICE, BOB].map(|uid| client(uid, &controller));
+    for name in ["first", "second", "third"] {
+        submit(&alice, name).await;
+    }
+    let sluid = history(0, &controller).await[1].row.as_ref().unwrap().sluid;
+    let modify = |uid, field| {
+        let (jobs, amendments) = (vec![PastJob { sluid, uid }], vec![JobAmendment { field: Some(field) }]);
+        change(Change::ModifyJobs(ModifyJobs { jobs, amendments }))
+    };
+    let comment = |text: &str| Field::Comment(text.to_owned());
+    refused(&alice, modify(ALICE, comment("too early"))).await;
+    call(&alice, request::Body::CancelJobs(CancelJobs { user: Some(ALICE), ..CancelJobs::default() })).await;
+    soon(async { while !jobs(&root).await.is_empty() {} }).await;
+    call(&alice, modify(ALICE, comment("old"))).await;
+    call(&root, modify(ALICE, Field::DerivedExit(7))).await;
+    call(&alice, modify(ALICE, comment("new"))).await;
+    assert_eq!(refused(&alice, modify(ALICE, Field::AdminComment("x".to_owned()))).await.0, 2002);
+    assert_eq!(refused(&bob, modify(ALICE, comment("of bob"))).await.0, 2002);
+    call(&bob, modify(BOB, comment("claimed by bob"))).await;
+    let rows = history(0, &controller).await.into_iter().filter_map(|job| job.row);
+    let shown: Vec<_> =
+        rows.map(|row| format!("{}|{}|{}", row.association, row.derived_exit, row.spec.unwrap().comment)).collect();
+    assert_eq!(shown, ["4|0|", "4|7|new", "4|0|"]);
+    controller.stop().await;
+}
+
+#[tokio::test]
+async fn deleted_rows_are_listed_on_request_until_their_name_is_used_again() {
+    let controller = with_accounts("").await;
+    let root = client(0, &controller);
+    let list =
+        async |with_deleted| match call(&root, request::Body::ListAccounting(ListAccounting { with_deleted })).await {
+            reply::Body::Accounting(list) => {
+                (list.accounts.len(), list.associations.iter().filter(|it| it.deleted).count())
+            }
+            other => panic!("no list: {other:?}"),
+        };
+    let physics = AssociationFilter { accounts: vec!["physics".to_owned()], ..AssociationFilter::default() };
+    call(&root, change(Change::DeleteAccounts(physics))).await;
+    assert_eq!([list(false).await, list(true).await], [(1, 0), (2, 2)]);
+    call(&root, request::Body::ChangeAccounting(physics_with_alice())).await;
+    assert_eq!(list(true).await, (2, 0));
     controller.stop().await;
 }

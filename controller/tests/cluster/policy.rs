@@ -75,7 +75,7 @@ async fn shares_are_listed_as_a_tree_and_usage_is_private() {
 }
 
 async fn reported(controller: &Controller, start_s: u64) -> BTreeMap<Kind, u64> {
-    let question = ReportUsage { start_s, end_s: start_s + 3_600 };
+    let question = ReportUsage { start_s, end_s: start_s + 3_600, ..ReportUsage::default() };
     let UsageReport { totals, .. } = match call(&client(0, controller), request::Body::ReportUsage(question)).await {
         reply::Body::UsageReport(report) => report,
         other => panic!("no report: {other:?}"),

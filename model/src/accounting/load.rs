@@ -107,6 +107,11 @@ impl Loads {
         self.groups.get(&group).unwrap_or(&NONE)
     }
 
+    /// The owners that have jobs which are not over.
+    pub(crate) fn owners(&self) -> impl Iterator<Item = &Owner> {
+        self.owners.keys()
+    }
+
     /// What the running jobs of each association may still use, times `UsageFactor`: seconds of each resource.
     pub fn remaining_usage(&self, accounting: &Accounting, now_s: u64) -> BTreeMap<u32, Tres> {
         let mut usage: BTreeMap<u32, Tres> = BTreeMap::new();

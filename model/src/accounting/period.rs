@@ -9,10 +9,11 @@
 
 use std::collections::BTreeMap;
 
-use muster_proto::durable::UsageSubject;
+use muster_proto::durable::{UsageSubject, usage_subject::Kind};
 use prost::Message;
 
 use crate::accounting::Usage;
+use crate::resources::Tres;
 
 /// Hours for which one time span is counted. The last one gets the rest, for example if a clock was years behind.
 const HOURS_AT_ONCE_MAX: usize = 100;
@@ -47,7 +48,8 @@ impl Period {
         [&[self.span as u8][..], &self.start.to_be_bytes()].concat()
     }
 
-    pub(crate) fn key(self, subject: &UsageSubject) -> Vec<u8> {
+    /// The key of a row.
+    pub fn key(self, subject: &UsageSubject) -> Vec<u8> {
         [self.prefix(), subject.encode_to_vec()].concat()
     }
 
@@ -74,10 +76,34 @@ impl Period {
 pub struct Periods(pub(crate) BTreeMap<Vec<u8>, Usage>);
 
 impl Periods {
-    /// The keys of all periods of a span that start before `start`.
-    pub(crate) fn before(&self, span: Span, start: u64) -> Vec<Vec<u8>> {
-        let range = Period { span, start: 0 }.prefix()..Period { span, start }.prefix();
-        self.0.range(range).map(|(key, _)| key.clone()).collect()
+    /// The oldest period of a span.
+    pub(crate) fn first(&self, span: Span) -> Option<Period> {
+        let (key, _) = self.0.range(Period { span, start: 0 }.prefix()..).next()?;
+        Period::parse(key).filter(|period| period.span == span)
+    }
+
+    /// The highest key of a period.
+    pub(crate) fn last_key(&self, period: Period) -> Option<Vec<u8>> {
+        let next = Period { start: period.start + 1, ..period };
+        self.0.range(period.prefix()..next.prefix()).next_back().map(|(key, _)| key.clone())
+    }
+
+    pub(crate) fn tres(&self, period: Period, subject: &UsageSubject) -> Tres {
+        self.0.get(&period.key(subject)).map(|usage| usage.tres.clone()).unwrap_or_default()
+    }
+
+    /// What jobs have used of reservations in the open hours that start from `from_s` to before `to_s`: keys and
+    /// values as stored.
+    pub fn reserved_use(&self, from_s: u64, to_s: u64) -> Vec<(Vec<u8>, Vec<u8>)> {
+        let first_from = |start| {
+            let (key, _) = self.0.range(Period { span: Span::Hour, start }.prefix()..).next()?;
+            Period::parse(key).filter(|period| period.span == Span::Hour && period.start < to_s)
+        };
+        let subject = UsageSubject { kind: Kind::ReservedUsed.into(), ..UsageSubject::default() };
+        let prefixes =
+            std::iter::successors(first_from(from_s), |hour| first_from(hour.start + 1)).map(|hour| hour.key(&subject));
+        let rows = prefixes.flat_map(|it| self.0.range(it.clone()..).take_while(move |(key, _)| key.starts_with(&it)));
+        rows.map(|(key, usage)| (key.clone(), usage.row().encode_to_vec())).collect()
     }
 }
 

@@ -56,6 +56,7 @@ impl Cluster {
         }
         let outcome = self.answer(&origin, command, body);
         self.refresh_settled();
+        self.record_reservations();
         outcome
     }
 

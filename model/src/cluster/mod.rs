@@ -54,6 +54,7 @@ pub use level::{FEATURE_LEVEL_MAX, POLICY_LEVEL, PROOF_LEVEL};
 pub use lifecycle::blobs::BLOB_BYTES_MAX;
 pub use lifecycle::ending::REQUEUE_DELAY_MS;
 pub use lifecycle::mail;
+pub use lifecycle::roll_up::ReportHorizon;
 pub use outcome::Outcome;
 pub use tables::blobs::BlobKey;
 pub use tables::changes::{Changes, Event, Row, RowError, Table};

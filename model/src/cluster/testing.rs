@@ -95,13 +95,6 @@ impl Scene {
         scene
     }
 
-    /// The same at the newest feature level.
-    pub(crate) fn up_at_newest_level() -> Self {
-        let mut scene = Self::up();
-        scene.raise_level();
-        scene
-    }
-
     pub(crate) fn raise_level(&mut self) {
         self.lead(Body::RaiseFeatureLevel(RaiseFeatureLevel { level: FEATURE_LEVEL_MAX }));
     }
@@ -240,7 +233,10 @@ impl Scene {
         array_task: Option<u32>,
         nodes: &[(u32, u8)],
     ) -> Result<(), String> {
-        let placement = Placement { sluid, array_task, allocation: Some(allocation("debug", nodes)), backfill: false };
+        let reservation =
+            self.cluster.jobs.get(sluid).map(|job| job.spec().policy.reservation.clone()).unwrap_or_default();
+        let allocation = Some(Allocation { reservation, ..allocation("debug", nodes) });
+        let placement = Placement { sluid, array_task, allocation, backfill: false };
         let plan = CommitPlan { placements: vec![placement], ..CommitPlan::default() };
         match self.lead(Body::CommitPlan(plan)) {
             Outcome::Planned { accepted: 1, .. } => Ok(()),

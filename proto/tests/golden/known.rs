@@ -21,6 +21,7 @@ known! {
         AccountRow AccountingChange AccountingEffect AddAccounts AddQos AddUsers AssociationFilter AssociationRow
         AssociationSettings ChangeAccounting Coordinators Limit ModifyAccounts ModifyQos ModifyUsers NameChanges
         Preempt QosNames QosRow QosSettings TopJobs UserRow WorkloadKeys
+        ClusterEvent JobAmendment ModifyJobs NodeEvent PastJob RecordRow ReservationHolder ReservedTime Transaction
         AdvanceUsage UsageRow UsageSubject Measure
         AdvanceReservations DeleteReservation NameListChange NextOccurrence PutReservation ReservationRow ReservationUser
         ReservedNode
@@ -38,7 +39,7 @@ known! {
     wire {
         AccountingList AccountingPlan AssociationInfo JobWhy ListAccounting WhyJob
         AccountPlace ListPriorities ListShares PriorityFactor PriorityInfo PriorityList PriorityWeights ReportUsage
-        ShareInfo ShareList UsageReport UsageTotal
+        ShareInfo ShareList UsageReport UsageTotal ListRecords RecordList
         LicenseInfo LicenseList ListLicenses ListReservations ReservationInfo ReservationList
         Age AttachStep AttemptFacts AttemptHere FencingToken BroadcastChunk BroadcastDone BroadcastStart
         ChangeReplica Claim ConfigText ConfigVersionInfo ConfigVersionList ConfigVersions Done DurationStat

@@ -3,7 +3,7 @@
 use std::io;
 
 use bytes::Bytes;
-use muster_model::cluster::{BlobKey, Table};
+use muster_model::cluster::{BlobKey, Row, Table};
 use muster_proto::durable::BlobRow;
 use prost::Message;
 
@@ -45,6 +45,13 @@ impl Replica {
     /// One row.
     pub fn row(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, ReadError> {
         self.read_rows(|rows| rows.get(table, key))
+    }
+
+    /// Only for benchmarks of reads: writes rows that are only on disk, without the log. The digest does not have
+    /// them, so no other replica accepts a snapshot of this store.
+    #[doc(hidden)]
+    pub fn fill_for_benchmark(&self, rows: &[Row]) -> io::Result<()> {
+        self.inner.state.rows.get().fill(rows)
     }
 
     /// Reads the rows in force. If that fails, they are damaged, and the replica ends: it must neither answer from them

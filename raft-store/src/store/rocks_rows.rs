@@ -118,6 +118,8 @@ fn family_name(table: Table) -> &'static str {
         Table::Usages => "usages",
         Table::UsagePeriods => "usage_periods",
         Table::UsageReports => "usage_reports",
+        Table::Records => "records",
+        Table::JobAmendments => "job_amendments",
     }
 }
 

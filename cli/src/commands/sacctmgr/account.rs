@@ -7,7 +7,7 @@ use muster_proto::durable::{AddAccounts, AssociationFilter, AssociationSettings,
 use super::association;
 use super::conditions::{Conditions, Key, Known};
 use super::directory::ROOT;
-use super::list::matching_accounts;
+use super::list::{is_association_meant, matching_accounts};
 use super::session::{Session, Statement, is_reset, lines};
 use super::settings;
 use super::stop::Stop;
@@ -42,6 +42,8 @@ pub(super) fn add(session: &Session, words: &[Word]) -> Result<(), Stop> {
             change.description = Some(word.value().to_lowercase());
         } else if word.is("organization", 1) {
             change.organization = Some(word.value().to_lowercase());
+        } else if word.is("flags", 2) {
+            return Err(Stop::not_built(&word.text));
         } else if !settings::read(word, &mut settings)? {
             return Err(Stop::unknown_option(&word.text));
         }
@@ -98,6 +100,8 @@ pub(super) fn modify(session: &Session, statement: &Statement) -> Result<(), Sto
             change.organization = Some(word.value().to_lowercase());
         } else if word.is("rawusage", 7) {
             change.reset_usage = is_reset(word)?;
+        } else if word.is("flags", 2) {
+            return Err(Stop::not_built(&word.text));
         } else if !settings::read(word, &mut settings)? {
             return Err(Stop::unknown_option(&word.text));
         }
@@ -141,9 +145,13 @@ pub(super) fn delete(session: &Session, words: &[Word]) -> Result<(), Stop> {
 
 /// The accounts that match. Without conditions none is named, which means all. `none`: printed if none matches.
 fn named(session: &Session, conditions: &Conditions, none: &str) -> Result<Vec<String>, Stop> {
-    if !conditions.names_any(&OF_ACCOUNTS[1..]) {
+    if !conditions.names_any(&OF_ACCOUNTS[1..]) && !conditions.names_any(&[Key::Clusters, Key::Users, Key::Partitions])
+    {
         return Ok(conditions.of(Key::Names).to_vec());
     }
-    let matching = matching_accounts(&session.directory()?, conditions);
+    let directory = session.directory()?;
+    let mut matching = matching_accounts(&directory, conditions);
+    matching
+        .retain(|row| directory.own(&row.name).is_some_and(|own| is_association_meant(&directory, own, conditions)));
     if matching.is_empty() { Err(Stop::told(none)) } else { Ok(matching.iter().map(|row| row.name.clone()).collect()) }
 }

@@ -2,8 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use muster_dialect::date;
+
 use super::stop::Stop;
 use super::word::Word;
+use crate::connect::{now_ms, user_id, zone};
 
 /// What a condition is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -25,6 +28,18 @@ pub(super) enum Key {
     Wckeys,
     PreemptModes,
     Types,
+    Nodes,
+    States,
+    Reasons,
+    Actions,
+    Actors,
+    Flags,
+    MinCpus,
+    MaxCpus,
+    Start,
+    End,
+    Federations,
+    Versions,
     Format,
     // Words without a value.
     WithAssociations,
@@ -38,12 +53,16 @@ pub(super) enum Key {
     WithoutLimits,
     Tree,
     OnlyDefaults,
+    AllClusters,
+    AllTime,
 }
 
 /// A condition that an entity has: its name, and the least letters of it.
 pub(super) type Known = (Key, &'static str, usize);
 
-const FLAGS: [Known; 11] = [
+const FLAGS: [Known; 13] = [
+    (Key::AllClusters, "all_clusters", 5),
+    (Key::AllTime, "all_time", 5),
     (Key::WithAssociations, "withassociations", 5),
     (Key::WithCoordinators, "withcoordinators", 5),
     (Key::WithDeleted, "withdeleted", 5),
@@ -57,7 +76,7 @@ const FLAGS: [Known; 11] = [
     (Key::OnlyDefaults, "onlydefaults", 4),
 ];
 
-/// Values are in lower case, but for partitions and formats.
+/// Values are in lower case, but for partitions, times and formats.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Conditions(BTreeMap<Key, Vec<String>>);
 
@@ -70,7 +89,9 @@ impl Conditions {
             let flag = FLAGS.iter().find(|(_, name, least)| word.is_flag(name, *least));
             match (key, flag) {
                 (Some((Key::Format, ..)), _) => conditions.set_format(word.value()),
-                (Some((Key::Partitions, ..)), _) => conditions.add(Key::Partitions, word.exact_names()),
+                (Some((key @ (Key::Partitions | Key::Start | Key::End), ..)), _) => {
+                    conditions.add(*key, word.exact_names())
+                }
                 (Some((key, ..)), _) => conditions.add(*key, word.names()),
                 (None, Some((flag, ..))) => conditions.add(*flag, Vec::new()),
                 (None, None) if word.is_bare() => conditions.add(bare, word.names()),
@@ -102,9 +123,28 @@ impl Conditions {
         self.0.get(&key).map_or(&[], Vec::as_slice)
     }
 
+    /// `Start=` or `End=`, ms.
+    pub(super) fn time_ms(&self, key: Key) -> Result<Option<u64>, Stop> {
+        self.of(key).last().map(|text| time_ms(text, now_ms())).transpose()
+    }
+
+    /// The uids of `Users=`.
+    pub(super) fn uids(&self) -> Result<Vec<u32>, Stop> {
+        let uid =
+            |name: &String| user_id(name).map_err(|_| Stop::error(format!("sacctmgr: error: Invalid user id: {name}")));
+        self.of(Key::Users).iter().map(uid).collect()
+    }
+
     /// Whether a record with this value is meant. Without the condition, all are.
     pub(super) fn takes(&self, key: Key, value: &str) -> bool {
         let values = self.of(key);
         values.is_empty() || values.iter().any(|it| it.eq_ignore_ascii_case(value))
     }
+}
+
+/// A time as seen at `now_ms`.
+pub(super) fn time_ms(text: &str, now_ms: u64) -> Result<u64, Stop> {
+    let seconds = date::parse_past(text, (now_ms / 1_000).cast_signed(), &zone());
+    let seconds = seconds.map_err(|_| Stop::error(format!("Invalid time specification (pos=0): {text}")))?;
+    Ok(u64::try_from(seconds).unwrap_or(0).saturating_mul(1_000))
 }

@@ -40,6 +40,7 @@ pub(super) struct Member {
     pub(super) row: AssociationRow,
     /// With what it inherits.
     pub(super) in_force: AssociationRow,
+    pub(super) deleted: bool,
 }
 
 impl Directory {
@@ -67,7 +68,7 @@ impl Directory {
     pub(super) fn without_accounts(self) -> Self {
         let is_root = |info: &Member| info.row.account == ROOT && matches!(&info.row.user[..], "" | ROOT);
         let associations = self.associations.into_iter().filter(is_root);
-        let info = |it: Member| AssociationInfo { row: Some(it.row), in_force: Some(it.in_force) };
+        let info = |it: Member| AssociationInfo { row: Some(it.row), in_force: Some(it.in_force), deleted: it.deleted };
         let named = |name: &str| name == ROOT;
         Self::new(AccountingList {
             accounts: self.accounts.values().filter(|row| named(&row.name)).map(|row| (**row).clone()).collect(),
@@ -114,6 +115,16 @@ impl Directory {
         own.find(|it| it.row.user.is_empty())
     }
 
+    /// The way from the root to an association: `/physics/lattice/0-alice/debug/`.
+    pub(super) fn lineage(&self, row: &AssociationRow) -> String {
+        let above = std::iter::successors(Some(&row.account), |account| Some(&self.own(account)?.row.parent));
+        let mut parts: Vec<String> = above.take_while(|account| *account != ROOT).cloned().collect();
+        parts.reverse();
+        parts.extend((!row.user.is_empty()).then(|| format!("0-{}", row.user)));
+        parts.extend((!row.partition.is_empty()).then(|| row.partition.clone()));
+        parts.iter().fold("/".to_owned(), |way, part| way + part + "/")
+    }
+
     /// Whether `account` is `above`, or below it.
     pub(super) fn is_within(&self, account: &str, above: &str) -> bool {
         account == above || self.own(account).is_some_and(|own| self.is_within_parent(&own.row.parent, above))
@@ -147,7 +158,7 @@ impl Directory {
 
 impl From<AssociationInfo> for Member {
     fn from(info: AssociationInfo) -> Self {
-        Self { row: info.row.unwrap_or_default(), in_force: info.in_force.unwrap_or_default() }
+        Self { row: info.row.unwrap_or_default(), in_force: info.in_force.unwrap_or_default(), deleted: info.deleted }
     }
 }
 
@@ -175,7 +186,7 @@ mod tests {
                 parent: (*parent).to_owned(),
                 ..AssociationRow::default()
             }),
-            in_force: None,
+            ..AssociationInfo::default()
         };
         Directory::new(AccountingList { associations: (1..).zip(rows).map(row).collect(), ..AccountingList::default() })
     }

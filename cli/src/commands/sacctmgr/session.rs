@@ -8,6 +8,7 @@ use muster_proto::durable::accounting_effect::Kind;
 use muster_proto::durable::{AccountingChange, AccountingEffect, ChangeAccounting};
 use muster_proto::wire::{ListAccounting, reply, request};
 
+use super::conditions::{Conditions, Key};
 use super::directory::Directory;
 use super::input::confirms;
 use super::stop::Stop;
@@ -80,13 +81,19 @@ impl Session {
         Ok(self.reach.get_or_init(|| reach))
     }
 
-    fn call(&self, body: request::Body) -> Result<Result<reply::Body, CallError>, Stop> {
+    pub(super) fn call(&self, body: request::Body) -> Result<Result<reply::Body, CallError>, Stop> {
         Ok(block_on(self.reach()?.client.call(body)))
     }
 
     /// The accounts as they are now.
     pub(super) fn directory(&self) -> Result<Directory, Stop> {
-        match self.call(request::Body::ListAccounting(ListAccounting {}))? {
+        self.directory_for(&Conditions::default())
+    }
+
+    /// The same, and with `WithDeleted` also those that were deleted.
+    pub(super) fn directory_for(&self, conditions: &Conditions) -> Result<Directory, Stop> {
+        let with_deleted = conditions.has(Key::WithDeleted);
+        match self.call(request::Body::ListAccounting(ListAccounting { with_deleted }))? {
             Ok(reply::Body::Accounting(list)) => Ok(Directory::new(list)),
             other => Err(Stop::refused(&other.err().unwrap_or_else(unexpected), "")),
         }

@@ -96,3 +96,10 @@ impl Stop {
         if is_printed { self.code } else { 1 }
     }
 }
+
+/// A listing that the cluster refused.
+impl From<Refusal> for Stop {
+    fn from(refusal: Refusal) -> Self {
+        Self::error(format!(" Error with request: {}", refusal.text))
+    }
+}

@@ -232,6 +232,12 @@ fn delete_wckeys(session: &Session, users: Vec<String>, wckeys: &[String]) -> Re
 
 /// What the cluster looks for. `none`: printed if no user matches.
 fn filter(session: &Session, conditions: &Conditions, none: &str) -> Result<AssociationFilter, Stop> {
+    if conditions.has(Key::Qos) {
+        return Err(Stop::not_built("QOS= as a condition of a change"));
+    }
+    if !conditions.takes(Key::Clusters, &session.site.config.cluster_name) {
+        return Err(Stop::told(none));
+    }
     let mut users = conditions.of(Key::Names).to_vec();
     if conditions.names_any(&OF_USERS) {
         users = matching_users(&session.directory()?, conditions).iter().map(|row| row.name.clone()).collect();

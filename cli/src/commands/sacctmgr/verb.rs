@@ -3,7 +3,7 @@
 use super::session::{Session, Statement};
 use super::stop::Stop;
 use super::word::{Word, is_short_for};
-use super::{account, cluster, coordinator, dump, list, load, qos, user};
+use super::{account, cluster, coordinator, dump, job, list, load, qos, stats, user};
 use crate::connect::to_stdout;
 use crate::request::version;
 
@@ -26,7 +26,7 @@ const VERBS: [(&str, usize, Verb); 16] = [
     ("update", 1, modify),
     ("version", 4, version),
     ("archive", 3, |_, _| Err(not_built("archive"))),
-    ("clear", 3, |_, _| Err(not_built("clear"))),
+    ("clear", 3, stats::clear),
     // There is no slurmdbd that could do these.
     ("reconfigure", 4, |_, _| Err(not_built("reconfigure"))),
     ("shutdown", 4, |_, _| Err(not_built("shutdown"))),
@@ -45,14 +45,15 @@ const DELETED: [Entity; 5] = [
     ("qos", 1, qos::delete),
     ("users", 1, user::delete),
 ];
-const MODIFIED: [(&str, usize, Modify); 4] = [
+const MODIFIED: [(&str, usize, Modify); 5] = [
+    ("jobs", 1, job::modify),
     ("accounts", 2, account::modify),
     ("clusters", 2, cluster::modify),
     ("qos", 1, qos::modify),
     ("users", 1, user::modify),
 ];
 /// Entities of Slurm that this version does not have.
-const NOT_BUILT: [(&str, usize); 3] = [("federations", 1), ("resources", 1), ("jobs", 1)];
+const NOT_BUILT: [(&str, usize); 2] = [("federations", 1), ("resources", 1)];
 
 const HELP: &str = "\
 sacctmgr [OPTION...] [COMMAND]
@@ -61,17 +62,18 @@ Without a command, commands are read from standard input.
 
 Commands:
   add ENTITY SPECS                    add an account, user, QOS or coordinator
-  modify ENTITY where SPECS set SPECS change accounts, users, QOS, or the limits of the cluster
+  modify ENTITY where SPECS set SPECS change accounts, users, QOS, finished jobs, or the limits of the cluster
   delete ENTITY where SPECS           delete accounts, users, QOS or coordinators
   list ENTITY [SPECS]                 list accounts, associations, the cluster, the configuration, problems, QOS,
-                                      runaway jobs, TRES, users or wckeys
+                                      events, reservations, runaway jobs, stats, transactions, TRES, users or wckeys
+  clear stats                         reset the statistics of requests
   dump CLUSTER [file=FILE]            write accounts and users to a file
   load FILE [clean]                   add and change what the file says; clean: delete everything else first
   version                             print the version
   exit, quit, !!                      in scripts: end, and repeat the last command
 
 Known to Slurm, and not supported by this version:
-  archive, clear, reconfigure, shutdown, modify job; federations, resources, events, transactions
+  archive, reconfigure, shutdown; federations, resources
 ";
 
 /// Runs one command line, without the program's name.

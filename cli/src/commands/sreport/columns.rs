@@ -14,6 +14,8 @@ pub(super) enum Take {
     Login,
     Proper,
     Wckey,
+    Qos,
+    Reservation(ReservationField),
     TresName,
     TresCount,
     /// One of the row's usages.
@@ -22,6 +24,21 @@ pub(super) enum Take {
     Energy,
     /// All usages of the row as a part of the cluster.
     Part,
+}
+
+/// A column that only reservations have.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum ReservationField {
+    Associations,
+    End,
+    Flags,
+    Id,
+    Name,
+    Nodes,
+    Start,
+    TotalTime,
+    TresCount,
+    TresTime,
 }
 
 /// A column.
@@ -40,6 +57,7 @@ const OF_USAGE: &[Known] = &[
     ("energy", "Energy", 8, Take::Energy),
     ("login", "Login", 9, Take::Login),
     ("proper", "Proper Name", 15, Take::Proper),
+    ("qos", "QOS", 15, Take::Qos),
     ("trescount", "TRES Count", 10, Take::TresCount),
     ("tresname", "TRES Name", 14, Take::TresName),
     ("used", "Used", 8, Take::Time(0)),
@@ -59,6 +77,23 @@ const OF_UTILIZATION: &[Known] = &[
     ("tresname", "TRES Name", 14, Take::TresName),
 ];
 
+const OF_RESERVATIONS: &[Known] = &[
+    ("allocated", "Allocated", 20, Take::Time(0)),
+    ("associations", "Associations", 15, Take::Reservation(ReservationField::Associations)),
+    ("clusters", "Cluster", 9, Take::Cluster),
+    ("end", "End", 19, Take::Reservation(ReservationField::End)),
+    ("flags", "Flags", 20, Take::Reservation(ReservationField::Flags)),
+    ("idle", "Idle", 20, Take::Time(1)),
+    ("name", "Name", 9, Take::Reservation(ReservationField::Name)),
+    ("nodes", "Nodes", 15, Take::Reservation(ReservationField::Nodes)),
+    ("reservationid", "Id", 8, Take::Reservation(ReservationField::Id)),
+    ("start", "Start", 19, Take::Reservation(ReservationField::Start)),
+    ("totaltime", "TotalTime", 9, Take::Reservation(ReservationField::TotalTime)),
+    ("trescount", "TRES count", 10, Take::Reservation(ReservationField::TresCount)),
+    ("tresname", "TRES Name", 14, Take::TresName),
+    ("trestime", "TRES Time", 9, Take::Reservation(ReservationField::TresTime)),
+];
+
 /// The format of a report without `format=`. `with_tres`: `-T` was given.
 pub(super) fn default_format(kind: ReportKind, with_tres: bool) -> String {
     let (names, used) = match kind {
@@ -67,6 +102,9 @@ pub(super) fn default_format(kind: ReportKind, with_tres: bool) -> String {
         ReportKind::UsersByAccount | ReportKind::TopUsers => ("clusters,login,proper,accounts", "used"),
         ReportKind::UsersByWckey => ("clusters,login,proper,wckey", "used"),
         ReportKind::WckeysByUser => ("clusters,wckey,login,proper", "used"),
+        ReportKind::AccountsByQos => ("clusters,accounts,qos", "used"),
+        ReportKind::Reservations => return "clusters,name,start,end,tresname,allocated,idle".to_owned(),
+        ReportKind::JobSizesByAccountAndWckey => ("clusters,accounts%-20", ""),
         ReportKind::JobSizes => ("clusters,accounts", ""),
         ReportKind::JobSizesByWckey => ("clusters,wckey", ""),
     };
@@ -78,7 +116,11 @@ pub(super) fn default_format(kind: ReportKind, with_tres: bool) -> String {
 
 /// The column of a name, which may be abbreviated.
 pub(super) fn columns(kind: ReportKind, is_tree: bool, name: &str) -> Vec<Column<ReportColumn>> {
-    let known = if kind == ReportKind::Utilization { OF_UTILIZATION } else { OF_USAGE };
+    let known = match kind {
+        ReportKind::Utilization => OF_UTILIZATION,
+        ReportKind::Reservations => OF_RESERVATIONS,
+        _ => OF_USAGE,
+    };
     let exact = known.iter().find(|(known, ..)| known.eq_ignore_ascii_case(name));
     let found = exact.or_else(|| known.iter().find(|(known, ..)| means(name, known, 1)));
     let found = found.map(|(_, header, width, take)| match take {

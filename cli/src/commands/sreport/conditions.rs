@@ -1,5 +1,7 @@
 //! What follows the name of a report: `start=2026-12-01 users=alice group`.
 
+use muster_dialect::hostlist;
+
 use super::kind::{ReportKind, means};
 use crate::listing::{QueryError, words};
 
@@ -13,6 +15,11 @@ pub(super) struct Conditions {
     pub(super) accounts: Vec<String>,
     pub(super) users: Vec<String>,
     pub(super) wckeys: Vec<String>,
+    pub(super) qos: Vec<String>,
+    /// Of reservations.
+    pub(super) names: Vec<String>,
+    pub(super) ids: Vec<String>,
+    pub(super) nodes: Vec<String>,
     pub(super) start: Option<String>,
     pub(super) end: Option<String>,
     pub(super) format: Option<String>,
@@ -54,6 +61,13 @@ impl Conditions {
             () if is("start", 1) => self.start = Some(value.to_owned()),
             () if is("users", 1) => self.users = words(value),
             () if is("wckeys", 1) => self.wckeys = words(value),
+            () if is("qos", 1) => self.qos = lower(),
+            () if is("names", 2) && kind == ReportKind::Reservations => self.names = words(value),
+            () if is("ids", 1) && kind == ReportKind::Reservations => self.ids = words(value),
+            () if is("nodes", 2) && kind == ReportKind::Reservations => {
+                self.nodes =
+                    hostlist::parse(value).map_err(|_| QueryError::Value(format!("Invalid node name {value}")))?;
+            }
             () if is("topcount", 2) => self.top_count = Some(number(word, value)? as usize),
             () if is("grouping", 3) && kind.is_of_sizes() => {
                 self.grouping = Some(words(value).iter().map(|size| number(word, size)).collect::<Result<_, _>>()?);
@@ -88,4 +102,9 @@ impl Conditions {
 
 fn number(word: &str, value: &str) -> Result<u32, QueryError> {
     value.parse().map_err(|_| QueryError::Value(format!("Invalid number: {word}")))
+}
+
+/// Whether a list is empty or has the name.
+pub(super) fn is_wanted(names: &[String], name: &str) -> bool {
+    names.is_empty() || names.iter().any(|wanted| wanted == name)
 }

@@ -6,6 +6,7 @@ use crate::listing::QueryError;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ReportKind {
     AccountsByUser,
+    AccountsByQos,
     UsersByAccount,
     UsersByWckey,
     WckeysByUser,
@@ -13,10 +14,12 @@ pub(super) enum ReportKind {
     TopUsers,
     JobSizes,
     JobSizesByWckey,
+    JobSizesByAccountAndWckey,
+    Reservations,
 }
 
-/// Name, and the least letters that mean it; `None`: this version does not have it.
-type Name = (&'static str, usize, Option<ReportKind>);
+/// Name, and the least letters that mean it.
+type Name = (&'static str, usize, ReportKind);
 
 /// A group of reports: its name, least letters, reports, and what Slurm says if there is no such report.
 type Group = (&'static str, usize, &'static [Name], &'static str);
@@ -26,11 +29,12 @@ const GROUPS: [Group; 4] = [
         "cluster",
         2,
         &[
-            ("accountutilizationbyuser", 1, Some(ReportKind::AccountsByUser)),
-            ("userutilizationbyaccount", 18, Some(ReportKind::UsersByAccount)),
-            ("userutilizationbywckey", 18, Some(ReportKind::UsersByWckey)),
-            ("utilization", 2, Some(ReportKind::Utilization)),
-            ("wckeyutilizationbyuser", 1, Some(ReportKind::WckeysByUser)),
+            ("accountutilizationbyuser", 1, ReportKind::AccountsByUser),
+            ("accountutilizationbyqos", 21, ReportKind::AccountsByQos),
+            ("userutilizationbyaccount", 18, ReportKind::UsersByAccount),
+            ("userutilizationbywckey", 18, ReportKind::UsersByWckey),
+            ("utilization", 2, ReportKind::Utilization),
+            ("wckeyutilizationbyuser", 1, ReportKind::WckeysByUser),
         ],
         "Valid cluster reports are, \"AccountUtilizationByUser\", \"UserUtilizationByAccount\", \
          \"UserUtilizationByWckey\", \"Utilization\", and \"WCKeyUtilizationByUser\"",
@@ -39,20 +43,25 @@ const GROUPS: [Group; 4] = [
         "job",
         1,
         &[
-            ("sizesbyaccount", 1, Some(ReportKind::JobSizes)),
-            ("sizesbyaccountandwckey", 15, None),
-            ("sizesbywckey", 8, Some(ReportKind::JobSizesByWckey)),
+            ("sizesbyaccount", 1, ReportKind::JobSizes),
+            ("sizesbyaccountandwckey", 15, ReportKind::JobSizesByAccountAndWckey),
+            ("sizesbywckey", 8, ReportKind::JobSizesByWckey),
         ],
         "Valid job reports are, \"SizesByAccount, SizesByAccountAndWcKey, and  SizesByWckey\"",
     ),
-    ("reservation", 1, &[("utilization", 1, None)], "Valid reservation reports are, \"Utilization\""),
-    ("user", 1, &[("topusage", 1, Some(ReportKind::TopUsers))], "Valid user reports are, \"Top\""),
+    (
+        "reservation",
+        1,
+        &[("utilization", 1, ReportKind::Reservations)],
+        "Valid reservation reports are, \"Utilization\"",
+    ),
+    ("user", 1, &[("topusage", 1, ReportKind::TopUsers)], "Valid user reports are, \"Top\""),
 ];
 
 impl ReportKind {
     /// Whether its columns are sizes of jobs.
     pub(super) fn is_of_sizes(self) -> bool {
-        matches!(self, Self::JobSizes | Self::JobSizesByWckey)
+        matches!(self, Self::JobSizes | Self::JobSizesByWckey | Self::JobSizesByAccountAndWckey)
     }
 
     /// From the first words: `cluster utilization`. Returns the words after them.
@@ -66,8 +75,7 @@ impl ReportKind {
             return bare(format!("too few arguments for keyword:{name}"));
         };
         match reports.iter().find(|(name, least, _)| means(report, name, *least)) {
-            Some((_, _, Some(kind))) => Ok((*kind, rest)),
-            Some((report, ..)) => Err(QueryError::Value(format!("{name} {report}: not supported by this version"))),
+            Some((_, _, kind)) => Ok((*kind, rest)),
             None => bare(format!("Not valid report {report}\n{valid}")),
         }
     }

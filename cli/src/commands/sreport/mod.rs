@@ -15,12 +15,16 @@ mod units;
 
 use muster_dialect::conf::AccountingStorage;
 use muster_dialect::options::tables::SREPORT;
+use muster_proto::durable::Series;
+use muster_proto::wire::ListRecords;
 
-use crate::connect::{Reach, Reporter, Site, Variables, block_on, now_ms, to_stdout};
+use crate::connect::{Reach, Refusal, Reporter, Site, Variables, block_on, now_ms, to_stdout};
 use crate::listing::Options;
 use crate::request::command_line;
+use kind::ReportKind;
 use page::page;
 use query::ReportQuery;
+use sums::Sums;
 
 /// Runs the command with the words after its name.
 pub(crate) fn run(words: &[String]) -> u8 {
@@ -53,11 +57,11 @@ pub(crate) fn run(words: &[String]) -> u8 {
 }
 
 async fn ask(reach: &Reach, query: &ReportQuery, options: Options<'_>, reporter: Reporter) -> u8 {
-    let report = match reach.client.usage(query.question()).await {
-        Ok(report) => report,
+    let sums = match sums(reach, query).await {
+        Ok(sums) => sums,
         Err(refusal) => return refusal.report(reporter, &refusal.text),
     };
-    match page(query, report, &reach.cluster, options) {
+    match page(query, &sums, &reach.cluster, options) {
         Ok((text, unknown)) => {
             unknown.iter().for_each(|name| reporter.bare(&format!(" Unknown field '{name}'")));
             let is_right = query.complaints.is_empty() && unknown.is_empty();
@@ -65,4 +69,13 @@ async fn ask(reach: &Reach, query: &ReportQuery, options: Options<'_>, reporter:
         }
         Err(error) => error.report(reporter),
     }
+}
+
+async fn sums(reach: &Reach, query: &ReportQuery) -> Result<Sums, Refusal> {
+    let mut reservations = Vec::new();
+    if query.kind == ReportKind::Reservations {
+        let (series, start_ms, end_ms) = (Series::Reservations.into(), query.start_s * 1_000, query.end_s * 1_000);
+        reservations = reach.client.records(ListRecords { series, start_ms, end_ms }).await?.records;
+    }
+    Ok(Sums::new(reach.client.usage(query.question()).await?, reservations, query))
 }

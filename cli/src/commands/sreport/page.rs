@@ -1,18 +1,17 @@
 //! The text of a report: its head, titles and lines.
 
-use muster_dialect::date;
 use muster_dialect::format::{Format, Piece, Width, parse_widths};
 use muster_dialect::tres::TresName;
+use muster_dialect::{date, time};
 use muster_proto::durable::usage_subject::Kind;
-use muster_proto::wire::UsageReport;
 
-use super::columns::{ReportColumn, Take, columns, default_format, size_columns};
+use super::columns::{ReportColumn, ReservationField, Take, columns, default_format, size_columns};
 use super::kind::ReportKind;
 use super::query::ReportQuery;
 use super::rows::{ReportRow, rows};
 use super::sums::{Amounts, Sums};
 use super::units::Units;
-use crate::connect::zone;
+use crate::connect::{local, proper_name, zone};
 use crate::listing::{Options, QueryError};
 
 const LINE: usize = 80;
@@ -23,29 +22,30 @@ const NOT_OF_SITE: &str = "node";
 struct Line<'a> {
     row: &'a ReportRow,
     tres: &'a str,
-    /// What the cluster had of it. For sizes of jobs: what the row has.
+    /// What the cluster had of it. For sizes of jobs and reservations: what the row has.
     total: u64,
 }
 
 /// The text, and names of columns that there are not.
 pub(super) fn page(
     query: &ReportQuery,
-    report: UsageReport,
+    sums: &Sums,
     cluster: &str,
     options: Options<'_>,
 ) -> Result<(String, Vec<String>), QueryError> {
-    let tres = chosen_tres(query, &report.tres)?;
-    let sums = Sums::new(report);
+    let tres = chosen_tres(query, &sums.tracked)?;
+    let of_reservations = query.kind == ReportKind::Reservations;
     let totals = sums.of_site(Kind::Total);
-    let rows = match query.means(cluster) && (!totals.is_empty() || !sums.used.is_empty()) {
-        true => rows(query.kind, &sums, &query.conditions, &tres[0]),
+    let rows = match query.means(cluster) && (of_reservations || !totals.is_empty() || !sums.used.is_empty()) {
+        true => rows(query.kind, sums, &query.conditions, &tres[0]),
         false => Vec::new(),
     };
     let line = |row, tres| {
-        let total = if query.kind.is_of_sizes() { all(row, tres) } else { amount(&totals, tres) };
+        let total = if query.kind.is_of_sizes() || of_reservations { all(row, tres) } else { amount(&totals, tres) };
         Line { row, tres, total }
     };
-    let lines: Vec<Line<'_>> = rows.iter().flat_map(|row| tres.iter().map(move |tres| line(row, tres))).collect();
+    let mut lines: Vec<Line<'_>> = rows.iter().flat_map(|row| tres.iter().map(move |tres| line(row, tres))).collect();
+    lines.retain(|line| !of_reservations || line.total != 0);
     let mut format = format(query);
     let [ended, separated] = ["parsable", "parsable2"].map(|option| options.parsed.has(option));
     match ended || separated {
@@ -78,6 +78,7 @@ fn chosen_tres(query: &ReportQuery, tracked: &[String]) -> Result<Vec<String>, Q
     let of_site = query.kind == ReportKind::Utilization;
     let is_shown = |name: &&String| !of_site || *name != NOT_OF_SITE;
     let chosen: Vec<String> = match &query.tres[..] {
+        [] if query.kind == ReportKind::Reservations => tracked.to_vec(),
         [] => vec!["cpu".to_owned()],
         [all] if all.eq_ignore_ascii_case("all") => tracked.iter().filter(is_shown).cloned().collect(),
         names => {
@@ -120,16 +121,18 @@ fn head(query: &ReportQuery) -> String {
         ReportKind::WckeysByUser => "Cluster/WCKey/User Utilization".to_owned(),
         ReportKind::Utilization => "Cluster Utilization".to_owned(),
         ReportKind::TopUsers => format!("Top {} Users", query.conditions.top_count.unwrap_or(10)),
-        ReportKind::JobSizes => "Job Sizes".to_owned(),
+        ReportKind::AccountsByQos => "Cluster/Account/QOS Utilization".to_owned(),
+        ReportKind::Reservations => "Reservation Utilization".to_owned(),
+        ReportKind::JobSizes | ReportKind::JobSizesByAccountAndWckey => "Job Sizes".to_owned(),
         ReportKind::JobSizesByWckey => "Job Sizes by Wckey".to_owned(),
     };
     let at = |seconds: u64| date::iso(i64::try_from(seconds).unwrap_or(i64::MAX), &zone());
     let period = format!("{} - {}", at(query.start_s), at(query.end_s - 1));
     let length = match query.kind {
-        ReportKind::Utilization => String::new(),
+        ReportKind::Utilization | ReportKind::Reservations => String::new(),
         _ => format!(" ({} secs)", query.end_s - query.start_s),
     };
-    let of = if query.tres.is_empty() { "CPU " } else { "TRES " };
+    let of = if query.tres.is_empty() && query.kind != ReportKind::Reservations { "CPU " } else { "TRES " };
     let (what, of) = if query.kind.is_of_sizes() { ("Time", "") } else { ("Usage", of) };
     let unit = format!("{what} reported in {}", query.units.title(of));
     let line = "-".repeat(LINE);
@@ -144,7 +147,10 @@ fn cell(query: &ReportQuery, cluster: &str, column: &ReportColumn, line: &Line<'
         Take::Account if query.conditions.is_tree => format!("{:depth$}{}", "", row.account, depth = row.depth),
         Take::Account => row.account.clone(),
         Take::Login => row.login.clone(),
-        Take::Proper => row.proper.clone(),
+        Take::Proper if row.login.is_empty() => String::new(),
+        Take::Proper => proper_name(&row.login),
+        Take::Qos => row.qos.clone(),
+        Take::Reservation(field) => reservation_cell(field, line),
         Take::Wckey => row.wckey.clone(),
         Take::TresName => line.tres.to_owned(),
         Take::TresCount if query.kind == ReportKind::Utilization => {
@@ -154,5 +160,22 @@ fn cell(query: &ReportQuery, cluster: &str, column: &ReportColumn, line: &Line<'
         Take::Energy => units.text(0, 0),
         Take::Time(at) => units.text(amount(&row.used[at], line.tres), line.total),
         Take::Part => Units::PERCENT.text(line.total, of_lines),
+    }
+}
+
+fn reservation_cell(field: ReservationField, line: &Line<'_>) -> String {
+    let record = &line.row.reservation;
+    let length_s = record.end_s - record.start_s;
+    match field {
+        ReservationField::Associations => record.associations(),
+        ReservationField::End => local(record.end_s * 1_000),
+        ReservationField::Flags => record.flags(),
+        ReservationField::Id => record.time.reservation.to_string(),
+        ReservationField::Name => record.time.name.clone(),
+        ReservationField::Nodes => record.time.nodes.clone(),
+        ReservationField::Start => local(record.start_s * 1_000),
+        ReservationField::TotalTime => time::long(length_s),
+        ReservationField::TresCount => (line.total / length_s).to_string(),
+        ReservationField::TresTime => time::long(line.total),
     }
 }

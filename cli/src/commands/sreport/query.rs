@@ -51,7 +51,15 @@ impl ReportQuery {
     }
 
     pub(super) fn question(&self) -> ReportUsage {
-        ReportUsage { start_s: self.start_s, end_s: self.end_s }
+        use ReportKind::{AccountsByQos, JobSizesByAccountAndWckey, JobSizesByWckey, UsersByWckey, WckeysByUser};
+        let is_of_keys = matches!(self.kind, UsersByWckey | WckeysByUser | JobSizesByWckey | JobSizesByAccountAndWckey);
+        ReportUsage {
+            start_s: self.start_s,
+            end_s: self.end_s,
+            by_wckey: is_of_keys || !self.conditions.wckeys.is_empty(),
+            by_size: self.kind.is_of_sizes(),
+            by_qos: self.kind == AccountsByQos || !self.conditions.qos.is_empty(),
+        }
     }
 
     /// Whether the report is about this cluster.

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 
 use muster_proto::durable::{UsageSubject, usage_subject::Kind};
 
-use super::conditions::Conditions;
+use super::conditions::{Conditions, is_wanted};
 use super::kind::ReportKind;
 use super::sums::{Amounts, Sums, add};
-use crate::connect::proper_name;
+use crate::listing::ReservationRecord;
 
 /// Jobs of `sizesbyaccount` by their CPUs, unless `grouping=` says otherwise.
 const SIZES: [u32; 4] = [50, 250, 500, 1_000];
@@ -22,7 +22,8 @@ pub(super) struct ReportRow {
     /// Accounts above it.
     pub(super) depth: usize,
     pub(super) login: String,
-    pub(super) proper: String,
+    pub(super) qos: String,
+    pub(super) reservation: ReservationRecord,
     pub(super) wckey: String,
     /// Of the columns with times, in their order.
     pub(super) used: Vec<Amounts>,
@@ -42,22 +43,21 @@ pub(super) fn rows(kind: ReportKind, sums: &Sums, conditions: &Conditions, first
             users.truncate(conditions.top_count.unwrap_or(TOP).max(1));
             users
         }
-        ReportKind::JobSizes => job_sizes(sums, conditions),
-        ReportKind::JobSizesByWckey => job_sizes_by_wckey(sums, conditions),
+        ReportKind::JobSizes | ReportKind::JobSizesByWckey | ReportKind::JobSizesByAccountAndWckey => {
+            job_sizes(kind, sums, conditions)
+        }
+        ReportKind::AccountsByQos => accounts_by_qos(sums, conditions),
+        ReportKind::Reservations => reservations(sums, conditions),
     }
 }
 
-fn is_wanted(names: &[String], name: &str) -> bool {
-    names.is_empty() || names.iter().any(|wanted| wanted == name)
-}
-
 fn of_user(login: &str) -> ReportRow {
-    ReportRow { login: login.to_owned(), proper: proper_name(login), ..ReportRow::default() }
+    ReportRow { login: login.to_owned(), ..ReportRow::default() }
 }
 
 /// Each account with everything below it, then its users.
 fn accounts_by_user(sums: &Sums, conditions: &Conditions) -> Vec<ReportRow> {
-    let mut all = if conditions.users.is_empty() { sums.by_account(|_| true) } else { BTreeMap::new() };
+    let mut all = if conditions.users.is_empty() { sums.by_account() } else { BTreeMap::new() };
     let mut users: BTreeMap<String, Vec<ReportRow>> = BTreeMap::new();
     for row in self::users(sums, conditions, "") {
         users.entry(row.account.clone()).or_default().push(row);
@@ -76,7 +76,7 @@ fn accounts_by_user(sums: &Sums, conditions: &Conditions) -> Vec<ReportRow> {
 fn users(sums: &Sums, conditions: &Conditions, first: &str) -> Vec<ReportRow> {
     let users = sums.by(|subject| {
         let is_meant = is_wanted(&conditions.users, &subject.user) && sums.is_within(&subject.account, conditions);
-        is_meant.then(|| (subject.user.clone(), subject.account.clone()))
+        (is_meant && !subject.user.is_empty()).then(|| (subject.user.clone(), subject.account.clone()))
     });
     let row =
         |((login, account), used): ((String, String), _)| ReportRow { account, used: vec![used], ..of_user(&login) };
@@ -107,7 +107,7 @@ fn heaviest_first(mut rows: Vec<ReportRow>, first: &str) -> Vec<ReportRow> {
 
 fn users_by_wckey(sums: &Sums, conditions: &Conditions, first: &str) -> Vec<ReportRow> {
     let users = sums.by(|subject| {
-        let is_meant = is_wanted(&conditions.users, &subject.user) && is_wanted(&conditions.wckeys, &subject.wckey);
+        let is_meant = is_wanted(&conditions.users, &subject.user);
         is_meant.then(|| (subject.user.clone(), subject.wckey.clone()))
     });
     let row = |((login, wckey), used): ((String, String), _)| ReportRow { wckey, used: vec![used], ..of_user(&login) };
@@ -120,7 +120,7 @@ fn wckeys_by_user(sums: &Sums, conditions: &Conditions) -> Vec<ReportRow> {
     for row in users_by_wckey(sums, conditions, "") {
         users.entry(row.wckey.clone()).or_default().push(row);
     }
-    let keys = sums.by(|subject| Some(subject.wckey.clone()).filter(|key| is_wanted(&conditions.wckeys, key)));
+    let keys = sums.by(|subject| Some(subject.wckey.clone()));
     let with_users = |(wckey, used): (String, Amounts)| {
         let of_users = users.remove(&wckey).unwrap_or_default();
         std::iter::once(ReportRow { wckey, used: vec![used], ..ReportRow::default() }).chain(of_users)
@@ -131,7 +131,7 @@ fn wckeys_by_user(sums: &Sums, conditions: &Conditions) -> Vec<ReportRow> {
 /// Allocated, down, planned down, idle, planned, reported, overcommitted.
 fn utilization(sums: &Sums) -> ReportRow {
     let [allocated, down, planned_down, planned, total, beyond] =
-        [Kind::Allocated, Kind::Down, Kind::PlannedDown, Kind::Planned, Kind::Total, Kind::Overcommitted]
+        [Kind::InUse, Kind::Down, Kind::PlannedDown, Kind::Planned, Kind::Total, Kind::Overcommitted]
             .map(|kind| sums.of_site(kind));
     let mut busy = Amounts::new();
     [&allocated, &down, &planned_down, &planned].into_iter().for_each(|part| add(&mut busy, part));
@@ -148,43 +148,80 @@ pub(super) fn sizes(conditions: &Conditions) -> Vec<u32> {
     conditions.grouping.clone().unwrap_or_else(|| SIZES.to_vec())
 }
 
-/// The accounts that were asked for, or the root, each with everything below it.
-fn job_sizes(sums: &Sums, conditions: &Conditions) -> Vec<ReportRow> {
-    let root = vec!["root".to_owned()];
-    let wanted = if conditions.accounts.is_empty() { &root } else { &conditions.accounts };
-    let is_below = |name: &String| sums.lineage(name).get(1).is_some_and(|above| wanted.iter().any(|it| it == above));
-    let accounts = match (conditions.is_flat, conditions.are_parents) {
-        (true, _) => sums.by(|subject| Some(subject.account.clone())).into_keys().collect(),
-        (false, true) => sums.accounts().into_iter().map(|(name, _)| name).filter(is_below).collect(),
-        (false, false) => wanted.clone(),
-    };
-    let row = |account: String| {
-        let is_meant = |subject: &UsageSubject| match conditions.is_flat {
-            true => subject.account == account,
-            false => sums.lineage(&subject.account).contains(&&*account),
-        };
-        ReportRow { used: by_size(sums, conditions, is_meant), account, ..ReportRow::default() }
-    };
-    accounts.into_iter().map(row).filter(has_jobs).collect()
-}
-
-fn job_sizes_by_wckey(sums: &Sums, conditions: &Conditions) -> Vec<ReportRow> {
-    let keys = sums.by(|subject| Some(subject.wckey.clone()).filter(|key| is_wanted(&conditions.wckeys, key)));
-    let row = |wckey: String| {
-        let used = by_size(sums, conditions, |subject| subject.wckey == wckey);
-        ReportRow { used, wckey, ..ReportRow::default() }
-    };
-    keys.into_keys().map(row).filter(has_jobs).collect()
-}
-
-fn by_size(sums: &Sums, conditions: &Conditions, is_meant: impl Fn(&UsageSubject) -> bool) -> Vec<Amounts> {
+/// A row for each account, workload key, or pair of them.
+fn job_sizes(kind: ReportKind, sums: &Sums, conditions: &Conditions) -> Vec<ReportRow> {
     let sizes = sizes(conditions);
-    let column = |subject: &UsageSubject| sizes.iter().filter(|size| subject.cpus >= **size).count();
-    let is_user = |subject: &UsageSubject| is_wanted(&conditions.users, &subject.user);
-    let of = |at: usize| sums.sum(|subject| column(subject) == at && is_user(subject) && is_meant(subject));
-    (0..=sizes.len()).map(of).collect()
+    let mut rows: BTreeMap<(&str, &str), Vec<Amounts>> = BTreeMap::new();
+    let is_meant =
+        |it: &UsageSubject| is_wanted(&conditions.users, &it.user) && sums.is_within(&it.account, conditions);
+    for (subject, used) in sums.used.iter().filter(|(subject, _)| is_meant(subject)) {
+        let column = sizes.iter().filter(|size| subject.cpus >= **size).count();
+        let wckey = if kind == ReportKind::JobSizes { "" } else { &subject.wckey };
+        let accounts = match kind {
+            ReportKind::JobSizesByWckey => vec![""],
+            _ => accounts_of_sizes(&sums.lineage(&subject.account), conditions),
+        };
+        for account in accounts {
+            add(
+                &mut rows.entry((account, wckey)).or_insert_with(|| vec![Amounts::new(); sizes.len() + 1])[column],
+                used,
+            );
+        }
+    }
+    let row = |((account, wckey), used): ((&str, &str), _)| {
+        let is_pair = kind == ReportKind::JobSizesByAccountAndWckey;
+        let account = if is_pair { format!("{account}:{wckey}") } else { account.to_owned() };
+        ReportRow { account, wckey: wckey.to_owned(), used, ..ReportRow::default() }
+    };
+    rows.into_iter().map(row).collect()
 }
 
-fn has_jobs(row: &ReportRow) -> bool {
-    row.used.iter().any(|used| !used.is_empty())
+/// The rows in which the jobs of an account count: by default those that were asked for, or the root.
+fn accounts_of_sizes<'a>(lineage: &[&'a str], conditions: &Conditions) -> Vec<&'a str> {
+    let is_named = |name: &str| {
+        if conditions.accounts.is_empty() { name == "root" } else { is_wanted(&conditions.accounts, name) }
+    };
+    match (conditions.is_flat, conditions.are_parents) {
+        (true, _) => lineage[..1].to_vec(),
+        (false, true) => lineage.windows(2).filter(|pair| is_named(pair[1])).map(|pair| pair[0]).collect(),
+        (false, false) => lineage.iter().copied().filter(|name| is_named(name)).collect(),
+    }
+}
+
+/// Each account with everything below it, in a row for each QOS.
+fn accounts_by_qos(sums: &Sums, conditions: &Conditions) -> Vec<ReportRow> {
+    let mut all: BTreeMap<&str, BTreeMap<&str, Amounts>> = BTreeMap::new();
+    for (subject, used) in sums.used.iter().filter(|(subject, _)| is_wanted(&conditions.users, &subject.user)) {
+        for account in sums.lineage(&subject.account) {
+            add(all.entry(account).or_default().entry(&subject.qos).or_default(), used);
+        }
+    }
+    let mut rows = Vec::new();
+    for (account, depth) in sums.accounts().into_iter().filter(|(account, _)| sums.is_within(account, conditions)) {
+        for (qos, used) in all.remove(account.as_str()).unwrap_or_default() {
+            let (account, qos) = (account.clone(), qos.to_owned());
+            rows.push(ReportRow { account, depth, qos, used: vec![used], ..ReportRow::default() });
+        }
+    }
+    rows
+}
+
+/// Allocated and idle.
+fn reservations(sums: &Sums, conditions: &Conditions) -> Vec<ReportRow> {
+    let is_meant = |it: &&ReservationRecord| {
+        is_wanted(&conditions.names, &it.time.name)
+            && is_wanted(&conditions.ids, &it.time.reservation.to_string())
+            && it.is_on(&conditions.nodes)
+    };
+    let row = |it: &ReservationRecord| {
+        let (mut allocated, mut idle) = (Amounts::new(), Amounts::new());
+        for (name, count) in it.tres() {
+            let total = count.saturating_mul(it.end_s - it.start_s);
+            let used = it.used.get(&name).map_or(0, |used| total.min(*used));
+            allocated.insert(name.clone(), used);
+            idle.insert(name, total - used);
+        }
+        ReportRow { used: vec![allocated, idle], reservation: it.clone(), ..ReportRow::default() }
+    };
+    sums.reservations.iter().filter(is_meant).map(row).collect()
 }

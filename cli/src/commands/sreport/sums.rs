@@ -2,10 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use muster_proto::durable::{UsageSubject, usage_subject::Kind};
+use muster_proto::durable::{RecordRow, UsageSubject, usage_subject::Kind};
 use muster_proto::wire::UsageReport;
 
-use super::conditions::Conditions;
+use super::conditions::{Conditions, is_wanted};
+use super::query::ReportQuery;
+use crate::listing::ReservationRecord;
 
 /// Seconds of each resource.
 pub(super) type Amounts = BTreeMap<String, u64>;
@@ -21,6 +23,10 @@ pub(super) fn add(sum: &mut Amounts, more: &Amounts) {
 /// See the module.
 pub(super) struct Sums {
     pub(super) used: Vec<(UsageSubject, Amounts)>,
+    /// As far as they are in the period.
+    pub(super) reservations: Vec<ReservationRecord>,
+    /// The resources that the site tracks.
+    pub(super) tracked: Vec<String>,
     /// Everything that is not about jobs.
     site: BTreeMap<Kind, Amounts>,
     /// From the root down.
@@ -30,31 +36,33 @@ pub(super) struct Sums {
 }
 
 impl Sums {
-    pub(super) fn new(report: UsageReport) -> Self {
+    pub(super) fn new(report: UsageReport, reservations: Vec<RecordRow>, query: &ReportQuery) -> Self {
+        let mut reservations = ReservationRecord::all(reservations, &report.totals);
+        reservations.retain_mut(|it| {
+            (it.start_s, it.end_s) = (it.start_s.max(query.start_s), it.end_s.min(query.end_s));
+            it.start_s < it.end_s
+        });
+        // Reserved time that no job used has no key, size or QOS.
+        let (question, conditions) = (query.question(), &query.conditions);
+        let is_of_jobs = question.by_wckey || question.by_size || question.by_qos;
         let (mut used, mut site) = (Vec::new(), BTreeMap::<Kind, Amounts>::new());
         for total in report.totals {
             let subject = total.subject.unwrap_or_default();
             match subject.kind() {
-                Kind::Allocated => used.push((subject, total.tres_seconds)),
+                Kind::Unused if is_of_jobs => {}
+                Kind::Allocated if !is_wanted(&conditions.qos, &subject.qos) => {}
+                Kind::Allocated if !is_wanted(&conditions.wckeys, &subject.wckey) => {}
+                Kind::Allocated | Kind::Unused => used.push((subject, total.tres_seconds)),
                 kind => add(site.entry(kind).or_default(), &total.tres_seconds),
             }
         }
         let accounts = report.accounts.iter().map(|it| it.name.clone()).collect();
         let above = report.accounts.into_iter().map(|it| (it.name, it.parent)).collect();
-        Self { used, site, accounts, above }
+        Self { used, reservations, tracked: report.tres, site, accounts, above }
     }
 
     pub(super) fn of_site(&self, kind: Kind) -> Amounts {
-        match kind {
-            Kind::Allocated => self.sum(|_| true),
-            kind => self.site.get(&kind).cloned().unwrap_or_default(),
-        }
-    }
-
-    pub(super) fn sum(&self, is_meant: impl Fn(&UsageSubject) -> bool) -> Amounts {
-        let mut sum = Amounts::new();
-        self.used.iter().filter(|(subject, _)| is_meant(subject)).for_each(|(_, used)| add(&mut sum, used));
-        sum
+        self.site.get(&kind).cloned().unwrap_or_default()
     }
 
     /// Used by what `name` selects, by its result.
@@ -69,9 +77,9 @@ impl Sums {
     }
 
     /// Used by each account with everything below it.
-    pub(super) fn by_account(&self, is_meant: impl Fn(&UsageSubject) -> bool) -> BTreeMap<String, Amounts> {
+    pub(super) fn by_account(&self) -> BTreeMap<String, Amounts> {
         let mut sums: BTreeMap<String, Amounts> = BTreeMap::new();
-        for (subject, used) in self.used.iter().filter(|(subject, _)| is_meant(subject)) {
+        for (subject, used) in &self.used {
             for account in self.lineage(&subject.account) {
                 add(sums.entry(account.to_owned()).or_default(), used);
             }

@@ -90,8 +90,12 @@ pub(crate) fn group_id(text: &str) -> Option<u32> {
 
 /// The name of the user who runs this process; its number if the name service knows none.
 pub(crate) fn own_name() -> String {
-    let uid = Uid::current();
-    User::from_uid(uid).ok().flatten().map_or_else(|| uid.to_string(), |user| user.name)
+    user_name(Uid::current().as_raw())
+}
+
+/// The same of any user.
+pub(crate) fn user_name(uid: u32) -> String {
+    User::from_uid(Uid::from_raw(uid)).ok().flatten().map_or_else(|| uid.to_string(), |user| user.name)
 }
 
 /// The first part of the comment in the user's entry, which is mostly the person's name.

@@ -78,7 +78,7 @@ fn association(id: u32, account: &str, user: &str, parent: &str, limits: &[(Limi
         ..AssociationRow::default()
     };
     let qos = NameChanges { replace: true, add: vec!["normal".to_owned(), "fast".to_owned()], remove: Vec::new() };
-    AssociationInfo { row: Some(row.clone()), in_force: Some(AssociationRow { qos: Some(qos), ..row }) }
+    AssociationInfo { row: Some(row.clone()), in_force: Some(AssociationRow { qos: Some(qos), ..row }), deleted: false }
 }
 
 fn fast() -> QosRow {

@@ -144,6 +144,8 @@ pub(crate) fn usage() -> UsageReport {
             user: user.to_owned(),
             wckey: wckey.to_owned(),
             cpus,
+            qos: if cpus > 2 { "fast" } else { "normal" }.to_owned(),
+            record: 0,
         };
         total(subject, seconds)
     };
@@ -154,6 +156,8 @@ pub(crate) fn usage() -> UsageReport {
         used("pa", "bob", "", 2, 10_800),
         used("pb", "bob", "", 300, 1_800),
         used("pz", "carol", "", 1, 5_490),
+        total(UsageSubject { kind: Kind::ReservedUsed.into(), record: 1, ..UsageSubject::default() }, 1_200),
+        site(Kind::InUse, 39_690),
         site(Kind::Total, 32 * 2 * 86_400),
         site(Kind::Down, 25_920),
         site(Kind::PlannedDown, 427),

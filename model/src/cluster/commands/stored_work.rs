@@ -26,13 +26,17 @@ impl Cluster {
         Ok(work)
     }
 
-    /// The stored command that the leader should continue. 0: records of dependent jobs are out of date;
-    /// any command updates some of them.
+    /// The stored command that the leader should continue. 0: records of dependent jobs are out of date, of which
+    /// any command updates some, or periods of usage have to be closed.
     pub fn next_work(&self) -> Option<u64> {
-        self.work.first_key().or_else(|| self.jobs.dependents().settled().next().map(|_| 0))
+        let has_other = || self.jobs.dependents().settled().next().is_some() || self.period_to_close().is_some();
+        self.work.first_key().or_else(|| has_other().then_some(0))
     }
 
     pub(crate) fn continue_work(&mut self, work: u64) -> CommandResult {
+        if work == 0 {
+            self.roll_up();
+        }
         let Some(row) = self.work.remove(&work, &mut self.changed) else { return Ok(done()) };
         let Some(Command { origin: Some(origin), body: Some(body), .. }) = &row.command else { return Ok(done()) };
         match body {

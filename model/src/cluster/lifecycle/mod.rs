@@ -9,5 +9,7 @@ pub(crate) mod ending;
 pub(crate) mod node_loss;
 mod periods;
 pub(crate) mod reserved_nodes;
+mod reserved_time;
+pub(crate) mod roll_up;
 pub(crate) mod target;
 mod usage;

@@ -32,8 +32,12 @@ impl Cluster {
                 self.edit_usage(group, |sum| sum.add(&usage));
             }
         }
+        if self.enforced().no_jobs {
+            return;
+        }
         // Reports count resources as they are, without `UsageFactor`.
         self.count_time(&subject(&job, &tres), &tres, from_s, to_s);
+        self.count_reserved_use(job.newest_attempt().map_or(0, |attempt| attempt.reservation), &tres, from_s, to_s);
     }
 
     /// `None`: accounting is off, or the job does not run. Whole seconds, so that the parts of a job add up to the whole.
@@ -54,5 +58,7 @@ fn subject(job: &Job, tres: &Tres) -> UsageSubject {
         user: spec.identity.user_name.clone(),
         wckey: spec.policy.wckey.clone(),
         cpus: u32::try_from(tres.cpus).unwrap_or(u32::MAX),
+        qos: spec.policy.qos.clone(),
+        record: 0,
     }
 }

@@ -56,11 +56,15 @@ pub enum Table {
     UsagePeriods = 25,
     /// The same of periods that are over. Only on disk.
     UsageReports = 26,
+    /// Key: `RecordRow.record`, 8 bytes: `RecordRow`.
+    Records = 27,
+    /// Key: see `tables/amendments.rs`: `JobAmendment`. Only on disk.
+    JobAmendments = 28,
 }
 
 impl Table {
     /// Every table, in the order of a snapshot.
-    pub const ALL: [Table; 25] = [
+    pub const ALL: [Table; 27] = [
         Table::Meta,
         Table::Config,
         Table::Replicas,
@@ -86,6 +90,8 @@ impl Table {
         Table::Usages,
         Table::UsagePeriods,
         Table::UsageReports,
+        Table::Records,
+        Table::JobAmendments,
     ];
 
     /// Whether the rows of this table are also in memory, and loaded at start.
@@ -95,7 +101,10 @@ impl Table {
 
     /// Whether rows of this table are never changed or deleted.
     pub(crate) fn is_history(self) -> bool {
-        matches!(self, Table::History | Table::StepHistory | Table::HistoryIndex | Table::UsageReports)
+        matches!(
+            self,
+            Table::History | Table::StepHistory | Table::HistoryIndex | Table::UsageReports | Table::JobAmendments
+        )
     }
 }
 

@@ -16,6 +16,7 @@ use crate::cluster::tables::outbox::Outbox;
 use crate::cluster::tables::partitions::PartitionTable;
 use crate::cluster::tables::past_steps::PastSteps;
 use crate::cluster::tables::recent::Recent;
+use crate::cluster::tables::records::RecordTable;
 use crate::cluster::tables::requests::RequestTable;
 use crate::cluster::tables::reservations::ReservationTable;
 use crate::cluster::tables::rows::Rows;
@@ -51,6 +52,8 @@ pub struct Cluster {
     pub usages: Usages,
     /// The same by hour, day and month, for reports. Only periods that are not over.
     pub periods: Periods,
+    /// Transactions, events, past reservations, and deleted accounts.
+    pub records: RecordTable,
     /// Fence operations.
     pub fences: FenceTable,
     /// Reservations.

@@ -31,6 +31,11 @@ impl Cluster {
         self.take_partition_qos();
     }
 
+    /// Whether accounting is on.
+    pub(crate) fn is_accounting(&self) -> bool {
+        self.settings().is_some_and(|settings| settings.accounting)
+    }
+
     /// `AccountingStorageEnforce` of the configuration in force.
     pub fn enforced(&self) -> AccountingEnforce {
         self.settings().map(|settings| settings.enforce_accounting).unwrap_or_default()

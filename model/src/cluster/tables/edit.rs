@@ -178,6 +178,7 @@ impl Cluster {
     }
 
     fn note_node_change(&mut self, index: u32) {
+        self.record_node_event(index);
         self.changed.touch(Table::Nodes, index.to_be_bytes().to_vec());
         self.events.push(Event::NodeChanged { node: index });
         self.recent.push(Changed::Node(index));

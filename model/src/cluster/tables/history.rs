@@ -83,7 +83,7 @@ pub fn history_key(key: &[u8]) -> &[u8] {
 }
 
 /// Longest comment in the history, bytes.
-const NOTE_BYTES_MAX: usize = 1_024;
+pub(crate) const NOTE_BYTES_MAX: usize = 1_024;
 
 /// The parts of a request that `sacct` shows. Arguments, node lists and similar fields could fill the controllers'
 /// disks, as a user may submit and cancel thousands of jobs an hour.

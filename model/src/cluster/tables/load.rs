@@ -54,6 +54,7 @@ impl Cluster {
             Table::Fences => self.fences.rows.encode(key),
             Table::Outbox => self.outbox.rows.encode(key),
             Table::Reservations => self.reservations.rows.encode(key),
+            Table::Records => self.records.rows.encode(key),
             Table::Steps => Some(self.step_at(StepKey::parse(key)?)?.made().encode_to_vec()),
             Table::StepProgress => {
                 let progress = &self.step_at(StepKey::parse(key)?)?.progress;
@@ -62,7 +63,12 @@ impl Cluster {
             Table::Accounts | Table::Users | Table::Associations | Table::Qos => self.encode_accounting(table, key),
             Table::Usages => self.encode_usage(key),
             Table::UsagePeriods => Some(self.periods.0.get(key)?.row().encode_to_vec()),
-            Table::BlobBytes | Table::History | Table::StepHistory | Table::HistoryIndex | Table::UsageReports => None,
+            Table::BlobBytes
+            | Table::History
+            | Table::StepHistory
+            | Table::HistoryIndex
+            | Table::UsageReports
+            | Table::JobAmendments => None,
         }
     }
 
@@ -112,9 +118,10 @@ impl Cluster {
                 self.load_accounting(row.table, value)?;
             }
             Table::Usages => self.load_usage(key, value)?,
+            Table::Records => self.records.load(key, value)?,
             Table::BlobBytes => {}
             Table::UsagePeriods => _ = self.periods.0.insert(key.clone(), Usage::of(&decode(value)?)),
-            Table::History | Table::StepHistory | Table::HistoryIndex | Table::UsageReports => {
+            Table::History | Table::StepHistory | Table::HistoryIndex | Table::UsageReports | Table::JobAmendments => {
                 self.changed.see_history(row, value);
             }
         }
@@ -165,7 +172,7 @@ impl Cluster {
         let rest = rest.chain(self.work.stored()).chain(self.outbox.rows.stored()).chain(self.fences.rows.stored());
         let rest = rest.chain(self.requests.stored()).chain(self.blobs.stored()).chain(self.stored_accounting());
         let rest = rest.chain(self.stored_usages()).chain(self.stored_periods()).chain(self.reservations.rows.stored());
-        meta.into_iter().chain(nodes).chain(jobs).chain(steps).chain(rest)
+        meta.into_iter().chain(nodes).chain(jobs).chain(steps).chain(rest).chain(self.records.rows.stored())
     }
 }
 

@@ -1,6 +1,7 @@
 //! The rows of the replicated state in memory, with their indexes. Other modules read them through queries, and change
 //! them only through the functions in `edit`, `step_edit` and the tables.
 
+pub mod amendments;
 pub mod blobs;
 pub mod changes;
 pub mod fences;
@@ -11,6 +12,7 @@ pub mod outbox;
 pub mod partitions;
 pub mod past_steps;
 pub mod recent;
+pub mod records;
 pub mod requests;
 pub mod reservations;
 pub mod rows;
@@ -23,6 +25,7 @@ pub(crate) mod consistency;
 pub(crate) mod dependencies;
 pub(crate) mod dependents;
 pub(crate) mod edit;
+mod events;
 pub(crate) mod history;
 pub(crate) mod ids;
 pub(crate) mod job_index;

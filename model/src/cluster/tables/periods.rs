@@ -32,6 +32,9 @@ impl Cluster {
 
     /// Writes the usage of a period that is over, where only reports read it.
     pub(crate) fn write_report(&mut self, period: Period, subject: &UsageSubject, usage: &Usage) {
+        if *usage == Usage::default() {
+            return;
+        }
         let (table, key, value) = (Table::UsageReports, period.key(subject), Some(usage.row().encode_to_vec()));
         self.changed.write_to_disk(Row { table, key, value });
     }

@@ -1,5 +1,6 @@
 //! Reservations, by name.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use muster_proto::durable::ReservationRow;
@@ -14,6 +15,8 @@ pub struct ReservationTable {
     pub(super) rows: Rows<ReservationRow>,
     /// Derived: those in force, shared with the scheduler.
     in_force: Arc<Reservations>,
+    /// Ids of those that the current command has changed.
+    edited: BTreeSet<u32>,
 }
 
 impl ReservationTable {
@@ -35,12 +38,18 @@ impl ReservationTable {
     /// Adds or replaces one.
     pub(crate) fn put(&mut self, row: ReservationRow, changed: &mut ChangedRows) {
         self.take_in(&row);
+        self.edited.insert(row.id);
         self.rows.put(row.name.clone(), row, changed);
     }
 
     pub(crate) fn remove(&mut self, name: &str, changed: &mut ChangedRows) {
-        self.rows.remove(&name.to_owned(), changed);
+        self.edited.extend(self.rows.remove(&name.to_owned(), changed).map(|row| row.id));
         Arc::make_mut(&mut self.in_force).0.remove(name);
+    }
+
+    /// Ids of those that were changed since the last call.
+    pub(crate) fn take_edited(&mut self) -> BTreeSet<u32> {
+        std::mem::take(&mut self.edited)
     }
 
     pub(super) fn load(&mut self, key: &[u8], value: &[u8]) -> Result<(), String> {

@@ -1,8 +1,11 @@
 //! A table that needs no index except its key.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
-use muster_proto::durable::{ConfigRow, FenceRow, OutboxRow, PartitionRow, ReplicaRow, ReservationRow, WorkRow};
+use muster_proto::durable::{
+    ConfigRow, FenceRow, OutboxRow, PartitionRow, RecordRow, ReplicaRow, ReservationRow, WorkRow,
+};
 use prost::Message;
 
 use crate::cluster::tables::changed_rows::ChangedRows;
@@ -69,6 +72,7 @@ stored! {
     PartitionRow: Partitions by String,
     WorkRow: Work by u64,
     OutboxRow: Outbox by u64,
+    RecordRow: Records by u64,
     FenceRow: Fences by u64,
     ReservationRow: Reservations by String,
 }
@@ -92,6 +96,11 @@ impl<R: StoredRow> Rows<R> {
     /// All rows, by key.
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = &R> {
         self.0.values()
+    }
+
+    /// The rows with these keys.
+    pub(crate) fn range(&self, keys: Range<R::Key>) -> impl DoubleEndedIterator<Item = &R> {
+        self.0.range(keys).map(|(_, row)| row)
     }
 
     pub(crate) fn len(&self) -> usize {

@@ -22,12 +22,12 @@ pub(super) fn users(names: &str, accounts: &str) -> Change {
     Change::AddUsers(AddUsers { names: texts(names), accounts: texts(accounts), ..AddUsers::default() })
 }
 
-fn limits(limits: &[(LimitKind, u64)]) -> Option<AssociationSettings> {
+pub(super) fn limits(limits: &[(LimitKind, u64)]) -> Option<AssociationSettings> {
     let limit = |(kind, value): &(LimitKind, u64)| Limit { kind: (*kind).into(), tres: String::new(), value: *value };
     Some(AssociationSettings { limits: limits.iter().map(limit).collect(), ..AssociationSettings::default() })
 }
 
-fn modify_account(name: &str, change: impl FnOnce(&mut ModifyAccounts)) -> Change {
+pub(super) fn modify_account(name: &str, change: impl FnOnce(&mut ModifyAccounts)) -> Change {
     let filter = Some(AssociationFilter { accounts: texts(name), ..AssociationFilter::default() });
     let mut modify = ModifyAccounts { filter, ..ModifyAccounts::default() };
     change(&mut modify);
@@ -35,8 +35,9 @@ fn modify_account(name: &str, change: impl FnOnce(&mut ModifyAccounts)) -> Chang
 }
 
 /// physics with lattice below it, and alice, bob in lattice.
-fn site() -> Scene {
-    let mut scene = Scene::up_at_newest_level();
+pub(super) fn site() -> Scene {
+    let mut scene = Scene::up_with(&format!("AccountingStorageType=accounting_storage/slurmdbd\n{CONF}"));
+    scene.raise_level();
     change(&mut scene, 0, [account("Physics", ""), account("lattice", "physics"), users("alice bob", "lattice")])
         .unwrap();
     scene

@@ -20,6 +20,7 @@ mod oversubscription;
 mod preemption;
 mod proof;
 mod properties;
+mod records;
 mod refusals;
 mod requests;
 mod step_rows;

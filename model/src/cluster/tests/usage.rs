@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use muster_proto::durable::{
-    AdvanceUsage, JobTarget, RequeueJob, UsageRow, UsageSubject, command::Body, usage_subject::Kind,
+    AdvanceUsage, ContinueWork, DeleteReservation, JobTarget, NameListChange, PutReservation, RequeueJob,
+    ReservationFlag, UsageRow, UsageSubject, command::Body, usage_subject::Kind,
 };
 use prost::Message;
 
@@ -124,4 +125,71 @@ fn reports_have_each_second_once() {
     let totals = reported(&scene, Span::Hour, Kind::Total);
     assert_eq!(totals[&(first + HOUR_S)], 16 * HOUR_S);
     assert_eq!(scene.reloaded().periods, scene.cluster.periods);
+}
+
+/// A site whose usage was counted up to the start of an hour, which is now.
+fn site_at_full_hour() -> (Scene, u64) {
+    let mut scene = site();
+    let hour = (scene.now_ms / 1_000 + 1).next_multiple_of(3_600);
+    scene.now_ms = hour * 1_000;
+    tick(&mut scene);
+    (scene, hour)
+}
+
+#[test]
+fn an_hour_with_many_rows_is_closed_by_several_commands_and_reported_when_it_is_complete() {
+    const JOBS: u64 = RECORDS_AT_ONCE_MAX as u64 + 50;
+    let (mut scene, hour) = site_at_full_hour();
+    scene.checks = false;
+    for number in 0..JOBS {
+        let sluid = scene.run(changed(batch(), |spec| spec.policy.wckey = number.to_string()), &[(0, 1)]);
+        scene.later(1_000);
+        scene.exit(sluid, 0, BATCH, 0);
+        scene.released(sluid, 0);
+    }
+    scene.later(40 * 86_400_000);
+    tick(&mut scene);
+    assert_eq!(scene.cluster.report_horizon(), ReportHorizon { hour_s: hour, day: hour / 86_400 });
+    let rows = |scene: &Scene| scene.disk.keys().filter(|(table, _)| *table == Table::UsageReports).count();
+    while let Some(work) = scene.cluster.next_work() {
+        let before = rows(&scene);
+        scene.cluster = scene.reloaded();
+        scene.lead(Body::ContinueWork(ContinueWork { work }));
+        assert!((1..=RECORDS_AT_ONCE_MAX).contains(&(rows(&scene) - before)));
+    }
+    for span in [Span::Hour, Span::Day, Span::Month] {
+        let sum = |kind| reported(&scene, span, kind).values().sum::<u64>();
+        assert_eq!([Kind::Allocated, Kind::InUse].map(sum), [JOBS; 2], "{span:?}");
+    }
+    assert_eq!(scene.cluster.report_horizon().day, scene.now_ms / 86_400_000);
+}
+
+#[test]
+fn idle_reserved_time_is_charged_to_the_users_and_maintenance_is_planned_down() {
+    let (mut scene, hour) = site_at_full_hour();
+    for (name, node, add_flags) in [("course", "n1", vec![]), ("repair", "n2", vec![ReservationFlag::Maint.into()])] {
+        let put = PutReservation {
+            name: name.to_owned(),
+            create: true,
+            start_ms: Some(scene.now_ms),
+            duration_s: Some(600),
+            nodes: Some(node.to_owned()),
+            users: Some(NameListChange { names: vec!["alice".to_owned()], uids: vec![ALICE], ..Default::default() }),
+            add_flags,
+            ..PutReservation::default()
+        };
+        assert!(matches!(scene.client(0, Body::PutReservation(put)), Outcome::Done(_)));
+    }
+    let sluid = scene.run(changed(batch(), |spec| spec.policy.reservation = "course".to_owned()), &[(0, 1)]);
+    scene.later(100_000);
+    scene.exit(sluid, 0, BATCH, 0);
+    scene.client(0, Body::DeleteReservation(changed(DeleteReservation::default(), |it| it.name = "repair".to_owned())));
+    scene.later(3_500_000);
+    tick(&mut scene);
+    let of = |kind| reported(&scene, Span::Hour, kind)[&hour];
+    assert_eq!([Kind::ReservedUsed, Kind::InUse, Kind::PlannedDown].map(of), [100, 4 * 600, 4 * 100]);
+    let (account, user) = ("lattice".to_owned(), "alice".to_owned());
+    let alice = UsageSubject { kind: Kind::Unused.into(), account, user, ..UsageSubject::default() };
+    let charged = &scene.disk[&(Table::UsageReports, Period { span: Span::Hour, start: hour }.key(&alice))];
+    assert_eq!(UsageRow::decode(&charged[..]).unwrap().tres_seconds["cpu"], 4 * 600 - 100 + 4 * 100);
 }

@@ -11,7 +11,7 @@ use super::super::session::Session;
 use super::super::stop::Stop;
 use super::super::word::Word;
 use super::{association, confirm_conditions, print};
-use crate::listing::AccountingLine;
+use crate::listing::{AccountingLine, Value};
 
 const FORMAT: &str = "account,description,organization";
 const FORMAT_OF_ASSOCIATIONS: &str = ",cluster,parentname,user,share,priority,grpjobs,grpnodes,grpcpus,grpmem,grpsubmit,\
@@ -23,15 +23,17 @@ pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
         conditions.add(Key::WithAssociations, Vec::new());
     }
     confirm_conditions(session, &conditions, &[Key::Clusters, Key::Parents, Key::Users, Key::Partitions, Key::Qos])?;
-    let directory = session.directory()?;
+    let directory = session.directory_for(&conditions)?;
     let mut associations = association::grouped(&directory, &conditions, |row| &row.account);
     let has_coordinators = conditions.has(Key::WithCoordinators);
     let line = |row: Rc<AccountRow>| {
         let coordinators = if has_coordinators { directory.coordinators(&row.name) } else { Vec::new() };
         let associations = associations.remove(&row.name);
+        let is_deleted = directory.own(&row.name).is_some_and(|own| own.deleted);
+        let cells = if is_deleted { vec![("Flags", Value::Text("Deleted".into()))] } else { Vec::new() };
         let coordinators = coordinators.join(",").into();
         association::repeated(
-            AccountingLine { coordinators, account: Some(row), ..AccountingLine::default() },
+            AccountingLine { coordinators, cells, account: Some(row), ..AccountingLine::default() },
             associations,
         )
     };

@@ -34,7 +34,7 @@ pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
     if let Some(id) = conditions.of(Key::Ids).iter().find(|id| id.parse::<u32>().is_err()) {
         return Err(Stop::error(format!("sacctmgr: error: Invalid value for AssocId ({id})")));
     }
-    let directory = session.directory()?;
+    let directory = session.directory_for(&conditions)?;
     let mut members = directory.associations(Order::Names);
     members.retain(|member| is_meant(&directory, member, &conditions));
     let indents = if conditions.has(Key::Tree) { indents(&members) } else { vec![0; members.len()] };
@@ -48,7 +48,7 @@ pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
 }
 
 /// Whether the conditions on associations take it.
-pub(super) fn is_meant(directory: &Directory, member: &Member, conditions: &Conditions) -> bool {
+pub(in super::super) fn is_meant(directory: &Directory, member: &Member, conditions: &Conditions) -> bool {
     let row = &member.row;
     let accounts = conditions.of(Key::Accounts);
     let is_below = || accounts.iter().any(|above| directory.is_within(&row.account, above));
@@ -130,6 +130,8 @@ pub(super) fn shown(directory: &Directory, member: &Member, conditions: &Conditi
         qos_ids,
         parent: parent.cloned().unwrap_or_default(),
         parent_id: parent_id.map_or(0, |own| own.row.association),
+        lineage: directory.lineage(row),
+        is_deleted: member.deleted,
         indent: 0,
         row: row.clone(),
     }
@@ -150,7 +152,7 @@ fn names_and_ids(directory: &Directory, changes: &NameChanges) -> (String, Strin
 /// As it was set for the association, and for each account above it.
 fn raw_lineage(directory: &Directory, member: &Member) -> (String, String) {
     let (mut names, mut ids, mut next) = (Vec::new(), Vec::new(), Some(member));
-    while let Some(Member { row, in_force }) = next {
+    while let Some(Member { row, in_force, .. }) = next {
         let is_top = row.account == ROOT;
         if let Some(changes) = row.qos.as_ref().or(in_force.qos.as_ref().filter(|_| is_top)) {
             let (of_names, of_ids) = raw_qos(directory, changes);

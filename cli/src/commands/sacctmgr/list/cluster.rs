@@ -3,18 +3,27 @@
 use std::rc::Rc;
 
 use muster_dialect::hostlist;
-use muster_proto::wire::NodeInfo;
+use muster_dialect::tres::sorted_by_name;
+use muster_proto::durable::{ClusterEvent, Series, record_row::About};
+use muster_proto::wire::ListRecords;
 
 use super::super::cluster::CONDITIONS;
-use super::super::conditions::{Conditions, Key};
+use super::super::conditions::{Conditions, Key, Known};
 use super::super::directory::ROOT;
 use super::super::session::Session;
 use super::super::stop::Stop;
 use super::super::word::Word;
 use super::{association, print};
-use crate::connect::{Refusal, block_on};
+use crate::connect::block_on;
 use crate::listing::{AccountingLine, Value};
 
+/// This cluster has no classification, features or federation.
+const OF_LIST: &[Known] = &[
+    (Key::Federations, "classification", 3),
+    (Key::Federations, "features", 3),
+    (Key::Federations, "federations", 3),
+    (Key::Versions, "rpc", 1),
+];
 const FORMAT: &str = "cluster,controlhost,controlport,rpc";
 const FORMAT_OF_LIMITS: &str = ",share,grpjobs,grptres,grpsubmit,maxjobs,maxtres,maxsubmit,maxwall,qos,defaultqos";
 const FORMAT_OF_FEDERATION: &str = ",federation,id,features,fedstate";
@@ -22,10 +31,13 @@ const FORMAT_OF_FEDERATION: &str = ",federation,id,features,fedstate";
 const RPC: i64 = 11_520;
 
 pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
-    let conditions = Conditions::read(words, CONDITIONS, Key::Names)?;
+    let conditions = Conditions::read(words, &[CONDITIONS, OF_LIST].concat(), Key::Names)?;
     let directory = session.directory()?;
     let mut lines = Vec::new();
-    if conditions.takes(Key::Names, &directory.cluster) {
+    if conditions.takes(Key::Names, &directory.cluster)
+        && conditions.takes(Key::Versions, &RPC.to_string())
+        && conditions.takes(Key::Federations, "")
+    {
         let root = directory.own(ROOT).map(|own| association::shown(&directory, own, &conditions));
         lines.push(AccountingLine {
             cluster: directory.cluster.clone(),
@@ -45,23 +57,24 @@ fn cells(session: &Session) -> Result<Vec<(&'static str, Value<'static>)>, Stop>
         let (host, port) = address.rsplit_once(':').unwrap_or((address, ""));
         (host.to_owned(), port.to_owned())
     });
-    let list = block_on(session.reach()?.client.nodes());
-    let nodes = list.map_err(|Refusal { text, .. }| Stop::error(format!(" Error with request: {text}")))?.nodes;
-    let names: Vec<&str> = nodes.iter().filter_map(|node| Some(node.row.as_ref()?.name.as_str())).collect();
+    let ClusterEvent { nodes, tres } = resources(session)?;
     Ok(vec![
         ("ControlHost", text(host)),
         ("ControlPort", text(port)),
         ("RPC", Value::Number(RPC)),
         ("ID", Value::Number(0)),
         ("FedState", text("NA".to_owned())),
-        ("NodeCount", Value::Number(nodes.len() as i64)),
-        ("Cluster Nodes", text(hostlist::fold(&names))),
-        ("TRES", text(tres(&nodes))),
+        ("FedStateRaw", Value::Number(0)),
+        ("NodeName", text(nodes.clone())),
+        ("NodeCount", Value::Number(hostlist::parse(&nodes).unwrap_or_default().len() as i64)),
+        ("Cluster Nodes", text(nodes.clone())),
+        ("TRES", text(sorted_by_name(&tres))),
     ])
 }
 
-fn tres(nodes: &[NodeInfo]) -> String {
-    let cpus: u64 = nodes.iter().map(|node| u64::from(node.cpus)).sum();
-    let mem_mib: u64 = nodes.iter().map(|node| node.real_memory_mib).sum();
-    format!("billing={cpus},cpu={cpus},mem={mem_mib}M,node={}", nodes.len())
+/// As in its newest event. Empty if `PrivateData` hides that.
+fn resources(session: &Session) -> Result<ClusterEvent, Stop> {
+    let open = ListRecords { series: Series::ClusterEvents.into(), start_ms: u64::MAX, end_ms: u64::MAX };
+    let newest = block_on(session.reach()?.client.records(open)).ok().and_then(|mut list| list.records.pop()?.about);
+    Ok(if let Some(About::ClusterEvent(event)) = newest { event } else { ClusterEvent::default() })
 }

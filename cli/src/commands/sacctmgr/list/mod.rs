@@ -4,8 +4,12 @@ mod account;
 mod association;
 mod cluster;
 mod configuration;
+mod event;
 mod other;
 mod qos;
+mod records;
+mod reservation;
+mod transaction;
 mod user;
 
 use muster_dialect::date::TimeFormat;
@@ -19,6 +23,7 @@ use crate::connect::{now_ms, to_stdout, zone};
 use crate::listing::{AccountingLine, Durations, FieldPrinter, Listing, Sizes, Titles, accounting_columns};
 
 pub(super) use account::matching_accounts;
+pub(super) use association::is_meant as is_association_meant;
 pub(super) use other::require_level;
 pub(super) use qos::matching_qos;
 pub(super) use user::matching_users;
@@ -26,18 +31,21 @@ pub(super) use user::matching_users;
 type List = fn(&Session, &[Word]) -> Result<(), Stop>;
 
 /// Entities with the least letters of their names.
-const LISTS: [(&str, usize, List); 14] = [
+const LISTS: [(&str, usize, List); 17] = [
     ("accounts", 2, account::list),
     ("associations", 2, association::list),
     ("clusters", 2, cluster::list),
     ("configuration", 2, configuration::list),
-    ("events", 1, |_, _| Err(not_built("events"))),
+    ("events", 1, event::list),
     ("federations", 1, |_, _| Err(not_built("federations"))),
     ("problems", 1, other::problems),
     ("qos", 1, qos::list),
     ("runawayjobs", 2, other::runaway_jobs),
-    ("reservations", 4, |_, _| Err(not_built("reservations"))),
+    ("reservations", 4, reservation::list),
     ("resources", 4, |_, _| Err(not_built("resources"))),
+    ("stats", 1, super::stats::list),
+    ("transactions", 1, transaction::list),
+    ("txn", 2, transaction::list),
     ("tres", 3, other::tres),
     ("users", 1, user::list),
     ("wckeys", 1, other::wckeys),
@@ -49,9 +57,6 @@ const NO_ENTITY: &str = "No valid entity in list command\nInput line must includ
 /// `words`: those after the verb.
 pub(super) fn run(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let Some((entity, words)) = words.split_first() else { return Err(Stop::error(NO_ENTITY)) };
-    if ["stats", "transactions"].iter().any(|name| is_short_for(entity.value(), name, 1)) {
-        return Err(not_built(entity.value()));
-    }
     let list = LISTS.iter().find(|(name, letters, _)| is_short_for(entity.value(), name, *letters));
     let (.., list) = list.ok_or_else(|| Stop::error(NO_ENTITY))?;
     let joins = |word: &&Word| word.is_flag("where", 5) || word.is_flag("and", 3);

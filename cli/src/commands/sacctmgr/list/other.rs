@@ -60,7 +60,11 @@ pub(super) fn wckeys(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let line = |(user, key): (&Rc<UserRow>, &String)| AccountingLine {
         cluster: directory.cluster.clone(),
         user: Some(user.clone()),
-        cells: vec![("WCKey", Value::Text(key.clone().into())), ("WCKeys", Value::Text(key.clone().into()))],
+        cells: vec![
+            ("ID", user.wckey_ids.get(key).map_or(Value::Absent, |id| Value::Number((*id).into()))),
+            ("WCKey", Value::Text(key.clone().into())),
+            ("WCKeys", Value::Text(key.clone().into())),
+        ],
         ..AccountingLine::default()
     };
     print(session, &conditions, "wckey,cluster,user", &keys.map(line).collect::<Vec<_>>())

@@ -19,7 +19,7 @@ const FORMAT: &str = "name,priority,gracetime,preempt,preemptexempttime,preemptm
 
 pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let conditions = Conditions::read(words, CONDITIONS, Key::Names)?;
-    let rows = matching_qos(&session.directory()?, &conditions);
+    let rows = matching_qos(&session.directory_for(&conditions)?, &conditions);
     let line = |qos| AccountingLine { qos: Some(qos), ..AccountingLine::default() };
     print(session, &conditions, FORMAT, &rows.into_iter().map(line).collect::<Vec<_>>())
 }

@@ -22,7 +22,7 @@ pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
         conditions.add(Key::WithAssociations, Vec::new());
     }
     confirm_conditions(session, &conditions, &[Key::Accounts, Key::Partitions, Key::Qos])?;
-    let directory = session.directory()?;
+    let directory = session.directory_for(&conditions)?;
     let mut associations = association::grouped(&directory, &conditions, |row| &row.user);
     let has_coordinators = conditions.has(Key::WithCoordinators);
     let line = |row: Rc<UserRow>| {

@@ -235,6 +235,7 @@ impl<'a> LoadPlan<'a> {
                     default_wckey: add.default_wckey.clone().unwrap_or_default(),
                     admin_level: add.admin_level.unwrap_or_default(),
                     wckeys: add.wckeys.clone(),
+                    ..UserRow::default()
                 };
                 let cells = vec![("Name", Value::Text(user.name.clone().into()))];
                 self.added[2].push(AccountingLine { cells, user: Some(Rc::new(user)), ..AccountingLine::default() });

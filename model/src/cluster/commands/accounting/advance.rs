@@ -30,7 +30,6 @@ impl Cluster {
         self.count_site();
         let running: Vec<u64> = self.jobs.active().map(|job| job.sluid()).collect();
         running.into_iter().for_each(|sluid| self.charge(sluid));
-        self.meta.usage_ms = self.now_ms();
         self.close_periods(command.utc_offset_s);
         let associations: Vec<u32> = self.accounting.associations.keys().copied().collect();
         for association in associations {

@@ -9,9 +9,11 @@ use muster_proto::durable::{AssociationFilter, AssociationRow, UserRow};
 
 use super::draft::Draft;
 use super::settings::LINES_SHOWN;
-use crate::accounting::ROOT;
+use crate::accounting::{Owner, ROOT};
+use crate::cluster::budget::Budget;
 use crate::cluster::command_result::Refusal;
 use crate::cluster::tables::job::Job;
+use crate::cluster::tables::loads::owner_of;
 
 impl Draft<'_> {
     /// Deletes accounts, with everything below them. The users stay.
@@ -119,22 +121,27 @@ impl Draft<'_> {
         self.note_name(Kind::User, user)
     }
 
-    /// Jobs need their association until they are over.
+    /// Jobs need their association until they are over. The counts of their owners say whether there are any.
     fn check_jobs(&self, rows: &[AssociationRow]) -> Result<(), Refusal> {
-        let removed: BTreeSet<(&str, &str)> = rows.iter().map(|row| (&row.account[..], &row.user[..])).collect();
-        let needs = |job: &&Arc<Job>| {
-            let (account, user) = (&job.spec().policy.account[..], &job.spec().identity.user_name[..]);
-            !job.is_over() && [user, ""].iter().any(|user| removed.contains(&(account, *user)))
+        let ids: BTreeSet<u32> = rows.iter().map(|row| row.association).collect();
+        let accounts: BTreeSet<&str> = rows.iter().map(|row| row.account.as_str()).collect();
+        let is_meant = |owner: &Owner| {
+            let own = || owner.association(&self.accounting).or(self.accounting.association(&owner.account, "", ""));
+            accounts.contains(owner.account.as_str()) && own().is_some_and(|it| ids.contains(&it.row.association))
         };
+        let users: BTreeSet<u32> = self.cluster.loads.owners().filter(|it| is_meant(it)).map(|it| it.uid).collect();
+        if users.is_empty() {
+            return Ok(());
+        }
         let cluster = &self.cluster.meta.cluster_name;
         let line = |job: &Arc<Job>| {
             let (id, account, user) = (job.row.job_id, &job.spec().policy.account, &job.spec().identity.user_name);
             format!("\n  JobID = {id:<10} C = {cluster:<10} A = {account:<10} U = {user:<9}")
         };
-        let lines: String = self.cluster.jobs.iter().filter(needs).take(LINES_SHOWN).map(line).collect();
-        if lines.is_empty() {
-            return Ok(());
-        }
+        let mut budget = Budget::default();
+        let jobs = users.iter().flat_map(|uid| self.cluster.jobs.of_user_after(*uid, 0)).take_while(|_| budget.look());
+        let jobs = jobs.filter(|job| !job.state().is_finished() && is_meant(&owner_of(job)));
+        let lines: String = jobs.take(LINES_SHOWN).map(line).collect();
         let error = errno::ESLURM_JOBS_RUNNING_ON_ASSOC;
         Err(Refusal::new(error, format!("Error with request: {}{lines}", error.text())))
     }

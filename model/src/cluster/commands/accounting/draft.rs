@@ -5,7 +5,7 @@ use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::accounting_effect::Kind;
 use muster_proto::durable::{
     AccountingChange, AccountingEffect, AdminLevel, Answer, AssociationRow, AssociationSettings, ChangeAccounting,
-    Origin,
+    Origin, PastJob, job_amendment::Field,
 };
 
 use crate::accounting::{Accounting, Group};
@@ -24,6 +24,8 @@ pub(super) struct Draft<'a> {
     pub(super) accounting: Accounting,
     pub(super) next_association: u32,
     pub(super) next_qos: u32,
+    pub(super) last_wckey: u32,
+    pub(super) amendments: Vec<(PastJob, Field)>,
     pub(super) effects: Vec<AccountingEffect>,
     /// Whose past usage is forgotten.
     pub(super) resets: Vec<Group>,
@@ -32,10 +34,16 @@ pub(super) struct Draft<'a> {
 impl Cluster {
     pub(crate) fn change_accounting(&mut self, origin: &Origin, command: &ChangeAccounting) -> CommandResult {
         let draft = Draft::of(self, origin, command)?;
-        let (next_association, next_qos) = (draft.next_association, draft.next_qos);
-        let (accounting, count, resets) = (draft.accounting, draft.effects.len(), draft.resets);
-        (self.meta.next_association, self.meta.next_qos) = (next_association, next_qos);
-        self.replace_accounting(accounting);
+        let (records, count, now_ms) = (draft.records(), draft.effects.len(), self.now_ms());
+        let Draft { accounting, next_association, next_qos, last_wckey, resets, amendments, .. } = draft;
+        (self.meta.next_association, self.meta.next_qos, self.meta.last_wckey) =
+            (next_association, next_qos, last_wckey);
+        records.into_iter().for_each(|(series, about)| _ = self.add_record(series, about, now_ms, now_ms));
+        amendments.iter().for_each(|(job, field)| self.write_amendment(*job, field));
+        // New accounts make the scheduler compute priorities again.
+        if !command.changes.iter().all(|it| matches!(it.change, Some(Change::ModifyJobs(_)))) {
+            self.replace_accounting(accounting);
+        }
         resets.into_iter().for_each(|group| self.reset_usage(group));
         self.events.push(Event::ScheduleAgain);
         Ok(Answer { count: count as u32, ..done() })
@@ -66,6 +74,8 @@ impl<'a> Draft<'a> {
             accounting: (*cluster.accounting).clone(),
             next_association: cluster.meta.next_association,
             next_qos: cluster.meta.next_qos,
+            last_wckey: cluster.meta.last_wckey,
+            amendments: Vec::new(),
             effects: Vec::new(),
             resets: Vec::new(),
             cluster,
@@ -93,6 +103,7 @@ impl<'a> Draft<'a> {
             Some(Change::AddCoordinators(change)) => self.change_coordinators(change, true),
             Some(Change::DeleteCoordinators(change)) => self.change_coordinators(change, false),
             Some(Change::DeleteWckeys(change)) => self.delete_wckeys(change),
+            Some(Change::ModifyJobs(change)) => self.modify_jobs(change),
         }
     }
 

@@ -5,11 +5,14 @@
 
 mod accounts;
 mod advance;
+mod columns;
 mod delete;
 mod draft;
 mod heirs;
+mod jobs;
 mod qos;
 mod settings;
+mod transactions;
 mod users;
 
 pub use draft::EFFECTS_MAX;

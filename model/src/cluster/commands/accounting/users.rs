@@ -69,6 +69,8 @@ impl Draft<'_> {
             if !row.wckeys.contains(&key) {
                 row.wckeys.push(key.clone());
                 row.wckeys.sort();
+                self.last_wckey += 1;
+                row.wckey_ids.insert(key.clone(), self.last_wckey);
                 let (kind, user) = (Kind::Wckey.into(), user.to_owned());
                 self.note(AccountingEffect { kind, name: key, user, ..AccountingEffect::default() })?;
             }
@@ -243,6 +245,7 @@ impl Draft<'_> {
                 let key = name(key)?;
                 if row.wckeys.contains(&key) {
                     row.wckeys.retain(|known| *known != key);
+                    row.wckey_ids.remove(&key);
                     if row.default_wckey == key {
                         row.default_wckey.clear();
                     }

@@ -116,6 +116,7 @@ impl Cluster {
         self.give_nodes_their_lines();
         self.rebuild_partitions();
         self.follow_partitions();
+        self.record_cluster_event();
         if counts != counted {
             self.loads = self.loads_anew();
         }

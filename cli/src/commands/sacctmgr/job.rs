@@ -1,0 +1,96 @@
+//! `modify job`: comments, the derived exit code and the workload key of jobs that have ended.
+
+use muster_dialect::jobid::JobSpec;
+use muster_proto::durable::accounting_change::Change;
+use muster_proto::durable::{JobAmendment, ModifyJobs, PastJob, job_amendment::Field};
+use muster_proto::wire::ListHistory;
+
+use super::conditions::{Conditions, Key, Known, time_ms};
+use super::session::{Session, Statement};
+use super::stop::Stop;
+use super::word::Word;
+use crate::connect::{block_on, local, now_ms, to_stdout};
+use crate::listing::Job;
+use crate::request::target;
+
+const CONDITIONS: &[Known] = &[
+    (Key::Clusters, "clusters", 1),
+    (Key::End, "endtime", 1),
+    (Key::Ids, "jobid", 1),
+    (Key::Start, "starttime", 1),
+    (Key::Users, "users", 1),
+    (Key::Wckeys, "wckeys", 1),
+];
+/// Jobs in one request.
+const PART_JOBS: usize = 100;
+
+pub(super) fn modify(session: &Session, statement: &Statement) -> Result<(), Stop> {
+    if let Some(word) = statement.conditions.iter().find(|word| word.is_bare()) {
+        return Err(Stop::unknown_condition(&word.text));
+    }
+    let conditions = Conditions::read(&statement.conditions, CONDITIONS, Key::Ids)?;
+    let amendments: Vec<JobAmendment> = statement.settings.iter().map(amendment).collect::<Result<_, _>>()?;
+    if amendments.is_empty() {
+        return Err(Stop::nothing_to_set());
+    }
+    let jobs = finished_jobs(session, &conditions)?;
+    if jobs.is_empty() {
+        return Err(Stop::told(" Nothing modified"));
+    }
+    let change = |part: &[Job]| {
+        let jobs = part.iter().map(|job| PastJob { sluid: job.row.sluid, uid: job.spec.identity.uid }).collect();
+        Change::ModifyJobs(ModifyJobs { jobs, amendments: amendments.clone() })
+    };
+    let changes: Vec<Change> = jobs.chunks(PART_JOBS).map(change).collect();
+    changes.iter().try_for_each(|change| session.plan(vec![change.clone()], "").map(drop))?;
+    let line = |job: &Job| format!("  {} submitted at {}\n", job.row.job_id, local(job.row.submit_ms));
+    if !to_stdout(&format!(" Modified jobs...\n{}", jobs.iter().map(line).collect::<String>())) {
+        return Err(Stop::quiet(1));
+    }
+    session.commit_parts(&changes, 1)
+}
+
+fn amendment(word: &Word) -> Result<JobAmendment, Stop> {
+    let text = word.value().to_owned();
+    let invalid = |_| Stop::error(format!("sacctmgr: error: Invalid value for DerivedExitCode ({})", word.value()));
+    let field = match word {
+        word if word.is("admincomment", 2) => Field::AdminComment(text),
+        word if word.is("comment", 2) || word.is("derivedexitstring", 12) => Field::Comment(text),
+        word if word.is("derivedexitcode", 12) || word.is("derivedec", 9) => {
+            Field::DerivedExit(text.parse().map_err(invalid)?)
+        }
+        word if word.is("extra", 2) => Field::Extra(text),
+        word if word.is("newwckey", 1) => Field::Wckey(text.to_lowercase()),
+        word if word.is("systemcomment", 2) => Field::SystemComment(text),
+        word if word.is("tres", 4) => return Err(Stop::not_built(&word.text)),
+        word => return Err(Stop::unknown_option(&word.text)),
+    };
+    Ok(JobAmendment { field: Some(field) })
+}
+
+/// Without ids and without a start, those of today, as in sacct.
+fn finished_jobs(session: &Session, conditions: &Conditions) -> Result<Vec<Job>, Stop> {
+    let ids = conditions.of(Key::Ids).join(",");
+    let (ids, default_ms) = match conditions.has(Key::Ids) {
+        true => {
+            let parsed = JobSpec::parse_list(&ids).ok().filter(|ids| !ids.is_empty());
+            (parsed.ok_or_else(|| Stop::error(format!("sacctmgr: fatal: Bad job/step specified: {ids}")))?, 0)
+        }
+        false => (Vec::new(), time_ms("00:00", now_ms())?),
+    };
+    let question = ListHistory {
+        targets: ids.iter().map(target).collect(),
+        users: conditions.uids()?,
+        start_ms: conditions.time_ms(Key::Start)?.unwrap_or(default_ms),
+        end_ms: conditions.time_ms(Key::End)?.unwrap_or(0),
+        ..ListHistory::default()
+    };
+    let reach = session.reach()?;
+    let list = block_on(reach.client.history(question))?;
+    let is_meant = |job: &Job| {
+        job.status().base.is_finished()
+            && conditions.takes(Key::Clusters, &reach.cluster)
+            && conditions.takes(Key::Wckeys, &job.spec.policy.wckey)
+    };
+    Ok(Job::all(list.jobs, list.now_ms, &reach.cluster).into_iter().filter(is_meant).collect())
+}
