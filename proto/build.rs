@@ -38,6 +38,7 @@ fn main() {
         .bytes(".")
         // In memory the spec is kept outside of the row. Boxed, the empty field takes 8 bytes.
         .boxed(".muster.durable.JobRow.spec")
+        .boxed(".muster.durable.JobRow.claim")
         .compile_fds(set)
         .expect("code generation writes to OUT_DIR");
 }

@@ -8,6 +8,7 @@
 
 pub mod blob;
 pub mod golden;
+mod suspension;
 mod update_job;
 
 /// Stored messages: log commands, and the rows that they change.

@@ -6,13 +6,13 @@ use std::collections::BTreeSet;
 use muster_dialect::conf::ConfiguredState;
 use muster_dialect::errno::SlurmError;
 use muster_dialect::step::StepId;
-use muster_model::cluster::{Changes, Cluster, DUE_MAX, Event, FEATURE_LEVEL_MAX, Outcome};
+use muster_model::cluster::{Changes, Cluster, DUE_MAX, Event, FEATURE_LEVEL_MAX, Outcome, TURNS_MAX};
 use muster_model::config::InForce;
 use muster_proto::blob;
 use muster_proto::durable::{
-    AdvanceUsage, Answer, AttemptNode, Batch, BlobRef, Channel, Command, ConfigFiles, ExpireJobs, FoundCluster,
-    JobKind, JobSpec, NodePhase, Origin, PurgeJobs, RecordPrepared, RecordReleased, RecordStepExit, RegisterNode,
-    StepExit, SubmitJob, command::Body,
+    AdvanceUsage, Answer, Attempt, AttemptNode, Batch, BlobRef, Channel, Command, ConfigFiles, ExpireJobs,
+    FoundCluster, GiveTurns, JobKind, JobSpec, NodePhase, Origin, PurgeJobs, RecordPrepared, RecordReleased,
+    RecordStepExit, RegisterNode, StepExit, SubmitJob, command::Body,
 };
 
 /// When the cluster is founded, ms since the epoch. Any midnight would do.
@@ -121,7 +121,7 @@ impl VirtualCluster {
         while let Some(sluid) = self.changed.pop_first() {
             all.insert(sluid);
             let Some(attempt) = self.state.jobs.get(sluid).and_then(|job| job.live_attempt()) else { continue };
-            let reports: Vec<Body> = attempt.nodes.iter().filter_map(|it| report(sluid, attempt.number, it)).collect();
+            let reports: Vec<Body> = attempt.nodes.iter().filter_map(|it| report(sluid, attempt, it)).collect();
             if !reports.is_empty() {
                 self.apply(reports);
             }
@@ -140,6 +140,8 @@ impl VirtualCluster {
             due.push(Body::ExpireJobs(ExpireJobs { sluids }));
         }
         let has_effect = !due.is_empty();
+        let turns = self.state.turns_due(self.now_ms);
+        due.extend(turns.chunks(TURNS_MAX).map(|sluids| Body::GiveTurns(GiveTurns { sluids: sluids.to_vec() })));
         due.push(Body::PurgeJobs(PurgeJobs { sluids: self.state.purgeable(self.now_ms, DUE_MAX) }));
         self.apply(due);
         has_effect
@@ -158,10 +160,11 @@ fn registration(name: &str) -> Body {
 }
 
 /// What a node reports next about an attempt.
-fn report(sluid: u64, attempt: u32, part: &AttemptNode) -> Option<Body> {
+fn report(sluid: u64, attempt: &Attempt, part: &AttemptNode) -> Option<Body> {
     let (node, epoch) = (part.node, part.epoch);
+    let (attempt, is_suspended) = (attempt.number, attempt.suspended_since_ms != 0);
     match part.phase() {
-        NodePhase::Placed => {
+        NodePhase::Placed if !is_suspended => {
             Some(Body::RecordPrepared(RecordPrepared { sluid, attempt, node, epoch, launched: false }))
         }
         NodePhase::Completing => {

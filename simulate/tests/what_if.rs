@@ -51,6 +51,12 @@ fn a_preempted_job_runs_again() {
 }
 
 #[test]
+fn jobs_of_a_gang_start_early_and_end_late() {
+    let runs = run("PreemptMode=GANG; PartitionName=low OverSubscribe=FORCE:2", &[("alice", "low"); 3]);
+    assert!(matches!(start_minutes(&runs)[..], [0, 1, 118..=120]), "{runs:?}");
+}
+
+#[test]
 fn jobs_over_a_limit_never_start_or_are_refused() {
     let started = |runs: &Runs| runs.jobs.iter().flatten().count();
     let waiting = run("PartitionName=low MaxTime=30", &THREE);

@@ -39,6 +39,8 @@ usage: cargo xtask COMMAND
     --arrays             every tenth job is an array
     --wide               all jobs request 1 to 1,000 whole nodes
     --accounts           1,000 accounts, 10,000 users and 200 QOS, with limits and fair share
+    --preempt            new jobs may preempt all others
+    --shared             two jobs may have each core
     --events N           that are measured (100)
   bench quality TRACE [OPTION]... waits in a simulation, beside FCFS, EASY and conservative backfill
                          a trace in SWF, or made, made-narrow, made-wide: a year of 547,500 jobs
@@ -162,6 +164,8 @@ fn sched(mut parser: lexopt::Parser) -> Result<bench::Sched> {
             Long("arrays") => sched.mix = bench::Mix::Arrays,
             Long("wide") => sched.mix = bench::Mix::Wide,
             Long("accounts") => sched.mix = bench::Mix::Accounts,
+            Long("preempt") => sched.mix = bench::Mix::Preempt,
+            Long("shared") => sched.mix = bench::Mix::Shared,
             Long("kinds") => sched.kinds = parser.value()?.parse()?,
             Long("events") => sched.events = parser.value()?.parse()?,
             argument => return Err(argument.unexpected()).context(USAGE),

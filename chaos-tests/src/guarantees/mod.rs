@@ -108,6 +108,6 @@ mod tests {
 
     pub(super) fn run(sluid: u64, attempt: u32, node: &str, began_ms: u64, over_ms: Option<u64>) -> Run {
         let node = node.to_owned();
-        Run { sluid, attempt, step: 0, node, cores: vec![1], began_ms, over_ms, ended_with: None }
+        Run { sluid, attempt, step: 0, node, cores: vec![1], began_ms, over_ms, ..Run::default() }
     }
 }

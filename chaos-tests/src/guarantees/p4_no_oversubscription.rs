@@ -1,14 +1,17 @@
-//! No core of a node is used by two jobs at the same time.
+//! No core of a node is used by two jobs at the same time. Stopped processes use none.
+//!
+//! A suspended job is continued so that it can end. So where jobs are suspended, the time after SIGTERM does not count.
 
 use crate::oracle::{Run, Seen};
 
 pub(super) fn check(seen: &Seen) -> Vec<String> {
     let mut found = Vec::new();
+    let suspends = seen.runs.iter().any(|run| !run.switches_ms.is_empty());
     for (at, run) in seen.runs.iter().enumerate() {
         for other in &seen.runs[..at] {
             if other.node == run.node
                 && other.sluid != run.sluid
-                && live_together(other, run)
+                && run_together(other, run, suspends)
                 && share_a_core(other, run)
             {
                 let (node, from) = (&run.node, run.began_ms);
@@ -19,9 +22,16 @@ pub(super) fn check(seen: &Seen) -> Vec<String> {
     found
 }
 
-/// Whether both ran at the same time. `run` started after `other`.
-fn live_together(other: &Run, run: &Run) -> bool {
-    other.over_ms.is_none_or(|over| over > run.began_ms)
+fn run_together(one: &Run, other: &Run, suspends: bool) -> bool {
+    let others = spans(other, suspends);
+    spans(one, suspends).iter().any(|one| others.iter().any(|other| one.0.max(other.0) < one.1.min(other.1)))
+}
+
+/// From when until when its processes ran, virtual ms.
+fn spans(run: &Run, suspends: bool) -> Vec<(u64, u64)> {
+    let end_ms = run.told_to_end_ms.filter(|_| suspends).or(run.over_ms).unwrap_or(u64::MAX);
+    let times = [&[run.began_ms], &run.switches_ms[..], &[end_ms]].concat();
+    times.chunks_exact(2).map(|span| (span[0], span[1].min(end_ms))).collect()
 }
 
 fn share_a_core(one: &Run, other: &Run) -> bool {
@@ -39,5 +49,15 @@ mod tests {
         assert_eq!(check(&together).len(), 1);
         let apart = Seen { runs: vec![run(1, 1, "n1", 0, Some(5)), run(2, 1, "n1", 5, None)], ..Seen::default() };
         assert!(check(&apart).is_empty());
+    }
+
+    #[test]
+    fn a_core_may_be_used_only_while_the_other_job_is_stopped() {
+        let seen = |switches_ms| {
+            let first = Run { switches_ms, ..run(1, 1, "n1", 0, None) };
+            Seen { runs: vec![first, run(2, 1, "n1", 5, Some(9))], ..Seen::default() }
+        };
+        let found = [vec![5], vec![5, 9], vec![6, 9], vec![5, 8]].map(|switches| check(&seen(switches)).len());
+        assert_eq!(found, [0, 0, 1, 1]);
     }
 }

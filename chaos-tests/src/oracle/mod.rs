@@ -38,7 +38,7 @@ pub struct Submit {
 }
 
 /// The processes of one step on one node.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Run {
     /// SLUID of the job.
     pub sluid: u64,
@@ -57,6 +57,10 @@ pub struct Run {
     /// The status of wait(2), if they ended by themselves; `None`: they are running, were
     /// ended, or died in a power cut.
     pub ended_with: Option<u32>,
+    /// When its processes were stopped and continued, in turn, virtual ms.
+    pub switches_ms: Vec<u64>,
+    /// When they were told to end, virtual ms.
+    pub told_to_end_ms: Option<u64>,
 }
 
 /// A listing that a client received.

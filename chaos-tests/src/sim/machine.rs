@@ -61,6 +61,8 @@ struct Process {
     run: usize,
     stubborn: bool,
     ends_ms: u64,
+    /// While it is stopped: the rest of its run time, virtual ms.
+    left_ms: Option<u64>,
     status: u32,
     ended_by_others: bool,
     /// Its supervisor ends it at this time, unless the lease was renewed.
@@ -159,8 +161,32 @@ impl Machine {
         };
         let (ends_ms, status, stubborn) = (now_ms + work.run_ms, work.status, work.stubborn);
         let (ended_by_others, lease_over, over) = (false, false, Over::No);
-        let process = Process { run: index, stubborn, ends_ms, status, ended_by_others, lease_ms, lease_over, over };
+        let process = Process {
+            run: index,
+            stubborn,
+            ends_ms,
+            left_ms: None,
+            status,
+            ended_by_others,
+            lease_ms,
+            lease_over,
+            over,
+        };
         self.state().processes.insert(step, process);
+    }
+
+    /// Stops a step or lets it continue, unless it is being ended.
+    pub(crate) fn suspend(&self, step: StepKey, now_ms: u64, suspended: bool) {
+        self.settle(now_ms);
+        let mut state = self.state();
+        let process = state.processes.get_mut(&step).filter(|it| it.over == Over::No && !it.ended_by_others);
+        let Some(process) = process.filter(|it| it.left_ms.is_some() != suspended) else { return };
+        (process.ends_ms, process.left_ms) = match process.left_ms {
+            Some(left_ms) => (now_ms + left_ms, None),
+            None => (u64::MAX, Some(process.ends_ms - now_ms)),
+        };
+        self.oracle.seen().runs[process.run].switches_ms.push(now_ms);
+        self.trace.event_at(now_ms, &format!("{} {} {step}", self.name, if suspended { "stops" } else { "continues" }));
     }
 
     /// Sends SIGTERM to one step at once, and SIGKILL after `kill_wait_ms`.
@@ -168,6 +194,7 @@ impl Machine {
         self.settle(now_ms);
         let mut state = self.state();
         let Some(process) = state.processes.get_mut(&step).filter(|process| process.over == Over::No) else { return };
+        self.oracle.seen().runs[process.run].told_to_end_ms.get_or_insert(now_ms);
         let (after, status) = if process.stubborn { (kill_wait_ms, KILLED) } else { (term_ms, TERMINATED) };
         if now_ms + after < process.ends_ms {
             (process.ends_ms, process.status, process.ended_by_others) = (now_ms + after, status, true);
@@ -294,7 +321,7 @@ mod tests {
         let machine = Machine::new("n1", &oracle, &Trace::new(false));
         let (sluid, attempt) = (STEP.attempt.sluid, STEP.attempt.attempt);
         let (node, cores) = ("n1".to_owned(), vec![1]);
-        let run = Run { sluid, attempt, step: 0, node, cores, began_ms: 10, over_ms: None, ended_with: None };
+        let run = Run { sluid, attempt, step: 0, node, cores, began_ms: 10, ..Run::default() };
         machine.begin(run, Work { run_ms: 100, status: 0x100, stubborn: true }, None);
         (machine, oracle)
     }

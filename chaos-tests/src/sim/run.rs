@@ -71,6 +71,8 @@ pub fn run(seed: u64, shape: &Shape, keep: bool) -> Report {
     reached.append(&mut heard::take());
     reached.extend(run.storm.iter().flat_map(|storm| storm.happened.clone()));
     reached.append(&mut outcomes(&run.world));
+    let resumed = run.world.oracle.seen().runs.iter().map(|run| run.switches_ms.len() as u64 / 2).sum();
+    reached.extend((resumed > 0).then_some(("steps resumed", resumed)));
     let reached_at_all = |state: &str| reached.get(state).copied().unwrap_or(0);
     if let Some(story) = shape.story {
         breaches.extend(story.unwanted(reached_at_all));

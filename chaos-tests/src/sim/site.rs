@@ -33,6 +33,9 @@ const MIN_JOB_AGE_S: u32 = 3_600;
 /// Controllers that can be added later.
 const SPARES: usize = 2;
 
+/// Lines of slurm.conf with which jobs take turns.
+const GANGS: &str = "PreemptMode=GANG\nSchedulerTimeSlice=1\nPartitionName=DEFAULT OverSubscribe=FORCE:2\n";
+
 /// Size and kind of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Shape {
@@ -82,7 +85,8 @@ impl Shape {
     /// The size and kind of a story.
     pub fn of(story: &'static Story) -> Self {
         let (replicas, fencing, leases) = (story.replicas, story.devices.is_some(), story.leases);
-        Self { replicas, fencing, leases, story: Some(story), ..Self::default() }
+        let nodes = if story.gangs { 2 } else { Self::default().nodes };
+        Self { replicas, nodes, fencing, leases, story: Some(story), ..Self::default() }
     }
 
     /// Whether programs have two versions. The older one founds the cluster.
@@ -139,6 +143,7 @@ impl Shape {
              NodeName=n[1-{nodes}] CPUs={CORES} Sockets=1 CoresPerSocket={CORES} ThreadsPerCore=1 RealMemory=8000\n\
              PartitionName=debug Nodes=n[1-{nodes}] Default=YES MaxTime=INFINITE State=UP\n"
         );
+        let text = if self.story.is_some_and(|story| story.gangs) { format!("{GANGS}{text}") } else { text };
         let mut files = vec![ConfigFile { path: "slurm.conf".into(), text }];
         let leases = self.leases && changes.has_new_words();
         let words = if leases { format!("ProofOfDeath=lease LeaseSec={LEASE_S}\n") } else { String::new() };

@@ -70,6 +70,8 @@ pub const STATES: &[&str] = &[
     // With leases.
     LEASES_OVER,
     PROVEN_BY_TIME,
+    // With gangs.
+    "steps resumed",
     // With fencing.
     "fence calls repeated",
     "fence levels that failed",

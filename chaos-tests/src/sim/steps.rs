@@ -92,7 +92,7 @@ impl SimSteps {
     fn begin(&self, step: StepKey, cores: Vec<u8>, work: Work) {
         let AttemptKey { sluid, attempt } = step.attempt;
         let (node, began_ms) = (self.machine.name.clone(), now_ms());
-        let run = Run { sluid, attempt, step: step.step, node, cores, began_ms, over_ms: None, ended_with: None };
+        let run = Run { sluid, attempt, step: step.step, node, cores, began_ms, ..Run::default() };
         let lease_ms = Some(self.lease_ms.load(Ordering::Relaxed)).filter(|until_ms| *until_ms != 0);
         self.machine.begin(run, work, lease_ms);
         self.watch(step);
@@ -135,6 +135,10 @@ impl Steps for SimSteps {
         if signal == SIGKILL {
             self.kill(step);
         }
+    }
+
+    fn suspend(&self, step: StepKey, suspended: bool) {
+        self.machine.suspend(step, now_ms(), suspended);
     }
 
     fn end(&self, step: StepKey, how: Ending) {

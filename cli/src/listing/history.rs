@@ -67,9 +67,13 @@ impl Run {
         own.into_iter().chain(steps.into_iter().map(|step| Self { job: job.clone(), step: Some(step) })).collect()
     }
 
-    /// From its start to its end, or until now; seconds.
+    /// From its start to its end, or until now, without suspensions; seconds.
     pub(super) fn elapsed_s(&self, step: &RunStep) -> u64 {
-        between_s(&self.job, step.progress.start_ms, step.progress.end_ms)
+        between_s(&self.job, step.progress.start_ms + self.suspended_ms(step), step.progress.end_ms)
+    }
+
+    pub(super) fn suspended_ms(&self, step: &RunStep) -> u64 {
+        if step.progress.start_ms == 0 { 0 } else { step.progress.suspended_until(self.job.attempt(), self.job.now_ms) }
     }
 }
 
@@ -152,6 +156,11 @@ impl Job {
         for step in self.info.steps.iter_mut().filter_map(|info| info.step.as_mut()?.progress.as_mut()) {
             cut(&mut step.start_ms, &mut step.end_ms);
         }
+    }
+
+    /// As in Slurm, the signal that ended a preempted job is shown only for its steps.
+    pub(super) fn run_exit_status(&self) -> u32 {
+        if self.attempt().is_some_and(|it| it.cause() == EndCause::Preempted) { 0 } else { self.row.exit_status }
     }
 
     /// When the run began; 0: it did not.

@@ -113,7 +113,7 @@ pub(crate) const HISTORY: &[Field<Run>] = &[
     both("Eligible", 19, |j| time(j.row.eligible_ms), |_, s| time(s.progress.start_ms)).or("Unknown"),
     both("End", 19, |j| time(j.row.end_ms), |_, s| time(s.progress.end_ms)).or("Unknown"),
     none("Exclusive", 14).newer(),
-    both("ExitCode", 8, |j| exit_code(j.row.exit_status), |_, s| exit_code(s.progress.wait_status)),
+    both("ExitCode", 8, |j| exit_code(j.run_exit_status()), |_, s| exit_code(s.progress.wait_status)),
     job("Extra", 14, |j| text(&j.spec.extra)).newer(),
     none("FailedNode", 8).titled("FailedNo").newer(),
     job("Flags", 19, |j| match () {
@@ -209,7 +209,12 @@ pub(crate) const HISTORY: &[Field<Run>] = &[
     job("StdOut", 20, Job::std_out).newer(),
     both("Submit", 19, |j| time(j.row.submit_ms), |_, s| time(s.progress.start_ms)).or("Unknown"),
     job("SubmitLine", 20, |j| text(&j.spec.submit_line)),
-    job("Suspended", 10, |j| seconds(j.attempt().map_or(0, |attempt| attempt.suspended_ms / 1000))),
+    both(
+        "Suspended",
+        10,
+        |j| seconds(j.attempt().map_or(0, |it| it.suspended_until(j.now_ms) / 1000)),
+        |run, s| seconds(run.suspended_ms(s) / 1000),
+    ),
     job("SystemComment", 15, |j| text(&j.row.system_comment)),
     both("SystemCPU", 10, |j| Value::CpuTime(j.usage().system_us), |_, s| Value::CpuTime(s.usage.system_us)),
     job("Timelimit", 10, |j| limit(j.info.effective_time_limit_s)),

@@ -3,7 +3,7 @@
 use muster_dialect::mail;
 use muster_dialect::sluid::sluid;
 use muster_dialect::state::JobState;
-use muster_proto::durable::{JobKind, Request, Sharing};
+use muster_proto::durable::{Attempt, JobKind, Request, Sharing};
 
 use super::field::{Columns, Field};
 use super::job::Job;
@@ -125,7 +125,7 @@ const JOB: &[Field<Job>] = &[
         let until = if j.is_pending() { j.now_ms } else { j.start_ms() };
         number(until.saturating_sub(j.row.submit_ms) / 1000)
     }),
-    none("PreemptTime", "PREEMPT_TIME"),
+    name("PreemptTime", "PREEMPT_TIME", |j| time(shown_attempt(j).map_or(0, |attempt| attempt.preempted_ms))),
     none("Prefer", "PREFER").or("(null)"),
     letter('p', "Priority", "PRIORITY", |j| Value::Share(j.row.priority)).usual(),
     letter('Q', "PriorityLong", "PRIORITY", |j| number(j.row.priority)).usual(),
@@ -210,10 +210,9 @@ const SHOWN: &[Field<Job>] = &[
     // For programs that split at blanks.
     name("Reason-word", "", |j| made(j.reason().replace(' ', "_"))),
     name("PreemptEligibleTime", "", |j| time(j.info.preempt_eligible_ms)),
-    name("PreemptedTime", "", |j| time(shown_attempt(j).map_or(0, |attempt| attempt.preempted_ms))),
     name("Scheduler", "", |j| text(if j.row.backfilled { "Backfill" } else { "Main" })),
-    name("SecsPreSuspend", "", |j| number(shown_attempt(j).map_or(0, |attempt| attempt.suspended_ms / 1000))),
-    name("SuspendTime", "", |j| time(shown_attempt(j).map_or(0, |attempt| attempt.suspended_since_ms))).or("None"),
+    name("SecsPreSuspend", "", |j| number(shown_attempt(j).map_or(0, |attempt| before_suspension_ms(attempt) / 1000))),
+    name("SuspendTime", "", |j| time(shown_attempt(j).map_or(0, suspend_time_ms))).or("None"),
 ];
 
 const SHOW: &str = "\
@@ -227,7 +226,7 @@ RunTime={TimeUsed} TimeLimit={TimeLimit} TimeMin={MinTime}
 SubmitTime={SubmitTime:Unknown} EligibleTime={EligibleTime:Unknown}
 AccrueTime={AccrueTime:Unknown}
 StartTime={StartTime:Unknown} EndTime={EndTime:Unknown} Deadline={Deadline}
-<PreemptEligibleTime={PreemptEligibleTime} PreemptTime={PreemptedTime:None}>
+<PreemptEligibleTime={PreemptEligibleTime} PreemptTime={PreemptTime:None}>
 SuspendTime={SuspendTime} SecsPreSuspend={SecsPreSuspend} LastSchedEval={LastSchedEval:Unknown} Scheduler={Scheduler}
 Partition={Partition} AllocNode:Sid={AllocNodes}:{AllocSID}
 ReqNodeList={ReqNodes:(null)} ExcNodeList={ExcNodes:(null)}
@@ -302,5 +301,19 @@ fn sharing(request: &Request) -> &'static str {
         Sharing::User => "USER",
         Sharing::Shared => "YES",
         Sharing::Partition => "OK",
+    }
+}
+
+/// When it was last suspended or resumed; 0: never.
+fn suspend_time_ms(attempt: &Attempt) -> u64 {
+    attempt.suspended_since_ms.max(attempt.resumed_ms)
+}
+
+/// Its run time until then.
+fn before_suspension_ms(attempt: &Attempt) -> u64 {
+    if attempt.start_ms == 0 {
+        0
+    } else {
+        suspend_time_ms(attempt).saturating_sub(attempt.start_ms + attempt.suspended_ms)
     }
 }

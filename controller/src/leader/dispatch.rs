@@ -108,15 +108,15 @@ fn key(wanted: &NodeOrder) -> Key {
         NodeOrder::Signal { sluid, attempt, step, signal_id, .. } => (sluid, attempt, 2, u64::from(step), signal_id),
         NodeOrder::EndStep { sluid, attempt, step, .. } => (sluid, attempt, 3, u64::from(step), 0),
         NodeOrder::EndAttempt { sluid, attempt, .. } => (sluid, attempt, 4, 0, 0),
-        // The node counts from its own start, so only the limit matters.
-        NodeOrder::SetTimeLimit { sluid, attempt, time_limit_s, grace_s } => {
-            limit_key(sluid, attempt, time_limit_s, grace_s)
+        // The node counts from its own start, so the key has no time.
+        NodeOrder::UpdateAttempt { sluid, attempt, time_limit_s, grace_s, suspended } => {
+            limit_key(sluid, attempt, time_limit_s, grace_s, suspended)
         }
     }
 }
 
-fn limit_key(sluid: u64, attempt: u32, time_limit_s: u32, grace_s: u32) -> Key {
-    (sluid, attempt, LIMIT, u64::from(time_limit_s), u64::from(grace_s))
+fn limit_key(sluid: u64, attempt: u32, time_limit_s: u32, grace_s: u32, suspended: bool) -> Key {
+    (sluid, attempt, LIMIT, u64::from(time_limit_s), u64::from(grace_s) << 1 | u64::from(suspended))
 }
 
 /// Whether `key` is the time limit of an attempt for which orders are still wanted.
@@ -148,7 +148,7 @@ fn serve(term: &Term, sent: &mut BTreeMap<u32, SentOrders>, shared: &mut SharedF
         // The order to hold contains the time limit too.
         let limit = match (&wanted, &draft.body) {
             (NodeOrder::PrepareAttempt { sluid, attempt }, order::Body::PrepareAttempt(prepare)) => {
-                Some(limit_key(*sluid, *attempt, prepare.time_limit_s, prepare.grace_s))
+                Some(limit_key(*sluid, *attempt, prepare.time_limit_s, prepare.grace_s, false))
             }
             _ => None,
         };
@@ -162,7 +162,7 @@ fn serve(term: &Term, sent: &mut BTreeMap<u32, SentOrders>, shared: &mut SharedF
         }
         let pause = known.orders.get(&key(&wanted)).map_or(REPEAT_FIRST, |sent| (sent.pause * 2).min(REPEAT_MAX));
         // A time limit is sent once in a session.
-        let again_at = (!matches!(wanted, NodeOrder::SetTimeLimit { .. })).then(|| now + pause);
+        let again_at = (!matches!(wanted, NodeOrder::UpdateAttempt { .. })).then(|| now + pause);
         remember(&mut known.orders, key(&wanted), SentOrder { again_at, pause });
     }
     refused
@@ -251,7 +251,7 @@ mod tests {
     fn a_time_limit_that_returns_to_its_earlier_value_is_sent_again() {
         let mut sent = BTreeMap::new();
         let order = || SentOrder { again_at: None, pause: REPEAT_FIRST };
-        let (long, short) = (limit_key(7, 1, 3_600, 0), limit_key(7, 1, 1_800, 0));
+        let (long, short) = (limit_key(7, 1, 3_600, 0, false), limit_key(7, 1, 1_800, 0, false));
         for limit in [long, short] {
             assert!(is_due(sent.get(&limit), Instant::now()));
             remember(&mut sent, limit, order());

@@ -12,7 +12,7 @@ use muster_model::cluster::{BlobKey, Cluster, Job, began_ms};
 use muster_model::resources::{BitSet, UNLIMITED, array};
 use muster_proto::durable::{Attempt, BlobRef, NodeAllocation, StepNode, StepSpec};
 use muster_proto::wire::{
-    AttemptFacts, EndAttempt, EndStep, LaunchStep, PrepareAttempt, SetTimeLimit, SignalTasks, order,
+    AttemptFacts, EndAttempt, EndStep, LaunchStep, PrepareAttempt, SignalTasks, UpdateAttempt, order,
 };
 
 /// An order whose blobs have not been read yet.
@@ -67,8 +67,8 @@ pub(super) fn draft(cluster: &Cluster, shared: &mut SharedFacts, node: u32, want
             let end = EndAttempt { cause: cause.into(), kill_wait_s };
             Some(plain(sluid, attempt, order::Body::EndAttempt(end)))
         }
-        NodeOrder::SetTimeLimit { sluid, attempt, time_limit_s, grace_s } => {
-            Some(plain(sluid, attempt, order::Body::SetTimeLimit(SetTimeLimit { time_limit_s, grace_s })))
+        NodeOrder::UpdateAttempt { sluid, attempt, time_limit_s, grace_s, suspended } => {
+            Some(plain(sluid, attempt, order::Body::UpdateAttempt(UpdateAttempt { time_limit_s, grace_s, suspended })))
         }
     }
 }

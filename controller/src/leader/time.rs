@@ -1,7 +1,10 @@
-//! Time: ends jobs whose limits or deadlines have passed, charges running jobs, and brings reservations forward. Apply
-//! checks each against cluster time.
+//! Time: ends jobs whose limits or deadlines have passed, charges running jobs, brings reservations forward, and
+//! begins time slices. Apply checks each against cluster time.
 
-use muster_proto::durable::{AdvanceReservations, AdvanceUsage, ExpireJobs, NextOccurrence, PurgeRequests, command};
+use muster_model::cluster::TURNS_MAX;
+use muster_proto::durable::{
+    AdvanceReservations, AdvanceUsage, ExpireJobs, GiveTurns, NextOccurrence, PurgeRequests, command,
+};
 
 use super::term::Term;
 use crate::services::{next_start_ms, utc_offset_s};
@@ -11,6 +14,7 @@ const TOGETHER_MAX: usize = 1_000;
 
 pub(super) async fn run(term: Term) {
     let look_again = term.controller.settings.timers.look_again;
+    let mut slice_ms = 0;
     loop {
         if term.member.proposer.time_lags() {
             // Nothing was proposed for long, or all controllers were down. This command changes nothing, but its time stamp moves cluster time.
@@ -33,8 +37,24 @@ pub(super) async fn run(term: Term) {
                 term.member.proposer.propose_as_leader(command::Body::ExpireJobs(ExpireJobs { sluids: uids })).await;
         }
         advance_reservations(&term, now_ms).await;
+        give_turns(&term, now_ms, &mut slice_ms).await;
         if !more {
             tokio::time::sleep(look_again).await;
+        }
+    }
+}
+
+/// Resumes suspended jobs, once in each time slice. `served_ms`: the beginning of the last slice that was served.
+async fn give_turns(term: &Term, now_ms: u64, served_ms: &mut u64) {
+    let due = term.member.local.read(|cluster| {
+        let slice_ms = cluster.slice_began_ms(now_ms);
+        if std::mem::replace(served_ms, slice_ms) == slice_ms { Vec::new() } else { cluster.turns_due(now_ms) }
+    });
+    for sluids in due.chunks(TURNS_MAX) {
+        let turns = command::Body::GiveTurns(GiveTurns { sluids: sluids.to_vec() });
+        if term.member.proposer.propose_as_leader(turns).await.is_err() {
+            *served_ms = 0;
+            return;
         }
     }
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use muster_model::cluster::{AccountState, Job};
-use muster_model::config::{Partition, PreemptMode};
+use muster_model::config::{Partition, PreemptWords};
 use muster_model::inventory::{Inventory, InventoryPartition};
 
 use super::allocation::Nodes;
@@ -45,7 +45,7 @@ impl DisplayContext {
     }
 
     /// What happens to preempted jobs of the partition.
-    pub(super) fn preempt_mode(&self, partition: &Partition) -> PreemptMode {
+    pub(super) fn preempt_mode(&self, partition: &Partition) -> PreemptWords {
         self.accounts.preempt_mode(partition)
     }
 

@@ -67,6 +67,7 @@ fn end_estimate_ms(context: &DisplayContext, job: &Job, attempt: Option<&Attempt
     }
     let limit = time_limit_s(context, job);
     match attempt {
+        Some(attempt) if attempt.preempt_end_ms != 0 => attempt.preempt_end_ms,
         Some(attempt) if limit != UNLIMITED && attempt.placed_ms != 0 => {
             began_ms(attempt) + u64::from(limit) * 1_000 + attempt.suspended_ms
         }
@@ -81,11 +82,7 @@ fn run_ms(attempt: &Attempt, job_end_ms: u64, now_ms: u64) -> u64 {
         (0, end) => end,
         (end, _) => end,
     };
-    let suspended_now = match attempt.suspended_since_ms {
-        0 => 0,
-        since => end.saturating_sub(since),
-    };
-    end.saturating_sub(began_ms(attempt)).saturating_sub(attempt.suspended_ms).saturating_sub(suspended_now)
+    end.saturating_sub(began_ms(attempt)).saturating_sub(attempt.suspended_until(end))
 }
 
 /// "[3-20%4]", in full length: the command cuts it.

@@ -101,7 +101,7 @@ fn keys(context: &DisplayContext, partition: &Partition) -> BTreeMap<String, Str
         ("MaxCPUsPerNode", count(partition.max_cpus_per_node)),
         ("MaxNodes", count(partition.max_nodes)),
         ("MinNodes", partition.min_nodes.to_string()),
-        ("OverSubscribe", partition.oversubscribe.clone()),
+        ("OverSubscribe", partition.oversubscribe.to_string()),
         ("PriorityJobFactor", partition.priority_job_factor.to_string()),
         ("PriorityTier", partition.priority_tier.to_string()),
         ("ReqResv", yes(partition.requires_reservation)),

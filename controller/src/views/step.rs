@@ -37,6 +37,7 @@ fn of_job(context: &DisplayContext, job: &Job, only: Option<u32>) -> Vec<StepInf
 pub(super) fn info(context: &DisplayContext, job: &Job, step: StepRecord) -> StepInfo {
     let (start_ms, end_ms) = step.progress.as_ref().map_or((0, 0), |progress| (progress.start_ms, progress.end_ms));
     let end_ms = if end_ms == 0 { context.now_ms } else { end_ms };
+    let suspended_ms = step.progress.as_ref().map_or(0, |it| it.suspended_until(job.newest_attempt(), end_ms));
     StepInfo {
         sluid: job.sluid(),
         job_id: job.row.job_id,
@@ -45,7 +46,7 @@ pub(super) fn info(context: &DisplayContext, job: &Job, step: StepRecord) -> Ste
         user: job.spec().identity.uid,
         user_name: job.spec().identity.user_name.clone(),
         partition: partition(job),
-        run_ms: if start_ms == 0 { 0 } else { end_ms.saturating_sub(start_ms) },
+        run_ms: if start_ms == 0 { 0 } else { end_ms.saturating_sub(start_ms + suspended_ms) },
         ..with_resources(context, step_record(step))
     }
 }

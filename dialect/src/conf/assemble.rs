@@ -63,6 +63,8 @@ impl Parts {
             priority: globals.priority(),
             preempt_type: globals.text("PreemptType"),
             preempt_mode: globals.list("PreemptMode"),
+            preempt_parameters: globals.words("PreemptParameters"),
+            time_slice_s: globals.number("SchedulerTimeSlice"),
             preempt_exempt_s: globals.span("PreemptExemptTime").to_field(),
             topology_plugin: globals.text("TopologyPlugin"),
             gres_types: globals.list("GresTypes").into_iter().filter(|word| word != "none").collect(),

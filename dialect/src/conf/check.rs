@@ -133,12 +133,18 @@ fn check_billing(config: &Config, places: &Places, findings: &mut Findings) {
 const TAKE_WORDS: [&str; 2] = ["bf_hetjob_prio", "requeue_delay"];
 
 fn check_scheduler_numbers(config: &mut Config, places: &Places, findings: &mut Findings) {
-    let at = places.of_setting("SchedulerParameters");
-    config.scheduler_parameters.retain(|name, value| {
-        let good = value.is_empty() || TAKE_WORDS.contains(&name.as_str()) || value.parse::<u64>().is_ok();
-        if !good {
-            findings.warn(at, format!("SchedulerParameters {name}={value} is not a number: the default is used"));
-        }
-        good
-    });
+    let lists = [
+        ("SchedulerParameters", &mut config.scheduler_parameters),
+        ("PreemptParameters", &mut config.preempt_parameters),
+    ];
+    for (key, words) in lists {
+        words.retain(|name, value| {
+            let good = value.is_empty() || TAKE_WORDS.contains(&name.as_str()) || value.parse::<u64>().is_ok();
+            if !good {
+                findings
+                    .warn(places.of_setting(key), format!("{key} {name}={value} is not a number: the default is used"));
+            }
+            good
+        });
+    }
 }

@@ -68,6 +68,9 @@ pub struct Config {
     pub preempt_mode: Vec<String>,
     /// `PreemptExemptTime`, seconds.
     pub preempt_exempt_s: u32,
+    pub preempt_parameters: BTreeMap<String, String>,
+    /// `SchedulerTimeSlice`, seconds.
+    pub time_slice_s: u32,
     /// `topology/none`, `topology/tree` …
     pub topology_plugin: String,
     pub gres_types: Vec<String>,

@@ -170,7 +170,9 @@ fn note_if_inert(key: &Key, value: &Value, at: Place, findings: &mut Findings) {
 /// One note for all words of a list that have no effect.
 fn note_inert_words(key: &Key, acted: &[&str], value: &Value, at: Place, findings: &mut Findings) {
     let Value::List(words) = value else { return };
-    let inert: Vec<&str> = words.iter().map(String::as_str).filter(|word| !acted.contains(word)).collect();
+    let is_acted =
+        |word: &str| acted.iter().any(|name| word.split('=').next().is_some_and(|it| it.eq_ignore_ascii_case(name)));
+    let inert: Vec<&str> = words.iter().map(String::as_str).filter(|word| !is_acted(word)).collect();
     if !inert.is_empty() {
         let words = inert.join(",");
         findings.note(at, format!("{}={words} is accepted, but this version does not act on it", key.name));

@@ -35,6 +35,34 @@ pub enum OverSubscribe {
     Force(u16),
 }
 
+impl OverSubscribe {
+    /// From slurm.conf or scontrol, in any case. `None`: not valid.
+    pub fn parse(text: &str) -> Option<Self> {
+        let (word, count) = match text.split_once(':') {
+            Some((word, count)) => (word, Some(count.parse::<u16>().ok().filter(|count| *count > 0)?)),
+            None => (text, None),
+        };
+        match (word.to_ascii_uppercase().as_str(), count) {
+            ("NO", None) => Some(Self::No),
+            ("EXCLUSIVE", None) => Some(Self::Exclusive),
+            ("YES", _) => Some(Self::Yes(count.unwrap_or(SHARED_BY_DEFAULT))),
+            ("FORCE", _) => Some(Self::Force(count.unwrap_or(SHARED_BY_DEFAULT))),
+            _ => None,
+        }
+    }
+}
+
+impl std::fmt::Display for OverSubscribe {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Self::No => f.write_str("NO"),
+            Self::Exclusive => f.write_str("EXCLUSIVE"),
+            Self::Yes(jobs) => write!(f, "YES:{jobs}"),
+            Self::Force(jobs) => write!(f, "FORCE:{jobs}"),
+        }
+    }
+}
+
 /// How many jobs share a resource when YES or FORCE gives no number, as Slurm 22.05 shows it.
 const SHARED_BY_DEFAULT: u16 = 4;
 
@@ -233,26 +261,11 @@ fn state(text: Option<&str>) -> PartitionState {
 }
 
 fn over_subscribe(text: &str, at: Place, findings: &mut Findings) -> OverSubscribe {
-    let (word, count) = match text.split_once(':') {
-        Some((word, count)) => (word, count.parse::<u16>().ok().filter(|count| *count > 0)),
-        None => (text, Some(SHARED_BY_DEFAULT)),
-    };
-    let plain = !text.contains(':');
-    let said = match (word.to_ascii_uppercase().as_str(), count) {
-        ("NO", _) if plain => OverSubscribe::No,
-        ("EXCLUSIVE", _) if plain => OverSubscribe::Exclusive,
-        ("YES", Some(count)) => OverSubscribe::Yes(count),
-        ("FORCE", Some(count)) => OverSubscribe::Force(count),
-        _ => {
-            let expected = "expected NO, EXCLUSIVE, YES, YES:n, FORCE or FORCE:n";
-            findings.error(at, format!("OverSubscribe cannot be \"{text}\" ({expected})"));
-            OverSubscribe::No
-        }
-    };
-    if matches!(said, OverSubscribe::Yes(_) | OverSubscribe::Force(_)) {
-        findings.warn(at, format!("OverSubscribe={text} is not supported by this version: jobs share no cores"));
-    }
-    said
+    OverSubscribe::parse(text).unwrap_or_else(|| {
+        let expected = "expected NO, EXCLUSIVE, YES, YES:n, FORCE or FORCE:n";
+        findings.error(at, format!("OverSubscribe cannot be \"{text}\" ({expected})"));
+        OverSubscribe::No
+    })
 }
 
 /// If both forms are given, memory per node has priority, as in Slurm.

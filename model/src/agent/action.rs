@@ -40,6 +40,13 @@ pub enum Action {
         /// Only to the batch script's own process.
         batch_only: bool,
     },
+    /// Stop all processes of a step, or let them continue. Repeating it changes nothing.
+    Suspend {
+        /// Which step.
+        step: StepKey,
+        /// Whether they are stopped.
+        suspended: bool,
+    },
     /// The supervisor prints Slurm's notice, sends SIGCONT and SIGTERM, and SIGKILL after `kill_wait_s`.
     EndStep {
         /// Which step.

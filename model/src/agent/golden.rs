@@ -47,6 +47,7 @@ fn attempt() -> AttemptRow {
         done: vec![0, 1],
         unproven: true,
         grace_s: 5,
+        suspended_since_ms: None,
     }
 }
 
@@ -74,7 +75,7 @@ fn rows() -> Vec<Sample> {
     vec![
         Sample::of(&RegistrationRow { node: 4, epoch: 5, lease_ms: 1_000 }),
         Sample::of(&ForgottenRow { sluid: 7, attempt: 2 }),
-        Sample::of(&attempt()),
+        Sample::of(&AttemptRow { suspended_since_ms: Some(9), ..attempt() }),
         Sample::of(&StepRow { leased: true, ..step() }),
         Sample::of(&exit()),
         Sample::of(&EndingRow { cause: 1, kill_wait_s: 30, at_once: true }),

@@ -61,7 +61,7 @@ impl Agent {
     }
 
     fn expire_steps(&mut self, key: AttemptKey, now: u64, out: &mut Vec<Action>) {
-        let Some(row) = self.attempts.get(&key) else { return };
+        let Some(row) = self.attempts.get(&key).filter(|row| !row.is_suspended()) else { return };
         let passed = |step: &&super::StepRow| step_limit_at(step).is_some_and(|at| now >= at);
         let due: Vec<u32> = row.steps.iter().filter(passed).map(|step| step.step).collect();
         for step in due {
@@ -85,7 +85,7 @@ impl Agent {
 
 fn next_of(row: &AttemptRow) -> Option<u64> {
     let kills = row.steps.iter().filter(|s| s.exit.is_none() && s.kill_at_ms != 0).map(|step| step.kill_at_ms);
-    let limits = row.steps.iter().filter_map(step_limit_at);
+    let limits = row.steps.iter().filter_map(step_limit_at).filter(|_| !row.is_suspended());
     let warn = warning(row).map(|(_, at)| at);
     kills.chain(limits).chain(warn).chain(ends_at(row)).min()
 }
@@ -98,7 +98,7 @@ fn ends_at(row: &AttemptRow) -> Option<u64> {
 
 /// When the attempt reaches its time limit; `None`: never, or it has already ended.
 fn limit_at(row: &AttemptRow) -> Option<u64> {
-    let counts = row.phase() == Phase::Prepared && row.running_since_ms != 0 && !row.timed_out;
+    let counts = row.phase() == Phase::Prepared && row.running_since_ms != 0 && !row.timed_out && !row.is_suspended();
     (counts && row.time_limit_s != UNLIMITED && row.time_limit_s != 0)
         .then(|| row.running_since_ms + u64::from(row.time_limit_s) * 1_000)
 }

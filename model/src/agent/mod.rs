@@ -35,6 +35,7 @@ mod properties;
 mod report;
 mod restore;
 mod row;
+mod suspension;
 #[cfg(test)]
 mod tests;
 

@@ -52,7 +52,7 @@ impl Agent {
                 let ending = EndingRow { cause: end.cause, kill_wait_s: end.kill_wait_s, at_once: false };
                 self.on_end_attempt(key, ending, now, out)
             }
-            order::Body::SetTimeLimit(limit) => self.on_set_limit(key, &limit, out),
+            order::Body::UpdateAttempt(limit) => self.on_update(key, &limit, now, out),
             order::Body::Forget(_) => self.on_forget(key, out),
         }
     }
@@ -133,8 +133,10 @@ impl Agent {
         if row.running_since_ms == 0 {
             row.running_since_ms = now.max(1);
         }
+        let suspend = row.is_suspended().then(|| Action::Suspend { step: step_key(key, step), suspended: true });
         out.push(self.journal_attempt(key));
         out.push(Action::StartStep { step: step_key(key, step), launch: Box::new(launch) });
+        out.extend(suspend);
         Ok(())
     }
 
@@ -207,10 +209,11 @@ impl Agent {
         out.push(report);
     }
 
-    fn on_set_limit(
+    fn on_update(
         &mut self,
         key: AttemptKey,
-        limit: &wire::SetTimeLimit,
+        limit: &wire::UpdateAttempt,
+        now: u64,
         out: &mut Vec<Action>,
     ) -> Result<(), &'static str> {
         let row = self.attempts.get_mut(&key).ok_or("a time limit for an attempt that is not here")?;
@@ -218,6 +221,7 @@ impl Agent {
             (row.time_limit_s, row.grace_s) = (limit.time_limit_s, limit.grace_s);
             out.push(self.journal_attempt(key));
         }
+        self.set_suspended(key, limit.suspended, now, out);
         Ok(())
     }
 

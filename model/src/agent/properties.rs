@@ -131,7 +131,7 @@ impl Host {
                         assert!(self.living.iter().all(|step| step.attempt != key), "released while it lives");
                     }
                 }
-                Action::Signal { .. } | Action::EndStep { .. } | Action::Kill { .. } => {}
+                Action::Signal { .. } | Action::Suspend { .. } | Action::EndStep { .. } | Action::Kill { .. } => {}
                 Action::Clean { .. } | Action::Refuse { .. } => {}
                 Action::KeepLease { .. } | Action::LeaseOver { .. } | Action::RegisterAgain => {}
             }

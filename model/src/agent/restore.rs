@@ -99,7 +99,8 @@ impl Agent {
                 }
             }
             Phase::Epilogue => out.push(Action::RunEpilog { attempt: key, prepare }),
-            Phase::Prepared | Phase::Released | Phase::Refused => {}
+            Phase::Prepared => self.tell_suspension(key, out),
+            Phase::Released | Phase::Refused => {}
         }
     }
 }

@@ -114,7 +114,7 @@ pub struct AttemptRow {
     /// The newest time limit, seconds; `u32::MAX`: none.
     #[prost(uint32, tag = "7")]
     pub time_limit_s: u32,
-    /// When its first step was launched, boot-time clock, ms; 0: not yet.
+    /// When its first step was launched, plus its suspensions, boot-time clock, ms; 0: not yet.
     #[prost(uint64, tag = "8")]
     pub running_since_ms: u64,
     /// Whether the warning signal before the limit was sent.
@@ -138,6 +138,9 @@ pub struct AttemptRow {
     /// How long it may run over its time limit, seconds; `u32::MAX`: as long as it likes.
     #[prost(uint32, tag = "15")]
     pub grace_s: u32,
+    /// Since when its steps are stopped, boot-time clock, ms; 0: they were resumed; `None`: they never were stopped.
+    #[prost(uint64, optional, tag = "16")]
+    pub suspended_since_ms: Option<u64>,
 }
 
 /// A step on this node.
@@ -152,7 +155,7 @@ pub struct StepRow {
     /// How it ended.
     #[prost(message, optional, tag = "3")]
     pub exit: Option<StepExit>,
-    /// When it was launched, boot-time clock, ms.
+    /// When it was launched, plus its suspensions, boot-time clock, ms.
     #[prost(uint64, tag = "4")]
     pub launched_ms: u64,
     /// Its own time limit, seconds; `u32::MAX`: none.
@@ -199,6 +202,10 @@ impl AttemptRow {
     #[must_use]
     pub fn key(&self) -> super::AttemptKey {
         super::AttemptKey { sluid: self.sluid, attempt: self.attempt }
+    }
+
+    pub(super) fn is_suspended(&self) -> bool {
+        self.suspended_since_ms.is_some_and(|since_ms| since_ms != 0)
     }
 
     /// Whether a step may still live.

@@ -248,9 +248,29 @@ fn without_kill_wait_a_step_is_killed_at_once() {
 #[test]
 fn a_longer_limit_told_later_holds() {
     let mut agent = running(60);
-    agent.on(order(order::Body::SetTimeLimit(wire::SetTimeLimit { time_limit_s: 120, grace_s: 0 })), 0);
+    agent.on(order(order::Body::UpdateAttempt(wire::UpdateAttempt { time_limit_s: 120, ..Default::default() })), 0);
     assert_eq!(agent.on(Input::Tick, 61_000), []);
     assert!(!agent.on(Input::Tick, 121_000).is_empty());
+}
+
+#[test]
+fn a_suspension_stops_the_time_limit_and_outlasts_a_restart() {
+    let set =
+        |suspended| order(order::Body::UpdateAttempt(wire::UpdateAttempt { time_limit_s: 60, grace_s: 0, suspended }));
+    let told = |suspended| [Action::Suspend { step: STEP, suspended }];
+    let restarted = |agent: &Agent, now_ms| {
+        let found = vec![FoundStep { step: STEP, found: SupervisorState::Lives }];
+        Agent::restore(OPTIONS, "boot", agent.snapshot(), found, now_ms)
+    };
+    let mut agent = running(60);
+    assert_eq!(without_journal(agent.on(set(true), 11_000)), told(true));
+    assert_eq!(agent.on(set(true), 12_000), []);
+    let (mut agent, actions) = restarted(&agent, 90_000);
+    assert_eq!(actions, told(true));
+    assert_eq!((agent.on(Input::Tick, 90_000), agent.next_deadline_ms()), (vec![], None));
+    assert_eq!(without_journal(agent.on(set(false), 100_000)), told(false));
+    assert_eq!(agent.next_deadline_ms(), Some(150_000));
+    assert_eq!(restarted(&agent, 101_000).1, told(false));
 }
 
 #[test]

@@ -6,7 +6,7 @@ use muster_dialect::state::Reason;
 use crate::accounting::{Loads, Owner, Usages};
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
-use crate::config::{Partition, PreemptMode, PreemptType, Preemption};
+use crate::config::{Partition, PreemptWords, Preemption};
 use crate::policy::Denial;
 use crate::policy::limit::{Demand, LimitCheck};
 use crate::policy::preemption::PreemptRules;
@@ -44,16 +44,15 @@ impl AccountState {
     }
 
     /// What happens to jobs of the partition when others preempt them.
-    pub fn preempt_mode(&self, partition: &Partition) -> PreemptMode {
-        partition.preempt_mode.unwrap_or(self.preemption.mode)
+    pub fn preempt_mode(&self, partition: &Partition) -> PreemptWords {
+        if partition.preempt_mode.mode.is_some() { partition.preempt_mode } else { self.preemption.words }
     }
 
     /// The time from which other jobs may preempt the job, ms. `None`: preemption is off, or the job does not run.
     pub fn preempt_eligible_ms(&self, job: &Job) -> Option<u64> {
         let attempt = job.live_attempt().filter(|attempt| attempt.start_ms != 0 && attempt.end_ms == 0)?;
         let rules = PreemptRules { settings: self.preemption, accounting: &self.priorities.accounts.accounting };
-        let exempt_ms = u64::from(rules.exempt_s(&job.spec().policy.qos)) * 1_000;
-        (self.preemption.kind != PreemptType::None).then_some(attempt.start_ms + exempt_ms)
+        self.preemption.is_on().then(|| rules.eligible_ms(&job.spec().policy.qos, attempt.start_ms))
     }
 
     /// The limit of its association or QOS because of which a job waits. `None`: no limit keeps it.

@@ -128,6 +128,7 @@ impl Cluster {
                 Outcome::Done(muster_proto::durable::Answer { count, ..done() })
             }
             Body::SuspendJob(command) => outcome_of(self.suspend_job(origin, command)),
+            Body::GiveTurns(command) => self.give_turns(command),
             Body::ContinueWork(command) => outcome_of(self.continue_work(command.work)),
             Body::NotifyJob(command) => outcome_of(self.notify_job(origin, command)),
             Body::CreateStep(command) => outcome_of(self.create_step(origin, command)),
@@ -208,6 +209,7 @@ fn door(body: &Body) -> Door {
     match body {
         Body::CommitPlan(_)
         | Body::ExpireJobs(_)
+        | Body::GiveTurns(_)
         | Body::PurgeJobs(_)
         | Body::PurgeRequests(_)
         | Body::ContinueWork(_)

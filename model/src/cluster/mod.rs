@@ -46,6 +46,7 @@ pub use commands::node::health::HEALTH_CHECK;
 pub use commands::node::proof::{Leases, Provable};
 pub use commands::plan::commit::{PLACEMENTS_MAX, PREEMPTS_MAX, WAITING_JOBS_MAX};
 pub use commands::plan::preempt::VICTIMS_MAX;
+pub use commands::plan::turns::TURNS_MAX;
 pub use commands::step::layout::TASKS_ON_NODE_MAX;
 pub use duties::dispatch;
 pub use duties::due::DUE_MAX;
@@ -60,7 +61,9 @@ pub use tables::blobs::BlobKey;
 pub use tables::changes::{Changes, Event, Row, RowError, Table};
 pub use tables::cluster::Cluster;
 pub use tables::history::{HistoryFilter, KeyRange, history_key, history_rows};
-pub use tables::job::{Job, STEPLESS_RUN_MS, allocations, began_ms, is_ending, is_over, node_is_over, step_id_of};
+pub use tables::job::{
+    Job, STEPLESS_RUN_MS, allocations, began_ms, can_wait, is_ending, is_over, node_is_over, step_id_of,
+};
 pub use tables::node::{NOT_RESPONDING, Node};
 pub use tables::recent::{Changed, Recent};
 pub use tables::requests::{REMEMBERED_REQUESTS_MAX, RETENTION_MS, RequestId, VALIDITY_MS_MAX};

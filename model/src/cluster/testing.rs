@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 
 use muster_proto::durable::{
     Allocation, ApplyConfig, ArraySpec, Batch, BeginFenceCall, BlobRef, CancelJobs, Channel, CloseFence, Command,
-    CommitPlan, ConfigFile, ConfigFiles, EndFenceCall, FoundCluster, Hardware, Identity, JobKind, JobSpec, JobTarget,
-    KnownAttempt, LoseNode, NodeAllocation, Origin, Placement, ProveNodeDead, RaiseFeatureLevel, RecordPrepared,
-    RecordRefused, RecordReleased, RecordStepExit, RecordStepStarted, RegisterNode, Request, RequestFence, RequestKey,
-    StepExit, SubmitJob, TaskRange, command::Body,
+    CommitPlan, ConfigFile, ConfigFiles, EndFenceCall, FoundCluster, GiveTurns, Hardware, Identity, JobKind, JobSpec,
+    JobTarget, KnownAttempt, LoseNode, NodeAllocation, Origin, Placement, ProveNodeDead, RaiseFeatureLevel,
+    RecordPrepared, RecordRefused, RecordReleased, RecordStepExit, RecordStepStarted, RegisterNode, Request,
+    RequestFence, RequestKey, StepExit, SubmitJob, SuspendJob, TaskRange, command::Body,
 };
 use sha2::{Digest as _, Sha256};
 
@@ -307,6 +307,29 @@ impl Scene {
     pub(crate) fn cancel(&mut self, user: u32, job_id: u32) -> Outcome {
         let targets = vec![JobTarget { job_id, ..JobTarget::default() }];
         self.client(user, Body::CancelJobs(CancelJobs { targets, ..CancelJobs::default() }))
+    }
+
+    /// `scontrol suspend` or `resume`, by root.
+    pub(crate) fn suspend(&mut self, sluid: u64, resume: bool) -> Outcome {
+        let target = Some(JobTarget { sluid, ..JobTarget::default() });
+        self.client(0, Body::SuspendJob(SuspendJob { target, resume }))
+    }
+
+    /// The next time slice of 30 s begins, as the leader does it.
+    pub(crate) fn next_slice(&mut self) {
+        self.later(30_000);
+        self.lead(Body::GiveTurns(GiveTurns { sluids: self.cluster.turns_due(self.now_ms) }));
+    }
+
+    /// The nodes prepare all attempts that they are ordered to.
+    pub(crate) fn prepare_all(&mut self) {
+        for node in 0..4 {
+            for order in dispatch::wanted(&self.cluster, node) {
+                if let dispatch::NodeOrder::PrepareAttempt { sluid, .. } = order {
+                    self.held(sluid, node);
+                }
+            }
+        }
     }
 
     /// Starts a job: placed, all nodes prepared, and its batch step started.

@@ -16,7 +16,7 @@ use muster_proto::durable::{ConfigFiles, PartitionRow};
 
 pub use node_line::NodeLine;
 pub use partition::Partition;
-pub use preempt::{PreemptMode, PreemptType, Preemption};
+pub use preempt::{PreemptMode, PreemptType, PreemptWords, Preemption};
 pub use settings::{EnforceLimits, Settings};
 
 /// The largest `max_script_size`, bytes. Scripts and environments are stored in parts, up to this size.

@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use muster_dialect::conf::OverSubscribe;
 use muster_dialect::errno::{self, SlurmError};
 use muster_dialect::hostlist;
 use muster_dialect::state::PartitionState;
 use muster_dialect::time::parse_seconds;
 
-use crate::config::{Partition, PreemptMode};
+use crate::config::{Partition, PreemptWords};
 
 impl Partition {
     /// Applies `keys` (in any case) to the partition. `Err`: Slurm's error for the first one that is not valid.
@@ -44,15 +45,14 @@ impl Partition {
             "allowaccounts" => self.allow_accounts = names(text),
             "denyaccounts" => self.deny_accounts = names(text).unwrap_or_default(),
             "allowqos" => self.allow_qos = names(text),
-            "preemptmode" => self.preempt_mode = names(text).and_then(|words| PreemptMode::of(&words)),
+            "preemptmode" => self.preempt_mode = PreemptWords::parse(text).ok_or(errno::ESLURM_NOT_SUPPORTED)?,
             "gracetime" => self.grace_s = number(text)?.unwrap_or(0),
             "qos" => self.qos = text.to_lowercase(),
             "denyqos" => self.deny_qos = names(text).unwrap_or_default(),
             "prioritytier" => self.priority_tier = number(text)?.unwrap_or(1),
             "priorityjobfactor" => self.priority_job_factor = number(text)?.unwrap_or(1),
             "oversubscribe" | "shared" => {
-                self.oversubscribe = text.to_ascii_uppercase();
-                self.whole_nodes = self.oversubscribe == "EXCLUSIVE";
+                self.oversubscribe = OverSubscribe::parse(text).ok_or(errno::ESLURM_NOT_SUPPORTED)?;
             }
             "overtimelimit" => {
                 self.over_time_limit_ms = Some(number(text)?.map(|minutes| u64::from(minutes) * 60_000));

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::config::preempt::PreemptMode;
+use crate::config::preempt::PreemptWords;
 use muster_dialect::conf::{Allow, OverSubscribe, PartitionConf, PartitionState as ConfState};
 use muster_dialect::state::PartitionState;
 use muster_dialect::time::TimeLimit;
@@ -51,14 +51,12 @@ pub struct Partition {
     pub priority_tier: u32,
     /// `PriorityJobFactor`
     pub priority_job_factor: u32,
-    /// `OverSubscribe=EXCLUSIVE`: whole nodes.
-    pub whole_nodes: bool,
     /// `ExclusiveUser`: a node has jobs of one user at a time.
     pub exclusive_user: bool,
-    /// `OverSubscribe`, as scontrol shows it.
-    pub oversubscribe: String,
-    /// `PreemptMode`; `None`: that of the cluster.
-    pub preempt_mode: Option<PreemptMode>,
+    /// `OverSubscribe`
+    pub oversubscribe: OverSubscribe,
+    /// `PreemptMode`. If it names no mode, that of the cluster holds.
+    pub preempt_mode: PreemptWords,
     /// `GraceTime` of preempted jobs, seconds.
     pub grace_s: u32,
     /// `LLN`
@@ -116,15 +114,9 @@ impl Partition {
             qos: conf.qos.clone().unwrap_or_default().to_lowercase(),
             priority_tier: conf.priority_tier,
             priority_job_factor: conf.priority_job_factor,
-            whole_nodes: conf.over_subscribe == OverSubscribe::Exclusive,
             exclusive_user: conf.exclusive_user,
-            oversubscribe: match conf.over_subscribe {
-                OverSubscribe::No => "NO".to_owned(),
-                OverSubscribe::Exclusive => "EXCLUSIVE".to_owned(),
-                OverSubscribe::Yes(jobs) => format!("YES:{jobs}"),
-                OverSubscribe::Force(jobs) => format!("FORCE:{jobs}"),
-            },
-            preempt_mode: conf.preempt_mode.as_ref().and_then(PreemptMode::of),
+            oversubscribe: conf.over_subscribe,
+            preempt_mode: conf.preempt_mode.as_deref().map(PreemptWords::of).unwrap_or_default(),
             grace_s: conf.grace_time_s,
             least_loaded: conf.lln,
             hidden: conf.hidden,
@@ -138,6 +130,11 @@ impl Partition {
             conf: Some(conf.clone()),
             overrides: BTreeMap::new(),
         }
+    }
+
+    /// `OverSubscribe=EXCLUSIVE`
+    pub fn gives_whole_nodes(&self) -> bool {
+        self.oversubscribe == OverSubscribe::Exclusive
     }
 
     /// A partition that scontrol creates, with Slurm's defaults.
@@ -163,10 +160,9 @@ impl Partition {
             qos: String::new(),
             priority_tier: 1,
             priority_job_factor: 1,
-            whole_nodes: false,
             exclusive_user: false,
-            oversubscribe: "NO".to_owned(),
-            preempt_mode: None,
+            oversubscribe: OverSubscribe::No,
+            preempt_mode: PreemptWords::default(),
             grace_s: 0,
             least_loaded: false,
             hidden: false,

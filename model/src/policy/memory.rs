@@ -73,7 +73,7 @@ pub(crate) fn exceeds_node_limit(request: &Request, partition: &InventoryPartiti
         return false;
     }
     let (node_cpus, node_mib) = partition.least_node;
-    let whole = request.sharing() == Sharing::Exclusive || partition.rules.whole_nodes;
+    let whole = request.sharing() == Sharing::Exclusive || partition.rules.gives_whole_nodes();
     let asked = request.min_cpus_per_node.max(request.cpus_per_task).max(1);
     let least = match memory(request, partition.default_memory, inventory) {
         Memory::PerNode(mib) => mib,

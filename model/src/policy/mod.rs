@@ -9,6 +9,7 @@
 //! Callers translate a denial: to an error number for `sbatch`, a reason for `squeue`, a sentence for people.
 
 pub mod allocation;
+pub mod cores;
 pub mod limit;
 pub mod memory;
 pub mod partition;
@@ -25,4 +26,4 @@ mod sharing;
 
 pub use denial::{Conflict, Denial};
 pub use readiness::{DependencyState, Readiness};
-pub use sharing::{Occupants, has_user_nodes, takes_user_nodes, takes_whole_nodes};
+pub use sharing::{Extent, Occupants, has_user_nodes, takes_user_nodes, takes_whole_nodes};

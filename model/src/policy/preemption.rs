@@ -1,7 +1,7 @@
 //! Which running jobs a waiting one may take resources from.
 
 use crate::accounting::Accounting;
-use crate::config::{Partition, PreemptMode, PreemptType, Preemption};
+use crate::config::{Partition, PreemptMode, PreemptType, PreemptWords, Preemption};
 
 /// A job as the rules see it.
 #[derive(Clone, Copy, Debug)]
@@ -10,6 +10,8 @@ pub struct Party<'a> {
     pub qos: &'a str,
     /// The partition in which it runs, or would run.
     pub partition: &'a Partition,
+    /// Its priority; for a job that runs, that at its start. `u32::MAX`: not known.
+    pub priority: u32,
 }
 
 /// The rules of the site.
@@ -24,24 +26,63 @@ pub struct PreemptRules<'a> {
 impl PreemptRules<'_> {
     /// What happens to the running job if the other one preempts it; `Off`: it may not.
     pub fn mode(&self, waiting: Party<'_>, running: Party<'_>) -> PreemptMode {
-        let own = self.accounting.qos.get(running.qos);
+        let (site, own) = (self.settings.words, self.words(running));
+        let is_higher = waiting.priority > running.priority;
+        let may = match self.settings.kind {
+            PreemptType::None => false,
+            PreemptType::Qos if waiting.qos == running.qos => (site.within || own.within) && is_higher,
+            PreemptType::Qos => self.named_by(waiting.qos).iter().any(|name| name == running.qos),
+            PreemptType::PartitionPriority => waiting.partition.priority_tier > running.partition.priority_tier,
+        };
+        let is_exempt = || self.settings.exempt_priority.is_some_and(|least| running.priority >= least);
+        let is_too_low = || !is_higher && (site.priority || self.words(waiting).priority);
+        if may && !is_exempt() && !is_too_low() { own.mode.or(site.mode).unwrap_or_default() } else { PreemptMode::Off }
+    }
+
+    /// Whether the priority of the waiting job decides which jobs it may preempt.
+    pub fn compares_priorities(&self, waiting: Party<'_>) -> bool {
+        [self.settings.words, self.words(waiting)].iter().any(|words| words.priority || words.within)
+    }
+
+    /// Whether the job could preempt any job at all. `lowest_tier`: that of all partitions.
+    pub fn may_preempt(&self, waiting: Party<'_>, lowest_tier: u32) -> bool {
         match self.settings.kind {
-            PreemptType::None => PreemptMode::Off,
-            PreemptType::Qos => {
-                let names = self.accounting.qos.get(waiting.qos).map(|qos| &qos.row.preempt);
-                let is_named = names.is_some_and(|names| names.iter().any(|name| name == running.qos));
-                let mode = own.and_then(|qos| PreemptMode::of([&qos.row.preempt_mode]));
-                if is_named { mode.unwrap_or(self.settings.mode) } else { PreemptMode::Off }
-            }
-            PreemptType::PartitionPriority if waiting.partition.priority_tier > running.partition.priority_tier => {
-                running.partition.preempt_mode.unwrap_or(self.settings.mode)
-            }
-            PreemptType::PartitionPriority => PreemptMode::Off,
+            PreemptType::None => false,
+            PreemptType::Qos => self.is_preempting(waiting.qos),
+            PreemptType::PartitionPriority => waiting.partition.priority_tier > lowest_tier,
         }
     }
 
+    /// Names of the QOS whose jobs could preempt others.
+    pub fn preempting_qos(&self) -> impl Iterator<Item = &String> {
+        self.accounting.qos.keys().filter(|qos| self.settings.kind == PreemptType::Qos && self.is_preempting(qos))
+    }
+
+    fn is_preempting(&self, qos: &str) -> bool {
+        !self.named_by(qos).is_empty() || self.settings.words.within || self.words_of_qos(qos).within
+    }
+
+    /// The `Preempt` list of a QOS.
+    fn named_by(&self, qos: &str) -> &[String] {
+        self.accounting.qos.get(qos).map_or(&[], |qos| &qos.row.preempt)
+    }
+
+    /// The `PreemptMode` of the job's QOS or partition.
+    fn words(&self, job: Party<'_>) -> PreemptWords {
+        if self.settings.kind == PreemptType::Qos { self.words_of_qos(job.qos) } else { job.partition.preempt_mode }
+    }
+
+    fn words_of_qos(&self, qos: &str) -> PreemptWords {
+        self.accounting.qos.get(qos).and_then(|qos| PreemptWords::parse(&qos.row.preempt_mode)).unwrap_or_default()
+    }
+
+    /// From when on a job that started at `start_ms` may be ended for another one, ms. It may be suspended at any time.
+    pub fn eligible_ms(&self, qos: &str, start_ms: u64) -> u64 {
+        start_ms + u64::from(self.exempt_s(qos)) * 1_000
+    }
+
     /// How long a job runs at least, seconds.
-    pub fn exempt_s(&self, qos: &str) -> u32 {
+    fn exempt_s(&self, qos: &str) -> u32 {
         let own = self.accounting.qos.get(qos).and_then(|qos| qos.row.preempt_exempt_s);
         own.unwrap_or(self.settings.exempt_s)
     }

@@ -4,11 +4,15 @@ use muster_proto::durable::{Allocation, Request, Sharing};
 
 use crate::config::Partition;
 use crate::inventory::{Select, Unit};
+use crate::resources::BitSet;
 
 /// Whether a job gets whole nodes: `--exclusive`, `OverSubscribe=EXCLUSIVE`, `select/linear`. Also with
 /// specialised cores, as in Slurm.
 pub fn takes_whole_nodes(request: &Request, rules: &Partition, select: Select) -> bool {
-    request.sharing() == Sharing::Exclusive || rules.whole_nodes || select.unit == Unit::Node || request.core_spec != 0
+    request.sharing() == Sharing::Exclusive
+        || rules.gives_whole_nodes()
+        || select.unit == Unit::Node
+        || request.core_spec != 0
 }
 
 /// Whether only jobs of the same user may be on its nodes: `--exclusive=user`, `ExclusiveUser`.
@@ -27,8 +31,37 @@ pub struct Occupants {
     users: Users,
     /// The only user who may use the node (`--exclusive=user`).
     owner: Option<u32>,
-    /// A job has the whole node.
-    closed: bool,
+    /// The most that one job has.
+    extent: Extent,
+}
+
+/// How much of a node a job keeps from another one.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Extent {
+    /// No core: it is suspended, or the other job may have its cores too.
+    #[default]
+    Nothing,
+    /// Its cores.
+    Cores,
+    /// The whole node, including resources that were added to it since.
+    Node,
+}
+
+impl Extent {
+    /// Of a job with `cores`, if the other job may take the cores `open`.
+    pub fn of(cores: &[u8], whole_node: bool, open: &BitSet) -> Self {
+        let (keeps_none, keeps_all) = if open.is_empty() {
+            (cores.is_empty(), true)
+        } else {
+            let cores = BitSet::from_bytes(cores);
+            (cores.is_subset(open), !cores.intersects(open))
+        };
+        match () {
+            () if keeps_none => Self::Nothing,
+            () if whole_node && keeps_all => Self::Node,
+            () => Self::Cores,
+        }
+    }
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -41,7 +74,7 @@ enum Users {
 
 impl Occupants {
     /// Adds a job of `user`. Takes the values from its start, because its partition may have changed since.
-    pub fn add(&mut self, user: u32, user_exclusive: bool, whole_node: bool) {
+    pub fn add(&mut self, user: u32, user_exclusive: bool, extent: Extent) {
         self.users = match self.users {
             Users::Nobody => Users::One(user),
             Users::One(other) if other == user => Users::One(user),
@@ -50,7 +83,7 @@ impl Occupants {
         if user_exclusive {
             self.owner = Some(user);
         }
-        self.closed |= whole_node;
+        self.extent = self.extent.max(extent);
     }
 
     /// Whether the other users on the node allow a job of `user`.
@@ -61,6 +94,6 @@ impl Occupants {
 
     /// Whether exclusive jobs on the node allow another job.
     pub fn admit_beside(&self, whole_node: bool) -> bool {
-        !self.closed && (!whole_node || self.users == Users::Nobody)
+        self.extent <= if whole_node { Extent::Nothing } else { Extent::Cores }
     }
 }

@@ -122,6 +122,14 @@ impl BitSet {
     }
 }
 
+impl FromIterator<u32> for BitSet {
+    fn from_iter<I: IntoIterator<Item = u32>>(bits: I) -> Self {
+        let mut set = Self::default();
+        bits.into_iter().for_each(|bit| set.insert(bit));
+        set
+    }
+}
+
 /// A kind of device: a name such as "gpu" and an optional type such as "a100".
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct GresKind {
@@ -237,6 +245,11 @@ impl NodeFree {
                 free.count = free.count.saturating_sub(gres.count);
             }
         }
+    }
+
+    /// Counts these cores as free, if the node has them: it may have been reconfigured with fewer.
+    pub fn open(&mut self, cores: &BitSet, total: &NodeTotal) {
+        cores.iter().filter(|core| *core < total.cores).for_each(|core| self.cores.insert(core));
     }
 
     /// The part of `total` that is free beside `allocations`.

@@ -9,7 +9,7 @@ use muster_proto::durable::Allocation;
 
 use crate::accounting::{Accounting, JobLoad, Loads, Owner, Usages};
 use crate::cluster::{Cluster, Job as Record};
-use crate::config::{PreemptType, Preemption};
+use crate::config::Preemption;
 use crate::inventory::{Inventory, InventoryPartition};
 use crate::policy::Denial;
 use crate::policy::limit::{Demand, Exceeded, LimitCheck};
@@ -92,9 +92,11 @@ impl AccountLimits {
         before.is_some()
     }
 
-    /// Whether jobs may be preempted at all.
-    pub(super) fn preempt(&self) -> bool {
-        self.rules.preemption.kind != PreemptType::None
+    /// Whether the same jobs may preempt under the new rules. The queue keeps these apart from the others.
+    pub(super) fn has_same_preemptors(&self, new: &AccountRules) -> bool {
+        let (old, new) = (self.preempt_rules(), PreemptRules { settings: new.preemption, accounting: &new.accounting });
+        old.settings == new.settings
+            && (std::ptr::eq(old.accounting, new.accounting) || old.preempting_qos().eq(new.preempting_qos()))
     }
 
     pub(super) fn preempt_rules(&self) -> PreemptRules<'_> {

@@ -9,8 +9,18 @@ pub(super) struct Planned {
     /// From, until.
     pub(super) span: (Time, Time),
     pub(super) amounts: Amounts,
-    /// Running jobs are preempted for this job, so it comes before those that could preempt, too.
-    pub(super) is_claim: bool,
+    pub(super) precedence: Precedence,
+}
+
+/// A job that preempts others may delay planned starts with a lower precedence than its own.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Precedence {
+    /// The job preempts nobody.
+    Plain,
+    /// It may preempt. The number is the priority of its QOS, or the tier of its partition.
+    Rank(u32),
+    /// Running jobs were preempted for it.
+    Claim,
 }
 
 /// See the module.
@@ -82,9 +92,9 @@ impl Availability {
         self.plans.push(plan);
     }
 
-    /// Forgets planned starts. `all`: also those for which running jobs end.
-    pub(super) fn forget_plans(&mut self, all: bool) {
-        self.plans.retain(|plan| plan.is_claim && !all);
+    /// Forgets planned starts. Those with at least the precedence `keep` stay.
+    pub(super) fn forget_plans(&mut self, keep: Option<Precedence>) {
+        self.plans.retain(|plan| keep.is_some_and(|least| plan.precedence >= least));
         self.planned = Timeline::default();
         if !self.plans.is_empty() {
             self.set(self.line.clone(), self.falls);

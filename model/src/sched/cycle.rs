@@ -11,26 +11,31 @@
 //! As in Slurm, a start beyond `bf_window` is only an estimate, and keeps no nodes free. The first job of each partition
 //! is an exception, so that it starts some day.
 
+mod claims;
+mod contend;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use muster_dialect::state::Reason;
 use muster_proto::durable::{Allocation, CommitPlan, Placement, Preempt, TaskRange};
 
+use self::contend::Contention;
 use crate::inventory::{Inventory, InventoryPartition};
+use crate::policy::cores::core_mates;
 use crate::policy::partition::UNLIMITED_S;
 use crate::policy::reserved::Stay;
 use crate::policy::{Denial, allocation};
 use crate::sched::account_limits::AccountLimits;
 use crate::sched::availability::Planned;
 use crate::sched::class_plan::{ClassPlan, Opening};
+use crate::sched::contender::precedence;
 use crate::sched::demand::Demand;
 use crate::sched::known::Known;
 use crate::sched::limits::Limits;
 use crate::sched::never::Never;
 use crate::sched::pending_reason::{PendingReason, Reasons};
 use crate::sched::pool::{Pool, Running, ends_within, seconds};
-use crate::sched::preempt::{JOBS_AT_ONCE, Search, Victims};
 use crate::sched::prepared::Prepared;
 use crate::sched::queue::{ClassQueue, Order, Place, Queue, Scope, Skip, Turn, Walk};
 use crate::sched::reserved_reason::reserved_reason;
@@ -47,7 +52,7 @@ impl Standing {
     /// Until [`Standing::follow`] brings the result, the plan counts as carried out.
     pub fn plan(&mut self, limits: &Limits) -> CommitPlan {
         self.pool.pass_until(seconds(self.now_ms));
-        let opened = std::mem::take(&mut self.opened) | self.pass_reservations();
+        let opened = std::mem::take(&mut self.opened) | self.pass_reservations() | self.has_claims();
         if opened {
             self.queue.rise_to(self.priorities.risen(self.now_ms));
         }
@@ -77,25 +82,29 @@ impl Standing {
             started: BTreeMap::new(),
             placements: Vec::new(),
             preempts: Vec::new(),
-            preempt_again_ms: None,
+            contention: Contention::new(&self.running, &self.claims, self.priorities.scale()),
             reasons: Reasons::default(),
             considered: BTreeSet::new(),
         };
+        cycle.serve_claims(&self.queue);
+        let is_unfinished = stands && cycle.known.contest.is_unfinished;
         match stands {
             true => new.into_iter().for_each(|turn| drop(cycle.look_at(turn))),
             false
                 if limits.estimates
-                    || cycle.accounts.preempt()
+                    || cycle.has_contenders()
                     || cycle.somebody_fits(&self.queue, (!opened).then_some(new)) =>
             {
                 cycle.look_at_all(&self.queue);
             }
             false => {}
         }
+        if is_unfinished {
+            cycle.look_at_contenders(&self.queue);
+        }
         immediate.into_iter().for_each(|sluid| cycle.reasons.note(sluid, PendingReason::of(Reason::Priority)));
         let reasons = cycle.reasons_of_waiting();
-        let Cycle { placements, preempts, preempt_again_ms, considered, .. } = cycle;
-        self.preempt_again_ms = preempt_again_ms;
+        let Cycle { placements, preempts, considered, .. } = cycle;
         self.opened = placements.len() >= limits.max_placements;
         let waiting_jobs = self.news(&reasons, limits);
         self.expect(&placements);
@@ -122,8 +131,7 @@ struct Cycle<'s> {
     started: BTreeMap<u64, u32>,
     placements: Vec<Placement>,
     preempts: Vec<Preempt>,
-    /// When a running job may be preempted for one that waits, ms.
-    preempt_again_ms: Option<u64>,
+    contention: Contention<'s>,
     reasons: Reasons,
     /// Jobs that were considered.
     considered: BTreeSet<u64>,
@@ -171,6 +179,7 @@ impl Cycle<'_> {
 
     fn look_at_all(&mut self, queue: &Queue) {
         self.plan_first(queue, true);
+        self.look_at_contenders(queue);
         if self.limits.max_jobs_backfill > 0 {
             self.fill_gaps(queue);
             if self.limits.estimates {
@@ -258,7 +267,10 @@ impl Cycle<'_> {
         while self.has_room() && self.may_start(turn.sluid, job) {
             let Err(reason) = self.start(turn, job, &prepared, partition) else { continue };
             let is_at_limit = self.known.at_limit.contains(&(turn.class, turn.place.number));
-            if is_at_limit || self.accounts.keep_nothing(&turn.queue.class) {
+            if is_at_limit
+                || self.known.contest.claimants.contains(&turn.sluid)
+                || self.accounts.keep_nothing(&turn.queue.class)
+            {
                 self.reasons.note(turn.sluid, reason);
                 return None;
             }
@@ -314,11 +326,11 @@ impl Cycle<'_> {
         partition: &InventoryPartition,
     ) -> Result<(), PendingReason> {
         if !self.has_licenses(turn, prepared) {
-            return Err(Denial::LicensesTaken.into());
+            return self.contend(turn, job, prepared, partition, Denial::LicensesTaken.into());
         }
         match self.find(turn, prepared, partition) {
             Some(allocation) => self.place(turn, job, prepared, partition, allocation),
-            None => Err(PendingReason::of(Reason::Resources)),
+            None => self.contend(turn, job, prepared, partition, PendingReason::of(Reason::Resources)),
         }
     }
 
@@ -360,6 +372,19 @@ impl Cycle<'_> {
         let accepted =
             allocation::accepts(&prepared.class, partition, &self.inventory, &allocation, &stay, &*self.pool);
         accepted.map_err(|why| PendingReason::refused(&why.describe(&self.inventory)))?;
+        self.add_placement(turn, job, prepared, partition, allocation)
+    }
+
+    /// Adds a placement whose nodes were checked, unless it is over a limit.
+    fn add_placement(
+        &mut self,
+        turn: Turn,
+        job: &Job,
+        prepared: &Prepared,
+        partition: &InventoryPartition,
+        allocation: Allocation,
+    ) -> Result<(), PendingReason> {
+        let own = self.pool.reservations.by_id(prepared.scope.reservation).cloned();
         let (class, sluid) = (&prepared.class, turn.sluid);
         if let Err(denial) = self.accounts.start(class, &allocation, partition, &self.inventory, self.now_ms) {
             self.known.at_limit.insert((turn.class, turn.place.number));
@@ -368,15 +393,15 @@ impl Cycle<'_> {
         let running = Arc::new(Running {
             sluid,
             partition: prepared.scope.partition.clone(),
-            nodes: allocation.nodes.len() as u32,
             qos: prepared.class.qos.clone(),
-            start_ms: 0,
+            core_mates: core_mates(&class.request, &partition.rules),
             user: prepared.class.user,
             user_exclusive: prepared.request.user_exclusive,
             whole_nodes: allocation.whole_nodes,
             end_ms: ends_within(own.as_deref(), self.now_ms, u64::from(prepared.time_limit_s) * 1_000),
             reservation: prepared.scope.reservation,
             licenses: prepared.request.licenses.clone(),
+            ..Running::default()
         });
         let mut positions = allocation.nodes.iter().filter_map(|part| self.inventory.position_of(part.node));
         let backfill = positions.any(|position| self.known.awaited.contains(position));
@@ -399,9 +424,6 @@ impl Cycle<'_> {
             let reason = self.never.add(self.pool, turn, &prepared, partition, usable);
             return self.reasons.note(turn.sluid, reason);
         }
-        if reason.reason == Reason::Resources && self.preempt(turn, &prepared, partition) {
-            return self.reasons.note(turn.sluid, reason);
-        }
         let mut reason = reason;
         if reason.reason == Reason::Resources
             && let Some(reserved) = reserved_reason(self.pool, &prepared, partition, self.now_ms)
@@ -414,7 +436,7 @@ impl Cycle<'_> {
         if self.limits.max_jobs_backfill > 0 {
             self.known.await_nodes(self.pool, &prepared, partition);
             if self.known.planned.insert(turn.sluid) {
-                let opening = self.plan_start(key, &prepared, turn.queue.has_claim(turn.sluid));
+                let opening = self.plan_start(key, &prepared);
                 self.estimate(&mut reason, opening);
             }
         } else if reason.reason != Reason::Licenses {
@@ -425,35 +447,6 @@ impl Cycle<'_> {
         self.reasons.note(turn.sluid, reason);
     }
 
-    /// Whether running jobs end for this one. Until then, what it needs is kept for it.
-    fn preempt(&mut self, turn: Turn, prepared: &Prepared, partition: &InventoryPartition) -> bool {
-        let is_done = self.preempts.iter().any(|decision| decision.sluid == turn.sluid);
-        if is_done || turn.queue.has_claim(turn.sluid) || self.preempts.len() >= JOBS_AT_ONCE {
-            return false;
-        }
-        let (pool, rules, now_ms) = (&*self.pool, self.accounts.preempt_rules(), self.now_ms);
-        let ending = self.preempts.iter().flat_map(|decision| decision.victims.iter().copied()).collect();
-        let search = Search { pool, rules, prepared, partition, demand: &turn.place.demand, ending, now_ms };
-        match search.victims(turn.sluid) {
-            Victims::Found(decision, allocation) => {
-                let until = self.pool.now.saturating_add(prepared.time_limit_s);
-                for part in &allocation.nodes {
-                    let Some(position) = self.inventory.position_of(part.node) else { continue };
-                    let amounts = self.pool.counted.taken(part);
-                    let plan = Planned { span: (0, until), amounts, is_claim: true };
-                    self.pool.plan(position, prepared.scope.reservation, plan);
-                }
-                self.preempts.push(decision);
-                true
-            }
-            Victims::Later(at_ms) => {
-                self.preempt_again_ms = self.preempt_again_ms.into_iter().chain([at_ms]).min();
-                false
-            }
-            Victims::None => false,
-        }
-    }
-
     fn estimate(&self, reason: &mut PendingReason, opening: Option<Opening>) {
         if self.limits.estimates {
             reason.start_ms = Some(opening.as_ref().map_or(0, |opening| u64::from(opening.start) * 1_000));
@@ -462,7 +455,7 @@ impl Cycle<'_> {
         }
     }
 
-    fn plan_start(&mut self, key: (u64, usize), prepared: &Prepared, is_claim: bool) -> Option<Opening> {
+    fn plan_start(&mut self, key: (u64, usize), prepared: &Prepared) -> Option<Opening> {
         let now = self.pool.now;
         let opening = self.plans.get(&key)?.earliest(self.pool, now)?;
         let starts_within = |seconds: u32| opening.start < now.saturating_add(seconds);
@@ -470,8 +463,9 @@ impl Cycle<'_> {
         if starts_within(self.limits.bf_window_s.saturating_add(1)) || (is_first && starts_within(UNLIMITED_S)) {
             *self.known.reserved.entry(prepared.scope.clone()).or_default() += 1;
             let span = (opening.start, opening.start.saturating_add(prepared.time_limit_s));
+            let precedence = precedence(self.accounts.preempt_rules(), prepared, &self.inventory);
             for (position, amounts) in &opening.nodes {
-                let plan = Planned { span, amounts: *amounts, is_claim };
+                let plan = Planned { span, amounts: *amounts, precedence };
                 self.pool.plan(*position, prepared.scope.reservation, plan);
             }
             self.pool.licenses.plan(span.0, span.1, &prepared.request.licenses);

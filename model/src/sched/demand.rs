@@ -23,6 +23,8 @@ pub(super) struct Demand {
     pub(super) size: u8,
     /// The same for jobs that the same nodes could serve, with the same licenses.
     serves: u64,
+    /// See [`kind`](crate::sched::contender::kind).
+    pub(super) contender: u64,
 }
 
 impl Demand {
@@ -43,7 +45,12 @@ impl Demand {
             length: prepared.time_limit_s,
             size: (u64::BITS - size.leading_zeros()) as u8,
             serves: serves.finish().max(1),
+            contender: 0,
         })
+    }
+
+    pub(super) fn of_contender(self, contender: u64) -> Self {
+        Self { contender, ..self }
     }
 
     /// The same on any node of the partition.
@@ -54,6 +61,11 @@ impl Demand {
     /// The least that jobs with the same licenses request.
     pub(super) fn licenses(self) -> Self {
         Self { nodes: 0, each: Amounts::default(), ..self }
+    }
+
+    /// Less than any job requests.
+    pub(super) fn nothing(self) -> Self {
+        Self { length: 0, ..self.anywhere().licenses() }
     }
 
     /// Whether too few nodes serve this job because too few serve the other one.
@@ -73,7 +85,7 @@ impl Demand {
     /// Equal for jobs that request about the same.
     pub(super) fn alike(&self) -> Alike {
         let magnitude = |count: u32| (u32::BITS - count.leading_zeros()) as u8;
-        (magnitude(self.length), self.size, magnitude(self.nodes), self.each.magnitudes(), self.serves)
+        (magnitude(self.length), self.size, magnitude(self.nodes), self.each.magnitudes(), self.serves ^ self.contender)
     }
 }
 

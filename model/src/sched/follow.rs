@@ -7,7 +7,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::accounting::{JobLoad, Owner};
-use crate::cluster::{Changed, Cluster, InternedSpec, Job as Record, Node, began_ms, is_ending, node_is_over};
+use crate::cluster::{
+    Changed, Cluster, InternedSpec, Job as Record, Node, began_ms, can_wait, is_ending, node_is_over,
+};
 use crate::inventory::Inventory;
 use crate::policy::partition::UNLIMITED_S;
 use crate::policy::priority::Priorities;
@@ -16,7 +18,7 @@ use crate::policy::{Readiness, has_user_nodes};
 use crate::resources::licenses::{FreeLicenses, Licenses, parse};
 use crate::sched::account_limits::AccountRules;
 use crate::sched::pending_reason::Shown;
-use crate::sched::pool::{Running, seconds};
+use crate::sched::pool::{Activity, Running, seconds};
 use crate::sched::standing::{Standing, Waiting};
 
 /// A job that is being ended is expected to release its resources after this time, ms.
@@ -144,7 +146,8 @@ impl Standing {
 
     /// Whether a job may have become ready only because time passed.
     pub fn is_due(&self, now_ms: u64) -> bool {
-        self.preempt_again_ms.is_some_and(|at| at <= now_ms)
+        self.known.contest.is_outdated(now_ms)
+            || self.known.contest.is_unfinished
             || !self.polled.is_empty()
             || self.begins.first().is_some_and(|(at, _)| *at <= now_ms)
             || self.is_reservation_due(now_ms)
@@ -159,6 +162,7 @@ impl Standing {
         let same = update.priorities.accounts.are_set_as(&self.priorities.accounts);
         let (all, known) = (&update.reservations, &self.pool.reservations);
         let same = same && (Arc::ptr_eq(all, known) || all.admits_as(known));
+        let same = same && self.accounts.has_same_preemptors(&update.accounts);
         let known = same && Arc::ptr_eq(&inventory, &self.pool.inventory);
         match self.read.changes.filter(|_| known).and_then(|known| cluster.recent.since(known)) {
             Some(changed) => self.look_at(&mut update, cluster, changed),
@@ -195,7 +199,7 @@ impl Standing {
         self.pool.now = seconds(update.now_ms);
         self.opened |= self.accounts.follow(update.accounts);
         self.put_reservations(update.reservations);
-        self.opened |= self.preempt_again_ms.is_some_and(|at| at <= self.now_ms);
+        self.opened |= self.known.contest.is_outdated(self.now_ms);
         self.planned_nodes.clear();
         self.refusals.planned.clear();
         while let Some((_, sluid)) = self.begins.first().copied().filter(|(at, _)| *at <= self.now_ms) {
@@ -235,6 +239,10 @@ impl Standing {
             false => self.polled.remove(&sluid),
         };
         let waits = record.filter(|record| record.job.is_startable());
+        match waits.as_ref().and_then(|record| record.job.row.claim.as_deref()) {
+            Some(claim) => self.claims.insert(sluid, claim.clone()),
+            None => self.claims.remove(&sluid),
+        };
         let waits = waits.map(|record| {
             let class = self.class_priority(record.job.interned());
             waiting(&self.priorities, class, self.now_ms, record)
@@ -267,12 +275,21 @@ impl Standing {
             partition: attempt.allocation.as_ref().map(|a| a.partition.clone()).unwrap_or_default(),
             user: job.spec().identity.uid,
             user_exclusive: attempt.allocation.as_ref().is_some_and(|it| has_user_nodes(job.request(), it)),
-            nodes: attempt.nodes.len() as u32,
+            positions: attempt.nodes.iter().filter_map(|part| self.pool.inventory.position_of(part.node)).collect(),
             qos: job.spec().policy.qos.clone(),
-            start_ms: if ending || attempt.preempted_ms != 0 { 0 } else { attempt.start_ms },
+            start_ms: began_ms(attempt),
+            activity: match () {
+                () if attempt.preempted_ms != 0 => Activity::Leaving,
+                () if ending || !can_wait(attempt) => Activity::Changing,
+                () if attempt.suspended_since_ms != 0 => Activity::Suspended,
+                () => Activity::Running,
+            },
+            core_mates: attempt.core_mates,
+            priority: attempt.priority.unwrap_or(u32::MAX),
             whole_nodes: attempt.allocation.as_ref().is_some_and(|allocation| allocation.whole_nodes),
             end_ms: match attempt.end_ms {
                 0 if ending => known_ms.min(self.now_ms + ENDING_MS),
+                0 if attempt.preempt_end_ms != 0 => limit_ends_ms.min(attempt.preempt_end_ms),
                 0 => limit_ends_ms,
                 end_ms => end_ms,
             },

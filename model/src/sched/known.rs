@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::inventory::InventoryPartition;
 use crate::resources::BitSet;
+use crate::sched::contest::Contest;
 use crate::sched::demand::Demand;
 use crate::sched::pool::{PartitionNodes, Pool};
 use crate::sched::prepared::Prepared;
@@ -37,6 +38,8 @@ pub(super) struct Known {
     pub(super) awaited: BitSet,
     /// Scopes of which all nodes are awaited.
     awaited_whole: BTreeSet<Scope>,
+    /// About jobs that may preempt others or share their cores.
+    pub(super) contest: Contest,
 }
 
 impl Known {

@@ -73,6 +73,23 @@ impl LicensePool {
         }
     }
 
+    /// What is missing for a job that starts now. Of planned starts, only those count that have begun.
+    pub(super) fn missing(&self, asked: &Licenses, own: u32, length: u32) -> Licenses {
+        let reserved = self.reserved(own);
+        let reserved =
+            reserved.iter().filter(|(from, until, _)| *from < self.now.saturating_add(length) && *until > self.now);
+        let kept = self.planned.iter().filter(|(from, ..)| own == 0 && *from <= self.now).chain(reserved);
+        let missing = |(name, count): (&String, &u64)| {
+            let needed = kept
+                .clone()
+                .filter_map(|(.., licenses)| licenses.get(name))
+                .fold(*count, |sum, it| sum.saturating_add(*it));
+            let missing = needed.saturating_sub(self.free.0.get(name).copied().unwrap_or(0));
+            (*count != 0 && missing != 0).then(|| (name.clone(), missing))
+        };
+        asked.iter().filter_map(missing).collect()
+    }
+
     /// From, until, and licenses that reservations keep for their jobs and that these do not have yet.
     fn reserved(&self, own: u32) -> Vec<(Time, Time, Licenses)> {
         let others = self.reservations.iter().filter(|it| !it.licenses.is_empty() && it.row.id != own);

@@ -16,7 +16,7 @@
 //! | `cycle`, `known` | one scheduling cycle, and what it leaves for the next one |
 //! | `prepared`, `start_now`, `class_plan`, `shape` | where a job can start now, and where and when later |
 //! | `scopes` | the nodes that jobs of a partition or a reservation may get |
-//! | `preempt` | running jobs that end for others |
+//! | `contender`, `contest`, `candidates`, `preempt`, `share` | jobs that preempt others or share their cores |
 //! | `pending_reason`, `never`, `reserved_reason`, `refusals` | why a job waits |
 //! | `will_run`, `why` | for `--test-only` and `muster why` |
 //!
@@ -27,7 +27,10 @@
 mod account_limits;
 mod amounts;
 mod availability;
+mod candidates;
 mod class_plan;
+mod contender;
+mod contest;
 mod cycle;
 mod demand;
 mod follow;
@@ -45,6 +48,7 @@ mod reserved;
 mod reserved_reason;
 mod scopes;
 mod shape;
+mod share;
 mod standing;
 mod start_now;
 mod timeline;

@@ -1,6 +1,9 @@
 //! The nodes, and what is free on them now and later. A cycle takes from the pool what it places and plans.
 
+mod trial;
+
 use std::borrow::Cow;
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -8,17 +11,20 @@ use muster_proto::durable::NodeAllocation;
 
 use crate::config::Partition;
 use crate::inventory::{Inventory, InventoryPartition};
-use crate::policy::Occupants;
 use crate::policy::allocation::{NodeNow, Nodes};
+use crate::policy::preemption::Party;
 use crate::policy::reservation::{Reservation, Reservations};
 use crate::policy::reserved::{Stay, open_cores};
+use crate::policy::{Extent, Occupants};
 use crate::resources::licenses::Licenses;
 use crate::resources::{BitSet, NodeFree};
 use crate::sched::amounts::{Amounts, Counted};
-use crate::sched::availability::{Availability, Planned};
+use crate::sched::availability::{Availability, Planned, Precedence};
 use crate::sched::license_pool::LicensePool;
 use crate::sched::reserved::{ReservedNode, next_change};
 use crate::sched::timeline::{Time, Timeline};
+
+pub(super) use trial::{Fate, Trial};
 
 /// What is overdue is expected to take at least so long, seconds.
 const OVERDUE_MIN_S: u32 = 30;
@@ -42,15 +48,46 @@ pub(crate) struct Running {
     pub licenses: Licenses,
     /// Id of the reservation in which it runs; 0: none.
     pub reservation: u32,
-    /// The number of its nodes.
-    pub nodes: u32,
+    /// Positions of its nodes.
+    pub positions: Vec<u32>,
     /// Its QOS.
     pub qos: String,
-    /// When it started, ms; 0: it has not, or it is being ended.
+    /// When it started, ms.
     pub start_ms: u64,
+    /// What it does with its resources.
+    pub activity: Activity,
+    /// Other jobs that may have each of its cores.
+    pub core_mates: u32,
+    /// See [`Party::priority`].
+    pub priority: u32,
+}
+
+/// What a job with resources does, as far as it matters to one that could preempt it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Activity {
+    /// It starts or ends, and cannot be preempted.
+    #[default]
+    Changing,
+    /// It runs.
+    Running,
+    /// It is suspended.
+    Suspended,
+    /// It was preempted, and has not released all its resources yet.
+    Leaving,
 }
 
 impl Running {
+    /// `None`: its partition is gone.
+    pub(super) fn party<'a>(&'a self, inventory: &'a Inventory) -> Option<Party<'a>> {
+        let partition = &inventory.partitions.get(&self.partition)?.rules;
+        Some(Party { qos: &self.qos, partition, priority: self.priority })
+    }
+
+    /// Whether it runs or is suspended.
+    pub(super) fn is_settled(&self) -> bool {
+        matches!(self.activity, Activity::Running | Activity::Suspended)
+    }
+
     pub(super) fn end(&self) -> Time {
         seconds(self.end_ms.saturating_add(999))
     }
@@ -83,8 +120,20 @@ pub(super) fn expected(end: Time, now: Time) -> Time {
 #[derive(Clone, Debug, PartialEq)]
 struct Part {
     job: Arc<Running>,
+    /// What becomes free when it ends. A core that several jobs have counts for the last of them.
     taken: Amounts,
+    /// The number of all its cores.
+    cores: u32,
+    extent: Extent,
     allocation: NodeAllocation,
+}
+
+impl Part {
+    fn new(job: Arc<Running>, allocation: NodeAllocation, counted: &Counted) -> Self {
+        let taken = counted.taken(&allocation);
+        let extent = Extent::of(&allocation.cores, job.whole_nodes, &BitSet::default());
+        Self { job, taken, cores: taken.cores(), extent, allocation }
+    }
 }
 
 /// One node.
@@ -114,9 +163,23 @@ impl PoolNode {
         self.reserved.get_mut(&reservation).unwrap_or(&mut self.common)
     }
 
-    fn forget_plans(&mut self, all: bool) {
-        self.common.forget_plans(all);
-        self.reserved.values_mut().for_each(|it| it.forget_plans(all));
+    fn forget_plans(&mut self, keep: Option<Precedence>) {
+        self.common.forget_plans(keep);
+        self.reserved.values_mut().for_each(|it| it.forget_plans(keep));
+    }
+
+    /// If several jobs have a core, it becomes free with the one that ends last.
+    fn count_cores_once(&mut self, total: Amounts, now: Time) {
+        if self.parts.iter().map(|part| part.cores).sum::<u32>() + self.free.cores.len() <= total.cores() {
+            return;
+        }
+        self.parts.sort_by_key(|part| Reverse((expected(part.job.end(), now), part.job.sluid)));
+        let mut counted = BitSet::default();
+        for part in &mut self.parts {
+            let before = counted.len();
+            counted.add(&BitSet::from_bytes(&part.allocation.cores));
+            part.taken = part.taken.with_cores(counted.len() - before);
+        }
     }
 
     fn cores_in(&self, reservation: u32) -> u32 {
@@ -207,12 +270,7 @@ impl Pool {
         free: NodeFree,
         allocations: impl Iterator<Item = (Arc<Running>, &'a NodeAllocation)>,
     ) {
-        let part = |(job, it): (Arc<Running>, &NodeAllocation)| Part {
-            job,
-            taken: self.counted.taken(it),
-            allocation: it.clone(),
-        };
-        let parts = allocations.map(part).collect();
+        let parts = allocations.map(|(job, it)| Part::new(job, it.clone(), &self.counted)).collect();
         let node = &mut self.nodes[position as usize];
         (node.usable, node.free, node.parts) = (usable, free, parts);
         self.update(position);
@@ -226,13 +284,13 @@ impl Pool {
         self.update(position);
     }
 
-    /// Computes everything that follows from the parts of a node.
-    fn update(&mut self, position: u32) {
+    /// Computes everything that follows from the parts of a node. Returns when that has to be done again.
+    fn derive(&self, position: u32, node: &mut PoolNode) -> Option<Time> {
         let (now, total) = (self.now, self.total(position));
-        let node = &mut self.nodes[position as usize];
+        node.count_cores_once(total, now);
         node.occupants = Occupants::default();
-        for Part { job, .. } in &node.parts {
-            node.occupants.add(job.user, job.user_exclusive, job.whole_nodes);
+        for Part { job, extent, .. } in &node.parts {
+            node.occupants.add(job.user, job.user_exclusive, *extent);
         }
         let returns: Vec<_> = node.parts.iter().map(|part| (expected(part.job.end(), now), part.taken)).collect();
         let mut due = returns.iter().map(|(at, _)| *at).min();
@@ -247,7 +305,15 @@ impl Pool {
             node.reserved.clear();
             node.common.set(line, false);
         }
+        due
+    }
+
+    /// The parts of a node have changed.
+    fn update(&mut self, position: u32) {
+        let mut node = std::mem::take(&mut self.nodes[position as usize]);
+        let due = self.derive(position, &mut node);
         let before = std::mem::replace(&mut node.due, due);
+        self.nodes[position as usize] = node;
         self.due.extend(due.map(|at| (at, position)));
         if let Some(at) = before.filter(|_| before != due) {
             self.due.remove(&(at, position));
@@ -284,7 +350,7 @@ impl Pool {
 
     pub(super) fn forget_plans(&mut self) {
         for position in std::mem::take(&mut self.planned).iter() {
-            self.nodes[position as usize].forget_plans(true);
+            self.nodes[position as usize].forget_plans(None);
         }
         self.licenses.planned.clear();
     }
@@ -294,12 +360,14 @@ impl Pool {
         let until = job.end();
         for allocation in allocations {
             let Some(position) = self.inventory.position_of(allocation.node) else { continue };
-            let taken = self.counted.taken(allocation);
+            let part = Part::new(job.clone(), allocation.clone(), &self.counted);
             let node = &mut self.nodes[position as usize];
+            let (taken, idle) = (part.taken, node.free.cores.len());
             node.free.take(allocation);
-            node.occupants.add(job.user, job.user_exclusive, job.whole_nodes);
-            node.parts.push(Part { job: job.clone(), taken, allocation: allocation.clone() });
-            if self.reserved.contains(position) {
+            node.occupants.add(job.user, job.user_exclusive, part.extent);
+            node.parts.push(part);
+            let meets_others = idle - node.free.cores.len() < taken.cores();
+            if meets_others || self.reserved.contains(position) {
                 self.update(position);
             } else {
                 node.common.take(until, taken);
@@ -307,27 +375,6 @@ impl Pool {
             }
         }
         self.licenses.start(job);
-    }
-
-    /// The jobs that have resources on a node.
-    pub(super) fn jobs_on(&self, position: u32) -> impl Iterator<Item = &Arc<Running>> {
-        self.nodes[position as usize].parts.iter().map(|part| &part.job)
-    }
-
-    /// A copy to try something out, with no planned starts except those for which running jobs end.
-    pub(super) fn unplanned(&self) -> Self {
-        let mut copy = Self { changed: Vec::new(), due: BTreeSet::new(), ..self.clone() };
-        self.planned.iter().for_each(|position| copy.nodes[position as usize].forget_plans(false));
-        copy
-    }
-
-    /// These jobs leave the node.
-    pub(super) fn end(&mut self, position: u32, jobs: &BTreeSet<u64>) {
-        let total = &self.inventory.node_type(position).total;
-        let node = &mut self.nodes[position as usize];
-        node.parts.retain(|part| !jobs.contains(&part.job.sluid));
-        node.free = NodeFree::beside(total, node.parts.iter().map(|part| &part.allocation));
-        self.update(position);
     }
 
     /// Plans that a job will use part of a node.

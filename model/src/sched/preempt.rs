@@ -1,126 +1,171 @@
-//! Finds running jobs that end so that a waiting one can start.
+//! Finds the running jobs that end or are suspended so that a waiting one can start.
 //!
-//! As in Slurm: those with the lowest rank first, then those on fewer nodes, then the oldest. They are added one by one
-//! until the job fits. Then the last one goes first and the others are added again, so that fewer are hit.
+//! As in Slurm, candidates are added in order until the job fits. Then the last one goes first, those on the chosen nodes
+//! follow, and the search is repeated, so that fewer are hit. Only those on the job's nodes become victims.
 //!
-//! Planned starts of other jobs do not count: who may preempt comes before them.
+//! What preempted jobs are leaving, and the cores of suspended ones, cost no further victim, so they are used first.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
-use muster_proto::durable::{Allocation, Preempt};
+use muster_proto::durable::Allocation;
 
-use crate::cluster::VICTIMS_MAX;
-use crate::config::{PreemptMode, PreemptType};
-use crate::inventory::InventoryPartition;
-use crate::policy::preemption::{Party, PreemptRules};
-use crate::sched::demand::Demand;
-use crate::sched::pool::{Pool, Running};
-use crate::sched::prepared::Prepared;
+use crate::resources::BitSet;
+use crate::sched::availability::Precedence;
+use crate::sched::candidates::{Candidate, Candidates};
+use crate::sched::contender::{Contender, LOOKS_PER_WORK};
+use crate::sched::pool::{Fate, Pool, Running, Trial};
 use crate::sched::start_now::Found;
 
-/// Jobs for which others are preempted in one cycle.
-pub(super) const JOBS_AT_ONCE: usize = 10;
+/// Each try has so many times the candidates of the last one, until they are enough.
+const GROWTH: usize = 16;
 
-/// A running job, and the positions of its nodes.
-type Candidate = (Arc<Running>, BTreeSet<u32>);
-
-/// What was found for one job.
-pub(super) enum Victims {
-    /// These end, and then the job starts there.
-    Found(Preempt, Allocation),
-    /// A job may be preempted at this time, ms.
-    Later(u64),
-    /// Nothing helps.
-    None,
+/// Where a job starts, and the jobs that have to be gone before. If there are none, it starts now.
+pub(super) struct Room<'s> {
+    pub(super) allocation: Allocation,
+    pub(super) victims: Vec<&'s Running>,
 }
 
 /// The search for one waiting job.
-pub(super) struct Search<'a> {
-    pub(super) pool: &'a Pool,
-    pub(super) rules: PreemptRules<'a>,
-    pub(super) prepared: &'a Prepared,
-    pub(super) partition: &'a InventoryPartition,
-    pub(super) demand: &'a Demand,
-    /// Jobs that end for others already.
-    pub(super) ending: BTreeSet<u64>,
-    pub(super) now_ms: u64,
+pub(super) struct Search<'a, 's> {
+    pool: &'a mut Pool,
+    job: &'a Contender<'a>,
+    precedence: Precedence,
+    /// Jobs that make room in any case, by sluid.
+    given: BTreeMap<u64, Candidate<'s>>,
+    /// The nodes without these, and without planned starts of lower precedence.
+    base: Trial,
+    /// Nodes that the job could use.
+    nodes: BitSet,
+    work: &'a mut usize,
 }
 
-impl Search<'_> {
-    pub(super) fn victims(&self, sluid: u64) -> Victims {
-        if self.rules.settings.kind == PreemptType::None {
-            return Victims::None;
-        }
-        let (mut candidates, spared_until_ms) = self.candidates();
-        let later = spared_until_ms.map_or(Victims::None, Victims::Later);
-        let Some(needed) = self.least(&candidates) else { return later };
-        // The last one that was needed goes first.
-        candidates.truncate(needed);
-        candidates.rotate_right(1);
-        let Some(needed) = self.least(&candidates) else { return later };
-        candidates.truncate(needed);
-        let Some(allocation) = self.find_without(&candidates) else { return later };
-        let (victims, partition) = (candidates.iter().map(|(job, _)| job.sluid), self.prepared.scope.partition.clone());
-        Victims::Found(Preempt { sluid, victims: victims.collect(), partition }, allocation)
+impl<'a, 's> Search<'a, 's> {
+    /// It adds its cost to `work`.
+    pub(super) fn new(pool: &'a mut Pool, job: &'a Contender<'a>, precedence: Precedence, work: &'a mut usize) -> Self {
+        let nodes = job.prepared.nodes(pool, &job.partition.positions).collect();
+        Self { pool, job, precedence, given: BTreeMap::new(), base: Trial::new(), nodes, work }
     }
 
-    /// The jobs that may be preempted, in order, and when the next one may be.
-    fn candidates(&self) -> (Vec<Candidate>, Option<u64>) {
-        let mut running: BTreeMap<u64, Candidate> = BTreeMap::new();
-        for &position in &self.partition.positions {
-            for job in self.pool.jobs_on(position).filter(|job| self.may_preempt(job)) {
-                let candidate = running.entry(job.sluid).or_insert_with(|| (job.clone(), BTreeSet::new()));
-                candidate.1.insert(position);
+    /// `Err`: why preemption does not help.
+    pub(super) fn run(mut self, all: &Candidates<'s>, leaving: &BTreeMap<u64, &'s Running>) -> Result<Room<'s>, Found> {
+        *self.work += (all.in_order.len() + all.suspended.len() + leaving.len()) / LOOKS_PER_WORK;
+        let leaving = leaving.values().map(|job| (*job, Fate::Ends));
+        self.give(all.suspended.iter().map(|job| (*job, Fate::Waits)).chain(leaving));
+        let for_licenses = self.license_holders(all).ok_or(Found::TooFew(self.job.demand.licenses()))?;
+        self.give(for_licenses.iter().map(|job| (*job, Fate::Ends)));
+        let helps = |(job, _): &Candidate| common_nodes(job, &self.nodes) > 0;
+        let fresh = all.in_order.iter().copied().filter(|(job, _)| !self.given.contains_key(&job.sluid));
+        let mut chosen: Vec<Candidate> = fresh.filter(helps).collect();
+        if chosen.is_empty() && for_licenses.is_empty() && !self.given.values().any(helps) {
+            return Err(Found::TooFew(self.job.demand.licenses()));
+        }
+        let idle = self.pool.planned.iter().filter(|at| !self.pool.nodes[*at as usize].free.cores.is_empty());
+        self.base = self.trial(positions(self.given.values()).chain(idle).collect(), &[]);
+        let mut allocation = self.fewest(&mut chosen)?;
+        let nodes = self.nodes_of(&allocation);
+        let trial = self.trial(nodes.clone(), &chosen);
+        self.job.prefer_idle_cores(self.pool, &trial, &mut allocation);
+        let hit = chosen.iter().chain(self.given.values());
+        let hit = hit.filter(|(job, fate)| *fate == Fate::Ends && common_nodes(job, &nodes) > 0).map(|(job, _)| *job);
+        let mut seen = BTreeSet::new();
+        let victims = for_licenses.into_iter().chain(hit).filter(|job| seen.insert(job.sluid)).collect();
+        Ok(Room { allocation, victims })
+    }
+
+    fn give(&mut self, jobs: impl Iterator<Item = Candidate<'s>>) {
+        self.given.extend(jobs.map(|candidate| (candidate.0.sluid, candidate)));
+    }
+
+    /// The first jobs that have the missing licenses (`reclaim_licenses`). `None`: all of them have too few.
+    fn license_holders(&self, all: &Candidates<'s>) -> Option<Vec<&'s Running>> {
+        let prepared = self.job.prepared;
+        let own = prepared.scope.reservation;
+        let mut missing = self.pool.licenses.missing(&prepared.request.licenses, own, prepared.time_limit_s);
+        let fresh = all.in_order.iter().filter(|(job, _)| !self.given.contains_key(&job.sluid));
+        let mut ending =
+            self.given.values().chain(fresh).filter(|(job, fate)| *fate == Fate::Ends && job.reservation == own);
+        let mut holders = Vec::new();
+        while !missing.is_empty() {
+            let (job, _) = ending.find(|(job, _)| job.licenses.keys().any(|name| missing.contains_key(name)))?;
+            missing.retain(|name, count| {
+                *count = count.saturating_sub(job.licenses.get(name).copied().unwrap_or(0));
+                *count > 0
+            });
+            holders.push(*job);
+        }
+        Some(holders)
+    }
+
+    /// Keeps as few candidates as the order allows. Returns where the job starts without them.
+    fn fewest(&mut self, chosen: &mut Vec<Candidate<'s>>) -> Result<Allocation, Found> {
+        let settings = self.job.rules.settings;
+        let mut allocation = self.cut(chosen)?;
+        for round in 1..=settings.reorder_count as usize {
+            if chosen.len() <= round {
+                break;
+            }
+            chosen.rotate_right(1);
+            if !settings.strict_order {
+                let nodes = self.nodes_of(&allocation);
+                chosen[round..].sort_by_cached_key(|(job, _)| Reverse(common_nodes(job, &nodes)));
+            }
+            allocation = self.cut(chosen)?;
+        }
+        Ok(allocation)
+    }
+
+    /// Keeps the first candidates, as many as are needed. Its cost grows with their number, not with that of all.
+    fn cut(&mut self, chosen: &mut Vec<Candidate<'s>>) -> Result<Allocation, Found> {
+        let (mut least, mut enough) = (0, 0);
+        let mut allocation = loop {
+            match self.find_without(&chosen[..enough]) {
+                Found::Nodes(allocation) => break allocation,
+                // The trial has only the nodes that serve this job.
+                Found::TooFew(_) if enough == chosen.len() => return Err(Found::TooFew(*self.job.demand)),
+                Found::None if enough == chosen.len() => return Err(Found::None),
+                _ => (least, enough) = (enough + 1, (enough * GROWTH).clamp(1, chosen.len())),
+            }
+        };
+        while least < enough {
+            let middle = least.midpoint(enough);
+            match self.find_without(&chosen[..middle]) {
+                Found::Nodes(found) => (allocation, enough) = (found, middle),
+                _ => least = middle + 1,
             }
         }
-        let spared_until_ms = |job: &Running| job.start_ms + u64::from(self.rules.exempt_s(&job.qos)) * 1_000;
-        let (mut ready, spared): (Vec<Candidate>, Vec<Candidate>) =
-            running.into_values().partition(|(job, _)| spared_until_ms(job) <= self.now_ms);
-        ready.sort_by_key(|(job, _)| (self.rank(job), job.nodes, job.start_ms, job.sluid));
-        ready.truncate(VICTIMS_MAX);
-        (ready, spared.iter().map(|(job, _)| spared_until_ms(job)).min())
+        chosen.truncate(enough);
+        Ok(allocation)
     }
 
-    fn party<'p>(&'p self, job: &'p Running) -> Option<Party<'p>> {
-        let partition = self.pool.inventory.partitions.get(&job.partition)?;
-        Some(Party { qos: &job.qos, partition: &partition.rules })
+    fn find_without(&mut self, chosen: &[Candidate<'s>]) -> Found {
+        let (job, mut trial) = (self.job, self.trial(positions(chosen.iter()).collect(), chosen));
+        *self.work += 1 + job.partition.positions.len() / LOOKS_PER_WORK;
+        self.pool.during(&mut self.base, |pool| job.find(pool, &mut trial, &job.partition.positions))
     }
 
-    fn may_preempt(&self, running: &Running) -> bool {
-        let waiting = Party { qos: &self.prepared.class.qos, partition: &self.partition.rules };
-        let mode = self.party(running).map(|running| self.rules.mode(waiting, running));
-        let is_free = running.start_ms != 0 && !self.ending.contains(&running.sluid);
-        is_free && mode.is_some_and(|mode| mode != PreemptMode::Off)
+    /// These nodes, if the given and the chosen jobs make room.
+    fn trial(&mut self, nodes: BitSet, chosen: &[Candidate<'s>]) -> Trial {
+        let fates: BTreeMap<u64, Fate> = chosen.iter().map(|(job, fate)| (job.sluid, *fate)).collect();
+        let fate = |job: &Running| {
+            let given = || self.given.get(&job.sluid).map(|(_, fate)| fate);
+            fates.get(&job.sluid).or_else(given).copied().unwrap_or(Fate::Stays)
+        };
+        let node = |at| (at, self.pool.try_node(at, &self.job.newcomer(0), Some(self.precedence), fate));
+        let trial: Trial = nodes.iter().filter(|at| self.nodes.contains(*at)).map(node).collect();
+        *self.work += trial.len();
+        trial
     }
 
-    fn rank(&self, running: &Running) -> u32 {
-        self.party(running).map_or(0, |party| self.rules.rank(party))
+    fn nodes_of(&self, allocation: &Allocation) -> BitSet {
+        allocation.nodes.iter().filter_map(|part| self.pool.inventory.position_of(part.node)).collect()
     }
+}
 
-    /// How many of the first candidates must end. `None`: all of them are not enough.
-    fn least(&self, candidates: &[Candidate]) -> Option<usize> {
-        self.find_without(candidates)?;
-        let all: Vec<usize> = (0..candidates.len()).collect();
-        Some(all.partition_point(|count| self.find_without(&candidates[..*count]).is_none()))
-    }
+fn positions<'c, 's: 'c>(jobs: impl Iterator<Item = &'c Candidate<'s>>) -> impl Iterator<Item = u32> {
+    jobs.flat_map(|(job, _)| job.positions.iter().copied())
+}
 
-    /// Where the job could start if these jobs were gone.
-    fn find_without(&self, gone: &[Candidate]) -> Option<Allocation> {
-        let (mut without, mut open) = (self.pool.unplanned(), Vec::new());
-        let ended: BTreeSet<u64> = gone.iter().map(|(job, _)| job.sluid).collect();
-        for position in gone.iter().flat_map(|(_, nodes)| nodes).collect::<BTreeSet<_>>() {
-            without.end(*position, &ended);
-        }
-        for &position in &self.partition.positions {
-            let node = &without.nodes[position as usize];
-            if node.usable && !node.free.cores.is_empty() {
-                open.push(position);
-            }
-        }
-        match without.find(self.prepared, self.demand, &open) {
-            Found::Nodes(allocation) => Some(allocation),
-            _ => None,
-        }
-    }
+fn common_nodes(job: &Running, nodes: &BitSet) -> usize {
+    job.positions.iter().filter(|position| nodes.contains(**position)).count()
 }

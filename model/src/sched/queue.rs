@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 use std::ops::Bound::{Excluded, Unbounded};
 use std::sync::Arc;
 
-use crate::policy::priority::{CLAIM, Course};
+use crate::policy::priority::Course;
 use crate::resources::JobClass;
 use crate::sched::demand::{Alike, Demand};
 use crate::sched::timeline::Time;
@@ -85,12 +85,6 @@ pub(super) struct ClassQueue {
 }
 
 impl ClassQueue {
-    /// Whether running jobs were preempted for this one.
-    pub(super) fn has_claim(&self, sluid: u64) -> bool {
-        let mut claims = self.jobs.iter().take_while(|rank| rank.priority == Reverse(CLAIM));
-        claims.any(|rank| rank.sluid == sluid)
-    }
-
     fn place(&self, scope: &Scope) -> Option<&Place> {
         self.places.iter().find(|place| place.scope == *scope)
     }

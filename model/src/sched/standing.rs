@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use muster_proto::durable::{NodeAllocation, Placement, TaskRange, WaitingJob};
+use muster_proto::durable::{Claim, NodeAllocation, Placement, TaskRange, WaitingJob};
 
 use crate::inventory::Inventory;
 use crate::policy::priority::{Priorities, QueuePriority};
@@ -14,6 +14,7 @@ use crate::resources::licenses::FreeLicenses;
 use crate::resources::{JobClass, NodeFree};
 use crate::sched::account_limits::AccountLimits;
 use crate::sched::class_plan::ClassPlan;
+use crate::sched::contender;
 use crate::sched::demand::Demand;
 use crate::sched::follow::ReadMark;
 use crate::sched::known::Known;
@@ -110,8 +111,8 @@ pub struct Standing {
     pub(super) planned_nodes: BTreeSet<u32>,
     /// Jobs whose readiness may change without an event.
     pub(super) polled: BTreeSet<u64>,
-    /// When a running job may be preempted for one that waits, ms; `None`: never, or now.
-    pub(super) preempt_again_ms: Option<u64>,
+    /// Of waiting jobs for which others were preempted, by sluid.
+    pub(super) claims: BTreeMap<u64, Claim>,
     /// What priorities depend on.
     pub(super) priorities: Priorities,
     /// The sum of each class that was looked at, by its number.
@@ -258,6 +259,8 @@ impl Standing {
         let partition = self.scopes.get(&scope).ok_or(Denial::Partition)?;
         let prepared = Prepared::new(&self.pool, class, &scope, partition)?;
         let demand = Demand::of(&prepared, &self.pool).ok_or(Denial::NodeConfig)?;
+        let contender = contender::kind(self.accounts.preempt_rules(), &prepared, partition, &self.pool);
+        let demand = demand.of_contender(contender);
         Ok(Place { scope, tier: partition.rules.priority_tier, number, demand })
     }
 
@@ -265,8 +268,11 @@ impl Standing {
     pub(super) fn put_running(&mut self, sluid: u64, job: Option<Running>, nodes: impl Iterator<Item = u32>) {
         let known = self.running.get(&sluid).map(|known| &**known);
         if known == job.as_ref() {
+            // A plan may have given it licenses, and it never ran under this sluid: it is an array, or has ended already.
+            self.pool.licenses.put_running(sluid, self.running.get(&sluid));
             return;
         }
+        self.opened |= self.known.contest.is_open;
         let was_known = known.is_some();
         let job = job.map(Arc::new);
         self.pool.licenses.put_running(sluid, job.as_ref());
@@ -298,12 +304,17 @@ impl Standing {
         let before = now(&self.pool);
         let with_job = |(sluid, allocation)| Some((self.running.get(&sluid)?.clone(), allocation));
         self.pool.put_node(position, usable, free, allocations.filter_map(with_job));
-        self.opened |= !now(&self.pool).fit(before) || self.pool.is_reserved(position);
+        self.opened |= !now(&self.pool).fit(before) || self.pool.is_reserved(position) || self.known.contest.is_open;
     }
 
     pub(super) fn put_licenses(&mut self, free: FreeLicenses) {
         self.opened |= !self.pool.licenses.free.has(&free.0);
         self.pool.licenses.free = free;
+    }
+
+    /// Whether resources are kept for jobs that preempt, or were in the last cycle. Each cycle does that anew.
+    pub(super) fn has_claims(&self) -> bool {
+        !self.claims.is_empty() || !self.known.contest.claimants.is_empty()
     }
 
     /// Whether there is no job that could start, and no reason to write.

@@ -119,11 +119,11 @@ impl World {
                 user_exclusive: job.class.request.sharing() == Sharing::User,
                 whole_nodes: allocation.whole_nodes,
                 end_ms: self.now_ms + u64::from(job.class.time_limit_s.unwrap()) * 1_000,
-                nodes: allocation.nodes.len() as u32,
+                positions: allocation.nodes.iter().map(|part| part.node).collect(),
                 qos: job.class.qos.clone(),
                 start_ms: self.now_ms,
                 licenses: licenses(&job.class.request.licenses),
-                reservation: 0,
+                ..Running::default()
             };
             self.running.push((running, allocation.nodes.clone()));
             if job.tasks.is_none() {
@@ -203,11 +203,10 @@ fn partition(text: &str, index: &BTreeMap<String, u32>) -> Partition {
         qos: String::new(),
         priority_tier: number("Tier").unwrap_or(1),
         priority_job_factor: number("PriorityJobFactor").unwrap_or(1),
-        whole_nodes: keys.get("OverSubscribe") == Some(&"EXCLUSIVE"),
         exclusive_user: false,
-        oversubscribe: String::new(),
+        oversubscribe: muster_dialect::conf::OverSubscribe::parse(keys.get("OverSubscribe").unwrap_or(&"NO")).unwrap(),
         least_loaded: keys.get("LLN") == Some(&"YES"),
-        preempt_mode: None,
+        preempt_mode: Default::default(),
         grace_s: 0,
         hidden: false,
         requires_reservation: false,

@@ -67,6 +67,7 @@ fn to_step() -> Vec<Sample> {
         sample("Signal", Body::Signal(signal)),
         sample("End", Body::End(end)),
         sample("Kill", Body::Kill(true)),
+        sample("Suspend", Body::Suspend(true)),
         sample("Attach", Body::Attach(attach)),
         sample("Tasks", Body::Tasks(tasks)),
         sample("ListPids", Body::ListPids(true)),

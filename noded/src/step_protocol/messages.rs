@@ -77,7 +77,7 @@ impl Launch {
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct ToStep {
     /// The content.
-    #[prost(oneof = "to_step::Body", tags = "1, 2, 3, 4, 5, 6, 7")]
+    #[prost(oneof = "to_step::Body", tags = "1, 2, 3, 4, 5, 6, 7, 8")]
     pub body: Option<to_step::Body>,
 }
 
@@ -109,6 +109,9 @@ pub mod to_step {
         /// Ask for the processes of the step.
         #[prost(bool, tag = "7")]
         ListPids(bool),
+        /// Stop all processes, or let them continue.
+        #[prost(bool, tag = "8")]
+        Suspend(bool),
     }
 }
 

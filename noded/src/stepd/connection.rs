@@ -69,6 +69,7 @@ async fn watch(state: &Rc<StepState>, mut reader: Reader, writer: Writer) {
     while let Ok(Some(frame)) = read_frame::<ToStep>(&mut reader).await {
         match frame.body {
             Some(to_step::Body::Signal(signal)) => state.signal(signal.signal as i32, signal.batch_only),
+            Some(to_step::Body::Suspend(suspended)) => state.suspend(suspended),
             Some(to_step::Body::End(end)) => state.end(end),
             Some(to_step::Body::Kill(_)) => state.kill(),
             _ => {}

@@ -9,6 +9,7 @@ use nix::libc;
 use nix::sys::signal::Signal;
 use rustix::process::{kill_process, kill_process_group};
 use tokio::sync::{Notify, watch};
+use tokio::task::JoinHandle;
 use tokio::time::{Duration, Instant, sleep};
 use tracing::warn;
 
@@ -28,6 +29,11 @@ const PIDS_MAX: usize = 65_536;
 
 /// Between two rounds of SIGKILL.
 const KILL_AGAIN: Duration = Duration::from_millis(500);
+
+/// A suspended step is searched for running processes after this pause. Each further pause is twice as long.
+const STOP_AGAIN_FIRST: Duration = Duration::from_millis(20);
+/// The longest pause between two searches for running processes of a suspended step.
+const STOP_AGAIN_MAX: Duration = Duration::from_secs(10);
 
 /// How far the step is.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -54,6 +60,8 @@ pub(crate) struct StepState {
     notice_writer: Cell<Option<i32>>,
     /// Whether the step is being ended.
     pub(crate) is_ending: Cell<bool>,
+    /// Keeps the processes stopped while the step is suspended.
+    stopper: RefCell<Option<JoinHandle<()>>>,
     /// When SIGKILL was sent first.
     killed_at: Cell<Option<Instant>>,
     /// The node's lease has ended.
@@ -83,6 +91,7 @@ impl StepState {
             error_file: RefCell::default(),
             notice_writer: Cell::new(None),
             is_ending: Cell::new(false),
+            stopper: RefCell::default(),
             killed_at: Cell::new(None),
             has_lease_ended: Cell::new(false),
             is_ended_by_lease: Cell::new(false),
@@ -165,6 +174,43 @@ impl StepState {
 
     fn signal_all(&self, signal: i32) {
         self.members().for_each(|process| process.signal(signal));
+    }
+
+    pub(crate) fn is_suspended(&self) -> bool {
+        self.stopper.borrow().is_some() && !self.is_ending.get()
+    }
+
+    /// Stops all processes, or lets them continue. A step that is being ended is not stopped.
+    pub(crate) fn suspend(self: &Rc<Self>, suspended: bool) {
+        if suspended {
+            self.stopper.borrow_mut().get_or_insert_with(|| tokio::task::spawn_local(self.clone().stop_loop()));
+        } else if let Some(stopper) = self.stopper.take() {
+            stopper.abort();
+            self.signal_all(Signal::SIGCONT as i32);
+            // An srun of the batch script was stopped too. Its time to come back begins now.
+            self.owner_lost.set(self.owner_lost.get().map(|_| Instant::now()));
+        }
+        self.owner_changed.notify_waiters();
+    }
+
+    /// Also stops processes that were forked meanwhile, and those that their user has continued.
+    async fn stop_loop(self: Rc<Self>) {
+        let mut pause = STOP_AGAIN_FIRST;
+        while !self.is_ending.get() {
+            self.members().filter(|process| process.state != 'T').for_each(|process| process.signal(libc::SIGSTOP));
+            sleep(pause).await;
+            pause = (pause * 2).min(STOP_AGAIN_MAX);
+        }
+    }
+
+    /// Returns when the step is not suspended.
+    pub(crate) async fn until_resumed(&self) {
+        while self.is_suspended() {
+            tokio::select! {
+                () = self.owner_changed.notified() => {}
+                () = self.end_ordered.notified() => {}
+            }
+        }
     }
 
     /// Sends CONT and TERM now and KILL after a time, or KILL at once. The notice comes last, because writing it may block.
@@ -250,6 +296,9 @@ impl StepState {
     /// Sends a signal that a user ordered.
     pub(crate) fn signal(&self, signal: i32, batch_only: bool) {
         let Some(known) = process::named(signal) else { return };
+        if signal == libc::SIGCONT && self.is_suspended() {
+            return;
+        }
         let is_for_all = [libc::SIGKILL, libc::SIGSTOP, libc::SIGCONT].contains(&signal) || self.is_batch;
         match (batch_only, is_for_all) {
             (true, _) => self.tasks.live_pids().into_iter().for_each(|pid| _ = kill_process(pid, known)),

@@ -126,6 +126,7 @@ async fn run_tasks(state: &Rc<StepState>, plan: &Plan) -> io::Result<StepExit> {
     {
         return Ok(record);
     }
+    state.until_resumed().await;
     if state.is_ending.get() {
         return Ok(exit(state.status_without_tasks(), ""));
     }
@@ -161,7 +162,7 @@ async fn start_and_wait(
     while state.reap_tasks() || readers.is_none() {
         let (changed, ordered) = (state.owner_changed.notified(), state.end_ordered.notified());
         let lost_at = state.owner_lost.get().map(|since| since + resume);
-        let is_lost = context.plan.attached && lost_at.is_some() && !state.is_ending.get();
+        let is_lost = context.plan.attached && lost_at.is_some() && !state.is_ending.get() && !state.is_suspended();
         let give_up_at = state.give_up_at();
         tokio::select! {
             started = &mut starting, if readers.is_none() => {
@@ -206,8 +207,13 @@ async fn drain(state: &StepState, mut readers: JoinSet<()>) {
 
 /// Returns `None` once srun is attached, else how the step ends without it.
 async fn wait_for_srun(state: &Rc<StepState>) -> Option<StepExit> {
-    let until = Instant::now() + Duration::from_millis(state.launch.attach_wait_ms);
+    let wait = Duration::from_millis(state.launch.attach_wait_ms);
+    let mut until = Instant::now() + wait;
     loop {
+        if state.is_suspended() {
+            state.until_resumed().await;
+            until = Instant::now() + wait;
+        }
         let (changed, ordered) = (state.owner_changed.notified(), state.end_ordered.notified());
         if state.owner.get() != 0 {
             return None;

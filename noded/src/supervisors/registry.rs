@@ -143,6 +143,10 @@ impl Steps for Supervisors {
         self.order(step, to_step::Body::Signal(Signal { signal, batch_only }));
     }
 
+    fn suspend(&self, step: StepKey, suspended: bool) {
+        self.order(step, to_step::Body::Suspend(suspended));
+    }
+
     fn end(&self, step: StepKey, how: Ending) {
         let Ending { cause, kill_wait_s, whole, at_once } = how;
         self.order(step, to_step::Body::End(End { cause: cause as i32, kill_wait_s, whole, at_once }));

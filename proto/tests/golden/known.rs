@@ -34,6 +34,7 @@ known! {
         RecordRefused RecordReleased RecordSignalled RecordStepExit RecordStepStarted RegisterNode ReplicaRow
         Request RequestFence RequestKey RequestRow RequeueJob RetireReplica ReturnNode CloseFence SignalStep SkipEntry
         StepExit StepNode StepProgress StepRecord StepSpec SubmitJob SuspectNode SuspendJob TaskRange UpdateJob UpdateNode
+        Claim GiveTurns
         Timing UpdatePartition Usage WaitingJob WarnSignal WorkRow
     }
     wire {
@@ -50,7 +51,7 @@ known! {
         NodeList NotLeader OpenReplica Order Output PartitionInfo
         PartitionList IssuedToken SessionProof PidInfo PidList Ping PlanFence Pong Problem PutBlob RaftFrame ReadScript
         Reconfigure Registered ReplicaInfo ReplicaList ReplicaOpened Reply RequestedTres Report ReportAck Request Resize
-        RpcStat SaveSnapshot Script SessionRedirect SessionRefused SetTimeLimit ShowConfig SignalTasks Signed
+        RpcStat SaveSnapshot Script SessionRedirect SessionRefused UpdateAttempt ShowConfig SignalTasks Signed
         SnapshotPiece Stats StatsText StepInfo StepList StepMade StepNow StepPlace Submit Submitted
         TargetError TaskExited TaskStarted ToNode ToTasks TransferLeader WaitJob WaitStep Watch Watched
     }

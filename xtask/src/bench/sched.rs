@@ -40,6 +40,10 @@ pub(crate) enum Mix {
     Wide,
     /// They belong to many accounts with limits and fair share.
     Accounts,
+    /// Those that are submitted later may preempt all others.
+    Preempt,
+    /// Two jobs may have each core.
+    Shared,
 }
 
 /// The options of each row.

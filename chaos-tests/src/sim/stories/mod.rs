@@ -19,6 +19,7 @@ mod a_user_who_asks_for_all_he_may;
 mod all_lose_power_thrice;
 mod devices_of_every_manner;
 mod disks_replaced_one_after_the_other;
+mod gangs_take_turns;
 mod late_strike;
 mod launches_late_for_their_cancels;
 mod leaders_die_at_each_step_of_a_fence;
@@ -48,6 +49,8 @@ pub struct Story {
     pub(super) devices: Option<Devices>,
     /// Whether nodes keep leases.
     pub(super) leases: bool,
+    /// Whether jobs take turns on the cores of only two nodes.
+    pub(super) gangs: bool,
     /// Faults, in order of time.
     pub(super) faults: &'static [Fault],
     /// More faults, which begin when the condition is true.
@@ -78,7 +81,7 @@ pub(super) struct Devices {
 }
 
 /// All stories.
-pub const ALL: [&Story; 38] = [
+pub const ALL: [&Story; 39] = [
     &a_clock_put_right_as_others_are_asked::STORY,
     &a_damaged_log::STORY,
     &a_leader_ahead_of_its_time::STORY,
@@ -98,6 +101,7 @@ pub const ALL: [&Story; 38] = [
     &devices_of_every_manner::LYING,
     &devices_of_every_manner::DOUBLED,
     &disks_replaced_one_after_the_other::STORY,
+    &gangs_take_turns::STORY,
     &late_strike::STORY,
     &launches_late_for_their_cancels::STORY,
     &leases::CUT_OFF,
@@ -126,6 +130,7 @@ const PLAIN: Story = Story {
     replicas: 3,
     devices: None,
     leases: false,
+    gangs: false,
     faults: &[],
     then: None,
     repeats: false,

@@ -53,7 +53,7 @@ const NO_FACTOR: u64 = u64::MAX;
 const NO_TIME: u32 = u32::MAX;
 /// Modes that mean that of the cluster.
 const MODES_OF_CLUSTER: [&str; 3] = ["", "off", "cluster"];
-const MODES: [&str; 5] = ["cancel", "gang", "requeue", "suspend", "within"];
+const MODES: [&str; 6] = ["cancel", "gang", "priority", "requeue", "suspend", "within"];
 
 pub(super) fn add(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let (mut names, mut settings) = (Vec::new(), QosSettings::default());

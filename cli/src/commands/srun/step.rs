@@ -12,7 +12,8 @@ use crate::connect::{Client, Reach, Refusal, Reporter, Site, failed, send_ahead,
 use crate::request::{ClientSide, Granted, Signals};
 
 /// Refusals of a step that may be possible later.
-const BUSY: [SlurmError; 5] = [
+const BUSY: [SlurmError; 6] = [
+    errno::ESLURM_JOB_SUSPENDED,
     errno::ESLURM_NODES_BUSY,
     errno::ESLURM_DISABLED,
     errno::ESLURM_PORTS_BUSY,

@@ -119,7 +119,9 @@ mod tests {
     fn words_that_are_acted_on_are_words_of_their_keys() {
         for key in GLOBAL {
             let Support::ActedWords(acted) = key.support else { continue };
-            let Kind::Flags(known) = key.kind else { panic!("{} is no list of flags", key.name) };
+            let (Kind::Flags(known) | Kind::Options(known)) = key.kind else {
+                panic!("{} is no list of words", key.name)
+            };
             assert!(acted.iter().all(|word| known.contains(word)), "{}", key.name);
         }
     }

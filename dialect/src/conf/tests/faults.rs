@@ -154,7 +154,7 @@ fn of_debug_flags_only_those_that_nothing_follows_from_are_noted() {
 fn what_the_scheduler_does_not_know_is_named_and_not_ignored() {
     // (line, whether it would keep something out)
     for (line, is_guard) in [
-        ("PreemptMode=SUSPEND,GANG", false),
+        ("PreemptParameters=suspend_grace_time=5", false),
         ("RequeueExit=3", false),
         ("InactiveLimit=30", false),
         ("HealthCheckProgram=/bin/true", false),
@@ -171,11 +171,7 @@ fn what_the_scheduler_does_not_know_is_named_and_not_ignored() {
         };
         assert!(said.iter().any(|it| it.contains(grave) && it.ends_with(words)), "{line}: {said:?}");
     }
-    let shared = one("PartitionName=q Nodes=n1 OverSubscribe=FORCE:2");
-    assert!(
-        shared.ends_with("OverSubscribe=FORCE:2 is not supported by this version: jobs share no cores"),
-        "{shared}"
-    );
+    assert_eq!(findings("PreemptParameters=reorder_count=2,youngest_first"), Vec::<String>::new());
     assert_eq!(findings("PartitionName=q Nodes=n1 OverSubscribe=EXCLUSIVE"), Vec::<String>::new());
 }
 

@@ -35,7 +35,6 @@ fn modern() -> Config {
         shown(&parsed),
         [
             "/etc/slurm/slurm.conf:18:23: note: accounting is on and needs no slurmdbd: the controllers keep accounts and usage",
-            "/etc/slurm/slurm.conf:30:70: warning: OverSubscribe=FORCE:2 is not supported by this version: jobs share no cores",
             "/etc/slurm/slurm.conf:33:15: note: partition empty has no nodes",
             "/etc/slurm/cgroup.conf:3:1: warning: CgroupAutomount is obsolete: ignored, controllers are never mounted by Muster",
         ]

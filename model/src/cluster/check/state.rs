@@ -3,20 +3,21 @@
 use std::collections::BTreeMap;
 
 use muster_dialect::state::JobState;
-use muster_proto::durable::{HoldKind, JobKind, NodePhase, StepRecord, StepState};
+use muster_proto::durable::{Attempt, HoldKind, JobKind, NodePhase, StepRecord, StepState};
 use thiserror::Error;
 
 use crate::cluster::lifecycle::blobs::references;
 use crate::cluster::tables::blobs::BlobKey;
 use crate::cluster::tables::cluster::Cluster;
-use crate::cluster::tables::job::{Job, is_ending, is_over, node_is_over};
+use crate::cluster::tables::job::{Job, is_ending, is_over, is_suspended, node_is_over};
+use crate::cluster::tables::node::Node;
 use crate::cluster::tables::step_edit;
 use crate::resources::BitSet;
 
 /// A broken invariant. It is always a bug in Muster, never a user's mistake.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum Violation {
-    /// P4: a core, device or license is allocated twice.
+    /// P4: a device or license is allocated twice, or more jobs run on a core than `OverSubscribe` allows.
     #[error("oversubscribed: {0}")]
     Oversubscribed(String),
     /// P3: an attempt began before the older one was over, or a part of an attempt is live again after it was over.
@@ -103,14 +104,7 @@ impl Cluster {
 
     fn check_resources(&self, found: &mut Vec<Violation>) {
         for node in self.nodes.iter() {
-            let mut taken = BitSet::default();
-            for (sluid, share) in &node.allocations {
-                let cores = BitSet::from_bytes(&share.cores);
-                if taken.intersects(&cores) {
-                    found.push(Violation::Oversubscribed(format!("cores of {} by job {sluid}", node.name())));
-                }
-                taken.add(&cores);
-            }
+            self.check_cores(node, found);
             let mut devices: BTreeMap<&str, BitSet> = BTreeMap::new();
             for gres in node.allocations.values().flat_map(|share| &share.gres) {
                 let taken = devices.entry(&gres.name).or_default();
@@ -119,6 +113,25 @@ impl Cluster {
                     found.push(Violation::Oversubscribed(format!("{} of {}", gres.name, node.name())));
                 }
                 taken.add(&wanted);
+            }
+        }
+    }
+
+    /// Jobs run on the same core only if all of them agreed to that, in one partition, and no more than it allowed.
+    fn check_cores(&self, node: &Node, found: &mut Vec<Violation>) {
+        let mut running: BTreeMap<u32, Vec<(&Job, &Attempt)>> = BTreeMap::new();
+        for (sluid, share) in &node.allocations {
+            let Some(job) = self.placed(*sluid).filter(|(_, attempt)| !is_suspended(attempt)) else { continue };
+            BitSet::from_bytes(&share.cores).iter().for_each(|core| running.entry(core).or_default().push(job));
+        }
+        for (core, jobs) in running.into_iter().filter(|(_, jobs)| jobs.len() > 1) {
+            let partition = &jobs[0].0.row.last_partition;
+            let agree = jobs
+                .iter()
+                .all(|(job, it)| it.core_mates > 0 && !it.takes_turns && job.row.last_partition == *partition);
+            if !agree || jobs.iter().all(|(_, it)| jobs.len() > it.core_mates as usize + 1) {
+                let sluids: Vec<u64> = jobs.iter().map(|(job, _)| job.sluid()).collect();
+                found.push(Violation::Oversubscribed(format!("core {core} of {} by jobs {sluids:?}", node.name())));
             }
         }
     }
@@ -195,6 +208,10 @@ fn check_job(job: &Job, found: &mut Vec<Violation>) {
         wrong("an array without tasks");
     }
     if let Some(attempt) = attempt {
+        let waits = is_suspended(attempt) && !is_ending(attempt);
+        if waits != (state == JobState::Suspended) || waits != (attempt.suspended_since_ms != 0) {
+            wrong("its state and its attempt disagree about a suspension");
+        }
         let started = attempt.nodes.iter().any(|part| part.phase() == NodePhase::Running);
         if started && attempt.start_ms == 0 {
             wrong("a node runs before all hold");

@@ -46,6 +46,7 @@ impl Cluster {
             Body::CancelJobs(command) => self.cancel_targets(origin, command, row.cursor),
             Body::UpdateJob(command) => self.update_some(origin, command, row.cursor),
             Body::RequeueJob(command) => self.requeue_some(origin, command, row.cursor),
+            Body::SuspendJob(command) => self.suspend_some(origin, command, row.cursor),
             _ => Ok(done()),
         }
     }

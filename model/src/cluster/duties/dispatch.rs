@@ -7,7 +7,7 @@ use muster_dialect::step::StepId;
 use muster_proto::durable::{Attempt, AttemptNode, EndCause, JobKind, NodePhase, StepNode, StepSpec};
 
 use crate::cluster::tables::cluster::Cluster;
-use crate::cluster::tables::job::{Job, allocations, is_ending};
+use crate::cluster::tables::job::{Job, allocations, is_ending, is_suspended};
 use crate::cluster::tables::step::{Step, batch_step, has};
 use crate::resources::UNLIMITED;
 
@@ -67,9 +67,9 @@ pub enum NodeOrder {
         /// The cause.
         cause: EndCause,
     },
-    /// The time limit of the running attempt, which the node enforces by itself. Never confirmed: the leader sends it
-    /// again only if it differs from the value that it last sent in this session.
-    SetTimeLimit {
+    /// The time limit of the running attempt, which the node enforces by itself, and whether it is suspended. Never
+    /// confirmed: the leader sends it again only if it differs from the value that it last sent in this session.
+    UpdateAttempt {
         /// Job.
         sluid: u64,
         /// Its attempt.
@@ -78,10 +78,12 @@ pub enum NodeOrder {
         time_limit_s: u32,
         /// How long the job may run over the limit, seconds; `u32::MAX`: unlimited.
         grace_s: u32,
+        /// Whether its processes are stopped.
+        suspended: bool,
     },
 }
 
-/// All orders for a node, in order of sluid. Empty if the node is not reachable.
+/// All orders for a node: suspensions first, then in order of sluid. Empty if the node is not reachable.
 pub fn wanted(cluster: &Cluster, node: u32) -> Vec<NodeOrder> {
     let Some(found) = cluster.nodes.get(node).filter(|found| found.is_reachable()) else { return Vec::new() };
     let mut list = Vec::new();
@@ -94,6 +96,8 @@ pub fn wanted(cluster: &Cluster, node: u32) -> Vec<NodeOrder> {
             orders_of(cluster, job, attempt, part, &mut list);
         }
     }
+    // Jobs stop before others start or resume on their cores.
+    list.sort_by_key(|order| !matches!(order, NodeOrder::UpdateAttempt { suspended: true, .. }));
     list
 }
 
@@ -112,16 +116,19 @@ fn orders_of(cluster: &Cluster, job: &Job, attempt: &Attempt, part: &AttemptNode
         return list.push(NodeOrder::EndAttempt { sluid, attempt: number, cause });
     }
     match part.phase() {
+        // It waits for its first turn.
+        NodePhase::Placed if is_suspended(attempt) => {}
         NodePhase::Placed => list.push(NodeOrder::PrepareAttempt { sluid, attempt: number }),
         NodePhase::Running => {
             for (position, step) in job.steps().on_node(part.node) {
                 orders_of_step(sluid, number, position, step, list);
             }
-            list.push(NodeOrder::SetTimeLimit {
+            list.push(NodeOrder::UpdateAttempt {
                 sluid,
                 attempt: number,
                 time_limit_s: job.time_limit_s().unwrap_or(UNLIMITED),
                 grace_s: cluster.grace_s(job),
+                suspended: is_suspended(attempt),
             });
         }
         // PREPARED waits for the other nodes. The others are over, or handled above.

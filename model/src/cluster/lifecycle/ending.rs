@@ -68,6 +68,7 @@ impl Cluster {
         if over {
             self.note_idle(node);
             self.finish_attempt(sluid);
+            self.resume_on([node]);
         }
     }
 

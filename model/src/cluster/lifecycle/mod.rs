@@ -12,4 +12,5 @@ pub(crate) mod reserved_nodes;
 mod reserved_time;
 pub(crate) mod roll_up;
 pub(crate) mod target;
+mod turns;
 mod usage;

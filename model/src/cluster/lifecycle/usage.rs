@@ -20,7 +20,7 @@ struct Uncharged {
 }
 
 impl Cluster {
-    /// Charges what the job has used since the last time. Call this before its work ends.
+    /// Charges what the job has used since the last time. Call this before its work ends or is suspended.
     pub(crate) fn charge(&mut self, sluid: u64) {
         let Some(job) = self.jobs.get(sluid).cloned() else { return };
         let Some(Uncharged { tres, from_s, to_s }) = self.uncharged(&job) else { return };
@@ -43,9 +43,10 @@ impl Cluster {
     /// `None`: accounting is off, or the job does not run. Whole seconds, so that the parts of a job add up to the whole.
     fn uncharged(&self, job: &Job) -> Option<Uncharged> {
         self.settings().filter(|settings| settings.accounting)?;
-        let attempt = job.live_attempt().filter(|attempt| attempt.start_ms != 0 && attempt.end_ms == 0)?;
+        let attempt = job.running_attempt()?;
         let tres = Tres { billing: attempt.billing, ..allocated(attempt.allocation.as_ref()?, job.request()) };
-        let (from_s, to_s) = (attempt.start_ms.max(self.meta.usage_ms) / 1_000, self.now_ms() / 1_000);
+        let (from_s, to_s) =
+            (attempt.start_ms.max(attempt.resumed_ms).max(self.meta.usage_ms) / 1_000, self.now_ms() / 1_000);
         (from_s < to_s).then_some(Uncharged { tres, from_s, to_s })
     }
 }

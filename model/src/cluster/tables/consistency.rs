@@ -6,7 +6,7 @@ use crate::cluster::tables::changed_rows;
 use crate::cluster::tables::changes::Row;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::dependents::{Dependents, Standing};
-use crate::cluster::tables::job::{allocations, node_is_over};
+use crate::cluster::tables::job::{allocations, kept, node_is_over};
 use crate::cluster::tables::job_index::{IndexKeys, JobIndex};
 use crate::cluster::tables::jobs::JobTable;
 use crate::resources::NodeFree;
@@ -37,9 +37,9 @@ impl Cluster {
     fn compare_nodes(&self, found: &mut Vec<String>) {
         let mut taken: BTreeMap<u32, Vec<u64>> = BTreeMap::new();
         for job in self.jobs.iter() {
-            for (part, allocation) in
-                job.live_attempt().into_iter().flat_map(allocations).filter(|(part, _)| !node_is_over(part))
-            {
+            let Some(attempt) = job.live_attempt() else { continue };
+            for (part, allocation) in allocations(attempt).filter(|(part, _)| !node_is_over(part)) {
+                let allocation = &kept(attempt, allocation);
                 taken.entry(part.node).or_default().push(job.sluid());
                 if self.nodes.get(part.node).and_then(|node| node.allocations.get(&job.sluid())) != Some(allocation) {
                     found.push(format!("share of job {} on {}", job.sluid(), part.node));

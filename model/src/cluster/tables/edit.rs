@@ -3,12 +3,13 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use muster_proto::durable::{AttemptNode, JobRow, JobSpec, NodeRow};
+use muster_dialect::state::JobState;
+use muster_proto::durable::{Attempt, AttemptNode, JobRow, JobSpec, NodeRow, Suspension};
 
 use crate::cluster::tables::changes::{Event, Table};
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::dependents::Standing;
-use crate::cluster::tables::job::{Job, allocations, node_is_over};
+use crate::cluster::tables::job::{Job, allocations, kept, node_is_over};
 use crate::cluster::tables::job_index::IndexKeys;
 use crate::cluster::tables::node::Node;
 use crate::cluster::tables::recent::Changed;
@@ -61,6 +62,21 @@ impl Cluster {
             self.update_allocation_on(sluid, index);
             self.events.push(Event::ScheduleAgain);
         }
+    }
+
+    /// Suspends or resumes the live attempt. Its nodes follow if it gives up its cores or takes them back.
+    pub(crate) fn edit_suspension(&mut self, sluid: u64, suspension: Suspension) {
+        let (now, mut nodes) = (self.now_ms(), Vec::new());
+        self.edit_job(sluid, |row| {
+            let Some(attempt) = row.attempts.last_mut() else { return };
+            if [attempt.suspension(), suspension].contains(&Suspension::Operator) {
+                nodes.extend(attempt.nodes.iter().map(|part| part.node));
+            }
+            set_suspension(attempt, suspension, now);
+            row.state = if suspension == Suspension::None { JobState::Running } else { JobState::Suspended }.code();
+        });
+        nodes.into_iter().for_each(|index| self.update_allocation_on(sluid, index));
+        self.events.push(Event::ScheduleAgain);
     }
 
     /// Changes a record and its spec, if it exists.
@@ -139,7 +155,7 @@ impl Cluster {
         let attempt = self.jobs.get(sluid).and_then(|job| job.live_attempt());
         let allocation = attempt.and_then(|attempt| {
             let taken = allocations(attempt).find(|(node, _)| node.node == index && !node_is_over(node));
-            taken.map(|(_, allocation)| allocation.clone())
+            taken.map(|(_, allocation)| kept(attempt, allocation))
         });
         let Some(shared) = self.nodes.rows.get_mut(&index) else { return };
         self.recent.push(Changed::Node(index));
@@ -147,7 +163,9 @@ impl Cluster {
         match allocation {
             Some(allocation) => {
                 node.free.take(&allocation);
-                node.allocations.insert(sluid, allocation);
+                if node.allocations.insert(sluid, allocation).is_some() {
+                    node.recount();
+                }
             }
             None => {
                 node.allocations.remove(&sluid);
@@ -182,5 +200,21 @@ impl Cluster {
         self.changed.touch(Table::Nodes, index.to_be_bytes().to_vec());
         self.events.push(Event::NodeChanged { node: index });
         self.recent.push(Changed::Node(index));
+    }
+}
+
+fn set_suspension(attempt: &mut Attempt, suspension: Suspension, now: u64) {
+    if attempt.suspension() == Suspension::None {
+        attempt.suspended_since_ms = now;
+    }
+    attempt.set_suspension(suspension);
+    if suspension == Suspension::None {
+        let since_ms = std::mem::take(&mut attempt.suspended_since_ms);
+        attempt.resumed_ms = now;
+        match attempt.start_ms {
+            // It has waited for its first turn, and begins only now.
+            0 => attempt.placed_ms = now,
+            _ => attempt.suspended_ms += now.saturating_sub(since_ms),
+        }
     }
 }

@@ -10,6 +10,7 @@ use muster_dialect::state::{JobFlags, JobState, JobStatus, Reason};
 use muster_dialect::step::StepId;
 use muster_proto::durable::{
     Attempt, AttemptNode, EndCause, HoldKind, JobKind, JobRow, JobSpec, NodeAllocation, NodePhase, Request, StepRecord,
+    Suspension,
 };
 use prost::Message;
 use prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, skip_field};
@@ -136,7 +137,7 @@ impl Job {
     pub fn flags(&self) -> JobFlags {
         match self.live_attempt() {
             Some(attempt) if attempt.end_ms != 0 => JobFlags::COMPLETING,
-            Some(attempt) if attempt.start_ms == 0 => JobFlags::CONFIGURING,
+            Some(attempt) if attempt.start_ms == 0 && !is_suspended(attempt) => JobFlags::CONFIGURING,
             _ if self.is_held_by_reservation() => JobFlags::RESV_DEL_HOLD,
             _ => JobFlags::NONE,
         }
@@ -155,6 +156,17 @@ impl Job {
     /// The newest attempt, if it still has resources on any node.
     pub fn live_attempt(&self) -> Option<&Attempt> {
         self.newest_attempt().filter(|attempt| !is_over(attempt))
+    }
+
+    /// The live attempt while its time counts: it has started, has not ended, and is not suspended.
+    pub fn running_attempt(&self) -> Option<&Attempt> {
+        self.live_attempt().filter(|attempt| attempt.start_ms != 0 && attempt.end_ms == 0 && !is_suspended(attempt))
+    }
+
+    /// Since when the job is suspended until it may use its cores, ms; `None`: it is not.
+    pub(crate) fn awaits_turn_since_ms(&self) -> Option<u64> {
+        let attempt = self.newest_attempt().filter(|it| it.suspension() == Suspension::Turn && !is_ending(it))?;
+        Some(attempt.suspended_since_ms)
     }
 
     /// The attempt that listings show: the live one, or that of a finished run. `None` for a requeued job that
@@ -218,7 +230,7 @@ impl Job {
             stored: self.row.priority,
             is_fixed: self.row.priority_fixed,
             nice: self.spec().policy.nice,
-            has_claim: self.row.claimed_ms != 0,
+            has_claim: self.row.claim.is_some(),
             accrue_ms: match self.row.accrue_ms {
                 _ if always => self.row.submit_ms,
                 // The job became eligible when its begin time came, without an event.
@@ -306,14 +318,14 @@ impl Job {
 
     /// When the time limit ends the running attempt, without grace; `None`: never, or it is not running.
     pub fn limit_ends_ms(&self) -> Option<u64> {
-        let attempt = self.live_attempt().filter(|attempt| attempt.start_ms != 0 && attempt.end_ms == 0)?;
+        let attempt = self.running_attempt()?;
         let limit_ms = u64::from(self.time_limit_s()?) * 1_000;
         Some(attempt.start_ms.saturating_add(limit_ms).saturating_add(attempt.suspended_ms))
     }
 
-    /// When the live attempt ends at the latest, started or not; `None`: it has no limit.
+    /// When the live attempt ends at the latest, started or not; `None`: it has no limit, or is suspended.
     pub(crate) fn expected_end_ms(&self) -> Option<u64> {
-        let attempt = self.live_attempt()?;
+        let attempt = self.live_attempt().filter(|attempt| attempt.suspended_since_ms == 0)?;
         Some(
             began_ms(attempt)
                 .saturating_add(u64::from(self.time_limit_s()?) * 1_000)
@@ -323,9 +335,9 @@ impl Job {
 
     /// When the allocation of a direct `srun` ends because it never created a step.
     pub fn stepless_ends_ms(&self) -> Option<u64> {
-        let attempt = self.live_attempt().filter(|attempt| attempt.start_ms != 0 && attempt.end_ms == 0)?;
+        let attempt = self.running_attempt()?;
         (self.kind() == JobKind::Run && self.steps().next_number() == 0)
-            .then(|| attempt.start_ms.saturating_add(STEPLESS_RUN_MS))
+            .then(|| attempt.start_ms.max(attempt.resumed_ms).saturating_add(STEPLESS_RUN_MS))
     }
 
     /// The number of array tasks without a record.
@@ -372,6 +384,24 @@ pub fn is_over(attempt: &Attempt) -> bool {
 /// Whether the work is being ended, or has ended by itself.
 pub fn is_ending(attempt: &Attempt) -> bool {
     attempt.cause() != EndCause::None
+}
+
+/// Whether it is suspended, or was when its work ended.
+pub fn is_suspended(attempt: &Attempt) -> bool {
+    attempt.suspension() != Suspension::None
+}
+
+/// Whether it is suspended or could be: it is neither starting, nor ending, nor in its grace time.
+pub fn can_wait(attempt: &Attempt) -> bool {
+    is_suspended(attempt) || (attempt.start_ms != 0 && !is_ending(attempt) && attempt.preempted_ms == 0)
+}
+
+/// What the attempt keeps of its allocation on a node: no cores while an operator has suspended it.
+pub(crate) fn kept(attempt: &Attempt, allocation: &NodeAllocation) -> NodeAllocation {
+    match attempt.suspension() {
+        Suspension::Operator => NodeAllocation { cores: bytes::Bytes::new(), cpus: 0, ..allocation.clone() },
+        Suspension::None | Suspension::Turn => allocation.clone(),
+    }
 }
 
 /// The nodes of an attempt with their resources, in allocation order.

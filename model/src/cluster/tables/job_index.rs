@@ -25,6 +25,8 @@ pub(crate) struct JobIndex {
     /// (ms, sluid): the next time limit (without grace) or deadline, or the time at which an
     /// `srun` without a step is given up.
     pub(crate) due: BTreeSet<(u64, u64)>,
+    /// (since ms, sluid) of suspended jobs that wait for their cores.
+    pub(crate) turns: BTreeSet<(u64, u64)>,
     /// Licenses of attempts whose work has not ended.
     pub(crate) licenses: Licenses,
     pub(crate) dependents: Dependents,
@@ -50,6 +52,7 @@ pub(crate) struct IndexKeys {
     active: bool,
     ended_ms: Option<u64>,
     due_ms: Option<u64>,
+    turn_ms: Option<u64>,
     name: Option<(u32, u64, u64)>,
     bytes: u64,
     terms: u64,
@@ -74,6 +77,7 @@ impl IndexKeys {
             active: live.is_some(),
             ended_ms: job.is_over().then_some(row.end_ms),
             due_ms: due_ms(job),
+            turn_ms: job.awaits_turn_since_ms(),
             name: (!job.is_over()).then(|| name(job)),
             bytes: if row.array_sluid == 0 || row.array_sluid == row.sluid { job.interned().bytes } else { 0 },
             terms: job.spec().dependency.as_ref().map_or(0, |dependency| dependency.terms.len() as u64),
@@ -132,6 +136,7 @@ impl JobIndex {
             self.active.insert(sluid);
         }
         self.ended.extend(keys.ended_ms.map(|at| (at, sluid)));
+        self.turns.extend(keys.turn_ms.map(|at| (at, sluid)));
         self.due.extend(keys.due_ms.map(|at| (at, sluid)));
         for (name, count) in &keys.licenses {
             *self.licenses.entry(name.clone()).or_default() += count;
@@ -168,6 +173,9 @@ impl JobIndex {
         self.active.remove(&sluid);
         if let Some(at) = keys.ended_ms {
             self.ended.remove(&(at, sluid));
+        }
+        if let Some(at) = keys.turn_ms {
+            self.turns.remove(&(at, sluid));
         }
         if let Some(at) = keys.due_ms {
             self.due.remove(&(at, sluid));

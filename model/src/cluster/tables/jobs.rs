@@ -192,6 +192,11 @@ impl JobTable {
         self.index.due.iter().copied()
     }
 
+    /// (since ms, sluid) of the suspended jobs that wait for their cores, ascending.
+    pub(crate) fn awaiting_turn(&self) -> impl Iterator<Item = (u64, u64)> + '_ {
+        self.index.turns.iter().copied()
+    }
+
     /// (end ms, sluid) of records that are over, earliest first.
     pub(crate) fn ended(&self) -> impl Iterator<Item = (u64, u64)> {
         self.index.ended.iter().copied()

@@ -93,10 +93,10 @@ impl Node {
         self.row.active_features.as_deref().unwrap_or_else(|| self.features())
     }
 
-    /// Allocated CPUs.
+    /// Allocated CPUs. Those that several jobs have count once.
     pub fn allocated_cpus(&self) -> u32 {
-        let cpus: u32 = self.allocations.values().map(|allocation| allocation.cpus).sum();
-        cpus.min(self.total().cpus)
+        let (total, cpus) = (self.total(), self.allocations.values().map(|allocation| allocation.cpus).sum::<u32>());
+        cpus.min(total.cpus.saturating_sub(self.free.cores.len() * total.cpus_per_core()))
     }
 
     /// Allocated memory, MiB.

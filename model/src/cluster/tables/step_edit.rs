@@ -21,10 +21,9 @@ pub(crate) fn references(spec: &StepSpec) -> impl Iterator<Item = &BlobRef> {
 impl Cluster {
     /// Adds a step to the newest attempt of a job.
     pub(crate) fn add_step(&mut self, sluid: u64, made: StepRecord, progress: StepProgress) {
-        let attempt = self.jobs.get(sluid).and_then(|job| job.newest_attempt()).map(|attempt| attempt.number);
-        let Some(attempt) = attempt else { return };
-        let step = Step::new(made, progress);
-        let key = StepKey { sluid, attempt, step: step.id() };
+        let Some(attempt) = self.jobs.get(sluid).and_then(|job| job.newest_attempt()) else { return };
+        let step = Step::new(made, StepProgress { suspended_at_start_ms: attempt.suspended_ms, ..progress });
+        let key = StepKey { sluid, attempt: attempt.number, step: step.id() };
         self.touch_step(key, &step);
         self.reindexed(sluid, |job, _| job.steps_mut().add(Arc::new(step)));
         self.events.push(Event::StepChanged { sluid, step: key.step });
@@ -40,15 +39,20 @@ impl Cluster {
 
     /// Changes the progress of a step.
     pub(crate) fn edit_step(&mut self, sluid: u64, step: u32, change: impl FnOnce(&mut StepProgress, &StepRecord)) {
+        let now = self.now_ms();
         let Some(shared) = self.jobs.rows.get_mut(&sluid).filter(|job| job.step(step).is_some()) else { return };
         let job = Arc::make_mut(shared);
         let attempt = job.newest_attempt().map_or(0, |attempt| attempt.number);
+        let suspended_ms = job.newest_attempt().map(|attempt| attempt.suspended_until(now));
         let mut closed = None;
         job.steps_mut().change(step, |step| {
             let lived = !step.has_ended();
             let made = step.shared();
             change(&mut step.progress, &made);
             closed = (lived && step.has_ended()).then_some(made);
+            if closed.is_some() {
+                step.progress.suspended_at_end_ms = suspended_ms;
+            }
         });
         if let Some(made) = closed {
             self.drop_step_references(&made);

@@ -24,9 +24,9 @@ fn a_batch_job_is_configured_runs_completes_and_is_over() {
     scene.held(sluid, 1);
     assert_eq!(scene.long_state(sluid), "RUNNING");
     assert_eq!(wanted(&scene.cluster, 0)[0], NodeOrder::LaunchStep { sluid, attempt: 1, step: BATCH });
-    assert!(matches!(wanted(&scene.cluster, 1)[..], [NodeOrder::SetTimeLimit { .. }]));
+    assert!(matches!(wanted(&scene.cluster, 1)[..], [NodeOrder::UpdateAttempt { .. }]));
     scene.started(sluid, 0, BATCH);
-    assert!(matches!(wanted(&scene.cluster, 0)[..], [NodeOrder::SetTimeLimit { .. }]));
+    assert!(matches!(wanted(&scene.cluster, 0)[..], [NodeOrder::UpdateAttempt { .. }]));
     scene.exit(sluid, 0, BATCH, 0);
     assert_eq!(scene.long_state(sluid), "COMPLETING");
     let end = NodeOrder::EndAttempt { sluid, attempt: 1, cause: EndCause::Exited };
@@ -54,7 +54,7 @@ fn a_node_by_itself_launches_with_the_hold_and_releases_with_the_exit() {
     let step = scene.job(sluid).step(BATCH).unwrap();
     assert_eq!((step.spec(), step.progress.state()), (Some(&spec), StepState::Running));
     assert_eq!((step.nodes(), &step.progress.started[..]), (&[place][..], &[1][..]));
-    assert!(matches!(wanted(&scene.cluster, 0)[..], [NodeOrder::SetTimeLimit { .. }]));
+    assert!(matches!(wanted(&scene.cluster, 0)[..], [NodeOrder::UpdateAttempt { .. }]));
     let exit = Some(RecordStepExit {
         step_id: BATCH,
         exit: StepExit { wait_status: 3 << 8, ..StepExit::default() },

@@ -24,6 +24,7 @@ pub(crate) enum Move {
     Released { job: u8, node: u8 },
     Cancel { job: u8, user: bool },
     Requeue(u8),
+    Suspend { job: u8, resume: bool },
     EndAllocation(u8),
     Step { job: u8, ntasks: u8, exact: bool },
     SignalStep { job: u8, step: u8, end: bool },
@@ -59,6 +60,7 @@ pub(crate) fn moves() -> impl Strategy<Value = Move> {
         7 => (any8(), any8()).prop_map(|(job, node)| Move::Released { job, node }),
         2 => (any8(), any::<bool>()).prop_map(|(job, user)| Move::Cancel { job, user }),
         1 => any8().prop_map(Move::Requeue),
+        3 => (any8(), any::<bool>()).prop_map(|(job, resume)| Move::Suspend { job, resume }),
         1 => any8().prop_map(Move::EndAllocation),
         3 => (any8(), 0..9u8, any::<bool>()).prop_map(|(job, ntasks, exact)| Move::Step { job, ntasks, exact }),
         1 => (any8(), any8(), any::<bool>()).prop_map(|(job, step, end)| Move::SignalStep { job, step, end }),
@@ -115,6 +117,7 @@ pub(crate) fn play(scene: &mut Scene, a_move: &Move) {
             let target = target(scene, job);
             scene.client(0, Body::RequeueJob(RequeueJob { target, hold: job.is_multiple_of(3), special_exit: false }));
         }
+        Move::Suspend { job, resume } => drop(scene.suspend(live(scene, job), resume)),
         Move::EndAllocation(job) => {
             let sluid = any_job(scene, job);
             scene.client(ALICE, Body::EndAllocation(EndAllocation { sluid, wait_status: 0 }));

@@ -2,7 +2,7 @@
 
 use muster_dialect::state::Reason;
 use muster_proto::durable::accounting_change::Change;
-use muster_proto::durable::{AddQos, JobSpec, NameChanges, QosSettings, command::Body};
+use muster_proto::durable::{AddQos, JobSpec, NameChanges, QosSettings, WarnSignal, command::Body};
 
 use super::accounting::{change, texts};
 use crate::cluster::testing::*;
@@ -15,7 +15,14 @@ const URGENT: &str = "PartitionName=urgent Nodes=n[1-4] PriorityTier=5\n";
 
 /// QOS low, which high may preempt.
 fn site(low: QosSettings) -> Scene {
-    let mut scene = Scene::up_with(&format!("{QOS}{CONF}"));
+    site_with("", low)
+}
+
+/// The same with more lines of slurm.conf. They replace those of preemption.
+pub(crate) fn site_with(lines: &str, low: QosSettings) -> Scene {
+    let is_replaced = |line: &str| lines.lines().any(|new| new.split('=').next() == line.split('=').next());
+    let usual: String = QOS.split_inclusive('\n').filter(|line| !is_replaced(line)).collect();
+    let mut scene = Scene::up_with(&format!("{usual}{CONF}{URGENT}{lines}"));
     scene.raise_level();
     change(&mut scene, 0, [Change::AddQos(AddQos { names: texts("low"), settings: Some(low) })]).unwrap();
     let preempt = Some(NameChanges { add: texts("low"), ..NameChanges::default() });
@@ -24,7 +31,7 @@ fn site(low: QosSettings) -> Scene {
     scene
 }
 
-fn job(qos: &str, cpus: u32) -> JobSpec {
+pub(super) fn job(qos: &str, cpus: u32) -> JobSpec {
     changed(batch(), |spec| {
         spec.policy.qos = qos.to_owned();
         spec.request.required_nodes = "n1".to_owned();
@@ -35,16 +42,12 @@ fn job(qos: &str, cpus: u32) -> JobSpec {
 }
 
 /// Plans and commits. Returns the jobs that were preempted.
-fn schedule(scene: &mut Scene) -> Vec<u64> {
+pub(super) fn schedule(scene: &mut Scene) -> Vec<u64> {
     scene.lead(Body::PurgeRequests(Default::default()));
-    let plan = Standing::of(&scene.cluster).plan(&Limits::default());
+    let plan = Standing::of(&scene.cluster).plan(&Limits { estimates: false, ..Limits::default() });
     let victims = plan.preempts.iter().flat_map(|decision| decision.victims.clone()).collect();
-    let started: Vec<u64> = plan.placements.iter().map(|placement| placement.sluid).collect();
     assert!(matches!(scene.lead(Body::CommitPlan(plan)), Outcome::Planned { refused, .. } if refused.is_empty()));
-    for sluid in started {
-        scene.held(sluid, 0);
-        scene.started(sluid, 0, BATCH);
-    }
+    scene.prepare_all();
     scene.later(1_000);
     victims
 }
@@ -73,7 +76,7 @@ fn the_freed_processors_go_to_the_job_that_they_were_freed_for() {
     assert_eq!(scene.job(victim).row.restarts, 1);
     schedule(&mut scene);
     assert_eq!((scene.long_state(high), scene.long_state(other)), ("RUNNING", "PENDING"));
-    assert_eq!(scene.job(high).row.claimed_ms, 0);
+    assert_eq!(scene.job(high).row.claim, None);
 }
 
 #[test]
@@ -137,8 +140,148 @@ fn apply_spares_jobs_that_may_not_be_preempted() {
     let spared = scene.submit(job("normal", 4));
     schedule(&mut scene);
     let sluid = scene.submit(job("high", 4));
-    let decision = muster_proto::durable::Preempt { sluid, victims: vec![spared], partition: "debug".to_owned() };
+    let decision = muster_proto::durable::Preempt {
+        sluid,
+        victims: vec![spared],
+        allocation: Some(allocation("debug", &[(0, 15)])),
+    };
     let plan = muster_proto::durable::CommitPlan { preempts: vec![decision], ..Default::default() };
     scene.lead(Body::CommitPlan(plan));
-    assert_eq!((scene.long_state(spared), scene.job(sluid).row.claimed_ms), ("RUNNING", 0));
+    assert_eq!((scene.long_state(spared), scene.job(sluid).row.claim.is_some()), ("RUNNING", false));
+}
+
+pub(super) fn start(scene: &mut Scene, spec: JobSpec) -> u64 {
+    let sluid = scene.submit(spec);
+    assert_eq!(schedule(scene), []);
+    sluid
+}
+
+pub(super) fn on(nodes: &str, spec: JobSpec) -> JobSpec {
+    changed(spec, |spec| spec.request.required_nodes = nodes.to_owned())
+}
+
+pub(super) fn to(partition: &str, spec: JobSpec) -> JobSpec {
+    changed(spec, |spec| spec.policy.partitions = partition.to_owned())
+}
+
+fn with_priority(priority: u32, spec: JobSpec) -> JobSpec {
+    changed(spec, |spec| (spec.identity.uid, spec.policy.priority) = (0, Some(priority)))
+}
+
+#[test]
+fn jobs_far_back_in_the_queue_preempt_at_once_and_each_hits_only_what_it_needs() {
+    let mut scene = site(QosSettings::default());
+    let low = running(&mut scene, &[1, 1, 1, 1]);
+    scene.checks = false;
+    for _ in 0..150 {
+        scene.submit(job("normal", 4));
+    }
+    scene.submit(job("high", 1));
+    scene.submit(job("high", 1));
+    schedule(&mut scene);
+    let states: Vec<_> = low.iter().map(|sluid| scene.long_state(*sluid)).collect();
+    assert_eq!(states, ["COMPLETING", "COMPLETING", "RUNNING", "RUNNING"]);
+}
+
+#[test]
+fn jobs_on_other_nodes_are_not_hit() {
+    let mut scene = site_with("PreemptParameters=strict_order", QosSettings::default());
+    start(&mut scene, on("n2", job("low", 2)));
+    start(&mut scene, on("n2", job("normal", 2)));
+    let low = running(&mut scene, &[2, 2]);
+    scene.submit(to("short", on("", changed(job("high", 4), |spec| spec.timing.time_limit_s = None))));
+    assert_eq!(schedule(&mut scene), [low[1], low[0]]);
+}
+
+#[test]
+fn freed_cores_are_kept_even_from_a_higher_tier() {
+    let mut scene = site(QosSettings::default());
+    let low = running(&mut scene, &[2, 2]);
+    let high = scene.submit(job("high", 4));
+    schedule(&mut scene);
+    let other = scene.submit(to("urgent", job("normal", 1)));
+    for victim in low {
+        scene.released(victim, 0);
+        schedule(&mut scene);
+    }
+    assert_eq!((scene.long_state(high), scene.long_state(other)), ("RUNNING", "PENDING"));
+}
+
+#[test]
+fn if_the_claimed_node_fails_the_job_preempts_elsewhere() {
+    let mut scene = site(QosSettings::default());
+    let low = ["n1", "n2", "n3", "n4"].map(|node| start(&mut scene, on(node, job("low", 4))));
+    scene.submit(on("", job("high", 4)));
+    assert_eq!(schedule(&mut scene), [low[0]]);
+    scene.lose(0);
+    assert_eq!(schedule(&mut scene), [low[1]]);
+}
+
+#[test]
+fn a_small_job_does_not_delay_an_earlier_one_that_may_preempt_too() {
+    let mut scene = site(QosSettings::default());
+    running(&mut scene, &[2]);
+    start(&mut scene, job("normal", 2));
+    scene.submit(job("high", 4));
+    scene.submit(job("high", 2));
+    assert_eq!(schedule(&mut scene), []);
+    scene.submit(changed(job("high", 2), |spec| spec.timing.time_limit_s = Some(60)));
+    assert_eq!(schedule(&mut scene).len(), 1);
+}
+
+#[test]
+fn parameters_change_the_order_of_victims() {
+    for (line, cpus, needed, hit) in [
+        ("PreemptParameters=youngest_first", [1, 2, 1], 1, &[2][..]),
+        ("SchedulerParameters=preempt_youngest_first", [1, 2, 1], 1, &[2]),
+        ("PreemptParameters=reorder_count=0", [1, 1, 2], 3, &[0, 1, 2]),
+    ] {
+        let mut scene = site_with(line, QosSettings::default());
+        let low = running(&mut scene, &cpus);
+        scene.submit(job("high", needed));
+        assert_eq!(schedule(&mut scene), hit.iter().map(|at| low[*at]).collect::<Vec<_>>(), "{line}");
+    }
+}
+
+#[test]
+fn priorities_decide_with_within_priority_and_min_exempt_priority() {
+    let lines = [
+        ("PreemptMode=CANCEL,WITHIN", "low"),
+        ("PreemptMode=CANCEL,PRIORITY", "high"),
+        ("PreemptParameters=min_exempt_priority=50", "high"),
+    ];
+    for (line, qos) in lines {
+        let mut scene = site_with(line, QosSettings::default());
+        let low = [50, 49].map(|priority| start(&mut scene, with_priority(priority, job("low", 2))));
+        scene.submit(with_priority(50, job(qos, 2)));
+        assert_eq!(schedule(&mut scene), [low[1]], "{line}");
+        assert_eq!(scene.long_state(low[1]), "COMPLETING");
+    }
+}
+
+#[test]
+fn licenses_are_reclaimed_only_if_the_site_says_so() {
+    let licensed = |qos| changed(job(qos, 1), |spec| spec.request.licenses = "matlab:2".to_owned());
+    for (line, state) in [("", "PENDING"), ("PreemptParameters=reclaim_licenses", "RUNNING")] {
+        let mut scene = site_with(line, QosSettings::default());
+        let without = running(&mut scene, &[1])[0];
+        start(&mut scene, on("n2", licensed("low")));
+        let (earlier, high) = (scene.submit(licensed("normal")), scene.submit(licensed("high")));
+        schedule(&mut scene);
+        schedule(&mut scene);
+        assert_eq!([without, earlier, high].map(|it| scene.long_state(it)), ["RUNNING", "PENDING", state]);
+    }
+}
+
+#[test]
+fn the_batch_script_is_warned_only_by_its_own_signal() {
+    for (line, expected) in [("", &[][..]), ("SlurmctldParameters=preempt_send_user_signal", &[18, 10])] {
+        let mut scene = site_with(line, QosSettings { grace_s: Some(30), ..QosSettings::default() });
+        let warn = Some(WarnSignal { signal: 10, seconds_before: 60, batch_only: true });
+        let victim = start(&mut scene, changed(job("low", 4), |spec| spec.timing.warn = warn));
+        scene.submit(job("high", 4));
+        assert_eq!(schedule(&mut scene), [victim]);
+        let signals = &scene.job(victim).step(BATCH).unwrap().progress.signals;
+        assert_eq!(signals.iter().map(|it| it.signal).collect::<Vec<_>>(), expected);
+    }
 }

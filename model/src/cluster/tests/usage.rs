@@ -193,3 +193,21 @@ fn idle_reserved_time_is_charged_to_the_users_and_maintenance_is_planned_down() 
     let charged = &scene.disk[&(Table::UsageReports, Period { span: Span::Hour, start: hour }.key(&alice))];
     assert_eq!(UsageRow::decode(&charged[..]).unwrap().tres_seconds["cpu"], 4 * 600 - 100 + 4 * 100);
 }
+
+#[test]
+fn time_in_suspension_is_not_charged() {
+    let conf = SITE.replace("PriorityDecayHalfLife=2", "PriorityDecayHalfLife=0");
+    let mut scene = Scene::up_with(&format!("{conf}{CONF}"));
+    scene.raise_level();
+    change(&mut scene, 0, [account("physics", ""), users("alice", "physics")]).unwrap();
+    let sluid = scene.run(batch(), &[(0, 1)]);
+    for (ms, resume) in [(10_000, false), (100_000, true), (5_000, false)] {
+        scene.later(ms);
+        tick(&mut scene);
+        scene.later(ms);
+        scene.suspend(sluid, resume);
+    }
+    scene.later(7_000);
+    scene.cancel(ALICE, 1);
+    assert_eq!(used(&scene, "physics", "alice"), 30);
+}

@@ -158,6 +158,7 @@ fn deed() -> impl Strategy<Value = Deed> {
         Just(("MaxTime", "NONE")),
         Just(("OverSubscribe", "EXCLUSIVE")),
         Just(("OverSubscribe", "NO")),
+        Just(("OverSubscribe", "FORCE:2")),
         Just(("MaxCPUsPerNode", "2")),
         Just(("MaxCPUsPerNode", "UNLIMITED")),
         Just(("MaxMemPerNode", "500")),

@@ -8,7 +8,7 @@ use crate::cluster::tests::moves::{moves, play};
 use crate::sched::{Limits, Standing};
 
 /// Reads what has changed.
-fn follow(standing: &mut Standing, cluster: &Cluster) {
+pub(super) fn follow(standing: &mut Standing, cluster: &Cluster) {
     standing.follow(standing.look(cluster, 0));
     while !standing.is_complete() {
         standing.follow(standing.look(cluster, 0));

@@ -2,6 +2,7 @@
 
 mod applied;
 mod backfill;
+mod contended;
 mod followed;
 mod placement;
 mod properties;

@@ -73,6 +73,8 @@ impl Steps for QuickSteps {
     }
     fn start_extern(&self, _: StepKey, _: wire::PrepareAttempt) {}
     fn signal(&self, _: StepKey, _: u32, _: bool) {}
+
+    fn suspend(&self, _: StepKey, _: bool) {}
     fn end(&self, _: StepKey, _: Ending) {}
     fn kill(&self, _: StepKey) {}
     fn prolog(&self, attempt: AttemptKey, _: wire::PrepareAttempt) {

@@ -15,6 +15,8 @@ use crate::bench::accounts;
 const USERS: u32 = 500;
 /// Running jobs on each busy node.
 const JOBS_ON_NODE: u32 = 4;
+const PREEMPT: &str =
+    "PreemptType=preempt/partition_prio\nPreemptMode=CANCEL\nPartitionName=urgent Nodes=ALL PriorityTier=2\n";
 
 impl Sched {
     /// The cluster without jobs.
@@ -23,7 +25,12 @@ impl Sched {
         let text = format!(
             "ClusterName=bench\nSlurmctldHost=c1\nSelectType=select/cons_tres\nSelectTypeParameters=CR_Core_Memory\n\
              GresTypes=gpu\nMaxJobCount=10000000\n{}{nodes}PartitionName=p Nodes=ALL Default=YES MaxTime=INFINITE\n",
-            if self.mix == Mix::Accounts { accounts::CONF } else { "" },
+            match self.mix {
+                Mix::Accounts => accounts::CONF,
+                Mix::Preempt => PREEMPT,
+                Mix::Shared => "PartitionName=DEFAULT OverSubscribe=FORCE:2\n",
+                Mix::Usual | Mix::Arrays | Mix::Wide => "",
+            },
         );
         let files = ConfigFiles { files: vec![ConfigFile { path: "slurm.conf".into(), text }] };
         let mut cluster = VirtualCluster::new(&files).map_err(Error::msg)?;
@@ -74,9 +81,13 @@ impl Sched {
         JobSpec { array: Some(array).filter(|_| self.mix == Mix::Arrays && number.is_multiple_of(10)), ..spec }
     }
 
-    /// A job of one CPU and five minutes.
+    /// A job of one CPU and five minutes. One that may preempt is larger, so that it has to.
     pub(super) fn small(&self, number: u32) -> JobSpec {
-        self.job(one_task(1, 500), 300, number)
+        let mut spec = self.job(one_task(1, 500), 300, number);
+        if self.mix == Mix::Preempt {
+            (spec.policy.partitions, spec.request.cpus_per_task) = ("urgent".into(), 32);
+        }
+        spec
     }
 
     fn job(&self, request: Request, limit_s: u32, number: u32) -> JobSpec {

@@ -59,7 +59,7 @@ fn hold(row: &mut JobRow, kind: HoldKind, by_admin: bool) {
 /// A job that runs is held when it is requeued.
 pub(crate) fn hold_as(row: &mut JobRow, kind: HoldKind) {
     row.set_hold(kind);
-    row.claimed_ms = 0;
+    row.claim = None;
     (row.priority, row.priority_fixed) = (0, false);
     if row.state != JobState::Pending.code() {
         return;

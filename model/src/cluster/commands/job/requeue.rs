@@ -2,7 +2,7 @@
 
 use muster_dialect::errno;
 use muster_dialect::state::JobState;
-use muster_proto::durable::{EndCause, HoldKind, Origin, RequeueJob, command::Body};
+use muster_proto::durable::{EndCause, HoldKind, Origin, RequeueJob, Suspension, command::Body};
 
 use super::hold::hold_as;
 use crate::cluster::budget::Budget;
@@ -35,11 +35,13 @@ impl Cluster {
                 JobState::Running | JobState::Suspended => {}
                 _ => return Err(errno::ESLURM_NOT_SUPPORTED.into()),
             }
-            let hold = command.hold || command.special_exit;
+            // scontrol(1): a suspended job is held. So its user cannot undo what an operator did.
+            let was_stopped = job.live_attempt().is_some_and(|it| it.suspension() == Suspension::Operator);
+            let hold = command.hold || command.special_exit || was_stopped;
             let ending = Ending { requeue: true, hold, by_uid: Some(origin.uid), ..Ending::of(EndCause::Requeued) };
             self.end_work(sluid, ending);
             if hold {
-                let kind = if is_admin(origin) { HoldKind::Admin } else { HoldKind::User };
+                let kind = if is_admin(origin) || was_stopped { HoldKind::Admin } else { HoldKind::User };
                 self.edit_job(sluid, |row| {
                     hold_as(row, kind);
                     let how = if command.special_exit { "special exit" } else { "held" };

@@ -4,19 +4,18 @@ use muster_dialect::state::{JobState, Reason};
 use muster_proto::durable::{Allocation, Attempt, AttemptNode, CommitPlan, HoldKind, NodePhase, Placement, WaitingJob};
 
 use crate::accounting::Owner;
+use crate::cluster::commands::plan::nodes::NodesFor;
 use crate::cluster::lifecycle::ending::clear_plan;
 use crate::cluster::outcome::Outcome;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
-use crate::config::Partition;
-use crate::policy::allocation::{self, NodeNow, Nodes};
+use crate::policy::cores::{Newcomer, core_mates};
 use crate::policy::limit::Demand;
-use crate::policy::reservation::Reservation;
-use crate::policy::reserved::{Stay, open_cores, open_licenses};
-use crate::policy::{Denial, Occupants, has_user_nodes, partition, tres};
+use crate::policy::reserved::{Stay, open_licenses};
+use crate::policy::{Denial, allocation, partition, tres};
 use crate::resources::licenses::Licenses;
-use crate::resources::{BitSet, array, licenses};
+use crate::resources::{array, licenses};
 
 /// Placements of one plan. Further ones are refused.
 pub const PLACEMENTS_MAX: usize = 1_000;
@@ -28,13 +27,13 @@ pub const WAITING_JOBS_MAX: usize = 10_000;
 impl Cluster {
     pub(crate) fn commit_plan(&mut self, plan: &CommitPlan) -> Outcome {
         let mut refused = Vec::new();
-        let mut accepted = 0;
+        let (mut accepted, mut left) = (0, Vec::new());
         for (at, placement) in plan.placements.iter().enumerate() {
             let checked =
                 if at < PLACEMENTS_MAX { self.check_placement(placement) } else { Err("plan too long".to_owned()) };
             match checked {
                 Ok(()) => {
-                    self.start_attempt(placement);
+                    left.extend(self.start_attempt(placement));
                     accepted += 1;
                 }
                 Err(why) => refused.push((placement.sluid, why)),
@@ -44,6 +43,7 @@ impl Cluster {
             self.note_waiting_job(waiting_job);
         }
         plan.preempts.iter().take(PREEMPTS_MAX).for_each(|decision| self.preempt(decision));
+        self.resume_on(left);
         self.count_plan(plan);
         if !refused.is_empty() {
             self.events.push(Event::ScheduleAgain);
@@ -90,7 +90,13 @@ impl Cluster {
         if !free.has(&asked) {
             return Err(Denial::LicensesTaken);
         }
-        allocation::accepts(class, partition, &inventory, allocation, &stay, self)?;
+        let newcomer = Newcomer {
+            rules: self.preempt_rules(),
+            party: self.waiting_party(job, &partition.rules),
+            mates: core_mates(&class.request, &partition.rules),
+            reservation: reservation.map_or(0, |it| it.row.id),
+        };
+        allocation::accepts(class, partition, &inventory, allocation, &stay, &NodesFor { cluster: self, newcomer })?;
         let owner = Owner::of(class, &allocation.partition);
         self.limit_check().may_start(&owner, &Demand::of(class, allocation, partition, &inventory))
     }
@@ -105,11 +111,13 @@ impl Cluster {
         used
     }
 
-    /// Starts a placement that was checked.
-    fn start_attempt(&mut self, placement: &Placement) {
+    /// Starts a placement that was checked. Returns the nodes of the jobs that were suspended for it.
+    fn start_attempt(&mut self, placement: &Placement) -> Vec<u32> {
+        let terms = self.terms(placement).unwrap_or_default();
+        let may_meet_others = terms.core_mates > 0 || terms.priority.is_some();
         let sluid = match placement.array_task {
             Some(task) => {
-                self.edit_claim(placement.sluid, 0);
+                self.edit_claim(placement.sluid, None);
                 self.split_task(placement.sluid, task)
             }
             None => placement.sluid,
@@ -134,10 +142,9 @@ impl Cluster {
             row.last_partition.clone_from(&allocation.partition);
             row.state = JobState::Running.code();
             let allocation = Some(allocation);
-            row.attempts =
-                vec![Attempt { number, allocation, reservation, nodes, placed_ms: now, billing, ..Attempt::default() }];
+            row.attempts = vec![Attempt { number, allocation, reservation, nodes, placed_ms: now, billing, ..terms }];
             clear_plan(row);
-            row.claimed_ms = 0;
+            row.claim = None;
             row.reason = u32::from(Reason::None.code());
             row.reason_detail.clear();
             row.last_sched_ms = now;
@@ -147,6 +154,19 @@ impl Cluster {
         let counters = self.counters();
         counters.started += 1;
         counters.backfilled += u64::from(placement.backfill);
+        if may_meet_others { self.move_in(sluid) } else { Vec::new() }
+    }
+
+    /// An attempt with what decides, for the whole run, how the job gets on with others on its cores.
+    fn terms(&self, placement: &Placement) -> Option<Attempt> {
+        let (job, settings) = (self.jobs.get(placement.sluid)?, self.preempt_rules().settings);
+        let rules = self.partitions.get(&placement.allocation.as_ref()?.partition)?;
+        Some(Attempt {
+            core_mates: core_mates(job.request(), rules),
+            priority: settings.is_on().then(|| self.waiting_party(job, rules).priority),
+            takes_turns: settings.words.gang,
+            ..Attempt::default()
+        })
     }
 
     /// The price that holds for the whole run, even if the weights change.
@@ -196,29 +216,5 @@ fn check_task(job: &Job, array_task: Option<u32>) -> Result<(), String> {
         Some(task) if job.is_array() && array::contains(&job.row.pending_tasks, task) => Ok(()),
         None if !job.is_array() => Ok(()),
         _ => Err("no such array task".to_owned()),
-    }
-}
-
-/// The jobs on a node count with the values from their start, because their partition may have changed since.
-impl Nodes for Cluster {
-    fn now(&self, node: u32, partition: &Partition, stay: &Stay) -> Option<NodeNow<'_>> {
-        let node = self.nodes.get(node).filter(|node| node.is_usable())?;
-        let (mut occupants, mut partition_cpus) = (Occupants::default(), 0);
-        let mut reserved: Vec<(&str, u32)> = Vec::new();
-        for (sluid, share) in &node.allocations {
-            let Some(job) = self.jobs.get(*sluid) else { continue };
-            let Some(allocation) = job.live_attempt().and_then(|attempt| attempt.allocation.as_ref()) else { continue };
-            occupants.add(job.spec().identity.uid, has_user_nodes(job.request(), allocation), allocation.whole_nodes);
-            if partition.max_cpus_per_node.is_some() && allocation.partition == partition.name {
-                partition_cpus += share.cpus;
-            }
-            if !allocation.reservation.is_empty() {
-                reserved.push((&allocation.reservation, BitSet::from_bytes(&share.cores).len()));
-            }
-        }
-        let (free, all) = (node.free_for_jobs(), self.reservations.in_force());
-        let used = |of: &Reservation| reserved.iter().filter(|(name, _)| *name == of.row.name).map(|(_, it)| it).sum();
-        let open_cores = (!all.0.is_empty()).then(|| open_cores(all, node.index(), free.cores.len(), stay, used));
-        Some(NodeNow { free, occupants, partition_cpus, open_cores })
     }
 }

@@ -1,4 +1,6 @@
 //! Plans of the scheduler.
 
 pub(crate) mod commit;
+mod nodes;
 pub(crate) mod preempt;
+pub(crate) mod turns;

@@ -5,81 +5,92 @@
 //! ```
 //!
 //! The claim is stored with the waiting job. So the job gets the freed resources, also after a change of the leader.
+//! Victims that are only suspended need no decision of their own: the job is placed on their cores.
 
 use muster_dialect::step::StepId;
-use muster_proto::durable::{EndCause, Origin, Preempt};
+use muster_proto::durable::{Claim, EndCause, Origin, Preempt, WarnSignal};
 
 use crate::cluster::lifecycle::ending::Ending;
+use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
-use crate::cluster::tables::job::{Job, is_ending};
-use crate::config::PreemptMode;
-use crate::policy::preemption::{Party, PreemptRules};
+use crate::cluster::tables::job::{Job, began_ms, can_wait, is_ending};
+use crate::config::{Partition, PreemptMode};
+use crate::policy::preemption::Party;
 
 /// Victims of one job. Further ones are left alone.
 pub const VICTIMS_MAX: usize = 1_000;
 /// The signals that announce the end: the job may be stopped.
 const SIGCONT: u32 = 18;
 const SIGTERM: u32 = 15;
+/// With `send_user_signal`, a job has at least so long to receive its signal, seconds.
+const SIGNAL_GRACE_S: u32 = 1;
 
 impl Cluster {
-    /// The rules in force.
-    pub fn preempt_rules(&self) -> PreemptRules<'_> {
-        let settings = self.settings().map(|settings| settings.preemption).unwrap_or_default();
-        PreemptRules { settings, accounting: &self.accounting }
-    }
-
     /// Checks the decision against the newest state. Victims that are gone, or may not be preempted, are left out.
     pub(super) fn preempt(&mut self, decision: &Preempt) {
         let Some(job) = self.jobs.get(decision.sluid).filter(|job| job.is_startable()).cloned() else { return };
-        let mut any = false;
-        for victim in decision.victims.iter().take(VICTIMS_MAX) {
-            let Some(victim) = self.jobs.get(*victim).cloned() else { continue };
-            match self.preempt_mode(&job, &decision.partition, &victim) {
-                PreemptMode::Off => {}
-                mode => {
-                    self.end_preempted(&victim, mode);
-                    any = true;
-                }
-            }
+        let inventory = self.inventory();
+        let allocation =
+            decision.allocation.as_ref().filter(|it| job.interned().class.partitions.contains(&it.partition));
+        let Some(partition) = allocation.and_then(|it| inventory.partitions.get(&it.partition)) else { return };
+        if self.readiness(&job).check(self.now_ms()).is_err() {
+            return;
         }
-        if any {
-            self.edit_claim(decision.sluid, self.now_ms());
-        }
-    }
-
-    /// Sets since when running jobs end for this one. Of an array, the next task has the claim.
-    pub(super) fn edit_claim(&mut self, sluid: u64, claimed_ms: u64) {
-        if self.jobs.get(sluid).is_some_and(|job| job.row.claimed_ms != claimed_ms) {
-            self.edit_job(sluid, |row| row.claimed_ms = claimed_ms);
+        let waiting = self.waiting_party(&job, &partition.rules);
+        let victims = decision.victims.iter().take(VICTIMS_MAX).copied();
+        let victims: Vec<u64> = victims.filter(|victim| self.make_leave(*victim, waiting)).collect();
+        if !victims.is_empty() {
+            let claim = Claim { allocation: allocation.cloned(), victims, priority: waiting.priority };
+            self.edit_claim(decision.sluid, Some(Box::new(claim)));
+            self.events.push(Event::ScheduleAgain);
         }
     }
 
-    fn preempt_mode(&self, job: &Job, partition: &str, victim: &Job) -> PreemptMode {
-        let rules = self.preempt_rules();
-        let attempt = victim.live_attempt().filter(|attempt| attempt.start_ms != 0 && !is_ending(attempt));
-        let Some(attempt) = attempt.filter(|attempt| attempt.preempted_ms == 0) else { return PreemptMode::Off };
-        let spared_until_ms = attempt.start_ms + u64::from(rules.exempt_s(&victim.spec().policy.qos)) * 1_000;
-        let is_named = job.interned().class.partitions.iter().any(|name| name == partition);
-        let (Some(own), Some(other)) =
-            (self.partitions.get(partition), self.partitions.get(&victim.row.last_partition))
-        else {
-            return PreemptMode::Off;
+    /// A waiting job as the rules of preemption see it.
+    pub(super) fn waiting_party<'a>(&self, job: &'a Job, partition: &'a Partition) -> Party<'a> {
+        let priority = match &job.row.claim {
+            Some(claim) => claim.priority,
+            None if self.preempt_rules().settings.is_on() => job.priority(&self.priorities(), self.now_ms()),
+            None => 0,
         };
-        if !is_named || spared_until_ms > self.now_ms() {
-            return PreemptMode::Off;
-        }
-        let party = |job: &'_ Job| job.spec().policy.qos.clone();
-        let (waiting, running) = (party(job), party(victim));
-        rules.mode(Party { qos: &waiting, partition: own }, Party { qos: &running, partition: other })
+        Party { qos: &job.spec().policy.qos, partition, priority }
     }
 
-    fn end_preempted(&mut self, victim: &Job, mode: PreemptMode) {
-        let (sluid, now) = (victim.sluid(), self.now_ms());
-        let requeue = mode == PreemptMode::Requeue && victim.may_requeue();
-        let grace_s = self
-            .partitions
-            .get(&victim.row.last_partition)
-            .map_or(0, |partition| self.preempt_rules().grace_s(Party { qos: &victim.spec().policy.qos, partition }));
+    /// Of an array, the next task has the claim.
+    pub(super) fn edit_claim(&mut self, sluid: u64, claim: Option<Box<Claim>>) {
+        if self.jobs.get(sluid).is_some_and(|job| job.row.claim != claim) {
+            self.edit_job(sluid, |row| row.claim = claim);
+        }
+    }
+
+    /// Preempts the victim, unless that has happened already. Returns whether it leaves.
+    fn make_leave(&mut self, sluid: u64, waiting: Party<'_>) -> bool {
+        let Some(victim) = self.jobs.get(sluid).cloned() else { return false };
+        let Some(attempt) = victim.live_attempt() else { return false };
+        if attempt.preempted_ms != 0 {
+            return true;
+        }
+        let Some(running) = self.party(&victim).filter(|_| can_wait(attempt) && !is_ending(attempt)) else {
+            return false;
+        };
+        let rules = self.preempt_rules();
+        let (mode, grace_s) = (rules.mode(waiting, running), rules.grace_s(running));
+        let is_eligible = rules.eligible_ms(running.qos, began_ms(attempt)) <= self.now_ms();
+        let leaves = is_eligible && matches!(mode, PreemptMode::Cancel | PreemptMode::Requeue);
+        if leaves {
+            self.end_preempted(&victim, mode == PreemptMode::Requeue && victim.may_requeue(), grace_s);
+        }
+        leaves
+    }
+
+    fn end_preempted(&mut self, victim: &Job, requeue: bool, grace_s: u32) {
+        let (sluid, now, own_signal) = (victim.sluid(), self.now_ms(), self.user_signal(victim));
+        let grace_s = match own_signal {
+            // A suspended job could not use the time.
+            _ if victim.running_attempt().is_none() => 0,
+            Some(_) => grace_s.max(SIGNAL_GRACE_S),
+            None => grace_s,
+        };
         self.edit_job(sluid, |row| {
             if let Some(attempt) = row.attempts.last_mut() {
                 attempt.preempted_ms = now;
@@ -87,14 +98,27 @@ impl Cluster {
                 attempt.preempt_requeues = requeue;
             }
         });
-        if grace_s == 0 {
-            return self.end_work(sluid, Ending { requeue, ..Ending::of(EndCause::Preempted) });
+        match grace_s {
+            0 => self.end_work(sluid, Ending { requeue, ..Ending::of(EndCause::Preempted) }),
+            _ => self.warn(victim, own_signal.unwrap_or(WarnSignal { signal: SIGTERM, ..WarnSignal::default() })),
         }
-        let steps: Vec<u32> = victim.steps().live().map(|step| step.id()).collect();
-        for step in steps.into_iter().filter(|step| StepId(*step).is_normal()) {
-            for signal in [SIGCONT, SIGTERM] {
+    }
+
+    /// With `send_user_signal`: the job's `--signal`, unless its time has come already.
+    fn user_signal(&self, victim: &Job) -> Option<WarnSignal> {
+        let warn = victim.spec().timing.warn.filter(|warn| warn.signal != 0)?;
+        let is_sent =
+            victim.limit_ends_ms().is_some_and(|at| at <= self.now_ms() + u64::from(warn.seconds_before) * 1_000);
+        (self.preempt_rules().settings.sends_user_signal && !is_sent).then_some(warn)
+    }
+
+    /// Signals the steps of `srun`, or only the batch script.
+    fn warn(&mut self, victim: &Job, warn: WarnSignal) {
+        let is_meant = |step: &StepId| if warn.batch_only { *step == StepId::BATCH } else { step.is_normal() };
+        for step in victim.steps().live().map(|step| StepId(step.id())).filter(is_meant) {
+            for signal in [SIGCONT, warn.signal] {
                 // A step with too many signals is ended with the others.
-                let _ = self.add_signal(&Origin::default(), sluid, step, signal, false);
+                let _ = self.add_signal(&Origin::default(), victim.sluid(), step.0, signal, warn.batch_only);
             }
         }
     }

@@ -13,8 +13,9 @@ use muster_proto::durable::{
 use crate::cluster::command_result::{ReportResult, done, stale};
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::outcome::Outcome;
+use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
-use crate::cluster::tables::job::{Job, is_ending, node_is_over};
+use crate::cluster::tables::job::{Job, is_ending, is_suspended, node_is_over};
 
 impl Cluster {
     /// The part of the newest attempt that the report is about. `Err`: the report is outdated.
@@ -41,6 +42,9 @@ impl Cluster {
         let (_, attempt, part) = self.find_reported(report.sluid, report.attempt, report.node, report.epoch)?;
         if part.phase() != NodePhase::Placed {
             return Ok(done());
+        }
+        if is_suspended(attempt) && !is_ending(attempt) {
+            return Err(stale("the attempt waits for its first turn"));
         }
         let mut others = attempt.nodes.iter().filter(|other| other.node != report.node);
         let last = others.all(|other| other.phase() == NodePhase::Prepared || node_is_gone(other));
@@ -73,6 +77,10 @@ impl Cluster {
         });
         self.make_first_steps(sluid);
         self.send_mail(sluid, mail::BEGIN);
+        if self.preempt_rules().settings.is_on() {
+            // From now on it may be preempted.
+            self.events.push(Event::ScheduleAgain);
+        }
     }
 
     pub(crate) fn record_refused(&mut self, report: &RecordRefused) -> ReportResult {
