@@ -1,7 +1,6 @@
 #!/bin/bash
 # sacct gives the node list of steps, and finds jobs by node
 # Source: github martius-lab/cluster_utils#87, snakemake/snakemake-executor-plugin-slurm#411
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain
 
