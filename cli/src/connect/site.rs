@@ -1,7 +1,7 @@
 //! The cluster's configuration on this host, with the addresses of its controllers.
 //!
-//! The root file is `SLURM_CONF`, else `/etc/slurm/slurm.conf`. Includes and sister files are also read from disk
-//! here, and parsed by `dialect`.
+//! The root file is `SLURM_CONF`, else in a job `MUSTER_CONF`, else `/etc/slurm/slurm.conf`. Includes and sister files
+//! are also read from disk here, and parsed by `dialect`.
 
 use std::io;
 
@@ -99,7 +99,10 @@ impl Site {
     }
 
     fn path() -> String {
-        let path = std::env::var("SLURM_CONF").ok().filter(|path| !path.is_empty());
+        let path = ["SLURM_CONF", "MUSTER_CONF"]
+            .iter()
+            .filter_map(|name| std::env::var(name).ok())
+            .find(|path| !path.is_empty());
         path.unwrap_or_else(|| DEFAULT_PATH.to_owned())
     }
 

@@ -30,6 +30,8 @@ pub(crate) fn of_step(launch: &Launch, order: &LaunchStep, task_ids: &[u32]) -> 
     let mut env = parse(&order.environment);
     add_user(&mut env, &job, wants_login(launch.step, &job));
     let attempt = AttemptKey { sluid: launch.sluid, attempt: launch.attempt };
+    // Programs such as Snakemake remove SLURM_CONF with the other variables of Slurm before they call srun.
+    set(&mut env, "MUSTER_CONF", &launch.slurm_conf);
     set(&mut env, MARKER, marker(&launch.mark, StepKey { attempt, step: launch.step }));
     set_all(&mut env, job_variables::job(&job, &facts).for_tasks());
     set_all(&mut env, node.variables());

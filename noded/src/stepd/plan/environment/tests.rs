@@ -74,6 +74,7 @@ fn shown(step: u32, order: LaunchStep) -> Vec<String> {
     let mut env = of_step(&launch(step), &LaunchStep { job: Some(job()), facts: Some(facts()), ..order }, task_ids);
     of_task(&mut env, 0, 0, 4321);
     env.remove(MARKER);
+    env.remove("MUSTER_CONF");
     env.iter().map(|(name, value)| format!("{name}={value}")).collect()
 }
 
