@@ -69,6 +69,15 @@ impl Consumption {
         self.combine(later, u64::max);
     }
 
+    /// Takes in what the task had used when it was reaped. It began as a copy of the supervisor, so a peak of memory up
+    /// to the supervisor's own may be from before exec(2). Samples are better then.
+    pub(crate) fn complete(&mut self, reaped: &Self, supervisor_peak_bytes: u64) {
+        let sampled = self.0.get(&Kind::ResidentBytes).copied().filter(|bytes| *bytes != 0);
+        let is_doubtful = reaped.0.get(&Kind::ResidentBytes).is_some_and(|bytes| *bytes <= supervisor_peak_bytes);
+        self.raise_to(reaped);
+        self.0.extend(sampled.filter(|_| is_doubtful).map(|bytes| (Kind::ResidentBytes, bytes)));
+    }
+
     pub(crate) fn amounts(&self) -> impl Iterator<Item = (Kind, u64)> {
         self.0.iter().map(|(kind, amount)| (*kind, *amount))
     }
@@ -90,6 +99,17 @@ pub(super) fn own_io() -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn memory_from_before_exec_counts_only_without_a_sample() {
+        let resident = |bytes| Consumption([(Kind::ResidentBytes, bytes)].into());
+        for (mut sampled, reaped, expected) in
+            [(resident(3), 7, 3), (resident(3), 50, 50), (Consumption::default(), 7, 7)]
+        {
+            sampled.complete(&resident(reaped), 10);
+            assert_eq!(sampled, resident(expected));
+        }
+    }
 
     #[test]
     fn a_stat_line_counts_the_process_and_its_reaped_children() {

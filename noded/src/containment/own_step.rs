@@ -71,6 +71,11 @@ pub(crate) async fn kill_all(mut reap: impl FnMut() -> bool) {
     }
 }
 
+/// The most resident memory that the supervisor itself has had, bytes.
+pub(crate) fn supervisor_peak_bytes() -> u64 {
+    getrusage(UsageWho::RUSAGE_SELF).ok().and_then(|used| u64::try_from(used.max_rss()).ok()).unwrap_or(0) * 1_024
+}
+
 /// Processor time of all processes that were reaped.
 pub(crate) fn usage() -> Usage {
     let Ok(used) = getrusage(UsageWho::RUSAGE_CHILDREN) else { return Usage::default() };

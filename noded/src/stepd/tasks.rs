@@ -10,6 +10,7 @@ use nix::libc;
 use rustix::process::Pid;
 
 use crate::containment::consumption::Consumption;
+use crate::containment::own_step::supervisor_peak_bytes;
 use crate::containment::process::Process;
 
 /// A task that was forked.
@@ -69,7 +70,7 @@ impl Tasks {
         // Without the bit for a core dump, as Slurm shows it.
         let status = status & !0x80;
         task.status = Some(status);
-        task.used.raise_to(used);
+        task.used.complete(used, supervisor_peak_bytes());
         task.is_started.then(|| exited(task.global, status))
     }
 
