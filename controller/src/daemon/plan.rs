@@ -36,7 +36,9 @@ impl Plan {
         let conf_path = std::path::absolute(&conf_path).with_context(|| conf_path.display().to_string())?;
         let (files, notes) =
             read_config(&conf_path).map_err(|errors| anyhow!("the configuration cannot be used:\n{errors}"))?;
-        for note in notes.lines().filter(|note| flags.verbose > 0 || !note.contains(": note: ")) {
+        // Notes need -v, except that a site can switch off its slurmdbd.
+        let is_shown = |note: &&str| flags.verbose > 0 || !note.contains(": note: ") || note.contains("no slurmdbd");
+        for note in notes.lines().filter(is_shown) {
             eprintln!("{note}");
         }
         let config = parse_config(&files).config.context("the configuration cannot be parsed again")?;
