@@ -22,6 +22,7 @@ const OF_LIST: &[Known] = &[
     (Key::Federations, "classification", 3),
     (Key::Federations, "features", 3),
     (Key::Federations, "federations", 3),
+    (Key::States, "fedstate", 4),
     (Key::Versions, "rpc", 1),
 ];
 const FORMAT: &str = "cluster,controlhost,controlport,rpc";
@@ -37,6 +38,7 @@ pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
     if conditions.takes(Key::Names, &directory.cluster)
         && conditions.takes(Key::Versions, &RPC.to_string())
         && conditions.takes(Key::Federations, "")
+        && conditions.takes(Key::States, "NA")
     {
         let root = directory.own(ROOT).map(|own| association::shown(&directory, own, &conditions));
         lines.push(AccountingLine {
