@@ -34,6 +34,7 @@ flags! {
     RequiresReservation: "Its jobs need a reservation.",
     NoDecay: "The usage of this QOS does not decay.",
     UsageFactorSafe: "With `safe`, time limits count with the usage factor.",
+    Relative: "Its limits of resources are percentages of the site, or of the partition whose QOS it is.",
 }
 
 impl QosFlag {

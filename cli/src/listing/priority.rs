@@ -75,8 +75,7 @@ const FIELDS: &[Field<Priority>] = &[
     both('q', "QOSNormalized", "QOS", |j| normalized(j.qos.as_ref()), |w| number(w.qos)),
     both('Q', "QOSWeighted", "QOS", |j| weighted(j.qos.as_ref()), |w| number(w.qos)),
     of_job('r', "Partition", "PARTITION", |j| text(&j.partition)),
-    // Site factors come from plug-ins, which this version does not have.
-    both('S', "SiteWeighted", "SITE", |_| Value::Number(0), |_| Value::Number(1)),
+    both('S', "SiteWeighted", "SITE", |j| number(j.site), |_| Value::Number(1)),
     of_job('t', "TRESNormalized", "TRES", |j| made(tres(&j.tres, |factor| format!("{:.2}", share(factor.value))))),
     both(
         'T',

@@ -44,6 +44,8 @@ impl Reservation {
     fn flags(&self) -> String {
         let word = |flag: ReservationFlag| match flag {
             ReservationFlag::PurgeComp => format!("PURGE_COMP={}", long(self.row.purge_after_s.into())),
+            ReservationFlag::StaticAlloc => "STATIC".to_owned(),
+            ReservationFlag::NoHoldJobsAfter => "NO_HOLD_JOBS_AFTER_END".to_owned(),
             flag => flag_word(flag).to_owned(),
         };
         self.row.flags().map(word).collect::<Vec<_>>().join(",")

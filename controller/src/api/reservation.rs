@@ -1,7 +1,7 @@
 //! Reservations: names of users become uids, and `Skip` gets the time of the next occurrence.
 
 use muster_dialect::errno;
-use muster_proto::durable::{PutReservation, command};
+use muster_proto::durable::{DeleteReservation, PutReservation, command, name_list_change::How};
 
 use super::call::{ApiResult, Call};
 use crate::request::Refusal;
@@ -22,6 +22,11 @@ impl Call<'_> {
                 users.uids.push(user.ok_or_else(|| Refusal::slurm(errno::ESLURM_USER_ID_MISSING))?.uid);
             }
         }
+        for name in request.groups.iter().filter(|it| it.how() != How::Remove).flat_map(|it| &it.names) {
+            if !self.controller.users.has_group(name).await? {
+                return Err(Refusal::slurm(errno::ESLURM_GROUP_ID_MISSING));
+            }
+        }
         request.skip_to_ms = 0;
         if request.skip {
             let now_ms = self.member.now_ms();
@@ -29,5 +34,13 @@ impl Call<'_> {
             request.skip_to_ms = row.map_or(0, |row| next_start_ms(&row, now_ms));
         }
         self.change(command::Body::PutReservation(request)).await
+    }
+
+    pub(super) async fn delete_reservation(&self, mut request: DeleteReservation) -> ApiResult {
+        self.require_leader()?;
+        // An administrator needs no groups, and so no name service.
+        let user = self.controller.users.by_uid(self.caller.uid).await.ok().flatten();
+        request.groups = user.into_iter().flat_map(|user| user.groups).map(|group| group.name).collect();
+        self.change(command::Body::DeleteReservation(request)).await
     }
 }

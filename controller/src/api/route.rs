@@ -85,7 +85,7 @@ impl Call<'_> {
             Body::SuspendJob(request) => self.change(Command::SuspendJob(request)).await,
             Body::TopJobs(request) => self.change(Command::TopJobs(request)).await,
             Body::PutReservation(request) => self.put_reservation(request).await,
-            Body::DeleteReservation(request) => self.change(Command::DeleteReservation(request)).await,
+            Body::DeleteReservation(request) => self.delete_reservation(request).await,
             Body::ChangeAccounting(request) => self.change(Command::ChangeAccounting(request)).await,
             Body::NotifyJob(request) => self.change(Command::NotifyJob(request)).await,
 

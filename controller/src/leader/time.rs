@@ -25,9 +25,12 @@ pub(super) async fn run(term: Term) {
                 .await;
         }
         let now_ms = term.member.now_ms();
-        if term.member.local.read(|cluster| cluster.is_usage_due(now_ms)) {
-            let advance =
-                command::Body::AdvanceUsage(AdvanceUsage { reset: false, utc_offset_s: utc_offset_s(now_ms) });
+        let is_early = term.controller.settings.timers.advance_usage.is_some_and(|every| {
+            u128::from(now_ms.saturating_sub(term.member.local.read(|cluster| cluster.meta().usage_ms)))
+                >= every.as_millis()
+        });
+        if is_early || term.member.local.read(|cluster| cluster.is_usage_due(now_ms)) {
+            let advance = command::Body::AdvanceUsage(AdvanceUsage { utc_offset_s: utc_offset_s(now_ms) });
             let _ = term.member.proposer.propose_as_leader(advance).await;
         }
         let uids = term.member.local.read(|cluster| cluster.due(now_ms, TOGETHER_MAX));

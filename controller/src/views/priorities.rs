@@ -89,9 +89,10 @@ impl PriorityView {
         PriorityInfo {
             priority: self.priorities.total(class, own, self.now_ms),
             nice: own.nice,
+            site: own.site,
             age: factor(self.priorities.age(own.accrue_ms, self.now_ms)),
             association: factor(class.association),
-            fair_share: factor(class.fair_share),
+            fair_share: factor(own.kept_share.unwrap_or(class.fair_share)),
             job_size: factor(class.job_size),
             partition_factor: factor(class.partition),
             qos: factor(class.qos),

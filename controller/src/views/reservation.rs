@@ -30,7 +30,9 @@ pub(crate) async fn reservations(
         Visibility::All => None,
         Visibility::Own(viewer) => Some(possible_jobs(controller, &accounting, &viewer).await),
     };
-    let is_shown = |it: &&Arc<Reservation>| classes.as_ref().is_none_or(|own| own.iter().any(|class| it.admits(class)));
+    let is_shown = |it: &&Arc<Reservation>| {
+        classes.as_ref().is_none_or(|own| own.iter().any(|class| it.admits(class, &accounting)))
+    };
     let mut reservations: Vec<_> = all.iter().filter(is_shown).map(|it| info(it, &inventory, now_ms)).collect();
     reservations.sort_by_key(|it| it.row.as_ref().map_or(0, |row| row.id));
     ReservationList { reservations, now_ms }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use muster_dialect::tres::TresName;
 use muster_model::accounting::{
-    AccountPriorities, Accounting, Association, FairShare, Group, INFINITE, PARENT, ROOT, Usages,
+    AccountPriorities, Accounting, Association, FairShare, Formula, Group, INFINITE, PARENT, ROOT, Usages,
 };
 use muster_model::inventory::Inventory;
 use muster_model::resources::Tres;
@@ -103,7 +103,7 @@ impl ShareView<'_> {
         };
         let it = self.fair_share(row.association);
         let level = |level: u128| if level == INFINITE { u64::MAX } else { level.min(u128::from(u64::MAX - 1)) as u64 };
-        let of_tree = rules.is_fair_tree;
+        let of_tree = rules.formula == Formula::Tree;
         ShareInfo {
             norm_shares: Some(it.norm_shares),
             effective_usage: it.effective_usage,

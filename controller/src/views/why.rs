@@ -82,6 +82,10 @@ fn limit_text(it: &Exceeded, accounting: &Accounting) -> String {
         None => format!("{value} jobs"),
     };
     let who = group_name(it.group, accounting);
+    if it.reason == muster_dialect::state::Reason::QosUsageThreshold {
+        let [present, limit] = [it.present, it.limit].map(|millionths| millionths as f64 / 1e6);
+        return format!("{who} has a fair share of {present}, and the QOS needs {limit} ({}).", it.reason);
+    }
     let (limit, present, with_job) = (amount(it.limit), amount(it.present), amount(it.with_job));
     format!("{who} may have {limit}, has {present}, and would have {with_job} with this job ({}).", it.reason)
 }

@@ -115,6 +115,10 @@ pub struct Priority {
     /// `PriorityDecayHalfLife`; 0 minutes is no decay.
     pub decay_half_life: TimeLimit,
     pub calc_period: TimeLimit,
+    /// `PriorityUsageResetPeriod`, in upper case.
+    pub usage_reset_period: String,
+    /// `FairShareDampeningFactor`
+    pub dampening: u32,
     pub favor_small: bool,
     /// `PriorityFlags`, in upper case.
     pub flags: Vec<String>,

@@ -174,6 +174,8 @@ impl Globals {
             max_age: self.span("PriorityMaxAge"),
             decay_half_life: self.span("PriorityDecayHalfLife"),
             calc_period: self.span("PriorityCalcPeriod"),
+            usage_reset_period: self.text("PriorityUsageResetPeriod"),
+            dampening: self.number("FairShareDampeningFactor"),
             favor_small: self.is_on("PriorityFavorSmall"),
             flags: self.list("PriorityFlags"),
         }

@@ -2,18 +2,34 @@
 //!
 //! By default Slurm's fair tree: siblings are sorted by `LevelFS`, shares divided by usage, from the root down. The rank of
 //! a user in this order is the factor. With `NO_FAIR_TREE` the factor is 2^-(usage / shares) of the user alone.
+//! `DEPTH_OBLIVIOUS` is a variant of that (Slurm's page "Depth-Oblivious Fair-share Factor").
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::accounting::fraction::{ONE, halved, share, times};
+use crate::accounting::fraction::{ONE, exp2, halved, log2, share, times};
 use crate::accounting::{Accounting, Association, ROOT};
 
 /// The value of `Fairshare=parent`.
 pub const PARENT: u32 = u32::MAX;
 /// `LevelFS` of an association that has used nothing.
 pub const INFINITE: u128 = u128::MAX;
+
+/// 5 ln 2, in units of 2⁻³².
+const FIVE_LN_2: i128 = 14_885_222_359;
+
+/// How the factor is computed. The number is `FairShareDampeningFactor`, which divides the exponent.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Formula {
+    /// The default.
+    #[default]
+    Tree,
+    /// `NO_FAIR_TREE`
+    Classic(u32),
+    /// `DEPTH_OBLIVIOUS`
+    DepthOblivious(u32),
+}
 
 /// The numbers of one association, in units of 2⁻³².
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -28,31 +44,38 @@ pub struct FairShare {
     pub level: Option<u128>,
     /// The factor of priorities: 1 for those who come first. Only of users.
     pub factor: u64,
+    /// The association was made since the usage was computed.
+    pub is_new: bool,
 }
 
 /// By association. Those that were made since the usage was computed have only `norm_shares`.
 pub type FairShares = BTreeMap<u32, FairShare>;
 
 /// `usage`: what each association had used at the last computation, with everything below it.
-pub fn fair_shares(accounting: &Accounting, usage: &BTreeMap<u32, u64>, is_tree: bool) -> FairShares {
-    let mut tree = Tree { accounting, usage, shares: FairShares::new() };
+pub fn fair_shares(accounting: &Accounting, usage: &BTreeMap<u32, u64>, formula: Formula) -> FairShares {
+    let mut tree = Tree { accounting, usage, formula, shares: FairShares::new() };
     let Some(root) = accounting.association(ROOT, "", "") else { return tree.shares };
     let mut whole = FairShare { norm_usage: ONE, effective_usage: ONE, ..FairShare::default() };
-    if !is_tree {
-        (whole.norm_shares, whole.factor) = (ONE, halved(ONE, ONE));
-    }
-    tree.shares.insert(root.row.association, whole);
-    match is_tree {
-        true => {
+    match formula {
+        Formula::Tree => {
             let first = tree.children(ROOT, tree.usage_of(root));
             let users = accounting.associations.values().filter(|it| !it.row.user.is_empty()).count() as u64;
             tree.rank(first, &mut users.clone(), users);
         }
-        false => tree.divide(ROOT, whole),
+        Formula::Classic(dampening) | Formula::DepthOblivious(dampening) => {
+            (whole.norm_shares, whole.factor) = (ONE, halved(1, dampening.into()));
+            tree.divide(ROOT, whole, dampening.into());
+        }
     }
-    tree.take_over_parents(is_tree);
+    tree.shares.insert(root.row.association, whole);
+    tree.take_over_parents(formula == Formula::Tree);
     for (_, new) in tree.shares.iter_mut().filter(|(id, _)| !usage.contains_key(id)) {
-        *new = FairShare { norm_shares: new.norm_shares, level: new.level.map(|_| 0), ..FairShare::default() };
+        *new = FairShare {
+            norm_shares: new.norm_shares,
+            level: new.level.map(|_| 0),
+            is_new: true,
+            ..FairShare::default()
+        };
     }
     tree.shares
 }
@@ -60,6 +83,7 @@ pub fn fair_shares(accounting: &Accounting, usage: &BTreeMap<u32, u64>, is_tree:
 struct Tree<'a> {
     accounting: &'a Accounting,
     usage: &'a BTreeMap<u32, u64>,
+    formula: Formula,
     shares: FairShares,
 }
 
@@ -100,7 +124,7 @@ impl<'a> Tree<'a> {
                 norm_usage: share(own, site),
                 effective_usage: share(own, usage),
                 level: (it.row.shares != PARENT).then_some(level),
-                factor: 0,
+                ..FairShare::default()
             };
             (level, it, fair_share)
         };
@@ -148,7 +172,7 @@ impl<'a> Tree<'a> {
                 true => {
                     let factor = self.shares.get(&it.row.association).map_or(0, |known| known.factor);
                     let (norm_shares, effective_usage) = (of_above.norm_shares, share(own, all));
-                    FairShare { norm_shares, norm_usage, effective_usage, level: None, factor }
+                    FairShare { norm_shares, norm_usage, effective_usage, level: None, factor, is_new: false }
                 }
                 false => FairShare { norm_usage, level: None, ..of_above },
             };
@@ -157,26 +181,47 @@ impl<'a> Tree<'a> {
     }
 
     /// Without the fair tree.
-    fn divide(&mut self, account: &str, above: FairShare) {
+    fn divide(&mut self, account: &str, above: FairShare, dampening: u64) {
         let site = self.accounting.association(ROOT, "", "").map_or(0, |root| self.usage_of(root));
-        for (_, it) in self.children(account, site) {
+        let children = self.children(account, site);
+        let with_shares = children.iter().filter(|(_, it)| it.row.shares != PARENT);
+        let of_siblings = with_shares.map(|(_, it)| self.usage_of(it)).fold(0, u64::saturating_add);
+        for (_, it) in children {
             let own = self.shares.get(&it.row.association).copied().unwrap_or_default();
-            let is_top = account == ROOT;
-            let part = times(above.effective_usage.saturating_sub(own.norm_usage), own.norm_shares);
-            let effective_usage = if is_top { own.norm_usage } else { own.norm_usage + part };
             let norm_shares = times(above.norm_shares, own.norm_shares);
-            let factor = halved(effective_usage, norm_shares);
+            let effective_usage = if account == ROOT {
+                own.norm_usage
+            } else if matches!(self.formula, Formula::DepthOblivious(_)) {
+                times(norm_shares, oblivious_ratio(&above, share(self.usage_of(it), of_siblings), own.norm_shares))
+            } else {
+                own.norm_usage + times(above.effective_usage.saturating_sub(own.norm_usage), own.norm_shares)
+            };
+            let factor = halved(effective_usage, norm_shares.saturating_mul(dampening));
             let divided = FairShare { norm_shares, effective_usage, factor, ..own };
             self.shares.insert(it.row.association, divided);
             if it.row.user.is_empty() {
-                self.divide(&it.row.account, divided);
+                self.divide(&it.row.account, divided, dampening);
             }
         }
     }
 }
 
+/// R = R(parent) × rl^k, computed with logarithms. rl is `usage` / `shares`, both as parts of those of all siblings.
+fn oblivious_ratio(above: &FairShare, usage: u64, shares: u64) -> u64 {
+    if usage == 0 || above.effective_usage == 0 {
+        return 0;
+    }
+    let (parent, local) = (log2(above.effective_usage) - log2(above.norm_shares), log2(usage) - log2(shares));
+    // k = 1 / (1 + (5 ln R(parent))²) if only one of the two has used more than its share, else 1.
+    let pull = if parent * local < 0 { ((parent * FIVE_LN_2) >> 32).pow(2) >> 32 } else { 0 };
+    exp2(parent + (local << 32) / (i128::from(ONE) + pull))
+}
+
 /// (shares / all shares) / (usage / usage of the account above), in units of 2⁻³².
 fn level(shares: u64, all: u64, usage: u64, above: u64) -> u128 {
+    if shares == 0 {
+        return 0;
+    }
     let part = (u128::from(shares) * u128::from(above)) << 32;
     part.checked_div(u128::from(all) * u128::from(usage)).unwrap_or(INFINITE)
 }
@@ -210,7 +255,7 @@ mod tests {
             });
             usage.insert(id, *used);
         }
-        let shares = fair_shares(&accounting, &usage, is_tree);
+        let shares = fair_shares(&accounting, &usage, if is_tree { Formula::Tree } else { Formula::Classic(1) });
         let name = |id: &u32| {
             let row = &accounting.associations[id].row;
             if row.user.is_empty() { row.account.clone() } else { format!("{}/{}", row.account, row.user) }

@@ -33,6 +33,26 @@ pub(crate) fn halved(part: u64, whole: u64) -> u64 {
     ((result >> halvings) >> 30) as u64
 }
 
+/// The logarithm to base 2 of a whole number, in units of 2⁻³². That of 0 is that of 1.
+pub(crate) fn log2(number: u64) -> i128 {
+    let whole = number.max(1).ilog2();
+    // Between 1 and 2, in units of 2⁻⁶². Squaring it doubles its logarithm, which gives the next bit.
+    let mut rest = (u128::from(number.max(1)) << 62) >> whole;
+    (0..32).fold(i128::from(whole), |result, _| {
+        rest = (rest * rest) >> 62;
+        let bit = rest >> 63;
+        rest >>= bit;
+        result * 2 + bit as i128
+    })
+}
+
+/// 2 to the power of `exponent`, both in units of 2⁻³². At most 2³¹.
+pub(crate) fn exp2(exponent: i128) -> u64 {
+    let whole = ((exponent >> 32) + 1).clamp(0, 31);
+    let less = ((whole << 32) - exponent).clamp(0, u64::MAX.into());
+    halved(less as u64, ONE) << whole
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use muster_dialect::qos::QosFlag;
+use muster_dialect::tres::TresName;
 
+use crate::accounting::usage::{FACTOR_ONE, scaled};
 use crate::accounting::{Accounting, Association, Group, Owner};
 use crate::resources::Tres;
 
@@ -13,6 +15,10 @@ use crate::resources::Tres;
 pub struct JobLoad {
     /// Jobs and tasks of arrays that are not over.
     pub submitted: u64,
+    /// Those of them that wait and gain age.
+    pub accruing: u64,
+    /// If a limit keeps it from gaining age: when it became eligible (ms), and its sluid.
+    pub awaits_age: Option<(u64, u64)>,
     /// Whether it runs.
     pub runs: bool,
     /// Its resources, while it runs.
@@ -21,6 +27,8 @@ pub struct JobLoad {
     pub nodes: Vec<u32>,
     /// When its time limit ends, seconds since the epoch.
     pub end_s: u64,
+    /// When its time limit began.
+    pub start_s: u64,
 }
 
 /// The sum of a group.
@@ -28,14 +36,28 @@ pub struct JobLoad {
 pub struct Load {
     /// Jobs and tasks of arrays that are not over.
     pub submitted: u64,
+    /// Those of them that wait and gain age.
+    pub accruing: u64,
+    /// Records that a limit keeps from gaining age.
+    pub awaiting_age: u64,
     /// Running jobs.
     pub jobs: u64,
     /// Resources of running jobs. Two jobs on one node count two nodes here.
     pub tres: Tres,
-    /// Resources of each running job, times the end of its time limit in seconds.
-    ends: Tres,
+    /// Running jobs by their `UsageFactor`, so that sums stay exact.
+    runs: BTreeMap<u64, Runs>,
     /// Jobs on each node.
     nodes: BTreeMap<u32, u32>,
+}
+
+/// Running jobs with the same `UsageFactor`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+struct Runs {
+    tres: Tres,
+    /// Resources of each job, times the end of its time limit in seconds.
+    ends: Tres,
+    /// Resources by the second at which jobs started. Shared with copies for listings.
+    starts: Arc<BTreeMap<u64, Tres>>,
 }
 
 impl Load {
@@ -49,31 +71,69 @@ impl Load {
         self.nodes() + more.iter().filter(|node| !self.nodes.contains_key(node)).count() as u64
     }
 
-    /// What the running jobs may still use until their time limits end, in seconds of each resource.
+    /// What the running jobs may still use until their time limits end, in seconds of each resource, times `UsageFactor`.
     pub fn remaining(&self, now_s: u64) -> Tres {
-        let mut remaining = self.ends.clone();
-        remaining.subtract(&self.tres.clone().times(now_s));
-        remaining
+        let of = |(factor, runs): (&u64, &Runs)| {
+            let mut remaining = runs.ends.clone();
+            remaining.subtract(&runs.tres.clone().times(now_s));
+            remaining.each(|amount| scaled(amount, *factor));
+            remaining
+        };
+        self.runs.iter().map(of).sum()
     }
 
-    fn add(&mut self, job: &JobLoad) {
+    /// The same for one resource, with what the jobs have used since they were charged at `charged_s`.
+    pub fn uncharged(&self, name: &TresName, charged_s: u64) -> u64 {
+        let of = |(factor, runs): (&u64, &Runs)| {
+            let since = runs.ends.amount(name).saturating_sub(runs.tres.amount(name).saturating_mul(charged_s));
+            let later = runs.starts.range(charged_s..).map(|(at, it)| it.amount(name).saturating_mul(at - charged_s));
+            scaled(later.fold(since, u64::saturating_sub), *factor)
+        };
+        self.runs.iter().map(of).fold(0, u64::saturating_add)
+    }
+
+    fn add_runs<'a>(&mut self, factor: u64, starts: impl IntoIterator<Item = (&'a u64, &'a Tres)>, ends: &Tres) {
+        let runs = self.runs.entry(factor).or_default();
+        for (start_s, tres) in starts {
+            runs.tres.add(tres);
+            Arc::make_mut(&mut runs.starts).entry(*start_s).or_default().add(tres);
+        }
+        runs.ends.add(ends);
+    }
+
+    fn add(&mut self, job: &JobLoad, factor: u64) {
         self.submitted += job.submitted;
+        self.accruing += job.accruing;
+        self.awaiting_age += u64::from(job.awaits_age.is_some());
         if job.runs {
             self.jobs += 1;
             self.tres.add(&job.tres);
-            self.ends.add(&job.tres.clone().times(job.end_s));
+            self.add_runs(factor, [(&job.start_s, &job.tres)], &job.tres.clone().times(job.end_s));
             job.nodes.iter().for_each(|node| *self.nodes.entry(*node).or_default() += 1);
         }
     }
 
-    fn remove(&mut self, job: &JobLoad) {
+    fn remove(&mut self, job: &JobLoad, factor: u64) {
         self.submitted -= job.submitted;
+        self.accruing -= job.accruing;
+        self.awaiting_age -= u64::from(job.awaits_age.is_some());
         if !job.runs {
             return;
         }
         self.jobs -= 1;
         self.tres.subtract(&job.tres);
-        self.ends.subtract(&job.tres.clone().times(job.end_s));
+        let runs = self.runs.entry(factor).or_default();
+        runs.tres.subtract(&job.tres);
+        runs.ends.subtract(&job.tres.clone().times(job.end_s));
+        let starts = Arc::make_mut(&mut runs.starts);
+        let together = starts.entry(job.start_s).or_default();
+        together.subtract(&job.tres);
+        if *together == Tres::default() {
+            starts.remove(&job.start_s);
+        }
+        if runs.tres == Tres::default() {
+            self.runs.remove(&factor);
+        }
         for node in &job.nodes {
             if let Some(jobs) = self.nodes.get_mut(node) {
                 *jobs -= 1;
@@ -84,11 +144,13 @@ impl Load {
         }
     }
 
-    fn merge(&mut self, other: &Self) {
+    fn merge(&mut self, other: &Self, factor: u64) {
+        self.accruing += other.accruing;
+        self.awaiting_age += other.awaiting_age;
         self.submitted += other.submitted;
         self.jobs += other.jobs;
         self.tres.add(&other.tres);
-        self.ends.add(&other.ends);
+        other.runs.values().for_each(|runs| self.add_runs(factor, &*runs.starts, &runs.ends));
         other.nodes.iter().for_each(|(node, jobs)| *self.nodes.entry(*node).or_default() += jobs);
     }
 }
@@ -96,6 +158,7 @@ impl Load {
 /// The sums of all groups.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Loads {
+    /// Without `UsageFactor`, which may change.
     owners: BTreeMap<Owner, Load>,
     groups: BTreeMap<Group, Load>,
 }
@@ -125,23 +188,25 @@ impl Loads {
 
     /// Counts a job.
     pub fn add(&mut self, accounting: &Accounting, owner: &Owner, job: &JobLoad) {
-        self.owners.entry(owner.clone()).or_default().add(job);
+        self.owners.entry(owner.clone()).or_default().add(job, FACTOR_ONE);
+        let factor = accounting.usage_factor(&owner.qos);
         for group in owner.groups(accounting) {
-            self.groups.entry(group).or_default().add(job);
+            self.groups.entry(group).or_default().add(job, factor);
         }
     }
 
     /// Counts it no longer. `accounting` and `job` are those with which it was counted.
     pub fn remove(&mut self, accounting: &Accounting, owner: &Owner, job: &JobLoad) {
+        let factor = accounting.usage_factor(&owner.qos);
         if let Some(load) = self.owners.get_mut(owner) {
-            load.remove(job);
+            load.remove(job, FACTOR_ONE);
             if *load == Load::default() {
                 self.owners.remove(owner);
             }
         }
         for group in owner.groups(accounting) {
             let Some(load) = self.groups.get_mut(&group) else { continue };
-            load.remove(job);
+            load.remove(job, factor);
             if *load == Load::default() {
                 self.groups.remove(&group);
             }
@@ -162,7 +227,10 @@ impl Loads {
                 .any(|(_, it)| it.row.user.is_empty() || self.has(&it.row.account, &it.row.user))
         };
         let qos = |it: &Accounting| {
-            it.qos.values().map(|qos| (qos.row.qos, qos.has(QosFlag::OverPartQOS))).collect::<Vec<_>>()
+            it.qos
+                .values()
+                .map(|qos| (qos.row.qos, qos.row.usage_factor, qos.has(QosFlag::OverPartQOS)))
+                .collect::<Vec<_>>()
         };
         moved(before, after) || moved(after, before) || qos(before) != qos(after)
     }
@@ -176,7 +244,7 @@ impl Loads {
         self.groups.clear();
         for (owner, load) in &self.owners {
             for group in owner.groups(accounting) {
-                self.groups.entry(group).or_default().merge(load);
+                self.groups.entry(group).or_default().merge(load, accounting.usage_factor(&owner.qos));
             }
         }
     }
@@ -188,18 +256,18 @@ mod tests {
 
     fn job(cpus: u64, nodes: &[u32], end_s: u64) -> JobLoad {
         let tres = Tres { cpus, nodes: nodes.len() as u64, ..Tres::default() };
-        JobLoad { submitted: 1, runs: true, tres, nodes: nodes.to_vec(), end_s }
+        JobLoad { submitted: 1, runs: true, tres, nodes: nodes.to_vec(), end_s, ..JobLoad::default() }
     }
 
     #[test]
     fn jobs_on_one_node_use_one_node() {
         let mut load = Load::default();
-        load.add(&job(2, &[1, 2], 100));
-        load.add(&job(1, &[2], 160));
+        load.add(&job(2, &[1, 2], 100), FACTOR_ONE);
+        load.add(&job(1, &[2], 160), FACTOR_ONE);
         assert_eq!((load.nodes(), load.nodes_with(&[2, 3]), load.tres.nodes), (2, 3, 3));
         assert_eq!(load.remaining(40).cpus, 2 * 60 + 120);
-        load.remove(&job(1, &[2], 160));
-        load.remove(&job(2, &[1, 2], 100));
+        load.remove(&job(1, &[2], 160), FACTOR_ONE);
+        load.remove(&job(2, &[1, 2], 100), FACTOR_ONE);
         assert_eq!(load, Load::default());
     }
 }

@@ -136,11 +136,6 @@ impl Accounting {
         if account.is_empty() { None } else { self.association(account, "", "") }
     }
 
-    /// The limit that holds for the association: its own, else that of the next account above that has one.
-    pub fn inherited(&self, association: &Arc<Association>, kind: LimitKind) -> Option<u64> {
-        self.lineage(association).find_map(|it| it.limits.number(kind))
-    }
-
     /// Whether `account` is `above` itself, or below it.
     pub fn is_within(&self, account: &str, above: &str) -> bool {
         let own = self.association(account, "", "");
@@ -160,6 +155,12 @@ impl Accounting {
     /// The QOS of jobs that name none; `None`: no account has set one.
     pub fn default_qos<'a>(&'a self, association: &'a Arc<Association>) -> Option<&'a str> {
         self.lineage(association).map(|it| it.row.default_qos.as_str()).find(|name| !name.is_empty())
+    }
+
+    /// The QOS of an association that has only one. It is the default if there is no other.
+    pub fn only_qos(&self, association: &Arc<Association>) -> Option<&str> {
+        let [only] = self.allowed_qos(association)[..] else { return None };
+        Some(&only.row.name)
     }
 
     /// The rights of a user. Root is not asked for.

@@ -6,19 +6,27 @@ use std::sync::LazyLock;
 use muster_dialect::tres::TresName;
 use muster_proto::durable::UsageRow;
 
-use crate::accounting::{Accounting, Group};
+use crate::accounting::{Accounting, Group, Peaks};
 use crate::resources::{GresKind, Tres};
 
 /// 1 in the factors of a QOS.
-const FACTOR_ONE: u128 = 1_000_000;
+pub(super) const FACTOR_ONE: u64 = 1_000_000;
+
+/// An amount times a factor of a QOS, which is in millionths.
+pub(crate) fn scaled(amount: u64, factor: u64) -> u64 {
+    u64::try_from(u128::from(amount) * u128::from(factor) / u128::from(FACTOR_ONE)).unwrap_or(u64::MAX)
+}
 
 impl Accounting {
+    /// The `UsageFactor` of a QOS, in millionths.
+    pub(crate) fn usage_factor(&self, qos: &str) -> u64 {
+        self.qos.get(qos).and_then(|qos| qos.row.usage_factor).unwrap_or(FACTOR_ONE)
+    }
+
     /// Times the `UsageFactor` of a QOS.
     pub(crate) fn charged(&self, qos: &str, mut tres: Tres) -> Tres {
-        if let Some(factor) = self.qos.get(qos).and_then(|qos| qos.row.usage_factor) {
-            let times = |amount: u64| u128::from(amount).saturating_mul(factor.into()) / FACTOR_ONE;
-            tres.each(|amount| u64::try_from(times(amount)).unwrap_or(u64::MAX));
-        }
+        let factor = self.usage_factor(qos);
+        tres.each(|amount| scaled(amount, factor));
         tres
     }
 }
@@ -32,6 +40,8 @@ pub struct Usage {
     pub wall_s: u64,
     /// The billing when fair share was computed; `None`: not yet.
     pub counted: Option<u64>,
+    /// Only with `INCR_ONLY`.
+    pub peaks: Peaks,
 }
 
 impl Usage {
@@ -64,7 +74,12 @@ impl Usage {
         });
         let licenses = licenses.iter().map(|(name, amount)| (TresName::License(name.clone()).to_string(), *amount));
         let all = fixed.chain(gres).chain(licenses).filter(|(_, amount)| *amount != 0);
-        UsageRow { tres_seconds: all.collect(), wall_s: self.wall_s, counted: self.counted }
+        UsageRow {
+            tres_seconds: all.collect(),
+            wall_s: self.wall_s,
+            counted: self.counted,
+            peaks: self.peaks.0.clone(),
+        }
     }
 
     pub(crate) fn of(row: &UsageRow) -> Self {
@@ -82,7 +97,7 @@ impl Usage {
                 _ => {}
             }
         }
-        Self { tres, wall_s: row.wall_s, counted: row.counted }
+        Self { tres, wall_s: row.wall_s, counted: row.counted, peaks: Peaks(row.peaks.clone()) }
     }
 }
 
@@ -100,6 +115,15 @@ impl Usages {
     /// All groups that have used something.
     pub(crate) fn groups(&self) -> impl Iterator<Item = Group> {
         self.0.keys().copied()
+    }
+
+    /// The peaks of the associations that have any.
+    pub(crate) fn peaks(&self) -> BTreeMap<u32, Peaks> {
+        let of = |(group, usage): (&Group, &Usage)| match group {
+            Group::Association(id) if !usage.peaks.0.is_empty() => Some((*id, usage.peaks.clone())),
+            _ => None,
+        };
+        self.0.iter().filter_map(of).collect()
     }
 
     /// What each association had used when fair share was computed.
@@ -122,7 +146,7 @@ mod tests {
         let gres = gres.map(|(name, kind, count)| (GresKind { name: name.into(), kind: kind.into() }, count)).into();
         let licenses = [("matlab".to_owned(), 4)].into();
         let tres = Tres { cpus: 100, mem_mib: 1 << 60, nodes: 10, billing: 0, gres, licenses };
-        let mut usage = Usage { tres, wall_s: 7, counted: Some(3) };
+        let mut usage = Usage { tres, wall_s: 7, counted: Some(3), ..Usage::default() };
         assert_eq!(Usage::of(&usage.row()), usage);
         usage.decay(1 << 31);
         assert_eq!((usage.tres.cpus, usage.tres.mem_mib, usage.wall_s), (50, 1 << 59, 3));

@@ -21,15 +21,16 @@ pub struct AccountState {
     usages: Usages,
     enforce: AccountingEnforce,
     preemption: Preemption,
+    charged_s: u64,
     now_s: u64,
 }
 
 impl Cluster {
     /// As it is now.
     pub fn account_state(&self) -> AccountState {
-        let LimitCheck { enforce, now_s, .. } = self.limit_check();
+        let LimitCheck { enforce, charged_s, now_s, .. } = self.limit_check();
         let (priorities, preemption) = (self.priorities(), self.preempt_rules().settings);
-        let state = AccountState { priorities, preemption, enforce, now_s, ..AccountState::default() };
+        let state = AccountState { priorities, preemption, enforce, charged_s, now_s, ..AccountState::default() };
         if !enforce.limits {
             return state;
         }
@@ -64,14 +65,17 @@ impl AccountState {
         let accounting = &self.priorities.accounts.accounting;
         let check = LimitCheck {
             accounting,
+            inventory,
+            shares: &self.priorities.accounts.fair_shares,
             loads: &self.loads,
             usages: &self.usages,
             enforce: self.enforce,
             now_s: self.now_s,
+            charged_s: self.charged_s,
         };
         let denial = |name: &String| {
             let partition = inventory.partitions.get(name)?;
-            check.may_start(&Owner::of(class, name), &Demand::least(class, partition, inventory)).err()
+            check.may_start(&Owner::of(class, name), &Demand::least_granted(class, partition, inventory)).err()
         };
         // One partition without a denial is enough.
         let denials: Option<Vec<Denial>> = class.partitions.iter().map(denial).collect();

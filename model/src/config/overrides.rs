@@ -7,6 +7,7 @@ use muster_dialect::errno::{self, SlurmError};
 use muster_dialect::hostlist;
 use muster_dialect::state::PartitionState;
 use muster_dialect::time::parse_seconds;
+use muster_dialect::tres::TresWeights;
 
 use crate::config::{Partition, PreemptWords};
 
@@ -61,6 +62,11 @@ impl Partition {
             "defmempercpu" => self.def_mem_per_cpu_mib = number(text)?.map_or(0, u64::from),
             "maxmempernode" => self.max_mem_per_node_mib = number(text)?.map_or(0, u64::from),
             "maxmempercpu" => self.max_mem_per_cpu_mib = number(text)?.map_or(0, u64::from),
+            "tresbillingweights" if text.is_empty() => self.billing_weights = None,
+            "tresbillingweights" => {
+                self.billing_weights =
+                    Some(TresWeights::parse(text).ok_or(errno::ESLURM_INVALID_TRES_BILLING_WEIGHTS)?);
+            }
             _ => return Err(errno::ESLURM_NOT_SUPPORTED),
         }
         Ok(())

@@ -164,6 +164,8 @@ pub struct Inventory {
     pub tracked_tres: Vec<TresName>,
     /// `PriorityFlags=MAX_TRES`: only the most expensive resource of the nodes is billed.
     pub max_tres: bool,
+    /// `MAX_TRES_GRES`: the same, but GRES are billed in addition.
+    pub sums_gres: bool,
     /// Positions by node name.
     pub positions: BTreeMap<String, u32>,
     resolved: ResolvedLists,
@@ -194,7 +196,8 @@ impl Inventory {
             priority: PriorityRules::of(config),
             total: Tres::default(),
             tracked_tres: config.conf.accounting_tres.clone(),
-            max_tres: config.conf.priority.flags.iter().any(|flag| flag == "MAX_TRES"),
+            max_tres: config.conf.priority.flags.iter().any(|flag| flag.starts_with("MAX_TRES")),
+            sums_gres: config.conf.priority.flags.iter().any(|flag| flag == "MAX_TRES_GRES"),
             resolved: ResolvedLists::default(),
         };
         let totals = inventory.nodes.iter().map(|node| &inventory.node_types[node.node_type as usize].total);

@@ -3,6 +3,7 @@
 use muster_dialect::conf::PriorityType;
 use muster_dialect::tres::TresName;
 
+use crate::accounting::{Formula, UsageReset};
 use crate::config::InForce;
 
 /// See the module.
@@ -30,8 +31,12 @@ pub struct PriorityRules {
     pub relative_to_time: bool,
     /// `ACCRUE_ALWAYS`: jobs gain age from their submission on.
     pub accrues_always: bool,
-    /// Fair share by the tree of accounts; not with `NO_FAIR_TREE`.
-    pub is_fair_tree: bool,
+    /// How fair share is computed.
+    pub formula: Formula,
+    /// `INCR_ONLY`: a job keeps the highest fair share that it ever had.
+    pub only_rises: bool,
+    /// `PriorityUsageResetPeriod`
+    pub usage_reset: UsageReset,
     /// `CALCULATE_RUNNING`: `sprio` lists running jobs too.
     pub includes_running: bool,
     /// `NO_NORMAL_ASSOC`
@@ -68,7 +73,13 @@ impl PriorityRules {
             favors_small: own.favor_small,
             relative_to_time: has("SMALL_RELATIVE_TO_TIME"),
             accrues_always: has("ACCRUE_ALWAYS"),
-            is_fair_tree: !has("NO_FAIR_TREE"),
+            formula: match own.dampening.max(1) {
+                dampening if has("DEPTH_OBLIVIOUS") => Formula::DepthOblivious(dampening),
+                dampening if has("NO_FAIR_TREE") => Formula::Classic(dampening),
+                _ => Formula::Tree,
+            },
+            only_rises: has("INCR_ONLY"),
+            usage_reset: UsageReset::parse(&own.usage_reset_period),
             includes_running: has("CALCULATE_RUNNING"),
             raw_association: raw("NO_NORMAL_ASSOC"),
             raw_partition: raw("NO_NORMAL_PART"),

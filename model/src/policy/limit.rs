@@ -1,24 +1,19 @@
-//! The limits of associations and QOS.
-//!
-//! For each limit and resource, the first of these that sets it decides, also if a later one is stricter: the QOS of the
-//! partition, the job's QOS (the other way round with `OverPartQOS`), the user's association, the accounts above it. A
-//! `Grp` limit of an account counts all jobs below it, and every account has its own.
+//! Whether jobs are within the limits of associations and QOS. `limit_in_force.rs` says which limits hold.
 
 use muster_dialect::conf::AccountingEnforce;
+use muster_dialect::qos::QosFlag;
 use muster_dialect::state::Reason;
 use muster_dialect::tres::TresName;
 use muster_proto::durable::{Allocation, LimitKind as Kind};
 
-use crate::accounting::{Accounting, Association, Group, Limits, Loads, Owner, Qos, Usages, is_of_group};
+use crate::accounting::{Accounting, FairShares, Group, Loads, ONE, Owner, Usages, scaled};
 use crate::inventory::{Inventory, InventoryPartition};
-use crate::policy::Denial;
-use crate::policy::limit_reason::{Level, number_reason, tres_reason};
+use crate::policy::limit_in_force::{LimitInForce, Part, is_time};
+use crate::policy::limit_reason::{number_reason, tres_reason};
 use crate::policy::partition::time_limit_s;
 use crate::policy::tres::{allocated, billing, requested};
+use crate::policy::{Denial, takes_whole_nodes};
 use crate::resources::{JobClass, Tres};
-
-/// One in the factors of a QOS.
-const ONE: u128 = 1_000_000;
 
 /// What a job takes.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -52,6 +47,17 @@ impl Demand {
         }
     }
 
+    /// The same with the CPUs that it gets beyond its request, if it takes whole nodes.
+    pub fn least_granted(class: &JobClass, partition: &InventoryPartition, inventory: &Inventory) -> Self {
+        let mut least = Self::least(class, partition, inventory);
+        if takes_whole_nodes(&class.request, &partition.rules, inventory.select) && class.request.core_spec == 0 {
+            let cpus = u64::from(partition.least_node.0.min(partition.rules.max_cpus_per_node.unwrap_or(u32::MAX)));
+            least.on_node.cpus = least.on_node.cpus.max(cpus);
+            least.tres.cpus = least.tres.cpus.max(cpus * least.tres.nodes);
+        }
+        least
+    }
+
     /// What it has with an allocation.
     pub fn of(
         class: &JobClass,
@@ -74,10 +80,16 @@ impl Demand {
 pub struct LimitCheck<'a> {
     /// Who has which limits.
     pub accounting: &'a Accounting,
+    /// What the site has.
+    pub inventory: &'a Inventory,
+    /// For `UsageThreshold`.
+    pub shares: &'a FairShares,
     /// What jobs have now.
     pub loads: &'a Loads,
     /// What they have used.
     pub usages: &'a Usages,
+    /// When running jobs were last charged, seconds since the epoch.
+    pub charged_s: u64,
     /// `AccountingStorageEnforce`
     pub enforce: AccountingEnforce,
     /// Seconds since the epoch.
@@ -93,7 +105,7 @@ pub struct Exceeded {
     pub group: Group,
     /// The resource that is limited, if any.
     pub resource: Option<TresName>,
-    /// The limit. Times are in seconds.
+    /// The limit. Times are in seconds, fair share in millionths.
     pub limit: u64,
     /// What the group has, or has used, without the job.
     pub present: u64,
@@ -101,17 +113,6 @@ pub struct Exceeded {
     pub with_job: u64,
     /// Whether these are times, or resources multiplied with times.
     pub is_time: bool,
-}
-
-/// Which limits of a kind a step checks.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Part {
-    /// The kind has no resources.
-    Number,
-    /// Only that of nodes.
-    Nodes,
-    /// All except that of nodes.
-    Others,
 }
 
 /// The order in which Slurm checks, so that a job over several limits shows the same reason.
@@ -143,7 +144,7 @@ const ASSOCIATION_STEPS: &[(Kind, Part)] = &[
     (Kind::GrpTresRunMins, Part::Nodes), (Kind::GrpTresRunMins, Part::Others),
 ];
 
-impl LimitCheck<'_> {
+impl<'a> LimitCheck<'a> {
     /// Whether the job may start now.
     pub fn may_start(&self, owner: &Owner, job: &Demand) -> Result<(), Denial> {
         self.exceeded(owner, job).map_or(Ok(()), |it| Err(Denial::Limit(it.reason)))
@@ -151,90 +152,59 @@ impl LimitCheck<'_> {
 
     /// The first limit because of which the job may not start now.
     pub fn exceeded(&self, owner: &Owner, job: &Demand) -> Option<Exceeded> {
-        if !self.enforce.limits {
-            return None;
-        }
-        let qos: Vec<&Qos> = owner.qos(self.accounting).map(|qos| &**qos).collect();
-        let with_limits = qos.iter().enumerate().filter(|(_, own)| !own.limits.is_empty());
-        let of_qos = with_limits.filter_map(|(at, own)| self.exceeded_of_qos(owner, job, own, &qos[..at])).next();
-        of_qos.or_else(|| self.exceeded_of_associations(owner, job, &qos))
+        let limits = self.in_force(owner, QOS_STEPS, ASSOCIATION_STEPS);
+        self.below_threshold(owner).or_else(|| self.first_exceeded(&limits, owner, job))
     }
 
-    fn exceeded_of_qos(&self, owner: &Owner, job: &Demand, qos: &Qos, before: &[&Qos]) -> Option<Exceeded> {
-        for (kind, part) in QOS_STEPS {
-            let group = self.group_of(owner, qos, *kind);
-            for (name, limit) in limits_of(&qos.limits, *kind, *part) {
-                let found = || self.check(job, Level::Qos, *kind, name, limit, group);
-                if let Some(exceeded) = (!is_set(before, *kind, name)).then(found).flatten() {
-                    return Some(exceeded);
-                }
-            }
-        }
-        None
+    /// `DenyOnLimit`: whether the job could start if no other one had ever run. Limits of the number of jobs only make it
+    /// wait, also if they are 0.
+    pub fn may_ever_start(&self, owner: &Owner, job: &Demand) -> Result<(), Denial> {
+        let mut limits = self.in_force(owner, QOS_STEPS, ASSOCIATION_STEPS);
+        limits.retain(|it| it.resource.is_some() || is_time(it.kind));
+        let alone = LimitCheck { loads: &Loads::default(), usages: &Usages::default(), ..*self };
+        alone.first_exceeded(&limits, owner, job).map_or(Ok(()), |it| Err(Denial::Limit(it.reason)))
     }
 
-    fn group_of(&self, owner: &Owner, qos: &Qos, kind: Kind) -> Group {
-        let id = qos.row.qos;
-        match kind {
-            Kind::MaxJobs | Kind::MaxSubmitJobs | Kind::MaxTresPerUser | Kind::MaxTresRunMinsPerUser => {
-                Group::QosUser(id, owner.uid)
-            }
-            Kind::MaxJobsPerAccount
-            | Kind::MaxSubmitJobsPerAccount
-            | Kind::MaxTresPerAccount
-            | Kind::MaxTresRunMinsPerAccount => {
-                let account = self.accounting.association(&owner.account, "", "");
-                Group::QosAccount(id, account.map_or(0, |it| it.row.association))
-            }
-            _ => Group::Qos(id),
-        }
+    /// With `UsageFactorSafe` the time limit counts with the usage factor: in Slurm 22.05.8 for all limits of time.
+    fn first_exceeded(&self, limits: &[LimitInForce], owner: &Owner, job: &Demand) -> Option<Exceeded> {
+        let qos =
+            self.accounting.qos.get(&owner.qos).filter(|qos| self.enforce.safe && qos.has(QosFlag::UsageFactorSafe));
+        let factor = qos.and_then(|qos| qos.row.usage_factor);
+        let charged = factor.map(|factor| Demand { time_limit_s: scaled(job.time_limit_s, factor), ..job.clone() });
+        limits.iter().find_map(|limit| self.check(charged.as_ref().unwrap_or(job), limit))
     }
 
-    fn exceeded_of_associations(&self, owner: &Owner, job: &Demand, qos: &[&Qos]) -> Option<Exceeded> {
-        let own = owner.association(self.accounting)?;
-        let lineage: Vec<&Association> = self.accounting.lineage(own).map(|it| &**it).collect();
-        if lineage.iter().all(|association| association.limits.is_empty()) {
-            return None;
-        }
-        let factor = owner.qos(self.accounting).find_map(|qos| qos.row.limit_factor).map_or(ONE, u128::from);
-        for (kind, part) in ASSOCIATION_STEPS {
-            for (at, association) in lineage.iter().enumerate() {
-                let counted = if is_of_group(*kind) { association } else { lineage[0] };
-                let group = Group::Association(counted.row.association);
-                for (name, limit) in limits_of(&association.limits, *kind, *part) {
-                    let below = &lineage[..at];
-                    let is_replaced = is_set(qos, *kind, name)
-                        || !is_of_group(*kind) && below.iter().any(|it| has_limit(&it.limits, *kind, name));
-                    let limit = if name.is_some() { (u128::from(limit) * factor / ONE) as u64 } else { limit };
-                    let found = || self.check(job, Level::Association, *kind, name, limit, group);
-                    if let Some(exceeded) = (!is_replaced).then(found).flatten() {
-                        return Some(exceeded);
-                    }
-                }
-            }
-        }
-        None
+    /// `EnforceUsageThreshold`: jobs wait while the fair share of their association is below `UsageThreshold`.
+    fn below_threshold(&self, owner: &Owner) -> Option<Exceeded> {
+        self.inventory.priority.as_ref().filter(|_| self.enforce.limits)?;
+        let mut enforcing = owner.qos(self.accounting).filter(|qos| qos.has(QosFlag::EnforceUsageThreshold));
+        let limit = enforcing.find_map(|qos| qos.row.usage_threshold)?;
+        let id = owner.association(self.accounting)?.row.association;
+        let present = (self.shares.get(&id).filter(|it| !it.is_new)?.factor * 1_000_000 + ONE / 2) / ONE;
+        let (reason, group) = (Reason::QosUsageThreshold, Group::Association(id));
+        (present < limit).then_some(Exceeded {
+            reason,
+            group,
+            resource: None,
+            limit,
+            present,
+            with_job: present,
+            is_time: false,
+        })
     }
 
     /// Whether the job would bring the group over the limit.
-    fn check(
-        &self,
-        job: &Demand,
-        level: Level,
-        kind: Kind,
-        name: Option<&TresName>,
-        limit: u64,
-        group: Group,
-    ) -> Option<Exceeded> {
+    fn check(&self, job: &Demand, limit: &LimitInForce) -> Option<Exceeded> {
+        let LimitInForce { level, kind, resource: name, group, limit } = *limit;
         let is_time = is_time(kind);
-        let limit = if is_time { limit.saturating_mul(60) } else { limit };
         let (present, with_job) = match name {
             None => self.measure(job, kind, group),
             Some(name) => self.measure_resource(job, kind, name, group),
         };
         let is_over = match kind {
             Kind::MinTresPerJob => with_job < limit && !job.may_be_more,
-            _ => with_job > limit,
+            // A group that has used up its GPUs may still run jobs without any.
+            _ => with_job > limit && name.is_none_or(|name| job.tres.amount(name) != 0),
         };
         let reason = name.map_or_else(|| number_reason(level, kind), |name| tres_reason(level, kind, name));
         is_over.then(|| Exceeded { reason, group, resource: name.cloned(), limit, present, with_job, is_time })
@@ -263,7 +233,7 @@ impl LimitCheck<'_> {
             }
             Kind::GrpTresMins => {
                 let used = self.usages.get(group).tres.amount(name);
-                self.used(used, running_seconds().saturating_add(own_seconds))
+                self.used(used, load.uncharged(name, self.charged_s).saturating_add(own_seconds))
             }
             _ if *name == TresName::Node => {
                 let with = job.nodes.as_ref().map(|nodes| load.nodes_with(nodes));
@@ -280,81 +250,49 @@ impl LimitCheck<'_> {
 
     /// Whether the owner may submit `tasks` more jobs.
     pub fn may_submit(&self, owner: &Owner, tasks: u64) -> Result<(), Denial> {
-        const QOS: [Kind; 3] = [Kind::GrpSubmitJobs, Kind::MaxSubmitJobsPerAccount, Kind::MaxSubmitJobs];
-        const ASSOCIATION: [Kind; 2] = [Kind::MaxSubmitJobs, Kind::GrpSubmitJobs];
-        if !self.enforce.limits {
-            return Ok(());
-        }
-        let is_over = |group, limit| self.loads.get(group).submitted.saturating_add(tasks) > limit;
-        let qos: Vec<&Qos> = owner.qos(self.accounting).map(|qos| &**qos).collect();
-        for (at, own) in qos.iter().enumerate() {
-            for kind in QOS {
-                let limit = own.limits.number(kind).filter(|_| !is_set(&qos[..at], kind, None));
-                if limit.is_some_and(|limit| is_over(self.group_of(owner, own, kind), limit)) {
-                    return Err(denial(Level::Qos, kind));
-                }
-            }
-        }
-        let Some(own) = owner.association(self.accounting) else { return Ok(()) };
-        for kind in ASSOCIATION.into_iter().filter(|kind| !is_set(&qos, *kind, None)) {
-            let mut of_kind = self.accounting.lineage(own).filter_map(|it| Some((it, it.limits.number(kind)?)));
-            let is_over = match is_of_group(kind) {
-                true => of_kind.any(|(it, limit)| is_over(Group::Association(it.row.association), limit)),
-                false => {
-                    of_kind.next().is_some_and(|(_, limit)| is_over(Group::Association(own.row.association), limit))
-                }
-            };
-            if is_over {
-                return Err(denial(Level::Association, kind));
-            }
-        }
-        Ok(())
+        let of_qos = numbers([Kind::GrpSubmitJobs, Kind::MaxSubmitJobsPerAccount, Kind::MaxSubmitJobs]);
+        let limits = self.in_force(owner, &of_qos, &numbers([Kind::MaxSubmitJobs, Kind::GrpSubmitJobs]));
+        let over = limits.iter().find(|it| self.loads.get(it.group).submitted.saturating_add(tasks) > it.limit);
+        over.map_or(Ok(()), |it| Err(Denial::Limit(number_reason(it.level, it.kind))))
+    }
+
+    /// The limits of jobs that gain age. `ACCRUE_ALWAYS` lifts them.
+    pub(crate) fn age_limits(&self, owner: &Owner) -> Vec<LimitInForce<'a>> {
+        let steps = numbers([Kind::GrpJobsAccrue, Kind::MaxJobsAccruePerAccount, Kind::MaxJobsAccrue]);
+        let is_lifted = self.inventory.priority.as_ref().is_some_and(|rules| rules.accrues_always);
+        if is_lifted { Vec::new() } else { self.in_force(owner, &steps, &steps) }
+    }
+
+    /// Whether running jobs end when their minutes are used up. With `safe` they never do.
+    pub(crate) fn may_end_jobs(&self) -> bool {
+        self.enforce.limits && !self.enforce.safe && self.accounting.metered().next().is_some()
+    }
+
+    /// Whether `GrpWall` is used up, or `GrpTRESMins` of one of these resources.
+    pub(crate) fn is_used_up(&self, owner: &Owner, tres: &Tres) -> bool {
+        let steps =
+            [(Kind::GrpWall, Part::Number), (Kind::GrpTresMins, Part::Nodes), (Kind::GrpTresMins, Part::Others)];
+        self.in_force(owner, &steps, &steps).iter().any(|it| match (it.resource, self.usages.get(it.group)) {
+            (None, used) => used.wall_s >= it.limit,
+            (Some(name), used) => tres.amount(name) != 0 && used.tres.amount(name) >= it.limit,
+        })
     }
 
     /// `MaxWall` in force, seconds: the time limit of jobs that name none.
     pub fn wall_limit_s(&self, owner: &Owner) -> Option<u64> {
-        if !self.enforce.limits {
-            return None;
-        }
-        let of_qos = owner.qos(self.accounting).find_map(|qos| qos.limits.number(Kind::MaxWallPerJob));
-        let own = || self.accounting.inherited(owner.association(self.accounting)?, Kind::MaxWallPerJob);
-        of_qos.or_else(own).map(|minutes| minutes.saturating_mul(60))
+        self.number(owner, Kind::MaxWallPerJob)
+    }
+
+    /// `MinPrioThreshold`: the least priority of jobs for which nodes are kept free.
+    pub fn reserve_threshold(&self, owner: &Owner) -> Option<u64> {
+        self.number(owner, Kind::MinPrioThreshold)
+    }
+
+    fn number(&self, owner: &Owner, kind: Kind) -> Option<u64> {
+        self.in_force(owner, &numbers([kind]), &numbers([kind])).first().map(|it| it.limit)
     }
 }
 
-/// Limits of these kinds are in minutes.
-fn is_time(kind: Kind) -> bool {
-    matches!(
-        kind,
-        Kind::GrpTresMins
-            | Kind::GrpTresRunMins
-            | Kind::GrpWall
-            | Kind::MaxTresMinsPerJob
-            | Kind::MaxTresRunMinsPerAccount
-            | Kind::MaxTresRunMinsPerUser
-            | Kind::MaxWallPerJob
-    )
-}
-
-fn denial(level: Level, kind: Kind) -> Denial {
-    Denial::Limit(number_reason(level, kind))
-}
-
-fn limits_of(limits: &Limits, kind: Kind, part: Part) -> impl Iterator<Item = (Option<&TresName>, u64)> {
-    let number = limits.number(kind).filter(|_| part == Part::Number).map(|limit| (None, limit));
-    let tres = limits.tres(kind).filter(move |(name, _)| match part {
-        Part::Number => false,
-        Part::Nodes => **name == TresName::Node,
-        Part::Others => **name != TresName::Node,
-    });
-    number.into_iter().chain(tres.map(|(name, limit)| (Some(name), limit)))
-}
-
-fn has_limit(limits: &Limits, kind: Kind, name: Option<&TresName>) -> bool {
-    name.map_or_else(|| limits.number(kind), |name| limits.of_resource(kind, name)).is_some()
-}
-
-/// Whether one of these QOS sets the limit.
-fn is_set(qos: &[&Qos], kind: Kind, name: Option<&TresName>) -> bool {
-    qos.iter().any(|qos| has_limit(&qos.limits, kind, name))
+fn numbers<const N: usize>(kinds: [Kind; N]) -> [(Kind, Part); N] {
+    kinds.map(|kind| (kind, Part::Number))
 }

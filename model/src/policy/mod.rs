@@ -20,6 +20,7 @@ pub mod reserved;
 pub mod tres;
 
 mod denial;
+mod limit_in_force;
 mod limit_reason;
 mod readiness;
 mod sharing;

@@ -2,9 +2,9 @@
 //!
 //! With `priority/basic`, new jobs get descending numbers, so that they start in the order of submission.
 //!
-//! With `priority/multifactor`, the priority is the sum of weighted factors, minus the nice value. Most factors are the
-//! same for all jobs of a class, fair share for all jobs of an association. Only age changes with time, and for all jobs
-//! alike. So nothing is written when factors change, and the scheduler's queue stays in order.
+//! With `priority/multifactor`, the priority is the sum of weighted factors and the site factor, minus the nice value.
+//! Most factors are the same for all jobs of a class, fair share for all jobs of an association. Only age changes with
+//! time, and for all jobs alike. So nothing is written when factors change, and the scheduler's queue stays in order.
 
 use std::sync::Arc;
 
@@ -102,10 +102,22 @@ pub struct OwnPriority {
     pub is_fixed: bool,
     /// `--nice`
     pub nice: i32,
+    /// `SiteFactor`
+    pub site: i32,
+    /// `INCR_ONLY`: its own fair share, which takes the place of that of its class.
+    pub kept_share: Option<Factor>,
     /// Running jobs were preempted for it: it comes first.
     pub has_claim: bool,
     /// Since when the job gains age, ms since the epoch; 0: it does not.
     pub accrue_ms: u64,
+}
+
+impl OwnPriority {
+    /// What the job adds to the factors of its class, besides age.
+    fn offset(&self) -> i64 {
+        (i64::from(self.site) - i64::from(self.nice))
+            .saturating_add_unsigned(self.kept_share.map_or(0, |it| it.weighted))
+    }
 }
 
 /// Everything that priorities depend on, besides the job.
@@ -162,14 +174,23 @@ impl Priorities {
         )
     }
 
-    /// The fair share of the association of these jobs.
+    /// The fair share of the association of these jobs. With `INCR_ONLY` none: each job has its own.
     pub fn fair_share(&self, class: &JobClass) -> Factor {
-        let weight = self.inventory.priority.as_ref().map_or(0, |rules| rules.fair_share);
+        let rules = self.inventory.priority.as_ref().filter(|rules| !rules.only_rises);
+        let share = self.association(class).and_then(|id| self.accounts.fair_shares.get(&id));
+        Factor::of(rules.map_or(0, |rules| rules.fair_share), share.map_or(0, |it| it.factor), ONE, false)
+    }
+
+    /// `INCR_ONLY`: the highest fair share since a job was submitted.
+    pub fn kept_share(&self, class: &JobClass, submit_ms: u64) -> Option<Factor> {
+        let rules = self.inventory.priority.as_ref().filter(|rules| rules.only_rises)?;
+        let peaks = self.association(class).and_then(|id| self.accounts.peaks.get(&id));
+        Some(Factor::of(rules.fair_share, peaks.map_or(0, |it| it.since(submit_ms)), ONE, false))
+    }
+
+    fn association(&self, class: &JobClass) -> Option<u32> {
         let partition = class.partitions.first().map_or("", String::as_str);
-        let owner = Owner::of(class, partition);
-        let association = owner.association(&self.accounts.accounting);
-        let factor = association.and_then(|it| self.accounts.fair_shares.get(&it.row.association));
-        Factor::new(weight, factor.map_or(0, |it| it.factor).into(), ONE.into())
+        Some(self.accounts.accounting.association_of(&class.user_name, &class.account, partition)?.row.association)
     }
 
     /// Nodes and CPUs as parts of the whole site, in the middle; or the larger part, for each minute of the time limit.
@@ -195,7 +216,7 @@ impl Priorities {
     /// The priority of a job that is not held, as users see it: at least 1.
     pub fn total(&self, class: &ClassPriority, own: OwnPriority, now_ms: u64) -> u32 {
         let parts = class.fair_share.weighted.saturating_add(self.age(own.accrue_ms, now_ms).weighted);
-        let sum = class.sum().saturating_add_unsigned(parts).saturating_sub(own.nice.into());
+        let sum = class.sum().saturating_add_unsigned(parts).saturating_add(own.offset());
         u32::try_from(sum.max(1)).unwrap_or(u32::MAX)
     }
 
@@ -225,7 +246,7 @@ impl Priorities {
             let value = (i64::from(own.stored) - nice).max(1).saturating_mul(self.scale());
             return QueuePriority { course: Course::Fixed, value, steady_at_ms: 0 };
         };
-        let base = class.saturating_sub(own.nice.into()).saturating_mul(self.scale());
+        let base = class.saturating_add(own.offset()).saturating_mul(self.scale());
         let steady_at_ms = own.accrue_ms.saturating_add(u64::from(rules.max_age_s) * 1_000);
         if own.accrue_ms == 0 || rules.age == 0 {
             return QueuePriority { course: Course::Steady, value: base, steady_at_ms: 0 };

@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use muster_proto::durable::{ReservationFlag, ReservationRow};
 
+use crate::accounting::Accounting;
 use crate::resources::JobClass;
 use crate::resources::licenses::{Licenses, parse};
 
@@ -58,16 +59,17 @@ impl Reservation {
         Some(if self.row.nodes[at].cores == 0 { u32::MAX } else { self.row.nodes[at].cores })
     }
 
-    /// Whether jobs of this class may use it: users or groups, and accounts, must match. Root may use all.
-    pub fn admits(&self, class: &JobClass) -> bool {
+    /// Whether jobs of this class may use it: users or groups, and accounts, must match. An account stands
+    /// for those below it too. Root has no special rights, as in Slurm 22.05.8.
+    pub fn admits(&self, class: &JobClass, accounting: &Accounting) -> bool {
         let row = &self.row;
         let is_user = row.users.iter().any(|user| user.uid == class.user);
         let is_member = row.groups.iter().any(|group| class.groups.contains(group));
-        let has_account = row.accounts.contains(&class.account);
-        class.user == 0
-            || (row.users.is_empty() || is_user != row.excludes_users)
-                && (row.groups.is_empty() || is_member)
-                && (row.accounts.is_empty() || has_account != row.excludes_accounts)
+        let has_account =
+            row.accounts.iter().any(|name| *name == class.account || accounting.is_within(&class.account, name));
+        (row.users.is_empty() || is_user != row.excludes_users)
+            && (row.groups.is_empty() || is_member)
+            && (row.accounts.is_empty() || has_account != row.excludes_accounts)
     }
 
     /// Whether it keeps its part of a node from jobs of `other`, which has the node too; `None`: from all others.
@@ -127,8 +129,8 @@ impl Reservations {
 
     /// What jobs of this class may use, in the order in which it is tried: the reservations that they name, else
     /// magnetic ones and then none.
-    pub fn choices(&self, class: &JobClass) -> Vec<Option<&Arc<Reservation>>> {
-        let admits = |reservation: &&Arc<Reservation>| reservation.admits(class);
+    pub fn choices(&self, class: &JobClass, accounting: &Accounting) -> Vec<Option<&Arc<Reservation>>> {
+        let admits = |reservation: &&Arc<Reservation>| reservation.admits(class, accounting);
         if !class.reservation.is_empty() {
             let named = class.reservation.split(',').filter_map(|name| self.get(name));
             return named.filter(admits).map(Some).collect();
@@ -179,16 +181,17 @@ pub(crate) mod tests {
     fn users_and_accounts_must_both_match_and_a_minus_excludes() {
         let user = |uid| ReservationUser { uid, name: String::new() };
         let class = |user, account: &str| JobClass { user, account: account.into(), ..JobClass::default() };
+        let admits = |it: &Reservation, class: &JobClass| it.admits(class, &Accounting::default());
         let mut one = reservation(1, 0, &[]);
         one.row.users = vec![user(7)];
         one.row.accounts = vec!["pa".into()];
-        assert!(one.admits(&class(7, "pa")) && one.admits(&class(0, "")));
-        assert!(!one.admits(&class(7, "pb")) && !one.admits(&class(8, "pa")));
+        assert!(admits(&one, &class(7, "pa")) && !admits(&one, &class(0, "")));
+        assert!(!admits(&one, &class(7, "pb")) && !admits(&one, &class(8, "pa")));
         one.row.excludes_users = true;
-        assert!(!one.admits(&class(7, "pa")) && one.admits(&class(8, "pa")));
+        assert!(!admits(&one, &class(7, "pa")) && admits(&one, &class(8, "pa")));
         one.row.groups = vec!["bio".into()];
-        assert!(!one.admits(&class(8, "pa")));
-        assert!(one.admits(&JobClass { groups: vec!["bio".into()], ..class(8, "pa") }));
+        assert!(!admits(&one, &class(8, "pa")));
+        assert!(admits(&one, &JobClass { groups: vec!["bio".into()], ..class(8, "pa") }));
     }
 
     #[test]

@@ -72,6 +72,7 @@ fn weighted(tres: &Tres, weights: &TresWeights, inventory: &Inventory) -> u64 {
         let price = u128::from(tres.amount(name)) * u128::from(*weight);
         match name {
             TresName::License(_) => of_cluster = of_cluster.saturating_add(price),
+            TresName::Gres { .. } if inventory.sums_gres => of_cluster = of_cluster.saturating_add(price),
             _ if inventory.max_tres => of_nodes = of_nodes.max(price),
             _ => of_nodes = of_nodes.saturating_add(price),
         }

@@ -14,25 +14,37 @@ use crate::inventory::{Inventory, InventoryPartition};
 use crate::policy::Denial;
 use crate::policy::limit::{Demand, Exceeded, LimitCheck};
 use crate::policy::preemption::PreemptRules;
+use crate::policy::priority::Priorities;
 use crate::resources::{JobClass, Tres};
 use crate::sched::demand;
+use crate::sched::prepared::Prepared;
+use crate::sched::queue::Turn;
 
 /// What is read of the cluster.
 #[derive(Clone, Debug, Default)]
 pub(super) struct AccountRules {
     accounting: Arc<Accounting>,
+    priorities: Priorities,
     /// Only of groups with a limit of past usage.
     usages: Usages,
+    charged_s: u64,
     enforce: AccountingEnforce,
     preemption: Preemption,
 }
 
 impl AccountRules {
     pub(super) fn of(cluster: &Cluster) -> Self {
-        let enforce = cluster.limit_check().enforce;
+        let LimitCheck { enforce, charged_s, .. } = cluster.limit_check();
         let usages = if enforce.limits { cluster.metered_usages() } else { Usages::default() };
         let preemption = cluster.preempt_rules().settings;
-        Self { accounting: cluster.accounting.clone(), usages, enforce, preemption }
+        Self {
+            accounting: cluster.accounting.clone(),
+            priorities: cluster.priorities(),
+            charged_s,
+            usages,
+            enforce,
+            preemption,
+        }
     }
 
     /// `None`: limits are not enforced, or the job does not run.
@@ -103,14 +115,52 @@ impl AccountLimits {
         PreemptRules { settings: self.rules.preemption, accounting: &self.rules.accounting }
     }
 
-    /// `NoReserve`: nothing is kept free for these jobs.
-    pub(super) fn keep_nothing(&self, class: &JobClass) -> bool {
-        self.rules.accounting.qos.get(&class.qos).is_some_and(|qos| qos.has(QosFlag::NoReserve))
+    /// Whether nothing is kept free for a job: by `NoReserve`, or because its priority is below `MinPrioThreshold`.
+    /// `threshold` holds if no QOS sets one.
+    pub(super) fn keep_nothing(&self, turn: &Turn, threshold: u32) -> bool {
+        let class = &turn.queue.class;
+        let own = self.check(0).reserve_threshold(&Owner::of(class, &turn.place.scope.partition));
+        let priority = (turn.position.1.priority.0 / self.rules.priorities.scale()).max(1);
+        priority.unsigned_abs() < own.unwrap_or(threshold.into())
+            || self.rules.accounting.qos.get(&class.qos).is_some_and(|qos| qos.has(QosFlag::NoReserve))
+    }
+
+    /// A job with a range of nodes (`-N1-4`) wants no more than its limits allow. `None`: they allow all.
+    pub(super) fn narrowed(&self, job: &Prepared, partition: &InventoryPartition, now_ms: u64) -> Option<Prepared> {
+        let (least, wanted) = (job.request.min_nodes, job.request.want_nodes);
+        if !self.are_enforced() || wanted <= least {
+            return None;
+        }
+        let (check, owner) = (self.check(now_ms), Owner::of(&job.class, &partition.rules.name));
+        let is_allowed = |nodes: &u32| {
+            let mut class = (*job.class).clone();
+            class.request.min_nodes = *nodes;
+            // Nodes that the group does not have yet.
+            let nodes = Some((u32::MAX - nodes..u32::MAX).collect());
+            check
+                .exceeded(&owner, &Demand { nodes, ..Demand::least_granted(&class, partition, check.inventory) })
+                .is_none()
+        };
+        let more: Vec<u32> = (least + 1..=wanted).take(partition.positions.len()).collect();
+        let too_many = more.get(more.partition_point(is_allowed))?;
+        let mut narrowed = job.clone();
+        narrowed.request.want_nodes = too_many - 1;
+        Some(narrowed)
     }
 
     fn check(&self, now_ms: u64) -> LimitCheck<'_> {
-        let AccountRules { accounting, usages, enforce, .. } = &self.rules;
-        LimitCheck { accounting, loads: &self.loads, usages, enforce: *enforce, now_s: now_ms / 1_000 }
+        let AccountRules { accounting, priorities, usages, enforce, .. } = &self.rules;
+        let (inventory, shares) = (&priorities.inventory, &priorities.accounts.fair_shares);
+        LimitCheck {
+            accounting,
+            inventory,
+            shares,
+            loads: &self.loads,
+            usages,
+            enforce: *enforce,
+            charged_s: self.rules.charged_s,
+            now_s: now_ms / 1_000,
+        }
     }
 
     /// The limit because of which a job may not start.
@@ -139,7 +189,7 @@ impl AccountLimits {
             return Ok(());
         }
         let owner = Owner::of(class, &partition.rules.name);
-        self.check(now_ms).may_start(&owner, &Demand::least(class, partition, inventory))
+        self.check(now_ms).may_start(&owner, &Demand::least_granted(class, partition, inventory))
     }
 
     /// Counts a job that starts with this allocation, or returns why it may not.
@@ -158,11 +208,12 @@ impl AccountLimits {
         let demand = Demand::of(class, allocation, partition, inventory);
         self.check(now_ms).may_start(&owner, &demand)?;
         let load = JobLoad {
-            submitted: 0,
             runs: true,
             tres: demand.tres,
             nodes: demand.nodes.unwrap_or_default(),
+            start_s: now_ms / 1_000,
             end_s: now_ms / 1_000 + demand.time_limit_s,
+            ..JobLoad::default()
         };
         self.loads.add(&self.rules.accounting, &owner, &load);
         self.planned.push((owner, load));

@@ -267,10 +267,9 @@ impl Cycle<'_> {
         while self.has_room() && self.may_start(turn.sluid, job) {
             let Err(reason) = self.start(turn, job, &prepared, partition) else { continue };
             let is_at_limit = self.known.at_limit.contains(&(turn.class, turn.place.number));
-            if is_at_limit
-                || self.known.contest.claimants.contains(&turn.sluid)
-                || self.accounts.keep_nothing(&turn.queue.class)
-            {
+            let keeps_nothing = self.accounts.keep_nothing(&turn, self.limits.reserve_priority);
+            self.known.unplanned.extend(keeps_nothing.then_some((turn.class, turn.place.number)));
+            if is_at_limit || self.known.contest.claimants.contains(&turn.sluid) || keeps_nothing {
                 self.reasons.note(turn.sluid, reason);
                 return None;
             }
@@ -328,7 +327,8 @@ impl Cycle<'_> {
         if !self.has_licenses(turn, prepared) {
             return self.contend(turn, job, prepared, partition, Denial::LicensesTaken.into());
         }
-        match self.find(turn, prepared, partition) {
+        let narrowed = self.accounts.narrowed(prepared, partition, self.now_ms);
+        match self.find(turn, narrowed.as_ref().unwrap_or(prepared), partition) {
             Some(allocation) => self.place(turn, job, prepared, partition, allocation),
             None => self.contend(turn, job, prepared, partition, PendingReason::of(Reason::Resources)),
         }
@@ -523,6 +523,7 @@ impl Skip for First<'_, '_> {
 
     fn is_closed(&self, class: u64, queue: &ClassQueue, place: &Place) -> bool {
         (self.explained && self.cycle.is_left_out(class, place))
+            || (self.explained && self.cycle.known.unplanned.contains(&(class, place.number)))
             || self.cycle.known.at_limit.contains(&(class, place.number))
             || self.cycle.is_over_misfits(queue)
     }

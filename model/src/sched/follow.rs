@@ -38,6 +38,8 @@ pub(super) struct ReadMark {
     changes: Option<u64>,
     /// The first reading has come to this sluid; `None`: it is complete.
     first: Option<u64>,
+    /// `INCR_ONLY`: since fair share has changed, jobs were read again up to this sluid; `None`: all.
+    again: Option<u64>,
     /// The last job that was polled.
     polled: u64,
 }
@@ -107,6 +109,15 @@ impl Update {
         self.nodes = cluster.nodes.iter().map(|node| (node.index(), node.clone())).collect();
     }
 
+    /// Reads some jobs again, for their new fair share. Plans are made meanwhile.
+    fn read_again(&mut self, cluster: &Cluster) {
+        let Some(after) = self.mark.again.take() else { return };
+        for job in cluster.jobs.after(after).take(READ_AT_ONCE) {
+            self.add(cluster, job);
+            self.mark.again = Some(job.sluid());
+        }
+    }
+
     /// Continues the first reading.
     fn read_on(&mut self, cluster: &Cluster) {
         let Some(after) = self.mark.first else { return };
@@ -149,6 +160,7 @@ impl Standing {
         self.known.contest.is_outdated(now_ms)
             || self.known.contest.is_unfinished
             || !self.polled.is_empty()
+            || self.read.again.is_some()
             || self.begins.first().is_some_and(|(at, _)| *at <= now_ms)
             || self.is_reservation_due(now_ms)
     }
@@ -169,6 +181,11 @@ impl Standing {
             None => (update.anew, update.mark.first) = (Some(inventory), Some(0)),
         }
         update.read_on(cluster);
+        let (new, old) = (&update.priorities.accounts, &self.priorities.accounts);
+        if update.anew.is_none() && !Arc::ptr_eq(new, old) && new.peaks != old.peaks {
+            update.mark.again = Some(0);
+        }
+        update.read_again(cluster);
         update
     }
 

@@ -18,6 +18,8 @@ pub struct Limits {
     pub max_jobs_backfill: u32,
     /// Jobs of each partition that no later job may delay (`bf_job_part_count_reserve`).
     pub reserved: u32,
+    /// Nodes are kept free only for jobs with at least this priority (`bf_min_prio_reserve`).
+    pub reserve_priority: u32,
     /// How far ahead backfill plans, seconds (`bf_window`).
     pub bf_window_s: u32,
     /// Starts that are closer to each other are treated as equal, seconds (`bf_resolution`).
@@ -40,6 +42,7 @@ impl Default for Limits {
             max_jobs_main: 1_000,
             max_jobs_backfill: 100,
             reserved: 1,
+            reserve_priority: 0,
             bf_window_s: 24 * 3600,
             bf_resolution_s: 60,
             shortest_first_s: None,
@@ -69,6 +72,7 @@ impl Limits {
                 Some(0) => u32::MAX,
                 count => count.unwrap_or(default.reserved),
             },
+            reserve_priority: number("bf_min_prio_reserve").unwrap_or(0),
             bf_interval_s: number("bf_interval").unwrap_or(default.bf_interval_s).max(1),
             bf_window_s: window_min.unwrap_or(default.bf_window_s),
             bf_resolution_s: number("bf_resolution").unwrap_or(default.bf_resolution_s).max(1),

@@ -11,7 +11,7 @@ use crate::sched::queue::Scope;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Scopes {
     inventory: Arc<Inventory>,
-    /// Partitions within a reservation that has its jobs on its nodes only, if jobs wait for them.
+    /// Partitions as jobs of a reservation see them, if such jobs wait.
     within: BTreeMap<Scope, InventoryPartition>,
 }
 
@@ -20,7 +20,7 @@ impl Scopes {
         Self { inventory, within: BTreeMap::new() }
     }
 
-    /// The partition, without nodes that the reservation does not have.
+    /// The partition, without nodes that the reservation does not have. With FLEX, these come last.
     pub(super) fn get(&self, scope: &Scope) -> Option<&InventoryPartition> {
         let within = if scope.reservation == 0 { None } else { self.within.get(scope) };
         within.or_else(|| self.inventory.partitions.get(&scope.partition))
@@ -28,14 +28,12 @@ impl Scopes {
 
     /// Makes the scope, if it is new.
     pub(super) fn add(&mut self, scope: &Scope, all: &Reservations) {
-        let confining = all.by_id(scope.reservation).filter(|reservation| reservation.confines());
-        let (Some(reservation), Some(partition)) = (confining, self.inventory.partitions.get(&scope.partition)) else {
-            return;
-        };
-        if !self.within.contains_key(scope) {
-            let within = self.inventory.within(partition, |node| reservation.cores_on(node).is_some());
-            self.within.insert(scope.clone(), within);
-        }
+        let new = all.by_id(scope.reservation).filter(|_| !self.within.contains_key(scope));
+        let Some((reservation, partition)) = new.zip(self.inventory.partitions.get(&scope.partition)) else { return };
+        let has = |node| reservation.cores_on(node).is_some();
+        let mut within = self.inventory.within(partition, |node| has(node) || !reservation.confines());
+        within.positions.sort_by_key(|position| !has(self.inventory.node(*position).index));
+        self.within.insert(scope.clone(), within);
     }
 
     /// The reservations have changed.

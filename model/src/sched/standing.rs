@@ -222,7 +222,7 @@ impl Standing {
         }
         let mut places: Vec<Place> = Vec::new();
         let mut reasons = Vec::new();
-        let choices = self.pool.reservations.choices(class);
+        let choices = self.pool.reservations.choices(class, &self.priorities.accounts.accounting);
         let reservations: Vec<u32> = choices.into_iter().map(|choice| choice.map_or(0, |it| it.row.id)).collect();
         if reservations.is_empty() {
             return Err(Denial::Reservation.into());

@@ -108,7 +108,7 @@ impl Standing {
 
     fn exceeded(&self, class: &JobClass, partition: &str) -> Option<Exceeded> {
         let inventory = &self.pool.inventory;
-        let least = Taken::least(class, inventory.partitions.get(partition)?, inventory);
+        let least = Taken::least_granted(class, inventory.partitions.get(partition)?, inventory);
         self.accounts.exceeded(&Owner::of(class, partition), &least, self.now_ms)
     }
 

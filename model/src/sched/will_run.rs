@@ -41,7 +41,7 @@ pub fn will_run(standing: &mut Standing, spec: &JobSpec) -> Result<Estimate, Den
     let class = Arc::new(JobClass::of(spec));
     let from = seconds(spec.timing.begin_ms.saturating_add(999)).max(pool.now);
     let mut scopes = Scopes::new(inventory.clone());
-    let choices = pool.reservations.choices(&class);
+    let choices = pool.reservations.choices(&class, &standing.priorities.accounts.accounting);
     let choices: Vec<u32> = choices.into_iter().map(|choice| choice.map_or(0, |it| it.row.id)).collect();
     let places = choices.iter().flat_map(|reservation| {
         class.partitions.iter().map(|name| Scope { partition: name.clone(), reservation: *reservation })

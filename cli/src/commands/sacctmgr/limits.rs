@@ -5,7 +5,6 @@ use muster_dialect::tres::{TresList, TresName};
 use muster_proto::durable::{Limit, LimitKind};
 
 use super::settings::invalid;
-use super::stop::Stop;
 use super::word::Word;
 use crate::listing::tres_text;
 
@@ -101,6 +100,8 @@ pub(super) const QOS_LIMITS: &[LimitOption] = &[
     option("maxsubmitjobsperaccount", 17, "MaxSubmitJobsPA", LimitKind::MaxSubmitJobsPerAccount, Form::Count),
     option("maxsubmitjobsperuser", 4, "MaxSubmitJobsPU", LimitKind::MaxSubmitJobs, Form::Count),
     option("maxsubmitjobspu", 15, "MaxSubmitJobsPU", LimitKind::MaxSubmitJobs, Form::Count),
+    option("maxsubmitpa", 11, "MaxSubmitJobsPA", LimitKind::MaxSubmitJobsPerAccount, Form::Count),
+    option("maxsubmitpu", 11, "MaxSubmitJobsPU", LimitKind::MaxSubmitJobs, Form::Count),
     option("maxtrespa", 9, "MaxTRESPerAccount", LimitKind::MaxTresPerAccount, Form::Tres),
     option("maxtresperaccount", 11, "MaxTRESPerAccount", LimitKind::MaxTresPerAccount, Form::Tres),
     option("maxtrespernode", 11, "MaxTRESPerNode", LimitKind::MaxTresPerNode, Form::Tres),
@@ -124,19 +125,6 @@ pub(super) const QOS_LIMITS: &[LimitOption] = &[
 impl LimitOption {
     pub(super) fn is_meant(&self, word: &Word) -> bool {
         word.is(self.name, self.letters)
-    }
-
-    /// Refuses limits that nothing enforces. They may be removed.
-    pub(super) fn check_built(&self, word: &Word) -> Result<(), Stop> {
-        let is_built = !matches!(
-            self.kind,
-            LimitKind::GrpJobsAccrue
-                | LimitKind::MaxJobsAccrue
-                | LimitKind::MaxJobsAccruePerAccount
-                | LimitKind::MinPrioThreshold
-        );
-        let is_removed = count(word.value()) == Some(NO_LIMIT);
-        if is_built || is_removed { Ok(()) } else { Err(Stop::not_built(self.title)) }
     }
 
     /// The limits that `word` sets or removes, or what is wrong with it.
@@ -230,18 +218,6 @@ mod tests {
         }
         assert_eq!(read(QOS_LIMITS, "maxjobspa=3").as_deref(), Ok("MaxJobsPerAccount 3"));
         assert_eq!(read(QOS_LIMITS, "maxtrespu=cpu=3").as_deref(), Ok("MaxTresPerUser cpu=3"));
-    }
-
-    #[test]
-    fn limits_that_nothing_enforces_are_refused_by_name() {
-        let check = |text| {
-            let word = Word::parse(text);
-            QOS_LIMITS.iter().find(|option| option.is_meant(&word)).expect("an option").check_built(&word)
-        };
-        assert_eq!(check("maxjobsaccruepu=1"), Err(Stop::not_built("MaxJobsAccruePU")));
-        assert_eq!(check("minprio=5"), Err(Stop::not_built("MinPrioThresh")));
-        assert_eq!(check("grpjobsaccrue=-1"), Ok(()));
-        assert_eq!(check("maxjobspu=1"), Ok(()));
     }
 
     #[test]

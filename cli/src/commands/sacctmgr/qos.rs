@@ -125,7 +125,6 @@ fn read(word: &Word, settings: &mut QosSettings) -> Result<(), Stop> {
     let value = word.value();
     let wrong = |title: &str| Stop::error(format!("{}\n You didn't give me anything to set", invalid(title, value)));
     if let Some(option) = QOS_LIMITS.iter().find(|option| option.is_meant(word)) {
-        option.check_built(word)?;
         let limits =
             option.read(word).map_err(|why| Stop::error(format!("{why}\n You didn't give me anything to set")))?;
         settings.limits.extend(limits);
@@ -149,11 +148,7 @@ fn read(word: &Word, settings: &mut QosSettings) -> Result<(), Stop> {
     } else if word.is("usagefactor", 6) {
         settings.usage_factor = Some(factor(value).ok_or_else(|| wrong("UsageFactor"))?);
     } else if word.is("usagethreshold", 6) {
-        let threshold = factor(value).ok_or_else(|| wrong("UsageThreshold"))?;
-        if threshold != NO_FACTOR {
-            return Err(Stop::not_built("UsageThreshold"));
-        }
-        settings.usage_threshold = Some(threshold);
+        settings.usage_threshold = Some(factor(value).ok_or_else(|| wrong("UsageThreshold"))?);
     } else if word.is("limitfactor", 6) {
         settings.limit_factor = Some(factor(value).ok_or_else(|| wrong("LimitFactor"))?);
     } else if word.is("rawusage", 7) {
@@ -164,17 +159,9 @@ fn read(word: &Word, settings: &mut QosSettings) -> Result<(), Stop> {
     Ok(())
 }
 
-/// Flags that nothing acts on.
-const FLAGS_NOT_BUILT: [QosFlag; 2] = [QosFlag::EnforceUsageThreshold, QosFlag::UsageFactorSafe];
-
 /// Flags as Slurm writes them.
 fn flags(word: &Word) -> Result<NameChanges, Stop> {
     let changes = name_changes(word);
-    if let Some(flag) =
-        changes.add.iter().filter_map(|name| QosFlag::parse(name)).find(|it| FLAGS_NOT_BUILT.contains(it))
-    {
-        return Err(Stop::not_built(&format!("flag {flag}")));
-    }
     let all = |names: &[String]| {
         let mut flags = names.iter().map(|name| QosFlag::parse(name)).collect::<Option<Vec<_>>>()?;
         flags.sort_unstable();

@@ -42,7 +42,6 @@ pub(super) fn read(word: &Word, settings: &mut AssociationSettings) -> Result<bo
     } else if word.is("defaultqos", 8) {
         settings.default_qos = Some(if word.value() == "-1" { String::new() } else { word.value().to_lowercase() });
     } else if let Some(option) = ASSOCIATION_LIMITS.iter().find(|option| option.is_meant(word)) {
-        option.check_built(word)?;
         settings.limits.extend(option.read(word).map_err(|why| with_hint(&why, word))?);
     } else {
         return Ok(false);

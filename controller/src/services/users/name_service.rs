@@ -55,9 +55,14 @@ impl Users for NameService {
         Box::pin(self.find(Key::Name(name.to_owned())))
     }
 
+    fn has_group(&self, name: &str) -> BoxFuture<'_, Result<bool, UsersError>> {
+        let name = name.to_owned();
+        Box::pin(self.ask(move || Ok(unistd::Group::from_name(&name)?.is_some())))
+    }
+
     fn check(&self) -> BoxFuture<'_, Result<(), UsersError>> {
         Box::pin(async {
-            let answered = self.ask(Key::Uid(UNUSED_UID)).await.map(drop);
+            let answered = self.ask(|| look_up(&Key::Uid(UNUSED_UID))).await.map(drop);
             match &answered {
                 Ok(()) => self.answered.store(true, Ordering::Relaxed),
                 // A source of nsswitch.conf that has never answered: users are found without it.
@@ -74,19 +79,23 @@ impl NameService {
         if let Some(known) = self.recall(&key) {
             return Ok(known);
         }
-        let found = self.ask(key.clone()).await?;
+        let asked = key.clone();
+        let found = self.ask(move || look_up(&asked)).await?;
         self.remember(key, found.clone());
         Ok(found)
     }
 
     /// Asks now. A look-up that hangs keeps its place after the time-out, because it still uses a thread.
-    async fn ask(&self, key: Key) -> Result<Option<User>, UsersError> {
+    async fn ask<T: Send + 'static>(
+        &self,
+        question: impl FnOnce() -> nix::Result<T> + Send + 'static,
+    ) -> Result<T, UsersError> {
         let room = self.room.clone();
         let work = async {
             let place = room.acquire_owned().await;
             let work = move || {
                 let _place = place;
-                look_up(&key)
+                question()
             };
             tokio::task::spawn_blocking(work).await
         };

@@ -18,6 +18,11 @@ impl Users for UserTable {
         Box::pin(async move { Ok(found) })
     }
 
+    fn has_group(&self, name: &str) -> BoxFuture<'_, Result<bool, UsersError>> {
+        let found = self.0.iter().flat_map(|user| &user.groups).any(|group| group.name == name);
+        Box::pin(async move { Ok(found) })
+    }
+
     fn check(&self) -> BoxFuture<'_, Result<(), UsersError>> {
         Box::pin(async { Ok(()) })
     }

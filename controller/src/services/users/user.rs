@@ -63,6 +63,8 @@ pub trait Users: Send + Sync + 'static {
     fn by_uid(&self, uid: u32) -> BoxFuture<'_, Result<Option<User>, UsersError>>;
     /// The user of this login name; `None`: there is no such user.
     fn by_name(&self, name: &str) -> BoxFuture<'_, Result<Option<User>, UsersError>>;
+    /// Whether there is a group of this name.
+    fn has_group(&self, name: &str) -> BoxFuture<'_, Result<bool, UsersError>>;
     /// Whether it answers now. Cached answers do not count.
     fn check(&self) -> BoxFuture<'_, Result<(), UsersError>>;
 }

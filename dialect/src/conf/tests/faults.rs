@@ -158,11 +158,9 @@ fn what_the_scheduler_does_not_know_is_named_and_not_ignored() {
         ("RequeueExit=3", false),
         ("InactiveLimit=30", false),
         ("HealthCheckProgram=/bin/true", false),
-        ("PriorityUsageResetPeriod=DAILY", false),
         ("AccountingStorageEnforce=nosteps", false),
         ("MaxTasksPerNode=4", true),
         ("PartitionName=q Nodes=n1 AllocNodes=login1", true),
-        ("PriorityFlags=MAX_TRES,INCR_ONLY", false),
     ] {
         let said = findings(line);
         let (grave, words) = match is_guard {

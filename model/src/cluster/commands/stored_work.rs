@@ -47,6 +47,7 @@ impl Cluster {
             Body::UpdateJob(command) => self.update_some(origin, command, row.cursor),
             Body::RequeueJob(command) => self.requeue_some(origin, command, row.cursor),
             Body::SuspendJob(command) => self.suspend_some(origin, command, row.cursor),
+            Body::AdvanceUsage(_) => self.enforce_usage(),
             _ => Ok(done()),
         }
     }

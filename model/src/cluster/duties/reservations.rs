@@ -40,9 +40,10 @@ impl Cluster {
         idle.or_else(|| self.with_substitutes(row).map(|_| ReservationDuty::Replace))
     }
 
-    /// `ResvOverRun`: running jobs may stay so much longer than their reservation.
+    /// `ResvOverRun`: running jobs may stay so much longer than their reservation. With FLEX they always stay.
     fn end_duty(&self, row: &ReservationRow, over_ms: u64) -> Option<ReservationDuty> {
         let over_run_ms = self.settings().map_or(Some(0), |settings| settings.resv_over_run_ms);
+        let over_run_ms = over_run_ms.filter(|_| !has_flag(row, Flag::Flex));
         let is_over = over_run_ms.is_none_or(|most| over_ms >= most) || !self.jobs.run_in(&row.name);
         is_over.then_some(ReservationDuty::End { ends_jobs: over_run_ms.is_some() })
     }

@@ -20,7 +20,15 @@ impl Cluster {
         }
         let (sluid, job_id) = (self.mint_sluid(), self.mint_job_id());
         self.edit_job(array_sluid, |row| row.pending_tasks = left);
-        let row = JobRow { sluid, job_id, array_task: Some(task), pending_tasks: Vec::new(), ..array.row.clone() };
+        let without_age = array.is_without_age().into();
+        let row = JobRow {
+            sluid,
+            job_id,
+            array_task: Some(task),
+            without_age,
+            pending_tasks: Vec::new(),
+            ..array.row.clone()
+        };
         self.add_references(array.spec());
         self.insert_job(Job::new(row, array.interned.clone()));
         sluid

@@ -163,10 +163,10 @@ impl Cluster {
                     let held = row.hold != i32::from(HoldKind::None);
                     if !held {
                         row.eligible_ms = now.max(spec.timing.begin_ms);
-                        row.accrue_ms = row.eligible_ms;
                         row.reason = u32::from(Reason::Priority.code());
                     }
                 });
+                self.restart_age(sluid);
                 self.events.push(Event::ScheduleAgain);
             }
             DependencyState::Never if kill || job.spec().kill_on_invalid_dependency => {

@@ -89,6 +89,7 @@ impl Cluster {
             drop(job);
             self.set_steps_aside(sluid);
             self.edit_job_and_spec(sluid, make_pending_again);
+            self.restart_age(sluid);
         }
         self.free_corresponding(sluid);
         self.events.push(Event::ScheduleAgain);

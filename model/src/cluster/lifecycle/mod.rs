@@ -2,6 +2,7 @@
 
 pub mod mail;
 
+mod age;
 pub(crate) mod array_tasks;
 pub(crate) mod blobs;
 pub(crate) mod dependency;

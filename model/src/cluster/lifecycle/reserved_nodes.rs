@@ -27,6 +27,11 @@ impl Cluster {
             features.matches(&active)
         };
         let nodes = partition.nodes.iter().filter_map(|index| self.nodes.get(*index)).filter(has_features);
+        let is_known =
+            |name: &&str| self.nodes.iter().any(|node| node.active_features().split(',').any(|it| it == *name));
+        if !features.names().iter().all(is_known) {
+            return Err(errno::ESLURM_INVALID_FEATURE);
+        }
         let (nodes, rivals): (Vec<_>, _) = (nodes.collect(), self.rivals(row));
         let usable = nodes.iter().filter(|node| node.is_usable());
         let free = usable.map(|node| (node.index(), self.cores_left(row, &rivals, node).unwrap_or(0)));
@@ -47,9 +52,16 @@ impl Cluster {
     }
 
     /// Other reservations that want nodes at the same time.
-    fn rivals(&self, row: &ReservationRow) -> Vec<Arc<Reservation>> {
+    pub(crate) fn rivals(&self, row: &ReservationRow) -> Vec<Arc<Reservation>> {
         let all = self.reservations.in_force().iter();
         all.filter(|other| other.row.name != row.name && self.collide(row, &other.row)).cloned().collect()
+    }
+
+    /// Nodes that any reservation has during the first occurrence of this one.
+    pub(crate) fn reserved_with(&self, row: &ReservationRow) -> BTreeSet<u32> {
+        let own = window(row, self.now_ms());
+        let meets = |other: std::ops::Range<u64>| other.start < own.end && own.start < other.end;
+        self.reservations.rows().filter(|other| meets(window(other, self.now_ms()))).flat_map(indexes).collect()
     }
 
     /// Cores of a node that neither another reservation has at that time, nor a job that runs into it.
@@ -82,9 +94,10 @@ impl Cluster {
         if may_overlap(one) || may_overlap(other) || never_meet(one, other) || never_meet(other, one) {
             return false;
         }
-        let until = self.now_ms().saturating_add(AHEAD_MS);
-        let others = occurrences(other, self.now_ms(), until);
-        occurrences(one, self.now_ms(), until)
+        // The week from the later start on shows all that repetitions bring.
+        let from = window(one, self.now_ms()).start.max(window(other, self.now_ms()).start);
+        let others = occurrences(other, self.now_ms(), from);
+        occurrences(one, self.now_ms(), from)
             .iter()
             .any(|one| others.iter().any(|other| one.start < other.end && other.start < one.end))
     }
@@ -101,8 +114,12 @@ impl Cluster {
         }
         let (_, free) = self.candidates(row).ok()?;
         let own = indexes(row);
-        let is_idle = |index: &u32| self.nodes.get(*index).is_some_and(|node| node.allocations.is_empty());
-        let mut spare = free.into_keys().filter(|index| !own.contains(index) && is_idle(index));
+        let is_idle = |(index, cores): &(u32, u32)| {
+            self.nodes
+                .get(*index)
+                .is_some_and(|node| node.allocations.is_empty() && node.total_for_jobs().cores == *cores)
+        };
+        let mut spare = free.into_iter().filter(is_idle).map(|(index, _)| index).filter(|index| !own.contains(index));
         let mut nodes = row.nodes.clone();
         for part in nodes.iter_mut().filter(|part| !serves(part)) {
             part.node = spare.next().unwrap_or(part.node);
@@ -130,8 +147,8 @@ pub(crate) fn indexes(row: &ReservationRow) -> BTreeSet<u32> {
     row.nodes.iter().map(|part| part.node).collect()
 }
 
-/// The times of a reservation until then. Shifts between summer and winter are left out.
-fn occurrences(row: &ReservationRow, now_ms: u64, until_ms: u64) -> Vec<std::ops::Range<u64>> {
+/// The times of a reservation in the week after `from_ms`. Shifts between summer and winter are left out.
+fn occurrences(row: &ReservationRow, now_ms: u64, from_ms: u64) -> Vec<std::ops::Range<u64>> {
     let first = window(row, now_ms);
     let period_ms = match repetition(row) {
         None => return vec![first],
@@ -139,6 +156,7 @@ fn occurrences(row: &ReservationRow, now_ms: u64, until_ms: u64) -> Vec<std::ops
         Some(Flag::Weekly) => 7 * 24 * HOUR_MS,
         Some(_) => 24 * HOUR_MS,
     };
-    let shifted = |times: u64| first.start + times * period_ms..first.end + times * period_ms;
-    (0..).map(shifted).take_while(|it| it.start == first.start || it.start < until_ms).collect()
+    let before = from_ms.saturating_sub(first.start) / period_ms;
+    let shifted = |by_ms: u64| first.start.saturating_add(by_ms)..first.end.saturating_add(by_ms);
+    (before..=before + AHEAD_MS / period_ms).map(|times| shifted(times.saturating_mul(period_ms))).collect()
 }

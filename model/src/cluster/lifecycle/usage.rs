@@ -26,7 +26,7 @@ impl Cluster {
         let Some(Uncharged { tres, from_s, to_s }) = self.uncharged(&job) else { return };
         let wall_s = to_s - from_s;
         let charged = self.accounting.charged(&job.spec().policy.qos, tres.clone().times(wall_s));
-        let usage = Usage { tres: charged, wall_s, counted: None };
+        let usage = Usage { tres: charged, wall_s, ..Usage::default() };
         for group in owner_of(&job).groups(&self.accounting) {
             if matches!(group, Group::Association(_) | Group::Qos(_)) {
                 self.edit_usage(group, |sum| sum.add(&usage));

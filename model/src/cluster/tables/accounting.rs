@@ -29,7 +29,8 @@ impl Cluster {
 
     /// Creates what every site has: the account and the user `root`, and the QOS `normal`.
     pub(crate) fn make_first_accounts(&mut self) {
-        let mut first = Accounting::default();
+        // It has only the QOS of partitions so far.
+        let mut first = (*self.accounting).clone();
         first.put_account(AccountRow {
             name: ROOT.to_owned(),
             description: "default root account".to_owned(),

@@ -4,7 +4,7 @@ use std::sync::{Arc, OnceLock};
 
 use muster_proto::durable::{ConfigRow, Counters, MetaRow, ReplicaRow, WorkRow};
 
-use crate::accounting::{AccountPriorities, Accounting, Loads, Periods, Usages, fair_shares};
+use crate::accounting::{AccountPriorities, Accounting, AgeQueue, Loads, Periods, Usages, fair_shares};
 use crate::cluster::level::FEATURE_LEVEL_MAX;
 use crate::cluster::tables::blobs::BlobTable;
 use crate::cluster::tables::changed_rows::ChangedRows;
@@ -21,7 +21,7 @@ use crate::cluster::tables::requests::RequestTable;
 use crate::cluster::tables::reservations::ReservationTable;
 use crate::cluster::tables::rows::Rows;
 use crate::config::{InForce, Settings};
-use crate::inventory::{Inventory, InventoryNode};
+use crate::inventory::{Inventory, InventoryNode, PriorityRules};
 use crate::policy::priority::Priorities;
 use crate::resources::licenses::FreeLicenses;
 
@@ -48,6 +48,8 @@ pub struct Cluster {
     pub accounting: Arc<Accounting>,
     /// What the jobs of associations and QOS have now. Derived; empty if accounting is off.
     pub loads: Loads,
+    /// Derived with `loads`.
+    pub(crate) age_queue: AgeQueue,
     /// What associations and QOS have used.
     pub usages: Usages,
     /// The same by hour, day and month, for reports. Only periods that are not over.
@@ -134,18 +136,30 @@ impl Cluster {
     /// The parts of the cluster that rarely change, for policy, placement and the scheduler. Kept until the
     /// configuration, partitions or nodes change.
     pub fn inventory(&self) -> Arc<Inventory> {
-        self.inventory.get_or_init(|| Arc::new(self.take_inventory())).clone()
+        self.borrow_inventory().clone()
+    }
+
+    pub(crate) fn borrow_inventory(&self) -> &Arc<Inventory> {
+        self.inventory.get_or_init(|| Arc::new(self.take_inventory()))
     }
 
     /// What the priorities of jobs depend on.
     pub fn priorities(&self) -> Priorities {
-        let accounts = self.account_priorities.get_or_init(|| {
-            let inventory = self.inventory();
-            let is_tree = inventory.priority.as_ref().is_none_or(|rules| rules.is_fair_tree);
-            let shares = fair_shares(&self.accounting, &self.usages.counted(), is_tree);
-            Arc::new(AccountPriorities::new(self.accounting.clone(), shares))
-        });
-        Priorities { inventory: self.inventory(), accounts: accounts.clone() }
+        Priorities { inventory: self.inventory(), accounts: self.account_priorities().clone() }
+    }
+
+    pub(crate) fn account_priorities(&self) -> &Arc<AccountPriorities> {
+        self.account_priorities.get_or_init(|| {
+            let formula = self.priority_rules().map(|rules| rules.formula).unwrap_or_default();
+            let shares = fair_shares(&self.accounting, &self.usages.counted(), formula);
+            let priorities = AccountPriorities::new(self.accounting.clone(), shares);
+            Arc::new(AccountPriorities { peaks: self.usages.peaks(), ..priorities })
+        })
+    }
+
+    /// `None`: `priority/basic`.
+    pub(crate) fn priority_rules(&self) -> Option<&PriorityRules> {
+        self.borrow_inventory().priority.as_ref()
     }
 
     /// Called when fair share has to be computed again.

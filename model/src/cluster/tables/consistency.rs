@@ -21,7 +21,8 @@ impl Cluster {
         if fresh != self.jobs.index {
             found.push("index of jobs".to_owned());
         }
-        if self.loads != self.loads_anew() {
+        let (loads, age_queue) = self.loads_anew();
+        if self.loads != loads || self.age_queue != age_queue {
             found.push("jobs of associations and QOS".to_owned());
         }
         if !self.blobs.is_consistent() {

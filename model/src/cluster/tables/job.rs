@@ -231,13 +231,21 @@ impl Job {
             is_fixed: self.row.priority_fixed,
             nice: self.spec().policy.nice,
             has_claim: self.row.claim.is_some(),
+            site: self.spec().policy.site_factor,
+            kept_share: priorities.kept_share(&self.interned.class, self.row.submit_ms),
             accrue_ms: match self.row.accrue_ms {
                 _ if always => self.row.submit_ms,
+                _ if self.is_without_age() => 0,
                 // The job became eligible when its begin time came, without an event.
                 0 => self.row.eligible_ms,
                 accrue_ms => accrue_ms,
             },
         }
+    }
+
+    /// Whether a limit keeps the job, or all tasks of the array, from gaining age.
+    pub(crate) fn is_without_age(&self) -> bool {
+        self.row.without_age != 0 && u64::from(self.row.without_age) >= self.pending_task_count()
     }
 
     fn stored_priority(&self) -> u32 {

@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::accounting::{JobLoad, Loads, Owner, Usages};
+use crate::accounting::{AgeQueue, JobLoad, Loads, Owner, Usages};
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{Job, began_ms};
+use crate::policy::limit::LimitCheck;
 use crate::policy::partition::UNLIMITED_S;
 use crate::policy::tres::allocated;
 use crate::resources::Tres;
@@ -30,9 +31,25 @@ impl Cluster {
         }
         if let Some((owner, load)) = before {
             self.loads.remove(&self.accounting, &owner, &load);
+            load.awaits_age.into_iter().for_each(|turn| self.age_queue.remove(&owner, turn));
         }
         if let Some((owner, load)) = after {
             self.loads.add(&self.accounting, &owner, &load);
+            load.awaits_age.into_iter().for_each(|turn| self.age_queue.add(&owner, turn));
+        }
+    }
+
+    /// The limits that hold now.
+    pub fn limit_check(&self) -> LimitCheck<'_> {
+        LimitCheck {
+            accounting: &self.accounting,
+            inventory: self.borrow_inventory(),
+            shares: &self.account_priorities().fair_shares,
+            loads: &self.loads,
+            usages: &self.usages,
+            enforce: self.settings().map(|settings| settings.enforce_accounting).unwrap_or_default(),
+            charged_s: self.meta.usage_ms / 1_000,
+            now_s: self.now_ms() / 1_000,
         }
     }
 
@@ -43,12 +60,13 @@ impl Cluster {
     }
 
     /// All sums, from the records.
-    pub(crate) fn loads_anew(&self) -> Loads {
-        let mut loads = Loads::default();
+    pub(crate) fn loads_anew(&self) -> (Loads, AgeQueue) {
+        let (mut loads, mut age_queue) = (Loads::default(), AgeQueue::default());
         for (owner, load) in self.jobs.iter().filter_map(|job| self.counted(job)) {
             loads.add(&self.accounting, &owner, &load);
+            load.awaits_age.into_iter().for_each(|turn| age_queue.add(&owner, turn));
         }
-        loads
+        (loads, age_queue)
     }
 
     /// Takes the QOS of partitions from the configuration in force.
@@ -77,7 +95,11 @@ fn load_of(job: &Job) -> JobLoad {
         () => 1,
     };
     let Some(attempt) = job.live_attempt().filter(|attempt| attempt.end_ms == 0) else {
-        return JobLoad { submitted, ..JobLoad::default() };
+        let row = &job.row;
+        let waits = job.is_startable() && row.eligible_ms != 0;
+        let accruing = if waits && row.accrue_ms != 0 { submitted.saturating_sub(row.without_age.into()) } else { 0 };
+        let awaits_age = (waits && job.is_without_age()).then_some((row.eligible_ms, row.sluid));
+        return JobLoad { submitted, accruing, awaits_age, ..JobLoad::default() };
     };
     let allocation = attempt.allocation.as_ref();
     let tres = allocation.map(|allocation| allocated(allocation, job.request())).unwrap_or_default();
@@ -87,6 +109,8 @@ fn load_of(job: &Job) -> JobLoad {
         runs: true,
         tres: Tres { billing: attempt.billing, ..tres },
         nodes: attempt.nodes.iter().map(|node| node.node).collect(),
+        start_s: (began_ms(attempt) + attempt.suspended_ms) / 1_000,
         end_s: (began_ms(attempt) + attempt.suspended_ms) / 1_000 + limit_s,
+        ..JobLoad::default()
     }
 }

@@ -126,7 +126,7 @@ fn limits_are_inherited_until_they_are_set() {
     change(&mut scene, 0, [modify_account("physics", |it| it.settings = max_jobs(7))]).unwrap();
     let of_alice = |scene: &Scene| {
         let own = accounting(scene).association_of("alice", "lattice", "debug").unwrap();
-        accounting(scene).inherited(own, LimitKind::MaxJobs)
+        accounting(scene).lineage(own).find_map(|it| it.limits.number(LimitKind::MaxJobs))
     };
     assert_eq!(of_alice(&scene), Some(7));
     let filter = Some(AssociationFilter { users: texts("alice"), ..AssociationFilter::default() });

@@ -14,12 +14,16 @@ use crate::cluster::*;
 use crate::policy::limit::Demand;
 use crate::sched::{Limits, Standing};
 
-const ENFORCED: &str = "AccountingStorageType=accounting_storage/slurmdbd\n\
+pub(super) const ENFORCED: &str = "AccountingStorageType=accounting_storage/slurmdbd\n\
     AccountingStorageEnforce=associations,limits,qos,safe\nAccountingStorageTRES=gres/gpu\nDefMemPerCPU=100\n";
 
 /// alice and bob in lattice, which is below physics; QOS normal and fast.
-fn site() -> Scene {
-    let mut scene = Scene::up_with(&format!("{ENFORCED}{CONF}"));
+pub(super) fn site() -> Scene {
+    site_with(&format!("{ENFORCED}{CONF}"))
+}
+
+pub(super) fn site_with(conf: &str) -> Scene {
+    let mut scene = Scene::up_with(conf);
     scene.raise_level();
     let fast = Change::AddQos(AddQos { names: texts("fast"), ..AddQos::default() });
     let (physics, lattice) = (account("physics", ""), account("lattice", "physics"));
@@ -29,12 +33,12 @@ fn site() -> Scene {
     scene
 }
 
-fn limit(kind: LimitKind, tres: &str, value: u64) -> Vec<Limit> {
+pub(super) fn limit(kind: LimitKind, tres: &str, value: u64) -> Vec<Limit> {
     vec![Limit { kind: kind.into(), tres: tres.to_owned(), value }]
 }
 
 /// `who`: a user or an account.
-fn set(scene: &mut Scene, who: &str, settings: AssociationSettings) {
+pub(super) fn set(scene: &mut Scene, who: &str, settings: AssociationSettings) {
     let settings = Some(settings);
     let change_of = if ["alice", "bob"].contains(&who) {
         let filter = Some(AssociationFilter { users: texts(who), ..AssociationFilter::default() });
@@ -46,16 +50,16 @@ fn set(scene: &mut Scene, who: &str, settings: AssociationSettings) {
     change(scene, 0, [change_of]).unwrap();
 }
 
-fn set_limit(scene: &mut Scene, who: &str, kind: LimitKind, tres: &str, value: u64) {
+pub(super) fn set_limit(scene: &mut Scene, who: &str, kind: LimitKind, tres: &str, value: u64) {
     set(scene, who, AssociationSettings { limits: limit(kind, tres, value), ..AssociationSettings::default() });
 }
 
-fn set_qos(scene: &mut Scene, name: &str, settings: QosSettings) {
+pub(super) fn set_qos(scene: &mut Scene, name: &str, settings: QosSettings) {
     let settings = Some(settings);
     change(scene, 0, [Change::ModifyQos(ModifyQos { names: texts(name), settings })]).unwrap();
 }
 
-fn job(user: &str, tasks: u32) -> JobSpec {
+pub(super) fn job(user: &str, tasks: u32) -> JobSpec {
     let mut spec = batch();
     spec.identity.uid = if user == "bob" { BOB } else { ALICE };
     spec.identity.user_name = user.to_owned();
@@ -63,12 +67,16 @@ fn job(user: &str, tasks: u32) -> JobSpec {
     spec
 }
 
-fn with_qos(spec: JobSpec, qos: &str) -> JobSpec {
+pub(super) fn flagged(flag: &str) -> QosSettings {
+    QosSettings { flags: Some(NameChanges { add: texts(flag), ..NameChanges::default() }), ..QosSettings::default() }
+}
+
+pub(super) fn with_qos(spec: JobSpec, qos: &str) -> JobSpec {
     changed(spec, |spec| spec.policy.qos = qos.to_owned())
 }
 
 /// The jobs that the scheduler starts, and apply accepts.
-fn schedule(scene: &mut Scene) -> Vec<u64> {
+pub(super) fn schedule(scene: &mut Scene) -> Vec<u64> {
     let plan = Standing::of(&scene.cluster).plan(&Limits::default());
     let started = plan.placements.iter().map(|placement| placement.sluid).collect();
     let outcome = scene.lead(Body::CommitPlan(plan));
@@ -77,7 +85,7 @@ fn schedule(scene: &mut Scene) -> Vec<u64> {
 }
 
 /// Why a waiting job may not start, as listings explain it.
-fn reason(scene: &Scene, sluid: u64) -> Option<Reason> {
+pub(super) fn reason(scene: &Scene, sluid: u64) -> Option<Reason> {
     scene.cluster.account_state().reason(scene.job(sluid))
 }
 
@@ -195,7 +203,7 @@ fn apply_refuses_a_start_beyond_a_limit() {
 }
 
 #[test]
-fn a_qos_without_reserve_keeps_no_nodes_free() {
+fn no_nodes_are_kept_free_with_no_reserve_or_below_the_threshold() {
     let mut scene = site();
     let whole = |user: &str, nodes: u32, time_limit_s: u32| {
         changed(job(user, nodes), |spec| {
@@ -212,6 +220,16 @@ fn a_qos_without_reserve_keeps_no_nodes_free() {
     let flags = Some(NameChanges { add: texts("noreserve"), ..NameChanges::default() });
     set_qos(&mut scene, "fast", QosSettings { flags, ..QosSettings::default() });
     assert_eq!(schedule(&mut scene), [long]);
+    scene.cancel(BOB, 3);
+    scene.held(long, 1);
+    scene.released(long, 1);
+    let long = scene.submit(whole("bob", 1, 1_800));
+    for (threshold, started) in [(1, vec![]), (u32::MAX.into(), vec![long])] {
+        let flags = Some(NameChanges { replace: true, ..NameChanges::default() });
+        let limits = limit(LimitKind::MinPrioThreshold, "", threshold);
+        set_qos(&mut scene, "fast", QosSettings { flags, limits, ..QosSettings::default() });
+        assert_eq!(schedule(&mut scene), started);
+    }
 }
 
 #[test]
@@ -242,4 +260,21 @@ fn an_operator_manages_jobs_but_not_the_site() {
     let targets = vec![JobTarget { job_id: 1, ..JobTarget::default() }];
     scene.by(alice(), Body::CancelJobs(CancelJobs { targets, ..CancelJobs::default() }));
     assert_eq!(scene.long_state(sluid), "CANCELLED");
+}
+
+#[test]
+fn a_range_of_nodes_shrinks_to_the_limit() {
+    let mut scene = site();
+    set_limit(&mut scene, "physics", LimitKind::GrpTres, "node", 2);
+    let sluid = scene.submit(changed(job("alice", 1), |spec| spec.request.max_nodes = 4));
+    assert_eq!(schedule(&mut scene), [sluid]);
+    assert_eq!(scene.job(sluid).live_attempt().unwrap().nodes.len(), 2);
+}
+
+#[test]
+fn deny_on_limit_lets_a_job_wait_for_a_closed_qos() {
+    let mut scene = site();
+    set_qos(&mut scene, "normal", QosSettings { limits: limit(LimitKind::GrpJobs, "", 0), ..flagged("denyonlimit") });
+    let sluid = scene.submit(job("alice", 1));
+    assert_eq!(reason(&scene, sluid), Some(Reason::QosGrpJobsLimit));
 }

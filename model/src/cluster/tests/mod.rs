@@ -1,22 +1,26 @@
 //! Scenarios for each guarantee, command by command.
 
 mod accounting;
+mod age;
 mod allocations;
 mod arrays;
 mod blobs;
 mod cost;
 mod dependencies;
 mod edges;
+mod fair_share_reference;
 mod fences;
 mod history;
 mod hostile;
 mod lifecycle;
 mod limits;
+mod limits_reference;
 pub(crate) mod moves;
 mod nodes;
 mod one_run;
 mod operators;
 mod oversubscription;
+mod past_usage;
 pub(crate) mod preemption;
 mod proof;
 mod properties;

@@ -23,12 +23,12 @@ fn site() -> Scene {
 }
 
 /// Billing seconds of an account's association, or of a user's.
-fn used(scene: &Scene, account: &str, user: &str) -> u64 {
+pub(super) fn used(scene: &Scene, account: &str, user: &str) -> u64 {
     let association = scene.cluster.accounting.association(account, user, "").unwrap();
     scene.cluster.usages.get(Group::Association(association.row.association)).tres.billing
 }
 
-fn tick(scene: &mut Scene) {
+pub(super) fn tick(scene: &mut Scene) {
     let outcome = scene.lead(Body::AdvanceUsage(AdvanceUsage::default()));
     assert!(matches!(outcome, Outcome::Done(_)));
 }

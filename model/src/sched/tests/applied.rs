@@ -202,7 +202,9 @@ impl Scene {
             Deed::Reserve(in_ms, put) => {
                 Body::PutReservation(PutReservation { start_ms: Some(self.now_ms + in_ms), ..*put })
             }
-            Deed::Unreserve(name) => Body::DeleteReservation(DeleteReservation { name: name.into() }),
+            Deed::Unreserve(name) => {
+                Body::DeleteReservation(DeleteReservation { name: name.into(), groups: Vec::new() })
+            }
             Deed::Update(job, update) => Body::UpdateJob(UpdateJob { target: Some(target(job)), ..*update }),
             Deed::Cancel(job) => Body::CancelJobs(CancelJobs { targets: vec![target(job)], ..CancelJobs::default() }),
             Deed::Partition(key, value) => Body::UpdatePartition(UpdatePartition {

@@ -7,6 +7,7 @@ const MAIN_ONLY: Limits = Limits {
     bf_interval_s: 30,
     max_jobs_main: 1_000,
     max_jobs_backfill: 0,
+    reserve_priority: 0,
     reserved: 1,
     bf_window_s: 86_400,
     bf_resolution_s: 60,

@@ -69,7 +69,7 @@ impl Scene {
     }
 
     fn delete(&mut self, name: &str) -> Outcome {
-        self.client(0, Body::DeleteReservation(DeleteReservation { name: name.into() }))
+        self.client(0, Body::DeleteReservation(DeleteReservation { name: name.into(), groups: Vec::new() }))
     }
 
     fn refusal(&mut self, spec: JobSpec) -> String {
@@ -407,9 +407,73 @@ fn nobody_uses_a_floating_reservation_and_long_jobs_never_start_before_it() {
     let mut scene = up();
     let ahead = PutReservation { start_ms: Some(1_000_000 + 10 * MINUTE_MS), ..on("r1", "n1") };
     scene.reserve(flagged(ahead, &[Flag::TimeFloat]));
-    assert_eq!(scene.refusal(job(ALICE, "", 5, "r1")), "Requested reservation not usable now");
+    assert_eq!(scene.refusal(job(ALICE, "", 5, "r1")), "Access denied to requested reservation");
     scene.later(60 * MINUTE_MS);
     let (long, short) = (scene.submit(job(BOB, "n1", 20, "")), scene.submit(job(BOB, "n1", 5, "")));
     scene.schedule();
     assert_eq!([long, short].map(|it| scene.place_of(it)), [RESERVED, "n1"]);
+}
+
+#[test]
+fn a_flexible_job_prefers_the_reserved_nodes_and_outlives_the_reservation() {
+    let mut scene = up();
+    scene.reserve(flagged(on("r1", "n3"), &[Flag::Flex]));
+    let runs = scene.submit(job(ALICE, "", 60, "r1"));
+    scene.schedule();
+    scene.held(runs, 2);
+    scene.later(11 * MINUTE_MS);
+    scene.advance();
+    assert_eq!((scene.place_of(runs), scene.long_state(runs)), ("n3".into(), "RUNNING"));
+    assert!(scene.cluster.reservations.rows().next().is_none());
+}
+
+#[test]
+fn licenses_are_reserved_once_and_take_no_nodes_along() {
+    let mut scene = up();
+    let licenses = |name| PutReservation { nodes: None, licenses: Some("matlab:3".into()), ..on(name, "") };
+    assert_eq!(scene.put(licenses("r1")), Err("Invalid node name specified".into()));
+    scene.reserve(flagged(licenses("r1"), &[Flag::AnyNodes]));
+    let second = flagged(licenses("r2"), &[Flag::AnyNodes]);
+    assert_eq!(scene.put(second.clone()), Err("Invalid license specification".into()));
+    scene.reserve(PutReservation { start_ms: Some(1_000_000 + 10 * MINUTE_MS), ..second });
+    assert_eq!(scene.put(PutReservation { longer_s: 60, ..update("r1") }), Err("Invalid license specification".into()));
+}
+
+#[test]
+fn a_repetition_is_in_the_way_however_far_ahead() {
+    let mut scene = up();
+    scene.reserve(flagged(on("r1", "n1"), &[Flag::Daily]));
+    let after = |minutes| PutReservation { start_ms: Some(1_000_000 + minutes * MINUTE_MS), ..on("r2", "n1") };
+    assert!(scene.put(after(100 * 24 * 60 + 5)).unwrap_err().contains("overlaps"));
+    scene.reserve(after(100 * 24 * 60 + 10));
+}
+
+#[test]
+fn replace_keeps_idle_nodes_and_static_keeps_its_own() {
+    let mut scene = up();
+    let counted = |name| PutReservation { nodes: None, node_counts: vec![1], ..on(name, "") };
+    assert_eq!(scene.put(flagged(on("r1", "n1"), &[Flag::Replace])), Err("Invalid node name specified".into()));
+    scene.reserve(flagged(counted("r1"), &[Flag::Replace]));
+    scene.reserve(flagged(counted("r2"), &[Flag::StaticAlloc, Flag::Overlap]));
+    scene.submit(job(ALICE, "", 5, "r1"));
+    scene.schedule();
+    scene.lose(1);
+    scene.advance();
+    assert_eq!([scene.parts("r1"), scene.parts("r2")], [[(3, 0)], [(2, 0)]]);
+}
+
+#[test]
+fn with_user_delete_its_users_may_delete_it_when_no_job_needs_it() {
+    let mut scene = up();
+    scene.reserve(PutReservation { users: None, groups: names(&[("alice", 0)]), ..on("r1", "n1") });
+    let deletes = |scene: &mut Scene, user, group: &str| {
+        let delete = DeleteReservation { name: "r1".into(), groups: vec![group.into()] };
+        matches!(scene.client(user, Body::DeleteReservation(delete)), Outcome::Done(_))
+    };
+    assert!(!deletes(&mut scene, ALICE, "alice"));
+    scene.reserve(flagged(update("r1"), &[Flag::UserDelete]));
+    scene.submit(job(ALICE, "", 5, "r1"));
+    assert!(!deletes(&mut scene, ALICE, "alice"));
+    scene.cancel(ALICE, 1);
+    assert!(!deletes(&mut scene, BOB, "bob") && deletes(&mut scene, ALICE, "alice"));
 }

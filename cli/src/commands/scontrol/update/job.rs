@@ -125,6 +125,8 @@ fn set_parsed(update: &mut UpdateJob, key: &str, value: &str) -> Set {
             let requeue = value.parse::<u8>().ok().filter(|n| *n < 2).map(|n| n == 1);
             put(update, Field::Requeue, requeue, |spec, requeue| spec.requeue = Some(requeue))
         }
+        "resetaccruetime" => put(update, Field::ResetAccrueTime, value.is_empty().then_some(()), |_, ()| ()),
+        "sitefactor" => put(update, Field::SiteFactor, value.parse().ok(), |spec, n| spec.policy.site_factor = n),
         "starttime" | "eligibletime" => put(update, Field::Begin, instant(value), |spec, ms| spec.timing.begin_ms = ms),
         "timelimit" => put(update, Field::TimeLimit, limit(value), |spec, s| spec.timing.time_limit_s = Some(s)),
         "timemin" => put(update, Field::TimeMin, limit(value), |spec, s| spec.timing.time_min_s = s),

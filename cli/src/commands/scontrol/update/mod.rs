@@ -94,6 +94,7 @@ fn pairs(words: &[String]) -> Result<Vec<Pair>, String> {
     while let Some(word) = words.next() {
         let (key, value) = match word.split_once('=') {
             Some((key, value)) => (key, value.to_owned()),
+            None if word.eq_ignore_ascii_case("resetaccruetime") => (word.as_str(), String::new()),
             None => match words.next_if(|next| !next.contains('=')) {
                 Some(value) => (word.as_str(), value.clone()),
                 None => return Err(word.clone()),

@@ -1,14 +1,19 @@
 //! `AdvanceUsage`: charges running jobs, lets past usage decay, and computes fair share again.
 //!
-//! The leader proposes it every `PriorityCalcPeriod`.
+//! The leader proposes it every `PriorityCalcPeriod`. Then jobs end whose group has used up its minutes, and jobs
+//! begin to gain age. Both have a budget, and `ContinueWork` does the rest.
 
 use muster_dialect::qos::QosFlag;
-use muster_proto::durable::AdvanceUsage;
+use muster_proto::durable::{AdvanceUsage, EndCause, Origin, command::Body};
 
-use crate::accounting::{Group, ONE, Usage, halved, hour_start};
+use crate::accounting::{Group, ONE, Peaks, halved, hour_start};
+use crate::cluster::budget::Budget;
 use crate::cluster::command_result::{CommandResult, done};
+use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
+use crate::cluster::tables::job::{Job, is_ending};
+use crate::cluster::tables::loads::owner_of;
 
 impl Cluster {
     /// Whether `AdvanceUsage` is due at `now_ms`.
@@ -21,23 +26,75 @@ impl Cluster {
     }
 
     pub(crate) fn advance_usage(&mut self, command: &AdvanceUsage) -> CommandResult {
-        let left = if command.reset { 0 } else { self.part_left() };
-        let decays = |group: &Group| command.reset || !self.keeps_usage(*group);
-        let used: Vec<Group> = self.usages.groups().filter(decays).collect();
-        for group in used {
-            self.edit_usage(group, |usage| usage.decay(left));
-        }
+        let day_before = self.meta.report_day;
+        self.decay_usage(self.part_left());
         self.count_site();
         let running: Vec<u64> = self.jobs.active().map(|job| job.sluid()).collect();
         running.into_iter().for_each(|sluid| self.charge(sluid));
         self.close_periods(command.utc_offset_s);
-        let associations: Vec<u32> = self.accounting.associations.keys().copied().collect();
-        for association in associations {
-            self.edit_usage(Group::Association(association), |usage| usage.counted = Some(usage.tres.billing));
+        let reset = self.priority_rules().map(|rules| rules.usage_reset).unwrap_or_default();
+        if reset.period_of(day_before) != reset.period_of(self.meta.report_day) {
+            self.decay_usage(0);
+        }
+        self.compute_fair_share();
+        self.events.push(Event::ScheduleAgain);
+        self.enforce_usage()
+    }
+
+    /// Leaves `left` / 2³² of all past usage.
+    pub(crate) fn decay_usage(&mut self, left: u64) {
+        let used: Vec<Group> = self.usages.groups().filter(|group| !self.keeps_usage(*group)).collect();
+        used.into_iter().for_each(|group| self.edit_usage(group, |usage| usage.decay(left)));
+    }
+
+    fn compute_fair_share(&mut self) {
+        let only_rises = self.priority_rules().is_some_and(|rules| rules.only_rises);
+        for association in self.accounting.clone().associations.keys() {
+            self.edit_usage(Group::Association(*association), |usage| {
+                usage.counted = Some(usage.tres.billing);
+                if !only_rises {
+                    usage.peaks = Peaks::default();
+                }
+            });
         }
         self.forget_priorities();
-        self.events.push(Event::ScheduleAgain);
+        if only_rises {
+            let now_ms = self.now_ms();
+            for (association, share) in &self.priorities().accounts.fair_shares {
+                self.edit_usage(Group::Association(*association), |usage| usage.peaks.note(now_ms, share.factor));
+            }
+            self.forget_priorities();
+        }
+    }
+
+    /// What the new usage means for jobs.
+    pub(crate) fn enforce_usage(&mut self) -> CommandResult {
+        let mut budget = Budget::default();
+        if !(self.end_jobs_without_minutes(&mut budget) && self.admit_to_age(&mut budget)) {
+            // If too much work is stored, the next `AdvanceUsage` goes on.
+            let _ = self.store_work(&Origin::default(), Body::AdvanceUsage(AdvanceUsage::default()), 0);
+        }
         Ok(done())
+    }
+
+    /// Returns `false` if the budget was too small for all.
+    fn end_jobs_without_minutes(&mut self, budget: &mut Budget) -> bool {
+        let check = self.limit_check();
+        if !check.may_end_jobs() {
+            return true;
+        }
+        let must_end = |job: &Job| {
+            !job.live_attempt().is_some_and(is_ending) && check.is_used_up(&owner_of(job), &job.tres(check.inventory))
+        };
+        let mut is_complete = true;
+        let jobs = self.jobs.active().filter(|job| must_end(job)).take_while(|job| {
+            is_complete = budget.take(job);
+            is_complete
+        });
+        for sluid in jobs.map(|job| job.sluid()).collect::<Vec<_>>() {
+            self.end_work(sluid, Ending::of(EndCause::Timeout));
+        }
+        is_complete
     }
 
     /// What is left of past usage since the last time, in units of 2⁻³².
@@ -70,6 +127,6 @@ impl Cluster {
         for group in above {
             self.edit_usage(group, |usage| usage.subtract(&used));
         }
-        self.edit_usage(group, |usage| *usage = Usage { counted: usage.counted, ..Usage::default() });
+        self.edit_usage(group, |usage| usage.decay(0));
     }
 }

@@ -6,25 +6,14 @@ use muster_dialect::errno;
 use muster_dialect::qos::QosFlag;
 use muster_proto::durable::JobSpec;
 
-use crate::accounting::{Association, Loads, NORMAL_QOS, Owner, Qos, Usages};
+use crate::accounting::{Association, NORMAL_QOS, Owner, Qos};
 use crate::cluster::command_result::Refusal;
 use crate::cluster::tables::cluster::Cluster;
 use crate::config::Partition;
-use crate::policy::limit::{Demand, LimitCheck};
+use crate::policy::limit::Demand;
 use crate::resources::JobClass;
 
 impl Cluster {
-    /// The limits that hold now.
-    pub fn limit_check(&self) -> LimitCheck<'_> {
-        LimitCheck {
-            accounting: &self.accounting,
-            loads: &self.loads,
-            usages: &self.usages,
-            enforce: self.settings().map(|settings| settings.enforce_accounting).unwrap_or_default(),
-            now_s: self.now_ms() / 1_000,
-        }
-    }
-
     /// Fills in what the user left out, and checks what `AccountingStorageEnforce` names.
     pub(crate) fn complete_accounting(&self, spec: &mut JobSpec, partitions: &[Arc<Partition>]) -> Result<(), Refusal> {
         lift_limits(spec, None);
@@ -47,7 +36,9 @@ impl Cluster {
         let associations = associations.unwrap_or_default();
         policy.qos = policy.qos.to_lowercase();
         if policy.qos.is_empty() {
-            let default = associations.first().and_then(|own| self.accounting.default_qos(own));
+            let default = associations
+                .first()
+                .and_then(|own| self.accounting.default_qos(own).or_else(|| self.accounting.only_qos(own)));
             default.unwrap_or(NORMAL_QOS).clone_into(&mut policy.qos);
         }
         let is_allowed =
@@ -99,8 +90,7 @@ impl Cluster {
         let owner = Owner::of(&class, &partition.rules.name);
         check.may_submit(&owner, tasks)?;
         if owner.qos(&self.accounting).any(|qos| qos.has(QosFlag::DenyOnLimit)) {
-            let alone = LimitCheck { loads: &Loads::default(), usages: &Usages::default(), ..check };
-            alone.may_start(&owner, &Demand::least(&class, partition, &inventory))?;
+            check.may_ever_start(&owner, &Demand::least(&class, partition, &inventory))?;
         }
         Ok(())
     }

@@ -45,8 +45,8 @@ impl Cluster {
             row.reason = u32::from(Readiness::at_first(false, waits, begin_ms).reason(now).code());
             row.reason_detail.clear();
             row.eligible_ms = if waits { 0 } else { now.max(begin_ms) };
-            row.accrue_ms = row.eligible_ms;
         });
+        self.restart_age(sluid);
     }
 }
 
@@ -64,7 +64,7 @@ pub(crate) fn hold_as(row: &mut JobRow, kind: HoldKind) {
     if row.state != JobState::Pending.code() {
         return;
     }
-    row.eligible_ms = 0;
+    (row.eligible_ms, row.accrue_ms) = (0, 0);
     row.reason = u32::from(held_reason(kind).code());
     row.reason_detail.clear();
     clear_plan(row);

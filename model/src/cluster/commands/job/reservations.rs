@@ -23,12 +23,9 @@ impl Cluster {
         let (class, all) = (JobClass::of(spec), self.reservations.in_force());
         for name in class.reservation.split(',').filter(|_| !class.reservation.is_empty()) {
             let reservation = all.get(name).ok_or(errno::ESLURM_RESERVATION_INVALID)?;
-            if !reservation.admits(&class) {
+            // A floating one never begins.
+            if !reservation.admits(&class, &self.accounting) || reservation.has(ReservationFlag::TimeFloat) {
                 return Err(errno::ESLURM_RESERVATION_ACCESS.into());
-            }
-            // It never begins.
-            if reservation.has(ReservationFlag::TimeFloat) {
-                return Err(errno::ESLURM_RESERVATION_NOT_USABLE.into());
             }
         }
         Ok(())

@@ -44,6 +44,7 @@ impl Cluster {
         self.counters().submitted += 1;
         let startable_now = job.row.eligible_ms != 0 && job.row.eligible_ms <= self.now_ms();
         self.insert_job(job);
+        self.restart_age(answer.sluid);
         self.split_corresponding(answer.sluid, None);
         if startable_now {
             self.events.push(Event::ScheduleAgain);
@@ -60,6 +61,9 @@ impl Cluster {
         }
         if spec.policy.nice < 0 && !is_admin(origin) {
             return Err(errno::ESLURM_INVALID_NICE.into());
+        }
+        if spec.policy.site_factor != 0 && !is_admin(origin) {
+            return Err(errno::ESLURM_ACCESS_DENIED.into());
         }
         check_address(&spec.notify.mail_user)?;
         if spec.identity.uid == 0 && self.settings().is_some_and(|settings| settings.disable_root_jobs) {

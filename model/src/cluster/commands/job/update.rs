@@ -15,8 +15,8 @@ use crate::cluster::lifecycle::target::SomeOf;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
-use crate::policy::{Denial, partition};
-use crate::resources::{JobClass, UNLIMITED};
+use crate::policy::Denial;
+use crate::resources::UNLIMITED;
 
 impl Cluster {
     pub(crate) fn update_job(&mut self, origin: &Origin, command: &UpdateJob) -> CommandResult {
@@ -140,38 +140,45 @@ impl Cluster {
         }
     }
 
+    /// Account, QOS, partitions and reservations must fit together, whichever of them changes.
+    fn check_changed_policy(&self, changes: &Changes<'_>, spec: &mut JobSpec) -> Result<(), Refusal> {
+        let fields = [JobField::Account, JobField::Qos, JobField::Partitions, JobField::Reservation];
+        if !fields.into_iter().any(|field| changes.has(field)) {
+            return Ok(());
+        }
+        let partitions = self.choose_partitions(spec)?;
+        self.complete_accounting(spec, &partitions)?;
+        self.check_reservations(spec)?;
+        if changes.has(JobField::Partitions) { self.check_partitions(spec, &partitions) } else { Ok(()) }
+    }
+
     fn carry_out_update(&mut self, origin: &Origin, changes: &Changes<'_>, sluid: u64) -> Result<(), Refusal> {
         let Some(job) = self.jobs.get(sluid).cloned() else { return Ok(()) };
         let mut spec = job.spec().clone();
         changes.apply(&mut spec);
         bounds::check(bounds::JOB, &spec)?;
-        if changes.has(JobField::Reservation) {
-            self.check_reservations(&spec)?;
-        }
-        if changes.has(JobField::Partitions) {
-            let partitions = self.choose_partitions(&mut spec)?;
-            self.check_partitions(&mut spec, &partitions)?;
-        } else if changes.has(JobField::Account) || changes.has(JobField::Qos) {
-            let class = JobClass::of(&spec);
-            let partitions = self.choose_partitions(&mut spec)?;
-            self.complete_accounting(&mut spec, &partitions)?;
-            partitions.iter().try_for_each(|rules| partition::admits_user(&class, rules))?;
-        }
+        self.check_changed_policy(changes, &mut spec)?;
         if spec.request != *job.request() {
             self.spread_memory(&mut spec);
         }
         spec.dependency = spec.dependency.filter(|dependency| !dependency.terms.is_empty());
         let (waits, now) = (spec.dependency.is_some(), self.now_ms());
+        let is_timed_anew = changes.has(JobField::Begin) || changes.has(JobField::Dependency);
         self.edit_job_and_spec(sluid, |row, interned| {
             row.array_limit = changes.array_throttle().unwrap_or(row.array_limit);
-            if row.state == JobState::Pending.code() && row.hold() == HoldKind::None {
+            if is_timed_anew && row.state == JobState::Pending.code() && row.hold() == HoldKind::None {
                 row.eligible_ms = if waits { 0 } else { now.max(spec.timing.begin_ms) };
             }
             *interned = spec;
         });
+        if is_timed_anew || changes.has(JobField::ResetAccrueTime) || self.has_new_age_limits(&job) {
+            self.restart_age(sluid);
+        }
         self.change_hold(origin, changes, sluid);
         self.split_corresponding(sluid, None);
-        self.refresh_dependency(sluid);
+        if waits || is_timed_anew {
+            self.refresh_dependency(sluid);
+        }
         if changes.until() != Until::Purged && !job.state().is_finished() {
             self.events.push(Event::ScheduleAgain);
         }

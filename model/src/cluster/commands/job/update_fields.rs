@@ -45,6 +45,8 @@ const RULES: &[FieldRule] = rules! {
     Reservation until Started: policy.reservation;
     Wckey until Finished: policy.wckey;
     Nice until Finished: policy.nice;
+    SiteFactor by admin until Finished: policy.site_factor;
+    ResetAccrueTime until Started: ;
     Priority until Finished: ;
     Hold until Finished: ;
     UserHold until Finished: ;

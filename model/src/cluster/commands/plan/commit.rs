@@ -78,7 +78,10 @@ impl Cluster {
         let partition = inventory.partitions.get(&allocation.partition).filter(|_| named).ok_or(Denial::Partition)?;
         let all = self.reservations.in_force();
         let name = Some(allocation.reservation.as_str()).filter(|name| !name.is_empty());
-        let choice = all.choices(class).into_iter().find(|choice| choice.map(|it| it.row.name.as_str()) == name);
+        let choice = all
+            .choices(class, &self.accounting)
+            .into_iter()
+            .find(|choice| choice.map(|it| it.row.name.as_str()) == name);
         let reservation = choice.ok_or(Denial::Reservation)?.map(|reservation| &**reservation);
         if reservation.is_some_and(|it| !it.is_open(self.now_ms())) {
             return Err(Denial::Reservation);

@@ -4,27 +4,42 @@ use muster_dialect::errno;
 use muster_dialect::state::{JobState, Reason};
 use muster_proto::durable::{DeleteReservation, EndCause, HoldKind, Origin, ReservationFlag as Flag, ReservationRow};
 
-use crate::cluster::budget::Budget;
+use crate::cluster::budget::{Budget, RECORDS_AT_ONCE_MAX};
 use crate::cluster::command_result::{CommandResult, done, is_admin};
 use crate::cluster::commands::job::hold::hold_as;
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 use crate::policy::reservation::has_flag;
+use crate::resources::JobClass;
 
 impl Cluster {
     pub(crate) fn delete_reservation(&mut self, origin: &Origin, command: &DeleteReservation) -> CommandResult {
         let row = self.reservations.row(&command.name).filter(|row| !row.deleted).cloned();
         let row = row.ok_or(errno::ESLURM_RESERVATION_INVALID)?;
-        let is_user = !row.excludes_users && row.users.iter().any(|user| user.uid == origin.uid);
-        if !(is_admin(origin) || is_user && has_flag(&row, Flag::UserDelete)) {
+        if !(is_admin(origin) || has_flag(&row, Flag::UserDelete) && self.is_holder(origin, command)) {
             return Err(errno::ESLURM_USER_ID_MISSING.into());
         }
-        if self.jobs.run_in(&row.name) {
+        if self.jobs.of_reservation(&row.name).any(|job| !job.state().is_finished()) {
             return Err(errno::ESLURM_RESERVATION_BUSY.into());
         }
         self.close_reservation(row, &mut Budget::default());
         Ok(done())
+    }
+
+    /// Whether the caller could run a job in the reservation, with any account.
+    fn is_holder(&self, origin: &Origin, command: &DeleteReservation) -> bool {
+        let Some(reservation) = self.reservations.in_force().get(&command.name) else { return false };
+        let own = self
+            .accounting
+            .associations
+            .values()
+            .filter(|it| !it.row.user.is_empty() && it.row.user == origin.user_name);
+        let none = reservation.row.accounts.is_empty().then(String::new);
+        none.into_iter().chain(own.map(|it| it.row.account.clone())).any(|account| {
+            let class = JobClass { user: origin.uid, groups: command.groups.clone(), account, ..JobClass::default() };
+            reservation.admits(&class, &self.accounting)
+        })
     }
 
     /// Ends the jobs that run in it, as far as the budget allows. Returns whether none is left.
@@ -43,17 +58,17 @@ impl Cluster {
 
     /// Releases the jobs that wait for it, and removes it. What exceeds the budget follows in the next command.
     pub(super) fn close_reservation(&mut self, row: ReservationRow, budget: &mut Budget) {
-        let waiting: Vec<_> = self.jobs.of_reservation(&row.name).cloned().collect();
         let names_it = |text: &str| text.split(',').any(|name| name == row.name);
+        let waiting = self.jobs.of_reservation(&row.name).filter(|job| job.state() == JobState::Pending);
+        let waiting = waiting.filter(|job| names_it(&job.spec().policy.reservation));
+        let waiting: Vec<_> = waiting.take(RECORDS_AT_ONCE_MAX + 1).cloned().collect();
         let hold = !has_flag(&row, Flag::NoHoldJobsAfter);
         self.events.push(Event::ScheduleAgain);
-        for job in waiting.iter().filter(|job| names_it(&job.spec().policy.reservation)) {
+        for job in &waiting {
             if !budget.take(job) {
                 return self.reservations.put(ReservationRow { deleted: true, ..row }, &mut self.changed);
             }
-            if job.state() == JobState::Pending {
-                self.drop_reservation(job.sluid(), &row.name, hold);
-            }
+            self.drop_reservation(job.sluid(), &row.name, hold);
         }
         self.reservations.remove(&row.name, &mut self.changed);
     }

@@ -8,7 +8,7 @@ use muster_proto::durable::{PutReservation, ReservationFlag as Flag, Reservation
 use crate::cluster::command_result::Refusal;
 use crate::cluster::lifecycle::reserved_nodes::indexes;
 use crate::cluster::tables::cluster::Cluster;
-use crate::policy::reservation::has_flag;
+use crate::policy::reservation::{has_flag, repetition};
 
 impl Cluster {
     /// Chooses the nodes anew if the command says something about them, else checks that they are free at the new time.
@@ -19,28 +19,50 @@ impl Cluster {
         before: Option<&ReservationRow>,
     ) -> Result<(), Refusal> {
         let counts = !command.node_counts.is_empty() || !command.core_counts.is_empty();
-        let chooses = counts || command.nodes.is_some() || command.partition.is_some() || command.features.is_some();
-        if before.is_some() && !chooses {
-            let moved = before.is_some_and(|before| (before.start_ms, before.end_ms) != (row.start_ms, row.end_ms));
-            return if moved { Ok(self.check_free(row, &row.nodes)?) } else { Ok(()) };
-        }
-        if before.is_some_and(|before| before.nodes.iter().any(|node| node.cores != 0)) {
-            return Err(errno::ESLURM_CORE_RESERVATION_UPDATE.into());
-        }
         row.features = command.features.clone().unwrap_or_else(|| row.features.clone());
         row.partition = command.partition.clone().unwrap_or_else(|| row.partition.clone());
-        if !row.partition.is_empty() && self.partitions.get(&row.partition).is_none() {
+        let partition = self.partitions.get(&row.partition);
+        if command.partition.is_some() && !row.partition.is_empty() && partition.is_none() {
             return Err(errno::ESLURM_INVALID_PARTITION_NAME.into());
         }
+        let leaves = command.partition.is_some() && partition.is_some_and(|it| !indexes(row).is_subset(&it.nodes));
+        let has_features = command.features.as_ref().is_some_and(|it| !it.is_empty());
+        match before {
+            Some(before) if !(counts || command.nodes.is_some() || leaves || has_features) => {
+                let times = |it: &ReservationRow| (it.start_ms, it.end_ms, repetition(it));
+                if times(before) == times(row) { Ok(()) } else { Ok(self.check_free(row, &row.nodes)?) }
+            }
+            Some(before) if !command.core_counts.is_empty() || before.nodes.iter().any(|node| node.cores != 0) => {
+                Err(errno::ESLURM_CORE_RESERVATION_UPDATE.into())
+            }
+            _ => self.choose_nodes(row, command, counts || command.nodes.is_some()),
+        }
+    }
+
+    fn choose_nodes(
+        &self,
+        row: &mut ReservationRow,
+        command: &PutReservation,
+        wants_nodes: bool,
+    ) -> Result<(), Refusal> {
         row.flags.retain(|flag| ![Flag::SpecNodes, Flag::AllNodes].map(i32::from).contains(flag));
-        if has_flag(row, Flag::AnyNodes) {
-            row.nodes.clear();
-            let wants_nodes = counts || command.nodes.is_some();
-            return if wants_nodes { Err(errno::ESLURM_INVALID_NODE_COUNT.into()) } else { Ok(()) };
+        if has_flag(row, Flag::AnyNodes) && row.licenses.is_empty() {
+            return Err(errno::ESLURM_RESERVATION_INVALID.into());
+        }
+        if has_flag(row, Flag::AnyNodes) && !wants_nodes {
+            return Ok(());
         }
         row.nodes = match command.nodes.as_deref() {
             Some(names) if !names.is_empty() && command.node_counts.is_empty() => {
                 self.named_nodes(row, names, &command.core_counts)?
+            }
+            // Licenses alone need ANY_NODES.
+            None if command.create && !wants_nodes && row.partition.is_empty() => {
+                return Err(errno::ESLURM_INVALID_NODE_NAME.into());
+            }
+            None if command.create && !wants_nodes && row.features.is_empty() => {
+                row.flags.push(Flag::PartNodes.into());
+                self.named_nodes(row, "ALL", &[])?
             }
             names => {
                 let named = names.filter(|names| !names.is_empty());
@@ -81,6 +103,7 @@ impl Cluster {
         row.flags.push(Flag::SpecNodes.into());
         row.flags.extend((is_all && partition.is_none()).then_some(i32::from(Flag::AllNodes)));
         row.flags.sort_unstable();
+        row.flags.dedup();
         Ok(parts)
     }
 
@@ -111,6 +134,9 @@ impl Cluster {
             (0, 0) if !first.is_empty() => first.len(),
             (0, 0) => all,
             (0, _) => return packed_cores(&free, cores).ok_or_else(|| errno::ESLURM_NODES_BUSY.into()),
+            (count, _) if count as usize > all && !row.features.is_empty() => {
+                return Err(errno::ESLURM_REQUESTED_NODE_CONFIG_UNAVAILABLE.into());
+            }
             (count, _) => all.min(count as usize),
         };
         let each = if cores == 0 { 0 } else { cores.div_ceil(u32::try_from(count).unwrap_or(u32::MAX).max(1)) };
@@ -118,7 +144,10 @@ impl Cluster {
             let total = self.nodes.get(*index).map_or(0, |node| node.total_for_jobs().cores);
             free.get(index).is_some_and(|left| *left >= if each == 0 { total } else { each })
         };
-        let others = free.keys().filter(|index| !first.contains(index));
+        let mut others: Vec<&u32> = free.keys().filter(|index| !first.contains(index)).collect();
+        // Where reservations may overlap, they do so only if they must.
+        let reserved = self.reserved_with(row);
+        others.sort_by_key(|index| each == 0 && reserved.contains(index));
         let mut chosen: Vec<u32> = first.iter().chain(others).copied().filter(is_enough).take(count).collect();
         if chosen.len() < count {
             return Err(errno::ESLURM_NODES_BUSY.into());

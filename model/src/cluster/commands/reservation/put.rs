@@ -15,8 +15,8 @@ use crate::resources::licenses::{FreeLicenses, parse};
 
 /// Reservations of a cluster. Each start of a job looks at all of them.
 const RESERVATIONS_MAX: usize = 4_096;
-/// A start may be so long ago, ms: the request takes some time.
-const PAST_MS_MAX: u64 = 60_000;
+/// A start may be so long ago, ms. Slurm 22.05.8 accepts five minutes and refuses fifteen.
+const PAST_MS_MAX: u64 = 600_000;
 
 impl Cluster {
     pub(crate) fn put_reservation(&mut self, origin: &Origin, command: &PutReservation) -> CommandResult {
@@ -32,10 +32,13 @@ impl Cluster {
         set_flags(&mut row, command)?;
         self.set_times(&mut row, command)?;
         row.change_names(command)?;
-        self.check_holders(&mut row)?;
+        if command.users.is_some() || command.accounts.is_some() {
+            self.check_holders(&mut row)?;
+        }
         self.set_licenses(&mut row, command)?;
         self.set_nodes(&mut row, command, before.as_ref())?;
         check_derived_flags(&row, command)?;
+        check_replacement(&row)?;
         if command.create && row.name.is_empty() {
             row.name = row.name_from_holder();
         }
@@ -87,10 +90,11 @@ impl Cluster {
         let from_ms = if floats { now.saturating_add(row.start_ms) } else { row.start_ms };
         row.length_ms = match command.end_ms {
             Some(end_ms) => end_ms.saturating_sub(from_ms),
-            None => length_ms.unwrap_or(row.length_ms),
+            None => length_ms.unwrap_or(row.length_ms).saturating_add_signed(command.longer_s.saturating_mul(1_000)),
         };
         row.end_ms = match command.end_ms {
             Some(end_ms) => end_ms,
+            None if floats && length_ms.is_none() && command.longer_s == 0 => row.end_ms,
             None if floats => 0,
             None => row.start_ms.saturating_add(row.length_ms),
         };
@@ -102,19 +106,25 @@ impl Cluster {
     }
 
     /// With accounting, names of accounts are in small letters. Accounts must exist, and users must have one, if that is
-    /// enforced for jobs.
+    /// enforced for jobs. If both are named, each user must have each account.
     fn check_holders(&self, row: &mut ReservationRow) -> Result<(), Refusal> {
         let Some(settings) = self.settings().filter(|settings| settings.accounting) else { return Ok(()) };
         row.accounts.iter_mut().for_each(|name| *name = name.to_lowercase());
         let has_account = row.users.iter().all(|user| user.uid == 0 || self.accounting.users.contains_key(&user.name));
         let exist = row.accounts.iter().all(|name| self.accounting.accounts.contains_key(name));
-        let is_valid = !settings.enforce_accounting.associations || has_account && exist;
+        let has_users = |name: &String| {
+            row.users.iter().all(|user| self.accounting.members(name).any(|it| it.row.user == user.name))
+        };
+        let fit = row.excludes_users || row.excludes_accounts || row.accounts.iter().all(has_users);
+        let is_valid = !settings.enforce_accounting.associations || has_account && exist && fit;
         if is_valid { Ok(()) } else { Err(errno::ESLURM_INVALID_ACCOUNT.into()) }
     }
 
+    /// Reservations at the same time cannot have more licenses together than there are.
     fn set_licenses(&self, row: &mut ReservationRow, command: &PutReservation) -> Result<(), Refusal> {
-        let Some(text) = &command.licenses else { return Ok(()) };
-        let total = FreeLicenses(self.settings().map(|settings| settings.licenses.clone()).unwrap_or_default());
+        let text = command.licenses.as_ref().unwrap_or(&row.licenses);
+        let mut total = FreeLicenses(self.settings().map(|settings| settings.licenses.clone()).unwrap_or_default());
+        self.rivals(row).iter().for_each(|other| total.take(&other.licenses));
         let asked = parse(text).filter(|asked| total.has(asked)).ok_or(errno::ESLURM_INVALID_LICENSES)?;
         let words = asked.iter().map(|(name, count)| format!("{name}:{count}"));
         row.licenses = words.collect::<Vec<_>>().join(",");
@@ -133,11 +143,19 @@ fn check_derived_flags(row: &ReservationRow, command: &PutReservation) -> Result
     if added && !removed { Ok(()) } else { Err(errno::ESLURM_NOT_SUPPORTED.into()) }
 }
 
+/// Named nodes and single cores are never replaced.
+fn check_replacement(row: &ReservationRow) -> Result<(), Refusal> {
+    match () {
+        () if !has_flag(row, Flag::Replace) && !has_flag(row, Flag::ReplaceDown) => Ok(()),
+        () if has_flag(row, Flag::SpecNodes) => Err(errno::ESLURM_INVALID_NODE_NAME.into()),
+        () if row.nodes.iter().any(|part| part.cores != 0) => Err(errno::ESLURM_INVALID_CPU_COUNT.into()),
+        () if has_flag(row, Flag::StaticAlloc) => Err(errno::ESLURM_NOT_SUPPORTED.into()),
+        () => Ok(()),
+    }
+}
+
 fn set_flags(row: &mut ReservationRow, command: &PutReservation) -> Result<(), Refusal> {
     let floated = has_flag(row, Flag::TimeFloat);
-    if command.replace_flags {
-        row.flags.retain(|flag| DERIVED.contains(flag));
-    }
     row.flags.retain(|flag| !command.remove_flags.contains(flag) || DERIVED.contains(flag));
     row.flags.extend(command.add_flags.iter().filter(|flag| !DERIVED.contains(flag)));
     row.flags.sort_unstable();

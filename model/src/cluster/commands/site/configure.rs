@@ -7,6 +7,7 @@ use muster_dialect::conf::{ConfiguredState, Proof};
 use muster_dialect::errno;
 use muster_proto::durable::{Answer, ApplyConfig, ConfigFiles, ConfigRow, FoundCluster, NodeBase, NodeRow, Origin};
 
+use crate::accounting::UsageReset;
 use crate::cluster::command_result::{CommandResult, Refusal, done, require_admin};
 use crate::cluster::level::{POLICY_LEVEL, PROOF_LEVEL};
 use crate::cluster::outcome::Outcome;
@@ -118,7 +119,10 @@ impl Cluster {
         self.follow_partitions();
         self.record_cluster_event();
         if counts != counted {
-            self.loads = self.loads_anew();
+            (self.loads, self.age_queue) = self.loads_anew();
+        }
+        if self.priority_rules().is_some_and(|rules| rules.usage_reset == UsageReset::Now) {
+            self.decay_usage(0);
         }
         self.events.push(Event::ConfigChanged { version });
         self.events.push(Event::ScheduleAgain);

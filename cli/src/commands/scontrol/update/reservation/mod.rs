@@ -2,7 +2,7 @@
 
 mod words;
 
-use muster_proto::durable::{DeleteReservation, NameListChange, PutReservation};
+use muster_proto::durable::{DeleteReservation, NameListChange, PutReservation, ReservationFlag};
 use muster_proto::wire::request;
 
 use self::words::{Wrong, read};
@@ -44,7 +44,7 @@ pub(super) fn delete(control: &Control, word: &str, name: &str) -> u8 {
         Ok(reach) => reach,
         Err(code) => return code,
     };
-    let delete = DeleteReservation { name: name.to_owned() };
+    let delete = DeleteReservation { name: name.to_owned(), groups: Vec::new() };
     match block_on(change(&reach, request::Body::DeleteReservation(delete))) {
         Ok(_) => 0,
         Err(refusal) => control.fail(&format!("delete_reservation {word}: {}", refusal.text)),
@@ -67,11 +67,16 @@ fn tell(control: &Control, wrong: Wrong, what: &str) -> u8 {
 }
 
 fn check_complete(put: PutReservation, what: &str) -> Result<PutReservation, Wrong> {
-    let has_nodes = put.nodes.is_some() || !put.node_counts.is_empty() || !put.core_counts.is_empty();
+    let has_nodes = put.nodes.is_some() || put.node_counts.iter().chain(&put.core_counts).any(|count| *count != 0);
+    let is_partition =
+        put.partition.is_some() && (!has_nodes || put.nodes.as_ref().is_some_and(|it| it.eq_ignore_ascii_case("ALL")));
     let names = |change: &Option<NameListChange>| change.as_ref().is_some_and(|change| !change.names.is_empty());
     let missing = match () {
         () if put.start_ms.is_none() => "A start time must be given.",
         () if put.end_ms.is_none() && put.duration_s.is_none() => "An end time or duration must be given.",
+        () if put.add_flags.contains(&ReservationFlag::PartNodes.into()) && !is_partition => {
+            "PART_NODES flag requires specifying a Partition and ALL nodes."
+        }
         () if !has_nodes && put.licenses.is_none() && put.partition.is_none() => {
             "CoreCnt, Nodes, NodeCnt, BurstBuffer, Licenses or Watts must be specified."
         }

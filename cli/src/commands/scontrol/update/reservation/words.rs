@@ -27,6 +27,8 @@ const KEYS: [&str; 15] = [
     "starttime",
     "tres",
 ];
+/// Keys of Slurm without an effect here.
+const KEYS_NOT_BUILT: [&str; 6] = ["allowedpartitions", "burstbuffer", "maxstartdelay", "qos", "trespernode", "watts"];
 /// Flags of Slurm without an effect here.
 const FLAGS_NOT_BUILT: [&str; 2] = ["FIRST_CORES", "FORCE_START"];
 
@@ -49,14 +51,14 @@ pub(super) fn read(words: &[String], mut put: PutReservation) -> Result<PutReser
             Some('-') => How::Remove,
             _ => How::Set,
         };
-        let key = key.trim_end_matches(['+', '-']).to_ascii_lowercase();
+        let key = key.trim_end_matches(['+', '-']).to_ascii_lowercase().replace("ecount", "ecnt");
         let known = KEYS.iter().chain(&["users"]).find(|known| !key.is_empty() && known.starts_with(&key));
         match known {
             Some(known) => set(&mut put, known, how, value).map_err(|wrong| match wrong {
                 Wrong::Word(_) => Wrong::Word(word.clone()),
                 wrong => wrong,
             })?,
-            None if ["burstbuffer", "watts", "maxstartdelay"].iter().any(|other| other.starts_with(&key)) => {
+            None if KEYS_NOT_BUILT.iter().any(|other| other.starts_with(&key)) => {
                 return Err(Wrong::NotBuilt(word.clone()));
             }
             None => return Err(Wrong::Word(word.clone())),
@@ -67,7 +69,7 @@ pub(super) fn read(words: &[String], mut put: PutReservation) -> Result<PutReser
 
 fn set(put: &mut PutReservation, key: &str, how: How, value: &str) -> Result<(), Wrong> {
     let invalid = || Wrong::Word(String::new());
-    if how != How::Set && !["accounts", "flags", "groups", "users"].contains(&key) {
+    if how != How::Set && !["accounts", "duration", "flags", "groups", "users"].contains(&key) {
         return Err(invalid());
     }
     match key {
@@ -75,7 +77,13 @@ fn set(put: &mut PutReservation, key: &str, how: How, value: &str) -> Result<(),
         "groups" => put.groups = Some(names(value, how)?),
         "users" => put.users = Some(names(value, how)?),
         "corecnt" => put.core_counts = counts(value).ok_or_else(invalid)?,
-        "nodecnt" => put.node_counts = counts(value).ok_or_else(invalid)?,
+        "nodecnt" => {
+            put.node_counts = counts(value).ok_or_else(|| Wrong::Text(format!("Invalid node count {value}")))?;
+        }
+        "duration" if how != How::Set => {
+            let seconds = TimeLimit::parse(value).ok().and_then(TimeLimit::seconds).ok_or_else(invalid)? as i64;
+            put.longer_s = if how == How::Add { seconds } else { -seconds };
+        }
         "duration" => put.duration_s = Some(TimeLimit::parse(value).map_err(|_| invalid())?.to_field()),
         "endtime" => put.end_ms = Some(instant(value).ok_or_else(invalid)?),
         "starttime" => put.start_ms = Some(instant(value).ok_or_else(invalid)?),
@@ -128,7 +136,7 @@ fn set_tres(put: &mut PutReservation, value: &str) -> Result<(), Wrong> {
             "cpu" => put.core_counts = counts(&count).ok_or_else(invalid)?,
             "node" => put.node_counts = counts(&count).ok_or_else(invalid)?,
             other if other.starts_with("license/") => licenses.push(format!("{}:{count}", &name["license/".len()..])),
-            _ => return Err(Wrong::NotBuilt(format!("TRES={name}"))),
+            _ => return Err(Wrong::Text(format!("TRES type '{name}' not supported with reservations"))),
         }
     }
     if !licenses.is_empty() {
@@ -137,8 +145,8 @@ fn set_tres(put: &mut PutReservation, value: &str) -> Result<(), Wrong> {
     Ok(())
 }
 
+/// `Flags=` adds, like `Flags+=`.
 fn set_flags(put: &mut PutReservation, how: How, value: &str) -> Result<(), Wrong> {
-    put.replace_flags = how == How::Set && !put.create;
     for word in value.split(',').filter(|word| !word.is_empty()) {
         let (name, time) = word.split_once('=').unwrap_or((word, ""));
         let flag = flag(name)?;
@@ -156,6 +164,7 @@ fn set_flags(put: &mut PutReservation, how: How, value: &str) -> Result<(), Wron
     Ok(())
 }
 
+/// A flag may be shortened.
 fn flag(name: &str) -> Result<ReservationFlag, Wrong> {
     let name = name.to_ascii_uppercase();
     if FLAGS_NOT_BUILT.contains(&name.as_str()) {
@@ -163,12 +172,12 @@ fn flag(name: &str) -> Result<ReservationFlag, Wrong> {
     }
     let name = match name.as_str() {
         "LICENSE_ONLY" => "ANY_NODES",
-        "STATIC" => "STATIC_ALLOC",
+        name if "MAINTENANCE".starts_with(name) && !name.is_empty() => "MAINT",
         "NO_HOLD_JOBS_AFTER_END" => "NO_HOLD_JOBS_AFTER",
         name => name,
     };
     let known = (1..).map_while(|number| ReservationFlag::try_from(number).ok());
-    let found = known.into_iter().find(|flag| flag_word(*flag) == name);
+    let found = known.into_iter().find(|flag| !name.is_empty() && flag_word(*flag).starts_with(name));
     let text = || format!("Error parsing flags {}.  No reservation created.", name.to_ascii_lowercase());
     found.ok_or_else(|| Wrong::Text(text()))
 }
@@ -203,6 +212,9 @@ mod tests {
         let tres = put("tres=node=1,cpu=2,2,license/matlab=3 nodes=n1 skip").unwrap();
         assert_eq!((tres.node_counts, tres.core_counts, tres.skip), (vec![1], vec![2, 2], true));
         assert_eq!((tres.licenses.as_deref(), tres.nodes.as_deref()), (Some("matlab:3"), Some("n1")));
+        let short = put("duration-=5 nodecount=2 flags=ign,Maintenance").unwrap();
+        assert_eq!((short.longer_s, short.node_counts), (-300, vec![2]));
+        assert_eq!(short.add_flags, [ReservationFlag::IgnoreJobs, ReservationFlag::Maint].map(i32::from));
         assert!(put("users=-alice").unwrap().users.unwrap().excluded);
     }
 
