@@ -69,13 +69,14 @@ impl Simulator {
     }
 
     /// The kind of a seed's run, in addition to its faults. The kinds take turns, so that everything is reached. Every
-    /// seventh run is a story, with another seed than its own.
+    /// eighth run is a story, with another seed than its own.
     fn arguments(&self, plan: &Plan, seed: u64) -> Vec<String> {
-        const KINDS: [&[&str]; 6] = [
+        const KINDS: [&[&str]; 7] = [
             &[],
             &["--fencing"],
             &["--changes"],
             &["--fencing", "--changes"],
+            &["--accounts"],
             &["--leases"],
             &["--leases", "--changes"],
         ];

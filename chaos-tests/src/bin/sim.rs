@@ -13,6 +13,7 @@ const USAGE: &str = "usage: sim [SIZE] [--calm] [--again N] [--brief] SEED | sim
        sim [--again N] [--brief] --story NAME | sim --stories | sim --states
   SIZE: --replicas N (3), --nodes N (4), --submitters N (3).
   --fencing: nodes can be fenced. --leases: they keep leases. --changes: replicas, disks, clocks, slurm.conf and programs change meanwhile.
+  --accounts: with accounts, limits and preemption; not together with --changes.
   --brief leaves the trace out. --again N runs the seed N times more, in this process, and shows where a run departs.
   RUST_LOG=muster_controller=debug,muster_noded=debug shows the daemons' own words.";
 
@@ -61,6 +62,7 @@ fn parse() -> Result<Wanted> {
             "--stories" => list(&STORIES.map(|story| story.name)),
             "--states" => list(STATES),
             "--changes" => wanted.shape.changes = true,
+            "--accounts" => wanted.shape.accounts = true,
             "--leases" => wanted.shape.leases = true,
             "--fencing" => wanted.shape.fencing = true,
             "--replicas" => wanted.shape.replicas = words.next().context(USAGE)?.parse().context(USAGE)?,
@@ -68,6 +70,9 @@ fn parse() -> Result<Wanted> {
             "--submitters" => wanted.shape.submitters = words.next().context(USAGE)?.parse().context(USAGE)?,
             number => wanted.numbers.push(number.parse().context(USAGE)?),
         }
+    }
+    if wanted.shape.accounts && wanted.shape.changes {
+        bail!("{USAGE}");
     }
     // A seed on the command line replaces the story's own.
     if wanted.numbers.is_empty() {
@@ -115,6 +120,9 @@ fn many(from: u64, count: u64, shape: &Shape) -> Result<bool> {
         }
         if shape.changes {
             child.arg("--changes");
+        }
+        if shape.accounts {
+            child.arg("--accounts");
         }
         if shape.leases {
             child.arg("--leases");

@@ -1,5 +1,6 @@
 //! One checker for each guarantee. Each is a pure function of the recorded run and the replicas' states after healing.
 
+mod no_limit_exceeded;
 mod p10_always_on;
 mod p11_no_poison;
 mod p1_acked_is_durable;
@@ -11,10 +12,13 @@ mod p6_one_voice;
 mod p7_honest_reads;
 mod p8_same_state;
 mod p9_fast_failover;
+mod usage_counted_once;
 
 use std::collections::BTreeMap;
 
 use crate::oracle::Seen;
+use crate::oracle::accounts::PastRun;
+pub use no_limit_exceeded::highest_loads;
 
 /// A job in a replica's state after healing.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -56,6 +60,17 @@ pub struct FinalState {
     pub registers: BTreeMap<String, String>,
     /// Broken invariants of the state machine.
     pub broken: Vec<String>,
+    /// `None`: the run has no accounts.
+    pub books: Option<Books>,
+}
+
+/// What a replica has recorded for accounting.
+#[derive(Clone, Debug)]
+pub struct Books {
+    /// All runs that are over.
+    pub runs: Vec<PastRun>,
+    /// What each user, account and QOS was charged, if anything.
+    pub cpu_seconds: BTreeMap<String, u64>,
 }
 
 /// All violations. Each begins with the name of its guarantee.
@@ -72,6 +87,8 @@ pub fn breaches(seen: &Seen, states: &[FinalState]) -> Vec<String> {
         ("P9 fast-failover", p9_fast_failover::check(seen)),
         ("P10 always-on", p10_always_on::check(seen)),
         ("P11 no-poison", p11_no_poison::check(seen)),
+        ("usage-counted-once", usage_counted_once::check(seen, states)),
+        ("no-limit-exceeded", no_limit_exceeded::check(states)),
     ];
     let named =
         checks.into_iter().flat_map(|(name, found)| found.into_iter().map(move |line| format!("{name}: {line}")));
@@ -103,6 +120,7 @@ mod tests {
             jobs: jobs.iter().map(job).collect(),
             registers: BTreeMap::new(),
             broken: Vec::new(),
+            books: None,
         }
     }
 

@@ -3,6 +3,7 @@
 //! The guarantees are checked against this record and the final state, never against what the
 //! cluster reported during the run.
 
+pub mod accounts;
 mod registers;
 
 use std::collections::{BTreeMap, BTreeSet};

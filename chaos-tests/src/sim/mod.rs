@@ -10,6 +10,7 @@
 //! ```
 
 mod bmc;
+mod books;
 mod calm;
 mod chance;
 mod changes;

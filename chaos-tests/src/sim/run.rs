@@ -12,13 +12,14 @@ use super::heard;
 use super::panics;
 use super::seats::{final_state, look, look_for_leader};
 use super::site::{LOGIN, Shape};
-use super::states::{OLD_PROGRAMS_REFUSED, UNTOLD};
+use super::states::{LIMITS_REACHED, OLD_PROGRAMS_REFUSED, PREEMPTED, UNTOLD};
 use super::storm::{LATENCY_MS_MAX, Storm};
 use super::trace::Trace;
 use super::watch::{LOOK_MS, Watch};
 use super::world::World;
-use crate::guarantees::{self, FinalState};
+use crate::guarantees::{self, Books, FinalState};
 use crate::oracle::Told;
+use crate::oracle::accounts::QOS;
 
 /// Length of a step, virtual ms.
 const TICK_MS: u64 = 2;
@@ -161,10 +162,19 @@ impl Run {
                 .trace
                 .event_at(self.now_ms(), &format!("{} rests at {} {:x}", state.name, state.index, state.digest));
         }
+        states.iter().filter_map(|state| state.books.as_ref()).take(1).for_each(|books| self.note_books(books));
         if !rested {
             self.watch.breaches.extend(self.unrest(&states));
         }
         Ok(states)
+    }
+
+    /// Jobs of the lowest QOS may be preempted.
+    fn note_books(&mut self, books: &Books) {
+        let preempted = || books.runs.iter().filter(|run| run.preempted && run.qos == QOS[0].0);
+        self.world.oracle.seen().endable.extend(preempted().map(|run| run.id.0));
+        let full = guarantees::highest_loads(&books.runs).iter().filter(|(_, had, limit)| had == limit).count();
+        self.watch.reached.extend([(PREEMPTED, preempted().count() as u64), (LIMITS_REACHED, full as u64)]);
     }
 
     fn now_ms(&self) -> u64 {

@@ -90,7 +90,9 @@ pub(crate) fn attempt(cluster: &Cluster, job: &Job) -> Option<(u32, Vec<String>)
 /// The final state of `name`. `committed`: all attempts that were seen in an applied state, by job.
 pub(crate) fn final_state(name: &str, replica: &Replica, committed: &Committed) -> FinalState {
     let (index, digest) = replica.digest();
+    let books = super::books::books(replica);
     look(replica, |cluster| FinalState {
+        books,
         name: name.to_owned(),
         index,
         digest,

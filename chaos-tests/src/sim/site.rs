@@ -35,6 +35,10 @@ const SPARES: usize = 2;
 
 /// Lines of slurm.conf with which jobs take turns.
 const GANGS: &str = "PreemptMode=GANG\nSchedulerTimeSlice=1\nPartitionName=DEFAULT OverSubscribe=FORCE:2\n";
+/// With accounts. Usage does not decay, so that it can be compared exactly.
+const ACCOUNTING: &str = "AccountingStorageType=accounting_storage/slurmdbd\nAccountingStorageEnforce=limits\n\
+    PreemptType=preempt/qos\nPreemptMode=REQUEUE\nPriorityDecayHalfLife=0\nPriorityUsageResetPeriod=NONE\n\
+    PriorityWeightQOS=10000\nPriorityWeightFairshare=1000\nPriorityWeightAge=1000\n";
 
 /// Size and kind of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -61,6 +65,8 @@ pub struct Shape {
     pub leases: bool,
     /// Whether replicas are added and removed, disks and clocks fail, slurm.conf is edited and programs are upgraded.
     pub changes: bool,
+    /// Whether there are accounts, limits and preemption. Not with `changes`: the older program has none.
+    pub accounts: bool,
 }
 
 impl Default for Shape {
@@ -77,6 +83,7 @@ impl Default for Shape {
             fencing: false,
             leases: false,
             changes: false,
+            accounts: false,
         }
     }
 }
@@ -86,7 +93,7 @@ impl Shape {
     pub fn of(story: &'static Story) -> Self {
         let (replicas, fencing, leases) = (story.replicas, story.devices.is_some(), story.leases);
         let nodes = if story.gangs { 2 } else { Self::default().nodes };
-        Self { replicas, nodes, fencing, leases, story: Some(story), ..Self::default() }
+        Self { replicas, nodes, fencing, leases, accounts: story.accounts, story: Some(story), ..Self::default() }
     }
 
     /// Whether programs have two versions. The older one founds the cluster.
@@ -144,6 +151,7 @@ impl Shape {
              PartitionName=debug Nodes=n[1-{nodes}] Default=YES MaxTime=INFINITE State=UP\n"
         );
         let text = if self.story.is_some_and(|story| story.gangs) { format!("{GANGS}{text}") } else { text };
+        let text = if self.accounts { text + ACCOUNTING } else { text };
         let mut files = vec![ConfigFile { path: "slurm.conf".into(), text }];
         let leases = self.leases && changes.has_new_words();
         let words = if leases { format!("ProofOfDeath=lease LeaseSec={LEASE_S}\n") } else { String::new() };

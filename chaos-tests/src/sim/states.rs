@@ -23,6 +23,11 @@ pub(super) const PROVEN_BY_TIME: &str = "nodes proven dead by time";
 /// A fence ended processes.
 pub(super) const STRIKES_ON_WORK: &str = "strikes that ended work";
 
+/// A job ended for one of a higher QOS.
+pub(super) const PREEMPTED: &str = "runs preempted";
+/// Running jobs had exactly what a limit allows.
+pub(super) const LIMITS_REACHED: &str = "limits reached";
+
 /// Stories that did not reach their subject under another seed. Not a state to be reached.
 pub(super) const UNTOLD: &str = "stories not told under a seed of another's";
 
@@ -67,6 +72,9 @@ pub const STATES: &[&str] = &[
     "submits without an answer",
     "time limits passed",
     "unsynced writes lost",
+    // With accounts.
+    LIMITS_REACHED,
+    PREEMPTED,
     // With leases.
     LEASES_OVER,
     PROVEN_BY_TIME,

@@ -123,6 +123,7 @@ impl World {
             look_again: Duration::from_millis(250),
             ask_to_join: Duration::from_millis(100),
             health_check: HEALTH_CHECK,
+            advance_usage: self.shape.accounts.then_some(Duration::from_millis(1_300)),
             ..Timers::default()
         };
         let settings = Settings {

@@ -2,6 +2,7 @@
 //!
 //! All of them use the production client, and record its answers.
 
+mod accounts;
 mod actions;
 mod administrator;
 mod founder;
@@ -71,6 +72,9 @@ impl Stage {
 /// The login host's program.
 pub(crate) async fn run(world: World, stage: Stage) -> turmoil::Result {
     founder::found(&world).await;
+    if world.shape.accounts {
+        accounts::make(&world).await;
+    }
     while !stage.0.ready.load(Ordering::Relaxed) {
         sleep(LOOK).await;
     }

@@ -8,7 +8,7 @@ use tokio::task::JoinSet;
 use tokio::time::sleep;
 
 use super::wishes::{self, Story};
-use super::{actions, client};
+use super::{accounts, actions, client};
 use crate::oracle::{Submit, Told};
 use crate::sim::chance::Dice;
 use crate::sim::clock::now_ms;
@@ -29,7 +29,10 @@ pub(super) async fn run(world: World, at: usize) {
         sleep(Duration::from_millis(dice.between(1, 2 * pause.max(2)))).await;
         let story = wishes::story(&mut dice);
         let job = format!("{name}-{number}");
-        let spec = wishes::spec(&mut dice, story, job.clone(), uid, before);
+        let mut spec = wishes::spec(&mut dice, story, job.clone(), uid, before);
+        if world.shape.accounts {
+            accounts::choose_qos(&mut dice, &mut spec);
+        }
         let text =
             if story == Story::Allocation { String::new() } else { script::text(wishes::work(&mut dice, story)) };
         let asked = Asked { spec: Some(spec), script: text.into(), environment: "A=b\0".into(), test_only: false };

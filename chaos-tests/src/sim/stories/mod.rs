@@ -16,6 +16,7 @@ mod a_power_cut_between_rows_and_log;
 mod a_program_put_back;
 mod a_spool_wiped_under_living_steps;
 mod a_user_who_asks_for_all_he_may;
+mod accounts_under_faults;
 mod all_lose_power_thrice;
 mod devices_of_every_manner;
 mod disks_replaced_one_after_the_other;
@@ -51,6 +52,8 @@ pub struct Story {
     pub(super) leases: bool,
     /// Whether jobs take turns on the cores of only two nodes.
     pub(super) gangs: bool,
+    /// Whether there are accounts, limits and preemption.
+    pub(super) accounts: bool,
     /// Faults, in order of time.
     pub(super) faults: &'static [Fault],
     /// More faults, which begin when the condition is true.
@@ -81,7 +84,7 @@ pub(super) struct Devices {
 }
 
 /// All stories.
-pub const ALL: [&Story; 39] = [
+pub const ALL: [&Story; 40] = [
     &a_clock_put_right_as_others_are_asked::STORY,
     &a_damaged_log::STORY,
     &a_leader_ahead_of_its_time::STORY,
@@ -95,6 +98,7 @@ pub const ALL: [&Story; 39] = [
     &a_program_put_back::STORY,
     &a_spool_wiped_under_living_steps::STORY,
     &a_user_who_asks_for_all_he_may::STORY,
+    &accounts_under_faults::STORY,
     &all_lose_power_thrice::STORY,
     &devices_of_every_manner::SLOW,
     &devices_of_every_manner::DEAD,
@@ -131,6 +135,7 @@ const PLAIN: Story = Story {
     devices: None,
     leases: false,
     gangs: false,
+    accounts: false,
     faults: &[],
     then: None,
     repeats: false,

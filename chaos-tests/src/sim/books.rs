@@ -1,0 +1,43 @@
+//! Reads what a replica has recorded for accounting.
+
+use muster_model::accounting::Group;
+use muster_model::cluster::Table;
+use muster_proto::durable::{EndCause, JobRow};
+use muster_raft_store::Replica;
+use prost::Message;
+
+use super::seats::look;
+use crate::guarantees::Books;
+use crate::oracle::accounts::PastRun;
+
+/// `None`: accounting is off.
+pub(super) fn books(replica: &Replica) -> Option<Books> {
+    let cpu_seconds = look(replica, |cluster| {
+        let associations = cluster.accounting.associations.iter().map(|(id, it)| {
+            (if it.row.user.is_empty() { &it.row.account } else { &it.row.user }, Group::Association(*id))
+        });
+        let all = associations.chain(cluster.accounting.qos.iter().map(|(name, it)| (name, Group::Qos(it.row.qos))));
+        let used = all.map(|(name, group)| (name.clone(), cluster.usages.get(group).tres.cpus));
+        cluster.config()?.settings.accounting.then(|| used.filter(|(_, used)| *used != 0).collect())
+    })?;
+    let rows = replica.rows(Table::History, &[], None, usize::MAX).expect("disks are healed");
+    let runs =
+        rows.iter().filter_map(|(_, value)| past_run(&JobRow::decode(&value[..]).expect("a row of the history")));
+    Some(Books { runs: runs.collect(), cpu_seconds })
+}
+
+/// `None`: the job was cancelled while it waited.
+fn past_run(row: &JobRow) -> Option<PastRun> {
+    let (spec, attempt) = (row.spec.as_ref()?, row.attempts.last().filter(|it| it.number > row.restarts)?);
+    Some(PastRun {
+        id: (row.sluid, attempt.number),
+        user: spec.identity.user_name.clone(),
+        account: spec.policy.account.clone(),
+        qos: spec.policy.qos.clone(),
+        cpus: attempt.allocation.as_ref()?.nodes.iter().map(|node| u64::from(node.cpus)).sum(),
+        placed_ms: attempt.placed_ms,
+        start_ms: attempt.start_ms,
+        end_ms: attempt.end_ms,
+        preempted: attempt.cause() == EndCause::Preempted,
+    })
+}
