@@ -9,6 +9,8 @@ use crate::trace::Trace;
 
 /// Changes of every setting. All jobs of the trace found room in the queue, and nobody lists finished jobs.
 const ALWAYS: [&str; 2] = ["MaxJobCount=60000000", "MinJobAge=2"];
+/// The beginning of a change that is no line of slurm.conf.
+const SACCTMGR: &str = "sacctmgr ";
 
 /// See the module.
 #[derive(Clone, Debug)]
@@ -32,7 +34,12 @@ impl Setting {
     /// keys that it names. Any other line replaces those with the same key. Empty: no change.
     pub fn new(files: &ConfigFiles, changes: &str) -> Result<Self, SettingError> {
         let mut files = files.clone();
-        for change in changes.split(';').map(str::trim).filter(|change| !change.is_empty()).chain(ALWAYS) {
+        for change in changes
+            .split(';')
+            .map(str::trim)
+            .filter(|change| !change.is_empty() && !change.starts_with(SACCTMGR))
+            .chain(ALWAYS)
+        {
             apply(&mut files, change);
         }
         let name = if changes.trim().is_empty() { "as it is" } else { changes.trim() }.to_owned();
@@ -42,12 +49,22 @@ impl Setting {
         }
     }
 
+    /// The commands of sacctmgr among `changes`. [`Setting::new`] leaves them to its caller.
+    pub fn sacctmgr_commands(changes: &str) -> impl Iterator<Item = &str> {
+        changes.split(';').filter_map(|change| change.trim().strip_prefix(SACCTMGR))
+    }
+
+    /// Whether accounts and QOS count.
+    pub fn has_accounting(&self) -> bool {
+        self.cluster.state().config().is_some_and(|config| config.settings.accounting)
+    }
+
     /// Adds the accounts, users and QOS of the trace that the cluster does not have yet.
     ///
     /// # Errors
     /// The cluster refuses a name.
     pub fn add_accounts(&mut self, trace: &Trace) -> Result<(), SettingError> {
-        if !self.cluster.state().config().is_some_and(|config| config.settings.accounting) {
+        if !self.has_accounting() {
             return Ok(());
         }
         for change in missing(trace, &self.cluster.state().accounting) {

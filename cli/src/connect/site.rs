@@ -48,7 +48,7 @@ impl SiteError {
 }
 
 /// The configuration, with the text of its files.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Site {
     pub config: Config,
     /// Path and text: slurm.conf first, includes and, where all was read, sister files after it.

@@ -1,10 +1,9 @@
 //! Accounts, users, associations and QOS, as `sacctmgr` shows them.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
-use muster_model::accounting::{Accounting, Association, is_of_group};
-use muster_proto::durable::{AssociationRow, ChangeAccounting, NameChanges, Origin, Series, record_row::About};
+use muster_model::accounting::Accounting;
+use muster_proto::durable::{AssociationRow, ChangeAccounting, Origin, Series, record_row::About};
 use muster_proto::wire::{AccountingList, AccountingPlan, AssociationInfo, ListAccounting};
 
 use super::records::of_series;
@@ -14,18 +13,7 @@ use crate::request::{Caller, Refusal};
 /// What the caller may see. A coordinator sees the associations of other users, but not these users themselves.
 pub(crate) fn accounting(member: &ReplicaContext, caller: &Caller, request: &ListAccounting) -> AccountingList {
     let (accounting, cluster) = member.local.read(|it| (it.accounting.clone(), it.meta().cluster_name.clone()));
-    let info = |it: &Arc<Association>| AssociationInfo {
-        row: Some(it.row.clone()),
-        in_force: Some(in_force(&accounting, it)),
-        deleted: false,
-    };
-    let mut list = AccountingList {
-        accounts: accounting.accounts.values().map(|row| (**row).clone()).collect(),
-        users: accounting.users.values().map(|row| (**row).clone()).collect(),
-        associations: accounting.associations.values().map(info).collect(),
-        qos: accounting.qos.values().map(|qos| qos.row.clone()).collect(),
-        cluster,
-    };
+    let mut list = accounting.list(cluster);
     if request.with_deleted {
         add_deleted(member, &accounting, &mut list);
     }
@@ -67,23 +55,4 @@ pub(crate) fn accounting_plan(
 ) -> Result<AccountingPlan, Refusal> {
     let effects = member.local.read(|cluster| cluster.plan_accounting(origin, change));
     effects.map(|effects| AccountingPlan { effects }).map_err(Refusal::rejected)
-}
-
-/// The association with what it inherits.
-fn in_force(accounting: &Accounting, association: &Arc<Association>) -> AssociationRow {
-    let lineage = || accounting.lineage(association).map(|it| &it.row);
-    let mut limits = association.row.limits.clone();
-    for limit in lineage().skip(1).flat_map(|row| &row.limits).filter(|limit| !is_of_group(limit.kind())) {
-        if !limits.iter().any(|own| (own.kind, &own.tres) == (limit.kind, &limit.tres)) {
-            limits.push(limit.clone());
-        }
-    }
-    let qos = accounting.allowed_qos(association).iter().map(|qos| qos.row.name.clone()).collect();
-    AssociationRow {
-        priority: lineage().map(|row| row.priority).find(|priority| *priority != 0).unwrap_or(0),
-        qos: Some(NameChanges { replace: true, add: qos, remove: Vec::new() }),
-        default_qos: accounting.default_qos(association).unwrap_or_default().to_owned(),
-        limits,
-        ..association.row.clone()
-    }
 }

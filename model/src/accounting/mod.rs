@@ -14,6 +14,7 @@ mod fair_share;
 mod fraction;
 mod group;
 mod limits;
+mod list;
 mod load;
 mod peaks;
 mod period;

@@ -9,10 +9,11 @@ use muster_proto::durable::{ConfigFile, ConfigFiles};
 use muster_simulate::{Progress, Report, Runs, Setting, Trace, page, simulate_all, table};
 
 use super::{print, told};
+use crate::commands::sacctmgr::rehearse;
 use crate::connect::Site;
 
 pub(super) const USAGE: &str = "\
-Usage: muster simulate [--conf FILE] [--with CHANGES]... [--html FILE] [--json] TRACE
+Usage: muster simulate [--conf FILE] [--sacctmgr COMMAND]... [--with CHANGES]... [--html FILE] [--json] TRACE
 
 Runs the jobs of TRACE through the scheduler in virtual time, and shows how long they wait: with slurm.conf as it is, and
 with each group of changes. No cluster is contacted.
@@ -20,12 +21,17 @@ with each group of changes. No cluster is contacted.
   TRACE            output of sacct, or a trace in the Standard Workload Format (SWF); -: standard input
   --conf FILE      another slurm.conf than the usual one
   --with CHANGES   lines of slurm.conf, separated by \";\". A line for a node or partition that exists changes only the keys
-                   that it names. Any other line replaces those with the same key
+                   that it names. Any other line replaces those with the same key. A change that begins with
+                   \"sacctmgr\" is a command for the simulated cluster
+  --sacctmgr COMMAND
+                   such a command for all settings, for example \"load FILE\". Accounts, users and QOS that only the trace
+                   names get equal shares and no limits
   --html FILE      write a page with charts, too
   --json           print the figures as JSON
 
-  sacct -a -X -P -S now-30days --format=JobID,User,Account,Partition,Submit,ElapsedRaw,TimelimitRaw,AllocNodes,AllocCPUS,ReqTRES > jobs
-  muster simulate jobs --with \"SchedulerParameters=bf_job_part_count_reserve=10\" \\
+  sacct -a -X -P -S now-30days \\
+    --format=JobID,User,Account,QOS,Partition,Submit,Eligible,ElapsedRaw,TimelimitRaw,AllocNodes,AllocCPUS,ReqTRES > jobs
+  muster simulate jobs --with \"PriorityWeightFairshare=10000\" --with \"sacctmgr modify account a set GrpJobs=50\" \\
     --with \"NodeName=new[1-20] CPUs=64 RealMemory=256000; PartitionName=batch Nodes=n[1-100],new[1-20]\"
 ";
 
@@ -39,6 +45,8 @@ struct Asked<'a> {
     trace: &'a str,
     conf: Option<&'a str>,
     changes: Vec<&'a str>,
+    /// Commands of sacctmgr for all settings.
+    accounts: Vec<&'a str>,
     html: Option<&'a str>,
 }
 
@@ -51,7 +59,7 @@ pub(super) fn run(words: &[&str], json: bool) -> u8 {
 
 fn read<'a>(words: &[&'a str]) -> Result<Asked<'a>, String> {
     let (mut trace, mut conf, mut changes, mut html) = (None, None, vec![""], None);
-    let mut words = words.iter().copied();
+    let (mut words, mut accounts) = (words.iter().copied(), Vec::new());
     while let Some(word) = words.next() {
         let (name, joined) = match word.split_once('=') {
             Some((name, value)) if name.starts_with("--") => (name, Some(value)),
@@ -61,6 +69,7 @@ fn read<'a>(words: &[&'a str]) -> Result<Asked<'a>, String> {
         match name {
             "--conf" => conf = Some(value()?),
             "--with" => changes.push(value()?),
+            "--sacctmgr" => accounts.push(value()?),
             "--html" => html = Some(value()?),
             _ if trace.is_none() && (word == "-" || !word.starts_with('-')) => trace = Some(word),
             _ => return Err(format!("unknown word {word}{HINT}")),
@@ -70,19 +79,14 @@ fn read<'a>(words: &[&'a str]) -> Result<Asked<'a>, String> {
         return Err(format!("--with: at most {} of them", SETTINGS_MAX - 1));
     }
     let trace = trace.ok_or(format!("name the file with the jobs{HINT}"))?;
-    Ok(Asked { trace, conf, changes, html })
+    Ok(Asked { trace, conf, changes, accounts, html })
 }
 
 fn answer(asked: &Asked, json: bool) -> Result<String, String> {
     let trace = Trace::read(&text_of(asked.trace)?).map_err(|error| format!("{}: {error}", asked.trace))?;
     let site = asked.conf.map_or_else(Site::read_all, Site::read_all_from).map_err(|error| error.to_string())?;
-    let files = site.files.into_iter().map(|(path, text)| ConfigFile { path, text });
-    let files = ConfigFiles { files: files.collect() };
-    let settings = asked
-        .changes
-        .iter()
-        .map(|changes| Setting::new(&files, changes).and_then(|mut it| it.add_accounts(&trace).map(|()| it)));
-    let settings = settings.collect::<Result<Vec<_>, _>>().map_err(|error| error.to_string())?;
+    let settings = asked.changes.iter().map(|changes| setting(&site, &trace, &asked.accounts, changes));
+    let settings = settings.collect::<Result<Vec<_>, _>>()?;
     let runs = simulate_with_progress(&settings, &trace);
     let report = Report::new(&trace, &settings, &runs);
     if let Some(path) = asked.html {
@@ -93,6 +97,23 @@ fn answer(asked: &Asked, json: bool) -> Result<String, String> {
         return Ok(table(&report));
     }
     serde_json::to_string_pretty(&report).map(|text| text + "\n").map_err(|error| error.to_string())
+}
+
+/// The site with its accounts, and then with one group of changes.
+fn setting(site: &Site, trace: &Trace, accounts: &[&str], changes: &str) -> Result<Setting, String> {
+    let files =
+        ConfigFiles { files: site.files.iter().cloned().map(|(path, text)| ConfigFile { path, text }).collect() };
+    let mut setting = Setting::new(&files, changes).map_err(|error| error.to_string())?;
+    let manage = |mut setting: Setting, line: &str| {
+        if !setting.has_accounting() {
+            return Err(format!("sacctmgr {line}: this needs AccountingStorageType=accounting_storage/slurmdbd"));
+        }
+        setting.cluster = rehearse(line, site, setting.cluster).ok_or_else(|| format!("sacctmgr {line}: failed"))?;
+        Ok(setting)
+    };
+    setting = accounts.iter().copied().try_fold(setting, manage)?;
+    setting.add_accounts(trace).map_err(|error| error.to_string())?;
+    Setting::sacctmgr_commands(changes).try_fold(setting, manage)
 }
 
 fn text_of(path: &str) -> Result<String, String> {

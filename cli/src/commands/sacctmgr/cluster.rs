@@ -11,7 +11,6 @@ use super::session::{Session, Statement};
 use super::settings;
 use super::stop::Stop;
 use super::word::Word;
-use crate::connect::to_stdout;
 
 pub(super) const CONDITIONS: &[Known] = &[(Key::Names, "names", 1), (Key::Names, "clusters", 2)];
 /// Slurm has no such limits of the whole cluster.
@@ -63,7 +62,7 @@ pub(super) fn modify(session: &Session, statement: &Statement) -> Result<(), Sto
         return Err(Stop::error(format!(" {name} is not a valid option for the root association of a cluster.")));
     }
     let conditions = Conditions::read(&statement.conditions, CONDITIONS, Key::Names)?;
-    if !to_stdout(&format!(" Setting\n  Default Limits:\n{}", settings::shown(&settings, None))) {
+    if !session.show(&format!(" Setting\n  Default Limits:\n{}", settings::shown(&settings, None))) {
         return Err(Stop::quiet(1));
     }
     if !conditions.takes(Key::Names, &session.site.config.cluster_name) {

@@ -21,6 +21,7 @@ mod limits;
 mod list;
 mod load;
 mod qos;
+mod rehearsal;
 mod session;
 mod settings;
 mod stats;
@@ -36,6 +37,7 @@ use muster_dialect::options::tables::SACCTMGR;
 
 use crate::connect::Site;
 use crate::request::command_line;
+pub(crate) use rehearsal::rehearse;
 use session::{Layout, Session};
 
 /// Runs the command with the words after its name.
@@ -67,6 +69,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
         header: !parsed.has("noheader"),
         layout,
         reach: OnceCell::new(),
+        rehearsal: None,
     };
     if parsed.operands.is_empty() { interactive::run(session) } else { verb::run(&session, &parsed.operands) }
 }

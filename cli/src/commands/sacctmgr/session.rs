@@ -1,16 +1,18 @@
 //! What the commands of one run share: options, the connection, and how changes are made.
 
-use std::cell::OnceCell;
+use std::cell::{OnceCell, RefCell};
 
 use muster_channel::CallError;
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::accounting_effect::Kind;
 use muster_proto::durable::{AccountingChange, AccountingEffect, ChangeAccounting};
 use muster_proto::wire::{ListAccounting, reply, request};
+use muster_simulate::VirtualCluster;
 
 use super::conditions::{Conditions, Key};
 use super::directory::Directory;
 use super::input::confirms;
+use super::rehearsal;
 use super::stop::Stop;
 use super::word::Word;
 use crate::connect::{Reach, Reporter, Site, block_on, to_stdout, unexpected};
@@ -38,6 +40,8 @@ pub(super) struct Session {
     pub(super) header: bool,
     pub(super) layout: Layout,
     pub(super) reach: OnceCell<Reach>,
+    /// The cluster of a simulation, which takes the place of the real one.
+    pub(super) rehearsal: Option<RefCell<VirtualCluster>>,
 }
 
 /// The words of `modify`, before and after `set`.
@@ -74,6 +78,9 @@ pub(super) struct Plan<'a> {
 impl Session {
     /// The connection.
     pub(super) fn reach(&self) -> Result<&Reach, Stop> {
+        if self.rehearsal.is_some() {
+            return Err(Stop::error(rehearsal::NOT_SIMULATED));
+        }
         if let Some(reach) = self.reach.get() {
             return Ok(reach);
         }
@@ -82,7 +89,15 @@ impl Session {
     }
 
     pub(super) fn call(&self, body: request::Body) -> Result<Result<reply::Body, CallError>, Stop> {
-        Ok(block_on(self.reach()?.client.call(body)))
+        Ok(match &self.rehearsal {
+            Some(cluster) => rehearsal::answer(&mut cluster.borrow_mut(), body),
+            None => block_on(self.reach()?.client.call(body)),
+        })
+    }
+
+    /// Prints what a command is about to change. Returns whether the output is still open.
+    pub(super) fn show(&self, text: &str) -> bool {
+        self.rehearsal.is_some() || to_stdout(text)
     }
 
     /// The accounts as they are now.
@@ -155,7 +170,7 @@ impl Plan<'_> {
 
     /// Shows `text`, asks, and makes the changes.
     pub(super) fn commit(self, text: &str) -> Result<(), Stop> {
-        if !to_stdout(text) {
+        if !self.session.show(text) {
             return Err(Stop::quiet(1));
         }
         self.session.commit_parts(&self.changes, usize::MAX)

@@ -11,7 +11,7 @@ use super::directory::{Directory, ROOT};
 use super::session::Session;
 use super::stop::Stop;
 use super::word::Word;
-use crate::connect::{os_error, to_stdout};
+use crate::connect::os_error;
 use plan::LoadPlan;
 
 /// Changes of one request. Each has a few effects, and the cluster bounds these.
@@ -35,11 +35,11 @@ pub(super) fn run(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let known = if clean { directory.without_accounts() } else { directory };
     let plan = LoadPlan::read(session, &known, &text, cluster.as_deref())?;
     let text = plan.text(session);
-    if !to_stdout(&text) {
+    if !session.show(&text) {
         return Err(Stop::quiet(1));
     }
     if plan.changes.is_empty() && before.is_empty() {
-        return if to_stdout(" Nothing new added.\n") { Ok(()) } else { Err(Stop::quiet(1)) };
+        return if session.show(" Nothing new added.\n") { Ok(()) } else { Err(Stop::quiet(1)) };
     }
     let changes: Vec<Change> = before.into_iter().chain(plan.changes).collect();
     session.commit_parts(&changes, CHANGES_MAX)

@@ -1,0 +1,20 @@
+#!/bin/bash
+# muster simulate takes the accounts of a site from its dump, tries other limits, and changes nothing on the site.
+# Muster's own: docs/scheduling.md
+. "$(dirname "$0")/../lib/scenario.sh"
+start_site qos
+
+add_account pa grpjobs=1
+add_user alice pa
+manage dump pol file=accounts
+echo 'User|Account|Submit|ElapsedRaw|NCPUS' >jobs
+for _ in 1 2 3 4; do echo 'alice|pa|2026-12-01T10:00:00|600|1' >>jobs; done
+
+must muster simulate jobs --json --sacctmgr 'load accounts' --with 'sacctmgr modify account pa set grpjobs=2'
+expect '{' "${OUT:0:1}" "nothing but JSON"
+expect '1800 600' "$(sed -n 's/.*"longest_s": \([0-9]*\).*/\1/p' <<<"$OUT" | head -2 | xargs)" "longest waits"
+expect 1 "$(sacctmgr -nP list assoc account=pa format=grpjobs | head -1)" "the limit of the site"
+
+run muster simulate jobs --with 'sacctmgr modify account nosuch set grpjobs=2'
+expect 1 $RC "exit code"
+expect_part 'sacctmgr modify account nosuch set grpjobs=2' "$ERR"
