@@ -15,11 +15,8 @@ pub struct BitSet {
 impl BitSet {
     /// The numbers `0..count`.
     pub fn first(count: u32) -> Self {
-        let mut set = Self::default();
-        for bit in 0..count {
-            set.insert(bit);
-        }
-        set
+        let rest = Some((1 << (count % 64)) - 1).filter(|bits| *bits != 0);
+        Self { words: std::iter::repeat_n(u64::MAX, count as usize / 64).chain(rest).collect() }
     }
 
     /// From the bytes of a durable row.
