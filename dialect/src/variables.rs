@@ -184,17 +184,25 @@ pub enum GpuUser {
     Step,
 }
 
+/// The variables that the libraries of NVIDIA, OpenCL, AMD and Intel read.
+pub const VISIBLE_GPUS: [&str; 4] =
+    ["CUDA_VISIBLE_DEVICES", "GPU_DEVICE_ORDINAL", "ROCR_VISIBLE_DEVICES", "ZE_AFFINITY_MASK"];
+/// The GPUs that a task of srun sees.
+pub const STEP_GPUS: &str = "SLURM_STEP_GPUS";
+/// The number of GPUs that the job or step has on the node.
+pub const GPUS_ON_NODE: &str = "SLURM_GPUS_ON_NODE";
+
 /// GPUs of this node by index: `0,2`. Sets no variable if there are none.
 #[must_use]
 pub fn gpus(user: GpuUser, indices: &str) -> Vec<Variable> {
     if indices.is_empty() {
         return Vec::new();
     }
-    let name = if user == GpuUser::Step { "SLURM_STEP_GPUS" } else { "SLURM_JOB_GPUS" };
-    let mut out = vec![(name, indices.to_owned()), ("CUDA_VISIBLE_DEVICES", indices.to_owned())];
+    let name = if user == GpuUser::Step { STEP_GPUS } else { "SLURM_JOB_GPUS" };
+    let mut out = vec![(name, indices.to_owned())];
+    out.extend(VISIBLE_GPUS.map(|name| (name, indices.to_owned())));
     if user != GpuUser::Hook {
-        out.push(("GPU_DEVICE_ORDINAL", indices.to_owned()));
-        out.push(("SLURM_GPUS_ON_NODE", indices.split(',').count().to_string()));
+        out.push((GPUS_ON_NODE, indices.split(',').count().to_string()));
     }
     out
 }

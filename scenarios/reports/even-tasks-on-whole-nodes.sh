@@ -2,7 +2,6 @@
 # srun in a job of whole nodes deals its tasks out evenly: 8 tasks on 2 nodes are 4 and 4, as SLURM_TASKS_PER_NODE says
 # Source: github ROCm/spur#460, NOAA-EMC/global-workflow#2044, ComputationalRadiationPhysics/picongpu#3152; centre FAQs
 # on hybrid jobs
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain
 

@@ -3,7 +3,6 @@
 # each task its own, too many are refused
 # Source: github radical-cybertools/radical.pilot#2109, #2981, mehta-lab/recOrder#482,
 # snakemake/snakemake-executor-plugin-slurm#373, ROCm/spur#22
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain
 

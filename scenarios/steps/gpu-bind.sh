@@ -2,7 +2,6 @@
 # --gpu-bind=single:N and per_task:N deal the GPUs to the tasks; map_gpu and mask_gpu name them; none leaves the
 # variables unset.
 # srun(1) --gpu-bind.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

@@ -2,7 +2,6 @@
 # A batch script with --gres=gpu:2 sees both GPUs; SLURM_JOB_GPUS has the global ids, SLURM_GPUS_ON_NODE the count.
 # Without GPUs none is set.
 # gres.html; sbatch(1) SLURM_JOB_GPUS, SLURM_GPUS_ON_NODE.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

@@ -2,7 +2,6 @@
 # Steps with --exact take a part of the job's GPUs: two at a time have different ones, a third waits; --overlap shares
 # them; --gres=none has none.
 # srun(1) --exact, --overlap, --gres; gres.html "Job steps".
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

@@ -2,7 +2,6 @@
 # A direct srun with --gpus-per-task=1 gives each task its own GPU; with --gres all tasks of a node see all of its GPUs.
 # srun(1) --gpus-per-task, --gpu-bind; gres.html. SLURM_STEP_GPUS has what the task sees, SLURM_GPUS_ON_NODE what the
 # step has.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

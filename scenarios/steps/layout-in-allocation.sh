@@ -2,7 +2,6 @@
 # In an allocation of whole nodes -m block deals the tasks out evenly with neighbours together, cyclic one by one,
 # plane=S in blocks of S; Pack fills.
 # srun(1) --distribution (its example: four tasks on three nodes are 2, 1, 1); dist_plane.html.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

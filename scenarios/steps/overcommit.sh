@@ -1,7 +1,6 @@
 #!/bin/bash
 # More tasks than processors are refused, unless -O: then they share them.
 # srun(1) --overcommit.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

@@ -253,6 +253,10 @@ WorkDir={WorkDir}
 <StdIn={StdIn}>
 <StdOut={StdOut}>
 Power=
+<TresPerJob={tres-per-job}>
+<TresPerNode={tres-per-node}>
+<TresPerSocket={tres-per-socket}>
+<TresPerTask={tres-per-task}>
 <MailUser={MailUser} MailType={MailType}>
 
 ";

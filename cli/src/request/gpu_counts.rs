@@ -97,7 +97,7 @@ fn is_broken(all: u64, each: u64) -> bool {
 }
 
 /// GPUs of all types in one list.
-fn gpus(list: &str) -> u64 {
+pub(crate) fn gpus(list: &str) -> u64 {
     let items = GresRequest::parse_list(list).unwrap_or_default();
     items.iter().filter(|item| item.name == "gpu").fold(0, |sum, item| sum.saturating_add(item.count))
 }

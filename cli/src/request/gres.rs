@@ -1,6 +1,6 @@
 //! Generic resources: `--gres`, and the `--gpus*` options that are short for it.
 
-use muster_dialect::tres::GresRequest;
+use muster_dialect::tres::{GpuBind, GpuBindError, GresRequest};
 use muster_proto::durable::Request;
 
 use super::option_error::OptionError;
@@ -24,6 +24,14 @@ pub(super) fn apply(request: &mut Request, option: &str, text: &str) -> Result<(
         _ => request.tres_per_socket = gpus,
     }
     Ok(())
+}
+
+/// Checks the value of `--gpu-bind`.
+pub(super) fn binding(text: &str) -> Result<String, OptionError> {
+    GpuBind::parse(text).map(|_| text.to_owned()).map_err(|error| match error {
+        GpuBindError::Invalid(_) => OptionError::Refused(error.to_string()),
+        GpuBindError::NotBuilt(_) => OptionError::NotBuilt(error.to_string()),
+    })
 }
 
 /// Gpus that were asked for before, by a weaker source or `--gres`, give way.

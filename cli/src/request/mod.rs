@@ -43,4 +43,5 @@ pub(crate) use target::target;
 
 #[cfg(test)]
 mod tests;
+pub(crate) use gpu_counts::gpus as gpu_count;
 pub(crate) use who::mail_types;

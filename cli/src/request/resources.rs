@@ -49,6 +49,7 @@ pub(super) fn apply(draft: &mut Draft, given: GivenOption<'_>) -> Result<bool, O
         "gres" | "gpus" | "gpus-per-node" | "gpus-per-task" | "gpus-per-socket" => {
             gres::apply(request, name, given.text())?
         }
+        "gpu-bind" => draft.step.gpu_bind = gres::binding(given.text())?,
         "tres-per-task" => request.tres_per_task = gres::list(given.text())?,
         _ => return Ok(false),
     }

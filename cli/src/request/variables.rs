@@ -61,6 +61,9 @@ impl Draft {
     /// GPUs that were asked for: of a job, since what a step asks for is not named.
     pub(crate) fn name_gpus(&self, out: &mut Variables) {
         let request = &self.request;
+        if !self.step.gpu_bind.is_empty() {
+            out.set("SLURM_GPU_BIND", self.step.gpu_bind.as_str());
+        }
         let none = String::new();
         // --gres also counts for each node, but sets no variable.
         let gpus_per_node =

@@ -81,6 +81,7 @@ const VALUES: &[(&str, &str)] = &[
     ("export-file", "slurm.conf"),
     ("Format", "name"),
     ("format", "State"),
+    ("gpu-bind", "single:1"),
     ("gpus", "2"),
     ("gres", "gpu:1"),
     ("hint", "nomultithread"),
@@ -111,6 +112,7 @@ const VALUES: &[(&str, &str)] = &[
 
 /// Options whose effect is not visible here.
 const LATER: &[(&str, &str)] = &[
+    ("salloc --gpu-bind", "for srun in the allocation"),
     ("salloc --kill-command", "when the allocation ends before the command"),
     ("sbcast --force", "on the nodes"),
     ("sbcast --preserve", "on the nodes"),

@@ -1,9 +1,11 @@
 //! Trackable resources (`cpu=1,mem=100M,node=1,billing=1,gres/gpu=2`) and generic ones (`gpu:a100:2`).
 
+mod gpu_bind;
 mod gres;
 mod list;
 mod weights;
 
+pub use gpu_bind::{GpuBind, GpuBindError};
 pub use gres::{GRES_ITEMS_MAX, GresError, GresRequest, NodeGres};
 pub use list::{TRES_ITEMS_MAX, TresError, TresList, TresName, sorted_by_name};
 pub use weights::TresWeights;

@@ -89,6 +89,9 @@ const STEP_BYTES_MAX: usize = 32 * 1024;
 pub(crate) const STEP: &[Bound<StepSpec>] = &[
     bound!("step's node list", HOSTS_BYTES_MAX, HOSTS, |step| step.nodes.len()),
     bound!("step's excluded node list", HOSTS_BYTES_MAX, HOSTS, |step| step.excluded_nodes.len()),
+    bound!("step's generic resources", 256, "looked at for each node", |step| {
+        step.tres_per_node.len() + step.tres_per_task.len() + step.tres_per_step.len()
+    }),
     bound!("step's resource limits", 64, "Linux has 16", |step| step.exec.rlimits.len()),
     bound!(
         "step's options, paths and texts together",

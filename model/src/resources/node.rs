@@ -249,6 +249,16 @@ impl NodeFree {
         cores.iter().filter(|core| *core < total.cores).for_each(|core| self.cores.insert(core));
     }
 
+    /// The resources of an allocation, as free ones for its steps.
+    pub fn within(allocation: &NodeAllocation) -> Self {
+        let devices = |gres: &GresAllocation| {
+            let indices = BitSet::from_bytes(&gres.indices);
+            (gres_kind(gres), GresFree { numbered: !indices.is_empty(), count: gres.count, indices })
+        };
+        let gres = allocation.gres.iter().map(devices).collect();
+        Self { cores: BitSet::from_bytes(&allocation.cores), mem_mib: allocation.mem_mib, gres }
+    }
+
     /// The part of `total` that is free beside `allocations`.
     pub fn beside<'a>(total: &NodeTotal, allocations: impl IntoIterator<Item = &'a NodeAllocation>) -> Self {
         let mut free = total.free();

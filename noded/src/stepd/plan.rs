@@ -1,6 +1,7 @@
 //! The program of each task of the step, derived from the leader's order.
 
 pub(crate) mod environment;
+mod gpus;
 mod multi_prog;
 pub(crate) mod streams;
 
@@ -16,6 +17,7 @@ use muster_proto::wire::LaunchStep;
 
 use crate::step_protocol::messages::Launch;
 use environment::Environment;
+use gpus::StepGpus;
 use multi_prog::command;
 use streams::StreamNames;
 
@@ -35,6 +37,7 @@ pub(crate) struct Plan {
     pub(crate) task_prolog: String,
     pub(crate) task_epilog: String,
     pub(crate) environment: Environment,
+    pub(crate) gpus: StepGpus,
     /// The variables of a login are added.
     pub(crate) login: bool,
     pub(crate) program: Program,
@@ -110,6 +113,7 @@ impl Plan {
             task_prolog: step.task_prolog.clone(),
             task_epilog: step.task_epilog.clone(),
             environment: environment::of_step(launch, order, &task_ids),
+            gpus: StepGpus::of(order),
             login: environment::wants_login(launch.step, &job),
             program,
             tasks,

@@ -8,7 +8,7 @@ use super::mpi;
 use super::streams::{Streams, StreamsError};
 use super::terminal;
 use crate::connect::{Here, Propagate, Site, Variables, captured, os_error};
-use crate::request::{Draft, Granted, OptionError, Source, directory, from_environment};
+use crate::request::{Draft, Granted, OptionError, Source, directory, from_environment, gpu_count};
 
 /// Largest `--multi-prog` file, bytes: what the contract carries.
 const MULTI_PROG_BYTES_MAX: usize = 64 * 1024;
@@ -86,11 +86,9 @@ impl StepDraft {
         if draft.step.mpi.is_empty() {
             mpi::check(&site.config.mpi_default)?;
         }
-        if *inside != Inside::Nothing {
-            refuse_job_resources(draft)?;
-        }
         let mut spec = draft.step.clone();
         fill(&mut spec, draft, command, here, site);
+        request_devices(&mut spec, draft, inside)?;
         if spec.multi_prog {
             spec.multi_prog_text = multi_prog(&command[0])?.into();
         }
@@ -132,10 +130,35 @@ impl StepDraft {
     }
 }
 
-/// A step's share is asked for by node or task.
-fn refuse_job_resources(draft: &Draft) -> Result<(), OptionError> {
-    let of_a_job = ["gpus", "gpus-per-socket"].into_iter().find(|name| draft.is_given(name, Source::CommandLine));
-    of_a_job.map_or(Ok(()), |name| Err(OptionError::NotBuilt(format!("{name} (of a step)"))))
+/// The part of the job's devices that the step wants, and how its tasks share them.
+fn request_devices(spec: &mut StepSpec, draft: &Draft, inside: &Inside) -> Result<(), OptionError> {
+    let (request, is_given) = (&draft.request, |name| draft.is_given(name, Source::CommandLine));
+    if *inside != Inside::Nothing && is_given("gpus-per-socket") {
+        return Err(OptionError::NotBuilt("gpus-per-socket (of a step)".into()));
+    }
+    // An option of the step replaces --gpus-per-task of the job.
+    let has_own = ["gres", "gpus", "gpus-per-node"].into_iter().any(is_given);
+    if !has_own || is_given("gpus-per-task") || is_given("tres-per-task") {
+        spec.tres_per_task.clone_from(&request.tres_per_task);
+    }
+    // In a job of its own, a step that says nothing gets all that the job requested.
+    if *inside != Inside::Nothing || !spec.tres_per_task.is_empty() {
+        spec.tres_per_node.clone_from(&request.tres_per_node);
+    }
+    if *inside != Inside::Nothing {
+        spec.tres_per_step.clone_from(&request.tres_per_job);
+        let lists = [&spec.tres_per_node, &spec.tres_per_task, &spec.tres_per_step];
+        spec.without_gres = has_own && lists.iter().all(|list| list.is_empty());
+    }
+    if (has_own || is_given("gpus-per-task")) && !is_given("gpu-bind") && *inside != Inside::Nothing {
+        // The binding of the job was meant for other GPUs.
+        spec.gpu_bind.clear();
+    }
+    let per_task = gpu_count(&spec.tres_per_task);
+    if spec.gpu_bind.is_empty() && per_task != 0 && !draft.client.interactive {
+        spec.gpu_bind = format!("per_task:{per_task}");
+    }
+    Ok(())
 }
 
 fn fill(spec: &mut StepSpec, draft: &Draft, command: &[String], here: &Here, site: &Site) {
@@ -152,11 +175,12 @@ fn fill(spec: &mut StepSpec, draft: &Draft, command: &[String], here: &Here, sit
     spec.excluded_nodes.clone_from(&request.excluded_nodes);
     spec.ntasks_per_node = request.ntasks_per_node;
     spec.distribution.clone_from(&request.distribution);
+    if site.config.select_parameters.pack_nodes && !spec.distribution.contains(',') {
+        spec.distribution = format!("{},pack", if spec.distribution.is_empty() { "block" } else { &spec.distribution });
+    }
     spec.overcommit = request.overcommit;
     spec.mem_per_node_mib = request.mem_per_node_mib;
     spec.mem_per_cpu_mib = request.mem_per_cpu_mib;
-    spec.tres_per_node.clone_from(&request.tres_per_node);
-    spec.tres_per_task.clone_from(&request.tres_per_task);
     spec.time_limit_s = draft.job.timing.time_limit_s;
     spec.exec.work_dir = directory(draft.client.chdir.as_deref(), &here.directory);
     spec.exec.append = draft.job.exec.append;
@@ -217,6 +241,11 @@ impl Sizes {
                 ));
             }
             (min_nodes, max_nodes) = (tasks, tasks);
+        }
+        // `Pack` takes only those nodes of the job that it needs.
+        if request.distribution.to_ascii_lowercase().ends_with(",pack") && !draft.is_given("nodes", Source::CommandLine)
+        {
+            (min_nodes, max_nodes) = (0, 0);
         }
         Ok(Self { tasks, min_nodes, max_nodes, warnings })
     }

@@ -47,7 +47,7 @@ pub const SBATCH: Table = Table {
             .about("S[:C[:T]]", "sockets, cores a socket and threads a core that nodes must have"),
         Opt::long("get-user-env", Optional).about("value", "load the environment of a login of the user"),
         Opt::long("gid", Required).about("group", "group of the job; for root only").refused(),
-        Opt::long("gpu-bind", Required).about("[verbose,]type", "bind tasks to GPUs").refused(),
+        Opt::long("gpu-bind", Required).about("type", "bind tasks to GPUs"),
         Opt::long("gpu-freq", Required).about("[type=]value", "frequency of the GPUs").refused(),
         Opt::short('G', "gpus", Required).about("[type:]n", "GPUs of the whole job"),
         Opt::long("gpus-per-node", Required).about("[type:]n", "GPUs on each node"),

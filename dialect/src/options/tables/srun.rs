@@ -53,7 +53,7 @@ pub const SRUN: Table = Table {
         Opt::long("extra", Required).about("text", "text that node filters may use"),
         Opt::short('B', "extra-node-info", Required)
             .about("S[:C[:T]]", "sockets, cores a socket and threads a core that nodes must have"),
-        Opt::long("gpu-bind", Required).about("[verbose,]type", "bind tasks to GPUs").refused(),
+        Opt::long("gpu-bind", Required).about("type", "bind tasks to GPUs"),
         Opt::long("gpu-freq", Required).about("[type=]value", "frequency of the GPUs").refused(),
         Opt::short('G', "gpus", Required).about("[type:]n", "GPUs of the whole job"),
         Opt::long("gpus-per-node", Required).about("[type:]n", "GPUs on each node"),

@@ -33,7 +33,7 @@ fn two_nodes(scene: &mut Scene) -> u64 {
 }
 
 #[test]
-fn block_fills_nodes_and_the_others_deal_tasks_out() {
+fn block_and_cyclic_are_even_and_planes_stay_whole() {
     let mut scene = Scene::up();
     let sluid = two_nodes(&mut scene);
     let spec = |distribution: &str| StepSpec {
@@ -44,11 +44,11 @@ fn block_fills_nodes_and_the_others_deal_tasks_out() {
         ..StepSpec::default()
     };
     let block = create(&mut scene, sluid, spec("block")).unwrap();
-    assert_eq!(tasks(&scene, sluid, block), [4, 2]);
+    assert_eq!(tasks(&scene, sluid, block), [3, 3]);
     let cyclic = create(&mut scene, sluid, spec("cyclic")).unwrap();
     assert_eq!(tasks(&scene, sluid, cyclic), [3, 3]);
     let plane = create(&mut scene, sluid, spec("plane=2")).unwrap();
-    assert_eq!(tasks(&scene, sluid, plane), [3, 3]);
+    assert_eq!(tasks(&scene, sluid, plane), [4, 2]);
     assert_eq!((block, cyclic, plane), (0, 1, 2));
 }
 
@@ -64,7 +64,7 @@ fn cores_of_one_step_are_not_anothers() {
     let third = create(&mut scene, sluid, exact(1)).unwrap();
     assert_eq!((parts(&scene, sluid, third)[0].node, parts(&scene, sluid, third)[0].cores.to_vec()), (0, vec![0b1000]));
     assert_eq!(create(&mut scene, sluid, exact(3)), Err(2016), "busy: srun tries again");
-    assert_eq!(create(&mut scene, sluid, exact(5)), Err(2014), "never");
+    assert_eq!(create(&mut scene, sluid, exact(5)), Err(2005), "never");
     let overlap = StepSpec { overlap: true, ..exact(3) };
     create(&mut scene, sluid, overlap).unwrap();
     scene.started(sluid, 0, one);

@@ -4,11 +4,12 @@ use std::collections::BTreeMap;
 
 use muster_dialect::cpus_per_node;
 use muster_dialect::step::StepId;
-use muster_dialect::variables::{self, GpuUser, Layout, Node, Step, Variable};
+use muster_dialect::variables::{self, Layout, Node, Step, Variable};
 use muster_model::agent::{AttemptKey, StepKey};
-use muster_proto::durable::{GresAllocation, JobSpec, Request, StepSpec};
+use muster_proto::durable::{JobSpec, Request, StepSpec};
 use muster_proto::wire::{AttemptFacts, LaunchStep};
 
+use super::gpus::StepGpus;
 use crate::containment::own_step::{MARKER, marker};
 use crate::job_variables;
 use crate::step_protocol::messages::Launch;
@@ -35,7 +36,7 @@ pub(crate) fn of_step(launch: &Launch, order: &LaunchStep, task_ids: &[u32]) -> 
     set(&mut env, MARKER, marker(&launch.mark, StepKey { attempt, step: launch.step }));
     set_all(&mut env, job_variables::job(&job, &facts).for_tasks());
     set_all(&mut env, node.variables());
-    set_all(&mut env, variables::gpus(if is_batch { GpuUser::Batch } else { GpuUser::Step }, &gpu_indices(order)));
+    StepGpus::of(order).name_all(&mut env, launch.step);
     add_all(&mut env, variables::submission(&job.exec.work_dir, &job.alloc_host));
     if is_batch {
         add_batch(&mut env, launch, &job, &facts, task_ids);
@@ -134,23 +135,6 @@ fn add_step(env: &mut Environment, order: &LaunchStep, task_ids: &[u32]) {
     set_all(env, step.variables());
     set_all(env, layout.variables());
     add(env, "SLURM_SRUN_COMM_HOST", &spec.srun_host);
-}
-
-/// The GPUs of this node that the step has: `0,2`.
-fn gpu_indices(order: &LaunchStep) -> String {
-    let gres = order.place.as_ref().map_or(&[][..], |place| &place.gres);
-    let indices =
-        gres.iter().filter(|allocation| allocation.name == "gpu").flat_map(indices).map(|index| index.to_string());
-    indices.collect::<Vec<_>>().join(",")
-}
-
-fn indices(allocation: &GresAllocation) -> Vec<usize> {
-    let bits = allocation
-        .indices
-        .iter()
-        .enumerate()
-        .flat_map(|(byte, bits)| (0..8).filter(move |bit| bits >> bit & 1 == 1).map(move |bit| byte * 8 + bit));
-    bits.collect()
 }
 
 fn set(env: &mut Environment, key: &str, value: impl Into<String>) {

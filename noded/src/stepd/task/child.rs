@@ -60,6 +60,7 @@ pub(crate) fn spawn_epilog(context: &TaskContext<'_>, program: &str, task: &Task
         let _ = enter_directory(context);
         let mut env = context.plan.environment.clone();
         environment::of_task(&mut env, task.local, task.global, std::process::id());
+        context.plan.gpus.bind(&mut env, task.local);
         execute(context.node_name, &[program.to_owned()], &env)
     })
 }
@@ -137,6 +138,14 @@ fn run(context: &TaskContext<'_>, task: &TaskPlan, argv: &[String]) -> i32 {
         notice::print(&format!("{}cannot get the login environment", notice::prefix(context.node_name)));
     }
     environment::of_task(&mut env, task.local, task.global, std::process::id());
+    if !plan.gpus.bind(&mut env, task.local) {
+        notice::print(&format!(
+            "{}Bind request does not specify any devices within the allocation for task {}. Binding to the first \
+             device in the allocation instead.",
+            notice::prefix(context.node_name),
+            task.global
+        ));
+    }
     for prolog in [context.task_prolog, &plan.task_prolog] {
         if !prolog.is_empty() && !run_task_prolog(prolog, &mut env) {
             notice::print(&format!("{}TaskProlog failed status=1", notice::prefix(context.node_name)));

@@ -1,7 +1,7 @@
 //! Creates steps: the job's own (batch, extern), and those that srun starts inside of an allocation.
 //!
-//! A step of srun takes cores of the job, and shares them only with `overlap`. Without `exact` it takes all cores of
-//! the job on its nodes. If another step uses them, the answer is "busy", and srun tries again.
+//! A step of srun takes cores and devices of the job, and shares them only with `overlap`. Without `exact` it takes
+//! all cores of the job on its nodes. If another step uses them, the answer is "busy", and srun tries again.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
@@ -10,7 +10,8 @@ use muster_dialect::state::JobState;
 use muster_dialect::step::StepId;
 use muster_dialect::{errno, hostlist};
 use muster_proto::durable::{
-    Answer, Attempt, CreateStep, JobKind, NodePhase, Origin, StepNode, StepProgress, StepRecord, StepSpec, StepState,
+    Answer, Attempt, CreateStep, JobKind, NodeAllocation, NodePhase, Origin, StepNode, StepProgress, StepRecord,
+    StepSpec, StepState,
 };
 
 use crate::cluster::bounds::{STEP, check};
@@ -105,20 +106,20 @@ impl Cluster {
         spec: &StepSpec,
         (wanted, excluded): (&[u32], &[u32]),
     ) -> Result<Vec<Room>, Refusal> {
-        let (claims, excluded) = (claims(job), excluded.iter().collect::<BTreeSet<_>>());
+        let claims = if spec.overlap { BTreeMap::new() } else { claims(job) };
+        let excluded: BTreeSet<_> = excluded.iter().collect();
         let running = allocations(attempt).filter(|(part, _)| part.phase() == NodePhase::Running);
         let usable = running.filter(|(_, allocation)| !excluded.contains(&allocation.node));
         let rooms = usable.skip(spec.relative as usize).map(|(_, allocation)| {
             let cpus_per_core = self.nodes.get(allocation.node).map_or(1, |node| node.total().cpus_per_core());
-            let (busy, busy_mem_mib) = claims.get(&allocation.node).cloned().unwrap_or_default();
-            Room::of(allocation, &busy, busy_mem_mib, cpus_per_core)
+            Room::of(allocation, claims.get(&allocation.node).map_or(&[], Vec::as_slice), cpus_per_core)
         });
         if wanted.is_empty() {
             return Ok(rooms.collect());
         }
         let mut rooms: Vec<Option<Room>> = rooms.map(Some).collect();
         let places: BTreeMap<u32, usize> =
-            rooms.iter().flatten().enumerate().map(|(at, room)| (room.allocation.node, at)).collect();
+            rooms.iter().flatten().enumerate().map(|(at, room)| (room.node, at)).collect();
         let mut chosen = Vec::new();
         for index in wanted {
             let room = places.get(index).and_then(|at| rooms[*at].take());
@@ -161,18 +162,23 @@ fn running_attempt(job: &Job) -> Result<&Attempt, Refusal> {
     Ok(attempt)
 }
 
-/// Cores and memory that live steps use exclusively, by node. Memory counts only for steps that requested some. The
+/// What live steps use exclusively, by node. Memory counts only for steps that requested some. The
 /// others share the job's memory.
-fn claims(job: &Job) -> BTreeMap<u32, (BitSet, u64)> {
-    let mut claims: BTreeMap<u32, (BitSet, u64)> = BTreeMap::new();
+fn claims(job: &Job) -> BTreeMap<u32, Vec<NodeAllocation>> {
+    let mut claims: BTreeMap<u32, Vec<NodeAllocation>> = BTreeMap::new();
     for step in job.steps().live() {
         let own = |spec: &&StepSpec| !spec.overlap && StepId(spec.step_id).is_normal();
         let Some(spec) = step.spec().filter(own) else { continue };
         let open = (0..).zip(step.nodes()).filter(|(at, _)| !has(&step.progress.ended, *at));
         for (_, part) in open {
-            let (cores, mem_mib) = claims.entry(part.node).or_default();
-            cores.add(&BitSet::from_bytes(&part.cores));
-            *mem_mib = mem_mib.saturating_add(if asks_for_memory(spec) { part.mem_mib } else { 0 });
+            let mem_mib = if asks_for_memory(spec) { part.mem_mib } else { 0 };
+            let (cores, gres) = (part.cores.clone(), part.gres.clone());
+            claims.entry(part.node).or_default().push(NodeAllocation {
+                cores,
+                mem_mib,
+                gres,
+                ..NodeAllocation::default()
+            });
         }
     }
     claims

@@ -1,7 +1,7 @@
 //! The complete environment of a batch script and of a task.
 
 use bytes::Bytes;
-use muster_proto::durable::{Exec, Identity, Policy, StepNode, Timing};
+use muster_proto::durable::{Exec, GresAllocation, Identity, Policy, StepNode, Timing};
 
 use super::*;
 
@@ -174,6 +174,8 @@ fn a_task_has_the_variables_of_its_step_and_keeps_those_of_srun() {
     let wanted = with(&[
         "CUDA_VISIBLE_DEVICES=0,2",
         "GPU_DEVICE_ORDINAL=0,2",
+        "ROCR_VISIBLE_DEVICES=0,2",
+        "ZE_AFFINITY_MASK=0,2",
         "SLURM_DISTRIBUTION=cyclic",
         "SLURM_GPUS_ON_NODE=2",
         "SLURM_GTIDS=0,1",

@@ -1,0 +1,100 @@
+//! `--gpu-bind`: which of the GPUs of a step each task sees. Source: srun(1).
+
+use thiserror::Error;
+
+/// Tasks are counted on each node, from 0.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum GpuBind {
+    /// `none`: no variable names GPUs.
+    None,
+    /// `single:N`: so many tasks share one GPU.
+    Single(u32),
+    /// `per_task:N`: each task has so many.
+    PerTask(u32),
+    /// `map_gpu:…` and `mask_gpu:…`: masks of GPU numbers, each for so many tasks. The list repeats.
+    Masks(Vec<(u128, u32)>),
+}
+
+/// Why a text is no [`GpuBind`].
+#[derive(Clone, Debug, PartialEq, Eq, Error)]
+pub enum GpuBindError {
+    #[error("Invalid --gpu-bind argument: gpu:{0}")]
+    Invalid(String),
+    /// A word that Slurm has, and this version has not.
+    #[error("gpu-bind={0}")]
+    NotBuilt(&'static str),
+}
+
+impl GpuBind {
+    /// Reads the value of the option.
+    pub fn parse(text: &str) -> Result<Self, GpuBindError> {
+        if let Some(word) = ["verbose", "closest"].into_iter().find(|word| text.starts_with(word)) {
+            return Err(GpuBindError::NotBuilt(word));
+        }
+        let bind = match text.split_once(':') {
+            None if text == "none" => Some(Self::None),
+            Some(("single", tasks)) => count(tasks).map(Self::Single),
+            Some(("per_task", gpus)) => count(gpus).map(Self::PerTask),
+            Some(("map_gpu", list)) => masks(list, |id| 1_u128.checked_shl(number(id, 10)?.try_into().ok()?)),
+            Some(("mask_gpu", list)) => masks(list, |mask| number(mask, 16)),
+            _ => None,
+        };
+        bind.ok_or_else(|| GpuBindError::Invalid(text.to_owned()))
+    }
+
+    /// Those of `gpus` that the task with this number on its node sees. Empty: the binding names none of them.
+    #[must_use]
+    pub fn of_task(&self, task: usize, gpus: &[u32]) -> Vec<u32> {
+        let all = gpus.iter().copied();
+        match self {
+            Self::None => Vec::new(),
+            Self::Single(tasks) => all.cycle().skip(task / *tasks as usize).take(1).collect(),
+            Self::PerTask(each) => all.skip(task.saturating_mul(*each as usize)).take(*each as usize).collect(),
+            Self::Masks(list) => {
+                let each = list.iter().flat_map(|(mask, tasks)| std::iter::repeat_n(*mask, *tasks as usize));
+                let mask = each.cycle().nth(task).unwrap_or(0);
+                all.filter(|gpu| mask.checked_shr(*gpu).is_some_and(|bits| bits & 1 == 1)).collect()
+            }
+        }
+    }
+}
+
+fn count(text: &str) -> Option<u32> {
+    text.parse().ok().filter(|count| *count > 0)
+}
+
+fn number(text: &str, radix: u32) -> Option<u128> {
+    let (digits, radix) = text.strip_prefix("0x").map_or((text, radix), |digits| (digits, 16));
+    u128::from_str_radix(digits, radix).ok()
+}
+
+/// `A*2,B`
+fn masks(list: &str, mask: impl Fn(&str) -> Option<u128>) -> Option<GpuBind> {
+    let item = |item: &str| {
+        let (value, tasks) = item.split_once('*').unwrap_or((item, "1"));
+        mask(value).zip(count(tasks))
+    };
+    list.split(',').map(item).collect::<Option<_>>().map(GpuBind::Masks)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn tasks_get_the_gpus_that_slurm_gives_them() {
+        let of = |text| format!("{:?}", [0, 1, 2].map(|task| GpuBind::parse(text).unwrap().of_task(task, &[0, 1])));
+        assert_eq!(of("single:2"), "[[0], [0], [1]]");
+        assert_eq!(of("per_task:1"), "[[0], [1], []]");
+        assert_eq!(of("map_gpu:1*2,0"), "[[1], [1], [0]]");
+        assert_eq!(of("map_gpu:5,0"), "[[], [0], []]");
+        assert_eq!(of("mask_gpu:0x3,1"), "[[0, 1], [0], [0, 1]]");
+    }
+
+    #[test]
+    fn other_texts_are_refused() {
+        for text in ["", "bogus", "single:0", "per_task", "map_gpu:", "map_gpu:128", "mask_gpu:1*0"] {
+            assert_eq!(GpuBind::parse(text), Err(GpuBindError::Invalid(text.to_owned())));
+        }
+    }
+}
