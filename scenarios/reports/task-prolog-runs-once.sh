@@ -1,7 +1,6 @@
 #!/bin/bash
 # A TaskProlog runs once for each task; what it prints comes once
 # Source: github nebius/soperator#2316
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain
 

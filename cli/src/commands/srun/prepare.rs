@@ -196,14 +196,6 @@ fn fill(spec: &mut StepSpec, draft: &Draft, command: &[String], here: &Here, sit
     if spec.wait_s == 0 {
         spec.wait_s = site.config.wait_time_s;
     }
-    let scripts = &site.config.scripts;
-    for (own, configured) in
-        [(&mut spec.task_prolog, &scripts.task_prolog), (&mut spec.task_epilog, &scripts.task_epilog)]
-    {
-        if own.is_empty() {
-            configured.clone().unwrap_or_default().clone_into(own);
-        }
-    }
 }
 
 fn configured(site: &Site) -> Propagate {
