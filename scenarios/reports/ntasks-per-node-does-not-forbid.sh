@@ -2,7 +2,6 @@
 # srun -n 4 -c 2 in a job with --ntasks-per-node=1 -c 8 runs, with a warning: hybrid scripts change their layout from
 # step to step
 # Source: github JuliaParallel/SlurmClusterManager.jl#63, radical-cybertools/radical.pilot#2109
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain
 

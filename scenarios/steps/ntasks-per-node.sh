@@ -2,7 +2,6 @@
 # --ntasks-per-node alone multiplies by the nodes; with -n it is a maximum; what does not fit the nodes is ignored with
 # a warning.
 # srun(1), sbatch(1) --ntasks-per-node.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

@@ -56,7 +56,28 @@ pub(super) fn draft(parsed: &Parsed, variables: &Variables, inside: &Inside) -> 
     }
     from_environment(&mut draft, &SRUN, &variables)?;
     draft.apply_all(&parsed.options, Source::CommandLine)?;
+    reconcile_tasks(&mut draft);
     Ok(draft)
+}
+
+/// Decides between `--ntasks` and `--ntasks-per-node` if they do not agree.
+fn reconcile_tasks(draft: &mut Draft) {
+    let is_given = |name| draft.is_given(name, Source::CommandLine);
+    let replaces_tasks = is_given("ntasks-per-node") && !is_given("ntasks");
+    let request = &mut draft.request;
+    let (tasks, per_node, nodes) = (request.ntasks, request.ntasks_per_node, request.min_nodes);
+    if replaces_tasks {
+        (request.ntasks, request.ntasks_set) = (0, false);
+    } else if tasks > per_node
+        && request.max_nodes <= nodes
+        && ![0, tasks].contains(&nodes.min(tasks).saturating_mul(per_node))
+    {
+        crate::connect::Reporter::new("srun").bare(&format!(
+            "srun: Warning: can't honor --ntasks-per-node set to {per_node} which doesn't match the requested tasks \
+             {tasks} with the number of requested nodes {nodes}. Ignoring --ntasks-per-node."
+        ));
+        request.ntasks_per_node = 0;
+    }
 }
 
 /// A step, and what is known of it before it is made.
