@@ -25,6 +25,7 @@ pub mod mail;
 pub mod memory;
 pub mod options;
 pub mod pattern;
+pub mod pbs;
 pub mod printable;
 pub mod qos;
 pub mod script;

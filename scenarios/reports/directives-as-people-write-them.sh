@@ -2,7 +2,6 @@
 # #SBATCH lines: text after a # is a comment, variables are not expanded, lines after the first command do not count,
 # ##SBATCH is none
 # Source: github martius-lab/cluster_utils#64, Lightning-AI/pytorch-lightning#3351; Stack Overflow: variables in #SBATCH
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain
 

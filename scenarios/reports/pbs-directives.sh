@@ -1,7 +1,6 @@
 #!/bin/bash
-# #PBS lines of scripts brought from Torque count where no #SBATCH line or option says otherwise (unless --ignore-pbs)
+# #PBS lines of scripts brought from Torque count where no option says otherwise (unless --ignore-pbs)
 # Source: man sbatch (--ignore-pbs); centre FAQs on moving from Torque; wiki.helsinki.fi (SBATCH_IGNORE_PBS)
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain
 

@@ -2,7 +2,6 @@
 # An option on the command line wins over the environment, which wins over the #SBATCH line; options after the first
 # command are not read.
 # sbatch(1) "options in the script", INPUT ENVIRONMENT VARIABLES.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

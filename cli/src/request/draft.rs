@@ -10,8 +10,10 @@ use super::option_error::OptionError;
 /// Where an option was given. Later ones are stronger.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Source {
-    Environment,
     Script,
+    /// `#PBS` lines. They win over `#SBATCH` lines, as in Slurm.
+    Pbs,
+    Environment,
     CommandLine,
 }
 

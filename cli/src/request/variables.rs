@@ -22,7 +22,7 @@ impl Draft {
         if let Some(hint) = &self.client.hint {
             out.set("SLURM_HINT", hint.as_str());
         }
-        if let Some(text) = &self.client.export_text {
+        if let Some(text) = self.client.export_text.as_ref().filter(|text| !text.eq_ignore_ascii_case("ALL")) {
             out.set("SLURM_EXPORT_ENV", text.as_str());
         }
         if self.client.get_user_env || export.wants_login() {
@@ -66,8 +66,7 @@ impl Draft {
         }
         let none = String::new();
         // --gres also counts for each node, but sets no variable.
-        let gpus_per_node =
-            if self.is_given("gpus-per-node", Source::Environment) { &request.tres_per_node } else { &none };
+        let gpus_per_node = if self.is_given("gpus-per-node", Source::Script) { &request.tres_per_node } else { &none };
         for (name, tres) in [
             ("SLURM_GPUS", &request.tres_per_job),
             ("SLURM_GPUS_PER_NODE", gpus_per_node),

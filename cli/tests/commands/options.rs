@@ -47,6 +47,7 @@ const LINES: &[(&str, &str)] = &[
     ("salloc --uid", "root salloc * true"),
     ("sbatch --gpus-per-socket", "sbatch * --sockets-per-node=1 job.sh"),
     ("sbatch --gpus-per-task", "sbatch * -n1 job.sh"),
+    ("sbatch --ignore-pbs", "sbatch * pbs.sh"),
     ("sbatch --tres-per-task", "sbatch * -n1 job.sh"),
     ("sbatch --uid", "root sbatch * job.sh"),
     ("sbatch --wrap", "sbatch *"),
@@ -132,6 +133,7 @@ fn each_option_has_an_effect_or_is_refused() {
     std::fs::create_dir(path("nodes")).expect("the directory is ours");
     std::fs::write(path("nodes/n1"), "n1\n").expect("the directory is ours");
     std::fs::write(path("job.sh"), "#!/bin/sh\n").expect("the directory is ours");
+    std::fs::write(path("pbs.sh"), "#!/bin/sh\n#PBS -N torque\n").expect("the directory is ours");
     let mut wrong = Vec::new();
     for (table, usual) in COMMANDS {
         let mut plain = BTreeMap::new();

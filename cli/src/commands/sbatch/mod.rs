@@ -6,6 +6,7 @@ mod wait;
 
 use muster_dialect::options::tables::SBATCH;
 use muster_dialect::options::{self, Parsed};
+use muster_dialect::pbs;
 use muster_dialect::script::directives;
 use muster_proto::durable::JobKind;
 
@@ -64,7 +65,7 @@ fn prepare(parsed: &Parsed, site: &Site, words: &[String], reporter: Reporter) -
     Ok(Submission { job, script, environment, client })
 }
 
-/// Environment, then `#SBATCH` lines, then the command line: a later one wins.
+/// `#SBATCH` lines, `#PBS` lines, the environment, then the command line: a later one wins.
 fn draft(
     parsed: &Parsed,
     script: &[u8],
@@ -74,17 +75,22 @@ fn draft(
 ) -> Result<Draft, u8> {
     let mut draft = Draft::new(now_ms());
     let report = |bad: OptionError| bad.report(reporter);
-    from_environment(&mut draft, &SBATCH, variables).map_err(report)?;
-    let lines = script_options(script, origin, reporter)?;
+    let text = String::from_utf8_lossy(script);
+    let lines = script_options(&script_words(&text, "#SBATCH", origin, reporter)?, reporter)?;
     draft.apply_all(&lines.options, Source::Script).map_err(report)?;
+    if !(parsed.has("ignore-pbs") || lines.has("ignore-pbs") || variables.get("SBATCH_IGNORE_PBS").is_some()) {
+        let pbs = pbs::translate(&script_words(&text, "#PBS", origin, reporter)?);
+        pbs.unknown.iter().for_each(|option| reporter.bare(&format!("sbatch: warning: #PBS {option} has no effect")));
+        draft.apply_all(&script_options(&pbs.options, reporter)?.options, Source::Pbs).map_err(report)?;
+    }
+    from_environment(&mut draft, &SBATCH, variables).map_err(report)?;
     draft.apply_all(&parsed.options, Source::CommandLine).map_err(report)?;
     Ok(draft)
 }
 
-/// The options in the script's `#SBATCH` lines, read as one command line.
-fn script_options(script: &[u8], origin: &Origin<'_>, reporter: Reporter) -> Result<Parsed, u8> {
-    let text = String::from_utf8_lossy(script);
-    let found = directives(&text, "#SBATCH").map_err(|error| {
+/// The words of the lines that begin with `prefix`.
+fn script_words(text: &str, prefix: &str, origin: &Origin<'_>, reporter: Reporter) -> Result<Vec<String>, u8> {
+    let found = directives(text, prefix).map_err(|error| {
         let file = match origin {
             Origin::Path(path) => path,
             Origin::Wrap(_) | Origin::StandardInput => "stdin",
@@ -92,11 +98,15 @@ fn script_options(script: &[u8], origin: &Origin<'_>, reporter: Reporter) -> Res
         reporter.fatal(&format!("{file}: {error}"));
         refusal::failed()
     })?;
-    let words: Vec<String> = found.into_iter().flat_map(|(_, words)| words).collect();
+    Ok(found.into_iter().flat_map(|(_, words)| words).collect())
+}
+
+/// Reads the words of all lines as one command line.
+fn script_options(words: &[String], reporter: Reporter) -> Result<Parsed, u8> {
     if words.iter().any(|word| word == "hetjob" || word == "packjob") {
         return Err(OptionError::NotBuilt("hetjob".into()).report(reporter));
     }
-    let parsed = options::parse(&SBATCH, &words).map_err(|error| {
+    let parsed = options::parse(&SBATCH, words).map_err(|error| {
         reporter.bare(&error.to_string());
         SBATCH.exit_code_of_errors()
     })?;

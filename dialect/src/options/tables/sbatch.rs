@@ -58,7 +58,7 @@ pub const SBATCH: Table = Table {
         Opt::short('h', "help", No).about("", "show this text"),
         Opt::long("hint", Required).about("type", "bind tasks as suits this kind of program"),
         Opt::short('H', "hold", No).about("", "submit the job held"),
-        Opt::long("ignore-pbs", No).about("", "do not read #PBS lines").met("`#PBS` lines are never read"),
+        Opt::long("ignore-pbs", No).about("", "do not read #PBS lines"),
         Opt::short('i', "input", Required).about("file", "where standard input comes from"),
         Opt::short('J', "job-name", Required).about("name", "name of the job"),
         Opt::long("kill-on-invalid-dep", Required).about("yes|no", "cancel the job if its dependency can never be met"),
