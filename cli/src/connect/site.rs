@@ -73,6 +73,19 @@ impl conf::Source for Disk {
 }
 
 impl Site {
+    /// The node that a user means by `localhost`. Other names stay as they are.
+    pub(crate) fn node_name(&self, name: &str) -> String {
+        if name != "localhost" {
+            return name.to_owned();
+        }
+        // Prologs and epilogs have this variable. It is right also if several nodes share a host.
+        std::env::var("SLURMD_NODENAME").unwrap_or_else(|_| {
+            let host = super::Here::look(&[]).host;
+            let own = self.config.nodes.iter().find(|node| node.hostname.split('.').next() == Some(&host));
+            own.map_or(host.clone(), |node| node.name.clone())
+        })
+    }
+
     /// Reads the parts of the configuration that most commands need: everything except nodes, partitions and sister
     /// files. Commands get those from the cluster.
     ///

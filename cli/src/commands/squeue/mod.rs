@@ -21,7 +21,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
     if let Some(text) = options.help(JOBS.fields, SQUEUE_STATES) {
         return u8::from(!to_stdout(&text));
     }
-    let query = match ListQuery::read(options) {
+    let mut query = match ListQuery::read(options) {
         Ok(query) => query,
         Err(error) => {
             if matches!(&error, QueryError::Value(text) if text.starts_with("Unrecognized option")) {
@@ -34,7 +34,8 @@ pub(crate) fn run(words: &[String]) -> u8 {
     // Slurm's line ends with an empty one.
     query.unknown_users.iter().for_each(|name| reporter.error(&format!("Invalid user: {name}\n")));
     match open(reporter) {
-        Ok((_, reach)) => {
+        Ok((site, reach)) => {
+            query.filter.nodes.iter_mut().for_each(|name| *name = site.node_name(name));
             block_on(repeat(query.iterate_s, async || ask::once(&reach, &query, options, reporter).await))
         }
         Err(code) => code,
