@@ -64,3 +64,10 @@ fn jobs_over_a_limit_never_start_or_are_refused() {
     let refused = run("PartitionName=low MaxTime=30; EnforcePartLimits=ALL", &THREE);
     assert_eq!((started(&refused), refused.refused.values().sum::<usize>()), (1, 2));
 }
+
+#[test]
+fn a_suspended_job_ends_later() {
+    let changes = "PreemptType=preempt/partition_prio; PreemptMode=SUSPEND,GANG; PartitionName=high PriorityTier=2";
+    let runs = run(changes, &THREE);
+    assert_eq!((start_minutes(&runs), runs.ended_early), (vec![0, 120, 2], 0));
+}
