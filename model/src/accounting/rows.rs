@@ -40,8 +40,8 @@ impl Qos {
     }
 }
 
-/// (account, user, partition); user and partition may be empty.
-type Place = (String, String, String);
+/// An association of an account: (user, partition, id). User and partition may be empty.
+type Member = (String, String, u32);
 
 /// See the module. A command changes a copy, which then takes the place of the original.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -56,7 +56,8 @@ pub struct Accounting {
     pub qos: BTreeMap<String, Arc<Qos>>,
     /// The QOS of each partition that has one, by partition. From the configuration, never stored.
     pub partition_qos: BTreeMap<String, String>,
-    places: BTreeMap<Place, u32>,
+    /// By account, sorted. Copies share those that do not change.
+    members: BTreeMap<String, Arc<Vec<Member>>>,
     /// Accounts directly below an account.
     below: BTreeMap<String, BTreeSet<String>>,
 }
@@ -81,7 +82,11 @@ impl Accounting {
     /// Adds or replaces an association.
     pub(crate) fn put_association(&mut self, row: AssociationRow) {
         self.remove_association(row.association);
-        self.places.insert(place(&row), row.association);
+        let members = Arc::make_mut(self.members.entry(row.account.clone()).or_default());
+        match position(members, &row.user, &row.partition) {
+            Ok(at) => members[at].2 = row.association,
+            Err(at) => members.insert(at, (row.user.clone(), row.partition.clone(), row.association)),
+        }
         if row.user.is_empty() && !row.parent.is_empty() {
             self.below.entry(row.parent.clone()).or_default().insert(row.account.clone());
         }
@@ -91,7 +96,12 @@ impl Accounting {
 
     pub(crate) fn remove_association(&mut self, id: u32) {
         let Some(association) = self.associations.remove(&id) else { return };
-        self.places.remove(&place(&association.row));
+        if let Some(members) = self.members.get_mut(&association.row.account) {
+            Arc::make_mut(members).retain(|(.., member)| *member != id);
+            if members.is_empty() {
+                self.members.remove(&association.row.account);
+            }
+        }
         if association.row.user.is_empty()
             && let Some(accounts) = self.below.get_mut(&association.row.parent)
         {
@@ -104,8 +114,8 @@ impl Accounting {
 
     /// One association. `user` and `partition` may be empty.
     pub fn association(&self, account: &str, user: &str, partition: &str) -> Option<&Arc<Association>> {
-        let id = self.places.get(&(account.to_owned(), user.to_owned(), partition.to_owned()))?;
-        self.associations.get(id)
+        let members = self.members.get(account)?;
+        self.associations.get(&members[position(members, user, partition).ok()?].2)
     }
 
     /// The association of a job: that for its partition, else that for all.
@@ -115,9 +125,8 @@ impl Accounting {
 
     /// The associations of an account: its own, then those of its users, by name.
     pub fn members(&self, account: &str) -> impl Iterator<Item = &Arc<Association>> {
-        let from = (account.to_owned(), String::new(), String::new());
-        let of_account = self.places.range(from..).take_while(move |((name, ..), _)| name == account);
-        of_account.filter_map(|(_, id)| self.associations.get(id))
+        let members = self.members.get(account).into_iter().flat_map(|members| members.iter());
+        members.filter_map(|(.., id)| self.associations.get(id))
     }
 
     /// The accounts directly below this one, by name.
@@ -214,6 +223,6 @@ pub(crate) fn apply_names(names: &mut BTreeSet<String>, change: &NameChanges) {
     change.remove.iter().for_each(|name| _ = names.remove(name));
 }
 
-fn place(row: &AssociationRow) -> Place {
-    (row.account.clone(), row.user.clone(), row.partition.clone())
+fn position(members: &[Member], user: &str, partition: &str) -> Result<usize, usize> {
+    members.binary_search_by(|member| (member.0.as_str(), member.1.as_str()).cmp(&(user, partition)))
 }
