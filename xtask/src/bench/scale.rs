@@ -47,6 +47,8 @@ pub(crate) enum Owners {
 const CONTROLLERS: [&str; 3] = ["c1", "c2", "c3"];
 /// Number of different job names.
 const KINDS: usize = 1000;
+/// Jobs that one of many users submits before the next one does.
+const JOBS_IN_A_ROW: usize = 100;
 /// Time for the latency measurement without other load.
 const QUIET: Duration = Duration::from_secs(30);
 /// Minimum time for the latency measurement while snapshots are saved.
@@ -100,8 +102,9 @@ pub(crate) fn run(scale: &Scale) -> Result<()> {
 }
 
 fn waiting_job(number: usize, owners: Owners) -> JobSpec {
-    let spec = job(&format!("bench{}", number % KINDS), false);
-    if owners == Owners::Caller { spec } else { accounts::of_user(spec, number as u32 % accounts::USERS) }
+    let named = |kind: usize| job(&format!("bench{}", kind % KINDS), false);
+    let user = number / JOBS_IN_A_ROW % accounts::USERS as usize;
+    if owners == Owners::Caller { named(number) } else { accounts::of_user(named(user), user as u32) }
 }
 
 fn row(name: &str, figure: String) {

@@ -22,7 +22,7 @@ const UNUSED_UID: u32 = 0x7fff_fff0;
 /// How long an answer is cached.
 const FRESH: Duration = Duration::from_secs(60);
 /// Answers in the cache.
-const CACHED_MAX: usize = 4096;
+const CACHED_MAX: usize = 32_768;
 
 /// Asks the C library.
 #[derive(Debug)]
