@@ -5,7 +5,7 @@
 PACKAGES_BUILD=(gcc libc6-dev librocksdb-dev libclang1-14 libclang-common-14-dev)
 PACKAGES_RUN=(munge libmunge2)
 # Some tests cut networks and fill disks.
-PACKAGES_TEST=(iproute2 nftables strace)
+PACKAGES_TEST=(iproute2 nftables procps strace)
 
 # need_packages NAME...: installs missing packages. Without root, prints the command and exits.
 need_packages() {
