@@ -2,13 +2,16 @@
 
 use std::sync::Arc;
 
+use muster_dialect::state::Reason;
 use muster_model::cluster::{AccountState, Job};
 use muster_model::config::{Partition, PreemptWords};
 use muster_model::inventory::{Inventory, InventoryPartition};
+use muster_model::policy::priority::ClassPriority;
 
 use super::allocation::Nodes;
+use super::by_class::ByClass;
 use crate::context::ReplicaContext;
-use crate::state::PART_RECORDS;
+use crate::state::{LocalReplica, PART_RECORDS};
 
 /// Taken out of the state once for all rows of an answer.
 pub(super) struct DisplayContext {
@@ -16,18 +19,24 @@ pub(super) struct DisplayContext {
     pub(super) inventory: Arc<Inventory>,
     pub(super) now_ms: u64,
     accounts: AccountState,
+    local: Arc<LocalReplica>,
+    factors: ByClass<Option<ClassPriority>>,
+    limits: ByClass<Option<Reason>>,
 }
 
 impl DisplayContext {
     pub(super) fn of(member: &ReplicaContext) -> Self {
         let now_ms = member.now_ms();
         let (inventory, accounts) = member.local.read(|cluster| (cluster.inventory(), cluster.account_state()));
-        Self { nodes: nodes(member), inventory, now_ms, accounts }
+        let (local, factors, limits) = (member.local.clone(), ByClass::default(), ByClass::default());
+        Self { nodes: nodes(member), inventory, now_ms, accounts, local, factors, limits }
     }
 
     /// As users see it.
     pub(super) fn priority(&self, job: &Job) -> u32 {
-        job.priority(self.accounts.priorities(), self.now_ms)
+        let priorities = self.accounts.priorities();
+        let factors = self.factors.get(job, |class| priorities.of_class(class));
+        job.priority_with(factors.as_ref(), priorities, self.now_ms)
     }
 
     /// Since when the job gains age; 0: it does not yet.
@@ -36,9 +45,11 @@ impl DisplayContext {
         if accrue_ms <= self.now_ms { accrue_ms } else { 0 }
     }
 
-    /// Why the job waits. A limit of its association or QOS is not stored with the job, but found here.
+    /// Why the job waits. A limit of its association or QOS is not stored with the job, but found here. This
+    /// reads the state, so the caller must not hold it.
     pub(super) fn reason(&self, job: &Job) -> (u32, String) {
-        match self.accounts.reason(job) {
+        let limit = || self.limits.get(job, |class| self.local.read(|cluster| cluster.limit_reason(class)));
+        match self.accounts.may_wait_for_limit(job).then(limit).flatten() {
             Some(reason) => (u32::from(reason.code()), String::new()),
             None => (job.row.reason, job.row.reason_detail.clone()),
         }

@@ -5,6 +5,7 @@
 mod accounting;
 mod allocation;
 mod amendments;
+mod by_class;
 mod config;
 mod context;
 mod dependency;

@@ -58,6 +58,8 @@ pub struct Accounting {
     pub partition_qos: BTreeMap<String, String>,
     /// By account, sorted. Copies share those that do not change.
     members: BTreeMap<String, Arc<Vec<Member>>>,
+    /// Associations whose past usage is limited.
+    metered: BTreeSet<u32>,
     /// Accounts directly below an account.
     below: BTreeMap<String, BTreeSet<String>>,
 }
@@ -91,11 +93,15 @@ impl Accounting {
             self.below.entry(row.parent.clone()).or_default().insert(row.account.clone());
         }
         let limits = Limits::of(&row.limits);
+        if is_metered(&limits) {
+            self.metered.insert(row.association);
+        }
         self.associations.insert(row.association, Arc::new(Association { row, limits }));
     }
 
     pub(crate) fn remove_association(&mut self, id: u32) {
         let Some(association) = self.associations.remove(&id) else { return };
+        self.metered.remove(&id);
         if let Some(members) = self.members.get_mut(&association.row.account) {
             Arc::make_mut(members).retain(|(.., member)| *member != id);
             if members.is_empty() {
@@ -179,12 +185,8 @@ impl Accounting {
 
     /// The groups whose past usage is limited.
     pub fn metered(&self) -> impl Iterator<Item = Group> {
-        let is_metered = |limits: &Limits| {
-            limits.number(LimitKind::GrpWall).is_some() || limits.tres(LimitKind::GrpTresMins).next().is_some()
-        };
-        let associations = self.associations.iter().filter(move |(_, it)| is_metered(&it.limits));
-        let qos = self.qos.values().filter(move |it| is_metered(&it.limits));
-        associations.map(|(id, _)| Group::Association(*id)).chain(qos.map(|it| Group::Qos(it.row.qos)))
+        let qos = self.qos.values().filter(|it| is_metered(&it.limits)).map(|it| Group::Qos(it.row.qos));
+        self.metered.iter().copied().map(Group::Association).chain(qos)
     }
 
     /// Whether the user coordinates any account.
@@ -221,6 +223,10 @@ pub(crate) fn apply_names(names: &mut BTreeSet<String>, change: &NameChanges) {
     }
     names.extend(change.add.iter().cloned());
     change.remove.iter().for_each(|name| _ = names.remove(name));
+}
+
+fn is_metered(limits: &Limits) -> bool {
+    limits.number(LimitKind::GrpWall).is_some() || limits.tres(LimitKind::GrpTresMins).next().is_some()
 }
 
 fn position(members: &[Member], user: &str, partition: &str) -> Result<usize, usize> {

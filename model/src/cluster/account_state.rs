@@ -1,44 +1,51 @@
-//! What listings need to explain why jobs wait: a copy, so that the state is not locked meanwhile.
+//! What listings need to show priorities and preemption, and to explain why jobs wait.
 
-use muster_dialect::conf::AccountingEnforce;
 use muster_dialect::state::Reason;
 
-use crate::accounting::{Loads, Owner, Usages};
+use crate::accounting::Owner;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
 use crate::config::{Partition, PreemptWords, Preemption};
 use crate::policy::Denial;
-use crate::policy::limit::{Demand, LimitCheck};
+use crate::policy::limit::Demand;
 use crate::policy::preemption::PreemptRules;
 use crate::policy::priority::Priorities;
+use crate::resources::JobClass;
 
 /// See the module.
 #[derive(Clone, Debug, Default)]
 pub struct AccountState {
     priorities: Priorities,
-    /// Empty if limits are not enforced.
-    loads: Loads,
-    usages: Usages,
-    enforce: AccountingEnforce,
     preemption: Preemption,
-    charged_s: u64,
-    now_s: u64,
+    enforces_limits: bool,
 }
 
 impl Cluster {
-    /// As it is now.
+    /// As it is now. Nothing is copied.
     pub fn account_state(&self) -> AccountState {
-        let LimitCheck { enforce, charged_s, now_s, .. } = self.limit_check();
         let (priorities, preemption) = (self.priorities(), self.preempt_rules().settings);
-        let state = AccountState { priorities, preemption, enforce, charged_s, now_s, ..AccountState::default() };
-        if !enforce.limits {
-            return state;
-        }
-        AccountState { loads: self.loads.clone(), usages: self.metered_usages(), ..state }
+        AccountState { priorities, preemption, enforces_limits: self.limit_check().enforce.limits }
+    }
+
+    /// The limit of their association or QOS because of which jobs of the class wait. `None`: no limit keeps them.
+    pub fn limit_reason(&self, class: &JobClass) -> Option<Reason> {
+        let check = self.limit_check();
+        let denial = |name: &String| {
+            let demand = Demand::least_granted(class, check.inventory.partitions.get(name)?, check.inventory);
+            check.may_start(&Owner::of(class, name), &demand).err()
+        };
+        // One partition without a denial is enough.
+        let denials: Option<Vec<Denial>> = class.partitions.iter().map(denial).collect();
+        denials.and_then(|denials| denials.first().copied()).map(Denial::reason)
     }
 }
 
 impl AccountState {
+    /// Whether [`Cluster::limit_reason`] applies to the job.
+    pub fn may_wait_for_limit(&self, job: &Job) -> bool {
+        self.enforces_limits && job.is_startable() && !job.is_held() && job.row.eligible_ms != 0
+    }
+
     /// What the priorities of jobs depend on.
     pub fn priorities(&self) -> &Priorities {
         &self.priorities
@@ -54,31 +61,5 @@ impl AccountState {
         let attempt = job.live_attempt().filter(|attempt| attempt.start_ms != 0 && attempt.end_ms == 0)?;
         let rules = PreemptRules { settings: self.preemption, accounting: &self.priorities.accounts.accounting };
         self.preemption.is_on().then(|| rules.eligible_ms(&job.spec().policy.qos, attempt.start_ms))
-    }
-
-    /// The limit of its association or QOS because of which a job waits. `None`: no limit keeps it.
-    pub fn reason(&self, job: &Job) -> Option<Reason> {
-        if !self.enforce.limits || !job.is_startable() || job.is_held() || job.row.eligible_ms == 0 {
-            return None;
-        }
-        let (class, inventory) = (&job.interned().class, &self.priorities.inventory);
-        let accounting = &self.priorities.accounts.accounting;
-        let check = LimitCheck {
-            accounting,
-            inventory,
-            shares: &self.priorities.accounts.fair_shares,
-            loads: &self.loads,
-            usages: &self.usages,
-            enforce: self.enforce,
-            now_s: self.now_s,
-            charged_s: self.charged_s,
-        };
-        let denial = |name: &String| {
-            let partition = inventory.partitions.get(name)?;
-            check.may_start(&Owner::of(class, name), &Demand::least_granted(class, partition, inventory)).err()
-        };
-        // One partition without a denial is enough.
-        let denials: Option<Vec<Denial>> = class.partitions.iter().map(denial).collect();
-        denials.and_then(|denials| denials.first().copied()).map(Denial::reason)
     }
 }

@@ -19,7 +19,7 @@ use crate::accounting::Accounting;
 use crate::cluster::tables::specs::{InternedSpec, SpecTable};
 use crate::cluster::tables::step::{NO_STEPS, Step, Steps, settle};
 use crate::inventory::Inventory;
-use crate::policy::priority::{OwnPriority, Priorities};
+use crate::policy::priority::{ClassPriority, OwnPriority, Priorities};
 use crate::policy::tres::{allocated, requested};
 use crate::resources::{Tres, UNLIMITED};
 
@@ -215,10 +215,15 @@ impl Job {
 
     /// As users see it at `now_ms`; 0: held.
     pub fn priority(&self, priorities: &Priorities, now_ms: u64) -> u32 {
+        self.priority_with(priorities.of_class(&self.interned.class).as_ref(), priorities, now_ms)
+    }
+
+    /// The same if the factors of its class are known.
+    pub fn priority_with(&self, class: Option<&ClassPriority>, priorities: &Priorities, now_ms: u64) -> u32 {
         let own = self.own_priority(priorities);
-        match priorities.of_class(&self.interned.class) {
+        match class {
             _ if self.row.priority == 0 => 0,
-            Some(class) if !own.is_fixed => priorities.total(&class, own, now_ms),
+            Some(class) if !own.is_fixed => priorities.total(class, own, now_ms),
             _ => self.stored_priority(),
         }
     }

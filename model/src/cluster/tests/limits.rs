@@ -86,7 +86,8 @@ pub(super) fn schedule(scene: &mut Scene) -> Vec<u64> {
 
 /// Why a waiting job may not start, as listings explain it.
 pub(super) fn reason(scene: &Scene, sluid: u64) -> Option<Reason> {
-    scene.cluster.account_state().reason(scene.job(sluid))
+    let job = Some(scene.job(sluid)).filter(|job| scene.cluster.account_state().may_wait_for_limit(job))?;
+    scene.cluster.limit_reason(&job.interned().class)
 }
 
 #[test]
