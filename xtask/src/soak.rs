@@ -181,10 +181,10 @@ mod tests {
         let stories = vec!["one".to_owned(), "two".to_owned()];
         let simulator = Simulator { program: String::new(), stories, states: String::new() };
         let plan = Plan { minutes: 1, jobs: 1, replicas: 5, nodes: 50, from: None };
-        let runs: Vec<String> = (14..28).map(|seed| simulator.arguments(&plan, seed).join(" ")).collect();
-        assert_eq!(runs[0], "--replicas 5 --nodes 50 14");
-        assert_eq!(runs[3], "--fencing --changes --replicas 5 --nodes 50 17");
-        assert_eq!([&runs[6], &runs[13]], ["--story one 20", "--story two 27"]);
+        let runs: Vec<String> = (16..32).map(|seed| simulator.arguments(&plan, seed).join(" ")).collect();
+        assert_eq!(runs[0], "--replicas 5 --nodes 50 16");
+        assert_eq!(runs[3], "--fencing --changes --replicas 5 --nodes 50 19");
+        assert_eq!([&runs[7], &runs[15]], ["--story one 23", "--story two 31"]);
     }
 
     #[test]
