@@ -1,7 +1,6 @@
 #!/bin/bash
 # A job whose dependency is already met when it is submitted starts as soon as any other
 # Source: github ROCm/spur#259, desihub/desispec#2682; centre FAQs: chains of jobs, --dependency=singleton
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain
 

@@ -249,10 +249,12 @@ impl<'a> LimitCheck<'a> {
     }
 
     /// Whether the owner may submit `tasks` more jobs.
-    pub fn may_submit(&self, owner: &Owner, tasks: u64) -> Result<(), Denial> {
+    /// `counted`: groups that count these jobs already.
+    pub fn may_submit(&self, owner: &Owner, tasks: u64, counted: &[Group]) -> Result<(), Denial> {
         let of_qos = numbers([Kind::GrpSubmitJobs, Kind::MaxSubmitJobsPerAccount, Kind::MaxSubmitJobs]);
         let limits = self.in_force(owner, &of_qos, &numbers([Kind::MaxSubmitJobs, Kind::GrpSubmitJobs]));
-        let over = limits.iter().find(|it| self.loads.get(it.group).submitted.saturating_add(tasks) > it.limit);
+        let mut new = limits.iter().filter(|it| !counted.contains(&it.group));
+        let over = new.find(|it| self.loads.get(it.group).submitted.saturating_add(tasks) > it.limit);
         over.map_or(Ok(()), |it| Err(Denial::Limit(number_reason(it.level, it.kind))))
     }
 

@@ -6,7 +6,7 @@ use muster_dialect::errno;
 use muster_dialect::qos::QosFlag;
 use muster_proto::durable::JobSpec;
 
-use crate::accounting::{Association, NORMAL_QOS, Owner, Qos};
+use crate::accounting::{Association, Group, NORMAL_QOS, Owner, Qos};
 use crate::cluster::command_result::Refusal;
 use crate::cluster::tables::cluster::Cluster;
 use crate::config::Partition;
@@ -58,7 +58,7 @@ impl Cluster {
     }
 
     /// A job without a key gets the user's default, with a `*` before it.
-    fn complete_wckey(&self, spec: &mut JobSpec, enforce: bool) -> Result<(), Refusal> {
+    pub(super) fn complete_wckey(&self, spec: &mut JobSpec, enforce: bool) -> Result<(), Refusal> {
         let user = self.accounting.users.get(&spec.identity.user_name);
         let key = &mut spec.policy.wckey;
         if key.is_empty() {
@@ -82,13 +82,14 @@ impl Cluster {
     }
 
     /// Limits of submitted jobs, and with `DenyOnLimit` all that the job breaks by itself.
-    pub(crate) fn check_account_limits(&self, spec: &JobSpec, tasks: u64) -> Result<(), Refusal> {
+    /// `counted`: groups that count the job already.
+    pub(crate) fn check_account_limits(&self, spec: &JobSpec, tasks: u64, counted: &[Group]) -> Result<(), Refusal> {
         let (class, inventory, check) = (JobClass::of(spec), self.inventory(), self.limit_check());
         let Some(partition) = class.partitions.first().and_then(|name| inventory.partitions.get(name)) else {
             return Ok(());
         };
         let owner = Owner::of(&class, &partition.rules.name);
-        check.may_submit(&owner, tasks)?;
+        check.may_submit(&owner, tasks, counted)?;
         if owner.qos(&self.accounting).any(|qos| qos.has(QosFlag::DenyOnLimit)) {
             check.may_ever_start(&owner, &Demand::least(&class, partition, &inventory))?;
         }

@@ -34,7 +34,7 @@ impl Cluster {
         self.check_feasible(&spec)?;
         let pending_tasks = self.check_array(&mut spec)?;
         self.check_job_room(origin, &spec, &pending_tasks)?;
-        self.check_account_limits(&spec, array::count(&pending_tasks).max(1))?;
+        self.check_account_limits(&spec, array::count(&pending_tasks).max(1), &[])?;
         self.check_blobs(command, &spec)?;
         self.resolve_dependency(&mut spec)?;
         self.check_dependency_room(&spec)?;
@@ -46,7 +46,8 @@ impl Cluster {
         self.insert_job(job);
         self.restart_age(answer.sluid);
         self.split_corresponding(answer.sluid, None);
-        if startable_now {
+        // No other job has to end before a `singleton` without namesakes can start.
+        if startable_now || self.jobs.waits_without_events(answer.sluid) {
             self.events.push(Event::ScheduleAgain);
         }
         Ok(answer)

@@ -15,6 +15,7 @@ use crate::cluster::lifecycle::target::SomeOf;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
+use crate::cluster::tables::loads::owner_of;
 use crate::policy::Denial;
 use crate::resources::UNLIMITED;
 
@@ -141,7 +142,10 @@ impl Cluster {
     }
 
     /// Account, QOS, partitions and reservations must fit together, whichever of them changes.
-    fn check_changed_policy(&self, changes: &Changes<'_>, spec: &mut JobSpec) -> Result<(), Refusal> {
+    fn check_changed_policy(&self, changes: &Changes<'_>, job: &Job, spec: &mut JobSpec) -> Result<(), Refusal> {
+        if changes.has(JobField::Wckey) && self.limit_check().enforce.wckeys {
+            self.complete_wckey(spec, true)?;
+        }
         let fields = [JobField::Account, JobField::Qos, JobField::Partitions, JobField::Reservation];
         if !fields.into_iter().any(|field| changes.has(field)) {
             return Ok(());
@@ -149,6 +153,7 @@ impl Cluster {
         let partitions = self.choose_partitions(spec)?;
         self.complete_accounting(spec, &partitions)?;
         self.check_reservations(spec)?;
+        self.check_account_limits(spec, job.pending_task_count().max(1), &owner_of(job).groups(&self.accounting))?;
         if changes.has(JobField::Partitions) { self.check_partitions(spec, &partitions) } else { Ok(()) }
     }
 
@@ -157,7 +162,7 @@ impl Cluster {
         let mut spec = job.spec().clone();
         changes.apply(&mut spec);
         bounds::check(bounds::JOB, &spec)?;
-        self.check_changed_policy(changes, &mut spec)?;
+        self.check_changed_policy(changes, &job, &mut spec)?;
         if spec.request != *job.request() {
             self.spread_memory(&mut spec);
         }
