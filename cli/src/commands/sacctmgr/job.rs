@@ -21,8 +21,8 @@ const CONDITIONS: &[Known] = &[
     (Key::Users, "users", 1),
     (Key::Wckeys, "wckeys", 1),
 ];
-/// Jobs in one request.
-const PART_JOBS: usize = 100;
+/// Jobs in one request: the most that the cluster takes from any user.
+const PART_JOBS: usize = 10;
 
 pub(super) fn modify(session: &Session, statement: &Statement) -> Result<(), Stop> {
     if let Some(word) = statement.conditions.iter().find(|word| word.is_bare()) {

@@ -8,11 +8,17 @@ use crate::cluster::budget::RECORDS_AT_ONCE_MAX;
 use crate::cluster::command_result::Refusal;
 use crate::cluster::tables::history::NOTE_BYTES_MAX;
 
+/// Jobs that a user changes with one command. Each change stays on disk, so a short request may not cause many.
+const OWN_JOBS_MAX: usize = 10;
+/// Fields of a job that can be changed.
+const FIELDS: usize = 6;
+
 impl Draft<'_> {
     pub(super) fn modify_jobs(&mut self, change: &ModifyJobs) -> Result<(), Refusal> {
         let fields = || change.amendments.iter().filter_map(|amendment| amendment.field.as_ref());
         let is_of_site = fields().any(|field| matches!(field, Field::AdminComment(_) | Field::SystemComment(_)));
-        if is_of_site || change.jobs.iter().any(|job| job.uid != self.origin.uid) {
+        let are_many = change.jobs.len() > OWN_JOBS_MAX || self.amendments.len() + change.amendments.len() > FIELDS;
+        if is_of_site || are_many || change.jobs.iter().any(|job| job.uid != self.origin.uid) {
             self.require_operator()?;
         }
         let refused = |why| Err(Refusal::new(errno::ESLURM_NOT_SUPPORTED, why));
