@@ -9,6 +9,8 @@ pub(super) struct Planned {
     /// From, until.
     pub(super) span: (Time, Time),
     pub(super) amounts: Amounts,
+    /// The CPUs that count for `MaxCPUsPerNode`; 0: the partition has no such limit.
+    pub(super) capped_cpus: u32,
     pub(super) precedence: Precedence,
 }
 
@@ -59,6 +61,10 @@ impl Availability {
             () if self.falls => self.line.until(until),
             () => self.line.now(),
         }
+    }
+
+    pub(super) fn plans(&self) -> impl Iterator<Item = &Planned> {
+        self.plans.iter()
     }
 
     /// Whether a job has a planned start on the node before then.

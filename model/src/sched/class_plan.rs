@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use crate::inventory::InventoryPartition;
 use crate::sched::amounts::Amounts;
+use crate::sched::partition_cap::PartitionCap;
 use crate::sched::pool::Pool;
 use crate::sched::prepared::Prepared;
 use crate::sched::shape::{NodeTypeCounts, Shape};
@@ -48,8 +49,9 @@ impl ClassPlan {
         self.shape = shape;
         let Some(shape) = &self.shape else { return false };
         let time = |position: u32| {
-            let need = shape.need(pool, position);
-            need.map_or(NEVER, |need| self.prepared.availability(pool, position).first_with(need))
+            let Some(need) = shape.need(pool, position) else { return NEVER };
+            let allowed = PartitionCap::of(pool, &self.prepared, position).map_or(0, |cap| cap.first_with(need));
+            allowed.max(self.prepared.availability(pool, position).first_with(need))
         };
         let Some(changed) = changed else {
             self.ready = vec![NEVER; pool.nodes.len()];
@@ -97,7 +99,8 @@ impl ClassPlan {
             if !pool.may_fall(position) {
                 spans.list.push((position, at, NEVER));
             } else if let Some(need) = shape.need(pool, position) {
-                let add = |first, last| spans.list.push((position, first, last));
+                let add =
+                    |first: Time, last| spans.list.extend((at <= last).then_some((position, first.max(at), last)));
                 self.prepared.availability(pool, position).starts(need, length, add);
             }
         }

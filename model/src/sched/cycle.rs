@@ -34,6 +34,7 @@ use crate::sched::demand::Demand;
 use crate::sched::known::Known;
 use crate::sched::limits::Limits;
 use crate::sched::never::Never;
+use crate::sched::partition_cap::PartitionCap;
 use crate::sched::pending_reason::{PendingReason, Reasons};
 use crate::sched::pool::{Pool, Running, ends_within, seconds};
 use crate::sched::prepared::Prepared;
@@ -465,7 +466,8 @@ impl Cycle<'_> {
             let span = (opening.start, opening.start.saturating_add(prepared.time_limit_s));
             let precedence = precedence(self.accounts.preempt_rules(), prepared, &self.inventory);
             for (position, amounts) in &opening.nodes {
-                let plan = Planned { span, amounts: *amounts, precedence };
+                let capped_cpus = PartitionCap::of(self.pool, prepared, *position).map_or(0, |cap| cap.cpus(*amounts));
+                let plan = Planned { span, amounts: *amounts, capped_cpus, precedence };
                 self.pool.plan(*position, prepared.scope.reservation, plan);
             }
             self.pool.licenses.plan(span.0, span.1, &prepared.request.licenses);

@@ -11,7 +11,7 @@
 //! |---|---|
 //! | `standing`, `follow` | the scheduler's form of the state, and how it follows each commit |
 //! | `queue`, `demand` | waiting jobs, arranged so that those are skipped that request more than is free |
-//! | `pool`, `availability`, `reserved`, `timeline`, `license_pool`, `amounts` | free resources, now and later |
+//! | `pool`, `availability`, `reserved`, `timeline`, `license_pool`, `partition_cap`, `amounts` | free resources, now and later |
 //! | `account_limits` | limits of associations and QOS |
 //! | `cycle`, `known` | one scheduling cycle, and what it leaves for the next one |
 //! | `prepared`, `start_now`, `class_plan`, `shape` | where a job can start now, and where and when later |
@@ -38,6 +38,7 @@ mod known;
 mod license_pool;
 mod limits;
 mod never;
+mod partition_cap;
 mod pending_reason;
 mod pool;
 mod preempt;

@@ -192,7 +192,13 @@ impl PoolNode {
 
     /// CPUs that jobs of a partition have there.
     pub(super) fn cpus_of(&self, partition: &str) -> u32 {
-        self.parts.iter().filter(|part| part.job.partition == partition).map(|part| part.allocation.cpus).sum()
+        self.jobs_of(partition).map(|(_, cpus)| cpus).sum()
+    }
+
+    /// The end and the CPUs of each job of a partition there.
+    pub(super) fn jobs_of(&self, partition: &str) -> impl Iterator<Item = (Time, u32)> {
+        let own = self.parts.iter().filter(move |part| part.job.partition == partition);
+        own.map(|part| (part.job.end(), part.allocation.cpus))
     }
 }
 

@@ -9,6 +9,7 @@ use crate::placement::capacity::{self, Capacity, FreeNode, Portion};
 use crate::placement::layout::{self, Candidate};
 use crate::resources::NodeFree;
 use crate::sched::demand::Demand;
+use crate::sched::partition_cap::PartitionCap;
 use crate::sched::pool::Pool;
 use crate::sched::prepared::Prepared;
 use crate::sched::queue::Scope;
@@ -103,11 +104,8 @@ impl Pool {
     }
 
     fn offer<'a>(&'a self, prepared: &Prepared, position: u32, free: &'a NodeFree) -> FreeNode<'a> {
-        let max = prepared.request.cpus_per_node_max;
-        let cpus_left = match max {
-            u32::MAX => max,
-            _ => max.saturating_sub(self.nodes[position as usize].cpus_of(&prepared.scope.partition)),
-        };
+        let until = self.now.saturating_add(prepared.time_limit_s);
+        let cpus_left = PartitionCap::of(self, prepared, position).map_or(u32::MAX, |cap| cap.until(until));
         FreeNode { select: self.inventory.select, total: &self.inventory.node_type(position).total, free, cpus_left }
     }
 }

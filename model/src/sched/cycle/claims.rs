@@ -75,8 +75,12 @@ impl Cycle<'_> {
         let until = self.pool.now.saturating_add(prepared.time_limit_s);
         for part in &allocation.nodes {
             let Some(position) = self.inventory.position_of(part.node) else { continue };
-            let plan =
-                Planned { span: (0, until), amounts: self.pool.counted.taken(part), precedence: Precedence::Claim };
+            let plan = Planned {
+                span: (0, until),
+                amounts: self.pool.counted.taken(part),
+                capped_cpus: 0,
+                precedence: Precedence::Claim,
+            };
             self.pool.plan(position, prepared.scope.reservation, plan);
         }
         self.pool.licenses.plan(0, until, &prepared.request.licenses);

@@ -241,3 +241,19 @@ fn a_new_job_is_considered_beside_the_plan_that_stands() {
     let plan = standing.plan(&limits);
     assert_eq!(world.told(&plan), ["5: n4:4c4t", "1: Resources"]);
 }
+
+/// Job 1 waits for `MaxCPUsPerNode`. It keeps two CPUs free, and not the whole node.
+#[test]
+fn a_job_that_waits_for_the_cpus_of_its_partition_keeps_only_these() {
+    let started = |first: &str| {
+        let mut world = World::of(GOLDEN, &["few Nodes=n1 MaxCPUsPerNode=3"]);
+        world.runs(9, "n1", 0b11, 1_000).partition = "few".to_owned();
+        world.job(1, 100, first);
+        world.job(2, 90, "-p few -n1 -t 2000");
+        world.job(3, 80, "-w n1 -n1 -t 2000");
+        let plan = world.standing().plan(&Limits::default());
+        plan.placements.iter().map(|placement| placement.sluid).collect::<Vec<u64>>()
+    };
+    assert_eq!(started("-p few -n2 -t 600"), [3, 2]);
+    assert_eq!(started("-p few -n3 -t 600"), [3]);
+}
