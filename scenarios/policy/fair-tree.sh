@@ -13,10 +13,10 @@ Q="qos=normal,pf defaultqos=pf"
 add_user alice pa fairshare=2 $Q
 add_user bob pa fairshare=1 $Q
 add_user carol pb $Q
-submit alice -n8 --wrap 'sleep 2'
+submit alice -n8 --wrap 'sleep 6'
 A=$JOB
 submit bob --wrap 'sleep 2'
-submit carol -n6 --wrap 'sleep 2'
+submit carol -n8 --wrap 'sleep 12'
 await_state $A COMPLETED
 await_state $JOB COMPLETED
 await 75 '0.[0-9]*[1-9]*' share pb carol fairshare

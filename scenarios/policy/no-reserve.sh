@@ -22,8 +22,8 @@ sleep 5
 expect PENDING "$(queued $JOB)" "long job beside a reserving one"
 submit bob -p pp -N1 -t 5
 await_state $JOB RUNNING 20
-scancel -u alice
 scancel -u bob --state=PENDING
+scancel -u alice
 scancel $JOB
 manage modify qos pq set flags=noreserve
 await 10 1 sh -c 'squeue -h | wc -l'
