@@ -33,10 +33,16 @@ impl Demand {
         let request = &prepared.request;
         let one = Portion { tasks: 1, devices: u64::from(request.gres_per_job.is_some()) };
         let each = (0..prepared.capacities.len()).filter_map(|node_type| prepared.amounts(pool, node_type, one));
+        Self::taking(each.reduce(Amounts::min)?, prepared)
+    }
+
+    /// The same if the least that it takes of a node is known.
+    pub(super) fn taking(each: Amounts, prepared: &Prepared) -> Option<Self> {
+        let request = &prepared.request;
         let mut serves = DefaultHasher::new();
         prepared.capacities.iter().map(Option::is_some).collect::<Vec<_>>().hash(&mut serves);
         (&request.required, &request.excluded, &request.licenses).hash(&mut serves);
-        let (nodes, each) = (prepared.nodes_min()?, each.reduce(Amounts::min)?);
+        let nodes = prepared.nodes_min()?;
         let parts = if request.whole { nodes } else { nodes.max(request.tasks) };
         let size = u64::from(each.cores().max(1)) * u64::from(parts) * u64::from(prepared.time_limit_s.max(1));
         Some(Self {

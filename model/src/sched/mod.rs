@@ -10,7 +10,7 @@
 //! | file | what it has |
 //! |---|---|
 //! | `standing`, `follow` | the scheduler's form of the state, and how it follows each commit |
-//! | `queue`, `demand` | waiting jobs, arranged so that those are skipped that request more than is free |
+//! | `queue`, `demand`, `requests` | waiting jobs, arranged so that those are skipped that request more than is free |
 //! | `pool`, `availability`, `reserved`, `timeline`, `license_pool`, `partition_cap`, `amounts` | free resources, now and later |
 //! | `account_limits` | limits of associations and QOS |
 //! | `cycle`, `known` | one scheduling cycle, and what it leaves for the next one |
@@ -45,6 +45,7 @@ mod preempt;
 mod prepared;
 mod queue;
 mod refusals;
+mod requests;
 mod reserved;
 mod reserved_reason;
 mod scopes;

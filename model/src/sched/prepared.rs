@@ -52,6 +52,11 @@ impl Prepared {
         })
     }
 
+    /// For another class with the same request.
+    pub(super) fn for_class(&self, class: &Arc<JobClass>, partition: &InventoryPartition) -> Self {
+        Self { class: class.clone(), time_limit_s: partition::time_limit_s(class, &partition.rules), ..self.clone() }
+    }
+
     /// What is free on a node for the job.
     #[inline]
     pub(super) fn availability<'a>(&self, pool: &'a Pool, position: u32) -> &'a Availability {

@@ -15,16 +15,15 @@ use crate::resources::{JobClass, NodeFree};
 use crate::sched::account_limits::AccountLimits;
 use crate::sched::class_plan::ClassPlan;
 use crate::sched::contender;
-use crate::sched::demand::Demand;
 use crate::sched::follow::ReadMark;
 use crate::sched::known::Known;
 use crate::sched::limits::Limits;
 use crate::sched::never::Never;
 use crate::sched::pending_reason::{PendingReason, Shown, news};
 use crate::sched::pool::{Pool, Running, seconds};
-use crate::sched::prepared::Prepared;
 use crate::sched::queue::{Place, Queue, Rank, Scope, queue_number};
 use crate::sched::refusals::Refusals;
+use crate::sched::requests::Requests;
 use crate::sched::reserved::next_change;
 use crate::sched::scopes::Scopes;
 use crate::sched::timeline::Time;
@@ -89,6 +88,7 @@ pub struct Standing {
     pub(super) pool: Pool,
     pub(super) scopes: Arc<Scopes>,
     pub(super) queue: Queue,
+    requests: Requests,
     /// The jobs of the queue, by sluid.
     pub(super) jobs: BTreeMap<u64, Job>,
     /// Jobs that cannot start whatever is free, if their rows do not show the reason yet.
@@ -257,8 +257,7 @@ impl Standing {
             Arc::make_mut(&mut self.scopes).add(&scope, &self.pool.reservations);
         }
         let partition = self.scopes.get(&scope).ok_or(Denial::Partition)?;
-        let prepared = Prepared::new(&self.pool, class, &scope, partition)?;
-        let demand = Demand::of(&prepared, &self.pool).ok_or(Denial::NodeConfig)?;
+        let (prepared, demand) = self.requests.prepare(&self.pool, class, &scope, partition)?;
         let contender = contender::kind(self.accounts.preempt_rules(), &prepared, partition, &self.pool);
         let demand = demand.of_contender(contender);
         Ok(Place { scope, tier: partition.rules.priority_tier, number, demand })
