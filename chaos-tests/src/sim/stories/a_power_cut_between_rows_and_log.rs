@@ -5,7 +5,7 @@ use super::{PLAIN, Story, What, fault};
 
 pub(super) const STORY: Story = Story {
     name: "a-power-cut-between-rows-and-log",
-    seed: 2114,
+    seed: 2116,
     faults: &[
         fault(500, 13_000, What::SlowDisk(0, 30)),
         fault(500, 13_000, What::SlowDisk(1, 30)),
