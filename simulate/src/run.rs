@@ -122,7 +122,7 @@ impl<'a> Simulation<'a> {
         let limits = cluster.state().config().map_or_else(Limits::default, |config| Limits::of(config));
         Self {
             standing: Standing::default(),
-            // Nobody reads estimates and reasons.
+            // The report needs no estimated starts and no pending reasons.
             limits: Limits { estimates: false, max_waiting_jobs: 0, ..limits },
             submitters: Submitters::default(),
             begin_ms: cluster.now_ms,

@@ -7,7 +7,7 @@ use crate::accounts::missing;
 use crate::cluster::VirtualCluster;
 use crate::trace::Trace;
 
-/// Changes of every setting. All jobs of the trace found room in the queue, and nobody lists finished jobs.
+/// Added to every setting: the queue holds all jobs of the trace, and finished jobs are purged early to save memory.
 const ALWAYS: [&str; 2] = ["MaxJobCount=60000000", "MinJobAge=2"];
 /// The beginning of a change that is no line of slurm.conf.
 const SACCTMGR: &str = "sacctmgr ";

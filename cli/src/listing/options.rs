@@ -40,7 +40,7 @@ impl<'a> Options<'a> {
         given.filter_map(|found| found.value.as_deref()).collect::<Vec<_>>().join(",")
     }
 
-    /// The uids of `--user`. Names that nobody has are added to `unknown`, and select no job.
+    /// The uids of `--user`. Unknown user names are added to `unknown`, and select no job.
     pub(crate) fn users(&self, variable: &str, unknown: &mut Vec<String>) -> Vec<u32> {
         let uid = |name: String| {
             user_id(&name).unwrap_or_else(|_| {

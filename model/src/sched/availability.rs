@@ -17,7 +17,7 @@ pub(super) struct Planned {
 /// A job that preempts others may delay planned starts with a lower precedence than its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Precedence {
-    /// The job preempts nobody.
+    /// The job preempts no other job.
     Plain,
     /// It may preempt. The number is the priority of its QOS, or the tier of its partition.
     Rank(u32),
