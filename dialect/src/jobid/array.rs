@@ -28,22 +28,27 @@ pub struct ArrayError {
 }
 
 impl ArraySpec {
-    /// Parses `[1-20:2,30%4]`, brackets optional. Ids must be below `max_array_size`.
+    /// Parses `[1-20:2,30%4]`, brackets optional, also as in `[0-32]%20` and `[1-2],5`. A comma may end the list.
+    /// Ids must be below `max_array_size`.
     pub fn parse(text: &str, max_array_size: u32) -> Result<Self, ArrayError> {
         let whole_bytes = text.len();
         let fail = |position| ArrayError { position };
         let (text, start) = match text.strip_prefix('[') {
-            Some(inner) => (inner.strip_suffix(']').ok_or(fail(whole_bytes))?, 1),
-            None => (text, 0),
+            Some(inner) => {
+                let is_whole = |(_, rest): &(&str, &str)| rest.is_empty() || rest.starts_with([',', '%']);
+                let (within, rest) = inner.split_once(']').filter(is_whole).ok_or(fail(whole_bytes))?;
+                ([within, rest].concat(), 1)
+            }
+            None => (text.to_owned(), 0),
         };
         let (list, limit) = match text.split_once('%') {
             Some((list, limit)) => (list, parse_limit(limit).ok_or(fail(start + list.len() + 1))?),
-            None => (text, None),
+            None => (text.as_str(), None),
         };
         let bound = max_array_size.min(ARRAY_IDS_MAX);
         let mut chosen = Vec::new();
         let mut at = start;
-        for part in list.split(',') {
+        for part in list.strip_suffix(',').unwrap_or(list).split(',') {
             let (first, last, step) = parse_part(part).filter(|(_, last, _)| *last < bound).ok_or(fail(at))?;
             chosen.push((first, last, step));
             at += part.len() + 1;
@@ -163,6 +168,9 @@ mod tests {
             ("1-5%0", "1-5"),
             ("1-5%", "1-5"),
             ("[1-5]", "1-5"),
+            ("[0-32]%20", "0-32%20"),
+            ("[1-2],5", "1-2,5"),
+            ("1-3,", "1-3"),
             ("0-10:5,20", "0,5,10,20"),
             ("10-100:10", "10-100:10"),
             ("0-40:10", "0,10,20,30,40"),
