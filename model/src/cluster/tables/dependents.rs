@@ -137,7 +137,8 @@ impl Tally {
     pub(crate) fn state(&self, kind: Kind, delay_ms: u64, now_ms: u64) -> DependencyState {
         let barred = match kind {
             Kind::AfterOk | Kind::AfterCorr => self.not_ok > 0,
-            Kind::AfterNotOk => self.ok > 0,
+            // One failed task of an array is enough.
+            Kind::AfterNotOk => self.is_over() && self.ok > 0 && self.not_ok == 0,
             Kind::After | Kind::AfterAny | Kind::AfterBurstBuffer | Kind::Singleton => false,
         };
         let last_begun_ms = self.begun.keys().next_back().copied().filter(|since_ms| *since_ms != 0);
