@@ -39,6 +39,7 @@ fn main() {
         // In memory the spec is kept outside of the row. Boxed, the empty field takes 8 bytes.
         .boxed(".muster.durable.JobRow.spec")
         .boxed(".muster.durable.JobRow.claim")
+        .boxed(".muster.durable.StepSpec.het")
         .compile_fds(set)
         .expect("code generation writes to OUT_DIR");
 }

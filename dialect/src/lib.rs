@@ -19,6 +19,7 @@ pub mod distribution;
 pub mod errno;
 pub mod exit_code;
 pub mod format;
+pub mod het;
 pub mod hostlist;
 pub mod jobid;
 pub mod mail;

@@ -9,8 +9,6 @@ use crate::step::StepId;
 
 /// Largest job id that is accepted; the values above it are Slurm's "infinite" and "not set".
 const JOB_ID_MAX: u32 = u32::MAX - 2;
-/// Largest component of a heterogeneous job.
-const HET_MAX: u32 = 127;
 
 /// Most ids in one list; and their array tasks together are at most [`ARRAY_IDS_MAX`].
 const LIST_MAX: usize = 65_536;
@@ -61,7 +59,8 @@ impl JobSpec {
             at += 1 + bytes;
         } else if let Some(rest) = text[at..].strip_prefix('+') {
             let bytes = self::digits(rest);
-            spec.het = Some(number(&rest[..bytes]).filter(|het| *het <= HET_MAX).ok_or(fail(at + 1))?);
+            spec.het =
+                Some(number(&rest[..bytes]).filter(|het| *het < crate::het::COMPONENTS_MAX).ok_or(fail(at + 1))?);
             at += 1 + bytes;
         }
         match text[at..].strip_prefix('.') {

@@ -51,8 +51,8 @@ fn spellings_of_one_option_are_one() {
 #[test]
 fn an_option_is_refused_under_each_of_its_spellings() {
     let refused = |line: &str| SRUN.refused(&parse(&SRUN, &words(line)).unwrap());
-    let found = [refused("-l --pack-group=1"), refused("--het-group=1"), refused("-l")];
-    assert_eq!(found, [Some("het-group"), Some("het-group"), None]);
+    let found = [refused("-l --bbf=x"), refused("--bb=x"), refused("-l")];
+    assert_eq!(found, [Some("bbf"), Some("bb"), None]);
 }
 
 #[test]

@@ -155,7 +155,6 @@ fn what_the_scheduler_does_not_know_is_named_and_not_ignored() {
     // (line, whether it would keep something out)
     for (line, is_guard) in [
         ("PreemptParameters=suspend_grace_time=5", false),
-        ("RequeueExit=3", false),
         ("InactiveLimit=30", false),
         ("HealthCheckProgram=/bin/true", false),
         ("AccountingStorageEnforce=nosteps", false),

@@ -62,9 +62,7 @@ pub const SACCT: Table = Table {
         Opt::short('v', "verbose", No).about("", "say more; may be given again"),
         Opt::short('V', "version", No).about("", "print the version"),
         Opt::short('W', "wckeys", Required).about("keys", "only jobs with these keys"),
-        Opt::long("whole-hetjob", Optional)
-            .about("yes|no", "all components of heterogeneous jobs")
-            .met("there are no heterogeneous jobs"),
+        Opt::long("whole-hetjob", Optional).about("yes|no", "all components of heterogeneous jobs"),
         Opt::long("yaml", Optional).about("version", "print YAML").refused(),
         Opt::long("autocomplete", Required).about("word", "completions for a shell").refused(),
         Opt::long("cluster", Required).alias_of("clusters"),

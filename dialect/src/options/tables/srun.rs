@@ -62,7 +62,7 @@ pub const SRUN: Table = Table {
         Opt::long("gres", Required).about("name[:type][:n]", "generic resources on each node"),
         Opt::long("gres-flags", Required).about("flags", "how generic resources and cores go together").refused(),
         Opt::short('h', "help", No).about("", "show this text"),
-        Opt::long("het-group", Required).about("expression", "components of a heterogeneous job to run in").refused(),
+        Opt::long("het-group", Required).about("expression", "components of a heterogeneous job to run in"),
         Opt::long("hint", Required).about("type", "bind tasks as suits this kind of program"),
         Opt::short('H', "hold", No).about("", "submit the job held"),
         Opt::long("ignore-signals", Required).about("list", "signals that srun leaves alone").refused(),
