@@ -57,7 +57,7 @@ fn command(body: request::Body) -> Option<Body> {
             let mut spec = asked.spec?;
             spec.identity.uid = MALLORY;
             let (script, environment) = (asked.script, asked.environment);
-            Body::SubmitJob(SubmitJob { spec: Some(spec), script, environment })
+            Body::SubmitJob(SubmitJob { spec: Some(spec), script, environment, components: asked.components })
         }
         Asked::MakeStep(asked) => {
             Body::CreateStep(CreateStep { sluid: asked.sluid, spec: asked.spec, ..CreateStep::default() })
@@ -66,6 +66,7 @@ fn command(body: request::Body) -> Option<Body> {
         Asked::CancelJobs(asked) => Body::CancelJobs(asked),
         Asked::RequeueJob(asked) => Body::RequeueJob(asked),
         Asked::EndAllocation(asked) => Body::EndAllocation(asked),
+        Asked::UpdateStep(asked) => Body::UpdateStep(asked),
         Asked::SignalStep(asked) => Body::SignalStep(asked),
         Asked::UpdateNode(asked) => Body::UpdateNode(asked),
         Asked::UpdatePartition(asked) => Body::UpdatePartition(asked),

@@ -53,6 +53,7 @@ impl Agent {
                 self.on_end_attempt(key, ending, now, out)
             }
             order::Body::UpdateAttempt(limit) => self.on_update(key, &limit, now, out),
+            order::Body::LimitStep(limit) => self.on_step_limit(key, limit, out),
             order::Body::Forget(_) => self.on_forget(key, out),
         }
     }
@@ -222,6 +223,18 @@ impl Agent {
             out.push(self.journal_attempt(key));
         }
         self.set_suspended(key, limit.suspended, now, out);
+        Ok(())
+    }
+
+    fn on_step_limit(
+        &mut self,
+        key: AttemptKey,
+        limit: wire::LimitStep,
+        out: &mut Vec<Action>,
+    ) -> Result<(), &'static str> {
+        let step = self.attempts.get_mut(&key).and_then(|row| row.step_mut(limit.step_id));
+        step.ok_or("a time limit for a step that is not here")?.time_limit_s = limit.time_limit_s;
+        out.push(self.journal_attempt(key));
         Ok(())
     }
 

@@ -246,6 +246,14 @@ fn without_kill_wait_a_step_is_killed_at_once() {
 }
 
 #[test]
+fn a_step_ends_at_a_limit_that_it_got_later() {
+    let mut agent = running(600);
+    agent.on(order(order::Body::LimitStep(wire::LimitStep { step_id: STEP.step, time_limit_s: 60 })), 0);
+    let actions = without_journal(agent.on(Input::Tick, 61_000));
+    assert!(matches!(&actions[..], [Action::EndStep { cause: EndCause::Timeout, whole: false, .. }]), "{actions:?}");
+}
+
+#[test]
 fn a_longer_limit_told_later_holds() {
     let mut agent = running(60);
     agent.on(order(order::Body::UpdateAttempt(wire::UpdateAttempt { time_limit_s: 120, ..Default::default() })), 0);

@@ -115,6 +115,9 @@ impl Cluster {
             Body::BeginGeneration(command) => outcome_of(self.begin_generation(command)),
             Body::SkipEntry(_) => outcome_of(self.skip_entry()),
             Body::PutBlobChunk(command) => outcome_of(self.put_blob_chunk(origin, command)),
+            Body::SubmitJob(command) if !command.components.is_empty() => {
+                outcome_of(self.submit_het_job(origin, command))
+            }
             Body::SubmitJob(command) => outcome_of(self.submit_job(origin, command)),
             Body::UpdateJob(command) => outcome_of(self.update_job(origin, command)),
             Body::CancelJobs(command) => outcome_of(self.cancel_jobs(origin, command)),
@@ -131,7 +134,11 @@ impl Cluster {
             Body::GiveTurns(command) => self.give_turns(command),
             Body::ContinueWork(command) => outcome_of(self.continue_work(command.work)),
             Body::NotifyJob(command) => outcome_of(self.notify_job(origin, command)),
+            Body::CreateStep(command) if !command.components.is_empty() => {
+                outcome_of(self.create_het_step(origin, command))
+            }
             Body::CreateStep(command) => outcome_of(self.create_step(origin, command)),
+            Body::UpdateStep(command) => outcome_of(self.update_step(origin, command)),
             Body::SignalStep(command) => outcome_of(self.signal_step(origin, command)),
             Body::RegisterNode(command) => outcome_of(self.register_node(command)),
             Body::SuspectNode(command) => outcome_of(self.suspect_node(command)),
@@ -248,6 +255,7 @@ fn door(body: &Body) -> Door {
         | Body::NotifyJob(_)
         | Body::CreateStep(_)
         | Body::SignalStep(_)
+        | Body::UpdateStep(_)
         | Body::ConfirmNodeDead(_)
         | Body::RequestFence(_)
         | Body::CancelFence(_)

@@ -36,6 +36,8 @@ impl Budget {
     /// up. The first record always fits.
     pub(crate) fn take(&mut self, job: &Job) -> bool {
         let cost = cost(job.interned().bytes + self.written) + job.steps().live_count();
+        // What happens to one component may happen to all.
+        let cost = cost * job.row.het_size.max(1) as usize;
         let fits = cost <= self.records || self.records == RECORDS_AT_ONCE_MAX;
         self.records = if fits { self.records.saturating_sub(cost) } else { self.records };
         fits

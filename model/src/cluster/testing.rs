@@ -236,7 +236,7 @@ impl Scene {
         let reservation =
             self.cluster.jobs.get(sluid).map(|job| job.spec().policy.reservation.clone()).unwrap_or_default();
         let allocation = Some(Allocation { reservation, ..allocation("debug", nodes) });
-        let placement = Placement { sluid, array_task, allocation, backfill: false };
+        let placement = Placement { sluid, array_task, allocation, ..Placement::default() };
         let plan = CommitPlan { placements: vec![placement], ..CommitPlan::default() };
         match self.lead(Body::CommitPlan(plan)) {
             Outcome::Planned { accepted: 1, .. } => Ok(()),
@@ -408,7 +408,7 @@ pub(crate) fn submission(mut spec: JobSpec) -> SubmitJob {
         spec.script = Some(reference(&script));
         spec.exec.environment = Some(reference(&environment));
     }
-    SubmitJob { spec: Some(spec), script, environment }
+    SubmitJob { spec: Some(spec), script, environment, components: Vec::new() }
 }
 
 pub(crate) fn reference(bytes: &[u8]) -> BlobRef {

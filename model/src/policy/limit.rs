@@ -6,7 +6,7 @@ use muster_dialect::state::Reason;
 use muster_dialect::tres::TresName;
 use muster_proto::durable::{Allocation, LimitKind as Kind};
 
-use crate::accounting::{Accounting, FairShares, Group, Loads, ONE, Owner, Usages, scaled};
+use crate::accounting::{Accounting, FairShares, Group, JobLoad, Loads, ONE, Owner, Usages, scaled};
 use crate::inventory::{Inventory, InventoryPartition};
 use crate::policy::limit_in_force::{LimitInForce, Part, is_time};
 use crate::policy::limit_reason::{number_reason, tres_reason};
@@ -31,6 +31,12 @@ pub struct Demand {
 }
 
 impl Demand {
+    /// What the job counts for if it starts at `start_s`, seconds since the epoch.
+    pub fn into_load(self, start_s: u64) -> JobLoad {
+        let (nodes, end_s) = (self.nodes.unwrap_or_default(), start_s + self.time_limit_s);
+        JobLoad { runs: true, tres: self.tres, nodes, start_s, end_s, ..JobLoad::default() }
+    }
+
     /// The least that a job of the class can run with.
     pub fn least(class: &JobClass, partition: &InventoryPartition, inventory: &Inventory) -> Self {
         let request = &class.request;

@@ -10,6 +10,7 @@
 
 pub mod allocation;
 pub mod cores;
+pub mod deadline;
 pub mod limit;
 pub mod memory;
 pub mod partition;

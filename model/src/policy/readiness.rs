@@ -5,7 +5,7 @@ use muster_dialect::state::Reason;
 use crate::policy::Denial;
 
 /// Whether the dependencies of a job are satisfied.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum DependencyState {
     /// All are satisfied, or there are none.
     #[default]
@@ -43,6 +43,18 @@ impl Readiness {
     pub fn at_first(held: bool, depends: bool, begin_ms: u64) -> Self {
         let dependency = if depends { DependencyState::Waits } else { DependencyState::Met };
         Self { held, dependency, begin_ms, ..Self::default() }
+    }
+
+    /// For two jobs that start together.
+    #[must_use]
+    pub fn and(self, other: Self) -> Self {
+        Self {
+            held: self.held || other.held,
+            dependency: self.dependency.max(other.dependency),
+            begin_ms: self.begin_ms.max(other.begin_ms),
+            deadline_ms: [self.deadline_ms, other.deadline_ms].into_iter().filter(|at| *at != 0).min().unwrap_or(0),
+            ..self
+        }
     }
 
     /// Whether the job itself allows a start at `now_ms`.

@@ -1,6 +1,6 @@
 //! Jobs with the same request form a class. All of them fit on a node or none does, so the scheduler plans for classes.
 
-use muster_proto::durable::{JobSpec, Request};
+use muster_proto::durable::{JobSpec, Request, Timing};
 use prost::Message as _;
 
 /// The request that all jobs of a class share.
@@ -10,8 +10,10 @@ pub struct JobClass {
     pub request: Request,
     /// Partitions to try.
     pub partitions: Vec<String>,
-    /// Seconds; `None`: the partition's default; `u32::MAX`: unlimited.
+    /// Seconds; `None`: the partition's default; `u32::MAX`: unlimited. With `--time-min`: the least.
     pub time_limit_s: Option<u32>,
+    /// With `--time-min`: the most, seconds. Else 0.
+    pub time_max_s: u32,
     /// Empty: none.
     pub reservation: String,
     /// For `AllowAccounts`.
@@ -36,7 +38,12 @@ impl JobClass {
             request: spec.request.clone(),
             groups: groups.cloned().collect(),
             partitions,
-            time_limit_s: spec.timing.time_limit_s,
+            time_limit_s: Self::least_time_s(&spec.timing),
+            time_max_s: spec
+                .timing
+                .time_limit_s
+                .filter(|most| Some(*most) != Self::least_time_s(&spec.timing))
+                .unwrap_or(0),
             reservation: spec.policy.reservation.clone(),
             account: spec.policy.account.clone(),
             qos: spec.policy.qos.clone(),
@@ -45,12 +52,23 @@ impl JobClass {
         }
     }
 
+    /// The shortest time limit with which a job may start.
+    pub(crate) fn least_time_s(timing: &Timing) -> Option<u32> {
+        timing.time_limit_s.map(|limit_s| if timing.time_min_s == 0 { limit_s } else { limit_s.min(timing.time_min_s) })
+    }
+
+    /// The class of a job with `--time-min` whose limit was chosen.
+    pub(crate) fn limited_to(&self, limit_s: u32) -> Self {
+        Self { time_limit_s: Some(limit_s), time_max_s: limit_s, ..self.clone() }
+    }
+
     /// Two classes are equal if their keys are.
     pub(crate) fn key(&self) -> Vec<u8> {
         let mut key = self.request.encode_length_delimited_to_vec();
         key.extend(self.user.to_le_bytes());
         key.extend(u64::from(self.time_limit_s.unwrap_or(0)).to_le_bytes());
         key.push(u8::from(self.time_limit_s.is_some()));
+        key.extend(self.time_max_s.to_le_bytes());
         key.extend((self.partitions.len() as u64).to_le_bytes());
         let names = [&self.reservation, &self.account, &self.qos, &self.user_name];
         for text in self.partitions.iter().chain(names).chain(&self.groups) {

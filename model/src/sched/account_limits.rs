@@ -192,6 +192,13 @@ impl AccountLimits {
         self.check(now_ms).may_start(&owner, &Demand::least_granted(class, partition, inventory))
     }
 
+    /// Takes back the last `count` starts.
+    pub(super) fn take_back(&mut self, count: usize) {
+        for (owner, load) in self.planned.drain(self.planned.len().saturating_sub(count)..) {
+            self.loads.remove(&self.rules.accounting, &owner, &load);
+        }
+    }
+
     /// Counts a job that starts with this allocation, or returns why it may not.
     pub(super) fn start(
         &mut self,
@@ -207,14 +214,7 @@ impl AccountLimits {
         let owner = Owner::of(class, &partition.rules.name);
         let demand = Demand::of(class, allocation, partition, inventory);
         self.check(now_ms).may_start(&owner, &demand)?;
-        let load = JobLoad {
-            runs: true,
-            tres: demand.tres,
-            nodes: demand.nodes.unwrap_or_default(),
-            start_s: now_ms / 1_000,
-            end_s: now_ms / 1_000 + demand.time_limit_s,
-            ..JobLoad::default()
-        };
+        let load = demand.into_load(now_ms / 1_000);
         self.loads.add(&self.rules.accounting, &owner, &load);
         self.planned.push((owner, load));
         Ok(())

@@ -13,6 +13,8 @@
 
 mod claims;
 mod contend;
+mod het;
+mod time_min;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -31,6 +33,7 @@ use crate::sched::availability::Planned;
 use crate::sched::class_plan::{ClassPlan, Opening};
 use crate::sched::contender::precedence;
 use crate::sched::demand::Demand;
+use crate::sched::het::Component;
 use crate::sched::known::Known;
 use crate::sched::limits::Limits;
 use crate::sched::never::Never;
@@ -43,6 +46,7 @@ use crate::sched::reserved_reason::reserved_reason;
 use crate::sched::scopes::Scopes;
 use crate::sched::standing::{Job, Standing};
 use crate::sched::start_now::Found;
+use crate::sched::timeline::Time;
 
 /// If more jobs of a user seemed to fit and did not, the user's further ones wait until something becomes free.
 const MISFITS_MAX: u32 = 200;
@@ -76,6 +80,7 @@ impl Standing {
             pool: &mut self.pool,
             accounts: &mut self.accounts,
             jobs: &self.jobs,
+            components: &self.components,
             refused: self.refusals.reasons().collect(),
             known: &mut self.known,
             never: &mut self.never,
@@ -123,6 +128,7 @@ struct Cycle<'s> {
     pool: &'s mut Pool,
     accounts: &'s mut AccountLimits,
     jobs: &'s BTreeMap<u64, Job>,
+    components: &'s BTreeMap<u64, Vec<Component>>,
     /// Classes that are left out, with the reason.
     refused: BTreeMap<u64, &'s str>,
     known: &'s mut Known,
@@ -325,11 +331,18 @@ impl Cycle<'_> {
         prepared: &Prepared,
         partition: &InventoryPartition,
     ) -> Result<(), PendingReason> {
+        if let Some(components) = self.components_of(turn) {
+            return self.start_together(turn, job, &components);
+        }
         if !self.has_licenses(turn, prepared) {
             return self.contend(turn, job, prepared, partition, Denial::LicensesTaken.into());
         }
         let narrowed = self.accounts.narrowed(prepared, partition, self.now_ms);
-        match self.find(turn, narrowed.as_ref().unwrap_or(prepared), partition) {
+        let wanted = narrowed.as_ref().unwrap_or(prepared);
+        match self
+            .find(turn, wanted, partition)
+            .map(|found| self.find_longest(turn, wanted, partition).unwrap_or(found))
+        {
             Some(allocation) => self.place(turn, job, prepared, partition, allocation),
             None => self.contend(turn, job, prepared, partition, PendingReason::of(Reason::Resources)),
         }
@@ -386,6 +399,8 @@ impl Cycle<'_> {
         allocation: Allocation,
     ) -> Result<(), PendingReason> {
         let own = self.pool.reservations.by_id(prepared.scope.reservation).cloned();
+        let longer = self.lengthened(prepared, partition, &allocation);
+        let prepared = longer.as_ref().unwrap_or(prepared);
         let (class, sluid) = (&prepared.class, turn.sluid);
         if let Err(denial) = self.accounts.start(class, &allocation, partition, &self.inventory, self.now_ms) {
             self.known.at_limit.insert((turn.class, turn.place.number));
@@ -410,12 +425,21 @@ impl Cycle<'_> {
         let started = self.started.entry(sluid).or_default();
         let array_task = job.array.as_ref().and_then(|array| nth(&array.tasks, *started));
         *started += 1;
-        self.placements.push(Placement { sluid, array_task, allocation: Some(allocation), backfill });
+        self.placements.push(Placement {
+            sluid,
+            array_task,
+            allocation: Some(allocation),
+            backfill,
+            time_limit_s: class.time_max_s,
+        });
         Ok(())
     }
 
     /// The job has to wait. Plans its start, so that later jobs do not delay it.
     fn wait(&mut self, turn: Turn, prepared: Arc<Prepared>, reason: PendingReason) {
+        if let Some(components) = self.components_of(turn) {
+            return self.wait_together(turn, &components, reason);
+        }
         let scopes = self.scopes.clone();
         let Some(partition) = scopes.get(&turn.place.scope) else { return };
         let key = (turn.class, turn.place.number);
@@ -457,22 +481,34 @@ impl Cycle<'_> {
     }
 
     fn plan_start(&mut self, key: (u64, usize), prepared: &Prepared) -> Option<Opening> {
-        let now = self.pool.now;
-        let opening = self.plans.get(&key)?.earliest(self.pool, now)?;
-        let starts_within = |seconds: u32| opening.start < now.saturating_add(seconds);
-        let is_first = !self.known.reserved.contains_key(&prepared.scope);
-        if starts_within(self.limits.bf_window_s.saturating_add(1)) || (is_first && starts_within(UNLIMITED_S)) {
-            *self.known.reserved.entry(prepared.scope.clone()).or_default() += 1;
-            let span = (opening.start, opening.start.saturating_add(prepared.time_limit_s));
-            let precedence = precedence(self.accounts.preempt_rules(), prepared, &self.inventory);
-            for (position, amounts) in &opening.nodes {
-                let capped_cpus = PartitionCap::of(self.pool, prepared, *position).map_or(0, |cap| cap.cpus(*amounts));
-                let plan = Planned { span, amounts: *amounts, capped_cpus, precedence };
-                self.pool.plan(*position, prepared.scope.reservation, plan);
-            }
-            self.pool.licenses.plan(span.0, span.1, &prepared.request.licenses);
+        let opening = self.plans.get(&key)?.earliest(self.pool, self.pool.now)?;
+        if self.take_planned_start(&prepared.scope, opening.start) {
+            self.keep_free(prepared, &opening);
         }
         Some(opening)
+    }
+
+    /// Whether nodes are kept free for a start at that time. If so, it counts for the scope.
+    fn take_planned_start(&mut self, scope: &Scope, start: Time) -> bool {
+        let starts_within = |seconds: u32| start < self.pool.now.saturating_add(seconds);
+        let is_first = !self.known.reserved.contains_key(scope);
+        let is_kept =
+            starts_within(self.limits.bf_window_s.saturating_add(1)) || (is_first && starts_within(UNLIMITED_S));
+        if is_kept {
+            *self.known.reserved.entry(scope.clone()).or_default() += 1;
+        }
+        is_kept
+    }
+
+    fn keep_free(&mut self, prepared: &Prepared, opening: &Opening) {
+        let span = (opening.start, opening.start.saturating_add(prepared.time_limit_s));
+        let precedence = precedence(self.accounts.preempt_rules(), prepared, &self.inventory);
+        for (position, amounts) in &opening.nodes {
+            let capped_cpus = PartitionCap::of(self.pool, prepared, *position).map_or(0, |cap| cap.cpus(*amounts));
+            let plan = Planned { span, amounts: *amounts, capped_cpus, precedence };
+            self.pool.plan(*position, prepared.scope.reservation, plan);
+        }
+        self.pool.licenses.plan(span.0, span.1, &prepared.request.licenses);
     }
 
     /// In the order of the queue.

@@ -62,6 +62,8 @@ pub struct Update {
 
 struct JobRecord {
     job: Arc<Record>,
+    /// Of the first component of a heterogeneous job: the others.
+    further: Vec<Arc<Record>>,
     readiness: Readiness,
     /// Its readiness may change without an event.
     is_polled: bool,
@@ -87,18 +89,24 @@ impl Update {
     }
 
     fn add(&mut self, cluster: &Cluster, job: &Arc<Record>) {
-        let readiness = cluster.readiness(job);
+        let is_first = job.is_het() && job.row.het_offset == 0;
+        let further: Vec<_> =
+            if is_first { cluster.jobs.components(job).skip(1).cloned().collect() } else { Vec::new() };
+        let readiness = if is_first { cluster.readiness_of_all(job) } else { cluster.readiness(job) };
         let is_polled = job.is_startable()
             && (readiness.array_room != u32::MAX
                 || (job.spec().dependency.is_some() && cluster.jobs.waits_without_events(job.sluid())));
         let counted = self.accounts.counted(cluster, job);
-        let record = JobRecord { job: job.clone(), readiness, is_polled, counted };
+        let record = JobRecord { job: job.clone(), further, readiness, is_polled, counted };
         self.jobs.insert(job.sluid(), Some(record));
     }
 
     fn add_sluid(&mut self, cluster: &Cluster, sluid: u64) {
         let Some(job) = cluster.jobs.get(sluid) else { return drop(self.jobs.insert(sluid, None)) };
         self.add(cluster, job);
+        if job.row.het_offset != 0 && !self.jobs.contains_key(&job.components().start) {
+            self.add_sluid(cluster, job.components().start);
+        }
         // When a task of an array ends, another one may start.
         if let Some(array) = cluster.jobs.get(job.row.array_sluid).filter(|_| job.row.array_sluid != sluid) {
             self.add(cluster, array);
@@ -255,20 +263,20 @@ impl Standing {
             true => self.polled.insert(sluid),
             false => self.polled.remove(&sluid),
         };
-        let waits = record.filter(|record| record.job.is_startable());
+        let waits = record.filter(|record| record.job.is_startable() && record.job.row.het_offset == 0);
         match waits.as_ref().and_then(|record| record.job.row.claim.as_deref()) {
             Some(claim) => self.claims.insert(sluid, claim.clone()),
             None => self.claims.remove(&sluid),
         };
         let waits = waits.map(|record| {
             let class = self.class_priority(record.job.interned());
-            waiting(&self.priorities, class, self.now_ms, record)
+            self.with_components(waiting(&self.priorities, class, self.now_ms, &record), &record.further)
         });
         self.put_waiting(sluid, waits);
     }
 
     /// The sum of a class is computed once.
-    fn class_priority(&mut self, spec: &InternedSpec) -> Option<i64> {
+    pub(super) fn class_priority(&mut self, spec: &InternedSpec) -> Option<i64> {
         if self.class_priorities.len() > 2 * self.queue.classes.len() + CLASSES_SPARE {
             self.class_priorities.clear();
         }
@@ -317,13 +325,14 @@ impl Standing {
     }
 }
 
-fn waiting(priorities: &Priorities, class: Option<i64>, now_ms: u64, record: JobRecord) -> Waiting {
+fn waiting(priorities: &Priorities, class: Option<i64>, now_ms: u64, record: &JobRecord) -> Waiting {
     let row = &record.job.row;
     Waiting {
         priority: priorities.queued(class, record.job.own_priority(priorities), now_ms),
         submit_ms: row.submit_ms,
         class_number: record.job.interned().class_number,
         class: record.job.interned().class.clone(),
+        further: Vec::new(),
         readiness: record.readiness,
         tasks: record.job.is_array().then(|| row.pending_tasks.clone()),
         immediate: record.job.spec().timing.immediate,

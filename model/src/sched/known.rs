@@ -30,6 +30,8 @@ pub(super) struct Known {
     pub(super) misfits: BTreeMap<u32, u32>,
     /// Jobs with a planned start.
     pub(super) planned: BTreeSet<u64>,
+    /// Nodes that were looked at to plan heterogeneous jobs.
+    pub(super) het_work: usize,
     /// The number of jobs for which nodes are kept free, by scope.
     pub(super) reserved: BTreeMap<Scope, u32>,
     /// The last job with a planned start, if no other one gets one.

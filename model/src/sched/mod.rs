@@ -15,6 +15,7 @@
 //! | `account_limits` | limits of associations and QOS |
 //! | `cycle`, `known` | one scheduling cycle, and what it leaves for the next one |
 //! | `prepared`, `start_now`, `class_plan`, `shape` | where a job can start now, and where and when later |
+//! | `het` | heterogeneous jobs |
 //! | `scopes` | the nodes that jobs of a partition or a reservation may get |
 //! | `contender`, `contest`, `candidates`, `preempt`, `share` | jobs that preempt others or share their cores |
 //! | `pending_reason`, `never`, `reserved_reason`, `refusals` | why a job waits |
@@ -34,6 +35,7 @@ mod contest;
 mod cycle;
 mod demand;
 mod follow;
+mod het;
 mod known;
 mod license_pool;
 mod limits;

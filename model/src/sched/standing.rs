@@ -16,6 +16,7 @@ use crate::sched::account_limits::AccountLimits;
 use crate::sched::class_plan::ClassPlan;
 use crate::sched::contender;
 use crate::sched::follow::ReadMark;
+use crate::sched::het::Component;
 use crate::sched::known::Known;
 use crate::sched::limits::Limits;
 use crate::sched::never::Never;
@@ -39,6 +40,8 @@ pub(crate) struct Waiting {
     pub class_number: u64,
     /// Its request.
     pub class: Arc<JobClass>,
+    /// Those of the further components of a heterogeneous job.
+    pub further: Vec<Arc<JobClass>>,
     /// Whether the job itself has to wait.
     pub readiness: Readiness,
     /// For an array: tasks without a record of their own.
@@ -91,6 +94,8 @@ pub struct Standing {
     requests: Requests,
     /// The jobs of the queue, by sluid.
     pub(super) jobs: BTreeMap<u64, Job>,
+    /// The further components of those that are heterogeneous.
+    pub(super) components: BTreeMap<u64, Vec<Component>>,
     /// Jobs that cannot start whatever is free, if their rows do not show the reason yet.
     untold: BTreeMap<u64, (PendingReason, Shown)>,
     /// Jobs that may start later without a change of their record, or that reach their full age: (ms, sluid).
@@ -191,6 +196,7 @@ impl Standing {
         }
         self.leave(before);
         let admitted = match readiness {
+            Ok(()) if !job.further.is_empty() => self.admit_het_job(sluid, class, &job),
             Ok(()) => self.admit_class(class, &job.class),
             // The reason was set when the job was held.
             Err(Denial::Held) => return,
@@ -212,6 +218,7 @@ impl Standing {
         let Some(job) = job else { return };
         self.queue.remove(job.class, job.rank);
         self.new.remove(&job.rank.sluid);
+        self.components.remove(&job.rank.sluid);
         self.opened |= self.known.planned.contains(&job.rank.sluid);
     }
 
@@ -220,6 +227,13 @@ impl Standing {
         if self.queue.classes.contains_key(&number) {
             return Ok(());
         }
+        let places = self.places_of(class)?;
+        self.queue.add_class(number, class.clone(), places, self.priorities.bonus(class));
+        Ok(())
+    }
+
+    /// Where jobs of this class may start.
+    pub(super) fn places_of(&mut self, class: &Arc<JobClass>) -> Result<Vec<Place>, PendingReason> {
         let mut places: Vec<Place> = Vec::new();
         let mut reasons = Vec::new();
         let choices = self.pool.reservations.choices(class, &self.priorities.accounts.accounting);
@@ -244,9 +258,7 @@ impl Standing {
         if places.is_empty() {
             return Err(reasons.into_iter().min_by_key(PendingReason::severity).unwrap_or_default());
         }
-        let bonus = self.priorities.bonus(class);
-        self.queue.add_class(number, class.clone(), places, bonus);
-        Ok(())
+        Ok(places)
     }
 
     fn place(&mut self, class: &Arc<JobClass>, number: usize, scope: Scope) -> Result<Place, Denial> {
@@ -339,10 +351,11 @@ impl Standing {
     pub(super) fn expect(&mut self, placements: &[Placement]) {
         let mut planned = BTreeMap::new();
         for placement in placements {
-            let Some(job) = self.jobs.get(&placement.sluid) else { continue };
-            planned.insert(placement.sluid, job.class);
+            // Further components of a heterogeneous job are not in the queue.
+            let job = self.jobs.get(&placement.sluid);
+            planned.insert(placement.sluid, job.map_or(0, |job| job.class));
             self.planned_nodes.extend(placement.allocation.iter().flat_map(|it| &it.nodes).map(|part| part.node));
-            if job.array.is_none() {
+            if job.is_some_and(|job| job.array.is_none()) {
                 self.put_waiting(placement.sluid, None);
             }
         }

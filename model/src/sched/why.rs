@@ -79,12 +79,12 @@ impl Standing {
             Ok(()) => self.cause(class),
         };
         let can_start_later = matches!(cause, Cause::Resources | Cause::Limit(_));
-        let start_ms = if is_planned { Some(planned_ms) } else { self.earliest_ms(class) };
+        let start_ms = if is_planned { Some(planned_ms) } else { self.earliest_ms(class).filter(|_| !job.is_het()) };
         Why {
             ahead: self.jobs_before(job.sluid()),
             start_ms: start_ms.filter(|_| cause == Cause::Resources),
             is_planned,
-            remedies: if can_start_later { self.remedies(class) } else { Vec::new() },
+            remedies: if can_start_later && !job.is_het() { self.remedies(class) } else { Vec::new() },
             cause,
         }
     }

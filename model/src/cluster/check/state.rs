@@ -59,6 +59,7 @@ impl Cluster {
         self.check_ids(&mut found);
         self.check_references(&mut found);
         self.check_fences(&mut found);
+        self.check_het_jobs(&mut found);
         found.extend((self.digest_anew() != self.digest()).then_some(Violation::Digest));
         found
     }
@@ -81,7 +82,9 @@ impl Cluster {
                 found.push(Violation::Id(format!("attempt {} of job {} again", is.number, job.sluid())));
             }
             if is.number == was.number {
-                let parts = was.nodes.iter().zip(&is.nodes);
+                // A job that shrinks changes the order of its nodes.
+                let is: BTreeMap<_, _> = is.nodes.iter().map(|part| (part.node, part)).collect();
+                let parts = was.nodes.iter().filter_map(|was| Some((was, *is.get(&was.node)?)));
                 for (was, is) in parts.filter(|(was, is)| node_is_over(was) && !node_is_over(is)) {
                     found.push(Violation::TwoAttempts(format!(
                         "job {} on {} from {:?}",
@@ -217,7 +220,7 @@ fn check_job(job: &Job, found: &mut Vec<Violation>) {
             wrong("a node runs before all hold");
         }
         let allocations = attempt.allocation.as_ref().map_or(0, |allocation| allocation.nodes.len());
-        if allocations != attempt.nodes.len() {
+        if allocations + attempt.returned.len() != attempt.nodes.len() {
             wrong("nodes without shares");
         }
         if is_ending(attempt) && attempt.end_ms == 0 {

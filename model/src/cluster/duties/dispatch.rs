@@ -58,6 +58,17 @@ pub enum NodeOrder {
         /// Send KILL without TERM.
         at_once: bool,
     },
+    /// The time limit of a step was changed. Never confirmed, like [`NodeOrder::UpdateAttempt`].
+    LimitStep {
+        /// Job.
+        sluid: u64,
+        /// Its attempt.
+        attempt: u32,
+        /// Slurm's number of the step.
+        step: u32,
+        /// Seconds; `u32::MAX`: unlimited.
+        time_limit_s: u32,
+    },
     /// End the attempt on this node. If the node never had it, it records that it will never run it.
     EndAttempt {
         /// Job.
@@ -104,7 +115,7 @@ pub fn wanted(cluster: &Cluster, node: u32) -> Vec<NodeOrder> {
 /// The batch step of an attempt on a single node, with its place there. It may start as soon as the node is prepared,
 /// because no other node has to be.
 pub fn launched_when_prepared(job: &Job) -> Option<(StepSpec, StepNode)> {
-    let attempt = job.live_attempt().filter(|attempt| attempt.nodes.len() == 1)?;
+    let attempt = job.live_attempt().filter(|attempt| attempt.nodes.len() == 1 && !job.is_het())?;
     let (_, allocation) = allocations(attempt).next().filter(|_| job.kind() == JobKind::Batch)?;
     Some(batch_step(allocation))
 }
@@ -131,9 +142,12 @@ fn orders_of(cluster: &Cluster, job: &Job, attempt: &Attempt, part: &AttemptNode
                 suspended: is_suspended(attempt),
             });
         }
-        // PREPARED waits for the other nodes. The others are over, or handled above.
-        NodePhase::Prepared | NodePhase::Completing | NodePhase::Released | NodePhase::Lost | NodePhase::ProvenDead => {
+        // The job has given the node back.
+        NodePhase::Completing => {
+            list.push(NodeOrder::EndAttempt { sluid, attempt: number, cause: EndCause::Cancelled })
         }
+        // PREPARED waits for the other nodes. The others are over, or handled above.
+        NodePhase::Prepared | NodePhase::Released | NodePhase::Lost | NodePhase::ProvenDead => {}
     }
 }
 
@@ -149,6 +163,9 @@ fn orders_of_step(sluid: u64, attempt: u32, position: u32, step: &Step, list: &m
     if progress.cause() != EndCause::None && step_id != StepId::EXTERN.0 {
         let (cause, at_once) = (progress.cause(), progress.kill_at_once);
         return list.push(NodeOrder::EndStep { sluid, attempt, step: step_id, cause, at_once });
+    }
+    if let Some(time_limit_s) = progress.time_limit_s.filter(|_| started) {
+        list.push(NodeOrder::LimitStep { sluid, attempt, step: step_id, time_limit_s });
     }
     for signal in progress.signals.iter().filter(|signal| started && has(&signal.nodes_left, position)) {
         list.push(NodeOrder::Signal {

@@ -49,8 +49,7 @@ impl Cluster {
     }
 
     fn expiry(&self, job: &Job, now_ms: u64) -> Option<EndCause> {
-        let deadline = job.spec().timing.deadline_ms;
-        if deadline != 0 && deadline <= now_ms && !job.state().is_finished() {
+        if job.deadline_ends_ms().is_some_and(|at| at <= now_ms) {
             return Some(EndCause::Deadline);
         }
         let attempt = job.live_attempt().filter(|attempt| attempt.preempt_end_ms != 0 && attempt.end_ms == 0);
@@ -89,7 +88,13 @@ impl Cluster {
         Ok(Answer { count, ..done() })
     }
 
+    /// Components of a heterogeneous job are purged together, with the first one.
     fn may_purge(&self, sluid: u64, now_ms: u64) -> bool {
+        let first = self.jobs.get(sluid).filter(|job| job.row.het_offset == 0);
+        first.is_some_and(|job| job.components().all(|component| self.is_obsolete(component, now_ms)))
+    }
+
+    fn is_obsolete(&self, sluid: u64, now_ms: u64) -> bool {
         let Some(job) = self.jobs.get(sluid).filter(|job| job.is_over()) else { return false };
         let age_ms = self.settings().and_then(|settings| settings.min_job_age_ms);
         let old = age_ms.is_some_and(|age| job.row.end_ms.saturating_add(age) <= now_ms);
@@ -102,14 +107,21 @@ impl Cluster {
     pub(crate) fn purge_jobs(&mut self, sluids: &[u64]) -> CommandResult {
         let mut count = 0;
         for sluid in sluids.iter().take(DUE_MAX) {
-            if !self.may_purge(*sluid, self.now_ms()) {
+            if count as usize >= DUE_MAX || !self.may_purge(*sluid, self.now_ms()) {
                 continue;
             }
-            let Some(job) = self.jobs.get(*sluid).cloned() else { continue };
-            self.drop_references(job.spec());
-            self.remove_job(*sluid);
-            count += 1;
+            for component in self.jobs.get(*sluid).map(|job| job.components()).unwrap_or_default() {
+                self.forget_job(component);
+                count += 1;
+            }
         }
         Ok(Answer { count, ..done() })
+    }
+
+    /// Removes a record with its references.
+    pub(crate) fn forget_job(&mut self, sluid: u64) {
+        let Some(job) = self.jobs.get(sluid).cloned() else { return };
+        self.drop_references(job.spec());
+        self.remove_job(sluid);
     }
 }

@@ -44,6 +44,9 @@ impl Cluster {
             term.array = target.is_some_and(|job| job.row.array_sluid != 0);
             term.failed = false;
         }
+        if dependency.any && dependency.terms.iter().any(|term| term.sluid == 0 && term.kind() != Kind::Singleton) {
+            dependency.terms.clear();
+        }
         let mut seen = BTreeSet::new();
         dependency.terms.retain(|term| {
             let counts = term.sluid != 0 || term.kind() == Kind::Singleton;
@@ -61,12 +64,13 @@ impl Cluster {
     }
 
     /// Refuses dependencies with which `job` would wait for itself, also by way of other jobs.
-    pub(crate) fn check_circle(&self, job: &Job, spec: &JobSpec) -> Result<(), Refusal> {
+    /// `task`: only this task of the array gets them.
+    pub(crate) fn check_circle(&self, job: &Job, task: Option<u32>, spec: &JobSpec) -> Result<(), Refusal> {
         let whole = if job.row.array_sluid == 0 { job.sluid() } else { job.row.array_sluid };
         let is_job = |term: &&DependencyTerm| {
             let same_task =
-                term.array_task.is_none() || job.row.array_task.is_none_or(|own| term.array_task == Some(own));
-            term.sluid == whole && same_task
+                term.array_task.is_none() || task.or(job.row.array_task).is_none_or(|own| term.array_task == Some(own));
+            (term.sluid == whole || job.components().contains(&term.sluid)) && same_task
         };
         let mut next: Vec<&DependencyTerm> = terms_of(spec).collect();
         if next.iter().any(is_job) {
@@ -77,7 +81,10 @@ impl Cluster {
             if is_job(&term) {
                 return Err(errno::ESLURM_CIRCULAR_DEPENDENCY.into());
             }
-            if let Some(other) = self.jobs.get(term.sluid).filter(|it| it.is_startable() && seen.insert(it.sluid())) {
+            let of_task = term.array_task.and_then(|task| self.jobs.by_job_id(term.job_id, Some(task)));
+            if let Some(other) =
+                of_task.or_else(|| self.jobs.get(term.sluid)).filter(|it| it.is_startable() && seen.insert(it.sluid()))
+            {
                 next.extend(terms_of(other.spec()));
             }
         }

@@ -37,8 +37,8 @@ impl Ending {
 }
 
 impl Cluster {
-    /// Ends the work of the live attempt. If it is already ending, the first cause stays.
-    pub(crate) fn end_work(&mut self, sluid: u64, ending: Ending) {
+    /// [`Cluster::end_work`] for one record.
+    pub(super) fn end_own_work(&mut self, sluid: u64, ending: Ending) {
         let live = self.jobs.get(sluid).and_then(|job| job.live_attempt());
         if live.is_none_or(is_ending) {
             return;
@@ -114,8 +114,8 @@ impl Cluster {
         self.end_pending(sluid, JobState::Cancelled, by_uid, reason);
     }
 
-    /// Ends a job that waits, or that would be requeued when its attempt is over.
-    pub(crate) fn end_pending(&mut self, sluid: u64, state: JobState, by_uid: Option<u32>, reason: Reason) {
+    /// [`Cluster::end_pending`] for one record.
+    pub(super) fn end_own_wait(&mut self, sluid: u64, state: JobState, by_uid: Option<u32>, reason: Reason) {
         let now = self.now_ms();
         let Some(job) = self.jobs.get(sluid).cloned().filter(|job| job.state() == JobState::Pending) else { return };
         self.edit_job(sluid, |row| {
@@ -199,7 +199,7 @@ fn final_state(ending: Ending) -> (JobState, Reason) {
     }
 }
 
-fn make_pending_again(row: &mut JobRow, spec: &mut JobSpec) {
+pub(super) fn make_pending_again(row: &mut JobRow, spec: &mut JobSpec) {
     row.requeue_pending = false;
     row.restarts += 1;
     row.submit_ms = row.end_ms;

@@ -4,7 +4,7 @@ use muster_proto::durable::{EndCause, NodePhase};
 
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::tables::cluster::Cluster;
-use crate::cluster::tables::job::{is_ending, node_is_over};
+use crate::cluster::tables::job::{has_returned, is_ending, node_is_over};
 use crate::cluster::tables::node::supersede;
 
 impl Cluster {
@@ -27,7 +27,7 @@ impl Cluster {
     pub(crate) fn end_for_node_failure(&mut self, sluid: u64, index: u32) {
         let Some(job) = self.jobs.get(sluid).cloned() else { return };
         let Some(attempt) = job.live_attempt() else { return };
-        if is_ending(attempt) {
+        if is_ending(attempt) || has_returned(attempt, index) {
             return;
         }
         let runs_script_here = attempt.nodes.first().is_some_and(|part| part.node == index);

@@ -1,4 +1,4 @@
-//! Finds the records for `12`, `12_3` and `12_[3-5]`, as many as one command may change.
+//! Finds the records for `12`, `12+1`, `12_3` and `12_[3-5]`, as many as one command may change.
 
 use muster_dialect::errno;
 use muster_proto::durable::{JobTarget, TaskRange};
@@ -66,7 +66,7 @@ impl Cluster {
         let unknown = || Refusal::from(errno::ESLURM_INVALID_JOB_ID);
         let named = named_tasks(target)?;
         let one = match target.sluid {
-            0 if named.is_none() => Some(self.jobs.by_job_id(target.job_id, None).ok_or_else(unknown)?),
+            0 if named.is_none() => Some(self.jobs.named(target).ok_or_else(unknown)?),
             0 => None,
             sluid => Some(self.jobs.get(sluid).ok_or_else(unknown)?),
         };
@@ -74,7 +74,9 @@ impl Cluster {
         let is_whole_array = |job: &Job| target.sluid == 0 && job.row.array_job_id == target.job_id;
         if let Some(job) = one.filter(|job| !is_whole_array(job)) {
             let fits = budget.take(job);
-            let records = if fits { vec![(job.sluid(), Vec::new())] } else { Vec::new() };
+            let sluids =
+                if self.means_all_components(target, job) { job.components() } else { job.sluid()..job.sluid() + 1 };
+            let records = sluids.filter(|_| fits).map(|sluid| (sluid, Vec::new())).collect();
             return Ok(SomeOf { records, rest: (!fits).then_some(after) });
         }
         if !self.jobs.has_array(target.job_id) {

@@ -45,8 +45,10 @@ impl Cluster {
         self.settings().filter(|settings| settings.accounting)?;
         let attempt = job.running_attempt()?;
         let tres = Tres { billing: attempt.billing, ..allocated(attempt.allocation.as_ref()?, job.request()) };
-        let (from_s, to_s) =
-            (attempt.start_ms.max(attempt.resumed_ms).max(self.meta.usage_ms) / 1_000, self.now_ms() / 1_000);
+        let (from_s, to_s) = (
+            attempt.start_ms.max(attempt.resumed_ms).max(attempt.resized_ms).max(self.meta.usage_ms) / 1_000,
+            self.now_ms() / 1_000,
+        );
         (from_s < to_s).then_some(Uncharged { tres, from_s, to_s })
     }
 }

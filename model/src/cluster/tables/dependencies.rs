@@ -7,7 +7,7 @@ use crate::cluster::tables::dependents::{
     Count, Progress, Standing, Tally, Target, Waiting, changes_by_itself, corresponds,
 };
 use crate::cluster::tables::job::Job;
-use crate::policy::{DependencyState, Readiness};
+use crate::policy::{DependencyState, Readiness, deadline};
 use crate::resources::array;
 
 impl Cluster {
@@ -17,7 +17,7 @@ impl Cluster {
             held: job.is_held(),
             dependency: self.dependency_state(job),
             begin_ms: job.begin_ms(),
-            deadline_ms: job.spec().timing.deadline_ms,
+            deadline_ms: deadline::too_late_ms(&job.spec().timing),
             array_room: match job.row.array_limit {
                 0 => u32::MAX,
                 limit => limit.saturating_sub(self.jobs.running_of_array(job.row.array_job_id)),
@@ -38,6 +38,15 @@ impl Cluster {
             None => dependency.terms.iter().for_each(|term| count.add(self.term_state(job, term))),
         }
         count.together(dependency.any)
+    }
+
+    /// The dependencies of a pending record that are not met, each with its present state.
+    pub fn open_terms(&self, job: &Job) -> Vec<DependencyTerm> {
+        let open = |term: &DependencyTerm| match self.term_state(job, term) {
+            DependencyState::Met => None,
+            state => Some(DependencyTerm { failed: state == DependencyState::Never, ..*term }),
+        };
+        job.spec().dependency.iter().flat_map(|dependency| &dependency.terms).filter_map(open).collect()
     }
 
     pub(crate) fn term_state(&self, job: &Job, term: &DependencyTerm) -> DependencyState {

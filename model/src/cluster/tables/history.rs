@@ -24,7 +24,7 @@ const LAST_CLASS: u8 = 14;
 pub enum HistoryFilter<'a> {
     /// All runs.
     All,
-    /// Runs of the job with this id, or of all tasks of the array with this id.
+    /// Runs of the job with this id, or of all tasks or components of the job with this id.
     Job(u32),
     /// Runs of this user's jobs.
     User(u32),
@@ -132,7 +132,7 @@ fn longest_life_ms(class: u8) -> u64 {
 
 /// The index entries of this job.
 fn filters(job: &JobRow) -> impl Iterator<Item = HistoryFilter<'_>> {
-    let array = Some(job.array_job_id).filter(|id| *id != 0 && *id != job.job_id);
+    let array = Some(job.array_job_id.max(job.het_job_id)).filter(|id| *id != 0 && *id != job.job_id);
     let of_spec = job
         .spec
         .iter()

@@ -19,6 +19,7 @@ use crate::accounting::Accounting;
 use crate::cluster::tables::specs::{InternedSpec, SpecTable};
 use crate::cluster::tables::step::{NO_STEPS, Step, Steps, settle};
 use crate::inventory::Inventory;
+use crate::policy::deadline::too_late_ms;
 use crate::policy::priority::{ClassPriority, OwnPriority, Priorities};
 use crate::policy::tres::{allocated, requested};
 use crate::resources::{Tres, UNLIMITED};
@@ -133,12 +134,13 @@ impl Job {
         JobStatus::new(self.state(), self.flags())
     }
 
-    /// CONFIGURING and COMPLETING, from the newest attempt, and RESV_DEL_HOLD.
+    /// CONFIGURING and COMPLETING, from the newest attempt, RESV_DEL_HOLD and SPECIAL_EXIT.
     pub fn flags(&self) -> JobFlags {
         match self.live_attempt() {
             Some(attempt) if attempt.end_ms != 0 => JobFlags::COMPLETING,
             Some(attempt) if attempt.start_ms == 0 && !is_suspended(attempt) => JobFlags::CONFIGURING,
             _ if self.is_held_by_reservation() => JobFlags::RESV_DEL_HOLD,
+            _ if self.row.special_exit && self.state() == JobState::Pending => JobFlags::SPECIAL_EXIT,
             _ => JobFlags::NONE,
         }
     }
@@ -346,6 +348,12 @@ impl Job {
         )
     }
 
+    /// When `--deadline` ends the job. If it waits and is not held: as soon as it cannot end in time.
+    pub(crate) fn deadline_ends_ms(&self) -> Option<u64> {
+        let timing = Some(&self.spec().timing).filter(|it| it.deadline_ms != 0 && !self.state().is_finished())?;
+        Some(if self.is_startable() && !self.is_held() { too_late_ms(timing) } else { timing.deadline_ms })
+    }
+
     /// When the allocation of a direct `srun` ends because it never created a step.
     pub fn stepless_ends_ms(&self) -> Option<u64> {
         let attempt = self.running_attempt()?;
@@ -417,8 +425,13 @@ pub(crate) fn kept(attempt: &Attempt, allocation: &NodeAllocation) -> NodeAlloca
     }
 }
 
-/// The nodes of an attempt with their resources, in allocation order.
+/// The nodes of an attempt with their resources, in allocation order. Those that it has given back come last.
 pub fn allocations(attempt: &Attempt) -> impl Iterator<Item = (&AttemptNode, &NodeAllocation)> {
     let allocations = attempt.allocation.iter().flat_map(|allocation| allocation.nodes.iter());
-    attempt.nodes.iter().zip(allocations)
+    attempt.nodes.iter().zip(allocations.chain(&attempt.returned))
+}
+
+/// Whether the job has given this node back by shrinking.
+pub(crate) fn has_returned(attempt: &Attempt, node: u32) -> bool {
+    attempt.returned.iter().any(|share| share.node == node)
 }

@@ -103,15 +103,15 @@ fn reservations(job: &Job) -> BTreeSet<String> {
 }
 
 fn due_ms(job: &Job) -> Option<u64> {
-    let deadline = Some(job.spec().timing.deadline_ms).filter(|&at| at != 0 && !job.state().is_finished());
+    let deadline = job.deadline_ends_ms();
     let running = job.live_attempt().filter(|attempt| attempt.end_ms == 0 && attempt.preempt_end_ms != 0);
     let preempted = running.map(|attempt| attempt.preempt_end_ms);
     [job.limit_ends_ms(), deadline, job.stepless_ends_ms(), preempted].into_iter().flatten().min()
 }
 
-/// All records of an array have the sluid of the array, because its tasks do not wait for each other.
+/// All records of an array have the sluid of the array, because its tasks do not wait for each other. Nor do components.
 fn name(job: &Job) -> (u32, u64, u64) {
-    let whole = if job.row.array_sluid == 0 { job.sluid() } else { job.row.array_sluid };
+    let whole = if job.row.array_sluid == 0 { job.components().start } else { job.row.array_sluid };
     (job.spec().identity.uid, job.interned().name_hash, whole)
 }
 

@@ -108,7 +108,7 @@ fn load_of(job: &Job) -> JobLoad {
         submitted,
         runs: true,
         tres: Tres { billing: attempt.billing, ..tres },
-        nodes: attempt.nodes.iter().map(|node| node.node).collect(),
+        nodes: allocation.iter().flat_map(|it| &it.nodes).map(|share| share.node).collect(),
         start_s: (began_ms(attempt) + attempt.suspended_ms) / 1_000,
         end_s: (began_ms(attempt) + attempt.suspended_ms) / 1_000 + limit_s,
         ..JobLoad::default()

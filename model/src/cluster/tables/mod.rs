@@ -26,6 +26,7 @@ pub(crate) mod dependencies;
 pub(crate) mod dependents;
 pub(crate) mod edit;
 mod events;
+mod het;
 pub(crate) mod history;
 pub(crate) mod ids;
 pub(crate) mod job_index;

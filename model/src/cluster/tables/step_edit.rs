@@ -61,7 +61,7 @@ impl Cluster {
         self.events.push(Event::StepChanged { sluid, step });
     }
 
-    fn drop_step_references(&mut self, made: &StepRecord) {
+    pub(crate) fn drop_step_references(&mut self, made: &StepRecord) {
         for reference in made.spec.iter().flat_map(references) {
             self.blobs.drop_reference(made.user, reference, &mut self.changed);
         }

@@ -13,6 +13,8 @@ use crate::cluster::testing::*;
 #[derive(Clone, Debug)]
 pub(crate) enum Move {
     Submit(u8),
+    SubmitHet(u8),
+    PlaceHet { job: u8, node: u8, cores: u8 },
     Place { job: u8, node: u8, cores: u8 },
     PlaceWide { job: u8, cores: u8 },
     PlaceTask { job: u8, task: u8, node: u8, cores: u8 },
@@ -49,6 +51,8 @@ pub(crate) fn moves() -> impl Strategy<Value = Move> {
     let any8 = any::<u8>;
     prop_oneof![
         7 => any8().prop_map(Move::Submit),
+        3 => any8().prop_map(Move::SubmitHet),
+        4 => (any8(), any8(), 1..16u8).prop_map(|(job, node, cores)| Move::PlaceHet { job, node, cores }),
         6 => (any8(), any8(), 1..16u8).prop_map(|(job, node, cores)| Move::Place { job, node, cores }),
         3 => (any8(), 1..16u8).prop_map(|(job, cores)| Move::PlaceWide { job, cores }),
         3 => (any8(), any8(), any8(), 1..16u8).prop_map(|(job, task, node, cores)| Move::PlaceTask { job, task, node, cores }),
@@ -59,7 +63,7 @@ pub(crate) fn moves() -> impl Strategy<Value = Move> {
         2 => (any8(), any8(), any8()).prop_map(|(job, node, step)| Move::StepExit { job, node, step }),
         7 => (any8(), any8()).prop_map(|(job, node)| Move::Released { job, node }),
         2 => (any8(), any::<bool>()).prop_map(|(job, user)| Move::Cancel { job, user }),
-        1 => any8().prop_map(Move::Requeue),
+        2 => any8().prop_map(Move::Requeue),
         3 => (any8(), any::<bool>()).prop_map(|(job, resume)| Move::Suspend { job, resume }),
         1 => any8().prop_map(Move::EndAllocation),
         3 => (any8(), 0..9u8, any::<bool>()).prop_map(|(job, ntasks, exact)| Move::Step { job, ntasks, exact }),
@@ -86,6 +90,20 @@ pub(crate) fn moves() -> impl Strategy<Value = Move> {
 pub(crate) fn play(scene: &mut Scene, a_move: &Move) {
     match a_move.clone() {
         Move::Submit(kind) => submit(scene, kind),
+        Move::SubmitHet(kind) => {
+            let first = if kind.is_multiple_of(3) { salloc(1) } else { batch() };
+            // With four nodes, the second one is refused.
+            let further = if kind.is_multiple_of(7) {
+                on_nodes(4)
+            } else {
+                changed(batch(), |it| it.timing.time_limit_s = Some(60))
+            };
+            scene.submit_het(first, vec![further]);
+        }
+        Move::PlaceHet { job, node, cores } => {
+            let firsts = scene.cluster.jobs.startable().filter(|it| it.is_het()).map(|it| it.components().start);
+            scene.place_het(likely(scene, firsts.collect(), job), &[(index(node), cores), (index(node / 4), cores)]);
+        }
         Move::Place { job, node, cores } => drop(scene.place(waiting(scene, job), &[(index(node), cores)])),
         Move::PlaceWide { job, cores } => drop(scene.place(waiting(scene, job), &[(0, cores), (1, cores)])),
         Move::PlaceTask { job, task, node, cores } => {
@@ -115,7 +133,15 @@ pub(crate) fn play(scene: &mut Scene, a_move: &Move) {
         Move::Cancel { job, user } => cancel(scene, job, if user { ALICE } else { BOB }),
         Move::Requeue(job) => {
             let target = target(scene, job);
-            scene.client(0, Body::RequeueJob(RequeueJob { target, hold: job.is_multiple_of(3), special_exit: false }));
+            scene.client(
+                0,
+                Body::RequeueJob(RequeueJob {
+                    target,
+                    hold: job.is_multiple_of(3),
+                    special_exit: job.is_multiple_of(9),
+                    incomplete: job.is_multiple_of(5),
+                }),
+            );
         }
         Move::Suspend { job, resume } => drop(scene.suspend(live(scene, job), resume)),
         Move::EndAllocation(job) => {
@@ -242,11 +268,15 @@ fn create_step(scene: &mut Scene, job: u8, ntasks: u32, exact: bool) {
 
 fn update_job(scene: &mut Scene, job: u8, what: u8) {
     let mut command = UpdateJob { target: target(scene, job), ..Default::default() };
-    match what % 5 {
+    match what % 6 {
         0 => command.set(JobField::Hold, |spec| spec.policy.hold = true),
         1 => command.set(JobField::Hold, |spec| spec.policy.hold = false),
         2 => command.set(JobField::TimeLimit, |spec| spec.timing.time_limit_s = Some(30)),
         3 => command.set(JobField::Priority, |spec| spec.policy.priority = Some(u32::from(what))),
+        4 => {
+            command.target = Some(JobTarget { sluid: live(scene, job), ..Default::default() });
+            command.set(JobField::RequiredNodes, |spec| spec.request.required_nodes = name(what / 6 % 2));
+        }
         _ => command.set(JobField::Comment, |spec| spec.comment = "c".to_owned()),
     }
     scene.client(0, Body::UpdateJob(command));

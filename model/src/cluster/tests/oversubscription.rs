@@ -14,6 +14,7 @@ fn of_two_placements_on_one_core_the_second_is_refused() {
         array_task: None,
         allocation: Some(allocation("debug", &[(0, 1)])),
         backfill: false,
+        time_limit_s: 0,
     };
     let plan = CommitPlan { placements: vec![place(one), place(other)], ..CommitPlan::default() };
     match scene.lead(Body::CommitPlan(plan)) {
@@ -40,7 +41,8 @@ fn memory_and_devices_run_out() {
             };
             allocation.nodes[0].gres = vec![gres];
         }
-        let placements = vec![Placement { sluid, array_task: None, allocation: Some(allocation), backfill: false }];
+        let placements =
+            vec![Placement { sluid, array_task: None, allocation: Some(allocation), backfill: false, time_limit_s: 0 }];
         match scene.lead(Body::CommitPlan(CommitPlan { placements, ..CommitPlan::default() })) {
             Outcome::Planned { accepted, .. } => accepted == 1,
             other => panic!("{other:?}"),

@@ -55,7 +55,7 @@ impl Cluster {
         if limit.is_some_and(|limit| spec.timing.time_min_s > limit) {
             return Err(errno::ESLURM_INVALID_TIME_MIN_LIMIT.into());
         }
-        self.check_limits(&JobClass { time_limit_s: spec.timing.time_limit_s, ..class })
+        self.check_limits(&JobClass { time_limit_s: JobClass::least_time_s(&spec.timing), ..class })
     }
 
     /// Checks an updated request as at submit, except whether any node fits: in Slurm such a job waits.

@@ -77,6 +77,9 @@ impl Cluster {
         if self.owner_of(target).is_some_and(|owner| !may_end(origin, owner)) {
             return Err(errno::ESLURM_ACCESS_DENIED.into());
         }
+        if self.single_component(target).is_some_and(|job| job.state() == JobState::Pending) {
+            return Err(errno::ESLURM_NOT_WHOLE_HET_JOB.into());
+        }
         let SomeOf { records, mut rest } = self.some_of_target(target, after, budget)?;
         let mut count = 0;
         let mut last = Ok(());

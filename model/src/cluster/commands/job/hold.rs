@@ -36,6 +36,7 @@ impl Cluster {
         let now = self.now_ms();
         self.edit_job_and_spec(sluid, |row, spec| {
             row.set_hold(HoldKind::None);
+            row.special_exit = false;
             (row.priority, row.priority_fixed) = (priority, fixed);
             spec.policy.hold = false;
             if row.state != JobState::Pending.code() {

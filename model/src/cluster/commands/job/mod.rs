@@ -3,9 +3,11 @@
 pub(crate) mod access;
 mod accounting;
 pub(crate) mod cancel;
+mod het;
 pub(crate) mod hold;
 mod requeue;
 mod reservations;
+mod resize;
 pub(crate) mod selection;
 pub(crate) mod submit;
 mod suspend;

@@ -1,57 +1,100 @@
-//! `RequeueJob`: `scontrol requeue` and `requeuehold`.
+//! `RequeueJob`: `scontrol requeue` and `requeuehold`. Also `RequeueExit` and `RequeueExitHold` of slurm.conf.
 
 use muster_dialect::errno;
 use muster_dialect::state::JobState;
-use muster_proto::durable::{EndCause, HoldKind, Origin, RequeueJob, Suspension, command::Body};
+use muster_proto::durable::{EndCause, HoldKind, JobKind, Origin, RequeueJob, Suspension, command::Body};
 
 use super::hold::hold_as;
 use crate::cluster::budget::Budget;
-use crate::cluster::command_result::{CommandResult, done, is_admin};
+use crate::cluster::command_result::{CommandResult, Refusal, done, is_admin};
 use crate::cluster::commands::job::cancel::check_owner;
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::tables::cluster::Cluster;
+use crate::cluster::tables::job::Job;
 
 impl Cluster {
     pub(crate) fn requeue_job(&mut self, origin: &Origin, command: &RequeueJob) -> CommandResult {
         self.requeue_some(origin, command, 0)
     }
 
-    /// Requeues as many records as the budget allows, after the record `after`.
+    /// Requeues as many records as the budget allows, after the record `after`. Tasks of an array that cannot be requeued
+    /// are left alone, and the first of them gives the error.
     pub(crate) fn requeue_some(&mut self, origin: &Origin, command: &RequeueJob, after: u64) -> CommandResult {
-        let (targets, rest) = self.update_targets(origin, command.target.as_ref(), after, Budget::default())?;
-        for sluid in targets {
-            let job = self.jobs.get(sluid).cloned().ok_or(errno::ESLURM_INVALID_JOB_ID)?;
+        let target = command.target.as_ref().ok_or(errno::ESLURM_INVALID_JOB_ID)?;
+        let found = self.some_of_target(target, after, &mut Budget::default())?;
+        if self.single_component(target).is_some() {
+            return Err(errno::ESLURM_NOT_WHOLE_HET_JOB.into());
+        }
+        if found.records.is_empty() && found.rest.is_none() {
+            return Err(errno::ESLURM_ALREADY_DONE.into());
+        }
+        let mut result = Ok(());
+        for (sluid, _) in found.records {
+            let Some(job) = self.jobs.get(sluid).filter(|job| job.row.het_offset == 0).cloned() else { continue };
             check_owner(origin, &job)?;
-            if job.kind() != muster_proto::durable::JobKind::Batch {
-                return Err(errno::ESLURM_BATCH_ONLY.into());
-            }
-            // As in Slurm, `--no-requeue` applies to administrators too, in every state.
-            // They can set `Requeue=1` first.
-            if !job.spec().requeue.unwrap_or(false) {
-                return Err(errno::ESLURM_DISABLED.into());
-            }
-            match job.state() {
-                JobState::Pending => return Err(errno::ESLURM_JOB_PENDING.into()),
-                JobState::Running | JobState::Suspended => {}
-                _ => return Err(errno::ESLURM_NOT_SUPPORTED.into()),
-            }
-            // scontrol(1): a suspended job is held. So its user cannot undo what an operator did.
-            let was_stopped = job.live_attempt().is_some_and(|it| it.suspension() == Suspension::Operator);
-            let hold = command.hold || command.special_exit || was_stopped;
-            let ending = Ending { requeue: true, hold, by_uid: Some(origin.uid), ..Ending::of(EndCause::Requeued) };
-            self.end_work(sluid, ending);
-            if hold {
-                let kind = if is_admin(origin) || was_stopped { HoldKind::Admin } else { HoldKind::User };
-                self.edit_job(sluid, |row| {
-                    hold_as(row, kind);
-                    let how = if command.special_exit { "special exit" } else { "held" };
-                    row.reason_detail = format!("job requeued in {how} state");
-                });
+            if !command.incomplete || matches!(job.state(), JobState::Running | JobState::Suspended) {
+                result = result.and(self.requeue_one(origin, command, &job));
             }
         }
-        if let Some(from) = rest {
+        if let Some(from) = found.rest {
             self.store_work(origin, Body::RequeueJob(command.clone()), from)?;
         }
-        Ok(done())
+        result.map(|()| done())
     }
+
+    fn requeue_one(&mut self, origin: &Origin, command: &RequeueJob, job: &Job) -> Result<(), Refusal> {
+        self.jobs.components(job).try_for_each(|component| self.check_requeue(component))?;
+        // scontrol(1): a suspended job is held. So its user cannot undo what an operator did.
+        let was_stopped = job.live_attempt().is_some_and(|it| it.suspension() == Suspension::Operator);
+        let kind = if is_admin(origin) || was_stopped { HoldKind::Admin } else { HoldKind::User };
+        let hold = (command.hold || command.special_exit || was_stopped).then_some(kind);
+        self.put_back(job, 0, hold, command.special_exit);
+        Ok(())
+    }
+
+    fn check_requeue(&self, job: &Job) -> Result<(), Refusal> {
+        match job.state() {
+            _ if job.kind() != JobKind::Batch => Err(errno::ESLURM_BATCH_ONLY.into()),
+            // As in Slurm, `--no-requeue` applies to administrators too, in every state. They can set `Requeue=1` first.
+            _ if !job.may_requeue() => Err(errno::ESLURM_DISABLED.into()),
+            JobState::Pending => Err(errno::ESLURM_JOB_PENDING.into()),
+            JobState::Running | JobState::Suspended => Ok(()),
+            // A job that ended while it waited has dropped its script.
+            _ if job.spec().script.is_none() => Err(errno::ESLURM_JOB_SCRIPT_MISSING.into()),
+            _ => self.check_account_limits(job.spec(), job.row.het_size.max(1).into(), &[]),
+        }
+    }
+
+    /// The script has ended. Requeues the job if the site wants that for this exit code, and returns whether it did.
+    pub(crate) fn requeue_by_exit(&mut self, job: &Job, wait_status: u32) -> bool {
+        let Some(config) = self.config().filter(|_| wait_status & 0x7f == 0) else { return false };
+        let has = |list: &[String]| list.iter().any(|range| has_code(range, wait_status >> 8 & 0xff));
+        let (again, held) = (has(&config.conf.requeue_exit), has(&config.conf.requeue_exit_hold));
+        let requeues = (again || held) && self.jobs.components(job).all(|it| it.may_requeue());
+        if requeues {
+            self.put_back(job, wait_status, (!again).then_some(HoldKind::User), !again);
+        }
+        requeues
+    }
+
+    /// Requeues all components, whether they run or have ended.
+    fn put_back(&mut self, job: &Job, wait_status: u32, hold: Option<HoldKind>, special_exit: bool) {
+        for sluid in job.components() {
+            self.end_work(sluid, Ending { requeue: true, wait_status, ..Ending::of(EndCause::Requeued) });
+            self.requeue_finished(sluid);
+            self.edit_job(sluid, |row| {
+                row.special_exit = special_exit;
+                let Some(kind) = hold else { return };
+                hold_as(row, if row.hold() == HoldKind::Admin { HoldKind::Admin } else { kind });
+                let how = if special_exit { "special exit" } else { "held" };
+                row.reason_detail = format!("job requeued in {how} state");
+            });
+        }
+    }
+}
+
+/// `range`: `18` or `1-9`.
+fn has_code(range: &str, code: u32) -> bool {
+    let (first, last) = range.split_once('-').unwrap_or((range, range));
+    first.parse().is_ok_and(|first: u32| first <= code) && last.parse().is_ok_and(|last: u32| code <= last)
 }

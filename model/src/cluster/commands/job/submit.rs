@@ -86,8 +86,9 @@ impl Cluster {
         }
         self.canonicalise(request)?;
         if spec.timing.deadline_ms != 0 && spec.timing.deadline_ms <= self.now_ms() {
-            return Err(errno::ESLURM_INVALID_TIME_VALUE.into());
+            return Err(errno::ESLURM_INVALID_TIME_LIMIT.into());
         }
+        spec.timing.limit_is_default = spec.timing.deadline_ms != 0 && spec.timing.time_limit_s.is_none();
         if spec.requeue.is_none() {
             let default = self.settings().is_none_or(|settings| settings.job_requeue);
             spec.requeue = Some(default && spec.kind() == JobKind::Batch);

@@ -21,6 +21,9 @@ impl Cluster {
         if !is_admin(origin) {
             return Err(errno::ESLURM_ACCESS_DENIED.into());
         }
+        if self.single_component(target).is_some() {
+            return Err(errno::ESLURM_NOT_WHOLE_HET_JOB.into());
+        }
         if let Some(from) = found.rest {
             self.store_work(origin, Body::SuspendJob(command.clone()), from)?;
         }

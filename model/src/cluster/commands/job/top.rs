@@ -20,7 +20,7 @@ const OTHERS_MAX: usize = 10_000;
 impl Cluster {
     pub(crate) fn top_jobs(&mut self, origin: &Origin, command: &TopJobs) -> CommandResult {
         let targets = command.targets.iter().take(RECORDS_AT_ONCE_MAX);
-        let jobs = targets.map(|target| self.jobs.find(target.sluid, target.job_id, target.array_task).cloned());
+        let jobs = targets.map(|target| self.jobs.named(target).cloned());
         let jobs: Vec<Arc<Job>> = jobs.collect::<Option<_>>().ok_or(errno::ESLURM_INVALID_JOB_ID)?;
         for job in &jobs {
             self.check_top(origin, job)?;
@@ -65,7 +65,7 @@ impl Cluster {
         self.change_nice(job.sluid(), -gain);
         let passed = others.iter().filter(|(_, priority, is_moved)| *priority >= before && !is_moved);
         let passed: Vec<u64> = passed.map(|(sluid, ..)| *sluid).take(RECORDS_AT_ONCE_MAX).collect();
-        let loss = gain / i64::try_from(passed.len()).unwrap_or(1).max(1);
+        let loss = (gain / i64::try_from(passed.len()).unwrap_or(1).max(1)).max(1);
         passed.into_iter().for_each(|sluid| self.change_nice(sluid, loss));
     }
 

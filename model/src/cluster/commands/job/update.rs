@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use muster_dialect::errno;
 use muster_dialect::state::JobState;
-use muster_proto::durable::{Answer, HoldKind, JobField, JobSpec, JobTarget, Origin, UpdateJob, command::Body};
+use muster_proto::durable::{Answer, HoldKind, JobField, JobSpec, JobTarget, Origin, Timing, UpdateJob, command::Body};
 
 use super::update_fields::{Changes, Until};
 use crate::cluster::bounds;
@@ -40,6 +40,9 @@ impl Cluster {
             if job.spec().identity.uid != origin.uid && !is_admin(origin) {
                 return Err(errno::ESLURM_USER_ID_MISSING.into());
             }
+            if targets.len() == 1 && rest.is_none() && job.state() == JobState::Running && changes.are_a_resize() {
+                return self.shrink(&job, changes);
+            }
             check_state(changes, job.state())?;
             if !is_admin(origin) {
                 self.check_rights(changes, &job)?;
@@ -48,6 +51,7 @@ impl Cluster {
             if !checked.as_ref().is_some_and(|(checked, _)| Arc::ptr_eq(checked, &job.interned)) {
                 let mut spec = job.spec().clone();
                 changes.apply(&mut spec);
+                check_timing(changes, &spec.timing, self.now_ms())?;
                 self.check_changed_request(job.request(), &spec)?;
                 let more = prost::Message::encoded_len(&spec).saturating_sub(prost::Message::encoded_len(job.spec()));
                 checked = Some((job.interned.clone(), more as u64));
@@ -85,7 +89,7 @@ impl Cluster {
         bounds::check(bounds::JOB, &spec)?;
         self.check_dependency_room(&spec)?;
         if let Some(job) = job {
-            self.check_circle(job, &spec)?;
+            self.check_circle(job, command.target.as_ref().and_then(|target| target.array_task), &spec)?;
         }
         new.dependency = spec.dependency;
         Ok(UpdateJob { spec: Some(new), ..command.clone() })
@@ -93,7 +97,7 @@ impl Cluster {
 
     /// The records to update, and where to continue. Named tasks of an array first get records of their own, unless the
     /// array belongs to another user.
-    pub(super) fn update_targets(
+    fn update_targets(
         &mut self,
         origin: &Origin,
         target: Option<&JobTarget>,
@@ -197,4 +201,17 @@ fn check_state(changes: &Changes<'_>, state: JobState) -> Result<(), Refusal> {
         Until::Started if state != JobState::Pending => Err(errno::ESLURM_JOB_NOT_PENDING.into()),
         _ => Ok(()),
     }
+}
+
+fn check_timing(changes: &Changes<'_>, timing: &Timing, now_ms: u64) -> Result<(), Refusal> {
+    let limit_s = timing.time_limit_s.unwrap_or(UNLIMITED);
+    let error = match () {
+        () if changes.has(JobField::TimeLimitLess) && limit_s == 0 => errno::ESLURM_INVALID_TIME_LIMIT,
+        () if changes.has(JobField::TimeMin) && timing.time_min_s > limit_s => errno::ESLURM_INVALID_TIME_MIN_LIMIT,
+        () if changes.has(JobField::Deadline) && (1..=now_ms).contains(&timing.deadline_ms) => {
+            errno::ESLURM_INVALID_TIME_VALUE
+        }
+        () => return Ok(()),
+    };
+    Err(error.into())
 }

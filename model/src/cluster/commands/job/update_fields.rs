@@ -1,9 +1,10 @@
 //! What `scontrol update job` may change: for each field who may change it, when, and where it stands in the specification.
 
 use muster_dialect::errno;
-use muster_proto::durable::{JobField, JobSpec, UpdateJob};
+use muster_proto::durable::{JobField, JobSpec, Request, UpdateJob};
 
 use crate::cluster::command_result::Refusal;
+use crate::resources::UNLIMITED;
 
 /// Until when a field may be changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -50,7 +51,9 @@ const RULES: &[FieldRule] = rules! {
     Priority until Finished: ;
     Hold until Finished: ;
     UserHold until Finished: ;
-    TimeLimit until Finished: timing.time_limit_s;
+    TimeLimit until Finished: timing.time_limit_s, timing.limit_is_default;
+    TimeLimitMore by admin until Finished: ;
+    TimeLimitLess until Finished: ;
     TimeMin until Finished: timing.time_min_s;
     Begin until Started: timing.begin_ms;
     Deadline until Finished: timing.deadline_ms;
@@ -62,6 +65,14 @@ const RULES: &[FieldRule] = rules! {
     RequiredNodes until Started: request.required_nodes;
     ExcludedNodes until Started: request.excluded_nodes;
     Tasks until Started: request.ntasks;
+    TasksPerNode until Started: request.ntasks_per_node;
+    Cpus until Started: ;
+    Sockets until Started: request.sockets_per_node;
+    Cores until Started: request.cores_per_socket;
+    Threads until Started: request.threads_per_core;
+    Gres until Started: request.tres_per_node;
+    TmpDisk until Started: request.tmp_disk_mib;
+    Contiguous until Started: request.contiguous;
     CpusPerTask until Started: request.cpus_per_task;
     MinCpusPerNode until Started: request.min_cpus_per_node;
     Memory until Started: request.mem_per_node_mib, request.mem_per_cpu_mib;
@@ -81,6 +92,8 @@ pub(super) struct Changes<'a> {
     rules: Vec<&'static FieldRule>,
     /// Has the new values.
     pub(super) spec: &'a JobSpec,
+    /// `NumCPUs=`
+    cpus: u32,
 }
 
 impl<'a> Changes<'a> {
@@ -95,7 +108,7 @@ impl<'a> Changes<'a> {
         if rules.len() != command.fields.len() {
             return Err(errno::ESLURM_NOT_SUPPORTED.into());
         }
-        Ok(Self { rules, spec })
+        Ok(Self { rules, spec, cpus: command.cpus.max(1) })
     }
 
     pub(super) fn has(&self, field: JobField) -> bool {
@@ -126,7 +139,14 @@ impl<'a> Changes<'a> {
         self.has(JobField::ArrayThrottle).then(|| self.spec.array.as_ref().map_or(0, |array| array.max_running))
     }
 
+    /// Whether they only say which nodes the job has, or how many.
+    pub(super) fn are_a_resize(&self) -> bool {
+        let fields = [JobField::MinNodes, JobField::MaxNodes, JobField::RequiredNodes];
+        !self.rules.is_empty() && self.rules.iter().all(|rule| fields.contains(&rule.field))
+    }
+
     pub(super) fn apply(&self, spec: &mut JobSpec) {
+        let tasks_follow = !spec.request.ntasks_set && spec.request.ntasks == usual_tasks(&spec.request);
         self.rules.iter().for_each(|rule| (rule.copy)(spec, self.spec));
         if let (Some(limit), Some(array)) = (self.array_throttle(), &mut spec.array) {
             array.max_running = limit;
@@ -134,7 +154,34 @@ impl<'a> Changes<'a> {
         let request = &mut spec.request;
         request.min_nodes = request.min_nodes.max(1);
         request.cpus_per_task = request.cpus_per_task.max(1);
-        request.ntasks = request.ntasks.max(1);
+        request.ntasks_set |= self.has(JobField::Tasks);
+        request.ntasks = if tasks_follow && !request.ntasks_set { usual_tasks(request) } else { request.ntasks.max(1) };
+        if self.has(JobField::Cpus) {
+            set_cpus(request, self.cpus);
+        }
+        spec.timing.time_limit_s = spec.timing.time_limit_s.map(|limit_s| self.moved_limit_s(limit_s));
+    }
+
+    /// `TimeLimit=+N` and `-N`.
+    fn moved_limit_s(&self, limit_s: u32) -> u32 {
+        let by = |field| self.spec.timing.time_limit_s.filter(|_| self.has(field) && limit_s != UNLIMITED).unwrap_or(0);
+        limit_s.saturating_add(by(JobField::TimeLimitMore)).saturating_sub(by(JobField::TimeLimitLess))
+    }
+}
+
+/// The tasks of a job without `--ntasks`.
+fn usual_tasks(request: &Request) -> u32 {
+    request.min_nodes.saturating_mul(request.ntasks_per_node.max(1))
+}
+
+/// A request counts CPUs by its tasks. These keep their number, unless they would have less than one CPU each, or the
+/// user has left it open.
+fn set_cpus(request: &mut Request, cpus: u32) {
+    if request.ntasks_set || request.ntasks_per_node != 0 || request.cpus_per_task > 1 {
+        request.ntasks = request.ntasks.min(cpus);
+        request.cpus_per_task = cpus.div_ceil(request.ntasks);
+    } else {
+        request.ntasks = cpus;
     }
 }
 
@@ -145,9 +192,9 @@ mod tests {
     #[test]
     fn each_field_has_one_rule_and_an_unknown_one_is_refused() {
         let fields: Vec<i32> = RULES.iter().map(|rule| rule.field.into()).collect();
-        let known: Vec<i32> = (1..).take_while(|number| JobField::try_from(*number).is_ok()).collect();
+        let known: Vec<i32> = (1..1_000).filter(|number| JobField::try_from(*number).is_ok()).collect();
         assert_eq!(fields.len(), known.len());
-        let mut command = UpdateJob { fields, spec: Some(JobSpec::default()), target: None };
+        let mut command = UpdateJob { cpus: 0, fields, spec: Some(JobSpec::default()), target: None };
         assert!(
             Changes::of(&command)
                 .is_ok_and(|changes| known.iter().all(|field| changes.has((*field).try_into().unwrap())))

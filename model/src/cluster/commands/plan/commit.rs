@@ -5,6 +5,7 @@ use muster_proto::durable::{Allocation, Attempt, AttemptNode, CommitPlan, HoldKi
 
 use crate::accounting::Owner;
 use crate::cluster::commands::plan::nodes::NodesFor;
+use crate::cluster::commands::plan::time_limit::placed_class;
 use crate::cluster::lifecycle::ending::clear_plan;
 use crate::cluster::outcome::Outcome;
 use crate::cluster::tables::changes::Event;
@@ -15,7 +16,7 @@ use crate::policy::limit::Demand;
 use crate::policy::reserved::{Stay, open_licenses};
 use crate::policy::{Denial, allocation, partition, tres};
 use crate::resources::licenses::Licenses;
-use crate::resources::{array, licenses};
+use crate::resources::{JobClass, array, licenses};
 
 /// Placements of one plan. Further ones are refused.
 pub const PLACEMENTS_MAX: usize = 1_000;
@@ -28,19 +29,21 @@ impl Cluster {
     pub(crate) fn commit_plan(&mut self, plan: &CommitPlan) -> Outcome {
         let mut refused = Vec::new();
         let (mut accepted, mut left) = (0, Vec::new());
-        for (at, placement) in plan.placements.iter().enumerate() {
-            let checked =
-                if at < PLACEMENTS_MAX { self.check_placement(placement) } else { Err("plan too long".to_owned()) };
-            match checked {
+        let mut at = 0;
+        while at < plan.placements.len() {
+            let together = self.next_together(&plan.placements[at..]);
+            match if at < PLACEMENTS_MAX { self.check_together(together) } else { Err("plan too long".to_owned()) } {
                 Ok(()) => {
-                    left.extend(self.start_attempt(placement));
-                    accepted += 1;
+                    left.extend(together.iter().flat_map(|placement| self.start_attempt(placement)));
+                    accepted += together.len() as u32;
                 }
-                Err(why) => refused.push((placement.sluid, why)),
+                Err(why) => refused.extend(together.iter().map(|placement| (placement.sluid, why.clone()))),
             }
+            at += together.len();
         }
         for waiting_job in plan.waiting_jobs.iter().take(WAITING_JOBS_MAX) {
-            self.note_waiting_job(waiting_job);
+            let components = self.jobs.get(waiting_job.sluid).map(|job| job.components()).unwrap_or_default();
+            components.for_each(|sluid| self.note_waiting_job(sluid, waiting_job));
         }
         plan.preempts.iter().take(PREEMPTS_MAX).for_each(|decision| self.preempt(decision));
         self.resume_on(left);
@@ -62,18 +65,19 @@ impl Cluster {
     }
 
     /// Applies the rules to the newest state. `Err`: the reason, for people.
-    fn check_placement(&self, placement: &Placement) -> Result<(), String> {
+    pub(super) fn check_placement(&self, placement: &Placement) -> Result<(), String> {
         let job = self.jobs.get(placement.sluid).ok_or("no such job")?;
         check_task(job, placement.array_task)?;
         #[cfg(test)]
         crate::cluster::testing::check_planted(job)?;
         let allocation = placement.allocation.as_ref().ok_or("no allocation")?;
-        self.may_start(job, allocation).map_err(|denial| denial.describe(&self.inventory()))
+        self.may_start(job, &placed_class(job, placement), allocation)
+            .map_err(|denial| denial.describe(&self.inventory()))
     }
 
-    fn may_start(&self, job: &Job, allocation: &Allocation) -> Result<(), Denial> {
+    fn may_start(&self, job: &Job, class: &JobClass, allocation: &Allocation) -> Result<(), Denial> {
         self.readiness(job).check(self.now_ms())?;
-        let (class, inventory) = (&job.interned().class, self.inventory());
+        let inventory = self.inventory();
         let named = class.partitions.contains(&allocation.partition);
         let partition = inventory.partitions.get(&allocation.partition).filter(|_| named).ok_or(Denial::Partition)?;
         let all = self.reservations.in_force();
@@ -125,6 +129,7 @@ impl Cluster {
             }
             None => placement.sluid,
         };
+        self.set_time_limit(sluid, placement);
         let now = self.now_ms();
         let allocation = placement.allocation.clone().unwrap_or_default();
         let billing = self.billing(sluid, &allocation);
@@ -173,7 +178,7 @@ impl Cluster {
     }
 
     /// The price that holds for the whole run, even if the weights change.
-    fn billing(&self, sluid: u64, allocation: &Allocation) -> u64 {
+    pub(crate) fn billing(&self, sluid: u64, allocation: &Allocation) -> u64 {
         let inventory = self.inventory();
         let billing = || {
             let partition = inventory.partitions.get(&allocation.partition)?;
@@ -184,8 +189,8 @@ impl Cluster {
     }
 
     /// Stores why a job did not start.
-    fn note_waiting_job(&mut self, waiting_job: &WaitingJob) {
-        let Some(job) = self.jobs.get(waiting_job.sluid).filter(|job| job.is_startable()) else { return };
+    fn note_waiting_job(&mut self, sluid: u64, waiting_job: &WaitingJob) {
+        let Some(job) = self.jobs.get(sluid).filter(|job| job.is_startable()) else { return };
         let row = &job.row;
         let held = row.hold() != HoldKind::None;
         let same = row.reason == waiting_job.reason
@@ -196,7 +201,7 @@ impl Cluster {
         if held || (same && !immediate) {
             return;
         }
-        self.edit_job(waiting_job.sluid, |row| {
+        self.edit_job(sluid, |row| {
             row.reason = waiting_job.reason;
             row.reason_detail.clone_from(&waiting_job.detail);
             row.estimated_start_ms = waiting_job.estimated_start_ms;
@@ -205,7 +210,7 @@ impl Cluster {
         });
         if immediate {
             // --immediate: the scheduler considered the job, and it cannot start now.
-            self.cancel_pending(waiting_job.sluid, None, Reason::None);
+            self.cancel_pending(sluid, None, Reason::None);
         }
     }
 }

@@ -1,6 +1,8 @@
 //! Plans of the scheduler.
 
 pub(crate) mod commit;
+mod het;
 mod nodes;
 pub(crate) mod preempt;
+mod time_limit;
 pub(crate) mod turns;

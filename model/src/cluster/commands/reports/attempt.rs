@@ -15,7 +15,7 @@ use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::outcome::Outcome;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
-use crate::cluster::tables::job::{Job, is_ending, is_suspended, node_is_over};
+use crate::cluster::tables::job::{Job, has_returned, is_ending, is_suspended, node_is_over};
 
 impl Cluster {
     /// The part of the newest attempt that the report is about. `Err`: the report is outdated.
@@ -55,12 +55,21 @@ impl Cluster {
         }
         self.set_phase(report.sluid, report.node, NodePhase::Prepared, "");
         if last {
-            self.start_running(report.sluid);
+            self.start_components(report.sluid);
         }
         if report.launched {
             self.note_step_started(report.sluid, StepId::BATCH.0, report.node);
         }
         Ok(done())
+    }
+
+    /// Every node of the job is prepared. A heterogeneous job runs when that is true for all its components.
+    fn start_components(&mut self, sluid: u64) {
+        let all = self.jobs.get(sluid).map(|job| job.components()).unwrap_or_default();
+        let is_prepared = |attempt: &Attempt| attempt.nodes.iter().all(|part| part.phase() == NodePhase::Prepared);
+        if all.clone().all(|other| other == sluid || self.placed(other).is_some_and(|(_, it)| is_prepared(it))) {
+            all.for_each(|component| self.start_running(component));
+        }
     }
 
     /// Every node is prepared: the attempt runs from now on.
@@ -88,7 +97,7 @@ impl Cluster {
         if node_is_over(part) {
             return Ok(done());
         }
-        let unlaunched = (!is_ending(attempt)).then(|| job.clone());
+        let unlaunched = (!is_ending(attempt) && !has_returned(attempt, report.node)).then(|| job.clone());
         if report.prolog_failed {
             self.drain_by_itself(report.node, "Prolog error");
         }
@@ -125,7 +134,7 @@ impl Cluster {
         if node_is_over(part) {
             return Ok(done());
         }
-        let (requeue, ending) = (job.may_requeue(), is_ending(attempt));
+        let (requeue, ending) = (job.may_requeue(), is_ending(attempt) || has_returned(attempt, report.node));
         if !report.drain_reason.is_empty() {
             self.drain_by_itself(report.node, &report.drain_reason);
         }

@@ -100,6 +100,9 @@ impl Cluster {
             () if !report.exit.error.is_empty() => EndCause::LaunchFailed,
             () => EndCause::Exited,
         };
+        if cause == EndCause::Exited && self.requeue_by_exit(&job, status) {
+            return;
+        }
         self.end_work(report.sluid, Ending { wait_status: status, ..Ending::of(cause) });
     }
 

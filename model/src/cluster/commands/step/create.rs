@@ -10,8 +10,8 @@ use muster_dialect::state::JobState;
 use muster_dialect::step::StepId;
 use muster_dialect::{errno, hostlist};
 use muster_proto::durable::{
-    Answer, Attempt, CreateStep, JobKind, NodeAllocation, NodePhase, Origin, StepNode, StepProgress, StepRecord,
-    StepSpec, StepState,
+    Answer, Attempt, CreateStep, NodeAllocation, NodePhase, Origin, StepNode, StepProgress, StepRecord, StepSpec,
+    StepState,
 };
 
 use crate::cluster::bounds::{STEP, check};
@@ -25,7 +25,7 @@ use crate::resources::BitSet;
 /// A client sends this for the next free number.
 const NEXT_STEP: u32 = u32::MAX;
 /// Ended steps of one job that are kept in memory. Older ones are dropped.
-const ENDED_STEPS_MAX: usize = 1_000;
+pub(super) const ENDED_STEPS_MAX: usize = 1_000;
 /// Live steps of one job, because a signal to the job changes all of them. srun waits until one has ended.
 const LIVE_STEPS_MAX: usize = 5_000;
 
@@ -39,7 +39,7 @@ impl Cluster {
             .map(|(_, allocation)| one_task_on(allocation))
             .collect();
         let first = allocations(attempt).find(|(part, _)| part.phase() == NodePhase::Running);
-        let batch = first.filter(|_| job.kind() == JobKind::Batch).map(|(_, allocation)| batch_step(allocation));
+        let batch = first.filter(|_| job.runs_script()).map(|(_, allocation)| batch_step(allocation));
         let (start_ms, user) = (self.now_ms(), job.spec().identity.uid);
         if self.settings().is_some_and(|settings| settings.contain) {
             let started = BitSet::first(u32::try_from(running.len()).unwrap_or(u32::MAX)).to_bytes().into();
@@ -65,13 +65,14 @@ impl Cluster {
     }
 
     /// Plans the step: its number, nodes, cores and tasks.
-    fn plan_step(&self, origin: &Origin, command: &CreateStep) -> Result<StepRecord, Refusal> {
+    pub(super) fn plan_step(&self, origin: &Origin, command: &CreateStep) -> Result<StepRecord, Refusal> {
         let job = self.jobs.get(command.sluid).ok_or(errno::ESLURM_INVALID_JOB_ID)?;
         if job.spec().identity.uid != origin.uid && !is_admin(origin) {
             return Err(errno::ESLURM_ACCESS_DENIED.into());
         }
         let attempt = running_attempt(job)?;
         let mut spec = command.spec.clone().unwrap_or_default();
+        spec.het = None;
         check(STEP, &spec)?;
         let (wanted, excluded) = (std::mem::take(&mut spec.nodes), std::mem::take(&mut spec.excluded_nodes));
         if job.steps().live_count() >= LIVE_STEPS_MAX {
@@ -91,7 +92,8 @@ impl Cluster {
             let taken = job.step(asked).is_some();
             return if reserved && !taken { Ok(asked) } else { Err(errno::ESLURM_DUPLICATE_STEP_ID.into()) };
         }
-        let number = job.steps().next_number();
+        // The components of a heterogeneous job count their steps together.
+        let number = self.jobs.components(job).map(|it| it.steps().next_number()).max().unwrap_or(0);
         if number >= max {
             return Err(errno::ESLURM_STEP_LIMIT.into());
         }

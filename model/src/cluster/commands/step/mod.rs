@@ -2,4 +2,6 @@
 
 pub(crate) mod create;
 mod devices;
+mod het;
 pub(crate) mod layout;
+mod update;

@@ -1,0 +1,31 @@
+//! The time limit with which a job starts: `--time-min` and `--deadline` may shorten it.
+
+use std::borrow::Cow;
+
+use muster_proto::durable::Placement;
+
+use crate::cluster::tables::cluster::Cluster;
+use crate::cluster::tables::job::Job;
+use crate::policy::deadline::time_left_s;
+use crate::resources::JobClass;
+
+/// The class of the job, with the time limit that the scheduler chose, as far as the job allows it.
+pub(super) fn placed_class<'a>(job: &'a Job, placement: &Placement) -> Cow<'a, JobClass> {
+    let class = &*job.interned().class;
+    match (class.time_max_s, placement.time_limit_s) {
+        (0, _) => Cow::Borrowed(class),
+        (most_s, 0) => Cow::Owned(class.limited_to(most_s)),
+        (most_s, chosen_s) => Cow::Owned(class.limited_to(chosen_s.max(class.time_limit_s.unwrap_or(0)).min(most_s))),
+    }
+}
+
+impl Cluster {
+    pub(super) fn set_time_limit(&mut self, sluid: u64, placement: &Placement) {
+        let Some(job) = self.jobs.get(sluid) else { return };
+        let timing = &job.spec().timing;
+        let limit_s = placed_class(job, placement).time_limit_s.map(|it| it.min(time_left_s(timing, self.now_ms())));
+        if limit_s != timing.time_limit_s {
+            self.edit_job_and_spec(sluid, |_, spec| spec.timing.time_limit_s = limit_s);
+        }
+    }
+}
