@@ -114,7 +114,9 @@ async fn submit(client: &Client, account: &str, array: Option<ArraySpec>) -> Res
         ..JobSpec::default()
     };
     let (script, environment) = ("#!/bin/sh\ntrue\n".into(), "A=1\0".into());
-    match client.call(request::Body::Submit(Submit { spec: Some(spec), script, environment, test_only: false })).await?
+    match client
+        .call(request::Body::Submit(Submit { spec: Some(spec), script, environment, ..Submit::default() }))
+        .await?
     {
         reply::Body::Submitted(submitted) => Ok(submitted.job_id),
         _ => bail!("not submitted"),

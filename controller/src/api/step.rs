@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use muster_dialect::errno;
+use muster_dialect::het::COMPONENTS_MAX;
 use muster_proto::durable::{CreateStep, Exec, StepSpec, command};
 use muster_proto::wire::{MakeStep, StepMade, reply};
 use prost::Message;
@@ -34,8 +35,27 @@ fn take_program(spec: &mut StepSpec) -> Result<Bytes, Refusal> {
 }
 
 impl Call<'_> {
-    pub(super) async fn make_step(&self, request: MakeStep) -> ApiResult {
+    pub(super) async fn make_step(&self, mut request: MakeStep) -> ApiResult {
         self.require_leader()?;
+        let further = std::mem::take(&mut request.components);
+        if further.len() >= COMPONENTS_MAX as usize {
+            return Err(Refusal::slurm(errno::ESLURM_INVALID_HET_JOB_COMP_TOO_LARGE));
+        }
+        let mut step = self.step_command(request).await?;
+        for request in further {
+            step.components.push(self.step_command(request).await?);
+        }
+        let sluids: Vec<u64> = step.components.iter().map(|part| part.sluid).collect();
+        let answer = self.propose(command::Body::CreateStep(step)).await?;
+        let mut made = self.step_made(answer.sluid, answer.step_id)?;
+        for (at, sluid) in (1..).zip(sluids) {
+            // Steps of the same job have consecutive numbers.
+            made.components.push(self.step_made(sluid, answer.step_id + if sluid == answer.sluid { at } else { 0 })?);
+        }
+        Ok(reply::Body::StepMade(made))
+    }
+
+    async fn step_command(&self, request: MakeStep) -> Result<CreateStep, Refusal> {
         let sluid = self.job_sluid(request.sluid, request.job_id, request.array_task)?;
         let owner = self.owner_of(sluid)?;
         let mut spec = request.spec.ok_or_else(|| Refusal::slurm(errno::SLURM_UNEXPECTED_MSG_ERROR))?;
@@ -47,13 +67,16 @@ impl Call<'_> {
         spec.exec.environment = reference.or(spec.exec.environment);
         let (program, reference) = self.store_blob(owner, long).await?;
         spec.program = reference;
-        let step = CreateStep { sluid, spec: Some(spec), environment, program };
-        let answer = self.propose(command::Body::CreateStep(step)).await?;
+        Ok(CreateStep { sluid, spec: Some(spec), environment, program, components: Vec::new() })
+    }
+
+    fn step_made(&self, sluid: u64, step_id: u32) -> Result<StepMade, Refusal> {
         let made = self.member.local.read(|cluster| {
             let job = cluster.jobs.get(sluid)?;
-            let step = job.step(answer.step_id)?;
+            let step = job.step(step_id)?;
             Some(StepMade {
-                step_id: answer.step_id,
+                step_id,
+                components: Vec::new(),
                 sluid,
                 attempt: job.newest_attempt().map_or(0, |attempt| attempt.number),
                 places: views::step_places(cluster, step),
@@ -61,7 +84,7 @@ impl Call<'_> {
             })
         });
         // If the step is already gone, its job has ended since.
-        made.map(reply::Body::StepMade).ok_or_else(|| Refusal::slurm(errno::ESLURM_ALREADY_DONE))
+        made.ok_or_else(|| Refusal::slurm(errno::ESLURM_ALREADY_DONE))
     }
 
     /// The job's user, if the caller may create steps in it.

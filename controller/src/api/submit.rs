@@ -1,6 +1,7 @@
 //! A new job.
 
-use muster_dialect::errno;
+use muster_dialect::het::COMPONENTS_MAX;
+use muster_dialect::{errno, hostlist};
 use muster_proto::durable::{JobKind, JobSpec, SubmitJob, command};
 use muster_proto::wire::{Submit, Submitted, reply};
 
@@ -14,7 +15,10 @@ const NAME_BYTES_MAX: usize = 1_024;
 impl Call<'_> {
     pub(super) async fn submit(&self, request: Submit) -> ApiResult {
         self.require_leader()?;
-        let Submit { spec, script, environment, test_only } = request;
+        let Submit { spec, script, environment, test_only, components } = request;
+        if components.len() >= COMPONENTS_MAX as usize {
+            return Err(Refusal::slurm(errno::ESLURM_INVALID_HET_JOB_COMP_TOO_LARGE));
+        }
         let mut spec = spec.ok_or_else(|| Refusal::slurm(errno::SLURM_UNEXPECTED_MSG_ERROR))?;
         let user = self.user_of(&spec).await?;
         self.set_user(&mut spec, &user)?;
@@ -24,13 +28,13 @@ impl Call<'_> {
             spec.alloc_host = self.caller.host.clone();
         }
         if test_only {
-            return self.test_only(spec).await;
+            return self.test_only(spec, components).await;
         }
         let (script, script_ref) = self.store_blob(user.uid, script).await?;
         let (environment, environment_ref) = self.store_blob(user.uid, environment).await?;
         spec.script = script_ref.or(spec.script);
         spec.exec.environment = environment_ref.or(spec.exec.environment);
-        let job = SubmitJob { spec: Some(spec), script, environment };
+        let job = SubmitJob { spec: Some(spec), script, environment, components };
         let answer = self.propose(command::Body::SubmitJob(job)).await?;
         let partition = self.member.local.read(|cluster| {
             cluster.jobs.get(answer.sluid).map(|job| job.spec().policy.partitions.clone()).unwrap_or_default()
@@ -61,11 +65,21 @@ impl Call<'_> {
 
     /// When and where the job would start. Nothing is created. The search takes as long as a listing, so it needs the
     /// place of one.
-    async fn test_only(&self, spec: JobSpec) -> ApiResult {
+    async fn test_only(&self, spec: JobSpec, components: Vec<JobSpec>) -> ApiResult {
         self.member.local.replica.read_index().await?;
         let _place = self.controller.listings.place(self.caller.holder()).await?;
         let runtime = self.controller.settings.listing_handle();
-        views::will_run(self.member, spec, &runtime).await.map(reply::Body::Submitted)
+        let identity = spec.identity.clone();
+        let mut all = views::will_run(self.member, spec, &runtime).await?;
+        // As in Slurm, each component is estimated by itself.
+        for spec in components {
+            let one = views::will_run(self.member, JobSpec { identity: identity.clone(), ..spec }, &runtime).await?;
+            let nodes = hostlist::parse(&format!("{},{}", all.estimated_nodes, one.estimated_nodes));
+            all.estimated_nodes = hostlist::fold_sorted(&nodes.unwrap_or_default());
+            all.estimated_start_ms = all.estimated_start_ms.max(one.estimated_start_ms);
+            all.estimated_cpus = all.estimated_cpus.saturating_add(one.estimated_cpus);
+        }
+        Ok(reply::Body::Submitted(all))
     }
 }
 

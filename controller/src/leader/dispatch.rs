@@ -108,6 +108,9 @@ fn key(wanted: &NodeOrder) -> Key {
         NodeOrder::Signal { sluid, attempt, step, signal_id, .. } => (sluid, attempt, 2, u64::from(step), signal_id),
         NodeOrder::EndStep { sluid, attempt, step, .. } => (sluid, attempt, 3, u64::from(step), 0),
         NodeOrder::EndAttempt { sluid, attempt, .. } => (sluid, attempt, 4, 0, 0),
+        NodeOrder::LimitStep { sluid, attempt, step, time_limit_s } => {
+            (sluid, attempt, 9, step.into(), time_limit_s.into())
+        }
         // The node counts from its own start, so the key has no time.
         NodeOrder::UpdateAttempt { sluid, attempt, time_limit_s, grace_s, suspended } => {
             limit_key(sluid, attempt, time_limit_s, grace_s, suspended)
@@ -162,7 +165,8 @@ fn serve(term: &Term, sent: &mut BTreeMap<u32, SentOrders>, shared: &mut SharedF
         }
         let pause = known.orders.get(&key(&wanted)).map_or(REPEAT_FIRST, |sent| (sent.pause * 2).min(REPEAT_MAX));
         // A time limit is sent once in a session.
-        let again_at = (!matches!(wanted, NodeOrder::UpdateAttempt { .. })).then(|| now + pause);
+        let again_at =
+            (!matches!(wanted, NodeOrder::UpdateAttempt { .. } | NodeOrder::LimitStep { .. })).then(|| now + pause);
         remember(&mut known.orders, key(&wanted), SentOrder { again_at, pause });
     }
     refused

@@ -10,9 +10,10 @@ use muster_dialect::{cpus_per_node, hostlist};
 use muster_model::cluster::dispatch::{NodeOrder, launched_when_prepared};
 use muster_model::cluster::{BlobKey, Cluster, Job, began_ms};
 use muster_model::resources::{BitSet, UNLIMITED, array};
-use muster_proto::durable::{Attempt, BlobRef, NodeAllocation, StepNode, StepSpec};
+use muster_proto::durable::{Attempt, BlobRef, JobSpec, NodeAllocation, StepNode, StepSpec};
 use muster_proto::wire::{
-    AttemptFacts, EndAttempt, EndStep, LaunchStep, PrepareAttempt, SignalTasks, UpdateAttempt, order,
+    AttemptFacts, ComponentFacts, EndAttempt, EndStep, LaunchStep, LimitStep, PrepareAttempt, SignalTasks,
+    UpdateAttempt, order,
 };
 
 /// An order whose blobs have not been read yet.
@@ -28,11 +29,11 @@ pub(super) struct Draft {
     pub(super) program: Option<BlobKey>,
 }
 
-/// Facts that the orders to different nodes share. Valid for one round: attempts and steps never change their nodes.
+/// Facts that the orders to different nodes share. Valid for one round.
 #[derive(Default)]
 pub(super) struct SharedFacts {
-    /// By job and attempt.
-    attempts: BTreeMap<(u64, u32), AttemptFacts>,
+    /// By job, attempt, and the number of nodes that it has given back.
+    attempts: BTreeMap<(u64, u32, usize), AttemptFacts>,
     /// By job, attempt and step: the folded list of nodes, and the tasks on each.
     steps: BTreeMap<(u64, u32, u32), (String, String)>,
 }
@@ -62,6 +63,9 @@ pub(super) fn draft(cluster: &Cluster, shared: &mut SharedFacts, node: u32, want
         NodeOrder::EndStep { sluid, attempt, step, cause, at_once } => {
             let end = EndStep { step_id: step, cause: cause.into(), kill_wait_s, at_once };
             Some(plain(sluid, attempt, order::Body::EndStep(end)))
+        }
+        NodeOrder::LimitStep { sluid, attempt, step, time_limit_s } => {
+            Some(plain(sluid, attempt, order::Body::LimitStep(LimitStep { step_id: step, time_limit_s })))
         }
         NodeOrder::EndAttempt { sluid, attempt, cause } => {
             let end = EndAttempt { cause: cause.into(), kill_wait_s };
@@ -146,6 +150,7 @@ fn launch(
     let launch = LaunchStep {
         place: Some(place.clone()),
         job: Some(of_job.clone()),
+        components: if is_batch && job.is_het() { components(cluster, job) } else { Vec::new() },
         facts: Some(facts(cluster, shared, job, attempt, node)),
         step_nodes,
         step_tasks,
@@ -165,11 +170,21 @@ fn launch(
 
 /// Facts about the allocation, for the environment of tasks and prologs on `node`.
 fn facts(cluster: &Cluster, shared: &mut SharedFacts, job: &Job, attempt: &Attempt, node: u32) -> AttemptFacts {
-    let of_all = shared.attempts.entry((job.sluid(), attempt.number));
+    let of_all = shared.attempts.entry((job.sluid(), attempt.number, attempt.returned.len()));
     let of_all = of_all.or_insert_with(|| facts_of_all(cluster, job, attempt)).clone();
     let here = (0..).zip(allocations(attempt)).find(|(_, share)| share.node == node);
     let Some((node_position, share)) = here else { return of_all };
     AttemptFacts { start_ms: began_ms(attempt), gres: gres_text(share), node_cpus: share.cpus, node_position, ..of_all }
+}
+
+/// For the variables that the script of a heterogeneous job has about each component.
+fn components(cluster: &Cluster, first: &Job) -> Vec<ComponentFacts> {
+    let of = |job: &Job| {
+        let JobSpec { name, request, policy, .. } = job.spec().clone();
+        let facts = job.newest_attempt().map(|attempt| facts_of_all(cluster, job, attempt));
+        ComponentFacts { job: Some(JobSpec { name, request, policy, ..JobSpec::default() }), facts }
+    };
+    cluster.jobs.components(first).map(|job| of(job)).collect()
 }
 
 fn facts_of_all(cluster: &Cluster, job: &Job, attempt: &Attempt) -> AttemptFacts {
@@ -189,6 +204,7 @@ fn facts_of_all(cluster: &Cluster, job: &Job, attempt: &Attempt) -> AttemptFacts
         array_max: array::highest(tasks).unwrap_or(0),
         array_step: tasks.first().map_or(0, |range| range.step.max(1)),
         restarts: row.restarts,
+        het_job_id: row.het_job_id,
         cluster: cluster.meta().cluster_name.clone(),
         partition,
         nodes: hostlist::fold(&allocations(attempt).map(|share| name(cluster, share.node)).collect::<Vec<_>>()),

@@ -75,12 +75,17 @@ fn normalize_targets(targets: &mut Vec<JobTarget>) -> Result<(), Refusal> {
         match (target.sluid, one) {
             (0, Some(one)) => in_part.entry(target.job_id).or_default().push(one),
             (0, None) if !target.tasks.is_empty() => in_part.entry(target.job_id).or_default().extend(target.tasks),
-            (0, None) => drop(whole.insert((0, target.job_id))),
-            (uid, _) => drop(whole.insert((uid, 0))),
+            (0, None) => drop(whole.insert((0, target.job_id, target.het_offset))),
+            (uid, _) => drop(whole.insert((uid, 0, None))),
         }
     }
-    in_part.retain(|job_id, _| !whole.contains(&(0, *job_id)));
-    targets.extend(whole.into_iter().map(|(uid, job_id)| JobTarget { sluid: uid, job_id, ..JobTarget::default() }));
+    in_part.retain(|job_id, _| !whole.contains(&(0, *job_id, None)));
+    targets.extend(whole.into_iter().map(|(sluid, job_id, het_offset)| JobTarget {
+        sluid,
+        job_id,
+        het_offset,
+        ..JobTarget::default()
+    }));
     let merged = |(job_id, tasks)| JobTarget { job_id, tasks: merge(tasks), ..JobTarget::default() };
     targets.extend(in_part.into_iter().map(merged));
     Ok(())

@@ -32,6 +32,7 @@ kinds! {
     EndAllocation(Body::EndAllocation(_)) = "REQUEST_COMPLETE_JOB_ALLOCATION" 5017,
     MakeStep(Body::MakeStep(_)) = "REQUEST_JOB_STEP_CREATE" 5001,
     SignalStep(Body::SignalStep(_)) = "REQUEST_CANCEL_JOB_STEP" 5005,
+    UpdateStep(Body::UpdateStep(_)) = "REQUEST_UPDATE_JOB_STEP" 5007,
     UpdateNode(Body::UpdateNode(_)) = "REQUEST_UPDATE_NODE" 3002,
     UpdatePartition(Body::UpdatePartition(_)) = "REQUEST_UPDATE_PARTITION" 3005,
     ConfirmNodeDead(Body::ConfirmNodeDead(_)) = "MUSTER_CONFIRM_NODE_DEAD" 9001,

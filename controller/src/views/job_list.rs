@@ -1,12 +1,15 @@
 //! Jobs as `squeue` lists them.
 
+use std::collections::BTreeSet;
+
+use muster_dialect::jobid::print_ids;
 use muster_model::cluster::Job;
 use muster_model::resources::array;
-use muster_proto::durable::JobRow;
+use muster_proto::durable::{JobRow, JobTarget};
 use muster_proto::wire::{JobInfo, JobList, ListJobs};
 
 use super::context::DisplayContext;
-use super::{job, summary, walk};
+use super::{dependency, job, summary, walk};
 use crate::context::ReplicaContext;
 use crate::request::Visibility;
 
@@ -27,11 +30,34 @@ pub(crate) async fn jobs(
     let rows_max = if request.max_rows == 0 { usize::MAX } else { request.max_rows as usize };
     let rows_max = if by_task { rows_max.min(TASK_ROWS_MAX) } else { rows_max };
     let rows = records.into_iter().flat_map(move |job| {
-        let info = if brief { summary::info(&context, &job) } else { job::info(&context, &job) };
-        let tasks = if by_task && job.is_array() { pending_tasks(&job) } else { vec![None] };
+        let mut info = if brief { summary::info(&context, &job) } else { job::info(&context, &job) };
+        if !brief && let Some(open) = dependency::open_text(member, &job) {
+            info.dependency = open;
+        }
+        let tasks = match named_tasks(&job, &request.targets) {
+            Some(named) if by_task || named.len() == 1 => named.into_iter().map(Some).collect(),
+            Some(named) => {
+                info.array_pending = format!("[{}]", print_ids(&named, 0));
+                vec![None]
+            }
+            None if by_task && job.is_array() => pending_tasks(&job),
+            None => vec![None],
+        };
         rows_of(info, tasks)
     });
     (rows.take(rows_max), list)
+}
+
+/// The waiting tasks of an array that the targets name; `None`: they mean the whole record.
+fn named_tasks(job: &Job, targets: &[JobTarget]) -> Option<Vec<u32>> {
+    if !job.is_array() {
+        return None;
+    }
+    let target = targets.iter().find(|target| target.job_id == job.row.array_job_id && !target.tasks.is_empty())?;
+    let common: Vec<_> =
+        target.tasks.iter().flat_map(|range| array::intersect(&[*range], &job.row.pending_tasks)).collect();
+    let named: BTreeSet<u32> = array::tasks(&common).take(TASK_ROWS_MAX).collect();
+    Some(named.into_iter().collect())
 }
 
 fn pending_tasks(job: &Job) -> Vec<Option<u32>> {

@@ -48,6 +48,8 @@ fn row(context: &DisplayContext, job: &Job) -> JobRow {
         estimated_start_ms: row.estimated_start_ms,
         het_job_id: row.het_job_id,
         het_offset: row.het_offset,
+        het_size: row.het_size,
+        special_exit: row.special_exit,
         end_ms: row.end_ms,
         exit_status: row.exit_status,
         ..JobRow::default()

@@ -1,4 +1,4 @@
-//! Which records a job target means: `12`, `12_3`, `12_[3-5]`, or a sluid.
+//! Which records a job target means: `12`, `12+1`, `12_3`, `12_[3-5]`, or a sluid.
 
 use std::sync::Arc;
 
@@ -14,6 +14,12 @@ use crate::request::Visibility;
 pub(super) fn means(target: &JobTarget, row: &JobRow) -> bool {
     if target.sluid != 0 {
         return target.sluid == row.sluid;
+    }
+    if target.het_offset.is_some() || (row.het_job_id != 0 && row.het_job_id == target.job_id) {
+        return row.het_job_id != 0
+            && row.het_job_id == target.job_id
+            && target.tasks.is_empty()
+            && target.het_offset.is_none_or(|offset| offset == row.het_offset);
     }
     if target.tasks.is_empty() {
         return row.job_id == target.job_id || row.array_job_id == target.job_id;
@@ -32,7 +38,7 @@ fn has_task_of(target: &JobTarget, row: &JobRow) -> bool {
     }
 }
 
-/// The records of targets that mean at most one, and the targets that mean records of an array. Targets that `visibility` hides are
+/// The records of targets that mean only a few, and the targets that mean records of an array. Targets that `visibility` hides are
 /// left out.
 pub(super) fn split<'a>(
     cluster: &Cluster,
@@ -47,7 +53,8 @@ pub(super) fn split<'a>(
             0 => cluster.jobs.by_job_id(target.job_id, None),
             sluid => cluster.jobs.get(sluid),
         };
-        single.extend(job.filter(|job| visibility.shows(job)).cloned());
+        let components = job.into_iter().flat_map(|job| cluster.jobs.components(job));
+        single.extend(components.filter(|job| means(target, &job.row) && visibility.shows(job)).cloned());
         // All records of an array have the same owner.
         if array.is_some_and(|job| visibility.shows(job)) {
             arrays.push(target);

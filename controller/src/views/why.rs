@@ -25,9 +25,9 @@ pub(crate) async fn why(
     runtime: &Handle,
 ) -> Result<JobWhy, Refusal> {
     let found = member.local.read(|cluster| {
-        let job = cluster.jobs.find(target.sluid, target.job_id, target.array_task).cloned()?;
+        let job = cluster.jobs.components(cluster.jobs.named(&target)?).next().cloned()?;
         let limits = cluster.config().map(|config| Limits::of(config)).unwrap_or_default();
-        Some((job.clone(), cluster.readiness(&job), limits, cluster.accounting.clone()))
+        Some((job.clone(), cluster.readiness_of_all(&job), limits, cluster.accounting.clone()))
     });
     let (job, readiness, limits, accounting) = found.ok_or_else(|| Refusal::slurm(errno::ESLURM_INVALID_JOB_ID))?;
     let answer = JobWhy { job_id: job.row.job_id, state: job.status().long().to_owned(), ..JobWhy::default() };

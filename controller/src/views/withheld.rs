@@ -20,6 +20,7 @@ pub(super) fn step_record(mut step: StepRecord) -> StepRecord {
         step.spec = Some(StepSpec {
             multi_prog_text,
             program: None,
+            time_limit_s: step.progress.as_ref().and_then(|progress| progress.time_limit_s).or(spec.time_limit_s),
             exec: Exec { args, environment: None, ..spec.exec },
             ..spec
         });

@@ -151,7 +151,7 @@ pub(crate) fn batch(name: &str) -> request::Body {
         ..JobSpec::default()
     };
     let (script, environment) = ("#!/bin/sh\ntrue\n".into(), "A=1\0".into());
-    request::Body::Submit(Submit { spec: Some(spec), script, environment, test_only: false })
+    request::Body::Submit(Submit { spec: Some(spec), script, environment, ..Submit::default() })
 }
 
 pub(crate) async fn submit(client: &Client, name: &str) -> u32 {

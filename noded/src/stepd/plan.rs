@@ -2,6 +2,7 @@
 
 pub(crate) mod environment;
 mod gpus;
+mod het;
 mod multi_prog;
 pub(crate) mod streams;
 
@@ -90,7 +91,7 @@ impl Plan {
         let step = order.spec.clone().unwrap_or_default();
         let facts = order.facts.clone().unwrap_or_default();
         let is_batch = launch.step == StepId::BATCH.0;
-        let task_ids = if is_batch { vec![0] } else { task_ids(order)? };
+        let task_ids = if is_batch { vec![0] } else { het::ranks(&step, task_ids(order)?) };
         let tasks = task_ids.iter().enumerate().map(|(local, global)| TaskPlan { local, global: *global }).collect();
         let program = if is_batch { batch_program(launch, job.exec.args.clone()) } else { step_program(&step)? };
         let own_or = |own: &str, job: &str| if own.is_empty() { job.to_owned() } else { own.to_owned() };

@@ -68,7 +68,7 @@ pub(super) async fn submit(client: &Client, hold: bool) -> Result<Submitted> {
 /// Submits a job with a script of one line.
 pub(super) async fn submit_job(client: &Client, spec: JobSpec, line: &str) -> Result<Submitted> {
     let (script, environment) = (format!("#!/bin/sh\n{line}\n").into(), "PATH=/usr/bin:/bin\0".into());
-    let submit = Submit { spec: Some(spec), script, environment, test_only: false };
+    let submit = Submit { spec: Some(spec), script, environment, ..Submit::default() };
     match client.call(request::Body::Submit(submit)).await? {
         reply::Body::Submitted(submitted) => Ok(submitted),
         _ => bail!("an answer that is none"),

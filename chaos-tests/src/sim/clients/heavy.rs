@@ -55,7 +55,7 @@ pub(super) async fn run(world: World) {
 
 async fn submit(client: &Client, spec: JobSpec) -> Option<u32> {
     let (script, environment) = ("#!/bin/sh\n".into(), "A=b\0".into());
-    let asked = request::Body::Submit(Submit { spec: Some(spec), script, environment, test_only: false });
+    let asked = request::Body::Submit(Submit { spec: Some(spec), script, environment, ..Submit::default() });
     match client.call(asked).await {
         Ok(reply::Body::Submitted(submitted)) => Some(submitted.job_id),
         _ => None,

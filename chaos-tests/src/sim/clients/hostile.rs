@@ -79,7 +79,7 @@ fn poison() -> Vec<(&'static str, request::Body)> {
     let spec = || wishes::waiting("poison".to_owned(), FIRST_UID + 1, 0);
     let submit = |spec: JobSpec| {
         let (script, environment) = ("#!/bin/sh\n".into(), "A=b\0".into());
-        request::Body::Submit(Submit { spec: Some(spec), script, environment, test_only: false })
+        request::Body::Submit(Submit { spec: Some(spec), script, environment, ..Submit::default() })
     };
     let array = |last, step| ArraySpec { ranges: vec![TaskRange { first: 0, last, step }], ..ArraySpec::default() };
     let target = JobTarget { job_id: u32::MAX, ..JobTarget::default() };

@@ -19,6 +19,12 @@ pub(super) async fn run(world: World) {
     let client = patient(&world, FIRST_UID, NAME);
     let spec = wishes::waiting(NAME.to_owned(), FIRST_UID, 0);
     let text = script::text(Work { run_ms: RUN_MS, status: 0, stubborn: false });
-    let asked = Asked { spec: Some(spec), script: text.into(), environment: "A=b\0".into(), test_only: false };
+    let asked = Asked {
+        spec: Some(spec),
+        script: text.into(),
+        environment: "A=b\0".into(),
+        test_only: false,
+        components: Vec::new(),
+    };
     submit(&world, &client, NAME, asked).await;
 }

@@ -72,7 +72,13 @@ fn submit(name: &str, id: u8, valid_ms: u64, uid: u32) -> Request {
         valid_until_ms: EPOCH_MS + valid_ms,
         host: LOGIN.to_owned(),
         program: "sbatch".to_owned(),
-        body: Some(request::Body::Submit(Asked { spec: Some(spec), script, environment, test_only: false })),
+        body: Some(request::Body::Submit(Asked {
+            spec: Some(spec),
+            script,
+            environment,
+            test_only: false,
+            components: Vec::new(),
+        })),
         ..Request::default()
     }
 }

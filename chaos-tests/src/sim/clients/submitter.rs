@@ -35,7 +35,13 @@ pub(super) async fn run(world: World, at: usize) {
         }
         let text =
             if story == Story::Allocation { String::new() } else { script::text(wishes::work(&mut dice, story)) };
-        let asked = Asked { spec: Some(spec), script: text.into(), environment: "A=b\0".into(), test_only: false };
+        let asked = Asked {
+            spec: Some(spec),
+            script: text.into(),
+            environment: "A=b\0".into(),
+            test_only: false,
+            components: Vec::new(),
+        };
         let after = dice.between(50, 1_500);
         if let Told::Accepted { job_id, sluid } = submit(&world, &client, &job, asked).await {
             if story.ends_jobs() {

@@ -33,8 +33,13 @@ pub(super) async fn run_user(world: World) {
     let mut dice = Dice::new(world.seed, "writer");
     let work = Work { run_ms: 100, status: 0, stubborn: false };
     let spec = wishes::waiting(JOB.to_owned(), FIRST_UID, EPOCH_MS + LATER_MS);
-    let asked =
-        Asked { spec: Some(spec), script: script::text(work).into(), environment: "A=b\0".into(), test_only: false };
+    let asked = Asked {
+        spec: Some(spec),
+        script: script::text(work).into(),
+        environment: "A=b\0".into(),
+        test_only: false,
+        components: Vec::new(),
+    };
     let Told::Accepted { sluid, job_id } = submit(&world, &client, JOB, asked).await else { return };
     let target = JobTarget { job_id, ..JobTarget::default() };
     let update = || UpdateJob::of(target.clone());

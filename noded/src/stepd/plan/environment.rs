@@ -43,6 +43,7 @@ pub(crate) fn of_step(launch: &Launch, order: &LaunchStep, task_ids: &[u32]) -> 
     } else {
         add_step(&mut env, order, task_ids);
     }
+    super::het::add_variables(&mut env, order, task_ids);
     env
 }
 
@@ -91,7 +92,7 @@ fn add_batch(env: &mut Environment, launch: &Launch, job: &JobSpec, facts: &Atte
 }
 
 /// The variables for the options of sbatch. Without a memory option, the memory is the default of the site.
-fn requested<'a>(request: &'a Request, facts: &AttemptFacts) -> variables::Request<'a> {
+pub(super) fn requested<'a>(request: &'a Request, facts: &AttemptFacts) -> variables::Request<'a> {
     let planned = || cpus_per_node::parse(&facts.tasks).unwrap_or_default().iter().sum();
     let ntasks = match (request.ntasks_set, request.ntasks, request.ntasks_per_node) {
         (true, asked, _) if asked > 0 => asked,
@@ -141,7 +142,7 @@ fn set(env: &mut Environment, key: &str, value: impl Into<String>) {
     env.insert(key.to_owned(), value.into());
 }
 
-fn set_all(env: &mut Environment, variables: Vec<Variable>) {
+pub(super) fn set_all(env: &mut Environment, variables: Vec<Variable>) {
     variables.into_iter().for_each(|(key, value)| set(env, key, value));
 }
 
