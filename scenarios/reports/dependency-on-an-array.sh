@@ -1,7 +1,6 @@
 #!/bin/bash
 # afterok, afternotok and afterany on an array wait for all of its tasks and judge them together
 # Source: github ROCm/spur#259, #271; hpc-unibe-ch.github.io (dependencies)
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain
 

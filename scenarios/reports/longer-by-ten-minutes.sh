@@ -1,7 +1,6 @@
 #!/bin/bash
 # scontrol update TimeLimit=+10 and =-5 change the limit by that much
 # Source: centre FAQs: extending a running job; man scontrol
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain
 

@@ -2,7 +2,6 @@
 # scontrol requeue takes a failed or finished batch job back into the queue, also one task of an array
 # Source: github ROCm/spur#629, facebookincubator/submitit#1618; man scontrol: 'a running, suspended or finished batch
 # job'
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain
 

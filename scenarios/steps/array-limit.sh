@@ -1,7 +1,6 @@
 #!/bin/bash
 # %N keeps at most N tasks running, the others wait for JobArrayTaskLimit; ArrayTaskThrottle changes it.
 # job_array.html; scontrol(1) ArrayTaskThrottle.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

@@ -2,7 +2,6 @@
 # A job that cannot end before its deadline is removed: DEADLINE. With --time-min its limit is shortened instead, down
 # to that.
 # sbatch(1) --deadline, --time-min.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

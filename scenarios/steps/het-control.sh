@@ -1,7 +1,6 @@
 #!/bin/bash
 # Holding, releasing and cancelling the leader's id acts on all components; a component is named N+1.
 # heterogeneous_jobs.html "Job management".
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

@@ -2,7 +2,6 @@
 # A heterogeneous job is one submission with several components: ids N+0, N+1 and jobs N, N+1; the script runs on the
 # first node of the first.
 # heterogeneous_jobs.html; sbatch(1) ":" and "#SBATCH hetjob".
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

@@ -1,7 +1,6 @@
 #!/bin/bash
 # requeuehold puts the job back held; State=SpecialExit marks it SE; a completed job can be requeued too.
 # scontrol(1) requeuehold.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

@@ -2,7 +2,6 @@
 # A running job can give nodes back: NumNodes=1 keeps the first; scripts that set the new variables are left in the
 # directory.
 # scontrol(1) NumNodes; faq.html "Can Slurm... change a job's size".
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

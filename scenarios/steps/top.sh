@@ -1,7 +1,6 @@
 #!/bin/bash
 # scontrol top moves a user's own pending job before the others of that user.
 # scontrol(1) top; slurm.conf(5) SchedulerParameters=enable_user_top.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

@@ -2,7 +2,6 @@
 # A pending job's nodes, processors, partition, name, comment, nice, features and node list can be changed; of a running
 # one, few.
 # scontrol(1) "SPECIFICATIONS FOR UPDATE COMMAND, JOBS".
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

@@ -2,7 +2,6 @@
 # A user may lower the limits of a job and not raise them; an operator may do both, also with +N and -N, also while it
 # runs.
 # scontrol(1) update TimeLimit.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

@@ -92,6 +92,7 @@ impl Job {
             (self.info.completing, JobFlags::COMPLETING),
             (self.info.configuring, JobFlags::CONFIGURING),
             (waits_for_none, JobFlags::RESV_DEL_HOLD),
+            (self.row.special_exit && base == JobState::Pending, JobFlags::SPECIAL_EXIT),
         ];
         let flags = flags.into_iter().filter(|(is_so, _)| *is_so).fold(JobFlags::NONE, |all, (_, flag)| all | flag);
         JobStatus::new(base, flags)

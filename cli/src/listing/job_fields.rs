@@ -81,7 +81,10 @@ const JOB: &[Field<Job>] = &[
     letter('G', "GroupID", "GROUP", |j| number(j.spec.identity.gid)),
     letter('g', "GroupName", "GROUP", |j| text(&j.spec.identity.group_name)).or(""),
     name("HetJobID", "HET_JOB_ID", |j| asked(j.row.het_job_id)),
-    none("HetJobIDSet", "HET_JOB_ID_SET"),
+    name("HetJobIDSet", "HET_JOB_ID_SET", |j| match j.row.het_size {
+        0 => Value::Absent,
+        size => made(format!("{}-{}", j.row.het_job_id, j.row.het_job_id + size - 1)),
+    }),
     name("HetJobOffset", "HET_JOB_OFFSET", |j| match j.row.het_job_id {
         0 => Value::Absent,
         _ => number(j.row.het_offset),
@@ -138,7 +141,7 @@ const JOB: &[Field<Job>] = &[
     none("ReqSwitch", "REQ_SWITCH"),
     name("Requeue", "REQUEUE", |j| Value::Flag(j.spec.requeue.unwrap_or(true))),
     letter('v', "Reservation", "RESERVATION", |j| text(j.reservations())).or("(null)"),
-    none("ResizeTime", "RESIZE_TIME"),
+    name("ResizeTime", "RESIZE_TIME", |j| time(shown_attempt(j).map_or(0, |attempt| attempt.resized_ms))),
     name("RestartCnt", "RESTART_COUNT", |j| number(j.row.restarts)).usual(),
     none("ResvPort", ""),
     letter('Y', "SchedNodes", "SCHEDNODES", |j| match j.is_pending() {
@@ -188,10 +191,7 @@ const JOB: &[Field<Job>] = &[
 
 /// Fields that only `scontrol show job` has.
 const SHOWN: &[Field<Job>] = &[
-    name("ArrayTaskThrottle", "", |j| match j.row.array_task {
-        None => asked(j.row.array_limit),
-        Some(_) => Value::Absent,
-    }),
+    name("ArrayTaskThrottle", "", |j| asked(j.row.array_limit)),
     name("MailType", "", |j| made(mail::print(j.spec.notify.mail_types))),
     name("MailUser", "", |j| match (j.spec.notify.mail_types, j.spec.notify.mail_user.as_str()) {
         (0, "") => Value::Absent,
@@ -216,7 +216,9 @@ const SHOWN: &[Field<Job>] = &[
 ];
 
 const SHOW: &str = "\
-JobId={JobID}< ArrayJobId={ArrayJobID} ArrayTaskId={ArrayTaskID}>< ArrayTaskThrottle={ArrayTaskThrottle}> JobName={Name:(null)}
+JobId={JobID}< ArrayJobId={ArrayJobID} ArrayTaskId={ArrayTaskID}>< ArrayTaskThrottle={ArrayTaskThrottle}>\
+< HetJobId={HetJobID} HetJobOffset={HetJobOffset}> JobName={Name:(null)}
+<HetJobIdSet={HetJobIDSet}>
 UserId={UserName:(null)}({UserID}) GroupId={GroupName:(null)}({GroupID}) MCS_label={MCSLabel}
 Priority={PriorityLong} Nice={Nice} Account={Account} QOS={QOS}
 JobState={State} Reason={Reason-word} Dependency={Dependency}
@@ -225,6 +227,7 @@ Requeue={Requeue} Restarts={RestartCnt} BatchFlag={BatchFlag} Reboot={Reboot} Ex
 RunTime={TimeUsed} TimeLimit={TimeLimit} TimeMin={MinTime}
 SubmitTime={SubmitTime:Unknown} EligibleTime={EligibleTime:Unknown}
 AccrueTime={AccrueTime:Unknown}
+<ResizeTime={ResizeTime}>
 StartTime={StartTime:Unknown} EndTime={EndTime:Unknown} Deadline={Deadline}
 <PreemptEligibleTime={PreemptEligibleTime} PreemptTime={PreemptTime:None}>
 SuspendTime={SuspendTime} SecsPreSuspend={SecsPreSuspend} LastSchedEval={LastSchedEval:Unknown} Scheduler={Scheduler}

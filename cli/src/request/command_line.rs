@@ -25,21 +25,11 @@ pub(crate) fn read(table: &Table, words: &[String]) -> Result<(Parsed, Reporter)
     }
     let verbosity = if parsed.has("quiet") { -1 } else { count(&parsed, "verbose") };
     let reporter = Reporter { program: table.command, verbosity };
-    let heterogeneous = || is_heterogeneous(table.command, &parsed.operands).then_some("heterogeneous jobs and steps");
-    if let Some(what) = table.refused(&parsed).map(|name| format!("--{name}")).or(heterogeneous().map(str::to_owned)) {
-        reporter.error(&format!("{what}: not supported by this version"));
+    if let Some(name) = table.refused(&parsed) {
+        reporter.error(&format!("--{name}: not supported by this version"));
         return Err(1);
     }
     Ok((parsed, reporter))
-}
-
-/// Whether a `:` separates components: before the script or, for srun, anywhere, because each component has a command.
-fn is_heterogeneous(command: &str, operands: &[String]) -> bool {
-    match command {
-        "srun" => operands.iter().any(|word| word == ":"),
-        "sbatch" | "salloc" => operands.first().is_some_and(|word| word == ":"),
-        _ => false,
-    }
 }
 
 /// How often an option was given.

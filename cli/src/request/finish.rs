@@ -30,6 +30,9 @@ impl Draft {
     pub(crate) fn into_job(mut self, here: &Here, site: &Site, command: Command) -> Result<JobSpec, OptionError> {
         self.check_cluster(site)?;
         self.check_invalid_dependency(site)?;
+        if (1..self.job.timing.begin_ms).contains(&self.job.timing.deadline_ms) {
+            return Err(OptionError::Refused("Incompatible begin and deadline time specification".into()));
+        }
         self.count_required_nodes()?;
         gpu_counts::complete(&mut self.request)?;
         let array = self.client.array.as_deref().filter(|text| !text.is_empty());

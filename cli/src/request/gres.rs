@@ -6,7 +6,7 @@ use muster_proto::durable::Request;
 use super::option_error::OptionError;
 
 /// `gres:gpu:2,gres:shard:4`, as the contract and squeue have it.
-pub(super) fn list(text: &str) -> Result<String, OptionError> {
+pub(crate) fn list(text: &str) -> Result<String, OptionError> {
     GresRequest::parse_list(text).map(|items| joined(&items)).map_err(|_| invalid())
 }
 

@@ -1,9 +1,10 @@
 //! The question, and its listing: a line a job, and a line a step.
 
-use muster_proto::wire::{ListAccounting, ListHistory, reply, request};
+use muster_proto::durable::{JobRow, JobTarget};
+use muster_proto::wire::{JobList, ListAccounting, ListHistory, reply, request};
 
 use super::query::HistoryQuery;
-use crate::connect::{Reach, Reporter, to_stdout};
+use crate::connect::{Reach, Refusal, Reporter, to_stdout};
 use crate::listing::{Durations, Job, Options, Run};
 use crate::request::target;
 
@@ -20,7 +21,7 @@ pub(super) async fn run(reach: &Reach, query: &HistoryQuery, options: Options<'_
         max_rows: 0,
         duplicates: query.duplicates,
     };
-    let list = match reach.client.history(question).await {
+    let list = match list(reach, question, options.parsed.last("whole-hetjob")).await {
         Ok(list) => list,
         Err(refusal) => return refusal.report(reporter, &refusal.text),
     };
@@ -47,6 +48,21 @@ pub(super) async fn run(reach: &Reach, query: &HistoryQuery, options: Options<'_
     let lines = jobs.into_iter().flat_map(|job| Run::lines(job, asked.is_empty(), is_shown));
     let text = query.listing.print(&lines.collect::<Vec<_>>(), &options.printer(list.now_ms, Durations::Long));
     u8::from(!to_stdout(&text))
+}
+
+/// `whole`: the value of `--whole-hetjob`. With `no` an id means only one component, else any component means all.
+async fn list(reach: &Reach, mut question: ListHistory, whole: Option<Option<&str>>) -> Result<JobList, Refusal> {
+    let mut list = reach.client.history(question.clone()).await?;
+    let Some(whole) = whole.filter(|_| !question.targets.is_empty()) else { return Ok(list) };
+    if whole.is_some_and(|value| value.starts_with(['n', 'N'])) {
+        let ids = || question.targets.iter().map(|it| it.job_id.saturating_add(it.het_offset.unwrap_or(0)));
+        let is_named = |row: &JobRow| row.het_job_id == 0 || ids().any(|id| id == row.job_id);
+        list.jobs.retain(|job| job.row.as_ref().is_some_and(is_named));
+        return Ok(list);
+    }
+    let firsts = list.jobs.iter().flat_map(|job| &job.row).map(|row| row.het_job_id).filter(|id| *id != 0);
+    question.targets.extend(firsts.map(|job_id| JobTarget { job_id, ..JobTarget::default() }));
+    reach.client.history(question).await
 }
 
 /// What Slurm says if one of the names is no QOS.

@@ -11,13 +11,13 @@ use muster_dialect::script::directives;
 use muster_proto::durable::JobKind;
 
 use crate::connect::{Here, Reporter, Site, Variables, now_ms, refusal};
-use crate::request::{Command, Draft, OptionError, Source, command_line, from_environment};
+use crate::request::{Command, Draft, OptionError, Source, from_environment, het};
 use script::{Origin, SCRIPT_BYTES_DEFAULT, origin};
 pub(crate) use send::Submission;
 
 /// Runs the command with the words after its name.
 pub(crate) fn run(words: &[String]) -> u8 {
-    let (parsed, reporter) = match command_line::read(&SBATCH, words) {
+    let (parsed, reporter) = match het::read(&SBATCH, words) {
         Ok(read) => read,
         Err(code) => return code,
     };
@@ -35,51 +35,77 @@ pub(crate) fn run(words: &[String]) -> u8 {
 }
 
 /// Creates the request from the command line, the script and the environment. Prints errors.
-fn prepare(parsed: &Parsed, site: &Site, words: &[String], reporter: Reporter) -> Result<Submission, u8> {
+fn prepare(parsed: &[Parsed], site: &Site, words: &[String], reporter: Reporter) -> Result<Submission, u8> {
     let told = |text: String| {
         reporter.error(&text);
         1
     };
-    let wrap = parsed.last("wrap").flatten();
-    let origin = origin(wrap, &parsed.operands).map_err(|error| told(error.to_string()))?;
+    let wrap = parsed.iter().find_map(|component| component.last("wrap")).flatten();
+    let operands = parsed.last().map_or(&[][..], |last| &last.operands);
+    let origin = origin(wrap, operands).map_err(|error| told(error.to_string()))?;
     let bytes_max = site.scheduler_number("max_script_size").unwrap_or(SCRIPT_BYTES_DEFAULT);
     let script = origin.read(bytes_max).map_err(|error| told(error.to_string()))?;
     let variables = Variables::of_this_process();
-    let draft = draft(parsed, &script, &origin, &variables, reporter)?;
+    let drafts = drafts(parsed, &script, &origin, &variables, reporter)?;
+    // The last component has options such as --parsable of all others.
+    let (draft, wishes) = (&drafts[0], drafts[drafts.len() - 1].client.clone());
     let here = Here::look(&[vec!["sbatch".to_owned()], words.to_vec()].concat());
     let client = draft.client.clone();
-    let environment = draft.environment(&variables, &here).map_err(|error| told(error.to_string()))?;
+    let mut environment = draft.environment(&variables, &here).map_err(|error| told(error.to_string()))?;
+    het::name_options(&drafts, &mut environment);
     let environment = environment.encoded().map_err(|error| told(error.to_string()))?;
     let name = origin.job_name();
     let command = Command {
         kind: JobKind::Batch,
         name: name.clone(),
-        args: parsed.operands.iter().skip(1).cloned().collect(),
+        args: operands.iter().skip(1).cloned().collect(),
         script: absolute(&origin, &here.directory),
     };
-    let mut job = draft.into_job(&here, site, command).map_err(|bad| bad.report(reporter))?;
+    let jobs = drafts.into_iter().map(|draft| draft.into_job(&here, site, command.clone()));
+    let mut components = jobs.collect::<Result<Vec<_>, _>>().map_err(|bad| bad.report(reporter))?;
+    let mut job = components.remove(0);
     job.export_none = client.get_user_env || client.export.as_ref().is_some_and(crate::connect::Export::wants_login);
     if !client.open_mode_given {
         job.exec.append = site.config.job_file_append;
     }
-    Ok(Submission { job, script, environment, client })
+    Ok(Submission { job, components, script, environment, client: wishes })
+}
+
+/// One for each component. `#SBATCH hetjob` begins the lines of the next one.
+fn drafts(
+    parsed: &[Parsed],
+    script: &[u8],
+    origin: &Origin<'_>,
+    variables: &Variables,
+    reporter: Reporter,
+) -> Result<Vec<Draft>, u8> {
+    let text = String::from_utf8_lossy(script);
+    let mut lines = vec![script_options(&script_words(&text, "#SBATCH", origin, reporter)?, reporter)?];
+    while let Some([_, rest @ ..]) = lines.last_mut().map(|last| std::mem::take(&mut last.operands)).as_deref() {
+        lines.push(script_options(rest, reporter)?);
+    }
+    let (mut parsed, count) = (parsed.to_vec(), parsed.len().max(lines.len()));
+    parsed.resize(count, Parsed::default());
+    lines.resize(count, Parsed::default());
+    het::propagate(&mut parsed, &lines);
+    het::propagate(&mut lines, &[]);
+    parsed.iter().zip(&lines).map(|(parsed, lines)| draft(parsed, lines, &text, origin, variables, reporter)).collect()
 }
 
 /// `#SBATCH` lines, `#PBS` lines, the environment, then the command line: a later one wins.
 fn draft(
     parsed: &Parsed,
-    script: &[u8],
+    lines: &Parsed,
+    text: &str,
     origin: &Origin<'_>,
     variables: &Variables,
     reporter: Reporter,
 ) -> Result<Draft, u8> {
     let mut draft = Draft::new(now_ms());
     let report = |bad: OptionError| bad.report(reporter);
-    let text = String::from_utf8_lossy(script);
-    let lines = script_options(&script_words(&text, "#SBATCH", origin, reporter)?, reporter)?;
     draft.apply_all(&lines.options, Source::Script).map_err(report)?;
     if !(parsed.has("ignore-pbs") || lines.has("ignore-pbs") || variables.get("SBATCH_IGNORE_PBS").is_some()) {
-        let pbs = pbs::translate(&script_words(&text, "#PBS", origin, reporter)?);
+        let pbs = pbs::translate(&script_words(text, "#PBS", origin, reporter)?);
         pbs.unknown.iter().for_each(|option| reporter.bare(&format!("sbatch: warning: #PBS {option} has no effect")));
         draft.apply_all(&script_options(&pbs.options, reporter)?.options, Source::Pbs).map_err(report)?;
     }
@@ -101,16 +127,13 @@ fn script_words(text: &str, prefix: &str, origin: &Origin<'_>, reporter: Reporte
     Ok(found.into_iter().flat_map(|(_, words)| words).collect())
 }
 
-/// Reads the words of all lines as one command line.
+/// Reads the words of all lines as one command line. Those of further components are left as operands.
 fn script_options(words: &[String], reporter: Reporter) -> Result<Parsed, u8> {
-    if words.iter().any(|word| word == "hetjob" || word == "packjob") {
-        return Err(OptionError::NotBuilt("hetjob".into()).report(reporter));
-    }
     let parsed = options::parse(&SBATCH, words).map_err(|error| {
         reporter.bare(&error.to_string());
         SBATCH.exit_code_of_errors()
     })?;
-    match parsed.operands.first() {
+    match parsed.operands.first().filter(|word| !["hetjob", "packjob"].contains(&word.to_lowercase().as_str())) {
         Some(word) => {
             reporter.error(&format!("Invalid directive found in batch script: {word}"));
             Err(255)

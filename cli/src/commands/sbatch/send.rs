@@ -14,6 +14,8 @@ use crate::request::ClientSide;
 #[derive(Debug)]
 pub(crate) struct Submission {
     pub job: JobSpec,
+    /// Further components of a heterogeneous job.
+    pub components: Vec<JobSpec>,
     pub script: Vec<u8>,
     pub environment: Vec<u8>,
     pub client: ClientSide,
@@ -50,6 +52,7 @@ impl Submission {
         }
         let submit = Submit {
             spec: Some(self.job),
+            components: self.components,
             script: self.script.into(),
             environment: self.environment.into(),
             test_only: self.client.test_only,

@@ -1,5 +1,6 @@
 //! Cancels one job at a time: lists it, asks for confirmation (`-i`) or prints it (`-v`), then cancels it.
 
+use std::collections::BTreeSet;
 use std::io::{BufRead, Write};
 
 use muster_dialect::errno;
@@ -36,6 +37,9 @@ pub(crate) async fn each(client: &Client, query: &CancelQuery, reporter: Reporte
     }
     if query.ids.is_empty() {
         chosen.extend(active.into_iter().filter(|job| matches(job, query)).map(|job| (own_id(job), job)));
+        // The first component of a heterogeneous job stands for all.
+        let ids: BTreeSet<u32> = chosen.iter().map(|(_, job)| job.row.job_id).collect();
+        chosen.retain(|(_, job)| job.row.het_offset == 0 || !ids.contains(&job.row.het_job_id));
     }
     if chosen.is_empty() && !query.filters.is_empty() {
         nothing_matches(query, reporter);
@@ -117,6 +121,9 @@ fn is_meant(job: &Job, id: &JobSpec) -> bool {
         // The cluster listed it for the tasks that wait in it.
         (Some(_), None) => is_array,
     };
+    if row.het_job_id == id.job {
+        return id.array.is_none() && id.het.is_none_or(|offset| offset == row.het_offset);
+    }
     id.het.is_none() && (is_array || (row.job_id == id.job && id.array.is_none())) && task_is_meant
 }
 

@@ -1,12 +1,15 @@
 //! Verbs on jobs: hold, release, requeue, suspend, notify, wait.
 
+use std::collections::BTreeSet;
+
 use muster_dialect::errno;
 use muster_dialect::jobid::JobSpec;
 use muster_proto::durable::{JobField, JobTarget, NotifyJob, RequeueJob, SuspendJob, TopJobs, UpdateJob};
-use muster_proto::wire::{WaitJob, reply, request, wait_job};
+use muster_proto::wire::{ListJobs, WaitJob, reply, request, wait_job};
 
 use super::{Control, ask, change};
 use crate::connect::{Reach, Refusal, block_on};
+use crate::listing::Job;
 use crate::request::target;
 
 /// How long one wait lasts before it is asked again, ms.
@@ -32,12 +35,16 @@ pub(super) fn requeue(control: &Control, words: &[String], hold: bool) -> u8 {
         let word = word.to_ascii_lowercase();
         matches!(word.as_str(), "state=se" | "state=specialexit")
     });
-    if words.iter().any(|word| word.eq_ignore_ascii_case("incomplete")) {
-        return control.fail("requeue incomplete: not supported by this version");
-    }
-    let ids: Vec<String> = words.iter().filter(|word| !word.contains('=')).cloned().collect();
-    let body =
-        move |target| request::Body::RequeueJob(RequeueJob { target: Some(target), hold, special_exit: special });
+    let is_option = |word: &String| word.eq_ignore_ascii_case("incomplete");
+    let incomplete = words.iter().any(is_option);
+    let ids: Vec<String> = words
+        .iter()
+        .filter(|word| !is_option(word) && !word.to_ascii_lowercase().starts_with("state="))
+        .cloned()
+        .collect();
+    let body = move |target| {
+        request::Body::RequeueJob(RequeueJob { target: Some(target), hold, special_exit: special, incomplete })
+    };
     each(control, &ids, if hold { "requeuehold" } else { "requeue" }, body, None)
 }
 
@@ -90,7 +97,7 @@ pub(super) fn top(control: &Control, words: &[String]) -> u8 {
         Err(code) => return code,
     };
     let body = request::Body::TopJobs(TopJobs { targets: ids.iter().map(target).collect() });
-    block_on(change(&reach, body)).map_or_else(|refusal| control.fail(&refusal.text), |_| 0)
+    block_on(change(&reach, body)).map_or_else(|refusal| told(control, &words.join(","), &refusal.text, None), |_| 0)
 }
 
 pub(super) fn notify(control: &Control, words: &[String]) -> u8 {
@@ -125,10 +132,12 @@ fn each(
     };
     let mut code = 0;
     for word in words {
-        let word = word.strip_prefix("jobid=").or_else(|| word.strip_prefix("JobId=")).unwrap_or(word);
-        let Ok(ids) = JobSpec::parse_list(word) else {
-            code = told(control, word, "Invalid job id specified", then);
-            continue;
+        let ids = match ids_of(&reach, word) {
+            Ok(ids) => ids,
+            Err(why) => {
+                code = told(control, word, &why, then);
+                continue;
+            }
         };
         for id in &ids {
             if let Err(refusal) = block_on(change(&reach, body(target(id)))) {
@@ -137,6 +146,28 @@ fn each(
         }
     }
     code
+}
+
+/// `12,13`, `JobId=12` or `JobName=x`. `Err`: a text for the user.
+fn ids_of(reach: &Reach, word: &str) -> Result<Vec<JobSpec>, String> {
+    let (key, value) = word.split_once('=').unwrap_or(("jobid", word));
+    let invalid = || errno::ESLURM_INVALID_JOB_ID.to_string();
+    match key.to_ascii_lowercase().as_str() {
+        "name" | "jobname" => ids_by_name(reach, value, None),
+        "job" | "jobid" => JobSpec::parse_list(value).map_err(|_| invalid()),
+        _ => Err(invalid()),
+    }
+}
+
+/// The unfinished jobs with this name. An array or a heterogeneous job is named once.
+pub(super) fn ids_by_name(reach: &Reach, name: &str, user: Option<u32>) -> Result<Vec<JobSpec>, String> {
+    let question = ListJobs { users: user.into_iter().collect(), brief: true, ..ListJobs::default() };
+    let list = block_on(reach.client.jobs(question)).map_err(|refusal| refusal.text)?;
+    let named = Job::all(list.jobs, list.now_ms, "")
+        .into_iter()
+        .filter(|job| job.spec.name == name && !job.status().base.is_finished());
+    let whole = |job: Job| [job.row.array_job_id, job.row.het_job_id, job.row.job_id].into_iter().find(|id| *id != 0);
+    Ok(named.filter_map(whole).collect::<BTreeSet<u32>>().into_iter().map(JobSpec::job).collect())
 }
 
 fn told(control: &Control, job: &str, why: &str, then: Option<&str>) -> u8 {

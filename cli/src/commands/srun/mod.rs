@@ -126,8 +126,13 @@ fn test_only(site: &Site, reach: &Reach, draft: Draft, command: &[String], here:
     let client = draft.client.clone();
     match draft.into_job(here, site, job_command(command)) {
         Ok(job) => {
-            let submission =
-                crate::commands::sbatch::Submission { job, script: Vec::new(), environment: Vec::new(), client };
+            let submission = crate::commands::sbatch::Submission {
+                job,
+                components: Vec::new(),
+                script: Vec::new(),
+                environment: Vec::new(),
+                client,
+            };
             submission.carry_out(&reach.client, &site.config.cluster_name, reporter)
         }
         Err(bad) => bad.report(reporter),

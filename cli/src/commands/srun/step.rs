@@ -111,6 +111,7 @@ async fn make(client: &Client, step: &mut StepDraft, of: JobRef, reporter: Repor
     let wanted = MakeStep {
         job_id: of.job_id,
         array_task: None,
+        components: Vec::new(),
         sluid: of.sluid,
         spec: Some(step.spec.clone()),
         environment: environment.into(),

@@ -4,6 +4,9 @@ mod job;
 mod node;
 mod partition;
 mod reservation;
+mod resize;
+mod step;
+mod time_limit;
 
 use super::Control;
 
@@ -29,7 +32,7 @@ pub(super) fn run(control: &Control, words: &[String]) -> u8 {
         Err(word) => return control.fail(&format!("Invalid input: {word}\nRequest aborted")),
     };
     let has = |keys: &[&str]| pairs.iter().any(|pair| keys.contains(&pair.key.as_str()));
-    if has(&["jobid", "job", "jobname", "name"]) && !has(&["partitionname", "partition"]) || has(&["jobid", "job"]) {
+    if has(&["name"]) && !has(&["partitionname", "partition"]) || has(&["jobid", "job", "jobname"]) {
         return job::run(control, &pairs);
     }
     if has(&["nodename", "node", "nodes", "nodelist"]) && !has(&["partitionname", "partition"]) {
@@ -38,10 +41,11 @@ pub(super) fn run(control: &Control, words: &[String]) -> u8 {
     if has(&["partitionname", "partition", "part"]) {
         return partition::update(control, &pairs);
     }
-    for (key, name) in [("stepid", "StepId"), ("frontendname", "FrontendName")] {
-        if has(&[key]) {
-            return control.fail(&format!("update {name}: not supported by this version"));
-        }
+    if has(&["stepid", "step"]) {
+        return step::run(control, &pairs);
+    }
+    if has(&["frontendname"]) {
+        return control.fail("update FrontendName: not supported by this version");
     }
     control.fail("No valid entity in update command\nInput line must include \"NodeName\", \"PartitionName\", \"Reservation\", \"JobId\", or \"SlurmctldDebug\"")
 }

@@ -1,0 +1,48 @@
+//! `scontrol update StepId=JOB[.STEP] TimeLimit=…`. Without a step, it changes all steps of srun in the job.
+
+use muster_dialect::errno;
+use muster_dialect::jobid::JobSpec;
+use muster_dialect::step::StepId;
+use muster_dialect::time::UNLIMITED_S;
+use muster_proto::durable::UpdateStep;
+use muster_proto::wire::{ListSteps, request};
+
+use super::super::{Control, change};
+use super::time_limit::{INVALID, LimitChange};
+use super::{Pair, unsupported};
+use crate::connect::{Reach, Refusal, block_on};
+use crate::request::target;
+
+pub(super) fn run(control: &Control, pairs: &[Pair]) -> u8 {
+    let (mut id, mut limit) = (None, None);
+    for pair in pairs {
+        match pair.key.as_str() {
+            "stepid" | "step" => id = JobSpec::parse(&pair.value).ok(),
+            "timelimit" => limit = Some(pair),
+            _ => return unsupported(control, pair),
+        }
+    }
+    let Some(id) = id else { return control.fail("scontrol: error: Invalid StepID parameter") };
+    let Some(limit) = limit else { return control.fail("No changes specified") };
+    let Some(limit) = LimitChange::of(limit) else { return control.fail(INVALID) };
+    match control.reach().map(|reach| block_on(update(&reach, &id, limit))) {
+        Ok(Ok(())) => 0,
+        Ok(Err(refusal)) => control.fail(&format!("slurm_update error: {}", refusal.text)),
+        Err(code) => code,
+    }
+}
+
+async fn update(reach: &Reach, id: &JobSpec, limit: LimitChange) -> Result<(), Refusal> {
+    let question = ListSteps { targets: vec![target(id)], step_id: id.step.map(|step| step.0), ..ListSteps::default() };
+    let steps = reach.client.steps(question).await?.steps;
+    if steps.is_empty() {
+        return Err(Refusal::of_failure(errno::ESLURM_INVALID_JOB_ID.code, ""));
+    }
+    for (sluid, spec) in steps.into_iter().filter_map(|info| Some((info.sluid, info.step?.spec?))) {
+        if id.step.is_some() || StepId(spec.step_id).is_normal() {
+            let time_limit_s = limit.applied_to(spec.time_limit_s.unwrap_or(UNLIMITED_S));
+            change(reach, request::Body::UpdateStep(UpdateStep { sluid, step_id: spec.step_id, time_limit_s })).await?;
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,71 @@
+//! Command lines with several components, separated by `:`, and the variables of components.
+
+use muster_dialect::het;
+use muster_dialect::options::{Found, Parsed, Table};
+
+use super::command_line;
+use super::draft::Draft;
+use crate::connect::{Reporter, Variables};
+
+/// As [`command_line::read`], for each component. A `:` counts before the script or command. For srun it counts
+/// anywhere, because each component has a command.
+pub(crate) fn read(table: &Table, words: &[String]) -> Result<(Vec<Parsed>, Reporter), u8> {
+    let (mut parsed, mut reporter) = command_line::read(table, words)?;
+    let mut components = Vec::new();
+    let colon = |it: &Parsed| it.operands.iter().position(|word| word == ":");
+    while let Some(at) = colon(&parsed).filter(|at| *at == 0 || table.command == "srun") {
+        let (next, own) = command_line::read(table, &parsed.operands.split_off(at)[1..])?;
+        components.push(std::mem::replace(&mut parsed, next));
+        reporter = if reporter.verbosity == 0 { own } else { reporter };
+    }
+    components.push(parsed);
+    Ok((components, reporter))
+}
+
+/// Gives each component the options that it takes over from the one before it. `script`: the `#SBATCH` lines of each
+/// component, which win over those.
+pub(crate) fn propagate(components: &mut [Parsed], script: &[Parsed]) {
+    for at in 1..components.len() {
+        let has = |name: &str| components[at].has(name) || script.get(at).is_some_and(|lines| lines.has(name));
+        let is_replaced = |name: &str| has(name) || (name == "mem" && (has("mem-per-cpu") || has("mem-per-gpu")));
+        let is_kept = |found: &&Found| het::is_propagated(found.means()) && !is_replaced(found.means());
+        let kept: Vec<Found> = components[at - 1].options.iter().filter(is_kept).cloned().collect();
+        components[at].options.splice(..0, kept);
+    }
+}
+
+/// Sets the variables that follow from the options of each component, if there are several.
+pub(crate) fn name_options(drafts: &[Draft], out: &mut Variables) {
+    name_each(drafts, out, |draft, own| {
+        draft.name_options(own);
+        draft.name_gpus(own);
+        draft.name_memory(own);
+    });
+}
+
+/// Sets `NAME_HET_GROUP_n` for what `name` sets for each component, if there are several.
+pub(crate) fn name_each<T>(components: &[T], out: &mut Variables, name: impl Fn(&T, &mut Variables)) {
+    if components.len() < 2 {
+        return;
+    }
+    out.set(het::SIZE, components.len().to_string());
+    for (offset, component) in components.iter().enumerate() {
+        let mut own = Variables::default();
+        name(component, &mut own);
+        for (name, value) in own.iter() {
+            het::variable(name, offset).into_iter().for_each(|name| out.set(&name, value));
+        }
+    }
+}
+
+/// Variables without a suffix describe the first component. In the result they describe this one.
+pub(crate) fn seen_from(variables: &Variables, offset: usize) -> Variables {
+    let (mut seen, first, own) = (variables.clone(), het::suffix(0), het::suffix(offset));
+    if offset != 0 {
+        let of_first = variables.iter().filter_map(|(name, _)| name.strip_suffix(&first));
+        of_first.chain(["SLURM_NNODES", "SLURM_HINT"]).for_each(|name| seen.remove(name));
+        let of_own = variables.iter().filter_map(|(name, value)| Some((name.strip_suffix(&own)?, value)));
+        of_own.for_each(|(name, value)| seen.set(name, value));
+    }
+    seen
+}
