@@ -3,13 +3,13 @@
 //! A running job is charged at each `AdvanceUsage` and at its end, each time for the seconds since the last time. So each
 //! second is counted once, also after a change of the leader.
 
-use muster_proto::durable::{UsageSubject, usage_subject::Kind};
+use muster_proto::durable::{Allocation, UsageSubject, usage_subject::Kind};
 
 use crate::accounting::{Group, Usage};
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
 use crate::cluster::tables::loads::owner_of;
-use crate::policy::tres::allocated;
+use crate::policy::tres::{self, allocated};
 use crate::resources::Tres;
 
 /// Resources from one second to another, which were not charged yet.
@@ -38,6 +38,17 @@ impl Cluster {
         // Reports count resources as they are, without `UsageFactor`.
         self.count_time(&subject(&job, &tres), &tres, from_s, to_s);
         self.count_reserved_use(job.newest_attempt().map_or(0, |attempt| attempt.reservation), &tres, from_s, to_s);
+    }
+
+    /// The price that holds for the whole run, even if the weights change.
+    pub(crate) fn billing(&self, sluid: u64, allocation: &Allocation) -> u64 {
+        let inventory = self.inventory();
+        let billing = || {
+            let partition = inventory.partitions.get(&allocation.partition)?;
+            let tres = allocated(allocation, self.jobs.get(sluid)?.request());
+            Some(tres::billing(&tres, &partition.rules, &inventory))
+        };
+        billing().unwrap_or(0)
     }
 
     /// `None`: accounting is off, or the job does not run. Whole seconds, so that the parts of a job add up to the whole.

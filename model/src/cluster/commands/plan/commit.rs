@@ -14,7 +14,7 @@ use crate::cluster::tables::job::Job;
 use crate::policy::cores::{Newcomer, core_mates};
 use crate::policy::limit::Demand;
 use crate::policy::reserved::{Stay, open_licenses};
-use crate::policy::{Denial, allocation, partition, tres};
+use crate::policy::{Denial, allocation, partition};
 use crate::resources::licenses::Licenses;
 use crate::resources::{JobClass, array, licenses};
 
@@ -175,17 +175,6 @@ impl Cluster {
             takes_turns: settings.words.gang,
             ..Attempt::default()
         })
-    }
-
-    /// The price that holds for the whole run, even if the weights change.
-    pub(crate) fn billing(&self, sluid: u64, allocation: &Allocation) -> u64 {
-        let inventory = self.inventory();
-        let billing = || {
-            let partition = inventory.partitions.get(&allocation.partition)?;
-            let tres = tres::allocated(allocation, self.jobs.get(sluid)?.request());
-            Some(tres::billing(&tres, &partition.rules, &inventory))
-        };
-        billing().unwrap_or(0)
     }
 
     /// Stores why a job did not start.
