@@ -36,6 +36,7 @@ fn main() {
         .build_server(services)
         .btree_map(".")
         .bytes(".")
+        .boxed(".muster.durable.Exec.task_options")
         // In memory the spec is kept outside of the row. Boxed, the empty field takes 8 bytes.
         .boxed(".muster.durable.JobRow.spec")
         .boxed(".muster.durable.JobRow.claim")

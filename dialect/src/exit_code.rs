@@ -4,6 +4,9 @@ use std::fmt;
 
 use thiserror::Error;
 
+/// The wait status of a task or step that ran out of memory. Slurm shows it as `0:125`; there is no such signal.
+pub const OUT_OF_MEMORY: u32 = 125;
+
 /// The end of a process, step or job: its exit code, and the signal that ended it (0: none).
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub struct ExitCode {

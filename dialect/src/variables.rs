@@ -238,7 +238,11 @@ impl Request<'_> {
             ("SLURM_OVERCOMMIT", u32::from(self.overcommit)),
         ];
         let counts = counts.into_iter().filter(|(_, count)| *count > 0).map(|(name, count)| (name, count.to_string()));
-        let memory = [("SLURM_MEM_PER_NODE", self.mem_per_node_mib), ("SLURM_MEM_PER_CPU", self.mem_per_cpu_mib)];
+        // `--mem=0` sets no variable.
+        let memory = [
+            ("SLURM_MEM_PER_NODE", self.mem_per_node_mib.filter(|mib| *mib != 0)),
+            ("SLURM_MEM_PER_CPU", self.mem_per_cpu_mib),
+        ];
         let memory = memory.into_iter().filter_map(|(name, mib)| Some((name, mib?.to_string())));
         counts.chain(memory).chain(self.distribution()).collect()
     }

@@ -29,6 +29,8 @@ fn feed(text: &str) {
     let _ = jobid::ArraySpec::parse(text, 1_001).map(|array| array.print(10));
     let _ = dependency::DependencyList::parse(text).map(|list| list.print_with_state());
     let _ = distribution::Distribution::parse(text).map(|d| d.to_string());
+    let _ = muster_dialect::binding::CpuBind::parse(&format!("mask_cpu:{text}"));
+    let _ = muster_dialect::binding::MemBind::parse(text).map(|bind| bind.variables());
     let _ = cpus_per_node::parse(text);
     let _ = exit_code::ExitCode::parse(text);
     let _ = signal::Warning::parse(text);

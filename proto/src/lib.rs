@@ -8,6 +8,7 @@
 
 pub mod blob;
 pub mod golden;
+pub mod measures;
 mod suspension;
 mod update_job;
 

@@ -174,6 +174,7 @@ fn facts(cluster: &Cluster, shared: &mut SharedFacts, job: &Job, attempt: &Attem
     let of_all = of_all.or_insert_with(|| facts_of_all(cluster, job, attempt)).clone();
     let here = (0..).zip(allocations(attempt)).find(|(_, share)| share.node == node);
     let Some((node_position, share)) = here else { return of_all };
+    let of_all = AttemptFacts { node_mem_mib: share.mem_mib, ..of_all };
     AttemptFacts { start_ms: began_ms(attempt), gres: gres_text(share), node_cpus: share.cpus, node_position, ..of_all }
 }
 

@@ -106,6 +106,7 @@ impl Parts {
             tmp_fs: globals.text("TmpFS"),
             proctrack_type: globals.text("ProctrackType"),
             task_plugins: task_plugins(globals),
+            task_parameters: globals.words("TaskPluginParam"),
             mpi_default: globals.text("MpiDefault"),
             slurmctld_parameters: globals.words("SlurmctldParameters"),
             slurmd_parameters: globals.words("SlurmdParameters"),
@@ -116,6 +117,7 @@ impl Parts {
             accounting_enforce: globals.accounting_enforce(),
             accounting_tres: globals.accounting_tres(findings),
             task_sample_s: globals.task_sample_s(findings),
+            over_memory_kill: globals.words("JobAcctGatherParams").contains_key("overmemorykill"),
             settings: globals.fields.values(),
             node_index: self.nodes.index,
             nodes: self.nodes.list,
@@ -123,6 +125,7 @@ impl Parts {
             node_sets: self.node_sets,
             gres: self.gres,
             cgroup: self.cgroup,
+            oci: None,
             topology: self.topology,
             fence: self.fence,
         }

@@ -20,9 +20,19 @@ pub struct CgroupConf {
     pub plugin: String,
     pub mountpoint: String,
     pub ignore_systemd: bool,
-    /// Percent of the memory asked for; `AllowedRAMSpace`, as written.
-    pub allowed_ram_space: String,
-    pub allowed_swap_space: String,
+    pub ignore_systemd_on_failure: bool,
+    /// The slice of systemd that has the jobs.
+    pub slice: String,
+    /// This and the next: millionths of the allocated memory.
+    pub allowed_ram_ppm: u64,
+    pub allowed_swap_ppm: u64,
+    /// This and the next: millionths of the node's memory.
+    pub max_ram_ppm: u64,
+    pub max_swap_ppm: u64,
+    pub min_ram_mib: u64,
+    pub swappiness: Option<u32>,
+    /// `MusterJobPids`: processes and threads of one job on a node.
+    pub job_pids: Option<u64>,
     /// The keys that were set, understood.
     pub settings: BTreeMap<&'static str, Value>,
 }
@@ -38,7 +48,7 @@ pub(super) const CGROUP: &[Key] = &[
     key("CgroupJobIdPaths", Bool, "no", Support::Inert),
     key("CgroupMountpoint", Text, "/sys/fs/cgroup", Support::Acted),
     key("CgroupPlugin", Choice(&["autodetect", "cgroup/v1", "cgroup/v2", "disabled"]), "autodetect", Support::Acted),
-    key("CgroupSlice", Text, "system.slice", Support::Inert),
+    key("CgroupSlice", Text, "system.slice", Support::Acted),
     key("ConstrainCores", Bool, "no", Support::Acted),
     key("ConstrainDevices", Bool, "no", Support::Acted),
     key("ConstrainRAMSpace", Bool, "no", Support::Acted),
@@ -46,11 +56,12 @@ pub(super) const CGROUP: &[Key] = &[
     key("EnableControllers", Bool, "no", Support::Inert),
     key("EnableExtraControllers", List, "", Support::Inert),
     key("IgnoreSystemd", Bool, "no", Support::Acted),
-    key("IgnoreSystemdOnFailure", Bool, "no", Support::Inert),
-    key("MaxRAMPercent", Text, "100", Support::Inert),
-    key("MaxSwapPercent", Text, "100", Support::Inert),
-    key("MemorySwappiness", Number(100), "", Support::Inert),
-    key("MinRAMSpace", Number(u32::MAX as u64), "30", Support::Inert),
+    key("IgnoreSystemdOnFailure", Bool, "no", Support::Acted),
+    key("MaxRAMPercent", Text, "100", Support::Acted),
+    key("MaxSwapPercent", Text, "100", Support::Acted),
+    key("MemorySwappiness", Number(100), "", Support::Acted),
+    key("MinRAMSpace", Number(u32::MAX as u64), "30", Support::Acted),
+    key("MusterJobPids", Number(1 << 22), "", Support::Acted),
     key("SignalChildrenProcesses", Bool, "no", Support::Inert),
     key("SystemdTimeout", Number(u32::MAX as u64), "1000", Support::Inert),
 ];
@@ -87,8 +98,25 @@ pub(super) fn read(lines: &[Vec<Pair>], findings: &mut Findings) -> CgroupConf {
         plugin: text("CgroupPlugin", "autodetect"),
         mountpoint: text("CgroupMountpoint", "/sys/fs/cgroup"),
         ignore_systemd: yes("IgnoreSystemd"),
-        allowed_ram_space: text("AllowedRAMSpace", "100"),
-        allowed_swap_space: text("AllowedSwapSpace", "0"),
+        ignore_systemd_on_failure: yes("IgnoreSystemdOnFailure"),
+        slice: text("CgroupSlice", "system.slice"),
+        allowed_ram_ppm: ppm(&fields, "AllowedRAMSpace", "100", findings),
+        allowed_swap_ppm: ppm(&fields, "AllowedSwapSpace", "0", findings),
+        max_ram_ppm: ppm(&fields, "MaxRAMPercent", "100", findings),
+        max_swap_ppm: ppm(&fields, "MaxSwapPercent", "100", findings),
+        min_ram_mib: fields.number("MinRAMSpace").unwrap_or(30),
+        swappiness: fields.number_u32("MemorySwappiness"),
+        job_pids: fields.number("MusterJobPids").filter(|pids| *pids != 0),
         settings: fields.values(),
     }
+}
+
+/// A percentage such as `101.5`, in millionths.
+fn ppm(fields: &Fields, key: &str, default: &str, findings: &mut Findings) -> u64 {
+    let text = fields.text(key).unwrap_or(default).trim_end_matches('%');
+    let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
+    format!("{whole}{fraction:0<4.4}").parse().unwrap_or_else(|_| {
+        findings.error(fields.place(key), format!("{key}={text} is no percentage"));
+        0
+    })
 }

@@ -11,6 +11,7 @@ use super::fence::FenceConf;
 use super::globals;
 use super::gres::GresConf;
 use super::nodes::NodeConf;
+use super::oci::OciConf;
 use super::partitions::PartitionConf;
 use super::topology::TopologyLine;
 use super::value::Value;
@@ -120,6 +121,8 @@ pub struct Config {
     pub proctrack_type: String,
     /// `task/affinity`, `task/cgroup`; empty for none.
     pub task_plugins: Vec<String>,
+    /// The words of `TaskPluginParam`, by lower-case name.
+    pub task_parameters: BTreeMap<String, String>,
     /// none, pmi2, pmix …
     pub mpi_default: String,
     /// The words of each, by lower-case name.
@@ -136,6 +139,8 @@ pub struct Config {
     pub accounting_tres: Vec<TresName>,
     /// Seconds between two samples of running tasks (`JobAcctGatherType`, `JobAcctGatherFrequency`); 0: no samples.
     pub task_sample_s: u32,
+    /// `JobAcctGatherParams=OverMemoryKill`.
+    pub over_memory_kill: bool,
 
     /// In the order of the file; partitions and node sets refer to them by index.
     pub nodes: Vec<NodeConf>,
@@ -144,6 +149,8 @@ pub struct Config {
 
     pub gres: Vec<GresConf>,
     pub cgroup: CgroupConf,
+    /// `None`: jobs cannot have containers.
+    pub oci: Option<OciConf>,
     pub topology: Vec<TopologyLine>,
     pub fence: FenceConf,
 

@@ -1,4 +1,5 @@
-//! The language of `slurm.conf` and its sister files `gres.conf`, `cgroup.conf`, `topology.conf` and `fence.conf`.
+//! The language of `slurm.conf` and its sister files `gres.conf`, `cgroup.conf`, `oci.conf`, `topology.conf` and
+//! `fence.conf`.
 //!
 //! ```text
 //! Source ─► include ─► lexer ─► lines of pairs ─► fields (by the tables of `keys`) ─► globals, nodes,
@@ -34,6 +35,7 @@ mod node_gres;
 mod node_sets;
 mod nodes;
 mod obsolete;
+mod oci;
 mod partitions;
 mod proof;
 mod select;
@@ -61,6 +63,7 @@ pub use hosts::NODES_MAX;
 pub use keys::{Key, Support, global_keys};
 pub use node_gres::NodeGres;
 pub use nodes::{ConfiguredState, NodeConf};
+pub use oci::OciConf;
 pub use partitions::{Allow, OverSubscribe, PartitionConf, PartitionState};
 pub use proof::{HEARTBEAT_MS_MAX, Proof, heartbeat_ms};
 pub use source::{Source, Stored};
@@ -147,6 +150,7 @@ fn read_all(scope: Scope, library: &mut Library<'_>, lines: Vec<Vec<Pair>>, find
     let places = check::Places::of(&globals, partitions.places.clone(), top);
     let parts = assemble::Parts { globals, nodes, node_sets, partitions, gres, cgroup, topology, fence };
     let mut config = parts.assemble(findings);
+    config.oci = oci::read(&sister("oci.conf", findings), findings);
     check::check(&mut config, &places, findings);
     config
 }

@@ -2,7 +2,6 @@
 
 pub mod array;
 pub mod licenses;
-pub mod measures;
 
 /// Slurm's value for "no limit", in seconds and counts.
 pub const UNLIMITED: u32 = u32::MAX;

@@ -34,6 +34,7 @@ known! {
         RecordRefused RecordReleased RecordSignalled RecordStepExit RecordStepStarted RegisterNode ReplicaRow
         Request RequestFence RequestKey RequestRow RequeueJob RetireReplica ReturnNode CloseFence SignalStep SkipEntry
         StepExit StepNode StepProgress StepRecord StepSpec SubmitJob SuspectNode SuspendJob TaskRange UpdateJob UpdateNode
+        TaskOptions
         Claim GiveTurns
         Timing UpdatePartition Usage WaitingJob WarnSignal WorkRow
     }
@@ -41,6 +42,7 @@ known! {
         AccountingList AccountingPlan AssociationInfo JobWhy ListAccounting WhyJob
         AccountPlace ListPriorities ListShares PriorityFactor PriorityInfo PriorityList PriorityWeights ReportUsage
         ShareInfo ShareList UsageReport UsageTotal ListRecords RecordList
+        DaemonStatus
         LicenseInfo LicenseList ListLicenses ListReservations ReservationInfo ReservationList ComponentFacts LimitStep
         Age AttachStep AttemptFacts AttemptHere FencingToken BroadcastChunk BroadcastDone BroadcastStart
         ChangeReplica Claim ConfigText ConfigVersionInfo ConfigVersionList ConfigVersions Done DurationStat

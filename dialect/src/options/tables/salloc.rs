@@ -7,9 +7,7 @@ pub const SALLOC: Table = Table {
     command: "salloc",
     options: &[
         Opt::short('A', "account", Required).about("name", "charge the job to this account"),
-        Opt::long("acctg-freq", Required)
-            .about("type=seconds", "how often usage is sampled, by type of data")
-            .refused(),
+        Opt::long("acctg-freq", Required).about("type=seconds", "how often usage is sampled, by type of data"),
         Opt::long("bb", Required).about("spec", "burst buffer to use").refused(),
         Opt::long("bbf", Required).about("file", "file that describes the burst buffer").refused(),
         Opt::long("begin", Required).about("time", "do not start before this time"),
@@ -22,7 +20,7 @@ pub const SALLOC: Table = Table {
         Opt::long("comment", Required).about("text", "a comment of any kind"),
         Opt::long("consolidate-segments", No).about("", "put segments on as few blocks as possible").refused(),
         Opt::short('C', "constraint", Required).about("list", "features that the nodes must have"),
-        Opt::long("container", Required).about("path", "OCI bundle in which the job runs").refused(),
+        Opt::long("container", Required).about("path", "OCI bundle in which the job runs"),
         Opt::long("container-id", Required).about("id", "id of that container").refused(),
         Opt::long("container-type", Required).about("type", "type of that container").refused(),
         Opt::long("contiguous", No).about("", "the nodes must be neighbours"),

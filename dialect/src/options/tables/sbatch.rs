@@ -7,9 +7,7 @@ pub const SBATCH: Table = Table {
     command: "sbatch",
     options: &[
         Opt::short('A', "account", Required).about("name", "charge the job to this account"),
-        Opt::long("acctg-freq", Required)
-            .about("type=seconds", "how often usage is sampled, by type of data")
-            .refused(),
+        Opt::long("acctg-freq", Required).about("type=seconds", "how often usage is sampled, by type of data"),
         Opt::short('a', "array", Required)
             .about("indexes[%max]", "submit an array of jobs, at most max of them running at a time"),
         Opt::long("batch", Required).about("list", "features that the node of the batch script must have").refused(),
@@ -24,7 +22,7 @@ pub const SBATCH: Table = Table {
         Opt::long("comment", Required).about("text", "a comment of any kind"),
         Opt::long("consolidate-segments", No).about("", "put segments on as few blocks as possible").refused(),
         Opt::short('C', "constraint", Required).about("list", "features that the nodes must have"),
-        Opt::long("container", Required).about("path", "OCI bundle in which the job runs").refused(),
+        Opt::long("container", Required).about("path", "OCI bundle in which the job runs"),
         Opt::long("container-id", Required).about("id", "id of that container").refused(),
         Opt::long("container-type", Required).about("type", "type of that container").refused(),
         Opt::long("contiguous", No).about("", "the nodes must be neighbours"),

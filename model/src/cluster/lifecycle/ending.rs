@@ -6,6 +6,7 @@
 //!                                                                                           └─► history, PENDING again
 //! ```
 
+use muster_dialect::exit_code::OUT_OF_MEMORY;
 use muster_dialect::mail;
 use muster_dialect::state::{JobState, Reason};
 use muster_proto::durable::{EndCause, HoldKind, JobRow, JobSpec, NodePhase};
@@ -187,6 +188,8 @@ fn mark_ended(row: &mut JobRow, ending: Ending, now: u64) {
 fn final_state(ending: Ending) -> (JobState, Reason) {
     match ending.cause {
         EndCause::None | EndCause::Exited if ending.wait_status == 0 => (JobState::Completed, Reason::None),
+        // srun may end its job before the nodes have reported the step.
+        EndCause::Exited if ending.wait_status == OUT_OF_MEMORY => (JobState::OutOfMemory, Reason::OutOfMemory),
         EndCause::None | EndCause::Exited => (JobState::Failed, Reason::NonZeroExitCode),
         EndCause::Cancelled => (JobState::Cancelled, Reason::None),
         EndCause::Timeout => (JobState::Timeout, Reason::TimeLimit),

@@ -1,7 +1,9 @@
 //! Reports of nodes about steps: started, exited, signalled.
 
+use muster_dialect::exit_code::OUT_OF_MEMORY;
 use muster_dialect::step::StepId;
 use muster_proto::durable::{EndCause, RecordSignalled, RecordStepExit, RecordStepStarted, StepProgress, StepState};
+use muster_proto::measures::add_usage;
 
 use crate::cluster::command_result::{ReportResult, done, stale};
 use crate::cluster::lifecycle::ending::Ending;
@@ -9,7 +11,6 @@ use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::is_ending;
 use crate::cluster::tables::step::{has, living_on, with};
-use crate::resources::measures::add_usage;
 
 const NO_SUCH_STEP: &str = "no such step on this node";
 
@@ -146,6 +147,9 @@ fn note_exit(step: &mut StepProgress, report: &RecordStepExit, position: u32, en
 fn close(step: &mut StepProgress, report: &RecordStepExit, end_ms: u64) {
     step.set_state(StepState::Ended);
     step.end_ms = end_ms.max(step.start_ms);
+    if out_of_memory(step) {
+        step.wait_status = OUT_OF_MEMORY;
+    }
     if step.cause() == EndCause::None {
         let cause = if out_of_memory(step) { EndCause::OutOfMemory } else { EndCause::Exited };
         step.set_cause(if report.exit.timed_out { EndCause::Timeout } else { cause });

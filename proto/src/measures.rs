@@ -1,6 +1,6 @@
 //! Adds up what tasks have used: on a node over its tasks, and in the cluster over the nodes of a step.
 
-use muster_proto::durable::{Measure, Usage, measure::Kind};
+use crate::durable::{Measure, Usage, measure::Kind};
 
 /// The amount of one task. `node`: its position in the step's nodes.
 pub fn of_task(kind: Kind, amount: u64, task: u32, node: u32) -> Measure {

@@ -1,0 +1,77 @@
+//! `oci.conf`: the commands that run a task in a container.
+
+use super::diagnostics::Findings;
+use super::fields::Fields;
+use super::keys::{Key, Support};
+use super::lexer::Pair;
+use super::value::Kind::{self, Bool, Choice, List, Text};
+
+/// The settings in oci.conf. Texts are patterns of oci.conf(5); empty: not set.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct OciConf {
+    /// If it is empty, `create`, `query` and `start` are not.
+    pub run: String,
+    pub create: String,
+    pub query: String,
+    pub start: String,
+    pub kill: String,
+    pub delete: String,
+    pub container_path: String,
+    /// What ends each variable in the file of `CreateEnvFile`; `None`: there is no such file.
+    pub variable_end: Option<char>,
+    pub ignores_config_json: bool,
+}
+
+const fn key(name: &'static str, kind: Kind, support: Support) -> Key {
+    Key { name, kind, default: "", support }
+}
+
+const OCI: &[Key] = &[
+    key("ContainerPath", Text, Support::Acted),
+    key("CreateEnvFile", Choice(&["disabled", "false", "newline", "null", "true"]), Support::Acted),
+    key("DebugFlags", List, Support::Inert),
+    key("DisableCleanup", Bool, Support::Inert),
+    key("DisableHooks", List, Support::InertGuard),
+    key("EnvExclude", Text, Support::InertGuard),
+    key("FileDebug", Text, Support::Inert),
+    key("IgnoreFileConfigJson", Bool, Support::Acted),
+    key("MountSpoolDir", Text, Support::Inert),
+    key("RunTimeCreate", Text, Support::Acted),
+    key("RunTimeDelete", Text, Support::Acted),
+    key("RunTimeEnvExclude", Text, Support::InertGuard),
+    key("RunTimeKill", Text, Support::Acted),
+    key("RunTimeQuery", Text, Support::Acted),
+    key("RunTimeRun", Text, Support::Acted),
+    key("RunTimeStart", Text, Support::Acted),
+    key("SrunArgs", Text, Support::Inert),
+    key("SrunPath", Text, Support::Inert),
+    key("StdIODebug", Text, Support::Inert),
+    key("SyslogDebug", Text, Support::Inert),
+];
+
+/// `None` if the file is missing or empty.
+pub(super) fn read(lines: &[Vec<Pair>], findings: &mut Findings) -> Option<OciConf> {
+    let pairs = lines.concat();
+    let top = pairs.first()?.key_at;
+    let fields = Fields::read("oci.conf", &pairs, OCI, findings);
+    if !fields.has("RunTimeRun") && !["RunTimeCreate", "RunTimeQuery", "RunTimeStart"].iter().all(|key| fields.has(key))
+    {
+        findings.error(top, "oci.conf needs RunTimeRun, or RunTimeCreate, RunTimeQuery and RunTimeStart");
+    }
+    let text = |key| fields.text(key).unwrap_or_default().to_owned();
+    Some(OciConf {
+        run: text("RunTimeRun"),
+        create: text("RunTimeCreate"),
+        query: text("RunTimeQuery"),
+        start: text("RunTimeStart"),
+        kill: text("RunTimeKill"),
+        delete: text("RunTimeDelete"),
+        container_path: text("ContainerPath"),
+        variable_end: match fields.text("CreateEnvFile") {
+            Some("newline" | "true") => Some('\n'),
+            Some("null") => Some('\0'),
+            _ => None,
+        },
+        ignores_config_json: fields.boolean("IgnoreFileConfigJson").unwrap_or(false),
+    })
+}
