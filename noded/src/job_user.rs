@@ -3,6 +3,7 @@
 use muster_proto::durable::JobSpec;
 use nix::errno::Errno;
 use nix::unistd::{Gid, Uid, setgid, setgroups, setuid};
+use rustix::thread::{CapabilitySet, CapabilitySets, set_capabilities};
 
 /// Ids as the leader resolved them.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,15 +28,23 @@ impl JobUser {
     pub(crate) fn take_identity(&self) -> nix::Result<()> {
         if !Uid::effective().is_root() {
             let is_same = Uid::effective().as_raw() == self.uid;
-            return if is_same { Ok(()) } else { Err(Errno::EPERM) };
+            return if is_same { drop_capabilities() } else { Err(Errno::EPERM) };
         }
         setgroups(&self.gids())?;
         setgid(Gid::from_raw(self.gid))?;
-        setuid(Uid::from_raw(self.uid))
+        setuid(Uid::from_raw(self.uid))?;
+        if self.uid == 0 { Ok(()) } else { drop_capabilities() }
     }
 
     fn gids(&self) -> Vec<Gid> {
         let others = self.groups.iter().filter(|gid| **gid != self.gid);
         std::iter::once(&self.gid).chain(others).map(|gid| Gid::from_raw(*gid)).collect()
     }
+}
+
+/// setuid(2) keeps the inheritable capabilities, and a daemon without root may have ambient ones. These go with the rest.
+fn drop_capabilities() -> nix::Result<()> {
+    let none = CapabilitySet::empty();
+    let sets = CapabilitySets { effective: none, permitted: none, inheritable: none };
+    set_capabilities(None, sets).map_err(|e| Errno::from_raw(e.raw_os_error()))
 }

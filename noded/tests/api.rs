@@ -73,7 +73,7 @@ async fn a_broadcast_needs_a_job_of_the_user() {
 }
 
 async fn list_pids(node: &Node, job_id: u32) -> PidList {
-    let signed = sealed(node, me(), ListPids { job_id, step_id: None }.encode_to_vec()).await;
+    let signed = sealed(node, me(), ListPids { job_id, step_id: None, with_measures: false }.encode_to_vec()).await;
     client(node).list_pids(signed).await.unwrap().into_inner()
 }
 

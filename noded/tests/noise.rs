@@ -30,7 +30,7 @@ fn client(node: &Node) -> NodeClient<Channel> {
 }
 
 fn question() -> Vec<u8> {
-    ListPids { job_id: 12, step_id: None }.encode_to_vec()
+    ListPids { job_id: 12, step_id: None, with_measures: false }.encode_to_vec()
 }
 
 async fn serves(node: &Node) {

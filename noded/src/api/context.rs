@@ -36,6 +36,9 @@ pub(crate) struct NodeApi {
     pub(super) steps: Arc<dyn Steps>,
     /// Changes after each turn of the node agent, which may know more then.
     pub(super) turns: watch::Receiver<()>,
+    /// When this daemon started, and when a leader last sent it something; by the wall clock.
+    pub(super) start_ms: u64,
+    pub(super) contact_ms: watch::Receiver<u64>,
     credentials: Arc<dyn Credentials>,
     agent: Arc<Mutex<Agent>>,
     requests: RequestLimit,
@@ -49,9 +52,11 @@ impl NodeApi {
         agent: Arc<Mutex<Agent>>,
         steps: Arc<dyn Steps>,
         turns: watch::Receiver<()>,
+        start_ms: u64,
+        contact_ms: watch::Receiver<u64>,
     ) -> Self {
         let (requests, checks) = (RequestLimit::of_process(), Arc::new(Semaphore::new(CHECKS_MAX)));
-        Self { settings, steps, turns, credentials, agent, requests, checks }
+        Self { settings, steps, turns, start_ms, contact_ms, credentials, agent, requests, checks }
     }
 
     /// Checks that the credential is for this very node, and returns who sent the request and its content. The request counts for

@@ -11,5 +11,6 @@ mod context;
 mod pids;
 mod request_limit;
 mod service;
+mod status;
 
 pub(crate) use context::NodeApi;

@@ -2,7 +2,7 @@
 
 use muster_channel::{MESSAGE_BYTES_MAX, Peer};
 use muster_proto::wire::node_server::{Node, NodeServer};
-use muster_proto::wire::{BroadcastChunk, BroadcastDone, FromTasks, PidList, Signed, ToTasks};
+use muster_proto::wire::{BroadcastChunk, BroadcastDone, DaemonStatus, FromTasks, PidList, Signed, ToTasks};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::service::Routes;
 use tonic::{Request, Response, Status, Streaming};
@@ -32,6 +32,10 @@ impl Node for NodeApi {
 
     async fn broadcast(&self, request: Request<Streaming<BroadcastChunk>>) -> Result<Response<BroadcastDone>, Status> {
         self.broadcast_file(&peer(&request)?, request.into_inner()).await.map(Response::new)
+    }
+
+    async fn describe(&self, request: Request<Signed>) -> Result<Response<DaemonStatus>, Status> {
+        self.status(&peer(&request)?, request.into_inner()).await.map(Response::new)
     }
 
     async fn list_pids(&self, request: Request<Signed>) -> Result<Response<PidList>, Status> {

@@ -59,6 +59,15 @@ impl Consumption {
         Self([(Kind::ReadBytes, "rchar: "), (Kind::WrittenBytes, "wchar: ")].into_iter().filter_map(line).collect())
     }
 
+    /// Replaces quantities by those of a better source.
+    pub(crate) fn replace(&mut self, amounts: impl IntoIterator<Item = (Kind, u64)>) {
+        self.0.extend(amounts);
+    }
+
+    pub(crate) fn resident_bytes(&self) -> u64 {
+        self.0.get(&Kind::ResidentBytes).copied().unwrap_or(0)
+    }
+
     /// Adds another process.
     pub(crate) fn add(&mut self, other: &Self) {
         self.combine(other, u64::saturating_add);

@@ -12,6 +12,7 @@ use super::process::{self, Process};
 use super::remains::Remains;
 use crate::host::since_boot_ms;
 use crate::spool::{exit_record, step_directory, step_socket};
+use crate::step_protocol::confinement::Cgroups;
 
 const ROUND_FIRST: Duration = Duration::from_millis(5);
 const ROUND_MAX: Duration = Duration::from_millis(500);
@@ -31,6 +32,8 @@ pub(crate) struct Target {
 /// Searching and killing, round by round. `own` finds processes that the node daemon itself runs for the target.
 pub(crate) struct Emptying<F> {
     target: Target,
+    /// Of those steps that have not ended cleanly.
+    cgroups: Vec<Cgroups>,
     own: F,
     began: Instant,
     /// By supervisors, which still try.
@@ -46,7 +49,9 @@ impl<F: Fn() -> Vec<Process>> Emptying<F> {
     pub(crate) fn new(target: Target, timeout: Duration, own: F) -> Self {
         let (began, pause) = (Instant::now(), ROUND_FIRST);
         let tried_before = tried_before(&target.directories);
-        Self { target, own, began, tried_before, timeout, empty_rounds: 0, pause, drain_reason: None }
+        let cgroups =
+            target.directories.iter().filter_map(|dir| step_directory::launch(dir)?.confinement?.cgroups).collect();
+        Self { target, cgroups, own, began, tried_before, timeout, empty_rounds: 0, pause, drain_reason: None }
     }
 
     /// How long processes of the target have been killed without success.
@@ -58,6 +63,7 @@ impl<F: Fn() -> Vec<Process>> Emptying<F> {
     pub(crate) async fn round(&mut self) -> bool {
         let left = self.kill_what_is_left().await;
         if left.processes.is_empty() && !left.is_supervised {
+            self.cgroups.iter().for_each(Cgroups::remove);
             self.empty_rounds += 1;
             return self.empty_rounds == EMPTY_ROUNDS;
         }
@@ -93,6 +99,8 @@ impl<F: Fn() -> Vec<Process>> Emptying<F> {
             left.processes = tokio::task::spawn_blocking(move || remains.find()).await.unwrap_or_default();
             left.processes.extend((self.own)());
         }
+        left.processes.extend(self.cgroups.iter().flat_map(Cgroups::members));
+        self.cgroups.iter().for_each(Cgroups::kill);
         kill(&left.processes, self.tried_for());
         left
     }

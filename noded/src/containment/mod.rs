@@ -10,11 +10,15 @@
 //! | is empty | [`own_step::reap`] finds no child | [`emptying::Emptying::round`] |
 //! | usage | [`own_step::usage`]; of one task: [`consumption::Consumption`] | |
 //!
-//! The mechanism is that of the kernel's process tree: subreapers, pidfds and /proc. Nothing is confined to CPUs, memory or devices
-//! yet, and nothing can be frozen.
+//! That is the kernel's process tree, which every host has: subreapers, pidfds and /proc. Where the site asks for them,
+//! [`cgroup`] adds limits, counters, freezing, and a kill that no fork outruns. [`ConfinementRules`] decides.
 
+mod cgroup_rules;
 mod oom;
+mod processors;
+mod rules;
 
+pub(crate) mod cgroup;
 pub(crate) mod consumption;
 pub(crate) mod daemon_children;
 pub(crate) mod emptying;
@@ -26,3 +30,4 @@ pub(crate) mod remains;
 
 pub use oom::protect_daemon;
 pub(crate) use oom::{protect_supervisor, unprotect, unprotect_task};
+pub use rules::ConfinementRules;

@@ -7,6 +7,7 @@ use anyhow::{Context, Result, anyhow, bail};
 use muster_channel::{Credentials, Munge, Names, NoAuth};
 use muster_dialect::conf::{self, Config, NodeConf, Severity};
 use muster_model::agent::AgentOptions;
+use muster_noded::containment::ConfinementRules;
 use muster_noded::journal::{FileJournal, MemoryJournal};
 use muster_noded::spool::Spool;
 use muster_noded::supervisors::StepSettings;
@@ -184,6 +185,7 @@ impl Configuration {
             hooks,
             attach_wait_ms: ATTACH_WAIT_MS,
             resume_wait_ms: RESUME_WAIT_MS,
+            confinement: ConfinementRules::of(&self.config, &self.node),
             sample_s: self.config.task_sample_s,
             unkillable_s: self.config.unkillable_step_timeout_s,
         }

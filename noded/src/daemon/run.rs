@@ -32,6 +32,9 @@ const THREAD_IDLE: Duration = Duration::from_secs(300);
 
 /// Does what the command line says.
 pub(crate) fn main() -> ExitCode {
+    // The plugins of hwloc find devices, which is not needed here, and leave megabytes of libraries in memory.
+    // SAFETY: no thread was started yet.
+    unsafe { std::env::set_var("HWLOC_PLUGINS_PATH", "") };
     let flags = match Flags::parse(lexopt::Parser::from_env()) {
         Ok(Command::Run(flags)) => flags,
         Ok(Command::Print(text)) => {

@@ -1,7 +1,7 @@
 //! Settings for nodes that are accepted and have no effect in this version. Each gives a line in the log, so that no administrator
 //! relies on them.
 
-use muster_dialect::conf::{Config, Value};
+use muster_dialect::conf::Config;
 
 /// One line for each such setting that was written. Defaults are not mentioned.
 pub(super) fn unenforced(config: &Config) -> Vec<String> {
@@ -12,19 +12,10 @@ pub(super) fn unenforced(config: &Config) -> Vec<String> {
         ("ConstrainRAMSpace", cgroup.constrain_ram_space),
         ("ConstrainSwapSpace", cgroup.constrain_swap_space),
     ];
-    let constraints = constraints.into_iter().filter(|(_, is_set)| *is_set);
+    let constrains = config.task_plugins.iter().any(|plugin| plugin == "task/cgroup");
+    let constraints = constraints.into_iter().filter(|(_, is_set)| *is_set && !constrains);
     let mut lines: Vec<String> =
-        constraints.map(|(name, _)| format!("{name}=yes is not enforced by this version")).collect();
-    let plugins = [
-        ("TaskPlugin", "affinity", "tasks are not bound to CPUs"),
-        ("TaskPlugin", "cgroup", "tasks are not confined"),
-        ("ProctrackType", "cgroup", "processes are tracked by the process tree"),
-        ("JobAcctGatherType", "cgroup", "usage is read from /proc, as with jobacct_gather/linux"),
-    ];
-    let plugins = plugins.into_iter().filter(|(key, plugin, _)| names(config.setting(key), plugin));
-    lines.extend(
-        plugins.map(|(key, plugin, instead)| format!("{key}={plugin} has no effect in this version: {instead}")),
-    );
+        constraints.map(|(name, _)| format!("{name}=yes has no effect without TaskPlugin=task/cgroup")).collect();
     if config.mpi_default != "none" {
         let mpi = &config.mpi_default;
         lines.push(format!("MpiDefault={mpi} is not supported by this version: srun needs --mpi=none"));
@@ -34,12 +25,6 @@ pub(super) fn unenforced(config: &Config) -> Vec<String> {
         detection.map(|kind| format!("AutoDetect={kind} has no effect in this version: name devices with File=")),
     );
     lines
-}
-
-/// Whether a list of plugins has this one, as `cgroup` or `task/cgroup`.
-fn names(value: Option<&Value>, plugin: &str) -> bool {
-    let text = value.map(ToString::to_string).unwrap_or_default();
-    text.split(',').any(|item| item.rsplit('/').next() == Some(plugin))
 }
 
 #[cfg(test)]
@@ -61,12 +46,9 @@ mod tests {
     fn settings_without_effect_are_named_and_defaults_are_not() {
         assert_eq!(lines("", "", ""), Vec::<String>::new());
         assert_eq!(lines("TaskPlugin=task/none\n", "ConstrainCores=no\n", "AutoDetect=off\n"), Vec::<String>::new());
-        let found =
-            lines("TaskPlugin=affinity,task/cgroup\nMpiDefault=pmix\n", "ConstrainRAMSpace=yes\n", "AutoDetect=nvml\n");
+        let found = lines("TaskPlugin=affinity\nMpiDefault=pmix\n", "ConstrainRAMSpace=yes\n", "AutoDetect=nvml\n");
         let expected = [
-            "ConstrainRAMSpace=yes is not enforced by this version",
-            "TaskPlugin=affinity has no effect in this version: tasks are not bound to CPUs",
-            "TaskPlugin=cgroup has no effect in this version: tasks are not confined",
+            "ConstrainRAMSpace=yes has no effect without TaskPlugin=task/cgroup",
             "MpiDefault=pmix is not supported by this version: srun needs --mpi=none",
             "AutoDetect=nvml has no effect in this version: name devices with File=",
         ];

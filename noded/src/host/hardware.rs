@@ -1,10 +1,10 @@
-//! The hardware of this host, read from /proc and /sys, in slurmd's terms.
+//! The hardware of this host, in slurmd's terms.
 
-use std::collections::BTreeSet;
 use std::fs;
-use std::path::Path;
 
 use muster_proto::durable::Hardware;
+
+use super::topology;
 
 /// How busy the host is.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -18,15 +18,15 @@ pub struct Load {
 /// Finds out what this host has. `tmp` is the path of `TmpFS`.
 #[must_use]
 pub fn discover(tmp: &str) -> Hardware {
-    let topology = Topology::read();
+    let [sockets, cores_per_socket, threads_per_core] = topology::shape(topology::threads());
     let system = rustix::system::uname();
     let text = |part: &std::ffi::CStr| part.to_string_lossy().into_owned();
     Hardware {
-        cpus: topology.cpus,
-        sockets: topology.sockets,
-        cores_per_socket: topology.cores_per_socket,
-        threads_per_core: topology.threads_per_core,
-        real_memory_mib: memory_kib("MemTotal:") / 1024,
+        cpus: topology::threads().len() as u32,
+        sockets,
+        cores_per_socket,
+        threads_per_core,
+        real_memory_mib: memory_mib(),
         tmp_disk_mib: disk_mib(tmp),
         arch: text(system.machine()),
         os: format!("{} {} {}", text(system.sysname()), text(system.release()), text(system.version())),
@@ -40,43 +40,9 @@ pub(crate) fn load() -> Load {
     Load { load_hundredths: (average * 100.0) as u32, free_mem_mib: memory_kib("MemFree:") / 1024 }
 }
 
-struct Topology {
-    cpus: u32,
-    sockets: u32,
-    cores_per_socket: u32,
-    threads_per_core: u32,
-}
-
-impl Topology {
-    fn read() -> Self {
-        let mut sockets = BTreeSet::new();
-        let mut cores = BTreeSet::new();
-        let mut cpus = 0u32;
-        for cpu in cpu_numbers() {
-            let base = Path::new("/sys/devices/system/cpu").join(format!("cpu{cpu}/topology"));
-            let number = |name: &str| fs::read_to_string(base.join(name)).ok()?.trim().parse::<u32>().ok();
-            let (socket, core) = (number("physical_package_id").unwrap_or(0), number("core_id").unwrap_or(cpu));
-            sockets.insert(socket);
-            cores.insert((socket, core));
-            cpus += 1;
-        }
-        let cpus = cpus.max(1);
-        let (sockets, cores) = ((sockets.len() as u32).max(1), (cores.len() as u32).max(1));
-        Self { cpus, sockets, cores_per_socket: (cores / sockets).max(1), threads_per_core: (cpus / cores).max(1) }
-    }
-}
-
-/// Numbers of the CPUs that are online.
-fn cpu_numbers() -> Vec<u32> {
-    let online = fs::read_to_string("/sys/devices/system/cpu/online").unwrap_or_default();
-    let mut numbers = Vec::new();
-    for range in online.trim().split(',') {
-        let (first, last) = range.split_once('-').unwrap_or((range, range));
-        if let (Ok(first), Ok(last)) = (first.parse::<u32>(), last.parse::<u32>()) {
-            numbers.extend(first..=last);
-        }
-    }
-    numbers
+/// All memory of the host.
+pub(crate) fn memory_mib() -> u64 {
+    memory_kib("MemTotal:") / 1024
 }
 
 fn memory_kib(key: &str) -> u64 {

@@ -5,9 +5,10 @@ mod identity;
 
 pub(crate) mod launch_error;
 pub(crate) mod shortage;
+pub(crate) mod topology;
 
 pub use hardware::{Load, discover};
 pub use identity::{boot_clock, boot_id, boot_ms, machine_hash};
 
-pub(crate) use hardware::load;
+pub(crate) use hardware::{load, memory_mib};
 pub(crate) use identity::since_boot_ms;

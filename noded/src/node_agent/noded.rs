@@ -86,7 +86,16 @@ impl Noded {
         let (settings, start_ms) = (Arc::new(settings), (platform.wall_ms)());
         let (stop, stopped) = watch::channel(false);
         let (turns, after_turn) = watch::channel(());
-        let api = NodeApi::new(settings.clone(), credentials.clone(), agent.clone(), steps.clone(), after_turn);
+        let (contact_ms, contacts) = watch::channel(0);
+        let api = NodeApi::new(
+            settings.clone(),
+            credentials.clone(),
+            agent.clone(),
+            steps.clone(),
+            after_turn,
+            start_ms,
+            contacts,
+        );
         let address = open_api(api, &settings, &platform, stopped.clone()).await?;
 
         let (problem_found, problem) = watch::channel(String::new());
@@ -104,7 +113,7 @@ impl Noded {
             config_copy: ConfigCopy::open(settings.config_store.clone()),
             conf_hash: conf_hash.subscribe(),
         };
-        tokio::spawn(LeaderSession { introduction, events, config_version }.session_loop());
+        tokio::spawn(LeaderSession { introduction, events, config_version, contact_ms }.session_loop());
 
         let effects = Effects::new(steps.clone(), journal, &loaded.records);
         let inbox = Inbox { news: news_inbox, session: session_inbox };

@@ -47,6 +47,8 @@ pub(crate) struct LeaderSession {
     pub(crate) events: mpsc::Sender<SessionEvent>,
     /// The version of the cluster's configuration, as the leader said at the last registration.
     pub(crate) config_version: watch::Sender<u64>,
+    /// When a leader last sent something, by the wall clock.
+    pub(crate) contact_ms: watch::Sender<u64>,
 }
 
 /// Why there is no session.
@@ -173,6 +175,7 @@ impl LeaderSession {
                 message = timeout_at(silent_until, down.message()) => {
                     let Ok(Ok(Some(message))) = message else { return SessionEnd::Closed };
                     silent_until = Instant::now() + silence;
+                    self.contact_ms.send_replace((self.introduction.platform.wall_ms)());
                     if self.events.send(SessionEvent::Message(Box::new(message))).await.is_err() {
                         return SessionEnd::AgentGone;
                     }

@@ -6,13 +6,14 @@ use std::os::unix::net::UnixListener;
 use std::path::Path;
 use std::time::Duration;
 
+use muster_proto::durable::Measure;
 use muster_proto::wire::PidInfo;
 use rustix::fs::{Mode, OFlags};
 use tokio::net::UnixStream;
 use tokio::time::timeout;
 
 use super::paths;
-use crate::step_protocol::messages::{FromStep, ToStep, from_step, to_step};
+use crate::step_protocol::messages::{FromStep, Pids, ToStep, from_step, to_step};
 use crate::step_protocol::{read_frame, write_frame};
 
 /// A supervisor that does not answer within this time counts as hung. Its only thread never blocks for so long.
@@ -42,14 +43,19 @@ fn path_below(directory: &OwnedFd) -> String {
 
 /// The processes of the step, by its supervisor's answer. Fails if there is no answer in time.
 pub(crate) async fn list_pids(dir: &Path) -> io::Result<Vec<PidInfo>> {
-    timeout(ANSWER_MAX, ask_pids(dir)).await?
+    Ok(timeout(ANSWER_MAX, ask_pids(dir, to_step::Body::ListPids(true))).await??.pids)
 }
 
-async fn ask_pids(dir: &Path) -> io::Result<Vec<PidInfo>> {
+/// What the tasks of the step have used until now.
+pub(crate) async fn measure(dir: &Path) -> io::Result<Vec<Measure>> {
+    Ok(timeout(ANSWER_MAX, ask_pids(dir, to_step::Body::Measure(true))).await??.measures)
+}
+
+async fn ask_pids(dir: &Path, question: to_step::Body) -> io::Result<Pids> {
     let mut stream = connect(dir).await?;
-    write_frame(&mut stream, &ToStep { body: Some(to_step::Body::ListPids(true)) }).await?;
+    write_frame(&mut stream, &ToStep { body: Some(question) }).await?;
     match read_frame::<FromStep>(&mut stream).await?.and_then(|frame| frame.body) {
-        Some(from_step::Body::Pids(pids)) => Ok(pids.pids),
+        Some(from_step::Body::Pids(pids)) => Ok(pids),
         _ => Err(io::ErrorKind::UnexpectedEof.into()),
     }
 }

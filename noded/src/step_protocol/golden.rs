@@ -7,6 +7,7 @@ use muster_proto::wire::{
     AttachStep, FromTasks, Input, LaunchStep, PidInfo, PrepareAttempt, TaskStarted, ToTasks, from_tasks, to_tasks,
 };
 
+use super::confinement::{Affinity, Cgroups, Confinement, Group, Hierarchy, Processor, Runtime};
 use super::messages::{End, FromStep, Launch, Pids, Signal, ToStep, from_step, to_step};
 
 const GOLDEN: &str = include_str!("golden.tsv");
@@ -30,6 +31,7 @@ fn launch() -> Launch {
         mark: "m".into(),
         lease_until_ms: 16,
         sample_s: 20,
+        confinement: Some(Box::default()),
     }
 }
 
@@ -50,7 +52,30 @@ fn exit() -> StepExit {
 }
 
 fn pids() -> Pids {
-    Pids { pids: vec![PidInfo { pid: 41, ..PidInfo::default() }] }
+    Pids { pids: vec![PidInfo { pid: 41, ..PidInfo::default() }], measures: vec![Default::default()] }
+}
+
+fn confinement() -> Vec<Sample> {
+    let (hierarchies, groups, processors) =
+        (vec![Hierarchy::default()], vec![Group::default()], vec![Processor::default()]);
+    let (cgroups, affinity, runtime) = (Some(Cgroups::default()), Some(Affinity::default()), Some(Runtime::default()));
+    let [run, create, query, start, directory, variable_end] = ["r", "c", "q", "s", "d", "e"].map(String::from);
+    let (cleanup, default_bind, fallback_bind) = (vec!["k".into()], "d".into(), "f".into());
+    vec![
+        Sample::of(&Confinement { cgroups, affinity, runtime, sampled_limit_bytes: 4 }),
+        Sample::of(&Cgroups {
+            hierarchies,
+            groups,
+            cpus: vec![3],
+            denied_files: vec!["f".into()],
+            swappiness: Some(5),
+        }),
+        Sample::of(&Hierarchy { base: "b".into(), is_unified: true, controllers: vec!["c".into()] }),
+        Sample::of(&Group { name: "n".into(), memory_bytes: Some(2), swap_bytes: Some(3), pids: Some(4) }),
+        Sample::of(&Affinity { processors, counts_cores: true, default_bind, fallback_bind, fills_sockets: true }),
+        Sample::of(&Processor { number: 1, host_number: 2, core: 3, socket: 4, domain: 5 }),
+        Sample::of(&Runtime { run, create, query, start, cleanup, directory, variable_end, ignores_config_json: true }),
+    ]
 }
 
 fn to_step() -> Vec<Sample> {
@@ -70,6 +95,7 @@ fn to_step() -> Vec<Sample> {
         sample("Suspend", Body::Suspend(true)),
         sample("Attach", Body::Attach(attach)),
         sample("Tasks", Body::Tasks(tasks)),
+        sample("Measure", Body::Measure(true)),
         sample("ListPids", Body::ListPids(true)),
     ]
 }
@@ -90,7 +116,7 @@ fn from_step() -> Vec<Sample> {
 #[test]
 fn messages_of_every_version_are_read_and_written() {
     let mut samples = vec![Sample::of(&launch()), Sample::of(&exit()), Sample::of(&pids())];
-    samples.extend(to_step().into_iter().chain(from_step()));
+    samples.extend(to_step().into_iter().chain(from_step()).chain(confinement()));
     let breaches = breaches(GOLDEN, &samples);
     assert!(breaches.is_empty(), "docs/checklists.md says what to do:\n{}", breaches.join("\n"));
 }

@@ -3,8 +3,10 @@
 //! These formats are durable, and two versions exchange them while the node daemon is upgraded under running steps: only add
 //! fields. `golden.tsv` holds the bytes.
 
-use muster_proto::durable::StepExit;
+use muster_proto::durable::{Exec, Measure, StepExit, TaskOptions};
 use muster_proto::wire::{AttachStep, FromTasks, LaunchStep, PidInfo, PrepareAttempt, ToTasks};
+
+use super::confinement::{Cgroups, Confinement};
 
 /// As wait(2) shows a process that exited with code 1.
 pub const EXIT_CODE_1: u32 = 0x0100;
@@ -63,9 +65,31 @@ pub struct Launch {
     /// Seconds between two samples of running tasks; 0: no samples.
     #[prost(uint32, tag = "20")]
     pub sample_s: u32,
+    /// Absent for the extern step.
+    #[prost(message, optional, boxed, tag = "200")]
+    pub confinement: Option<Box<Confinement>>,
 }
 
 impl Launch {
+    /// Slurm's id of the job; 0 for the extern step.
+    pub fn job_id(&self) -> u32 {
+        self.order.as_ref().and_then(|order| order.facts.as_ref()).map_or(0, |facts| facts.job_id)
+    }
+
+    /// Those of the step, if it has any.
+    pub fn cgroups(&self) -> Option<&Cgroups> {
+        self.confinement.as_ref()?.cgroups.as_ref()
+    }
+
+    /// Those of the step. The container and the time between samples are the job's, unless the step has its own.
+    pub fn task_options(&self) -> TaskOptions {
+        let Some(order) = &self.order else { return TaskOptions::default() };
+        let of = |exec: Option<&Exec>| *exec.and_then(|exec| exec.task_options.clone()).unwrap_or_default();
+        let (job, step) = (of(order.job.as_ref().map(|it| &it.exec)), of(order.spec.as_ref().map(|it| &it.exec)));
+        let container = if step.container.is_empty() { job.container } else { step.container };
+        TaskOptions { container, sample_s: step.sample_s.or(job.sample_s), ..step }
+    }
+
     /// The user of the job.
     pub fn user(&self) -> Option<u32> {
         let of_order = self.order.as_ref().and_then(|order| order.job.as_ref());
@@ -77,7 +101,7 @@ impl Launch {
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct ToStep {
     /// The content.
-    #[prost(oneof = "to_step::Body", tags = "1, 2, 3, 4, 5, 6, 7, 8")]
+    #[prost(oneof = "to_step::Body", tags = "1, 2, 3, 4, 5, 6, 7, 8, 200")]
     pub body: Option<to_step::Body>,
 }
 
@@ -109,6 +133,9 @@ pub mod to_step {
         /// Ask for the processes of the step.
         #[prost(bool, tag = "7")]
         ListPids(bool),
+        /// Ask for a new sample of what the tasks have used.
+        #[prost(bool, tag = "200")]
+        Measure(bool),
         /// Stop all processes, or let them continue.
         #[prost(bool, tag = "8")]
         Suspend(bool),
@@ -167,7 +194,7 @@ pub mod from_step {
         /// A frame for srun.
         #[prost(message, tag = "3")]
         Tasks(FromTasks),
-        /// The answer to `ListPids`.
+        /// The answer to `ListPids` and `Measure`.
         #[prost(message, tag = "4")]
         Pids(super::Pids),
     }
@@ -179,4 +206,7 @@ pub struct Pids {
     /// Tasks have their numbers.
     #[prost(message, repeated, tag = "1")]
     pub pids: Vec<PidInfo>,
+    /// Only in the answer to `Measure`.
+    #[prost(message, repeated, tag = "200")]
+    pub measures: Vec<Measure>,
 }

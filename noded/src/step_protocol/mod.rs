@@ -4,6 +4,7 @@ mod frame;
 #[cfg(test)]
 mod golden;
 
+pub mod confinement;
 pub mod messages;
 
 pub use frame::{FRAME_BYTES_MAX, read_frame, write_frame};

@@ -54,13 +54,17 @@ async fn serve(state: Rc<StepState>, stream: UnixStream, number: u64) {
         Some(to_step::Body::Watch(_)) => watch(&state, reader, writer).await,
         Some(to_step::Body::Attach(attach)) if attach.observe => observe(&state, reader, writer).await,
         Some(to_step::Body::Attach(attach)) => own(&state, reader, writer, attach, number).await,
-        Some(to_step::Body::ListPids(_)) => {
-            let mut writer = writer;
-            let pids = Pids { pids: state.pids() };
-            let _ = write_frame(&mut writer, &FromStep { body: Some(from_step::Body::Pids(pids)) }).await;
+        Some(to_step::Body::ListPids(_)) => answer(writer, Pids { pids: state.pids(), ..Pids::default() }).await,
+        Some(to_step::Body::Measure(_)) => {
+            super::usage::sample(&state);
+            answer(writer, Pids { measures: super::usage::so_far(&state).measures, ..Pids::default() }).await;
         }
         _ => {}
     }
+}
+
+async fn answer(mut writer: Writer, pids: Pids) {
+    let _ = write_frame(&mut writer, &FromStep { body: Some(from_step::Body::Pids(pids)) }).await;
 }
 
 /// The node daemon's own connection: stages out, orders in.

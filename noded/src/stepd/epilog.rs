@@ -1,11 +1,11 @@
 //! Task epilogs: the site's and the step's own, as the user, once for each task.
 
 use nix::sys::signal::Signal;
+use nix::unistd::Pid;
 use tokio::signal::unix::Signal as Signals;
 use tokio::time::{Duration, Instant, timeout};
 use tracing::warn;
 
-use super::plan::TaskPlan;
 use super::state::StepState;
 use super::task::child::{self, TaskContext};
 use crate::containment::process;
@@ -29,22 +29,33 @@ pub(super) async fn run_all(state: &StepState, context: &TaskContext<'_>, childr
                 until.get_or_insert_with(|| Instant::now() + ALL_AFTER_END_MAX);
             }
             let is_late = until.is_some_and(|until| Instant::now() >= until);
-            if is_late || state.has_lease_ended.get() || !run(state, context, program, task, children).await {
+            let spawn = || child::spawn_epilog(context, program, task);
+            if is_late || state.has_lease_ended.get() || !wait(state, program, spawn(), children).await {
                 return warn!("{}: not all task epilogs were run", state.title);
             }
         }
     }
 }
 
+/// Lets the runtime remove the container of each task, within the time of an epilog.
+pub(super) async fn remove_containers(state: &StepState, context: &TaskContext<'_>, children: &mut Signals) {
+    let Some(container) = &context.enclosure.container else { return };
+    for task in context.plan.tasks.iter().take_while(|_| !state.has_lease_ended.get()) {
+        let started = Instant::now();
+        let remove = |env: &_| {
+            container.remove(task.global, env);
+            0
+        };
+        wait(state, "of the container", child::spawn_after(context, task, remove), children).await;
+        if started.elapsed() >= EPILOG_MAX {
+            return;
+        }
+    }
+}
+
 /// Returns whether the epilog has ended.
-async fn run(
-    state: &StepState,
-    context: &TaskContext<'_>,
-    program: &str,
-    task: &TaskPlan,
-    children: &mut Signals,
-) -> bool {
-    let epilog = match child::spawn_epilog(context, program, task) {
+async fn wait(state: &StepState, program: &str, spawned: nix::Result<Pid>, children: &mut Signals) -> bool {
+    let epilog = match spawned {
         Ok(pid) => pid.as_raw(),
         Err(e) => {
             warn!("TaskEpilog {program}: {e}");

@@ -46,6 +46,9 @@ pub(super) async fn start_tasks(state: &Rc<StepState>, context: &TaskContext<'_>
     if context.plan.is_batch {
         write_script(state, order, context.plan)?;
     }
+    if let Some(cgroups) = state.launch.cgroups() {
+        cgroups.create(context.plan.tasks.len()).map_err(|e| StartFailure::of_node("cannot make cgroups", &e))?;
+    }
     let mut files = Files::new(&state.launch, order, context.plan);
     let mut readers = JoinSet::new();
     for task in &context.plan.tasks {

@@ -17,10 +17,12 @@
 //! directory that the user named.
 
 mod connection;
+mod enclosure;
 mod epilog;
 mod guard;
 mod launch;
 mod lease;
+mod memory;
 mod plan;
 mod start;
 mod state;

@@ -60,6 +60,8 @@ pub(crate) struct StepState {
     notice_writer: Cell<Option<i32>>,
     /// Whether the step is being ended.
     pub(crate) is_ending: Cell<bool>,
+    /// Whether the step counts as out of memory.
+    pub(crate) has_exceeded_memory: Cell<bool>,
     /// Keeps the processes stopped while the step is suspended.
     stopper: RefCell<Option<JoinHandle<()>>>,
     /// When SIGKILL was sent first.
@@ -91,6 +93,7 @@ impl StepState {
             error_file: RefCell::default(),
             notice_writer: Cell::new(None),
             is_ending: Cell::new(false),
+            has_exceeded_memory: Cell::new(false),
             stopper: RefCell::default(),
             killed_at: Cell::new(None),
             has_lease_ended: Cell::new(false),
@@ -109,7 +112,7 @@ impl StepState {
             if self.notice_writer.get() == Some(pid) {
                 self.notice_writer.set(None);
             }
-            if let Some(exited) = self.tasks.on_reaped(pid, status, &used) {
+            if let Some(exited) = self.tasks.on_reaped(pid, status, &used, |local| self.is_out_of_memory(local)) {
                 self.outbox.push(exited);
             }
         })
@@ -162,7 +165,7 @@ impl StepState {
     }
 
     /// Sends a line to the user: into the job's standard error, or to srun. Does not wait until it is written.
-    fn notify_user(&self, line: &str) {
+    pub(crate) fn notify_user(&self, line: &str) {
         match &*self.error_file.borrow() {
             Some(file) => match file.append(line) {
                 Ok(writer) => self.notice_writer.set(Some(writer.as_raw())),
@@ -173,6 +176,12 @@ impl StepState {
     }
 
     fn signal_all(&self, signal: i32) {
+        // Frozen processes would not act on these two.
+        match (self.launch.cgroups(), signal) {
+            (Some(cgroups), libc::SIGCONT) => _ = cgroups.freeze(false),
+            (Some(cgroups), libc::SIGKILL) => cgroups.kill(),
+            _ => {}
+        }
         self.members().for_each(|process| process.signal(signal));
     }
 
@@ -193,10 +202,10 @@ impl StepState {
         self.owner_changed.notify_waiters();
     }
 
-    /// Also stops processes that were forked meanwhile, and those that their user has continued.
+    /// Freezes the step. Without cgroups, it also stops processes that were forked meanwhile, and those that their user has continued.
     async fn stop_loop(self: Rc<Self>) {
         let mut pause = STOP_AGAIN_FIRST;
-        while !self.is_ending.get() {
+        while !self.is_ending.get() && !self.launch.cgroups().is_some_and(|cgroups| cgroups.freeze(true)) {
             self.members().filter(|process| process.state != 'T').for_each(|process| process.signal(libc::SIGSTOP));
             sleep(pause).await;
             pause = (pause * 2).min(STOP_AGAIN_MAX);
@@ -278,6 +287,7 @@ impl StepState {
     }
 
     fn kill_members(&self) {
+        self.launch.cgroups().inspect(|cgroups| cgroups.kill());
         let members: Vec<Process> = self.members().collect();
         kill(&members, self.killed_at.get().map_or(Duration::ZERO, |at| at.elapsed()));
     }

@@ -12,6 +12,7 @@ use tokio::task::JoinSet;
 use tokio::time::{Duration, Instant, sleep, sleep_until, timeout};
 use tracing::{debug, error, warn};
 
+use super::enclosure::Enclosure;
 use super::launch::{self, StartFailure};
 use super::plan::Plan;
 use super::state::{Stage, StepState};
@@ -68,7 +69,7 @@ async fn report_node_failure(state: &StepState, record: StepExit) {
 /// Returns when nothing of the step lives, however long that takes. Logs processes that cannot be killed.
 pub(super) async fn end_all(state: &Rc<StepState>) {
     let limit = Duration::from_secs(u64::from(state.launch.unkillable_s.max(1)));
-    let killing = own_step::kill_all(|| state.reap());
+    let killing = kill_all(state);
     tokio::pin!(killing);
     if timeout(limit, &mut killing).await.is_err() {
         for process in own_step::members() {
@@ -76,6 +77,15 @@ pub(super) async fn end_all(state: &Rc<StepState>) {
         }
         killing.await;
     }
+    state.launch.cgroups().inspect(|cgroups| cgroups.remove());
+}
+
+async fn kill_all(state: &StepState) {
+    let reap = || {
+        state.launch.cgroups().inspect(|cgroups| cgroups.kill());
+        state.reap()
+    };
+    own_step::kill_all(reap).await;
 }
 
 /// Keeps the last output until srun has all of it, or does not come back.
@@ -132,19 +142,25 @@ async fn run_tasks(state: &Rc<StepState>, plan: &Plan) -> io::Result<StepExit> {
     }
     let mut children = signal(SignalKind::child())?;
     let launch = &state.launch;
-    let context = TaskContext { plan, node_name: &launch.node_name, task_prolog: &launch.task_prolog };
+    let enclosure = match Enclosure::of(launch, plan.tasks.len()) {
+        Ok(enclosure) => enclosure,
+        Err((wait_status, why)) => return Ok(exit(wait_status, &why)),
+    };
+    let context = TaskContext { plan, enclosure, node_name: &launch.node_name, task_prolog: &launch.task_prolog };
     let readers = match start_and_wait(state, &context, &mut children).await {
         Ok(readers) => readers,
         Err(StartFailure { wait_status, why, drain_reason, void }) => {
             warn!("{}: {why}", state.title);
-            let _ = timeout(CLEANUP, own_step::kill_all(|| state.reap())).await;
+            let _ = timeout(CLEANUP, kill_all(state)).await;
             return Ok(StepExit { drain_reason, void, ..exit(wait_status, &why) });
         }
     };
+    state.report_oom_kills(plan.tasks.len());
+    epilog::remove_containers(state, &context, &mut children).await;
     epilog::run_all(state, &context, &mut children).await;
     let _ = timeout(NOTICE_MAX, until_notice_written(state, &mut children)).await;
     // Processes that the tasks leave behind end with the step.
-    let _ = timeout(CLEANUP, own_step::kill_all(|| state.reap())).await;
+    let _ = timeout(CLEANUP, kill_all(state)).await;
     drain(state, readers).await;
     Ok(exit(state.wait_status(), ""))
 }

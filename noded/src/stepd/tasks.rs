@@ -3,8 +3,9 @@
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 
-use muster_model::resources::measures::{add_measure, of_task};
+use muster_dialect::exit_code::OUT_OF_MEMORY;
 use muster_proto::durable::Measure;
+use muster_proto::measures::{add_measure, of_task};
 use muster_proto::wire::{PidInfo, TaskExited, TaskStarted, from_tasks};
 use nix::libc;
 use rustix::process::Pid;
@@ -12,6 +13,7 @@ use rustix::process::Pid;
 use crate::containment::consumption::Consumption;
 use crate::containment::own_step::supervisor_peak_bytes;
 use crate::containment::process::Process;
+use crate::step_protocol::confinement::Cgroups;
 
 /// A task that was forked.
 #[derive(Clone, Debug)]
@@ -64,11 +66,17 @@ impl Tasks {
     }
 
     /// A child was reaped. Returns what to tell srun if it was a task.
-    pub(super) fn on_reaped(&self, pid: i32, status: i32, used: &Consumption) -> Option<from_tasks::Body> {
+    pub(super) fn on_reaped(
+        &self,
+        pid: i32,
+        status: i32,
+        used: &Consumption,
+        is_out_of_memory: impl Fn(usize) -> bool,
+    ) -> Option<from_tasks::Body> {
         let mut tasks = self.0.borrow_mut();
         let task = tasks.iter_mut().find(|task| task.pid == pid && task.status.is_none())?;
         // Without the bit for a core dump, as Slurm shows it.
-        let status = status & !0x80;
+        let status = if is_out_of_memory(task.local) { OUT_OF_MEMORY as i32 } else { status & !0x80 };
         task.status = Some(status);
         task.used.complete(used, supervisor_peak_bytes());
         task.is_started.then(|| exited(task.global, status))
@@ -76,7 +84,8 @@ impl Tasks {
 
     /// Measures the tasks that live. `members`: the processes of the step, each after its parent. A process belongs to
     /// the task of its parent, and an orphan to the task that leads its process group.
-    pub(super) fn sample(&self, members: &[Process]) {
+    /// Returns the resident memory of all, bytes.
+    pub(super) fn sample(&self, members: &[Process], cgroups: Option<&Cgroups>) -> u64 {
         let mut tasks = self.0.borrow_mut();
         let live = tasks.iter().enumerate().filter(|(_, task)| task.status.is_none());
         let mut task_of: BTreeMap<i32, usize> = live.map(|(at, task)| (task.pid, at)).collect();
@@ -87,7 +96,11 @@ impl Tasks {
             task_of.insert(process.pid, at);
             sums[at].add(&Consumption::of_process(process.pid));
         }
-        tasks.iter_mut().zip(&sums).for_each(|(task, sum)| task.used.raise_to(sum));
+        for (task, sum) in tasks.iter_mut().zip(&mut sums) {
+            sum.replace(cgroups.and_then(|cgroups| cgroups.amounts(task.local)).into_iter().flatten());
+            task.used.raise_to(sum);
+        }
+        sums.iter().map(Consumption::resident_bytes).sum()
     }
 
     /// What all tasks have used so far. `node`: the position of this node in the step.

@@ -17,13 +17,19 @@ pub(super) async fn sample_loop(state: Rc<StepState>) {
     let mut pause = FIRST_PAUSE;
     while state.tasks.has_live() {
         sleep(pause).await;
-        state.tasks.sample(&own_step::members());
+        sample(&state);
         pause = (pause * 2).min(Duration::from_secs(state.launch.sample_s.into()));
     }
+}
+
+/// Measures the tasks now.
+pub(super) fn sample(state: &Rc<StepState>) {
+    state.enforce_memory(state.tasks.sample(&own_step::members(), state.launch.cgroups()));
 }
 
 /// What the step has used on this node. Tasks that still run count as of their last sample.
 pub(super) fn so_far(state: &StepState) -> Usage {
     let position = state.launch.order.as_ref().map_or(0, |order| order.step_position);
-    Usage { measures: state.tasks.measures(position), ..own_step::usage() }
+    let times = state.launch.cgroups().and_then(|cgroups| cgroups.usage()).unwrap_or_else(own_step::usage);
+    Usage { measures: state.tasks.measures(position), out_of_memory: state.has_exceeded_memory.get(), ..times }
 }

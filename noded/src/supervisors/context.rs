@@ -11,6 +11,7 @@ use tracing::warn;
 
 use super::steps::News;
 use crate::broadcast::Writers;
+use crate::containment::ConfinementRules;
 use crate::hooks::Hooks;
 use crate::spool::room::Shares;
 use crate::spool::{Spool, paths, step_directory};
@@ -35,6 +36,8 @@ pub struct StepSettings {
     pub unkillable_s: u32,
     /// Seconds between two samples of running tasks; 0: no samples.
     pub sample_s: u32,
+    /// Cgroups, binding and containers.
+    pub confinement: ConfinementRules,
 }
 
 pub(super) struct Context {
@@ -131,6 +134,7 @@ impl Context {
             step: step.step,
             order: None,
             prepare: None,
+            confinement: None,
             node_name: settings.node_name.clone(),
             spool: self.spool.to_string_lossy().into_owned(),
             slurm_conf: settings.slurm_conf.clone(),

@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use bytes::Bytes;
 use muster_channel::{BoxFuture, BoxStream};
 use muster_model::agent::{AttemptKey, FoundStep, Input, StepKey, SupervisorState};
+use muster_proto::durable::Measure;
 use muster_proto::wire::{BroadcastDone, BroadcastStart, LaunchStep, PidInfo, PrepareAttempt};
 use tokio::sync::mpsc;
 use tracing::{error, info, warn};
@@ -131,7 +132,8 @@ impl Steps for Supervisors {
 
     fn start(&self, step: StepKey, launch: LaunchStep) {
         let order = Some(Box::new(launch));
-        self.watch(step, Some(Launch { order, ..self.context.launch(step) }));
+        let launch = Launch { order, ..self.context.launch(step) };
+        self.watch(step, Some(self.context.settings().confinement.apply(launch)));
     }
 
     fn start_extern(&self, step: StepKey, prepare: PrepareAttempt) {
@@ -203,6 +205,10 @@ impl Steps for Supervisors {
         })
     }
 
+    fn measure(&self, step: StepKey) -> BoxFuture<'_, Vec<Measure>> {
+        Box::pin(async move { step_socket::measure(&self.context.directory(step)).await.unwrap_or_default() })
+    }
+
     fn broadcast(
         &self,
         user: JobUser,
@@ -216,6 +222,7 @@ impl Steps for Supervisors {
     }
 
     fn check(&self) -> Result<(), String> {
+        self.context.settings().confinement.check()?;
         shortage::check().map_err(|e| format!("cannot start processes: {e}"))?;
         room::check(&self.context.spool)
     }

@@ -6,7 +6,7 @@ use std::io;
 use bytes::Bytes;
 use muster_channel::{BoxFuture, BoxStream};
 use muster_model::agent::{AttemptKey, FoundStep, Input, StepKey};
-use muster_proto::durable::EndCause;
+use muster_proto::durable::{EndCause, Measure};
 use muster_proto::wire::{BroadcastDone, BroadcastStart, LaunchStep, PidInfo, PrepareAttempt};
 use tokio::sync::mpsc;
 
@@ -65,6 +65,10 @@ pub trait Steps: Send + Sync + 'static {
     fn attach(&self, step: StepKey) -> BoxFuture<'_, io::Result<BoxStream>>;
     /// The processes of a step.
     fn pids(&self, step: StepKey, job_id: u32) -> BoxFuture<'_, Vec<PidInfo>>;
+    /// What the tasks of a step have used until now.
+    fn measure(&self, _step: StepKey) -> BoxFuture<'_, Vec<Measure>> {
+        Box::pin(async { Vec::new() })
+    }
     /// Writes a file as the user.
     fn broadcast(
         &self,

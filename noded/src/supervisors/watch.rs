@@ -128,6 +128,8 @@ async fn start(context: &Context, step: StepKey, launch: &Launch) -> Result<Unix
             return Err(LaunchError { why, ..LaunchError::default() });
         }
     }
+    let unconfined = |why: String| LaunchError { drain_reason: why.clone(), why, is_shortage: false };
+    context.settings().confinement.check().map_err(unconfined)?;
     let no_room = |e: ShareExceeded| LaunchError { why: e.to_string(), ..LaunchError::default() };
     context.shares.take(&context.spool, step, launch).map_err(no_room)?;
     let (program, dir) = (context.settings().program.clone(), context.directory(step));

@@ -299,6 +299,7 @@ impl Place {
             resume_wait_ms: self.resume_wait_ms,
             unkillable_s: 60,
             sample_s: 1,
+            confinement: Default::default(),
         };
         let journal = Arc::new(FileJournal::open(&spool.journal()).unwrap().with_room());
         let steps: Arc<dyn Steps> = Arc::new(Supervisors::new(&spool, steps));

@@ -19,6 +19,7 @@ use super::{login, notice, opening};
 use crate::containment::unprotect_task;
 use crate::host::shortage;
 use crate::step_protocol::messages::EXIT_CODE_1;
+use crate::stepd::enclosure::Enclosure;
 use crate::stepd::plan::environment::Environment;
 use crate::stepd::plan::{Plan, TaskPlan, environment};
 use crate::stepd::stdio::files::{Descriptor, TaskStreams};
@@ -33,6 +34,7 @@ const PROLOG_LINES_MAX: usize = 10_000;
 /// Data that all tasks of the step share.
 pub(crate) struct TaskContext<'a> {
     pub(crate) plan: &'a Plan,
+    pub(crate) enclosure: Enclosure<'a>,
     pub(crate) node_name: &'a str,
     pub(crate) task_prolog: &'a str,
 }
@@ -50,10 +52,20 @@ pub(crate) fn spawn(
 
 /// Starts the epilog of a task, with `/dev/null` for input and output.
 pub(crate) fn spawn_epilog(context: &TaskContext<'_>, program: &str, task: &TaskPlan) -> nix::Result<Pid> {
+    spawn_after(context, task, |env| execute(context.node_name, &[program.to_owned()], env))
+}
+
+/// Starts a process with the user, cgroups and environment of a task that has ended.
+pub(crate) fn spawn_after(
+    context: &TaskContext<'_>,
+    task: &TaskPlan,
+    work: impl FnOnce(&Environment) -> i32,
+) -> nix::Result<Pid> {
     fork_child(true, || {
         opening::close_others(None);
+        let entered = context.enclosure.enter(task);
         set_rlimits(context.plan);
-        if context.plan.user.take_identity().is_err() {
+        if entered.is_err() || context.plan.user.take_identity().is_err() {
             return LAUNCH_FAILED;
         }
         umask(Mode::from_bits_truncate(context.plan.umask));
@@ -61,7 +73,7 @@ pub(crate) fn spawn_epilog(context: &TaskContext<'_>, program: &str, task: &Task
         let mut env = context.plan.environment.clone();
         environment::of_task(&mut env, task.local, task.global, std::process::id());
         context.plan.gpus.bind(&mut env, task.local);
-        execute(context.node_name, &[program.to_owned()], &env)
+        work(&env)
     })
 }
 
@@ -94,6 +106,9 @@ fn become_task(context: &TaskContext<'_>, task: &TaskPlan, streams: &TaskStreams
     let session = if has_terminal(plan, task) { own_terminal(&streams.stdin) } else { Ok(()) };
     let placed = session.and_then(|()| opening::place_made(streams).map_err(errno));
     opening::close_others(reporter.map(AsFd::as_fd));
+    if let Err(e) = context.enclosure.enter(task) {
+        return fail(context, &format!("cannot enter the cgroups of the step: {e}"));
+    }
     set_rlimits(plan);
     if let Err(errno) = placed.and_then(|()| plan.user.take_identity()) {
         notice::print(&format!(
@@ -146,13 +161,24 @@ fn run(context: &TaskContext<'_>, task: &TaskPlan, argv: &[String]) -> i32 {
             task.global
         ));
     }
+    if let Err(why) = context.enclosure.bind(task, context.node_name, &mut env) {
+        return fail(context, &why);
+    }
     for prolog in [context.task_prolog, &plan.task_prolog] {
         if !prolog.is_empty() && !run_task_prolog(prolog, &mut env) {
             notice::print(&format!("{}TaskProlog failed status=1", notice::prefix(context.node_name)));
             return LAUNCH_FAILED;
         }
     }
-    execute(context.node_name, argv, &env)
+    let Some(container) = &context.enclosure.container else { return execute(context.node_name, argv, &env) };
+    let ran = container.run(task.global, argv, &env);
+    ran.unwrap_or_else(|e| fail(context, &format!("container {}: {e:#}", container.bundle)))
+}
+
+/// Tells the user why the task cannot run. Returns its exit code.
+fn fail(context: &TaskContext<'_>, why: &str) -> i32 {
+    notice::print(&(notice::prefix(context.node_name) + why));
+    LAUNCH_FAILED
 }
 
 fn has_terminal(plan: &Plan, task: &TaskPlan) -> bool {

@@ -26,7 +26,8 @@ pub(crate) fn ended(node_name: &str, what: &str, cause: EndCause, now_ms: u64) -
 
 /// Prints a line to this process's standard error, which is the task's.
 pub(crate) fn print(line: &str) {
-    let _ = writeln!(io::stderr(), "{line}");
+    // In one write, because tasks may share the file.
+    let _ = io::stderr().write_all(format!("{line}\n").as_bytes());
 }
 
 fn local_time(now_ms: u64) -> String {

@@ -1,0 +1,73 @@
+//! Gets a group of version 2 that this node may divide (<https://systemd.io/CGROUP_DELEGATION>).
+//!
+//! Under systemd that is a scope of its own. The daemon's service would not do: systemd cannot start a process in a group
+//! that is divided, so the daemon could not be restarted while jobs run.
+
+use std::io;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+use muster_dialect::conf::CgroupConf;
+use tracing::warn;
+
+use super::files;
+use crate::step_protocol::confinement::Hierarchy;
+
+/// A group that enables controllers for inner groups may have no process itself. They move into this one.
+const LEAF: &str = "muster_system";
+/// Rounds of moving processes out of a group. They may fork meanwhile.
+const MOVE_ROUNDS_MAX: usize = 10;
+
+/// The node's scope, which is made if it does not exist. `None` where systemd is not to be asked.
+pub(super) fn scope(conf: &CgroupConf, node: &str) -> io::Result<Option<PathBuf>> {
+    if conf.ignore_systemd || !Path::new("/run/systemd/system").exists() || !rustix::process::geteuid().is_root() {
+        return Ok(None);
+    }
+    let unit = format!("muster-{node}.scope");
+    let group = Path::new(&conf.mountpoint).join(slice_path(&conf.slice)).join(&unit);
+    match if group.exists() { Ok(()) } else { start_scope(&unit, &conf.slice) } {
+        Ok(()) => Ok(Some(group)),
+        Err(e) if conf.ignore_systemd_on_failure => {
+            warn!("systemd did not make {unit}, so jobs run in the cgroup of this daemon: {e}");
+            Ok(None)
+        }
+        Err(e) => Err(io::Error::other(format!("systemd did not make {unit}: {e}"))),
+    }
+}
+
+/// systemd removes a scope without processes, so one sleeps in it.
+fn start_scope(unit: &str, slice: &str) -> io::Result<()> {
+    let mut command = Command::new("systemd-run");
+    command.args(["--scope", "--quiet", "--collect", "--unit", unit, "--slice", slice]);
+    command.args(["--property=Delegate=yes", "--property=TasksMax=infinity"]);
+    let output = command.args(["sh", "-c", "sleep infinity >/dev/null 2>&1 &"]).stdin(Stdio::null()).output()?;
+    if output.status.success() { Ok(()) } else { Err(io::Error::other(String::from_utf8_lossy(&output.stderr).trim())) }
+}
+
+/// `a-b.slice` is `a.slice/a-b.slice`: systemd.slice(5).
+fn slice_path(slice: &str) -> PathBuf {
+    slice.match_indices('-').map(|(at, _)| format!("{}.slice", &slice[..at])).chain([slice.to_owned()]).collect()
+}
+
+/// The group of this process before [`take_over`] moved it.
+pub(super) fn without_leaf(mut group: PathBuf) -> PathBuf {
+    if group.ends_with(LEAF) {
+        group.pop();
+    }
+    group
+}
+
+/// Makes the controllers available inside the base.
+pub(super) fn take_over(hierarchy: &Hierarchy) -> io::Result<()> {
+    let base = Path::new(&hierarchy.base);
+    // The root of the host has no type, and may have processes.
+    if base.join("cgroup.type").exists() && super::DELEGATED.iter().any(|name| hierarchy.has(name)) {
+        let leaf = base.join(LEAF);
+        files::make(&leaf)?;
+        for pid in (0..MOVE_ROUNDS_MAX).flat_map(|_| files::pids(base)) {
+            // It may have ended. If it stays, the controllers cannot be enabled.
+            let _ = files::write(&leaf, "cgroup.procs", pid);
+        }
+    }
+    hierarchy.enable_below(base)
+}

@@ -1,0 +1,65 @@
+//! Chooses a hierarchy for each controller: version 2 where that has it, else version 1.
+//!
+//! So a hybrid host kills, freezes and filters devices by version 2, and limits by version 1. Groups are made below the
+//! daemon's own, or in a scope of systemd.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use muster_dialect::conf::CgroupConf;
+
+use super::{DELEGATED, delegation, files};
+use crate::step_protocol::confinement::Hierarchy;
+
+/// The hierarchies for all `needed` controllers, and for those of `welcome` that the host has.
+pub(crate) fn find(conf: &CgroupConf, node: &str, needed: &[&str], welcome: &[&str]) -> io::Result<Vec<Hierarchy>> {
+    let (mount, own) = (Path::new(&conf.mountpoint), std::fs::read_to_string("/proc/self/cgroup")?);
+    let allows = |plugin| conf.plugin == "autodetect" || conf.plugin == plugin;
+    let unified = if allows("cgroup/v2") { unified_base(conf, node, &own)? } else { None };
+    let mut found: Vec<Hierarchy> = Vec::new();
+    for controller in needed.iter().chain(welcome) {
+        let in_unified = unified.clone().filter(|base| offers(base, controller));
+        let is_unified = in_unified.is_some();
+        match in_unified.or_else(|| own_group(mount, &own, controller).filter(|_| allows("cgroup/v1"))) {
+            Some(base) => add(&mut found, &base, is_unified, controller),
+            None if needed.contains(controller) => {
+                let (mount, plugin) = (&conf.mountpoint, &conf.plugin);
+                return Err(io::Error::other(format!("no {controller} controller in {mount} (CgroupPlugin={plugin})")));
+            }
+            None => {}
+        }
+    }
+    found.iter().try_for_each(delegation::take_over)?;
+    Ok(found)
+}
+
+fn unified_base(conf: &CgroupConf, node: &str, own: &str) -> io::Result<Option<PathBuf>> {
+    let mount = Path::new(&conf.mountpoint);
+    if !mount.join("cgroup.controllers").exists() {
+        return Ok(own_group(&mount.join("unified"), own, ""));
+    }
+    Ok(delegation::scope(conf, node)?.or_else(|| own_group(mount, own, "").map(delegation::without_leaf)))
+}
+
+fn offers(base: &Path, controller: &str) -> bool {
+    !DELEGATED.contains(&controller)
+        || files::read(base, "cgroup.controllers").split(' ').any(|name| name == controller)
+}
+
+/// The group of this process. `own` has lines `ID:CONTROLLERS:PATH`; version 2 has the empty controller.
+fn own_group(mount: &Path, own: &str, controller: &str) -> Option<PathBuf> {
+    let mut lines = own.lines().filter_map(|line| line.split_once(':')?.1.split_once(':'));
+    let (_, path) = lines.find(|(names, _)| names.split(',').any(|name| name == controller))?;
+    // Controllers that are mounted together have links to one directory.
+    let root = mount.join(controller).canonicalize().ok()?;
+    // A container may have only its own group mounted.
+    [root.join(path.trim_start_matches('/')), root].into_iter().find(|group| group.join("cgroup.procs").exists())
+}
+
+fn add(found: &mut Vec<Hierarchy>, base: &Path, is_unified: bool, controller: &str) {
+    let base = base.to_string_lossy().into_owned();
+    match found.iter_mut().find(|hierarchy| hierarchy.base == base) {
+        Some(hierarchy) => hierarchy.controllers.push(controller.to_owned()),
+        None => found.push(Hierarchy { base, is_unified, controllers: vec![controller.to_owned()] }),
+    }
+}

@@ -1,0 +1,90 @@
+//! How this node confines steps: decided when the configuration is read, and written into each launch file.
+
+use muster_dialect::conf::{Config, NodeConf, OciConf};
+use tracing::error;
+
+use super::cgroup_rules::CgroupRules;
+use super::processors;
+use crate::host::topology;
+use crate::step_protocol::confinement::{Affinity, Confinement, Processor, Runtime};
+use crate::step_protocol::messages::Launch;
+
+/// Seconds between two samples if `OverMemoryKill` is set and the site takes none otherwise. Slurm's default.
+const SAMPLE_DEFAULT_S: u32 = 30;
+
+/// The default confines nothing.
+#[derive(Clone, Debug, Default)]
+pub struct ConfinementRules {
+    cgroups: Option<CgroupRules>,
+    affinity: Option<Affinity>,
+    runtime: Option<Runtime>,
+    over_memory_kill: bool,
+    /// What the site asks for and this host cannot do.
+    problem: Option<String>,
+}
+
+impl ConfinementRules {
+    /// Looks at the host, and tries whether it can do what the configuration asks for.
+    #[must_use]
+    pub fn of(config: &Config, node: &NodeConf) -> Self {
+        let shape = [node.sockets, node.cores_per_socket, node.threads_per_core];
+        let processors = processors::of_node(shape, config.config_overrides(), topology::threads());
+        let cgroups = CgroupRules::of(config, node, &processors).map_err(|e| format!("cannot confine jobs: {e}"));
+        let binds = config.task_plugins.iter().any(|plugin| plugin == "task/affinity");
+        Self {
+            problem: cgroups.as_ref().err().cloned().inspect(|problem| error!("{problem}")),
+            cgroups: cgroups.unwrap_or_default(),
+            affinity: binds.then(|| affinity(config, node, processors)),
+            runtime: config.oci.clone().map(|oci| runtime(oci, &config.tmp_fs)),
+            over_memory_kill: config.over_memory_kill,
+        }
+    }
+
+    /// Fails if steps would be less confined than the site asks for. No step may start then.
+    pub(crate) fn check(&self) -> Result<(), String> {
+        self.problem.clone().map_or(Ok(()), Err)
+    }
+
+    /// Completes the launch file of a step with tasks.
+    pub(crate) fn apply(&self, launch: Launch) -> Launch {
+        let Some(order) = &launch.order else { return launch };
+        let limit_mib = order.place.as_ref().filter(|_| self.over_memory_kill).map_or(0, |place| place.mem_mib);
+        let confinement = Confinement {
+            cgroups: self.cgroups.as_ref().map(|rules| rules.of_step(&launch, order, Vec::new())),
+            affinity: self.affinity.clone(),
+            runtime: self.runtime.clone(),
+            sampled_limit_bytes: limit_mib.saturating_mul(1 << 20),
+        };
+        let sample_s = self.sample_s(launch.sample_s, launch.task_options().sample_s);
+        Launch { confinement: Some(Box::new(confinement)), sample_s, ..launch }
+    }
+
+    /// Where samples enforce the memory limit, a user cannot make them rarer.
+    fn sample_s(&self, of_site: u32, of_user: Option<u32>) -> u32 {
+        if !self.over_memory_kill {
+            return of_user.unwrap_or(of_site);
+        }
+        let longest = if of_site == 0 { SAMPLE_DEFAULT_S } else { of_site };
+        of_user.filter(|seconds| (1..longest).contains(seconds)).unwrap_or(longest)
+    }
+}
+
+fn affinity(config: &Config, node: &NodeConf, processors: Vec<Processor>) -> Affinity {
+    let parameters = &config.task_parameters;
+    let words = ["none", "sockets", "cores", "threads", "verbose"].into_iter();
+    Affinity {
+        counts_cores: (node.cpus as usize) < processors.len(),
+        processors,
+        default_bind: words.filter(|word| parameters.contains_key(*word)).collect::<Vec<_>>().join(","),
+        fallback_bind: parameters.get("autobind").cloned().unwrap_or_default(),
+        fills_sockets: config.select_parameters.core_default_dist_block,
+    }
+}
+
+fn runtime(oci: OciConf, tmp_fs: &str) -> Runtime {
+    let OciConf { run, create, query, start, kill, delete, container_path, variable_end, ignores_config_json } = oci;
+    let cleanup = [kill, delete].into_iter().filter(|command| !command.is_empty()).collect();
+    let directory = if container_path.is_empty() { tmp_fs.to_owned() } else { container_path };
+    let variable_end = variable_end.map(String::from).unwrap_or_default();
+    Runtime { run, create, query, start, cleanup, directory, variable_end, ignores_config_json }
+}

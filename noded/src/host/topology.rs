@@ -1,0 +1,79 @@
+//! The sockets, cores, threads and NUMA nodes of this host: from hwloc, or from /sys where hwloc is not installed.
+
+mod hwloc;
+
+use std::fs;
+use std::path::Path;
+use std::sync::OnceLock;
+
+/// One hardware thread. Sockets and cores have any numbers that tell them apart.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Thread {
+    pub(crate) socket: u32,
+    pub(crate) core: u32,
+    /// The kernel's number.
+    pub(crate) number: u32,
+    /// The kernel's number of its NUMA node.
+    pub(crate) domain: u32,
+}
+
+/// All threads by socket and core, at least one. They are read once.
+pub(crate) fn threads() -> &'static [Thread] {
+    static THREADS: OnceLock<Vec<Thread>> = OnceLock::new();
+    THREADS.get_or_init(|| {
+        let mut threads = hwloc::threads().filter(|threads| !threads.is_empty()).unwrap_or_else(from_kernel);
+        threads.sort();
+        threads
+    })
+}
+
+/// The threads of each core.
+pub(crate) fn cores(threads: &[Thread]) -> Vec<&[Thread]> {
+    threads.chunk_by(|a, b| (a.socket, a.core) == (b.socket, b.core)).collect()
+}
+
+/// Sockets, cores per socket and threads per core.
+pub(crate) fn shape(threads: &[Thread]) -> [u32; 3] {
+    let (sockets, cores) = (threads.chunk_by(|a, b| a.socket == b.socket).count(), cores(threads).len());
+    [sockets, cores / sockets, threads.len() / cores].map(|count| count as u32)
+}
+
+/// The NUMA nodes that have memory.
+pub(crate) fn memory_domains() -> Vec<u32> {
+    numbers("node/has_memory").unwrap_or_else(|| vec![0])
+}
+
+fn from_kernel() -> Vec<Thread> {
+    let with_cpus = |domain| Some((domain, numbers(&format!("node/node{domain}/cpulist"))?));
+    let domains: Vec<(u32, Vec<u32>)> = numbers("node/online").into_iter().flatten().filter_map(with_cpus).collect();
+    let thread = |number: u32| {
+        let first = |file| numbers(&format!("cpu/cpu{number}/topology/{file}"))?.first().copied();
+        let domain = domains.iter().find(|(_, cpus)| cpus.contains(&number)).map_or(0, |(domain, _)| *domain);
+        let (socket, core) =
+            (first("core_siblings_list").unwrap_or(0), first("thread_siblings_list").unwrap_or(number));
+        Thread { socket, core, number, domain }
+    };
+    numbers("cpu/online").unwrap_or_else(|| vec![0]).into_iter().map(thread).collect()
+}
+
+/// A list such as `0-3,8`. `None` if it is missing or empty.
+fn numbers(file: &str) -> Option<Vec<u32>> {
+    let mut numbers = Vec::new();
+    for range in fs::read_to_string(Path::new("/sys/devices/system").join(file)).ok()?.trim().split(',') {
+        let (first, last) = range.split_once('-').unwrap_or((range, range));
+        numbers.extend(first.parse::<u32>().ok()?..=last.parse().ok()?);
+    }
+    Some(numbers)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_kernel_has_each_thread_of_hwloc_in_the_same_numa_node() {
+        let Some(threads) = hwloc::threads() else { return println!("not tried: topology by hwloc: no libhwloc") };
+        let known: Vec<_> = from_kernel().iter().map(|thread| (thread.number, thread.domain)).collect();
+        assert!(!threads.is_empty() && threads.iter().all(|thread| known.contains(&(thread.number, thread.domain))));
+    }
+}

@@ -1,0 +1,139 @@
+//! The part of a launch file that says how tasks are confined. The node daemon derives it from the configuration and the
+//! host, so a supervisor reads neither. Durable, like the other messages here.
+
+/// For one step.
+#[derive(Clone, PartialEq, prost::Message)]
+pub struct Confinement {
+    /// Absent: processes alone.
+    #[prost(message, optional, tag = "1")]
+    pub cgroups: Option<Cgroups>,
+    /// Absent: tasks are not bound.
+    #[prost(message, optional, tag = "2")]
+    pub affinity: Option<Affinity>,
+    /// Absent: the site has no containers.
+    #[prost(message, optional, tag = "3")]
+    pub runtime: Option<Runtime>,
+    /// The step is killed if a sample finds more resident memory (`OverMemoryKill`); 0: never.
+    #[prost(uint64, tag = "4")]
+    pub sampled_limit_bytes: u64,
+}
+
+/// The cgroups of a step, and their limits.
+#[derive(Clone, PartialEq, prost::Message)]
+pub struct Cgroups {
+    /// One with version 2, several with version 1.
+    #[prost(message, repeated, tag = "1")]
+    pub hierarchies: Vec<Hierarchy>,
+    /// The groups of node, job and step, each inside the one before.
+    #[prost(message, repeated, tag = "2")]
+    pub groups: Vec<Group>,
+    /// The processors of the step, by the kernel's numbers.
+    #[prost(uint32, repeated, tag = "3")]
+    pub cpus: Vec<u32>,
+    /// Device files that the step may not open.
+    #[prost(string, repeated, tag = "4")]
+    pub denied_files: Vec<String>,
+    /// `MemorySwappiness`.
+    #[prost(uint32, optional, tag = "5")]
+    pub swappiness: Option<u32>,
+}
+
+/// One mounted tree of cgroups.
+#[derive(Clone, PartialEq, prost::Message)]
+pub struct Hierarchy {
+    /// The directory in which the node's group is made.
+    #[prost(string, tag = "1")]
+    pub base: String,
+    /// Version 2.
+    #[prost(bool, tag = "2")]
+    pub is_unified: bool,
+    /// What it is used for, by the names of version 1.
+    #[prost(string, repeated, tag = "3")]
+    pub controllers: Vec<String>,
+}
+
+/// One cgroup in each hierarchy. An absent limit is not set.
+#[derive(Clone, PartialEq, prost::Message)]
+pub struct Group {
+    /// Of its directory.
+    #[prost(string, tag = "1")]
+    pub name: String,
+    /// Without swap.
+    #[prost(uint64, optional, tag = "2")]
+    pub memory_bytes: Option<u64>,
+    /// In addition to `memory_bytes`.
+    #[prost(uint64, optional, tag = "3")]
+    pub swap_bytes: Option<u64>,
+    /// Processes and threads.
+    #[prost(uint64, optional, tag = "4")]
+    pub pids: Option<u64>,
+}
+
+/// The node as slurm.conf describes it, and the site's defaults for binding.
+#[derive(Clone, PartialEq, prost::Message)]
+pub struct Affinity {
+    /// By socket, core and thread.
+    #[prost(message, repeated, tag = "1")]
+    pub processors: Vec<Processor>,
+    /// `CPUs` of the node counts cores, so a task always gets whole cores.
+    #[prost(bool, tag = "2")]
+    pub counts_cores: bool,
+    /// `TaskPluginParam`, in the form of `--cpu-bind`.
+    #[prost(string, tag = "3")]
+    pub default_bind: String,
+    /// Its `Autobind`, in the same form.
+    #[prost(string, tag = "4")]
+    pub fallback_bind: String,
+    /// `CR_CORE_DEFAULT_DIST_BLOCK`.
+    #[prost(bool, tag = "5")]
+    pub fills_sockets: bool,
+}
+
+/// One hardware thread.
+#[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
+pub struct Processor {
+    /// As users name and see it.
+    #[prost(uint32, tag = "1")]
+    pub number: u32,
+    /// As the kernel names it. The two differ only on a node with made-up hardware.
+    #[prost(uint32, tag = "2")]
+    pub host_number: u32,
+    /// Its core, as allocations number them.
+    #[prost(uint32, tag = "3")]
+    pub core: u32,
+    /// Its socket.
+    #[prost(uint32, tag = "4")]
+    pub socket: u32,
+    /// Its NUMA node.
+    #[prost(uint32, tag = "5")]
+    pub domain: u32,
+}
+
+/// The OCI runtime. Texts are patterns of oci.conf(5); empty: not set.
+#[derive(Clone, PartialEq, prost::Message)]
+pub struct Runtime {
+    /// `RunTimeRun`.
+    #[prost(string, tag = "1")]
+    pub run: String,
+    /// `RunTimeCreate`.
+    #[prost(string, tag = "2")]
+    pub create: String,
+    /// `RunTimeQuery`.
+    #[prost(string, tag = "3")]
+    pub query: String,
+    /// `RunTimeStart`.
+    #[prost(string, tag = "4")]
+    pub start: String,
+    /// `RunTimeKill` and `RunTimeDelete`.
+    #[prost(string, repeated, tag = "5")]
+    pub cleanup: Vec<String>,
+    /// Where the bundles of tasks are made: `ContainerPath` or `TmpFS`.
+    #[prost(string, tag = "6")]
+    pub directory: String,
+    /// What ends each variable in the file of `CreateEnvFile`.
+    #[prost(string, tag = "7")]
+    pub variable_end: String,
+    /// `IgnoreFileConfigJson`.
+    #[prost(bool, tag = "8")]
+    pub ignores_config_json: bool,
+}

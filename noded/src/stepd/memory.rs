@@ -1,0 +1,49 @@
+//! Notices that tasks ran out of memory: by the counters of their cgroups, or by a sample. An exit status cannot tell.
+
+use std::rc::Rc;
+
+use muster_dialect::step::StepId;
+
+use super::state::StepState;
+use super::task::notice;
+
+impl StepState {
+    /// Whether a process of this task was killed for lack of memory.
+    pub(super) fn is_out_of_memory(&self, local: usize) -> bool {
+        self.has_exceeded_memory.get() || self.oom_kills(local) > 0
+    }
+
+    /// `OverMemoryKill`: kills the step if its tasks together have more than its limit.
+    pub(super) fn enforce_memory(self: &Rc<Self>, resident_bytes: u64) {
+        let limit = self.launch.confinement.as_ref().map_or(0, |it| it.sampled_limit_bytes);
+        if limit != 0 && resident_bytes > limit && !self.has_exceeded_memory.replace(true) {
+            self.kill();
+            self.report(&format!("{} exceeded memory limit ({resident_bytes} > {limit}), being killed", self.name()));
+        }
+    }
+
+    /// Tells the user what the kernel has killed. To be called when the tasks have ended.
+    pub(super) fn report_oom_kills(&self, tasks: usize) {
+        let kills: u64 = (0..tasks).map(|local| self.oom_kills(local)).sum();
+        if kills > 0 {
+            self.has_exceeded_memory.set(true);
+            self.report(&format!(
+                "Detected {kills} oom-kill event(s) in {}. Some of your processes may have been killed by the cgroup \
+                 out-of-memory handler.",
+                self.name()
+            ));
+        }
+    }
+
+    fn oom_kills(&self, local: usize) -> u64 {
+        self.launch.cgroups().map_or(0, |cgroups| cgroups.oom_kills(local))
+    }
+
+    fn report(&self, text: &str) {
+        self.notify_user(&(notice::prefix(&self.launch.node_name) + text));
+    }
+
+    fn name(&self) -> String {
+        format!("StepId={}.{}", self.launch.job_id(), StepId(self.launch.step))
+    }
+}
