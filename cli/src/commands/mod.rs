@@ -15,6 +15,7 @@ mod squeue;
 mod sreport;
 mod srun;
 mod sshare;
+mod sstat;
 
 use std::ffi::OsString;
 
@@ -39,10 +40,11 @@ const VERBS: &[(&str, Verb)] = &[
     ("sreport", sreport::run),
     ("srun", srun::run),
     ("sshare", sshare::run),
+    ("sstat", sstat::run),
 ];
 
 /// Commands of Slurm without code yet.
-const UNBUILT: &[&str] = &["sattach", "scrontab", "sstat", "strigger"];
+const UNBUILT: &[&str] = &["sattach", "scrontab", "strigger"];
 
 /// Runs the command that `args` mean; the first is the program's own name. The exit code.
 pub fn run(args: impl IntoIterator<Item = OsString>) -> u8 {

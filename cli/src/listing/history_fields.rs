@@ -103,7 +103,7 @@ pub(crate) const HISTORY: &[Field<Run>] = &[
     // As in Slurm without `AcctGatherEnergyType`.
     both("ConsumedEnergy", 14, |_| number(0), |_, _| number(0)),
     both("ConsumedEnergyRaw", 17, |_| number(0), |_, _| number(0)),
-    none("Container", 19),
+    job("Container", 19, |j| j.spec.exec.task_options.as_ref().map_or(Value::Absent, |it| text(&it.container))),
     both("CPUTime", 10, |j| seconds(cpu_s(j)), |run, s| seconds(run.elapsed_s(s) * u64::from(s.cpus))),
     both("CPUTimeRAW", 10, |j| number(cpu_s(j)), |run, s| number(run.elapsed_s(s) * u64::from(s.cpus))),
     none("DBIndex", 10).left(),

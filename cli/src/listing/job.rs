@@ -145,7 +145,7 @@ impl Job {
     }
 
     /// When it ended or must end; 0: not known.
-    pub(super) fn end_ms(&self) -> u64 {
+    pub(crate) fn end_ms(&self) -> u64 {
         if self.row.end_ms == 0 { self.info.end_estimate_ms } else { self.row.end_ms }
     }
 

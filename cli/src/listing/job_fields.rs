@@ -58,7 +58,10 @@ const JOB: &[Field<Job>] = &[
     none("ClusterFeature", "CLUSTER_FEATURES").or("(null)"),
     letter('o', "Command", "COMMAND", |j| text(&j.spec.command)).or("(null)"),
     letter('k', "Comment", "COMMENT", |j| text(&j.spec.comment)).or("(null)"),
-    none("Container", "CONTAINER").or("(null)"),
+    name("Container", "CONTAINER", |j| {
+        j.spec.exec.task_options.as_ref().map_or(Value::Absent, |it| text(&it.container))
+    })
+    .or("(null)"),
     none("ContainerID", "CONTAINERID"),
     none("ContainerType", "CONTAINERTYPE"),
     letter('O', "Contiguous", "CONTIGUOUS", |j| Value::Flag(j.spec.request.contiguous)),
@@ -252,6 +255,7 @@ Command={Command}
 WorkDir={WorkDir}
 <AdminComment={admin_comment} >
 <Comment={Comment} >
+<Container={Container}>
 <StdErr={StdErr}>
 <StdIn={StdIn}>
 <StdOut={StdOut}>

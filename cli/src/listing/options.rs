@@ -8,6 +8,7 @@ use muster_dialect::options::Parsed;
 use muster_dialect::state::Reason;
 
 use super::field::{Columns, Field, Record};
+use super::lines::{Listing, Titles};
 use super::query_error::QueryError;
 use super::value::{Durations, FieldPrinter, Sizes};
 use crate::connect::{Variables, user_id, zone};
@@ -86,6 +87,24 @@ impl<'a> Options<'a> {
         let found = self.parsed.options.iter().rev().find(|found| matches!(found.means(), "format" | "Format"))?;
         let text = found.value.as_deref().unwrap_or_default();
         Some(if found.means() == "format" { columns.letters(text) } else { columns.names(text) })
+    }
+
+    /// A listing in the form of sacct and sstat, by `-n`, `-p` and `-P`.
+    pub(crate) fn table<R: Record>(&self, mut format: Format<&'static Field<R>>) -> Result<Listing<R>, QueryError> {
+        let parsed = self.parsed;
+        let [header, ended, separated] = [!parsed.has("noheader"), parsed.has("parsable"), parsed.has("parsable2")];
+        if let Some(name) = format.unknown.first() {
+            return Err(QueryError::Value(format!("Invalid field requested: \"{name}\"")));
+        }
+        if ended || separated {
+            format = format.separated(self.text("delimiter", "").unwrap_or("|"), !separated);
+        }
+        let titles = match (header, ended || separated) {
+            (false, _) => Titles::None,
+            (true, true) => Titles::Names,
+            (true, false) => Titles::Underlined,
+        };
+        Ok(Listing { format, order: Vec::new(), titles, dated: false })
     }
 
     /// Prints values as `SLURM_TIME_FORMAT` asks.

@@ -4,13 +4,20 @@ use muster_dialect::options::Found;
 
 use super::draft::{Draft, GivenOption, Source};
 use super::option_error::OptionError;
-use super::{behaviour, client, placement, resources, timing, who};
+use super::{behaviour, client, placement, resources, task_options, timing, who};
 
 /// Applies an option if it belongs to this group. Returns whether it did.
 type Group = fn(&mut Draft, GivenOption<'_>) -> Result<bool, OptionError>;
 
-const GROUPS: [Group; 6] =
-    [resources::apply, placement::apply, timing::apply, who::apply, behaviour::apply, client::apply];
+const GROUPS: [Group; 7] = [
+    resources::apply,
+    placement::apply,
+    timing::apply,
+    who::apply,
+    behaviour::apply,
+    task_options::apply,
+    client::apply,
+];
 
 impl Draft {
     /// Takes the options of one source, in their order.

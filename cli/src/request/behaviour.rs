@@ -72,36 +72,9 @@ fn tasks(draft: &mut Draft, given: GivenOption<'_>) -> Result<bool, OptionError>
             draft.client.relative_given = true;
         }
         "mpi" => text.clone_into(&mut step.mpi),
-        "cpu-bind" => cpu_bind(text)?,
-        "mem-bind" => mem_bind(text)?,
         "task-prolog" => text.clone_into(&mut step.task_prolog),
         "task-epilog" => text.clone_into(&mut step.task_epilog),
         _ => return Ok(false),
     }
     Ok(true)
-}
-
-/// Words that ask for no binding.
-const UNBOUND: [&str; 7] = ["quiet", "verbose", "q", "v", "none", "no", "n"];
-/// Others of `--cpu-bind`.
-const CPU_BINDS: [&str; 9] = ["rank", "sockets", "cores", "threads", "ldoms", "rank_ldom", "boards", "yes", "y"];
-/// Others that have a list behind them.
-const CPU_LISTS: [&str; 4] = ["map_cpu:", "mask_cpu:", "map_ldom:", "mask_ldom:"];
-
-/// Tasks are not bound: only what asks for that can be taken.
-fn cpu_bind(text: &str) -> Result<(), OptionError> {
-    let lower = text.to_ascii_lowercase();
-    let mut words = lower.split(',').filter(|word| !UNBOUND.contains(word));
-    match words.next() {
-        None => Ok(()),
-        Some(word) if CPU_BINDS.contains(&word) || CPU_LISTS.iter().any(|list| word.starts_with(list)) => {
-            Err(OptionError::NotBuilt(format!("cpu-bind={text}")))
-        }
-        Some(_) => Err(OptionError::Refused(format!("unrecognized --cpu-bind argument \"{text}\""))),
-    }
-}
-
-fn mem_bind(text: &str) -> Result<(), OptionError> {
-    let known = text.split(',').all(|word| UNBOUND.contains(&word.to_ascii_lowercase().as_str()));
-    if known { Ok(()) } else { Err(OptionError::NotBuilt(format!("mem-bind={text}"))) }
 }

@@ -26,6 +26,7 @@ mod option_error;
 mod placement;
 mod resources;
 mod target;
+mod task_options;
 mod timing;
 mod variables;
 pub(crate) mod version;
@@ -42,6 +43,7 @@ pub(crate) use input::{from_environment, variables_of};
 pub(crate) use line::split_line;
 pub(crate) use option_error::OptionError;
 pub(crate) use target::target;
+pub(crate) use task_options::forget_binding;
 
 #[cfg(test)]
 mod tests;

@@ -29,6 +29,9 @@ pub(crate) enum OptionError {
     /// An error that the cluster would report too. Exit code 1.
     #[error("{0}")]
     Submission(SlurmError),
+    /// The value `help`: a text for standard output; exit 0.
+    #[error("{0}")]
+    Help(&'static str),
     /// Slurm has it, this version does not.
     #[error("--{0}: not supported by this version")]
     NotBuilt(String),
@@ -45,6 +48,7 @@ impl OptionError {
     #[must_use]
     pub(crate) fn report(&self, reporter: Reporter) -> u8 {
         match self {
+            Self::Help(text) => _ = crate::connect::to_stdout(text),
             Self::Fatal(text) => reporter.fatal(text),
             Self::Submission(error) => reporter.error(&submission_failed(reporter.program, &error.text())),
             Self::Date { line, .. } => {
@@ -60,6 +64,7 @@ impl OptionError {
     #[must_use]
     pub(crate) fn exit_code(&self) -> u8 {
         match self {
+            Self::Help(_) => 0,
             Self::Specification(_) | Self::Date { .. } | Self::Usage(_) => 255,
             Self::Number { .. } | Self::Refused(_) | Self::Fatal(_) | Self::Submission(_) | Self::NotBuilt(_) => 1,
         }

@@ -53,6 +53,7 @@ impl Draft {
                 out.set("SLURM_DIST_PLANESIZE", size);
             }
         }
+        self.name_task_options(out);
         if !self.job.dependency_text.is_empty() {
             out.set("SLURM_JOB_DEPENDENCY", self.job.dependency_text.as_str());
         }

@@ -72,6 +72,7 @@ const VALUES: &[(&str, &str)] = &[
     ("begin", "2036-01-01"),
     ("chdir", "/tmp"),
     ("clusters", "other"),
+    ("container", "/bundle"),
     ("cpu-bind", "cores"),
     ("deadline", "2036-01-01"),
     ("dependency", "afterok:101"),

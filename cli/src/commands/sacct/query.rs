@@ -8,7 +8,7 @@ use muster_dialect::options::Parsed;
 
 use super::filter::RunFilter;
 use crate::connect::{user_id, zone};
-use crate::listing::{Field, Listing, Options, QueryError, Run, Titles, history_columns, words};
+use crate::listing::{Field, Listing, Options, QueryError, Run, history_columns, words};
 
 /// Which runs, and how they are shown.
 pub(super) struct HistoryQuery {
@@ -68,28 +68,10 @@ impl HistoryQuery {
             is_truncated: parsed.has("truncate"),
             allocations: parsed.has("allocations"),
             duplicates: parsed.has("duplicates"),
-            listing: listing(options)?,
+            listing: options.table(format(options))?,
             jobs,
         })
     }
-}
-
-fn listing(options: Options<'_>) -> Result<Listing<Run>, QueryError> {
-    let parsed = options.parsed;
-    let [header, ended, separated] = [!parsed.has("noheader"), parsed.has("parsable"), parsed.has("parsable2")];
-    let mut format = format(options);
-    if let Some(name) = format.unknown.first() {
-        return Err(QueryError::Value(format!("Invalid field requested: \"{name}\"")));
-    }
-    if ended || separated {
-        format = format.separated(options.text("delimiter", "").unwrap_or("|"), !separated);
-    }
-    let titles = match (header, ended || separated) {
-        (false, _) => Titles::None,
-        (true, true) => Titles::Names,
-        (true, false) => Titles::Underlined,
-    };
-    Ok(Listing { format, order: Vec::new(), titles, dated: false })
 }
 
 fn format(options: Options<'_>) -> Format<&'static Field<Run>> {

@@ -5,6 +5,7 @@ mod configuration;
 mod hosts;
 mod interactive;
 mod jobs;
+mod local_node;
 mod pids;
 mod ping;
 mod show;

@@ -1,12 +1,12 @@
 //! `scontrol listpids [JOB[.STEP]] [NODE]`: the processes of jobs on this host.
 
-use muster_dialect::conf::NodeConf;
 use muster_dialect::jobid::JobSpec;
 use muster_dialect::step::StepId;
 use muster_proto::wire::{ListPids, PidInfo};
 
 use super::Control;
-use crate::connect::{Reach, Site, block_on};
+use super::local_node::LocalNode;
+use crate::connect::block_on;
 
 const HEADER: &str = "PID      JOBID    STEPID   LOCALID GLOBALID\n";
 
@@ -18,18 +18,11 @@ pub(super) fn run(control: &Control, words: &[String]) -> u8 {
         _ => return control.fail("too many arguments for keyword:listpids"),
     };
     let Some(filter) = filter else { return control.fail("Invalid job id specified") };
-    let site = match control.site() {
-        Ok(site) => site,
+    let local = match LocalNode::find(control, node) {
+        Ok(local) => local,
         Err(code) => return code,
     };
-    let Some(node) = find(&site, node) else {
-        return control.fail("this host is no node of the cluster: name the node after the job id");
-    };
-    let reach = match control.reach() {
-        Ok(reach) => reach,
-        Err(code) => return code,
-    };
-    let pids = match block_on(ask(&reach, node, &filter)) {
+    let pids = match block_on(ask(&local, &filter)) {
         Ok(pids) => pids,
         Err(why) => return control.fail(&why),
     };
@@ -43,22 +36,11 @@ fn filter(text: &str) -> Option<ListPids> {
         return Some(ListPids::default());
     }
     let id = JobSpec::parse(text).ok().filter(|id| id.array.is_none())?;
-    Some(ListPids { job_id: id.job, step_id: id.step.map(|step| step.0) })
+    Some(ListPids { job_id: id.job, step_id: id.step.map(|step| step.0), with_measures: false })
 }
 
-/// The node of this name, or the one that runs on this host.
-fn find<'a>(site: &'a Site, name: Option<&String>) -> Option<&'a NodeConf> {
-    let mut nodes = site.config.nodes.iter();
-    match name {
-        Some(name) => nodes.find(|node| node.name == *name),
-        None => nodes.find(|node| super::is_this_host(&node.hostname)),
-    }
-}
-
-async fn ask(reach: &Reach, node: &NodeConf, filter: &ListPids) -> Result<Vec<PidInfo>, String> {
-    let signed = reach.sign_for_node(&node.name, filter).await.map_err(|why| why.to_string())?;
-    let answer = reach.node(&node.name, &format!("{}:{}", node.addr, node.port)).list_pids(signed).await;
-    let answer = answer.map_err(|status| format!("{} does not answer: {}", node.name, status.message()))?.into_inner();
+async fn ask(local: &LocalNode, filter: &ListPids) -> Result<Vec<PidInfo>, String> {
+    let answer = local.reach.list_pids(&local.node.name, &local.address(), filter).await?;
     answer.failure.map_or(Ok(answer.pids), |failure| Err(failure.message))
 }
 
@@ -82,8 +64,8 @@ mod tests {
 
     #[test]
     fn a_job_a_step_or_all_jobs_are_meant() {
-        assert_eq!(filter("93"), Some(ListPids { job_id: 93, step_id: None }));
-        assert_eq!(filter("93.0"), Some(ListPids { job_id: 93, step_id: Some(0) }));
+        assert_eq!(filter("93"), Some(ListPids { job_id: 93, step_id: None, with_measures: false }));
+        assert_eq!(filter("93.0"), Some(ListPids { job_id: 93, step_id: Some(0), with_measures: false }));
         assert_eq!(filter("*"), Some(ListPids::default()));
         assert_eq!(filter("93_1"), None);
         assert_eq!(filter("x"), None);

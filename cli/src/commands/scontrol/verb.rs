@@ -7,7 +7,7 @@ use crate::request::version;
 type Verb = (&'static str, &'static str, fn(&Control, &[String]) -> u8);
 
 /// Verbs with code, in the order in which shortened ones are looked for.
-const VERBS: [Verb; 19] = [
+const VERBS: [Verb; 20] = [
     ("show", "show jobs, nodes, partitions, steps, the configuration and more", show::run),
     ("update", "change a job, node, partition or reservation", update::run),
     ("hold", "hold jobs; their users cannot release them where an administrator did it", |control, ids| {
@@ -26,6 +26,7 @@ const VERBS: [Verb; 19] = [
     }),
     ("reconfigure", "read the configuration again", |control, _| configuration::reconfigure(control)),
     ("listpids", "list the processes of jobs on this host", pids::run),
+    ("pidinfo", "the job of a process on this host", super::local_node::pidinfo),
     ("write", "write the batch script of a job", batch_script::run),
     ("create", "make a partition or reservation", update::create),
     ("delete", "remove a partition or reservation", update::delete),
@@ -34,7 +35,7 @@ const VERBS: [Verb; 19] = [
 ];
 
 /// Verbs of Slurm without code.
-const NOT_BUILT: [&str; 18] = [
+const NOT_BUILT: [&str; 17] = [
     "abort",
     "cancel_reboot",
     "cluster",
@@ -44,7 +45,6 @@ const NOT_BUILT: [&str; 18] = [
     "getent",
     "listjobs",
     "liststeps",
-    "pidinfo",
     "power",
     "reboot",
     "schedloglevel",

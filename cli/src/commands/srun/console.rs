@@ -210,7 +210,8 @@ impl Console {
         let node = self.made.places[position].node.clone();
         if !over.error.is_empty() && !self.launch_failed {
             self.launch_failed = true;
-            let why = &over.error;
+            let (details, why) = over.error.rsplit_once('\n').unwrap_or(("", &over.error));
+            details.lines().for_each(|line| self.reporter.error(line));
             self.reporter.error(&format!("Task launch for StepId={} failed on node {node}: {why}", self.name()));
             self.reporter.error(&format!("Application launch failed: {why}"));
             self.reporter.info("Job step aborted");

@@ -54,6 +54,7 @@ pub(super) fn draft(parsed: &Parsed, variables: &Variables, inside: &Inside) -> 
         let text = format!("plane={size}");
         variables.set("SLURM_DISTRIBUTION", text);
     }
+    crate::request::forget_binding(&mut variables);
     from_environment(&mut draft, &SRUN, &variables)?;
     draft.apply_all(&parsed.options, Source::CommandLine)?;
     reconcile_tasks(&mut draft);
@@ -205,6 +206,7 @@ fn fill(spec: &mut StepSpec, draft: &Draft, command: &[String], here: &Here, sit
     spec.time_limit_s = draft.job.timing.time_limit_s;
     spec.exec.work_dir = directory(draft.client.chdir.as_deref(), &here.directory);
     spec.exec.append = draft.job.exec.append;
+    spec.exec.task_options = draft.task_options();
     spec.exec.args = command.to_vec();
     spec.exec.umask = here.umask;
     spec.exec.rlimits = captured(&draft.client.propagate.clone().unwrap_or_else(|| configured(site)));

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use muster_dialect::distribution::{each_turn, turn};
-use muster_dialect::exit_code::ExitCode;
+use muster_dialect::exit_code::{ExitCode, OUT_OF_MEMORY};
 use muster_dialect::{hostlist, signal};
 use muster_proto::wire::StepPlace;
 
@@ -120,7 +120,7 @@ impl Tasks {
             State::Exited(status) => Some(status),
             State::Starting | State::Running => None,
         });
-        ended.max_by_key(|status| exit_code(*status)).unwrap_or(0)
+        ended.max_by_key(|status| (*status == OUT_OF_MEMORY, exit_code(*status))).unwrap_or(0)
     }
 
     /// Whether one of them was ended by TERM or KILL.
@@ -145,11 +145,12 @@ fn code(wait_status: u32) -> ExitCode {
 
 /// The exit code as in a shell. srun exits with the highest one.
 pub(super) fn exit_code(wait_status: u32) -> u8 {
-    code(wait_status).shell_status()
+    if wait_status == OUT_OF_MEMORY { 1 } else { code(wait_status).shell_status() }
 }
 
 fn line(status: u32, ids: &[u32], nodes: &[String]) -> String {
     let how = match code(status) {
+        _ if status == OUT_OF_MEMORY => "Out Of Memory".to_owned(),
         ExitCode { signal: 0, code: 0 } => "Completed".to_owned(),
         ExitCode { signal: 0, code } => format!("Exited with exit code {code}"),
         ExitCode { signal, .. } => {

@@ -29,12 +29,13 @@ pub(super) fn run(control: &Control, words: &[String]) -> u8 {
         "hostlistsorted" => hosts::folded(control, id, true),
         word if is_reservation(word) => reservation::run(control, id),
         "licenses" | "license" => reservation::licenses(control, id),
+        "slurmd" => super::local_node::show_daemon(control),
         "daemons" => control.print(&daemons(control)),
         // Things that this version does not support, so there are none.
         "frontend" => control.print("No nodes in the system\n"),
         "burstbuffer" | "bbstat" | "dwstat" => 0,
         "federation" => control.print("There are no federations.\n"),
-        "topology" | "assoc_mgr" | "aliases" | "slurmd" | "topoconf" => {
+        "topology" | "assoc_mgr" | "aliases" | "topoconf" => {
             control.fail(&format!("show {entity}: not supported by this version"))
         }
         _ => control.fail(&format!("invalid entity:{word} for keyword:show ")),
