@@ -34,6 +34,18 @@ start() {
   disown
 }
 
+# Prints the lines of slurm.conf that say how jobs are confined. MUSTER_DEMO_CONFINED=yes: by binding and cgroups.
+confinement() {
+  if [ "${MUSTER_DEMO_CONFINED:-no}" = yes ]; then
+    printf '%s\n' ProctrackType=proctrack/cgroup TaskPlugin=task/affinity,task/cgroup
+    printf 'Constrain%s=yes\n' Cores Devices RAMSpace SwapSpace >"$DIR/etc/cgroup.conf"
+    # Slurm takes a hybrid host for one with version 2.
+    [ ! -d /sys/fs/cgroup/freezer ] || echo CgroupPlugin=cgroup/v1 >>"$DIR/etc/cgroup.conf"
+  else
+    printf '%s\n' ProctrackType=proctrack/linuxproc TaskPlugin=task/none
+  fi
+}
+
 write_configuration() { # controllers, nodes, first port
   local controllers=$1 nodes=$2 port=$3 cpus=${MUSTER_DEMO_CPUS:-8} simulated=${MUSTER_DEMO_SIMULATED:-0} i user
   local pki=$DIR/etc/pki
@@ -56,8 +68,7 @@ SlurmctldPidFile=$DIR/run/slurmctld.pid
 SlurmdPidFile=$DIR/run/%n.pid
 SelectType=select/cons_tres
 SelectTypeParameters=CR_Core_Memory
-ProctrackType=proctrack/linuxproc
-TaskPlugin=task/none
+$(confinement)
 MpiDefault=none
 ReturnToService=2
 SlurmdTimeout=60
@@ -95,7 +106,7 @@ make_certificates() {
 # Gives the program `muster` the names of Slurm's commands.
 link_commands() {
   local name
-  for name in sbatch srun salloc squeue sinfo scontrol scancel sbcast sdiag sacct sacctmgr sshare sprio sreport; do
+  for name in sbatch srun salloc squeue sinfo scontrol scancel sbcast sdiag sacct sacctmgr sshare sprio sreport sstat; do
     ln -sf muster "$BIN/$name"
   done
 }

@@ -1,11 +1,13 @@
 # The packages of Debian 12 that Muster needs. Sourced by deploy/demo and deploy/test.
 # shellcheck shell=bash
 
-# For the build: a linker, and RocksDB with the requirements of its bindings. At run time: munge.
+# For the build: a linker, and RocksDB with the requirements of its bindings. At run time: munge and hwloc.
 PACKAGES_BUILD=(gcc libc6-dev librocksdb-dev libclang1-14 libclang-common-14-dev)
-PACKAGES_RUN=(munge libmunge2)
+PACKAGES_RUN=(munge libmunge2 libhwloc15)
 # Some tests cut networks and fill disks.
 PACKAGES_TEST=(iproute2 nftables procps strace)
+# The scenario of containers.
+PACKAGES_TEST+=(runc busybox-static)
 
 # need_packages NAME...: installs missing packages. Without root, prints the command and exits.
 need_packages() {

@@ -20,6 +20,7 @@ usage: cargo xtask COMMAND
     --against FOLDER     beside the muster-controller, muster-noded and muster of another build
     --rounds N           of the measures that are taken in turn (3)
     --kills N            of the leader (20)
+  bench steps [OPTION]... srun with binding and cgroups, and the memory on a node; --against and --rounds as above
   bench flood [OPTION]... what clients that poll cost those who work
     --pollers N          that list the queue each second (1000)
     --jobs N             in the queue (1000)
@@ -108,6 +109,10 @@ fn bench(mut parser: lexopt::Parser) -> Result<()> {
     }
     if first == "pipelined" {
         return bench::run_pipelined();
+    }
+    if first == "steps" {
+        let _ = parser.next()?;
+        return bench::run_steps(&bench_plan(parser)?);
     }
     if first == "flood" {
         let _ = parser.next()?;

@@ -68,9 +68,11 @@ fn now() -> f64 {
 }
 
 /// Milliseconds, median of ten.
-fn srun(site: &Site, arguments: &[&str]) -> Result<f64> {
+pub(super) fn srun(site: &Site, arguments: &[&str]) -> Result<f64> {
     let mut figures = Vec::new();
     for _ in 0..10 {
+        // On small nodes it would wait for the job before it.
+        site.wait_empty()?;
         let started = Instant::now();
         site.run("srun", arguments)?;
         figures.push(started.elapsed().as_secs_f64() * 1000.0);

@@ -22,6 +22,7 @@ mod quality;
 mod scale;
 mod sched;
 mod site;
+mod steps;
 mod users;
 
 pub(crate) use flood::{Flood, run as run_flood};
@@ -32,6 +33,7 @@ pub(crate) use pipelined::run as run_pipelined;
 pub(crate) use quality::{Quality, run as run_quality};
 pub(crate) use scale::{Owners, Scale, run as run_scale};
 pub(crate) use sched::{Mix, Sched, run as run_sched, run_table as run_sched_table};
+pub(crate) use steps::run as run_steps;
 
 use std::path::PathBuf;
 
@@ -75,20 +77,26 @@ pub(crate) fn run(plan: &Plan) -> Result<()> {
     let peer = plan.against.as_ref().map(Peer::start).transpose()?;
     println!("machine: {}", disk::machine());
     println!("disk: {:.0} fsyncs/s (4 KiB appended, fdatasync, below the state directory)", disk::fsyncs(&muster)?);
-    let sites: Vec<&Site> = std::iter::once(&muster).chain(peer.as_ref()).collect();
-    let name = peer.as_ref().map_or("-", |peer| peer.name);
+    compare(commands::MEASURES, &muster, peer.as_ref(), plan.rounds)?;
+    pipelined::print(&pipelined::rates(&muster)?);
+    failover::report(&muster, plan.kills)
+}
+
+/// Prints a row for each measure.
+fn compare(measures: &[commands::Measure], muster: &Site, peer: Option<&Site>, rounds: usize) -> Result<()> {
+    let sites: Vec<&Site> = std::iter::once(muster).chain(peer).collect();
+    let name = peer.map_or("-", |peer| peer.name);
     println!("\n{:<42} {:>12} {:>12} {:>8}", "median of the rounds", "muster", name, "ratio");
-    for measure in commands::MEASURES {
+    for measure in measures {
         let mut figures = vec![Vec::new(); sites.len()];
-        for _ in 0..plan.rounds {
+        for _ in 0..rounds {
             for (site, figures) in sites.iter().zip(&mut figures) {
                 figures.push((measure.take)(site)?);
             }
         }
         print_row(measure, &figures.into_iter().map(median).collect::<Vec<_>>());
     }
-    pipelined::print(&pipelined::rates(&muster)?);
-    failover::report(&muster, plan.kills)
+    Ok(())
 }
 
 fn print_row(measure: &commands::Measure, medians: &[f64]) {

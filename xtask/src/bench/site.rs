@@ -34,7 +34,8 @@ impl Site {
         let directory = fresh_directory(&format!("{name}-bench"))?;
         let script = deploy("demo");
         let mut start = Command::new(&script);
-        start.arg("up").env("MUSTER_DEMO_DIR", &directory).env("MUSTER_DEMO_CPUS", "64");
+        let cpus = std::env::var("MUSTER_DEMO_CPUS").unwrap_or_else(|_| "64".into());
+        start.arg("up").env("MUSTER_DEMO_DIR", &directory).env("MUSTER_DEMO_CPUS", cpus);
         start.envs(variables.iter().map(|(name, value)| (name, value)));
         eprintln!("starting {name} in {}", directory.display());
         ensure!(start.stdout(std::io::stderr()).status()?.success(), "deploy/demo up failed");
