@@ -9,6 +9,7 @@ if [ $$ -ne 1 ]; then
     echo "scenarios need root and namespaces"
     exit 77
   fi
+  if grep -q '^start_site confined' "$0"; then isolate=("$SCENARIOS/../deploy/lib/in-cgroups" "${isolate[@]}"); fi
   exec "${isolate[@]}" bash "$0" </dev/null
 fi
 
@@ -18,6 +19,7 @@ umask 022
 . "$SCENARIOS/../deploy/lib/cluster.sh"
 . "$SCENARIOS/lib/site.sh"
 . "$SCENARIOS/lib/expect.sh"
+. "$SCENARIOS/lib/cgroups.sh"
 . "$SCENARIOS/lib/jobs.sh"
 . "$SCENARIOS/lib/policy.sh"
 set_local_time 12 0 0

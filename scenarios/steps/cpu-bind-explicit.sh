@@ -2,7 +2,6 @@
 # map_cpu and mask_cpu name processors by task, in turn; rank takes the task's number. All need the whole node to be the
 # job's.
 # srun(1) --cpu-bind=map_cpu, mask_cpu, rank.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

@@ -2,7 +2,6 @@
 # --mem is per node, --mem-per-cpu per processor, 0 is all; a job that fits no node is refused, one that does not fit
 # now waits.
 # sbatch(1) --mem, --mem-per-cpu; slurm.conf(5) DefMemPerCPU. Nodes have 4000 MB, the default is 100 MB a processor.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

@@ -2,7 +2,6 @@
 # An operator can suspend a running job: its processes stop, its processors are free, its time stands still. Users
 # cannot.
 # scontrol(1) suspend, resume.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

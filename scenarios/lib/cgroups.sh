@@ -1,0 +1,32 @@
+# For scenarios with `start_site confined`. They see cgroups of their own as the roots (deploy/lib/in-cgroups).
+# shellcheck shell=bash
+
+# need_controllers NAME...: without them the scenario is not tried.
+need_controllers() {
+  local name
+  for name; do
+    [ -d "/sys/fs/cgroup/$name" ] || grep -qsw "$name" /sys/fs/cgroup/cgroup.controllers && continue
+    echo "it needs the cgroup controller $name"
+    exit 77
+  done
+}
+
+# The values of CgroupPlugin that choose different back ends on this host.
+cgroup_plugins() {
+  echo autodetect
+  [ ! -d /sys/fs/cgroup/unified ] || echo cgroup/v1
+}
+
+# write_for_node FILE LINE...: replaces a file of the configuration, and waits until n1 has read it.
+write_for_node() {
+  local before
+  before=$(grep -c 'reconfigured;' "$DIR/log/n1.out")
+  printf '%s\n' "${@:2}" >"$DIR/etc/$1"
+  kill -HUP "$(cat "$DIR/run/n1.pid")"
+  await 10 $((before + 1)) grep -c 'reconfigured;' "$DIR/log/n1.out"
+}
+
+# confine LINE...: the new cgroup.conf.
+confine() { write_for_node cgroup.conf "$@"; }
+
+await_no_cgroups() { await 20 '' find /sys/fs/cgroup -type d -name 'muster_n1*'; }

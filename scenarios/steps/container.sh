@@ -1,0 +1,27 @@
+#!/bin/bash
+# With --container, tasks and batch scripts run in an OCI bundle, through the runtime of oci.conf and as their user.
+# oci.conf(5); containers.html.
+. "$(dirname "$0")/../lib/scenario.sh"
+need runc busybox
+as_nobody=(setpriv --reuid 65534 --regid 65534 --clear-groups)
+"${as_nobody[@]}" unshare -rmpf --mount-proc true 2>/dev/null || need "user namespaces"
+start_site steps
+
+as alice sh -c 'mkdir -p bundle/rootfs/bin && cd bundle && runc spec --rootless && echo inside >rootfs/mark &&
+  cp "$(command -v busybox)" rootfs/bin && for name in sh cat sleep; do ln -s busybox rootfs/bin/$name; done'
+expect_part "Container support is not configured" "$(as alice srun -w n1 --container bundle true 2>&1)"
+
+runc="runc --rootless=true --root=$WORK/runc" id=%n.%u.%j.%s.%t
+for start in "RunTimeRun=\"$runc run $id -b %b\"" \
+  "RunTimeCreate=\"$runc create $id -b %b\" RunTimeStart=\"$runc start $id\""; do
+  write_for_node oci.conf "$start" "RunTimeQuery=\"$runc state $id\"" "RunTimeKill=\"$runc kill -a $id\"" \
+    "RunTimeDelete=\"$runc delete --force $id\""
+  run as alice srun -w n1 -n2 --container bundle /bin/sh -c 'echo $SLURM_PROCID $(/bin/cat /mark); exit 3'
+  expect "3 0 inside,1 inside" "$RC $(sort <<<"$OUT" | paste -sd,)" "$ERR"
+  submit alice -w n1 -o "$WORK/out.%j" --container bundle --wrap 'trap exit TERM; /bin/cat /mark; /bin/sleep 1000'
+  await 20 inside cat "out.$JOB"
+  expect "$WORK/bundle" "$(shown job $JOB Container)"
+  cancel $JOB
+  expect "" "$(pgrep -u alice; find runc "$DIR/tmp/n1" -mindepth 1)" "what is left"
+done
+expect_part "container /nowhere: config.json: No such file" "$(as alice srun -w n1 --container /nowhere true 2>&1)"

@@ -1,0 +1,9 @@
+#!/bin/bash
+# Without cgroups, OverMemoryKill ends a step that a sample finds above its limit. Its user cannot turn the samples off.
+# slurm.conf(5) JobAcctGatherParams; srun(1) --acctg-freq.
+. "$(dirname "$0")/../lib/scenario.sh"
+start_site steps JobAcctGatherParams=OverMemoryKill
+
+run as alice srun --mem=30 --acctg-freq=task=0 sh -c 'echo $SLURM_JOB_ID; dd if=/dev/zero bs=60M count=1 | sleep 60'
+expect_match ".*StepId=$OUT.0 exceeded memory limit \([0-9]+ > 31457280\), being killed.*" "$ERR"
+await_state "$OUT" OUT_OF_MEMORY
