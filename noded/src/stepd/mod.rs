@@ -17,7 +17,6 @@
 //! directory that the user named.
 
 mod connection;
-mod enclosure;
 mod epilog;
 mod guard;
 mod launch;

@@ -12,11 +12,11 @@ use tokio::task::JoinSet;
 use tokio::time::{Duration, Instant, sleep, sleep_until, timeout};
 use tracing::{debug, error, warn};
 
-use super::enclosure::Enclosure;
 use super::launch::{self, StartFailure};
 use super::plan::Plan;
 use super::state::{Stage, StepState};
 use super::task::child::TaskContext;
+use super::task::enclosure::Enclosure;
 use super::{epilog, usage};
 use crate::containment::own_step;
 use crate::spool::exit_record;

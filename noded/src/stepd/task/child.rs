@@ -13,13 +13,13 @@ use nix::sys::signal::{SaFlags, SigAction, SigHandler, SigSet, SigmaskHow, Signa
 use nix::sys::stat::{Mode, umask};
 use nix::unistd::{ForkResult, Pid, chdir, fork, setpgid, setsid};
 
+use super::enclosure::Enclosure;
 use super::exec::execute;
 use super::start_report::Reporter;
 use super::{login, notice, opening};
 use crate::containment::unprotect_task;
 use crate::host::shortage;
 use crate::step_protocol::messages::EXIT_CODE_1;
-use crate::stepd::enclosure::Enclosure;
 use crate::stepd::plan::environment::Environment;
 use crate::stepd::plan::{Plan, TaskPlan, environment};
 use crate::stepd::stdio::files::{Descriptor, TaskStreams};
