@@ -2,7 +2,7 @@
 # shellcheck shell=bash
 
 USERS=(alice bob carol)
-CONTROLLERS=(c1 c2 c3)
+read -ra CONTROLLERS <<<"${SCENARIO_CONTROLLERS:-c1 c2 c3}"
 
 # set_local_time HOUR MINUTE SECOND: chooses the time zone in which it is this time now. So an hour or a day ends during
 # a scenario only if the scenario wants that. Call it before start_site.
@@ -72,9 +72,7 @@ write_site() {
   cp -r "$SCENARIOS"/sites/. "$DIR/etc"
   if [ -e "$DIR/etc/$1.gres.conf" ]; then mv "$DIR/etc/$1.gres.conf" "$DIR/etc/gres.conf"; fi
   cat >"$SLURM_CONF" <<CONF
-SlurmctldHost=c1(127.0.0.1)
-SlurmctldHost=c2(127.0.0.2)
-SlurmctldHost=c3(127.0.0.3)
+$(for line in "${CONTROLLERS[@]}"; do echo "SlurmctldHost=$line(127.0.0.${line#c})"; done)
 SlurmUser=root
 AuthInfo=socket=$DIR/run/munge.sock
 StateSaveLocation=$DIR/state
