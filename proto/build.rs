@@ -10,6 +10,7 @@ fn main() {
         "durable/job.proto",
         "durable/accounting.proto",
         "durable/command.proto",
+        "durable/program.proto",
         "durable/record.proto",
         "durable/reservation.proto",
         "durable/row.proto",

@@ -21,6 +21,7 @@ pub mod errno;
 pub mod exit_code;
 pub mod format;
 pub mod het;
+pub mod hook_variables;
 pub mod hostlist;
 pub mod jobid;
 pub mod mail;

@@ -84,14 +84,6 @@ impl Job<'_> {
         if self.restarts > 0 {
             out.push(("SLURM_RESTART_COUNT", self.restarts.to_string()));
         }
-        if let Some(array) = self.array {
-            out.extend([
-                ("SLURM_ARRAY_TASK_COUNT", array.count.to_string()),
-                ("SLURM_ARRAY_TASK_MIN", array.min.to_string()),
-                ("SLURM_ARRAY_TASK_MAX", array.max.to_string()),
-                ("SLURM_ARRAY_TASK_STEP", array.step.max(1).to_string()),
-            ]);
-        }
         out
     }
 
@@ -108,6 +100,11 @@ impl Job<'_> {
             ("SLURM_JOB_ACCOUNT", self.account.to_owned()),
             ("SLURM_JOB_WORK_DIR", self.work_dir.to_owned()),
             ("SLURM_JOB_COMMENT", self.comment.to_owned()),
+            ("SLURM_JOB_QOS", self.qos.to_owned()),
+            ("SLURM_JOB_RESERVATION", self.reservation.to_owned()),
+            ("SLURM_JOB_NUM_NODES", self.node_count.to_string()),
+            ("SLURM_JOB_CPUS_PER_NODE", self.cpus_per_node.to_owned()),
+            ("SLURM_JOB_RESTART_COUNT", self.restarts.to_string()),
         ]);
         out
     }
@@ -127,6 +124,12 @@ impl Job<'_> {
         if let Some(array) = self.array {
             out.push(("SLURM_ARRAY_JOB_ID", array.job_id.to_string()));
             out.push(("SLURM_ARRAY_TASK_ID", array.task.to_string()));
+            out.extend([
+                ("SLURM_ARRAY_TASK_COUNT", array.count.to_string()),
+                ("SLURM_ARRAY_TASK_MIN", array.min.to_string()),
+                ("SLURM_ARRAY_TASK_MAX", array.max.to_string()),
+                ("SLURM_ARRAY_TASK_STEP", array.step.max(1).to_string()),
+            ]);
         }
         out
     }

@@ -1,10 +1,12 @@
 //! Prolog and epilog: programs of the site that run before and after each job on this node, as the daemon's user.
 
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Stdio;
 use std::time::Duration;
 
+use muster_channel::programs;
+use muster_dialect::hook_variables;
 use muster_dialect::variables::{GpuUser, Node, gpus};
 use muster_proto::wire::PrepareAttempt;
 use nix::sys::signal::{Signal, killpg};
@@ -17,8 +19,6 @@ use crate::host::shortage;
 use crate::job_variables;
 
 const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
-/// Programs that one pattern may match.
-const PROGRAMS_MAX: usize = 100;
 /// Longest `NAME=value` with its closing NUL that the kernel passes to a program, bytes (`MAX_ARG_STRLEN`).
 const VARIABLE_BYTES_MAX: usize = 128 * 1024;
 /// The same after the kernel refused all variables together, bytes. Some 20 of these fit into the 128 KiB that it always takes.
@@ -82,6 +82,11 @@ impl HookContext<'_> {
         let node = Node { name: self.node_name, slurm_conf: self.slurm_conf, cpus: facts.node_cpus };
         let gpu_indices = facts.gres.split(';').find_map(|kind| kind.strip_prefix("gpu:")).unwrap_or_default();
         let mut out = vec![("PATH", PATH.to_owned()), ("SLURM_SCRIPT_CONTEXT", context.to_owned())];
+        let exec = &spec.exec;
+        out.extend(hook_variables::request([&exec.std_in, &exec.std_out, &exec.std_err], &spec.request.features));
+        if hook == Hook::Epilog {
+            out.extend(hook_variables::exit(facts.wait_status, facts.derived_exit));
+        }
         out.extend(node.identity());
         out.extend(job_variables::job(&spec, &facts).for_hooks());
         out.extend(gpus(GpuUser::Hook, gpu_indices));
@@ -155,22 +160,6 @@ fn kill_group(leader: i32) {
     if leader > 0 {
         let _ = killpg(Pid::from_raw(leader), Signal::SIGKILL);
     }
-}
-
-/// The paths that a pattern such as `/etc/slurm/prolog.d/*` matches, sorted. A path without a `*` matches itself.
-fn programs(pattern: &str) -> Vec<PathBuf> {
-    let path = Path::new(pattern);
-    let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
-    let Some((before, after)) = name.split_once('*') else { return vec![path.to_owned()] };
-    let Ok(entries) = std::fs::read_dir(path.parent().unwrap_or(Path::new("/"))) else { return Vec::new() };
-    let matches = |path: &PathBuf| {
-        let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
-        name.len() >= before.len() + after.len() && name.starts_with(before) && name.ends_with(after) && path.is_file()
-    };
-    let mut found: Vec<PathBuf> = entries.filter_map(|entry| Some(entry.ok()?.path())).filter(matches).collect();
-    found.sort();
-    found.truncate(PROGRAMS_MAX);
-    found
 }
 
 #[cfg(test)]

@@ -12,7 +12,7 @@ use muster_proto::wire::{EndAttempt, Forget, SignalTasks, order};
 use support::*;
 
 fn end(cause: EndCause, kill_wait_s: u32) -> order::Body {
-    order::Body::EndAttempt(EndAttempt { cause: cause as i32, kill_wait_s })
+    order::Body::EndAttempt(EndAttempt { cause: cause as i32, kill_wait_s, ..Default::default() })
 }
 
 #[tokio::test]

@@ -30,7 +30,7 @@ const BATCH_DIR: &str = "steps/100.1.4294967291";
 const STEP_DIR: &str = "steps/100.1.0";
 
 fn end(cause: EndCause) -> order::Body {
-    order::Body::EndAttempt(EndAttempt { cause: cause as i32, kill_wait_s: 0 })
+    order::Body::EndAttempt(EndAttempt { cause: cause as i32, kill_wait_s: 0, ..Default::default() })
 }
 
 fn writing_to(std_out: &str, place: &Place, script: &str) -> LaunchStep {

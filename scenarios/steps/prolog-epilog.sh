@@ -2,7 +2,6 @@
 # Prolog runs as root on each node before the job's first process there, Epilog after its last; both on the controller
 # too, as SlurmUser.
 # prolog_epilog.html; slurm.conf(5) Prolog, Epilog, PrologSlurmctld, EpilogSlurmctld.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

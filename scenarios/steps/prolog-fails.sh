@@ -1,7 +1,6 @@
 #!/bin/bash
 # A node whose Prolog fails is drained (`Prolog error`); the batch job is requeued and held, srun fails.
 # prolog_epilog.html "Failure handling"; slurm.conf(5) Prolog.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

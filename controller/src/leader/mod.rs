@@ -6,6 +6,7 @@
 //!
 //! No duty keeps what the next leader would need.
 
+mod calls;
 mod dispatch;
 mod duties;
 mod fence;

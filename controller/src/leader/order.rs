@@ -68,7 +68,9 @@ pub(super) fn draft(cluster: &Cluster, shared: &mut SharedFacts, node: u32, want
             Some(plain(sluid, attempt, order::Body::LimitStep(LimitStep { step_id: step, time_limit_s })))
         }
         NodeOrder::EndAttempt { sluid, attempt, cause } => {
-            let end = EndAttempt { cause: cause.into(), kill_wait_s };
+            let row = &cluster.jobs.get(sluid)?.row;
+            let (wait_status, derived_exit) = (row.exit_status, row.derived_exit);
+            let end = EndAttempt { cause: cause.into(), kill_wait_s, wait_status, derived_exit };
             Some(plain(sluid, attempt, order::Body::EndAttempt(end)))
         }
         NodeOrder::UpdateAttempt { sluid, attempt, time_limit_s, grace_s, suspended } => {

@@ -27,6 +27,7 @@ fn order_for(cluster: &Cluster, node: u32, here: &AttemptHere) -> Option<order::
         Some(NodePhase::Released | NodePhase::ProvenDead) | None => Some(order::Body::EndAttempt(EndAttempt {
             cause: EndCause::Cancelled.into(),
             kill_wait_s: cluster.config().map_or(0, |config| config.settings.kill_wait_s),
+            ..EndAttempt::default()
         })),
     }
 }

@@ -11,6 +11,7 @@ pub(crate) mod health;
 pub(crate) mod limits;
 pub(crate) mod mail;
 pub mod priority;
+pub(crate) mod program;
 mod reservations;
 pub(crate) mod users;
 

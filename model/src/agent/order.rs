@@ -49,6 +49,9 @@ impl Agent {
                 self.end_step(key, end.step_id, how, now, out)
             }
             order::Body::EndAttempt(end) => {
+                if let Some(facts) = self.attempts.get_mut(&key).and_then(|row| row.prepare.as_mut()?.facts.as_mut()) {
+                    (facts.wait_status, facts.derived_exit) = (end.wait_status, end.derived_exit);
+                }
                 let ending = EndingRow { cause: end.cause, kill_wait_s: end.kill_wait_s, at_once: false };
                 self.on_end_attempt(key, ending, now, out)
             }

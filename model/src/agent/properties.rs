@@ -61,7 +61,7 @@ fn body(kind: u8, step: u32) -> order::Body {
             let spec = Some(StepSpec { step_id: step, time_limit_s: Some(2), ..StepSpec::default() });
             order::Body::LaunchStep(wire::LaunchStep { spec, ..wire::LaunchStep::default() })
         }
-        4 => order::Body::EndAttempt(wire::EndAttempt { cause: 2, kill_wait_s: 1 }),
+        4 => order::Body::EndAttempt(wire::EndAttempt { cause: 2, kill_wait_s: 1, ..Default::default() }),
         5 => order::Body::EndStep(wire::EndStep { step_id: step, cause: 2, kill_wait_s: 1, at_once: step == 1 }),
         6 => {
             let signal_id = u64::from(step);

@@ -46,7 +46,11 @@ fn launch() -> order::Body {
 }
 
 fn end() -> order::Body {
-    order::Body::EndAttempt(wire::EndAttempt { cause: EndCause::Cancelled as i32, kill_wait_s: 30 })
+    order::Body::EndAttempt(wire::EndAttempt {
+        cause: EndCause::Cancelled as i32,
+        kill_wait_s: 30,
+        ..Default::default()
+    })
 }
 
 fn prolog_ended(failure: Option<&str>) -> Input {

@@ -163,6 +163,7 @@ impl Cluster {
             Body::ChangeAccounting(command) => outcome_of(self.change_accounting(origin, command)),
             Body::TopJobs(command) => outcome_of(self.top_jobs(origin, command)),
             Body::AdvanceUsage(command) => outcome_of(self.advance_usage(command)),
+            Body::FinishCall(command) => outcome_of(self.finish_call(command)),
             Body::FinishOutbox(command) => outcome_of(self.finish_outbox(&command.ids)),
             Body::PutReservation(command) => outcome_of(self.put_reservation(origin, command)),
             Body::DeleteReservation(command) => outcome_of(self.delete_reservation(origin, command)),
@@ -232,6 +233,7 @@ fn door(body: &Body) -> Door {
         | Body::BeginFenceCall(_)
         | Body::EndFenceCall(_)
         | Body::CloseFence(_)
+        | Body::FinishCall(_)
         | Body::AdvanceUsage(_)
         | Body::AdvanceReservations(_)
         | Body::FinishOutbox(_) => Door::Leader,

@@ -22,6 +22,7 @@ known! {
         AssociationSettings ChangeAccounting Coordinators Limit ModifyAccounts ModifyQos ModifyUsers NameChanges
         Preempt QosNames QosRow QosSettings TopJobs UserRow WorkloadKeys
         ClusterEvent JobAmendment ModifyJobs NodeEvent PastJob RecordRow ReservationHolder ReservedTime Transaction
+        CallRow FinishCall
         AdvanceUsage UsageRow UsageSubject Measure
         AdvanceReservations DeleteReservation NameListChange NextOccurrence PutReservation ReservationRow ReservationUser
         ReservedNode SharePeak HetStep UpdateStep

@@ -105,6 +105,7 @@ fn family_name(table: Table) -> &'static str {
         Table::History => "history",
         Table::Work => "work",
         Table::Outbox => "outbox",
+        Table::Calls => "calls",
         Table::Fences => "fences",
         Table::Steps => "steps",
         Table::StepProgress => "step_progress",

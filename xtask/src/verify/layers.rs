@@ -34,7 +34,7 @@ const LAYERS: &[(&str, &str)] = &[
     ),
     (
         "channel/src",
-        "connections, descriptors, names, session_tokens, symlinks ← credentials, peers ← network \
+        "connections, descriptors, names, programs, session_tokens, symlinks ← credentials, peers ← network \
          ← platform, server ← client, tls",
     ),
     ("cli/src", "connect ← listing, request ← commands"),

@@ -3,6 +3,7 @@
 
 mod granted;
 mod obtain;
+mod prolog;
 mod revoke;
 mod signals;
 

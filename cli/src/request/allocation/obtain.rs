@@ -10,6 +10,7 @@ use muster_proto::wire::{JobNow, Submit, Submitted, WaitJob, reply, request, wai
 use tokio::time::Instant;
 
 use super::Granted;
+use super::prolog::report_failed_prolog;
 use crate::connect::{Client, Refusal, Reporter, refusal, send_ahead, submission_failed, unexpected};
 use crate::request::{ClientSide, Signals};
 
@@ -132,6 +133,9 @@ impl Waiting<'_> {
 
     /// The job ended before it started.
     fn over(&self, now: &JobNow) -> Denied {
+        if report_failed_prolog(now, self.reporter) {
+            return Denied(refusal::failed());
+        }
         if self.immediate.is_some() {
             let why = reason(now).and_then(reason_error).unwrap_or(errno::ESLURM_NODES_BUSY);
             self.reporter.error(&submission_failed(self.reporter.program, &why.text()));

@@ -14,19 +14,16 @@ use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
 use muster_channel::BoxFuture;
-use nix::sys::signal::{Signal, killpg};
-use nix::unistd::Pid;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
-use tokio::process::{Child, Command};
+use tokio::process::Command;
 
 use super::agent::{FenceAction, FenceAgents, FenceCall, FenceSaid};
+use crate::services::program::{Group, PATH};
 
 /// Output of an agent that is read, bytes. The rest is discarded.
 const OUTPUT_BYTES_MAX: u64 = 4_096;
 /// Longest password, bytes.
 const PASSWORD_BYTES_MAX: u64 = 1_024;
-/// `PATH` of agents.
-const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 /// Kills an agent if the controller has died.
 const TIMEOUT: &str = "timeout";
 
@@ -128,22 +125,4 @@ fn said(action: FenceAction, status: ExitStatus) -> Option<FenceSaid> {
 fn last_line(text: &str) -> String {
     let line = text.lines().rev().find(|line| !line.trim().is_empty()).unwrap_or_default();
     line.chars().filter(|c| !c.is_control()).collect()
-}
-
-/// Kills the process group of an agent when the call ends.
-struct Group(Option<Pid>);
-
-impl Group {
-    fn of(child: &Child) -> Self {
-        Self(child.id().and_then(|id| i32::try_from(id).ok()).map(Pid::from_raw))
-    }
-}
-
-impl Drop for Group {
-    fn drop(&mut self) {
-        if let Some(group) = self.0 {
-            // An error means that no process is left.
-            let _ = killpg(group, Signal::SIGKILL);
-        }
-    }
 }

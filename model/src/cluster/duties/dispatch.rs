@@ -4,7 +4,7 @@
 //! repeated one starts nothing. A report of the node, such as `RecordPrepared`, removes the order from the list.
 
 use muster_dialect::step::StepId;
-use muster_proto::durable::{Attempt, AttemptNode, EndCause, JobKind, NodePhase, StepNode, StepSpec};
+use muster_proto::durable::{Attempt, AttemptNode, ControllerProlog, EndCause, JobKind, NodePhase, StepNode, StepSpec};
 
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{Job, allocations, is_ending, is_suspended};
@@ -127,6 +127,7 @@ fn orders_of(cluster: &Cluster, job: &Job, attempt: &Attempt, part: &AttemptNode
         return list.push(NodeOrder::EndAttempt { sluid, attempt: number, cause });
     }
     match part.phase() {
+        NodePhase::Placed if attempt.prolog() != ControllerProlog::Passed => {}
         // It waits for its first turn.
         NodePhase::Placed if is_suspended(attempt) => {}
         NodePhase::Placed => list.push(NodeOrder::PrepareAttempt { sluid, attempt: number }),

@@ -100,7 +100,8 @@ impl Cluster {
         let old = age_ms.is_some_and(|age| job.row.end_ms.saturating_add(age) <= now_ms);
         let whole = if job.row.array_sluid == 0 { sluid } else { job.row.array_sluid };
         let awaited = self.jobs.dependents().awaits(whole);
-        old && !awaited
+        // So `MaxJobCount` also limits the epilogs that wait.
+        old && !awaited && self.calls.first_of(sluid).is_none()
     }
 
     /// The history was written when the job ended. Only its record and its references are removed.

@@ -86,6 +86,7 @@ impl Cluster {
         let newest = job.newest_attempt();
         let Some(number) = newest.map(|attempt| attempt.number) else { return };
         self.write_history(&job, number);
+        self.call_epilog(sluid);
         if job.row.requeue_pending {
             drop(job);
             self.set_steps_aside(sluid);

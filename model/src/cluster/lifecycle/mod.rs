@@ -5,6 +5,7 @@ pub mod mail;
 mod age;
 pub(crate) mod array_tasks;
 pub(crate) mod blobs;
+mod controller_hooks;
 pub(crate) mod dependency;
 pub(crate) mod ending;
 mod het;

@@ -60,11 +60,13 @@ pub enum Table {
     Records = 27,
     /// Key: see `tables/amendments.rs`: `JobAmendment`. Only on disk.
     JobAmendments = 28,
+    /// Key: id, 8 bytes: `CallRow`.
+    Calls = 40,
 }
 
 impl Table {
     /// Every table, in the order of a snapshot.
-    pub const ALL: [Table; 27] = [
+    pub const ALL: [Table; 28] = [
         Table::Meta,
         Table::Config,
         Table::Replicas,
@@ -92,6 +94,7 @@ impl Table {
         Table::UsageReports,
         Table::Records,
         Table::JobAmendments,
+        Table::Calls,
     ];
 
     /// Whether the rows of this table are also in memory, and loaded at start.

@@ -7,6 +7,7 @@ use muster_proto::durable::{ConfigRow, Counters, MetaRow, ReplicaRow, WorkRow};
 use crate::accounting::{AccountPriorities, Accounting, AgeQueue, Loads, Periods, Usages, fair_shares};
 use crate::cluster::level::FEATURE_LEVEL_MAX;
 use crate::cluster::tables::blobs::BlobTable;
+use crate::cluster::tables::calls::CallTable;
 use crate::cluster::tables::changed_rows::ChangedRows;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::fences::FenceTable;
@@ -72,6 +73,8 @@ pub struct Cluster {
     pub blobs: BlobTable,
     /// Mails that the leader has not sent yet.
     pub outbox: Outbox,
+    /// Programs that the leader has to run.
+    pub calls: CallTable,
     /// For the scheduler.
     pub recent: Recent,
     /// The newest feature level that this program supports. Not part of the state.

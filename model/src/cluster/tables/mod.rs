@@ -3,6 +3,7 @@
 
 pub mod amendments;
 pub mod blobs;
+pub mod calls;
 pub mod changes;
 pub mod fences;
 pub mod job;

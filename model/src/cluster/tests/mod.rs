@@ -23,6 +23,7 @@ mod operators;
 mod oversubscription;
 mod past_usage;
 pub(crate) mod preemption;
+mod programs;
 mod proof;
 mod properties;
 mod records;

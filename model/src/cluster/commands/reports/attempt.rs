@@ -114,9 +114,12 @@ impl Cluster {
     /// does not drain the next node too.
     pub(crate) fn end_unlaunched(&mut self, job: &Job, wait_status: u32) {
         let again = job.may_requeue();
-        let ending = Ending { wait_status, requeue: again, hold: again, ..Ending::of(EndCause::LaunchFailed) };
+        let no_hold =
+            self.config().is_some_and(|it| it.conf.scheduler_parameters.contains_key("nohold_on_prolog_fail"));
+        let hold = again && !no_hold;
+        let ending = Ending { wait_status, requeue: again, hold, ..Ending::of(EndCause::LaunchFailed) };
         self.end_work(job.sluid(), ending);
-        if again {
+        if hold {
             self.edit_job(job.sluid(), |row| {
                 row.reason = u32::from(Reason::JobLaunchFailure.code());
                 "launch failed requeued held".clone_into(&mut row.reason_detail);

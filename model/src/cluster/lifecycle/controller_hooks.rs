@@ -1,0 +1,104 @@
+//! `PrologSlurmctld` and `EpilogSlurmctld`, by Slurm's "Prolog and Epilog Guide".
+
+use muster_dialect::variables::{self, ArrayTask, Variable};
+use muster_dialect::{cpus_per_node, hook_variables, hostlist};
+use muster_proto::durable::{CallRow, ControllerProlog, EndCause, FinishCall, call_row::Kind};
+
+use crate::cluster::command_result::{ReportResult, done, stale};
+use crate::cluster::lifecycle::ending::Ending;
+use crate::cluster::tables::cluster::Cluster;
+use crate::cluster::tables::job::{Job, allocations, is_ending};
+use crate::resources::array;
+
+impl Cluster {
+    /// The variables about a job for programs on the controller.
+    pub fn hook_variables(&self, job: &Job) -> Vec<Variable> {
+        let (row, spec) = (&job.row, job.spec());
+        let shares = || job.newest_attempt().into_iter().flat_map(allocations).map(|(_, share)| share);
+        let names: Vec<&str> =
+            shares().filter_map(|share| self.nodes.get(share.node)).map(|node| node.name()).collect();
+        let cpus: Vec<u32> = shares().map(|share| share.cpus).collect();
+        let mut all = variables::Job {
+            cluster: &self.meta.cluster_name,
+            id: row.job_id,
+            name: &spec.name,
+            uid: spec.identity.uid,
+            gid: spec.identity.gid,
+            user: &spec.identity.user_name,
+            group: &spec.identity.group_name,
+            account: &spec.policy.account,
+            qos: &spec.policy.qos,
+            partition: if row.last_partition.is_empty() { &spec.policy.partitions } else { &row.last_partition },
+            reservation: &spec.policy.reservation,
+            comment: &spec.comment,
+            work_dir: &spec.exec.work_dir,
+            nodes: &hostlist::fold(&names),
+            node_count: names.len() as u32,
+            cpus_per_node: &cpus_per_node::print(&cpus),
+            restarts: row.restarts,
+            array: array_task(job),
+            ..variables::Job::default()
+        }
+        .for_hooks();
+        let exec = &spec.exec;
+        all.extend(hook_variables::request([&exec.std_in, &exec.std_out, &exec.std_err], &spec.request.features));
+        all
+    }
+
+    /// An attempt was placed. Its nodes wait for the controller's prolog, if the site has one.
+    pub(crate) fn call_prolog(&mut self, sluid: u64) {
+        if self.config().is_some_and(|config| !config.conf.scripts.prolog_slurmctld.is_empty()) {
+            self.set_prolog(sluid, ControllerProlog::Runs);
+            self.call_hook(sluid, Kind::Prolog, "prolog_slurmctld");
+        }
+    }
+
+    /// An attempt is over on all nodes.
+    pub(super) fn call_epilog(&mut self, sluid: u64) {
+        if self.config().is_some_and(|config| !config.conf.scripts.epilog_slurmctld.is_empty()) {
+            self.call_hook(sluid, Kind::Epilog, "epilog_slurmctld");
+        }
+    }
+
+    /// After a failed prolog, a batch job is requeued and any other job is cancelled.
+    pub(crate) fn finish_call(&mut self, command: &FinishCall) -> ReportResult {
+        let call = self.calls.remove(command.id, &mut self.changed).ok_or_else(|| stale("no such call"))?;
+        let waits = |job: &Job| job.live_attempt().is_some_and(|it| it.number == call.attempt && !is_ending(it));
+        let job = self.jobs.get(call.sluid).filter(|job| call.kind() == Kind::Prolog && waits(job));
+        let Some(requeue) = job.map(|job| job.may_requeue()) else { return Ok(done()) };
+        self.set_prolog(call.sluid, if command.failed { ControllerProlog::Failed } else { ControllerProlog::Passed });
+        if command.failed {
+            let cause = if requeue { EndCause::Requeued } else { EndCause::Cancelled };
+            self.end_work(call.sluid, Ending { requeue, ..Ending::of(cause) });
+        }
+        Ok(done())
+    }
+
+    fn set_prolog(&mut self, sluid: u64, prolog: ControllerProlog) {
+        self.edit_job(sluid, |row| row.attempts.iter_mut().for_each(|attempt| attempt.set_prolog(prolog)));
+    }
+
+    fn call_hook(&mut self, sluid: u64, kind: Kind, context: &str) {
+        let Some(job) = self.jobs.get(sluid) else { return };
+        let mut variables = self.hook_variables(job);
+        variables.push(("SLURM_SCRIPT_CONTEXT", context.to_owned()));
+        if kind == Kind::Epilog {
+            variables.extend(hook_variables::exit(job.row.exit_status, job.row.derived_exit));
+        }
+        let variables = variables.into_iter().map(|(name, value)| (name.to_owned(), value)).collect();
+        let attempt = job.newest_attempt().map_or(0, |attempt| attempt.number);
+        self.add_call(CallRow { kind: kind.into(), sluid, attempt, variables, ..CallRow::default() });
+    }
+}
+
+fn array_task(job: &Job) -> Option<ArrayTask> {
+    let tasks = &job.spec().array.as_ref()?.ranges;
+    Some(ArrayTask {
+        job_id: job.row.array_job_id,
+        task: job.row.array_task?,
+        count: u32::try_from(array::count(tasks)).unwrap_or(u32::MAX),
+        min: array::lowest(tasks)?,
+        max: array::highest(tasks)?,
+        step: tasks.first()?.step,
+    })
+}

@@ -1,0 +1,67 @@
+//! Programs of the site that the leader has to run.
+
+use std::collections::BTreeSet;
+
+use muster_proto::durable::{CallRow, call_row::Kind};
+
+use crate::cluster::tables::changed_rows::ChangedRows;
+use crate::cluster::tables::cluster::Cluster;
+use crate::cluster::tables::rows::Rows;
+
+/// Calls of one kind that run at the same time. Slow epilogs or triggers do not delay prologs.
+const RUNNING_CALLS_MAX: usize = 128;
+
+/// Rows by id.
+#[derive(Clone, Debug, Default)]
+pub struct CallTable {
+    pub(super) rows: Rows<CallRow>,
+    /// Derived: (kind, id).
+    by_kind: BTreeSet<(Kind, u64)>,
+    /// Derived: (sluid, id).
+    by_job: BTreeSet<(u64, u64)>,
+}
+
+impl CallTable {
+    /// The calls that should be running: the oldest of each kind. Those of one job run one after the other.
+    pub fn runnable(&self) -> impl Iterator<Item = &CallRow> {
+        let oldest = |kind| self.by_kind.range((kind, 0)..=(kind, u64::MAX)).take(RUNNING_CALLS_MAX);
+        let ids = [Kind::Prolog, Kind::Epilog, Kind::Command].into_iter().flat_map(oldest);
+        let rows = ids.filter_map(|(_, id)| self.rows.get(id));
+        rows.filter(|row| row.sluid == 0 || self.first_of(row.sluid) == Some(row.id))
+    }
+
+    /// The id of a job's oldest call.
+    pub(crate) fn first_of(&self, sluid: u64) -> Option<u64> {
+        self.by_job.range((sluid, 0)..=(sluid, u64::MAX)).next().map(|(_, id)| *id)
+    }
+
+    /// Whether a call that is not for a job would start at once.
+    pub(crate) fn has_room(&self) -> bool {
+        self.by_job.range(..(1, 0)).nth(RUNNING_CALLS_MAX - 1).is_none()
+    }
+
+    pub(crate) fn remove(&mut self, id: u64, changed: &mut ChangedRows) -> Option<CallRow> {
+        let row = self.rows.remove(&id, changed)?;
+        self.by_kind.remove(&(row.kind(), id));
+        self.by_job.remove(&(row.sluid, id));
+        Some(row)
+    }
+
+    pub(super) fn load(&mut self, key: &[u8], value: &[u8]) -> Result<(), String> {
+        let row = self.rows.load(key, value)?;
+        self.by_kind.insert((row.kind(), row.id));
+        self.by_job.insert((row.sluid, row.id));
+        Ok(())
+    }
+}
+
+impl Cluster {
+    /// Stores a call under a new id. Calls and mails share their ids.
+    pub(crate) fn add_call(&mut self, row: CallRow) {
+        let id = self.meta.next_outbox;
+        self.meta.next_outbox += 1;
+        self.calls.by_kind.insert((row.kind(), id));
+        self.calls.by_job.insert((row.sluid, id));
+        self.calls.rows.put(id, CallRow { id, ..row }, &mut self.changed);
+    }
+}

@@ -1,0 +1,28 @@
+//! Programs that the leader runs, and mail.
+
+use muster_proto::durable::{call_row::Kind, command::Body, *};
+
+use crate::cluster::dispatch::wanted;
+use crate::cluster::testing::*;
+
+/// What a new leader would run.
+fn calls(scene: &Scene) -> Vec<CallRow> {
+    scene.reloaded().calls.runnable().cloned().collect()
+}
+
+#[test]
+fn nodes_wait_for_the_controllers_prolog_and_its_epilog_comes_after_it() {
+    let mut scene = Scene::up_with(&format!("{CONF}PrologSlurmctld=/p\nEpilogSlurmctld=/e\n"));
+    let sluid = scene.submit(batch());
+    scene.place(sluid, &[(0, 1)]).unwrap();
+    assert_eq!(wanted(&scene.cluster, 0), []);
+    scene.cancel(ALICE, scene.job(sluid).row.job_id);
+    scene.refused(sluid, 0, false);
+    for kind in [Kind::Prolog, Kind::Epilog] {
+        assert!(scene.cluster.purgeable(u64::MAX, 1).is_empty());
+        let calls = calls(&scene);
+        assert_eq!(calls.iter().map(CallRow::kind).collect::<Vec<_>>(), [kind]);
+        scene.lead(Body::FinishCall(FinishCall { id: calls[0].id, failed: true }));
+    }
+    assert_eq!((scene.long_state(sluid), scene.cluster.purgeable(u64::MAX, 1)), ("CANCELLED", vec![sluid]));
+}
