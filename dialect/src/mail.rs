@@ -15,6 +15,9 @@ pub const INVALID_DEPEND: u32 = 1 << 10;
 /// The value of `ALL`: all events that happen only once.
 pub const ALL: u32 = BEGIN | END | FAIL | REQUEUE | STAGE_OUT | INVALID_DEPEND;
 
+/// Percentages of the time limit, ascending, with their events.
+pub const MARKS: [(u32, u32); 3] = [(50, TIME_LIMIT_50), (80, TIME_LIMIT_80), (90, TIME_LIMIT_90)];
+
 const TYPES: [(&str, u32); 13] = [
     ("NONE", 0),
     ("BEGIN", BEGIN),

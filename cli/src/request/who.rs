@@ -30,13 +30,9 @@ pub(super) fn apply(draft: &mut Draft, given: GivenOption<'_>) -> Result<bool, O
     Ok(true)
 }
 
-/// Events that no mail is sent of are refused, unless `ALL` means them too.
+/// The value of `--mail-type`.
 pub(crate) fn mail_types(text: &str) -> Result<u32, OptionError> {
-    let unsent = ["TIME_LIMIT_90", "TIME_LIMIT_80", "TIME_LIMIT_50", "INVALID_DEPEND"];
-    match text.split(',').find(|word| unsent.iter().any(|name| name.eq_ignore_ascii_case(word.trim()))) {
-        Some(word) => Err(OptionError::NotBuilt(format!("mail-type={word}"))),
-        None => mail::parse(text).ok_or(OptionError::Specification("mail-type")),
-    }
+    mail::parse(text).ok_or(OptionError::Specification("mail-type"))
 }
 
 fn root_only(option: &'static str, text: &str) -> Result<u32, OptionError> {

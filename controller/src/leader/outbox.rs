@@ -4,7 +4,7 @@
 use muster_proto::durable::{FinishOutbox, OutboxRow, command};
 
 use super::term::Term;
-use crate::services::mail;
+use crate::services::mail_text;
 
 /// Mails that are sent before the next ones are chosen.
 const TOGETHER_MAX: usize = 64;
@@ -26,11 +26,9 @@ pub(super) async fn run(term: Term) {
 async fn carry_out(term: &Term, rows: Vec<OutboxRow>) {
     let program = term.member.config().map(|config| config.conf.mail_prog.clone()).unwrap_or_default();
     for row in &rows {
-        let job = term.member.local.read(|cluster| cluster.jobs.get(row.sluid).cloned());
-        // The job is no longer in memory, so this mail is too old to be useful.
-        let Some(mail) = job.as_ref().and_then(|job| mail::compose(row, job)) else { continue };
+        let Some(mail) = term.member.local.read(|cluster| mail_text::compose(cluster, row)) else { continue };
         if let Err(why) = term.controller.settings.mailer.send(&program, &mail).await {
-            tracing::warn!(id = row.id, kind = row.kind, why, "a mail was not sent");
+            tracing::warn!(id = row.id, why, "a mail was not sent");
         }
     }
     // A mail that could not be sent is dropped: its failure was logged.

@@ -10,6 +10,7 @@ pub(crate) mod fence_agents;
 pub(crate) mod health;
 pub(crate) mod limits;
 pub(crate) mod mail;
+pub(crate) mod mail_text;
 pub mod priority;
 pub(crate) mod program;
 mod reservations;

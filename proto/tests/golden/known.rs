@@ -23,6 +23,7 @@ known! {
         Preempt QosNames QosRow QosSettings TopJobs UserRow WorkloadKeys
         ClusterEvent JobAmendment ModifyJobs NodeEvent PastJob RecordRow ReservationHolder ReservedTime Transaction
         CallRow FinishCall
+        ArrayMailRow MailFacts
         AdvanceUsage UsageRow UsageSubject Measure
         AdvanceReservations DeleteReservation NameListChange NextOccurrence PutReservation ReservationRow ReservationUser
         ReservedNode SharePeak HetStep UpdateStep

@@ -99,7 +99,7 @@ pub(in crate::conf) const GLOBAL: &[Key] = &[
     inert("LicenseParameters", List, ""),
     acted("Licenses", List, ""),
     inert("LogTimeFormat", Words(words::LOG_TIME), "iso8601_ms"),
-    inert("MailDomain", Text, ""),
+    acted("MailDomain", Text, ""),
     acted("MailProg", Text, "/bin/mail"),
     acted("MaxArraySize", Number(U32), "1001"),
     inert("MaxBatchRequeue", Number(U32), "5"),

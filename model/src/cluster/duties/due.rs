@@ -1,6 +1,5 @@
 //! What is due because time has passed: expired jobs, and finished ones to purge.
 
-use muster_dialect::mail;
 use muster_dialect::state::{JobState, Reason};
 use muster_proto::durable::{Answer, EndCause};
 
@@ -18,8 +17,11 @@ impl Cluster {
     /// SLUIDs of up to `max` jobs whose time limit (including grace) or deadline has passed at `now_ms`.
     pub fn due(&self, now_ms: u64, max: usize) -> Vec<u64> {
         let struck = self.jobs.due().take_while(|(at, _)| *at <= now_ms).map(|(_, sluid)| sluid);
+        let wants_mail = |job: &Job| job.next_mark().is_some_and(|mark| mark.at_ms <= now_ms);
         struck
-            .filter(|sluid| self.jobs.get(*sluid).is_some_and(|job| self.expiry(job, now_ms).is_some()))
+            .filter(|sluid| {
+                self.jobs.get(*sluid).is_some_and(|job| wants_mail(job) || self.expiry(job, now_ms).is_some())
+            })
             .take(max)
             .collect()
     }
@@ -63,6 +65,7 @@ impl Cluster {
     pub(crate) fn expire_jobs(&mut self, sluids: &[u64]) -> CommandResult {
         let (mut count, mut budget) = (0, Budget::default());
         for sluid in sluids.iter().take(DUE_MAX) {
+            self.send_limit_mails(*sluid);
             let Some(job) = self.jobs.get(*sluid).cloned() else { continue };
             let Some(cause) = self.expiry(&job, self.now_ms()) else { continue };
             // The rest is still due, and follows in the next command.
@@ -73,9 +76,6 @@ impl Cluster {
             if job.state() == JobState::Pending {
                 self.end_pending(*sluid, JobState::Deadline, None, Reason::Deadline);
             } else {
-                if cause != EndCause::Preempted && job.spec().notify.mail_types & mail::TIME_LIMIT != 0 {
-                    self.send_mail(*sluid, mail::TIME_LIMIT);
-                }
                 let requeue =
                     cause == EndCause::Preempted && job.newest_attempt().is_some_and(|it| it.preempt_requeues);
                 self.end_work(*sluid, Ending { requeue, ..Ending::of(cause) });

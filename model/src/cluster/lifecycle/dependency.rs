@@ -162,6 +162,9 @@ impl Cluster {
         let state = self.dependency_state(&job);
         let now = self.now_ms();
         let kill = self.settings().is_some_and(|settings| settings.kill_invalid_depend);
+        if state == DependencyState::Never && !terms_of(job.spec()).any(|term| term.failed) {
+            self.send_mail(sluid, muster_dialect::mail::INVALID_DEPEND);
+        }
         match state {
             DependencyState::Waits => {}
             DependencyState::Met => {

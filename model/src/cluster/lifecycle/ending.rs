@@ -93,6 +93,7 @@ impl Cluster {
             self.edit_job_and_spec(sluid, make_pending_again);
             self.restart_age(sluid);
         }
+        self.on_job_over(sluid);
         self.free_corresponding(sluid);
         self.events.push(Event::ScheduleAgain);
     }
@@ -109,6 +110,12 @@ impl Cluster {
             row.state = state.code();
         }
         history_rows(row, attempt).into_iter().for_each(|row| self.changed.write_to_disk(row));
+    }
+
+    /// Tells those who wait for the end of a job, if it is over.
+    fn on_job_over(&mut self, sluid: u64) {
+        let Some(job) = self.jobs.get(sluid).filter(|job| job.is_over()).cloned() else { return };
+        self.send_array_summary(&job);
     }
 
     /// Cancels a waiting job. `by_uid`: the user; `None`: `reason` is the cause.
@@ -140,6 +147,7 @@ impl Cluster {
             self.write_history(&cancelled, number);
         }
         self.send_mail(sluid, mail::END);
+        self.on_job_over(sluid);
         self.free_corresponding(sluid);
     }
 }

@@ -1,9 +1,8 @@
 //! Mails to users. They are rows of the outbox, which the leader sends.
 
 use muster_dialect::errno;
-use muster_dialect::mail::{ARRAY_TASKS, BEGIN, END, FAIL, REQUEUE, TIME_LIMIT};
 use muster_dialect::state::JobState;
-use muster_proto::durable::{Origin, OutboxRow};
+use muster_proto::durable::Origin;
 
 use crate::cluster::budget::Budget;
 use crate::cluster::command_result::{CommandResult, Refusal, done, require_admin};
@@ -41,34 +40,6 @@ pub(crate) fn check_address(text: &str) -> Result<(), Refusal> {
 }
 
 impl Cluster {
-    /// Adds a mail if the job requested it. The row has the kind and the address. The leader writes the text.
-    pub(crate) fn send_mail(&mut self, sluid: u64, kind: u32) {
-        let Some(job) = self.jobs.get(sluid) else { return };
-        let spec = job.spec();
-        let failed = kind == END && job.state().is_finished() && job.row.exit_status != 0;
-        let asked = spec.notify.mail_types & kind != 0 || (failed && spec.notify.mail_types & FAIL != 0);
-        let single = job.row.array_task.is_none() || spec.notify.mail_types & ARRAY_TASKS != 0;
-        if !asked || !single || self.outbox.count_of(spec.identity.uid) >= USER_MAILS_MAX {
-            return;
-        }
-        let word = match kind {
-            BEGIN => "mail:begin",
-            REQUEUE => "mail:requeue",
-            TIME_LIMIT => "mail:time_limit",
-            _ if failed => "mail:fail",
-            _ => "mail:end",
-        };
-        let text = if spec.notify.mail_user.is_empty() {
-            spec.identity.user_name.clone()
-        } else {
-            spec.notify.mail_user.clone()
-        };
-        let id = self.meta.next_outbox;
-        self.meta.next_outbox += 1;
-        let row = OutboxRow { id, kind: word.to_owned(), text, sluid, user: spec.identity.uid };
-        self.outbox.add(row, &mut self.changed);
-    }
-
     pub(crate) fn finish_outbox(&mut self, ids: &[u64]) -> CommandResult {
         for id in ids {
             self.outbox.remove(*id, &mut self.changed);

@@ -9,6 +9,7 @@ mod controller_hooks;
 pub(crate) mod dependency;
 pub(crate) mod ending;
 mod het;
+mod mail_events;
 pub(crate) mod node_loss;
 mod periods;
 mod requeue;

@@ -62,11 +62,13 @@ pub enum Table {
     JobAmendments = 28,
     /// Key: id, 8 bytes: `CallRow`.
     Calls = 40,
+    /// Key: sluid of the array, 8 bytes: `ArrayMailRow`.
+    ArrayMails = 41,
 }
 
 impl Table {
     /// Every table, in the order of a snapshot.
-    pub const ALL: [Table; 28] = [
+    pub const ALL: [Table; 29] = [
         Table::Meta,
         Table::Config,
         Table::Replicas,
@@ -95,6 +97,7 @@ impl Table {
         Table::Records,
         Table::JobAmendments,
         Table::Calls,
+        Table::ArrayMails,
     ];
 
     /// Whether the rows of this table are also in memory, and loaded at start.

@@ -106,7 +106,8 @@ fn due_ms(job: &Job) -> Option<u64> {
     let deadline = job.deadline_ends_ms();
     let running = job.live_attempt().filter(|attempt| attempt.end_ms == 0 && attempt.preempt_end_ms != 0);
     let preempted = running.map(|attempt| attempt.preempt_end_ms);
-    [job.limit_ends_ms(), deadline, job.stepless_ends_ms(), preempted].into_iter().flatten().min()
+    let limit = job.next_mark().map(|mark| mark.at_ms).or_else(|| job.limit_ends_ms());
+    [limit, deadline, job.stepless_ends_ms(), preempted].into_iter().flatten().min()
 }
 
 /// All records of an array have the sluid of the array, because its tasks do not wait for each other. Nor do components.

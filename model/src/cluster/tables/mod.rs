@@ -31,6 +31,7 @@ mod het;
 pub(crate) mod history;
 pub(crate) mod ids;
 pub(crate) mod job_index;
+mod limit_marks;
 pub(crate) mod load;
 pub(crate) mod loads;
 pub(crate) mod node;

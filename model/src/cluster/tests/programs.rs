@@ -26,3 +26,20 @@ fn nodes_wait_for_the_controllers_prolog_and_its_epilog_comes_after_it() {
     }
     assert_eq!((scene.long_state(sluid), scene.cluster.purgeable(u64::MAX, 1)), ("CANCELLED", vec![sluid]));
 }
+
+#[test]
+fn each_requested_mark_of_the_time_limit_is_mailed_once() {
+    use muster_dialect::mail::{FAIL, TIME_LIMIT, TIME_LIMIT_50, TIME_LIMIT_90};
+    let (mut scene, mut spec) = (Scene::up(), batch());
+    spec.timing.time_limit_s = Some(600);
+    spec.notify.mail_types = TIME_LIMIT_50 | TIME_LIMIT_90 | TIME_LIMIT | FAIL;
+    scene.run(spec, &[(0, 1)]);
+    for _ in 0..11 {
+        scene.later(60_000);
+        scene.lead(Body::ExpireJobs(ExpireJobs::default()));
+        scene.lead(Body::ExpireJobs(ExpireJobs { sluids: scene.cluster.due(scene.cluster.now_ms(), 9) }));
+    }
+    let mails = scene.cluster.outbox.in_turn(9).into_iter().filter_map(|row| row.facts);
+    let minutes: Vec<_> = mails.map(|facts| (facts.event, facts.seconds / 60)).collect();
+    assert_eq!(minutes, [(TIME_LIMIT_50, 5), (TIME_LIMIT_90, 9), (TIME_LIMIT, 10), (FAIL, 10)]);
+}
