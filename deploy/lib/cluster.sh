@@ -106,7 +106,8 @@ make_certificates() {
 # Gives the program `muster` the names of Slurm's commands.
 link_commands() {
   local name
-  for name in sbatch srun salloc squeue sinfo scontrol scancel sbcast sdiag sacct sacctmgr sshare sprio sreport sstat; do
+  for name in sbatch srun salloc squeue sinfo scontrol scancel sbcast sdiag sacct sacctmgr sshare sprio sreport \
+    scrontab sstat strigger; do
     ln -sf muster "$BIN/$name"
   done
 }

@@ -1,7 +1,6 @@
 #!/bin/bash
 # A trigger on a node runs once when the node is drained or goes down, with the node's name as argument.
 # strigger(1) --node, --drained, --down.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

@@ -2,7 +2,6 @@
 # strigger --set --jobid --fini runs a program when the job ends; --get lists it and --clear removes it. Only SlurmUser
 # may set one.
 # strigger(1).
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

@@ -16,6 +16,7 @@ mod sreport;
 mod srun;
 mod sshare;
 mod sstat;
+mod strigger;
 
 use std::ffi::OsString;
 
@@ -41,10 +42,11 @@ const VERBS: &[(&str, Verb)] = &[
     ("srun", srun::run),
     ("sshare", sshare::run),
     ("sstat", sstat::run),
+    ("strigger", strigger::run),
 ];
 
 /// Commands of Slurm without code yet.
-const UNBUILT: &[&str] = &["sattach", "scrontab", "strigger"];
+const UNBUILT: &[&str] = &["sattach", "scrontab"];
 
 /// Runs the command that `args` mean; the first is the program's own name. The exit code.
 pub fn run(args: impl IntoIterator<Item = OsString>) -> u8 {

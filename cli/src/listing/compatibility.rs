@@ -4,15 +4,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use muster_dialect::options::tables::{
-    SACCT, SALLOC, SBATCH, SBCAST, SCANCEL, SCONTROL, SDIAG, SINFO, SPRIO, SQUEUE, SREPORT, SRUN, SSHARE,
+    SACCT, SALLOC, SBATCH, SBCAST, SCANCEL, SCONTROL, SDIAG, SINFO, SPRIO, SQUEUE, SREPORT, SRUN, SSHARE, STRIGGER,
 };
 use muster_dialect::options::{Opt, Support, Table};
 
 use super::{HISTORY, JOBS, STEPS};
 
 const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/compatibility.md");
-const COMMANDS: [Table; 13] =
-    [SBATCH, SRUN, SALLOC, SBCAST, SCANCEL, SQUEUE, SINFO, SACCT, SCONTROL, SDIAG, SPRIO, SSHARE, SREPORT];
+const COMMANDS: [Table; 14] =
+    [SBATCH, SRUN, SALLOC, SBCAST, SCANCEL, SQUEUE, SINFO, SACCT, SCONTROL, SDIAG, SPRIO, SSHARE, SREPORT, STRIGGER];
 
 #[test]
 fn the_page_lists_the_options_and_fields_of_the_code() {

@@ -23,6 +23,7 @@ mod snapshot;
 mod step;
 mod submit;
 mod transfer;
+mod trigger;
 mod upgrade;
 mod user;
 mod wait;

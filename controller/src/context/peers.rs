@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use muster_proto::durable::ControllerStatus;
 use muster_proto::wire::Need;
 use muster_raft_store::Peer;
 
@@ -27,6 +28,14 @@ impl ReplicaContext {
     pub(crate) fn answers(&self, replica: u64) -> bool {
         let answered = self.transport.silent_for(replica).is_some_and(|silence| silence <= SILENCE);
         answered && !self.is_distrusted(replica)
+    }
+
+    /// The controllers, for triggers. Only the leader knows.
+    pub(crate) fn controller_status(&self) -> ControllerStatus {
+        let own = self.local.identity.replica;
+        let rows: Vec<_> = self.local.read(|cluster| cluster.replicas.iter().cloned().collect());
+        let silent = rows.into_iter().filter(|row| !row.retired && row.replica != own && !self.answers(row.replica));
+        ControllerStatus { leader: self.name_of(own), silent: silent.map(|row| row.name).collect() }
     }
 
     /// Whether `replica` lost entries that it had acknowledged. This leader then does not count its acknowledgements.

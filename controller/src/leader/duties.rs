@@ -7,7 +7,7 @@ use tokio::task::JoinSet;
 
 use super::hand_over_backoff::HandOverBackoff;
 use super::term::Term;
-use super::{calls, dispatch, fence, give_way, liveness, membership, outbox, retention, schedule, time, work};
+use super::{calls, dispatch, fence, give_way, liveness, membership, outbox, retention, schedule, time, timers, work};
 use crate::context::{ControllerContext, ReplicaContext};
 
 /// Pause after a ReadIndex that failed although this controller leads.
@@ -69,6 +69,7 @@ fn start(term: &Term) -> JoinSet<()> {
     duties.spawn(time::run(term.clone()));
     duties.spawn(retention::run(term.clone()));
     duties.spawn(outbox::run(term.clone()));
+    duties.spawn(timers::run(term.clone()));
     duties.spawn(calls::run(term.clone()));
     duties.spawn(work::run(term.clone()));
     duties.spawn(membership::run(term.clone()));

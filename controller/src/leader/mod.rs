@@ -21,6 +21,7 @@ mod retention;
 mod schedule;
 mod term;
 mod time;
+mod timers;
 mod wake;
 mod work;
 

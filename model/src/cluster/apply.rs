@@ -164,6 +164,9 @@ impl Cluster {
             Body::TopJobs(command) => outcome_of(self.top_jobs(origin, command)),
             Body::AdvanceUsage(command) => outcome_of(self.advance_usage(command)),
             Body::FinishCall(command) => outcome_of(self.finish_call(command)),
+            Body::SetTrigger(command) => outcome_of(self.set_trigger(origin, command)),
+            Body::ClearTriggers(command) => outcome_of(self.clear_triggers(origin, command)),
+            Body::FireTriggers(command) => outcome_of(self.fire_triggers(command)),
             Body::FinishOutbox(command) => outcome_of(self.finish_outbox(&command.ids)),
             Body::PutReservation(command) => outcome_of(self.put_reservation(origin, command)),
             Body::DeleteReservation(command) => outcome_of(self.delete_reservation(origin, command)),
@@ -199,6 +202,8 @@ fn concerns_site(body: &Body) -> bool {
             | Body::RetireReplica(_)
             | Body::ConfirmNodeDead(_)
             | Body::RequestFence(_)
+            | Body::SetTrigger(_)
+            | Body::ClearTriggers(_)
             | Body::CancelFence(_)
             | Body::UpdateNode(_)
             | Body::UpdatePartition(_)
@@ -234,6 +239,7 @@ fn door(body: &Body) -> Door {
         | Body::EndFenceCall(_)
         | Body::CloseFence(_)
         | Body::FinishCall(_)
+        | Body::FireTriggers(_)
         | Body::AdvanceUsage(_)
         | Body::AdvanceReservations(_)
         | Body::FinishOutbox(_) => Door::Leader,
@@ -262,6 +268,8 @@ fn door(body: &Body) -> Door {
         | Body::RequestFence(_)
         | Body::CancelFence(_)
         | Body::PutReservation(_)
+        | Body::SetTrigger(_)
+        | Body::ClearTriggers(_)
         | Body::DeleteReservation(_)
         | Body::UpdateNode(_)
         | Body::UpdatePartition(_)

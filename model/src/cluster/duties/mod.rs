@@ -5,3 +5,4 @@ pub mod dispatch;
 pub(crate) mod due;
 pub(crate) mod fences;
 pub(crate) mod reservations;
+mod triggers;

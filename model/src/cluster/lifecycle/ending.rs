@@ -9,7 +9,7 @@
 use muster_dialect::exit_code::OUT_OF_MEMORY;
 use muster_dialect::mail;
 use muster_dialect::state::{JobState, Reason};
-use muster_proto::durable::{EndCause, HoldKind, JobRow, JobSpec, NodePhase};
+use muster_proto::durable::{EndCause, HoldKind, JobRow, JobSpec, NodePhase, TriggerEvent};
 
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
@@ -77,6 +77,9 @@ impl Cluster {
         let now = self.now_ms();
         if self.nodes.get(index).is_some_and(|node| node.allocations.is_empty()) {
             self.edit_node(index, |row| row.last_busy_ms = now);
+            if self.nodes.get(index).is_some_and(|node| node.row.drain) {
+                self.trigger_node(index, TriggerEvent::Drained);
+            }
         }
     }
 
@@ -116,6 +119,7 @@ impl Cluster {
     fn on_job_over(&mut self, sluid: u64) {
         let Some(job) = self.jobs.get(sluid).filter(|job| job.is_over()).cloned() else { return };
         self.send_array_summary(&job);
+        self.trigger_job_end(sluid);
     }
 
     /// Cancels a waiting job. `by_uid`: the user; `None`: `reason` is the cause.

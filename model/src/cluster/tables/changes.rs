@@ -64,11 +64,13 @@ pub enum Table {
     Calls = 40,
     /// Key: sluid of the array, 8 bytes: `ArrayMailRow`.
     ArrayMails = 41,
+    /// Key: id, 8 bytes: `TriggerRow`.
+    Triggers = 42,
 }
 
 impl Table {
     /// Every table, in the order of a snapshot.
-    pub const ALL: [Table; 29] = [
+    pub const ALL: [Table; 30] = [
         Table::Meta,
         Table::Config,
         Table::Replicas,
@@ -98,6 +100,7 @@ impl Table {
         Table::JobAmendments,
         Table::Calls,
         Table::ArrayMails,
+        Table::Triggers,
     ];
 
     /// Whether the rows of this table are also in memory, and loaded at start.

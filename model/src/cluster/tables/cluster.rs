@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, OnceLock};
 
-use muster_proto::durable::{ArrayMailRow, ConfigRow, Counters, MetaRow, ReplicaRow, WorkRow};
+use muster_proto::durable::{ArrayMailRow, ConfigRow, Counters, MetaRow, ReplicaRow, TriggerRow, WorkRow};
 
 use crate::accounting::{AccountPriorities, Accounting, AgeQueue, Loads, Periods, Usages, fair_shares};
 use crate::cluster::level::FEATURE_LEVEL_MAX;
@@ -73,6 +73,8 @@ pub struct Cluster {
     pub blobs: BlobTable,
     /// Mails that the leader has not sent yet.
     pub outbox: Outbox,
+    /// Triggers of `strigger`.
+    pub triggers: Rows<TriggerRow>,
     /// What the mails about arrays will say.
     pub array_mails: Rows<ArrayMailRow>,
     /// Programs that the leader has to run.

@@ -14,6 +14,7 @@ use crate::cluster::tables::job_index::IndexKeys;
 use crate::cluster::tables::node::Node;
 use crate::cluster::tables::recent::Changed;
 use crate::cluster::tables::specs::{InternedSpec, SpecTable};
+use crate::cluster::tables::triggers;
 
 impl Cluster {
     /// Adds a record.
@@ -188,11 +189,13 @@ impl Cluster {
         let node = Arc::make_mut(shared);
         let of_site = |row: &NodeRow| (row.removed, row.weight, row.features.clone(), row.active_features.clone());
         let before = of_site(&node.row);
+        let conditions = triggers::conditions(node);
         change(&mut node.row);
         if before != of_site(&node.row) {
             self.forget_inventory();
         }
         self.note_node_change(index);
+        self.trigger_node_changes(index, conditions);
     }
 
     fn note_node_change(&mut self, index: u32) {

@@ -39,3 +39,4 @@ mod periods;
 pub(crate) mod specs;
 pub(crate) mod step;
 pub(crate) mod step_edit;
+pub(crate) mod triggers;

@@ -3,6 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use muster_dialect::errno::{ESLURM_INVALID_NODE_NAME, SlurmError};
+use muster_dialect::hostlist;
+
 use crate::cluster::tables::node::Node;
 use crate::config::NodeLine;
 
@@ -22,6 +25,15 @@ impl NodeTable {
     /// One node by its name.
     pub fn by_name(&self, name: &str) -> Option<&Arc<Node>> {
         self.rows.get(self.names.get(name)?)
+    }
+
+    /// The indexes of the nodes in an operator's host list, or of `ALL` that are configured.
+    pub(crate) fn named(&self, list: &str) -> Result<Vec<u32>, SlurmError> {
+        if list.eq_ignore_ascii_case("ALL") {
+            return Ok(self.iter().filter(|node| !node.row.removed).map(|node| node.index()).collect());
+        }
+        let names = hostlist::parse(list).map_err(|_| ESLURM_INVALID_NODE_NAME)?;
+        names.iter().map(|name| self.names.get(name).copied().ok_or(ESLURM_INVALID_NODE_NAME)).collect()
     }
 
     /// By index.

@@ -43,3 +43,27 @@ fn each_requested_mark_of_the_time_limit_is_mailed_once() {
     let minutes: Vec<_> = mails.map(|facts| (facts.event, facts.seconds / 60)).collect();
     assert_eq!(minutes, [(TIME_LIMIT_50, 5), (TIME_LIMIT_90, 9), (TIME_LIMIT, 10), (FAIL, 10)]);
 }
+
+#[test]
+fn triggers_of_time_fire_at_their_offsets_and_once() {
+    let mut scene = Scene::up();
+    let sluid = scene.run(changed(batch(), |spec| spec.timing.time_limit_s = Some(600)), &[(0, 1)]);
+    let job_id = scene.job(sluid).row.job_id;
+    for (event, job_id, nodes, offset_s) in
+        [(TriggerEvent::Time, job_id, "", -300), (TriggerEvent::Idle, 0, "n[1-2]", 120)]
+    {
+        let (events, nodes, program) = (vec![event.into()], nodes.to_owned(), "/p".to_owned());
+        let trigger = Some(Trigger { events, job_id, nodes, offset_s, program, permanent: true });
+        scene.client(0, Body::SetTrigger(SetTrigger { trigger, controllers: None }));
+    }
+    let mut fired = Vec::new();
+    for minute in 1..9 {
+        scene.later(60_000);
+        scene.lead(Body::FireTriggers(FireTriggers::default()));
+        fired.extend(calls(&scene).iter().skip(fired.len()).map(|call| (minute, call.command.join(" "))));
+    }
+    assert_eq!(fired, [(2, "/p n2".to_owned()), (5, format!("/p {job_id}"))]);
+    scene.exit(sluid, 0, BATCH, 0);
+    scene.released(sluid, 0);
+    assert_eq!(scene.cluster.triggers.len(), 1, "the trigger of a job ends with it");
+}

@@ -62,6 +62,7 @@ impl Cluster {
         }
         let files = command.files.clone().unwrap_or_default();
         if self.config().is_some_and(|in_force| in_force.files == files) {
+            self.trigger_reconfig();
             return Ok(Answer { version: current, ..done() });
         }
         let in_force = parse(current + 1, &files)?;
@@ -74,6 +75,7 @@ impl Cluster {
             return Err(Refusal::new(errno::ESLURM_INVALID_CLUSTER_NAME, "ClusterName does not change"));
         }
         self.put_in_force(in_force, origin.uid);
+        self.trigger_reconfig();
         Ok(Answer { version: current + 1, ..done() })
     }
 

@@ -49,6 +49,7 @@ impl Cluster {
             &mut meta.next_outbox,
             &mut meta.next_work,
             &mut meta.next_fence,
+            &mut meta.last_trigger,
         ];
         for id in ids {
             *id = id.saturating_add(passed_over);

@@ -5,3 +5,4 @@ pub(crate) mod generation;
 pub(crate) mod replicas;
 pub(crate) mod requests;
 pub(crate) mod skip_entry;
+mod triggers;
