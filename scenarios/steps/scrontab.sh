@@ -2,7 +2,6 @@
 # scrontab installs a crontab from a file or `-`, lists it with -l, removes it with -r; each entry is a job that waits
 # for its time.
 # scrontab(1). From the manual alone: Debian's Slurm has no scrontab, so this was not seen on real Slurm.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

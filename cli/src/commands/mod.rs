@@ -8,6 +8,7 @@ mod sbatch;
 mod sbcast;
 mod scancel;
 mod scontrol;
+mod scrontab;
 mod sdiag;
 mod sinfo;
 mod sprio;
@@ -34,6 +35,7 @@ const VERBS: &[(&str, Verb)] = &[
     ("sbcast", sbcast::run),
     ("scancel", scancel::run),
     ("scontrol", scontrol::run),
+    ("scrontab", scrontab::run),
     ("sdiag", sdiag::run),
     ("sinfo", sinfo::run),
     ("sprio", sprio::run),
@@ -46,7 +48,7 @@ const VERBS: &[(&str, Verb)] = &[
 ];
 
 /// Commands of Slurm without code yet.
-const UNBUILT: &[&str] = &["sattach", "scrontab"];
+const UNBUILT: &[&str] = &["sattach"];
 
 /// Runs the command that `args` mean; the first is the program's own name. The exit code.
 pub fn run(args: impl IntoIterator<Item = OsString>) -> u8 {

@@ -70,7 +70,7 @@ const JOB: &[Field<Job>] = &[
     name("CPUsPerTask", "CPUS_PER_TASK", |j| number(j.spec.request.cpus_per_task.max(1))),
     name("cpus-per-task", "CPUS_PER_TASK", |j| number(j.spec.request.cpus_per_task.max(1))),
     none("cpus-per-tres", "CPUS_PER_TRES"),
-    none("CronJob", "CRON_JOB"),
+    name("CronJob", "CRON_JOB", |j| text(if j.spec.cron { "Yes" } else { "" })).or("No"),
     name("Deadline", "DEADLINE", |j| time(j.spec.timing.deadline_ms)),
     name("DelayBoot", "DELAY_BOOT", |j| seconds(j.spec.timing.delay_boot_s.into())),
     letter('E', "Dependency", "DEPENDENCY", |j| text(&j.info.dependency)).or("(null)"),
@@ -231,6 +231,7 @@ RunTime={TimeUsed} TimeLimit={TimeLimit} TimeMin={MinTime}
 SubmitTime={SubmitTime:Unknown} EligibleTime={EligibleTime:Unknown}
 AccrueTime={AccrueTime:Unknown}
 <ResizeTime={ResizeTime}>
+<CronJob={CronJob}>
 StartTime={StartTime:Unknown} EndTime={EndTime:Unknown} Deadline={Deadline}
 <PreemptEligibleTime={PreemptEligibleTime} PreemptTime={PreemptTime:None}>
 SuspendTime={SuspendTime} SecsPreSuspend={SecsPreSuspend} LastSchedEval={LastSchedEval:Unknown} Scheduler={Scheduler}

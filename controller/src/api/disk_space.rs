@@ -32,6 +32,9 @@ impl Call<'_> {
 }
 
 fn grows(body: &Body) -> bool {
+    if let Body::PutCrontab(command) = body {
+        return !command.text.is_empty();
+    }
     if let Body::ChangeAccounting(command) = body {
         return command.changes.iter().any(|it| matches!(it.change, Some(Change::ModifyJobs(_))));
     }

@@ -9,6 +9,7 @@
 mod blobs;
 mod call;
 mod change;
+mod crontab;
 mod disk_space;
 mod fence;
 mod init;

@@ -108,6 +108,7 @@ impl Call<'_> {
             }
             Body::ListReservations(_) => Reply::Reservations(views::reservations(controller, member, caller).await),
             Body::ListLicenses(_) => Reply::Licenses(views::licenses(member)),
+            Body::ReadCrontab(request) => Reply::Script(self.crontab(request.user)?),
             Body::ListTriggers(_) => Reply::Triggers(self.triggers()),
             Body::ShowConfig(_) => Reply::Config(views::config_text(controller, member).await?),
             Body::ConfigVersions(request) => Reply::ConfigVersions(views::config_versions(member, caller, &request)?),

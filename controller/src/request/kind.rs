@@ -76,6 +76,8 @@ kinds! {
     SetTrigger(Body::SetTrigger(_)) = "REQUEST_TRIGGER_SET" 2017,
     ClearTriggers(Body::ClearTriggers(_)) = "REQUEST_TRIGGER_CLEAR" 2019,
     ListTriggers(Body::ListTriggers(_)) = "REQUEST_TRIGGER_GET" 2018,
+    PutCrontab(Body::PutCrontab(_)) = "REQUEST_UPDATE_CRONTAB" 2202,
+    ReadCrontab(Body::ReadCrontab(_)) = "REQUEST_CRONTAB" 2200,
     PutReservation(Body::PutReservation(_)) = "REQUEST_CREATE_RESERVATION" 3006,
     DeleteReservation(Body::DeleteReservation(_)) = "REQUEST_DELETE_RESERVATION" 3008,
     ListReservations(Body::ListReservations(_)) = "REQUEST_RESERVATION_INFO" 2024,

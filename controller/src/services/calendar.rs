@@ -3,11 +3,18 @@
 use jiff::civil::{Date, date};
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ToSpan};
+use muster_dialect::cron::Schedule;
 use muster_model::accounting::{Period, Span};
 
 /// What the leader tells the replicas about its time zone.
 pub(crate) fn utc_offset_s(now_ms: u64) -> i32 {
     TimeZone::system().to_offset(timestamp(now_ms / 1_000)).seconds()
+}
+
+/// The next time of a crontab entry, ms. `None`: the schedule is not valid, or its day never comes.
+pub(crate) fn next_cron_ms(schedule: &str, now_ms: u64) -> Option<u64> {
+    let next_s = Schedule::parse(schedule)?.next(timestamp(now_ms / 1_000).as_second(), &TimeZone::system())?;
+    u64::try_from(next_s).ok().map(|seconds| seconds * 1_000)
 }
 
 /// The longest periods that together are the time from `start_s` to `end_s`: each pair is the first one, and the one

@@ -167,6 +167,8 @@ impl Cluster {
             Body::SetTrigger(command) => outcome_of(self.set_trigger(origin, command)),
             Body::ClearTriggers(command) => outcome_of(self.clear_triggers(origin, command)),
             Body::FireTriggers(command) => outcome_of(self.fire_triggers(command)),
+            Body::PutCrontab(command) => outcome_of(self.put_crontab(origin, command)),
+            Body::RepeatCronJobs(command) => outcome_of(self.repeat_cron_jobs(command)),
             Body::FinishOutbox(command) => outcome_of(self.finish_outbox(&command.ids)),
             Body::PutReservation(command) => outcome_of(self.put_reservation(origin, command)),
             Body::DeleteReservation(command) => outcome_of(self.delete_reservation(origin, command)),
@@ -204,6 +206,7 @@ fn concerns_site(body: &Body) -> bool {
             | Body::RequestFence(_)
             | Body::SetTrigger(_)
             | Body::ClearTriggers(_)
+            | Body::PutCrontab(_)
             | Body::CancelFence(_)
             | Body::UpdateNode(_)
             | Body::UpdatePartition(_)
@@ -240,6 +243,7 @@ fn door(body: &Body) -> Door {
         | Body::CloseFence(_)
         | Body::FinishCall(_)
         | Body::FireTriggers(_)
+        | Body::RepeatCronJobs(_)
         | Body::AdvanceUsage(_)
         | Body::AdvanceReservations(_)
         | Body::FinishOutbox(_) => Door::Leader,
@@ -270,6 +274,7 @@ fn door(body: &Body) -> Door {
         | Body::PutReservation(_)
         | Body::SetTrigger(_)
         | Body::ClearTriggers(_)
+        | Body::PutCrontab(_)
         | Body::DeleteReservation(_)
         | Body::UpdateNode(_)
         | Body::UpdatePartition(_)

@@ -25,6 +25,7 @@ known! {
         CallRow FinishCall
         ArrayMailRow MailFacts
         ClearTriggers ControllerStatus FireTriggers SetTrigger Trigger TriggerRow
+        CronEntry CronJob CrontabRow PutCrontab RepeatCronJobs
         AdvanceUsage UsageRow UsageSubject Measure
         AdvanceReservations DeleteReservation NameListChange NextOccurrence PutReservation ReservationRow ReservationUser
         ReservedNode SharePeak HetStep UpdateStep
@@ -47,6 +48,7 @@ known! {
         ShareInfo ShareList UsageReport UsageTotal ListRecords RecordList
         DaemonStatus
         ListTriggers TriggerList
+        ReadCrontab
         LicenseInfo LicenseList ListLicenses ListReservations ReservationInfo ReservationList ComponentFacts LimitStep
         Age AttachStep AttemptFacts AttemptHere FencingToken BroadcastChunk BroadcastDone BroadcastStart
         ChangeReplica Claim ConfigText ConfigVersionInfo ConfigVersionList ConfigVersions Done DurationStat

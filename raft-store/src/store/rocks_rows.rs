@@ -105,6 +105,7 @@ fn family_name(table: Table) -> &'static str {
         Table::History => "history",
         Table::Work => "work",
         Table::Outbox => "outbox",
+        Table::Crontabs => "crontabs",
         Table::Triggers => "triggers",
         Table::ArrayMails => "array_mails",
         Table::Calls => "calls",

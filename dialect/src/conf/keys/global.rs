@@ -173,7 +173,7 @@ pub(in crate::conf) const GLOBAL: &[Key] = &[
     acted("SchedulerParameters", Options(words::SCHEDULER), ""),
     acted("SchedulerTimeSlice", Number(U16), "30"),
     acted("SchedulerType", Plugin("sched", &["backfill", "builtin"]), "sched/backfill"),
-    inert("ScronParameters", Options(words::SCRON), ""),
+    acted_words("ScronParameters", Options(words::SCRON), "", &["enable"]),
     acted("SelectType", Plugin("select", &["cons_tres", "cons_res", "linear", "cray_aries"]), "select/cons_tres"),
     acted("SelectTypeParameters", Flags(words::SELECT_PARAMETERS), ""),
     inert("SlurmctldAddr", Text, ""),

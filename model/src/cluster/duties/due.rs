@@ -99,7 +99,7 @@ impl Cluster {
         let age_ms = self.settings().and_then(|settings| settings.min_job_age_ms);
         let old = age_ms.is_some_and(|age| job.row.end_ms.saturating_add(age) <= now_ms);
         let whole = if job.row.array_sluid == 0 { sluid } else { job.row.array_sluid };
-        let awaited = self.jobs.dependents().awaits(whole);
+        let awaited = self.jobs.dependents().awaits(whole) || self.crontabs.entry_of(job).is_some();
         // So `MaxJobCount` also limits the epilogs that wait.
         old && !awaited && self.calls.first_of(sluid).is_none()
     }

@@ -119,6 +119,7 @@ impl Cluster {
     fn on_job_over(&mut self, sluid: u64) {
         let Some(job) = self.jobs.get(sluid).filter(|job| job.is_over()).cloned() else { return };
         self.send_array_summary(&job);
+        self.end_cron_run(&job);
         self.trigger_job_end(sluid);
     }
 

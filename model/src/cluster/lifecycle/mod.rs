@@ -6,6 +6,7 @@ mod age;
 pub(crate) mod array_tasks;
 pub(crate) mod blobs;
 mod controller_hooks;
+mod cron;
 pub(crate) mod dependency;
 pub(crate) mod ending;
 mod het;

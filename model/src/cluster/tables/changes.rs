@@ -66,11 +66,13 @@ pub enum Table {
     ArrayMails = 41,
     /// Key: id, 8 bytes: `TriggerRow`.
     Triggers = 42,
+    /// Key: uid, 4 bytes: `CrontabRow`.
+    Crontabs = 43,
 }
 
 impl Table {
     /// Every table, in the order of a snapshot.
-    pub const ALL: [Table; 30] = [
+    pub const ALL: [Table; 31] = [
         Table::Meta,
         Table::Config,
         Table::Replicas,
@@ -101,6 +103,7 @@ impl Table {
         Table::Calls,
         Table::ArrayMails,
         Table::Triggers,
+        Table::Crontabs,
     ];
 
     /// Whether the rows of this table are also in memory, and loaded at start.

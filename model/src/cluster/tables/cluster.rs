@@ -10,6 +10,7 @@ use crate::cluster::tables::blobs::BlobTable;
 use crate::cluster::tables::calls::CallTable;
 use crate::cluster::tables::changed_rows::ChangedRows;
 use crate::cluster::tables::changes::Event;
+use crate::cluster::tables::crontabs::CrontabTable;
 use crate::cluster::tables::fences::FenceTable;
 use crate::cluster::tables::jobs::JobTable;
 use crate::cluster::tables::nodes::NodeTable;
@@ -73,6 +74,8 @@ pub struct Cluster {
     pub blobs: BlobTable,
     /// Mails that the leader has not sent yet.
     pub outbox: Outbox,
+    /// Crontabs of `scrontab`.
+    pub crontabs: CrontabTable,
     /// Triggers of `strigger`.
     pub triggers: Rows<TriggerRow>,
     /// What the mails about arrays will say.

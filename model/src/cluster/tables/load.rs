@@ -53,6 +53,7 @@ impl Cluster {
             Table::Work => self.work.encode(key),
             Table::Fences => self.fences.rows.encode(key),
             Table::Outbox => self.outbox.rows.encode(key),
+            Table::Crontabs => self.crontabs.rows.encode(key),
             Table::Triggers => self.triggers.encode(key),
             Table::ArrayMails => self.array_mails.encode(key),
             Table::Calls => self.calls.rows.encode(key),
@@ -94,6 +95,7 @@ impl Cluster {
             Table::Partitions => _ = self.partitions.changes.load(key, value)?,
             Table::Work => _ = self.work.load(key, value)?,
             Table::Outbox => self.outbox.load(key, value)?,
+            Table::Crontabs => self.crontabs.load(key, value)?,
             Table::Triggers => _ = self.triggers.load(key, value)?,
             Table::ArrayMails => _ = self.array_mails.load(key, value)?,
             Table::Calls => self.calls.load(key, value)?,
@@ -181,6 +183,7 @@ impl Cluster {
         let rest = rest.chain(self.calls.rows.stored());
         let rest = rest.chain(self.array_mails.stored());
         let rest = rest.chain(self.triggers.stored());
+        let rest = rest.chain(self.crontabs.rows.stored());
         meta.into_iter().chain(nodes).chain(jobs).chain(steps).chain(rest).chain(self.records.rows.stored())
     }
 }

@@ -5,6 +5,7 @@ pub mod amendments;
 pub mod blobs;
 pub mod calls;
 pub mod changes;
+pub mod crontabs;
 pub mod fences;
 pub mod job;
 pub mod jobs;

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use muster_proto::durable::{
-    ArrayMailRow, CallRow, ConfigRow, FenceRow, OutboxRow, PartitionRow, RecordRow, ReplicaRow, ReservationRow,
-    TriggerRow, WorkRow,
+    ArrayMailRow, CallRow, ConfigRow, CrontabRow, FenceRow, OutboxRow, PartitionRow, RecordRow, ReplicaRow,
+    ReservationRow, TriggerRow, WorkRow,
 };
 use prost::Message;
 
@@ -75,6 +75,7 @@ stored! {
     OutboxRow: Outbox by u64,
     RecordRow: Records by u64,
     FenceRow: Fences by u64,
+    CrontabRow: Crontabs by u32,
     TriggerRow: Triggers by u64,
     ArrayMailRow: ArrayMails by u64,
     CallRow: Calls by u64,

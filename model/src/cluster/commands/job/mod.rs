@@ -3,6 +3,7 @@
 pub(crate) mod access;
 mod accounting;
 pub(crate) mod cancel;
+mod crontab;
 mod het;
 pub(crate) mod hold;
 mod requeue;

@@ -1,0 +1,97 @@
+//! `scrontab`: recurring batch jobs.
+
+mod edit;
+mod jobs;
+
+use std::io::Read;
+
+use muster_dialect::cron::TEXT_BYTES_MAX;
+use muster_dialect::options::tables::SCRONTAB;
+use muster_proto::durable::PutCrontab;
+use muster_proto::wire::{ReadCrontab, reply, request};
+
+use crate::connect::{Reach, Refusal, Reporter, Site, block_on, open, os_error, to_stdout, user_id, user_name};
+use crate::request::command_line;
+
+const USAGE: &str = "Usage: scrontab [-u USER] FILE\n       scrontab [-u USER] [-e | -l | -r]";
+
+/// The crontab of one user. Its methods print their errors, and return the exit code.
+struct Crontab {
+    user: u32,
+    site: Site,
+    reach: Reach,
+    reporter: Reporter,
+}
+
+/// Runs the command with the words after its name.
+pub(crate) fn run(words: &[String]) -> u8 {
+    carry_out(words).err().unwrap_or(0)
+}
+
+fn carry_out(words: &[String]) -> Result<(), u8> {
+    let (parsed, reporter) = command_line::read(&SCRONTAB, words)?;
+    let user = match parsed.last("u").flatten() {
+        Some(name) => user_id(name).map_err(|_| fail(reporter, &format!("Invalid user {name}")))?,
+        None => rustix::process::getuid().as_raw(),
+    };
+    let (site, reach) = open(reporter)?;
+    let crontab = Crontab { user, site, reach, reporter };
+    match (["e", "l", "r"].map(|option| parsed.has(option)), &parsed.operands[..]) {
+        ([false, false, false], [path]) => crontab.install(&read(path, reporter)?),
+        ([_, false, false], []) => edit::run(&crontab),
+        ([false, true, false], []) => crontab.list(),
+        ([false, false, true], []) => crontab.install(""),
+        _ => {
+            reporter.bare(USAGE);
+            Err(1)
+        }
+    }
+}
+
+impl Crontab {
+    fn list(&self) -> Result<(), u8> {
+        let text = self.text()?;
+        if text.is_empty() {
+            self.reporter.bare(&format!("no crontab for {}", user_name(self.user)));
+            return Err(1);
+        }
+        to_stdout(&text).then_some(()).ok_or(1)
+    }
+
+    /// Empty: there is none.
+    fn text(&self) -> Result<String, u8> {
+        match self.call(request::Body::ReadCrontab(ReadCrontab { user: self.user }))? {
+            reply::Body::Script(script) => Ok(String::from_utf8_lossy(&script.text).into_owned()),
+            _ => Err(fail(self.reporter, "Unexpected message received")),
+        }
+    }
+
+    fn install(&self, text: &str) -> Result<(), u8> {
+        let put = PutCrontab { user: self.user, text: text.to_owned(), jobs: jobs::of(self, text)? };
+        self.call(request::Body::PutCrontab(put)).map(drop)
+    }
+
+    fn call(&self, body: request::Body) -> Result<reply::Body, u8> {
+        let answer = block_on(self.reach.client.call(body)).map_err(|error| Refusal::of(&error, "whether it was done"));
+        answer.map_err(|refusal| refusal.report(self.reporter, &refusal.text))
+    }
+}
+
+/// `-` is standard input.
+fn read(path: &str, reporter: Reporter) -> Result<String, u8> {
+    let (mut text, limit) = (String::new(), TEXT_BYTES_MAX as u64 + 1);
+    let read = match path {
+        "-" => std::io::stdin().take(limit).read_to_string(&mut text),
+        path => std::fs::File::open(path).and_then(|file| file.take(limit).read_to_string(&mut text)),
+    };
+    match read {
+        Ok(bytes) if bytes <= TEXT_BYTES_MAX => Ok(text),
+        Ok(_) => Err(fail(reporter, &format!("a crontab may have {TEXT_BYTES_MAX} bytes"))),
+        Err(error) => Err(fail(reporter, &format!("{path}: {}", os_error(&error)))),
+    }
+}
+
+fn fail(reporter: Reporter, why: &str) -> u8 {
+    reporter.error(why);
+    1
+}

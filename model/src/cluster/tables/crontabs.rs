@@ -1,0 +1,55 @@
+//! The crontab of each user.
+
+use std::collections::BTreeSet;
+
+use muster_proto::durable::{CronEntry, CrontabRow};
+
+use crate::cluster::tables::changed_rows::ChangedRows;
+use crate::cluster::tables::job::Job;
+use crate::cluster::tables::rows::Rows;
+
+/// Rows by uid.
+#[derive(Clone, Debug, Default)]
+pub struct CrontabTable {
+    pub(super) rows: Rows<CrontabRow>,
+    /// Derived: the users with an entry whose run is over.
+    due: BTreeSet<u32>,
+}
+
+impl CrontabTable {
+    /// The crontab of a user.
+    pub fn get(&self, user: u32) -> Option<&CrontabRow> {
+        self.rows.get(&user)
+    }
+
+    /// The entries that need the time of their next run.
+    pub fn due(&self) -> impl Iterator<Item = &CronEntry> {
+        self.due.iter().filter_map(|user| self.rows.get(user)).flat_map(|row| &row.entries).filter(|entry| entry.over)
+    }
+
+    /// The crontab that repeats a job, and the position of its entry.
+    pub(crate) fn entry_of(&self, job: &Job) -> Option<(&CrontabRow, usize)> {
+        let row = job.spec().cron.then(|| self.get(job.spec().identity.uid))??;
+        Some((row, row.entries.iter().position(|entry| entry.sluid == job.sluid())?))
+    }
+
+    /// A crontab without a text is removed.
+    pub(crate) fn put(&mut self, row: CrontabRow, changed: &mut ChangedRows) {
+        self.due.remove(&row.user);
+        self.due.extend(due_user(&row));
+        if row.text.is_empty() {
+            self.rows.remove(&row.user, changed);
+        } else {
+            self.rows.put(row.user, row, changed);
+        }
+    }
+
+    pub(super) fn load(&mut self, key: &[u8], value: &[u8]) -> Result<(), String> {
+        self.due.extend(due_user(self.rows.load(key, value)?));
+        Ok(())
+    }
+}
+
+fn due_user(row: &CrontabRow) -> Option<u32> {
+    row.entries.iter().any(|entry| entry.over).then_some(row.user)
+}
