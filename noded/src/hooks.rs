@@ -29,6 +29,8 @@ type Variables = Vec<(&'static str, String)>;
 /// The site's programs, as configured.
 #[derive(Clone, Debug, Default)]
 pub struct Hooks {
+    /// `RebootProgram`: a command line for the shell.
+    pub reboot: Option<String>,
     /// `Prolog`: paths, or patterns of paths, in the order of their lines.
     pub prolog: Vec<String>,
     /// `Epilog`, in the same form.
@@ -58,6 +60,24 @@ pub(crate) struct HookContext<'a> {
 }
 
 impl HookContext<'_> {
+    /// Runs `RebootProgram`. It is not killed when this daemon ends.
+    pub(crate) async fn reboot(&self) {
+        let Some(line) = &self.hooks.reboot else {
+            return warn!("cannot reboot: this node's slurm.conf has no RebootProgram");
+        };
+        let node = Node { name: self.node_name, slurm_conf: self.slurm_conf, ..Node::default() };
+        let mut command = Command::new("/bin/sh");
+        command.args(["-c", line]).env_clear().env("PATH", PATH).envs(node.identity()).current_dir("/");
+        command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).process_group(0);
+        let ended = match daemon_children::start(|| command.spawn(), |child| child.id().map(|pid| pid as i32)) {
+            Ok(child) => wait(Path::new(line), child, None).await,
+            Err(why) => Err(why.to_string()),
+        };
+        if let Err(why) = ended {
+            warn!("RebootProgram {line}: {why}");
+        }
+    }
+
     /// Runs the programs line by line, and those of one pattern by name. Stops at the first that fails, and returns the node's
     /// drain reason.
     pub(crate) async fn run(&self, hook: Hook, prepare: &PrepareAttempt) -> Result<(), String> {
@@ -95,7 +115,11 @@ impl HookContext<'_> {
 }
 
 async fn run(program: &Path, variables: &Variables, limit: Option<Duration>) -> Result<(), String> {
-    let mut child = shortage::retry(shortage::NO_END, || start(program, variables)).await.map_err(|e| e.to_string())?;
+    let child = shortage::retry(shortage::NO_END, || start(program, variables)).await.map_err(|e| e.to_string())?;
+    wait(program, child, limit).await
+}
+
+async fn wait(program: &Path, mut child: Child, limit: Option<Duration>) -> Result<(), String> {
     let pid = child.id().unwrap_or(0) as i32;
     let status = match limit {
         None => child.wait().await,

@@ -2,7 +2,6 @@
 # A requested reboot that has not begun can be taken back; without ASAP the node goes on taking jobs until it is free by
 # itself.
 # scontrol(1) reboot, cancel_reboot.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

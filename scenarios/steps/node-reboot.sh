@@ -2,7 +2,6 @@
 # scontrol reboot ASAP drains the node, runs RebootProgram as root on it once it is free, and keeps it down until it is
 # back.
 # scontrol(1) reboot; slurm.conf(5) RebootProgram.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

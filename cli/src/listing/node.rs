@@ -39,6 +39,8 @@ impl Node {
             (row.drain, NodeFlags::DRAIN),
             (row.not_responding, NodeFlags::NOT_RESPONDING),
             (row.fail, NodeFlags::FAIL),
+            (row.reboot.is_some_and(|reboot| reboot.issued_ms == 0), NodeFlags::REBOOT_REQUESTED),
+            (row.reboot.is_some_and(|reboot| reboot.issued_ms != 0), NodeFlags::REBOOT_ISSUED),
             (row.maint || info.maintenance, NodeFlags::MAINTENANCE),
             (!info.reservation.is_empty(), NodeFlags::RESERVED),
             (info.completing, NodeFlags::COMPLETING),

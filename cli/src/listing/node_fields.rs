@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use muster_dialect::hostlist;
 use muster_dialect::state::PartitionState;
-use muster_proto::durable::NodeBase;
+use muster_proto::durable::{NodeBase, reboot::Next};
 use muster_proto::wire::{NodeInfo, PartitionInfo};
 
 use super::field::{Columns, Field};
@@ -168,6 +168,10 @@ const NODE_SHOWN: &[Field<Line>] = &[
         number(n.info.cpus.saturating_sub(n.info.core_spec * n.info.threads_per_core.max(1)))
     }),
     node_name("LastBusyTime", "", |n| time(n.row.last_busy_ms)).or("Unknown"),
+    node_name("NextState", "", |n| match n.row.reboot.unwrap_or_default().next() {
+        Next::Unchanged => Value::Absent,
+        next => text(next.as_str_name()),
+    }),
     node_name("OS", "", |n| text(n.row.hardware.as_ref().map_or("", |hardware| &hardware.os))),
     node_name("Partitions", "", |n| made(n.info.partitions.join(","))),
     node_name("SlurmdStartTime", "", |n| time(n.row.start_ms)).or("None"),
@@ -191,6 +195,7 @@ NodeAddr={NodeAddr} NodeHostName={NodeHost} Port={Port}< Version={Version}>
 <OS={OS} >
 RealMemory={Memory} AllocMem={AllocMem} FreeMem={FreeMem} Sockets={Sockets} Boards={Boards}
 State={State} ThreadsPerCore={ThreadsPerCore} TmpDisk={Disk} Weight={Weight} Owner=N/A MCS_label=N/A
+<NextState={NextState}>
 <Partitions={Partitions} >
 BootTime={BootTime} SlurmdStartTime={SlurmdStartTime}
 LastBusyTime={LastBusyTime}

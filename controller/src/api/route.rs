@@ -83,6 +83,7 @@ impl Call<'_> {
             Body::RequestFence(request) => self.request_fence(request).await,
             Body::CancelFence(request) => self.change(Command::CancelFence(request)).await,
             Body::PlanFence(request) => self.plan_fence(&request).await,
+            Body::RebootNodes(request) => self.change(Command::RebootNodes(request)).await,
             Body::PutCrontab(request) => self.put_crontab(request).await,
             Body::SetTrigger(request) => self.set_trigger(request).await,
             Body::ClearTriggers(request) => self.change(Command::ClearTriggers(request)).await,

@@ -12,7 +12,7 @@ use muster_model::cluster::{BlobKey, Cluster, Job, began_ms};
 use muster_model::resources::{BitSet, UNLIMITED, array};
 use muster_proto::durable::{Attempt, BlobRef, JobSpec, NodeAllocation, StepNode, StepSpec};
 use muster_proto::wire::{
-    AttemptFacts, ComponentFacts, EndAttempt, EndStep, LaunchStep, LimitStep, PrepareAttempt, SignalTasks,
+    AttemptFacts, ComponentFacts, EndAttempt, EndStep, LaunchStep, LimitStep, PrepareAttempt, RebootNode, SignalTasks,
     UpdateAttempt, order,
 };
 
@@ -42,6 +42,7 @@ pub(super) struct SharedFacts {
 pub(super) fn draft(cluster: &Cluster, shared: &mut SharedFacts, node: u32, wanted: &NodeOrder) -> Option<Draft> {
     let kill_wait_s = cluster.config().map_or(0, |config| config.settings.kill_wait_s);
     match *wanted {
+        NodeOrder::Reboot { issued_ms } => Some(plain(0, 0, order::Body::RebootNode(RebootNode { issued_ms }))),
         NodeOrder::PrepareAttempt { sluid, attempt } => {
             let (job, placed) = attempt_of(cluster, sluid, attempt)?;
             let prepared = prepare(cluster, shared, job, placed, node)?;

@@ -1,7 +1,7 @@
 //! Timers of the site: fires triggers, repeats the jobs of crontabs, and begins and times out reboots.
 
 use muster_model::cluster::RECORDS_AT_ONCE_MAX;
-use muster_proto::durable::{FireTriggers, RepeatCronJobs, command::Body};
+use muster_proto::durable::{AdvanceReboots, FireTriggers, RepeatCronJobs, command::Body};
 use tokio::time::Instant;
 
 use super::term::Term;
@@ -14,7 +14,7 @@ pub(super) async fn run(term: Term) {
         tokio::time::sleep(term.controller.settings.timers.look_again).await;
         // A new leader has not heard all controllers yet.
         let knows_peers = began.elapsed() > SILENCE;
-        for command in [triggers(&term, knows_peers), cron_jobs(&term)].into_iter().flatten() {
+        for command in [triggers(&term, knows_peers), cron_jobs(&term), reboots(&term)].into_iter().flatten() {
             // The next round derives again what is due.
             let _ = term.member.proposer.propose_as_leader(command).await;
         }
@@ -33,4 +33,9 @@ fn cron_jobs(term: &Term) -> Option<Body> {
     let now_ms = term.member.now_ms();
     let begin_ms = due.iter().map(|entry| (entry.sluid, next_cron_ms(&entry.schedule, now_ms).unwrap_or(0))).collect();
     (!due.is_empty()).then_some(Body::RepeatCronJobs(RepeatCronJobs { begin_ms }))
+}
+
+fn reboots(term: &Term) -> Option<Body> {
+    let now_ms = term.member.now_ms();
+    term.member.local.read(|cluster| cluster.are_reboots_due(now_ms)).then_some(Body::AdvanceReboots(AdvanceReboots {}))
 }

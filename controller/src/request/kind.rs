@@ -78,6 +78,7 @@ kinds! {
     ListTriggers(Body::ListTriggers(_)) = "REQUEST_TRIGGER_GET" 2018,
     PutCrontab(Body::PutCrontab(_)) = "REQUEST_UPDATE_CRONTAB" 2202,
     ReadCrontab(Body::ReadCrontab(_)) = "REQUEST_CRONTAB" 2200,
+    RebootNodes(Body::RebootNodes(_)) = "REQUEST_REBOOT_NODES" 1015,
     PutReservation(Body::PutReservation(_)) = "REQUEST_CREATE_RESERVATION" 3006,
     DeleteReservation(Body::DeleteReservation(_)) = "REQUEST_DELETE_RESERVATION" 3008,
     ListReservations(Body::ListReservations(_)) = "REQUEST_RESERVATION_INFO" 2024,

@@ -116,6 +116,8 @@ pub struct Config {
     pub mail_prog: String,
     pub mail_domain: Option<String>,
     pub reboot_program: Option<String>,
+    /// `ResumeTimeout`: how long a reboot may take.
+    pub resume_timeout_s: u32,
     pub tmp_fs: String,
     /// `proctrack/cgroup` …
     pub proctrack_type: String,

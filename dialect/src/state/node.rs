@@ -162,7 +162,7 @@ impl NodeState {
         if calm && self.has(NodeFlags::MAINTENANCE) {
             return ("MAINT", "MAINT");
         }
-        if calm && (self.has(NodeFlags::REBOOT_ISSUED) || self.has(NodeFlags::REBOOT_REQUESTED)) {
+        if self.has(NodeFlags::REBOOT_ISSUED) || calm && self.has(NodeFlags::REBOOT_REQUESTED) {
             return ("REBOOT", "BOOT");
         }
         if calm && self.has(NodeFlags::RESERVED) {

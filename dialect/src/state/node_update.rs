@@ -3,6 +3,7 @@
 /// A wish.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum NodeUpdate {
+    CancelReboot,
     Down,
     Drain,
     Fail,
@@ -25,6 +26,7 @@ impl NodeUpdate {
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         Some(match text.to_ascii_uppercase().as_str() {
+            "CANCEL_REBOOT" => Self::CancelReboot,
             "DOWN" => Self::Down,
             "DRAIN" | "DRAINED" | "DRAINING" => Self::Drain,
             "FAIL" => Self::Fail,

@@ -98,6 +98,11 @@ pub enum Action {
     /// End the session and register again, at any controller: the cluster has another lease on record than this node
     /// keeps, or the current leader does not renew it.
     RegisterAgain,
+    /// Run `RebootProgram`, unless this daemon has run it for the same reboot.
+    Reboot {
+        /// Identifies the reboot.
+        issued_ms: u64,
+    },
     /// Log that an order was refused.
     Refuse {
         /// Why.

@@ -58,6 +58,10 @@ impl Agent {
             order::Body::UpdateAttempt(limit) => self.on_update(key, &limit, now, out),
             order::Body::LimitStep(limit) => self.on_step_limit(key, limit, out),
             order::Body::Forget(_) => self.on_forget(key, out),
+            order::Body::RebootNode(reboot) => {
+                out.push(Action::Reboot { issued_ms: reboot.issued_ms });
+                Ok(())
+            }
         }
     }
 

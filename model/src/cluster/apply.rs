@@ -169,6 +169,8 @@ impl Cluster {
             Body::FireTriggers(command) => outcome_of(self.fire_triggers(command)),
             Body::PutCrontab(command) => outcome_of(self.put_crontab(origin, command)),
             Body::RepeatCronJobs(command) => outcome_of(self.repeat_cron_jobs(command)),
+            Body::RebootNodes(command) => outcome_of(self.reboot_nodes(origin, command)),
+            Body::AdvanceReboots(_) => outcome_of(self.advance_reboots()),
             Body::FinishOutbox(command) => outcome_of(self.finish_outbox(&command.ids)),
             Body::PutReservation(command) => outcome_of(self.put_reservation(origin, command)),
             Body::DeleteReservation(command) => outcome_of(self.delete_reservation(origin, command)),
@@ -207,6 +209,7 @@ fn concerns_site(body: &Body) -> bool {
             | Body::SetTrigger(_)
             | Body::ClearTriggers(_)
             | Body::PutCrontab(_)
+            | Body::RebootNodes(_)
             | Body::CancelFence(_)
             | Body::UpdateNode(_)
             | Body::UpdatePartition(_)
@@ -244,6 +247,7 @@ fn door(body: &Body) -> Door {
         | Body::FinishCall(_)
         | Body::FireTriggers(_)
         | Body::RepeatCronJobs(_)
+        | Body::AdvanceReboots(_)
         | Body::AdvanceUsage(_)
         | Body::AdvanceReservations(_)
         | Body::FinishOutbox(_) => Door::Leader,
@@ -275,6 +279,7 @@ fn door(body: &Body) -> Door {
         | Body::SetTrigger(_)
         | Body::ClearTriggers(_)
         | Body::PutCrontab(_)
+        | Body::RebootNodes(_)
         | Body::DeleteReservation(_)
         | Body::UpdateNode(_)
         | Body::UpdatePartition(_)

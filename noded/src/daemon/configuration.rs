@@ -171,6 +171,7 @@ impl Configuration {
     pub(super) fn step_settings(&self) -> StepSettings {
         let scripts = &self.config.scripts;
         let hooks = Hooks {
+            reboot: self.config.reboot_program.clone(),
             prolog: scripts.prolog.clone(),
             epilog: scripts.epilog.clone(),
             prolog_timeout_s: scripts.prolog_timeout_s,

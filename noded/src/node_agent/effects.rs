@@ -32,6 +32,8 @@ pub(super) struct Effects {
     /// The agent has to register again.
     needs_session: bool,
     refused_orders: u64,
+    /// Identifies the last reboot for which the program was run.
+    reboot_ms: u64,
 }
 
 impl Effects {
@@ -46,6 +48,7 @@ impl Effects {
             reports: Vec::new(),
             needs_session: false,
             refused_orders: 0,
+            reboot_ms: 0,
         }
     }
 
@@ -138,6 +141,11 @@ impl Effects {
             Action::VerifyEmpty { attempt } => self.steps.verify_empty(attempt),
             Action::RunEpilog { attempt, prepare } => self.steps.epilog(attempt, *prepare),
             Action::Clean { attempt } => self.steps.clean(attempt),
+            Action::Reboot { issued_ms } => {
+                if std::mem::replace(&mut self.reboot_ms, issued_ms) != issued_ms {
+                    self.steps.reboot();
+                }
+            }
             Action::KeepLease { until_ms } => self.steps.keep_lease(until_ms),
             Action::LeaseOver { attempts: 0 } => {
                 info!("this node's lease has ended: it starts no jobs until a leader renews it")

@@ -164,6 +164,14 @@ impl Steps for Supervisors {
         self.run_hook(Hook::Prolog, attempt, prepare);
     }
 
+    fn reboot(&self) {
+        let settings = self.context.settings();
+        tokio::spawn(async move {
+            let (node_name, slurm_conf) = (&settings.node_name[..], &settings.slurm_conf[..]);
+            HookContext { hooks: &settings.hooks, node_name, slurm_conf }.reboot().await;
+        });
+    }
+
     fn epilog(&self, attempt: AttemptKey, prepare: PrepareAttempt) {
         self.run_hook(Hook::Epilog, attempt, prepare);
     }

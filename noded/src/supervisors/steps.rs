@@ -55,6 +55,8 @@ pub trait Steps: Send + Sync + 'static {
     fn prolog(&self, attempt: AttemptKey, prepare: PrepareAttempt);
     /// Runs the epilog. Result: `EpilogEnded`.
     fn epilog(&self, attempt: AttemptKey, prepare: PrepareAttempt);
+    /// Runs `RebootProgram`. Simulated nodes have none.
+    fn reboot(&self) {}
     /// Kills what is left of the attempt. Result: `ContainmentEmpty`, only once nothing is left.
     fn verify_empty(&self, attempt: AttemptKey);
     /// The exit of a step is in the journal, so the step needs no files any more.

@@ -26,6 +26,7 @@ known! {
         ArrayMailRow MailFacts
         ClearTriggers ControllerStatus FireTriggers SetTrigger Trigger TriggerRow
         CronEntry CronJob CrontabRow PutCrontab RepeatCronJobs
+        AdvanceReboots Reboot RebootNodes
         AdvanceUsage UsageRow UsageSubject Measure
         AdvanceReservations DeleteReservation NameListChange NextOccurrence PutReservation ReservationRow ReservationUser
         ReservedNode SharePeak HetStep UpdateStep
@@ -49,6 +50,7 @@ known! {
         DaemonStatus
         ListTriggers TriggerList
         ReadCrontab
+        RebootNode
         LicenseInfo LicenseList ListLicenses ListReservations ReservationInfo ReservationList ComponentFacts LimitStep
         Age AttachStep AttemptFacts AttemptHere FencingToken BroadcastChunk BroadcastDone BroadcastStart
         ChangeReplica Claim ConfigText ConfigVersionInfo ConfigVersionList ConfigVersions Done DurationStat

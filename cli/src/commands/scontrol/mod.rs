@@ -8,6 +8,7 @@ mod jobs;
 mod local_node;
 mod pids;
 mod ping;
+mod reboot;
 mod show;
 mod update;
 mod verb;

@@ -1,13 +1,13 @@
 //! Which verb is meant. Verbs may be shortened while they stay unambiguous.
 
-use super::{Control, batch_script, configuration, hosts, jobs, pids, ping, show, update};
+use super::{Control, batch_script, configuration, hosts, jobs, pids, ping, reboot, show, update};
 use crate::request::version;
 
 /// Name, what it does, and what runs.
 type Verb = (&'static str, &'static str, fn(&Control, &[String]) -> u8);
 
 /// Verbs with code, in the order in which shortened ones are looked for.
-const VERBS: [Verb; 20] = [
+const VERBS: &[Verb] = &[
     ("show", "show jobs, nodes, partitions, steps, the configuration and more", show::run),
     ("update", "change a job, node, partition or reservation", update::run),
     ("hold", "hold jobs; their users cannot release them where an administrator did it", |control, ids| {
@@ -30,14 +30,15 @@ const VERBS: [Verb; 20] = [
     ("write", "write the batch script of a job", batch_script::run),
     ("create", "make a partition or reservation", update::create),
     ("delete", "remove a partition or reservation", update::delete),
+    ("reboot", "reboot nodes when they are free", reboot::request),
+    ("cancel_reboot", "take back a reboot that has not begun", reboot::cancel),
     ("errnumstr", "the text of an error number", hosts::errnumstr),
     ("version", "print the version", version),
 ];
 
 /// Verbs of Slurm without code.
-const NOT_BUILT: [&str; 17] = [
+const NOT_BUILT: &[&str] = &[
     "abort",
-    "cancel_reboot",
     "cluster",
     "completing",
     "fsdampeningfactor",
@@ -46,7 +47,6 @@ const NOT_BUILT: [&str; 17] = [
     "listjobs",
     "liststeps",
     "power",
-    "reboot",
     "schedloglevel",
     "setdebug",
     "setdebugflags",

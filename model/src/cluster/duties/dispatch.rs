@@ -14,6 +14,11 @@ use crate::resources::UNLIMITED;
 /// One order to be sent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum NodeOrder {
+    /// Run `RebootProgram`.
+    Reboot {
+        /// Identifies the reboot.
+        issued_ms: u64,
+    },
     /// Prepare the node for an attempt.
     PrepareAttempt {
         /// Job.
@@ -107,6 +112,7 @@ pub fn wanted(cluster: &Cluster, node: u32) -> Vec<NodeOrder> {
             orders_of(cluster, job, attempt, part, &mut list);
         }
     }
+    list.extend(cluster.ordered_reboot(found).map(|issued_ms| NodeOrder::Reboot { issued_ms }));
     // Jobs stop before others start or resume on their cores.
     list.sort_by_key(|order| !matches!(order, NodeOrder::UpdateAttempt { suspended: true, .. }));
     list

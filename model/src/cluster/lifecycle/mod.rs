@@ -13,6 +13,7 @@ mod het;
 mod mail_events;
 pub(crate) mod node_loss;
 mod periods;
+pub(crate) mod reboot;
 mod requeue;
 pub(crate) mod reserved_nodes;
 mod reserved_time;

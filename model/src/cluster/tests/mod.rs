@@ -26,6 +26,7 @@ pub(crate) mod preemption;
 mod programs;
 mod proof;
 mod properties;
+mod reboots;
 mod records;
 mod refusals;
 mod requests;

@@ -4,6 +4,7 @@ use muster_dialect::errno;
 use muster_proto::durable::{ConfirmNodeDead, LoseNode, NodeBase, NodePhase, NodeRow, Origin, ReturnNode, SuspectNode};
 
 use crate::cluster::command_result::{CommandResult, Refusal, ReportResult, done, require_admin, stale};
+use crate::cluster::lifecycle::reboot::is_down_for_reboot;
 use crate::cluster::outcome::Outcome;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
@@ -63,7 +64,7 @@ impl Cluster {
         self.edit_node(command.node, |row| {
             row.not_responding = false;
             let lost = row.reason == NOT_RESPONDING;
-            if row.base() == NodeBase::Down && (service == 2 || (service == 1 && lost)) {
+            if row.base() == NodeBase::Down && !is_down_for_reboot(row) && (service == 2 || (service == 1 && lost)) {
                 row.set_base(NodeBase::Up);
                 if !row.drain {
                     clear_reason(row);

@@ -3,5 +3,6 @@
 pub(crate) mod health;
 pub(crate) mod liveness;
 pub(crate) mod proof;
+mod reboot;
 pub(crate) mod register;
 pub(crate) mod update;

@@ -16,6 +16,7 @@ use muster_proto::durable::{Answer, Hardware, NodeBase, NodePhase, RegisterNode}
 use crate::cluster::command_result::{CommandResult, Refusal, done};
 use crate::cluster::commands::node::proof::OUTLIVED;
 use crate::cluster::level::PROOF_LEVEL;
+use crate::cluster::lifecycle::reboot::{complete_reboot, is_down_for_reboot};
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::node::{Node, clear_reason, supersede};
 
@@ -59,8 +60,20 @@ impl Cluster {
             Kinship::Continues => {}
         }
         self.note_registration(index, command);
+        let rebooted = matches!(kinship, Kinship::NewBoot);
+        let on_request = rebooted && node.row.reboot.is_some();
+        if on_request {
+            self.edit_node(index, complete_reboot);
+        }
         self.check_hardware(index, command.hardware.as_ref());
-        self.bring_up(index, first, matches!(kinship, Kinship::NewBoot));
+        if rebooted {
+            self.lift_drain(index, |cause| {
+                cause == SPOOL_LOST || cause.starts_with(KILL_FAILED) || cause.starts_with(OUTLIVED)
+            });
+        }
+        if !on_request {
+            self.bring_up(index, first, rebooted);
+        }
         self.check_outlived(index, &command.attempts);
         self.events.push(crate::cluster::tables::changes::Event::ScheduleAgain);
         Ok(Answer { count: index, version: epoch, ..done() })
@@ -133,17 +146,13 @@ impl Cluster {
 
     /// Sets UNKNOWN nodes up, and DOWN ones according to `ReturnToService`.
     fn bring_up(&mut self, index: u32, first: bool, rebooted: bool) {
-        if rebooted {
-            self.lift_drain(index, |cause| {
-                cause == SPOOL_LOST || cause.starts_with(KILL_FAILED) || cause.starts_with(OUTLIVED)
-            });
-        }
         let service = self.settings().map_or(0, |settings| settings.return_to_service);
         let now = self.now_ms();
         self.edit_node(index, |row| {
             let lost = row.reason == crate::cluster::tables::node::NOT_RESPONDING;
             match row.base() {
                 NodeBase::Unknown | NodeBase::Future => row.set_base(NodeBase::Up),
+                NodeBase::Down if is_down_for_reboot(row) => {}
                 NodeBase::Down if service == 2 || (service == 1 && lost) => {
                     row.set_base(NodeBase::Up);
                     if !row.drain {

@@ -5,6 +5,7 @@ use muster_dialect::state::NodeUpdate;
 use muster_proto::durable::{NodeBase, Origin, PartitionRow, UpdateNode, UpdatePartition};
 
 use crate::cluster::command_result::{CommandResult, Refusal, done, require_admin};
+use crate::cluster::lifecycle::reboot::{forget_reboot, is_rebooting};
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::node::clear_reason;
@@ -47,7 +48,8 @@ impl Cluster {
             | Some(
                 NodeUpdate::Down | NodeUpdate::Drain | NodeUpdate::Fail | NodeUpdate::NoResp | NodeUpdate::Undrain,
             ) => true,
-            Some(NodeUpdate::Resume) => down || row.drain || row.fail || row.not_responding,
+            Some(NodeUpdate::Resume) => down || row.drain || row.fail || row.not_responding || row.reboot.is_some(),
+            Some(NodeUpdate::CancelReboot) => row.reboot.is_some() && !is_rebooting(row),
             Some(NodeUpdate::Idle) => row.epoch != 0 || row.base() == NodeBase::Future,
             Some(NodeUpdate::Future) => down || row.epoch == 0,
             Some(
@@ -88,6 +90,7 @@ impl Cluster {
         self.edit_node(index, |row| match wish {
             Some(NodeUpdate::Drain) => row.drain = true,
             Some(NodeUpdate::Fail) => row.fail = true,
+            Some(NodeUpdate::CancelReboot) => forget_reboot(row),
             Some(NodeUpdate::Down) => row.set_base(NodeBase::Down),
             Some(NodeUpdate::Future) => row.set_base(NodeBase::Future),
             Some(NodeUpdate::NoResp) => row.not_responding = true,
@@ -98,6 +101,7 @@ impl Cluster {
             Some(NodeUpdate::Resume | NodeUpdate::Idle) => {
                 row.drain = false;
                 row.fail = false;
+                row.reboot = None;
                 row.set_base(if row.epoch == 0 { NodeBase::Unknown } else { NodeBase::Up });
                 clear_reason(row);
             }

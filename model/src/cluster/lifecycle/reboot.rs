@@ -1,0 +1,103 @@
+//! The course of `scontrol reboot`, by scontrol(1).
+//!
+//! ```text
+//! requested ──no job left──► issued, DOWN ──new boot id──► its next state
+//!     └─► cancelled               └──ResumeTimeout──► DOWN
+//! ```
+
+use muster_proto::durable::{CallRow, NodeBase, NodeRow, Reboot, call_row::Kind, reboot::Next};
+
+use crate::cluster::command_result::{CommandResult, done};
+use crate::cluster::tables::cluster::Cluster;
+use crate::cluster::tables::node::{Node, clear_reason};
+
+const ISSUED: &str = " : reboot issued";
+const COMPLETE: &str = " : reboot complete";
+
+/// Whether the node is DOWN during a reboot, or by its `nextstate`. `ReturnToService` ends neither.
+pub(crate) fn is_down_for_reboot(row: &NodeRow) -> bool {
+    is_rebooting(row) || row.reason.ends_with(COMPLETE)
+}
+
+pub(crate) fn is_rebooting(row: &NodeRow) -> bool {
+    row.reboot.is_some_and(|reboot| reboot.issued_ms != 0)
+}
+
+/// Ends a reboot, with the drain and the reason that came with it.
+pub(crate) fn forget_reboot(row: &mut NodeRow) {
+    // A drain that Muster has set since, such as "Epilog error", stays.
+    row.drain &= !row.reboot.take().is_some_and(|reboot| reboot.drained) || !row.drain_auto.is_empty();
+    if !row.drain && !row.fail && row.base() != NodeBase::Down {
+        clear_reason(row);
+    }
+}
+
+/// The node has registered with a new boot.
+pub(crate) fn complete_reboot(row: &mut NodeRow) {
+    let next = row.reboot.unwrap_or_default().next();
+    row.reason = row.reason.replace(ISSUED, if next == Next::Down { COMPLETE } else { "" });
+    row.set_base(if next == Next::Down { NodeBase::Down } else { NodeBase::Up });
+    if next != Next::Unchanged {
+        (row.drain, row.fail) = (false, false);
+    }
+    forget_reboot(row);
+}
+
+impl Cluster {
+    /// Whether `AdvanceReboots` would change something at `now_ms`.
+    pub fn are_reboots_due(&self, now_ms: u64) -> bool {
+        self.nodes.iter().any(|node| self.may_reboot(node) || self.is_reboot_late(node, now_ms))
+    }
+
+    pub(crate) fn advance_reboots(&mut self) -> CommandResult {
+        let nodes = self.nodes.iter().filter(|node| node.row.reboot.is_some());
+        let nodes: Vec<_> = nodes.map(|node| (node.index(), self.is_reboot_late(node, self.now_ms()))).collect();
+        for (index, is_late) in nodes {
+            if is_late {
+                self.edit_node(index, |row| {
+                    row.reason = row.reason.replace(ISSUED, "") + " : reboot timed out";
+                    forget_reboot(row);
+                });
+            }
+            self.issue_reboot(index);
+        }
+        Ok(done())
+    }
+
+    /// Begins the requested reboot of a node, if it is free.
+    pub(super) fn issue_reboot(&mut self, index: u32) {
+        let Some(node) = self.nodes.get(index).filter(|node| self.may_reboot(node)) else { return };
+        if let Some(program) = self.controllers_reboot_program() {
+            let command = program.split_whitespace().chain([node.name()]).map(str::to_owned).collect();
+            self.add_call(CallRow { kind: Kind::Command.into(), command, ..CallRow::default() });
+        }
+        let now = self.now_ms();
+        self.edit_node(index, |row| {
+            row.reboot = row.reboot.map(|reboot| Reboot { issued_ms: now, start_ms: row.start_ms, ..reboot });
+            row.set_base(NodeBase::Down);
+            row.reason += ISSUED;
+        });
+    }
+
+    /// `issued_ms` of the reboot that the node's daemon has to carry out.
+    pub(crate) fn ordered_reboot(&self, node: &Node) -> Option<u64> {
+        let reboot = node.row.reboot.filter(|reboot| reboot.issued_ms != 0 && reboot.start_ms == node.row.start_ms)?;
+        self.controllers_reboot_program().is_none().then_some(reboot.issued_ms)
+    }
+
+    fn controllers_reboot_program(&self) -> Option<&str> {
+        let conf = &self.config()?.conf;
+        conf.reboot_program.as_deref().filter(|_| conf.slurmctld_parameters.contains_key("reboot_from_controller"))
+    }
+
+    fn may_reboot(&self, node: &Node) -> bool {
+        node.row.reboot.is_some_and(|reboot| reboot.issued_ms == 0)
+            && node.allocations.is_empty()
+            && (node.is_reachable() || self.controllers_reboot_program().is_some())
+    }
+
+    fn is_reboot_late(&self, node: &Node, now_ms: u64) -> bool {
+        let limit_ms = self.config().map_or(0, |config| u64::from(config.conf.resume_timeout_s) * 1_000);
+        node.row.reboot.is_some_and(|reboot| reboot.issued_ms != 0 && reboot.issued_ms + limit_ms <= now_ms)
+    }
+}
