@@ -8,7 +8,7 @@ use super::lexer::Pair;
 use super::obsolete;
 use super::spelling;
 use super::unsupported;
-use super::value::{Remark, Value};
+use super::value::{Kind, Remark, Value};
 use crate::time::TimeLimit;
 
 /// Understood values by the name of their key, each with its place.
@@ -37,12 +37,12 @@ impl Fields {
         fields
     }
 
-    /// Reads one pair whose row is known. A key that does not repeat may occur only once.
+    /// Reads one pair whose row is known. Of a key that does not repeat, the last value counts, as in Slurm.
     pub(super) fn accept(&mut self, key: &'static Key, pair: &Pair, findings: &mut Findings) {
         let first = *self.given.entry(key.name).or_insert(pair.key_at);
         if first != pair.key_at && !key.kind.repeats() {
             let first = findings.written(first);
-            findings.error(pair.key_at, format!("Duplicated key {}: it is given first at {first}", key.name));
+            findings.warn(pair.key_at, format!("{} is also given at {first}: the last value is used", key.name));
         }
         if pair.value.is_empty() && !takes_empty(key) {
             return findings.error(pair.value_at, format!("{} has no value", key.name));
@@ -50,6 +50,12 @@ impl Fields {
         let (value, remarks) = key.kind.parse(key.name, &pair.value);
         for remark in remarks {
             match remark {
+                // Sites have their own plug-ins, and those of older versions.
+                Remark::Error(why)
+                    if key.support == Support::Inert && matches!(key.kind, Kind::Plugin(..) | Kind::Plugins(..)) =>
+                {
+                    findings.warn(pair.value_at, why)
+                }
                 Remark::Error(why) => findings.error(pair.value_at, why),
                 Remark::Warning(why) => findings.warn(pair.value_at, why),
             }

@@ -123,29 +123,32 @@ fn expand_item<B>(
     if *count > HOSTS_MAX {
         return Err(HostlistError::TooManyHosts { position: start });
     }
-    Ok(each_product(&groups, after, &mut String::new(), take))
+    // As in Slurm, the last group changes fastest, then the first, the second and so on.
+    let last = groups.len().checked_sub(1);
+    let order: Vec<usize> = (0..last.unwrap_or(0)).rev().chain(last).collect();
+    let mut name = String::new();
+    Ok(each_product(&groups, &order, &mut [(0, 0); GROUPS_MAX], &mut |numbers| {
+        name.clear();
+        for (group, &(number, width)) in groups.iter().zip(numbers) {
+            write!(name, "{}{number:0width$}", group.before).expect("writing to a String cannot fail");
+        }
+        name.push_str(after);
+        take(&name)
+    }))
 }
 
-/// All combinations of the groups. The last group changes fastest. `name`: the text before them.
+/// All combinations of the groups, as the number and width of each. `order` has their positions, the slowest first.
 fn each_product<B>(
     groups: &[Group<'_>],
-    after: &str,
-    name: &mut String,
-    take: &mut impl FnMut(&str) -> ControlFlow<B>,
+    order: &[usize],
+    numbers: &mut [(u64, usize)],
+    take: &mut impl FnMut(&[(u64, usize)]) -> ControlFlow<B>,
 ) -> ControlFlow<B> {
-    let start = name.len();
-    let Some((group, rest)) = groups.split_first() else {
-        name.push_str(after);
-        let next = take(name);
-        name.truncate(start);
-        return next;
-    };
-    for range in &group.ranges {
+    let Some((&at, faster)) = order.split_first() else { return take(numbers) };
+    for range in &groups[at].ranges {
         for number in range.low..=range.high {
-            name.push_str(group.before);
-            write!(name, "{number:0width$}", width = range.width).expect("writing to a String cannot fail");
-            each_product(rest, after, name, take)?;
-            name.truncate(start);
+            numbers[at] = (number, range.width);
+            each_product(groups, faster, numbers, take)?;
         }
     }
     ControlFlow::Continue(())

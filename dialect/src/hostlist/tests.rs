@@ -19,6 +19,7 @@ fn expressions_expand_as_scontrol_shows_them() {
         ("n1,n2,n1", "n1 n2 n1"),
         ("n[3,1,2]", "n3 n1 n2"),
         ("a[1-2]b[1-2]", "a1b1 a1b2 a2b1 a2b2"),
+        ("a[0,1]b[2-3]c[4-5]", "a0b2c4 a0b2c5 a1b2c4 a1b2c5 a0b3c4 a0b3c5 a1b3c4 a1b3c5"),
         ("rack[0-1]node[1-2]-ib", "rack0node1-ib rack0node2-ib rack1node1-ib rack1node2-ib"),
         ("n[1-2].cluster", "n1.cluster n2.cluster"),
         ("n1]", "n1]"),

@@ -199,7 +199,7 @@ pub(in crate::conf) const GLOBAL: &[Key] = &[
     acted("SlurmdTimeout", Number(U16), "300"),
     inert("SlurmdUser", Text, "root"),
     inert("SlurmSchedLogFile", Text, ""),
-    inert("SlurmSchedLogLevel", Number(1), "0"),
+    inert("SlurmSchedLogLevel", Number(U16), "0"),
     acted("SlurmUser", Text, "root"),
     inert("SrunEpilog", Text, ""),
     inert("SrunPortRange", Ports, "0-0"),

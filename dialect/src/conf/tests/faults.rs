@@ -37,15 +37,15 @@ fn all_faults_of_a_file_are_reported_in_one_pass() {
 }
 
 #[test]
-fn a_key_given_twice_is_an_error_that_names_both_places() {
+fn a_key_given_twice_is_a_warning_that_names_both_places() {
     assert_eq!(
         findings("KillWait=30 MinJobAge=x\n killwait=30\nMinJobAge=3\nNodeName=n9 CPUs=1 CPUs=2\nKillWait=1"),
         [
             "4:23: error: MinJobAge value (x) is not a valid number",
-            "5:2: error: Duplicated key KillWait: it is given first at f:4:1",
-            "6:1: error: Duplicated key MinJobAge: it is given first at f:4:13",
-            "7:20: error: Duplicated key CPUs: it is given first at f:7:13",
-            "8:1: error: Duplicated key KillWait: it is given first at f:4:1",
+            "5:2: warning: KillWait is also given at f:4:1: the last value is used",
+            "6:1: warning: MinJobAge is also given at f:4:13: the last value is used",
+            "7:20: warning: CPUs is also given at f:7:13: the last value is used",
+            "8:1: warning: KillWait is also given at f:4:1: the last value is used",
         ]
     );
     assert!(one("NodeName=n[3-4]").ends_with("error: Duplicated NodeName n3 in the config file"));
@@ -58,7 +58,7 @@ fn the_first_of_two_may_stand_in_another_file() {
     let main = format!("{HEAD}PartitionName=p Nodes=n1\nInclude more\nKillWait=3\n");
     let parsed = read(&[("f", &main), ("more", "\nKillWait=2\n")]);
     let all = shown(&parsed);
-    assert_eq!(all, ["f:6:1: error: Duplicated key KillWait: it is given first at more:2:1"]);
+    assert_eq!(all, ["f:6:1: warning: KillWait is also given at more:2:1: the last value is used"]);
 }
 
 #[test]
@@ -242,4 +242,11 @@ fn sister_files_are_checked_against_slurm_conf() {
             "topology.conf:2:1: error: a line of topology.conf needs a SwitchName or a BlockName",
         ]
     );
+}
+
+#[test]
+fn what_slurm_starts_with_is_no_error() {
+    let lines = "KillWait=2\nKillWait=3\nJobCompType=jobcomp/slurmdbd\nSlurmSchedLogLevel=9";
+    let text = format!("{HEAD}{lines}\nAcctGatherInfinibandType=acct_gather_infiniband/none\n");
+    assert_eq!(read(&[("f", &text)]).config.unwrap().kill_wait_s, 3);
 }
