@@ -57,7 +57,7 @@ fn change_node(world: &mut World, choices: &mut Choices) -> Outcome {
     match choices.below(6) {
         0 => update.features = Some("slow,fast".to_owned()),
         1 => update.weight = Some(choices.count()),
-        2 => update.gres = Some(choices.text(&["gpu:1", "", "gpu:9"])),
+        2 => update.active_features = Some(choices.text(&["slow", "", "none"])),
         _ => {
             (update.state, update.reason) =
                 (choices.text(&["RESUME", "DRAIN", "DOWN", "UNDRAIN"]), Some("fuzz".to_owned()))

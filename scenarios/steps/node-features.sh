@@ -2,7 +2,6 @@
 # An operator changes the features of a node at run time; jobs are held to the active ones, which must be among the
 # available.
 # scontrol(1) AvailableFeatures, ActiveFeatures.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

@@ -205,7 +205,8 @@ CapWatts=n/a
 CurrentWatts=0 AveWatts=0
 ExtSensorsJoules=n/s ExtSensorsWatts=0 ExtSensorsTemp=n/s
 <Reason={Reason} [{User:}@{TimeStamp:Unknown}]>
-<Comment={Comment}>";
+<Comment={Comment}>
+<Extra={Extra}>";
 
 /// `scontrol show node`.
 pub(crate) fn show_node(node: Node, form: &Form) -> String {

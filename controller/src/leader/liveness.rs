@@ -7,23 +7,30 @@
 
 use std::time::Duration;
 
-use muster_dialect::conf::Proof;
+use muster_dialect::conf::{Proof, heartbeat_ms};
 use muster_model::cluster::{Cluster, NOT_RESPONDING, Node};
 use muster_proto::durable::{LoseNode, NodeBase, ProveNodeDead, ReturnNode, SuspectNode, command};
 
 use super::term::Term;
 
 /// `SlurmdTimeout` if the configuration cannot be parsed here.
-const SILENCE_DEFAULT: Duration = Duration::from_secs(300);
+const SILENCE_DEFAULT_S: u32 = 300;
 
 pub(super) async fn run(term: Term) {
     term.member.heartbeats.start();
     if term.member.local.read(Cluster::proof_of_death) == Proof::Timeout {
         tracing::warn!("ProofOfDeath=timeout is UNSAFE: a job may run twice if its node is only disconnected");
     }
+    let mut limit_s = timeout_s(&term);
     loop {
         tokio::time::sleep(term.controller.settings.timers.look_again).await;
-        for command in due(&term).into_iter().chain(proven(&term)) {
+        let before_s = std::mem::replace(&mut limit_s, timeout_s(&term));
+        if heartbeat_ms(before_s) != heartbeat_ms(limit_s) {
+            // A node learns its interval when it registers. Its silence under the old one says nothing.
+            term.member.heartbeats.start();
+            term.member.sessions.end_all();
+        }
+        for command in due(&term, Duration::from_secs(limit_s.into())).into_iter().chain(proven(&term)) {
             if let command::Body::ProveNodeDead(of) = &command {
                 // The node must register again. It gets no more messages for its old epoch.
                 term.member.sessions.end(of.node);
@@ -39,10 +46,13 @@ pub(super) async fn run(term: Term) {
     }
 }
 
+/// `SlurmdTimeout`
+fn timeout_s(term: &Term) -> u32 {
+    term.member.config().map_or(SILENCE_DEFAULT_S, |config| config.conf.slurmd_timeout_s)
+}
+
 /// The commands that are due.
-fn due(term: &Term) -> Vec<command::Body> {
-    let config = term.member.config();
-    let limit = config.map_or(SILENCE_DEFAULT, |config| Duration::from_secs(u64::from(config.conf.slurmd_timeout_s)));
+fn due(term: &Term, limit: Duration) -> Vec<command::Body> {
     let nodes: Vec<_> = term.member.local.read(|cluster| cluster.nodes.iter().cloned().collect());
     let judged = nodes.iter().filter(|node| is_judged(node)).filter_map(|node| {
         let (heard, silence) = term.member.heartbeats.silence(node.index())?;

@@ -154,7 +154,7 @@ fn info(
         tmp_disk_mib: total.tmp_disk_mib,
         features: node.features().to_owned(),
         active_features: node.active_features().to_owned(),
-        gres: node.row.gres.clone().unwrap_or_else(|| line.gres.clone()),
+        gres: line.gres.clone(),
         weight: node.weight(),
         alloc_cpus: node.allocated_cpus(),
         alloc_mem_mib: node.allocated_mem_mib(),

@@ -4,6 +4,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use muster_dialect::errno;
 use muster_dialect::state::JobState;
+use muster_proto::durable::{ResetStatistics, command};
 use muster_proto::wire::{DurationStat, RpcStat, Stats, StatsText};
 use muster_raft_store::{Metrics, Role, Times};
 
@@ -22,6 +23,7 @@ pub(crate) async fn stats(
         if !caller.admin {
             return Err(Refusal::slurm(errno::ESLURM_ACCESS_DENIED));
         }
+        member.proposer.propose_as_leader(command::Body::ResetStatistics(ResetStatistics {})).await?;
         controller.counters.reset(wall_ms);
     }
     let (counters, pending, running) = member.local.read(|cluster| {

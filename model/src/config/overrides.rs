@@ -30,6 +30,8 @@ impl Partition {
         match key {
             "state" => self.state = PartitionState::parse(text).ok_or(errno::ESLURM_INVALID_NODE_STATE)?,
             "nodes" => self.nodes = nodes(text, all_nodes)?,
+            "nodes+" => self.nodes.extend(nodes(text, all_nodes)?),
+            "nodes-" => self.nodes = &self.nodes - &nodes(text, all_nodes)?,
             "default" => self.default = yes(text),
             "maxtime" => self.max_time_s = time(text)?,
             "defaulttime" => self.default_time_s = time(text)?,

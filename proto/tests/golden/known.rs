@@ -22,11 +22,8 @@ known! {
         AssociationSettings ChangeAccounting Coordinators Limit ModifyAccounts ModifyQos ModifyUsers NameChanges
         Preempt QosNames QosRow QosSettings TopJobs UserRow WorkloadKeys
         ClusterEvent JobAmendment ModifyJobs NodeEvent PastJob RecordRow ReservationHolder ReservedTime Transaction
-        CallRow FinishCall
-        ArrayMailRow MailFacts
-        ClearTriggers ControllerStatus FireTriggers SetTrigger Trigger TriggerRow
-        CronEntry CronJob CrontabRow PutCrontab RepeatCronJobs
-        AdvanceReboots Reboot RebootNodes
+        AdvanceReboots ArrayMailRow CallRow ClearTriggers ControllerStatus CronEntry CronJob CrontabRow FinishCall
+        FireTriggers MailFacts PutCrontab Reboot RebootNodes RepeatCronJobs ResetStatistics SetTrigger Trigger TriggerRow
         AdvanceUsage UsageRow UsageSubject Measure
         AdvanceReservations DeleteReservation NameListChange NextOccurrence PutReservation ReservationRow ReservationUser
         ReservedNode SharePeak HetStep UpdateStep
@@ -47,10 +44,7 @@ known! {
         AccountingList AccountingPlan AssociationInfo JobWhy ListAccounting WhyJob
         AccountPlace ListPriorities ListShares PriorityFactor PriorityInfo PriorityList PriorityWeights ReportUsage
         ShareInfo ShareList UsageReport UsageTotal ListRecords RecordList
-        DaemonStatus
-        ListTriggers TriggerList
-        ReadCrontab
-        RebootNode
+        DaemonStatus ListTriggers TriggerList ReadCrontab RebootNode
         LicenseInfo LicenseList ListLicenses ListReservations ReservationInfo ReservationList ComponentFacts LimitStep
         Age AttachStep AttemptFacts AttemptHere FencingToken BroadcastChunk BroadcastDone BroadcastStart
         ChangeReplica Claim ConfigText ConfigVersionInfo ConfigVersionList ConfigVersions Done DurationStat

@@ -159,7 +159,7 @@ pub(in crate::conf) const GLOBAL: &[Key] = &[
     acted("PropagateResourceLimits", Words(words::RLIMITS), ""),
     acted("PropagateResourceLimitsExcept", Words(words::RLIMITS), ""),
     acted("RebootProgram", Text, ""),
-    inert("ReconfigFlags", Flags(words::RECONFIG_FLAGS), ""),
+    acted_words("ReconfigFlags", Flags(words::RECONFIG_FLAGS), "", &["KeepPartInfo", "KeepPartState"]),
     acted("RequeueExit", List, ""),
     acted("RequeueExitHold", List, ""),
     inert("ResumeFailProgram", Text, ""),

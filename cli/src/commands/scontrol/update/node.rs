@@ -26,7 +26,7 @@ pub(super) fn run(control: &Control, pairs: &[Pair]) -> u8 {
             },
             "features" | "availablefeatures" => update.features = value(),
             "activefeatures" => update.active_features = value(),
-            "gres" => update.gres = value(),
+            "gres" => return control.fail("slurm_update error: Invalid generic resource (gres) specification"),
             "comment" => update.comment = value(),
             "extra" => update.extra = value(),
             "nodeaddr" => update.address = value(),

@@ -71,11 +71,18 @@ fn send(control: &Control, pairs: &[Pair], create: bool) -> u8 {
             control.reporter.error("Acceptable State values are UP, DOWN, DRAIN and INACTIVE");
             return control.fail(&format!("slurm_{} error: No error", if create { "create" } else { "update" }));
         }
-        match KEYS.iter().find(|key| key.eq_ignore_ascii_case(&pair.key)) {
-            Some(key) => {
-                update.keys.insert((*key).to_owned(), pair.value.clone());
-            }
-            None => return unsupported(control, pair),
+        match (pair.key.as_str(), pair.word.split('=').next().and_then(|key| key.chars().next_back())) {
+            ("nodes", Some(sign @ ('+' | '-'))) => _ = update.keys.insert(format!("Nodes{sign}"), pair.value.clone()),
+            (_, Some('+' | '-')) => return unsupported(control, pair),
+            ("priority", _) => update
+                .keys
+                .extend(["PriorityJobFactor", "PriorityTier"].map(|key| (key.to_owned(), pair.value.clone()))),
+            _ => match KEYS.iter().find(|key| key.eq_ignore_ascii_case(&pair.key)) {
+                Some(key) => {
+                    update.keys.insert((*key).to_owned(), pair.value.clone());
+                }
+                None => return unsupported(control, pair),
+            },
         }
     }
     let what = if create { "Error creating the partition" } else { "slurm_update error" };

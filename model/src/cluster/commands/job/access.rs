@@ -35,7 +35,11 @@ impl Cluster {
                 names.push(name)
             }
         });
-        let find = |name: &&str| self.partitions.get(name).cloned().ok_or(Denial::Partition);
+        let unknown = |name: &str| Refusal {
+            message: format!("invalid partition specified: {name}"),
+            ..Denial::Partition.into()
+        };
+        let find = |name: &&str| self.partitions.get(name).cloned().ok_or_else(|| unknown(name));
         let partitions = names.iter().map(find).collect::<Result<Vec<_>, _>>()?;
         spec.policy.partitions = names.join(",");
         Ok(partitions)

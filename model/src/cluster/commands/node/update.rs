@@ -1,5 +1,7 @@
 //! `UpdateNode`, `UpdatePartition`: changes by `scontrol update`.
 
+use std::collections::BTreeSet;
+
 use muster_dialect::errno;
 use muster_dialect::state::NodeUpdate;
 use muster_proto::durable::{NodeBase, Origin, PartitionRow, UpdateNode, UpdatePartition};
@@ -14,11 +16,7 @@ use crate::config::Partition;
 impl Cluster {
     pub(crate) fn update_node(&mut self, origin: &Origin, command: &UpdateNode) -> CommandResult {
         require_admin(origin)?;
-        let names = muster_dialect::hostlist::parse(&command.names).map_err(|_| errno::ESLURM_INVALID_NODE_NAME)?;
-        let mut indexes = Vec::new();
-        for name in &names {
-            indexes.push(self.nodes.by_name(name).ok_or(errno::ESLURM_INVALID_NODE_NAME)?.index());
-        }
+        let indexes = self.nodes.named(&command.names)?;
         let wish = match command.state.as_str() {
             "" => None,
             state => Some(NodeUpdate::parse(state).ok_or(errno::ESLURM_INVALID_NODE_STATE)?),
@@ -28,15 +26,27 @@ impl Cluster {
             let text = "You must specify a reason when DOWNING or DRAINING a node. Request denied";
             return Err(Refusal::new(errno::ESLURM_INVALID_NODE_STATE, text));
         }
-        for index in &indexes {
-            self.check_wish(*index, wish)?;
-        }
+        // As in Slurm, a node that cannot be changed does not keep the others from it.
+        let mut result = Ok(done());
         for index in indexes {
+            if let Err(refusal) = self.check_wish(index, wish).and_then(|()| self.check_features(index, command)) {
+                result = Err(refusal);
+                continue;
+            }
             self.change_node(origin, command, index);
-            self.grant_wish(origin, index, wish);
+            self.grant_wish(index, wish);
         }
         self.events.push(Event::ScheduleAgain);
-        Ok(done())
+        result
+    }
+
+    /// Active features are a part of the available ones. Unless an operator has set them, they are all of these.
+    fn check_features(&self, index: u32, command: &UpdateNode) -> Result<(), Refusal> {
+        let Some(node) = self.nodes.get(index) else { return Ok(()) };
+        let available: BTreeSet<&str> = command.features.as_deref().unwrap_or(node.features()).split(',').collect();
+        let active = command.active_features.as_deref().or(node.row.active_features.as_deref()).unwrap_or_default();
+        let fits = active.split_terminator(',').all(|feature| available.contains(feature));
+        if fits { Ok(()) } else { Err(errno::ESLURM_ACTIVE_FEATURE_NOT_SUBSET.into()) }
     }
 
     /// Checks that the node's current state allows the change.
@@ -72,7 +82,6 @@ impl Cluster {
             for (new, field) in [
                 (&command.features, &mut row.features),
                 (&command.active_features, &mut row.active_features),
-                (&command.gres, &mut row.gres),
                 (&command.comment, &mut row.comment),
                 (&command.extra, &mut row.extra),
             ] {
@@ -86,10 +95,10 @@ impl Cluster {
         });
     }
 
-    fn grant_wish(&mut self, _origin: &Origin, index: u32, wish: Option<NodeUpdate>) {
+    fn grant_wish(&mut self, index: u32, wish: Option<NodeUpdate>) {
         self.edit_node(index, |row| match wish {
-            Some(NodeUpdate::Drain) => row.drain = true,
-            Some(NodeUpdate::Fail) => row.fail = true,
+            Some(NodeUpdate::Drain) => (row.drain, row.fail) = (true, false),
+            Some(NodeUpdate::Fail) => (row.drain, row.fail) = (false, true),
             Some(NodeUpdate::CancelReboot) => forget_reboot(row),
             Some(NodeUpdate::Down) => row.set_base(NodeBase::Down),
             Some(NodeUpdate::Future) => row.set_base(NodeBase::Future),
@@ -140,13 +149,20 @@ impl Cluster {
         }
         let mut changed = known.map_or_else(|| Partition::empty(&command.name, 0), |partition| (*partition).clone());
         changed.lay_over(&command.keys, self.nodes.indexes()).map_err(|(error, text)| Refusal::new(error, text))?;
+        let mut keys = command.keys.clone();
+        // What is stored is the result of `Nodes+=` and `Nodes-=`.
+        if keys.remove("Nodes+").or(keys.remove("Nodes-")).is_some() {
+            let names: Vec<&str> =
+                changed.nodes.iter().filter_map(|index| self.nodes.get(*index)).map(|it| it.name()).collect();
+            keys.insert("Nodes".to_owned(), muster_dialect::hostlist::fold(&names));
+        }
         let mut row = self.partitions.change_of(&command.name).cloned().unwrap_or_default();
         row = PartitionRow { name: command.name.clone(), deleted: command.delete, ..row };
         row.created |= command.create;
         if command.create || command.delete {
             row.keys.clear();
         }
-        row.keys.extend(command.keys.iter().map(|(key, text)| (key.to_ascii_lowercase(), text.clone())));
+        row.keys.extend(keys.iter().map(|(key, text)| (key.to_ascii_lowercase(), text.clone())));
         self.partitions.put_change(row, &mut self.changed);
         self.rebuild_partitions();
         self.follow_partitions();

@@ -62,7 +62,7 @@ impl Cluster {
         }
         let files = command.files.clone().unwrap_or_default();
         if self.config().is_some_and(|in_force| in_force.files == files) {
-            self.trigger_reconfig();
+            self.on_reconfigure();
             return Ok(Answer { version: current, ..done() });
         }
         let in_force = parse(current + 1, &files)?;
@@ -75,7 +75,7 @@ impl Cluster {
             return Err(Refusal::new(errno::ESLURM_INVALID_CLUSTER_NAME, "ClusterName does not change"));
         }
         self.put_in_force(in_force, origin.uid);
-        self.trigger_reconfig();
+        self.on_reconfigure();
         Ok(Answer { version: current + 1, ..done() })
     }
 

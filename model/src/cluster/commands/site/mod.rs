@@ -4,5 +4,6 @@ pub(crate) mod configure;
 pub(crate) mod generation;
 pub(crate) mod replicas;
 pub(crate) mod requests;
+mod reset;
 pub(crate) mod skip_entry;
 mod triggers;
