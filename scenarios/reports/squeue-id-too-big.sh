@@ -1,7 +1,6 @@
 #!/bin/bash
 # An id beyond 32 bits is refused as an invalid id, not wrapped around or looked up
 # Source: github OSC/ood_core#220
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain
 

@@ -2,7 +2,6 @@
 # A partition that is DOWN queues (PartitionDown), DRAIN and INACTIVE: running jobs go on, DRAIN refuses new ones,
 # INACTIVE queues none to run.
 # scontrol(1) update PartitionName State; slurm.conf(5) State.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

@@ -143,6 +143,21 @@ impl Site {
         clusters.split(',').any(|name| name.eq_ignore_ascii_case(&self.config.cluster_name) || name == "all")
     }
 
+    /// Checks `--clusters` of a listing, and prints the cluster's name above it. The error is the exit code.
+    pub(crate) fn announce_cluster(
+        &self,
+        parsed: &muster_dialect::options::Parsed,
+        reporter: Reporter,
+    ) -> Result<(), u8> {
+        let Some(clusters) = parsed.last("clusters").flatten() else { return Ok(()) };
+        if !self.is_meant(clusters) {
+            self.report_unknown_cluster(clusters, reporter);
+            return Err(1);
+        }
+        let is_bare = reporter.program == "scontrol" || ["noheader", "json", "yaml"].iter().any(|it| parsed.has(it));
+        (is_bare || super::to_stdout(&format!("CLUSTER: {}\n", self.config.cluster_name))).then_some(()).ok_or(1)
+    }
+
     /// Tells the user that `--clusters` names none that there is.
     pub(crate) fn report_unknown_cluster(&self, clusters: &str, reporter: Reporter) {
         reporter.error(&format!("No cluster '{clusters}' known by database."));

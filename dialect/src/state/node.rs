@@ -154,7 +154,11 @@ impl NodeState {
             return if self.is_busy() { ("DRAINING", "DRNG") } else { ("DRAINED", "DRAIN") };
         }
         if self.has(NodeFlags::FAIL) {
-            return if self.is_busy() { ("FAILING", "FAILG") } else { ("FAIL", "FAIL") };
+            return if self.is_busy() && self.base != NodeBase::Mixed {
+                ("FAILING", "FAILG")
+            } else {
+                ("FAIL", "FAIL")
+            };
         }
         if self.has(NodeFlags::INVALID_REG) {
             return ("INVAL", "INVAL");
@@ -214,14 +218,14 @@ pub const SINFO_STATES: &str = "unknown,down,idle,allocated,?,mixed,future,drain
 
 impl NodeState {
     /// Whether `sinfo -t WORD` shows this node. `None`: sinfo does not know WORD. Accepts
-    /// short and long names in any case.
+    /// short and long names in any case. `~WORD` is the opposite.
     ///
     /// The name of a base state matches regardless of flags: a drained node can be idle, and a
     /// mixed one counts as allocated.
     #[must_use]
     pub fn matches_word(self, word: &str) -> Option<bool> {
-        let word = word.to_ascii_lowercase();
-        self.matches_base(&word).or_else(|| self.matches_flag(&word))
+        let (is_negated, word) = (word.starts_with('~'), word.strip_prefix('~').unwrap_or(word).to_ascii_lowercase());
+        self.matches_base(&word).or_else(|| self.matches_flag(&word)).map(|matches| matches != is_negated)
     }
 
     /// One condition of `sinfo -t`: words joined by `&`, which must all match. Commas separate conditions.
@@ -262,7 +266,8 @@ impl NodeState {
             "planned" | "plnd" => self.has(NodeFlags::PLANNED),
             "inval" => self.has(NodeFlags::INVALID_REG),
             "reboot" | "boot" => self.has(NodeFlags::REBOOT_REQUESTED) || self.has(NodeFlags::REBOOT_ISSUED),
-            "reboot^" => self.has(NodeFlags::REBOOT_ISSUED),
+            "reboot_requested" => self.has(NodeFlags::REBOOT_REQUESTED),
+            "reboot^" | "reboot_issued" => self.has(NodeFlags::REBOOT_ISSUED),
             "perfctrs" | "npc" | "?" => false,
             _ => return None,
         })

@@ -39,7 +39,7 @@ impl PartitionState {
             Self::Up => "up",
             Self::Down => "down",
             Self::Drain => "drain",
-            Self::Inactive => "inact",
+            Self::Inactive => "inactive",
         }
     }
 
@@ -70,6 +70,6 @@ mod tests {
             assert_eq!(PartitionState::parse(&text.to_lowercase()).unwrap().to_string(), text);
         }
         assert_eq!(PartitionState::parse("inact"), None);
-        assert_eq!(PartitionState::Inactive.compact(), "inact");
+        assert_eq!(PartitionState::Inactive.compact(), "inactive");
     }
 }

@@ -13,7 +13,7 @@ use crate::request::target;
 pub(super) fn run(control: &Control, words: &[String]) -> u8 {
     let what = words.first().map(|word| word.to_ascii_lowercase()).unwrap_or_default();
     if what == "config" {
-        return control.fail("write config: not supported by this version");
+        return super::write_config::run(control, words.get(1));
     }
     if what != "batch_script" && what != "batchscript" && what != "batch" {
         return control.fail(&format!("invalid write argument:{}", words.first().map_or("", String::as_str)));

@@ -13,6 +13,7 @@ const LINE_BYTES_MAX: usize = 64 * 1024;
 pub(super) fn run(mut control: Control) -> u8 {
     let prompt = stdin().is_terminal();
     let mut last = 0;
+    let mut words = Vec::new();
     loop {
         if prompt && !to_stdout("scontrol: ") {
             return last;
@@ -23,7 +24,10 @@ pub(super) fn run(mut control: Control) -> u8 {
             Ok(length) if length > LINE_BYTES_MAX => return control.fail("line too long"),
             Ok(_) => {}
         }
-        let words = split_line(&line);
+        // `!!` repeats the previous command.
+        if line.trim() != "!!" {
+            words = split_line(&line);
+        }
         match words.first().map(|word| word.to_ascii_lowercase()).as_deref() {
             Some("exit" | "quit") => return last,
             Some("oneliner") => control.form.one_line = true,

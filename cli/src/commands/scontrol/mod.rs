@@ -12,6 +12,7 @@ mod reboot;
 mod show;
 mod update;
 mod verb;
+mod write_config;
 
 use muster_dialect::options::tables::SCONTROL;
 
@@ -38,6 +39,11 @@ pub(crate) fn run(words: &[String]) -> u8 {
     };
     let form = Form { one_line: parsed.has("oneliner"), details: parsed.has("details"), zone: zone() };
     let control = Control { form, hide: parsed.has("hide"), all: parsed.has("all"), reporter };
+    if parsed.has("clusters")
+        && let Err(code) = control.site().and_then(|site| site.announce_cluster(&parsed, reporter))
+    {
+        return code;
+    }
     if parsed.operands.is_empty() { interactive::run(control) } else { verb::run(&control, &parsed.operands) }
 }
 

@@ -27,7 +27,7 @@ const VERBS: &[Verb] = &[
     ("reconfigure", "read the configuration again", |control, _| configuration::reconfigure(control)),
     ("listpids", "list the processes of jobs on this host", pids::run),
     ("pidinfo", "the job of a process on this host", super::local_node::pidinfo),
-    ("write", "write the batch script of a job", batch_script::run),
+    ("write", "write the batch script of a job, or the configuration", batch_script::run),
     ("create", "make a partition or reservation", update::create),
     ("delete", "remove a partition or reservation", update::delete),
     ("reboot", "reboot nodes when they are free", reboot::request),

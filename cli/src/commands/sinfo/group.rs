@@ -7,6 +7,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
+use muster_dialect::state::NodeFlags;
 use muster_proto::wire::PartitionInfo;
 
 use super::query::ListQuery;
@@ -16,10 +17,9 @@ use crate::listing::{Line, Node, Take, is_hidden};
 pub(super) fn lines(partitions: &[Rc<PartitionInfo>], nodes: &[Rc<Node>], query: &ListQuery) -> Vec<Line> {
     let takes: Vec<Take> = query.listing.format.fields().map(|field| field.take).collect();
     let by_partition = takes.iter().any(|take| matches!(take, Take::Partition(_)));
-    let only_names = query.by_node && query.listing.format.fields().all(|field| field.name == "NodeList");
     let mut lines: Vec<Line> = Vec::new();
     for partition in partitions.iter().filter(|partition| is_shown(partition, query)) {
-        let first = if by_partition || only_names { lines.len() } else { 0 };
+        let first = if by_partition || query.by_node { lines.len() } else { 0 };
         for node in members(partition, nodes).filter(|node| query.takes(node)) {
             let shares = |line: &&mut Line| {
                 let same_node = !query.by_node || line.nodes.first().is_some_and(|other| Rc::ptr_eq(other, node));
@@ -75,9 +75,20 @@ fn first_name(line: &Line) -> (String, u64, String) {
     (prefix.to_owned(), number.parse().unwrap_or(0), name.to_owned())
 }
 
-fn state_number(line: &Line) -> u32 {
-    line.nodes.first().map_or(0, |node| {
-        let state = node.state();
-        state.base.code() | state.flags.0
-    })
+/// Orders as Slurm's numbers of states do: by the flags, then by the base state.
+fn state_number(line: &Line) -> Option<impl Ord + use<>> {
+    use NodeFlags as F;
+    let state = line.nodes.first()?.state();
+    let flags = [
+        F::PLANNED,
+        F::REBOOT_ISSUED,
+        F::REBOOT_REQUESTED,
+        F::MAINTENANCE,
+        F::FAIL,
+        F::NOT_RESPONDING,
+        F::COMPLETING,
+        F::DRAIN,
+        F::RESERVED,
+    ];
+    Some((flags.map(|flag| state.flags.contains(flag)), state.base))
 }

@@ -33,7 +33,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
             false => reporter.bare(&format!("Invalid node format specification: {name}")),
         }
     }
-    match open(reporter) {
+    match open(reporter).and_then(|open| open.0.announce_cluster(&parsed, reporter).map(|()| open)) {
         Ok((_, reach)) if parsed.has("reservation") => {
             block_on(repeat(query.iterate_s, async || ask::reservations(&reach, options, reporter).await))
         }

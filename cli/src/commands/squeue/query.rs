@@ -130,6 +130,11 @@ fn filter(options: Options<'_>) -> Result<JobFilter, QueryError> {
 }
 
 fn ids(text: &str) -> Result<Vec<JobSpec>, QueryError> {
+    let is_out_of_range =
+        |word: &&str| word.bytes().all(|it| it.is_ascii_digit()) && !word.parse::<i32>().is_ok_and(|id| id > 0);
+    if let Some(word) = text.split(',').filter(|word| !word.is_empty() && !text.contains('[')).find(is_out_of_range) {
+        return Err(QueryError::Value(format!("Invalid job id: {word}")));
+    }
     // A number with something wrong behind it is asked for, and not found.
     let bad = |word: &str| match word.starts_with(|c: char| c.is_ascii_digit()) {
         true => QueryError::Bare("slurm_load_jobs error: Invalid job id specified".to_owned()),

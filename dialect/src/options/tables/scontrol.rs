@@ -7,7 +7,7 @@ pub const SCONTROL: Table = Table {
     command: "scontrol",
     options: &[
         Opt::short('a', "all", No).about("", "show hidden partitions too"),
-        Opt::short('M', "clusters", Required).about("names", "send the request to these clusters").refused(),
+        Opt::short('M', "clusters", Required).about("names", "send the request to these clusters"),
         Opt::short('d', "details", No).about("", "show more of each job"),
         Opt::long("federation", No).about("", "show the whole federation").met("there are no federations"),
         Opt::short('F', "future", No).about("", "show nodes in state FUTURE too").refused(),

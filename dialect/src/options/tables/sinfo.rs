@@ -7,7 +7,7 @@ pub const SINFO: Table = Table {
     command: "sinfo",
     options: &[
         Opt::short('a', "all", No).about("", "show hidden partitions too"),
-        Opt::short('M', "clusters", Required).about("names", "send the request to these clusters").refused(),
+        Opt::short('M', "clusters", Required).about("names", "send the request to these clusters"),
         Opt::short('d', "dead", No).about("", "only nodes that do not respond"),
         Opt::short('e', "exact", No).about("", "do not put nodes together whose sizes differ"),
         Opt::long("federation", No).about("", "show the whole federation").met("there are no federations"),

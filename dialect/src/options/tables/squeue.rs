@@ -11,7 +11,7 @@ pub const SQUEUE: Table = Table {
             .about("", "show hidden partitions too")
             .met("jobs of hidden partitions are always shown"),
         Opt::short('r', "array", No).about("", "a line for each task of an array"),
-        Opt::short('M', "clusters", Required).about("names", "send the request to these clusters").refused(),
+        Opt::short('M', "clusters", Required).about("names", "send the request to these clusters"),
         Opt::long("expand-patterns", No).about("", "show file names with their patterns filled in").refused(),
         Opt::long("federation", No).about("", "show the whole federation").met("there are no federations"),
         Opt::short('o', "format", Required).about("format", "what to show, by letters"),

@@ -18,8 +18,8 @@ pub(super) fn run(control: &Control, words: &[String]) -> u8 {
         Some((entity, id)) => (entity.to_ascii_lowercase(), Some(id)),
         None => (word.to_ascii_lowercase(), words.get(1).map(String::as_str)),
     };
-    match entity.as_str() {
-        "job" | "jobs" | "jobid" => job::run(control, id),
+    match in_full(&entity) {
+        "job" | "jobs" | "jobid" => job::run(control, id.filter(|id| *id != "0")),
         "node" | "nodes" | "nodename" => node::run(control, id),
         "partition" | "partitions" | "part" | "partitionname" => partition::run(control, id),
         "step" | "steps" | "stepid" => step::run(control, id),
@@ -31,15 +31,48 @@ pub(super) fn run(control: &Control, words: &[String]) -> u8 {
         "licenses" | "license" => reservation::licenses(control, id),
         "slurmd" => super::local_node::show_daemon(control),
         "daemons" => control.print(&daemons(control)),
+        "aliases" => aliases(control, id),
         // Things that this version does not support, so there are none.
         "frontend" => control.print("No nodes in the system\n"),
-        "burstbuffer" | "bbstat" | "dwstat" => 0,
-        "federation" => control.print("There are no federations.\n"),
-        "topology" | "assoc_mgr" | "aliases" | "topoconf" => {
+        "burstbuffer" | "bbstat" | "dwstat" | "federation" => 0,
+        "topology" | "assoc_mgr" | "topoconf" => {
             control.fail(&format!("show {entity}: not supported by this version"))
         }
         _ => control.fail(&format!("invalid entity:{word} for keyword:show ")),
     }
+}
+
+/// The entity that an abbreviation stands for.
+fn in_full(word: &str) -> &str {
+    // Each with the letters that it needs.
+    let entities = [
+        ("aliases", 2),
+        ("burstbuffer", 2),
+        ("config", 1),
+        ("daemons", 1),
+        ("federation", 2),
+        ("hostnames", 5),
+        ("jobs", 1),
+        ("licenses", 2),
+        ("nodes", 1),
+        ("partitions", 2),
+        ("slurmd", 2),
+        ("steps", 2),
+        ("topology", 1),
+    ];
+    entities
+        .into_iter()
+        .find(|(name, least)| word.len() >= *least && name.starts_with(word))
+        .map_or(word, |(name, _)| name)
+}
+
+/// The names of the nodes on a host, by default on this one.
+fn aliases(control: &Control, host: Option<&str>) -> u8 {
+    let Ok(site) = control.site() else { return 1 };
+    let is_there = |name: &str| host.map_or_else(|| is_this_host(name), |host| host == name);
+    let names: Vec<&str> =
+        site.config.nodes.iter().filter(|it| is_there(&it.hostname)).map(|it| it.name.as_str()).collect();
+    if names.is_empty() { 0 } else { control.print(&(names.join(" ") + "\n")) }
 }
 
 /// The daemons on this host, according to the configuration.
