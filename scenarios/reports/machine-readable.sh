@@ -1,7 +1,6 @@
 #!/bin/bash
 # squeue, sinfo, sacct and scontrol --json print JSON
 # Source: github NatLabRockies/torc#53, hpc/pavilion2#1043, aiidateam/aiida-core#7554, ubccr/supremm#276
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain
 

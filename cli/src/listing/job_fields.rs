@@ -193,7 +193,7 @@ const JOB: &[Field<Job>] = &[
 ];
 
 /// Fields that only `scontrol show job` has.
-const SHOWN: &[Field<Job>] = &[
+pub(super) const SHOWN: &[Field<Job>] = &[
     name("ArrayTaskThrottle", "", |j| asked(j.row.array_limit)),
     name("MailType", "", |j| made(mail::print(j.spec.notify.mail_types))),
     name("MailUser", "", |j| match (j.spec.notify.mail_types, j.spec.notify.mail_user.as_str()) {

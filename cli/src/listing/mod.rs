@@ -13,6 +13,7 @@ mod accounting;
 mod accounting_fields;
 #[cfg(test)]
 mod compatibility;
+pub(crate) mod data;
 mod field;
 mod filter;
 mod history;

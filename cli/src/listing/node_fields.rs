@@ -12,7 +12,7 @@ use super::node::{Line, Node, Take, key, small_key};
 use super::template::Form;
 use super::value::{Value, limit, made, number, text, time};
 
-const UNKNOWN_LOAD: u32 = u32::MAX;
+pub(super) const UNKNOWN_LOAD: u32 = u32::MAX;
 const UNKNOWN_MEMORY: u64 = u64::MAX;
 
 /// A field of the partition.
@@ -89,7 +89,10 @@ const NODE: &[Field<Line>] = &[
             |load| format!("{}.{:02}", load / 100, load % 100),
         )
     }),
-    nodes('C', "CPUsState", "CPUS(A/I/O/T)", cpus_by_state),
+    nodes('C', "CPUsState", "CPUS(A/I/O/T)", |all| {
+        let [used, idle, other] = cpus_by_state(all);
+        made(format!("{used}/{idle}/{other}/{}", used + idle + other))
+    }),
     partition('L', "DefaultTime", "DEFAULTTIME", |p| p.default_time_s.map_or(Value::Absent, limit)).or("n/a"),
     sizes('d', "Disk", "TMP_DISK", &[|n| n.tmp_disk_mib]),
     node_name("Extra", "EXTRA", |n| text(n.row.extra.as_deref().unwrap_or_default())).or(""),
@@ -157,7 +160,7 @@ const NODE: &[Field<Line>] = &[
 ];
 
 /// Fields that only `scontrol show node` has.
-const NODE_SHOWN: &[Field<Line>] = &[
+pub(super) const NODE_SHOWN: &[Field<Line>] = &[
     node_name("AllocTRES", "", |n| text(&n.info.alloc_tres)).or(""),
     node_name("Arch", "", |n| text(n.row.hardware.as_ref().map_or("", |hardware| &hardware.arch))),
     node_name("Boards", "", |n| number(n.info.boards)),
@@ -265,17 +268,18 @@ fn given<'a>(node: &Node, value: Value<'a>) -> Value<'a> {
 }
 
 /// Allocated, idle, and others.
-fn by_state(nodes: &[Rc<Node>]) -> [usize; 3] {
+pub(super) fn by_state(nodes: &[Rc<Node>]) -> [usize; 3] {
     let allocated = nodes.iter().filter(|node| node.is_allocated()).count();
     let idle = nodes.iter().filter(|node| !node.is_allocated() && node.is_usable()).count();
     [allocated, idle, nodes.len() - allocated - idle]
 }
 
-fn cpus_by_state(nodes: &[Rc<Node>]) -> Value<'static> {
+/// The same of their CPUs.
+pub(super) fn cpus_by_state(nodes: &[Rc<Node>]) -> [usize; 3] {
     let sum = |of: fn(&Node) -> u32| nodes.iter().map(|node| of(node)).sum::<u32>();
     let (total, used) = (sum(|n| n.info.cpus), sum(|n| n.info.alloc_cpus));
     let out = sum(|n| if n.is_usable() { 0 } else { n.info.cpus.saturating_sub(n.info.alloc_cpus) });
-    made(format!("{used}/{}/{out}/{total}", total.saturating_sub(used + out)))
+    [used, total.saturating_sub(used + out), out].map(|count| count as usize)
 }
 
 /// `least-most`, or one number if they are equal. Empty if a node did not report the value.

@@ -67,7 +67,7 @@ const fn field(name: &'static str, take: Take) -> Field<Reservation> {
     Field::new(None, name, "", take).or("(null)")
 }
 
-const FIELDS: &[Field<Reservation>] = &[
+pub(super) const FIELDS: &[Field<Reservation>] = &[
     field("Accounts", |r| names(r.row.accounts.iter(), r.row.excludes_accounts)),
     field("CoreCnt", |r| number(r.info.core_count)),
     field("Duration", |r| seconds(r.length_s())),

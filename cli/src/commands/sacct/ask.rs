@@ -5,7 +5,7 @@ use muster_proto::wire::{JobList, ListAccounting, ListHistory, reply, request};
 
 use super::query::HistoryQuery;
 use crate::connect::{Reach, Refusal, Reporter, to_stdout};
-use crate::listing::{Durations, Job, Options, Run};
+use crate::listing::{Durations, Job, Options, Run, data};
 use crate::request::target;
 
 pub(super) async fn run(reach: &Reach, query: &HistoryQuery, options: Options<'_>, reporter: Reporter) -> u8 {
@@ -46,7 +46,11 @@ pub(super) async fn run(reach: &Reach, query: &HistoryQuery, options: Options<'_
     let asked: Vec<u32> = query.jobs.iter().filter_map(|id| id.step).map(|step| step.0).collect();
     let is_shown = |step| !query.allocations && (asked.is_empty() || asked.contains(&step));
     let lines = jobs.into_iter().flat_map(|job| Run::lines(job, asked.is_empty(), is_shown));
-    let text = query.listing.print(&lines.collect::<Vec<_>>(), &options.printer(list.now_ms, Durations::Long));
+    let lines: Vec<Run> = lines.collect();
+    let text = match query.notation {
+        Some(notation) => notation.print("jobs", data::runs(&lines), &reach.cluster),
+        None => query.listing.print(&lines, &options.printer(list.now_ms, Durations::Long)),
+    };
     u8::from(!to_stdout(&text))
 }
 

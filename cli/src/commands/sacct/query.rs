@@ -8,10 +8,13 @@ use muster_dialect::options::Parsed;
 
 use super::filter::RunFilter;
 use crate::connect::{user_id, zone};
+use crate::listing::data::Notation;
 use crate::listing::{Field, Listing, Options, QueryError, Run, history_columns, words};
 
 /// Which runs, and how they are shown.
 pub(super) struct HistoryQuery {
+    /// `--json` or `--yaml`.
+    pub(super) notation: Option<Notation>,
     pub(super) jobs: Vec<JobSpec>,
     /// Empty: all users.
     pub(super) users: Vec<u32>,
@@ -58,6 +61,7 @@ impl HistoryQuery {
             list("accounts").into_iter().flat_map(|name| [name.to_lowercase(), name]).collect();
         accounts.dedup();
         Ok(Self {
+            notation: Notation::read(options.parsed)?,
             users: users(parsed, &list("user"), !jobs.is_empty())?,
             accounts,
             partitions: list("partition"),

@@ -2,6 +2,7 @@
 
 mod batch_script;
 mod configuration;
+mod data;
 mod hosts;
 mod interactive;
 mod jobs;
@@ -18,6 +19,7 @@ use muster_dialect::options::tables::SCONTROL;
 
 use crate::connect::{Reach, Refusal, Reporter, Site, to_stderr, to_stdout, unexpected, zone};
 use crate::listing::Form;
+use crate::listing::data::Notation;
 use crate::request::command_line;
 use muster_proto::wire::{Done, reply, request};
 
@@ -44,7 +46,12 @@ pub(crate) fn run(words: &[String]) -> u8 {
     {
         return code;
     }
-    if parsed.operands.is_empty() { interactive::run(control) } else { verb::run(&control, &parsed.operands) }
+    match Notation::read(&parsed) {
+        Ok(Some(notation)) => data::run(&control, notation, &parsed.operands),
+        Ok(None) if parsed.operands.is_empty() => interactive::run(control),
+        Ok(None) => verb::run(&control, &parsed.operands),
+        Err(error) => error.report(reporter),
+    }
 }
 
 impl Control {

@@ -8,7 +8,7 @@ use muster_proto::wire::{NodeList, PartitionInfo};
 use super::group;
 use super::query::ListQuery;
 use crate::connect::{Reach, Refusal, Reporter, to_stdout};
-use crate::listing::{Durations, Field, Line, Node, Options, Reservation, reservation_lines};
+use crate::listing::{Durations, Field, Line, Node, Options, Reservation, data, reservation_lines};
 
 pub(super) async fn once(reach: &Reach, query: &mut ListQuery, options: Options<'_>, reporter: Reporter) -> u8 {
     match listing(reach, query, options).await {
@@ -22,10 +22,13 @@ pub(super) async fn once(reach: &Reach, query: &mut ListQuery, options: Options<
 }
 
 /// `-T`
-pub(super) async fn reservations(reach: &Reach, options: Options<'_>, reporter: Reporter) -> u8 {
+pub(super) async fn reservations(reach: &Reach, query: &ListQuery, options: Options<'_>, reporter: Reporter) -> u8 {
     match reach.client.reservations().await {
         Ok(list) => {
             let all: Vec<_> = list.reservations.into_iter().map(Reservation::new).collect();
+            if let Some(notation) = query.notation {
+                return u8::from(!to_stdout(&notation.print("reservations", data::reservations(&all), &reach.cluster)));
+            }
             let printer = options.printer(list.now_ms, Durations::Infinite);
             u8::from(!to_stdout(&reservation_lines(&all, !options.parsed.has("noheader"), &printer)))
         }
@@ -43,6 +46,9 @@ async fn listing(reach: &Reach, query: &mut ListQuery, options: Options<'_>) -> 
     let nodes: Vec<_> = nodes.into_iter().map(|info| Rc::new(Node::new(info, &cluster))).collect();
     fit(&mut query.listing.format, &partitions, &nodes);
     let lines = group::lines(&partitions, &nodes, query);
+    if let Some(notation) = query.notation {
+        return Ok(notation.print("sinfo", data::lines(&lines), &reach.cluster));
+    }
     Ok(query.listing.print(&lines, &options.printer(now_ms, Durations::Infinite)))
 }
 

@@ -35,7 +35,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
     }
     match open(reporter).and_then(|open| open.0.announce_cluster(&parsed, reporter).map(|()| open)) {
         Ok((_, reach)) if parsed.has("reservation") => {
-            block_on(repeat(query.iterate_s, async || ask::reservations(&reach, options, reporter).await))
+            block_on(repeat(query.iterate_s, async || ask::reservations(&reach, &query, options, reporter).await))
         }
         Ok((_, reach)) => {
             block_on(repeat(query.iterate_s, async || ask::once(&reach, &mut query, options, reporter).await))

@@ -3,10 +3,13 @@
 use muster_dialect::format::Format;
 use muster_dialect::state::{NodeBase, NodeFlags, NodeState, SINFO_STATES};
 
+use crate::listing::data::{Notation, SINFO_FORMAT};
 use crate::listing::{Field, Line, Listing, NODES, Node, Options, QueryError, Titles, order, words};
 
 /// Which nodes and partitions, and how they are shown.
 pub(super) struct ListQuery {
+    /// `--json` or `--yaml`.
+    pub(super) notation: Option<Notation>,
     pub(super) partitions: Vec<String>,
     nodes: Vec<String>,
     /// Words of `-t`, known to mean something.
@@ -29,6 +32,7 @@ impl ListQuery {
     pub(super) fn read(options: Options<'_>) -> Result<Self, QueryError> {
         let parsed = options.parsed;
         Ok(Self {
+            notation: Notation::read(options.parsed)?,
             partitions: options.words("partition", "SINFO_PARTITION"),
             nodes: options.nodes("nodes", "")?,
             states: options.text("states", "").map_or_else(|| Ok(Vec::new()), states)?,
@@ -60,6 +64,9 @@ impl ListQuery {
 
 /// The format given, or that of the command. `#` is as wide as the longest text.
 fn format(options: Options<'_>) -> Format<&'static Field<Line>> {
+    if options.parsed.has("json") || options.parsed.has("yaml") {
+        return NODES.names(SINFO_FORMAT);
+    }
     let [summary, reasons, by_node, long] =
         ["summarize", "list-reasons", "Node", "long"].map(|name| options.parsed.has(name));
     let built_in = match (summary, reasons, by_node, long) {

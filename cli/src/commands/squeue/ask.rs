@@ -6,7 +6,7 @@ use muster_proto::wire::{ListJobs, ListSteps};
 
 use super::query::{ListQuery, Records};
 use crate::connect::{Reach, Refusal, Reporter, to_stdout};
-use crate::listing::{Durations, Job, Listing, Options, Step};
+use crate::listing::{Durations, Job, Listing, Options, Step, data};
 use crate::request::target;
 
 pub(super) async fn once(reach: &Reach, query: &ListQuery, options: Options<'_>, reporter: Reporter) -> u8 {
@@ -49,7 +49,7 @@ async fn jobs(
         users: query.users.clone(),
         one_row_a_task: query.one_row_a_task,
         max_rows: 0,
-        brief: query.is_brief(),
+        brief: query.notation.is_none() && query.is_brief(),
     };
     let list = reach.client.jobs(question).await?;
     // A single unknown id is an error. Among several ids it is ignored.
@@ -63,6 +63,9 @@ async fn jobs(
     jobs.retain(|job| query.filter.takes(job));
     jobs.sort_by_key(Job::order);
     listing.sort(&mut jobs);
+    if let Some(notation) = query.notation {
+        return Ok(notation.print("jobs", data::jobs(&jobs), &reach.cluster));
+    }
     Ok(listing.print(&jobs, &options.printer(list.now_ms, Durations::Short)))
 }
 
@@ -81,5 +84,8 @@ async fn steps(
     steps.retain(|step| ids.is_empty() || is_meant(step));
     steps.sort_by_key(Step::order);
     listing.sort(&mut steps);
+    if let Some(notation) = query.notation {
+        return Ok(notation.print("steps", data::steps(&steps), &reach.cluster));
+    }
     Ok(listing.print(&steps, &options.printer(list.now_ms, Durations::Short)))
 }

@@ -4,12 +4,15 @@ use muster_dialect::format::Format;
 use muster_dialect::jobid::JobSpec;
 use muster_dialect::state::{JobFlags, JobState, SQUEUE_STATES, StateFilter};
 
+use crate::listing::data::Notation;
 use crate::listing::{
     Columns, Field, JOBS, Job, JobFilter, Listing, Options, QueryError, Record, STEPS, Step, Titles, order, words,
 };
 
 /// Which jobs or steps, and how they are shown.
 pub(super) struct ListQuery {
+    /// `--json` or `--yaml`.
+    pub(super) notation: Option<Notation>,
     /// `-j`; empty: all.
     pub(super) jobs: Vec<JobSpec>,
     pub(super) users: Vec<u32>,
@@ -50,6 +53,7 @@ impl ListQuery {
         }
         let mut unknown_users = Vec::new();
         Ok(Self {
+            notation: Notation::read(options.parsed)?,
             jobs: ids(jobs.unwrap_or_default())?,
             users: users(options, &mut unknown_users),
             unknown_users,

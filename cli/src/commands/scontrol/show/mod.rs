@@ -35,15 +35,13 @@ pub(super) fn run(control: &Control, words: &[String]) -> u8 {
         // Things that this version does not support, so there are none.
         "frontend" => control.print("No nodes in the system\n"),
         "burstbuffer" | "bbstat" | "dwstat" | "federation" => 0,
-        "topology" | "assoc_mgr" | "topoconf" => {
-            control.fail(&format!("show {entity}: not supported by this version"))
-        }
+        "topology" | "assoc_mgr" | "topoconf" => control.fail(&format!("show {entity}: not supported by this version")),
         _ => control.fail(&format!("invalid entity:{word} for keyword:show ")),
     }
 }
 
 /// The entity that an abbreviation stands for.
-fn in_full(word: &str) -> &str {
+pub(super) fn in_full(word: &str) -> &str {
     // Each with the letters that it needs.
     let entities = [
         ("aliases", 2),
