@@ -38,6 +38,8 @@ fn main() {
         .btree_map(".")
         .bytes(".")
         .boxed(".muster.durable.Exec.task_options")
+        .boxed(".muster.durable.Request.placement_options")
+        .boxed(".muster.durable.StepSpec.sizing")
         // In memory the spec is kept outside of the row. Boxed, the empty field takes 8 bytes.
         .boxed(".muster.durable.JobRow.spec")
         .boxed(".muster.durable.JobRow.claim")

@@ -3,8 +3,8 @@
 //! | program | variables |
 //! |---|---|
 //! | prolog and epilog | [`Job::for_hooks`], [`Node::identity`], [`gpus`] |
-//! | batch script | [`Job::for_tasks`], [`Node::variables`], [`gpus`], [`Request::variables`], [`Layout::variables`], [`NODE_ALIASES`], [`submission`], [`task`] |
-//! | task of srun | [`Job::for_tasks`], [`Node::variables`], [`gpus`], [`Step::variables`], [`Layout::variables`], [`submission`], [`task`] |
+//! | batch script | [`Job::for_tasks`], [`Node::variables`], [`topology`], [`Request::variables`], [`Layout::variables`], [`NODE_ALIASES`], [`submission`], [`task`] |
+//! | task of srun | [`Job::for_tasks`], [`Node::variables`], [`topology`], [`Step::variables`], [`Layout::variables`], [`submission`], [`task`] |
 //! | shell of salloc | [`Job::for_tasks`], [`Request::variables`], [`Layout::of_nodes`], [`NODE_ALIASES`], [`submission`] |
 //! | sbatch and srun, for what they send along | [`Request::variables`], [`submission`] |
 //!
@@ -166,25 +166,9 @@ impl Node<'_> {
     #[must_use]
     pub fn variables(&self) -> Vec<Variable> {
         let mut out = self.identity();
-        out.extend([
-            ("SLURM_CPUS_ON_NODE", self.cpus.max(1).to_string()),
-            ("SLURM_PRIO_PROCESS", "0".to_owned()),
-            ("SLURM_TOPOLOGY_ADDR", self.name.to_owned()),
-            ("SLURM_TOPOLOGY_ADDR_PATTERN", "node".to_owned()),
-        ]);
+        out.extend([("SLURM_CPUS_ON_NODE", self.cpus.max(1).to_string()), ("SLURM_PRIO_PROCESS", "0".to_owned())]);
         out
     }
-}
-
-/// The program that gets the variables about GPUs.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum GpuUser {
-    /// Prolog and epilog: the GPUs of the job.
-    Hook,
-    /// A batch script: the GPUs of the job.
-    Batch,
-    /// A task of srun: the GPUs of the step.
-    Step,
 }
 
 /// The variables that the libraries of NVIDIA, OpenCL, AMD and Intel read.
@@ -195,19 +179,19 @@ pub const STEP_GPUS: &str = "SLURM_STEP_GPUS";
 /// The number of GPUs that the job or step has on the node.
 pub const GPUS_ON_NODE: &str = "SLURM_GPUS_ON_NODE";
 
-/// GPUs of this node by index: `0,2`. Sets no variable if there are none.
+/// For prolog and epilog: the job's GPUs on this node, by index: `0,2`. Sets no variable if there are none.
 #[must_use]
-pub fn gpus(user: GpuUser, indices: &str) -> Vec<Variable> {
-    if indices.is_empty() {
-        return Vec::new();
-    }
-    let name = if user == GpuUser::Step { STEP_GPUS } else { "SLURM_JOB_GPUS" };
-    let mut out = vec![(name, indices.to_owned())];
-    out.extend(VISIBLE_GPUS.map(|name| (name, indices.to_owned())));
-    if user != GpuUser::Hook {
-        out.push((GPUS_ON_NODE, indices.split(',').count().to_string()));
-    }
-    out
+pub fn gpus(indices: &str) -> Vec<Variable> {
+    let names = std::iter::once("SLURM_JOB_GPUS").chain(VISIBLE_GPUS).filter(|_| !indices.is_empty());
+    names.map(|name| (name, indices.to_owned())).collect()
+}
+
+/// The way from the top of the tree to a node. `switches`: `top.s1`.
+#[must_use]
+pub fn topology(switches: &str, node: &str) -> Vec<Variable> {
+    let above: Vec<&str> = switches.split_terminator('.').collect();
+    let pattern = "switch.".repeat(above.len()) + "node";
+    vec![("SLURM_TOPOLOGY_ADDR", [&above[..], &[node]].concat().join(".")), ("SLURM_TOPOLOGY_ADDR_PATTERN", pattern)]
 }
 
 /// Options of sbatch, salloc or srun. An empty text, 0 and `None` mean: not given.

@@ -10,7 +10,7 @@ use super::gres::GresConf;
 use super::nodes::Nodes;
 use super::partitions::{self, Partitions};
 use super::select;
-use super::topology::TopologyLine;
+use super::topology::TopologyConf;
 
 /// The parsed parts of all files.
 pub(super) struct Parts {
@@ -20,7 +20,7 @@ pub(super) struct Parts {
     pub(super) partitions: Partitions,
     pub(super) gres: Vec<GresConf>,
     pub(super) cgroup: CgroupConf,
-    pub(super) topology: Vec<TopologyLine>,
+    pub(super) topology: TopologyConf,
     pub(super) fence: FenceConf,
 }
 

@@ -78,7 +78,7 @@ fn check_globals(config: &Config, places: &Places, findings: &mut Findings) {
         let message = "PriorityDecayHalfLife is 0 and PriorityUsageResetPeriod is not set: usage never falls";
         findings.warn(places.of_setting("PriorityDecayHalfLife"), message);
     }
-    if config.topology_plugin == "topology/tree" && config.topology.is_empty() {
+    if config.topology_plugin == "topology/tree" && config.topology.switches.is_empty() {
         findings.warn(places.of_setting("TopologyPlugin"), "topology.conf describes no switches");
     }
 }

@@ -13,7 +13,7 @@ use super::gres::GresConf;
 use super::nodes::NodeConf;
 use super::oci::OciConf;
 use super::partitions::PartitionConf;
-use super::topology::TopologyLine;
+use super::topology::TopologyConf;
 use super::value::Value;
 use crate::tres::TresName;
 
@@ -153,7 +153,7 @@ pub struct Config {
     pub cgroup: CgroupConf,
     /// `None`: jobs cannot have containers.
     pub oci: Option<OciConf>,
-    pub topology: Vec<TopologyLine>,
+    pub topology: TopologyConf,
     pub fence: FenceConf,
 
     /// Index into `nodes`, by name.
@@ -196,6 +196,11 @@ impl Config {
     /// `SlurmdParameters=config_overrides`: less hardware than configured does not drain a node.
     pub fn config_overrides(&self) -> bool {
         self.slurmd_parameters.contains_key("config_overrides")
+    }
+
+    /// `AllowSpecResourcesUsage`: jobs may have `--core-spec`.
+    pub fn allows_core_spec(&self) -> bool {
+        self.setting("AllowSpecResourcesUsage") == Some(&Value::Bool(true))
     }
 
     /// Whether `DebugFlags` names it.

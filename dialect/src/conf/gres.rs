@@ -10,6 +10,7 @@ use super::nodes::Nodes;
 use super::spelling;
 use super::value::Kind::{self, Choice, List, Text};
 use crate::hostlist;
+use crate::tres::is_part_of_gpu;
 
 /// One line of gres.conf.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -25,13 +26,34 @@ pub struct GresConf {
     pub files: Vec<String>,
     /// The files that together make one device (`MultipleFiles`).
     pub multiple_files: Vec<String>,
-    /// Cores close to the device, as written (`0-3,8`).
-    pub cores: Option<String>,
-    /// `Links`, as written.
-    pub links: Option<String>,
+    /// Ranges of the cores close to the device, first and last.
+    pub cores: Vec<(u16, u16)>,
+    /// `Links`: connections to each device; 0 also for the device itself.
+    pub links: Vec<u32>,
+    /// In lower case.
     pub flags: Vec<String>,
     /// off, nvml, rsmi …
     pub auto_detect: Option<String>,
+}
+
+/// The flags that select each of [`VISIBLE_GPUS`](crate::variables::VISIBLE_GPUS).
+const VARIABLE_FLAGS: [&str; 4] = ["nvidia_gpu_env", "opencl_env", "amd_gpu_env", "intel_gpu_env"];
+/// `CountOnly` always holds, because there are no plug-ins.
+const OTHER_FLAGS: [&str; 5] = ["no_gpu_env", "countonly", "explicit", "one_sharing", "all_sharing"];
+
+impl GresConf {
+    /// `flag` is in lower case.
+    #[must_use]
+    pub fn has_flag(&self, flag: &str) -> bool {
+        self.flags.iter().any(|own| own == flag)
+    }
+
+    /// A bit set over [`VISIBLE_GPUS`](crate::variables::VISIBLE_GPUS). `None`: no flag says which are set.
+    #[must_use]
+    pub fn variables(&self) -> Option<u32> {
+        let bits = (0..).zip(VARIABLE_FLAGS).filter(|(_, flag)| self.has_flag(flag)).map(|(bit, _)| 1_u32 << bit).sum();
+        (bits != 0 || self.has_flag("no_gpu_env")).then_some(bits)
+    }
 }
 
 /// A line describes at most this many device files.
@@ -53,7 +75,7 @@ const GRES: &[Key] = &[
     key("Cores", Text, Support::Acted),
     // The old name of Cores.
     key("CPUs", Text, Support::Acted),
-    key("Links", Text, Support::Inert),
+    key("Links", Text, Support::Acted),
     key("Flags", List, Support::Acted),
     key("AutoDetect", Choice(AUTO_DETECT), Support::Acted),
 ];
@@ -69,6 +91,7 @@ pub(super) fn read(lines: &[Vec<Pair>], nodes: &Nodes, types: &[String], finding
             let hint = spelling::hint(name, types.iter().map(String::as_str));
             findings.warn(fields.place("Name"), format!("GresTypes of slurm.conf does not name \"{name}\"{hint}"));
         }
+        check(&line, &fields, findings);
         list.push(line);
     }
     list
@@ -101,11 +124,45 @@ fn read_line(fields: &Fields, pairs: &[Pair], findings: &mut Findings) -> GresCo
         count,
         files,
         multiple_files,
-        cores: text("Cores").or(text("CPUs")),
-        links: text("Links"),
-        flags: fields.list("Flags").unwrap_or_default(),
+        cores: items(fields, if fields.has("Cores") { "Cores" } else { "CPUs" }, findings, core_range),
+        links: items(fields, "Links", findings, |item| if item == "-1" { Some(0) } else { item.parse().ok() }),
+        flags: fields.list("Flags").unwrap_or_default().iter().map(|flag| flag.to_ascii_lowercase()).collect(),
         auto_detect: text("AutoDetect"),
     }
+}
+
+/// Values that contradict each other or have no effect.
+fn check(line: &GresConf, fields: &Fields, findings: &mut Findings) {
+    let files = line.files.len() as u64;
+    if files != 0 && line.count != files && !line.name.as_deref().is_some_and(is_part_of_gpu) {
+        findings.error(fields.place("Count"), format!("Count={} does not match the {files} files", line.count));
+    }
+    let is_known = |flag: &str| VARIABLE_FLAGS.contains(&flag) || OTHER_FLAGS.contains(&flag);
+    for flag in line.flags.iter().filter(|flag| !is_known(flag)) {
+        findings.warn(fields.place("Flags"), format!("the flag {flag} has no effect in this version"));
+    }
+    if line.has_flag("no_gpu_env") && line.variables() != Some(0) {
+        findings.error(fields.place("Flags"), "no_gpu_env and other flags for variables are mutually exclusive");
+    }
+    if let Some(kind @ ("oneapi" | "nrt" | "full")) = line.auto_detect.as_deref() {
+        let message = format!("AutoDetect={kind} is not supported by this version: name devices with File=");
+        findings.warn(fields.place("AutoDetect"), message);
+    }
+}
+
+/// A list with commas, perhaps in square brackets.
+fn items<T>(fields: &Fields, key: &str, findings: &mut Findings, item: impl Fn(&str) -> Option<T>) -> Vec<T> {
+    let text = fields.text(key).unwrap_or_default();
+    let words = text.trim_matches(['[', ']']).split(',').filter(|word| !word.is_empty());
+    words.map(item).collect::<Option<_>>().unwrap_or_else(|| {
+        findings.error(fields.place(key), format!("{key} \"{text}\" is not a list of numbers"));
+        Vec::new()
+    })
+}
+
+fn core_range(text: &str) -> Option<(u16, u16)> {
+    let (first, last) = text.split_once('-').unwrap_or((text, text));
+    first.parse().ok().zip(last.parse().ok()).filter(|(first, last)| first <= last)
 }
 
 fn paths(fields: &Fields, key: &str, findings: &mut Findings) -> Vec<String> {

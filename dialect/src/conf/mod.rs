@@ -67,7 +67,7 @@ pub use oci::OciConf;
 pub use partitions::{Allow, OverSubscribe, PartitionConf, PartitionState};
 pub use proof::{HEARTBEAT_MS_MAX, Proof, heartbeat_ms};
 pub use source::{Source, Stored};
-pub use topology::TopologyLine;
+pub use topology::{Switch, TopologyConf};
 pub use value::{Kind, Value};
 
 use diagnostics::{Findings, Place};

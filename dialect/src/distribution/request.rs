@@ -87,7 +87,7 @@ impl Distribution {
         self.nodes = Some(match levels.next() {
             Some("block" | "*") => NodeOrder::Block,
             Some("cyclic") => NodeOrder::Cyclic,
-            Some("arbitrary") if text == "arbitrary" => NodeOrder::Arbitrary,
+            Some(_) if text == "arbitrary" || super::arbitrary::is_arbitrary(text) => NodeOrder::Arbitrary,
             _ => return Err(DistributionError::Invalid),
         });
         self.sockets = levels.next().map(inner).transpose()?;

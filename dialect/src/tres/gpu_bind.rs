@@ -7,6 +7,8 @@ use thiserror::Error;
 pub enum GpuBind {
     /// `none`: no variable names GPUs.
     None,
+    /// `closest`: those near the cores of the task.
+    Closest,
     /// `single:N`: so many tasks share one GPU.
     Single(u32),
     /// `per_task:N`: each task has so many.
@@ -17,37 +19,36 @@ pub enum GpuBind {
 
 /// Why a text is no [`GpuBind`].
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
-pub enum GpuBindError {
-    #[error("Invalid --gpu-bind argument: gpu:{0}")]
-    Invalid(String),
-    /// A word that Slurm has, and this version has not.
-    #[error("gpu-bind={0}")]
-    NotBuilt(&'static str),
-}
+#[error("Invalid --gpu-bind argument: gpu:{0}")]
+pub struct GpuBindError(String);
 
 impl GpuBind {
+    /// If the value begins with this, each task prints its binding.
+    pub const VERBOSE: &str = "verbose,";
+
     /// Reads the value of the option.
     pub fn parse(text: &str) -> Result<Self, GpuBindError> {
-        if let Some(word) = ["verbose", "closest"].into_iter().find(|word| text.starts_with(word)) {
-            return Err(GpuBindError::NotBuilt(word));
-        }
+        let text = text.strip_prefix(Self::VERBOSE).unwrap_or(text);
         let bind = match text.split_once(':') {
             None if text == "none" => Some(Self::None),
+            None if text == "closest" => Some(Self::Closest),
             Some(("single", tasks)) => count(tasks).map(Self::Single),
             Some(("per_task", gpus)) => count(gpus).map(Self::PerTask),
             Some(("map_gpu", list)) => masks(list, |id| 1_u128.checked_shl(number(id, 10)?.try_into().ok()?)),
             Some(("mask_gpu", list)) => masks(list, |mask| number(mask, 16)),
             _ => None,
         };
-        bind.ok_or_else(|| GpuBindError::Invalid(text.to_owned()))
+        bind.ok_or_else(|| GpuBindError(text.to_owned()))
     }
 
     /// Those of `gpus` that the task with this number on its node sees. Empty: the binding names none of them.
     #[must_use]
-    pub fn of_task(&self, task: usize, gpus: &[u32]) -> Vec<u32> {
+    pub fn of_task(&self, task: usize, gpus: &[u32], is_near: impl Fn(u32) -> bool) -> Vec<u32> {
         let all = gpus.iter().copied();
         match self {
             Self::None => Vec::new(),
+            Self::Closest if all.clone().any(&is_near) => all.filter(|gpu| is_near(*gpu)).collect(),
+            Self::Closest => all.collect(),
             Self::Single(tasks) => all.cycle().skip(task / *tasks as usize).take(1).collect(),
             Self::PerTask(each) => all.skip(task.saturating_mul(*each as usize)).take(*each as usize).collect(),
             Self::Masks(list) => {
@@ -83,7 +84,13 @@ mod tests {
 
     #[test]
     fn tasks_get_the_gpus_that_slurm_gives_them() {
-        let of = |text| format!("{:?}", [0, 1, 2].map(|task| GpuBind::parse(text).unwrap().of_task(task, &[0, 1])));
+        let of = |text| {
+            format!(
+                "{:?}",
+                [0, 1, 2].map(|task| GpuBind::parse(text).unwrap().of_task(task, &[0, 1], |gpu| gpu as usize == task))
+            )
+        };
+        assert_eq!(of("verbose,closest"), "[[0], [1], [0, 1]]");
         assert_eq!(of("single:2"), "[[0], [0], [1]]");
         assert_eq!(of("per_task:1"), "[[0], [1], []]");
         assert_eq!(of("map_gpu:1*2,0"), "[[1], [1], [0]]");
@@ -94,7 +101,7 @@ mod tests {
     #[test]
     fn other_texts_are_refused() {
         for text in ["", "bogus", "single:0", "per_task", "map_gpu:", "map_gpu:128", "mask_gpu:1*0"] {
-            assert_eq!(GpuBind::parse(text), Err(GpuBindError::Invalid(text.to_owned())));
+            assert_eq!(GpuBind::parse(text), Err(GpuBindError(text.to_owned())));
         }
     }
 }

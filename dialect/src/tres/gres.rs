@@ -9,6 +9,19 @@ pub const GRES_ITEMS_MAX: usize = 128;
 /// Longest name or type, in bytes.
 const WORD_BYTES_MAX: usize = 128;
 
+/// Whole GPUs.
+pub const GPU: &str = "gpu";
+/// Parts of a GPU.
+pub const SHARD: &str = "shard";
+/// Parts of a GPU, for NVIDIA's Multi-Process Service.
+pub const MPS: &str = "mps";
+
+/// Whether jobs with this resource share a GPU.
+#[must_use]
+pub fn is_part_of_gpu(name: &str) -> bool {
+    name == SHARD || name == MPS
+}
+
 /// `position` is the byte where the bad item starts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
 #[error("Invalid generic resource (gres) specification")]
@@ -26,11 +39,12 @@ pub struct GresRequest {
 
 impl GresRequest {
     /// `--gres=gpu:a100:2,shard:4`. `gres:` and `gres/` in front of a name are dropped; `none` is an empty list.
+    /// Of items with the same name and type, the last one counts.
     pub fn parse_list(text: &str) -> Result<Vec<Self>, GresError> {
         if text.eq_ignore_ascii_case("none") {
             return Ok(Vec::new());
         }
-        parse_items(text, |item| {
+        let items = parse_items(text, |item| {
             let item = item.strip_prefix("gres:").or(item.strip_prefix("gres/")).unwrap_or(item);
             let (item, explicit) = match item.split_once('=') {
                 Some((item, count)) => (item, Some(number(count)?)),
@@ -39,7 +53,23 @@ impl GresRequest {
             let (name, rest) = split_word(item)?;
             let (kind, count) = kind_and_count(rest)?;
             Some(Self { name, kind, count: explicit.or(count).unwrap_or(1) })
-        })
+        })?;
+        let mut list: Vec<Self> = Vec::with_capacity(items.len());
+        for item in items {
+            list.retain(|earlier| (&earlier.name, &earlier.kind) != (&item.name, &item.kind));
+            list.push(item);
+        }
+        Ok(list)
+    }
+
+    /// The number of GPUs in a list. Those of a certain type also serve a request for any type.
+    #[must_use]
+    pub fn gpus(list: &[Self]) -> u64 {
+        let sum = |typed: bool| {
+            let gpus = list.iter().filter(|item| item.name == GPU && item.kind.is_some() == typed);
+            gpus.fold(0_u64, |sum, item| sum.saturating_add(item.count))
+        };
+        sum(true).max(sum(false))
     }
 
     /// `--gpus=2`, `--gpus-per-node=a100:2,v100:1`: the name is `gpu`.
@@ -195,6 +225,7 @@ mod tests {
         assert_eq!(request("gres:gpu:2"), ["gpu:2"]);
         assert_eq!(request("gres/gpu=2"), ["gpu:2"]);
         assert_eq!(request("gpu:0"), ["gpu:0"]);
+        assert_eq!(request("gpu:2,gpu:1"), ["gpu:1"]);
         assert!(request("none").is_empty());
         assert_eq!(GresRequest::parse_gpus("a100:2,v100").unwrap()[1].to_string(), "gpu:v100:1");
         assert_eq!(GresRequest::parse_gpus("3").unwrap()[0].to_string(), "gpu:3");

@@ -6,6 +6,6 @@ mod list;
 mod weights;
 
 pub use gpu_bind::{GpuBind, GpuBindError};
-pub use gres::{GRES_ITEMS_MAX, GresError, GresRequest, NodeGres};
+pub use gres::{GPU, GRES_ITEMS_MAX, GresError, GresRequest, MPS, NodeGres, SHARD, is_part_of_gpu};
 pub use list::{TRES_ITEMS_MAX, TresError, TresList, TresName, sorted_by_name};
 pub use weights::TresWeights;

@@ -25,6 +25,7 @@ known! {
         AdvanceReboots ArrayMailRow CallRow ClearTriggers ControllerStatus CronEntry CronJob CrontabRow FinishCall
         FireTriggers MailFacts PutCrontab Reboot RebootNodes RepeatCronJobs ResetStatistics SetTrigger Trigger TriggerRow
         AdvanceUsage UsageRow UsageSubject Measure
+        Device GresFound PlacementOptions StepSizing
         AdvanceReservations DeleteReservation NameListChange NextOccurrence PutReservation ReservationRow ReservationUser
         ReservedNode SharePeak HetStep UpdateStep
         AdmitReplica Allocation Answer ApplyConfig ArraySpec Attempt AttemptNode Batch BeginFenceCall

@@ -1,0 +1,32 @@
+//! The optional parts of requests and allocations, with their defaults.
+
+use std::sync::LazyLock;
+
+use crate::durable::{NodeAllocation, PlacementOptions, Request, StepSizing, StepSpec};
+
+impl Request {
+    /// Its rare options; all are zero if it has none.
+    pub fn options(&self) -> &PlacementOptions {
+        static NONE: LazyLock<PlacementOptions> = LazyLock::new(PlacementOptions::default);
+        self.placement_options.as_deref().unwrap_or(&NONE)
+    }
+
+    /// The same for a change.
+    pub fn options_mut(&mut self) -> &mut PlacementOptions {
+        self.placement_options.get_or_insert_default()
+    }
+}
+
+impl StepSpec {
+    /// All zero if it has none.
+    pub fn sizing(&self) -> StepSizing {
+        self.sizing.as_deref().copied().unwrap_or_default()
+    }
+}
+
+impl NodeAllocation {
+    /// The CPUs that tasks may use, as `SLURM_JOB_CPUS_PER_NODE` counts them.
+    pub fn task_cpus(&self) -> u32 {
+        self.cpus.saturating_sub(self.idle_cpus)
+    }
+}
