@@ -5,7 +5,7 @@
 //! (scripts, environments) is stored separately. The limits are far above normal use.
 
 use muster_dialect::errno;
-use muster_proto::durable::{ChangeAccounting, JobSpec, PutReservation, Request, StepSpec};
+use muster_proto::durable::{ChangeAccounting, JobSpec, PutReservation, RegisterNode, Request, StepSpec};
 
 use crate::cluster::command_result::Refusal;
 
@@ -70,6 +70,8 @@ pub(crate) const JOB: &[Bound<JobSpec>] = &[
     bound!("command", PATH_BYTES_MAX, PATH, |job| job.command.len()),
     bound!("mail address", WORD_BYTES_MAX, SHOWN, |job| job.notify.mail_user.len()),
     bound!("constraint", PATH_BYTES_MAX, EXPRESSION, |job| job.request.features.len()),
+    bound!("preferred features", PATH_BYTES_MAX, EXPRESSION, |job| job.request.options().prefer.len()),
+    bound!("distribution", NOTE_BYTES_MAX, "-m arbitrary lists the tasks", |job| job.request.distribution.len()),
     bound!("licenses", PATH_BYTES_MAX, EXPRESSION, |job| job.request.licenses.len()),
     bound!("reservation list", WORD_BYTES_MAX, EXPRESSION, |job| job.policy.reservation.len()),
     bound!("node list", HOSTS_BYTES_MAX, HOSTS, |job| job.request.required_nodes.len()),
@@ -100,6 +102,12 @@ pub(crate) const STEP: &[Bound<StepSpec>] = &[
         |step| { prost::Message::encoded_len(step).saturating_sub(step.nodes.len() + step.excluded_nodes.len()) }
     ),
 ];
+
+/// For the registration of a node.
+pub(crate) const REGISTRATION: &[Bound<RegisterNode>] =
+    &[bound!("description of the hardware", 256 * 1024, "written with each change of the node", |it| {
+        it.hardware.as_ref().map_or(0, prost::Message::encoded_len)
+    })];
 
 /// For `scontrol create reservation` and its update.
 pub(crate) const RESERVATION: &[Bound<PutReservation>] = &[

@@ -3,6 +3,7 @@
 //! [`InForce`] has the files, the parsed configuration, and plain types for what apply and the scheduler need.
 //! Partitions combine the files with the changes of `scontrol update partition`.
 
+mod devices;
 mod node_line;
 mod overrides;
 mod partition;

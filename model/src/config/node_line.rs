@@ -1,15 +1,13 @@
 //! A node in the configuration.
 
-use std::collections::BTreeMap;
-
 use muster_dialect::conf::{ConfiguredState, NodeConf, NodeGres};
+use muster_proto::durable::GresFound;
 
-use crate::resources::{GresFree, GresKind, NodeTotal};
+use crate::config::devices;
+use crate::resources::NodeTotal;
 
 /// Cores of one node: the length of a bitmap.
 pub(crate) const CORES_MAX: u32 = 65_536;
-/// Devices of one kind on one node that are numbered.
-const DEVICES_MAX: u32 = 4_096;
 
 /// From a `NodeName=` line.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -28,8 +26,8 @@ pub struct NodeLine {
     pub boards: u32,
     /// `Features`, as written.
     pub features: String,
-    /// `Gres`, as written.
-    pub gres: String,
+    /// `Gres`. `total` has those that the node has found.
+    pub gres: Vec<NodeGres>,
     /// `Weight`
     pub weight: u32,
     /// `State=`; `None`: no configuration was read yet.
@@ -43,6 +41,24 @@ pub struct NodeLine {
 }
 
 impl NodeLine {
+    /// Takes in what the node has reported about its devices.
+    pub(crate) fn take_devices(&mut self, found: &[GresFound]) {
+        self.total.gres = devices::pools(&self.gres, found);
+        self.total.wiring = devices::wiring(found);
+    }
+
+    /// Slurm's reason if the node has fewer devices than configured.
+    pub(crate) fn missing_devices(&self) -> Option<String> {
+        self.gres.iter().find_map(|gres| {
+            let sum = |counts: &mut dyn Iterator<Item = u64>| counts.fold(0, u64::saturating_add);
+            let configured = self.gres.iter().filter(|it| it.name == gres.name && !it.no_consume);
+            let there = self.total.gres.iter().filter(|(of, _)| of.name == gres.name);
+            let (configured, there) = (sum(&mut configured.map(|it| it.count)), sum(&mut there.map(|it| it.1.count)));
+            (there < configured)
+                .then(|| format!("gres/{} count reported lower than configured ({there} < {configured})", gres.name))
+        })
+    }
+
     /// From a parsed line.
     pub(crate) fn of(conf: &NodeConf) -> Self {
         Self {
@@ -53,7 +69,7 @@ impl NodeLine {
             total: total(conf),
             boards: conf.boards,
             features: conf.features.join(","),
-            gres: conf.gres.iter().map(ToString::to_string).collect::<Vec<_>>().join(","),
+            gres: conf.gres.clone(),
             weight: conf.weight,
             state: Some(conf.state),
             reason: conf.reason.clone().unwrap_or_default(),
@@ -73,25 +89,7 @@ fn total(conf: &NodeConf) -> NodeTotal {
         cpus: conf.cpus,
         mem_mib: conf.real_memory_mib.saturating_sub(conf.mem_spec_limit_mib),
         tmp_disk_mib: conf.tmp_disk_mib,
-        gres: devices(&conf.gres),
+        gres: devices::pools(&conf.gres, &[]),
+        wiring: None,
     }
-}
-
-/// Numbers run over all types of one name. Devices of which a node has any number are left out, as nothing counts them.
-fn devices(list: &[NodeGres]) -> BTreeMap<GresKind, GresFree> {
-    let mut all: BTreeMap<GresKind, GresFree> = BTreeMap::new();
-    let mut next: BTreeMap<&str, u32> = BTreeMap::new();
-    for gres in list.iter().filter(|gres| !gres.no_consume) {
-        let kind = GresKind { name: gres.name.clone(), kind: gres.kind.clone().unwrap_or_default() };
-        let free = all.entry(kind).or_default();
-        free.count += gres.count;
-        free.numbered = gres.name != "mps" && gres.name != "shard" && gres.count <= u64::from(DEVICES_MAX);
-        if free.numbered {
-            let first = next.entry(&gres.name).or_default();
-            let last = *first + gres.count as u32;
-            (*first..last).for_each(|index| free.indices.insert(index));
-            *first = last;
-        }
-    }
-    all
 }

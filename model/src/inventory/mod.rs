@@ -4,7 +4,9 @@
 mod node_types;
 mod nodes_and_partitions;
 mod priority_rules;
+mod topology;
 
 pub use node_types::NodeType;
 pub use nodes_and_partitions::{Inventory, InventoryNode, InventoryPartition, MemorySetting, Select, Unit};
 pub use priority_rules::PriorityRules;
+pub use topology::Topology;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::resources::{GresKind, NodeTotal};
+use crate::resources::NodeTotal;
 
 /// The resources and features of a type.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -13,13 +13,10 @@ pub struct NodeType {
     pub features: Vec<String>,
 }
 
-type Devices = Vec<(GresKind, u64, Vec<u8>)>;
-type Key = ([u32; 5], [u64; 2], Devices, Vec<String>);
-
 /// Collects node types.
 #[derive(Default)]
 pub(crate) struct NodeTypes {
-    known: BTreeMap<Key, u32>,
+    known: BTreeMap<(NodeTotal, Vec<String>), u32>,
     list: Vec<NodeType>,
 }
 
@@ -29,7 +26,7 @@ impl NodeTypes {
         let features: Vec<String> =
             features.split(',').map(str::trim).filter(|f| !f.is_empty()).map(String::from).collect();
         let list = &mut self.list;
-        *self.known.entry(key(total, &features)).or_insert_with(|| {
+        *self.known.entry((total.clone(), features.clone())).or_insert_with(|| {
             list.push(NodeType { total: total.clone(), features });
             list.len() as u32 - 1
         })
@@ -38,10 +35,4 @@ impl NodeTypes {
     pub(crate) fn into_list(self) -> Vec<NodeType> {
         self.list
     }
-}
-
-fn key(total: &NodeTotal, features: &[String]) -> Key {
-    let devices = total.gres.iter().map(|(kind, g)| (kind.clone(), g.count, g.indices.to_bytes())).collect();
-    let class = [total.sockets, total.cores_per_socket, total.threads_per_core, total.cores, total.cpus];
-    (class, [total.mem_mib, total.tmp_disk_mib], devices, features.to_vec())
 }

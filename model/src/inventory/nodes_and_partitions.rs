@@ -7,13 +7,14 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use muster_dialect::conf::{AccountingEnforce, Consumable, SelectType};
+use muster_dialect::conf::{AccountingEnforce, Config, Consumable, SelectType};
 use muster_dialect::hostlist;
-use muster_dialect::tres::TresName;
+use muster_dialect::tres::{GPU, TresName};
 
 use crate::config::{InForce, Partition};
 use crate::inventory::node_types::{NodeType, NodeTypes};
 use crate::inventory::priority_rules::PriorityRules;
+use crate::inventory::topology::Topology;
 use crate::resources::{BitSet, NodeTotal, Tres};
 
 /// What a job gets of a node.
@@ -41,6 +42,8 @@ pub struct Select {
     pub least_loaded: bool,
     /// `CR_ONE_TASK_PER_CORE`
     pub one_task_per_core: bool,
+    /// `CR_CORE_DEFAULT_DIST_BLOCK`: the cores of a job are not dealt over the sockets.
+    pub block_cores: bool,
 }
 
 impl Select {
@@ -58,6 +61,7 @@ impl Select {
             memory: parameters.memory,
             least_loaded: parameters.least_loaded_nodes,
             one_task_per_core: parameters.one_task_per_core,
+            block_cores: parameters.core_default_dist_block,
         }
     }
 }
@@ -166,6 +170,8 @@ pub struct Inventory {
     pub max_tres: bool,
     /// `MAX_TRES_GRES`: the same, but GRES are billed in addition.
     pub sums_gres: bool,
+    /// `None`: all nodes are equally close.
+    pub topology: Option<Topology>,
     /// Positions by node name.
     pub positions: BTreeMap<String, u32>,
     resolved: ResolvedLists,
@@ -195,11 +201,13 @@ impl Inventory {
             licenses: settings.licenses.clone(),
             priority: PriorityRules::of(config),
             total: Tres::default(),
-            tracked_tres: config.conf.accounting_tres.clone(),
+            tracked_tres: tracked_tres(&config.conf),
             max_tres: config.conf.priority.flags.iter().any(|flag| flag.starts_with("MAX_TRES")),
             sums_gres: config.conf.priority.flags.iter().any(|flag| flag == "MAX_TRES_GRES"),
+            topology: None,
             resolved: ResolvedLists::default(),
         };
+        inventory.topology = Topology::of(&config.conf, &inventory.positions);
         let totals = inventory.nodes.iter().map(|node| &inventory.node_types[node.node_type as usize].total);
         inventory.total = totals.map(Tres::from).sum();
         for rules in partitions {
@@ -320,4 +328,15 @@ impl Inventory {
         let names: Vec<&str> = positions.into_iter().map(|position| self.node(position).name.as_str()).collect();
         if names.is_empty() { String::new() } else { hostlist::fold(&names) }
     }
+}
+
+/// A site that says nothing about accounting still has the history of its jobs, and that counts GPUs.
+fn tracked_tres(conf: &Config) -> Vec<TresName> {
+    let is_silent = ["AccountingStorageType", "AccountingStorageTRES"].iter().all(|key| conf.setting(key).is_none());
+    let gpus = conf.gres_types.iter().filter(|name| is_silent && *name == GPU);
+    conf.accounting_tres
+        .iter()
+        .cloned()
+        .chain(gpus.map(|name| TresName::Gres { name: name.clone(), kind: None }))
+        .collect()
 }

@@ -1,10 +1,11 @@
 //! How much of a job fits on one node, and the allocation that it gets there.
 
-use muster_dialect::tres::GresRequest;
-use muster_proto::durable::{GresAllocation, NodeAllocation};
+use muster_dialect::tres::{GPU, GresRequest};
+use muster_proto::durable::{GresAllocation, GresBinding, NodeAllocation};
 
 use crate::inventory::{Select, Unit};
-use crate::placement::gres;
+use crate::placement::cores::{CoreChoice, Order};
+use crate::placement::gres::{self, Preference};
 use crate::placement::request::ResourceRequest;
 use crate::policy::memory::Memory;
 use crate::resources::{BitSet, NodeFree, NodeTotal};
@@ -14,6 +15,8 @@ use crate::resources::{BitSet, NodeFree, NodeTotal};
 pub(crate) struct Capacity {
     /// Tasks that fit; at least 1.
     pub(crate) tasks: u32,
+    /// Those of them that fit on the cores of one task, for example 2 if a core has two threads.
+    pub(crate) first_tasks: u32,
     /// Devices that the node can add to a request for the whole job; `u64::MAX`: there is no such request.
     pub(crate) devices: u64,
 }
@@ -39,47 +42,90 @@ pub(crate) struct Portion {
 /// How much of `request` fits; `None`: not even one task.
 pub(crate) fn capacity(request: &ResourceRequest, offer: FreeNode) -> Option<Capacity> {
     let cores = cores_max(request, offer)?;
-    let tasks = tasks_on(request, offer, cores).min(tasks_by_gres(request, offer)).min(request.tasks_per_node);
-    let devices = devices_max(request, offer);
-    if tasks == 0 || devices == 0 || cores_for(request, offer.total, 1) > cores {
+    let gpus = gpus_max(request, offer, cores);
+    let mut tasks =
+        tasks_on(request, offer, cores).min(tasks_by_gres(request, offer, gpus)).min(request.tasks_per_node);
+    let mut devices = devices_max(request, offer, gpus);
+    if request.tasks_per_device != 0 {
+        devices = devices.min((tasks / request.tasks_per_device).into());
+        tasks = devices as u32 * request.tasks_per_device;
+    }
+    let first_cores = cores_for(request, offer.total, Portion { tasks: 1, devices: 1 });
+    let has_gres = request.gres_per_node.iter().all(|g| gres::available(g, offer.free) >= g.count);
+    if tasks == 0 || devices == 0 || first_cores > cores || !has_gres {
         return None;
     }
-    request
-        .gres_per_node
-        .iter()
-        .all(|g| gres::available(g, offer.free) >= g.count)
-        .then_some(Capacity { tasks, devices })
+    if request.gres_binding == GresBinding::Enforced && offer.total.wiring.is_some() {
+        Portion { tasks, devices } = most_if_bound(request, offer, Portion { tasks, devices });
+    }
+    let least = if request.fills_nodes { request.tasks_per_node } else { 1 };
+    (tasks >= least).then(|| Capacity {
+        tasks,
+        devices,
+        first_tasks: tasks_on(request, offer, first_cores).clamp(1, tasks),
+    })
+}
+
+/// The part of `most` that fits on the cores near the devices. Such a job spreads its devices evenly over its nodes.
+fn most_if_bound(request: &ResourceRequest, offer: FreeNode, most: Portion) -> Portion {
+    let fits = |tasks: u64, devices| allocate(request, offer, 0, Portion { tasks: tasks as u32, devices }).is_some();
+    let tasks_with = |devices| highest(most.tasks.min(request.tasks).into(), |tasks| fits(tasks, devices)) as u32;
+    let Some(all) = request.gres_per_job.as_ref().map(|gres| gres.count) else {
+        return Portion { tasks: tasks_with(0), ..most };
+    };
+    let tasks_of = |devices: u64| (devices * u64::from(request.tasks_per_device)).max(1);
+    match highest(most.devices.min(all), |devices| fits(tasks_of(devices), devices)) {
+        0 => Portion { tasks: 0, devices: 0 },
+        devices if request.tasks_per_device != 0 => Portion { tasks: tasks_of(devices) as u32, devices },
+        devices => {
+            let nodes = all.div_ceil(devices).max(request.want_nodes.into());
+            Portion { tasks: tasks_with((all / nodes).max(1)), devices }
+        }
+    }
+}
+
+/// The highest number up to `most` that fits, if all lower ones fit too; 0: none.
+fn highest(mut most: u64, fits: impl Fn(u64) -> bool) -> u64 {
+    let mut known = 0;
+    while known < most {
+        let middle = known + (most - known).div_ceil(2);
+        if fits(middle) { known = middle } else { most = middle - 1 }
+    }
+    known
 }
 
 /// Cores that the job could get here, limited by memory; `None`: the node cannot run it.
 fn cores_max(request: &ResourceRequest, offer: FreeNode) -> Option<u32> {
     let FreeNode { select, total, free, cpus_left } = offer;
     let per_core = total.cpus_per_core();
-    let cores = if request.whole { whole_cores(offer)? } else { usable_count(offer) };
+    let cores = if request.whole { whole_cores(request, offer)? } else { usable_count(offer) };
     if cores == 0 {
         return None;
     }
     let cores = if request.whole { cores } else { cores.min(cpus_left / per_core) };
     let memory = if select.memory { free.mem_mib } else { total.mem_mib };
-    let gres_mib = request.mem_per_gres_mib.saturating_mul(gres::requested_gpus(&request.gres_per_node));
+    let gres_mib = request.mem_per_gres_mib.saturating_mul(GresRequest::gpus(&request.gres_per_node));
+    let threads = u64::from(threads_used(request, total));
     match request.memory {
         Memory::All if select.memory && free.mem_mib < total.mem_mib => None,
         Memory::All => Some(cores),
         Memory::PerNode(mib) => (mib.max(gres_mib) <= memory).then_some(cores),
         Memory::PerCpu(mib) if request.whole => {
-            (mib.saturating_mul(u64::from(cores) * u64::from(per_core)) <= memory).then_some(cores)
+            (mib.saturating_mul(u64::from(cores) * threads) <= memory).then_some(cores)
         }
         Memory::PerCpu(mib) => {
-            let affordable = memory.checked_div(mib.saturating_mul(u64::from(per_core)));
+            let affordable = memory.checked_div(mib.saturating_mul(threads));
             Some(cores.min(affordable.map_or(cores, |c| u32::try_from(c).unwrap_or(u32::MAX))))
         }
     }
 }
 
-/// All cores, if no job uses the node.
-fn whole_cores(offer: FreeNode) -> Option<u32> {
-    let all = offer.free.cores.len() == offer.total.cores && offer.total.cpus <= offer.cpus_left;
-    all.then_some(offer.total.cores)
+/// The number of cores without those of `--core-spec`, if no job uses the node. `CoreSpecCount` is a part of these.
+fn whole_cores(request: &ResourceRequest, offer: FreeNode) -> Option<u32> {
+    let total = offer.total;
+    let all = offer.free.cores.len() == total.cores && total.cpus <= offer.cpus_left;
+    let built_in = total.sockets.saturating_mul(total.cores_per_socket).max(total.cores);
+    all.then(|| total.cores.min(built_in.saturating_sub(request.core_spec)))
 }
 
 /// The number of [`usable_cores`], without a copy if possible.
@@ -113,23 +159,45 @@ fn threads_used(request: &ResourceRequest, total: &NodeTotal) -> u32 {
     if request.threads_per_core == 0 { has } else { request.threads_per_core.min(has) }
 }
 
-/// Cores that `tasks` tasks need.
-fn cores_for(request: &ResourceRequest, total: &NodeTotal, tasks: u32) -> u32 {
-    // Overcommitted tasks share the cores of one task.
-    let tasks = if request.overcommit { 1 } else { tasks };
-    let by_cpus = tasks.saturating_mul(request.cpus_per_task).div_ceil(threads_used(request, total));
-    let by_core = tasks.div_ceil(request.tasks_per_core);
+/// Cores that the CPUs of one task lie on.
+fn task_cores(request: &ResourceRequest, total: &NodeTotal) -> u32 {
+    request.cpus_per_task.div_ceil(threads_used(request, total))
+}
+
+/// CPUs that the tasks or the GPUs of a portion need. Overcommitted tasks share those of one task.
+fn cpus_for(request: &ResourceRequest, portion: Portion) -> u32 {
+    let of_tasks = request.cpus_per_task.saturating_mul(if request.overcommit { 1 } else { portion.tasks });
+    if request.cpus_per_gpu == 0 {
+        return of_tasks;
+    }
+    let gpus = GresRequest::gpus(&request.gres_per_node)
+        .max(GresRequest::gpus(&request.gres_per_task).saturating_mul(portion.tasks.into()))
+        .max(GresRequest::gpus(request.gres_per_job.as_slice()).min(portion.devices));
+    of_tasks.max(u32::try_from(gpus).unwrap_or(u32::MAX).saturating_mul(request.cpus_per_gpu))
+}
+
+/// Cores that a portion needs.
+fn cores_for(request: &ResourceRequest, total: &NodeTotal, portion: Portion) -> u32 {
+    let tasks = if request.overcommit { 1 } else { portion.tasks };
+    let by_cpus = cpus_for(request, portion).div_ceil(threads_used(request, total));
+    let by_core = match request.tasks_per_core {
+        1 => tasks.saturating_mul(task_cores(request, total)),
+        most => tasks.div_ceil(most),
+    };
     by_cpus.max(by_core).max(request.min_cpus.div_ceil(total.cpus_per_core())).max(1)
 }
 
 /// Tasks that fit on `cores` cores.
 fn tasks_on(request: &ResourceRequest, offer: FreeNode, cores: u32) -> u32 {
     if request.overcommit {
-        return if cores_for(request, offer.total, 1) <= cores { u32::MAX } else { 0 };
+        return u32::MAX;
     }
     let threads = threads_used(request, offer.total);
     let by_cpus = cores.saturating_mul(threads) / request.cpus_per_task;
-    let by_core = cores.saturating_mul(request.tasks_per_core);
+    let by_core = match request.tasks_per_core {
+        1 => cores / task_cores(request, offer.total),
+        most => cores.saturating_mul(most),
+    };
     by_cpus.min(by_core).min(tasks_by_socket(request, offer, threads))
 }
 
@@ -145,20 +213,23 @@ fn tasks_by_socket(request: &ResourceRequest, offer: FreeNode, threads: u32) -> 
     (0..offer.total.sockets).map(on_socket).sum()
 }
 
-fn tasks_by_gres(request: &ResourceRequest, offer: FreeNode) -> u32 {
-    let possible = |g: &GresRequest| gres::available(g, offer.free) / g.count.max(1);
-    let least = request.gres_per_task.iter().map(possible).min().unwrap_or(u64::MAX);
-    let per_task = gres::requested_gpus(&request.gres_per_task);
+/// GPUs for which the cores and the memory suffice: `--cpus-per-gpu`, `--mem-per-gpu`.
+fn gpus_max(request: &ResourceRequest, offer: FreeNode, cores: u32) -> u64 {
     let memory = if offer.select.memory { offer.free.mem_mib } else { offer.total.mem_mib };
-    let by_memory = memory.checked_div(request.mem_per_gres_mib.saturating_mul(per_task)).unwrap_or(u64::MAX);
-    u32::try_from(least.min(by_memory)).unwrap_or(u32::MAX)
+    let by_cpus = cores.saturating_mul(threads_used(request, offer.total)).checked_div(request.cpus_per_gpu);
+    memory.checked_div(request.mem_per_gres_mib).unwrap_or(u64::MAX).min(by_cpus.map_or(u64::MAX, u64::from))
 }
 
-fn devices_max(request: &ResourceRequest, offer: FreeNode) -> u64 {
+fn tasks_by_gres(request: &ResourceRequest, offer: FreeNode, gpus_max: u64) -> u32 {
+    let possible = |g: &GresRequest| gres::available(g, offer.free) / g.count.max(1);
+    let least = request.gres_per_task.iter().map(possible).min().unwrap_or(u64::MAX);
+    let by_gpus = gpus_max.checked_div(GresRequest::gpus(&request.gres_per_task)).unwrap_or(u64::MAX);
+    u32::try_from(least.min(by_gpus)).unwrap_or(u32::MAX)
+}
+
+fn devices_max(request: &ResourceRequest, offer: FreeNode, gpus_max: u64) -> u64 {
     let Some(wanted) = &request.gres_per_job else { return u64::MAX };
-    let memory = if offer.select.memory { offer.free.mem_mib } else { offer.total.mem_mib };
-    let mib = request.mem_per_gres_mib.saturating_mul(gres::requested_gpus(std::slice::from_ref(wanted)).min(1));
-    gres::available(wanted, offer.free).min(memory.checked_div(mib).unwrap_or(u64::MAX))
+    gres::available(wanted, offer.free).min(if wanted.name == GPU { gpus_max } else { u64::MAX })
 }
 
 /// The allocation on this node for `portion`; `None`: it does not fit.
@@ -169,24 +240,36 @@ pub(crate) fn allocate(
     portion: Portion,
 ) -> Option<NodeAllocation> {
     let FreeNode { select, total, free, cpus_left } = offer;
-    let mut rest = free.clone();
-    let cores = if request.whole {
-        BitSet::first(whole_cores(offer)?)
-    } else {
-        choose_cores(request, offer, cores_for(request, total, portion.tasks))?
+    let needed = cores_for(request, total, portion);
+    let gres = take_gres(request, offer, portion, needed)?;
+    let cores = match (request.whole, request.core_spec) {
+        (true, 0) => BitSet::first(whole_cores(request, offer)?),
+        // The highest cores of all sockets stay free.
+        (true, _) => CoreChoice { free: &free.cores, per_socket: total.cores_per_socket, order: Order::Cyclic(1) }
+            .take(whole_cores(request, offer)?, &[], false)?,
+        (false, _) => choose_cores(request, offer, needed, &gres)?,
     };
-    let held = cores.len().saturating_mul(total.cpus_per_core());
-    let asked = portion.tasks.saturating_mul(request.cpus_per_task).max(request.min_cpus).max(1);
+    let held = if request.whole { total.cores } else { cores.len() }.saturating_mul(total.cpus_per_core());
+    let asked = cpus_for(request, portion).max(request.min_cpus).max(1);
     let cpus = if select.unit == Unit::Cpu && !request.whole { held.min(asked) } else { held };
-    let gres = take_gres(request, &mut rest, portion)?;
-    let mem_mib = memory_of(request, total, cpus, &gres);
+    let task_cpus = cpus.min(cores.len().saturating_mul(threads_used(request, total)));
+    let mem_mib = memory_of(request, total, task_cpus, &gres);
     let available = if select.memory { free.mem_mib } else { total.mem_mib };
     if mem_mib > available || (held > cpus_left && !request.whole) {
         return None;
     }
     // Without --ntasks, Slurm counts as many tasks as the CPUs allow.
-    let tasks = if request.tasks_given { portion.tasks } else { (cpus / request.cpus_per_task).max(portion.tasks) };
-    Some(NodeAllocation { node, cores: cores.to_bytes().into(), cpus, mem_mib, gres, tasks })
+    let tasks =
+        if request.tasks_given { portion.tasks } else { (task_cpus / request.cpus_per_task).max(portion.tasks) };
+    Some(NodeAllocation {
+        node,
+        cores: cores.to_bytes().into(),
+        cpus,
+        mem_mib,
+        gres,
+        tasks,
+        idle_cpus: cpus - task_cpus,
+    })
 }
 
 fn memory_of(request: &ResourceRequest, total: &NodeTotal, cpus: u32, allocations: &[GresAllocation]) -> u64 {
@@ -195,48 +278,48 @@ fn memory_of(request: &ResourceRequest, total: &NodeTotal, cpus: u32, allocation
         Memory::PerNode(mib) => mib,
         Memory::PerCpu(mib) => mib.saturating_mul(u64::from(cpus)),
     };
-    if request.mem_per_gres_mib == 0 {
-        mib
-    } else {
-        mib.max(request.mem_per_gres_mib.saturating_mul(gres::allocated_gpus(allocations)))
-    }
+    let of_gpus = request.mem_per_gres_mib.saturating_mul(gres::allocated_gpus(allocations));
+    // An exclusive job may have more GPUs than it requested.
+    mib.max(if request.whole { of_gpus.min(total.mem_mib) } else { of_gpus })
 }
 
-fn take_gres(request: &ResourceRequest, rest: &mut NodeFree, portion: Portion) -> Option<Vec<GresAllocation>> {
+fn take_gres(request: &ResourceRequest, offer: FreeNode, portion: Portion, cores: u32) -> Option<Vec<GresAllocation>> {
     let per_node = request.gres_per_node.iter().map(|g| (g, g.count));
     let per_task = request.gres_per_task.iter().map(|g| (g, g.count.saturating_mul(u64::from(portion.tasks))));
     let per_job = request.gres_per_job.iter().map(|g| (g, portion.devices));
-    let mut taken = gres::take(per_node.chain(per_task).chain(per_job).collect(), rest)?;
+    let requests: Vec<_> = per_node.chain(per_task).chain(per_job).collect();
+    if requests.is_empty() && !request.whole {
+        return Some(Vec::new());
+    }
+    let (mut rest, wiring) = (offer.free.clone(), offer.total.wiring.as_deref());
+    let cores = if request.gres_binding == GresBinding::Disabled { 0 } else { cores };
+    let mut taken = gres::take(requests, &mut rest, Preference { wiring, cores })?;
     if request.whole {
-        taken.extend(gres::take_all(rest));
+        taken.extend(gres::rest(&rest, wiring));
     }
     Some(gres::merge(taken))
 }
 
-/// The lowest free cores of the first socket that has enough, else of the whole node. With `CR_Socket` whole sockets.
-fn choose_cores(request: &ResourceRequest, offer: FreeNode, count: u32) -> Option<BitSet> {
-    let total = offer.total;
-    let usable = usable_cores(offer);
-    let on = |socket| socket_cores(total, socket).filter(|&core| usable.contains(core)).collect::<Vec<u32>>();
-    let sockets: Vec<Vec<u32>> = (0..total.sockets).map(on).collect();
-    let mut chosen = BitSet::default();
-    if offer.select.unit == Unit::Socket {
-        for socket in sockets {
-            if chosen.len() < count {
-                socket.into_iter().for_each(|core| chosen.insert(core));
-            }
+/// `count` cores for a job with the devices `taken`. With `CR_Socket` whole sockets.
+fn choose_cores(request: &ResourceRequest, offer: FreeNode, count: u32, taken: &[GresAllocation]) -> Option<BitSet> {
+    let (total, takes_sockets) = (offer.total, offer.select.unit == Unit::Socket);
+    let order = match () {
+        () if takes_sockets => Order::Block,
+        () if request.tasks_per_socket != u32::MAX && !request.overcommit => {
+            let of_socket = cores_for(request, total, Portion { tasks: request.tasks_per_socket, devices: 0 });
+            Order::Limited(of_socket.max(count.div_ceil(total.sockets.max(1))))
         }
-        return (chosen.len() >= count).then_some(chosen);
+        () if request.block_cores => Order::Block,
+        () if request.cpus_per_task > 1 => Order::Tasks(task_cores(request, total)),
+        () => Order::Cyclic(1),
+    };
+    let near =
+        gres::near_cores(taken, total.wiring.as_deref().filter(|_| request.gres_binding != GresBinding::Disabled));
+    let choice = CoreChoice { free: &usable_cores(offer), per_socket: total.cores_per_socket, order };
+    let chosen = choice.take(count, &near, request.gres_binding == GresBinding::Enforced)?;
+    if !takes_sockets {
+        return Some(chosen);
     }
-    if request.tasks_per_socket != u32::MAX && !request.overcommit {
-        // Takes only as many cores of a socket as its tasks can use, and the rest from the next socket.
-        let per = request.tasks_per_socket.saturating_mul(request.cpus_per_task).div_ceil(threads_used(request, total));
-        let of_each = sockets.iter().flat_map(|cores| cores.iter().take(per as usize));
-        of_each.take(count as usize).for_each(|&core| chosen.insert(core));
-    } else if let Some(socket) = sockets.iter().find(|cores| cores.len() >= count as usize) {
-        socket.iter().take(count as usize).for_each(|&core| chosen.insert(core));
-    } else {
-        usable.iter().take(count as usize).for_each(|core| chosen.insert(core));
-    }
-    (chosen.len() == count).then_some(chosen)
+    let sockets: BitSet = chosen.iter().map(|core| core / total.cores_per_socket.max(1)).collect();
+    Some(sockets.iter().flat_map(|socket| socket_cores(total, socket)).collect())
 }

@@ -3,15 +3,17 @@
 //! Ignores limits of a partition (number of nodes, total CPUs, time), because Slurm lets such a job wait unless
 //! `EnforcePartLimits` is set. Also ignores the current state of nodes and partitions.
 
+use muster_dialect::tres::{GPU, is_part_of_gpu};
 use muster_proto::durable::{JobSpec, Request};
 
 use crate::inventory::{Inventory, InventoryPartition};
 use crate::placement::capacity::Capacity;
-use crate::placement::features::{FeatureError, Features};
+use crate::placement::constraint::Constraint;
+use crate::placement::features::Features;
 use crate::placement::idle;
 use crate::placement::layout::Candidate;
 use crate::placement::request::ResourceRequest;
-use crate::placement::{gres, layout};
+use crate::placement::{choice, gres, layout};
 use crate::policy::memory::Memory;
 use crate::policy::{Denial, partition};
 use crate::resources::JobClass;
@@ -41,21 +43,21 @@ pub(crate) fn check_names(inventory: &Inventory, request: &Request) -> Result<()
     if excluded.iter().any(|position| required.binary_search(position).is_ok()) {
         return Err(Denial::NodeName);
     }
-    let features = Features::parse(&request.features).map_err(|error| match error {
-        FeatureError::Syntax(_) => Denial::Feature,
-        FeatureError::Unsupported => Denial::FeatureUnsupported,
-    })?;
-    let known = |name: &&str| inventory.node_types.iter().any(|node_type| node_type.features.iter().any(|f| f == name));
-    if !features.names().iter().all(known) {
-        return Err(Denial::Feature);
-    }
+    let known = |name: &str| inventory.node_types.iter().any(|node_type| node_type.features.iter().any(|f| f == name));
+    Constraint::parse(&request.features).filter(|it| it.names().all(known)).ok_or(Denial::Feature)?;
+    let prefer = Features::parse(&request.options().prefer).ok();
+    prefer.filter(|it| it.names().into_iter().all(known)).ok_or(Denial::PreferredFeature)?;
+    // A job has whole GPUs or one kind of their parts.
+    let mut gpu_name = None;
     let asked = [&request.tres_per_node, &request.tres_per_job, &request.tres_per_task, &request.tres_per_socket];
     for text in asked {
         for request in gres::parse(text).map_err(|_| Denial::Gres)? {
             let has = |node_type: &crate::inventory::NodeType| {
                 node_type.total.gres.keys().any(|kind| kind.name == request.name)
             };
-            if !inventory.node_types.iter().any(has) {
+            let is_gpu = request.name == GPU || is_part_of_gpu(&request.name);
+            let is_second = is_gpu && *gpu_name.get_or_insert_with(|| request.name.clone()) != request.name;
+            if is_second || !inventory.node_types.iter().any(has) {
                 return Err(Denial::Gres);
             }
         }
@@ -75,12 +77,18 @@ fn feasible_in(inventory: &Inventory, class: &JobClass, partition: &InventoryPar
     if !has_wide_node(inventory, task, partition) {
         return Err(Denial::NodeCpus);
     }
-    let request = ResourceRequest::of(&class.request, partition, inventory).map_err(|_| Denial::NodeConfig)?;
+    let mut request = ResourceRequest::of(&class.request, partition, inventory).map_err(|_| Denial::NodeConfig)?;
+    // The job waits only for a while for few switches.
+    request.switches = 0;
     if !request.required.iter().all(|position| partition.positions.contains(position)) {
         return Err(Denial::NodesNotInPartition);
     }
     if has_room(inventory, partition, &request) {
         return Ok(());
+    }
+    let mut totals = partition.node_types.keys().map(|node_type| &inventory.node_types[*node_type as usize].total);
+    if !totals.any(|total| idle::has_shape(&request, total)) {
+        return Err(Denial::NodeShape);
     }
     let without_memory = ResourceRequest { memory: Memory::PerNode(0), mem_per_gres_mib: 0, ..request };
     Err(if has_room(inventory, partition, &without_memory) { Denial::NodeMemory } else { Denial::NodeConfig })
@@ -95,13 +103,13 @@ fn has_wide_node(inventory: &Inventory, least: u32, partition: &InventoryPartiti
 
 fn has_room(inventory: &Inventory, partition: &InventoryPartition, request: &ResourceRequest) -> bool {
     let capacities = idle::type_capacities(request, inventory);
-    let named = !request.required.is_empty() || !request.excluded.is_empty() || request.contiguous;
-    let nodes = if named {
-        idle::idle_candidates(request, inventory, partition, &capacities)
-    } else {
-        by_type(partition, request, &capacities)
-    };
-    layout::choose(request, &nodes).is_some()
+    if request.excluded.is_empty() && choice::takes_any_nodes(request, inventory, 1) {
+        let Some(nodes) = layout::choose(request, &by_type(partition, request, &capacities)) else { return false };
+        if choice::takes_any_nodes(request, inventory, nodes.len() as u32) {
+            return true;
+        }
+    }
+    choice::choose(request, inventory, &idle::idle_candidates(request, inventory, partition, &capacities)).is_some()
 }
 
 /// Up to as many nodes of each type as the request can use.
@@ -152,7 +160,7 @@ mod tests {
         assert_eq!(asked("-w n1 -x n1"), Err(Denial::NodeName));
         assert_eq!(asked("-w n3 -p short"), Err(Denial::NodesNotInPartition));
         assert_eq!(asked("-C nosuch"), Err(Denial::Feature));
-        assert_eq!(asked("-C fast*2"), Err(Denial::FeatureUnsupported));
+        assert_eq!(asked("-C fast*3"), Err(Denial::NodeConfig));
         assert_eq!(asked("-N3 -C fast"), Err(Denial::NodeConfig));
         assert_eq!(asked("-p nosuch"), Err(Denial::Partition));
     }

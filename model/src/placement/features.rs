@@ -1,7 +1,6 @@
-//! `--constraint`: selects nodes by their features.
+//! Expressions over the features of one node: names joined by `&` (or `,`) and `|`, with round brackets.
 //!
-//! Supports names joined by `&` (or `,`) and `|`, with round brackets. Refuses node counts (`fast*4`) and matching sets
-//! (`[rack1|rack2]`) with an error.
+//! As in Slurm, operators are applied from left to right: `a|b&c` is `(a|b)&c`.
 
 use thiserror::Error;
 
@@ -15,22 +14,23 @@ pub enum Features {
     Any,
     /// The node has this feature.
     Has(String),
-    /// All of them.
-    All(Vec<Features>),
-    /// At least one of them.
-    OneOf(Vec<Features>),
+    /// The first operand, and each further one with its operator.
+    Chain(Box<Features>, Vec<(Operator, Features)>),
 }
 
-/// Why an expression is refused.
-#[derive(Clone, Debug, Error, PartialEq, Eq)]
-pub enum FeatureError {
-    /// The syntax is not valid.
-    #[error("invalid feature expression at byte {0}")]
-    Syntax(usize),
-    /// Node counts and matching sets.
-    #[error("feature counts and matching sets are not supported by this version")]
-    Unsupported,
+/// Joins an operand to everything before it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Operator {
+    /// `&` or `,`
+    And,
+    /// `|`
+    Or,
 }
+
+/// The syntax is not valid.
+#[derive(Clone, Debug, Error, PartialEq, Eq)]
+#[error("invalid feature expression at byte {0}")]
+pub struct FeatureError(usize);
 
 impl Features {
     /// From the text of `--constraint`.
@@ -39,13 +39,10 @@ impl Features {
         if text.is_empty() {
             return Ok(Features::Any);
         }
-        if text.contains(['*', '[', ']']) {
-            return Err(FeatureError::Unsupported);
-        }
         let mut reader = Reader { text, at: 0 };
-        let parsed = reader.one_of(0)?;
+        let parsed = reader.chain(0)?;
         if reader.at < text.len() {
-            return Err(FeatureError::Syntax(reader.at));
+            return Err(FeatureError(reader.at));
         }
         Ok(parsed)
     }
@@ -55,8 +52,12 @@ impl Features {
         match self {
             Features::Any => true,
             Features::Has(name) => has.iter().any(|h| h == name),
-            Features::All(parts) => parts.iter().all(|p| p.matches(has)),
-            Features::OneOf(parts) => parts.iter().any(|p| p.matches(has)),
+            Features::Chain(first, rest) => {
+                rest.iter().fold(first.matches(has), |holds, (operator, next)| match operator {
+                    Operator::And => holds && next.matches(has),
+                    Operator::Or => holds || next.matches(has),
+                })
+            }
         }
     }
 
@@ -65,7 +66,9 @@ impl Features {
         match self {
             Features::Any => Vec::new(),
             Features::Has(name) => vec![name],
-            Features::All(parts) | Features::OneOf(parts) => parts.iter().flat_map(|p| p.names()).collect(),
+            Features::Chain(first, rest) => {
+                first.names().into_iter().chain(rest.iter().flat_map(|(_, it)| it.names())).collect()
+            }
         }
     }
 }
@@ -80,50 +83,37 @@ impl Reader<'_> {
         self.text.as_bytes().get(self.at).copied()
     }
 
-    fn one_of(&mut self, depth: usize) -> Result<Features, FeatureError> {
-        let mut parts = vec![self.all(depth)?];
-        while self.peek() == Some(b'|') {
+    fn chain(&mut self, depth: usize) -> Result<Features, FeatureError> {
+        let (first, mut rest) = (self.atom(depth)?, Vec::new());
+        while let Some(sign @ (b'&' | b',' | b'|')) = self.peek() {
             self.at += 1;
-            parts.push(self.all(depth)?);
+            rest.push((if sign == b'|' { Operator::Or } else { Operator::And }, self.atom(depth)?));
         }
-        Ok(single_or(parts, Features::OneOf))
-    }
-
-    fn all(&mut self, depth: usize) -> Result<Features, FeatureError> {
-        let mut parts = vec![self.atom(depth)?];
-        while matches!(self.peek(), Some(b'&' | b',')) {
-            self.at += 1;
-            parts.push(self.atom(depth)?);
-        }
-        Ok(single_or(parts, Features::All))
+        Ok(if rest.is_empty() { first } else { Features::Chain(Box::new(first), rest) })
     }
 
     fn atom(&mut self, depth: usize) -> Result<Features, FeatureError> {
         if self.peek() == Some(b'(') {
             if depth >= DEPTH_MAX {
-                return Err(FeatureError::Syntax(self.at));
+                return Err(FeatureError(self.at));
             }
             self.at += 1;
-            let inner = self.one_of(depth + 1)?;
+            let inner = self.chain(depth + 1)?;
             if self.peek() != Some(b')') {
-                return Err(FeatureError::Syntax(self.at));
+                return Err(FeatureError(self.at));
             }
             self.at += 1;
             return Ok(inner);
         }
         let rest = &self.text[self.at..];
-        let end = rest.find(['&', '|', ',', '(', ')']).unwrap_or(rest.len());
+        let end = rest.find(['&', '|', ',', '(', ')', '[', ']', '*']).unwrap_or(rest.len());
         let name = rest[..end].trim();
         if name.is_empty() {
-            return Err(FeatureError::Syntax(self.at));
+            return Err(FeatureError(self.at));
         }
         self.at += end;
         Ok(Features::Has(name.to_string()))
     }
-}
-
-fn single_or(mut parts: Vec<Features>, join: fn(Vec<Features>) -> Features) -> Features {
-    if parts.len() == 1 { parts.remove(0) } else { join(parts) }
 }
 
 #[cfg(test)]
@@ -136,20 +126,19 @@ mod tests {
     }
 
     #[test]
-    fn and_binds_closer_than_or() {
+    fn operators_are_applied_from_left_to_right() {
         assert!(matches("slow|fast&intel", "fast,intel"));
-        assert!(matches("slow|fast&intel", "slow"));
+        assert!(!matches("slow|fast&intel", "slow"));
+        assert!(matches("slow|(fast&intel)", "slow"));
         assert!(!matches("(slow|fast)&intel", "slow,amd"));
         assert!(matches("", "slow"));
         assert!(!matches("fast,new", "fast"));
     }
 
     #[test]
-    fn counts_and_sets_are_refused_honestly() {
-        assert_eq!(Features::parse("fast*2"), Err(FeatureError::Unsupported));
-        assert_eq!(Features::parse("[a|b]"), Err(FeatureError::Unsupported));
-        assert_eq!(Features::parse("a&"), Err(FeatureError::Syntax(2)));
-        assert_eq!(Features::parse("a)"), Err(FeatureError::Syntax(1)));
+    fn errors_say_where() {
+        assert_eq!(Features::parse("a&"), Err(FeatureError(2)));
+        assert_eq!(Features::parse("a)"), Err(FeatureError(1)));
         assert!(Features::parse(&"(".repeat(100)).is_err());
     }
 }

@@ -1,23 +1,16 @@
 //! Requests for devices (`gres:gpu:a100:2`), and their allocation from the free ones of a node.
 
-use muster_dialect::tres::{GresError, GresRequest};
+use std::cmp::Reverse;
+
+use muster_dialect::tres::{GPU, GresError, GresRequest};
 use muster_proto::durable::GresAllocation;
 
-use crate::resources::{BitSet, GresFree, GresKind, NodeFree};
-
-/// The name in requests and nodes that `--mem-per-gpu` is about.
-const GPU: &str = "gpu";
+use crate::resources::{BitSet, GresFree, GresKind, NodeFree, Wiring};
 
 /// Reads a list like `gres:gpu:a100:2,shard:1`. A count of 0 requests nothing.
 pub(crate) fn parse(text: &str) -> Result<Vec<GresRequest>, GresError> {
     let requests = GresRequest::parse_list(text)?;
     Ok(requests.into_iter().filter(|request| request.count > 0).collect())
-}
-
-/// Number of GPUs in a request.
-pub(crate) fn requested_gpus(requests: &[GresRequest]) -> u64 {
-    let gpus = requests.iter().filter(|request| request.name == GPU);
-    gpus.fold(0, |sum, request| sum.saturating_add(request.count))
 }
 
 /// Number of GPUs in an allocation.
@@ -32,51 +25,114 @@ fn matches(request: &GresRequest, name: &str, kind: &str) -> bool {
 /// How many devices that match the request are free.
 pub(crate) fn available(request: &GresRequest, free: &NodeFree) -> u64 {
     let pools = free.gres.iter().filter(|(of, _)| matches(request, &of.name, &of.kind));
-    pools.fold(0, |sum, (_, pool)| sum.saturating_add(pool.count))
+    pools.fold(0, |sum, (_, pool)| match pool.shares {
+        Some(_) => sum.max(pool.available()),
+        None => sum.saturating_add(pool.count),
+    })
 }
 
-/// Takes devices out of `free`, the lowest numbers first. Each request comes with its number of devices. Requests for
-/// the same kind mean the same devices (`--gpus-per-node=2 --gpus-per-task=1`), so the highest number counts.
-pub(crate) fn take(mut requests: Vec<(&GresRequest, u64)>, free: &mut NodeFree) -> Option<Vec<GresAllocation>> {
+/// What makes one free device better than another.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Preference<'a> {
+    /// `None`: the lowest numbers come first.
+    pub(crate) wiring: Option<&'a Wiring>,
+    /// So many free cores should be near the devices.
+    pub(crate) cores: u32,
+}
+
+impl Preference<'_> {
+    /// `count` of the devices `open`: those with free cores near them, then those with most links between them.
+    fn choose(&self, name: &str, mut open: BitSet, count: usize, free_cores: &BitSet) -> BitSet {
+        let Some(wiring) = self.wiring.filter(|_| open.len() as usize > count) else {
+            return open.iter().take(count).collect();
+        };
+        let (mut chosen, mut covered) = (BitSet::default(), BitSet::default());
+        let near = |index| wiring.cores(name, index).unwrap_or(free_cores).common(free_cores);
+        for _ in 0..count {
+            let rank = |index: &u32| {
+                let (mut cores, device) = (near(*index), wiring.device(name, *index));
+                let link =
+                    |other: u32| device.and_then(|it| it.links.get(other as usize)).map_or(0, |it| u64::from(*it));
+                let links = match chosen.is_empty() && count > 1 {
+                    true => open.iter().map(link).max().unwrap_or(0),
+                    false => chosen.iter().map(link).sum(),
+                };
+                let has_core = cores.len().min(self.cores) != 0;
+                cores.add(&covered);
+                (has_core, cores.len().min(self.cores), links, Reverse(*index))
+            };
+            let Some(best) = open.iter().max_by_key(rank) else { break };
+            covered.add(&near(best));
+            chosen.insert(best);
+            open.remove(best);
+        }
+        chosen
+    }
+}
+
+/// Takes devices out of `free`. Each request comes with its number of devices. Requests for the same kind mean the same
+/// devices (`--gpus-per-node=2 --gpus-per-task=1`), so the highest number counts.
+pub(crate) fn take(
+    mut requests: Vec<(&GresRequest, u64)>,
+    free: &mut NodeFree,
+    preference: Preference<'_>,
+) -> Option<Vec<GresAllocation>> {
     let mut taken: Vec<GresAllocation> = Vec::new();
     // A request for any type is also served by the devices of a certain type.
-    requests.sort_by_key(|(request, _)| request.kind.is_none());
+    requests.sort_by_key(|(request, count)| (request.kind.is_none(), Reverse(*count)));
     for (request, count) in requests {
-        let has = taken
-            .iter()
-            .filter(|allocation| matches(request, &allocation.name, &allocation.r#type))
-            .map(|allocation| allocation.count);
+        let has = taken.iter().filter(|it| matches(request, &it.name, &it.r#type)).map(|it| it.count);
         let mut missing = count.saturating_sub(has.sum());
-        for (of, pool) in free.gres.iter_mut().filter(|(of, _)| matches(request, &of.name, &of.kind)) {
-            let here = missing.min(pool.count);
-            if here > 0 {
-                taken.push(take_from(of, pool, here));
-                missing -= here;
-            }
-        }
-        if missing > 0 {
-            return None;
+        while missing > 0 {
+            let mut pools = free.gres.iter().filter(|(of, _)| matches(request, &of.name, &of.kind));
+            let part = pools.find_map(|(of, pool)| part_of(of, pool, missing, &free.cores, preference))?;
+            free.take_gres(&part);
+            missing -= part.count;
+            taken.push(part);
         }
     }
     Some(taken)
 }
 
-/// Takes every device of a node, for an exclusive job.
-pub(crate) fn take_all(free: &mut NodeFree) -> Vec<GresAllocation> {
-    let pools = free.gres.iter_mut().filter(|(_, pool)| pool.count > 0);
-    pools.map(|(of, pool)| take_from(of, pool, pool.count)).collect()
+/// Up to `count` of one pool. Parts of a GPU come from the fullest one that has all of them.
+fn part_of(
+    of: &GresKind,
+    pool: &GresFree,
+    count: u64,
+    cores: &BitSet,
+    preference: Preference<'_>,
+) -> Option<GresAllocation> {
+    let Some(shares) = &pool.shares else {
+        let count = Some(count.min(pool.count)).filter(|count| *count != 0)?;
+        let indices = pool.numbered.then(|| preference.choose(&of.name, pool.indices.clone(), count as usize, cores));
+        return Some(allocation(of, &indices.unwrap_or_default(), count));
+    };
+    let is_far = |gpu| {
+        preference.wiring.and_then(|it| it.cores(GPU, gpu)).is_some_and(|it| it.common(cores).len() < preference.cores)
+    };
+    let enough = shares.free.iter().filter(|(_, free)| pool.count.min(**free) >= count);
+    let (gpu, _) = enough.min_by_key(|(gpu, free)| (is_far(**gpu), **free))?;
+    Some(allocation(of, &BitSet::from_iter([*gpu]), count))
 }
 
-fn take_from(of: &GresKind, pool: &mut GresFree, count: u64) -> GresAllocation {
-    let mut indices = BitSet::default();
-    if pool.numbered {
-        for index in pool.indices.iter().take(usize::try_from(count).unwrap_or(usize::MAX)) {
-            indices.insert(index);
-        }
-        pool.indices.subtract(&indices);
-    }
-    pool.count -= count;
+/// The whole devices that are left, for an exclusive job.
+pub(crate) fn rest(free: &NodeFree, wiring: Option<&Wiring>) -> impl Iterator<Item = GresAllocation> {
+    let is_explicit = move |of: &GresKind| wiring.is_some_and(|wiring| wiring.explicit.contains(&of.name));
+    let pools = free.gres.iter().filter(move |(of, pool)| pool.count > 0 && pool.shares.is_none() && !is_explicit(of));
+    pools.map(|(of, pool)| allocation(of, &pool.indices, pool.count))
+}
+
+fn allocation(of: &GresKind, indices: &BitSet, count: u64) -> GresAllocation {
     GresAllocation { name: of.name.clone(), r#type: of.kind.clone(), indices: indices.to_bytes().into(), count }
+}
+
+/// The cores near each of these devices, as far as they are known.
+pub(crate) fn near_cores<'a>(taken: &[GresAllocation], wiring: Option<&'a Wiring>) -> Vec<&'a BitSet> {
+    let (Some(wiring), mut near) = (wiring, Vec::new()) else { return Vec::new() };
+    for gres in taken {
+        near.extend(BitSet::from_bytes(&gres.indices).iter().filter_map(|index| wiring.cores(&gres.name, index)));
+    }
+    near
 }
 
 /// Merges entries of the same kind, as rows store them.
@@ -105,7 +161,7 @@ mod tests {
     fn free() -> NodeFree {
         let mut indices = BitSet::first(4);
         indices.remove(0);
-        let pool = |indices: BitSet| GresFree { count: indices.len().into(), indices, numbered: true };
+        let pool = GresFree::of_devices;
         let of = |kind: &str| GresKind { name: GPU.into(), kind: kind.into() };
         NodeFree {
             gres: [(of("a100"), pool(indices)), (of("v100"), pool(BitSet::first(1)))].into(),
@@ -116,7 +172,7 @@ mod tests {
     fn taken(asked: &[(&str, u64)]) -> Option<Vec<(String, Vec<u32>)>> {
         let requests: Vec<GresRequest> = asked.iter().flat_map(|(text, _)| parse(text).unwrap()).collect();
         let requests = requests.iter().zip(asked.iter().map(|(_, count)| *count)).collect();
-        let allocations = merge(take(requests, &mut free())?);
+        let allocations = merge(take(requests, &mut free(), Preference::default())?);
         Some(allocations.into_iter().map(|it| (it.r#type, BitSet::from_bytes(&it.indices).iter().collect())).collect())
     }
 

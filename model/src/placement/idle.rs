@@ -4,15 +4,21 @@ use crate::inventory::{Inventory, InventoryPartition, NodeType};
 use crate::placement::capacity::{self, Capacity, FreeNode};
 use crate::placement::layout::Candidate;
 use crate::placement::request::ResourceRequest;
+use crate::resources::NodeTotal;
+
+/// Whether a node has the sockets, cores and threads of `-B`.
+pub(crate) fn has_shape(request: &ResourceRequest, total: &NodeTotal) -> bool {
+    total.sockets >= request.sockets
+        && total.cores_per_socket >= request.cores_per_socket
+        && total.threads_per_core >= request.threads_per_core
+}
 
 /// How much of a job an idle node of each type can take; `None`: nothing.
 pub(crate) fn type_capacities(request: &ResourceRequest, inventory: &Inventory) -> Vec<Option<Capacity>> {
     let fit_of = |node_type: &NodeType| {
         let total = &node_type.total;
-        let serves = request.features.matches(&node_type.features)
-            && total.sockets >= request.sockets
-            && total.cores_per_socket >= request.cores_per_socket
-            && total.threads_per_core >= request.threads_per_core
+        let serves = request.constraint.admits(&node_type.features)
+            && has_shape(request, total)
             && total.tmp_disk_mib >= request.tmp_disk_mib;
         let offer =
             FreeNode { select: inventory.select, total, free: &total.free(), cpus_left: request.cpus_per_node_max };

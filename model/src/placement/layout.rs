@@ -1,10 +1,13 @@
 //! Selects nodes among the candidates, and the number of tasks on each.
 //!
-//! Follows Slurm's block layout: it fills a node, but leaves one task for each later node. For example, four
+//! Follows Slurm's block layout: it fills a node, but leaves the tasks of one core for each later node. For example, four
 //! tasks on two nodes of four CPUs are 3 and 1. Only exclusive jobs (`--exclusive`) and `--overcommit`
 //! distribute tasks evenly: 2 and 2.
 
+use muster_proto::durable::GresBinding;
+
 use crate::placement::capacity::{Capacity, Portion};
+use crate::placement::deal::deal_out;
 use crate::placement::request::ResourceRequest;
 
 /// Node counts that are tried for one job.
@@ -18,6 +21,9 @@ pub(crate) type Candidate = (u32, Capacity);
 /// `candidates` are in order of preference. The smallest number of nodes has priority over the preference.
 pub(crate) fn choose(request: &ResourceRequest, candidates: &[Candidate]) -> Option<Vec<(u32, Portion)>> {
     let (required, others) = split_required(request, candidates)?;
+    if !request.listed_tasks.is_empty() {
+        return as_listed(request, required);
+    }
     let available = (required.len() + others.len()) as u32;
     if available < request.min_nodes {
         return None;
@@ -39,6 +45,16 @@ pub(crate) fn choose(request: &ResourceRequest, candidates: &[Candidate]) -> Opt
         }
     }
     None
+}
+
+/// `-m arbitrary`: each of the required nodes takes the tasks that the user has listed for it.
+fn as_listed(request: &ResourceRequest, mut nodes: Vec<Candidate>) -> Option<Vec<(u32, Portion)>> {
+    nodes.sort_unstable_by_key(|(position, _)| *position);
+    for ((_, capacity), tasks) in nodes.iter_mut().zip(&request.listed_tasks) {
+        capacity.tasks = Some(*tasks).filter(|tasks| *tasks <= capacity.tasks)?;
+        capacity.first_tasks = *tasks;
+    }
+    suffices(request, &nodes).then(|| spread(request, &nodes))
 }
 
 /// Separates the required nodes. `None`: one of them is not a candidate.
@@ -163,24 +179,46 @@ fn pick_window(request: &ResourceRequest, candidates: &[Candidate], count: u32) 
 
 /// Distributes tasks and devices over the nodes, by position.
 fn spread(request: &ResourceRequest, nodes: &[Candidate]) -> Vec<(u32, Portion)> {
-    let count = nodes.len() as u64;
-    let mut tasks = u64::from(request.tasks).max(count);
-    let mut devices = devices(request);
-    let mut later_max: u64 = nodes.iter().map(|(_, capacity)| u64::from(capacity.tasks)).sum();
-    let mut portions = Vec::with_capacity(nodes.len());
-    for (at, (position, capacity)) in nodes.iter().enumerate() {
-        let later = count - 1 - at as u64;
-        later_max -= u64::from(capacity.tasks);
-        // Exclusive and overcommitted jobs distribute tasks evenly, as far as the later nodes can take theirs.
-        let even = tasks.div_ceil(later + 1).max(tasks.saturating_sub(later_max));
-        let fair = if request.overcommit || request.whole { even } else { tasks - later };
-        let here = u64::from(capacity.tasks).min(fair).min(tasks - later);
-        let given = capacity.devices.min(devices.saturating_sub(later).max(u64::from(devices > 0)));
-        tasks -= here;
-        devices -= given.min(devices);
-        portions.push((*position, Portion { tasks: here as u32, devices: given }));
+    if let [(position, _)] = nodes {
+        return vec![(*position, Portion { tasks: request.tasks, devices: devices(request) })];
     }
-    portions
+    let devices = spread_devices(request, nodes);
+    let tasks = match request.tasks_per_device {
+        0 => spread_tasks(request, nodes),
+        each => devices.iter().map(|devices| each.saturating_mul(*devices as u32).max(1)).collect(),
+    };
+    let portions = tasks.into_iter().zip(devices).map(|(tasks, devices)| Portion { tasks, devices });
+    nodes.iter().map(|(position, _)| *position).zip(portions).collect()
+}
+
+fn spread_tasks(request: &ResourceRequest, nodes: &[Candidate]) -> Vec<u32> {
+    if request.fills_nodes {
+        return vec![request.tasks_per_node; nodes.len()];
+    }
+    let is_even = request.overcommit || request.whole;
+    let evenly: Vec<u32> = nodes.iter().map(|(_, it)| if is_even { it.tasks } else { it.first_tasks }).collect();
+    let mut counts = deal_out(request.tasks, &evenly, 1);
+    let mut left = counts.iter().fold(request.tasks, |left, count| left.saturating_sub(*count));
+    for (count, (_, capacity)) in counts.iter_mut().zip(nodes) {
+        let more = left.min(capacity.tasks - *count);
+        (*count, left) = (*count + more, left - more);
+    }
+    counts
+}
+
+/// Fills a node, but leaves one device for each later one.
+fn spread_devices(request: &ResourceRequest, nodes: &[Candidate]) -> Vec<u64> {
+    let mut left = devices(request);
+    if let (GresBinding::Enforced, Ok(all @ 1..)) = (request.gres_binding, u32::try_from(left)) {
+        let most: Vec<u32> = nodes.iter().map(|(_, capacity)| capacity.devices.min(left) as u32).collect();
+        return deal_out(all, &most, 1).into_iter().map(u64::from).collect();
+    }
+    let give = |((_, capacity), later): (&Candidate, u64)| {
+        let given = capacity.devices.min(left.saturating_sub(later).max(u64::from(left > 0)));
+        left -= given;
+        given
+    };
+    nodes.iter().zip((0..nodes.len() as u64).rev()).map(give).collect()
 }
 
 #[cfg(test)]
@@ -189,7 +227,10 @@ mod tests {
     use crate::sched::testing::request;
 
     fn nodes(tasks: &[u32]) -> Vec<Candidate> {
-        (0..).zip(tasks).map(|(position, &tasks)| (position, Capacity { tasks, devices: u64::MAX })).collect()
+        (0..)
+            .zip(tasks)
+            .map(|(position, &tasks)| (position, Capacity { tasks, first_tasks: 1, devices: u64::MAX }))
+            .collect()
     }
 
     fn chosen(request: &ResourceRequest, tasks: &[u32]) -> Option<Vec<(u32, u32)>> {

@@ -5,6 +5,10 @@ pub mod features;
 pub mod request;
 
 pub(crate) mod capacity;
+pub(crate) mod choice;
+pub(crate) mod constraint;
+pub(crate) mod cores;
+pub(crate) mod deal;
 pub(crate) mod gres;
 pub(crate) mod idle;
 pub(crate) mod layout;

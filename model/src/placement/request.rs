@@ -1,15 +1,19 @@
 //! The resources that a job requests in one partition, with all defaults filled in.
 
+use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
+use muster_dialect::distribution::arbitrary;
+use muster_dialect::hostlist;
 use muster_dialect::tres::GresRequest;
-use muster_proto::durable::Request;
+use muster_proto::durable::{GresBinding, Request};
 
 use crate::config::Partition;
 use crate::inventory::{Inventory, InventoryPartition};
+use crate::placement::constraint::Constraint;
 use crate::placement::features::Features;
-use crate::placement::gres;
+use crate::placement::{cores, gres};
 use crate::policy::memory::{Memory, memory};
 use crate::policy::partition::node_counts;
 use crate::policy::{Denial, takes_user_nodes, takes_whole_nodes};
@@ -30,6 +34,21 @@ pub(crate) struct ResourceRequest {
     /// Whether the user gave the number of tasks.
     pub(crate) tasks_given: bool,
     pub(crate) cpus_per_task: u32,
+    /// `--ntasks-per-node` without `--ntasks`: each node has exactly `tasks_per_node`.
+    pub(crate) fills_nodes: bool,
+    /// `-m arbitrary`: the tasks on each of `required`; else empty.
+    pub(crate) listed_tasks: Vec<u32>,
+    /// Tasks for each device of `gres_per_job`; 0: any number.
+    pub(crate) tasks_per_device: u32,
+    /// 0: not requested.
+    pub(crate) cpus_per_gpu: u32,
+    /// Cores of each node that stay free for the system.
+    pub(crate) core_spec: u32,
+    /// Cores are not dealt over the sockets.
+    pub(crate) block_cores: bool,
+    pub(crate) gres_binding: GresBinding,
+    /// Leaf switches, at most; 0: any number.
+    pub(crate) switches: u32,
     /// Limits; `u32::MAX`: none.
     pub(crate) tasks_per_node: u32,
     pub(crate) tasks_per_socket: u32,
@@ -43,7 +62,8 @@ pub(crate) struct ResourceRequest {
     pub(crate) tmp_disk_mib: u64,
     pub(crate) memory: Memory,
     pub(crate) mem_per_gres_mib: u64,
-    pub(crate) features: Features,
+    pub(crate) constraint: Constraint,
+    pub(crate) prefer: Option<Features>,
     /// Node positions, ascending.
     pub(crate) required: Arc<[u32]>,
     /// Node positions, ascending.
@@ -72,7 +92,9 @@ impl ResourceRequest {
             return Err(Denial::Gres);
         }
         let devices = per_job.first().map_or(0, |gres| u32::try_from(gres.count).unwrap_or(u32::MAX));
-        let mut nodes = Nodes::of(request, &required, rules, devices).ok_or(Denial::NodesNotInPartition)?;
+        let (options, constraint) = (request.options(), Constraint::parse(&request.features).ok_or(Denial::Feature)?);
+        let named = constraint.least_nodes().max(required.len() as u32);
+        let mut nodes = Nodes::of(request, named, rules, devices).ok_or(Denial::NodesNotInPartition)?;
         let mut per_node = gres::parse(&request.tres_per_node).map_err(|_| Denial::Gres)?;
         if let Some(count) = nodes_by_devices(&per_job, &per_node)? {
             nodes = nodes.exactly(count, &node_counts(request, rules)).ok_or(Denial::Gres)?;
@@ -84,6 +106,8 @@ impl ResourceRequest {
         }
         let sockets = u64::from(request.sockets_per_node.max(1));
         per_node.extend(per_socket.into_iter().map(|g| GresRequest { count: g.count.saturating_mul(sockets), ..g }));
+        let by_gpus =
+            u32::try_from(GresRequest::gpus(&per_node)).unwrap_or(u32::MAX).saturating_mul(options.ntasks_per_gpu);
         Ok(Self {
             min_nodes: nodes.min,
             max_nodes: nodes.max,
@@ -91,7 +115,20 @@ impl ResourceRequest {
             tasks: nodes.tasks,
             tasks_given: request.ntasks_set || request.ntasks_per_node != 0,
             cpus_per_task: request.cpus_per_task.max(1),
-            tasks_per_node: or_none(request.ntasks_per_node),
+            fills_nodes: !request.ntasks_set && request.ntasks_per_node != 0,
+            listed_tasks: listed_tasks(request, &required, inventory).ok_or(Denial::NodeConfig)?,
+            tasks_per_device: if devices.checked_mul(options.ntasks_per_gpu) == Some(nodes.tasks) && !per_job.is_empty()
+            {
+                options.ntasks_per_gpu
+            } else {
+                0
+            },
+            cpus_per_gpu: options.cpus_per_gpu,
+            core_spec: request.core_spec,
+            block_cores: cores::is_block(&request.distribution, inventory.select),
+            gres_binding: options.gres_binding(),
+            switches: if options.waits_for_switches { options.switches } else { 0 },
+            tasks_per_node: or_none(request.ntasks_per_node).min(or_none(by_gpus)),
             tasks_per_socket: or_none(request.ntasks_per_socket),
             tasks_per_core: if request.ntasks_per_core == 0 { one } else { request.ntasks_per_core },
             cpus_per_node_max: rules.max_cpus_per_node.unwrap_or(u32::MAX),
@@ -102,7 +139,8 @@ impl ResourceRequest {
             tmp_disk_mib: request.tmp_disk_mib,
             memory: memory(request, partition.default_memory, inventory),
             mem_per_gres_mib: request.mem_per_gres_mib,
-            features: Features::parse(&request.features).map_err(|_| Denial::Feature)?,
+            constraint,
+            prefer: Features::parse(&options.prefer).ok().filter(|prefer| *prefer != Features::Any),
             required,
             excluded,
             whole: takes_whole_nodes(request, rules, inventory.select),
@@ -115,6 +153,19 @@ impl ResourceRequest {
             licenses: licenses::parse(&request.licenses).ok_or(Denial::License)?,
         })
     }
+}
+
+/// `None`: the list of tasks does not fit the required nodes.
+fn listed_tasks(request: &Request, required: &[u32], inventory: &Inventory) -> Option<Vec<u32>> {
+    if !arbitrary::is_arbitrary(&request.distribution) {
+        return Some(Vec::new());
+    }
+    let mut names: Vec<&str> = required.iter().map(|position| inventory.node(*position).name.as_str()).collect();
+    hostlist::sort(&mut names);
+    let counts =
+        arbitrary::counts(&request.distribution, names.len()).filter(|it| it.len() >= request.min_nodes as usize)?;
+    let by_position: BTreeMap<_, u32> = names.iter().map(|name| inventory.positions.get(*name)).zip(counts).collect();
+    Some(by_position.into_values().collect())
 }
 
 /// `--gpus=8 --gpus-per-node=4` means the same devices twice, so the job needs two nodes.
@@ -146,10 +197,10 @@ struct Nodes {
 }
 
 impl Nodes {
-    /// `None`: no number of nodes is allowed.
-    fn of(request: &Request, required: &[u32], rules: &Partition, devices: u32) -> Option<Self> {
+    /// `named`: nodes that it requests by name or by counts of features. `None`: no number of nodes is allowed.
+    fn of(request: &Request, named: u32, rules: &Partition, devices: u32) -> Option<Self> {
         let allowed = node_counts(request, rules);
-        let min = required.len().max(*allowed.start() as usize) as u32;
+        let min = named.max(*allowed.start());
         if !allowed.contains(&min) {
             return None;
         }
@@ -158,9 +209,16 @@ impl Nodes {
             (0, per_node) => min.saturating_mul(per_node),
             (tasks, _) => tasks.max(min),
         };
-        let useful = if request.max_nodes == 0 { tasks.max(devices) } else { u32::MAX };
-        let max = useful.min(*allowed.end()).max(min);
-        let ranged = request.max_nodes > request.min_nodes && request.min_nodes != 0;
+        let useful = match request.max_nodes {
+            0 if request.ntasks_set => tasks,
+            0 => tasks.max(devices),
+            _ => u32::MAX,
+        };
+        // Each node gets at least one of the devices of --gpus.
+        let max = useful.min(or_none(devices)).min(*allowed.end()).max(min);
+        let is_range = request.max_nodes > request.min_nodes && request.min_nodes != 0;
+        let spreads = request.options().spread_job && request.ntasks_set;
+        let ranged = (is_range && !request.options().use_min_nodes) || spreads;
         // A range uses as many nodes as possible, but no more than there are tasks.
         let spread = if request.ntasks_set { max.min(tasks) } else { max };
         Some(Self { min, max, want: if ranged { spread.max(min) } else { min }, tasks })

@@ -77,9 +77,12 @@ pub enum Denial {
     /// `--constraint` is not a valid expression, or names a feature that no node has.
     #[error("Invalid feature specification")]
     Feature,
-    /// Node counts and matching sets in `--constraint`.
-    #[error("feature counts and matching sets: not supported by this version")]
-    FeatureUnsupported,
+    /// The same for `--prefer`.
+    #[error("Invalid preferred feature specification")]
+    PreferredFeature,
+    /// No node has the sockets, cores and threads.
+    #[error("Socket, core and/or thread specification can not be satisfied")]
+    NodeShape,
     /// A device that no node has, or text that is not valid.
     #[error("Invalid generic resource (gres) specification")]
     Gres,
@@ -168,10 +171,11 @@ impl Denial {
             Denial::NodeCount => errno::ESLURM_INVALID_NODE_COUNT,
             Denial::CpuCount => errno::ESLURM_TOO_MANY_REQUESTED_CPUS,
             Denial::Memory => errno::ESLURM_INVALID_TASK_MEMORY,
-            Denial::NodeConfig | Denial::NodeCpus | Denial::NodeMemory => {
+            Denial::NodeConfig | Denial::NodeCpus | Denial::NodeMemory | Denial::NodeShape => {
                 errno::ESLURM_REQUESTED_NODE_CONFIG_UNAVAILABLE
             }
-            Denial::Feature | Denial::FeatureUnsupported => errno::ESLURM_INVALID_FEATURE,
+            Denial::Feature => errno::ESLURM_INVALID_FEATURE,
+            Denial::PreferredFeature => errno::ESLURM_INVALID_PREFER,
             Denial::Gres => errno::ESLURM_INVALID_GRES,
             Denial::License => errno::ESLURM_INVALID_LICENSES,
             Denial::NodeName => errno::ESLURM_INVALID_NODE_NAME,
@@ -216,8 +220,9 @@ impl Denial {
             Denial::NodeConfig
             | Denial::NodeCpus
             | Denial::NodeMemory
+            | Denial::NodeShape
             | Denial::Feature
-            | Denial::FeatureUnsupported
+            | Denial::PreferredFeature
             | Denial::Gres
             | Denial::NodeName
             | Denial::NodesNotInPartition => Reason::BadConstraints,

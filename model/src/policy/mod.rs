@@ -18,6 +18,7 @@ pub mod preemption;
 pub mod priority;
 pub mod reservation;
 pub mod reserved;
+pub mod site_defaults;
 pub mod tres;
 
 mod denial;

@@ -14,7 +14,8 @@ use crate::resources::{GresKind, Tres, licenses};
 /// The minimum that a job with this request gets, with its billing. `partition`: the first one that it names.
 pub fn requested(request: &Request, partition: Option<&InventoryPartition>, inventory: &Inventory) -> Tres {
     let nodes = u64::from(request.min_nodes.max(1));
-    let cpus = wanted_cpus(request).max(nodes * u64::from(request.min_cpus_per_node.max(1)));
+    let of_tasks = if request.overcommit { nodes * u64::from(request.cpus_per_task) } else { wanted_cpus(request) };
+    let cpus = of_tasks.max(nodes * u64::from(request.min_cpus_per_node.max(1)));
     let gres = requested_gres(request, nodes);
     let mem_mib = match memory(request, inventory.default_memory_in(partition), inventory) {
         Memory::PerNode(mib) => mib.saturating_mul(nodes),
@@ -44,7 +45,25 @@ fn requested_gres(request: &Request, nodes: u64) -> BTreeMap<GresKind, u64> {
             *count = (*count).max(gres.count.saturating_mul(times));
         }
     }
+    // Devices of a certain type also serve a request for any type.
+    for (typed, count) in most.clone().into_iter().filter(|(of, _)| !of.kind.is_empty()) {
+        most.entry(GresKind { kind: String::new(), ..typed }).and_modify(|any| *any = any.saturating_sub(count));
+    }
+    most.retain(|_, count| *count != 0);
     most
+}
+
+/// The number of nodes that listings show for a waiting job: the fewest that its tasks fit on.
+pub fn expected_nodes(request: &Request, partition: Option<&InventoryPartition>, inventory: &Inventory) -> u32 {
+    let types = partition.iter().flat_map(|partition| partition.node_types.keys());
+    let cpus = types.map(|node_type| inventory.node_types[*node_type as usize].total.cpus);
+    let on_node = match request.ntasks_per_node {
+        0 if request.overcommit || request.ntasks <= 1 => u32::MAX,
+        0 => cpus.max().unwrap_or(u32::MAX) / request.cpus_per_task.max(1),
+        tasks => tasks,
+    };
+    let most = if request.max_nodes == 0 { u32::MAX } else { request.max_nodes };
+    request.ntasks.div_ceil(on_node.max(1)).min(most).max(request.min_nodes).max(1)
 }
 
 /// An allocation with the licenses of its job, without billing.

@@ -6,10 +6,14 @@ pub mod licenses;
 /// Slurm's value for "no limit", in seconds and counts.
 pub const UNLIMITED: u32 = u32::MAX;
 
+mod bit_set;
 mod job_class;
 mod node;
 mod tres;
+mod wiring;
 
+pub use bit_set::BitSet;
 pub use job_class::JobClass;
-pub use node::{BitSet, GresFree, GresKind, Misfit, NodeFree, NodeTotal, gres_kind};
+pub use node::{GpuShares, GresFree, GresKind, Misfit, NodeFree, NodeTotal, gres_kind};
 pub use tres::Tres;
+pub use wiring::{DeviceWiring, Wiring};

@@ -2,130 +2,15 @@
 //!
 //! The scheduler plans with these types and apply checks with them, so "free" means the same to both.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
+use muster_dialect::tres::{GPU, is_part_of_gpu};
 use muster_proto::durable::{GresAllocation, NodeAllocation};
 
-/// A set of small numbers, such as cores or devices. Number `i` is bit `i % 8` of byte `i / 8`, as in durable rows.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct BitSet {
-    words: Vec<u64>,
-}
-
-impl BitSet {
-    /// The numbers `0..count`.
-    pub fn first(count: u32) -> Self {
-        let rest = Some((1 << (count % 64)) - 1).filter(|bits| *bits != 0);
-        Self { words: std::iter::repeat_n(u64::MAX, count as usize / 64).chain(rest).collect() }
-    }
-
-    /// From the bytes of a durable row.
-    pub fn from_bytes(bytes: &[u8]) -> Self {
-        let words = bytes.chunks(8).map(|chunk| {
-            let mut word = [0u8; 8];
-            word[..chunk.len()].copy_from_slice(chunk);
-            u64::from_le_bytes(word)
-        });
-        let mut set = Self { words: words.collect() };
-        set.trim();
-        set
-    }
-
-    /// In canonical form: without zero bytes at the end.
-    pub fn to_bytes(&self) -> Vec<u8> {
-        let mut bytes: Vec<u8> = self.words.iter().flat_map(|word| word.to_le_bytes()).collect();
-        while bytes.last() == Some(&0) {
-            bytes.pop();
-        }
-        bytes
-    }
-
-    /// Adds `bit`.
-    pub fn insert(&mut self, bit: u32) {
-        let word = (bit / 64) as usize;
-        if self.words.len() <= word {
-            self.words.resize(word + 1, 0);
-        }
-        self.words[word] |= 1 << (bit % 64);
-    }
-
-    /// Removes `bit`.
-    pub fn remove(&mut self, bit: u32) {
-        if let Some(word) = self.words.get_mut((bit / 64) as usize) {
-            *word &= !(1 << (bit % 64));
-        }
-        self.trim();
-    }
-
-    /// Whether `bit` is in the set.
-    pub fn contains(&self, bit: u32) -> bool {
-        self.words.get((bit / 64) as usize).is_some_and(|word| word & (1 << (bit % 64)) != 0)
-    }
-
-    /// How many numbers are in the set.
-    pub fn len(&self) -> u32 {
-        self.words.iter().map(|word| word.count_ones()).sum()
-    }
-
-    /// Whether the set is empty.
-    pub fn is_empty(&self) -> bool {
-        self.words.is_empty()
-    }
-
-    /// Ascending.
-    pub fn iter(&self) -> impl Iterator<Item = u32> + '_ {
-        self.words.iter().enumerate().flat_map(|(at, word)| {
-            let base = at as u32 * 64;
-            (0..64).filter(move |bit| word & (1 << bit) != 0).map(move |bit| base + bit)
-        })
-    }
-
-    /// Whether all of `self` is in `other`.
-    pub fn is_subset(&self, other: &BitSet) -> bool {
-        self.words.iter().enumerate().all(|(at, word)| word & !other.word(at) == 0)
-    }
-
-    /// Whether they have a common number.
-    pub fn intersects(&self, other: &BitSet) -> bool {
-        self.words.iter().enumerate().any(|(at, word)| word & other.word(at) != 0)
-    }
-
-    /// Adds all of `other`.
-    pub fn add(&mut self, other: &BitSet) {
-        if self.words.len() < other.words.len() {
-            self.words.resize(other.words.len(), 0);
-        }
-        for (at, word) in other.words.iter().enumerate() {
-            self.words[at] |= word;
-        }
-    }
-
-    /// Removes all of `other`.
-    pub fn subtract(&mut self, other: &BitSet) {
-        for (at, word) in self.words.iter_mut().enumerate() {
-            *word &= !other.word(at);
-        }
-        self.trim();
-    }
-
-    fn word(&self, at: usize) -> u64 {
-        self.words.get(at).copied().unwrap_or(0)
-    }
-
-    fn trim(&mut self) {
-        while self.words.last() == Some(&0) {
-            self.words.pop();
-        }
-    }
-}
-
-impl FromIterator<u32> for BitSet {
-    fn from_iter<I: IntoIterator<Item = u32>>(bits: I) -> Self {
-        let mut set = Self::default();
-        bits.into_iter().for_each(|bit| set.insert(bit));
-        set
-    }
-}
+use super::bit_set::BitSet;
+use super::wiring::Wiring;
 
 /// A kind of device: a name such as "gpu" and an optional type such as "a100".
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -137,18 +22,85 @@ pub struct GresKind {
 }
 
 /// Devices of one kind: a count, and the numbers of the free ones if they are numbered.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct GresFree {
     /// Free devices. A number occurs only once among all types of a name.
     pub indices: BitSet,
     /// Free count; equals `indices.len()` for numbered devices.
     pub count: u64,
-    /// Whether the devices are numbered (gpu, mps with files), as opposed to a plain count.
+    /// Whether the devices are numbered, as opposed to a plain count.
     pub numbered: bool,
+    /// For `shard` and `mps`.
+    pub shares: Option<Box<GpuShares>>,
+}
+
+/// Parts of GPUs. A job gets its parts from one GPU, which is then not given out whole or under another name.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct GpuShares {
+    /// The free count by number of the GPU.
+    pub free: BTreeMap<u32, u64>,
+    /// Only one GPU of the node is shared at a time.
+    pub one_gpu: bool,
+}
+
+impl GresFree {
+    /// These numbered devices.
+    pub fn of_devices(indices: BitSet) -> Self {
+        Self { count: indices.len().into(), indices, numbered: true, shares: None }
+    }
+
+    /// These parts of GPUs.
+    pub fn of_shares(shares: GpuShares) -> Self {
+        Self { count: shares.sum(), shares: Some(Box::new(shares)), ..Self::default() }
+    }
+
+    /// The most that one job can get.
+    pub fn available(&self) -> u64 {
+        self.shares.as_ref().map_or(self.count, |it| it.free.values().copied().max().unwrap_or(0).min(self.count))
+    }
+
+    fn has(&self, indices: &BitSet, count: u64) -> bool {
+        let is_free = match &self.shares {
+            Some(shares) => indices.len() == 1 && indices.iter().all(|gpu| shares.free.get(&gpu) >= Some(&count)),
+            None => indices.is_subset(&self.indices) && (!self.numbered || u64::from(indices.len()) == count),
+        };
+        is_free && count <= self.count
+    }
+
+    fn take(&mut self, indices: &BitSet, count: u64) {
+        match &mut self.shares {
+            Some(shares) => {
+                shares.free.retain(|gpu, free| {
+                    *free = free.saturating_sub(if indices.contains(*gpu) { count } else { 0 });
+                    indices.contains(*gpu) || !shares.one_gpu
+                });
+                self.count = shares.sum();
+            }
+            None if self.numbered => self.withdraw(indices),
+            None => self.count = self.count.saturating_sub(count),
+        }
+    }
+
+    /// These devices are not free any more.
+    fn withdraw(&mut self, indices: &BitSet) {
+        if let Some(shares) = &mut self.shares {
+            shares.free.retain(|gpu, _| !indices.contains(*gpu));
+            self.count = shares.sum();
+        } else if self.numbered {
+            self.indices.subtract(indices);
+            self.count = self.indices.len().into();
+        }
+    }
+}
+
+impl GpuShares {
+    fn sum(&self) -> u64 {
+        self.free.values().fold(0, |sum, count| sum.saturating_add(*count))
+    }
 }
 
 /// Configured resources of a node.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct NodeTotal {
     /// Sockets, over all boards.
     pub sockets: u32,
@@ -166,12 +118,19 @@ pub struct NodeTotal {
     pub tmp_disk_mib: u64,
     /// Devices.
     pub gres: BTreeMap<GresKind, GresFree>,
+    /// What gres.conf says about their choice; `None`: nothing.
+    pub wiring: Option<Arc<Wiring>>,
 }
 
 impl NodeTotal {
     /// CPUs of each core.
     pub fn cpus_per_core(&self) -> u32 {
         self.cpus.checked_div(self.cores).unwrap_or(1).max(1)
+    }
+
+    /// Whether jobs can get parts of its GPUs.
+    pub fn shares_gpus(&self) -> bool {
+        self.gres.values().any(|pool| pool.shares.is_some())
     }
 
     /// All resources, as free ones.
@@ -212,34 +171,32 @@ impl NodeFree {
         if memory_counts && allocation.mem_mib > self.mem_mib {
             return Err(Misfit::Memory);
         }
-        let mut asked: BTreeMap<GresKind, GresFree> = BTreeMap::new();
-        for gres in &allocation.gres {
-            let total = asked.entry(gres_kind(gres)).or_default();
+        let mut rest = Cow::Borrowed(self);
+        for (later, gres) in allocation.gres.iter().enumerate().rev() {
             let indices = BitSet::from_bytes(&gres.indices);
-            if total.indices.intersects(&indices) {
-                return Err(Misfit::Gres);
+            rest.gres.get(&gres_kind(gres)).filter(|free| free.has(&indices, gres.count)).ok_or(Misfit::Gres)?;
+            if later != 0 {
+                rest.to_mut().take_gres(gres);
             }
-            total.indices.add(&indices);
-            total.count = total.count.saturating_add(gres.count);
         }
-        let fits = asked.iter().all(|(kind, want)| {
-            self.gres.get(kind).is_some_and(|free| {
-                want.count <= free.count
-                    && want.indices.is_subset(&free.indices)
-                    && (!free.numbered || u64::from(want.indices.len()) == want.count)
-            })
-        });
-        if fits { Ok(()) } else { Err(Misfit::Gres) }
+        Ok(())
     }
 
     /// Subtracts the allocation even if it no longer fits, for example after the node was reconfigured with fewer CPUs.
     pub fn take(&mut self, allocation: &NodeAllocation) {
         self.cores.subtract(&BitSet::from_bytes(&allocation.cores));
         self.mem_mib = self.mem_mib.saturating_sub(allocation.mem_mib);
-        for gres in &allocation.gres {
-            if let Some(free) = self.gres.get_mut(&gres_kind(gres)) {
-                free.indices.subtract(&BitSet::from_bytes(&gres.indices));
-                free.count = free.count.saturating_sub(gres.count);
+        allocation.gres.iter().for_each(|gres| self.take_gres(gres));
+    }
+
+    /// The same for devices of one kind. A number means the same device under all types, and for a GPU and its parts.
+    pub fn take_gres(&mut self, gres: &GresAllocation) {
+        let (indices, is_gpu) = (BitSet::from_bytes(&gres.indices), |name: &str| name == GPU || is_part_of_gpu(name));
+        for (of, pool) in &mut self.gres {
+            if of.name == gres.name && of.kind == gres.r#type {
+                pool.take(&indices, gres.count);
+            } else if of.name == gres.name || (is_gpu(&of.name) && is_gpu(&gres.name)) {
+                pool.withdraw(&indices);
             }
         }
     }
@@ -253,7 +210,15 @@ impl NodeFree {
     pub fn within(allocation: &NodeAllocation) -> Self {
         let devices = |gres: &GresAllocation| {
             let indices = BitSet::from_bytes(&gres.indices);
-            (gres_kind(gres), GresFree { numbered: !indices.is_empty(), count: gres.count, indices })
+            let first = indices.iter().next();
+            let pool = match first {
+                None => GresFree { count: gres.count, ..GresFree::default() },
+                Some(gpu) if is_part_of_gpu(&gres.name) => {
+                    GresFree::of_shares(GpuShares { free: [(gpu, gres.count)].into(), one_gpu: false })
+                }
+                Some(_) => GresFree::of_devices(indices),
+            };
+            (gres_kind(gres), pool)
         };
         let gres = allocation.gres.iter().map(devices).collect();
         Self { cores: BitSet::from_bytes(&allocation.cores), mem_mib: allocation.mem_mib, gres }
@@ -277,16 +242,6 @@ pub fn gres_kind(allocation: &GresAllocation) -> GresKind {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn bytes_are_canonical() {
-        let mut set = BitSet::from_bytes(&[0b101, 0, 0]);
-        assert_eq!(set.to_bytes(), vec![0b101]);
-        set.insert(70);
-        set.remove(70);
-        assert_eq!(set.to_bytes(), vec![0b101]);
-        assert_eq!(set.iter().collect::<Vec<_>>(), vec![0, 2]);
-    }
 
     #[test]
     fn a_share_fits_only_beside_others() {

@@ -30,6 +30,12 @@ impl Amounts {
         self
     }
 
+    /// The same without cores and memory.
+    pub(super) fn devices(mut self) -> Self {
+        self.0[..2].fill(0);
+        self
+    }
+
     /// Whether `free` has all of them.
     pub(super) fn fit(self, free: Self) -> bool {
         // Without an early end, the compiler compares all of them at once.

@@ -2,7 +2,7 @@
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use muster_proto::durable::Allocation;
+use muster_proto::durable::{Allocation, GresBinding};
 
 use crate::config::PreemptType;
 use crate::inventory::{Inventory, InventoryPartition, Unit};
@@ -53,9 +53,11 @@ impl Contender<'_> {
         pool.during(trial, |pool| pool.find_accepted((self.prepared, self.partition), self.demand, among, self.now_ms))
     }
 
-    /// Moves the job to those cores of the trial that the fewest jobs have, unless its tasks are bound to sockets.
+    /// Moves the job to those cores of the trial that the fewest jobs have, unless its tasks are bound to sockets or devices.
     pub(super) fn prefer_idle_cores(&self, pool: &Pool, trial: &Trial, allocation: &mut Allocation) {
-        if pool.inventory.select.unit == Unit::Socket || self.prepared.request.tasks_per_socket != u32::MAX {
+        let request = &self.prepared.request;
+        let is_bound = request.tasks_per_socket != u32::MAX || request.gres_binding == GresBinding::Enforced;
+        if pool.inventory.select.unit == Unit::Socket || is_bound {
             return;
         }
         for part in &mut allocation.nodes {

@@ -2,7 +2,6 @@
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use crate::placement::capacity::Portion;
 use crate::sched::amounts::Amounts;
 use crate::sched::pool::Pool;
 use crate::sched::prepared::Prepared;
@@ -30,9 +29,7 @@ pub(super) struct Demand {
 impl Demand {
     /// `None`: no node could run the job.
     pub(super) fn of(prepared: &Prepared, pool: &Pool) -> Option<Self> {
-        let request = &prepared.request;
-        let one = Portion { tasks: 1, devices: u64::from(request.gres_per_job.is_some()) };
-        let each = (0..prepared.capacities.len()).filter_map(|node_type| prepared.amounts(pool, node_type, one));
+        let each = (0..prepared.capacities.len()).filter_map(|node_type| prepared.least_amounts(pool, node_type));
         Self::taking(each.reduce(Amounts::min)?, prepared)
     }
 

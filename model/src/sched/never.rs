@@ -5,8 +5,7 @@ use std::collections::BTreeMap;
 use muster_dialect::state::Reason;
 
 use crate::inventory::InventoryPartition;
-use crate::placement::features::Features;
-use crate::placement::{idle, layout};
+use crate::placement::{choice, idle};
 use crate::sched::demand::Demand;
 use crate::sched::known::DEMANDS_MAX;
 use crate::sched::pending_reason::PendingReason;
@@ -68,7 +67,10 @@ impl Never {
 fn why_never(pool: &Pool, prepared: &Prepared, partition: &InventoryPartition) -> PendingReason {
     let request = &prepared.request;
     let all = idle::idle_candidates(request, &pool.inventory, partition, &prepared.capacities);
-    if layout::choose(request, &all).is_none() {
+    if request.switches != 0 {
+        return PendingReason::of(Reason::Resources);
+    }
+    if choice::choose(request, &pool.inventory, &all).is_none() {
         return PendingReason::of(Reason::BadConstraints);
     }
     let unusable = |position: &u32| !pool.nodes[*position as usize].usable;
@@ -77,7 +79,8 @@ fn why_never(pool: &Pool, prepared: &Prepared, partition: &InventoryPartition) -
         missing = all.iter().map(|(position, _)| *position).filter(unusable).collect();
     }
     // Slurm names the nodes if the job requested them by name or feature, or if no suitable one is usable.
-    let named = !request.required.is_empty() || request.features != Features::Any || missing.len() == all.len();
+    let named =
+        !request.required.is_empty() || request.constraint.names().next().is_some() || missing.len() == all.len();
     if named {
         let detail = format!("{}, UnavailableNodes:{}", Reason::ReqNodeNotAvail, pool.inventory.fold(missing));
         PendingReason { detail, ..PendingReason::of(Reason::ReqNodeNotAvail) }

@@ -298,8 +298,13 @@ impl Pool {
         for Part { job, extent, .. } in &node.parts {
             node.occupants.add(job.user, job.user_exclusive, *extent);
         }
-        let returns: Vec<_> = node.parts.iter().map(|part| (expected(part.job.end(), now), part.taken)).collect();
+        let mut returns: Vec<_> = node.parts.iter().map(|part| (expected(part.job.end(), now), part.taken)).collect();
         let mut due = returns.iter().map(|(at, _)| *at).min();
+        if self.inventory.node_type(position).total.shares_gpus() {
+            // A GPU blocks its parts, and a part its GPU. All are free again after the last job with devices.
+            let last = returns.iter().filter(|(_, back)| back.devices() != Amounts::default()).map(|(at, _)| *at).max();
+            returns.extend(last.map(|at| (at, total.devices())));
+        }
         let line = match node.usable {
             true => Timeline::new(self.counted.free(&node.free), total, returns),
             false => Timeline::default(),
@@ -373,7 +378,8 @@ impl Pool {
             node.occupants.add(job.user, job.user_exclusive, part.extent);
             node.parts.push(part);
             let meets_others = idle - node.free.cores.len() < taken.cores();
-            if meets_others || self.reserved.contains(position) {
+            let blocks_more = !allocation.gres.is_empty() && self.inventory.node_type(position).total.shares_gpus();
+            if meets_others || blocks_more || self.reserved.contains(position) {
                 self.update(position);
             } else {
                 node.common.take(until, taken);

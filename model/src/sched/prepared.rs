@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use crate::inventory::InventoryPartition;
 use crate::placement::capacity::{self, Capacity, FreeNode, Portion};
+use crate::placement::choice;
 use crate::placement::idle::type_capacities;
 use crate::placement::request::ResourceRequest;
 use crate::policy::{Denial, partition};
@@ -91,7 +92,32 @@ impl Prepared {
         let total = &inventory.node_types[node_type].total;
         let (select, cpus_left) = (inventory.select, self.request.cpus_per_node_max);
         let idle = FreeNode { select, total, free: &total.free(), cpus_left };
-        capacity::allocate(&self.request, idle, 0, portion).map(|allocation| pool.counted.taken(&allocation))
+        let taken = pool.counted.taken(&capacity::allocate(&self.request, idle, 0, portion)?);
+        // The cores of --core-spec have to be free too.
+        Some(if self.request.whole { taken.with_cores(total.cores) } else { taken })
+    }
+
+    /// The least that the job takes of a node of this type. If devices of several types serve it, it needs none of each.
+    pub(super) fn least_amounts(&self, pool: &Pool, node_type: usize) -> Option<Amounts> {
+        let (request, kinds) = (&self.request, &pool.inventory.node_types[node_type].total.gres);
+        let one =
+            self.amounts(pool, node_type, Portion { tasks: 1, devices: request.gres_per_job.is_some().into() })?;
+        let mut asked = request.gres_per_node.iter().chain(&request.gres_per_task).chain(&request.gres_per_job);
+        let has_choice = asked.any(|it| it.kind.is_none() && kinds.keys().filter(|of| of.name == it.name).count() > 1);
+        Some(if has_choice { one.minus(one.devices()) } else { one })
+    }
+
+    /// What is kept free for a planned start of a portion.
+    pub(super) fn planned_amounts(&self, pool: &Pool, node_type: usize, portion: Portion) -> Option<Amounts> {
+        let (own, total) = (self.amounts(pool, node_type, portion)?, pool.totals[node_type]);
+        // Amounts do not tell which GPUs are shared, so such a job waits for all of them.
+        let needs_all_devices =
+            own.devices() != Amounts::default() && pool.inventory.node_types[node_type].total.shares_gpus();
+        Some(match () {
+            () if self.request.user_exclusive => total,
+            () if needs_all_devices => own.plus(total.devices()).min(total),
+            () => own,
+        })
     }
 
     /// The least number of nodes of this kind that take the job.
@@ -107,11 +133,13 @@ impl Prepared {
     }
 
     /// How many nodes are enough for a start. `None`: the job has special requests, so look at all of them.
-    pub(super) fn goal_nodes(&self) -> Option<u32> {
+    pub(super) fn goal_nodes(&self, pool: &Pool) -> Option<u32> {
         let request = &self.request;
-        let plain =
-            request.required.is_empty() && !request.contiguous && request.gres_per_job.is_none() && !self.least_loaded;
         let tasks_max = self.capacities.iter().flatten().map(|capacity| capacity.tasks).max().unwrap_or(1);
-        plain.then(|| request.want_nodes.max(request.tasks.div_ceil(tasks_max)))
+        let nodes = request.want_nodes.max(request.tasks.div_ceil(tasks_max));
+        let prefers_some =
+            self.least_loaded || request.prefer.is_some() || (nodes > 1 && pool.inventory.topology.is_some());
+        let is_plain = request.gres_per_job.is_none() && choice::takes_any_nodes(request, &pool.inventory, nodes);
+        (is_plain && !prefers_some).then_some(nodes)
     }
 }

@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 
 use crate::placement::capacity::Portion;
+use crate::placement::choice;
 use crate::placement::layout::Candidate;
 use crate::placement::request::ResourceRequest;
 use crate::sched::amounts::Amounts;
 use crate::sched::pool::Pool;
 use crate::sched::prepared::Prepared;
-use crate::sched::start_now::choose_by_weight;
 
 /// The nodes that a job needs for a planned start.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -26,9 +26,8 @@ impl Shape {
     /// `all` are the nodes of the partition, `usable` counts the usable ones. `None`: they could not run the job even if
     /// they were idle.
     pub(super) fn of(pool: &Pool, prepared: &Prepared, all: &[u32], usable: &NodeTypeCounts) -> Option<Self> {
-        let request = &prepared.request;
-        let anywhere = request.required.is_empty() && !request.contiguous;
-        anywhere.then(|| Self::even(pool, prepared, usable)).flatten().or_else(|| Self::fixed(pool, prepared, all))
+        let anywhere = |shape: &Self| choice::takes_any_nodes(&prepared.request, &pool.inventory, shape.count() as u32);
+        Self::even(pool, prepared, usable).filter(anywhere).or_else(|| Self::fixed(pool, prepared, all))
     }
 
     /// The job on the fewest nodes that are alike, with the same part on each.
@@ -51,10 +50,9 @@ impl Shape {
         let nodes =
             counts.into_iter().find(|nodes| *nodes <= request.max_nodes && available(portion(*nodes)) >= *nodes)?;
         let each = (0..prepared.capacities.len()).map(|node_type| {
-            let amounts = prepared.amounts(pool, node_type, portion(nodes));
-            let serves = takes(node_type as u32, portion(nodes));
-            // A job with --exclusive=user does not share its nodes.
-            amounts.filter(|_| serves).map(|it| if request.user_exclusive { pool.totals[node_type] } else { it })
+            prepared
+                .planned_amounts(pool, node_type, portion(nodes))
+                .filter(|_| takes(node_type as u32, portion(nodes)))
         });
         Some(Self::Even(nodes, each.collect()))
     }
@@ -64,10 +62,9 @@ impl Shape {
         let node_type = |position: u32| pool.inventory.node(position).node_type as usize;
         let usable = prepared.nodes(pool, all).filter(|position| pool.nodes[*position as usize].usable);
         let candidates = usable.filter_map(|position| Some((position, prepared.capacities[node_type(position)]?)));
-        let portions = choose_by_weight(pool, prepared, &candidates.collect::<Vec<Candidate>>())?;
+        let portions = choice::choose(&prepared.request, &pool.inventory, &candidates.collect::<Vec<Candidate>>())?;
         let part = |(position, portion): (u32, Portion)| {
-            let amounts = prepared.amounts(pool, node_type(position), portion)?;
-            Some((position, if prepared.request.user_exclusive { pool.total(position) } else { amounts }))
+            Some((position, prepared.planned_amounts(pool, node_type(position), portion)?))
         };
         portions.into_iter().map(part).collect::<Option<_>>().map(Self::Fixed)
     }

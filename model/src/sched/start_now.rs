@@ -6,7 +6,8 @@ use std::cmp::Reverse;
 use muster_proto::durable::{Allocation, NodeAllocation};
 
 use crate::placement::capacity::{self, Capacity, FreeNode, Portion};
-use crate::placement::layout::{self, Candidate};
+use crate::placement::choice;
+use crate::placement::layout::Candidate;
 use crate::resources::NodeFree;
 use crate::sched::demand::Demand;
 use crate::sched::partition_cap::PartitionCap;
@@ -41,7 +42,7 @@ impl Pool {
         if !enough(open.iter().copied().filter(has_least).take(demand.nodes as usize).count()) {
             return Found::TooFew(demand.anywhere());
         }
-        let goal = prepared.goal_nodes();
+        let goal = prepared.goal_nodes(self);
         let (mut candidates, mut tasks, mut serve) = (Vec::new(), 0, 0);
         for position in prepared.nodes(self, open).filter(has_least) {
             serve += 1;
@@ -65,7 +66,7 @@ impl Pool {
                 (self.inventory.node(*position).weight, Reverse(idle(*position)), *position)
             });
         }
-        let portions = choose_by_weight(self, prepared, &candidates)?;
+        let portions = choice::choose(&prepared.request, &self.inventory, &candidates)?;
         let part = |&(position, portion): &(u32, Portion)| {
             let free = self.free_until(prepared, position, until);
             let offer = self.offer(prepared, position, &free);
@@ -108,20 +109,4 @@ impl Pool {
         let cpus_left = PartitionCap::of(self, prepared, position).map_or(u32::MAX, |cap| cap.until(until));
         FreeNode { select: self.inventory.select, total: &self.inventory.node_type(position).total, free, cpus_left }
     }
-}
-
-/// Uses the nodes with the lowest weight, and adds heavier ones only if necessary. `candidates` are sorted by weight.
-pub(super) fn choose_by_weight(
-    pool: &Pool,
-    prepared: &Prepared,
-    candidates: &[Candidate],
-) -> Option<Vec<(u32, Portion)>> {
-    let weight = |at: usize| pool.inventory.node(candidates[at].0).weight;
-    let by_name_or_place = !prepared.request.required.is_empty() || prepared.request.contiguous;
-    let ends = (1..=candidates.len()).filter(|&end| end == candidates.len() || weight(end) != weight(end - 1));
-    let mut ends: Vec<usize> = ends.collect();
-    if by_name_or_place {
-        ends = vec![candidates.len()];
-    }
-    ends.into_iter().find_map(|end| layout::choose(&prepared.request, &candidates[..end]))
 }

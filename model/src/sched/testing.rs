@@ -5,7 +5,9 @@ use std::sync::Arc;
 
 use muster_dialect::state::PartitionState;
 use muster_dialect::tres::TresWeights;
-use muster_proto::durable::{CommitPlan, ConfigFile, ConfigFiles, NodeAllocation, Request, Sharing, TaskRange};
+use muster_proto::durable::{
+    CommitPlan, ConfigFile, ConfigFiles, GresBinding, GresFound, NodeAllocation, Request, Sharing, TaskRange,
+};
 
 use crate::config::{InForce, NodeLine, Partition};
 use crate::inventory::{Inventory, InventoryNode};
@@ -48,10 +50,18 @@ impl World {
     /// `partitions`: one string each, as `name Nodes=… [MaxTime=s] [Tier=n] …`. The partition
     /// `debug` with all nodes always exists.
     pub(crate) fn of(conf: &str, partitions: &[&str]) -> Self {
-        let file =
-            ConfigFile { path: "slurm.conf".into(), text: format!("ClusterName=test\nSlurmctldHost=c1\n{conf}") };
-        let config = InForce::parse(1, &ConfigFiles { files: vec![file] }).unwrap();
-        let lines: Vec<NodeLine> = config.node_lines().collect();
+        Self::with(conf, partitions, "", &[])
+    }
+
+    /// The same with a topology.conf, and with what each node has found of its devices.
+    pub(crate) fn with(conf: &str, partitions: &[&str], topology: &str, found: &[GresFound]) -> Self {
+        let files = vec![
+            ConfigFile { path: "slurm.conf".into(), text: format!("ClusterName=test\nSlurmctldHost=c1\n{conf}") },
+            ConfigFile { path: "topology.conf".into(), text: topology.into() },
+        ];
+        let config = InForce::parse(1, &ConfigFiles { files }).unwrap();
+        let mut lines: Vec<NodeLine> = config.node_lines().collect();
+        lines.iter_mut().for_each(|line| line.take_devices(found));
         let index: BTreeMap<String, u32> = (0..).zip(&lines).map(|(i, line)| (line.name.clone(), i)).collect();
         let nodes = (0..).zip(&lines).map(|(index, line)| {
             let node = InventoryNode { index, name: line.name.clone(), node_type: 0, weight: line.weight };
@@ -272,6 +282,14 @@ fn set(class: &mut JobClass, flag: &str, value: &str) {
         "--threads-per-core" => request.threads_per_core = number(),
         "--mincpus" => request.min_cpus_per_node = number(),
         "--contiguous" => request.contiguous = true,
+        "--distribution" => request.distribution = value.into(),
+        "--core-spec" => request.core_spec = number(),
+        "--cpus-per-gpu" => request.options_mut().cpus_per_gpu = number(),
+        "--ntasks-per-gpu" => request.options_mut().ntasks_per_gpu = number(),
+        "--enforce-binding" => request.options_mut().set_gres_binding(GresBinding::Enforced),
+        "--prefer" => request.options_mut().prefer = value.into(),
+        "--spread-job" => request.options_mut().spread_job = true,
+        "--use-min-nodes" => request.options_mut().use_min_nodes = true,
         "--user" => class.user = number(),
         "--account" => class.account = value.into(),
         _ => panic!("unknown flag {flag}"),

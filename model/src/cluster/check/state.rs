@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use muster_dialect::state::JobState;
+use muster_dialect::tres::{GPU, is_part_of_gpu};
 use muster_proto::durable::{Attempt, HoldKind, JobKind, NodePhase, StepRecord, StepState};
 use thiserror::Error;
 
@@ -108,14 +109,18 @@ impl Cluster {
     fn check_resources(&self, found: &mut Vec<Violation>) {
         for node in self.nodes.iter() {
             self.check_cores(node, found);
-            let mut devices: BTreeMap<&str, BitSet> = BTreeMap::new();
+            // By device: the name under which jobs have it.
+            let mut taken: BTreeMap<(&str, u32), &str> = BTreeMap::new();
             for gres in node.allocations.values().flat_map(|share| &share.gres) {
-                let taken = devices.entry(&gres.name).or_default();
-                let wanted = BitSet::from_bytes(&gres.indices);
-                if taken.intersects(&wanted) {
-                    found.push(Violation::Oversubscribed(format!("{} of {}", gres.name, node.name())));
+                let (name, is_part) = (gres.name.as_str(), is_part_of_gpu(&gres.name));
+                let is_twice = |index| {
+                    taken
+                        .insert((if is_part { GPU } else { name }, index), name)
+                        .is_some_and(|it| !is_part || it != name)
+                };
+                if BitSet::from_bytes(&gres.indices).iter().any(is_twice) {
+                    found.push(Violation::Oversubscribed(format!("{name} of {}", node.name())));
                 }
-                taken.add(&wanted);
             }
         }
     }

@@ -6,21 +6,25 @@ use muster_proto::durable::{Answer, EndCause};
 use crate::cluster::budget::Budget;
 use crate::cluster::command_result::{CommandResult, done};
 use crate::cluster::lifecycle::ending::Ending;
+use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
+use crate::cluster::tables::job_index::switch_wait_ends_ms;
 use crate::resources::UNLIMITED;
 
 /// Jobs that one command expires or purges.
 pub const DUE_MAX: usize = 1_000;
 
 impl Cluster {
-    /// SLUIDs of up to `max` jobs whose time limit (including grace) or deadline has passed at `now_ms`.
+    /// SLUIDs of up to `max` jobs whose time limit (including grace), deadline or wait for switches has passed at `now_ms`.
     pub fn due(&self, now_ms: u64, max: usize) -> Vec<u64> {
         let struck = self.jobs.due().take_while(|(at, _)| *at <= now_ms).map(|(_, sluid)| sluid);
         let wants_mail = |job: &Job| job.next_mark().is_some_and(|mark| mark.at_ms <= now_ms);
         struck
             .filter(|sluid| {
-                self.jobs.get(*sluid).is_some_and(|job| wants_mail(job) || self.expiry(job, now_ms).is_some())
+                self.jobs.get(*sluid).is_some_and(|job| {
+                    wants_mail(job) || gives_up_switches(job, now_ms) || self.expiry(job, now_ms).is_some()
+                })
             })
             .take(max)
             .collect()
@@ -67,6 +71,10 @@ impl Cluster {
         for sluid in sluids.iter().take(DUE_MAX) {
             self.send_limit_mails(*sluid);
             let Some(job) = self.jobs.get(*sluid).cloned() else { continue };
+            if gives_up_switches(&job, self.now_ms()) && budget.take(&job) {
+                self.edit_job_and_spec(*sluid, |_, spec| spec.request.options_mut().waits_for_switches = false);
+                self.events.push(Event::ScheduleAgain);
+            }
             let Some(cause) = self.expiry(&job, self.now_ms()) else { continue };
             // The rest is still due, and follows in the next command.
             if !budget.take(&job) {
@@ -125,4 +133,8 @@ impl Cluster {
         self.drop_references(job.spec());
         self.remove_job(sluid);
     }
+}
+
+fn gives_up_switches(job: &Job, now_ms: u64) -> bool {
+    switch_wait_ends_ms(job).is_some_and(|at| at <= now_ms)
 }

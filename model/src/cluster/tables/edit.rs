@@ -190,8 +190,13 @@ impl Cluster {
         let of_site = |row: &NodeRow| (row.removed, row.weight, row.features.clone(), row.active_features.clone());
         let before = of_site(&node.row);
         let conditions = triggers::conditions(node);
+        let devices = node.found_gres().to_vec();
         change(&mut node.row);
-        if before != of_site(&node.row) {
+        let total = (devices != node.found_gres()).then(|| node.line.total.clone());
+        if total.is_some() {
+            node.take_devices();
+        }
+        if before != of_site(&node.row) || total.is_some_and(|total| total != node.line.total) {
             self.forget_inventory();
         }
         self.note_node_change(index);

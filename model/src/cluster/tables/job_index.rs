@@ -102,12 +102,19 @@ fn reservations(job: &Job) -> BTreeSet<String> {
     own.filter(|name| !name.is_empty()).map(str::to_owned).collect()
 }
 
+/// When a waiting job gives up `--switches`.
+pub(crate) fn switch_wait_ends_ms(job: &Job) -> Option<u64> {
+    let options = job.request().placement_options.as_ref().filter(|options| options.waits_for_switches)?;
+    let since_ms = job.row.eligible_ms;
+    (job.is_startable() && since_ms != 0).then(|| since_ms.saturating_add(u64::from(options.switch_wait_s) * 1_000))
+}
+
 fn due_ms(job: &Job) -> Option<u64> {
     let deadline = job.deadline_ends_ms();
     let running = job.live_attempt().filter(|attempt| attempt.end_ms == 0 && attempt.preempt_end_ms != 0);
     let preempted = running.map(|attempt| attempt.preempt_end_ms);
     let limit = job.next_mark().map(|mark| mark.at_ms).or_else(|| job.limit_ends_ms());
-    [limit, deadline, job.stepless_ends_ms(), preempted].into_iter().flatten().min()
+    [limit, deadline, job.stepless_ends_ms(), preempted, switch_wait_ends_ms(job)].into_iter().flatten().min()
 }
 
 /// All records of an array have the sluid of the array, because its tasks do not wait for each other. Nor do components.

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use muster_proto::durable::{NodeAllocation, NodeBase, NodeRow};
+use muster_proto::durable::{GresFound, NodeAllocation, NodeBase, NodeRow};
 
 use crate::config::NodeLine;
 use crate::resources::{NodeFree, NodeTotal};
@@ -58,6 +58,17 @@ impl Node {
         let mut free = self.free.clone();
         specialised.for_each(|core| free.cores.remove(core));
         Cow::Owned(free)
+    }
+
+    /// What it has reported about its devices.
+    pub(super) fn found_gres(&self) -> &[GresFound] {
+        self.row.hardware.as_ref().map_or(&[], |hardware| &hardware.gres)
+    }
+
+    /// Computes its resources again, after a change of its line or of its devices.
+    pub(super) fn take_devices(&mut self) {
+        self.line.take_devices(self.row.hardware.as_ref().map_or(&[], |hardware| &hardware.gres));
+        self.recount();
     }
 
     /// Computes the free resources again, after a change of the node's line or of the live attempts.

@@ -61,7 +61,7 @@ impl NodeTable {
         for shared in self.rows.values_mut() {
             let node = Arc::make_mut(shared);
             node.line = line_of(&node.row.name);
-            node.recount();
+            node.take_devices();
         }
     }
 }

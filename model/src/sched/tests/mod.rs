@@ -2,6 +2,7 @@
 
 mod applied;
 mod backfill;
+mod choice;
 mod contended;
 mod followed;
 mod placement;

@@ -97,7 +97,7 @@ impl Cluster {
 impl From<Denial> for Refusal {
     fn from(why: Denial) -> Self {
         match why {
-            Denial::NodeCpus | Denial::NodeMemory | Denial::FeatureUnsupported | Denial::Limit(_) => {
+            Denial::NodeCpus | Denial::NodeMemory | Denial::NodeShape | Denial::Limit(_) => {
                 Refusal::new(why.errno(), why.to_string())
             }
             _ => why.errno().into(),

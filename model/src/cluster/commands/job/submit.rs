@@ -13,9 +13,9 @@ use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
 use crate::cluster::tables::specs::InternedSpec;
-use crate::placement::feasible::feasible;
-use crate::policy::Readiness;
+use crate::placement::feasible::{check_names, feasible};
 use crate::policy::memory::spread_memory;
+use crate::policy::{Readiness, site_defaults};
 use crate::resources::array;
 
 impl Cluster {
@@ -29,6 +29,9 @@ impl Cluster {
         let partitions = self.choose_partitions(&mut spec)?;
         self.complete_accounting(&mut spec, &partitions)?;
         self.check_reservations(&spec)?;
+        if let Some((config, first)) = self.config().zip(partitions.first()) {
+            site_defaults::apply(&mut spec.request, &config.conf, first);
+        }
         self.spread_memory(&mut spec);
         self.check_partitions(&mut spec, &partitions)?;
         self.check_feasible(&spec)?;
@@ -102,8 +105,11 @@ impl Cluster {
         spread_memory(&self.inventory(), &partitions, &mut spec.request);
     }
 
-    /// Whether the job could run if all nodes were idle and up.
+    /// Whether the job could run if all nodes were idle and up. As in Slurm, a held job need not: it can be changed.
     fn check_feasible(&self, spec: &JobSpec) -> Result<(), Refusal> {
+        if spec.policy.hold {
+            return Ok(check_names(&self.inventory(), &spec.request)?);
+        }
         feasible(&self.inventory(), spec)?;
         Ok(self.check_reserved_nodes(spec)?)
     }

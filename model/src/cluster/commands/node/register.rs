@@ -13,6 +13,7 @@
 use muster_dialect::errno;
 use muster_proto::durable::{Answer, Hardware, NodeBase, NodePhase, RegisterNode};
 
+use crate::cluster::bounds;
 use crate::cluster::command_result::{CommandResult, Refusal, done};
 use crate::cluster::commands::node::proof::OUTLIVED;
 use crate::cluster::level::PROOF_LEVEL;
@@ -29,6 +30,7 @@ enum Kinship {
 
 /// Beginnings of the drain reasons that Muster sets. Sufficient hardware or a boot lifts such a drain.
 const SHORTAGE: &str = "Low ";
+const DEVICE_SHORTAGE: &str = "gres/";
 const SPOOL_LOST: &str = "Spool lost while jobs ran; reboot the node";
 const KILL_FAILED: &str = "Kill task failed";
 
@@ -40,6 +42,7 @@ impl Cluster {
         let node = node.filter(|node| !node.row.removed || !node.allocations.is_empty()).ok_or_else(|| {
             Refusal::new(errno::ESLURM_INVALID_NODE_NAME, format!("{} is not a node of this cluster", command.name))
         })?;
+        bounds::check(bounds::REGISTRATION, command)?;
         check_identity(&node, command)?;
         let index = node.index();
         let first = node.row.machine.is_empty();
@@ -137,10 +140,22 @@ impl Cluster {
     /// Drains a node that has less than configured, with Slurm's reason.
     fn check_hardware(&mut self, index: u32, found: Option<&Hardware>) {
         let tolerant = self.settings().is_some_and(|settings| settings.config_overrides);
-        let Some(found) = found.filter(|_| !tolerant) else { return };
-        match self.nodes.get(index).and_then(|node| shortage(node, found)) {
+        let Some((node, found)) = self.nodes.get(index).zip(found) else { return };
+        match shortage(node, found).filter(|_| !tolerant).or_else(|| node.line.missing_devices()) {
             Some(why) => self.drain_by_itself(index, &why),
-            None => self.lift_drain(index, |cause| cause.starts_with(SHORTAGE)),
+            None => self.lift_drain(index, |cause| cause.starts_with(SHORTAGE) || cause.starts_with(DEVICE_SHORTAGE)),
+        }
+    }
+
+    /// After a change of the configuration: drains the nodes that lack devices now, and no longer the others.
+    pub(crate) fn check_devices(&mut self) {
+        let registered = self.nodes.iter().filter(|node| node.row.hardware.is_some());
+        let missing: Vec<_> = registered.map(|node| (node.index(), node.line.missing_devices())).collect();
+        for (index, why) in missing {
+            match why {
+                Some(why) => self.drain_by_itself(index, &why),
+                None => self.lift_drain(index, |cause| cause.starts_with(DEVICE_SHORTAGE)),
+            }
         }
     }
 

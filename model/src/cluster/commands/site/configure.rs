@@ -118,6 +118,7 @@ impl Cluster {
         self.make_configured_nodes();
         self.give_nodes_their_lines();
         self.rebuild_partitions();
+        self.check_devices();
         self.follow_partitions();
         self.record_cluster_event();
         if counts != counted {

@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 
+use muster_dialect::distribution::arbitrary::is_arbitrary;
 use muster_dialect::state::JobState;
 use muster_dialect::step::StepId;
 use muster_dialect::{errno, hostlist};
@@ -16,10 +17,12 @@ use muster_proto::durable::{
 
 use crate::cluster::bounds::{STEP, check};
 use crate::cluster::command_result::{CommandResult, Refusal, done, is_admin};
-use crate::cluster::commands::step::layout::{Room, lay_out};
+use crate::cluster::commands::step::layout::lay_out;
+use crate::cluster::commands::step::room::Room;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{Job, allocations, is_ending};
 use crate::cluster::tables::step::{batch_step, has, one_task_on};
+use crate::placement::gres::allocated_gpus;
 use crate::resources::BitSet;
 
 /// A client sends this for the next free number.
@@ -79,9 +82,12 @@ impl Cluster {
             return Err(Refusal::new(errno::ESLURM_NODES_BUSY, "the job has as many live steps as it may have"));
         }
         spec.step_id = self.number_step(job, spec.step_id)?;
-        let (wanted, excluded) = (self.indexes_of(&wanted)?, self.indexes_of(&excluded)?);
+        let (mut wanted, excluded) = (self.indexes_of(&wanted)?, self.indexes_of(&excluded)?);
+        if !is_arbitrary(&spec.distribution) {
+            wanted.sort_unstable();
+        }
         let rooms = self.rooms(job, attempt, &spec, (&wanted, &excluded))?;
-        let nodes = lay_out(job, &mut spec, &rooms, !wanted.is_empty())?;
+        let nodes = lay_out(job, &mut spec, &rooms, !wanted.is_empty(), self.inventory().select)?;
         Ok(StepRecord { spec: Some(spec), nodes, user: job.spec().identity.uid, progress: None })
     }
 
@@ -101,27 +107,27 @@ impl Cluster {
     }
 
     /// The nodes that the step may use, with the job's resources that other steps leave free.
-    fn rooms(
-        &self,
+    fn rooms<'a>(
+        &'a self,
         job: &Job,
-        attempt: &Attempt,
+        attempt: &'a Attempt,
         spec: &StepSpec,
         (wanted, excluded): (&[u32], &[u32]),
-    ) -> Result<Vec<Room>, Refusal> {
+    ) -> Result<Vec<Room<'a>>, Refusal> {
         let claims = if spec.overlap { BTreeMap::new() } else { claims(job) };
         let excluded: BTreeSet<_> = excluded.iter().collect();
         let running = allocations(attempt).filter(|(part, _)| part.phase() == NodePhase::Running);
         let usable = running.filter(|(_, allocation)| !excluded.contains(&allocation.node));
-        let rooms = usable.skip(spec.relative as usize).map(|(_, allocation)| {
-            let cpus_per_core = self.nodes.get(allocation.node).map_or(1, |node| node.total().cpus_per_core());
-            Room::of(allocation, claims.get(&allocation.node).map_or(&[], Vec::as_slice), cpus_per_core)
+        let rooms = usable.skip(spec.relative as usize).filter_map(|(_, allocation)| {
+            let total = self.nodes.get(allocation.node)?.total();
+            Some(Room::of(allocation, claims.get(&allocation.node).map_or(&[], Vec::as_slice), total))
         });
         if wanted.is_empty() {
             return Ok(rooms.collect());
         }
         let mut rooms: Vec<Option<Room>> = rooms.map(Some).collect();
         let places: BTreeMap<u32, usize> =
-            rooms.iter().flatten().enumerate().map(|(at, room)| (room.node, at)).collect();
+            rooms.iter().flatten().enumerate().map(|(at, room)| (room.allocation.node, at)).collect();
         let mut chosen = Vec::new();
         for index in wanted {
             let room = places.get(index).and_then(|at| rooms[*at].take());
@@ -173,7 +179,7 @@ fn claims(job: &Job) -> BTreeMap<u32, Vec<NodeAllocation>> {
         let Some(spec) = step.spec().filter(own) else { continue };
         let open = (0..).zip(step.nodes()).filter(|(at, _)| !has(&step.progress.ended, *at));
         for (_, part) in open {
-            let mem_mib = if asks_for_memory(spec) { part.mem_mib } else { 0 };
+            let mem_mib = if asks_for_memory(spec, part) { part.mem_mib } else { 0 };
             let (cores, gres) = (part.cores.clone(), part.gres.clone());
             claims.entry(part.node).or_default().push(NodeAllocation {
                 cores,
@@ -186,6 +192,7 @@ fn claims(job: &Job) -> BTreeMap<u32, Vec<NodeAllocation>> {
     claims
 }
 
-fn asks_for_memory(spec: &StepSpec) -> bool {
-    spec.mem_per_node_mib.is_some_and(|mib| mib != 0) || spec.mem_per_cpu_mib.is_some_and(|mib| mib != 0)
+fn asks_for_memory(spec: &StepSpec, part: &StepNode) -> bool {
+    let by_gpus = spec.sizing().mem_per_gpu_mib != 0 && allocated_gpus(&part.gres) != 0;
+    by_gpus || spec.mem_per_node_mib() != 0 || spec.mem_per_cpu_mib() != 0
 }

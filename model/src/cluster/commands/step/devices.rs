@@ -2,18 +2,18 @@
 
 use muster_dialect::errno;
 use muster_dialect::step::StepId;
-use muster_dialect::tres::GresRequest;
+use muster_dialect::tres::{GPU, GresRequest};
 use muster_proto::durable::{GresAllocation, Request, StepSpec};
 
 use crate::cluster::command_result::Refusal;
-use crate::placement::gres;
+use crate::placement::gres::{self, Preference};
 use crate::resources::NodeFree;
 
 /// What a step requests.
 #[derive(Default)]
 pub(super) struct Devices {
     /// Everything that the job has on the nodes of the step.
-    takes_all: bool,
+    pub(super) takes_all: bool,
     per_node: Vec<GresRequest>,
     per_task: Vec<GresRequest>,
     pub(super) per_step: Vec<GresRequest>,
@@ -50,19 +50,25 @@ impl Devices {
         if serves { tasks.and_then(|tasks| u32::try_from(tasks).ok()).unwrap_or(u32::MAX) } else { 0 }
     }
 
-    /// The devices on one node. `shares`: its part of each request in `per_step`. `None`: they are not free.
+    /// The most GPUs that it can get of those in `free`.
+    pub(super) fn gpus_max(&self, free: &NodeFree) -> u64 {
+        match GresRequest::gpus(&self.per_node) {
+            0 => free.gres.iter().filter(|(of, _)| of.name == GPU).map(|(_, pool)| pool.count).sum(),
+            each => each,
+        }
+    }
+
+    /// The requested devices on one node. `shares`: its part of each request in `per_step`. `None`: they are not free.
     pub(super) fn take(
         &self,
         mut free: NodeFree,
         tasks: u32,
         shares: impl Iterator<Item = u32>,
+        preference: Preference<'_>,
     ) -> Option<Vec<GresAllocation>> {
-        if self.takes_all {
-            return Some(gres::take_all(&mut free));
-        }
         let of_node = self.per_node.iter().map(|request| (request, request.count));
         let of_tasks = self.per_task.iter().map(|request| (request, request.count.saturating_mul(tasks.into())));
         let of_step = self.per_step.iter().zip(shares.map(u64::from));
-        gres::take(of_node.chain(of_tasks).chain(of_step).collect(), &mut free).map(gres::merge)
+        gres::take(of_node.chain(of_tasks).chain(of_step).collect(), &mut free, preference).map(gres::merge)
     }
 }

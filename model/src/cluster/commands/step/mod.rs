@@ -4,4 +4,5 @@ pub(crate) mod create;
 mod devices;
 mod het;
 pub(crate) mod layout;
+mod room;
 mod update;

@@ -1,0 +1,133 @@
+//! Narrows the candidates of a job to nodes that go together, before [`layout`] selects among them.
+//!
+//! In this order: `--prefer`, the lowest weights, one alternative of `[a|b]`, the lowest switch or smallest block, and
+//! the counts of `[a*1&b*2]`. Sources: sbatch(1), and Slurm's topology guide.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::inventory::{Inventory, Topology};
+use crate::placement::capacity::Portion;
+use crate::placement::features::Features;
+use crate::placement::layout::{self, Candidate};
+use crate::placement::request::ResourceRequest;
+
+type Portions = Vec<(u32, Portion)>;
+
+/// The nodes by position, with their part of the job; `None`: the candidates are not enough. They are sorted by weight.
+pub(crate) fn choose(request: &ResourceRequest, inventory: &Inventory, candidates: &[Candidate]) -> Option<Portions> {
+    let choice = Choice { request, inventory };
+    let preferred = request.prefer.as_ref().and_then(|prefer| choice.by_weight(&choice.with(prefer, candidates)));
+    preferred.or_else(|| choice.by_weight(candidates))
+}
+
+/// Whether any `nodes` suitable nodes can run the job together.
+pub(crate) fn takes_any_nodes(request: &ResourceRequest, inventory: &Inventory, nodes: u32) -> bool {
+    let must_be_close = inventory.topology.as_ref().is_some_and(|it| it.restricts || request.switches != 0);
+    request.required.is_empty()
+        && !request.contiguous
+        && request.constraint.counts.is_empty()
+        && (nodes <= 1 || !(must_be_close || request.constraint.is_about_sets()))
+}
+
+struct Choice<'a> {
+    request: &'a ResourceRequest,
+    inventory: &'a Inventory,
+}
+
+impl Choice<'_> {
+    fn has(&self, features: &Features, position: u32) -> bool {
+        features.matches(&self.inventory.node_type(position).features)
+    }
+
+    fn with(&self, features: &Features, candidates: &[Candidate]) -> Vec<Candidate> {
+        candidates.iter().copied().filter(|(position, _)| self.has(features, *position)).collect()
+    }
+
+    fn is_required(&self, position: u32) -> bool {
+        self.request.required.binary_search(&position).is_ok()
+    }
+
+    /// Uses the nodes with the lowest weight, and adds heavier ones only if necessary.
+    fn by_weight(&self, candidates: &[Candidate]) -> Option<Portions> {
+        if !self.request.required.is_empty() || self.request.contiguous {
+            return self.by_alternative(candidates);
+        }
+        let weight = |at: usize| self.inventory.node(candidates[at].0).weight;
+        let mut ends = (1..=candidates.len()).filter(|&end| end == candidates.len() || weight(end) != weight(end - 1));
+        ends.find_map(|end| self.by_alternative(&candidates[..end]))
+    }
+
+    fn by_alternative(&self, candidates: &[Candidate]) -> Option<Portions> {
+        match &self.request.constraint.alternatives[..] {
+            [] => self.by_topology(candidates),
+            alternatives => alternatives.iter().find_map(|it| self.by_topology(&self.with(it, candidates))),
+        }
+    }
+
+    fn by_topology(&self, candidates: &[Candidate]) -> Option<Portions> {
+        let anywhere = self.by_counts(candidates)?;
+        let Some(topology) = self.inventory.topology.as_ref().filter(|_| anywhere.len() > 1) else {
+            return Some(anywhere);
+        };
+        // A range of nodes gets as many as it would get without a topology, if that is possible.
+        let least = self.request.min_nodes as usize;
+        let most = self.close_together(topology, candidates, anywhere.len(), anywhere.len());
+        most.or_else(|| {
+            (least < anywhere.len()).then(|| self.close_together(topology, candidates, least, anywhere.len()))?
+        })
+    }
+
+    /// At least `least` nodes below the lowest possible switch. Of several, the one with the fewest candidates is taken,
+    /// so that larger gaps stay. `size`: the number of nodes that decides the size of the job's block.
+    fn close_together(
+        &self,
+        topology: &Topology,
+        candidates: &[Candidate],
+        least: usize,
+        size: usize,
+    ) -> Option<Portions> {
+        let mut by_leaf: BTreeMap<usize, Vec<Candidate>> = BTreeMap::new();
+        candidates.iter().for_each(|it| by_leaf.entry(topology.leaf_of[it.0 as usize]).or_default().push(*it));
+        let top = topology.block_sizes.iter().position(|block| *block as usize >= size);
+        topology.levels.iter().take(top.map_or(usize::MAX, |top| top + 1)).find_map(|level| {
+            let groups = level.iter().map(|leaves| self.of_leaves(leaves.iter().filter_map(|leaf| by_leaf.get(leaf))));
+            let mut groups: Vec<Vec<Candidate>> = groups.filter(|nodes| nodes.len() >= least).collect();
+            groups.sort_by_key(Vec::len);
+            groups.iter().find_map(|nodes| self.by_counts(nodes))
+        })
+    }
+
+    /// The candidates in an order that uses few leaves, and no more than `--switches` allows.
+    fn of_leaves<'c>(&self, leaves: impl Iterator<Item = &'c Vec<Candidate>>) -> Vec<Candidate> {
+        let mut leaves: Vec<_> = leaves.collect();
+        leaves.sort_by_cached_key(|nodes| Reverse((nodes.iter().any(|it| self.is_required(it.0)), nodes.len())));
+        if self.request.switches != 0 {
+            leaves.truncate(self.request.switches as usize);
+        }
+        leaves.into_iter().flatten().copied().collect()
+    }
+
+    /// Picks the nodes of each count, and then treats them as required. Nodes that few other counts could use come first.
+    fn by_counts(&self, candidates: &[Candidate]) -> Option<Portions> {
+        let counts = &self.request.constraint.counts;
+        if counts.is_empty() {
+            return layout::choose(self.request, candidates);
+        }
+        let mut sorted = candidates.to_vec();
+        sorted.sort_by_cached_key(|(position, capacity)| {
+            let uses = counts.iter().filter(|(features, _)| self.has(features, *position)).count();
+            (!self.is_required(*position), uses, Reverse(capacity.tasks.min(self.request.tasks)))
+        });
+        let mut groups: Vec<_> = counts.iter().map(|(it, count)| (self.with(it, &sorted), *count as usize)).collect();
+        groups.sort_by_key(|(nodes, count)| nodes.len().saturating_sub(*count));
+        let mut picked = BTreeSet::new();
+        for (nodes, count) in groups {
+            if nodes.iter().filter(|(position, _)| picked.insert(*position)).take(count).count() < count {
+                return None;
+            }
+        }
+        picked.extend(self.request.required.iter());
+        layout::choose(&ResourceRequest { required: picked.into_iter().collect(), ..self.request.clone() }, candidates)
+    }
+}
