@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use muster_channel::programs;
 use muster_dialect::hook_variables;
-use muster_dialect::variables::{GpuUser, Node, gpus};
+use muster_dialect::variables::{Node, gpus};
 use muster_proto::wire::PrepareAttempt;
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
@@ -109,7 +109,7 @@ impl HookContext<'_> {
         }
         out.extend(node.identity());
         out.extend(job_variables::job(&spec, &facts).for_hooks());
-        out.extend(gpus(GpuUser::Hook, gpu_indices));
+        out.extend(gpus(gpu_indices));
         out
     }
 }

@@ -26,6 +26,7 @@ mod settings;
 mod stepd;
 
 pub mod containment;
+pub mod devices;
 pub mod host;
 pub mod journal;
 pub mod spool;

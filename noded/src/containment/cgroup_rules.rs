@@ -9,6 +9,7 @@ use muster_proto::wire::LaunchStep;
 use tracing::info;
 
 use super::cgroup::{CPUACCT, CPUSET, DEVICES, FREEZER, MEMORY, PIDS, mounts};
+use crate::devices::files_of_others;
 use crate::step_protocol::confinement::{Cgroups, Group, Hierarchy, Processor};
 use crate::step_protocol::messages::Launch;
 
@@ -56,8 +57,7 @@ impl CgroupRules {
         Ok(Some(rules))
     }
 
-    /// `denied_files`: the devices of the node that the step does not have.
-    pub(super) fn of_step(&self, launch: &Launch, order: &LaunchStep, denied_files: Vec<String>) -> Cgroups {
+    pub(super) fn of_step(&self, launch: &Launch, order: &LaunchStep) -> Cgroups {
         let (job_id, job_mib) = order.facts.as_ref().map_or((0, 0), |facts| (facts.job_id, facts.node_mem_mib));
         let place = order.place.clone().unwrap_or_default();
         // Jobs leave a tenth of the host's processes to the system, and one job leaves half of them to others.
@@ -73,6 +73,8 @@ impl CgroupRules {
             self.group(format!("step_{}", StepId(launch.step)), place.mem_mib),
         ];
         let cores = BitSet::from_bytes(&place.cores);
+        let denies = self.constrains && self.conf.constrain_devices;
+        let denied_files = if denies { files_of_others(&launch.gres, &place.gres) } else { Vec::new() };
         self.cgroups(groups, |core| cores.contains(core), denied_files)
     }
 

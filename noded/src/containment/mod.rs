@@ -30,4 +30,4 @@ pub(crate) mod remains;
 
 pub use oom::protect_daemon;
 pub(crate) use oom::{protect_supervisor, unprotect, unprotect_task};
-pub use rules::ConfinementRules;
+pub use rules::{ConfinementRules, processors_of};

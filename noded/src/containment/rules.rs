@@ -27,8 +27,7 @@ impl ConfinementRules {
     /// Looks at the host, and tries whether it can do what the configuration asks for.
     #[must_use]
     pub fn of(config: &Config, node: &NodeConf) -> Self {
-        let shape = [node.sockets, node.cores_per_socket, node.threads_per_core];
-        let processors = processors::of_node(shape, config.config_overrides(), topology::threads());
+        let processors = processors_of(config, node);
         let cgroups = CgroupRules::of(config, node, &processors).map_err(|e| format!("cannot confine jobs: {e}"));
         let binds = config.task_plugins.iter().any(|plugin| plugin == "task/affinity");
         Self {
@@ -50,7 +49,7 @@ impl ConfinementRules {
         let Some(order) = &launch.order else { return launch };
         let limit_mib = order.place.as_ref().filter(|_| self.over_memory_kill).map_or(0, |place| place.mem_mib);
         let confinement = Confinement {
-            cgroups: self.cgroups.as_ref().map(|rules| rules.of_step(&launch, order, Vec::new())),
+            cgroups: self.cgroups.as_ref().map(|rules| rules.of_step(&launch, order)),
             affinity: self.affinity.clone(),
             runtime: self.runtime.clone(),
             sampled_limit_bytes: limit_mib.saturating_mul(1 << 20),
@@ -67,6 +66,13 @@ impl ConfinementRules {
         let longest = if of_site == 0 { SAMPLE_DEFAULT_S } else { of_site };
         of_user.filter(|seconds| (1..longest).contains(seconds)).unwrap_or(longest)
     }
+}
+
+/// The hardware threads of the node, as slurm.conf describes it.
+#[must_use]
+pub fn processors_of(config: &Config, node: &NodeConf) -> Vec<Processor> {
+    let shape = [node.sockets, node.cores_per_socket, node.threads_per_core];
+    processors::of_node(shape, config.config_overrides(), topology::threads())
 }
 
 fn affinity(config: &Config, node: &NodeConf, processors: Vec<Processor>) -> Affinity {

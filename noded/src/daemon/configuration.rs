@@ -1,17 +1,18 @@
 //! The settings of a node daemon, from slurm.conf and flags.
 
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use anyhow::{Context, Result, anyhow, bail};
 use muster_channel::{Credentials, Munge, Names, NoAuth};
 use muster_dialect::conf::{self, Config, NodeConf, Severity};
 use muster_model::agent::AgentOptions;
-use muster_noded::containment::ConfinementRules;
+use muster_noded::containment::{ConfinementRules, processors_of};
 use muster_noded::journal::{FileJournal, MemoryJournal};
 use muster_noded::spool::Spool;
 use muster_noded::supervisors::StepSettings;
-use muster_noded::{Hooks, JournalStore, Settings, host};
+use muster_noded::{Hooks, JournalStore, Settings, devices, host};
+use muster_proto::durable::{GresFound, Hardware};
 use tracing::warn;
 
 use super::flags::Flags;
@@ -36,6 +37,8 @@ pub(super) struct Configuration {
     pub(super) conf_hash: u64,
     /// This program. It is found once: after an upgrade, the system has no valid path for the running one.
     program: PathBuf,
+    /// Found once, and kept when the file is read again: the cluster gives out what the node has registered with.
+    devices: OnceLock<Vec<GresFound>>,
 }
 
 impl Configuration {
@@ -47,7 +50,7 @@ impl Configuration {
 
     /// Reads the same file again.
     pub(super) fn read_again(&self, flags: &Flags) -> Result<Self> {
-        Self::read_file(&self.path, flags, self.program.clone())
+        Ok(Self { devices: self.devices.clone(), ..Self::read_file(&self.path, flags, self.program.clone())? })
     }
 
     fn read_file(path: &Path, flags: &Flags, program: PathBuf) -> Result<Self> {
@@ -58,7 +61,7 @@ impl Configuration {
         let pid_file = flags.pid_file.clone().unwrap_or_else(|| fill(&config.slurmd_pid_file));
         let log = flags.log.clone().or_else(|| config.slurmd_log_file.as_deref().map(fill));
         let path = path.to_owned();
-        Ok(Self { config, path, node, spool, pid_file, log, warnings, conf_hash, program })
+        Ok(Self { config, path, node, spool, pid_file, log, warnings, conf_hash, program, devices: OnceLock::new() })
     }
 
     /// Settings that differ in `newer` and need a restart of this daemon.
@@ -74,6 +77,7 @@ impl Configuration {
             ("SlurmdLogFile", self.log != newer.log),
             ("SlurmdDebug", old.slurmd_debug != new.slurmd_debug),
             ("SlurmUser", old.slurm_user != new.slurm_user),
+            ("gres.conf", devices::lines_of(old, &self.node.name) != devices::lines_of(new, &self.node.name)),
             ("TmpFS", old.tmp_fs != new.tmp_fs),
             ("AuthType", old.auth_type != new.auth_type),
             ("AuthInfo", old.auth_info != new.auth_info),
@@ -81,6 +85,14 @@ impl Configuration {
             ("TLSParameters", old.tls_parameters != new.tls_parameters),
         ];
         changed.into_iter().filter(|(_, changed)| *changed).map(|(name, _)| name).collect()
+    }
+
+    fn devices(&self) -> &[GresFound] {
+        self.devices.get_or_init(|| {
+            let processors = processors_of(&self.config, &self.node);
+            let core_of = |cpu| processors.iter().find(|it| it.number == cpu).map(|it| it.core);
+            devices::find(&devices::lines_of(&self.config, &self.node.name), core_of)
+        })
     }
 
     /// Settings of the agent.
@@ -157,7 +169,7 @@ impl Configuration {
             boot_id: host::boot_id(),
             spool_id: spool.id.clone(),
             journal_complete: !spool.fresh && !flags.clean_start,
-            hardware: host::discover(&config.tmp_fs),
+            hardware: Hardware { gres: self.devices().to_vec(), ..host::discover(&config.tmp_fs) },
             boot_ms: host::boot_ms(),
             version: env!("CARGO_PKG_VERSION").to_owned(),
             conf_hash: self.conf_hash,
@@ -182,6 +194,7 @@ impl Configuration {
         StepSettings {
             node_name: self.node.name.clone(),
             slurm_conf: self.path.to_string_lossy().into_owned(),
+            gres: self.devices().to_vec(),
             program: self.program.clone(),
             hooks,
             attach_wait_ms: ATTACH_WAIT_MS,

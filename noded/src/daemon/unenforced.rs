@@ -20,10 +20,6 @@ pub(super) fn unenforced(config: &Config) -> Vec<String> {
         let mpi = &config.mpi_default;
         lines.push(format!("MpiDefault={mpi} is not supported by this version: srun needs --mpi=none"));
     }
-    let detection = config.gres.iter().filter_map(|line| line.auto_detect.as_deref()).find(|kind| *kind != "off");
-    lines.extend(
-        detection.map(|kind| format!("AutoDetect={kind} has no effect in this version: name devices with File=")),
-    );
     lines
 }
 
@@ -50,7 +46,6 @@ mod tests {
         let expected = [
             "ConstrainRAMSpace=yes has no effect without TaskPlugin=task/cgroup",
             "MpiDefault=pmix is not supported by this version: srun needs --mpi=none",
-            "AutoDetect=nvml has no effect in this version: name devices with File=",
         ];
         assert_eq!(found, expected);
     }

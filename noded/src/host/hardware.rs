@@ -28,6 +28,7 @@ pub fn discover(tmp: &str) -> Hardware {
         threads_per_core,
         real_memory_mib: memory_mib(),
         tmp_disk_mib: disk_mib(tmp),
+        gres: Vec::new(),
         arch: text(system.machine()),
         os: format!("{} {} {}", text(system.sysname()), text(system.release()), text(system.version())),
     }

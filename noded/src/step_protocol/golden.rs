@@ -22,6 +22,7 @@ fn launch() -> Launch {
         node_name: "n1".into(),
         spool: "/s".into(),
         slurm_conf: "/c".into(),
+        gres: vec![Default::default()],
         task_prolog: "/p".into(),
         task_epilog: "/e".into(),
         attach_wait_ms: 11,

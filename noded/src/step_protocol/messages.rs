@@ -3,7 +3,7 @@
 //! These formats are durable, and two versions exchange them while the node daemon is upgraded under running steps: only add
 //! fields. `golden.tsv` holds the bytes.
 
-use muster_proto::durable::{Exec, Measure, StepExit, TaskOptions};
+use muster_proto::durable::{Exec, GresFound, Measure, StepExit, TaskOptions};
 use muster_proto::wire::{AttachStep, FromTasks, LaunchStep, PidInfo, PrepareAttempt, ToTasks};
 
 use super::confinement::{Cgroups, Confinement};
@@ -38,6 +38,9 @@ pub struct Launch {
     /// `SLURM_CONF` for tasks.
     #[prost(string, tag = "8")]
     pub slurm_conf: String,
+    /// All devices of the node.
+    #[prost(message, repeated, tag = "240")]
+    pub gres: Vec<GresFound>,
     /// `TaskProlog`.
     #[prost(string, tag = "9")]
     pub task_prolog: String,

@@ -114,7 +114,7 @@ impl Plan {
             task_prolog: step.task_prolog.clone(),
             task_epilog: step.task_epilog.clone(),
             environment: environment::of_step(launch, order, &task_ids),
-            gpus: StepGpus::of(order),
+            gpus: StepGpus::of(launch, order),
             login: environment::wants_login(launch.step, &job),
             program,
             tasks,

@@ -7,6 +7,7 @@ use std::sync::{Arc, OnceLock, RwLock};
 use std::time::Duration;
 
 use muster_model::agent::{AttemptKey, Input, NO_END, StepKey};
+use muster_proto::durable::GresFound;
 use tracing::warn;
 
 use super::steps::News;
@@ -24,6 +25,8 @@ pub struct StepSettings {
     pub node_name: String,
     /// `SLURM_CONF` for tasks.
     pub slurm_conf: String,
+    /// The devices of this node.
+    pub gres: Vec<GresFound>,
     /// The node daemon's own program, which is the supervisor too.
     pub program: PathBuf,
     /// Prolog, epilog and their likes.
@@ -138,6 +141,7 @@ impl Context {
             node_name: settings.node_name.clone(),
             spool: self.spool.to_string_lossy().into_owned(),
             slurm_conf: settings.slurm_conf.clone(),
+            gres: settings.gres.clone(),
             task_prolog: settings.hooks.task_prolog.clone().unwrap_or_default(),
             task_epilog: settings.hooks.task_epilog.clone().unwrap_or_default(),
             attach_wait_ms: settings.attach_wait_ms,

@@ -291,6 +291,7 @@ impl Place {
             boot_clock_ms: host::boot_clock(),
         };
         let steps = StepSettings {
+            gres: Vec::new(),
             node_name: "n1".into(),
             slurm_conf: "/etc/slurm/slurm.conf".into(),
             program: env!("CARGO_BIN_EXE_muster-noded").into(),

@@ -36,7 +36,8 @@ pub(crate) fn of_step(launch: &Launch, order: &LaunchStep, task_ids: &[u32]) -> 
     set(&mut env, MARKER, marker(&launch.mark, StepKey { attempt, step: launch.step }));
     set_all(&mut env, job_variables::job(&job, &facts).for_tasks());
     set_all(&mut env, node.variables());
-    StepGpus::of(order).name_all(&mut env, launch.step);
+    set_all(&mut env, variables::topology(&facts.switches, &launch.node_name));
+    StepGpus::of(launch, order).name_all(&mut env);
     add_all(&mut env, variables::submission(&job.exec.work_dir, &job.alloc_host));
     if is_batch {
         add_batch(&mut env, launch, &job, &facts, task_ids);

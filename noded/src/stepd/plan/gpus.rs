@@ -1,55 +1,143 @@
-//! The GPUs that each task of a step sees.
+//! The GPUs that each task of a step sees. Sources: srun(1), and Slurm's GRES guide.
 
 use muster_dialect::step::StepId;
-use muster_dialect::tres::GpuBind;
-use muster_dialect::variables::{self, GpuUser};
+use muster_dialect::tres::{GPU, GpuBind, MPS, SHARD, is_part_of_gpu};
+use muster_dialect::variables::{GPUS_ON_NODE, STEP_GPUS, VISIBLE_GPUS};
 use muster_model::resources::BitSet;
+use muster_proto::durable::Device;
 use muster_proto::wire::LaunchStep;
 
 use super::environment::Environment;
+use crate::step_protocol::messages::Launch;
 
-/// The GPUs that a step has on this node.
+const SHARDS_ON_NODE: &str = "SLURM_SHARDS_ON_NODE";
+const MPS_PERCENTAGE: &str = "CUDA_MPS_ACTIVE_THREAD_PERCENTAGE";
+
+/// The GPUs that a step has on this node, whole or in part.
 pub(crate) struct StepGpus {
-    indices: Vec<u32>,
+    gpus: Vec<Gpu>,
+    /// The variable with their indexes.
+    listed_in: &'static str,
+    shards: u64,
+    mps_percent: Option<u64>,
     /// `None`: each task sees all.
     bind: Option<GpuBind>,
+    is_verbose: bool,
+    /// Of the step.
+    cores: BitSet,
+}
+
+struct Gpu {
+    /// As the libraries of the tasks count. They skip the GPUs that they cannot open.
+    number: u32,
+    device: Device,
+}
+
+/// What a task has to be told about its binding.
+#[derive(Default)]
+pub(crate) struct GpuNotices {
+    /// The binding names none of the GPUs, so the task gets the first, as in Slurm.
+    pub(crate) is_outside: bool,
+    /// The line of `--gpu-bind=verbose`.
+    pub(crate) verbose: Option<String>,
 }
 
 impl StepGpus {
-    pub(crate) fn of(order: &LaunchStep) -> Self {
-        let mut all = BitSet::default();
-        for gpus in order.place.iter().flat_map(|place| &place.gres).filter(|gres| gres.name == "gpu") {
-            all.add(&BitSet::from_bytes(&gpus.indices));
+    pub(crate) fn of(launch: &Launch, order: &LaunchStep) -> Self {
+        let all = || order.place.iter().flat_map(|place| &place.gres);
+        let count = |name: &str| all().filter(|gres| gres.name == name).map(|gres| gres.count).sum::<u64>();
+        let mut indices = BitSet::default();
+        for gres in all().filter(|gres| gres.name == GPU || is_part_of_gpu(&gres.name)) {
+            indices.add(&BitSet::from_bytes(&gres.indices));
         }
-        let bind = order.spec.as_ref().and_then(|spec| GpuBind::parse(&spec.gpu_bind).ok());
-        Self { indices: all.iter().collect(), bind }
+        let known = || launch.gres.iter().filter(|found| found.name == GPU).flat_map(|found| &found.devices);
+        let hides_others = launch.cgroups().is_some_and(|cgroups| !cgroups.denied_files.is_empty());
+        let gpu = |(index, place)| {
+            let device = known().find(|device| device.index == index).cloned();
+            Gpu {
+                number: if hides_others { place } else { index },
+                device: device.unwrap_or(Device { index, variables: u32::MAX, ..Device::default() }),
+            }
+        };
+        let bind = order.spec.as_ref().map_or("", |spec| &spec.gpu_bind);
+        let mps_of_gpu = order.facts.as_ref().filter(|_| count(MPS) != 0).map_or(0, |facts| facts.mps_of_gpu);
+        Self {
+            gpus: indices.iter().zip(0..).map(gpu).collect(),
+            listed_in: if launch.step == StepId::BATCH.0 { "SLURM_JOB_GPUS" } else { STEP_GPUS },
+            shards: count(SHARD),
+            mps_percent: count(MPS).saturating_mul(100).checked_div(mps_of_gpu).map(|percent| percent.max(1)),
+            bind: GpuBind::parse(bind).ok(),
+            is_verbose: bind.starts_with(GpuBind::VERBOSE),
+            cores: order.place.as_ref().map(|place| BitSet::from_bytes(&place.cores)).unwrap_or_default(),
+        }
     }
 
     /// Sets the variables for all tasks. They replace those that srun or sbatch inherited from a job.
-    pub(crate) fn name_all(&self, env: &mut Environment, step: u32) {
-        if env.remove(variables::GPUS_ON_NODE).is_some() {
+    pub(crate) fn name_all(&self, env: &mut Environment) {
+        if env.remove(GPUS_ON_NODE).is_some() {
             unset(env);
+            env.retain(|name, _| name != SHARDS_ON_NODE && name != MPS_PERCENTAGE);
         }
-        set(env, if step == StepId::BATCH.0 { GpuUser::Batch } else { GpuUser::Step }, &self.indices);
+        self.set(env, &self.gpus.iter().collect::<Vec<_>>());
+        let percent = self.mps_percent.unwrap_or(0);
+        let counts = [(GPUS_ON_NODE, self.gpus.len() as u64), (SHARDS_ON_NODE, self.shards), (MPS_PERCENTAGE, percent)];
+        env.extend(
+            counts.iter().filter(|(_, count)| *count != 0).map(|(name, count)| (name.to_string(), count.to_string())),
+        );
     }
 
-    /// Narrows them for one task. Returns whether the binding fits the GPUs. If not, the task gets the first, as in Slurm.
-    pub(crate) fn bind(&self, env: &mut Environment, local: usize) -> bool {
-        let Some(bind) = self.bind.as_ref().filter(|_| !self.indices.is_empty()) else { return true };
-        let own = bind.of_task(local, &self.indices);
-        let fits = *bind == GpuBind::None || !own.is_empty();
+    /// Narrows them for one task. `cores`: those that it is bound to; `None`: all of the step.
+    pub(crate) fn bind(&self, env: &mut Environment, local: usize, cores: Option<BitSet>) -> GpuNotices {
+        let Some(bind) = self.bind.as_ref().filter(|_| !self.gpus.is_empty()) else { return GpuNotices::default() };
+        let cores = cores.as_ref().unwrap_or(&self.cores);
+        let is_near = |number| {
+            self.gpus.iter().any(|gpu| gpu.number == number && BitSet::from_bytes(&gpu.device.cores).intersects(cores))
+        };
+        let numbers = bind.of_task(local, &self.gpus.iter().map(|gpu| gpu.number).collect::<Vec<_>>(), is_near);
+        let is_outside = *bind != GpuBind::None && numbers.is_empty();
+        let mut own: Vec<&Gpu> = self.gpus.iter().filter(|gpu| numbers.contains(&gpu.number)).collect();
+        own.extend(self.gpus.first().filter(|_| is_outside));
         unset(env);
-        set(env, GpuUser::Step, if fits { &own } else { &self.indices[..1] });
-        env.insert(variables::GPUS_ON_NODE.to_owned(), self.indices.len().to_string());
-        fits
+        self.set(env, &own);
+        GpuNotices { is_outside, verbose: self.is_verbose.then(|| self.describe(&own)) }
+    }
+
+    fn set(&self, env: &mut Environment, gpus: &[&Gpu]) {
+        if !gpus.is_empty() {
+            env.insert(self.listed_in.to_owned(), list(gpus, Gpu::index));
+        }
+        for (bit, name) in VISIBLE_GPUS.into_iter().enumerate() {
+            if gpus.iter().any(|gpu| gpu.device.variables & (1 << bit) != 0) {
+                env.insert(name.to_owned(), list(gpus, Gpu::visible));
+            }
+        }
+    }
+
+    fn describe(&self, own: &[&Gpu]) -> String {
+        let bit = |number| 1_u128.checked_shl(number).unwrap_or(0);
+        let usable: u128 = own.iter().map(|gpu| bit(gpu.number)).sum();
+        let all: u128 = self.gpus.iter().map(|gpu| bit(gpu.device.index)).sum();
+        let (global, local) = (list(own, Gpu::index), list(own, Gpu::visible));
+        format!(
+            "gpu-bind: usable_gres={usable:#X}; bit_alloc={all:#X}; local_inx=0; global_list={global}; local_list={local}"
+        )
     }
 }
 
-fn set(env: &mut Environment, user: GpuUser, indices: &[u32]) {
-    let text = indices.iter().map(u32::to_string).collect::<Vec<_>>().join(",");
-    env.extend(variables::gpus(user, &text).into_iter().map(|(name, value)| (name.to_owned(), value)));
+impl Gpu {
+    fn index(&self) -> String {
+        self.device.index.to_string()
+    }
+
+    fn visible(&self) -> String {
+        if self.device.uuid.is_empty() { self.number.to_string() } else { self.device.uuid.clone() }
+    }
+}
+
+fn list(gpus: &[&Gpu], text: fn(&Gpu) -> String) -> String {
+    gpus.iter().copied().map(text).collect::<Vec<_>>().join(",")
 }
 
 fn unset(env: &mut Environment) {
-    env.retain(|name, _| name != variables::STEP_GPUS && !variables::VISIBLE_GPUS.contains(&name.as_str()));
+    env.retain(|name, _| name != STEP_GPUS && !VISIBLE_GPUS.contains(&name.as_str()));
 }

@@ -72,7 +72,7 @@ pub(crate) fn spawn_after(
         let _ = enter_directory(context);
         let mut env = context.plan.environment.clone();
         environment::of_task(&mut env, task.local, task.global, std::process::id());
-        context.plan.gpus.bind(&mut env, task.local);
+        context.plan.gpus.bind(&mut env, task.local, context.enclosure.cores(task));
         work(&env)
     })
 }
@@ -153,7 +153,9 @@ fn run(context: &TaskContext<'_>, task: &TaskPlan, argv: &[String]) -> i32 {
         notice::print(&format!("{}cannot get the login environment", notice::prefix(context.node_name)));
     }
     environment::of_task(&mut env, task.local, task.global, std::process::id());
-    if !plan.gpus.bind(&mut env, task.local) {
+    let gpus = plan.gpus.bind(&mut env, task.local, context.enclosure.cores(task));
+    gpus.verbose.iter().for_each(|line| notice::print(line));
+    if gpus.is_outside {
         notice::print(&format!(
             "{}Bind request does not specify any devices within the allocation for task {}. Binding to the first \
              device in the allocation instead.",

@@ -44,6 +44,11 @@ impl<'a> Enclosure<'a> {
         self.cgroups.map_or(Ok(()), |cgroups| cgroups.enter(task.local))
     }
 
+    /// The cores that a task is bound to; `None`: tasks are not bound.
+    pub(crate) fn cores(&self, task: &TaskPlan) -> Option<BitSet> {
+        self.binding.as_ref().map(|binding| binding.cpus.of_task(task.local).iter().map(|it| it.core).collect())
+    }
+
     /// Binds this process, and sets the variables that say how. The error is a line for the user.
     pub(crate) fn bind(&self, task: &TaskPlan, node_name: &str, env: &mut Environment) -> Result<(), String> {
         self.binding.as_ref().map_or(Ok(()), |binding| binding.apply(task, node_name, env))

@@ -1,0 +1,18 @@
+//! The devices of this node: what gres.conf describes, as far as it is there.
+//!
+//! ```text
+//! gres.conf ─► inventory ─► the registration: the cluster compares it with slurm.conf, and gives the devices out
+//! nvml, rsmi ──┘        └─► launch files: the variables and the device files of a step
+//! ```
+//!
+//! Devices are looked for once, when the daemon starts. A vendor's library is unloaded after that.
+
+mod files;
+mod inventory;
+mod nvml;
+mod rsmi;
+mod vendor;
+
+pub use inventory::{find, lines_of};
+
+pub(crate) use files::files_of_others;

@@ -1,0 +1,66 @@
+//! `AutoDetect=rsmi`: AMD's GPUs. Source: the API reference of ROCm SMI.
+
+use libloading::Library;
+use muster_proto::durable::Device;
+
+use super::vendor::{self, Detected, GPUS_MAX, call};
+
+/// `RSMI_IOLINK_TYPE_XGMI`
+const XGMI: u32 = 2;
+/// `ROCR_VISIBLE_DEVICES` alone.
+const VARIABLES: u32 = 1 << 2;
+
+/// In the order of the library.
+pub(super) fn detect() -> Result<Vec<Detected>, String> {
+    let library = vendor::open(&["librocm_smi64.so", "librocm_smi64.so.1", "/opt/rocm/lib/librocm_smi64.so"])?;
+    // SAFETY: the type is that of rocm_smi.h.
+    unsafe { call!(library, "rsmi_init", 0 => u64) }?;
+    let gpus = all(&library);
+    // SAFETY: it has no arguments.
+    let _ = unsafe { call!(library, "rsmi_shut_down") };
+    gpus
+}
+
+fn all(library: &Library) -> Result<Vec<Detected>, String> {
+    let mut count = 0;
+    // SAFETY: the type is that of rocm_smi.h.
+    unsafe { call!(library, "rsmi_num_monitor_devices", &mut count => &mut u32) }?;
+    let count = count.min(GPUS_MAX);
+    (0..count).map(|index| gpu(library, index, count)).collect()
+}
+
+fn gpu(library: &Library, index: u32, count: u32) -> Result<Detected, String> {
+    let (mut minor, mut pci, mut brand) = (0, 0, [0; 256]);
+    // SAFETY: the types are those of rocm_smi.h, and the length is that of the buffer.
+    unsafe {
+        call!(library, "rsmi_dev_drm_render_minor_get", index => u32, &mut minor => &mut u32)?;
+        call!(library, "rsmi_dev_pci_id_get", index => u32, &mut pci => &mut u64)?;
+        call!(library, "rsmi_dev_brand_get", index => u32, brand.as_mut_ptr() => *mut u8, 256 => u32)?;
+    }
+    let device = Device {
+        r#type: vendor::type_of(&vendor::text(&brand)),
+        files: vec![format!("/dev/dri/renderD{minor}")],
+        links: (0..count).map(|other| (other != index && are_linked(library, index, other)).into()).collect(),
+        variables: VARIABLES,
+        ..Device::default()
+    };
+    Ok(Detected { device, cpus: cpus(pci) })
+}
+
+fn are_linked(library: &Library, from: u32, to: u32) -> bool {
+    let (function, mut hops, mut kind) = ("rsmi_topo_get_link_type", 0, 0);
+    // SAFETY: the types are those of rocm_smi.h. If it fails, both numbers stay 0.
+    let _ = unsafe { call!(library, function, from => u32, to => u32, &mut hops => &mut u64, &mut kind => &mut u32) };
+    (hops, kind) == (1, XGMI)
+}
+
+/// The processors near a PCI device; empty if the kernel does not know them.
+fn cpus(pci: u64) -> Vec<u32> {
+    let address = format!("{:04x}:{:02x}:{:02x}.{}", pci >> 32, (pci >> 8) & 0xff, (pci >> 3) & 0x1f, pci & 7);
+    let list = std::fs::read_to_string(format!("/sys/bus/pci/devices/{address}/local_cpulist")).unwrap_or_default();
+    let range = |text: &str| {
+        let (first, last) = text.split_once('-').unwrap_or((text, text));
+        Some(first.parse::<u32>().ok()?..=last.parse().ok()?)
+    };
+    list.trim().split(',').filter_map(range).flatten().collect()
+}

@@ -1,0 +1,45 @@
+//! What the management libraries of GPUs have in common.
+
+use std::ffi::CStr;
+
+use libloading::Library;
+use muster_proto::durable::Device;
+
+/// GPUs of one node that a library is asked about.
+pub(super) const GPUS_MAX: u32 = 1_024;
+
+/// A GPU without its index and cores.
+pub(super) struct Detected {
+    pub(super) device: Device,
+    /// The kernel's numbers of the processors near it.
+    pub(super) cpus: Vec<u32>,
+}
+
+/// Loads the first of these that is there.
+pub(super) fn open(names: &[&str]) -> Result<Library, String> {
+    // SAFETY: the administrator has asked for this library, and the system's search path finds it.
+    let library = names.iter().find_map(|name| unsafe { Library::new(*name) }.ok());
+    library.ok_or_else(|| format!("cannot load {}", names[0]))
+}
+
+/// Calls a function that returns 0 for success. It needs an `unsafe` block, and the types of the vendor's header.
+macro_rules! call {
+    ($library:expr, $name:expr $(, $value:expr => $type:ty)*) => {
+        match $library.get::<unsafe extern "C" fn($($type),*) -> u32>($name.as_bytes()).map(|it| it($($value),*)) {
+            Ok(0) => Ok(()),
+            Ok(code) => Err(format!("{} failed with error {code}", $name)),
+            Err(_) => Err(format!("the library has no {}", $name)),
+        }
+    };
+}
+pub(super) use call;
+
+/// The text that a function has written.
+pub(super) fn text(buffer: &[u8]) -> String {
+    CStr::from_bytes_until_nul(buffer).unwrap_or_default().to_string_lossy().into_owned()
+}
+
+/// `tesla_v100-sxm2-16gb`, as in Slurm's GRES guide.
+pub(super) fn type_of(product: &str) -> String {
+    product.trim().to_ascii_lowercase().replace(' ', "_")
+}
