@@ -6,10 +6,11 @@
 use std::collections::BTreeMap;
 
 use muster_dialect::step::StepId;
+use muster_dialect::tres::{GPU, MPS, is_part_of_gpu};
 use muster_dialect::{cpus_per_node, hostlist};
 use muster_model::cluster::dispatch::{NodeOrder, launched_when_prepared};
 use muster_model::cluster::{BlobKey, Cluster, Job, began_ms};
-use muster_model::resources::{BitSet, UNLIMITED, array};
+use muster_model::resources::{BitSet, UNLIMITED, array, gres_kind};
 use muster_proto::durable::{Attempt, BlobRef, JobSpec, NodeAllocation, StepNode, StepSpec};
 use muster_proto::wire::{
     AttemptFacts, ComponentFacts, EndAttempt, EndStep, LaunchStep, LimitStep, PrepareAttempt, RebootNode, SignalTasks,
@@ -150,11 +151,12 @@ fn launch(
     };
     let (step_nodes, step_tasks) =
         shared.steps.entry((job.sluid(), attempt.number, step_id)).or_insert_with(of_all).clone();
+    let facts = facts(cluster, shared, job, attempt, node);
     let launch = LaunchStep {
         place: Some(place.clone()),
         job: Some(of_job.clone()),
         components: if is_batch && job.is_het() { components(cluster, job) } else { Vec::new() },
-        facts: Some(facts(cluster, shared, job, attempt, node)),
+        facts: Some(if StepId(step_id).is_normal() { with_step_cpus(facts, cluster, attempt, place) } else { facts }),
         step_nodes,
         step_tasks,
         step_position: position,
@@ -177,8 +179,31 @@ fn facts(cluster: &Cluster, shared: &mut SharedFacts, job: &Job, attempt: &Attem
     let of_all = of_all.or_insert_with(|| facts_of_all(cluster, job, attempt)).clone();
     let here = (0..).zip(allocations(attempt)).find(|(_, share)| share.node == node);
     let Some((node_position, share)) = here else { return of_all };
-    let of_all = AttemptFacts { node_mem_mib: share.mem_mib, ..of_all };
-    AttemptFacts { start_ms: began_ms(attempt), gres: gres_text(share), node_cpus: share.cpus, node_position, ..of_all }
+    let inventory = cluster.inventory();
+    let switches = inventory.topology.as_ref().and_then(|it| Some(it.switches_above(inventory.position_of(node)?)));
+    AttemptFacts {
+        start_ms: began_ms(attempt),
+        gres: gres_text(share),
+        mps_of_gpu: mps_of_gpu(cluster, share).unwrap_or(0),
+        switches: switches.unwrap_or_default().to_owned(),
+        node_cpus: share.task_cpus(),
+        node_mem_mib: share.mem_mib,
+        node_position,
+        ..of_all
+    }
+}
+
+fn mps_of_gpu(cluster: &Cluster, share: &NodeAllocation) -> Option<u64> {
+    let own = share.gres.iter().find(|gres| gres.name == MPS)?;
+    let all = cluster.nodes.get(share.node)?.total().gres.get(&gres_kind(own))?.shares.as_ref()?;
+    all.free.get(&BitSet::from_bytes(&own.indices).iter().next()?).copied()
+}
+
+/// As in Slurm, `SLURM_CPUS_ON_NODE` of a step counts all threads of its own cores.
+fn with_step_cpus(facts: AttemptFacts, cluster: &Cluster, attempt: &Attempt, place: &StepNode) -> AttemptFacts {
+    let of_job = allocations(attempt).nth(facts.node_position as usize).map_or(0, |share| share.cpus);
+    let per_core = cluster.nodes.get(place.node).map_or(1, |node| node.total().cpus_per_core());
+    AttemptFacts { node_cpus: of_job.min(BitSet::from_bytes(&place.cores).len() * per_core), ..facts }
 }
 
 /// For the variables that the script of a heterogeneous job has about each component.
@@ -212,7 +237,7 @@ fn facts_of_all(cluster: &Cluster, job: &Job, attempt: &Attempt) -> AttemptFacts
         cluster: cluster.meta().cluster_name.clone(),
         partition,
         nodes: hostlist::fold(&allocations(attempt).map(|share| name(cluster, share.node)).collect::<Vec<_>>()),
-        cpus: counts(|share| share.cpus),
+        cpus: counts(NodeAllocation::task_cpus),
         tasks: counts(|share| share.tasks),
         node_count: u32::try_from(allocations(attempt).count()).unwrap_or(u32::MAX),
         def_mem_per_cpu_mib: memory.per_cpu_mib,
@@ -229,16 +254,13 @@ fn name(cluster: &Cluster, node: u32) -> String {
     cluster.nodes.get(node).map(|node| node.name().to_owned()).unwrap_or_default()
 }
 
-/// "gpu:0,1", kinds separated by ";".
+/// "gpu:0,1", names separated by ";". A GPU counts also if the job has only a part of it.
 fn gres_text(share: &NodeAllocation) -> String {
-    let kinds = share.gres.iter().map(|gres| {
-        let indices = BitSet::from_bytes(&gres.indices);
-        let numbers: Vec<String> = indices.iter().map(|index| index.to_string()).collect();
-        if numbers.is_empty() {
-            format!("{}:{}", gres.name, gres.count)
-        } else {
-            format!("{}:{}", gres.name, numbers.join(","))
-        }
-    });
-    kinds.collect::<Vec<_>>().join(";")
+    let mut by_name: BTreeMap<&str, BitSet> = BTreeMap::new();
+    for gres in share.gres.iter().filter(|gres| !gres.indices.is_empty()) {
+        let name = if is_part_of_gpu(&gres.name) { GPU } else { &gres.name };
+        by_name.entry(name).or_default().add(&BitSet::from_bytes(&gres.indices));
+    }
+    let numbers = |indices: &BitSet| indices.iter().map(|index| index.to_string()).collect::<Vec<_>>().join(",");
+    by_name.iter().map(|(name, indices)| format!("{name}:{}", numbers(indices))).collect::<Vec<_>>().join(";")
 }

@@ -5,6 +5,7 @@ use muster_dialect::state::{JobFlags, JobState};
 use muster_model::cluster::{Job, began_ms};
 use muster_model::inventory::MemorySetting;
 use muster_model::policy::partition::default_time_limit_s;
+use muster_model::policy::tres::expected_nodes;
 use muster_model::resources::{Tres, UNLIMITED, array};
 use muster_proto::durable::{Attempt, Request};
 use muster_proto::wire::JobInfo;
@@ -19,7 +20,12 @@ const TASKS_NAMED_MAX: usize = 1_000_000;
 pub(super) fn derived(context: &DisplayContext, job: &Job, tres: &Tres) -> JobInfo {
     let (attempt, flags) = (job.shown_attempt(), job.flags());
     let nodes = attempt.map(|it| allocation::fold(&context.nodes, allocation::allocations(it).map(|share| share.node)));
-    let num_nodes = narrow(tres.nodes);
+    let num_nodes = match attempt {
+        None if job.request().ntasks > 1 => {
+            expected_nodes(job.request(), context.first_partition(job), &context.inventory)
+        }
+        _ => narrow(tres.nodes),
+    };
     JobInfo {
         nodes: nodes.unwrap_or_default(),
         num_nodes,
@@ -43,7 +49,11 @@ pub(super) fn default_memory(context: &DisplayContext, job: &Job) -> MemorySetti
 }
 
 fn num_tasks(request: &Request, nodes: u32) -> u32 {
-    if request.ntasks_set { request.ntasks.max(1) } else { request.ntasks.max(nodes).max(1) }
+    if request.ntasks_set {
+        request.ntasks.max(1)
+    } else {
+        request.ntasks.max(nodes.saturating_mul(request.ntasks_per_node.max(1))).max(1)
+    }
 }
 
 /// For fields of 32 bits.

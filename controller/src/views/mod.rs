@@ -15,6 +15,7 @@ mod history;
 mod job;
 mod job_list;
 mod node;
+mod node_gres;
 mod now;
 mod partition;
 mod past_runs;

@@ -12,7 +12,7 @@ use muster_model::resources::Tres;
 use muster_proto::durable::NodePhase;
 use muster_proto::wire::{ListNodes, NodeInfo, NodeList};
 
-use super::{context, reservation};
+use super::{context, node_gres, reservation};
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::request::{Refusal, Visibility};
 use crate::state::PART_RECORDS;
@@ -154,11 +154,11 @@ fn info(
         tmp_disk_mib: total.tmp_disk_mib,
         features: node.features().to_owned(),
         active_features: node.active_features().to_owned(),
-        gres: line.gres.clone(),
+        gres: node_gres::configured(node),
         weight: node.weight(),
         alloc_cpus: node.allocated_cpus(),
         alloc_mem_mib: node.allocated_mem_mib(),
-        alloc_gres: alloc_gres(node),
+        alloc_gres: node_gres::used(node),
         completing: usage.completing.contains_key(&index),
         running_jobs: usage.running.get(&index).copied().unwrap_or(0),
         partitions: usage.partitions.get(&index).cloned().unwrap_or_default(),
@@ -185,13 +185,4 @@ fn configured(inventory: &Inventory, node: &Node) -> Tres {
 fn allocated(node: &Node) -> Tres {
     let cpus = node.allocated_cpus().into();
     Tres { nodes: 0, cpus, ..node.allocations.values().map(Tres::from).sum() }
-}
-
-/// "gpu:2", kinds separated by commas.
-fn alloc_gres(node: &Node) -> String {
-    let mut taken: BTreeMap<&str, u64> = BTreeMap::new();
-    for gres in node.allocations.values().flat_map(|allocation| &allocation.gres) {
-        *taken.entry(&gres.name).or_default() += gres.count;
-    }
-    taken.into_iter().map(|(name, count)| format!("{name}:{count}")).collect::<Vec<_>>().join(",")
 }

@@ -1,0 +1,46 @@
+//! `Gres` and `GresUsed` of a node.
+
+use muster_dialect::conf::NodeGres;
+use muster_dialect::jobid::print_ids;
+use muster_model::cluster::Node;
+use muster_model::resources::{BitSet, GresFree, GresKind, gres_kind};
+
+/// `gpu:a100:2(S:0-1)`: with the sockets near the devices, if these are known.
+pub(super) fn configured(node: &Node) -> String {
+    let item = |gres: &NodeGres| match sockets(node, gres).filter(|sockets| !sockets.is_empty()) {
+        Some(sockets) => format!("{gres}(S:{})", ranges(&sockets)),
+        None => gres.to_string(),
+    };
+    node.line.gres.iter().map(item).collect::<Vec<_>>().join(",")
+}
+
+fn sockets(node: &Node, gres: &NodeGres) -> Option<BitSet> {
+    let (total, wiring) = (node.total(), node.total().wiring.as_ref()?);
+    let pool = total.gres.get(&GresKind { name: gres.name.clone(), kind: gres.kind.clone().unwrap_or_default() })?;
+    let devices = pool.indices.iter().chain(pool.shares.iter().flat_map(|shares| shares.free.keys().copied()));
+    let cores = devices.filter_map(|index| wiring.cores(&gres.name, index)).flat_map(BitSet::iter);
+    Some(cores.filter(|core| *core < total.cores).map(|core| core / total.cores_per_socket.max(1)).collect())
+}
+
+/// `gpu:a100:1(IDX:0)`. As in Slurm, devices without a type and without cores have only a count.
+pub(super) fn used(node: &Node) -> String {
+    let item = |(of, pool): (&GresKind, &GresFree)| {
+        let (mut count, mut indices) = (0, BitSet::default());
+        for gres in node.allocations.values().flat_map(|it| &it.gres).filter(|gres| gres_kind(gres) == *of) {
+            count += gres.count;
+            indices.add(&BitSet::from_bytes(&gres.indices));
+        }
+        let is_wired = node.total().wiring.as_ref().is_some_and(|wiring| wiring.devices.contains_key(&of.name));
+        let indices = if indices.is_empty() { "N/A".to_owned() } else { ranges(&indices) };
+        match of.kind.as_str() {
+            "" if !is_wired && pool.shares.is_none() => format!("{}:{count}", of.name),
+            "" => format!("{}:(null):{count}(IDX:{indices})", of.name),
+            kind => format!("{}:{kind}:{count}(IDX:{indices})", of.name),
+        }
+    };
+    node.total().gres.iter().map(item).collect::<Vec<_>>().join(",")
+}
+
+fn ranges(numbers: &BitSet) -> String {
+    print_ids(&numbers.iter().collect::<Vec<_>>(), 0)
+}
