@@ -3,7 +3,7 @@
 use muster_dialect::mail;
 use muster_dialect::sluid::sluid;
 use muster_dialect::state::JobState;
-use muster_proto::durable::{Attempt, JobKind, Request, Sharing};
+use muster_proto::durable::{Attempt, GresBinding, JobKind, Request, Sharing};
 
 use super::field::{Columns, Field};
 use super::job::Job;
@@ -69,7 +69,7 @@ const JOB: &[Field<Job>] = &[
     letter('X', "CoreSpec", "CORE_SPEC", |j| asked(j.spec.request.core_spec)),
     name("CPUsPerTask", "CPUS_PER_TASK", |j| number(j.spec.request.cpus_per_task.max(1))),
     name("cpus-per-task", "CPUS_PER_TASK", |j| number(j.spec.request.cpus_per_task.max(1))),
-    none("cpus-per-tres", "CPUS_PER_TRES"),
+    name("cpus-per-tres", "CPUS_PER_TRES", |j| per_gpu(j.spec.request.options().cpus_per_gpu.into())),
     name("CronJob", "CRON_JOB", |j| text(if j.spec.cron { "Yes" } else { "" })).or("No"),
     name("Deadline", "DEADLINE", |j| time(j.spec.timing.deadline_ms)),
     name("DelayBoot", "DELAY_BOOT", |j| seconds(j.spec.timing.delay_boot_s.into())),
@@ -100,10 +100,8 @@ const JOB: &[Field<Job>] = &[
     none("MaxCPUs", "MAX_CPUS"),
     name("MaxNodes", "MAX_NODES", |j| number(j.spec.request.max_nodes)),
     name("MCSLabel", "MCSLABEL", |j| text(&j.spec.mcs_label)),
-    none("mem-per-tres", "MEM_PER_TRES"),
-    letter('c', "MinCpus", "MIN_CPUS", |j| {
-        number(j.spec.request.min_cpus_per_node.max(j.spec.request.cpus_per_task).max(1))
-    }),
+    name("mem-per-tres", "MEM_PER_TRES", |j| per_gpu(j.spec.request.mem_per_gres_mib)),
+    letter('c', "MinCpus", "MIN_CPUS", |j| number(min_cpus(&j.spec.request))),
     letter('m', "MinMemory", "MIN_MEMORY", |j| {
         Value::Mib(j.spec.request.mem_per_cpu_mib.or(j.spec.request.mem_per_node_mib).unwrap_or(0))
     }),
@@ -132,7 +130,7 @@ const JOB: &[Field<Job>] = &[
         number(until.saturating_sub(j.row.submit_ms) / 1000)
     }),
     name("PreemptTime", "PREEMPT_TIME", |j| time(shown_attempt(j).map_or(0, |attempt| attempt.preempted_ms))),
-    none("Prefer", "PREFER").or("(null)"),
+    name("Prefer", "PREFER", |j| text(&j.spec.request.options().prefer)).or("(null)"),
     letter('p', "Priority", "PRIORITY", |j| Value::Share(j.row.priority)).usual(),
     letter('Q', "PriorityLong", "PRIORITY", |j| number(j.row.priority)).usual(),
     none("Profile", "PROFILE").or("(null)"),
@@ -141,7 +139,7 @@ const JOB: &[Field<Job>] = &[
     letter('R', "ReasonList", "NODELIST(REASON)", nodes_or_reason).or("").usual(),
     name("Reboot", "REBOOT", |j| number(j.spec.reboot)),
     letter('n', "ReqNodes", "REQ_NODES", |j| text(&j.spec.request.required_nodes)).or(""),
-    none("ReqSwitch", "REQ_SWITCH"),
+    name("ReqSwitch", "REQ_SWITCH", |j| asked(j.spec.request.options().switches)).or("0"),
     name("Requeue", "REQUEUE", |j| Value::Flag(j.spec.requeue.unwrap_or(true))),
     letter('v', "Reservation", "RESERVATION", |j| text(j.reservations())).or("(null)"),
     name("ResizeTime", "RESIZE_TIME", |j| time(shown_attempt(j).map_or(0, |attempt| attempt.resized_ms))),
@@ -187,7 +185,7 @@ const JOB: &[Field<Job>] = &[
     name("tres-per-task", "TRES_PER_TASK", |j| text(&j.spec.request.tres_per_task)),
     letter('U', "UserID", "UID", |j| number(j.spec.identity.uid)).usual(),
     letter('u', "UserName", "USER", |j| text(&j.spec.identity.user_name)).or("").usual(),
-    none("Wait4Switch", "WAIT4SWITCH"),
+    name("Wait4Switch", "WAIT4SWITCH", |j| seconds(j.spec.request.options().switch_wait_s.into())),
     letter('w', "WCKey", "WCKEY", |j| text(&j.spec.policy.wckey)).or("(null)"),
     letter('Z', "WorkDir", "WORK_DIR", |j| text(&j.spec.exec.work_dir)).or(""),
 ];
@@ -201,13 +199,19 @@ pub(super) const SHOWN: &[Field<Job>] = &[
         (_, "") => text(&j.spec.identity.user_name),
         (_, user) => text(user),
     }),
-    name("MinCPUsNode", "", |j| {
-        let of_tasks = j.spec.request.ntasks_per_node.max(1) * j.spec.request.cpus_per_task.max(1);
-        number(j.spec.request.min_cpus_per_node.max(of_tasks))
+    name("GresEnforceBind", "", |j| match j.spec.request.options().gres_binding() {
+        GresBinding::Preferred => Value::Absent,
+        GresBinding::Enforced => text("Yes"),
+        GresBinding::Disabled => text("No"),
     }),
+    name("JobGres", "", job_gres),
+    name("NtasksPerTRES", "", |j| asked(j.spec.request.options().ntasks_per_gpu)),
+    name("SpreadJob", "", |j| text(if j.spec.request.options().spread_job { "Yes" } else { "" })),
     name("MinMemoryCPU", "", |j| j.spec.request.mem_per_cpu_mib.map_or(Value::Absent, Value::Mib)),
     name("NumNodes-range", "", |j| match (j.spec.request.min_nodes, j.spec.request.max_nodes) {
-        (least, most) if j.is_pending() && least != 0 && most > 1 => made(format!("{least}-{most}")),
+        (least, most) if j.is_pending() && least != 0 && most != 0 => {
+            made(format!("{}-{most}", j.info.num_nodes.max(least)))
+        }
         _ => number(j.info.num_nodes),
     }),
     // For programs that split at blanks.
@@ -241,15 +245,16 @@ NodeList={NodeList}
 <BatchHost={BatchHost}>
 <SchedNodeList={SchedNodes}>
 NumNodes={NumNodes-range} NumCPUs={NumCPUs} NumTasks={NumTasks:N/A} CPUs/Task={CPUsPerTask} \
-ReqB:S:C:T=0:{Sockets:0}:{Cores}:{Threads}
+ReqB:S:C:T=0:0:{Cores}:{Threads}
 TRES={tres-alloc:}
 Socks/Node={Sockets} NtasksPerN:B:S:C={NTPerNode}:0:{NTPerSocket:*}:{NTPerCore:*} CoreSpec={CoreSpec:*}
-+JOB_GRES={tres-per-node:(null)}";
++JOB_GRES={JobGres:(null)}";
 
 /// Below the nodes of `--details`.
 const SHOW_REST: &str = "\
-MinCPUsNode={MinCPUsNode} <MinMemoryCPU={MinMemoryCPU}|MinMemoryNode={MinMemory}> MinTmpDiskNode={MinTmpDisk}
+MinCPUsNode={MinCpus} <MinMemoryCPU={MinMemoryCPU}|MinMemoryNode={MinMemory}> MinTmpDiskNode={MinTmpDisk}
 Features={Feature} DelayBoot={DelayBoot}
+<Prefer={Prefer}>
 <Reservation={Reservation}>
 OverSubscribe={OverSubscribe} Contiguous={Contiguous} Licenses={Licenses} Network={Network}
 Command={Command}
@@ -260,11 +265,17 @@ WorkDir={WorkDir}
 <StdErr={StdErr}>
 <StdIn={StdIn}>
 <StdOut={StdOut}>
+<Switches={ReqSwitch}@{Wait4Switch}>
 Power=
+<GresEnforceBind={GresEnforceBind}>
+<SpreadJob={SpreadJob}>
+<CpusPerTres={cpus-per-tres}>
+<MemPerTres={mem-per-tres}>
 <TresPerJob={tres-per-job}>
 <TresPerNode={tres-per-node}>
 <TresPerSocket={tres-per-socket}>
 <TresPerTask={tres-per-task}>
+<NtasksPerTRES={NtasksPerTRES}>
 <MailUser={MailUser} MailType={MailType}>
 
 ";
@@ -305,6 +316,27 @@ fn nodes_or_reason(job: &Job) -> Value<'_> {
         return made(format!("({})", job.reason()));
     }
     text(&job.info.nodes)
+}
+
+/// The CPUs that each node must have.
+fn min_cpus(request: &Request) -> u32 {
+    let tasks = if request.overcommit || request.ntasks == 1 { 1 } else { request.ntasks_per_node.max(1) };
+    request.min_cpus_per_node.max(tasks.saturating_mul(request.cpus_per_task.max(1)))
+}
+
+fn per_gpu(amount: u64) -> Value<'static> {
+    if amount == 0 { Value::Absent } else { made(format!("gres:gpu:{amount}")) }
+}
+
+/// `gpu:a100:4`: what it has on all nodes together.
+fn job_gres(job: &Job) -> Value<'_> {
+    let mut counts = std::collections::BTreeMap::new();
+    for gres in shown_attempt(job).iter().flat_map(|it| &it.allocation).flat_map(|it| &it.nodes).flat_map(|it| &it.gres)
+    {
+        *counts.entry(format!("{}:{}", gres.name, gres.r#type)).or_insert(0) += gres.count;
+    }
+    let items: Vec<_> = counts.iter().map(|(kind, count)| format!("{}:{count}", kind.trim_end_matches(':'))).collect();
+    if items.is_empty() { Value::Absent } else { made(items.join(",")) }
 }
 
 fn sharing(request: &Request) -> &'static str {

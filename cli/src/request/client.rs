@@ -21,8 +21,7 @@ pub(super) fn apply(draft: &mut Draft, given: GivenOption<'_>) -> Result<bool, O
         }
         "export-file" => client.export_file = Some(text.to_owned()),
         "get-user-env" => {
-            if given.value.is_some_and(|v| !v.starts_with(|c: char| c.is_ascii_digit()) && !matches!(v, "" | "S" | "L"))
-            {
+            if !text.chars().all(|letter| letter.is_ascii_digit() || "SsLl".contains(letter)) {
                 return Err(OptionError::Specification("get-user-env"));
             }
             client.get_user_env = true;

@@ -19,6 +19,9 @@ pub(crate) struct ClientSide {
     pub export_text: Option<String>,
     /// `--hint`, as it was written.
     pub hint: Option<String>,
+    /// `--gres` and `--gpus-per-node`, which the request has in one list.
+    pub gres: String,
+    pub gpus_per_node: String,
     pub export_file: Option<String>,
     pub get_user_env: bool,
     /// `--kill-on-invalid-dep`; `None`: the configuration decides.

@@ -6,7 +6,6 @@ use muster_dialect::jobid;
 use muster_proto::durable::{ArraySpec, Exec, Identity, JobKind, JobSpec, TaskRange};
 
 use super::draft::Draft;
-use super::gpu_counts;
 use super::option_error::OptionError;
 use crate::connect::{Here, Propagate, Site, captured};
 
@@ -33,8 +32,8 @@ impl Draft {
         if (1..self.job.timing.begin_ms).contains(&self.job.timing.deadline_ms) {
             return Err(OptionError::Refused("Incompatible begin and deadline time specification".into()));
         }
+        self.complete_counts(site, command.kind)?;
         self.count_required_nodes()?;
-        gpu_counts::complete(&mut self.request)?;
         let array = self.client.array.as_deref().filter(|text| !text.is_empty());
         let array = array.map(|text| array_spec(text, site.config.max_array_size)).transpose()?;
         let propagate = self.client.propagate.unwrap_or_else(|| configured(site));

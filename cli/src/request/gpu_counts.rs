@@ -22,10 +22,46 @@ pub(super) fn complete(request: &mut Request) -> Result<(), OptionError> {
     if is_broken(job, node) {
         return refuse("Failed to validate job spec, --gpus is not multiple of --gres=gpu/--gpus-per-node");
     }
+    if is_less(job, request.min_nodes.into()) {
+        return refuse("Failed to validate job spec, --gpus < -N");
+    }
+    if let (Some(nodes @ 1..), 0) = (job.checked_div(node), request.min_nodes) {
+        (request.min_nodes, request.max_nodes) = (narrow(nodes), narrow(nodes));
+    }
+    if request.options().ntasks_per_gpu != 0 {
+        return count_tasks_of_gpus(request, job.max(node.saturating_mul(request.min_nodes.max(1).into())));
+    }
+    if let (mib @ 1.., [0, 0, 0, 0]) = (request.mem_per_gres_mib, [job, node, socket, task]) {
+        return refuse(&format!("Requested mem_per_tres=gres:gpu:{mib} but did not request any GPU."));
+    }
     if socket != 0 {
         count_sockets(request, node, socket)?;
     }
     if task != 0 { count_tasks(request, job, node, task) } else { Ok(()) }
+}
+
+/// `--ntasks-per-gpu`: the tasks follow from the GPUs of the job, or the GPUs from the tasks.
+fn count_tasks_of_gpus(request: &mut Request, all: u64) -> Result<(), OptionError> {
+    let each = request.options().ntasks_per_gpu;
+    let others = [
+        ("gpus-per-task", gpus(&request.tres_per_task)),
+        ("gpus-per-socket", gpus(&request.tres_per_socket)),
+        ("ntasks-per-node", request.ntasks_per_node.into()),
+    ];
+    if let Some((name, _)) = others.into_iter().find(|(_, count)| *count != 0) {
+        return Err(OptionError::Fatal(format!(
+            "--{name} is mutually exclusive with --ntasks-per-gpu and SLURM_NTASKS_PER_GPU"
+        )));
+    }
+    match (all, request.ntasks) {
+        (0, 0) => {
+            return refuse("--ntasks-per-tres needs either a GRES GPU specification or a node/ntask specification");
+        }
+        (0, tasks) if tasks.is_multiple_of(each) => request.tres_per_job = format!("gres:gpu:{}", tasks / each),
+        (0, _) => return refuse("Failed to validate job spec, -n/--ntasks has to be a multiple of --ntasks-per-gpu."),
+        (_, tasks) => (request.ntasks, request.ntasks_set) = (tasks.max(narrow(all).saturating_mul(each)), true),
+    }
+    Ok(())
 }
 
 fn count_sockets(request: &mut Request, node: u64, socket: u64) -> Result<(), OptionError> {
@@ -98,15 +134,14 @@ fn is_broken(all: u64, each: u64) -> bool {
 
 /// GPUs of all types in one list.
 pub(crate) fn gpus(list: &str) -> u64 {
-    let items = GresRequest::parse_list(list).unwrap_or_default();
-    items.iter().filter(|item| item.name == "gpu").fold(0, |sum, item| sum.saturating_add(item.count))
+    GresRequest::gpus(&GresRequest::parse_list(list).unwrap_or_default())
 }
 
 fn narrow(count: u64) -> u32 {
     u32::try_from(count).unwrap_or(u32::MAX)
 }
 
-fn refuse(why: &str) -> Result<(), OptionError> {
+pub(super) fn refuse(why: &str) -> Result<(), OptionError> {
     Err(OptionError::Refused(format!("{why}\nInvalid generic resource (gres) specification")))
 }
 
@@ -131,6 +166,7 @@ mod tests {
         assert_eq!(tasks("--gpus-per-node=2 --gpus-per-task=1 -n4"), Ok((4, 2)));
         assert_eq!(tasks("--gpus-per-node=2 --gpus-per-task=1 -N2"), Ok((0, 2)));
         assert_eq!(tasks("--gpus-per-task=1 --ntasks-per-node=2"), Ok((0, 2)));
+        assert_eq!(tasks("-N2 --gres=gpu:2 --ntasks-per-gpu=2"), Ok((8, 0)));
         assert_eq!(tasks("--gpus=2"), Ok((0, 0)));
         assert_eq!(completed("--gpus-per-socket=1 --gpus-per-node=2").unwrap().sockets_per_node, 2);
     }
@@ -147,6 +183,9 @@ mod tests {
             ("--gpus-per-node=3 --gpus-per-task=2 -n1", "--gres=gpu/--gpus-per-node not multiple"),
             ("--gpus-per-node=1 --gpus-per-task=2 -n1", "--gpus >= --gpus-per-task"),
             ("--gpus-per-node=2 --gpus-per-task=1 --ntasks-per-node=1 -n2", "differ from --ntasks-per-node"),
+            ("-G1 -N2", "--gpus < -N"),
+            ("--mem-per-gpu=300", "did not request any GPU"),
+            ("-n3 --ntasks-per-gpu=2", "multiple of --ntasks-per-gpu"),
             ("--gpus-per-socket=1 -n1", "requires --sockets-per-node"),
             ("--gpus-per-socket=1 --gpus-per-node=2 --sockets-per-node=1", "differ from --sockets-per-node"),
         ] {

@@ -31,7 +31,7 @@ pub(crate) enum OptionError {
     Submission(SlurmError),
     /// The value `help`: a text for standard output; exit 0.
     #[error("{0}")]
-    Help(&'static str),
+    Help(String),
     /// Slurm has it, this version does not.
     #[error("--{0}: not supported by this version")]
     NotBuilt(String),

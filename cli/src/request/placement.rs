@@ -1,10 +1,12 @@
 //! Where: nodes, partition features, and how tasks are laid out over them.
 
+use muster_dialect::distribution::{Distribution, DistributionError, NodeOrder, arbitrary};
+use muster_dialect::time::parse_seconds;
 use muster_dialect::{errno, hostlist};
-use muster_proto::durable::Sharing;
+use muster_proto::durable::{PlacementOptions, Sharing};
 
 use super::draft::{Draft, GivenOption};
-use super::option_error::OptionError;
+use super::option_error::{OptionError, number};
 
 /// Takes the option if it is one of these.
 pub(super) fn apply(draft: &mut Draft, given: GivenOption<'_>) -> Result<bool, OptionError> {
@@ -16,6 +18,10 @@ pub(super) fn apply(draft: &mut Draft, given: GivenOption<'_>) -> Result<bool, O
         "nodefile" => request.required_nodes = from_file(text)?,
         "exclude" => request.excluded_nodes = host_text(text)?,
         "constraint" => request.features = text.to_owned(),
+        "prefer" => request.options_mut().prefer = text.to_owned(),
+        "spread-job" => request.options_mut().spread_job = true,
+        "use-min-nodes" => request.options_mut().use_min_nodes = true,
+        "switches" => switches(request.options_mut(), text)?,
         "contiguous" => request.contiguous = true,
         "distribution" => request.distribution = distribution(text)?,
         "oversubscribe" => request.sharing = Sharing::Shared.into(),
@@ -65,44 +71,33 @@ fn host_text(text: &str) -> Result<String, OptionError> {
 }
 
 fn from_file(path: &str) -> Result<String, OptionError> {
-    let text = std::fs::read_to_string(path).map_err(|error| {
-        let why = crate::connect::os_error(&error);
-        OptionError::Usage(format!(
-            "slurm_allocate_resources error opening file {path}, {why}\nInvalid --nodefile node file"
-        ))
-    })?;
-    let words = text.split(|c: char| c.is_whitespace() || c == ',').filter(|word| !word.is_empty());
-    let names: Vec<&str> = words.collect();
-    let hosts =
-        hostlist::parse(&names.join(",")).map_err(|_| OptionError::Usage("Invalid --nodefile node file".into()))?;
-    Ok(hostlist::fold(&hosts))
+    let hosts = super::task_hosts::read_file(path);
+    hosts
+        .map(|hosts| hostlist::fold(&hosts))
+        .map_err(|why| OptionError::Usage(format!("{why}\nInvalid --nodefile node file")))
 }
 
-/// `block`, `cyclic:block`, `plane=4`, `arbitrary`, with `,Pack` or `,NoPack`.
+/// `count[@max-time]`. Without a time, the site's `max_switch_wait` holds.
+fn switches(options: &mut PlacementOptions, text: &str) -> Result<(), OptionError> {
+    let (count, time) = text.split_once('@').map_or((text, None), |(count, time)| (count, Some(time)));
+    let seconds = time.map_or(Ok(None), parse_seconds).map_err(|_| OptionError::Specification("switches"))?;
+    options.switches = number("switches", count)?;
+    options.switch_wait_s = seconds.and_then(|seconds| seconds.try_into().ok()).unwrap_or(u32::MAX);
+    Ok(())
+}
+
+/// In lower case, and with the defaults instead of `*`.
 fn distribution(text: &str) -> Result<String, OptionError> {
-    let bad = || OptionError::Specification("distribution");
-    let lower = text.to_ascii_lowercase();
-    let (levels, pack) = lower.split_once(',').unwrap_or((&lower, ""));
-    if !matches!(pack, "" | "pack" | "nopack") {
-        return Err(bad());
+    let parsed = Distribution::parse(text).map_err(|error| match error {
+        DistributionError::Invalid => OptionError::Specification("distribution"),
+        DistributionError::PlaneSize => OptionError::Usage(format!("{error}\n{}", DistributionError::Invalid)),
+    })?;
+    match parsed.nodes.unwrap_or(NodeOrder::Block) {
+        NodeOrder::Plane(_) => Ok(text.to_ascii_lowercase()),
+        NodeOrder::Arbitrary if arbitrary::is_arbitrary(text) => Err(OptionError::Specification("distribution")),
+        NodeOrder::Arbitrary => Ok("arbitrary".to_owned()),
+        nodes => Ok(Distribution { nodes: Some(nodes), ..parsed }.to_string()),
     }
-    let mut parts = levels.split(':');
-    let first = parts.next().unwrap_or_default();
-    if let Some(size) = first.strip_prefix("plane") {
-        let size = size.strip_prefix('=').and_then(|size| size.parse::<u32>().ok()).filter(|size| *size > 0);
-        if size.is_none() {
-            return Err(OptionError::Usage(
-                "Invalid plane size or size not specified\nInvalid --distribution specification".into(),
-            ));
-        }
-    } else if !matches!(first, "block" | "cyclic" | "arbitrary" | "*") {
-        return Err(bad());
-    }
-    let rest: Vec<&str> = parts.collect();
-    if rest.len() > 2 || rest.iter().any(|level| !matches!(*level, "block" | "cyclic" | "fcyclic" | "*")) {
-        return Err(bad());
-    }
-    Ok(text.to_owned())
 }
 
 /// Whole nodes for a job; for a step inside of a job, processors of its own.
@@ -140,11 +135,10 @@ mod tests {
 
     #[test]
     fn distributions_have_up_to_three_levels() {
-        for good in
-            ["block", "cyclic:block", "plane=3", "block:cyclic:fcyclic", "cyclic,NoPack", "*:block", "arbitrary"]
-        {
+        for good in ["block", "cyclic:block", "plane=3", "block:cyclic:fcyclic", "arbitrary"] {
             assert_eq!(distribution(good).as_deref(), Ok(good));
         }
+        assert_eq!(["*:Block", "NoPack"].map(|text| distribution(text).unwrap()), ["block:block", "block,nopack"]);
         for bad in ["foo", "block:x", "block,x", "plane=0"] {
             assert!(distribution(bad).is_err(), "{bad}");
         }

@@ -2,13 +2,29 @@
 
 use muster_dialect::memory::parse_mib;
 
-use super::draft::{Draft, GivenOption};
+use super::draft::{Draft, GivenOption, Source};
 use super::gres;
 use super::option_error::{OptionError, count, number};
+
+/// As in Slurm, `--hint` has no effect beside these, unless it comes from a stronger source.
+const BEFORE_HINT: [&str; 3] = ["threads-per-core", "extra-node-info", "ntasks-per-core"];
+const HINT_HELP: &str = "\
+Application hint options:
+    --hint=TYPE
+        compute_bound, memory_bound  one thread of each core, and tasks are bound to cores
+        nomultithread                one thread of each core
+        multithread                  all threads
+";
 
 /// Takes the option if it is one of these.
 pub(super) fn apply(draft: &mut Draft, given: GivenOption<'_>) -> Result<bool, OptionError> {
     let name = given.name;
+    if BEFORE_HINT.contains(&name)
+        && draft.client.hint.take().is_some()
+        && !draft.is_given("threads-per-core", Source::Script)
+    {
+        draft.request.threads_per_core = 0;
+    }
     let request = &mut draft.request;
     match name {
         "ntasks" => {
@@ -28,7 +44,7 @@ pub(super) fn apply(draft: &mut Draft, given: GivenOption<'_>) -> Result<bool, O
         "threads-per-core" => request.threads_per_core = count(name, given.text())?,
         "core-spec" => request.core_spec = number(name, given.text())?,
         "extra-node-info" => extra_node_info(draft, given.text())?,
-        "hint" => hint(draft, given.text())?,
+        "hint" => hint(draft, given)?,
         "overcommit" => request.overcommit = true,
         "tmp" => request.tmp_disk_mib = memory("tmp", given.text())?,
         "mem" => {
@@ -46,12 +62,7 @@ pub(super) fn apply(draft: &mut Draft, given: GivenOption<'_>) -> Result<bool, O
             draft.choose_memory(&given)?;
             draft.request.mem_per_gres_mib = mib;
         }
-        "gres" | "gpus" | "gpus-per-node" | "gpus-per-task" | "gpus-per-socket" => {
-            gres::apply(request, name, given.text())?
-        }
-        "gpu-bind" => draft.step.gpu_bind = gres::binding(given.text())?,
-        "tres-per-task" => request.tres_per_task = gres::list(given.text())?,
-        _ => return Ok(false),
+        _ => return gres::apply(draft, given),
     }
     Ok(true)
 }
@@ -75,14 +86,16 @@ fn extra_node_info(draft: &mut Draft, text: &str) -> Result<(), OptionError> {
     Ok(())
 }
 
-/// `nomultithread` means one thread for each core. Hints that describe the default change nothing.
-fn hint(draft: &mut Draft, text: &str) -> Result<(), OptionError> {
-    match text {
-        "nomultithread" => draft.request.threads_per_core = 1,
-        "multithread" => {}
-        "compute_bound" | "memory_bound" => return Err(OptionError::NotBuilt(format!("hint={text}"))),
-        _ => return Err(OptionError::Refused(format!("unrecognized --hint argument \"{text}\", see --hint=help"))),
+/// All hints but `multithread` mean one thread for each core.
+fn hint(draft: &mut Draft, given: GivenOption<'_>) -> Result<(), OptionError> {
+    let threads = match given.text() {
+        "nomultithread" | "compute_bound" | "memory_bound" => 1,
+        "multithread" => 0,
+        "help" => return Err(OptionError::Help(HINT_HELP.into())),
+        text => return Err(OptionError::Refused(format!("unrecognized --hint argument \"{text}\", see --hint=help"))),
+    };
+    if !BEFORE_HINT.iter().any(|name| draft.is_given(name, given.source)) {
+        (draft.request.threads_per_core, draft.client.hint) = (threads, Some(given.text().to_owned()));
     }
-    draft.client.hint = Some(text.to_owned());
     Ok(())
 }

@@ -30,8 +30,8 @@ Memory bind options:
 pub(super) fn apply(draft: &mut Draft, given: GivenOption<'_>) -> Result<bool, OptionError> {
     let (options, text) = (&mut draft.job.exec.task_options, given.text());
     match given.name {
-        "cpu-bind" if text == "help" => return Err(OptionError::Help(CPU_HELP)),
-        "mem-bind" if text == "help" => return Err(OptionError::Help(MEMORY_HELP)),
+        "cpu-bind" if text == "help" => return Err(OptionError::Help(CPU_HELP.into())),
+        "mem-bind" if text == "help" => return Err(OptionError::Help(MEMORY_HELP.into())),
         // `verbose` of the environment holds with a type of the command line.
         "cpu-bind" => {
             CpuBind::parse(text).map_err(|e| OptionError::Refused(e.to_string()))?;

@@ -67,7 +67,7 @@ fn a_stronger_source_changes_the_kind_of_memory() {
 fn gpus_become_generic_resources() {
     assert_eq!(of(&["--gres=gpu:a100:2,shard:4"]).1.tres_per_node, "gres:gpu:a100:2,gres:shard:4");
     assert_eq!(of(&["-G", "4"]).1.tres_per_job, "gres:gpu:4");
-    assert_eq!(of(&["--gres=shard:1", "--gpus-per-node=2"]).1.tres_per_node, "gres:shard:1,gres:gpu:2");
+    assert_eq!(of(&["--gres=shard:1", "--gpus-per-node=2"]).1.tres_per_node, "gres:gpu:2,gres:shard:1");
     assert_eq!(of(&["--gpus-per-task=v100:1"]).1.tres_per_task, "gres:gpu:v100:1");
     assert_eq!(of(&["--gres=none"]).1.tres_per_node, "");
 }

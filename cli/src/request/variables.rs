@@ -1,6 +1,6 @@
 //! `SLURM_*` variables that follow from options, and so are known before anything is allocated. The node adds the rest.
 
-use super::draft::{Draft, Source};
+use super::draft::Draft;
 use crate::connect::{ExportError, Here, Variables};
 
 impl Draft {
@@ -54,6 +54,9 @@ impl Draft {
             }
         }
         self.name_task_options(out);
+        if request.distribution == "arbitrary" && !request.required_nodes.is_empty() {
+            out.set(super::task_hosts::OF_JOB, request.required_nodes.as_str());
+        }
         if !self.job.dependency_text.is_empty() {
             out.set("SLURM_JOB_DEPENDENCY", self.job.dependency_text.as_str());
         }
@@ -65,12 +68,16 @@ impl Draft {
         if !self.step.gpu_bind.is_empty() {
             out.set("SLURM_GPU_BIND", self.step.gpu_bind.as_str());
         }
-        let none = String::new();
-        // --gres also counts for each node, but sets no variable.
-        let gpus_per_node = if self.is_given("gpus-per-node", Source::Script) { &request.tres_per_node } else { &none };
+        let options = request.options();
+        let counts = [
+            ("SLURM_CPUS_PER_GPU", options.cpus_per_gpu.into()),
+            ("SLURM_NTASKS_PER_GPU", options.ntasks_per_gpu.into()),
+            ("SLURM_MEM_PER_GPU", request.mem_per_gres_mib),
+        ];
+        counts.into_iter().filter(|(_, count)| *count != 0).for_each(|(name, count)| out.set(name, count.to_string()));
         for (name, tres) in [
             ("SLURM_GPUS", &request.tres_per_job),
-            ("SLURM_GPUS_PER_NODE", gpus_per_node),
+            ("SLURM_GPUS_PER_NODE", &self.client.gpus_per_node),
             ("SLURM_GPUS_PER_TASK", &request.tres_per_task),
             ("SLURM_GPUS_PER_SOCKET", &request.tres_per_socket),
         ] {

@@ -15,7 +15,7 @@ use std::process::{Command, Stdio};
 
 use controller::Requests;
 
-const CONFIGURATION: &str = "ClusterName=base\nAuthType=auth/none\n\
+const CONFIGURATION: &str = "ClusterName=base\nGresTypes=gpu\nAuthType=auth/none\n\
                              AccountingStorageType=accounting_storage/slurmdbd\nNodeName=n[1-6] CPUs=8 RealMemory=16000\n\
                              PartitionName=debug Nodes=ALL Default=YES\n";
 

@@ -16,6 +16,7 @@ mod node;
 mod output;
 mod prepare;
 mod sent_input;
+mod sizing;
 mod stdin;
 mod step;
 mod streams;

@@ -5,6 +5,7 @@ use muster_dialect::options::tables::SRUN;
 use muster_proto::durable::StepSpec;
 
 use super::mpi;
+use super::sizing::{self, TaskRule};
 use super::streams::{Streams, StreamsError};
 use super::terminal;
 use crate::connect::{Here, Propagate, Site, Variables, captured, os_error};
@@ -57,6 +58,10 @@ pub(super) fn draft(parsed: &Parsed, variables: &Variables, inside: &Inside) -> 
     crate::request::forget_binding(&mut variables);
     from_environment(&mut draft, &SRUN, &variables)?;
     draft.apply_all(&parsed.options, Source::CommandLine)?;
+    draft.take_task_hosts()?;
+    if ["cpus-per-task", "cpus-per-gpu"].into_iter().any(|name| draft.is_given(name, Source::CommandLine)) {
+        draft.choose_cpus()?;
+    }
     reconcile_tasks(&mut draft);
     Ok(draft)
 }
@@ -89,6 +94,9 @@ pub(super) struct StepDraft {
     pub(super) streams: Streams,
     /// The size is asked for; else it is that of the allocation.
     sized: bool,
+    rule: Option<TaskRule>,
+    /// In a job that was there before: the nodes that it asks for; 0: all.
+    nodes: u32,
     pub(super) warnings: Vec<String>,
 }
 
@@ -111,6 +119,8 @@ impl StepDraft {
         let mut spec = draft.step.clone();
         fill(&mut spec, draft, command, here, site);
         request_devices(&mut spec, draft, inside)?;
+        let is_inside = *inside != Inside::Nothing;
+        sizing::apply(&mut spec, draft, is_inside);
         if spec.multi_prog {
             spec.multi_prog_text = multi_prog(&command[0])?.into();
         }
@@ -129,7 +139,13 @@ impl StepDraft {
             environment: environment(draft, here, &spec, inside, site),
             spec,
             streams,
-            sized: sizes.tasks > 0,
+            sized: if is_inside {
+                sizes.tasks > 0
+            } else {
+                draft.request.ntasks_set && draft.request.options().ntasks_per_gpu == 0
+            },
+            rule: TaskRule::of(draft, is_inside),
+            nodes: if is_inside { sizes.min_nodes } else { 0 },
             warnings: std::mem::take(&mut sizes.warnings),
         })
     }
@@ -143,12 +159,16 @@ impl StepDraft {
         }
         self.spec.min_nodes = nodes.min(self.spec.ntasks.max(1));
         self.spec.max_nodes = 0;
+        if let Some(rule) = self.rule {
+            self.spec.min_nodes = if self.nodes == 0 { nodes } else { self.nodes };
+            self.spec.ntasks = rule.tasks(&self.spec, granted);
+        }
         self
     }
 
     /// Whether tasks and nodes follow from the job that it runs in.
     pub(super) fn is_sized(&self) -> bool {
-        self.sized
+        self.sized && self.rule.is_none()
     }
 }
 
@@ -172,7 +192,11 @@ fn request_devices(spec: &mut StepSpec, draft: &Draft, inside: &Inside) -> Resul
         let lists = [&spec.tres_per_node, &spec.tres_per_task, &spec.tres_per_step];
         spec.without_gres = has_own && lists.iter().all(|list| list.is_empty());
     }
-    if (has_own || is_given("gpus-per-task")) && !is_given("gpu-bind") && *inside != Inside::Nothing {
+    if (has_own || is_given("gpus-per-task"))
+        && !is_given("gpu-bind")
+        && !is_given("accel-bind")
+        && *inside != Inside::Nothing
+    {
         // The binding of the job was meant for other GPUs.
         spec.gpu_bind.clear();
     }
@@ -197,7 +221,10 @@ fn fill(spec: &mut StepSpec, draft: &Draft, command: &[String], here: &Here, sit
     spec.excluded_nodes.clone_from(&request.excluded_nodes);
     spec.ntasks_per_node = request.ntasks_per_node;
     spec.distribution.clone_from(&request.distribution);
-    if site.config.select_parameters.pack_nodes && !spec.distribution.contains(',') {
+    if site.config.select_parameters.pack_nodes
+        && !spec.distribution.contains(',')
+        && !spec.distribution.starts_with("arbitrary")
+    {
         spec.distribution = format!("{},pack", if spec.distribution.is_empty() { "block" } else { &spec.distribution });
     }
     spec.overcommit = request.overcommit;

@@ -29,7 +29,12 @@ impl Granted {
         let id = self.job_id.to_string();
         let count = self.node_count().to_string();
         let tasks: Vec<u32> = shares.iter().map(|share| share.tasks).collect();
-        let cpus: Vec<u32> = shares.iter().map(|share| share.cpus).collect();
+        let cpus: Vec<u32> = shares.iter().map(|share| share.task_cpus()).collect();
+        if spec.request.ntasks_set || spec.request.ntasks_per_node != 0 {
+            ["SLURM_NTASKS", "SLURM_NPROCS"]
+                .into_iter()
+                .for_each(|name| out.set(name, self.info.num_tasks.to_string()));
+        }
         for (name, value) in [
             ("SLURM_CLUSTER_NAME", cluster.to_owned()),
             ("SLURM_JOB_ID", id.clone()),

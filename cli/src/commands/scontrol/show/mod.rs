@@ -6,6 +6,7 @@ mod node;
 mod partition;
 mod reservation;
 mod step;
+mod topology;
 
 use super::update::is_reservation;
 use super::{Control, hosts, is_this_host};
@@ -24,6 +25,7 @@ pub(super) fn run(control: &Control, words: &[String]) -> u8 {
         "partition" | "partitions" | "part" | "partitionname" => partition::run(control, id),
         "step" | "steps" | "stepid" => step::run(control, id),
         "config" | "configuration" | "conf" => config::run(control),
+        "topology" => topology::run(control, id),
         "hostnames" | "hostname" => hosts::names(control, id),
         "hostlist" => hosts::folded(control, id, false),
         "hostlistsorted" => hosts::folded(control, id, true),
@@ -35,7 +37,7 @@ pub(super) fn run(control: &Control, words: &[String]) -> u8 {
         // Things that this version does not support, so there are none.
         "frontend" => control.print("No nodes in the system\n"),
         "burstbuffer" | "bbstat" | "dwstat" | "federation" => 0,
-        "topology" | "assoc_mgr" | "topoconf" => control.fail(&format!("show {entity}: not supported by this version")),
+        "assoc_mgr" | "topoconf" => control.fail(&format!("show {entity}: not supported by this version")),
         _ => control.fail(&format!("invalid entity:{word} for keyword:show ")),
     }
 }
