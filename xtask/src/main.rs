@@ -2,6 +2,7 @@
 
 mod bench;
 mod mutants;
+mod requests;
 mod soak;
 mod verify;
 
@@ -63,6 +64,8 @@ usage: cargo xtask COMMAND
   bench pipelined        durable submits a second, with a credential a request and with a pass
   mutants [--list] [NAME]...
                          put bugs back, one at a time, in a scratch tree: the seed or test named must catch each
+  requests [OPTION]      submit 8,130 real sets of #SBATCH options, and compare with Slurm's answers
+    --every N            only each Nth of them (1)
   soak [OPTION]...       run fresh seeds of the simulation, and say what they reached
     --minutes N          as many seeds as fit (5)
     --jobs N             at a time (1)
@@ -88,6 +91,7 @@ fn run() -> Result<()> {
         Some(Value(command)) if command == "fix" => verify::fix(),
         Some(Value(command)) if command == "bench" => bench(parser),
         Some(Value(command)) if command == "mutants" => mutants(parser),
+        Some(Value(command)) if command == "requests" => requests(parser),
         Some(Value(command)) if command == "soak" => soak::run(&soak_plan(parser)?),
         Some(Value(command)) => bail!("unknown command {command:?}\n{USAGE}"),
         Some(Short('h') | Long("help")) => {
@@ -136,6 +140,14 @@ fn bench(mut parser: lexopt::Parser) -> Result<()> {
         return bench::run_nodes(&nodes(parser)?);
     }
     bench::run(&bench_plan(parser)?)
+}
+
+fn requests(mut parser: lexopt::Parser) -> Result<()> {
+    match parser.next()? {
+        None => requests::run(1),
+        Some(Long("every")) => requests::run(parser.value()?.parse()?),
+        Some(argument) => Err(argument.unexpected()).context(USAGE),
+    }
 }
 
 fn nodes(mut parser: lexopt::Parser) -> Result<bench::Nodes> {
