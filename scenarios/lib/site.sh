@@ -87,6 +87,12 @@ CONF
   done
 }
 
+restart_node() {
+  kill "$(cat "$DIR/run/$1.pid")"
+  until_true 60 "the end of $1" is_gone "$1" || exit 1
+  start_node "$1"
+}
+
 are_all_idle() { [ "$(sinfo -ahN -o %T | sort -u)" = idle ]; }
 do_all_vote() { [ "$(muster status | grep -cE 'leader|follower')" -eq ${#CONTROLLERS[@]} ]; }
 find_leader() {

@@ -1,7 +1,6 @@
 #!/bin/bash
 # A step can open only its own GPUs. CUDA counts only those, so the variables name them from 0.
 # cgroup.conf(5) ConstrainDevices; gres.html.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 need_controllers memory
 start_site confined

@@ -3,7 +3,6 @@
 # block:block fills a socket.
 # srun(1) --distribution (second part), --cpu-bind; "cpu-bind=MASK - NODE, task RANK LOCALID [PID]: mask M set" on
 # stderr. slurm.conf(5) TaskPlugin.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

@@ -2,7 +2,6 @@
 # A task learns its binding from SLURM_CPU_BIND (all), _VERBOSE, _TYPE and _LIST; the list has the masks of all tasks of
 # its node.
 # srun(1) OUTPUT ENVIRONMENT VARIABLES: SLURM_CPU_BIND*.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

@@ -2,7 +2,6 @@
 # --cpus-per-gpu and --mem-per-gpu size the job by its GPUs; --ntasks-per-gpu makes that many tasks for each, and binds
 # them to it.
 # sbatch(1), srun(1) --cpus-per-gpu, --mem-per-gpu, --ntasks-per-gpu.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

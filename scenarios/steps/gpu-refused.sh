@@ -1,7 +1,6 @@
 #!/bin/bash
 # More GPUs than any node has, and names that no node has, are refused at once.
 # sbatch(1) --gres.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

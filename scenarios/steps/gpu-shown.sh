@@ -2,7 +2,6 @@
 # Which GPUs a job holds is shown by scontrol show job -d (GRES=gpu:N(IDX:i)) and by show node -d (GresUsed); AllocTRES
 # counts them.
 # scontrol(1) show job -d; gres.html.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

@@ -2,7 +2,6 @@
 # On a node with two threads a core, --hint=nomultithread gives each task a core and binds it to its first thread;
 # multithread uses both.
 # srun(1) --hint, --threads-per-core, --ntasks-per-core; mc_support.html. t1 has 2 sockets x 2 cores x 2 threads.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

@@ -1,7 +1,6 @@
 #!/bin/bash
 # --contiguous wants neighbours; --spread-job spreads over many nodes, --use-min-nodes packs on few.
 # sbatch(1) --contiguous, --spread-job, --use-min-nodes.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

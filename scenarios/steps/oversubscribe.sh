@@ -2,7 +2,6 @@
 # Where the partition allows it (OverSubscribe=YES:2), jobs with -s share processors, two to a core; jobs without do
 # not.
 # sbatch(1) --oversubscribe; cons_res_share.html.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

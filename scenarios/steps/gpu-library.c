@@ -1,0 +1,36 @@
+/* Stands in for NVML and for ROCm SMI in gpu-autodetect.sh.
+ * NVML: four GPUs, listed against the order of their PCI buses. A handle is the bus. Buses 1 and 3 are linked, and bus 4
+ * has two MIG devices, with the handles 101 and 102. ROCm SMI: two GPUs. */
+#include <stdint.h>
+#include <stdio.h>
+
+typedef uintptr_t device;
+typedef struct { char legacy[16]; unsigned domain, bus, device, id, subsystem; char text[32]; } pci;
+enum { OK, NOT_SUPPORTED = 3, NOT_FOUND = 6 };
+
+int nvmlInit_v2(void) { return OK; }
+int nvmlShutdown(void) { return OK; }
+int nvmlDeviceGetCount_v2(unsigned *count) { *count = 4; return OK; }
+int nvmlDeviceGetHandleByIndex_v2(unsigned index, device *gpu) { *gpu = 4 - index; return OK; }
+int nvmlDeviceGetPciInfo_v3(device gpu, pci *info) { *info = (pci){.bus = gpu}; return OK; }
+int nvmlDeviceGetMinorNumber(device gpu, unsigned *minor) { *minor = 4 - gpu; return OK; }
+int nvmlDeviceGetCpuAffinity(device gpu, unsigned words, unsigned long *mask) { mask[0] = 1; return OK; }
+int nvmlDeviceGetNvLinkState(device gpu, unsigned link, unsigned *on) { *on = gpu % 2; return link ? NOT_SUPPORTED : OK; }
+int nvmlDeviceGetNvLinkRemotePciInfo_v2(device gpu, unsigned link, pci *info) { *info = (pci){.bus = 4 - gpu}; return OK; }
+int nvmlDeviceGetMigMode(device gpu, unsigned *now, unsigned *next) { *now = *next = gpu == 4; return OK; }
+int nvmlDeviceGetMaxMigDeviceCount(device gpu, unsigned *count) { *count = 7; return OK; }
+int nvmlDeviceGetMigDeviceHandleByIndex(device gpu, unsigned at, device *mig) { *mig = 101 + at; return at < 2 ? OK : NOT_FOUND; }
+int nvmlDeviceGetGpuInstanceId(device mig, unsigned *id) { *id = mig - 100; return OK; }
+int nvmlDeviceGetComputeInstanceId(device mig, unsigned *id) { *id = 0; return OK; }
+int nvmlDeviceGetUUID(device mig, char *text, unsigned size) { snprintf(text, size, "MIG-%d", (int)mig - 100); return OK; }
+int nvmlDeviceGetName(device any, char *text, unsigned size) {
+  snprintf(text, size, "NVIDIA A100-SXM4-40GB%s", any > 100 ? " MIG 3g.20gb" : "");
+  return OK;
+}
+
+int rsmi_init(uint64_t flags) { return OK; }
+int rsmi_shut_down(void) { return OK; }
+int rsmi_num_monitor_devices(uint32_t *count) { *count = 2; return OK; }
+int rsmi_dev_drm_render_minor_get(uint32_t gpu, uint32_t *minor) { *minor = 128 + gpu; return OK; }
+int rsmi_dev_pci_id_get(uint32_t gpu, uint64_t *id) { *id = (0xf0 + gpu) << 8; return OK; }
+int rsmi_dev_brand_get(uint32_t gpu, char *text, uint32_t size) { snprintf(text, size, "MI250X"); return OK; }

@@ -1,0 +1,17 @@
+#!/bin/bash
+# A node with fewer devices than configured is drained, and gives out none that it lacks.
+# gres.conf(5) File; slurm.conf(5) Gres.
+. "$(dirname "$0")/../lib/scenario.sh"
+start_site steps
+
+state() { sinfo -h -p debug -n "$1" -o '%T %E'; }
+mv "$DIR/dev/gpu0" "$DIR/dev/away"
+restart_node n1
+restart_node n2
+for node in n1 n2; do await 15 "drained gres/gpu count reported lower than configured (1 < 2)" state $node; done
+must scontrol update nodename=n1 state=resume
+expect 1 "$(srun -Q -w n1 --gres=gpu:1 printenv SLURM_STEP_GPUS)"
+expect_refusal alice "Requested node configuration is not available" -w n1 --gres=gpu:2
+mv "$DIR/dev/away" "$DIR/dev/gpu0"
+restart_node n2
+await 15 "idle none" state n2
