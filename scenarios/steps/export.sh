@@ -2,7 +2,6 @@
 # --export: ALL (the default) gives all, NONE a login's environment, a list exactly that; SLURM_EXPORT_ENV hands the
 # choice on to srun.
 # sbatch(1) --export. With ALL a value given wins over the caller's (the manual says the contrary; 22.05.8 does this).
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

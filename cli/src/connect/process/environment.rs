@@ -28,7 +28,7 @@ pub(crate) enum Export {
     None,
     /// Only `SLURM_*`, and nothing else.
     Nil,
-    /// These, and `SLURM_*`; with `all`, everything else too, which then wins.
+    /// These, and `SLURM_*`; with `all`, everything else too.
     Names {
         /// `ALL,` was among them.
         all: bool,
@@ -135,7 +135,7 @@ impl Variables {
     pub(crate) fn exported(&self, export: &Export) -> Self {
         let slurm = |name: &str| name.starts_with("SLURM_");
         let mut out = match export {
-            Export::All | Export::Names { all: true, .. } => return self.with_missing(export),
+            Export::All | Export::Names { all: true, .. } => self.clone(),
             Export::None | Export::Nil | Export::Names { .. } => {
                 Self(self.0.iter().filter(|(name, _)| slurm(name)).map(|(n, v)| (n.clone(), v.clone())).collect())
             }
@@ -144,19 +144,6 @@ impl Variables {
             for (name, value) in names {
                 if let Some(value) = value.as_deref().or_else(|| self.get(name)) {
                     out.set(name, value);
-                }
-            }
-        }
-        out
-    }
-
-    /// All variables. Those from `export` do not replace existing ones, as in sbatch(1).
-    fn with_missing(&self, export: &Export) -> Self {
-        let mut out = self.clone();
-        if let Export::Names { names, .. } = export {
-            for (name, value) in names {
-                if let (Some(value), None) = (value, self.get(name)) {
-                    out.set(name, value.as_str());
                 }
             }
         }
@@ -194,9 +181,9 @@ mod tests {
     }
 
     #[test]
-    fn all_wins_over_values_that_are_given_with_it() {
+    fn a_value_that_is_given_with_all_wins() {
         let out = mine().exported(&Export::parse("ALL,EDITOR=emacs,NEW=1"));
-        assert_eq!(out.get("EDITOR"), Some("vi"));
+        assert_eq!(out.get("EDITOR"), Some("emacs"));
         assert_eq!(out.get("NEW"), Some("1"));
         assert_eq!(out.get("PATH"), Some("/bin"));
     }
