@@ -2,7 +2,6 @@
 # A running step is shown by squeue -s and scontrol show step, with its tasks, nodes and layout; batch has a step of its
 # own.
 # scontrol(1) show step; squeue(1) --steps.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

@@ -158,9 +158,13 @@ impl Job {
         }
     }
 
-    /// As in Slurm, the signal that ended a preempted job is shown only for its steps.
+    /// As in Slurm, the signal that ended a job by preemption or at its time limit is shown only for its steps.
     pub(super) fn run_exit_status(&self) -> u32 {
-        if self.attempt().is_some_and(|it| it.cause() == EndCause::Preempted) { 0 } else { self.row.exit_status }
+        if self.attempt().is_some_and(|it| matches!(it.cause(), EndCause::Preempted | EndCause::Timeout)) {
+            0
+        } else {
+            self.row.exit_status
+        }
     }
 
     /// When the run began; 0: it did not.

@@ -134,7 +134,7 @@ pub(crate) const HISTORY: &[Field<Run>] = &[
             name => made(name.to_owned()),
         },
     ),
-    step("Layout", 9, |_, s| text(if s.id().is_normal() { layout(s.spec.ntasks, s.nodes.len()) } else { "Unknown" })),
+    step("Layout", 9, |_, s| text(if s.id().is_normal() { layout(&s.spec, s.nodes.len()) } else { "Unknown" })),
     job("Licenses", 10, |j| text(&j.spec.request.licenses)).newer(),
     step("MaxDiskRead", 12, |_, s| s.measured().one(Kind::ReadBytes, Statistic::Max)),
     step("MaxDiskReadNode", 15, |_, s| s.measured().one(Kind::ReadBytes, Statistic::MaxNode)),

@@ -117,7 +117,7 @@ const STEP: &[Field<Step>] = &[
 /// Fields that only `scontrol show step` has.
 const SHOWN: &[Field<Step>] = &[
     name("CPUs", "", |s| s.of_srun(number(s.info.cpus))).or("0"),
-    name("Dist", "", |s| s.of_srun(text(layout(s.spec.ntasks, s.nodes)))),
+    name("Dist", "", |s| s.of_srun(text(layout(&s.spec, s.nodes)))),
     name("Name", "", |s| text(&s.spec.name)).or("(null)"),
     name("NodeCount", "", |s| number(s.nodes)),
     name("SrunHost", "", |s| text(&s.spec.srun_host)).or("(null)"),
@@ -139,7 +139,9 @@ pub(crate) fn show_step(step: &Step, form: &Form) -> String {
     form.print(&form.fill(SHOW, step, &[STEP, SHOWN], |_| Value::Absent))
 }
 
-/// How tasks lie over nodes where nothing was asked for: one a node goes around, more fill up.
-pub(super) fn layout(tasks: u32, nodes: usize) -> &'static str {
-    if tasks as usize <= nodes { "Cyclic" } else { "Block" }
+/// The first level of `-m`. Without one, Slurm says `Cyclic` if no node has more than one task.
+pub(super) fn layout(spec: &StepSpec, nodes: usize) -> &'static str {
+    let word = spec.distribution.split([':', ',', '=']).next().unwrap_or_default();
+    let named = ["Arbitrary", "Block", "Cyclic", "Plane"].into_iter().find(|name| name.eq_ignore_ascii_case(word));
+    named.unwrap_or(if spec.ntasks as usize <= nodes { "Cyclic" } else { "Block" })
 }
