@@ -27,6 +27,8 @@ pub mod hostlist;
 pub mod jobid;
 pub mod mail;
 pub mod memory;
+pub mod mpi;
+pub mod multi_prog;
 pub mod options;
 pub mod pattern;
 pub mod pbs;

@@ -234,6 +234,12 @@ impl Stdio {
     }
 }
 
+/// The name of a program that `srun --bcast` has copied into a directory. `prefix` is `DIRECTORY/slurm_bcast_`.
+#[must_use]
+pub fn broadcast_name(prefix: &str, job_id: u32, step: StepId, node: &str) -> String {
+    format!("{prefix}{job_id}.{step}_{node}")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -16,6 +16,9 @@ pub type Variable = (&'static str, String);
 /// For batch scripts and shells of salloc: nodes have no other names than those of slurm.conf.
 pub const NODE_ALIASES: (&str, &str) = ("SLURM_NODE_ALIASES", "(null)");
 
+/// The variables that keep the job's values in a step with `--preserve-env`.
+pub const PRESERVED: [&str; 4] = ["SLURM_NNODES", "SLURM_NTASKS", "SLURM_NPROCS", "SLURM_TASKS_PER_NODE"];
+
 /// A job that has its nodes. An empty text or a 0 means that there is no such thing.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Job<'a> {

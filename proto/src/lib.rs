@@ -9,6 +9,7 @@
 pub mod blob;
 pub mod golden;
 pub mod measures;
+pub mod mpi;
 mod placement;
 mod suspension;
 mod update_job;

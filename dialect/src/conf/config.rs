@@ -127,6 +127,12 @@ pub struct Config {
     pub task_parameters: BTreeMap<String, String>,
     /// none, pmi2, pmix …
     pub mpi_default: String,
+    /// Nodes of a step that srun connects to itself.
+    pub tree_width: u32,
+    /// Directories whose libraries `--send-libs` does not copy, separated by commas.
+    pub bcast_exclude: String,
+    /// The words of `BcastParameters`, by lower-case name.
+    pub bcast_parameters: BTreeMap<String, String>,
     /// The words of each, by lower-case name.
     pub slurmctld_parameters: BTreeMap<String, String>,
     pub slurmd_parameters: BTreeMap<String, String>,

@@ -2,6 +2,7 @@
 
 use super::diagnostics::{Findings, Place, Severity};
 use super::value::Value;
+use crate::mpi::MpiType;
 
 /// Key, value, how grave it is, and what holds instead.
 type Row = (&'static str, &'static str, Severity, &'static str);
@@ -10,7 +11,6 @@ const UNSUPPORTED: &[Row] = &[
     // Another method of authentication instead would be a security hole, so this is an error.
     ("AuthType", "auth/slurm", Severity::Error, "use auth/munge"),
     ("CredType", "cred/slurm", Severity::Warning, "credentials are signed by the controllers themselves"),
-    ("MpiDefault", "cray_shasta", Severity::Warning, "none is used"),
     ("ProctrackType", "proctrack/cray_aries", Severity::Warning, "process groups are tracked"),
     ("TaskPlugin", "cray_aries", Severity::Warning, "it is left out"),
     ("TLSParameters", "load_system_certificates", Severity::Warning, "ca_cert_file alone says whom to believe"),
@@ -19,6 +19,11 @@ const UNSUPPORTED: &[Row] = &[
 
 /// Reports a value that has no counterpart.
 pub(super) fn report(key: &str, value: &Value, at: Place, findings: &mut Findings) {
+    if let ("MpiDefault", Value::Text(name)) = (key, value)
+        && MpiType::parse(name).is_none()
+    {
+        findings.warn(at, format!("{key}={name} is not supported by this version: none is used"));
+    }
     let holds = |wanted: &str| match value {
         Value::Text(text) => text == wanted,
         Value::List(list) => list.iter().any(|item| item == wanted || item.ends_with(&format!("/{wanted}"))),

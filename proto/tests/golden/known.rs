@@ -28,6 +28,7 @@ known! {
         Device GresFound PlacementOptions StepSizing
         AdvanceReservations DeleteReservation NameListChange NextOccurrence PutReservation ReservationRow ReservationUser
         ReservedNode SharePeak HetStep UpdateStep
+        JobNotice
         AdmitReplica Allocation Answer ApplyConfig ArraySpec Attempt AttemptNode Batch BeginFenceCall
         BeginGeneration BlobRef BlobRow CancelFence CancelJobs Command CommitPlan ConfigFile ConfigFiles
         ConfigRow ConfirmNodeDead ContinueWork Counters CreateStep Dependency DependencyTerm EndAllocation
@@ -47,6 +48,7 @@ known! {
         ShareInfo ShareList UsageReport UsageTotal ListRecords RecordList
         DaemonStatus ListTriggers TriggerList ReadCrontab RebootNode
         LicenseInfo LicenseList ListLicenses ListReservations ReservationInfo ReservationList ComponentFacts LimitStep
+        FromRelay MpiFence MpiFetch MpiMessage MpiWorld OpenLane StartRelay ToLanes ToRelay
         Age AttachStep AttemptFacts AttemptHere FencingToken BroadcastChunk BroadcastDone BroadcastStart
         ChangeReplica Claim ConfigText ConfigVersionInfo ConfigVersionList ConfigVersions Done DurationStat
         EndAttempt EndStep Failure FenceList FencePlan FencePlanStep FinishUpgrade Forget FromNode FromTasks
