@@ -27,7 +27,7 @@ impl Call<'_> {
         let until = request.until();
         self.wait(request.patience_ms, || {
             let now = views::job_now(self.member, request.sluid, request.job_id, until == wait_job::Until::Ended);
-            let over = now.reached || !now.known;
+            let over = now.reached || !now.known || request.last_notice.is_some_and(|seen| last_notice(&now) > seen);
             (now.sluid, over, reply::Body::JobNow(now))
         })
         .await
@@ -70,4 +70,10 @@ impl Call<'_> {
             self.member.local.replica.read_index().await?;
         }
     }
+}
+
+/// The number of the job's newest line of `scontrol notify`; 0: it has none.
+fn last_notice(now: &JobNow) -> u32 {
+    let newest = now.job.as_ref().and_then(|job| job.row.as_ref()?.attempts.last()?.notices.last());
+    newest.map_or(0, |notice| notice.number)
 }

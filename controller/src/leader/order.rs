@@ -59,7 +59,9 @@ pub(super) fn draft(cluster: &Cluster, shared: &mut SharedFacts, node: u32, want
             launch(cluster, shared, job, placed, node, step)
         }
         NodeOrder::Signal { sluid, attempt, step, signal_id, signal, batch_only } => {
-            let signal = SignalTasks { step_id: step, signal_id, signal, batch_only, all_steps: false };
+            let pending = &cluster.jobs.get(sluid)?.step(step)?.progress.signals;
+            let text = pending.iter().find(|pending| pending.id == signal_id)?.text.clone();
+            let signal = SignalTasks { step_id: step, signal_id, signal, batch_only, all_steps: false, text };
             Some(plain(sluid, attempt, order::Body::SignalTasks(signal)))
         }
         NodeOrder::EndStep { sluid, attempt, step, cause, at_once } => {

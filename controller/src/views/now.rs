@@ -97,7 +97,11 @@ pub(crate) fn job_nodes(
     let found = member.local.read(|cluster| {
         let job = cluster.jobs.find(request.sluid, request.job_id, None)?;
         let attempt = job.live_attempt().map_or(0, |attempt| attempt.number);
-        Some(NodeAddresses { nodes: places(cluster, job), sluid: job.sluid(), attempt })
+        let nodes = match request.of_step {
+            None => places(cluster, job),
+            Some(step_id) => super::step::step_places(cluster, job.step(step_id)?),
+        };
+        Some(NodeAddresses { nodes, sluid: job.sluid(), attempt })
     });
     let mut found = found.ok_or_else(|| Refusal::slurm(errno::ESLURM_INVALID_JOB_ID))?;
     if !request.names.is_empty() {

@@ -18,7 +18,7 @@ async fn allocation(alice: &muster_channel::Client, node: &mut FakeNode) -> u64 
     };
     node.obey(0, |order| matches!(order.body, Some(order::Body::PrepareAttempt(_)))).await;
     let until = wait_job::Until::Started.into();
-    let wait = WaitJob { sluid: made.sluid, job_id: made.job_id, until, patience_ms: 20_000 };
+    let wait = WaitJob { sluid: made.sluid, job_id: made.job_id, until, patience_ms: 20_000, last_notice: None };
     call(alice, request::Body::WaitJob(wait)).await;
     made.sluid
 }

@@ -40,6 +40,13 @@ pub enum Action {
         /// Only to the batch script's own process.
         batch_only: bool,
     },
+    /// Show a line to the user of a step.
+    Notify {
+        /// Which step.
+        step: StepKey,
+        /// The line.
+        text: String,
+    },
     /// Stop all processes of a step, or let them continue. Repeating it changes nothing.
     Suspend {
         /// Which step.

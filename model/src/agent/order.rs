@@ -167,7 +167,10 @@ impl Agent {
         out.push(self.journal_attempt(key));
         for step in targets.into_iter().filter(|step| signal.all_steps || *step == signal.step_id) {
             let step = step_key(key, step);
-            out.push(Action::Signal { step, signal: signal.signal, batch_only: signal.batch_only });
+            out.push(match signal.text.is_empty() {
+                true => Action::Signal { step, signal: signal.signal, batch_only: signal.batch_only },
+                false => Action::Notify { step, text: signal.text.clone() },
+            });
         }
         out.push(report);
         Ok(())

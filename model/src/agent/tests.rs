@@ -308,8 +308,8 @@ fn the_warning_comes_once_before_the_limit() {
 #[test]
 fn a_signal_is_sent_once_and_confirmed_each_time() {
     let mut agent = running(60);
-    let signal = wire::SignalTasks { step_id: BATCH, signal_id: 4, signal: 10, batch_only: true, all_steps: false };
-    let first = agent.on(order(order::Body::SignalTasks(signal)), 0);
+    let signal = wire::SignalTasks { step_id: BATCH, signal_id: 4, signal: 10, batch_only: true, ..Default::default() };
+    let first = agent.on(order(order::Body::SignalTasks(signal.clone())), 0);
     assert!(first.contains(&Action::Signal { step: STEP, signal: 10, batch_only: true }));
     let again = agent.on(order(order::Body::SignalTasks(signal)), 0);
     assert_eq!(reports(&again), reports(&first));

@@ -70,7 +70,13 @@ async fn allocation(client: &Client, sluid: u64, seed: u64) -> Result<reply::Bod
 /// Returns whether the job is running. It may also have ended.
 async fn wait_started(client: &Client, sluid: u64) -> Result<bool, String> {
     loop {
-        let wait = WaitJob { sluid, until: wait_job::Until::Started.into(), patience_ms: PATIENCE_MS, job_id: 0 };
+        let wait = WaitJob {
+            sluid,
+            until: wait_job::Until::Started.into(),
+            patience_ms: PATIENCE_MS,
+            job_id: 0,
+            last_notice: None,
+        };
         match until_told(client, request::Body::WaitJob(wait)).await? {
             reply::Body::JobNow(now) if now.reached || !now.known => return Ok(now.known),
             _ => sleep(LOOK).await,

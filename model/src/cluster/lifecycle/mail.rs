@@ -1,11 +1,8 @@
 //! Mails to users. They are rows of the outbox, which the leader sends.
 
 use muster_dialect::errno;
-use muster_dialect::state::JobState;
-use muster_proto::durable::Origin;
 
-use crate::cluster::budget::Budget;
-use crate::cluster::command_result::{CommandResult, Refusal, done, require_admin};
+use crate::cluster::command_result::{CommandResult, Refusal, done};
 use crate::cluster::tables::cluster::Cluster;
 
 /// Unsent mails of one user. Further ones are dropped.
@@ -45,22 +42,6 @@ impl Cluster {
             self.outbox.remove(*id, &mut self.changed);
         }
         Ok(done())
-    }
-
-    /// `scontrol notify` is refused as in Slurm: only the job's own srun or salloc could show the text,
-    /// and they do not ask for it yet.
-    pub(crate) fn notify_job(&mut self, origin: &Origin, command: &muster_proto::durable::NotifyJob) -> CommandResult {
-        require_admin(origin)?;
-        let target = command.target.as_ref().ok_or(errno::ESLURM_INVALID_JOB_ID)?;
-        for (sluid, _) in self.some_of_target(target, 0, &mut Budget::default())?.records {
-            match self.jobs.get(sluid).map(|job| job.state()) {
-                None => return Err(errno::ESLURM_INVALID_JOB_ID.into()),
-                Some(JobState::Pending) => return Err(errno::ESLURM_DISABLED.into()),
-                Some(JobState::Running | JobState::Suspended) => {}
-                Some(_) => return Err(errno::ESLURM_ALREADY_DONE.into()),
-            }
-        }
-        Err(errno::ESLURM_NOT_SUPPORTED.into())
     }
 }
 

@@ -163,7 +163,7 @@ fn suspending_and_notifying_are_refused_in_slurms_words_where_they_could_not_be(
     scene.submit(changed(batch(), |spec| spec.policy.hold = true));
     let target = |job_id| Some(JobTarget { job_id, ..Default::default() });
     let suspend = |job_id, resume| Body::SuspendJob(SuspendJob { target: target(job_id), resume });
-    let notify = |job_id| Body::NotifyJob(NotifyJob { target: target(job_id) });
+    let notify = |job_id| Body::NotifyJob(NotifyJob { target: target(job_id), text: "hello".into() });
     for resume in [false, true] {
         assert_eq!(error(scene.client(0, suspend(9, resume))), 2017);
         assert_eq!(error(scene.client(0, suspend(2, resume))), 2024);

@@ -171,7 +171,14 @@ impl Cluster {
         let id = self.meta.next_signal;
         self.meta.next_signal += 1;
         self.edit_step(sluid, step_id, |progress, _| {
-            progress.signals.push(PendingSignal { id, signal, batch_only, nodes_left, by_uid: origin.uid });
+            progress.signals.push(PendingSignal {
+                id,
+                signal,
+                batch_only,
+                nodes_left,
+                by_uid: origin.uid,
+                text: String::new(),
+            });
         });
         Ok(())
     }

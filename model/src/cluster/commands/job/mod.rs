@@ -6,6 +6,7 @@ pub(crate) mod cancel;
 mod crontab;
 mod het;
 pub(crate) mod hold;
+mod notify;
 mod requeue;
 mod reservations;
 mod resize;
