@@ -20,6 +20,7 @@ mod broadcast;
 mod hooks;
 mod job_user;
 mod job_variables;
+mod mpi_server;
 mod node_agent;
 mod session;
 mod settings;

@@ -237,7 +237,7 @@ async fn a_real_time_signal_reaches_the_script() {
     leader.order(100, 1, order::Body::LaunchStep(batch(&place.work(), script))).await;
     until("it listens", || place.work().join("ready").exists()).await;
     let (signal_id, signal, batch_only) = (1, SIGRTMIN_AND_ONE, true);
-    let signal = SignalTasks { step_id: BATCH, signal_id, signal, batch_only, all_steps: false };
+    let signal = SignalTasks { step_id: BATCH, signal_id, signal, batch_only, ..SignalTasks::default() };
     leader.order(100, 1, order::Body::SignalTasks(signal)).await;
     assert_eq!(leader.exit().await.exit.wait_status, 0x700);
     node.stop().await;

@@ -36,6 +36,7 @@ impl NodeApi {
     pub(super) async fn attach_stream(
         &self,
         peer: &Peer,
+        relayed_for: Option<u32>,
         mut up: Streaming<ToTasks>,
     ) -> Result<ReceiverStream<Result<FromTasks, Status>>, Status> {
         let first = first_message(&mut up).await?;
@@ -43,6 +44,9 @@ impl NodeApi {
             return Err(Status::invalid_argument("the first message must be an attach"));
         };
         let (speaker, open, attach): (_, _, AttachStep) = self.open(peer, &signed).await?;
+        if relayed_for.is_some_and(|uid| uid != speaker.uid) {
+            return Err(Status::permission_denied("the relay works for another user"));
+        }
         let (down, stream) = mpsc::channel(FRAMES_WAITING_MAX);
         let api = self.clone();
         tokio::spawn(async move {

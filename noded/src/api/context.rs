@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use muster_channel::{Credentials, Expect, Holder, Peer, Speaker, verify};
+use muster_channel::{Credentials, Expect, Holder, Peer, Platform, Speaker, verify};
 use muster_model::agent::{Agent, AttemptKey, Phase, StepKey};
 use muster_proto::wire::{Failure, Signed};
 use prost::Message;
@@ -33,6 +33,7 @@ const CHECKS_MAX: usize = 1_024;
 #[derive(Clone)]
 pub(crate) struct NodeApi {
     pub(super) settings: Arc<Settings>,
+    pub(super) platform: Platform,
     pub(super) steps: Arc<dyn Steps>,
     /// Changes after each turn of the node agent, which may know more then.
     pub(super) turns: watch::Receiver<()>,
@@ -41,22 +42,23 @@ pub(crate) struct NodeApi {
     pub(super) contact_ms: watch::Receiver<u64>,
     credentials: Arc<dyn Credentials>,
     agent: Arc<Mutex<Agent>>,
-    requests: RequestLimit,
+    pub(super) requests: RequestLimit,
     checks: Arc<Semaphore>,
 }
 
 impl NodeApi {
     pub(crate) fn new(
         settings: Arc<Settings>,
+        platform: Platform,
         credentials: Arc<dyn Credentials>,
         agent: Arc<Mutex<Agent>>,
         steps: Arc<dyn Steps>,
         turns: watch::Receiver<()>,
-        start_ms: u64,
         contact_ms: watch::Receiver<u64>,
     ) -> Self {
         let (requests, checks) = (RequestLimit::of_process(), Arc::new(Semaphore::new(CHECKS_MAX)));
-        Self { settings, steps, turns, start_ms, contact_ms, credentials, agent, requests, checks }
+        let start_ms = (platform.wall_ms)();
+        Self { settings, platform, steps, turns, start_ms, contact_ms, credentials, agent, requests, checks }
     }
 
     /// Checks that the credential is for this very node, and returns who sent the request and its content. The request counts for

@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! srun, sattach ─► attach ─► the step's supervisor        sbcast ─► broadcast ─► a writer        scontrol ─► pids
+//!              └─► relay ─► attach, on other nodes
 //! ```
 
 mod attach;
@@ -9,6 +10,7 @@ mod broadcast;
 mod client_certificate;
 mod context;
 mod pids;
+mod relay;
 mod request_limit;
 mod service;
 mod status;

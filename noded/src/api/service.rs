@@ -2,12 +2,15 @@
 
 use muster_channel::{MESSAGE_BYTES_MAX, Peer};
 use muster_proto::wire::node_server::{Node, NodeServer};
-use muster_proto::wire::{BroadcastChunk, BroadcastDone, DaemonStatus, FromTasks, PidList, Signed, ToTasks};
+use muster_proto::wire::{
+    BroadcastChunk, BroadcastDone, DaemonStatus, FromRelay, FromTasks, PidList, Signed, ToRelay, ToTasks,
+};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::service::Routes;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::context::NodeApi;
+use super::relay::relayed_for;
 
 impl NodeApi {
     pub(crate) fn routes(self) -> Routes {
@@ -25,9 +28,14 @@ fn peer<T>(request: &Request<T>) -> Result<Peer, Status> {
 #[tonic::async_trait]
 impl Node for NodeApi {
     type AttachStream = ReceiverStream<Result<FromTasks, Status>>;
+    type RelayStream = ReceiverStream<Result<FromRelay, Status>>;
 
     async fn attach(&self, request: Request<Streaming<ToTasks>>) -> Result<Response<Self::AttachStream>, Status> {
-        self.attach_stream(&peer(&request)?, request.into_inner()).await.map(Response::new)
+        self.attach_stream(&peer(&request)?, relayed_for(&request), request.into_inner()).await.map(Response::new)
+    }
+
+    async fn relay(&self, request: Request<Streaming<ToRelay>>) -> Result<Response<Self::RelayStream>, Status> {
+        self.relay_stream(&peer(&request)?, request.into_inner()).await.map(Response::new)
     }
 
     async fn broadcast(&self, request: Request<Streaming<BroadcastChunk>>) -> Result<Response<BroadcastDone>, Status> {

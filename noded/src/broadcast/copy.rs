@@ -3,7 +3,7 @@
 use std::ffi::{OsStr, OsString};
 use std::fs::{self, File, FileTimes, OpenOptions, Permissions};
 use std::io::{self, Read, Write};
-use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
+use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{Duration, UNIX_EPOCH};
@@ -17,7 +17,8 @@ const EXISTS: u8 = 17;
 
 /// Runs the process. An error is written to standard error, and its number is the exit code.
 ///
-/// `arguments`: uid, gid, groups (comma list or `-`), mode (octal), size, force (0/1), times (modified,accessed in ms, or `-`), path.
+/// `arguments`: uid, gid, groups (comma list or `-`), mode (octal), size, force (0/1), times (modified,accessed in ms, or `-`), path,
+/// whether its directory is made (0/1).
 #[must_use]
 pub fn copy_as_user(arguments: &[OsString]) -> ExitCode {
     match copy(arguments) {
@@ -48,6 +49,9 @@ fn copy(arguments: &[OsString]) -> io::Result<()> {
     let (size, force) = (number(4)?, text(5) == "1");
     let path = Path::new(arguments.get(7).ok_or_else(invalid)?);
     user.take_identity()?;
+    if let Some(directory) = path.parent().filter(|_| text(8) == "1") {
+        make_own_directory(directory, &user)?;
+    }
     if !force && path.symlink_metadata().is_ok() {
         return Err(io::ErrorKind::AlreadyExists.into());
     }
@@ -66,6 +70,12 @@ fn copy(arguments: &[OsString]) -> io::Result<()> {
         let _ = fs::remove_file(&fresh);
     }
     placed
+}
+
+/// Libraries are loaded from it, so a directory that another user has put there is refused.
+fn make_own_directory(path: &Path, user: &JobUser) -> io::Result<()> {
+    let is_own = || path.symlink_metadata().is_ok_and(|found| found.is_dir() && found.uid() == user.uid);
+    fs::DirBuilder::new().mode(0o700).create(path).or_else(|e| if is_own() { Ok(()) } else { Err(e) })
 }
 
 /// A hidden name in the same directory.

@@ -97,7 +97,7 @@ fn command(program: &Path, user: &JobUser, start: &BroadcastStart) -> Command {
     let mut command = Command::new(program);
     command.arg("copy-as-user").args([user.uid.to_string(), user.gid.to_string(), groups]);
     command.args([format!("{:o}", start.mode), start.size.to_string(), u8::from(start.force).to_string(), times]);
-    command.arg(&start.path).current_dir("/").env_clear();
+    command.arg(&start.path).arg(u8::from(start.make_directory).to_string()).current_dir("/").env_clear();
     command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::piped()).kill_on_drop(true);
     command
 }

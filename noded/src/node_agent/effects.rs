@@ -136,6 +136,7 @@ impl Effects {
             Action::EndStep { step, cause, kill_wait_s, whole, at_once } => {
                 self.steps.end(step, Ending { cause, kill_wait_s, whole, at_once });
             }
+            Action::Notify { step, text } => self.steps.notify(step, text),
             Action::Suspend { step, suspended } => self.steps.suspend(step, suspended),
             Action::Kill { step } => self.steps.kill(step),
             Action::VerifyEmpty { attempt } => self.steps.verify_empty(attempt),

@@ -89,11 +89,11 @@ impl Noded {
         let (contact_ms, contacts) = watch::channel(0);
         let api = NodeApi::new(
             settings.clone(),
+            platform.clone(),
             credentials.clone(),
             agent.clone(),
             steps.clone(),
             after_turn,
-            start_ms,
             contacts,
         );
         let address = open_api(api, &settings, &platform, stopped.clone()).await?;

@@ -91,6 +91,7 @@ fn to_step() -> Vec<Sample> {
         Sample::of(&end),
         sample("Watch", Body::Watch(true)),
         sample("Signal", Body::Signal(signal)),
+        sample("Notify", Body::Notify("n".into())),
         sample("End", Body::End(end)),
         sample("Kill", Body::Kill(true)),
         sample("Suspend", Body::Suspend(true)),

@@ -3,7 +3,7 @@
 //! These formats are durable, and two versions exchange them while the node daemon is upgraded under running steps: only add
 //! fields. `golden.tsv` holds the bytes.
 
-use muster_proto::durable::{Exec, GresFound, Measure, StepExit, TaskOptions};
+use muster_proto::durable::{Exec, GresFound, Measure, StepExit, StepSpec, TaskOptions};
 use muster_proto::wire::{AttachStep, FromTasks, LaunchStep, PidInfo, PrepareAttempt, ToTasks};
 
 use super::confinement::{Cgroups, Confinement};
@@ -93,6 +93,11 @@ impl Launch {
         TaskOptions { container, sample_s: step.sample_s.or(job.sample_s), ..step }
     }
 
+    /// What the step was created with. The extern step has none.
+    pub fn spec(&self) -> Option<&StepSpec> {
+        self.order.as_ref()?.spec.as_ref()
+    }
+
     /// The user of the job.
     pub fn user(&self) -> Option<u32> {
         let of_order = self.order.as_ref().and_then(|order| order.job.as_ref());
@@ -104,7 +109,7 @@ impl Launch {
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct ToStep {
     /// The content.
-    #[prost(oneof = "to_step::Body", tags = "1, 2, 3, 4, 5, 6, 7, 8, 200")]
+    #[prost(oneof = "to_step::Body", tags = "1, 2, 3, 4, 5, 6, 7, 8, 200, 220")]
     pub body: Option<to_step::Body>,
 }
 
@@ -121,6 +126,9 @@ pub mod to_step {
         /// Signal the tasks.
         #[prost(message, tag = "2")]
         Signal(super::Signal),
+        /// Show this line to the user.
+        #[prost(string, tag = "220")]
+        Notify(String),
         /// End the step: CONT and TERM now, KILL later.
         #[prost(message, tag = "3")]
         End(super::End),

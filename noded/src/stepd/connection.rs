@@ -3,15 +3,16 @@
 use std::rc::Rc;
 use std::time::Duration;
 
-use muster_proto::wire::{AttachStep, FromTasks, Input, ToTasks, from_tasks, to_tasks};
+use muster_proto::wire::{AttachStep, Input, to_tasks};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use tokio::net::unix::{OwnedReadHalf as Reader, OwnedWriteHalf as Writer};
 use tokio::net::{UnixListener, UnixStream};
-use tokio::sync::broadcast::error::RecvError;
 use tokio::task::yield_now;
 use tokio::time::{Instant, sleep, timeout};
 
+use super::observer;
 use super::state::{Stage, StepState};
+use super::stdio::frames::{attached, read_tasks, write_tasks};
 use crate::step_protocol::messages::{FromStep, Pids, ToStep, from_step, to_step};
 use crate::step_protocol::{read_frame, write_frame};
 
@@ -52,7 +53,12 @@ async fn serve(state: Rc<StepState>, stream: UnixStream, number: u64) {
     let Ok(Ok(Some(first))) = first else { return };
     match first.body {
         Some(to_step::Body::Watch(_)) => watch(&state, reader, writer).await,
-        Some(to_step::Body::Attach(attach)) if attach.observe => observe(&state, reader, writer).await,
+        Some(to_step::Body::Attach(attach)) if attach.observe => observer::serve(&state, reader, writer).await,
+        Some(to_step::Body::Attach(attach)) if attach.mpi => {
+            if let Some(exchange) = &state.exchange {
+                exchange.serve(reader, writer, attach.resume_after).await;
+            }
+        }
         Some(to_step::Body::Attach(attach)) => own(&state, reader, writer, attach, number).await,
         Some(to_step::Body::ListPids(_)) => answer(writer, Pids { pids: state.pids(), ..Pids::default() }).await,
         Some(to_step::Body::Measure(_)) => {
@@ -74,6 +80,7 @@ async fn watch(state: &Rc<StepState>, mut reader: Reader, writer: Writer) {
         match frame.body {
             Some(to_step::Body::Signal(signal)) => state.signal(signal.signal as i32, signal.batch_only),
             Some(to_step::Body::Suspend(suspended)) => state.suspend(suspended),
+            Some(to_step::Body::Notify(text)) => state.pass_on_notice(&text),
             Some(to_step::Body::End(end)) => state.end(end),
             Some(to_step::Body::Kill(_)) => state.kill(),
             _ => {}
@@ -92,33 +99,6 @@ async fn send_stages(state: Rc<StepState>, mut writer: Writer) {
             Stage::Exited(record) => from_step::Body::Exited(record),
         };
         if write_frame(&mut writer, &FromStep { body: Some(body) }).await.is_err() {
-            return;
-        }
-    }
-}
-
-async fn observe(state: &StepState, mut reader: Reader, writer: Writer) {
-    let hung_up = async { while let Ok(Some(_)) = read_frame::<ToStep>(&mut reader).await {} };
-    tokio::select! {
-        () = hung_up => {}
-        () = send_to_observer(state, writer) => {}
-    }
-}
-
-async fn send_to_observer(state: &StepState, mut writer: Writer) {
-    let Some(mut frames) = state.outbox.observe() else { return };
-    let hello = FromTasks { seq: 0, body: Some(from_tasks::Body::Attached(true)), input_taken: 0 };
-    if write_tasks(&mut writer, hello).await.is_err() {
-        return;
-    }
-    loop {
-        let frame = match frames.recv().await {
-            Ok(frame) => frame,
-            Err(RecvError::Lagged(_)) => continue,
-            Err(RecvError::Closed) => return,
-        };
-        let over = matches!(frame.body, Some(from_tasks::Body::Over(_)));
-        if write_tasks(&mut writer, frame).await.is_err() || over {
             return;
         }
     }
@@ -164,8 +144,7 @@ async fn send_frames(state: &StepState, mut writer: Writer, resume_after: u64, n
         }
         let accepted = state.inputs.accepted();
         if announced != Some(accepted) {
-            let hello = FromTasks { seq: 0, body: Some(from_tasks::Body::Attached(true)), input_taken: accepted };
-            if write_tasks(&mut writer, hello).await.is_err() {
+            if write_tasks(&mut writer, attached(accepted)).await.is_err() {
                 return;
             }
             announced = Some(accepted);
@@ -187,8 +166,7 @@ async fn send_frames(state: &StepState, mut writer: Writer, resume_after: u64, n
 }
 
 async fn receive(state: &StepState, mut reader: Reader, number: u64) {
-    while let Ok(Some(frame)) = read_frame::<ToStep>(&mut reader).await {
-        let Some(to_step::Body::Tasks(ToTasks { body: Some(body) })) = frame.body else { continue };
+    while let Some(body) = read_tasks(&mut reader).await {
         match body {
             to_tasks::Body::Input(input) => {
                 tokio::select! {
@@ -229,8 +207,4 @@ async fn hung_up(reader: &Reader) {
             return;
         }
     }
-}
-
-async fn write_tasks(writer: &mut Writer, frame: FromTasks) -> std::io::Result<()> {
-    write_frame(writer, &FromStep { body: Some(from_step::Body::Tasks(frame)) }).await
 }

@@ -15,6 +15,7 @@ use super::task::child::{self, TaskContext};
 use super::task::error_file::ErrorFile;
 use super::task::start_report::{self, Report};
 use super::tasks::Task;
+use super::{mpi, narration};
 use crate::host::{launch_error, shortage};
 use crate::spool::script;
 use crate::step_protocol::messages::EXIT_CODE_1;
@@ -49,6 +50,8 @@ pub(super) async fn start_tasks(state: &Rc<StepState>, context: &TaskContext<'_>
     if let Some(cgroups) = state.launch.cgroups() {
         cgroups.create(context.plan.tasks.len()).map_err(|e| StartFailure::of_node("cannot make cgroups", &e))?;
     }
+    mpi::start(state, context).await.map_err(|why| StartFailure::of_job(EXIT_CODE_1, why))?;
+    state.narrate(|| format!("starting {} tasks", context.plan.tasks.len()));
     let mut files = Files::new(&state.launch, order, context.plan);
     let mut readers = JoinSet::new();
     for task in &context.plan.tasks {
@@ -84,7 +87,7 @@ async fn start_task(
     }
     .map_err(of_job)?;
     // A task that cannot fail before exec sends no report, and the next one need not wait for it.
-    let sends_report = streams.have_named_file() || matches!(plan.program, Program::ByTask(_));
+    let sends_report = streams.have_named_file() || matches!(plan.program, Program::ByTask(..));
     let (reporter, reports) = sends_report.then(start_report::pair).transpose().map_err(of_job)?.unzip();
     let forked = shortage::retry(shortage::START_WAIT_MAX, || match state.is_ending.get() {
         true => Ok(None),
@@ -98,6 +101,8 @@ async fn start_task(
     // These ends belong to the task alone: the supervisor has to notice when the task closes them.
     drop((streams, reporter));
     let Some(pid) = forked else { return Ok(()) };
+    context.mpi.release(task.local);
+    state.narrate(|| narration::started(task.global, pid.as_raw()));
     connect(state, task.global, ends, readers);
     state.tasks.add(Task {
         local: task.local,

@@ -3,7 +3,6 @@
 pub(crate) mod environment;
 mod gpus;
 mod het;
-mod multi_prog;
 pub(crate) mod streams;
 
 use std::borrow::Cow;
@@ -11,6 +10,8 @@ use std::path::Path;
 
 use muster_dialect::cpus_per_node;
 use muster_dialect::distribution::{tasks_of, turn};
+use muster_dialect::multi_prog::command;
+use muster_dialect::pattern;
 use muster_dialect::step::StepId;
 use muster_model::cluster::TASKS_ON_NODE_MAX;
 use muster_proto::durable::{RLimit, StepSpec};
@@ -19,7 +20,6 @@ use muster_proto::wire::LaunchStep;
 use crate::step_protocol::messages::Launch;
 use environment::Environment;
 use gpus::StepGpus;
-use multi_prog::command;
 use streams::StreamNames;
 
 use crate::job_user::JobUser;
@@ -58,15 +58,17 @@ pub(crate) struct TaskPlan {
 pub(crate) enum Program {
     /// Program and arguments.
     Same(Vec<String>),
-    /// The file of `--multi-prog`, in which each task finds its line.
-    ByTask(String),
+    /// The file of `--multi-prog`, in which each task finds its line, and arguments for all.
+    ByTask(String, Vec<String>),
 }
 
 impl Program {
     pub(crate) fn of_task(&self, task: u32) -> Result<Cow<'_, [String]>, PlanError> {
         let argv = match self {
             Self::Same(argv) => Cow::Borrowed(&argv[..]),
-            Self::ByTask(text) => Cow::Owned(command(text, task).ok_or(PlanError::NoProgram(task))?),
+            Self::ByTask(text, more) => {
+                Cow::Owned([&command(text, task).ok_or(PlanError::NoProgram(task))?[..], more].concat())
+            }
         };
         if argv.is_empty() { Err(PlanError::Nothing) } else { Ok(argv) }
     }
@@ -93,7 +95,8 @@ impl Plan {
         let is_batch = launch.step == StepId::BATCH.0;
         let task_ids = if is_batch { vec![0] } else { het::ranks(&step, task_ids(order)?) };
         let tasks = task_ids.iter().enumerate().map(|(local, global)| TaskPlan { local, global: *global }).collect();
-        let program = if is_batch { batch_program(launch, job.exec.args.clone()) } else { step_program(&step)? };
+        let program =
+            if is_batch { batch_program(launch, job.exec.args.clone()) } else { step_program(&step, launch)? };
         let own_or = |own: &str, job: &str| if own.is_empty() { job.to_owned() } else { own.to_owned() };
         Ok(Some(Self {
             user: JobUser::of(&job),
@@ -144,12 +147,18 @@ fn batch_program(launch: &Launch, args: Vec<String>) -> Program {
     Program::Same(argv)
 }
 
-fn step_program(step: &StepSpec) -> Result<Program, PlanError> {
-    match step.multi_prog {
-        true => Ok(Program::ByTask(String::from_utf8_lossy(&step.multi_prog_text).into_owned())),
-        false if step.exec.args.is_empty() => Err(PlanError::Nothing),
-        false => Ok(Program::Same(step.exec.args.clone())),
+fn step_program(step: &StepSpec, launch: &Launch) -> Result<Program, PlanError> {
+    let mut argv = step.exec.args.clone();
+    if step.multi_prog {
+        // The first word is the name of the file.
+        let text = String::from_utf8_lossy(&step.multi_prog_text).into_owned();
+        return Ok(Program::ByTask(text, argv.into_iter().skip(1).collect()));
     }
+    let program = argv.first_mut().ok_or(PlanError::Nothing)?;
+    if step.program_by_node {
+        *program = pattern::broadcast_name(program, launch.job_id(), StepId(launch.step), &launch.node_name);
+    }
+    Ok(Program::Same(argv))
 }
 
 /// The numbers of this node's tasks in the step, ascending.

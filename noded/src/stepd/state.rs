@@ -13,6 +13,8 @@ use tokio::task::JoinHandle;
 use tokio::time::{Duration, Instant, sleep};
 use tracing::warn;
 
+use super::narration;
+use super::stdio::exchange::Exchange;
 use super::stdio::input::Inputs;
 use super::stdio::outbox::Outbox;
 use super::task::error_file::ErrorFile;
@@ -54,6 +56,8 @@ pub(crate) struct StepState {
     pub(crate) stage: watch::Sender<Stage>,
     pub(crate) tasks: Tasks,
     pub(crate) inputs: Inputs,
+    /// Only a step with `--mpi` has it.
+    pub(crate) exchange: Option<Rc<Exchange>>,
     /// Standard error of the first task, if that is a file.
     pub(crate) error_file: RefCell<Option<ErrorFile>>,
     /// The process that writes a notice into that file. It belongs to the step, and is not ended with the tasks.
@@ -83,6 +87,7 @@ pub(crate) struct StepState {
 impl StepState {
     pub(crate) fn new(launch: Launch, title: String, is_batch: bool) -> Rc<Self> {
         Rc::new(Self {
+            exchange: launch.spec().filter(|spec| spec.attached && !spec.mpi.is_empty()).map(|_| Rc::default()),
             launch,
             title,
             is_batch,
@@ -113,6 +118,7 @@ impl StepState {
                 self.notice_writer.set(None);
             }
             if let Some(exited) = self.tasks.on_reaped(pid, status, &used, |local| self.is_out_of_memory(local)) {
+                self.narrate(|| narration::exited(pid, &exited));
                 self.outbox.push(exited);
             }
         })
@@ -161,6 +167,21 @@ impl StepState {
         let _ = self.stage.subscribe().wait_for(|stage| *stage != Stage::Waiting).await;
         if self.inputs.feed(input).await {
             self.owner_changed.notify_waiters();
+        }
+    }
+
+    /// Tells srun what the supervisor does, if `--slurmd-debug` asks for that.
+    pub(crate) fn narrate(&self, line: impl FnOnce() -> String) {
+        if self.launch.spec().is_some_and(|spec| spec.narrated) {
+            self.outbox.push(from_tasks::Body::Notice(format!("slurmstepd-{}: {}", self.launch.node_name, line())));
+        }
+    }
+
+    /// Shows the text of `scontrol notify`.
+    pub(crate) fn pass_on_notice(&self, text: &str) {
+        match self.is_batch {
+            true => self.notify_user(&format!("{}{text}", notice::prefix(&self.launch.node_name))),
+            false => self.outbox.push(from_tasks::Body::Notice(format!("srun: {text}"))),
         }
     }
 

@@ -17,7 +17,8 @@ use super::plan::Plan;
 use super::state::{Stage, StepState};
 use super::task::child::TaskContext;
 use super::task::enclosure::Enclosure;
-use super::{epilog, usage};
+use super::task::mpi_access::MpiAccess;
+use super::{epilog, mpi, usage};
 use crate::containment::own_step;
 use crate::spool::exit_record;
 use crate::step_protocol::messages::{EXIT_CODE_1, End};
@@ -26,6 +27,8 @@ use crate::step_protocol::messages::{EXIT_CODE_1, End};
 const DRAIN: Duration = Duration::from_secs(10);
 /// For writing the notice into the job's error file, which may be on a file system that hangs.
 const NOTICE_MAX: Duration = Duration::from_secs(5);
+/// For an srun that runs a prolog or copies the program before it attaches.
+const LATE_ATTACH_MAX: Duration = Duration::from_secs(1_200);
 /// For killing what tasks leave behind. A process that cannot be killed delays the exit no longer than this.
 const CLEANUP: Duration = Duration::from_secs(2);
 /// Between TERM and KILL when the supervisor itself decides to end the step.
@@ -146,8 +149,16 @@ async fn run_tasks(state: &Rc<StepState>, plan: &Plan) -> io::Result<StepExit> {
         Ok(enclosure) => enclosure,
         Err((wait_status, why)) => return Ok(exit(wait_status, &why)),
     };
-    let context = TaskContext { plan, enclosure, node_name: &launch.node_name, task_prolog: &launch.task_prolog };
-    let readers = match start_and_wait(state, &context, &mut children).await {
+    let context = TaskContext {
+        plan,
+        enclosure,
+        node_name: &launch.node_name,
+        task_prolog: &launch.task_prolog,
+        mpi: MpiAccess::default(),
+    };
+    let ran = start_and_wait(state, &context, &mut children).await;
+    mpi::finish(state, &context).await;
+    let readers = match ran {
         Ok(readers) => readers,
         Err(StartFailure { wait_status, why, drain_reason, void }) => {
             warn!("{}: {why}", state.title);
@@ -223,7 +234,8 @@ async fn drain(state: &StepState, mut readers: JoinSet<()>) {
 
 /// Returns `None` once srun is attached, else how the step ends without it.
 async fn wait_for_srun(state: &Rc<StepState>) -> Option<StepExit> {
-    let wait = Duration::from_millis(state.launch.attach_wait_ms);
+    let is_late = state.launch.spec().is_some_and(|spec| spec.attaches_late);
+    let wait = if is_late { LATE_ATTACH_MAX } else { Duration::from_millis(state.launch.attach_wait_ms) };
     let mut until = Instant::now() + wait;
     loop {
         if state.is_suspended() {

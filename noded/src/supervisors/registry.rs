@@ -141,6 +141,10 @@ impl Steps for Supervisors {
         self.watch(step, Some(Launch { prepare, ..self.context.launch(step) }));
     }
 
+    fn notify(&self, step: StepKey, text: String) {
+        self.order(step, to_step::Body::Notify(text));
+    }
+
     fn signal(&self, step: StepKey, signal: u32, batch_only: bool) {
         self.order(step, to_step::Body::Signal(Signal { signal, batch_only }));
     }

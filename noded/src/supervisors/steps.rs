@@ -45,6 +45,8 @@ pub trait Steps: Send + Sync + 'static {
     fn start_extern(&self, step: StepKey, prepare: PrepareAttempt);
     /// Signals the tasks of a step.
     fn signal(&self, step: StepKey, signal: u32, batch_only: bool);
+    /// Shows a line to the user of a step.
+    fn notify(&self, _step: StepKey, _text: String) {}
     /// Stops all processes of a step, or lets them continue.
     fn suspend(&self, step: StepKey, suspended: bool);
     /// Sends the notice, SIGCONT and SIGTERM now, and SIGKILL after `kill_wait_s`.

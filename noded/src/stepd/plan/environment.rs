@@ -134,9 +134,12 @@ fn add_step(env: &mut Environment, order: &LaunchStep, task_ids: &[u32]) {
         cpus_per_task: if spec.cpus_per_task_set { spec.cpus_per_task } else { 0 },
         layout,
     };
+    let of_job = variables::PRESERVED.into_iter().filter(|_| spec.preserve_env);
+    let preserved: Vec<_> = of_job.filter_map(|name| env.remove_entry(name)).collect();
     set_all(env, step.variables());
     set_all(env, layout.variables());
     add(env, "SLURM_SRUN_COMM_HOST", &spec.srun_host);
+    env.extend(preserved);
 }
 
 fn set(env: &mut Environment, key: &str, value: impl Into<String>) {

@@ -14,6 +14,8 @@ const FRAME_BYTES: usize = 256;
 /// Frames that are kept for observers (sattach), the same for all: 16 MiB at most. An observer that lags further behind misses the
 /// oldest.
 const OBSERVER_FRAMES_MAX: usize = 256;
+/// Output that sattach shows from the time before it attached, bytes.
+const RECENT_BYTES_MAX: usize = 128 * 1024;
 /// Observers at a time.
 const OBSERVERS_MAX: usize = 32;
 
@@ -24,6 +26,9 @@ pub(crate) struct Outbox {
     bytes: Cell<usize>,
     last_seq: Cell<u64>,
     observers: broadcast::Sender<FromTasks>,
+    /// The newest output and the end of the step, each frame with its size.
+    recent: RefCell<VecDeque<(FromTasks, usize)>>,
+    recent_bytes: Cell<usize>,
     /// A frame was added.
     pub(crate) added: Notify,
     /// Frames were acknowledged.
@@ -39,6 +44,8 @@ impl Default for Outbox {
             bytes: Cell::default(),
             last_seq: Cell::default(),
             observers: broadcast::Sender::new(OBSERVER_FRAMES_MAX),
+            recent: RefCell::default(),
+            recent_bytes: Cell::default(),
             added: Notify::new(),
             room: Notify::new(),
             read_buffer: RefCell::default(),
@@ -55,9 +62,28 @@ impl Outbox {
         let size = frame.encoded_len() + FRAME_BYTES;
         // Fails if there is no observer.
         let _ = self.observers.send(frame.clone());
+        if matches!(frame.body, Some(from_tasks::Body::Output(_) | from_tasks::Body::Over(_))) {
+            self.keep_recent(frame.clone(), size);
+        }
         self.frames.borrow_mut().push_back((frame, size));
         self.bytes.set(self.bytes.get() + size);
         self.added.notify_waiters();
+    }
+
+    fn keep_recent(&self, frame: FromTasks, size: usize) {
+        let (mut recent, mut bytes) = (self.recent.borrow_mut(), self.recent_bytes.get() + size);
+        recent.push_back((frame, size));
+        while bytes > RECENT_BYTES_MAX
+            && let Some((_, size)) = recent.pop_front()
+        {
+            bytes -= size;
+        }
+        self.recent_bytes.set(bytes);
+    }
+
+    /// What a new observer gets first.
+    pub(crate) fn recent(&self) -> Vec<FromTasks> {
+        self.recent.borrow().iter().map(|(frame, _)| frame.clone()).collect()
     }
 
     /// Whether more output may be read.

@@ -15,6 +15,7 @@ use nix::unistd::{ForkResult, Pid, chdir, fork, setpgid, setsid};
 
 use super::enclosure::Enclosure;
 use super::exec::execute;
+use super::mpi_access::MpiAccess;
 use super::start_report::Reporter;
 use super::{login, notice, opening};
 use crate::containment::unprotect_task;
@@ -36,6 +37,7 @@ pub(crate) struct TaskContext<'a> {
     pub(crate) plan: &'a Plan,
     pub(crate) enclosure: Enclosure<'a>,
     pub(crate) node_name: &'a str,
+    pub(crate) mpi: MpiAccess,
     pub(crate) task_prolog: &'a str,
 }
 
@@ -105,7 +107,8 @@ fn become_task(context: &TaskContext<'_>, task: &TaskPlan, streams: &TaskStreams
     let plan = context.plan;
     let session = if has_terminal(plan, task) { own_terminal(&streams.stdin) } else { Ok(()) };
     let placed = session.and_then(|()| opening::place_made(streams).map_err(errno));
-    opening::close_others(reporter.map(AsFd::as_fd));
+    let pmi = context.mpi.inherit(task.local);
+    opening::close_others(reporter.map(AsFd::as_fd).into_iter().chain(pmi.as_ref().map(AsFd::as_fd)));
     if let Err(e) = context.enclosure.enter(task) {
         return fail(context, &format!("cannot enter the cgroups of the step: {e}"));
     }
@@ -166,6 +169,7 @@ fn run(context: &TaskContext<'_>, task: &TaskPlan, argv: &[String]) -> i32 {
     if let Err(why) = context.enclosure.bind(task, context.node_name, &mut env) {
         return fail(context, &why);
     }
+    context.mpi.name(task.local, &mut env);
     for prolog in [context.task_prolog, &plan.task_prolog] {
         if !prolog.is_empty() && !run_task_prolog(prolog, &mut env) {
             notice::print(&format!("{}TaskProlog failed status=1", notice::prefix(context.node_name)));

@@ -38,13 +38,14 @@ pub(super) fn execute(node_name: &str, argv: &[String], env: &Environment) -> i3
     errno as i32
 }
 
-/// A name without a slash is searched for in the task's own PATH.
+/// A name without a slash is searched for in the task's own PATH, and then in its directory, as in Slurm.
 fn find(program: &str, env: &Environment) -> Option<String> {
     if program.contains('/') {
         return Some(program.to_owned());
     }
     let path = env.get("PATH").map_or(PATH_DEFAULT, String::as_str);
-    let mut candidates = path.split(':').map(|dir| Path::new(if dir.is_empty() { "." } else { dir }).join(program));
+    let mut candidates =
+        path.split(':').chain(["."]).map(|dir| Path::new(if dir.is_empty() { "." } else { dir }).join(program));
     let is_runnable = |path: &PathBuf| path.is_file() && access(path, AccessFlags::X_OK).is_ok();
     candidates.find(is_runnable).map(|path| path.to_string_lossy().into_owned())
 }

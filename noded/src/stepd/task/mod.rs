@@ -5,6 +5,7 @@ pub(crate) mod enclosure;
 pub(crate) mod error_file;
 pub(crate) mod exec;
 pub(crate) mod login;
+pub(crate) mod mpi_access;
 pub(crate) mod notice;
 pub(crate) mod opening;
 pub(crate) mod start_report;

@@ -30,7 +30,7 @@ pub(crate) fn print(line: &str) {
     let _ = io::stderr().write_all(format!("{line}\n").as_bytes());
 }
 
-fn local_time(now_ms: u64) -> String {
+pub(crate) fn local_time(now_ms: u64) -> String {
     let now = jiff::Timestamp::from_millisecond(i64::try_from(now_ms).unwrap_or(0)).unwrap_or_default();
     now.to_zoned(TimeZone::system()).strftime("%Y-%m-%dT%H:%M:%S").to_string()
 }

@@ -1,6 +1,7 @@
 //! Puts the three descriptors of a task in place, in the task's process before exec. Files that the user named are opened here, with
 //! the user's rights, so that a call that blocks delays only this task.
 
+use std::collections::BTreeSet;
 use std::fs::{File, OpenOptions};
 use std::io;
 use std::os::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
@@ -46,21 +47,20 @@ pub(crate) fn place_made(streams: &TaskStreams) -> rustix::io::Result<()> {
 }
 
 /// Closes every descriptor from 3 on except `kept`. Otherwise a user could open them by name: `/proc/self/fd/7`.
-pub(crate) fn close_others(kept: Option<BorrowedFd<'_>>) {
+pub(crate) fn close_others<'a>(kept: impl IntoIterator<Item = BorrowedFd<'a>>) {
     let close = |first: u32, last: u32| {
         // SAFETY: from here to exec or _exit, this process uses only `kept` and descriptors that it opens itself.
         // Kernels before 5.9 do not have this call; there, the descriptors are closed at exec.
         let _ = unsafe { libc::syscall(libc::SYS_close_range, first, last, 0) };
     };
-    match kept.map(|kept| kept.as_raw_fd() as u32) {
-        None => close(3, u32::MAX),
-        Some(kept) => {
-            if kept > 3 {
-                close(3, kept - 1);
-            }
-            close(kept + 1, u32::MAX);
+    let mut first = 3;
+    for kept in kept.into_iter().map(|kept| kept.as_raw_fd() as u32).collect::<BTreeSet<_>>() {
+        if kept > first {
+            close(first, kept - 1);
         }
+        first = first.max(kept + 1);
     }
+    close(first, u32::MAX);
 }
 
 /// Opens the files that the user named. Relative names start at `dir`. This process has the user's rights and umask already.
