@@ -4,6 +4,7 @@ mod muster;
 mod sacct;
 mod sacctmgr;
 mod salloc;
+mod sattach;
 mod sbatch;
 mod sbcast;
 mod scancel;
@@ -26,11 +27,12 @@ use crate::connect::to_stderr;
 /// Runs a command with the words after its name.
 type Verb = fn(&[String]) -> u8;
 
-/// Slurm's commands that are implemented. Those in [`UNBUILT`] print that they are not.
+/// Slurm's commands.
 const VERBS: &[(&str, Verb)] = &[
     ("sacct", sacct::run),
     ("sacctmgr", sacctmgr::run),
     ("salloc", salloc::run),
+    ("sattach", sattach::run),
     ("sbatch", sbatch::run),
     ("sbcast", sbcast::run),
     ("scancel", scancel::run),
@@ -46,9 +48,6 @@ const VERBS: &[(&str, Verb)] = &[
     ("sstat", sstat::run),
     ("strigger", strigger::run),
 ];
-
-/// Commands of Slurm without code yet.
-const UNBUILT: &[&str] = &["sattach"];
 
 /// Runs the command that `args` mean; the first is the program's own name. The exit code.
 pub fn run(args: impl IntoIterator<Item = OsString>) -> u8 {
@@ -74,12 +73,5 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> u8 {
 }
 
 fn by_name(name: &str, words: &[String]) -> Option<u8> {
-    if let Some((_, verb)) = VERBS.iter().find(|(verb, _)| *verb == name) {
-        return Some(verb(words));
-    }
-    if UNBUILT.contains(&name) {
-        to_stderr(&format!("{name}: not supported by this version\n"));
-        return Some(1);
-    }
-    None
+    VERBS.iter().find(|(verb, _)| *verb == name).map(|(_, verb)| verb(words))
 }

@@ -39,6 +39,7 @@ impl Site {
         };
         let cluster = self.config.cluster_name.clone();
         reporter.verbose(&format!("cluster {cluster}, controllers {}", options.controllers.join(" ")));
+        reporter.debug(&format!("credentials are made by {}", credentials.name()));
         let client = Client::new(&platform, credentials.clone(), options).with_names(self.names());
         Ok(Reach { platform, credentials, client, cluster })
     }

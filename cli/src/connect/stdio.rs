@@ -44,6 +44,13 @@ impl Reporter {
         }
     }
 
+    /// `sbatch: debug:  TEXT`, only with `-vv`.
+    pub(crate) fn debug(&self, text: &str) {
+        if self.verbosity > 1 {
+            self.lines("debug:  ", text);
+        }
+    }
+
     /// A line without the program's name, as the few that Slurm prints so.
     pub(crate) fn bare(&self, text: &str) {
         to_stderr(&format!("{text}\n"));

@@ -41,7 +41,7 @@ pub(super) fn apply(draft: &mut Draft, given: GivenOption<'_>) -> Result<bool, O
         "threads" => {
             number(given.name, text)?;
         }
-        _ => return Ok(false),
+        name => return client.launch.apply(name, text),
     }
     Ok(true)
 }

@@ -1,5 +1,6 @@
 //! Options that the command carries out itself: output, waiting, environment, and the program that it runs.
 
+use super::launch::LaunchOptions;
 use crate::connect::{Export, Propagate};
 
 /// Wishes that stay on this side of the wire.
@@ -9,6 +10,7 @@ pub(crate) struct ClientSide {
     pub is_srun: bool,
     pub quiet: bool,
     pub verbose: u8,
+    pub launch: LaunchOptions,
     pub parsable: bool,
     /// `sbatch --wait`.
     pub wait: bool,

@@ -23,13 +23,25 @@ pub(crate) fn read(table: &Table, words: &[String]) -> Result<(Parsed, Reporter)
     if parsed.has("usage") {
         return Err(print(&usage(table)));
     }
-    let verbosity = if parsed.has("quiet") { -1 } else { count(&parsed, "verbose") };
+    let verbosity =
+        if parsed.has("quiet") { -1 } else { count(&parsed, "verbose").saturating_add(debug_level(table.command)) };
     let reporter = Reporter { program: table.command, verbosity };
     if let Some(name) = table.refused(&parsed) {
         reporter.error(&format!("--{name}: not supported by this version"));
         return Err(1);
     }
     Ok((parsed, reporter))
+}
+
+/// `SBATCH_DEBUG=2` is the same as `-vv`.
+fn debug_level(command: &str) -> i8 {
+    let name = match command {
+        "sbatch" => "SBATCH_DEBUG",
+        "salloc" => "SALLOC_DEBUG",
+        "srun" => "SLURM_DEBUG",
+        _ => return 0,
+    };
+    std::env::var(name).map_or(0, |level| level.parse().unwrap_or(1).max(0))
 }
 
 /// How often an option was given.

@@ -32,6 +32,8 @@ pub(crate) struct Draft {
     memory: Option<(Source, &'static str)>,
     /// The strongest source of each option that was given.
     given: BTreeMap<&'static str, Source>,
+    /// The last value of each option that was given.
+    pub(super) values: BTreeMap<&'static str, Option<String>>,
     now_ms: u64,
 }
 
@@ -61,6 +63,7 @@ impl Draft {
             client: ClientSide::default(),
             memory: None,
             given: BTreeMap::new(),
+            values: BTreeMap::new(),
             now_ms,
         }
     }
@@ -68,6 +71,7 @@ impl Draft {
     /// Notes where an option was given.
     pub(super) fn note(&mut self, given: &GivenOption<'_>) {
         self.given.insert(given.name, given.source);
+        self.values.insert(given.name, given.value.map(str::to_owned));
     }
 
     /// Whether the option was given in this source or a stronger one.

@@ -17,6 +17,7 @@ fn operands(command: &str) -> &'static str {
         "salloc" => "[COMMAND [ARGS...]]",
         "scancel" => "[JOB_ID[_ARRAY_ID][.STEP_ID]...]",
         "sbcast" => "SOURCE DEST",
+        "sattach" => "JOB_ID.STEP_ID",
         "sacctmgr" | "scontrol" => "[COMMAND]",
         "sreport" => "TYPE REPORT [NAME=VALUE...]",
         _ => "",

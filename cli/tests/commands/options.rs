@@ -65,6 +65,7 @@ const LINES: &[(&str, &str)] = &[
     ("sinfo --exact", "sinfo * -o %m"),
     ("sinfo --hide", "SINFO_ALL=1 sinfo *"),
     ("squeue --noconvert", "squeue * -o %m"),
+    ("srun --bcast", "srun * /bin/true"),
     ("srun --gpus-per-socket", "srun * --sockets-per-node=1 true"),
     ("srun --gpus-per-task", "srun * -n1 true"),
     ("srun --mem-per-gpu", "srun * -G1 true"),
@@ -74,6 +75,7 @@ const LINES: &[(&str, &str)] = &[
     ("srun --relative", "SLURM_JOB_ID=101 srun * true"),
     ("srun --tres-per-task", "srun * -n1 true"),
     ("srun --uid", "root srun * true"),
+    ("srun --whole", "srun * -c1 true"),
 ];
 
 /// Values that mean something; others get a 1.
@@ -134,8 +136,12 @@ const LATER: &[(&str, &str)] = &[
     ("sbcast --treewidth", "on the way to the nodes"),
     ("sinfo --iterate", "after the first listing"),
     ("squeue --iterate", "after the first listing"),
+    ("srun --bcast-exclude", "with --bcast and --send-libs"),
     ("srun --disable-status", "at Ctrl-C"),
+    ("srun --epilog", "after the step"),
     ("srun --quit-on-interrupt", "at Ctrl-C"),
+    ("srun --send-libs", "with --bcast"),
+    ("srun --treewidth", "on the way to the nodes"),
 ];
 
 #[test]

@@ -57,7 +57,7 @@ impl Held<'_> {
 
     /// Until the command ends. Whether the allocation went before it did.
     async fn watch(&self, child: &mut Child, interactive: bool, signals: &mut Signals) -> (ExitStatus, bool) {
-        let gone = ended(self.client, self.granted.job_id, self.granted.sluid);
+        let gone = ended(self.client, self.granted.job_id, self.granted.sluid, self.reporter);
         tokio::pin!(gone);
         let mut revoked = false;
         loop {

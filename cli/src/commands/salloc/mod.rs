@@ -28,6 +28,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
     if let Err(bad) = applied {
         return bad.report(reporter);
     }
+    draft.report_options(reporter);
     match site.reach(reporter) {
         Ok(reach) => block_on(allocate(&site, &reach, draft, &parsed.operands, words, reporter)),
         Err(error) => error.report(reporter),
@@ -67,6 +68,11 @@ async fn allocate(
         Err(denied) => return denied.0,
     };
     reporter.info(&format!("Granted job allocation {}", granted.job_id));
+    if !site.config.scripts.prolog.is_empty() || !site.config.scripts.prolog_slurmctld.is_empty() {
+        // Slurm prints these lines before and after the prologs, which have ended by now. Wrappers read the second.
+        reporter.info("Waiting for resource configuration");
+        reporter.info(&format!("Nodes {} are ready for job", granted.info.nodes));
+    }
     if client.bell {
         crate::connect::to_stderr("\u{7}");
     }

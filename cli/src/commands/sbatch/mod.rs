@@ -111,6 +111,7 @@ fn draft(
     }
     from_environment(&mut draft, &SBATCH, variables).map_err(report)?;
     draft.apply_all(&parsed.options, Source::CommandLine).map_err(report)?;
+    draft.report_options(reporter);
     Ok(draft)
 }
 

@@ -19,6 +19,7 @@ pub(crate) async fn for_end(client: &Client, submitted: &Submitted, reporter: Re
             sluid: submitted.sluid,
             until: wait_job::Until::Ended.into(),
             patience_ms: PATIENCE_MS,
+            last_notice: None,
         };
         match client.call(request::Body::WaitJob(wait)).await {
             Ok(reply::Body::JobNow(now)) if !now.known => {

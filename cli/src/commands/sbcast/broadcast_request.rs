@@ -56,10 +56,10 @@ pub(super) struct BroadcastRequest {
 }
 
 impl BroadcastRequest {
-    /// Reads options, environment and operands. `directory`: where relative names start.
-    pub(super) fn read(parsed: &Parsed, variables: &Variables, directory: &str) -> Result<Self, BroadcastRequestError> {
-        let mut request = Self {
-            source: String::new(),
+    /// With the default of each option.
+    pub(super) fn of(source: String) -> Self {
+        Self {
+            source,
             dest: String::new(),
             job_id: 0,
             nodes: String::new(),
@@ -69,7 +69,12 @@ impl BroadcastRequest {
             piece_bytes: PIECE_BYTES_MAX,
             timeout_s: 0,
             verbosity: 0,
-        };
+        }
+    }
+
+    /// Reads options, environment and operands. `directory`: where relative names start.
+    pub(super) fn read(parsed: &Parsed, variables: &Variables, directory: &str) -> Result<Self, BroadcastRequestError> {
+        let mut request = Self::of(String::new());
         for (option, value) in variables_of("sbcast", variables) {
             request.apply(option, value)?;
         }

@@ -67,8 +67,29 @@ async fn broadcast(reach: &Reach, request: &BroadcastRequest, reporter: Reporter
     failures.iter().map(|(_, code)| *code).max().unwrap_or(0)
 }
 
+/// For `srun --bcast`: copies a file to the path that `path_on` gives for each node, over any file that is there.
+/// Returns the errors.
+pub(super) async fn copy(
+    reach: &Reach,
+    nodes: &NodeAddresses,
+    source: &str,
+    path_on: impl Fn(&str) -> String,
+    make_directory: bool,
+) -> Vec<String> {
+    let request = &BroadcastRequest { force: true, ..BroadcastRequest::of(source.to_owned()) };
+    let start = match start(request, nodes) {
+        Ok(start) => start,
+        Err(error) => return vec![format!("Can't open `{source}`: {}", os_error(&error))],
+    };
+    let copies = futures::stream::iter(nodes.nodes.clone()).map(|place| {
+        let start = BroadcastStart { path: path_on(&place.node), make_directory, ..start.clone() };
+        async move { to_node(reach, request, &start, place).await }
+    });
+    copies.buffer_unordered(request.fanout).filter_map(|failure| async { Some(failure?.0) }).collect().await
+}
+
 async fn nodes_of(reach: &Reach, request: &BroadcastRequest) -> Result<NodeAddresses, CallError> {
-    let asked = JobNodes { job_id: request.job_id, sluid: 0, names: request.nodes.clone() };
+    let asked = JobNodes { job_id: request.job_id, sluid: 0, names: request.nodes.clone(), of_step: None };
     match reach.client.call(request::Body::JobNodes(asked)).await? {
         reply::Body::NodeAddresses(nodes) => Ok(nodes),
         _ => Err(unexpected()),
@@ -91,6 +112,7 @@ fn start(request: &BroadcastRequest, nodes: &NodeAddresses) -> std::io::Result<B
         preserve: request.preserve,
         modified_ms: ms(about.mtime(), about.mtime_nsec()),
         accessed_ms: ms(about.atime(), about.atime_nsec()),
+        make_directory: false,
     })
 }
 

@@ -102,8 +102,7 @@ pub(super) fn top(control: &Control, words: &[String]) -> u8 {
 
 pub(super) fn notify(control: &Control, words: &[String]) -> u8 {
     let [id, _text, ..] = words else { return control.fail("too few arguments for keyword:notify") };
-    // The cluster refuses it: only the job's own srun or salloc could show the text, and they do not ask for it yet.
-    let body = move |target| request::Body::NotifyJob(NotifyJob { target: Some(target) });
+    let body = move |target| request::Body::NotifyJob(NotifyJob { target: Some(target), text: words[1..].join(" ") });
     let reach = match control.reach() {
         Ok(reach) => reach,
         Err(code) => return code,
@@ -190,7 +189,13 @@ pub(super) fn wait(control: &Control, words: &[String]) -> u8 {
 
 async fn wait_for(control: &Control, reach: &Reach, job_id: u32) -> u8 {
     loop {
-        let question = WaitJob { job_id, sluid: 0, until: wait_job::Until::Started.into(), patience_ms: PATIENCE_MS };
+        let question = WaitJob {
+            job_id,
+            sluid: 0,
+            until: wait_job::Until::Started.into(),
+            patience_ms: PATIENCE_MS,
+            last_notice: None,
+        };
         match ask(reach, request::Body::WaitJob(question)).await {
             Ok(reply::Body::JobNow(now)) if !now.known => {
                 return control.fail(&format!("scontrol: Problem running job {job_id}"));

@@ -12,20 +12,16 @@ use tokio::time::{Instant, sleep_until, timeout};
 
 use super::ending::{EndSignal, end_step};
 use super::interrupt::{Action, Interrupt};
-use super::node::{Control, Event, Link, StepOutcome};
+use super::links::Links;
+use super::node::{Control, Event, Role, StepOutcome};
 use super::output::Printer;
 use super::prepare::StepDraft;
-use super::sent_input::SentInput;
 use super::streams::Input;
 use super::tasks::{Tasks, exit_code};
-use super::{stdin, terminal};
+use super::{mpi, stdin, terminal};
 use crate::connect::{Reach, Reporter, Site, failed, os_error};
 use crate::request::{ClientSide, Signals};
 
-/// Events of nodes that the console has not processed.
-const EVENTS_WAITING_MAX: usize = 64;
-const CONTROLS_WAITING_MAX: usize = 16;
-const INPUTS_WAITING_MAX: usize = 4;
 /// Ends of tasks within this time are reported together.
 const GATHER: Duration = Duration::from_millis(20);
 /// srun waits this much longer than KillWait, seconds.
@@ -99,9 +95,12 @@ impl Console {
         };
         let spec = &self.step.spec;
         let label = spec.label.then(|| self.tasks.label_width());
-        let mut printer = Printer::new(opened, label, spec.unbuffered, spec.pty.then_some(0));
+        // The lines of a single task cannot mix with others.
+        let unbuffered = spec.unbuffered || (!spec.label && self.tasks.positions().len() == 1);
+        let mut printer = Printer::new(opened, label, unbuffered, spec.pty.then_some(0));
         let raw = if spec.pty { terminal::Raw::enter() } else { None };
         let (mut links, mut events) = self.connect();
+        let mut aborts = self.connect_mpi();
         while !self.left && !self.over.iter().all(|over| *over) {
             let alarm = self.next_alarm();
             tokio::select! {
@@ -109,6 +108,7 @@ impl Console {
                     Some(event) => self.on_event(event, &mut printer),
                     None => break,
                 },
+                Some(why) = aborts.recv() => self.on_mpi_abort(&why),
                 signal = signals.next() => self.on_signal(signal),
                 () = sleep_until(alarm.unwrap_or_else(Instant::now)), if alarm.is_some() => self.on_alarm(),
             }
@@ -125,34 +125,37 @@ impl Console {
 
     /// A task of this process for each node, and one for the input.
     fn connect(&mut self) -> (JoinSet<()>, mpsc::Receiver<Event>) {
-        let (events, received) = mpsc::channel(EVENTS_WAITING_MAX);
-        let mut links = JoinSet::new();
-        let mut inputs = Vec::new();
-        for (position, place) in self.made.places.clone().into_iter().enumerate() {
-            let (control, controls) = mpsc::channel(CONTROLS_WAITING_MAX);
-            let (input, waiting) = mpsc::channel(INPUTS_WAITING_MAX);
-            inputs.push((position, input));
-            self.controls.push(control);
-            let link = Link {
-                position,
-                place,
-                step: self.made.clone(),
-                reach: self.reach.clone(),
-                events: events.clone(),
-                control: controls,
-                input: waiting,
-                sent_input: SentInput::default(),
-                seen: 0,
-                started: 0,
-            };
-            links.spawn(link.run());
-        }
+        self.reporter.verbose(&self.tasks.launching(&self.name()));
+        let Links { running, events, controls, inputs } = self.links(Role::Owner);
+        let mut inputs: Vec<_> = inputs.into_iter().enumerate().collect();
+        self.controls = controls;
         let from = std::mem::replace(&mut self.step.streams.input, Input::Elsewhere);
         if let Input::Mine(Some(task)) = &from {
             inputs.retain(|(position, _)| self.tasks.is_on(*task, *position));
         }
         tokio::spawn(stdin::pump(from, inputs.into_iter().map(|(_, input)| input).collect()));
-        (links, received)
+        (running, events)
+    }
+
+    fn links(&self, role: Role) -> Links {
+        Links::connect(&self.reach, std::slice::from_ref(&self.made), role, self.step.launch.tree_width)
+    }
+
+    /// Returns the reasons for which an MPI program wants its step to end.
+    fn connect_mpi(&self) -> mpsc::Receiver<String> {
+        let (abort, aborts) = mpsc::channel(1);
+        if !self.step.spec.mpi.is_empty() {
+            mpi::exchange(self.links(Role::Mpi), self.name(), &self.tasks, abort);
+        }
+        aborts
+    }
+
+    fn on_mpi_abort(&mut self, why: &str) {
+        if !self.aborted && self.give_up_at.is_none() && !self.tasks.all_exited() {
+            self.reporter.error(&format!("mpi/{}: {why}", self.step.spec.mpi));
+            self.report_aborted();
+            self.end(EndSignal::AtOnce);
+        }
     }
 
     fn name(&self) -> String {
@@ -162,6 +165,10 @@ impl Console {
     fn on_event(&mut self, event: Event, printer: &mut Printer) {
         match event {
             Event::Said(position, body) => self.on_said(position, body, printer),
+            Event::Started(position) => {
+                let place = &self.made.places[position];
+                self.reporter.verbose(&format!("Node {}, {} tasks started", place.node, place.tasks));
+            }
             Event::Refused(position, why) => self.on_over(position, &StepExit { error: why, ..StepExit::default() }),
             Event::StepOutcome(position, gone) => self.on_gone(position, gone),
         }

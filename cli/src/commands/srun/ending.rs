@@ -19,14 +19,16 @@ pub(super) enum EndSignal {
 
 /// Asks the cluster to end the step by `how`. Goes on by itself.
 pub(super) fn end_step(client: &Client, sluid: u64, step_id: u32, how: EndSignal) {
-    let client = client.clone();
+    tokio::spawn(ask_for_end(client.clone(), sluid, step_id, how));
+}
+
+/// The same, but returns when the cluster has answered.
+pub(super) async fn ask_for_end(client: Client, sluid: u64, step_id: u32, how: EndSignal) {
     let signal = match how {
         EndSignal::Gently => SIGTERM,
         EndSignal::AtOnce => SIGKILL,
     };
-    tokio::spawn(async move {
-        let signal = SignalStep { sluid, step_id, signal, end: true };
-        // The step has already ended, or the cluster does not answer. Then the console's time limit applies.
-        let _refused = client.call(request::Body::SignalStep(signal)).await;
-    });
+    let signal = SignalStep { sluid, step_id, signal, end: true };
+    // The step has already ended, or the cluster does not answer. Then the console's time limit applies.
+    let _refused = client.call(request::Body::SignalStep(signal)).await;
 }

@@ -61,7 +61,7 @@ impl Interrupt {
             return vec![Action::Leave];
         }
         if self.quit_on_interrupt {
-            return self.end(vec![Action::Terminate]);
+            return self.end(vec![Action::Interrupt, Action::Terminate]);
         }
         let again = self.last.is_some_and(|last| now.duration_since(last) <= AGAIN_WITHIN);
         self.last = Some(now);

@@ -8,20 +8,26 @@
 //!
 //! The tasks belong to the nodes: a lost connection is made again and resumed, and a change of leader is not noticed.
 
+mod broadcast;
+mod collectives;
 mod console;
 mod ending;
 mod interrupt;
+mod launch;
+pub(super) mod links;
 mod mpi;
-mod node;
-mod output;
+mod multi_prog;
+pub(super) mod node;
+pub(super) mod output;
 mod prepare;
 mod sent_input;
 mod sizing;
-mod stdin;
+pub(super) mod stdin;
 mod step;
-mod streams;
-mod tasks;
-mod terminal;
+pub(super) mod streams;
+pub(super) mod tasks;
+pub(super) mod terminal;
+mod tree;
 
 use muster_dialect::options::tables::SRUN;
 use muster_proto::durable::JobKind;
@@ -49,6 +55,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
         Ok(draft) => draft,
         Err(bad) => return bad.report(reporter),
     };
+    draft.report_options(reporter);
     if parsed.operands.is_empty() {
         reporter.fatal("No command given to execute.");
         return 1;
@@ -95,6 +102,8 @@ async fn launch(
                 Ok(granted) => granted,
                 Err(code) => return code,
             };
+            reporter.verbose(&format!("Nodes {} are ready for job", granted.info.nodes));
+            granted.report(reporter);
             let step = step.sized_by(&granted);
             let (code, wait_status) = step::run_in(site, reach, step, &granted, &client, &mut signals, reporter).await;
             give_back(&reach.client, granted.sluid, wait_status).await;

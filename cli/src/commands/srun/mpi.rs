@@ -1,45 +1,135 @@
-//! `--mpi`: which ways of starting MPI programs there are.
+//! `--mpi`: the choice of the type, and srun's part in the exchange between the nodes (docs/adr/0028).
 
+use std::collections::BTreeSet;
+use std::io;
+
+use bytes::Bytes;
+use muster_dialect::mpi::MpiType;
+use muster_proto::durable::StepSpec;
+use muster_proto::mpi::{Decoder, encode};
+use muster_proto::wire::mpi_message::Body;
+use muster_proto::wire::{Input, MpiWorld, from_tasks};
+use tokio::sync::mpsc;
+
+use super::collectives::{Collectives, Delivery};
+use super::links::Links;
+use super::node::Event;
+use super::stdin::PIECE_BYTES_MAX;
+use super::tasks::Tasks;
 use crate::connect::to_stdout;
 use crate::request::OptionError;
 
-/// The supported types. `pmi2` and `pmix` need a server beside the tasks, which this version does not have.
-const BUILT: [&str; 1] = ["none"];
-/// Slurm's others.
-const KNOWN: [&str; 5] = ["pmi2", "pmix", "cray_shasta", "openmpi", "pmix_v4"];
-
 /// `--mpi=list`.
 pub(super) fn list() -> u8 {
-    let mut out = String::from("MPI plugin types are...\n");
-    BUILT.iter().for_each(|name| out.push_str(&format!("\t{name}\n")));
-    u8::from(!to_stdout(&out))
+    let names = MpiType::ALL.map(|kind| format!("\t{}\n", kind.name())).concat();
+    u8::from(!to_stdout(&format!("MPI plugin types are...\n{names}")))
 }
 
-/// Checks the type; an empty one is the site's default.
-pub(super) fn check(name: &str) -> Result<(), OptionError> {
-    if name.is_empty() || BUILT.contains(&name) {
-        return Ok(());
+/// Replaces the text of `--mpi` by the type that the nodes serve. An unknown `MpiDefault` means `none`.
+pub(super) fn choose(spec: &mut StepSpec, default: &str) -> Result<(), OptionError> {
+    let name = std::mem::take(&mut spec.mpi);
+    let kind = match name.as_str() {
+        "" => MpiType::parse(default).unwrap_or(MpiType::None),
+        "cray_shasta" => return Err(OptionError::NotBuilt(format!("mpi={name}"))),
+        name => MpiType::parse(name).ok_or_else(|| unknown(name))?,
+    };
+    if kind != MpiType::None {
+        (spec.mpi, spec.mpi_is_default) = (kind.name().to_owned(), name.is_empty());
     }
-    if KNOWN.contains(&name) {
-        return Err(OptionError::NotBuilt(format!("mpi={name}")));
-    }
-    Err(OptionError::Refused(format!(
+    Ok(())
+}
+
+fn unknown(name: &str) -> OptionError {
+    OptionError::Refused(format!(
         "Couldn't find the specified plugin name for mpi/{name} looking at all files\n\
          cannot find mpi plugin for mpi/{name}\n\
          MPI: Cannot create context for mpi/{name}\n\
          MPI: Unable to load any plugin\n\
          Invalid MPI type '{name}', --mpi=list for acceptable types"
-    )))
+    ))
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
+/// Serves the MPI servers of the step `name` until all have ended. `abort` gets the reason if the step has to end.
+pub(super) fn exchange(mut links: Links, name: String, tasks: &Tasks, abort: mpsc::Sender<String>) {
+    let world = MpiWorld { name, nodes: server_names(tasks), node_of_rank: tasks.positions() };
+    // Bounded by what the servers wait for: each message answers or passes on one of theirs.
+    let (deliveries, queue) = mpsc::unbounded_channel();
+    let decoders = vec![Decoder::default(); links.inputs.len()];
+    let root = Root { collectives: Collectives::new(world.node_of_rank.clone()), decoders, deliveries, abort };
+    root.deliver(vec![((0..links.inputs.len() as u32).collect(), Body::World(world))]);
+    tokio::spawn(delivery_loop(queue, std::mem::take(&mut links.inputs)));
+    tokio::spawn(root.run(links));
+}
 
-    #[test]
-    fn unknown_types_are_told_apart_from_unbuilt_ones() {
-        assert_eq!(check("none"), Ok(()));
-        assert_eq!(check("pmi2"), Err(OptionError::NotBuilt("mpi=pmi2".into())));
-        assert!(matches!(check("nosuch"), Err(OptionError::Refused(text)) if text.lines().count() == 5));
+/// The names of the nodes. A node that has two parts of a step runs two servers, which need different names.
+fn server_names(tasks: &Tasks) -> Vec<String> {
+    let mut seen = BTreeSet::new();
+    let nodes = tasks.by_node().into_iter().enumerate();
+    nodes
+        .map(|(position, (node, _))| if seen.insert(node) { node.to_owned() } else { format!("{node}-{position}") })
+        .collect()
+}
+
+struct Root {
+    collectives: Collectives,
+    /// One for each node.
+    decoders: Vec<Decoder>,
+    deliveries: mpsc::UnboundedSender<Delivery>,
+    abort: mpsc::Sender<String>,
+}
+
+impl Root {
+    async fn run(mut self, mut links: Links) {
+        while let Some(event) = links.events.recv().await {
+            match event {
+                Event::Said(node, from_tasks::Body::Output(output)) => {
+                    self.on_piece(node, &output.data).unwrap_or_else(|error| self.abort(error.to_string()));
+                }
+                Event::Said(node, from_tasks::Body::Over(_))
+                | Event::Refused(node, _)
+                | Event::StepOutcome(node, _) => {
+                    let deliveries = self.collectives.on_ended(node as u32);
+                    self.deliver(deliveries);
+                }
+                Event::Said(..) | Event::Started(_) => {}
+            }
+        }
+    }
+
+    fn on_piece(&mut self, node: usize, piece: &[u8]) -> io::Result<()> {
+        self.decoders[node].push(piece);
+        while let Some(message) = self.decoders[node].pop()? {
+            let deliveries = match message {
+                Body::Fence(fence) => self.collectives.on_fence(node as u32, fence),
+                Body::Fetch(fetch) => self.collectives.on_fetch(fetch),
+                Body::Fetched(fetch) => self.collectives.on_fetched(fetch),
+                Body::Abort(why) => return Err(io::Error::other(why)),
+                Body::World(_) => Vec::new(),
+            };
+            self.deliver(deliveries);
+        }
+        Ok(())
+    }
+
+    fn deliver(&self, deliveries: Vec<Delivery>) {
+        // The queue is read for as long as this sender lives.
+        deliveries.into_iter().for_each(|delivery| _ = self.deliveries.send(delivery));
+    }
+
+    fn abort(&self, why: String) {
+        // The first reason is enough.
+        let _later = self.abort.try_send(why);
+    }
+}
+
+/// Gives each piece to all of its nodes before the next one, so that a relay gets it only once.
+async fn delivery_loop(mut queue: mpsc::UnboundedReceiver<Delivery>, inputs: Vec<mpsc::Sender<Input>>) {
+    while let Some((nodes, message)) = queue.recv().await {
+        let bytes = Bytes::from(encode(message));
+        for piece in bytes.chunks(PIECE_BYTES_MAX) {
+            for input in nodes.iter().filter_map(|node| inputs.get(*node as usize)) {
+                let _ended = input.send(Input { data: bytes.slice_ref(piece), ..Input::default() }).await;
+            }
+        }
     }
 }

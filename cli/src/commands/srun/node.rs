@@ -4,6 +4,7 @@ use std::mem::{Discriminant, discriminant};
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::StreamExt;
 use muster_channel::CallError;
 use muster_proto::durable::{EndCause, StepState};
 use muster_proto::wire::{
@@ -12,9 +13,9 @@ use muster_proto::wire::{
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_stream::wrappers::ReceiverStream;
-use tonic::Streaming;
 
 use super::sent_input::SentInput;
+use super::tree::{Frames, Lane};
 use crate::connect::{Client, Reach};
 
 /// Messages on their way to a node.
@@ -39,15 +40,17 @@ const FAREWELL: Duration = Duration::from_millis(500);
 
 /// A message from the console to a node, besides input.
 #[derive(Clone, Debug)]
-pub(super) enum Control {
+pub(crate) enum Control {
     Signal(u32),
     Resize(Resize),
 }
 
 /// A message from a node to the console, with the node's position in the step.
 #[derive(Debug)]
-pub(super) enum Event {
+pub(crate) enum Event {
     Said(usize, from_tasks::Body),
+    /// All tasks of the node have started.
+    Started(usize),
     /// The node refuses this command, with this message.
     Refused(usize, String),
     /// No more messages will come: the cluster reports that the step has ended on the node.
@@ -56,9 +59,9 @@ pub(super) enum Event {
 
 /// How the step ended, as the cluster knows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct StepOutcome {
+pub(crate) struct StepOutcome {
     pub(super) node_failed: bool,
-    pub(super) wait_status: u32,
+    pub(crate) wait_status: u32,
 }
 
 /// Why a node does not let us to the step.
@@ -119,9 +122,21 @@ impl Refusals {
     }
 }
 
+/// What a connection attaches to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Role {
+    /// The tasks, for srun.
+    Owner,
+    /// The tasks, for sattach.
+    Observer,
+    /// The MPI server.
+    Mpi,
+}
+
 /// The connection to one node.
 pub(super) struct Link {
     pub(super) position: usize,
+    pub(super) role: Role,
     pub(super) place: StepPlace,
     pub(super) step: Arc<StepMade>,
     pub(super) reach: Reach,
@@ -149,14 +164,15 @@ enum LinkEnd {
 }
 
 impl Link {
-    /// Keeps the connection to the node until the step has ended there.
-    pub(super) async fn run(mut self) {
+    /// Keeps the connection to the node until the step has ended there. If the `lane` through a relay breaks,
+    /// the next connection is direct.
+    pub(super) async fn run(mut self, mut lane: Option<Lane>) {
         let mut pause = PAUSE_FIRST;
         let mut heard = Instant::now();
         let mut refusals = Refusals::default();
         loop {
             let before = self.seen;
-            let refusal = match self.converse().await {
+            let refusal = match self.converse(lane.take()).await {
                 Ok(LinkEnd::Over | LinkEnd::Unheard) => return,
                 Ok(LinkEnd::Refused(refusal)) => Some(refusal),
                 Ok(LinkEnd::Broken) => None,
@@ -180,34 +196,35 @@ impl Link {
         }
     }
 
-    async fn converse(&mut self) -> Result<LinkEnd, tonic::Status> {
-        let (out, waiting) = mpsc::channel(OUT_WAITING_MAX);
+    async fn converse(&mut self, lane: Option<Lane>) -> Result<LinkEnd, tonic::Status> {
         let attach = match self.attach().await {
             Ok(attach) => attach,
             Err(why) => return Ok(LinkEnd::Refused(Refusal::Disbelieved(why.to_string()))),
         };
+        if let Some(Lane { out, frames }) = lane {
+            // The frames of a closed lane end too.
+            let _closed = out.send(attach).await;
+            return self.exchange(frames, out).await;
+        }
+        let (out, waiting) = mpsc::channel(OUT_WAITING_MAX);
         if out.send(attach).await.is_err() {
             return Ok(LinkEnd::Broken);
         }
         let mut client = self.reach.node(&self.place.node, &self.place.address);
         let frames = client.attach(ReceiverStream::new(waiting)).await?.into_inner();
-        self.exchange(frames, out).await
+        self.exchange(frames.boxed(), out).await
     }
 
-    async fn exchange(
-        &mut self,
-        mut frames: Streaming<FromTasks>,
-        out: mpsc::Sender<ToTasks>,
-    ) -> Result<LinkEnd, tonic::Status> {
+    async fn exchange(&mut self, mut frames: Frames, out: mpsc::Sender<ToTasks>) -> Result<LinkEnd, tonic::Status> {
         let mut acknowledged = self.seen;
         let mut attached = false;
         self.sent_input.send_again();
         loop {
             let owed = self.seen > acknowledged;
-            let listens = attached && self.started >= self.place.tasks as usize;
+            let listens = attached && (self.role != Role::Owner || self.started >= self.place.tasks as usize);
             tokio::select! {
-                frame = frames.message() => {
-                    let Some(frame) = frame? else { return Ok(LinkEnd::Broken) };
+                frame = frames.next() => {
+                    let Some(frame) = frame.transpose()? else { return Ok(LinkEnd::Broken) };
                     attached = true;
                     self.sent_input.taken(frame.input_taken);
                     if let Some(parted) = self.on_frame(frame).await {
@@ -252,7 +269,11 @@ impl Link {
             from_tasks::Body::Failure(_) => Some(LinkEnd::Broken),
             from_tasks::Body::Attached(_) => None,
             body => {
-                self.started += usize::from(matches!(body, from_tasks::Body::TaskStarted(_)));
+                let is_start = matches!(body, from_tasks::Body::TaskStarted(_));
+                self.started += usize::from(is_start);
+                if is_start && self.started == self.place.tasks as usize {
+                    let _unheard = self.events.send(Event::Started(self.position)).await;
+                }
                 let over = matches!(body, from_tasks::Body::Over(_));
                 let heard = self.events.send(Event::Said(self.position, body)).await;
                 if heard.is_err() { Some(LinkEnd::Unheard) } else { over.then_some(LinkEnd::Over) }
@@ -261,10 +282,10 @@ impl Link {
     }
 
     /// The last acknowledgement lets the node forget; it hangs up then.
-    async fn farewell(&self, frames: &mut Streaming<FromTasks>, out: &mpsc::Sender<ToTasks>) {
+    async fn farewell(&self, frames: &mut Frames, out: &mpsc::Sender<ToTasks>) {
         let last = out.try_send(ToTasks { body: Some(to_tasks::Body::Received(self.seen)) });
         if last.is_ok() {
-            let hang_up = async { while let Ok(Some(_)) = frames.message().await {} };
+            let hang_up = async { while let Some(Ok(_)) = frames.next().await {} };
             let _late = timeout(FAREWELL, hang_up).await;
         }
     }
@@ -275,7 +296,8 @@ impl Link {
             attempt: self.step.attempt,
             step_id: self.step.step_id,
             resume_after: self.seen,
-            observe: false,
+            observe: self.role == Role::Observer,
+            mpi: self.role == Role::Mpi,
         };
         let signed = self.reach.sign_for_node(&self.place.node, &attach).await?;
         Ok(ToTasks { body: Some(to_tasks::Body::Attach(signed)) })

@@ -8,9 +8,11 @@ use super::streams::OutputFiles;
 
 /// A labelled line is printed at the latest when it is this long, bytes.
 const LINE_BYTES_MAX: usize = 64 * 1024;
+/// An unfinished line without a label is printed when it is this long, bytes, as in Slurm. It may be a progress bar.
+const UNFINISHED_BYTES_MAX: usize = 1_024;
 
 /// Where output goes, and what is not printed yet.
-pub(super) struct Printer {
+pub(crate) struct Printer {
     opened: OutputFiles,
     /// Width of the task numbers; `None`: no labels.
     label: Option<usize>,
@@ -23,7 +25,7 @@ pub(super) struct Printer {
 }
 
 impl Printer {
-    pub(super) fn new(opened: OutputFiles, label: Option<usize>, unbuffered: bool, only: Option<u32>) -> Self {
+    pub(crate) fn new(opened: OutputFiles, label: Option<usize>, unbuffered: bool, only: Option<u32>) -> Self {
         Self { opened, label, unbuffered, only, open: BTreeMap::new() }
     }
 
@@ -31,11 +33,11 @@ impl Printer {
     ///
     /// # Errors
     /// No process reads it any more.
-    pub(super) fn write(&mut self, task: u32, stderr: bool, data: &[u8]) -> io::Result<()> {
+    pub(crate) fn write(&mut self, task: u32, stderr: bool, data: &[u8]) -> io::Result<()> {
         if self.only.is_some_and(|only| only != task) {
             return Ok(());
         }
-        let Some(width) = self.label else { return self.put(stderr, data) };
+        let Some(width) = self.label else { return self.write_plain(task, stderr, data) };
         let mut line = self.open.remove(&(task, stderr)).unwrap_or_default();
         let mut out = Vec::new();
         for piece in data.split_inclusive(|byte| *byte == b'\n') {
@@ -53,8 +55,22 @@ impl Printer {
         self.put(stderr, &out)
     }
 
+    /// Holds back an unfinished line, so that the lines of several tasks do not mix.
+    fn write_plain(&mut self, task: u32, stderr: bool, data: &[u8]) -> io::Result<()> {
+        if self.unbuffered || self.only.is_some() {
+            return self.put(stderr, data);
+        }
+        let mut text = self.open.remove(&(task, stderr)).unwrap_or_default();
+        text.extend_from_slice(data);
+        let unfinished = text.iter().rev().take(UNFINISHED_BYTES_MAX).take_while(|byte| **byte != b'\n').count();
+        if (1..UNFINISHED_BYTES_MAX).contains(&unfinished) {
+            self.open.insert((task, stderr), text.split_off(text.len() - unfinished));
+        }
+        self.put(stderr, &text)
+    }
+
     /// A line of the supervisor, on standard error, labelled as its node's first task.
-    pub(super) fn notice(&mut self, task: u32, text: &str) {
+    pub(crate) fn notice(&mut self, task: u32, text: &str) {
         let mut out = Vec::new();
         for line in text.lines() {
             match self.label {
@@ -66,18 +82,19 @@ impl Printer {
     }
 
     /// A task writes no more: what it left unfinished is a line.
-    pub(super) fn finish(&mut self, task: u32) {
+    pub(crate) fn finish(&mut self, task: u32) {
         for stderr in [false, true] {
-            if let (Some(line), Some(width)) = (self.open.remove(&(task, stderr)), self.label) {
-                let mut out = Vec::new();
+            let Some(mut out) = self.open.remove(&(task, stderr)) else { continue };
+            if let Some(width) = self.label {
+                let line = std::mem::take(&mut out);
                 labelled(&mut out, width, task, &line);
-                let _closed = self.put(stderr, &out);
             }
+            let _closed = self.put(stderr, &out);
         }
     }
 
     /// Everything that is left.
-    pub(super) fn finish_all(&mut self) {
+    pub(crate) fn finish_all(&mut self) {
         let tasks: Vec<u32> = self.open.keys().map(|(task, _)| *task).collect();
         tasks.into_iter().for_each(|task| self.finish(task));
     }
@@ -146,8 +163,13 @@ mod tests {
     }
 
     #[test]
-    fn without_labels_bytes_are_bytes() {
-        let text = printed(None, false, |printer| printer.write(0, false, b"a\0b").expect("open"));
-        assert_eq!(text, "a\0b");
+    fn without_labels_bytes_are_bytes_and_lines_do_not_mix() {
+        let text = printed(None, false, |printer| {
+            printer.write(0, false, b"a\0").expect("open");
+            printer.write(1, false, b"x\n").expect("open");
+            printer.write(0, false, b"b\nrest").expect("open");
+            printer.finish(0);
+        });
+        assert_eq!(text, "x\na\0b\nrest");
     }
 }

@@ -4,15 +4,13 @@ use muster_dialect::options::Parsed;
 use muster_dialect::options::tables::SRUN;
 use muster_proto::durable::StepSpec;
 
-use super::mpi;
+use super::launch::{self, Launch};
 use super::sizing::{self, TaskRule};
 use super::streams::{Streams, StreamsError};
 use super::terminal;
 use crate::connect::{Here, Propagate, Site, Variables, captured, os_error};
 use crate::request::{Draft, Granted, OptionError, Source, directory, from_environment, gpu_count};
 
-/// Largest `--multi-prog` file, bytes: what the contract carries.
-const MULTI_PROG_BYTES_MAX: usize = 64 * 1024;
 /// The step's id is the cluster's to give.
 const STEP_ID_NEXT: u32 = u32::MAX;
 
@@ -62,6 +60,7 @@ pub(super) fn draft(parsed: &Parsed, variables: &Variables, inside: &Inside) -> 
     if ["cpus-per-task", "cpus-per-gpu"].into_iter().any(|name| draft.is_given(name, Source::CommandLine)) {
         draft.choose_cpus()?;
     }
+    launch::complete(&mut draft, &parsed.operands)?;
     reconcile_tasks(&mut draft);
     Ok(draft)
 }
@@ -92,6 +91,7 @@ pub(super) struct StepDraft {
     pub(super) spec: StepSpec,
     pub(super) environment: Variables,
     pub(super) streams: Streams,
+    pub(super) launch: Launch,
     /// The size is asked for; else it is that of the allocation.
     sized: bool,
     rule: Option<TaskRule>,
@@ -112,18 +112,12 @@ impl StepDraft {
         site: &Site,
         inside: &Inside,
     ) -> Result<Self, OptionError> {
-        mpi::check(&draft.step.mpi)?;
-        if draft.step.mpi.is_empty() {
-            mpi::check(&site.config.mpi_default)?;
-        }
         let mut spec = draft.step.clone();
         fill(&mut spec, draft, command, here, site);
         request_devices(&mut spec, draft, inside)?;
         let is_inside = *inside != Inside::Nothing;
         sizing::apply(&mut spec, draft, is_inside);
-        if spec.multi_prog {
-            spec.multi_prog_text = multi_prog(&command[0])?.into();
-        }
+        let launch = Launch::plan(draft, site, &mut spec)?;
         check_pty(&mut spec);
         let mut sizes = Sizes::of(draft, inside)?;
         spec.ntasks = sizes.tasks;
@@ -136,7 +130,8 @@ impl StepDraft {
         })?;
         streams.tell(&mut spec);
         Ok(Self {
-            environment: environment(draft, here, &spec, inside, site),
+            environment: launch.name(&spec, environment(draft, here, &spec, inside, site)),
+            launch,
             spec,
             streams,
             sized: if is_inside {
@@ -307,17 +302,6 @@ fn check_pty(spec: &mut StepSpec) {
             spec.pty = false;
         }
     }
-}
-
-fn multi_prog(path: &str) -> Result<Vec<u8>, OptionError> {
-    let text = std::fs::read(path)
-        .map_err(|_| OptionError::Refused(format!("Could not open multi_prog config file {path}")))?;
-    if text.len() > MULTI_PROG_BYTES_MAX {
-        return Err(OptionError::Refused(format!(
-            "multi_prog config file {path} is larger than {MULTI_PROG_BYTES_MAX} bytes"
-        )));
-    }
-    Ok(text)
 }
 
 /// The environment of the tasks. The node adds variables about the job, the step and the task.

@@ -2,24 +2,29 @@
 //! the terminal for every other program on it.
 
 use std::fs::File;
-use std::io::{Read, stdin};
+use std::io::{self, Read, stdin};
+use std::time::Duration;
 
 use bytes::Bytes;
 use muster_proto::wire::Input;
+use nix::sys::signal::{SigSet, Signal};
+use nix::unistd::{getpgrp, tcgetpgrp};
 use tokio::sync::mpsc;
 
 use super::streams;
 
 /// Largest piece, bytes.
-const PIECE_BYTES_MAX: usize = 32 * 1024;
+pub(super) const PIECE_BYTES_MAX: usize = 32 * 1024;
 /// Pieces between the reader and the nodes.
 const PIECES_WAITING_MAX: usize = 4;
+/// How often a command in the background of its terminal tries to read.
+const BACKGROUND_PAUSE: Duration = Duration::from_millis(200);
 
 /// Reads `from` and hands each piece to every node, as fast as the slowest takes it. Ends with the input.
-pub(super) async fn pump(from: streams::Input, nodes: Vec<mpsc::Sender<Input>>) {
+pub(crate) async fn pump(from: streams::Input, nodes: Vec<mpsc::Sender<Input>>) {
     let (task, mut pieces) = match from {
         streams::Input::Elsewhere => return,
-        streams::Input::Mine(task) => (task, read_on_a_thread(stdin())),
+        streams::Input::Mine(task) => (task, read_on_a_thread(InForeground)),
         streams::Input::File(file) => (None, read_on_a_thread::<File>(file)),
     };
     while let Some(data) = pieces.recv().await {
@@ -48,4 +53,22 @@ fn read_on_a_thread<R: Read + Send + 'static>(mut source: R) -> mpsc::Receiver<B
         }
     });
     receiver
+}
+
+/// Standard input. If that is a terminal, it is read only while this command is in the foreground.
+struct InForeground;
+
+impl Read for InForeground {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        // A read in the background then fails, instead of stopping the whole command.
+        SigSet::from(Signal::SIGTTIN).thread_block()?;
+        let is_in_background = || tcgetpgrp(stdin()).is_ok_and(|group| group != getpgrp());
+        loop {
+            let was_in_background = is_in_background();
+            match stdin().read(buffer) {
+                Err(_) if was_in_background || is_in_background() => std::thread::sleep(BACKGROUND_PAUSE),
+                read => return read,
+            }
+        }
+    }
 }

@@ -7,6 +7,8 @@ use muster_dialect::errno::{self, SlurmError};
 use muster_proto::wire::{JobNow, MakeStep, StepMade, WaitJob, reply, request, wait_job};
 
 use super::console::Console;
+use super::ending::{EndSignal, ask_for_end};
+use super::multi_prog;
 use super::prepare::{Inside, StepDraft};
 use crate::connect::{Client, Reach, Refusal, Reporter, Site, failed, send_ahead, unexpected};
 use crate::request::{ClientSide, Granted, Signals};
@@ -44,6 +46,11 @@ pub(super) async fn run_inside(
 ) -> u8 {
     let Inside::Job { id, .. } = inside else { return failed() };
     let job_id = id.parse().unwrap_or(0);
+    if reporter.verbosity > 0
+        && let Ok(now) = job_now(&reach.client, job_id).await
+    {
+        granted(job_id, now).report(reporter);
+    }
     if !step.is_sized() {
         match job_now(&reach.client, job_id).await {
             Ok(now) => step = step.sized_by(&granted(job_id, now)),
@@ -77,6 +84,10 @@ async fn run_of(
     reporter: Reporter,
 ) -> (u8, u32) {
     step.warnings.iter().for_each(|line| reporter.info(line));
+    if let Some(lines) = multi_prog::fault(&step.spec, step.spec.ntasks) {
+        reporter.error(&lines);
+        return (failed(), FAILED);
+    }
     let made = tokio::select! {
         made = make(&reach.client, &mut step, of, reporter) => made,
         signal = signals.deadly() => {
@@ -86,8 +97,20 @@ async fn run_of(
     };
     match made {
         Ok(made) => {
-            reporter.verbose(&format!("launching StepId={}.{}", made.job_id, made.step_id));
-            Console::new(site, reach, step, client, made, reporter).run(signals).await
+            let launch = step.launch.clone();
+            let ready = tokio::select! {
+                ready = launch.before(reach, &made, reporter) => ready,
+                _ = signals.deadly() => Err(failed()),
+            };
+            let result = match ready {
+                Ok(()) => Console::new(site, reach, step, client, made.clone(), reporter).run(signals).await,
+                Err(code) => {
+                    ask_for_end(reach.client.clone(), made.sluid, made.step_id, EndSignal::AtOnce).await;
+                    (code, FAILED)
+                }
+            };
+            launch.after(&made, reporter).await;
+            result
         }
         Err(refusal) if of.sluid == 0 && refusal.error == errno::ESLURM_INVALID_JOB_ID => {
             (expired(of.job_id, &refusal, reporter), FAILED)
@@ -145,7 +168,7 @@ async fn make(client: &Client, step: &mut StepDraft, of: JobRef, reporter: Repor
 }
 
 async fn job_now(client: &Client, job_id: u32) -> Result<JobNow, Refusal> {
-    let wait = WaitJob { job_id, sluid: 0, until: wait_job::Until::Started.into(), patience_ms: 0 };
+    let wait = WaitJob { job_id, sluid: 0, until: wait_job::Until::Started.into(), patience_ms: 0, last_notice: None };
     match client.call(request::Body::WaitJob(wait)).await {
         Ok(reply::Body::JobNow(now)) if now.known => Ok(now),
         Ok(reply::Body::JobNow(_)) => Err(Refusal::of_failure(errno::ESLURM_INVALID_JOB_ID.code, "")),

@@ -22,7 +22,7 @@ pub(super) enum StreamsError {
 
 /// Where standard input comes from.
 #[derive(Debug)]
-pub(super) enum Input {
+pub(crate) enum Input {
     /// This command's own, to all tasks or to one.
     Mine(Option<u32>),
     /// A file here, to all tasks.
@@ -113,7 +113,7 @@ impl Streams {
 
 /// Files here that take the tasks' output.
 #[derive(Debug, Default)]
-pub(super) struct OutputFiles {
+pub(crate) struct OutputFiles {
     pub(super) output: Option<File>,
     pub(super) error: Option<File>,
 }

@@ -30,11 +30,11 @@ struct Task {
 
 /// All tasks of the step, by global number.
 #[derive(Debug, Default)]
-pub(super) struct Tasks(BTreeMap<u32, Task>);
+pub(crate) struct Tasks(BTreeMap<u32, Task>);
 
 impl Tasks {
     /// As they were placed, and numbered by `--distribution`.
-    pub(super) fn of(places: &[StepPlace], distribution: &str) -> Self {
+    pub(crate) fn of(places: &[StepPlace], distribution: &str) -> Self {
         let counts: Vec<u32> = places.iter().map(|place| place.tasks).collect();
         let mut tasks = BTreeMap::new();
         each_turn(turn(distribution), &counts, |position, ids| {
@@ -50,8 +50,29 @@ impl Tasks {
         self.0.get(&id).is_some_and(|task| task.position == position)
     }
 
+    /// The position of the node of each task, in the order of the tasks.
+    pub(super) fn positions(&self) -> Vec<u32> {
+        self.0.values().map(|task| task.position as u32).collect()
+    }
+
+    /// The name and the tasks of each node, in the order of the step.
+    pub(crate) fn by_node(&self) -> Vec<(&str, Vec<u32>)> {
+        let mut nodes: BTreeMap<usize, (&str, Vec<u32>)> = BTreeMap::new();
+        self.0.iter().for_each(|(id, task)| nodes.entry(task.position).or_insert((&task.node, Vec::new())).1.push(*id));
+        nodes.into_values().collect()
+    }
+
+    /// The lines of `-v` before the start of the step `name`.
+    pub(super) fn launching(&self, name: &str) -> String {
+        let line = |(node, ids): (&str, Vec<u32>)| {
+            let list = if ids.len() == 1 { ranges(&ids) } else { format!("[{}]", ranges(&ids)) };
+            format!("launching StepId={name} on host {node}, {} tasks: {list}\n", ids.len())
+        };
+        self.by_node().into_iter().map(line).collect()
+    }
+
     /// The lowest number on the node at `position`.
-    pub(super) fn first_on(&self, position: usize) -> u32 {
+    pub(crate) fn first_on(&self, position: usize) -> u32 {
         self.0.iter().find(|(_, task)| task.position == position).map_or(0, |(id, _)| *id)
     }
 
@@ -134,7 +155,7 @@ impl Tasks {
     }
 
     /// Width of the widest number.
-    pub(super) fn label_width(&self) -> usize {
+    pub(crate) fn label_width(&self) -> usize {
         self.0.keys().next_back().map_or(1, |id| id.to_string().len())
     }
 }
@@ -144,7 +165,7 @@ fn code(wait_status: u32) -> ExitCode {
 }
 
 /// The exit code as in a shell. srun exits with the highest one.
-pub(super) fn exit_code(wait_status: u32) -> u8 {
+pub(crate) fn exit_code(wait_status: u32) -> u8 {
     if wait_status == OUT_OF_MEMORY { 1 } else { code(wait_status).shell_status() }
 }
 
@@ -163,13 +184,16 @@ fn line(status: u32, ids: &[u32], nodes: &[String]) -> String {
 
 /// `task 1`, `tasks 0-3,5`. Ascending.
 fn named(ids: &[u32]) -> String {
+    format!("{} {}", if ids.len() == 1 { "task" } else { "tasks" }, ranges(ids))
+}
+
+fn ranges(ids: &[u32]) -> String {
     let runs = ids.chunk_by(|a, b| a + 1 == *b).map(|run| match run {
         [one] => one.to_string(),
         [first, .., last] => format!("{first}-{last}"),
         [] => String::new(),
     });
-    let list = runs.collect::<Vec<_>>().join(",");
-    if ids.len() == 1 { format!("task {list}") } else { format!("tasks {list}") }
+    runs.collect::<Vec<_>>().join(",")
 }
 
 #[cfg(test)]

@@ -11,11 +11,11 @@ pub(super) fn size() -> Option<(u16, u16)> {
 }
 
 /// Raw mode until it is dropped.
-pub(super) struct Raw(Termios);
+pub(crate) struct Raw(Termios);
 
 impl Raw {
     /// Raw mode: passes on every key. `None`: there is no terminal.
-    pub(super) fn enter() -> Option<Self> {
+    pub(crate) fn enter() -> Option<Self> {
         let before = tcgetattr(stdin()).ok()?;
         let mut raw = before.clone();
         raw.make_raw();

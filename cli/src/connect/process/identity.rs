@@ -18,7 +18,7 @@ pub(crate) struct Here {
     pub pid: u32,
     /// Current directory; empty: it was deleted.
     pub directory: String,
-    /// umask(2).
+    /// `SLURM_UMASK`, or umask(2).
     pub umask: u32,
     /// nice(2) value.
     pub nice: i32,
@@ -32,6 +32,7 @@ impl Here {
     pub(crate) fn look(line: &[String]) -> Self {
         let mask = rustix::process::umask(rustix::fs::Mode::empty());
         rustix::process::umask(mask);
+        let chosen = std::env::var("SLURM_UMASK").ok().and_then(|text| u32::from_str_radix(&text, 8).ok());
         // 0 where the session's leader is outside this pid namespace: a number the kernel gives, rustix' Pid cannot
         // hold.
         let sid = nix::unistd::getsid(None).map_or(0, nix::unistd::Pid::as_raw);
@@ -42,7 +43,7 @@ impl Here {
             sid: u32::try_from(sid).unwrap_or(0),
             pid: std::process::id(),
             directory: directory(),
-            umask: mask.bits(),
+            umask: chosen.map_or(mask.bits(), |chosen| chosen & 0o777),
             nice: rustix::process::getpriority_process(None).unwrap_or(0),
             line: line.join(" "),
         }

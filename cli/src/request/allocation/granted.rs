@@ -4,7 +4,7 @@ use muster_dialect::cpus_per_node;
 use muster_dialect::time::UNLIMITED_S;
 use muster_proto::wire::{JobInfo, StepPlace};
 
-use crate::connect::Variables;
+use crate::connect::{Reporter, Variables};
 
 /// A job that holds its nodes.
 #[derive(Clone, Debug, Default)]
@@ -19,6 +19,15 @@ impl Granted {
     /// Number of nodes.
     pub(crate) fn node_count(&self) -> u32 {
         self.info.num_nodes.max(u32::try_from(self.nodes.len()).unwrap_or(u32::MAX))
+    }
+
+    /// The line of `srun -v` from which wrappers read the job id.
+    pub(crate) fn report(&self, reporter: Reporter) {
+        let allocation = self.info.row.as_ref().and_then(|row| row.attempts.last()?.allocation.as_ref());
+        let runs = allocation.iter().flat_map(|all| all.nodes.chunk_by(|one, next| one.cpus == next.cpus));
+        let cpus: Vec<String> = runs.map(|run| format!("{}(x{})", run[0].cpus, run.len())).collect();
+        let (id, count, nodes) = (self.job_id, self.node_count(), &self.info.nodes);
+        reporter.verbose(&format!("jobid {id}: nodes({count}):`{nodes}', cpu counts: {}", cpus.join(",")));
     }
 
     /// `SLURM_*` of a shell that works in the allocation.

@@ -31,6 +31,8 @@ struct Waiting<'a> {
     submitted: &'a Submitted,
     reporter: Reporter,
     immediate: Option<Duration>,
+    /// `--immediate` without a time, or with one second.
+    is_now_or_never: bool,
     began: Instant,
 }
 
@@ -55,7 +57,9 @@ pub(crate) async fn obtain(
         reporter.info(&submitted.message);
     }
     let immediate = wishes.immediate_s.map(|s| if s == 0 { NOW_OR_NEVER } else { Duration::from_secs(u64::from(s)) });
-    let waiting = Waiting { client, submitted: &submitted, reporter, immediate, began: Instant::now() };
+    let is_now_or_never = wishes.immediate_s.is_some_and(|seconds| seconds <= 1);
+    let waiting =
+        Waiting { client, submitted: &submitted, reporter, immediate, is_now_or_never, began: Instant::now() };
     tokio::select! {
         outcome = waiting.started() => outcome,
         signal = signals.deadly() => Err(waiting.interrupted(signal).await),
@@ -86,12 +90,16 @@ impl Waiting<'_> {
                 }
                 Stage::Ended => return Err(self.over(&now)),
                 Stage::Waits => {}
+                Stage::Prepares => {
+                    patience_ms = PATIENCE_MS;
+                    continue;
+                }
             }
-            if self.immediate.is_some_and(|limit| self.began.elapsed() >= limit) {
+            if self.is_hopeless(&now) || self.immediate.is_some_and(|limit| self.began.elapsed() >= limit) {
                 self.cancel().await;
                 return Err(self.over(&now));
             }
-            if !told && self.immediate.is_none() {
+            if !told && !self.is_now_or_never {
                 self.announce(&now);
                 told = true;
             }
@@ -106,7 +114,8 @@ impl Waiting<'_> {
             job_id: self.submitted.job_id,
             sluid: self.submitted.sluid,
             until: wait_job::Until::Started.into(),
-            patience_ms: patience_ms.min(left),
+            patience_ms: patience_ms.min(left.max(AT_ONCE_MS)),
+            last_notice: None,
         };
         match self.client.call(request::Body::WaitJob(wait)).await {
             Ok(reply::Body::JobNow(now)) => Ok(now),
@@ -131,14 +140,23 @@ impl Waiting<'_> {
         self.reporter.info(&format!("job {id} queued and waiting for resources"));
     }
 
+    /// The job has to start now, and waits for something else than resources.
+    fn is_hopeless(&self, now: &JobNow) -> bool {
+        use Reason::{BeginTime, Dependency, JobHeldAdmin, JobHeldUser};
+        self.is_now_or_never && matches!(reason(now), Some(JobHeldUser | JobHeldAdmin | Dependency | BeginTime))
+    }
+
     /// The job ended before it started.
     fn over(&self, now: &JobNow) -> Denied {
         if report_failed_prolog(now, self.reporter) {
             return Denied(refusal::failed());
         }
         if self.immediate.is_some() {
-            let why = reason(now).and_then(reason_error).unwrap_or(errno::ESLURM_NODES_BUSY);
-            self.reporter.error(&submission_failed(self.reporter.program, &why.text()));
+            let why = reason(now).and_then(reason_error).filter(|_| self.is_now_or_never);
+            self.reporter.error(&match if self.is_hopeless(now) { Some(errno::ESLURM_DEPENDENCY) } else { why } {
+                Some(why) => submission_failed(self.reporter.program, &why.text()),
+                None => format!("Unable to allocate resources: {}", errno::ESLURM_NODES_BUSY.text()),
+            });
             let code = std::env::var("SLURM_EXIT_IMMEDIATE").ok().and_then(|code| code.parse().ok());
             return Denied(code.unwrap_or_else(refusal::failed));
         }
@@ -183,6 +201,8 @@ impl Waiting<'_> {
 
 enum Stage {
     Waits,
+    /// It has its nodes, and they run the prolog.
+    Prepares,
     Runs,
     Ended,
 }
@@ -193,7 +213,7 @@ fn stage(now: &JobNow) -> Stage {
         _ if !now.known => Stage::Ended,
         Some(JobState::Pending) => Stage::Waits,
         Some(JobState::Running | JobState::Suspended) if now.reached => Stage::Runs,
-        Some(JobState::Running | JobState::Suspended) => Stage::Waits,
+        Some(JobState::Running | JobState::Suspended) => Stage::Prepares,
         _ => Stage::Ended,
     }
 }

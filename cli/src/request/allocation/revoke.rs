@@ -5,7 +5,7 @@ use std::time::Duration;
 use muster_proto::durable::EndAllocation;
 use muster_proto::wire::{JobNow, WaitJob, reply, request, wait_job};
 
-use crate::connect::Client;
+use crate::connect::{Client, Reporter};
 
 /// How long one question may wait for the end, ms.
 const PATIENCE_MS: u32 = 30_000;
@@ -20,12 +20,27 @@ pub(crate) async fn give_back(client: &Client, sluid: u64, wait_status: u32) {
     let _over = tokio::time::timeout(GIVE_BACK_WITHIN, client.call(end)).await;
 }
 
-/// Returns when the job has ended, or is not known any more.
-pub(crate) async fn ended(client: &Client, job_id: u32, sluid: u64) -> JobNow {
+/// Returns when the job has ended, or is not known any more. Meanwhile it prints the lines of `scontrol notify`.
+pub(crate) async fn ended(client: &Client, job_id: u32, sluid: u64, reporter: Reporter) -> JobNow {
+    let mut last_notice = 0;
     loop {
-        let wait = WaitJob { job_id, sluid, until: wait_job::Until::Ended.into(), patience_ms: PATIENCE_MS };
+        let wait = WaitJob {
+            job_id,
+            sluid,
+            until: wait_job::Until::Ended.into(),
+            patience_ms: PATIENCE_MS,
+            last_notice: Some(last_notice),
+        };
         match client.call(request::Body::WaitJob(wait)).await {
             Ok(reply::Body::JobNow(now)) if now.reached || !now.known => return now,
+            Ok(reply::Body::JobNow(now)) => {
+                let notices = now.job.and_then(|job| job.row?.attempts.pop()).unwrap_or_default().notices;
+                notices
+                    .iter()
+                    .filter(|notice| notice.number > last_notice)
+                    .for_each(|notice| reporter.info(&notice.text));
+                last_notice = notices.last().map_or(last_notice, |notice| notice.number);
+            }
             Ok(_) => {}
             Err(_) => tokio::time::sleep(PAUSE).await,
         }

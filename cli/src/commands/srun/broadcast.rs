@@ -1,0 +1,86 @@
+//! `--bcast`: copies the program, and with `--send-libs` its libraries, to the nodes of the step.
+
+use std::path::Path;
+use std::process::Command;
+
+use muster_dialect::pattern::broadcast_name;
+use muster_dialect::step::StepId;
+use muster_proto::durable::StepSpec;
+use muster_proto::wire::{NodeAddresses, StepMade};
+
+use crate::commands::sbcast::copy;
+use crate::connect::{Reach, Site, Variables, os_error};
+use crate::request::{Draft, OptionError};
+
+#[derive(Clone, Debug)]
+pub(super) struct Broadcast {
+    pub(super) program: String,
+    /// The path on the nodes, or its beginning.
+    destination: String,
+    is_named_by_node: bool,
+    libraries: Vec<String>,
+    library_directory: String,
+}
+
+impl Broadcast {
+    /// Changes the step so that it runs the copy. `given` is the value of `--bcast`.
+    pub(super) fn plan(
+        program: String,
+        given: &str,
+        draft: &Draft,
+        site: &Site,
+        spec: &mut StepSpec,
+    ) -> Result<Self, OptionError> {
+        let (options, parameters) = (&draft.client.launch, &site.config.bcast_parameters);
+        let is_named_by_node = given.is_empty() || given.ends_with('/');
+        let given = parameters.get("destdir").filter(|_| given.is_empty()).map_or(given, String::as_str);
+        let path = Path::new(&spec.exec.work_dir).join(given);
+        let destination = if is_named_by_node { path.join("slurm_bcast_") } else { path }.display().to_string();
+        // The environment is sent before the step has a number.
+        let unique = if is_named_by_node { format!("{}.{}", spec.srun_host, spec.srun_pid) } else { String::new() };
+        let library_directory = format!("{destination}{unique}_libs");
+        let libraries = match options.send_libraries.unwrap_or_else(|| parameters.contains_key("send_libs")) {
+            true => libraries(&program, options.excluded_libraries.as_ref().unwrap_or(&site.config.bcast_exclude))?,
+            false => Vec::new(),
+        };
+        (spec.exec.args[0], spec.program_by_node) = (destination.clone(), is_named_by_node);
+        Ok(Self { program, destination, is_named_by_node, libraries, library_directory })
+    }
+
+    /// Lets the tasks find the copied libraries first.
+    pub(super) fn name(&self, environment: &mut Variables) {
+        if !self.libraries.is_empty() {
+            let rest =
+                environment.get("LD_LIBRARY_PATH").filter(|rest| !rest.is_empty()).map(|rest| format!(":{rest}"));
+            environment.set("LD_LIBRARY_PATH", format!("{}{}", self.library_directory, rest.unwrap_or_default()));
+        }
+    }
+
+    /// Returns the errors of the first file that did not reach all nodes.
+    pub(super) async fn carry_out(&self, reach: &Reach, step: &StepMade) -> Vec<String> {
+        let nodes = NodeAddresses { nodes: step.places.clone(), sluid: step.sluid, attempt: step.attempt };
+        for library in &self.libraries {
+            let path = format!("{}/{}", self.library_directory, library.rsplit('/').next().unwrap_or_default());
+            let errors = copy(reach, &nodes, library, |_| path.clone(), true).await;
+            if !errors.is_empty() {
+                return errors;
+            }
+        }
+        let path_on = |node: &str| match self.is_named_by_node {
+            true => broadcast_name(&self.destination, step.job_id, StepId(step.step_id), node),
+            false => self.destination.clone(),
+        };
+        copy(reach, &nodes, &self.program, path_on, false).await
+    }
+}
+
+/// The libraries that ldd(1) names, without those in the `excluded` directories. A script has none.
+fn libraries(program: &str, excluded: &str) -> Result<Vec<String>, OptionError> {
+    let listed = Command::new("ldd").arg(program).output();
+    let listed = listed.map_err(|error| OptionError::Fatal(format!("Cannot run ldd: {}", os_error(&error))))?;
+    let text = String::from_utf8_lossy(&listed.stdout);
+    let paths = text.lines().filter_map(|line| Some(line.split_once(" => ")?.1.rsplit_once(" (")?.0));
+    let is_excluded =
+        |path: &str| excluded.split(',').any(|top| top.starts_with('/') && Path::new(path).starts_with(top));
+    Ok(paths.filter(|path| !is_excluded(path)).map(str::to_owned).collect())
+}
