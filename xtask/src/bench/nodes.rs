@@ -2,9 +2,10 @@
 //! after `kill -9` of the old one, and whether any of them is marked down.
 //!
 //! The controllers are real. The nodes are many production node daemons in this process. Their steps end at once. Session, agent
-//! and credentials are those of `muster-noded`. Journals are in memory, and the nodes do not accept connections.
+//! and credentials are those of `muster-noded`. Journals are in memory. Up to 2,000 nodes also accept srun.
 
 mod idle;
+mod wide_step;
 
 use std::process::Command;
 use std::sync::Arc;
@@ -73,6 +74,12 @@ fn measure(site: &Site, config: &Config, nodes: &Nodes, begun: Instant) -> Resul
     until_all(config, all, None)?;
     println!("{:<48} {:>10.1}", format!("{all} nodes registered for the first time, s"), begun.elapsed().as_secs_f64());
     run_jobs(site, nodes.nodes)?;
+    if nodes.nodes <= wide_step::NODES_MAX {
+        wide_step::measure(site, nodes.nodes)?;
+    }
+    if nodes.kills == 0 {
+        return Ok(());
+    }
     let mut figures = Vec::new();
     for _ in 0..nodes.kills {
         // The leader must have heard all nodes before it is killed.
@@ -151,7 +158,10 @@ fn sessions(config: &Config) -> usize {
 
 async fn crowd(site: &Site, config: &Config, nodes: usize) -> Result<Vec<Noded>> {
     let credentials: Arc<dyn Credentials> = Arc::new(Munge::load(Some(&site.directory.join("run/munge.sock")))?);
-    let platform = Platform { net: Arc::new(Unreachable::default()), ..Platform::real() };
+    let mut platform = Platform::real();
+    if nodes > wide_step::NODES_MAX {
+        platform.net = Arc::new(Unreachable::default());
+    }
     let mut held = Vec::new();
     for number in 1..=nodes {
         let settings = settings(config, &platform, number);

@@ -1,7 +1,7 @@
 //! Replaces the parts that a simulated node does not need: processes, and a port for connections.
 
 use std::io;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use muster_channel::tls::Peer;
 use muster_channel::{BoxFuture, BoxStream, Listener, Net, Platform};
@@ -10,6 +10,8 @@ use muster_noded::{Ending, JobUser, Load, News, Steps};
 use muster_proto::durable::StepExit;
 use muster_proto::wire::{self, BroadcastDone, BroadcastStart, PidInfo};
 use tokio::sync::mpsc;
+
+use super::wide_step::Supervisor;
 
 /// Connects over TCP, but does not listen: ten thousand listening sockets are not part of the measurement.
 pub(super) struct Unreachable(Arc<dyn Net>);
@@ -42,9 +44,9 @@ impl Listener for Nobody {
     }
 }
 
-/// Steps that end as soon as they have started, without a process.
+/// Steps that end as soon as they have started, without a process. The newest one can be attached to.
 #[derive(Clone, Default)]
-pub(super) struct QuickSteps(Arc<OnceLock<News>>);
+pub(super) struct QuickSteps(Arc<OnceLock<News>>, Arc<Mutex<Arc<Supervisor>>>);
 
 impl QuickSteps {
     fn tell(&self, inputs: Vec<Input>) {
@@ -67,7 +69,8 @@ impl Steps for QuickSteps {
         0
     }
     fn keep_lease(&self, _: u64) {}
-    fn start(&self, step: StepKey, _: wire::LaunchStep) {
+    fn start(&self, step: StepKey, launch: wire::LaunchStep) {
+        *self.1.lock().expect("no holder of this lock panics") = Arc::new(Supervisor::of(&launch));
         let exit = StepExit { empty: true, ..StepExit::default() };
         self.tell(vec![Input::StepStarted { step }, Input::StepExited { step, exit }]);
     }
@@ -88,7 +91,8 @@ impl Steps for QuickSteps {
     }
     fn clean(&self, _: AttemptKey) {}
     fn attach(&self, _: StepKey) -> BoxFuture<'_, io::Result<BoxStream>> {
-        Box::pin(async { Err(io::ErrorKind::Unsupported.into()) })
+        let supervisor = self.1.lock().expect("no holder of this lock panics").clone();
+        Box::pin(async { Ok(supervisor.connect()) })
     }
     fn pids(&self, _: StepKey, _: u32) -> BoxFuture<'_, Vec<PidInfo>> {
         Box::pin(async { Vec::new() })
