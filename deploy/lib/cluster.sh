@@ -107,7 +107,7 @@ make_certificates() {
 link_commands() {
   local name
   for name in sbatch srun salloc squeue sinfo scontrol scancel sbcast sdiag sacct sacctmgr sshare sprio sreport \
-    scrontab sstat strigger; do
+    sattach scrontab sstat strigger; do
     ln -sf muster "$BIN/$name"
   done
 }

@@ -8,6 +8,8 @@ PACKAGES_RUN=(munge libmunge2 libhwloc15)
 PACKAGES_TEST=(iproute2 nftables procps strace)
 # The scenario of containers.
 PACKAGES_TEST+=(runc busybox-static)
+# Scenarios build and run MPI programs.
+PACKAGES_TEST+=(mpich libmpich-dev openmpi-bin libopenmpi-dev libpmix2 libpmi2-0-dev)
 
 # need_packages NAME...: installs missing packages. Without root, prints the command and exits.
 need_packages() {

@@ -1,7 +1,6 @@
 #!/bin/bash
 # Programs of OpenMPI start under srun --mpi=pmix: every rank knows the size, and allreduce adds up over two nodes.
 # mpi_guide.html; srun(1) --mpi. Debian's openmpi.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

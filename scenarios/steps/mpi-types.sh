@@ -1,7 +1,6 @@
 #!/bin/bash
 # --mpi=list names the types; one that is not there is refused; --mpi=none starts plain processes.
 # srun(1) --mpi; slurm.conf(5) MpiDefault.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

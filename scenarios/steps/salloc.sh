@@ -2,7 +2,6 @@
 # salloc tells what it does on stderr, runs the command here, ends with its exit code and gives the job back; --no-shell
 # keeps it.
 # salloc(1).
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

@@ -1,7 +1,6 @@
 #!/bin/bash
 # sattach shows a running step's output, with -l its task numbers, and ends with it; --layout tells where its tasks are.
 # sattach(1).
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

@@ -1,7 +1,6 @@
 #!/bin/bash
 # srun --prolog runs before the step and --epilog after it, once, where srun runs.
 # srun(1) --prolog, --epilog.
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

@@ -1,0 +1,15 @@
+#!/bin/bash
+# --bcast runs a copy of the program on each node, and --send-libs copies its libraries. sbcast needs -f to replace.
+# srun(1) --bcast, --send-libs; sbcast(1).
+. "$(dirname "$0")/../lib/scenario.sh"
+start_site steps
+
+printf '#!/bin/sh\necho $0\n' >program
+chmod +x program
+must as alice srun -Q -w 'n[1-2]' --bcast program
+expect "$WORK/slurm_bcast_1.0_n1 $WORK/slurm_bcast_1.0_n2" "$(sort <<<"$OUT" | xargs)"
+expect "$WORK/copy alice" "$(as alice srun -Q --bcast="$WORK/copy" ./program) $(stat -c %U copy)"
+expect_part "$WORK/cat_libs/libc.so" "$(as alice srun -Q --bcast="$WORK/cat" --send-libs --bcast-exclude=NONE cat /proc/self/maps)"
+run srun --bcast=/nowhere/copy program
+expect_match "1 .*Failed to broadcast '$WORK/program'. Step launch aborted." "$RC $ERR"
+expect "17 0" "$(salloc -Q bash -c 'sbcast program copy; echo $?; sbcast -f program copy; echo $?' 2>err | xargs)"

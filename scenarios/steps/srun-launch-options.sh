@@ -1,0 +1,19 @@
+#!/bin/bash
+# Options and variables of srun for the start of a step, and the lines of -v that wrappers read.
+# srun(1).
+. "$(dirname "$0")/../lib/scenario.sh"
+start_site steps
+
+SLURM_DEBUG=1 must srun -w n1 -n2 -t2 true
+for line in "defined options" "time                : 00:02:00" "jobid 1: nodes(1):\`n1', cpu counts: 2(x1)" \
+  "launching StepId=1.0 on host n1, 2 tasks: [0-1]" "Node n1, 2 tasks started"; do expect_part "srun: $line" "$ERR"; done
+expect_part "sbatch: hold                : set" "$(SBATCH_DEBUG=1 sbatch -H --wrap true 2>&1)"
+expect_match ".*slurmstepd-n1: task 0 \([0-9]+\) exited with exit code 0.*" "$(srun -w n1 --slurmd-debug=info true 2>&1)"
+expect "2 4 1" "$(salloc -Q -N2 -n4 srun -E -N1 -n1 printenv SLURM_NNODES SLURM_NTASKS SLURM_STEP_NUM_TASKS | xargs)" -E
+expect inner "$(salloc -Q srun --external-launcher srun -I echo inner)" "a launcher takes no resources"
+expect 0123 "$(SLURM_UMASK=0123 srun -Q sh -c umask)"
+expect "srun: fatal: Can not execute nosuch" "$(SLURM_TEST_EXEC=1 srun nosuch 2>&1)"
+run srun -I --hold true
+expect "1 srun: error: Unable to allocate resources: Job dependency problem" "$RC $ERR"
+run srun -Q --prolog=/bin/false --epilog=/bin/echo echo task
+expect "137 echo task srun: error: srun prolog failed rc = 1. Aborting step." "$RC $OUT $ERR"

@@ -1,0 +1,30 @@
+#!/bin/bash
+# srun runs on in the background of a terminal. --pty has the caller's size. Ctrl-C once shows the tasks, twice ends them.
+# srun(1) --pty, SIGNALS AND ESCAPE SEQUENCES.
+. "$(dirname "$0")/../lib/scenario.sh"
+start_site steps
+
+need script
+mkfifo keys
+at_terminal() { SHELL=/bin/bash script -qec "$1" /dev/null <>keys | tr -d '\r' | xargs; }
+expect_match "ran .*code 0" "$(at_terminal 'set -m; srun -Q echo ran & wait $!; echo code $?')" "in the background"
+expect "31 97 code 3" "$(at_terminal 'stty rows 31 cols 97; srun -Q --pty sh -c "stty size; exit 3" 2>err; echo code $?')"
+end_step
+
+start_step() {
+  rm -f out
+  srun "$@" bash -c 'trap "echo user" USR1; echo ready; while :; do sleep 0.1; done' >out 2>err &
+  await 15 ready cat out
+}
+start_step
+kill -USR1 $!
+await 15 '*user' cat out
+kill -INT $!
+await 15 '*one more within 1 sec*task 0: running*' cat err
+until grep -q 'sending Ctrl-C' err; do kill -INT $! && sleep 0.7; done
+wait $!
+expect 130 $? "twice"
+start_step --quit-on-interrupt
+kill -INT $!
+wait $!
+expect 130 $? "--quit-on-interrupt"
