@@ -35,6 +35,7 @@ pub(super) async fn start(state: &StepState, context: &TaskContext<'_>) -> Resul
         Err(_) if state.is_ending.get() => {}
         // Most steps of a site with MpiDefault are not MPI programs.
         Err(e) if spec.mpi_is_default => {
+            exchange.report_end();
             warn!("{}: runs without mpi/{}: {e}", state.title, spec.mpi);
             state.narrate(|| format!("running without mpi/{}: {e}", spec.mpi));
         }

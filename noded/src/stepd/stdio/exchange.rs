@@ -10,7 +10,7 @@ use std::rc::Rc;
 use muster_proto::durable::StepExit;
 use muster_proto::wire::{Input, from_tasks, to_tasks};
 use tokio::net::unix::{OwnedReadHalf as Reader, OwnedWriteHalf as Writer};
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 
 use super::frames::{attached, read_tasks, write_tasks};
 use super::input::Inputs;
@@ -30,6 +30,8 @@ pub(crate) struct Exchange {
     outbox: Rc<Outbox>,
     inputs: Inputs,
     server: watch::Sender<Server>,
+    /// A newer connection has come.
+    replaced: Notify,
 }
 
 impl Exchange {
@@ -40,10 +42,16 @@ impl Exchange {
         let exchange = self.clone();
         tokio::task::spawn_local(async move {
             output::read_loop(exchange.outbox.clone(), output, 0, false).await;
-            exchange.outbox.push(from_tasks::Body::Over(StepExit::default()));
-            exchange.server.send_replace(Server::Ended);
+            exchange.report_end();
         });
         Ok(())
+    }
+
+    /// Tells srun that this node has no server any more, so that other nodes do not wait for it.
+    pub(crate) fn report_end(&self) {
+        if self.server.send_replace(Server::Ended) != Server::Ended {
+            self.outbox.push(from_tasks::Body::Over(StepExit::default()));
+        }
     }
 
     /// Ends the server's input. Returns when the server has ended, and srun has all that it wrote.
@@ -55,8 +63,16 @@ impl Exchange {
         }
     }
 
-    /// Serves one connection of srun.
+    /// Serves one connection of srun, until a newer one replaces it.
     pub(crate) async fn serve(&self, reader: Reader, writer: Writer, resume_after: u64) {
+        self.replaced.notify_waiters();
+        tokio::select! {
+            () = self.replaced.notified() => {}
+            () = self.carry(reader, writer, resume_after) => {}
+        }
+    }
+
+    async fn carry(&self, reader: Reader, writer: Writer, resume_after: u64) {
         self.outbox.acknowledge(resume_after);
         let _ = self.server.subscribe().wait_for(|server| *server != Server::NotStarted).await;
         tokio::select! {
@@ -92,5 +108,23 @@ impl Exchange {
                 self.outbox.added.notified().await;
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::FutureExt;
+    use tokio::net::UnixStream;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_connection_that_waits_for_the_server_is_replaced() {
+        let exchange = Exchange::default();
+        let (one, other) = UnixStream::pair().unwrap();
+        let halves = [one, other].map(UnixStream::into_split);
+        let [mut old, mut new] = halves.map(|(reader, writer)| Box::pin(exchange.serve(reader, writer, 0)));
+        assert!(old.as_mut().now_or_never().is_none() && new.as_mut().now_or_never().is_none());
+        assert!(old.now_or_never().is_some() && new.now_or_never().is_none());
     }
 }
