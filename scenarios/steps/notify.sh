@@ -8,6 +8,8 @@ submit alice -w n1 -o "$WORK/batch"
 await_state $JOB RUNNING
 must as alice scontrol notify $JOB two words
 await 15 "slurmstepd-n1: error: two words" cat batch
+for n in {1..20}; do must scontrol notify $JOB burst $n; done
+await 15 20 grep -c burst batch
 run as bob scontrol notify $JOB hello
 expect "1 job notify failure: Invalid user id" "$RC $ERR"
 for command in salloc srun; do

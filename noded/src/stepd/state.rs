@@ -29,6 +29,9 @@ use crate::step_protocol::messages::{End, Launch};
 /// Processes that one answer lists: some 2 MiB of the 5 that a frame may have. The node daemon, which kills what is listed, asks again.
 const PIDS_MAX: usize = 65_536;
 
+/// Lines that wait for a job's error file, bytes. Beyond it, those of `scontrol notify` are dropped.
+const WAITING_NOTICES_BYTES_MAX: usize = 64 * 1024;
+
 /// Between two rounds of SIGKILL.
 const KILL_AGAIN: Duration = Duration::from_millis(500);
 
@@ -62,6 +65,8 @@ pub(crate) struct StepState {
     pub(crate) error_file: RefCell<Option<ErrorFile>>,
     /// The process that writes a notice into that file. It belongs to the step, and is not ended with the tasks.
     notice_writer: Cell<Option<i32>>,
+    /// Lines for the next writer. There is one at a time.
+    waiting_notices: RefCell<String>,
     /// Whether the step is being ended.
     pub(crate) is_ending: Cell<bool>,
     /// Whether the step counts as out of memory.
@@ -97,6 +102,7 @@ impl StepState {
             inputs: Inputs::default(),
             error_file: RefCell::default(),
             notice_writer: Cell::new(None),
+            waiting_notices: RefCell::default(),
             is_ending: Cell::new(false),
             has_exceeded_memory: Cell::new(false),
             stopper: RefCell::default(),
@@ -116,6 +122,7 @@ impl StepState {
         own_step::reap(|pid, status, used| {
             if self.notice_writer.get() == Some(pid) {
                 self.notice_writer.set(None);
+                self.write_notices();
             }
             if let Some(exited) = self.tasks.on_reaped(pid, status, &used, |local| self.is_out_of_memory(local)) {
                 self.narrate(|| narration::exited(pid, &exited));
@@ -177,8 +184,11 @@ impl StepState {
         }
     }
 
-    /// Shows the text of `scontrol notify`.
+    /// Shows the text of `scontrol notify`, unless too much waits already.
     pub(crate) fn pass_on_notice(&self, text: &str) {
+        if !self.outbox.has_room_for_notice() || self.waiting_notices.borrow().len() >= WAITING_NOTICES_BYTES_MAX {
+            return;
+        }
         match self.is_batch {
             true => self.notify_user(&format!("{}{text}", notice::prefix(&self.launch.node_name))),
             false => self.outbox.push(from_tasks::Body::Notice(format!("srun: {text}"))),
@@ -187,12 +197,21 @@ impl StepState {
 
     /// Sends a line to the user: into the job's standard error, or to srun. Does not wait until it is written.
     pub(crate) fn notify_user(&self, line: &str) {
-        match &*self.error_file.borrow() {
-            Some(file) => match file.append(line) {
-                Ok(writer) => self.notice_writer.set(Some(writer.as_raw())),
-                Err(e) => warn!("{}: cannot start a process that writes the notice: {e}", self.title),
-            },
-            None => self.outbox.push(from_tasks::Body::Notice(line.to_owned())),
+        if self.error_file.borrow().is_none() {
+            return self.outbox.push(from_tasks::Body::Notice(line.to_owned()));
+        }
+        self.waiting_notices.borrow_mut().extend([line, "\n"]);
+        self.write_notices();
+    }
+
+    fn write_notices(&self) {
+        if self.is_writing_notice() || self.waiting_notices.borrow().is_empty() {
+            return;
+        }
+        let Some(file) = &*self.error_file.borrow() else { return };
+        match file.append(&self.waiting_notices.take()) {
+            Ok(writer) => self.notice_writer.set(Some(writer.as_raw())),
+            Err(e) => warn!("{}: cannot start a process that writes the notice: {e}", self.title),
         }
     }
 

@@ -91,6 +91,11 @@ impl Outbox {
         self.bytes.get() < UNACKNOWLEDGED_BYTES_MAX
     }
 
+    /// Whether a notice that a user has sent may be added. Output alone never uses this room up.
+    pub(crate) fn has_room_for_notice(&self) -> bool {
+        self.bytes.get() < 2 * UNACKNOWLEDGED_BYTES_MAX
+    }
+
     /// The first frame after `seq` that is still kept.
     pub(crate) fn after(&self, seq: u64) -> Option<FromTasks> {
         let frames = self.frames.borrow();

@@ -15,12 +15,12 @@ pub(crate) struct ErrorFile {
 }
 
 impl ErrorFile {
-    /// Starts a process that appends a line, and does not wait for it.
-    pub(crate) fn append(&self, line: &str) -> nix::Result<Pid> {
+    /// Starts a process that appends whole lines, and does not wait for it.
+    pub(crate) fn append(&self, lines: &str) -> nix::Result<Pid> {
         child::fork_child(true, || {
             opening::close_others(Some(self.handle.as_fd()));
             let file = self.user.take_identity().ok().and_then(|()| opening::reopen(&self.handle).ok());
-            let written = file.is_some_and(|mut file| writeln!(file, "{line}").is_ok());
+            let written = file.is_some_and(|mut file| file.write_all(lines.as_bytes()).is_ok());
             i32::from(!written)
         })
     }
