@@ -24,4 +24,10 @@ for start in "RunTimeRun=\"$runc run $id -b %b\"" \
   cancel $JOB
   expect "" "$(pgrep -u alice; find runc "$DIR/tmp/n1" -mindepth 1)" "what is left"
 done
+# With RunTimeCreate, the process that waits for the container passes signals on.
+submit alice -w n1 -o "$WORK/out.%j" --container bundle \
+  --wrap 'trap "echo caught; exit" USR1; echo ready; while :; do /bin/sleep 1; done'
+await 20 ready cat "out.$JOB"
+must scancel --batch --signal=USR1 $JOB
+await 20 caught tail -1 "out.$JOB"
 expect_part "container /nowhere: config.json: No such file" "$(as alice srun -w n1 --container /nowhere true 2>&1)"

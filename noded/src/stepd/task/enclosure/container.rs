@@ -4,15 +4,17 @@
 //! that its user could not do.
 
 use std::fs::{self, DirBuilder};
-use std::os::unix::fs::DirBuilderExt;
+use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, ensure};
 use muster_dialect::step::StepId;
+use nix::libc;
 use nix::sys::prctl::set_child_subreaper;
-use nix::sys::wait::{WaitStatus, waitpid};
+use nix::sys::signal::SigSet;
+use nix::sys::wait::{WaitPidFlag, WaitStatus, waitpid};
 use nix::unistd::{Pid, getuid};
 
 use super::bundle::{Bundle, CONFIG};
@@ -57,12 +59,10 @@ impl<'a> Container<'a> {
         let state = command(&self.runtime.query).stderr(Stdio::inherit()).output()?.stdout;
         let state: serde_json::Value = serde_json::from_slice(&state).context("RunTimeQuery")?;
         let pid = state["pid"].as_i64().and_then(|pid| i32::try_from(pid).ok()).context("RunTimeQuery names no pid")?;
+        // Not earlier: the container would inherit the mask.
+        SigSet::all().thread_block()?;
         ensure!(command(&self.runtime.start).status()?.success(), "RunTimeStart failed");
-        Ok(match waitpid(Pid::from_raw(pid), None)? {
-            WaitStatus::Exited(_, code) => code,
-            WaitStatus::Signaled(_, signal, _) => 128 + signal as i32,
-            _ => 1,
-        })
+        forward_signals(Pid::from_raw(pid))
     }
 
     /// Removes what is left of a task's container. Commands fail if the runtime has done that already.
@@ -74,8 +74,7 @@ impl<'a> Container<'a> {
 
     /// Returns the root file system.
     fn write_files(&self, directory: &Path, argv: &[String], env: &Environment) -> Result<PathBuf> {
-        let made = directory.parent().map_or(Ok(()), fs::create_dir_all);
-        made.and_then(|()| DirBuilder::new().mode(0o700).create(directory)).context(directory.display().to_string())?;
+        make_private(directory).context(directory.display().to_string())?;
         let end = &self.runtime.variable_end;
         if !end.is_empty() {
             let text: String = env.iter().map(|(name, value)| format!("{name}={value}{end}")).collect();
@@ -111,6 +110,48 @@ impl<'a> Container<'a> {
     }
 }
 
+/// Passes all signals on to a child until it ends, and returns its exit code. They have to be blocked.
+fn forward_signals(child: Pid) -> Result<i32> {
+    loop {
+        match waitpid(child, Some(WaitPidFlag::WNOHANG))? {
+            WaitStatus::Exited(_, code) => return Ok(code),
+            WaitStatus::Signaled(_, signal, _) => return Ok(128 + signal as i32),
+            _ => {}
+        }
+        let mut signal = 0;
+        // SAFETY: the pointers are to live values. The wrappers of nix do not know real-time signals.
+        unsafe {
+            if libc::sigwait(SigSet::all().as_ref(), &mut signal) == 0 && signal != libc::SIGCHLD {
+                libc::kill(child.as_raw(), signal);
+            }
+        }
+    }
+}
+
+/// Makes a directory that no other user can enter or replace.
+fn make_private(directory: &Path) -> Result<()> {
+    if let Some(parent) = std::path::absolute(directory)?.parent() {
+        DirBuilder::new().recursive(true).mode(0o755).create(parent)?;
+        check_protected(parent)?;
+    }
+    Ok(DirBuilder::new().mode(0o700).create(directory)?)
+}
+
+/// Fails if another user could replace a part of the path. It begins at the root, so what was checked cannot change.
+fn check_protected(path: &Path) -> Result<()> {
+    path.parent().map_or(Ok(()), check_protected)?;
+    let about = fs::symlink_metadata(path)?;
+    ensure!([0, getuid().as_raw()].contains(&about.uid()), "{} belongs to another user", path.display());
+    if about.is_symlink() {
+        // Without a slash at the end, which would hide a further link.
+        let target: PathBuf = path.with_file_name(fs::read_link(path)?).components().collect();
+        return check_protected(&target);
+    }
+    let is_protected = about.mode() & 0o022 == 0 || about.mode() & libc::S_ISVTX != 0;
+    ensure!(is_protected, "others may write to {}, and it is not sticky", path.display());
+    Ok(())
+}
+
 fn shell(pattern: &str, letters: &Letters, env: &Environment) -> Command {
     let path = env.get("PATH").map_or(SYSTEM_PATH.to_owned(), |own| format!("{own}:{SYSTEM_PATH}"));
     let mut command = Command::new("/bin/sh");
@@ -139,6 +180,8 @@ fn quoted(word: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use std::os::unix::fs::{PermissionsExt, symlink};
+
     use super::*;
 
     #[test]
@@ -146,5 +189,17 @@ mod tests {
         let letters = vec![('@', ["it's $HOME", "", "%j"].map(String::from).into()), ('j', vec!["7".into()])];
         let output = shell("printf '<%%s>' %j.%x %@", &letters, &Environment::new()).output().unwrap();
         assert_eq!(String::from_utf8_lossy(&output.stdout), "<7.%x><it's $HOME><><%j>");
+    }
+
+    #[test]
+    fn a_directory_that_others_could_replace_is_refused() {
+        let base = tempfile::Builder::new().permissions(fs::Permissions::from_mode(0o700)).tempdir().unwrap();
+        let [open, link] = ["open", "link"].map(|name| base.path().join(name));
+        make_private(&open.join("inner")).unwrap();
+        symlink("open/inner", &link).unwrap();
+        for (mode, is_made) in [(0o777, false), (0o1777, true)] {
+            fs::set_permissions(&open, fs::Permissions::from_mode(mode)).unwrap();
+            assert_eq!([&open, &link].map(|parent| make_private(&parent.join("a/b")).is_ok()), [is_made; 2]);
+        }
     }
 }
