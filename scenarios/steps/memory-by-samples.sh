@@ -7,3 +7,6 @@ start_site steps JobAcctGatherParams=OverMemoryKill
 run as alice srun --mem=30 --acctg-freq=task=0 sh -c 'echo $SLURM_JOB_ID; dd if=/dev/zero bs=60M count=1 | sleep 60'
 expect_match ".*StepId=$OUT.0 exceeded memory limit \([0-9]+ > 31457280\), being killed.*" "$ERR"
 await_state "$OUT" OUT_OF_MEMORY
+
+run as alice srun --mem=30 sh -c '(setsid sh -c "dd if=/dev/zero bs=60M count=1 | sleep 60" &); sleep 60'
+expect_part "exceeded memory limit" "$ERR"

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use muster_dialect::exit_code::OUT_OF_MEMORY;
 use muster_proto::durable::Measure;
+use muster_proto::durable::measure::Kind;
 use muster_proto::measures::{add_measure, of_task};
 use muster_proto::wire::{PidInfo, TaskExited, TaskStarted, from_tasks};
 use nix::libc;
@@ -84,23 +85,34 @@ impl Tasks {
 
     /// Measures the tasks that live. `members`: the processes of the step, each after its parent. A process belongs to
     /// the task of its parent, and an orphan to the task that leads its process group.
-    /// Returns the resident memory of all, bytes.
+    /// Returns the resident memory of all members, also of those without a task, bytes.
     pub(super) fn sample(&self, members: &[Process], cgroups: Option<&Cgroups>) -> u64 {
         let mut tasks = self.0.borrow_mut();
         let live = tasks.iter().enumerate().filter(|(_, task)| task.status.is_none());
         let mut task_of: BTreeMap<i32, usize> = live.map(|(at, task)| (task.pid, at)).collect();
         let mut sums = vec![Consumption::default(); tasks.len()];
+        let mut stray_bytes = 0;
         for process in members {
+            let used = Consumption::of_process(process.pid);
             let found = [process.pid, process.parent, process.group].iter().find_map(|pid| task_of.get(pid).copied());
-            let Some(at) = found else { continue };
+            let Some(at) = found else {
+                stray_bytes += used.resident_bytes();
+                continue;
+            };
             task_of.insert(process.pid, at);
-            sums[at].add(&Consumption::of_process(process.pid));
+            sums[at].add(&used);
         }
         for (task, sum) in tasks.iter_mut().zip(&mut sums) {
-            sum.replace(cgroups.and_then(|cgroups| cgroups.amounts(task.local)).into_iter().flatten());
+            let amounts: Vec<_> =
+                cgroups.and_then(|cgroups| cgroups.amounts(task.local)).into_iter().flatten().collect();
+            // The cgroups of the tasks count every process.
+            if amounts.iter().any(|(kind, _)| *kind == Kind::ResidentBytes) {
+                stray_bytes = 0;
+            }
+            sum.replace(amounts);
             task.used.raise_to(sum);
         }
-        sums.iter().map(Consumption::resident_bytes).sum()
+        sums.iter().map(Consumption::resident_bytes).sum::<u64>() + stray_bytes
     }
 
     /// What all tasks have used so far. `node`: the position of this node in the step.
