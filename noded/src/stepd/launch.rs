@@ -55,6 +55,8 @@ pub(super) async fn start_tasks(state: &Rc<StepState>, context: &TaskContext<'_>
     let mut files = Files::new(&state.launch, order, context.plan);
     let mut readers = JoinSet::new();
     for task in &context.plan.tasks {
+        // The freezer alone would not hold them: SIGKILL thaws the step.
+        state.until_resumed().await;
         if state.is_ending.get() {
             break;
         }
