@@ -1,19 +1,23 @@
 //! From slurm.conf and cgroup.conf to the cgroups of each step. The rules are those of cgroup.conf(5).
 
+use std::time::Duration;
 use std::{fs, io};
 
 use muster_dialect::conf::{CgroupConf, Config, NodeConf};
 use muster_dialect::step::StepId;
 use muster_model::resources::BitSet;
 use muster_proto::wire::LaunchStep;
-use tracing::info;
+use tracing::{info, warn};
 
 use super::cgroup::{CPUACCT, CPUSET, DEVICES, FREEZER, MEMORY, PIDS, mounts};
 use crate::devices::files_of_others;
+use crate::host::shortage;
 use crate::step_protocol::confinement::{Cgroups, Group, Hierarchy, Processor};
 use crate::step_protocol::messages::Launch;
 
 const MILLION: u64 = 1_000_000;
+/// How long the search for the cgroup hierarchies waits for a shortage to pass. It blocks its thread.
+const FIND_WAIT_MAX: Duration = Duration::from_secs(2);
 
 /// What the site asks for, and where this host can do it.
 #[derive(Clone, Debug)]
@@ -47,13 +51,18 @@ impl CgroupRules {
         ];
         let needed: Vec<&str> = needs.into_iter().filter_map(|(name, is_needed)| is_needed.then_some(name)).collect();
         let welcome = (constrains && conf.job_pids.is_none()).then_some(PIDS);
-        let hierarchies = mounts::find(&conf, &node.name, &needed, welcome.as_slice())?;
+        let find = || mounts::find(&conf, &node.name, &needed, welcome.as_slice());
+        let hierarchies = shortage::retry_blocking(FIND_WAIT_MAX, find)?;
         for Hierarchy { base, is_unified, controllers } in &hierarchies {
             info!("cgroup v{} in {base}: {}", 1 + u8::from(*is_unified), controllers.join(", "));
         }
         let (processors, node_mib) = (processors.to_vec(), node.real_memory_mib);
         let rules = Self { conf, constrains, hierarchies, processors, node_mib, host_pids: host_pids() };
-        rules.probe()?;
+        match rules.probe() {
+            // No step runs unconfined: each fails if its own groups cannot be made.
+            Err(e) if shortage::is_shortage(&e) => warn!("cannot make a cgroup on trial now: {e}"),
+            tried => tried?,
+        }
         Ok(Some(rules))
     }
 

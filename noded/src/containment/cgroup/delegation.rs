@@ -11,6 +11,7 @@ use muster_dialect::conf::CgroupConf;
 use tracing::warn;
 
 use super::files;
+use crate::host::shortage::is_shortage;
 use crate::step_protocol::confinement::Hierarchy;
 
 /// A group that enables controllers for inner groups may have no process itself. They move into this one.
@@ -31,6 +32,7 @@ pub(super) fn scope(conf: &CgroupConf, node: &str) -> io::Result<Option<PathBuf>
             warn!("systemd did not make {unit}, so jobs run in the cgroup of this daemon: {e}");
             Ok(None)
         }
+        Err(e) if is_shortage(&e) => Err(e),
         Err(e) => Err(io::Error::other(format!("systemd did not make {unit}: {e}"))),
     }
 }

@@ -12,6 +12,7 @@ use nix::libc;
 use rustix::fs::{major, minor};
 
 use super::files::write;
+use crate::host::shortage::is_shortage;
 
 const BPF_PROG_LOAD: libc::c_int = 5;
 const BPF_PROG_ATTACH: libc::c_int = 8;
@@ -57,7 +58,8 @@ struct Load {
 pub(super) fn deny(group: &Path, is_unified: bool, files: &[String]) -> io::Result<()> {
     let devices: Vec<Device> = files.iter().filter_map(|file| device(file)).collect();
     if is_unified && !devices.is_empty() {
-        return attach(group, &program(&devices)).map_err(|e| io::Error::other(format!("eBPF device filter: {e}")));
+        let named = |e| if is_shortage(&e) { e } else { io::Error::other(format!("eBPF device filter: {e}")) };
+        return attach(group, &program(&devices)).map_err(named);
     }
     devices.iter().try_for_each(|Device { is_block, major, minor }| {
         write(group, "devices.deny", format!("{} {major}:{minor} rwm", if *is_block { 'b' } else { 'c' }))
