@@ -1,8 +1,9 @@
 //! Puts the three descriptors of a task in place, in the task's process before exec. Files that the user named are opened here, with
 //! the user's rights, so that a call that blocks delays only this task.
 
+use std::cell::OnceCell;
 use std::collections::BTreeSet;
-use std::fs::{File, OpenOptions};
+use std::fs::{self, File, OpenOptions};
 use std::io;
 use std::os::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
 use std::os::unix::fs::OpenOptionsExt;
@@ -12,9 +13,13 @@ use muster_dialect::pattern::PATH_BYTES_MAX;
 use nix::errno::Errno;
 use nix::libc;
 use rustix::fs::{Mode, OFlags};
+use rustix::process::{Resource, getrlimit};
 use rustix::stdio::{dup2_stderr, dup2_stdin, dup2_stdout, stdout};
 
 use crate::stepd::stdio::files::{Descriptor, TaskStreams};
+
+/// The kernel's default for the highest limit of descriptors: `fs.nr_open`.
+const NR_OPEN: u64 = 1 << 20;
 
 /// A file that could not be opened.
 #[derive(Debug, thiserror::Error)]
@@ -48,10 +53,17 @@ pub(crate) fn place_made(streams: &TaskStreams) -> rustix::io::Result<()> {
 
 /// Closes every descriptor from 3 on except `kept`. Otherwise a user could open them by name: `/proc/self/fd/7`.
 pub(crate) fn close_others<'a>(kept: impl IntoIterator<Item = BorrowedFd<'a>>) {
+    let listed = OnceCell::new();
     let close = |first: u32, last: u32| {
         // SAFETY: from here to exec or _exit, this process uses only `kept` and descriptors that it opens itself.
-        // Kernels before 5.9 do not have this call; there, the descriptors are closed at exec.
-        let _ = unsafe { libc::syscall(libc::SYS_close_range, first, last, 0) };
+        unsafe {
+            // Kernels before 5.9 do not have this call, and some children never reach an exec.
+            if libc::syscall(libc::SYS_close_range, first, last, 0) != 0 {
+                for fd in listed.get_or_init(open_descriptors).range(first..=last) {
+                    libc::close(*fd as i32);
+                }
+            }
+        }
     };
     let mut first = 3;
     for kept in kept.into_iter().map(|kept| kept.as_raw_fd() as u32).collect::<BTreeSet<_>>() {
@@ -61,6 +73,14 @@ pub(crate) fn close_others<'a>(kept: impl IntoIterator<Item = BorrowedFd<'a>>) {
         first = first.max(kept + 1);
     }
     close(first, u32::MAX);
+}
+
+/// The numbers that may be in use. If none is free for reading the list, all are.
+fn open_descriptors() -> BTreeSet<u32> {
+    match fs::read_dir("/proc/self/fd") {
+        Ok(entries) => entries.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok()).collect(),
+        Err(_) => (0..getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX).min(NR_OPEN) as u32).collect(),
+    }
 }
 
 /// Opens the files that the user named. Relative names start at `dir`. This process has the user's rights and umask already.
