@@ -6,6 +6,9 @@ use std::fs;
 use std::path::Path;
 use std::sync::OnceLock;
 
+use nix::sched::{CpuSet, sched_getaffinity, sched_setaffinity};
+use nix::unistd::Pid;
+
 /// One hardware thread. Sockets and cores have any numbers that tell them apart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Thread {
@@ -53,7 +56,19 @@ fn from_kernel() -> Vec<Thread> {
             (first("core_siblings_list").unwrap_or(0), first("thread_siblings_list").unwrap_or(number));
         Thread { socket, core, number, domain }
     };
-    numbers("cpu/online").unwrap_or_else(|| vec![0]).into_iter().map(thread).collect()
+    cpuset().ok().or_else(|| numbers("cpu/online")).unwrap_or_else(|| vec![0]).into_iter().map(thread).collect()
+}
+
+/// The online threads in the cpuset of this process: what the kernel grants if it is asked for all. As in hwloc, a
+/// narrower affinity of the daemon does not count.
+fn cpuset() -> nix::Result<Vec<u32>> {
+    let (own, mut all) = (Pid::from_raw(0), CpuSet::new());
+    (0..CpuSet::count()).try_for_each(|number| all.set(number))?;
+    let before = sched_getaffinity(own)?;
+    sched_setaffinity(own, &all)?;
+    let granted = sched_getaffinity(own)?;
+    sched_setaffinity(own, &before)?;
+    Ok((0..CpuSet::count()).filter(|number| granted.is_set(*number) == Ok(true)).map(|number| number as u32).collect())
 }
 
 /// A list such as `0-3,8`. `None` if it is missing or empty.
@@ -74,6 +89,7 @@ mod tests {
     fn the_kernel_has_each_thread_of_hwloc_in_the_same_numa_node() {
         let Some(threads) = hwloc::threads() else { return println!("not tried: topology by hwloc: no libhwloc") };
         let known: Vec<_> = from_kernel().iter().map(|thread| (thread.number, thread.domain)).collect();
+        assert_eq!(known.len(), threads.len());
         assert!(!threads.is_empty() && threads.iter().all(|thread| known.contains(&(thread.number, thread.domain))));
     }
 }
