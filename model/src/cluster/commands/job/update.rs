@@ -75,7 +75,13 @@ impl Cluster {
         bounds::check(bounds::JOB, changes.spec)?;
         let mut new = changes.spec.clone();
         for list in [&mut new.request.required_nodes, &mut new.request.excluded_nodes] {
-            *list = self.inventory().canonical_hosts(list).ok_or(Denial::NodeName)?;
+            let canonical = self.inventory().canonical_hosts(list).ok_or(Denial::NodeName)?;
+            // As in Slurm, a plain list of different names is shown as it was given.
+            if list.contains(['[', ' '])
+                || list.split(',').count() != self.inventory().known_positions_of(&canonical).len()
+            {
+                *list = canonical;
+            }
         }
         if changes.has(JobField::MinNodes) && new.request.min_nodes == 0 {
             return Err(Denial::NodeCount.into());
