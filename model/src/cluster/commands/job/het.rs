@@ -85,6 +85,8 @@ impl Cluster {
 /// A further component, with what it shares with the first one.
 fn component(first: &JobSpec, own: &JobSpec) -> JobSpec {
     let mut spec = own.clone();
+    // As in Slurm, only the first component sends mail.
+    spec.notify.mail_types = 0;
     (spec.kind, spec.identity, spec.alloc_host) = (first.kind, first.identity.clone(), first.alloc_host.clone());
     (spec.script, spec.exec.environment) = (first.script.clone(), first.exec.environment.clone());
     spec
