@@ -1,7 +1,6 @@
 #!/bin/bash
 # `srun OPTIONS A : OPTIONS B` without a job makes a het job of its own.
 # heterogeneous_jobs.html; srun(1) ":".
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

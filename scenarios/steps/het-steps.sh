@@ -1,7 +1,6 @@
 #!/bin/bash
 # In a heterogeneous job srun uses the first component. `A : B` and --het-group make one step with common ranks.
 # heterogeneous_jobs.html "Launching Applications".
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

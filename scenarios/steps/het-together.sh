@@ -1,7 +1,6 @@
 #!/bin/bash
 # Components wait for each other and for the limits of their sum, and are requeued together. `N+1` changes one.
 # heterogeneous_jobs.html "Managing Jobs".
-# Not built yet.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site qos
 

@@ -11,3 +11,4 @@ export OMPI_MCA_btl=self,tcp OMPI_MCA_btl_tcp_if_include=lo OMPI_MCA_pml=ob1 OMP
 expect "0/4 sum 6~1/4 sum 6~2/4 sum 6~3/4 sum 6~" "$(as alice srun -Q --mpi=pmix -N2 -n4 -w 'n[1-2]' ./ring 2>err2 | sort | tr '\n' '~')"
 eventually 15 is_idle
 expect "0/2 sum 1~1/2 sum 1~" "$(as alice srun -Q --mpi=pmix -w n1 -n2 ./ring 2>/dev/null | sort | tr '\n' '~')" "one node"
+expect "0/3 sum 3~1/3 sum 3~2/3 sum 3~" "$(as alice srun -Q --mpi=pmix -n1 : -n2 ./ring 2>/dev/null | sort | tr '\n' '~')" "components"

@@ -1,11 +1,16 @@
 //! Command lines with several components, separated by `:`, and the variables of components.
 
-use muster_dialect::het;
 use muster_dialect::options::{Found, Parsed, Table};
+use muster_dialect::{errno, het};
+use muster_proto::durable::{JobSpec, JobTarget};
+use muster_proto::wire::{JobInfo, ListJobs};
 
+use super::allocation::{Granted, give_back};
 use super::command_line;
 use super::draft::Draft;
-use crate::connect::{Reporter, Variables};
+use super::finish::Command;
+use super::option_error::OptionError;
+use crate::connect::{Client, Here, Refusal, Reporter, Site, Variables};
 
 /// As [`command_line::read`], for each component. A `:` counts before the script or command. For srun it counts
 /// anywhere, because each component has a command.
@@ -32,6 +37,43 @@ pub(crate) fn propagate(components: &mut [Parsed], script: &[Parsed]) {
         let kept: Vec<Found> = components[at - 1].options.iter().filter(is_kept).cloned().collect();
         components[at].options.splice(..0, kept);
     }
+}
+
+/// The components that `12` or `12+1` means, in order, and without addresses of nodes. Any other job is its only one.
+pub(crate) async fn components(client: &Client, job_id: u32, het_offset: Option<u32>) -> Result<Vec<Granted>, Refusal> {
+    let targets = vec![JobTarget { job_id, het_offset, ..JobTarget::default() }];
+    let meant = |info: JobInfo| {
+        let row = info.row.as_ref().filter(|row| row.job_id == job_id || row.het_job_id == job_id)?;
+        Some(Granted { job_id: row.job_id, sluid: row.sluid, info, nodes: Vec::new() })
+    };
+    let all: Vec<_> =
+        client.jobs(ListJobs { targets, ..ListJobs::default() }).await?.jobs.into_iter().filter_map(meant).collect();
+    if all.is_empty() { Err(Refusal::of_failure(errno::ESLURM_INVALID_JOB_ID.code, "")) } else { Ok(all) }
+}
+
+/// The same for an allocation of this command, which is given back on an error. `Err`: the exit code.
+pub(crate) async fn own_components(client: &Client, first: &Granted, reporter: Reporter) -> Result<Vec<Granted>, u8> {
+    let size = first.info.row.as_ref().map_or(0, |row| row.het_size);
+    if size == 0 {
+        return Ok(vec![first.clone()]);
+    }
+    let found = components(client, first.job_id, None).await;
+    for sluid in (first.sluid..).take(size as usize).filter(|_| found.is_err()) {
+        give_back(client, sluid, 1 << 8).await;
+    }
+    found.map_err(|it| {
+        it.report(reporter, &format!("Unable to confirm allocation for job {}: {}", first.job_id, it.text))
+    })
+}
+
+/// The job of the first draft, and its further components.
+pub(crate) fn into_jobs(
+    drafts: impl Iterator<Item = (Draft, Command)>,
+    here: &Here,
+    site: &Site,
+) -> Result<(JobSpec, Vec<JobSpec>), OptionError> {
+    let mut jobs = drafts.map(|(draft, command)| draft.into_job(here, site, command));
+    Ok((jobs.next().transpose()?.unwrap_or_default(), jobs.collect::<Result<_, _>>()?))
 }
 
 /// Sets the variables that follow from the options of each component, if there are several.

@@ -18,7 +18,7 @@ const COMMANDS: [(Table, &str); 14] = [
     (tables::SACCTMGR, "sacctmgr * list user"),
     (tables::SALLOC, "salloc * true"),
     (tables::SBATCH, "sbatch * job.sh"),
-    (tables::SBCAST, "sbcast * -j5 slurm.conf /tmp/x"),
+    (tables::SBCAST, "sbcast * -j101 slurm.conf /tmp/x"),
     (tables::SCANCEL, "scancel * 101"),
     (tables::SCONTROL, "scontrol * show job 101"),
     (tables::SDIAG, "sdiag *"),
@@ -71,6 +71,7 @@ const LINES: &[(&str, &str)] = &[
     ("srun --mem-per-gpu", "srun * -G1 true"),
     ("srun --ntasks-per-gpu", "srun * -G1 true"),
     ("srun --ntasks-per-tres", "srun * -G1 true"),
+    ("srun --het-group", "SLURM_JOB_ID=101 srun * true"),
     ("srun --multi-prog", "srun * slurm.conf"),
     ("srun --relative", "SLURM_JOB_ID=101 srun * true"),
     ("srun --tres-per-task", "srun * -n1 true"),
@@ -127,6 +128,7 @@ const VALUES: &[(&str, &str)] = &[
 
 /// Options whose effect is not visible here.
 const LATER: &[(&str, &str)] = &[
+    ("sacct --whole-hetjob", "for heterogeneous jobs"),
     ("salloc --gpu-bind", "for srun in the allocation"),
     ("salloc --kill-command", "when the allocation ends before the command"),
     ("sbcast --force", "on the nodes"),

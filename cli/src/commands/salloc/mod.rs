@@ -7,13 +7,13 @@ use muster_dialect::options::tables::SALLOC;
 use muster_proto::durable::JobKind;
 
 use crate::connect::{Here, Reach, Reporter, Site, Variables, block_on, now_ms};
-use crate::request::{Command, Draft, Signals, Source, command_line, from_environment, obtain};
+use crate::request::{Command, Draft, Signals, Source, from_environment, het, obtain};
 use hold::Held;
 use program::Program;
 
 /// Runs the command with the words after its name.
 pub(crate) fn run(words: &[String]) -> u8 {
-    let (parsed, reporter) = match command_line::read(&SALLOC, words) {
+    let (mut components, reporter) = match het::read(&SALLOC, words) {
         Ok(read) => read,
         Err(code) => return code,
     };
@@ -22,15 +22,21 @@ pub(crate) fn run(words: &[String]) -> u8 {
         Err(error) => return error.report(reporter),
     };
     let mine = Variables::of_this_process();
-    let mut draft = Draft::new(now_ms());
-    let applied = from_environment(&mut draft, &SALLOC, &mine)
-        .and_then(|()| draft.apply_all(&parsed.options, Source::CommandLine));
-    if let Err(bad) = applied {
-        return bad.report(reporter);
+    het::propagate(&mut components, &[]);
+    let mut drafts = Vec::new();
+    for parsed in &components {
+        let mut draft = Draft::new(now_ms());
+        let applied = from_environment(&mut draft, &SALLOC, &mine)
+            .and_then(|()| draft.apply_all(&parsed.options, Source::CommandLine));
+        if let Err(bad) = applied {
+            return bad.report(reporter);
+        }
+        draft.report_options(reporter);
+        drafts.push(draft);
     }
-    draft.report_options(reporter);
+    let operands = components.pop().unwrap_or_default().operands;
     match site.reach(reporter) {
-        Ok(reach) => block_on(allocate(&site, &reach, draft, &parsed.operands, words, reporter)),
+        Ok(reach) => block_on(allocate(&site, &reach, drafts, &operands, words, reporter)),
         Err(error) => error.report(reporter),
     }
 }
@@ -38,32 +44,38 @@ pub(crate) fn run(words: &[String]) -> u8 {
 async fn allocate(
     site: &Site,
     reach: &Reach,
-    draft: Draft,
+    drafts: Vec<Draft>,
     operands: &[String],
     words: &[String],
     reporter: Reporter,
 ) -> u8 {
     let mine = Variables::of_this_process();
     let here = Here::look(&[vec!["salloc".to_owned()], words.to_vec()].concat());
-    let client = draft.client.clone();
+    let (draft, mut client) = (&drafts[0], drafts[0].client.clone());
+    for further in drafts[1..].iter().map(|draft| &draft.client) {
+        client.no_shell |= further.no_shell;
+        client.kill_command = client.kill_command.or(further.kill_command);
+        client.immediate_s = client.immediate_s.or(further.immediate_s);
+    }
     let mut environment = mine.clone();
     draft.name_options(&mut environment);
     draft.name_gpus(&mut environment);
     draft.name_memory(&mut environment);
+    het::name_options(&drafts, &mut environment);
     let program = Program::choose(operands, site, &mine);
     let name = if client.no_shell { "no-shell" } else { "interactive" };
     let command =
         Command { kind: JobKind::Alloc, name: name.to_owned(), args: operands.to_vec(), script: String::new() };
     let chdir = client.chdir.clone();
-    let job = match draft.into_job(&here, site, command) {
-        Ok(job) => job,
+    let (job, further) = match het::into_jobs(drafts.into_iter().map(|draft| (draft, command.clone())), &here, site) {
+        Ok(jobs) => jobs,
         Err(bad) => return bad.report(reporter),
     };
     let Ok(mut signals) = Signals::install() else {
         reporter.error("signals cannot be waited for");
         return 1;
     };
-    let granted = match obtain(&reach.client, job, Vec::new(), &client, &mut signals, reporter).await {
+    let granted = match obtain(&reach.client, job, further, &client, &mut signals, reporter).await {
         Ok(granted) => granted,
         Err(denied) => return denied.0,
     };
@@ -80,6 +92,10 @@ async fn allocate(
         return 0;
     }
     granted.name(&site.config.cluster_name, &mut environment);
+    match het::own_components(&reach.client, &granted, reporter).await {
+        Ok(all) => het::name_each(&all, &mut environment, |one, own| one.name(&site.config.cluster_name, own)),
+        Err(code) => return code,
+    }
     let held = Held { client: &reach.client, granted: &granted, reporter, kill: client.kill_command };
     held.run(&program, &environment, chdir.as_deref(), &mut signals).await
 }

@@ -61,9 +61,8 @@ fn prepare(parsed: &[Parsed], site: &Site, words: &[String], reporter: Reporter)
         args: operands.iter().skip(1).cloned().collect(),
         script: absolute(&origin, &here.directory),
     };
-    let jobs = drafts.into_iter().map(|draft| draft.into_job(&here, site, command.clone()));
-    let mut components = jobs.collect::<Result<Vec<_>, _>>().map_err(|bad| bad.report(reporter))?;
-    let mut job = components.remove(0);
+    let drafts = drafts.into_iter().map(|draft| (draft, command.clone()));
+    let (mut job, components) = het::into_jobs(drafts, &here, site).map_err(|bad| bad.report(reporter))?;
     job.export_none = client.get_user_env || client.export.as_ref().is_some_and(crate::connect::Export::wants_login);
     if !client.open_mode_given {
         job.exec.append = site.config.job_file_append;

@@ -1,5 +1,6 @@
 //! The source and destination of the copy, and its options.
 
+use muster_dialect::jobid::JobSpec;
 use muster_dialect::options::Parsed;
 use thiserror::Error;
 
@@ -45,6 +46,8 @@ pub(super) struct BroadcastRequest {
     /// Absolute.
     pub(super) dest: String,
     pub(super) job_id: u32,
+    /// `12+1`: only this component of a heterogeneous job.
+    pub(super) het_offset: Option<u32>,
     /// Only these of the job's nodes; empty: all.
     pub(super) nodes: String,
     pub(super) force: bool,
@@ -62,6 +65,7 @@ impl BroadcastRequest {
             source,
             dest: String::new(),
             job_id: 0,
+            het_offset: None,
             nodes: String::new(),
             force: false,
             preserve: false,
@@ -86,7 +90,7 @@ impl BroadcastRequest {
         };
         if request.job_id == 0 {
             let id = variables.get("SLURM_JOB_ID").or_else(|| variables.get("SLURM_JOBID"));
-            request.job_id = job_id(id.ok_or(BroadcastRequestError::NoJob)?)?;
+            (request.job_id, request.het_offset) = job_id(id.ok_or(BroadcastRequestError::NoJob)?)?;
         }
         source.clone_into(&mut request.source);
         request.dest = destination(source, dest, directory);
@@ -99,7 +103,7 @@ impl BroadcastRequest {
             "force" => self.force = true,
             "preserve" => self.preserve = true,
             "verbose" => self.verbosity = self.verbosity.saturating_add(1),
-            "jobid" => self.job_id = job_id(text)?,
+            "jobid" => (self.job_id, self.het_offset) = job_id(text)?,
             "nodelist" => text.clone_into(&mut self.nodes),
             "treewidth" => self.fanout = text.parse().unwrap_or(FANOUT_MAX).clamp(1, FANOUT_MAX),
             "timeout" => self.timeout_s = text.parse().unwrap_or(0),
@@ -118,10 +122,13 @@ impl BroadcastRequest {
     }
 }
 
-/// `12`, `12.0`, of which the job counts.
-fn job_id(text: &str) -> Result<u32, BroadcastRequestError> {
-    let job = text.split(['.', '+']).next().unwrap_or_default();
-    job.parse().ok().filter(|id| *id > 0).ok_or_else(|| BroadcastRequestError::Id(text.to_owned()))
+/// `12`, `12+1`, `12.0`, of which the job and the component count.
+fn job_id(text: &str) -> Result<(u32, Option<u32>), BroadcastRequestError> {
+    JobSpec::parse(text)
+        .ok()
+        .filter(|id| id.array.is_none())
+        .map(|id| (id.job, id.het))
+        .ok_or_else(|| BroadcastRequestError::Id(text.to_owned()))
 }
 
 fn bytes(text: &str) -> Option<usize> {

@@ -13,7 +13,7 @@ use muster_dialect::options::tables::SBCAST;
 use muster_proto::wire::{BroadcastStart, JobNodes, NodeAddresses, StepPlace, reply, request};
 
 use crate::connect::{Here, Reach, Refusal, Reporter, Variables, block_on, open, os_error, unexpected};
-use crate::request::command_line;
+use crate::request::{command_line, het};
 use broadcast_request::BroadcastRequest;
 use node::Copy;
 
@@ -30,19 +30,32 @@ pub(crate) fn run(words: &[String]) -> u8 {
     };
     reporter.verbosity = request.verbosity;
     match open(reporter) {
-        Ok((_, reach)) => block_on(broadcast(&reach, &request, reporter)),
+        Ok((_, reach)) => block_on(to_components(&reach, &request, reporter)),
         Err(code) => code,
     }
+}
+
+async fn to_components(reach: &Reach, request: &BroadcastRequest, reporter: Reporter) -> u8 {
+    let ids: Vec<u32> = match het::components(&reach.client, request.job_id, request.het_offset).await {
+        Ok(all) => all.iter().map(|component| component.job_id).collect(),
+        Err(refusal) => return not_found(request, &refusal, reporter),
+    };
+    let mut code = 0;
+    for job_id in ids {
+        code = code.max(broadcast(reach, &BroadcastRequest { job_id, ..request.clone() }, reporter).await);
+    }
+    code
+}
+
+fn not_found(request: &BroadcastRequest, refusal: &Refusal, reporter: Reporter) -> u8 {
+    reporter.error(&format!("Slurm job {} lookup error: {}", request.job_id, refusal.text));
+    255
 }
 
 async fn broadcast(reach: &Reach, request: &BroadcastRequest, reporter: Reporter) -> u8 {
     let nodes = match nodes_of(reach, request).await {
         Ok(nodes) => nodes,
-        Err(error) => {
-            let refusal = Refusal::of(&error, "where the job runs");
-            reporter.error(&format!("Slurm job {} lookup error: {}", request.job_id, refusal.text));
-            return 255;
-        }
+        Err(error) => return not_found(request, &Refusal::of(&error, "where the job runs"), reporter),
     };
     let start = match start(request, &nodes) {
         Ok(start) => start,

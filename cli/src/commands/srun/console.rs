@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use muster_proto::durable::StepExit;
-use muster_proto::wire::{Resize, StepMade, from_tasks};
+use muster_proto::wire::{Resize, StepMade, StepPlace, from_tasks};
 use nix::sys::signal::Signal;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
@@ -33,7 +33,10 @@ const FAREWELL: Duration = Duration::from_millis(600);
 pub(super) struct Console {
     reach: Reach,
     reporter: Reporter,
-    made: Arc<StepMade>,
+    /// One, or several of a heterogeneous step.
+    parts: Vec<Arc<StepMade>>,
+    /// The nodes of all parts, each with the index of its part.
+    places: Vec<(usize, StepPlace)>,
     step: StepDraft,
     tasks: Tasks,
     keys: Interrupt,
@@ -58,18 +61,26 @@ impl Console {
         reach: &Reach,
         step: StepDraft,
         client: &ClientSide,
-        made: StepMade,
+        mut made: StepMade,
         reporter: Reporter,
     ) -> Self {
         let keys = Interrupt::new(client.disable_status, client.quit_on_interrupt);
+        let further = std::mem::take(&mut made.components);
+        let parts: Vec<_> = [made].into_iter().chain(further).map(Arc::new).collect();
+        let (mut tasks, mut places) = (Tasks::default(), Vec::new());
+        for (at, (made, part)) in parts.iter().zip(step.parts()).enumerate() {
+            tasks.append(Tasks::of(&made.places, &part.spec.distribution), places.len());
+            places.extend(made.places.iter().map(|place| (at, place.clone())));
+        }
         Self {
             reach: reach.clone(),
             reporter,
-            tasks: Tasks::of(&made.places, &step.spec.distribution),
-            over: vec![false; made.places.len()],
+            tasks,
+            over: vec![false; places.len()],
             controls: Vec::new(),
             kill_wait_s: site.config.kill_wait_s,
-            made: Arc::new(made),
+            parts,
+            places,
             step,
             keys,
             aborted: false,
@@ -85,27 +96,22 @@ impl Console {
 
     /// Until every node said that it is over. Exit code and wait status.
     pub(super) async fn run(mut self, signals: &mut Signals) -> (u8, u32) {
-        let opened = match self.step.streams.open(self.made.job_id, self.made.step_id) {
-            Ok(opened) => opened,
+        let mut printers = match self.printers() {
+            Ok(printers) => printers,
             Err((what, error)) => {
                 self.reporter.error(&format!("Could not open {what} file: {}", os_error(&error)));
-                end_step(&self.reach.client, self.made.sluid, self.made.step_id, EndSignal::AtOnce);
+                self.end_parts(EndSignal::AtOnce);
                 return (failed(), 1 << 8);
             }
         };
-        let spec = &self.step.spec;
-        let label = spec.label.then(|| self.tasks.label_width());
-        // The lines of a single task cannot mix with others.
-        let unbuffered = spec.unbuffered || (!spec.label && self.tasks.positions().len() == 1);
-        let mut printer = Printer::new(opened, label, unbuffered, spec.pty.then_some(0));
-        let raw = if spec.pty { terminal::Raw::enter() } else { None };
+        let raw = if self.step.spec.pty { terminal::Raw::enter() } else { None };
         let (mut links, mut events) = self.connect();
         let mut aborts = self.connect_mpi();
         while !self.left && !self.over.iter().all(|over| *over) {
             let alarm = self.next_alarm();
             tokio::select! {
                 event = events.recv() => match event {
-                    Some(event) => self.on_event(event, &mut printer),
+                    Some(event) => self.on_event(event, &mut printers),
                     None => break,
                 },
                 Some(why) = aborts.recv() => self.on_mpi_abort(&why),
@@ -113,7 +119,7 @@ impl Console {
                 () = sleep_until(alarm.unwrap_or_else(Instant::now)), if alarm.is_some() => self.on_alarm(),
             }
         }
-        printer.finish_all();
+        printers.iter_mut().for_each(Printer::finish_all);
         drop(raw);
         self.report_exits();
         if !self.left {
@@ -121,6 +127,21 @@ impl Console {
             let _late = timeout(FAREWELL, farewell).await;
         }
         self.result()
+    }
+
+    /// One for each part. `Err`: the stream whose file cannot be opened.
+    fn printers(&self) -> Result<Vec<Printer>, (&'static str, std::io::Error)> {
+        let mut printers = Vec::new();
+        for (made, StepDraft { spec, streams, .. }) in self.parts.iter().zip(self.step.parts()) {
+            let (opened, label) =
+                (streams.open(made.job_id, made.step_id)?, spec.label.then(|| self.tasks.label_width()));
+            printers.push(Printer::new(opened, label, spec.unbuffered, self.step.spec.pty.then_some(0)));
+        }
+        Ok(printers)
+    }
+
+    fn end_parts(&self, how: EndSignal) {
+        self.parts.iter().for_each(|made| end_step(&self.reach.client, made.sluid, made.step_id, how));
     }
 
     /// A task of this process for each node, and one for the input.
@@ -138,7 +159,7 @@ impl Console {
     }
 
     fn links(&self, role: Role) -> Links {
-        Links::connect(&self.reach, std::slice::from_ref(&self.made), role, self.step.launch.tree_width)
+        Links::connect(&self.reach, &self.parts, role, self.step.launch.tree_width)
     }
 
     /// Returns the reasons for which an MPI program wants its step to end.
@@ -159,14 +180,14 @@ impl Console {
     }
 
     fn name(&self) -> String {
-        format!("{}.{}", self.made.job_id, muster_dialect::step::StepId(self.made.step_id))
+        format!("{}.{}", self.parts[0].job_id, muster_dialect::step::StepId(self.parts[0].step_id))
     }
 
-    fn on_event(&mut self, event: Event, printer: &mut Printer) {
+    fn on_event(&mut self, event: Event, printers: &mut [Printer]) {
         match event {
-            Event::Said(position, body) => self.on_said(position, body, printer),
+            Event::Said(position, body) => self.on_said(position, body, &mut printers[self.places[position].0]),
             Event::Started(position) => {
-                let place = &self.made.places[position];
+                let place = &self.places[position].1;
                 self.reporter.verbose(&format!("Node {}, {} tasks started", place.node, place.tasks));
             }
             Event::Refused(position, why) => self.on_over(position, &StepExit { error: why, ..StepExit::default() }),
@@ -214,7 +235,7 @@ impl Console {
     }
 
     fn on_over(&mut self, position: usize, over: &StepExit) {
-        let node = self.made.places[position].node.clone();
+        let node = self.places[position].1.node.clone();
         if !over.error.is_empty() && !self.launch_failed {
             self.launch_failed = true;
             let (details, why) = over.error.rsplit_once('\n').unwrap_or(("", &over.error));
@@ -223,7 +244,7 @@ impl Console {
             self.reporter.error(&format!("Application launch failed: {why}"));
             self.reporter.info("Job step aborted");
             self.aborted = true;
-            end_step(&self.reach.client, self.made.sluid, self.made.step_id, EndSignal::AtOnce);
+            self.end_parts(EndSignal::AtOnce);
         }
         let wait_status = if over.error.is_empty() { over.wait_status } else { over.wait_status.max(1 << 8) };
         self.tasks.on_node_over(&node, wait_status);
@@ -231,7 +252,7 @@ impl Console {
     }
 
     fn on_gone(&mut self, position: usize, gone: StepOutcome) {
-        let node = self.made.places[position].node.clone();
+        let node = self.places[position].1.node.clone();
         if gone.node_failed {
             self.reporter.error(&format!("Node failure on {node}"));
         }
@@ -285,7 +306,7 @@ impl Console {
     fn end(&mut self, how: EndSignal) {
         let patience = Duration::from_secs(u64::from(self.kill_wait_s + KILL_WAIT_MORE_S));
         self.give_up_at.get_or_insert(Instant::now() + patience);
-        end_step(&self.reach.client, self.made.sluid, self.made.step_id, how);
+        self.end_parts(how);
     }
 
     fn next_alarm(&self) -> Option<Instant> {

@@ -12,6 +12,7 @@ mod broadcast;
 mod collectives;
 mod console;
 mod ending;
+mod het;
 mod interrupt;
 mod launch;
 pub(super) mod links;
@@ -33,22 +34,26 @@ use muster_dialect::options::tables::SRUN;
 use muster_proto::durable::JobKind;
 
 use crate::connect::{Here, Reach, Reporter, Site, Variables, block_on};
-use crate::request::{ClientSide, Command, Draft, Granted, Signals, command_line, give_back, obtain};
+use crate::request::{ClientSide, Command, Draft, Granted, Signals, give_back, obtain};
 use prepare::{Inside, StepDraft};
 
 /// Runs the command with the words after its name.
 pub(crate) fn run(words: &[String]) -> u8 {
-    let (parsed, reporter) = match command_line::read(&SRUN, words) {
+    let (mut components, reporter) = match crate::request::het::read(&SRUN, words) {
         Ok(read) => read,
         Err(code) => return code,
     };
-    if parsed.last("mpi") == Some(Some("list")) {
+    if components[0].last("mpi") == Some(Some("list")) {
         return mpi::list();
     }
     let site = match Site::read() {
         Ok(site) => site,
         Err(error) => return error.report(reporter),
     };
+    if het::is_meant(&components) {
+        return het::run(&site, components, words, reporter).unwrap_or_else(|code| code);
+    }
+    let parsed = components.remove(0);
     let mine = Variables::of_this_process();
     let inside = Inside::of(&parsed, &mine);
     let draft = match prepare::draft(&parsed, &mine, &inside) {

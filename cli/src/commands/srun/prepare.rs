@@ -89,6 +89,8 @@ fn reconcile_tasks(draft: &mut Draft) {
 #[derive(Debug)]
 pub(super) struct StepDraft {
     pub(super) spec: StepSpec,
+    /// Steps that start with this one, each with the sluid of its job.
+    pub(super) further: Vec<(u64, StepDraft)>,
     pub(super) environment: Variables,
     pub(super) streams: Streams,
     pub(super) launch: Launch,
@@ -130,6 +132,7 @@ impl StepDraft {
         })?;
         streams.tell(&mut spec);
         Ok(Self {
+            further: Vec::new(),
             environment: launch.name(&spec, environment(draft, here, &spec, inside, site)),
             launch,
             spec,
@@ -159,6 +162,11 @@ impl StepDraft {
             self.spec.ntasks = rule.tasks(&self.spec, granted);
         }
         self
+    }
+
+    /// This step and the further ones.
+    pub(super) fn parts(&self) -> impl Iterator<Item = &Self> {
+        [self].into_iter().chain(self.further.iter().map(|(_, step)| step))
     }
 
     /// Whether tasks and nodes follow from the job that it runs in.

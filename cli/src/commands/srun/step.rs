@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use futures::future::try_join_all;
 use muster_channel::CallError;
 use muster_dialect::errno::{self, SlurmError};
 use muster_proto::wire::{JobNow, MakeStep, StepMade, WaitJob, reply, request, wait_job};
@@ -83,7 +84,7 @@ async fn run_of(
     signals: &mut Signals,
     reporter: Reporter,
 ) -> (u8, u32) {
-    step.warnings.iter().for_each(|line| reporter.info(line));
+    step.parts().flat_map(|part| &part.warnings).for_each(|line| reporter.info(line));
     if let Some(lines) = multi_prog::fault(&step.spec, step.spec.ntasks) {
         reporter.error(&lines);
         return (failed(), FAILED);
@@ -97,19 +98,25 @@ async fn run_of(
     };
     match made {
         Ok(made) => {
-            let launch = step.launch.clone();
+            let launches: Vec<_> = step.parts().map(|part| part.launch.clone()).collect();
+            let parts: Vec<_> = launches.iter().zip([&made].into_iter().chain(&made.components)).collect();
+            let before = try_join_all(parts.iter().map(|(launch, made)| launch.before(reach, made, reporter)));
             let ready = tokio::select! {
-                ready = launch.before(reach, &made, reporter) => ready,
+                ready = before => ready.map(drop),
                 _ = signals.deadly() => Err(failed()),
             };
             let result = match ready {
                 Ok(()) => Console::new(site, reach, step, client, made.clone(), reporter).run(signals).await,
                 Err(code) => {
-                    ask_for_end(reach.client.clone(), made.sluid, made.step_id, EndSignal::AtOnce).await;
+                    for (_, made) in &parts {
+                        ask_for_end(reach.client.clone(), made.sluid, made.step_id, EndSignal::AtOnce).await;
+                    }
                     (code, FAILED)
                 }
             };
-            launch.after(&made, reporter).await;
+            for (launch, made) in parts {
+                launch.after(made, reporter).await;
+            }
             result
         }
         Err(refusal) if of.sluid == 0 && refusal.error == errno::ESLURM_INVALID_JOB_ID => {
@@ -122,23 +129,33 @@ async fn run_of(
     }
 }
 
-/// Asks until there is room, unless the user wants it now or never.
-async fn make(client: &Client, step: &mut StepDraft, of: JobRef, reporter: Reporter) -> Result<StepMade, Refusal> {
-    let refused = |error: &CallError| Refusal::of(error, "whether the step was made");
+fn refused(error: &CallError) -> Refusal {
+    Refusal::of(error, "whether the step was made")
+}
+
+async fn request_for(client: &Client, step: &mut StepDraft, of: JobRef) -> Result<MakeStep, Refusal> {
     let mut environment = step.environment.encoded().map_err(|error| Refusal {
         error: errno::SLURM_ERROR,
         before: Vec::new(),
         text: error.to_string(),
     })?;
     step.spec.exec.environment = send_ahead(client, 0, &mut environment).await.map_err(|error| refused(&error))?;
-    let wanted = MakeStep {
+    Ok(MakeStep {
         job_id: of.job_id,
         array_task: None,
         components: Vec::new(),
         sluid: of.sluid,
         spec: Some(step.spec.clone()),
         environment: environment.into(),
-    };
+    })
+}
+
+/// Asks until there is room, unless the user wants it now or never.
+async fn make(client: &Client, step: &mut StepDraft, of: JobRef, reporter: Reporter) -> Result<StepMade, Refusal> {
+    let mut wanted = request_for(client, step, of).await?;
+    for (sluid, part) in &mut step.further {
+        wanted.components.push(request_for(client, part, JobRef { sluid: *sluid, ..of }).await?);
+    }
     let mut pause = PAUSE_FIRST;
     let mut told = false;
     loop {
@@ -182,7 +199,7 @@ fn granted(job_id: u32, now: JobNow) -> Granted {
 }
 
 /// The job that the environment names is not there.
-fn expired(job_id: u32, refusal: &Refusal, reporter: Reporter) -> u8 {
+pub(super) fn expired(job_id: u32, refusal: &Refusal, reporter: Reporter) -> u8 {
     reporter.error(&format!("Unable to confirm allocation for job {job_id}: {}", refusal.text));
     reporter.info(&format!("Check SLURM_JOB_ID environment variable. Expired or invalid job {job_id}"));
     failed()

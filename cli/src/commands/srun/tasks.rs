@@ -45,6 +45,14 @@ impl Tasks {
         Self(tasks)
     }
 
+    /// Adds the tasks of the next part of a heterogeneous step. Its nodes begin at `position`.
+    pub(super) fn append(&mut self, next: Self, position: usize) {
+        let first = self.0.len() as u32;
+        self.0.extend(
+            next.0.into_iter().map(|(id, task)| (first + id, Task { position: position + task.position, ..task })),
+        );
+    }
+
     /// Whether the node at `position` has task `id`.
     pub(super) fn is_on(&self, id: u32, position: usize) -> bool {
         self.0.get(&id).is_some_and(|task| task.position == position)

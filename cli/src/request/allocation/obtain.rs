@@ -11,7 +11,7 @@ use tokio::time::Instant;
 
 use super::Granted;
 use super::prolog::report_failed_prolog;
-use crate::connect::{Client, Refusal, Reporter, refusal, send_ahead, submission_failed, unexpected};
+use crate::connect::{Client, Refusal, Reporter, refusal, submission_failed, unexpected};
 use crate::request::{ClientSide, Signals};
 
 /// A job that starts within this time is not spoken of as waiting.
@@ -36,17 +36,17 @@ struct Waiting<'a> {
     began: Instant,
 }
 
-/// Submits, and waits until the job runs. Signals cancel it.
+/// Submits, and waits until the job runs. Signals cancel it. `components`: further ones of a heterogeneous job.
 pub(crate) async fn obtain(
     client: &Client,
     job: JobSpec,
-    environment: Vec<u8>,
+    components: Vec<JobSpec>,
     wishes: &ClientSide,
     signals: &mut Signals,
     reporter: Reporter,
 ) -> Result<Granted, Denied> {
     let partitions = job.policy.partitions.clone();
-    let submitted = match submit(client, job, environment).await {
+    let submitted = match submit(client, job, components).await {
         Ok(submitted) => submitted,
         Err(error) => {
             let refusal = Refusal::of(&error, "whether the job was submitted").about_partition(&partitions);
@@ -66,9 +66,8 @@ pub(crate) async fn obtain(
     }
 }
 
-async fn submit(client: &Client, mut job: JobSpec, mut environment: Vec<u8>) -> Result<Submitted, CallError> {
-    job.exec.environment = send_ahead(client, job.identity.uid, &mut environment).await?;
-    let submit = Submit { spec: Some(job), environment: environment.into(), ..Submit::default() };
+async fn submit(client: &Client, job: JobSpec, components: Vec<JobSpec>) -> Result<Submitted, CallError> {
+    let submit = Submit { spec: Some(job), components, ..Submit::default() };
     match client.call(request::Body::Submit(submit)).await? {
         reply::Body::Submitted(submitted) => Ok(submitted),
         _ => Err(unexpected()),
