@@ -115,6 +115,7 @@ const TEXTS: &[(&str, JobField, Place)] = &[
     ("name", JobField::Name, |spec| &mut spec.name),
     ("nodelist", JobField::RequiredNodes, |spec| &mut spec.request.required_nodes),
     ("partition", JobField::Partitions, |spec| &mut spec.policy.partitions),
+    ("prefer", JobField::Prefer, |spec| &mut spec.request.options_mut().prefer),
     ("qos", JobField::Qos, |spec| &mut spec.policy.qos),
     ("reqnodelist", JobField::RequiredNodes, |spec| &mut spec.request.required_nodes),
     ("reservation", JobField::Reservation, |spec| &mut spec.policy.reservation),

@@ -77,6 +77,7 @@ const RULES: &[FieldRule] = rules! {
     MinCpusPerNode until Started: request.min_cpus_per_node;
     Memory until Started: request.mem_per_node_mib, request.mem_per_cpu_mib;
     Features until Started: request.features;
+    Prefer until Started: ;
     Licenses until Started: request.licenses;
     Sharing until Started: request.sharing;
     WorkDir until Started: exec.work_dir;
@@ -156,6 +157,9 @@ impl<'a> Changes<'a> {
         request.cpus_per_task = request.cpus_per_task.max(1);
         request.ntasks_set |= self.has(JobField::Tasks);
         request.ntasks = if tasks_follow && !request.ntasks_set { usual_tasks(request) } else { request.ntasks.max(1) };
+        if self.has(JobField::Prefer) {
+            request.options_mut().prefer.clone_from(&self.spec.request.options().prefer);
+        }
         if self.has(JobField::Cpus) {
             set_cpus(request, self.cpus);
         }
