@@ -36,7 +36,7 @@ pub(crate) struct Nodes {
 /// Real node daemons of `deploy/demo`. They also have sessions.
 const REAL: usize = 4;
 /// Time for all nodes to connect.
-const CROWD_MAX: Duration = Duration::from_secs(180);
+const CROWD_MAX: Duration = Duration::from_secs(300);
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
 /// Tasks of one array. Slurm's default allows 1,000.
 const ARRAY_TASKS: usize = 1_000;

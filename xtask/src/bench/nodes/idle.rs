@@ -1,7 +1,7 @@
 //! Replaces the parts that a simulated node does not need: processes, and a port for connections.
 
 use std::io;
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, OnceLock};
 
 use muster_channel::tls::Peer;
 use muster_channel::{BoxFuture, BoxStream, Listener, Net, Platform};
@@ -9,7 +9,7 @@ use muster_model::agent::{AttemptKey, FoundStep, Input, StepKey};
 use muster_noded::{Ending, JobUser, Load, News, Steps};
 use muster_proto::durable::StepExit;
 use muster_proto::wire::{self, BroadcastDone, BroadcastStart, PidInfo};
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 
 use super::wide_step::Supervisor;
 
@@ -44,9 +44,9 @@ impl Listener for Nobody {
     }
 }
 
-/// Steps that end as soon as they have started, without a process. The newest one can be attached to.
+/// Steps that end as soon as they have started, without a process. A step of srun ends when srun has its output.
 #[derive(Clone, Default)]
-pub(super) struct QuickSteps(Arc<OnceLock<News>>, Arc<Mutex<Arc<Supervisor>>>);
+pub(super) struct QuickSteps(Arc<OnceLock<News>>, watch::Sender<Option<(StepKey, Arc<Supervisor>)>>);
 
 impl QuickSteps {
     fn tell(&self, inputs: Vec<Input>) {
@@ -70,9 +70,17 @@ impl Steps for QuickSteps {
     }
     fn keep_lease(&self, _: u64) {}
     fn start(&self, step: StepKey, launch: wire::LaunchStep) {
-        *self.1.lock().expect("no holder of this lock panics") = Arc::new(Supervisor::of(&launch));
         let exit = StepExit { empty: true, ..StepExit::default() };
-        self.tell(vec![Input::StepStarted { step }, Input::StepExited { step, exit }]);
+        if !launch.spec.as_ref().is_some_and(|spec| spec.attached) {
+            return self.tell(vec![Input::StepStarted { step }, Input::StepExited { step, exit }]);
+        }
+        let (steps, supervisor) = (self.clone(), Arc::new(Supervisor::of(&launch)));
+        self.1.send_replace(Some((step, supervisor.clone())));
+        self.tell(vec![Input::StepStarted { step }]);
+        tokio::spawn(async move {
+            supervisor.ended.notified().await;
+            steps.tell(vec![Input::StepExited { step, exit }]);
+        });
     }
     fn start_extern(&self, _: StepKey, _: wire::PrepareAttempt) {}
     fn signal(&self, _: StepKey, _: u32, _: bool) {}
@@ -90,9 +98,13 @@ impl Steps for QuickSteps {
         self.tell(vec![Input::ContainmentEmpty { attempt }]);
     }
     fn clean(&self, _: AttemptKey) {}
-    fn attach(&self, _: StepKey) -> BoxFuture<'_, io::Result<BoxStream>> {
-        let supervisor = self.1.lock().expect("no holder of this lock panics").clone();
-        Box::pin(async { Ok(supervisor.connect()) })
+    fn attach(&self, step: StepKey) -> BoxFuture<'_, io::Result<BoxStream>> {
+        let mut newest = self.1.subscribe();
+        Box::pin(async move {
+            let found = newest.wait_for(|newest| newest.as_ref().is_some_and(|(key, _)| *key == step)).await;
+            let (_, supervisor) = found.ok().and_then(|found| found.clone()).ok_or(io::ErrorKind::NotFound)?;
+            Ok(supervisor.connect())
+        })
     }
     fn pids(&self, _: StepKey, _: u32) -> BoxFuture<'_, Vec<PidInfo>> {
         Box::pin(async { Vec::new() })

@@ -16,7 +16,7 @@ use muster_proto::wire::{
     FromTasks, LaunchStep, MpiFence, Output, TaskExited, TaskStarted, ToTasks, mpi_message, to_tasks,
 };
 use tokio::io::DuplexStream;
-use tokio::sync::SetOnce;
+use tokio::sync::{Notify, SetOnce};
 
 use crate::bench::site::Site;
 
@@ -62,16 +62,17 @@ fn written_kb(pid: u32) -> Option<u64> {
 }
 
 /// Stands for the supervisor of one task, which enters a fence if the step has `--mpi`, and prints its size.
-#[derive(Default)]
 pub(super) struct Supervisor {
     task: u32,
     fence_bytes: SetOnce<usize>,
+    /// srun has the output of the task.
+    pub(super) ended: Notify,
 }
 
 impl Supervisor {
     pub(super) fn of(launch: &LaunchStep) -> Self {
         let is_plain = launch.spec.as_ref().is_none_or(|spec| spec.mpi.is_empty());
-        Self { task: launch.step_position, fence_bytes: SetOnce::new_with(is_plain.then_some(0)) }
+        Self { task: launch.step_position, fence_bytes: SetOnce::new_with(is_plain.then_some(0)), ended: Notify::new() }
     }
 
     pub(super) fn connect(self: Arc<Self>) -> BoxStream {
@@ -97,7 +98,10 @@ impl Supervisor {
             send(&mut stream, 3, Body::TaskExited(TaskExited { task, wait_status: 0 })).await?;
         }
         send(&mut stream, 4, Body::Over(Default::default())).await?;
-        while receive(&mut stream).await? != to_tasks::Body::Received(4) {}
+        while receive(&mut stream).await.is_ok_and(|body| body != to_tasks::Body::Received(4)) {}
+        if !attach.mpi {
+            self.ended.notify_one();
+        }
         Ok(())
     }
 }
