@@ -68,7 +68,8 @@ impl Cluster {
         if on_request {
             self.edit_node(index, complete_reboot);
         }
-        self.check_hardware(index, command.hardware.as_ref());
+        let is_news = node.row.start_ms != command.start_ms || node.row.hardware != command.hardware;
+        self.check_hardware(index, command.hardware.as_ref(), is_news);
         if rebooted {
             self.lift_drain(index, |cause| {
                 cause == SPOOL_LOST || cause.starts_with(KILL_FAILED) || cause.starts_with(OUTLIVED)
@@ -137,11 +138,13 @@ impl Cluster {
         }
     }
 
-    /// Drains a node that has less than configured, with Slurm's reason.
-    fn check_hardware(&mut self, index: u32, found: Option<&Hardware>) {
+    /// Drains a node that has less than configured, with Slurm's reason. If an operator has resumed a node that lacks
+    /// devices, a new leader leaves it so: the same report of the same daemon is no news.
+    fn check_hardware(&mut self, index: u32, found: Option<&Hardware>, is_news: bool) {
         let tolerant = self.settings().is_some_and(|settings| settings.config_overrides);
         let Some((node, found)) = self.nodes.get(index).zip(found) else { return };
         match shortage(node, found).filter(|_| !tolerant).or_else(|| node.line.missing_devices()) {
+            Some(why) if !is_news && why.starts_with(DEVICE_SHORTAGE) => {}
             Some(why) => self.drain_by_itself(index, &why),
             None => self.lift_drain(index, |cause| cause.starts_with(SHORTAGE) || cause.starts_with(DEVICE_SHORTAGE)),
         }
