@@ -53,7 +53,7 @@ fn count_tasks_of_gpus(request: &mut Request, all: u64) -> Result<(), OptionErro
             "--{name} is mutually exclusive with --ntasks-per-gpu and SLURM_NTASKS_PER_GPU"
         )));
     }
-    match (all, request.ntasks) {
+    match (all, request.ntasks.max(request.min_nodes)) {
         (0, 0) => {
             return refuse("--ntasks-per-tres needs either a GRES GPU specification or a node/ntask specification");
         }
