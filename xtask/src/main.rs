@@ -64,7 +64,7 @@ usage: cargo xtask COMMAND
   bench pipelined        durable submits a second, with a credential a request and with a pass
   mutants [--list] [NAME]...
                          put bugs back, one at a time, in a scratch tree: the seed or test named must catch each
-  requests [OPTION]      submit 8,130 real sets of #SBATCH options, and compare with Slurm's answers
+  requests [OPTION]      submit 8,129 real sets of #SBATCH options, and compare with Slurm's answers
     --every N            only each Nth of them (1)
   soak [OPTION]...       run fresh seeds of the simulation, and say what they reached
     --minutes N          as many seeds as fit (5)

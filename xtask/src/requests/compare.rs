@@ -21,6 +21,7 @@ const OPTIONAL: [&str; 13] = [
 /// docs/requests.md has a row for each of these reasons.
 const TWO_NODES: &str = "Slurm shows two nodes";
 const MINCPUS: &str = "`--mincpus` counts";
+const CPUS_OF_GPUS: &str = "`--cpus-per-gpu` with `--gpus-per-task`";
 const REFUSED: [&str; 2] = ["--cpu-freq", "--profile"];
 
 #[derive(Debug, PartialEq, Eq)]
@@ -49,12 +50,14 @@ pub(super) fn compare(options: &str, slurm: &Answer, ours: &Answer) -> Verdict {
 fn compare_jobs(options: &str, slurm: &Fields, ours: &Fields) -> Verdict {
     let left_out = OPTIONAL.into_iter().filter(|name| !slurm.contains_key(*name));
     let (mut verdict, mut different) = (Verdict::Same, Vec::new());
+    let sizes_tasks = ["CpusPerTres", "TresPerTask"].iter().all(|name| slurm.contains_key(*name));
     for name in slurm.keys().map(String::as_str).chain(left_out) {
         let counts_mincpus = options.contains("--mincpus") && value(ours, "NumCPUs") != value(slurm, "NumCPUs");
         match (name, value(slurm, name), value(ours, name)) {
             (_, slurm, ours) if slurm == ours => {}
             ("NumNodes", "2", "1") if fits_one_node(slurm) => verdict = Verdict::Documented(TWO_NODES),
             ("NumCPUs" | "TRES", _, _) if counts_mincpus => verdict = Verdict::Documented(MINCPUS),
+            ("CPUs/Task" | "MinCPUsNode", _, _) if sizes_tasks => verdict = Verdict::Documented(CPUS_OF_GPUS),
             (_, slurm, ours) => different.push(format!("{name}={ours}, Slurm: {slurm}")),
         }
     }
@@ -86,7 +89,7 @@ mod tests {
 
     #[test]
     fn each_reason_is_documented() {
-        for reason in [TWO_NODES, MINCPUS].into_iter().chain(REFUSED) {
+        for reason in [TWO_NODES, MINCPUS, CPUS_OF_GPUS].into_iter().chain(REFUSED) {
             assert!(include_str!("../../../docs/requests.md").contains(reason), "{reason}");
         }
     }
