@@ -4,6 +4,9 @@ mod daemon;
 
 use std::process::ExitCode;
 
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 fn main() -> ExitCode {
     match daemon::run() {
         Ok(()) => ExitCode::SUCCESS,
