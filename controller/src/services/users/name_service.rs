@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use muster_channel::BoxFuture;
 use nix::unistd::{self, Gid, Uid};
-use tokio::sync::Semaphore;
+use tokio::sync::{OnceCell, Semaphore};
 use tokio::time::{Instant, timeout};
 
 use super::user::{Group, User, Users, UsersError};
@@ -27,11 +27,14 @@ const CACHED_MAX: usize = 32_768;
 /// Asks the C library.
 #[derive(Debug)]
 pub struct NameService {
-    known: Mutex<BTreeMap<Key, (Instant, Option<User>)>>,
+    known: Mutex<BTreeMap<Key, (Instant, Answer)>>,
     room: Arc<Semaphore>,
     /// Whether [`Users::check`] ever succeeded.
     answered: AtomicBool,
 }
+
+/// Empty while the look-up runs. Requests that arrive meanwhile wait for it.
+type Answer = Arc<OnceCell<Option<User>>>;
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Key {
@@ -48,11 +51,11 @@ impl Default for NameService {
 
 impl Users for NameService {
     fn by_uid(&self, uid: u32) -> BoxFuture<'_, Result<Option<User>, UsersError>> {
-        Box::pin(self.find(Key::Uid(uid)))
+        Box::pin(self.find(Key::Uid(uid), look_up))
     }
 
     fn by_name(&self, name: &str) -> BoxFuture<'_, Result<Option<User>, UsersError>> {
-        Box::pin(self.find(Key::Name(name.to_owned())))
+        Box::pin(self.find(Key::Name(name.to_owned()), look_up))
     }
 
     fn has_group(&self, name: &str) -> BoxFuture<'_, Result<bool, UsersError>> {
@@ -75,14 +78,11 @@ impl Users for NameService {
 }
 
 impl NameService {
-    async fn find(&self, key: Key) -> Result<Option<User>, UsersError> {
-        if let Some(known) = self.recall(&key) {
-            return Ok(known);
-        }
-        let asked = key.clone();
-        let found = self.ask(move || look_up(&asked)).await?;
-        self.remember(key, found.clone());
-        Ok(found)
+    async fn find(&self, key: Key, look_up: fn(&Key) -> nix::Result<Option<User>>) -> Result<Option<User>, UsersError> {
+        let answer = self.cached(&key);
+        // After a failure the next request asks again, so the wait needs a limit of its own.
+        let found = timeout(LOOKUP, answer.get_or_try_init(|| self.ask(move || look_up(&key)))).await;
+        found.map_err(|_| too_slow())?.cloned()
     }
 
     /// Asks now. A look-up that hangs keeps its place after the time-out, because it still uses a thread.
@@ -100,27 +100,32 @@ impl NameService {
             tokio::task::spawn_blocking(work).await
         };
         match timeout(LOOKUP, work).await {
-            Err(_) => Err(UsersError::Unavailable(format!("no answer within {} s", LOOKUP.as_secs()))),
+            Err(_) => Err(too_slow()),
             Ok(Err(_)) => Err(UsersError::Unavailable("its thread ended".into())),
             Ok(Ok(Err(why))) => Err(UsersError::Unavailable(why.to_string())),
             Ok(Ok(Ok(found))) => Ok(found),
         }
     }
 
-    fn recall(&self, key: &Key) -> Option<Option<User>> {
-        let known = self.known.lock().expect("no holder of this lock panics");
-        known.get(key).filter(|(at, _)| at.elapsed() < FRESH).map(|(_, user)| user.clone())
-    }
-
-    fn remember(&self, key: Key, user: Option<User>) {
+    /// The entry of the cache, or a new one.
+    fn cached(&self, key: &Key) -> Answer {
         let mut known = self.known.lock().expect("no holder of this lock panics");
+        if let Some((_, answer)) = known.get(key).filter(|(at, _)| at.elapsed() < FRESH) {
+            return answer.clone();
+        }
         if known.len() >= CACHED_MAX {
             known.retain(|_, (at, _)| at.elapsed() < FRESH);
         }
+        let answer = Answer::default();
         if known.len() < CACHED_MAX {
-            known.insert(key, (Instant::now(), user));
+            known.insert(key.clone(), (Instant::now(), answer.clone()));
         }
+        answer
     }
+}
+
+fn too_slow() -> UsersError {
+    UsersError::Unavailable(format!("no answer within {} s", LOOKUP.as_secs()))
 }
 
 fn look_up(key: &Key) -> nix::Result<Option<User>> {
@@ -153,6 +158,22 @@ fn group(gid: Gid) -> Group {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test]
+    async fn requests_that_arrive_together_share_one_look_up() {
+        static ASKED: AtomicBool = AtomicBool::new(false);
+        let once = |_: &Key| if ASKED.swap(true, Ordering::Relaxed) { Err(nix::Error::EIO) } else { Ok(None) };
+        let users = NameService::default();
+        let answers = futures::future::join_all((0..8).map(|_| users.find(Key::Uid(7), once))).await;
+        assert_eq!(answers, vec![Ok(None); 8]);
+    }
+
+    #[tokio::test]
+    async fn a_failure_is_not_cached() {
+        let users = NameService::default();
+        assert!(users.find(Key::Uid(7), |_| Err(nix::Error::EIO)).await.is_err());
+        assert_eq!(users.find(Key::Uid(7), |_| Ok(None)).await, Ok(None));
+    }
 
     #[tokio::test]
     async fn root_is_found_by_uid_and_by_name_and_a_stranger_is_not() {
