@@ -60,6 +60,8 @@ pub struct Accounting {
     members: BTreeMap<String, Arc<Vec<Member>>>,
     /// Associations whose past usage is limited.
     metered: BTreeSet<u32>,
+    /// The number of limits of each kind that associations set.
+    kinds: BTreeMap<LimitKind, u32>,
     /// Accounts directly below an account.
     below: BTreeMap<String, BTreeSet<String>>,
 }
@@ -92,6 +94,7 @@ impl Accounting {
         if row.user.is_empty() && !row.parent.is_empty() {
             self.below.entry(row.parent.clone()).or_default().insert(row.account.clone());
         }
+        row.limits.iter().for_each(|limit| *self.kinds.entry(limit.kind()).or_default() += 1);
         let limits = Limits::of(&row.limits);
         if is_metered(&limits) {
             self.metered.insert(row.association);
@@ -102,6 +105,8 @@ impl Accounting {
     pub(crate) fn remove_association(&mut self, id: u32) {
         let Some(association) = self.associations.remove(&id) else { return };
         self.metered.remove(&id);
+        association.row.limits.iter().for_each(|limit| *self.kinds.entry(limit.kind()).or_default() -= 1);
+        self.kinds.retain(|_, count| *count != 0);
         if let Some(members) = self.members.get_mut(&association.row.account) {
             Arc::make_mut(members).retain(|(.., member)| *member != id);
             if members.is_empty() {
@@ -116,6 +121,11 @@ impl Accounting {
                 self.below.remove(&association.row.parent);
             }
         }
+    }
+
+    /// Whether any association has a limit of this kind.
+    pub(crate) fn has_association_limit(&self, kind: LimitKind) -> bool {
+        self.kinds.contains_key(&kind)
     }
 
     /// One association. `user` and `partition` may be empty.
@@ -159,12 +169,22 @@ impl Accounting {
 
     /// The QOS that jobs of the association may have, in the order of their creation.
     pub fn allowed_qos(&self, association: &Arc<Association>) -> Vec<&Arc<Qos>> {
-        let mut names = BTreeSet::from([NORMAL_QOS.to_owned()]);
-        let changes: Vec<&NameChanges> = self.lineage(association).filter_map(|it| it.row.qos.as_ref()).collect();
-        changes.into_iter().rev().for_each(|change| apply_names(&mut names, change));
-        let mut allowed: Vec<&Arc<Qos>> = names.iter().filter_map(|name| self.qos.get(name)).collect();
+        let added = self.lineage(association).filter_map(|it| it.row.qos.as_ref()).flat_map(|change| &change.add);
+        let names = added.map(String::as_str).chain([NORMAL_QOS]).filter(|name| self.allows_qos(association, name));
+        let mut allowed: Vec<&Arc<Qos>> = names.filter_map(|name| self.qos.get(name)).collect();
         allowed.sort_by_key(|qos| qos.row.qos);
+        allowed.dedup_by_key(|qos| qos.row.qos);
         allowed
+    }
+
+    /// Whether jobs of the association may have this QOS. The nearest association that says anything about it decides.
+    pub fn allows_qos(&self, association: &Arc<Association>, qos: &str) -> bool {
+        let decision = |change: &NameChanges| match () {
+            () if change.remove.iter().any(|name| name == qos) => Some(false),
+            () if change.add.iter().any(|name| name == qos) => Some(true),
+            () => change.replace.then_some(false),
+        };
+        self.lineage(association).find_map(|it| decision(it.row.qos.as_ref()?)).unwrap_or(qos == NORMAL_QOS)
     }
 
     /// The QOS of jobs that name none; `None`: no account has set one.

@@ -66,6 +66,9 @@ impl<'a> LimitCheck<'a> {
     }
 
     fn add_of_associations(&self, owner: &Owner, steps: &Steps, found: &mut Vec<LimitInForce<'a>>) {
+        if !steps.iter().any(|(kind, _)| self.accounting.has_association_limit(*kind)) {
+            return;
+        }
         let Some(own) = owner.association(self.accounting) else { return };
         let lineage = self.accounting.lineage(own).filter(|it| !it.limits.is_empty());
         let (lineage, of_qos): (Vec<&Association>, _) = (lineage.map(|it| &**it).collect(), found.len());

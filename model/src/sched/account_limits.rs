@@ -49,7 +49,7 @@ impl AccountRules {
 
     /// `None`: limits are not enforced, or the job does not run.
     pub(super) fn counted(&self, cluster: &Cluster, job: &Record) -> Option<(Owner, JobLoad)> {
-        if !self.enforce.limits {
+        if !self.enforce.limits || job.live_attempt().is_none() {
             return None;
         }
         cluster.counted(job).filter(|(_, load)| load.runs)

@@ -24,6 +24,7 @@ impl Cluster {
         let job = Arc::new(job);
         self.jobs.rows.insert(sluid, job.clone());
         self.index_job(&job);
+        self.recount(None, self.counted(&job));
         self.note_job_change(sluid);
     }
 
@@ -31,7 +32,6 @@ impl Cluster {
     pub(crate) fn index_job(&mut self, job: &Job) {
         let keys = IndexKeys::of(job);
         self.jobs.index.add(job.sluid(), &keys);
-        self.recount(None, self.counted(job));
         self.update_allocations(job.sluid(), &[], &keys.taken);
         self.follow_dependencies(job.sluid(), job.row.array_sluid, None, Some(Standing::of(job)));
     }

@@ -159,6 +159,7 @@ impl Cluster {
         })?;
         let jobs: Vec<_> = self.jobs.iter().cloned().collect();
         jobs.iter().for_each(|job| self.index_job(job));
+        (self.loads, self.age_queue) = self.loads_anew();
         self.events.clear();
         Ok(())
     }

@@ -62,10 +62,24 @@ impl Cluster {
     /// All sums, from the records.
     pub(crate) fn loads_anew(&self) -> (Loads, AgeQueue) {
         let (mut loads, mut age_queue) = (Loads::default(), AgeQueue::default());
-        for (owner, load) in self.jobs.iter().filter_map(|job| self.counted(job)) {
-            loads.add(&self.accounting, &owner, &load);
-            load.awaits_age.into_iter().for_each(|turn| age_queue.add(&owner, turn));
+        if !self.settings().is_some_and(|settings| settings.accounting) {
+            return (loads, age_queue);
         }
+        // Most jobs only wait. Those of one class have the same owner, and are counted together.
+        let mut classes: BTreeMap<u64, Counted> = BTreeMap::new();
+        for job in self.jobs.iter() {
+            let load = load_of(job);
+            if load.submitted != 0 && load.awaits_age.is_none() && job.live_attempt().is_none() {
+                let class = classes.entry(job.interned().class_number);
+                let (_, sum) = class.or_insert_with(|| (owner_of(job), JobLoad::default()));
+                sum.submitted += load.submitted;
+                sum.accruing += load.accruing;
+            } else if let Some((owner, load)) = self.counted(job) {
+                loads.add(&self.accounting, &owner, &load);
+                load.awaits_age.into_iter().for_each(|turn| age_queue.add(&owner, turn));
+            }
+        }
+        classes.values().for_each(|(owner, sum)| loads.add(&self.accounting, owner, sum));
         (loads, age_queue)
     }
 

@@ -41,8 +41,7 @@ impl Cluster {
                 .and_then(|own| self.accounting.default_qos(own).or_else(|| self.accounting.only_qos(own)));
             default.unwrap_or(NORMAL_QOS).clone_into(&mut policy.qos);
         }
-        let is_allowed =
-            |own: &&Arc<Association>| self.accounting.allowed_qos(own).iter().any(|qos| qos.row.name == policy.qos);
+        let is_allowed = |own: &&Arc<Association>| self.accounting.allows_qos(own, &policy.qos);
         let Some(qos) =
             self.accounting.qos.get(&policy.qos).filter(|_| !enforce.qos || associations.iter().all(is_allowed))
         else {
