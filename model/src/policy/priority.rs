@@ -230,6 +230,12 @@ impl Priorities {
         i64::try_from(self.fair_share(class).weighted).unwrap_or(i64::MAX).saturating_mul(self.scale())
     }
 
+    /// How much higher the priority of a class is in this partition than in its first, in the same unit.
+    pub fn offset_in(&self, class: &JobClass, partition: &str) -> i64 {
+        let sum = |factors: Option<ClassPriority>| factors.map_or(0, |it| it.sum().min(u32::MAX.into()));
+        (sum(self.of_class_in(class, partition)) - sum(self.of_class(class))).saturating_mul(self.scale())
+    }
+
     /// What rising priorities have gained since the reference time, in the same unit.
     pub fn risen(&self, now_ms: u64) -> i64 {
         let weight = self.inventory.priority.as_ref().map_or(0, |rules| rules.age);

@@ -45,11 +45,11 @@ impl Standing {
             further.push(Component { places: self.places_of(class)?, class: class.clone() });
         }
         if !self.queue.classes.contains_key(&number) {
-            let tier = further.iter().flat_map(|it| &it.places).map(|place| place.tier).min().unwrap_or(u32::MAX);
+            let tier = further.iter().flat_map(|it| &it.places).map(|place| place.tier).min();
             let mut places = self.places_of(&job.class)?;
             for place in &mut places {
                 // It takes only what is free.
-                (place.tier, place.demand) = (place.tier.min(tier), place.demand.of_contender(0));
+                (place.tier, place.demand) = (place.tier.min(tier.unwrap_or(place.tier)), place.demand.of_contender(0));
             }
             self.queue.add_class(number, job.class.clone(), places, self.priorities.bonus(&job.class));
         }

@@ -46,12 +46,22 @@ pub(super) struct Scope {
     pub(super) reservation: u32,
 }
 
+/// What comes before any priority (Slurm's "Scheduling Configuration Guide"): the highest first.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Tier {
+    /// Whether the job names a reservation.
+    pub(super) has_reservation: bool,
+    /// `PriorityTier`
+    pub(super) partition: u32,
+}
+
 /// One partition of a class that admits it, without a reservation or within one.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Place {
     pub(super) scope: Scope,
-    /// Its `PriorityTier`.
-    pub(super) tier: u32,
+    pub(super) tier: Tier,
+    /// How much higher the priority is here than in the first partition, in the unit of ranks.
+    pub(super) offset: i64,
     /// Its position among the places of the class.
     pub(super) number: usize,
     pub(super) demand: Demand,
@@ -65,7 +75,7 @@ pub(super) fn queue_number(class: u64, course: Course) -> u64 {
     class << 2 | course as u64
 }
 
-fn course_of(number: u64) -> Course {
+pub(super) fn course_of(number: u64) -> Course {
     match number & 3 {
         0 => Course::Rising,
         1 => Course::Steady,
@@ -104,7 +114,7 @@ struct Group {
 struct OwnedClasses {
     course: Course,
     least: Demand,
-    /// The first job of each class, and the class.
+    /// The first job of each class with the offset of its place, and the class.
     heads: BTreeSet<(Rank, u64)>,
 }
 
@@ -116,9 +126,9 @@ impl Group {
         let owned = owned.or_insert_with(|| OwnedClasses { course, least: place.demand, heads: BTreeSet::new() });
         owned.least = owned.least.or(place.demand);
         let was_first = owned.heads.first().copied();
-        owned.heads.extend(after.map(|rank| (rank, number)));
+        owned.heads.extend(after.map(|rank| (rank.plus(place.offset), number)));
         if let Some(rank) = before {
-            owned.heads.remove(&(rank, number));
+            owned.heads.remove(&(rank.plus(place.offset), number));
         }
         let is_first = owned.heads.first().copied();
         if is_first.is_none() {
@@ -219,7 +229,7 @@ impl Queue {
         self.bonuses.get(&owner).copied().unwrap_or(0)
     }
 
-    /// The place of a job among all others now.
+    /// The place of a job among all others now. `rank` includes the offset of the place.
     fn position(&self, queue: &ClassQueue, place: &Place, rank: Rank) -> Position {
         let risen = if queue.course == Course::Rising { self.risen } else { 0 };
         (Reverse(place.tier), rank.plus(self.bonus(queue.owner).saturating_add(risen)), place.number)
@@ -251,7 +261,7 @@ impl Queue {
     /// The same job in each of its partitions.
     pub(super) fn turns(&self, class: u64, rank: Rank) -> Vec<Turn<'_>> {
         let Some(queue) = self.classes.get(&class) else { return Vec::new() };
-        let position = |place: &Place| self.position(queue, place, rank);
+        let position = |place: &Place| self.position(queue, place, rank.plus(place.offset));
         let places = queue.places.iter();
         places.map(|place| Turn { position: position(place), sluid: rank.sluid, class, queue, place }).collect()
     }
@@ -284,7 +294,7 @@ pub(super) enum Order {
 }
 
 /// What decides before the position: the smallest first.
-type Preference = (Reverse<u32>, Reverse<i64>, u8, u8);
+type Preference = (Reverse<Tier>, Reverse<i64>, u8, u8);
 
 impl Order {
     /// `least`: the least demand of the job's group.
@@ -303,7 +313,7 @@ impl Order {
 }
 
 /// The place of a job in the queue: `PriorityTier`, rank, and number of the partition.
-pub(super) type Position = (Reverse<u32>, Rank, usize);
+pub(super) type Position = (Reverse<Tier>, Rank, usize);
 
 /// One job in one of its partitions.
 #[derive(Clone, Copy, Debug)]
@@ -324,7 +334,7 @@ enum First {
     OfNone,
 }
 
-/// The next job: its order, its group, its class, whose first job it is, and its rank in the class.
+/// The next job: its order, its group, its class, whose first job it is, and its rank with the offset of its place.
 type Head = Reverse<((Preference, Position), usize, u64, First, Rank)>;
 
 /// See [`Queue::walk`].
@@ -372,8 +382,10 @@ impl<'q> Walk<'q> {
             if skip.is_closed(class, queue, place) || skip.is_hopeless(scope, &place.demand) {
                 continue;
             }
-            if let Some(next) = queue.jobs.range((Excluded(rank), Unbounded)).next() {
-                self.push(at, *next, class, First::OfNone);
+            let later = queue.jobs.range((Excluded(rank.plus(place.offset.saturating_neg())), Unbounded));
+            // Sums saturate, so only the comparison guarantees progress.
+            if let Some(next) = later.map(|next| next.plus(place.offset)).find(|next| *next > rank) {
+                self.push(at, next, class, First::OfNone);
             }
             return Some(Turn { position, sluid: rank.sluid, class, queue, place });
         }

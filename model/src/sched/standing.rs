@@ -7,7 +7,7 @@ use std::sync::Arc;
 use muster_proto::durable::{Claim, NodeAllocation, Placement, TaskRange, WaitingJob};
 
 use crate::inventory::Inventory;
-use crate::policy::priority::{Priorities, QueuePriority};
+use crate::policy::priority::{Course, Priorities, QueuePriority};
 use crate::policy::reservation::Reservations;
 use crate::policy::{Denial, Readiness, partition};
 use crate::resources::licenses::FreeLicenses;
@@ -22,7 +22,7 @@ use crate::sched::limits::Limits;
 use crate::sched::never::Never;
 use crate::sched::pending_reason::{PendingReason, Shown, news};
 use crate::sched::pool::{Pool, Running, seconds};
-use crate::sched::queue::{Place, Queue, Rank, Scope, queue_number};
+use crate::sched::queue::{Place, Queue, Rank, Scope, Tier, course_of, queue_number};
 use crate::sched::refusals::Refusals;
 use crate::sched::requests::Requests;
 use crate::sched::reserved::next_change;
@@ -227,7 +227,10 @@ impl Standing {
         if self.queue.classes.contains_key(&number) {
             return Ok(());
         }
-        let places = self.places_of(class)?;
+        let mut places = self.places_of(class)?;
+        if class.partitions.len() > 1 && course_of(number) != Course::Fixed {
+            places.iter_mut().for_each(|place| place.offset = self.priorities.offset_in(class, &place.scope.partition));
+        }
         self.queue.add_class(number, class.clone(), places, self.priorities.bonus(class));
         Ok(())
     }
@@ -272,7 +275,8 @@ impl Standing {
         let (prepared, demand) = self.requests.prepare(&self.pool, class, &scope, partition)?;
         let contender = contender::kind(self.accounts.preempt_rules(), &prepared, partition, &self.pool);
         let demand = demand.of_contender(contender);
-        Ok(Place { scope, tier: partition.rules.priority_tier, number, demand })
+        let tier = Tier { has_reservation: !class.reservation.is_empty(), partition: partition.rules.priority_tier };
+        Ok(Place { scope, tier, offset: 0, number, demand })
     }
 
     /// Replaces what is known about a job's attempt, which has resources on `nodes` (positions). `None`: it has none.
