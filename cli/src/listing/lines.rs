@@ -48,13 +48,19 @@ pub(crate) fn order<R: Record>(keys: &str, fields: &'static [Field<R>]) -> Vec<(
 impl<R: Record> Listing<R> {
     /// Sorts by each key in turn. Equal records keep their order.
     pub(crate) fn sort(&self, records: &mut [R]) {
-        records.sort_by(|a, b| {
-            let compare = |(field, turned): &(&Field<R>, bool)| {
-                let order = a.value(field.take).compare(&b.value(field.take));
-                if *turned { order.reverse() } else { order }
-            };
-            self.order.iter().map(compare).find(|order| order.is_ne()).unwrap_or(Ordering::Equal)
+        // Records are large and values are computed, so each value is taken once and each record is moved once.
+        let column = |field: &Field<R>| records.iter().map(|record| record.value(field.take)).collect::<Vec<_>>();
+        let keys: Vec<_> = self.order.iter().map(|(field, turned)| (column(field), *turned)).collect();
+        let mut order: Vec<usize> = (0..records.len()).collect();
+        order.sort_by(|a, b| {
+            let mut results = keys.iter().map(|(values, turned)| {
+                let result = values[*a].compare(&values[*b]);
+                if *turned { result.reverse() } else { result }
+            });
+            results.find(|result| result.is_ne()).unwrap_or(Ordering::Equal)
         });
+        drop(keys);
+        permute(records, order);
     }
 
     /// Titles and lines.
@@ -80,5 +86,30 @@ impl<R: Record> Listing<R> {
             Titles::Underlined => format!("{}\n{}\n", headers(), self.format.dashes()),
             Titles::Names => self.format.header(|field| field.name) + "\n",
         }
+    }
+}
+
+/// Moves the record at `order[i]` to position `i`, one cycle of the permutation after the other.
+fn permute<R>(records: &mut [R], mut order: Vec<usize>) {
+    for start in 0..records.len() {
+        let mut at = start;
+        while order[at] != start {
+            let from = std::mem::replace(&mut order[at], at);
+            records.swap(at, from);
+            at = from;
+        }
+        order[at] = at;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn records_follow_a_permutation_with_several_cycles() {
+        let mut records = *b"abcdef";
+        permute(&mut records, vec![2, 4, 5, 3, 1, 0]);
+        assert_eq!(&records, b"cefdba");
     }
 }

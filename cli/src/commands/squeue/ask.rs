@@ -61,7 +61,7 @@ async fn jobs(
         jobs = jobs.into_iter().flat_map(Job::by_partition).collect();
     }
     jobs.retain(|job| query.filter.takes(job));
-    jobs.sort_by_key(Job::order);
+    jobs.sort_by_cached_key(Job::order);
     listing.sort(&mut jobs);
     if let Some(notation) = query.notation {
         return Ok(notation.print("jobs", data::jobs(&jobs), &reach.cluster));
