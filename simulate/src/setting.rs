@@ -33,6 +33,12 @@ impl Setting {
     /// `changes` are lines of slurm.conf, separated by `;`. A line for a node or partition that exists changes only the
     /// keys that it names. Any other line replaces those with the same key. Empty: no change.
     pub fn new(files: &ConfigFiles, changes: &str) -> Result<Self, SettingError> {
+        let name = if changes.trim().is_empty() { "as it is" } else { changes.trim() }.to_owned();
+        let is_fixed = |key: &&str| ALWAYS.iter().any(|line| key_of(line).eq_ignore_ascii_case(key));
+        if let Some(key) = changes.split(';').map(key_of).find(is_fixed) {
+            let errors = format!("{key} cannot be simulated: the queue takes all jobs of the trace");
+            return Err(SettingError { setting: name, errors });
+        }
         let mut files = files.clone();
         for change in changes
             .split(';')
@@ -42,7 +48,6 @@ impl Setting {
         {
             apply(&mut files, change);
         }
-        let name = if changes.trim().is_empty() { "as it is" } else { changes.trim() }.to_owned();
         match VirtualCluster::new(&files) {
             Ok(cluster) => Ok(Self { name, cluster }),
             Err(errors) => Err(SettingError { setting: name, errors }),
@@ -76,9 +81,13 @@ impl Setting {
     }
 }
 
+fn key_of(line: &str) -> &str {
+    line.split('=').next().unwrap_or_default().trim()
+}
+
 fn apply(files: &mut ConfigFiles, change: &str) {
     let (subject, keys) = change.split_once(char::is_whitespace).unwrap_or((change, ""));
-    let (key, _) = subject.split_once('=').unwrap_or((subject, ""));
+    let key = key_of(subject);
     let is_record = ["NodeName", "PartitionName"].iter().any(|name| name.eq_ignore_ascii_case(key));
     let mut found = false;
     for file in &mut files.files {
@@ -126,6 +135,11 @@ mod tests {
     fn set(changes: &str) -> Result<Setting, SettingError> {
         let files = ConfigFiles { files: vec![ConfigFile { path: "slurm.conf".into(), text: CONF.into() }] };
         Setting::new(&files, changes)
+    }
+
+    #[test]
+    fn a_key_that_the_simulation_sets_itself_is_refused() {
+        assert!(set("KillWait=1; maxjobcount=5").unwrap_err().errors.starts_with("maxjobcount cannot be simulated"));
     }
 
     #[test]
