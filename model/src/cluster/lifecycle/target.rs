@@ -45,14 +45,14 @@ impl SomeOf {
 }
 
 impl Cluster {
-    /// The owner of the job.
-    pub(crate) fn owner_of(&self, target: &JobTarget) -> Option<u32> {
+    /// The record that stands for the whole job or array.
+    pub(crate) fn first_of_target(&self, target: &JobTarget) -> Option<&Job> {
         let first_of_array = || self.jobs.of_array(target.job_id).next();
         let job = match target.sluid {
             0 => self.jobs.by_job_id(target.job_id, None).or_else(first_of_array),
             sluid => self.jobs.get(sluid),
         };
-        job.map(|job| job.spec().identity.uid)
+        job.map(|job| &**job)
     }
 
     /// Records of `target` from the task `after` on, as far as `budget` allows. Tasks without a record come last, so

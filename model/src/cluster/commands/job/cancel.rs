@@ -11,7 +11,7 @@ use muster_proto::durable::{
 };
 
 use crate::cluster::budget::Budget;
-use crate::cluster::command_result::{CommandResult, Refusal, done, is_admin};
+use crate::cluster::command_result::{CommandResult, Refusal, done};
 use crate::cluster::commands::job::selection::Selection;
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::lifecycle::target::SomeOf;
@@ -74,9 +74,7 @@ impl Cluster {
         budget: &mut Budget,
     ) -> Result<(u32, Option<u64>), Refusal> {
         let command = selection.command;
-        if self.owner_of(target).is_some_and(|owner| !may_end(origin, owner)) {
-            return Err(errno::ESLURM_ACCESS_DENIED.into());
-        }
+        self.first_of_target(target).map_or(Ok(()), |job| self.check_control(origin, job))?;
         if self.single_component(target).is_some_and(|job| job.state() == JobState::Pending) {
             return Err(errno::ESLURM_NOT_WHOLE_HET_JOB.into());
         }
@@ -116,6 +114,8 @@ impl Cluster {
 
     fn cancel_one(&mut self, origin: &Origin, command: &CancelJobs, sluid: u64) -> Result<(), Refusal> {
         let Some(job) = self.jobs.get(sluid).cloned() else { return Err(errno::ESLURM_INVALID_JOB_ID.into()) };
+        // Tasks of an array and components may have different accounts.
+        self.check_control(origin, &job)?;
         if job.state().is_finished() {
             return Err(errno::ESLURM_ALREADY_DONE.into());
         }
@@ -185,7 +185,7 @@ impl Cluster {
 
     pub(crate) fn signal_step(&mut self, origin: &Origin, command: &SignalStep) -> CommandResult {
         let job = self.jobs.get(command.sluid).cloned().ok_or(errno::ESLURM_INVALID_JOB_ID)?;
-        check_owner(origin, &job)?;
+        self.check_control(origin, &job)?;
         self.signal_one_step(origin, &job, command.step_id, command.signal, command.end)?;
         Ok(done())
     }
@@ -218,7 +218,7 @@ impl Cluster {
     /// salloc or srun gives back its allocation. A repeated command changes nothing.
     pub(crate) fn end_allocation(&mut self, origin: &Origin, command: &EndAllocation) -> CommandResult {
         let job = self.jobs.get(command.sluid).cloned().ok_or(errno::ESLURM_INVALID_JOB_ID)?;
-        check_owner(origin, &job)?;
+        self.check_control(origin, &job)?;
         if job.kind() == JobKind::Batch {
             return Err(errno::ESLURM_NOT_SUPPORTED.into());
         }
@@ -240,13 +240,4 @@ const SIGKILL: u32 = 9;
 /// Whether the command only sends a signal, and does not end the job.
 fn is_signal(command: &CancelJobs) -> bool {
     command.signal != 0 && (command.signal != SIGKILL || command.batch_only || command.full)
-}
-
-/// Slurm answers "Access/permission denied" for the jobs of other users.
-pub(crate) fn check_owner(origin: &Origin, job: &Job) -> Result<(), Refusal> {
-    if may_end(origin, job.spec().identity.uid) { Ok(()) } else { Err(errno::ESLURM_ACCESS_DENIED.into()) }
-}
-
-fn may_end(origin: &Origin, owner: u32) -> bool {
-    owner == origin.uid || is_admin(origin)
 }

@@ -10,6 +10,7 @@ mod notify;
 mod requeue;
 mod reservations;
 mod resize;
+mod rights;
 pub(crate) mod selection;
 pub(crate) mod submit;
 mod suspend;

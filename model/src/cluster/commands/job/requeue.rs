@@ -7,7 +7,6 @@ use muster_proto::durable::{EndCause, HoldKind, JobKind, Origin, RequeueJob, Sus
 use super::hold::hold_as;
 use crate::cluster::budget::Budget;
 use crate::cluster::command_result::{CommandResult, Refusal, done, is_admin};
-use crate::cluster::commands::job::cancel::check_owner;
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
@@ -31,7 +30,7 @@ impl Cluster {
         let mut result = Ok(());
         for (sluid, _) in found.records {
             let Some(job) = self.jobs.get(sluid).filter(|job| job.row.het_offset == 0).cloned() else { continue };
-            check_owner(origin, &job)?;
+            self.check_control(origin, &job)?;
             if !command.incomplete || matches!(job.state(), JobState::Running | JobState::Suspended) {
                 result = result.and(self.requeue_one(origin, command, &job));
             }

@@ -62,12 +62,13 @@ impl Cluster {
     /// be more, also returns the last record that was examined.
     pub(crate) fn select(&self, origin: &Origin, command: &CancelJobs, after: u64) -> (Vec<u64>, Option<u64>) {
         let selection = Selection::of(self, command);
-        let user = if is_admin(origin) { command.user } else { Some(origin.uid) };
+        let sees_others = is_admin(origin) || self.accounting.is_any_coordinator(&origin.user_name);
+        let user = if sees_others { command.user } else { Some(origin.uid) };
         let of_user = user.map(|user| self.jobs.of_user_after(user, after));
         let all = user.is_none().then(|| self.jobs.after(after));
         let (mut found, mut last, mut budget) = (Vec::new(), after, Budget::default());
         for job in of_user.into_iter().flatten().chain(all.into_iter().flatten()) {
-            let wanted = !job.is_over() && selection.has(job);
+            let wanted = !job.is_over() && selection.has(job) && self.may_control(origin, job);
             if !budget.look() || (wanted && !budget.take(job)) {
                 return (found, Some(last));
             }

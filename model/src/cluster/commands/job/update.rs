@@ -19,6 +19,10 @@ use crate::cluster::tables::loads::owner_of;
 use crate::policy::Denial;
 use crate::resources::UNLIMITED;
 
+/// With these fields a coordinator could read and write files as the job's user. The name may be part of a path (`%x`).
+const PERSONAL: [JobField; 5] =
+    [JobField::Name, JobField::WorkDir, JobField::StdIn, JobField::StdOut, JobField::StdErr];
+
 impl Cluster {
     pub(crate) fn update_job(&mut self, origin: &Origin, command: &UpdateJob) -> CommandResult {
         self.update_some(origin, command, 0)
@@ -26,18 +30,18 @@ impl Cluster {
 
     /// Changes as many records as the budget allows, after the record `after`.
     pub(crate) fn update_some(&mut self, origin: &Origin, command: &UpdateJob, after: u64) -> CommandResult {
-        let owner = command.target.as_ref().and_then(|target| self.owner_of(target));
-        if owner.is_some_and(|owner| owner != origin.uid) && !is_admin(origin) {
+        let first = command.target.as_ref().and_then(|target| self.first_of_target(target));
+        if first.is_some_and(|job| !self.may_control(origin, job)) {
             return Err(errno::ESLURM_USER_ID_MISSING.into());
         }
         let command = &self.prepared(command)?;
         let changes = &Changes::of(command)?;
         let written = Budget::writing(prost::Message::encoded_len(command));
-        let (targets, rest) = self.update_targets(origin, command.target.as_ref(), after, written)?;
+        let (targets, rest) = self.update_targets(command.target.as_ref(), after, written)?;
         let (mut checked, mut growth) = (None, 0);
         for sluid in &targets {
             let job = self.jobs.get(*sluid).cloned().ok_or(errno::ESLURM_INVALID_JOB_ID)?;
-            if job.spec().identity.uid != origin.uid && !is_admin(origin) {
+            if !self.may_control(origin, &job) {
                 return Err(errno::ESLURM_USER_ID_MISSING.into());
             }
             if targets.len() == 1 && rest.is_none() && job.state() == JobState::Running && changes.are_a_resize() {
@@ -45,7 +49,7 @@ impl Cluster {
             }
             check_state(changes, job.state())?;
             if !is_admin(origin) {
-                self.check_rights(changes, &job)?;
+                self.check_rights(origin, changes, &job)?;
             }
             // Records of one array usually share their spec: it is checked once.
             if !checked.as_ref().is_some_and(|(checked, _)| Arc::ptr_eq(checked, &job.interned)) {
@@ -101,21 +105,18 @@ impl Cluster {
         Ok(UpdateJob { spec: Some(new), ..command.clone() })
     }
 
-    /// The records to update, and where to continue. Named tasks of an array first get records of their own, unless the
-    /// array belongs to another user.
+    /// The records to update, and where to continue. Named tasks of an array first get records of their own.
     fn update_targets(
         &mut self,
-        origin: &Origin,
         target: Option<&JobTarget>,
         after: u64,
         mut budget: Budget,
     ) -> Result<(Vec<u64>, Option<u64>), Refusal> {
         let target = target.ok_or(errno::ESLURM_INVALID_JOB_ID)?;
-        let mine = is_admin(origin) || self.owner_of(target) == Some(origin.uid);
         let SomeOf { records, rest } = self.some_of_target(target, after, &mut budget)?;
         let mut sluids = Vec::new();
         for (sluid, tasks) in records {
-            if tasks.is_empty() || !mine {
+            if tasks.is_empty() {
                 sluids.push(sluid);
             } else {
                 sluids.extend(self.split_tasks(sluid, &tasks));
@@ -128,14 +129,15 @@ impl Cluster {
         if sluids.is_empty() && rest.is_none() { Err(errno::ESLURM_ALREADY_DONE.into()) } else { Ok((sluids, rest)) }
     }
 
-    /// What a user may change of his own job.
-    fn check_rights(&self, changes: &Changes<'_>, job: &Job) -> Result<(), Refusal> {
+    /// What the user of a job may change, or a coordinator.
+    fn check_rights(&self, origin: &Origin, changes: &Changes<'_>, job: &Job) -> Result<(), Refusal> {
         let (old, new) = (job.spec(), changes.spec);
         let limit = |spec: &JobSpec| spec.timing.time_limit_s.unwrap_or(UNLIMITED);
         let hold = job.row.hold();
         let raises = changes.priority().filter(|priority| *priority != 0);
         let releases = changes.hold() == Some(false) || raises.is_some();
         if changes.are_for_admins()
+            || old.identity.uid != origin.uid && PERSONAL.into_iter().any(|field| changes.has(field))
             || changes.has(JobField::TimeLimit) && limit(new) > limit(old)
             || changes.has(JobField::Nice) && new.policy.nice < old.policy.nice
             || releases && hold == HoldKind::Admin

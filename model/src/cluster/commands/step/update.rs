@@ -5,13 +5,12 @@ use muster_dialect::step::StepId;
 use muster_proto::durable::{Origin, UpdateStep};
 
 use crate::cluster::command_result::{CommandResult, done};
-use crate::cluster::commands::job::cancel::check_owner;
 use crate::cluster::tables::cluster::Cluster;
 
 impl Cluster {
     pub(crate) fn update_step(&mut self, origin: &Origin, command: &UpdateStep) -> CommandResult {
         let job = self.jobs.get(command.sluid).ok_or(errno::ESLURM_INVALID_JOB_ID)?;
-        check_owner(origin, job)?;
+        self.check_control(origin, job)?;
         if !StepId(command.step_id).is_normal() || job.step(command.step_id).is_none_or(|step| step.has_ended()) {
             return Err(errno::ESLURM_INVALID_JOB_ID.into());
         }
