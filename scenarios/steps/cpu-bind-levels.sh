@@ -24,7 +24,7 @@ done <<'TABLE'
 0x03,0x30           -n2 --ntasks-per-core=1
 TABLE
 
-must srun --mem-bind=v,local printenv SLURM_MEM_BIND
+must srun -Q --mem-bind=v,local printenv SLURM_MEM_BIND
 expect verbose,local "$OUT"
 expect_match "mem-bind=LOC - n., task  0  0 \[[0-9]+\]: mask 0x1 set" "$ERR"
 if [ -e /proc/self/numa_maps ]; then
