@@ -36,12 +36,18 @@ struct Choice<'a> {
 }
 
 impl Choice<'_> {
-    fn has(&self, features: &Features, position: u32) -> bool {
-        features.matches(&self.inventory.node_type(position).features)
+    /// `of_features` by position. It is called once for each node type.
+    fn by_type<T: Copy>(&self, of_features: impl Fn(&[String]) -> T) -> impl FnMut(u32) -> T {
+        let mut known = BTreeMap::new();
+        move |position| {
+            let entry = known.entry(self.inventory.node(position).node_type);
+            *entry.or_insert_with(|| of_features(&self.inventory.node_type(position).features))
+        }
     }
 
     fn with(&self, features: &Features, candidates: &[Candidate]) -> Vec<Candidate> {
-        candidates.iter().copied().filter(|(position, _)| self.has(features, *position)).collect()
+        let mut matches = self.by_type(|has| features.matches(has));
+        candidates.iter().copied().filter(|(position, _)| matches(*position)).collect()
     }
 
     fn is_required(&self, position: u32) -> bool {
@@ -114,10 +120,10 @@ impl Choice<'_> {
         if counts.is_empty() {
             return layout::choose(self.request, candidates);
         }
+        let mut uses = self.by_type(|has| counts.iter().filter(|(features, _)| features.matches(has)).count());
         let mut sorted = candidates.to_vec();
         sorted.sort_by_cached_key(|(position, capacity)| {
-            let uses = counts.iter().filter(|(features, _)| self.has(features, *position)).count();
-            (!self.is_required(*position), uses, Reverse(capacity.tasks.min(self.request.tasks)))
+            (!self.is_required(*position), uses(*position), Reverse(capacity.tasks.min(self.request.tasks)))
         });
         let mut groups: Vec<_> = counts.iter().map(|(it, count)| (self.with(it, &sorted), *count as usize)).collect();
         groups.sort_by_key(|(nodes, count)| nodes.len().saturating_sub(*count));

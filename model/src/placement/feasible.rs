@@ -20,6 +20,9 @@ use crate::resources::JobClass;
 use crate::resources::licenses;
 use crate::resources::licenses::FreeLicenses;
 
+/// Names in `--constraint` or `--prefer`. Each is looked up for each node type.
+const FEATURE_NAMES_MAX: usize = 128;
+
 /// `Ok` if the job could run in one of its partitions with all nodes idle and up.
 pub fn feasible(inventory: &Inventory, spec: &JobSpec) -> Result<(), Denial> {
     let class = JobClass::of(spec);
@@ -44,9 +47,10 @@ pub(crate) fn check_names(inventory: &Inventory, request: &Request) -> Result<()
         return Err(Denial::NodeName);
     }
     let known = |name: &str| inventory.node_types.iter().any(|node_type| node_type.features.iter().any(|f| f == name));
-    Constraint::parse(&request.features).filter(|it| it.names().all(known)).ok_or(Denial::Feature)?;
+    let are_valid = |names: Vec<&str>| names.len() <= FEATURE_NAMES_MAX && names.into_iter().all(known);
+    Constraint::parse(&request.features).filter(|it| are_valid(it.names().collect())).ok_or(Denial::Feature)?;
     let prefer = Features::parse(&request.options().prefer).ok();
-    prefer.filter(|it| it.names().into_iter().all(known)).ok_or(Denial::PreferredFeature)?;
+    prefer.filter(|it| are_valid(it.names())).ok_or(Denial::PreferredFeature)?;
     // A job has whole GPUs or one kind of their parts.
     let mut gpu_name = None;
     let asked = [&request.tres_per_node, &request.tres_per_job, &request.tres_per_task, &request.tres_per_socket];
@@ -146,6 +150,12 @@ mod tests {
                 ..JobSpec::default()
             },
         )
+    }
+
+    #[test]
+    fn a_constraint_has_a_limited_number_of_names() {
+        let with = |names| asked(&format!("-C [({})*1]", vec!["fast"; names].join("|")));
+        assert_eq!([FEATURE_NAMES_MAX, FEATURE_NAMES_MAX + 1].map(with), [Ok(()), Err(Denial::Feature)]);
     }
 
     #[test]
