@@ -29,6 +29,8 @@ const ORDERS_MAX: usize = 8;
 const COMMON_STARTS_MAX: usize = 8;
 /// Nodes that are looked at to plan such jobs. After that, further ones get no planned start in this cycle.
 const PLANNING_WORK_MAX: usize = 2_000_000;
+/// The same, up to which a job goes on whose planning has begun.
+const BEGUN_WORK_MAX: usize = 2 * PLANNING_WORK_MAX;
 
 /// A component in one of its partitions.
 #[derive(Clone)]
@@ -147,7 +149,7 @@ impl Cycle<'_> {
         let scopes = self.scopes.clone();
         let Ok(mut choices) = self.choices(&scopes, components) else { return };
         let may_plan = self.known.het_work < PLANNING_WORK_MAX;
-        if let Some(never) = choices.iter().filter(|_| may_plan).find_map(|choices| self.why_never(turn, choices)) {
+        if let Some(never) = choices.iter().find_map(|choices| self.why_never(turn, choices)) {
             return self.reasons.note(turn.sluid, never);
         }
         let is_behind = |it: &Choice| self.known.is_behind(self.pool, &it.prepared, it.partition);
@@ -179,9 +181,10 @@ impl Cycle<'_> {
         }
     }
 
-    /// `None`: the usable nodes could run this component if they were idle.
+    /// `None`: the usable nodes could run this component if they were idle, or no work is left to find out.
     fn why_never(&mut self, turn: Turn, choices: &[Choice]) -> Option<PendingReason> {
-        let choice = choices.first().filter(|_| choices.iter().all(|it| self.plan_of(it).is_none()))?;
+        let is_never = choices.iter().all(|it| self.known.het_work < PLANNING_WORK_MAX && self.plan_of(it).is_none());
+        let choice = choices.first().filter(|_| is_never)?;
         let place = Place { number: turn.place.number, ..choice.place.clone() };
         let usable = &self.known.nodes_of(self.pool, &place.scope, choice.partition).usable;
         Some(self.never.add(self.pool, Turn { place: &place, ..turn }, &choice.prepared, choice.partition, usable))
@@ -194,17 +197,25 @@ impl Cycle<'_> {
         plan.update(self.pool, choice.partition, usable).then_some(plan)
     }
 
-    /// Plans each component from the latest start of all on, until they agree.
+    /// Plans each component from the latest start of all on, until they agree or no work is left.
     fn common_start<'a>(&mut self, choices: &[Vec<Choice<'a>>]) -> Option<(Time, Vec<(Choice<'a>, Opening)>)> {
         let (mut start, mut parts) = (self.pool.now + 1, Vec::new());
         for _ in 0..COMMON_STARTS_MAX {
-            parts = assign(choices, |choices| {
-                let later =
-                    choices.into_iter().filter_map(|it| Some((self.plan_of(&it)?.earliest(self.pool, start)?, it)));
+            let assigned = assign(choices, |choices| {
+                let later = choices.into_iter().filter_map(|it| {
+                    if self.known.het_work >= BEGUN_WORK_MAX {
+                        return None;
+                    }
+                    Some((self.plan_of(&it)?.earliest(self.pool, start)?, it))
+                });
                 let (opening, choice) = later.min_by_key(|(opening, _)| opening.start)?;
                 let positions = opening.nodes.iter().map(|(position, _)| *position).collect();
                 Some(((choice, opening), positions))
-            })?;
+            });
+            if assigned.is_none() && self.known.het_work >= BEGUN_WORK_MAX && !parts.is_empty() {
+                break;
+            }
+            parts = assigned?;
             start = parts.iter().map(|(_, opening)| opening.start).max()?;
             if parts.iter().all(|(_, opening)| opening.start == start) {
                 break;
