@@ -24,10 +24,10 @@ pub struct CallTable {
 impl CallTable {
     /// The calls that should be running: the oldest of each kind. Those of one job run one after the other.
     pub fn runnable(&self) -> impl Iterator<Item = &CallRow> {
-        let oldest = |kind| self.by_kind.range((kind, 0)..=(kind, u64::MAX)).take(RUNNING_CALLS_MAX);
-        let ids = [Kind::Prolog, Kind::Epilog, Kind::Command].into_iter().flat_map(oldest);
-        let rows = ids.filter_map(|(_, id)| self.rows.get(id));
-        rows.filter(|row| row.sluid == 0 || self.first_of(row.sluid) == Some(row.id))
+        [Kind::Prolog, Kind::Epilog, Kind::Command].into_iter().flat_map(move |kind| {
+            let rows = self.by_kind.range((kind, 0)..=(kind, u64::MAX)).filter_map(|(_, id)| self.rows.get(id));
+            rows.filter(|row| row.sluid == 0 || self.first_of(row.sluid) == Some(row.id)).take(RUNNING_CALLS_MAX)
+        })
     }
 
     /// The id of a job's oldest call.
@@ -63,5 +63,21 @@ impl Cluster {
         self.calls.by_kind.insert((row.kind(), id));
         self.calls.by_job.insert((row.sluid, id));
         self.calls.rows.put(id, CallRow { id, ..row }, &mut self.changed);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cluster::testing::Scene;
+
+    #[test]
+    fn prologs_that_wait_for_an_epilog_do_not_delay_others() {
+        let mut cluster = Scene::up().cluster;
+        let waiting = (1..=RUNNING_CALLS_MAX as u64).flat_map(|sluid| [(sluid, Kind::Epilog), (sluid, Kind::Prolog)]);
+        for (sluid, kind) in waiting.chain([(999, Kind::Prolog)]) {
+            cluster.add_call(CallRow { sluid, kind: kind.into(), ..CallRow::default() });
+        }
+        assert!(cluster.calls.runnable().any(|row| row.sluid == 999));
     }
 }
