@@ -197,3 +197,15 @@ fn an_extern_step_is_made_where_the_site_contains_jobs() {
     scene.released(sluid, 1);
     assert_eq!(scene.long_state(sluid), "CANCELLED");
 }
+
+#[test]
+fn each_part_of_a_heterogeneous_step_counts_for_max_step_count() {
+    for (max, is_created) in [(1, false), (2, true)] {
+        let mut scene = Scene::up_with(&format!("MaxStepCount={max}\n{CONF}"));
+        let sluid = two_nodes(&mut scene);
+        let spec = Some(StepSpec { ntasks: 1, min_nodes: 1, ..StepSpec::default() });
+        let part = CreateStep { sluid, spec, ..CreateStep::default() };
+        let outcome = scene.client(ALICE, Body::CreateStep(CreateStep { components: vec![part.clone()], ..part }));
+        assert_eq!(matches!(outcome, Outcome::Done(_)), is_created, "{outcome:?}");
+    }
+}

@@ -32,6 +32,15 @@ pub(super) const ENDED_STEPS_MAX: usize = 1_000;
 /// Live steps of one job, because a signal to the job changes all of them. srun waits until one has ended.
 const LIVE_STEPS_MAX: usize = 5_000;
 
+/// What the steps share that one command plans in one job.
+#[derive(Default)]
+pub(super) struct Planning<'a> {
+    /// Steps that are planned, and not yet added.
+    steps: u32,
+    /// All running nodes, by `overlap`.
+    rooms: BTreeMap<bool, Vec<Room<'a>>>,
+}
+
 impl Cluster {
     /// When an attempt starts to run, creates the batch step, and the extern step if configured.
     pub(crate) fn make_first_steps(&mut self, sluid: u64) {
@@ -58,7 +67,7 @@ impl Cluster {
     }
 
     pub(crate) fn create_step(&mut self, origin: &Origin, command: &CreateStep) -> CommandResult {
-        let made = self.plan_step(origin, command)?;
+        let made = self.plan_step(origin, command, &mut Planning::default())?;
         let spec = made.spec.clone().unwrap_or_default();
         self.keep_step_blobs(made.user, command, &spec)?;
         self.add_step(command.sluid, made, StepProgress::default());
@@ -68,7 +77,12 @@ impl Cluster {
     }
 
     /// Plans the step: its number, nodes, cores and tasks.
-    pub(super) fn plan_step(&self, origin: &Origin, command: &CreateStep) -> Result<StepRecord, Refusal> {
+    pub(super) fn plan_step<'a>(
+        &'a self,
+        origin: &Origin,
+        command: &CreateStep,
+        planning: &mut Planning<'a>,
+    ) -> Result<StepRecord, Refusal> {
         let job = self.jobs.get(command.sluid).ok_or(errno::ESLURM_INVALID_JOB_ID)?;
         if job.spec().identity.uid != origin.uid && !is_admin(origin) {
             return Err(errno::ESLURM_ACCESS_DENIED.into());
@@ -78,20 +92,22 @@ impl Cluster {
         spec.het = None;
         check(STEP, &spec)?;
         let (wanted, excluded) = (std::mem::take(&mut spec.nodes), std::mem::take(&mut spec.excluded_nodes));
-        if job.steps().live_count() >= LIVE_STEPS_MAX {
+        if job.steps().live_count() + planning.steps as usize >= LIVE_STEPS_MAX {
             return Err(Refusal::new(errno::ESLURM_NODES_BUSY, "the job has as many live steps as it may have"));
         }
-        spec.step_id = self.number_step(job, spec.step_id)?;
+        spec.step_id = self.number_step(job, spec.step_id, planning.steps)?;
+        planning.steps += 1;
         let (mut wanted, excluded) = (self.indexes_of(&wanted)?, self.indexes_of(&excluded)?);
         if !is_arbitrary(&spec.distribution) {
             wanted.sort_unstable();
         }
-        let rooms = self.rooms(job, attempt, &spec, (&wanted, &excluded))?;
+        let all = planning.rooms.entry(spec.overlap).or_insert_with(|| self.rooms(job, attempt, spec.overlap));
+        let rooms = Self::usable_rooms(all, &spec, &wanted, &excluded)?;
         let nodes = lay_out(job, &mut spec, &rooms, !wanted.is_empty(), self.inventory().select)?;
         Ok(StepRecord { spec: Some(spec), nodes, user: job.spec().identity.uid, progress: None })
     }
 
-    fn number_step(&self, job: &Job, asked: u32) -> Result<u32, Refusal> {
+    fn number_step(&self, job: &Job, asked: u32, planned: u32) -> Result<u32, Refusal> {
         let max = self.settings().map_or(40_000, |settings| settings.max_step_count);
         if asked != NEXT_STEP && asked != 0 {
             let reserved = asked == StepId::INTERACTIVE.0;
@@ -100,28 +116,34 @@ impl Cluster {
         }
         // The components of a heterogeneous job count their steps together.
         let number = self.jobs.components(job).map(|it| it.steps().next_number()).max().unwrap_or(0);
+        let number = number.saturating_add(planned);
         if number >= max {
             return Err(errno::ESLURM_STEP_LIMIT.into());
         }
         Ok(number)
     }
 
-    /// The nodes that the step may use, with the job's resources that other steps leave free.
-    fn rooms<'a>(
-        &'a self,
-        job: &Job,
-        attempt: &'a Attempt,
-        spec: &StepSpec,
-        (wanted, excluded): (&[u32], &[u32]),
-    ) -> Result<Vec<Room<'a>>, Refusal> {
-        let claims = if spec.overlap { BTreeMap::new() } else { claims(job) };
-        let excluded: BTreeSet<_> = excluded.iter().collect();
+    /// The running nodes, with the job's resources that other steps leave free.
+    fn rooms<'a>(&'a self, job: &Job, attempt: &'a Attempt, overlap: bool) -> Vec<Room<'a>> {
+        let claims = if overlap { BTreeMap::new() } else { claims(job) };
         let running = allocations(attempt).filter(|(part, _)| part.phase() == NodePhase::Running);
-        let usable = running.filter(|(_, allocation)| !excluded.contains(&allocation.node));
-        let rooms = usable.skip(spec.relative as usize).filter_map(|(_, allocation)| {
+        let rooms = running.filter_map(|(_, allocation)| {
             let total = self.nodes.get(allocation.node)?.total();
             Some(Room::of(allocation, claims.get(&allocation.node).map_or(&[], Vec::as_slice), total))
         });
+        rooms.collect()
+    }
+
+    /// Those that the step may use.
+    fn usable_rooms<'a>(
+        all: &[Room<'a>],
+        spec: &StepSpec,
+        wanted: &[u32],
+        excluded: &[u32],
+    ) -> Result<Vec<Room<'a>>, Refusal> {
+        let excluded: BTreeSet<_> = excluded.iter().collect();
+        let usable = all.iter().filter(|room| !excluded.contains(&room.allocation.node));
+        let rooms = usable.skip(spec.relative as usize).cloned();
         if wanted.is_empty() {
             return Ok(rooms.collect());
         }

@@ -8,7 +8,7 @@ use muster_dialect::step::StepId;
 use muster_dialect::{cpus_per_node, errno, hostlist};
 use muster_proto::durable::{Answer, CreateStep, HetStep, Origin, StepProgress, StepRecord};
 
-use super::create::ENDED_STEPS_MAX;
+use super::create::{ENDED_STEPS_MAX, Planning};
 use crate::cluster::bounds::{STEP, check};
 use crate::cluster::command_result::{CommandResult, Refusal, done};
 use crate::cluster::tables::cluster::Cluster;
@@ -19,10 +19,7 @@ impl Cluster {
         let parts: Vec<&CreateStep> = [command].into_iter().chain(&command.components).collect();
         let job = self.jobs.get(command.sluid).ok_or(errno::ESLURM_INVALID_JOB_ID)?;
         self.check_parts(job, &parts)?;
-        let mut steps = Vec::new();
-        for part in &parts {
-            steps.push(self.plan_beside(origin, part, if job.is_het() { &[] } else { &steps })?);
-        }
+        let mut steps = self.plan_parts(origin, job, &parts)?;
         let answer = Answer { sluid: command.sluid, job_id: job.row.job_id, step_id: step_id_of(&steps[0]), ..done() };
         self.number_tasks(&parts[..if job.is_het() { parts.len() } else { 1 }], &mut steps)?;
         for (at, (part, step)) in parts.iter().zip(&steps).enumerate() {
@@ -46,16 +43,31 @@ impl Cluster {
         if is_valid { Ok(()) } else { Err(errno::ESLURM_INVALID_JOB_ID.into()) }
     }
 
+    fn plan_parts(&self, origin: &Origin, job: &Job, parts: &[&CreateStep]) -> Result<Vec<StepRecord>, Refusal> {
+        let (mut steps, mut planning) = (Vec::new(), Planning::default());
+        for part in parts {
+            steps.push(match job.is_het() {
+                true => self.plan_beside(origin, part, &[], &mut Planning::default())?,
+                false => self.plan_beside(origin, part, &steps, &mut planning)?,
+            });
+        }
+        Ok(steps)
+    }
+
     /// Plans a step on other nodes than the `earlier` ones of the same job.
-    fn plan_beside(&self, origin: &Origin, part: &CreateStep, earlier: &[StepRecord]) -> Result<StepRecord, Refusal> {
+    fn plan_beside<'a>(
+        &'a self,
+        origin: &Origin,
+        part: &CreateStep,
+        earlier: &[StepRecord],
+        planning: &mut Planning<'a>,
+    ) -> Result<StepRecord, Refusal> {
         let mut spec = part.spec.clone().unwrap_or_default();
         let taken = self.fold_nodes(earlier.iter().flat_map(|step| &step.nodes).map(|place| place.node));
         spec.excluded_nodes = format!("{taken},{}", spec.excluded_nodes).trim_matches(',').to_owned();
-        let mut step =
-            self.plan_step(origin, &CreateStep { sluid: part.sluid, spec: Some(spec), ..CreateStep::default() })?;
-        let id = &mut step.spec.get_or_insert_default().step_id;
-        *id = id.saturating_add(earlier.len() as u32);
-        if StepId(*id).is_normal() { Ok(step) } else { Err(errno::ESLURM_STEP_LIMIT.into()) }
+        let command = CreateStep { sluid: part.sluid, spec: Some(spec), ..CreateStep::default() };
+        let step = self.plan_step(origin, &command, planning)?;
+        if StepId(step_id_of(&step)).is_normal() { Ok(step) } else { Err(errno::ESLURM_STEP_LIMIT.into()) }
     }
 
     /// Tells each step its place among all. `jobs`: one part for each job.
