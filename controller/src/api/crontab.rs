@@ -42,6 +42,7 @@ impl Call<'_> {
         let (entry, asked) = (job.entry.get_or_insert_default(), job.job.take().unwrap_or_default());
         let mut spec = asked.spec.unwrap_or_default();
         self.set_user(&mut spec, user)?;
+        self.check_script(&spec, asked.script.len(), asked.environment.len())?;
         spec.timing.begin_ms = next_cron_ms(&entry.schedule, self.member.now_ms()).ok_or_else(|| {
             let line = u64::from(entry.last_line) + 1;
             Refusal::with(errno::ESLURM_INVALID_TIME_VALUE, format!("the time of line {line} never comes"))

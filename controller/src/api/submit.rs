@@ -48,7 +48,7 @@ impl Call<'_> {
         }))
     }
 
-    fn check_script(&self, spec: &JobSpec, script: usize, environment: usize) -> Result<(), Refusal> {
+    pub(super) fn check_script(&self, spec: &JobSpec, script: usize, environment: usize) -> Result<(), Refusal> {
         let stored = spec.script.as_ref().map_or(0, |blob| blob.size);
         let size = stored.max(script as u64);
         if spec.kind() == JobKind::Batch && size == 0 {

@@ -33,16 +33,7 @@ impl Call<'_> {
 
     /// Writes user and groups into `spec`.
     pub(super) fn set_user(&self, spec: &mut JobSpec, user: &User) -> Result<(), Refusal> {
-        spec.identity.gid = self.group_of(spec, user)?;
-        spec.identity.uid = user.uid;
-        spec.identity.group_name = user.group_name(spec.identity.gid).unwrap_or_default().to_owned();
-        spec.identity.groups = user.groups.iter().map(|group| group.gid).collect();
-        // For `AllowGroups`. Apply checks it, and cannot ask a name service.
-        spec.identity.group_names =
-            user.groups.iter().map(|group| group.name.clone()).filter(|name| !name.is_empty()).collect();
-        spec.identity.user_name = user.name.clone();
-        spec.identity.home = user.home.clone();
-        spec.identity.shell = user.shell.clone();
+        spec.identity = user.identity(self.group_of(spec, user)?);
         Ok(())
     }
 }

@@ -70,6 +70,7 @@ fn start(term: &Term) -> JoinSet<()> {
     duties.spawn(retention::run(term.clone()));
     duties.spawn(outbox::run(term.clone()));
     duties.spawn(timers::run(term.clone()));
+    duties.spawn(timers::repeat_cron_jobs(term.clone()));
     duties.spawn(calls::run(term.clone()));
     duties.spawn(work::run(term.clone()));
     duties.spawn(membership::run(term.clone()));

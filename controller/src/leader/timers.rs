@@ -14,7 +14,7 @@ pub(super) async fn run(term: Term) {
         tokio::time::sleep(term.controller.settings.timers.look_again).await;
         // A new leader has not heard all controllers yet.
         let knows_peers = began.elapsed() > SILENCE;
-        for command in [triggers(&term, knows_peers), cron_jobs(&term), reboots(&term)].into_iter().flatten() {
+        for command in [triggers(&term, knows_peers), reboots(&term)].into_iter().flatten() {
             // The next round derives again what is due.
             let _ = term.member.proposer.propose_as_leader(command).await;
         }
@@ -27,12 +27,28 @@ fn triggers(term: &Term, knows_peers: bool) -> Option<Body> {
     term.member.local.read(|cluster| cluster.are_triggers_due(&fire, now_ms)).then_some(Body::FireTriggers(fire))
 }
 
-fn cron_jobs(term: &Term) -> Option<Body> {
+/// A duty of its own, because the name service may be slow.
+pub(super) async fn repeat_cron_jobs(term: Term) {
+    loop {
+        tokio::time::sleep(term.controller.settings.timers.look_again).await;
+        let users: Vec<u32> = term.member.local.read(|cluster| cluster.crontabs.due_users().collect());
+        for uid in users {
+            let Some(command) = cron_jobs(&term, uid).await else { continue };
+            // The next round derives again what is due.
+            let _ = term.member.proposer.propose_as_leader(command).await;
+        }
+    }
+}
+
+/// `None`: nothing is due, or the name service does not answer.
+async fn cron_jobs(term: &Term, uid: u32) -> Option<Body> {
+    let user = term.controller.users.by_uid(uid).await.ok()?;
+    let identity = user.map(|user| user.identity(user.gid)).unwrap_or_default();
     let due: Vec<_> =
-        term.member.local.read(|cluster| cluster.crontabs.due().take(RECORDS_AT_ONCE_MAX).cloned().collect());
+        term.member.local.read(|cluster| cluster.crontabs.due(uid).take(RECORDS_AT_ONCE_MAX).cloned().collect());
     let now_ms = term.member.now_ms();
     let begin_ms = due.iter().map(|entry| (entry.sluid, next_cron_ms(&entry.schedule, now_ms).unwrap_or(0))).collect();
-    (!due.is_empty()).then_some(Body::RepeatCronJobs(RepeatCronJobs { begin_ms }))
+    (!due.is_empty()).then_some(Body::RepeatCronJobs(RepeatCronJobs { begin_ms, identity }))
 }
 
 fn reboots(term: &Term) -> Option<Body> {

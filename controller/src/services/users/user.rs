@@ -1,6 +1,7 @@
 //! A user, and what a name service can be asked.
 
 use muster_channel::BoxFuture;
+use muster_proto::durable::Identity;
 use thiserror::Error;
 
 use crate::request::Refusal;
@@ -32,6 +33,21 @@ pub struct Group {
 }
 
 impl User {
+    /// For a job that runs with the group `gid`.
+    pub(crate) fn identity(&self, gid: u32) -> Identity {
+        Identity {
+            uid: self.uid,
+            gid,
+            groups: self.groups.iter().map(|group| group.gid).collect(),
+            user_name: self.name.clone(),
+            group_name: self.group_name(gid).unwrap_or_default().to_owned(),
+            // For `AllowGroups`. Apply checks it, and cannot ask a name service.
+            group_names: self.group_names().into_iter().filter(|name| !name.is_empty()).collect(),
+            home: self.home.clone(),
+            shell: self.shell.clone(),
+        }
+    }
+
     /// The names of all groups.
     pub(crate) fn group_names(&self) -> Vec<String> {
         self.groups.iter().map(|group| group.name.clone()).collect()

@@ -1,7 +1,7 @@
 //! The job of a crontab entry keeps its id, and waits again after each run: scrontab(1).
 
 use muster_dialect::cron::disable;
-use muster_proto::durable::{HoldKind, RepeatCronJobs};
+use muster_proto::durable::{CrontabRow, HoldKind, Identity, RepeatCronJobs};
 
 use crate::cluster::budget::RECORDS_AT_ONCE_MAX;
 use crate::cluster::command_result::{CommandResult, done};
@@ -13,8 +13,7 @@ impl Cluster {
     pub(super) fn end_cron_run(&mut self, job: &Job) {
         let Some((mut row, at)) = self.crontabs.entry_of(job).map(|(row, at)| (row.clone(), at)) else { return };
         if job.row.cancelled_by_set || job.shown_attempt().is_none() {
-            let entry = row.entries.remove(at);
-            row.text = disable(&row.text, &(entry.first_line..=entry.last_line));
+            disable_entry(&mut row, at);
         } else {
             row.entries[at].over = true;
         }
@@ -26,22 +25,37 @@ impl Cluster {
             let Some(job) = self.jobs.get(sluid) else { continue };
             let Some((mut row, at)) = self.crontabs.entry_of(job).map(|(row, at)| (row.clone(), at)) else { continue };
             row.entries[at].over = false;
-            if begin_ms == 0 {
-                row.entries.remove(at);
+            // The uid may have been given to somebody else.
+            if begin_ms == 0 || command.identity.user_name != job.spec().identity.user_name {
+                disable_entry(&mut row, at);
             } else if job.is_over() {
-                self.wait_for_next_run(sluid, begin_ms);
+                self.wait_for_next_run(sluid, begin_ms, &command.identity);
             }
             self.crontabs.put(row, &mut self.changed);
         }
         Ok(done())
     }
 
-    fn wait_for_next_run(&mut self, sluid: u64, begin_ms: u64) {
+    fn wait_for_next_run(&mut self, sluid: u64, begin_ms: u64, identity: &Identity) {
         self.requeue_finished(sluid);
         self.edit_job_and_spec(sluid, |row, spec| {
+            renew(&mut spec.identity, identity);
             spec.timing.begin_ms = begin_ms;
             row.eligible_ms = if row.hold() == HoldKind::None { begin_ms } else { 0 };
         });
         self.restart_age(sluid);
+    }
+}
+
+fn disable_entry(row: &mut CrontabRow, at: usize) {
+    let entry = row.entries.remove(at);
+    row.text = disable(&row.text, &(entry.first_line..=entry.last_line));
+}
+
+/// The job keeps its group as long as its user is in it.
+fn renew(identity: &mut Identity, fresh: &Identity) {
+    let old = std::mem::replace(identity, fresh.clone());
+    if fresh.groups.contains(&old.gid) {
+        (identity.gid, identity.group_name) = (old.gid, old.group_name);
     }
 }

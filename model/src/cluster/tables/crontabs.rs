@@ -22,9 +22,14 @@ impl CrontabTable {
         self.rows.get(&user)
     }
 
-    /// The entries that need the time of their next run.
-    pub fn due(&self) -> impl Iterator<Item = &CronEntry> {
-        self.due.iter().filter_map(|user| self.rows.get(user)).flat_map(|row| &row.entries).filter(|entry| entry.over)
+    /// The users with entries that need the time of their next run.
+    pub fn due_users(&self) -> impl Iterator<Item = u32> {
+        self.due.iter().copied()
+    }
+
+    /// These entries of one user.
+    pub fn due(&self, user: u32) -> impl Iterator<Item = &CronEntry> {
+        self.get(user).into_iter().flat_map(|row| &row.entries).filter(|entry| entry.over)
     }
 
     /// The crontab that repeats a job, and the position of its entry.

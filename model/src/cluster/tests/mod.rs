@@ -6,6 +6,7 @@ mod allocations;
 mod arrays;
 mod blobs;
 mod cost;
+mod crontabs;
 mod dependencies;
 mod edges;
 mod fair_share_reference;

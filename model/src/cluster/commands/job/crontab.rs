@@ -2,8 +2,10 @@
 
 use muster_dialect::cron::{ENTRIES_MAX, TEXT_BYTES_MAX};
 use muster_dialect::errno;
-use muster_dialect::state::Reason;
-use muster_proto::durable::{CronEntry, CronJob, CrontabRow, JobKind, JobSpec, Origin, PutCrontab};
+use muster_dialect::state::{JobState, Reason};
+use muster_proto::durable::{
+    CronEntry, CronJob, CrontabRow, JobKind, JobSpec, Origin, PutCrontab, dependency_term::Kind,
+};
 
 use crate::cluster::command_result::{CommandResult, Refusal, done, is_admin};
 use crate::cluster::tables::cluster::Cluster;
@@ -20,15 +22,28 @@ impl Cluster {
         if text.len() > TEXT_BYTES_MAX || jobs.len() > ENTRIES_MAX || schedules > text.len() {
             return Err(errno::ESLURM_PATHNAME_TOO_LONG.into());
         }
-        let mut entries: Vec<CronEntry> = Vec::new();
-        for job in jobs {
-            let entry = self.submit_entry(origin, *user, job);
-            entries.push(entry.inspect_err(|_| entries.iter().for_each(|entry| self.take_back(entry.sluid)))?);
-        }
         let old = self.crontabs.get(*user).map(|row| row.entries.clone()).unwrap_or_default();
+        // The jobs that will be cancelled do not count for the limits of submitted jobs.
+        let old_jobs = old.iter().filter_map(|entry| self.jobs.get(entry.sluid));
+        let waiting = old_jobs.filter(|job| job.state() == JobState::Pending && job.live_attempt().is_none());
+        let counted: Vec<_> = waiting.map(|job| self.counted(job)).collect();
+        counted.iter().for_each(|job| self.recount(job.clone(), None));
+        let submitted = self.submit_entries(origin, *user, jobs);
+        counted.into_iter().for_each(|job| self.recount(None, job));
+        let entries = submitted?;
         self.crontabs.put(CrontabRow { user: *user, text: text.clone(), entries }, &mut self.changed);
         old.iter().for_each(|entry| self.cancel_pending(entry.sluid, Some(origin.uid), Reason::None));
         Ok(done())
+    }
+
+    /// Submits all or none.
+    fn submit_entries(&mut self, origin: &Origin, user: u32, jobs: &[CronJob]) -> Result<Vec<CronEntry>, Refusal> {
+        let mut entries: Vec<CronEntry> = Vec::new();
+        for job in jobs {
+            let entry = self.submit_entry(origin, user, job);
+            entries.push(entry.inspect_err(|_| entries.iter().for_each(|entry| self.take_back(entry.sluid)))?);
+        }
+        Ok(entries)
     }
 
     fn submit_entry(&mut self, origin: &Origin, user: u32, job: &CronJob) -> Result<CronEntry, Refusal> {
@@ -36,7 +51,13 @@ impl Cluster {
         let repeats = |spec: &JobSpec| {
             spec.cron && spec.identity.uid == user && spec.kind() == JobKind::Batch && spec.array.is_none()
         };
+        // A dependency is dropped once it is met, so this one would hold for the first run only.
+        let mut terms = submit.spec.iter().flat_map(|spec| &spec.dependency).flat_map(|it| &it.terms);
+        let is_singleton = terms.any(|term| term.kind() == Kind::Singleton);
         let answer = match submit.spec.as_ref().is_some_and(repeats) {
+            true if is_singleton => {
+                Err(Refusal::new(errno::ESLURM_NOT_SUPPORTED, "--dependency=singleton is not supported in a crontab"))
+            }
             true => self.submit_job(origin, submit),
             false => Err(errno::ESLURM_NOT_SUPPORTED.into()),
         };
