@@ -44,6 +44,7 @@ fn main() {
         .boxed(".muster.durable.JobRow.spec")
         .boxed(".muster.durable.JobRow.claim")
         .boxed(".muster.durable.StepSpec.het")
+        .boxed(".muster.durable.Attempt.asked_size")
         .compile_fds(set)
         .expect("code generation writes to OUT_DIR");
 }

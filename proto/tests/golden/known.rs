@@ -27,8 +27,8 @@ known! {
         AdvanceUsage UsageRow UsageSubject Measure
         Device GresFound PlacementOptions StepSizing
         AdvanceReservations DeleteReservation NameListChange NextOccurrence PutReservation ReservationRow ReservationUser
-        ReservedNode SharePeak HetStep UpdateStep
         JobNotice
+        ReservedNode SharePeak HetStep UpdateStep AskedSize
         AdmitReplica Allocation Answer ApplyConfig ArraySpec Attempt AttemptNode Batch BeginFenceCall
         BeginGeneration BlobRef BlobRow CancelFence CancelJobs Command CommitPlan ConfigFile ConfigFiles
         ConfigRow ConfirmNodeDead ContinueWork Counters CreateStep Dependency DependencyTerm EndAllocation

@@ -217,7 +217,21 @@ fn final_state(ending: Ending) -> (JobState, Reason) {
     }
 }
 
+/// A smaller size and a shortened time limit hold for one run only.
+fn restore_asked(row: &mut JobRow, spec: &mut JobSpec) {
+    let Some(attempt) = row.attempts.last_mut() else { return };
+    if attempt.asked_limit_s != 0 {
+        spec.timing.time_limit_s = Some(std::mem::take(&mut attempt.asked_limit_s));
+    }
+    if let Some(asked) = attempt.asked_size.take() {
+        let request = &mut spec.request;
+        (request.min_nodes, request.max_nodes, request.ntasks) = (asked.min_nodes, asked.max_nodes, asked.ntasks);
+        request.required_nodes = asked.required_nodes;
+    }
+}
+
 pub(super) fn make_pending_again(row: &mut JobRow, spec: &mut JobSpec) {
+    restore_asked(row, spec);
     row.requeue_pending = false;
     row.restarts += 1;
     row.submit_ms = row.end_ms;

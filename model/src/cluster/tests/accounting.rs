@@ -3,7 +3,8 @@
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::{
     AccountingChange, AddAccounts, AddQos, AddUsers, AdminLevel, AssociationFilter, AssociationSettings,
-    ChangeAccounting, Coordinators, Limit, LimitKind, ModifyAccounts, ModifyUsers, NameChanges, Origin, command::Body,
+    ChangeAccounting, Channel, Coordinators, JobField, JobTarget, Limit, LimitKind, ModifyAccounts, ModifyUsers,
+    NameChanges, Origin, RequeueJob, UpdateJob, command::Body,
 };
 
 use crate::accounting::{Accounting, NO_LIMIT};
@@ -51,7 +52,7 @@ pub(super) fn change(scene: &mut Scene, user: u32, changes: impl IntoIterator<It
         BOB => "bob",
         _ => "root",
     };
-    let origin = Origin { user_name: user_name.to_owned(), ..origin(user, muster_proto::durable::Channel::Client) };
+    let origin = Origin { user_name: user_name.to_owned(), ..origin(user, Channel::Client) };
     match scene.by(origin, Body::ChangeAccounting(ChangeAccounting { changes })) {
         Outcome::Done(answer) => Ok(answer.count),
         Outcome::Rejected(answer) => Err(format!("{} {}", answer.error, answer.message)),
@@ -226,4 +227,22 @@ fn a_coordinator_cannot_make_a_new_user_an_administrator() {
     };
     assert_eq!(change(&mut scene, BOB, [carol(AdminLevel::Administrator)]), Err("2002 ".to_owned()));
     assert_eq!(change(&mut scene, BOB, [carol(AdminLevel::None)]), Ok(2));
+}
+
+#[test]
+fn a_coordinator_has_no_rights_for_jobs_in_other_accounts() {
+    let mut scene = site();
+    let bob = Change::AddCoordinators(Coordinators { accounts: texts("physics"), users: texts("bob") });
+    change(&mut scene, 0, [bob, account("art", ""), users("alice", "art physics")]).unwrap();
+    let bob = Origin { user_name: "bob".to_owned(), ..origin(BOB, Channel::Client) };
+    let sluid = scene.submit(batch());
+    for (name, is_allowed) in [("art", false), ("Physics", true)] {
+        let update = UpdateJob::of(JobTarget { sluid, ..JobTarget::default() });
+        let update = update.with(JobField::Account, |spec| spec.policy.account = name.into());
+        assert_eq!(matches!(scene.by(bob.clone(), Body::UpdateJob(update)), Outcome::Done(_)), is_allowed);
+    }
+    let first = scene.submit_het(batch(), vec![changed(batch(), |it| it.policy.account = "art".into())]).unwrap();
+    let target = Some(JobTarget { job_id: scene.job(first).row.job_id, ..JobTarget::default() });
+    let outcome = scene.by(bob, Body::RequeueJob(RequeueJob { target, ..RequeueJob::default() }));
+    assert!(matches!(outcome, Outcome::Rejected(answer) if answer.error == 2002));
 }

@@ -30,7 +30,7 @@ impl Cluster {
         let mut result = Ok(());
         for (sluid, _) in found.records {
             let Some(job) = self.jobs.get(sluid).filter(|job| job.row.het_offset == 0).cloned() else { continue };
-            self.check_control(origin, &job)?;
+            self.jobs.components(&job).try_for_each(|component| self.check_control(origin, component))?;
             if !command.incomplete || matches!(job.state(), JobState::Running | JobState::Suspended) {
                 result = result.and(self.requeue_one(origin, command, &job));
             }

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use muster_dialect::errno;
-use muster_proto::durable::{Answer, Attempt, JobField, NodePhase};
+use muster_proto::durable::{Answer, AskedSize, Attempt, JobField, NodePhase, Request};
 
 use super::update_fields::Changes;
 use crate::cluster::command_result::{CommandResult, Refusal, done};
@@ -22,6 +22,8 @@ impl Cluster {
         let Some(allocation) = &attempt.allocation else { return Ok(done()) };
         let tasks: u32 = allocation.nodes.iter().map(|share| share.tasks.max(1)).sum();
         attempt.billing = self.billing(job.sluid(), allocation);
+        let Request { min_nodes, max_nodes, ntasks, required_nodes, .. } = job.request().clone();
+        attempt.asked_size.get_or_insert_with(|| Box::new(AskedSize { min_nodes, max_nodes, ntasks, required_nodes }));
         self.charge(job.sluid());
         self.edit_job_and_spec(job.sluid(), |row, spec| {
             row.attempts = vec![attempt];

@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use muster_dialect::errno;
 use muster_dialect::state::JobState;
-use muster_proto::durable::{Answer, HoldKind, JobField, JobSpec, JobTarget, Origin, Timing, UpdateJob, command::Body};
+use muster_proto::durable::{
+    Answer, HoldKind, JobField, JobRow, JobSpec, JobTarget, Origin, Timing, UpdateJob, command::Body,
+};
 
 use super::update_fields::{Changes, Until};
 use crate::cluster::bounds;
@@ -48,6 +50,11 @@ impl Cluster {
                 return self.shrink(&job, changes);
             }
             check_state(changes, job.state())?;
+            let names_nodes = changes.has(JobField::RequiredNodes) && !changes.spec.request.required_nodes.is_empty();
+            if names_nodes && job.is_het() && (targets.len() > 1 || rest.is_some()) {
+                let why = "components cannot share nodes: set ReqNodeList for one component";
+                return Err(Refusal::new(errno::ESLURM_NOT_SUPPORTED, why));
+            }
             if !is_admin(origin) {
                 self.check_rights(origin, changes, &job)?;
             }
@@ -136,7 +143,9 @@ impl Cluster {
         let hold = job.row.hold();
         let raises = changes.priority().filter(|priority| *priority != 0);
         let releases = changes.hold() == Some(false) || raises.is_some();
+        let coordinates_new = || self.accounting.is_coordinator(&origin.user_name, &new.policy.account.to_lowercase());
         if changes.are_for_admins()
+            || old.identity.uid != origin.uid && changes.has(JobField::Account) && !coordinates_new()
             || old.identity.uid != origin.uid && PERSONAL.into_iter().any(|field| changes.has(field))
             || changes.has(JobField::TimeLimit) && limit(new) > limit(old)
             || changes.has(JobField::Nice) && new.policy.nice < old.policy.nice
@@ -186,6 +195,7 @@ impl Cluster {
             if is_timed_anew && row.state == JobState::Pending.code() && row.hold() == HoldKind::None {
                 row.eligible_ms = if waits { 0 } else { now.max(spec.timing.begin_ms) };
             }
+            forget_asked(row, interned, &spec);
             *interned = spec;
         });
         if is_timed_anew || changes.has(JobField::ResetAccrueTime) || self.has_new_age_limits(&job) {
@@ -200,6 +210,20 @@ impl Cluster {
             self.events.push(Event::ScheduleAgain);
         }
         Ok(())
+    }
+}
+
+/// What an update sets also holds after a requeue.
+fn forget_asked(row: &mut JobRow, old: &JobSpec, new: &JobSpec) {
+    let Some(attempt) = row.attempts.last_mut() else { return };
+    if old.timing.time_limit_s != new.timing.time_limit_s {
+        attempt.asked_limit_s = 0;
+    }
+    let (old, new) = (&old.request, &new.request);
+    if (old.min_nodes, old.max_nodes, old.ntasks) != (new.min_nodes, new.max_nodes, new.ntasks)
+        || old.required_nodes != new.required_nodes
+    {
+        attempt.asked_size = None;
     }
 }
 

@@ -129,7 +129,7 @@ impl Cluster {
             }
             None => placement.sluid,
         };
-        self.set_time_limit(sluid, placement);
+        let terms = Attempt { asked_limit_s: self.set_time_limit(sluid, placement), ..terms };
         let now = self.now_ms();
         let allocation = placement.allocation.clone().unwrap_or_default();
         let billing = self.billing(sluid, &allocation);

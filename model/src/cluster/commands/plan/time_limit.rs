@@ -7,7 +7,7 @@ use muster_proto::durable::Placement;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
 use crate::policy::deadline::time_left_s;
-use crate::resources::JobClass;
+use crate::resources::{JobClass, UNLIMITED};
 
 /// The class of the job, with the time limit that the scheduler chose, as far as the job allows it.
 pub(super) fn placed_class<'a>(job: &'a Job, placement: &Placement) -> Cow<'a, JobClass> {
@@ -20,12 +20,16 @@ pub(super) fn placed_class<'a>(job: &'a Job, placement: &Placement) -> Cow<'a, J
 }
 
 impl Cluster {
-    pub(super) fn set_time_limit(&mut self, sluid: u64, placement: &Placement) {
-        let Some(job) = self.jobs.get(sluid) else { return };
+    /// Returns the limit that the job had before, seconds; 0: it stays.
+    pub(super) fn set_time_limit(&mut self, sluid: u64, placement: &Placement) -> u32 {
+        let Some(job) = self.jobs.get(sluid) else { return 0 };
         let timing = &job.spec().timing;
         let limit_s = placed_class(job, placement).time_limit_s.map(|it| it.min(time_left_s(timing, self.now_ms())));
-        if limit_s != timing.time_limit_s {
-            self.edit_job_and_spec(sluid, |_, spec| spec.timing.time_limit_s = limit_s);
+        if limit_s == timing.time_limit_s {
+            return 0;
         }
+        let asked_s = timing.time_limit_s.unwrap_or(UNLIMITED);
+        self.edit_job_and_spec(sluid, |_, spec| spec.timing.time_limit_s = limit_s);
+        asked_s
     }
 }
