@@ -10,7 +10,8 @@ mod sample;
 use std::collections::BTreeMap;
 
 use known::KNOWN;
-use protox::prost_reflect::DescriptorPool;
+use prost::encoding::{self, DecodeContext};
+use protox::prost_reflect::{DescriptorPool, Kind, MessageDescriptor};
 use sample::samples;
 
 const DURABLE: &str = include_str!("durable.tsv");
@@ -42,6 +43,26 @@ fn bytes(hex: &str) -> Vec<u8> {
     hex.as_bytes().chunks_exact(2).map(|pair| (digit(&pair[0]) * 16 + digit(&pair[1])) as u8).collect()
 }
 
+/// The encoded message without the fields that have been removed and marked `reserved`, at any depth.
+fn without_reserved(message: &MessageDescriptor, mut rest: &[u8]) -> Vec<u8> {
+    let mut kept = Vec::new();
+    while !rest.is_empty() {
+        let field = rest;
+        let (number, wire_type) = encoding::decode_key(&mut rest).expect("valid");
+        if let Some(Kind::Message(inner)) = message.get_field(number).map(|field| field.kind()) {
+            let mut value = Vec::new();
+            encoding::bytes::merge(wire_type, &mut value, &mut rest, DecodeContext::default()).expect("valid");
+            encoding::bytes::encode(number, &without_reserved(&inner, &value), &mut kept);
+            continue;
+        }
+        encoding::skip_field(wire_type, number, &mut rest, DecodeContext::default()).expect("valid");
+        if !message.reserved_ranges().any(|range| range.contains(&number)) {
+            kept.extend(&field[..field.len() - rest.len()]);
+        }
+    }
+    kept
+}
+
 #[test]
 fn every_message_and_value_of_today_has_its_golden_line() {
     let pool = contracts();
@@ -56,13 +77,15 @@ fn every_message_and_value_of_today_has_its_golden_line() {
 
 #[test]
 fn bytes_of_every_version_are_read_and_written_as_they_were() {
+    let pool = contracts();
     let known: BTreeMap<&str, known::Again> = KNOWN.iter().copied().collect();
     for (name, hex) in golden().into_iter().filter(|(_, hex)| !hex.starts_with('=')) {
         // An alternative belongs to the message that its name begins with.
         let of = if known.contains_key(name) { name } else { name.rsplit_once('.').map_or(name, |(of, _)| of) };
         let again = known.get(of).unwrap_or_else(|| panic!("{name} is of no message of today"));
         let written = again(&bytes(hex)).unwrap_or_else(|why| panic!("{name}: {why}"));
-        assert_eq!(written, bytes(hex), "{name}");
+        let message = pool.get_message_by_name(of).expect("known");
+        assert_eq!(written, without_reserved(&message, &bytes(hex)), "{name}");
     }
 }
 
