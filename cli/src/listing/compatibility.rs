@@ -4,15 +4,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use muster_dialect::options::tables::{
-    SACCT, SALLOC, SBATCH, SBCAST, SCANCEL, SCONTROL, SDIAG, SINFO, SPRIO, SQUEUE, SREPORT, SRUN, SSHARE, STRIGGER,
+    SACCT, SALLOC, SATTACH, SBATCH, SBCAST, SCANCEL, SCONTROL, SCRONTAB, SDIAG, SINFO, SPRIO, SQUEUE, SREPORT, SRUN,
+    SSHARE, SSTAT, STRIGGER,
 };
 use muster_dialect::options::{Opt, Support, Table};
 
 use super::{HISTORY, JOBS, STEPS};
 
 const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/compatibility.md");
-const COMMANDS: [Table; 14] =
-    [SBATCH, SRUN, SALLOC, SBCAST, SCANCEL, SQUEUE, SINFO, SACCT, SCONTROL, SDIAG, SPRIO, SSHARE, SREPORT, STRIGGER];
+const COMMANDS: [Table; 17] = [
+    SBATCH, SRUN, SALLOC, SBCAST, SCANCEL, SQUEUE, SINFO, SACCT, SCONTROL, SDIAG, SPRIO, SSHARE, SREPORT, STRIGGER,
+    SATTACH, SCRONTAB, SSTAT,
+];
 
 #[test]
 fn the_page_lists_the_options_and_fields_of_the_code() {
