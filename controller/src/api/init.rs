@@ -24,8 +24,14 @@ const FIRST_GENERATION: u64 = 1;
 /// Founds the cluster here. A repeated request gets the same answer.
 pub(super) async fn found(controller: &Arc<ControllerContext>, caller: &Caller, request: InitCluster) -> ApiResult {
     caller.require_admin()?;
+    let (controller, cluster_id) = (controller.clone(), cluster_id(caller, &request)?);
+    // The task goes on if the client gives up. Otherwise the store would stay open, and a repeat could not open it.
+    let founding = tokio::spawn(async move { found_once(&controller, cluster_id, request).await });
+    founding.await.map_err(|why| Refusal::with(errno::ESLURM_INTERNAL, why.to_string()))?
+}
+
+async fn found_once(controller: &Arc<ControllerContext>, cluster_id: [u8; 16], request: InitCluster) -> ApiResult {
     let _joining = controller.joining.lock().await;
-    let cluster_id = cluster_id(caller, &request)?;
     if let Some(member) = controller.member() {
         // An earlier request may have been interrupted between its two steps.
         if member.local.identity.cluster_id == cluster_id || !is_founded(&member) {
