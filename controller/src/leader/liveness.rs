@@ -25,11 +25,11 @@ pub(super) async fn run(term: Term) {
     loop {
         tokio::time::sleep(term.controller.settings.timers.look_again).await;
         let before_s = std::mem::replace(&mut limit_s, timeout_s(&term));
-        if heartbeat_ms(before_s) != heartbeat_ms(limit_s) {
+        if heartbeat_ms(before_s) > heartbeat_ms(limit_s) {
             // A node learns its interval when it registers. Its silence under the old one says nothing.
             term.member.heartbeats.start();
-            term.member.sessions.end_all();
         }
+        term.member.sessions.end_slower_than(heartbeat_ms(limit_s));
         for command in due(&term, Duration::from_secs(limit_s.into())).into_iter().chain(proven(&term)) {
             if let command::Body::ProveNodeDead(of) = &command {
                 // The node must register again. It gets no more messages for its old epoch.

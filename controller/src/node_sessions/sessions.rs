@@ -14,6 +14,8 @@ pub(crate) struct NodeLink {
     /// A later session has a higher number.
     pub(crate) number: u64,
     pub(crate) epoch: u64,
+    /// The interval of heartbeats that the node was told.
+    heartbeat_ms: u32,
     outbound: Outbound,
     ended: Arc<watch::Sender<bool>>,
 }
@@ -44,14 +46,20 @@ impl NodeLink {
 
 impl NodeSessions {
     /// Opens a session of `node`, and ends an older one. The receiver becomes true when this session must end.
-    pub(crate) fn open(&self, node: u32, epoch: u64, outbound: Outbound) -> (u64, watch::Receiver<bool>) {
+    pub(crate) fn open(
+        &self,
+        node: u32,
+        epoch: u64,
+        heartbeat_ms: u32,
+        outbound: Outbound,
+    ) -> (u64, watch::Receiver<bool>) {
         let ended = Arc::new(watch::Sender::new(false));
         let end = ended.subscribe();
         let mut open = self.sessions.lock().expect("no holder of this lock panics");
         open.last_number += 1;
         let number = open.last_number;
         open.newcomers.insert(node);
-        if let Some(older) = open.links.insert(node, NodeLink { number, epoch, outbound, ended }) {
+        if let Some(older) = open.links.insert(node, NodeLink { number, epoch, heartbeat_ms, outbound, ended }) {
             older.ended.send_replace(true);
         }
         drop(open);
@@ -76,6 +84,14 @@ impl NodeSessions {
     pub(crate) fn end_all(&self) {
         let links = std::mem::take(&mut self.sessions.lock().expect("no holder of this lock panics").links);
         for link in links.into_values() {
+            link.ended.send_replace(true);
+        }
+    }
+
+    /// Ends the sessions with a longer interval of heartbeats. Their nodes learn the new one when they register again.
+    pub(crate) fn end_slower_than(&self, heartbeat_ms: u32) {
+        let mut open = self.sessions.lock().expect("no holder of this lock panics");
+        for (_, link) in open.links.extract_if(.., |_, link| link.heartbeat_ms > heartbeat_ms) {
             link.ended.send_replace(true);
         }
     }
@@ -113,11 +129,21 @@ mod tests {
     use super::*;
 
     #[tokio::test]
+    async fn a_shorter_interval_ends_only_the_sessions_that_do_not_have_it() {
+        let sessions = NodeSessions::default();
+        let (outbound, _frames) = Outbound::open();
+        let (_, old) = sessions.open(1, 1, 5_000, outbound.clone());
+        let (_, new) = sessions.open(2, 1, 500, outbound);
+        sessions.end_slower_than(500);
+        assert_eq!((*old.borrow(), *new.borrow(), sessions.nodes()), (true, false, vec![2]));
+    }
+
+    #[tokio::test]
     async fn a_newer_session_ends_the_older_one_and_is_not_closed_with_it() {
         let sessions = NodeSessions::default();
         let (outbound, _frames) = Outbound::open();
-        let (first, first_end) = sessions.open(3, 1, outbound.clone());
-        let (second, second_end) = sessions.open(3, 1, outbound);
+        let (first, first_end) = sessions.open(3, 1, 500, outbound.clone());
+        let (second, second_end) = sessions.open(3, 1, 500, outbound);
         assert!(*first_end.borrow() && !*second_end.borrow());
         sessions.close(3, first);
         assert_eq!(sessions.link(3).unwrap().number, second);

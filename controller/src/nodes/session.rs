@@ -45,12 +45,12 @@ async fn run(controller: Arc<ControllerContext>, peer: Peer, mut up: Streaming<F
             return;
         }
     };
-    let (member, node) = (registered_node.member.clone(), registered_node.node);
+    let (member, node, heartbeat_ms) = (registered_node.member.clone(), registered_node.node, registered.heartbeat_ms);
     if outbound.send(message(NodeMessage::Registered(registered))).await.is_err() {
         return;
     }
     member.heartbeats.frame_received(node);
-    let (number, end) = member.sessions.open(node, registered_node.epoch, outbound.clone());
+    let (number, end) = member.sessions.open(node, registered_node.epoch, heartbeat_ms, outbound.clone());
     tracing::info!(node = registered_node.name, epoch = registered_node.epoch, "a node opened its session");
     let (waiting, renewals) = (FuturesOrdered::new(), Renewals::default());
     let last_message =

@@ -99,7 +99,9 @@ async fn a_cluster_grows_from_one_to_three_to_five_and_back_while_jobs_are_submi
     // One of them may be the leader, which then hands over first.
     for name in ["a", "d"] {
         let (so, message) = cluster.change(name, Change::Remove).await;
-        assert!(so && message.starts_with(&format!("{name} is removed")), "{message}");
+        // The second text answers a request that the client had to repeat.
+        let texts = [format!("{name} is removed"), format!("{name} is no replica any more")];
+        assert!(so && texts.iter().any(|text| message.starts_with(text)), "{message}");
         let removed = &cluster.running.iter().find(|(known, _)| known == name).expect("it runs").1;
         let why = soon(removed.failed()).await;
         assert!(why.starts_with(&format!("replica {name} was removed from the cluster")), "{why}");
