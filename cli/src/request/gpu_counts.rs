@@ -88,6 +88,7 @@ fn count_tasks(request: &mut Request, job: u64, node: u64, task: u64) -> Result<
         (false, nodes, per_node) if per_node != 0 => nodes.max(1).saturating_mul(per_node),
         (false, nodes, _) => nodes,
     };
+    let names_tasks = request.ntasks_set || request.ntasks_per_node != 0;
     if job == 0 && given == 0 {
         return refuse(
             "Failed to validate job spec. --gpus-per-task used without either --gpus or -n/--ntasks is not allowed.",
@@ -111,7 +112,7 @@ fn count_tasks(request: &mut Request, job: u64, node: u64, task: u64) -> Result<
     }
     if job != 0 {
         let tasks = narrow(job / task);
-        if given != 0 && given != tasks && (request.ntasks_set || request.ntasks_per_node != 0) {
+        if given != 0 && given != tasks && names_tasks {
             return refuse(
                 "Failed to validate job spec. Based on --gpus and --gpus-per-task number of requested tasks differ \
                  from -n/--ntasks.",

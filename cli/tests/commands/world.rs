@@ -13,8 +13,9 @@ pub(crate) use records::records;
 use muster_dialect::state::{JobState, Reason};
 use muster_dialect::step::StepId;
 use muster_proto::durable::{
-    Allocation, Attempt, Counters, EndCause, Exec, Identity, JobKind, JobRow, JobSpec, Measure, NodeAllocation, Policy,
-    Request, Sharing, StepNode, StepProgress, StepRecord, StepSpec, StepState, TaskRange, Usage, measure::Kind,
+    Allocation, Attempt, Counters, EndCause, Exec, GresAllocation, Identity, JobKind, JobRow, JobSpec, Measure,
+    NodeAllocation, Policy, Request, Sharing, StepNode, StepProgress, StepRecord, StepSpec, StepState, TaskRange,
+    Usage, measure::Kind,
 };
 use muster_proto::wire::{DurationStat, JobInfo, NodeDetail, RequestedTres, RpcStat, StatsText, StepInfo};
 
@@ -170,7 +171,9 @@ fn running() -> JobInfo {
         sharing: Sharing::Exclusive.into(),
         ..Request::default()
     };
-    let job = placed(record(RUNNING_JOB, spec, JobState::Running), "n[1-2]", 42);
+    let mut job = placed(record(RUNNING_JOB, spec, JobState::Running), "n[1-2]", 42);
+    let allocation = job.row.as_mut().and_then(|row| row.attempts[0].allocation.as_mut()).expect("it is placed");
+    allocation.nodes[0].gres.push(GresAllocation { name: "gpu".into(), count: 4, ..GresAllocation::default() });
     let detail = NodeDetail {
         nodes: "n[1-2]".into(),
         cpu_ids: "0-3".into(),
