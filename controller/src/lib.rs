@@ -15,6 +15,9 @@
 //!
 //! [`Controller::start`] is the entry point.
 
+// The future of a request contains those of all handlers. Optimised builds need more than 128 levels for its layout.
+#![recursion_limit = "256"]
+
 mod api;
 mod auth;
 mod config;
