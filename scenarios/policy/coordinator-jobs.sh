@@ -23,6 +23,7 @@ run as alice scontrol hold $outside
 expect 1 $RC
 run as alice scancel $outside
 expect_part "Access/permission denied" "$ERR"
-must as alice scancel -u bob
+run as alice scancel -u bob
+expect_part "job id $outside: Access/permission denied" "$ERR"
 await_state $JOB CANCELLED
 expect RUNNING "$(job_state $outside)"

@@ -4,7 +4,7 @@
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 
-need script
+need script perl
 mkfifo keys
 at_terminal() { SHELL=/bin/bash script -qec "$1" /dev/null <>keys | tr -d '\r' | xargs; }
 expect_match "ran .*code 0" "$(at_terminal 'set -m; srun -Q echo ran & wait $!; echo code $?')" "in the background"
@@ -13,7 +13,8 @@ end_step
 
 start_step() {
   rm -f out
-  srun "$@" bash -c 'trap "echo user" USR1; echo ready; while :; do sleep 0.1; done' >out 2>err &
+  # A shell would catch SIGINT, and the SIGKILL that follows could end it first.
+  srun "$@" perl -le '$| = 1; $SIG{USR1} = sub { print "user" }; print "ready"; sleep 1 while 1' >out 2>err &
   await 15 ready cat out
 }
 start_step
