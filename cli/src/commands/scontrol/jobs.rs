@@ -6,6 +6,7 @@ use muster_dialect::errno;
 use muster_dialect::jobid::JobSpec;
 use muster_proto::durable::{JobField, JobTarget, NotifyJob, RequeueJob, SuspendJob, TopJobs, UpdateJob};
 use muster_proto::wire::{ListJobs, WaitJob, reply, request, wait_job};
+use nix::sys::signal::{SigSet, Signal};
 
 use super::{Control, ask, change};
 use crate::connect::{Reach, Refusal, block_on};
@@ -42,10 +43,21 @@ pub(super) fn requeue(control: &Control, words: &[String], hold: bool) -> u8 {
         .filter(|word| !is_option(word) && !word.to_ascii_lowercase().starts_with("state="))
         .cloned()
         .collect();
+    if names_own_job(&ids) {
+        // The SIGTERM that ends the job may arrive before the answer. submitit would take that for a failed requeue.
+        let _blocked = SigSet::from(Signal::SIGTERM).thread_block();
+    }
     let body = move |target| {
         request::Body::RequeueJob(RequeueJob { target: Some(target), hold, special_exit: special, incomplete })
     };
     each(control, &ids, if hold { "requeuehold" } else { "requeue" }, body, None)
+}
+
+/// Whether one of the ids is that of the job or array in which this command runs.
+fn names_own_job(words: &[String]) -> bool {
+    let own = ["SLURM_JOB_ID", "SLURM_ARRAY_JOB_ID"].map(|name| std::env::var(name).ok());
+    let mut ids = words.iter().flat_map(|word| JobSpec::parse_list(word).unwrap_or_default());
+    ids.any(|id| own.contains(&Some(id.job.to_string())))
 }
 
 pub(super) fn suspend(control: &Control, ids: &[String], resume: bool) -> u8 {
