@@ -1,0 +1,93 @@
+# What `record` and the scenarios of this folder share: the machine, and the listings. Sourced in place of scenario.sh.
+# shellcheck shell=bash
+
+FORMATS=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+if [ -z "${SCENARIO_HAS_OWN_NAME:-}" ] && unshare --uts true 2>/dev/null; then
+  SCENARIO_HAS_OWN_NAME=yes exec unshare --uts bash "$0"
+fi
+# shellcheck source=scenarios/lib/scenario.sh
+. "$FORMATS/../lib/scenario.sh"
+export TZ=UTC
+unset SCENARIO_ROWS
+
+# Nodes remember their machine and its boot. So each run has the same ones.
+become_the_recorded_machine() {
+  local file
+  echo login >/proc/sys/kernel/hostname
+  file=$(mktemp)
+  [ ! -e /etc/machine-id ] || mount --bind /dev/null /etc/machine-id
+  echo 00000000-0000-4000-8000-000000000001 >"$file"
+  chmod 644 "$file"
+  mount --bind "$file" /proc/sys/kernel/random/boot_id
+  rm "$file"
+}
+
+# ask COMMAND...: prints the command and its answer.
+ask() {
+  echo "\$ $*"
+  "$@" 2>&1
+}
+
+script_checksum() { scontrol write batch_script "$1" - | cksum; }
+
+used_resources() { sacct -aP -S 2020-01-01 -o jobid,state,alloctres,elapsedraw,totalcpu | grep -v '|RUNNING|'; }
+
+fence_operations() { muster fence history | awk -F '  +' '/^[0-9]/ { print $1, $2, $7, $8, $9 }'; }
+
+# The answers depend neither on the day on which they are asked, nor on running nodes.
+list_format_1() {
+  local job
+  ask squeue -a -t all -r -S i -o '%i|%j|%u|%P|%T|%l|%D|%C|%m|%b|%f|%E|%k|%y|%V|%Z'
+  ask sacct -aP -S 2020-01-01 -D -o jobid,jobname,user,partition,state,exitcode,nnodes,ncpus,nodelist,submit,start,end
+  ask used_resources
+  for job in $(squeue -ah -t PD -S i -o %F | uniq); do ask script_checksum "$job"; done
+  ask sinfo -R -o '%N|%u|%E'
+  ask sinfo -aN -o '%N|%P|%w|%f|%l'
+  ask muster config show 1
+  ask muster config show
+}
+
+list_format_2() {
+  list_format_1
+  ask sacct -aPX -S 2020-01-01 -o jobid,account,qos,comment,derivedexitcode
+  ask sacctmgr -P show assoc format=account,user,partition,share,grptres,maxjobs,qos
+  ask sacctmgr -P show qos format=name,priority,maxwall
+  ask sacctmgr -P show transactions format=action,actor,where
+  ask sreport -P cluster AccountUtilizationByUser start=2024-01-01 end=2024-06-01
+  ask scontrol -o show reservation
+  ask strigger --get
+  ask as alice scrontab -l
+  ask muster audit --user alice
+  ask fence_operations
+}
+
+# unpack FORMAT: the files of that recording, on the recorded machine. Only munged runs.
+unpack() {
+  become_the_recorded_machine
+  make_directory
+  add_users
+  tar -xzf "$FORMATS/$1/stored.tar.gz" -C "$DIR" || fail "the recording" "exit code $? of tar"
+  ip link set lo up
+  start_munged || exit 1
+}
+
+start_controllers() {
+  local name
+  for name in "${CONTROLLERS[@]}"; do start_controller "$name"; done
+  until_true 60 "the controllers" do_all_vote || exit 1
+}
+
+# expect_listings FORMAT
+expect_listings() {
+  expect '' "$(diff "$FORMATS/$1/listings" <("list_format_$1") | head -n 7)" "differences from the recorded listings"
+}
+
+# The recorded job "held" runs with its script, argument and environment, and then the job that depends on it.
+expect_waiting_jobs_to_run() {
+  local held after
+  held=$(squeue -h -n held -o %i) after=$(squeue -h -n after -o %i)
+  must scontrol release "$held"
+  await_state "$held" COMPLETED
+  expect 'argument hello alice' "$(cat held.out)"
+  await_state "$after" COMPLETED
+}
