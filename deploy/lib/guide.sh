@@ -1,4 +1,4 @@
-# Follows a guide of docs/ on the hosts of hosts.sh. $GUIDE is its file, and $ALL names the hosts.
+# Follows a guide of docs/ on the hosts of hosts.sh. $GUIDES has its pages, and $ALL names the hosts.
 # shellcheck shell=bash
 
 STEPS=0
@@ -21,7 +21,8 @@ said() { cat "$HOSTS/$1/said"; }
 
 # step HOSTS LINE [TOKEN]: runs a line of the guide, or a command that its text quotes. TOKEN replaces that word.
 step() {
-  sed 's/  *#.*//' "$GUIDE" | grep -qxF -- "$2" || grep -qF -- "\`$2\`" "$GUIDE" || wrong "$GUIDE has no line '$2'"
+  sed 's/  *#.*//' "${GUIDES[@]}" | grep -qxF -- "$2" || grep -qF -- "\`$2\`" "${GUIDES[@]}" ||
+    wrong "no line '$2' in ${GUIDES[*]}"
   STEPS=$((STEPS + 1))
   each "$1" sh_on "${2/TOKEN/${3:-}}"
 }

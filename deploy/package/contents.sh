@@ -14,10 +14,13 @@ Slurm, and replicates its state on several controllers."
 
 # fill_trees PROGRAMS: makes $WORK/PACKAGE with the files of each package. $MANUALS has what `muster manuals` wrote.
 fill_trees() {
-  local programs=$1 here=$ROOT/deploy/package
+  local programs=$1 here=$ROOT/deploy/package folder
   put_program muster usr/bin "$programs/muster"
   put muster usr/lib/systemd/system "$here"/systemd/muster-renew.*
-  put muster usr/share/doc/muster "$ROOT"/{README.md,CHANGELOG.md,LICENSE} "$ROOT"/docs/*.md
+  put muster usr/share/doc/muster "$ROOT"/{*.md,LICENSE}
+  for folder in "$ROOT"/docs/ "$ROOT"/docs/*/; do
+    put muster "usr/share/doc/muster/${folder#"$ROOT"/}" "$folder"*.md
+  done
   put muster usr/share/muster/examples "$here"/examples/*
   put muster usr/share/muster/monitoring "$ROOT"/deploy/monitoring/*
   install -D -m 644 "$here/logrotate" "$WORK/muster/etc/logrotate.d/muster"
@@ -63,7 +66,7 @@ write_manuals() {
   "$1/muster" manuals "$MANUALS"
   mkdir -p "$MANUALS/man/man8"
   daemon_page "$1/muster-controller" "keep the state of a Muster cluster, and schedule its jobs" controllers.md
-  daemon_page "$1/muster-noded" "start and end job steps on a compute node" confinement.md
+  daemon_page "$1/muster-noded" "start and end job steps on a compute node" nodes.md
 }
 
 # daemon_page PROGRAM SUMMARY GUIDE: a man page around the text of --help.
@@ -87,7 +90,7 @@ $(sed -e 1d -e 's/\\/\\e/g; s/-/\\-/g; s/^/\\\&/' <<<"$help")
 OPTIONS="..." in this file adds options to the command line of $name.service.
 .SH SEE ALSO
 .BR muster (1),
-.IR /usr/share/doc/muster/install.md ,
-.I /usr/share/doc/muster/$3
+.IR /usr/share/doc/muster/docs/operating/install.md ,
+.I /usr/share/doc/muster/docs/operating/$3
 PAGE
 }

@@ -1,6 +1,6 @@
 #!/bin/bash
 # A BMC that accepts "off" and does nothing proves nothing: the job waits, and Muster tries again.
-# docs/fencing.md
+# docs/operating/failed-nodes.md
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$SCENARIOS/lib/fencing.sh"
 start_writer 2 "NodeName=n[1-2] ${IPMI/power_wait=0/power_wait=0 power_timeout=5} Timeout=12"

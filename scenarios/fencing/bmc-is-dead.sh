@@ -1,6 +1,6 @@
 #!/bin/bash
 # If the BMC does not answer, the next level switches the outlet off.
-# docs/fencing.md
+# docs/operating/failed-nodes.md
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$SCENARIOS/lib/fencing.sh"
 start_writer 2 "NodeName=n[1-2] $IPMI Timeout=4" "NodeName=n[1-2] Level=2 $PDU"

@@ -1,7 +1,7 @@
 #!/bin/bash
 # The power goes off long after the BMC has accepted the order, and after the agent has given up. The job waits until
 # the BMC says that it is off.
-# docs/fencing.md
+# docs/operating/failed-nodes.md
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$SCENARIOS/lib/fencing.sh"
 start_writer 2 "NodeName=n[1-2] ${IPMI/power_wait=0/power_wait=0 power_timeout=5}"

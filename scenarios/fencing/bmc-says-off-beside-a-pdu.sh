@@ -1,7 +1,7 @@
 #!/bin/bash
 # With an outlet on the same level, a BMC that says "off" while the node runs does no harm. A dry run shows a device
 # that calls a running node off, and one that is broken.
-# docs/fencing.md
+# docs/operating/failed-nodes.md
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$SCENARIOS/lib/fencing.sh"
 start_writer 2 "NodeName=n[1-2] $IPMI" "NodeName=n1 $PDU" "NodeName=n2 ${PDU/\%n/9 snmp_version=2c}" \

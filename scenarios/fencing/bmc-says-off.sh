@@ -1,7 +1,7 @@
 #!/bin/bash
 # A BMC that says "off" while the node runs cannot be caught as long as the node is cut off: the job runs twice. When
 # the node is heard again, the leader raises an alert, and the node ends its work.
-# docs/fencing.md
+# docs/operating/failed-nodes.md
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$SCENARIOS/lib/fencing.sh"
 start_writer 2 "NodeName=n[1-2] $IPMI"

@@ -1,7 +1,7 @@
 #!/bin/bash
 # deploy/demo --fence: a node that is cut off, frozen or crashed is switched off through IPMI before its job runs again,
 # and returns with a new boot id.
-# docs/fencing.md
+# docs/operating/failed-nodes.md
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$SCENARIOS/lib/fencing.sh"
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 # More nodes than MaxFences fall silent at once. None is switched off, although FenceDelay is 0.
-# docs/fencing.md
+# docs/operating/failed-nodes.md
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$SCENARIOS/lib/fencing.sh"
 start_machines 3 MaxFences=2 "NodeName=n[1-3] $IPMI" || exit 1

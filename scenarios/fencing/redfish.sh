@@ -1,6 +1,6 @@
 #!/bin/bash
 # fence_redfish switches a node off and on again.
-# docs/fencing.md
+# docs/operating/failed-nodes.md
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$SCENARIOS/lib/fencing.sh"
 parameters='ip=bmc-%n username=admin ssl_insecure=1 systems_uri=/redfish/v1/Systems/%n'

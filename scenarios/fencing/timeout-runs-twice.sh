@@ -1,7 +1,7 @@
 #!/bin/bash
 # With ProofOfDeath=timeout, as in Slurm, a job on a node that is cut off runs twice. This shows that the other
 # scenarios of this folder can fail.
-# docs/fencing.md
+# docs/operating/failed-nodes.md
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$SCENARIOS/lib/fencing.sh"
 start_writer 2 ProofOfDeath=timeout

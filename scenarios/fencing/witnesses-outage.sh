@@ -1,7 +1,7 @@
 #!/bin/bash
 # The default of a site without fence agents: an outage of all controllers ends no job, however long it is. A node
 # that is cut off ends its own work, and its job runs again without an operator.
-# docs/fencing.md
+# docs/operating/failed-nodes.md
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$SCENARIOS/lib/fencing.sh"
 LEASE=20

@@ -1,7 +1,7 @@
 #!/bin/bash
 # A node and most of its witnesses are cut off from the leader together. They keep the lease alive, so the job does not
 # run again. When the leader reaches most witnesses, the lease ends, and then the job runs again.
-# docs/fencing.md
+# docs/operating/failed-nodes.md
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$SCENARIOS/lib/fencing.sh"
 need nft

@@ -1,6 +1,6 @@
 #!/bin/bash
 # muster adopt says what becomes of a Slurm site's files, and applies them only if nothing is let in that Slurm keeps out.
-# docs/configuration.md.
+# docs/operating/configure.md.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 # The log names a node whose certificate is refused, and the metrics say when certificates expire.
-# docs/observing.md
+# docs/operating/monitor.md
 SCENARIO_CONTROLLERS=c1
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$SCENARIOS/lib/hosts.sh"

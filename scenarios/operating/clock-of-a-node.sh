@@ -1,6 +1,6 @@
 #!/bin/bash
 # A node whose clock is wrong is refused by name, is drained with that reason, and resumes when its clock is right.
-# docs/joining.md
+# docs/operating/troubleshoot.md
 . "$(dirname "$0")/../lib/scenario.sh"
 faketime=$(compgen -G '/usr/lib/*/faketime/libfaketime.so.1') || need libfaketime
 start_site plain

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Nodes and controllers obey the version in force, whatever their own files say: also after SIGHUP and a restart.
-# docs/configuration.md.
+# docs/operating/configure.md.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain
 unset VISUAL

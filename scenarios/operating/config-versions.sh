@@ -1,6 +1,6 @@
 #!/bin/bash
 # The version in the log is in force. Files with a stale base do not undo it, and scontrol's changes are differences.
-# docs/configuration.md; scontrol(1) reconfigure.
+# docs/operating/configure.md; scontrol(1) reconfigure.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain
 unset VISUAL

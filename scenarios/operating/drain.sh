@@ -1,7 +1,7 @@
 #!/bin/bash
 # `muster drain` names the jobs that it waits for. RESUME changes the nodes of a list that it can, and names the others.
 # A reboot ends with the node's next state.
-# docs/nodes.md; scontrol(1): reboot.
+# docs/operating/nodes.md; scontrol(1): reboot.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain RebootProgram=/run/scenario/etc/programs/reboot
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Hosts without files join with the lines that `muster init` prints, and `muster doctor` finds them in order.
-# docs/joining.md
+# docs/operating/install.md
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$SCENARIOS/lib/hosts.sh"
 install_hosts

@@ -1,7 +1,7 @@
 #!/bin/bash
 # After `muster import slurm`, sacctmgr, sshare, sacct and sreport answer as the old site did. A second import counts
 # nothing twice, and takes over what has changed.
-# docs/import.md. The exports and the answers are those of Slurm 22.05: old-site/record
+# docs/operating/move-from-slurm.md. The exports and the answers are those of Slurm 22.05: old-site/record
 HERE=$(dirname "$(readlink -f "$0")")
 . "$HERE/../lib/scenario.sh"
 . "$HERE/old-site/questions.bash"

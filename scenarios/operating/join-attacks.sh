@@ -1,6 +1,6 @@
 #!/bin/bash
 # A token gives only what it is for, only while it is valid, and only to the cluster that has made it.
-# docs/joining.md
+# docs/operating/install.md
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$SCENARIOS/lib/hosts.sh"
 install_hosts

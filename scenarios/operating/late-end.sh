@@ -1,6 +1,6 @@
 #!/bin/bash
 # A job that ends while no controller answers ends, and is charged, by the time of its node.
-# docs/reliability.md: P5
+# docs/reference/guarantees.md: P5
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site policy PriorityDecayHalfLife=0 PriorityUsageResetPeriod=NONE
 add_account physics

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Without fence agents, the job of a lost node waits for a proof. The commands say so, and an operator can give it.
-# docs/operating.md
+# docs/operating/troubleshoot.md
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain SlurmdTimeout=10
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 # A node whose munged has died is drained with that reason, and resumes by itself when munged is back.
-# docs/security.md
+# docs/operating/security.md
 . "$(dirname "$0")/../lib/scenario.sh"
 # Without munged, a node cannot register with a new leader. It is then not responding, and gets no jobs either.
 unset SCENARIO_KILL_LEADER

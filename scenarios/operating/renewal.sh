@@ -1,7 +1,7 @@
 #!/bin/bash
 # Daemons renew their certificates by themselves, and a controller also one that has expired. The cluster is founded as
 # in a container: with `muster init --prepare`.
-# docs/joining.md
+# docs/operating/install.md
 SCENARIO_CONTROLLERS=c1
 . "$(dirname "$0")/../lib/scenario.sh"
 # The first steps come before the cluster, so there is no leader to kill.

@@ -1,6 +1,6 @@
 #!/bin/bash
 # A restore adopts the jobs that began after the snapshot, and starts no job a second time.
-# docs/backup.md
+# docs/operating/backup.md
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site policy
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 # After a restore, jobs are adopted on a node that has a new key since the snapshot, and on one that was added since.
-# docs/backup.md
+# docs/operating/backup.md
 SCENARIO_CONTROLLERS=c1
 . "$(dirname "$0")/../lib/scenario.sh"
 unset SCENARIO_KILL_LEADER

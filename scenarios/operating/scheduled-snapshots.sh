@@ -1,6 +1,6 @@
 #!/bin/bash
 # Each controller saves snapshots at an interval and keeps the newest. It does not fill the disk.
-# docs/backup.md
+# docs/operating/backup.md
 . "$(dirname "$0")/../lib/scenario.sh"
 BACKUP=/run/scenario/backup
 start_site plain "SlurmctldParameters=muster_snapshot_dir=$BACKUP/new,muster_snapshot_interval=0:02,muster_snapshot_count=2"

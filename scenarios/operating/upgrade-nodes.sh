@@ -1,6 +1,6 @@
 #!/bin/bash
 # `muster upgrade nodes` restarts the daemons whose program was replaced, stops at a failure, and keeps jobs running.
-# docs/install.md: Upgrade
+# docs/operating/upgrade.md
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain
 

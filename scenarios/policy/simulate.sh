@@ -1,6 +1,6 @@
 #!/bin/bash
 # muster simulate takes the accounts of a site from its dump, tries other limits, and changes nothing on the site.
-# Muster's own: docs/scheduling.md
+# Muster's own: docs/operating/scheduling.md
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site qos
 

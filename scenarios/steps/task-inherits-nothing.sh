@@ -1,6 +1,6 @@
 #!/bin/bash
 # Tasks get no descriptor, capability or variable of the node daemon.
-# docs/confinement.md.
+# docs/operating/nodes.md.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

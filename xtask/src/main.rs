@@ -15,7 +15,7 @@ const USAGE: &str = "\
 usage: cargo xtask COMMAND
 
   verify                 check which crate and folder uses which, the purity of model/, links, and what \"fix\" writes
-  fix                    write docs/bounds.md and the table of layers in ARCHITECTURE.md from the code
+  fix                    write docs/internals/bounds.md and the table of layers in ARCHITECTURE.md from the code
   bench [OPTION]...      measure a cluster of three controllers on this machine
     --against slurm      beside Debian's Slurm, in the same run (root: installs it)
     --against FOLDER     beside the muster-controller, muster-noded and muster of another build

@@ -6,7 +6,7 @@
 //! ```
 //!
 //! The secret is sent only to a controller whose certificate the token's authority has signed. Private keys of hosts
-//! never travel. See docs/joining.md.
+//! never travel. See docs/operating/install.md.
 
 mod applicant;
 mod discovery;

@@ -1,5 +1,5 @@
-//! The tables of docs/compatibility.md that follow from the code: options that are refused or change nothing, and
-//! fields without a value. `MUSTER_RENEW=1 cargo test -p muster-cli compatibility` writes them.
+//! The tables of docs/reference/compatibility.md that follow from the code: options that are refused or change
+//! nothing, and fields without a value. `MUSTER_RENEW=1 cargo test -p muster-cli compatibility` writes them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +11,7 @@ use muster_dialect::options::{Opt, Support, Table};
 
 use super::{HISTORY, JOBS, STEPS};
 
-const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/compatibility.md");
+const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/compatibility.md");
 const COMMANDS: [Table; 17] = [
     SBATCH, SRUN, SALLOC, SBCAST, SCANCEL, SQUEUE, SINFO, SACCT, SCONTROL, SDIAG, SPRIO, SSHARE, SREPORT, STRIGGER,
     SATTACH, SCRONTAB, SSTAT,
@@ -26,7 +26,7 @@ fn the_page_lists_the_options_and_fields_of_the_code() {
     if std::env::var_os("MUSTER_RENEW").is_some() {
         return std::fs::write(PAGE, page).expect("the repository can be written");
     }
-    assert!(page == known, "docs/compatibility.md is not as the code says: MUSTER_RENEW=1 renews its tables");
+    assert!(page == known, "docs/reference/compatibility.md is not as the code says: MUSTER_RENEW=1 renews its tables");
 }
 
 /// `table` between the marks of its name.

@@ -90,7 +90,7 @@ fn rows() -> Vec<Sample> {
 fn bytes_of_every_version_are_read_and_written_as_they_were() {
     let samples: Vec<Sample> = records().into_iter().chain(rows()).collect();
     let breaches = breaches(GOLDEN, &samples);
-    assert!(breaches.is_empty(), "docs/checklists.md says what to do:\n{}", breaches.join("\n"));
+    assert!(breaches.is_empty(), "docs/internals/checklists.md says what to do:\n{}", breaches.join("\n"));
 }
 
 #[test]

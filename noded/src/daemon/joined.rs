@@ -1,4 +1,4 @@
-//! A node without files of its own: fetches them when it starts, and keeps them current. See docs/joining.md.
+//! A node without files of its own: fetches them when it starts, and keeps them current. See docs/operating/install.md.
 
 use std::time::Duration;
 

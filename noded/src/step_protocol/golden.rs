@@ -128,5 +128,5 @@ fn messages_of_every_version_are_read_and_written() {
     let mut samples = vec![Sample::of(&launch()), Sample::of(&exit()), Sample::of(&pids())];
     samples.extend(to_step().into_iter().chain(from_step()).chain(confinement()));
     let breaches = breaches(GOLDEN, &samples);
-    assert!(breaches.is_empty(), "docs/checklists.md says what to do:\n{}", breaches.join("\n"));
+    assert!(breaches.is_empty(), "docs/internals/checklists.md says what to do:\n{}", breaches.join("\n"));
 }

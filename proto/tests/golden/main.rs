@@ -72,7 +72,7 @@ fn every_message_and_value_of_today_has_its_golden_line() {
     let golden = golden();
     let missing = lines.iter().filter(|(name, hex)| !golden.contains(&(name, hex)));
     let missing: Vec<String> = missing.map(|(name, hex)| format!("{name}\t{hex}")).collect();
-    assert!(missing.is_empty(), "to be added, none replaced (docs/checklists.md):\n{}", missing.join("\n"));
+    assert!(missing.is_empty(), "to be added, none replaced (docs/internals/checklists.md):\n{}", missing.join("\n"));
 }
 
 #[test]

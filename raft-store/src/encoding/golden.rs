@@ -100,7 +100,7 @@ fn snapshot() -> Vec<Sample> {
 fn every_version_reads_and_writes_the_same_bytes() {
     let samples: Vec<Sample> = [durable(), rpc(), snapshot()].into_iter().flatten().collect();
     let breaches = breaches(GOLDEN, &samples);
-    assert!(breaches.is_empty(), "docs/checklists.md says what to do:\n{}", breaches.join("\n"));
+    assert!(breaches.is_empty(), "docs/internals/checklists.md says what to do:\n{}", breaches.join("\n"));
 }
 
 #[test]

@@ -18,7 +18,7 @@ const OPTIONAL: [&str; 13] = [
     "TresPerSocket",
     "TresPerTask",
 ];
-/// docs/requests.md has a row for each of these reasons.
+/// docs/internals/requests.md has a row for each of these reasons.
 const TWO_NODES: &str = "Slurm shows two nodes";
 const MINCPUS: &str = "`--mincpus` counts";
 const CPUS_OF_GPUS: &str = "`--cpus-per-gpu` with `--gpus-per-task`";
@@ -90,7 +90,7 @@ mod tests {
     #[test]
     fn each_reason_is_documented() {
         for reason in [TWO_NODES, MINCPUS, CPUS_OF_GPUS].into_iter().chain(REFUSED) {
-            assert!(include_str!("../../../docs/requests.md").contains(reason), "{reason}");
+            assert!(include_str!("../../../docs/internals/requests.md").contains(reason), "{reason}");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! `docs/bounds.md`: the limits for all external input, taken from the code. Written by `cargo xtask fix`.
+//! `docs/internals/bounds.md`: the limits for all external input, taken from the code. Written by `cargo xtask fix`.
 
 use std::path::Path;
 
@@ -6,7 +6,7 @@ use anyhow::Result;
 
 use super::files;
 
-const DOCUMENT: &str = "docs/bounds.md";
+const DOCUMENT: &str = "docs/internals/bounds.md";
 /// The crates whose code reads external input.
 const FOLDERS: &[(&str, &str)] = &[
     ("model/src", "The replicated state: every controller applies it"),
@@ -20,8 +20,8 @@ const FOLDERS: &[(&str, &str)] = &[
 const HEAD: &str = "# Bounds
 
 Everything that comes from outside is bounded. This page lists each bound with its reason, as the code has it.
-`cargo xtask fix` writes it, and `cargo xtask verify` fails when it is out of date. [security.md](security.md) says what
-the bounds protect.
+`cargo xtask fix` writes it, and `cargo xtask verify` fails when it is out of date.
+[security.md](../operating/security.md) says what the bounds protect.
 ";
 
 /// One line if the document does not match the code.

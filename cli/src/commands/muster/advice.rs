@@ -1,7 +1,7 @@
 //! The advice of `muster status` if no leader answers: the smallest step that can help.
 //!
 //! It never suggests to destroy state. Forced recovery is for lost disks, which this command
-//! cannot detect: see docs/backup.md.
+//! cannot detect: see docs/operating/backup.md.
 
 use muster_proto::wire::Pong;
 

@@ -1,4 +1,4 @@
-//! Fencing, command by command (docs/states.md, Fence).
+//! Fencing, command by command (docs/reference/states.md, Fence).
 
 use muster_proto::durable::{
     BeginFenceCall, CancelFence, CloseFence, ConfirmNodeDead, EndFenceCall, FenceState, KnownAttempt, NodeBase,

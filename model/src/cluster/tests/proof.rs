@@ -1,4 +1,4 @@
-//! Time as proof of death: leases, and Slurm's way (docs/fencing.md).
+//! Time as proof of death: leases, and Slurm's way (docs/operating/failed-nodes.md).
 
 use muster_proto::durable::{
     ApplyConfig, ConfigFile, FenceState, KnownAttempt, NodeBase, NodePhase, ProveNodeDead, RegisterNode, ReturnNode,

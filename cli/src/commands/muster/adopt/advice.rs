@@ -27,7 +27,8 @@ pub(super) fn of(config: &Config, files: &[(String, String)]) -> Vec<String> {
             "Accounts, limits and usage are in slurmdbd's database. Bring them with \"muster import slurm\".".to_owned()
         }),
         (!has_fence).then(|| {
-            "There is no fence.conf. docs/fencing.md says what happens to the jobs of a lost node.".to_owned()
+            "There is no fence.conf. docs/operating/failed-nodes.md says what happens to the jobs of a lost node."
+                .to_owned()
         }),
         Some(format!(
             "Muster uses Slurm's ports {} and {}, so stop Slurm's daemon on a host before you start Muster's. Controllers \

@@ -1,4 +1,4 @@
-//! `muster config`: the replicated configuration and its history. See docs/configuration.md.
+//! `muster config`: the replicated configuration and its history. See docs/operating/configure.md.
 
 mod drift;
 mod edit;

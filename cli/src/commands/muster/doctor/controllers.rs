@@ -44,7 +44,7 @@ fn check_needs(findings: &mut Findings, name: &str, pong: &Pong) {
             Need::Certificates => (Check::Certificates, "run \"muster renew\" there"),
             Need::NameService => (Check::Names, "mend the look-up of users there"),
             Need::Disk => (Check::Disks, "free space at StateSaveLocation"),
-            Need::Memory | Need::None => (Check::Controllers, "see docs/controllers.md, Health checks"),
+            Need::Memory | Need::None => (Check::Controllers, "see docs/operating/controllers.md, Health checks"),
         };
         findings.add(check, Level::Failed, name, &problem.why, advice);
     }
@@ -74,7 +74,8 @@ pub(super) fn check_replicas(findings: &mut Findings, pinged: &[ControllerAnswer
     }
     if let Some(leader) = leader.filter(|_| list.replicas.iter().filter(|replica| replica.voter).count() < 3) {
         let what = "with fewer than three controllers, none may fail";
-        findings.add(Check::Controllers, Level::Warning, &leader.name, what, "add controllers: docs/controllers.md");
+        let advice = "add controllers: docs/operating/controllers.md";
+        findings.add(Check::Controllers, Level::Warning, &leader.name, what, advice);
     }
 }
 
@@ -90,7 +91,9 @@ pub(super) fn check_clock(findings: &mut Findings, host: &str, off_s: u64) {
 pub(super) fn check_certificates(findings: &mut Findings, host: &str, end_s: u64, now_s: u64) {
     let renew = "run \"muster renew\" there, or \"muster pki renew\" if slurm.conf names the files";
     let (level, what, advice) = match end_s.checked_sub(now_s).map(|left_s| left_s / DAY_S) {
-        _ if end_s == 0 => (Level::Warning, "no TLS: traffic is not encrypted".to_owned(), "see docs/security.md"),
+        _ if end_s == 0 => {
+            (Level::Warning, "no TLS: traffic is not encrypted".to_owned(), "see docs/operating/security.md")
+        }
         None => (Level::Failed, "expired".to_owned(), renew),
         Some(days @ ..WARN_DAYS) => (Level::Warning, format!("expires in {days} days"), renew),
         Some(_) => (Level::Ok, format!("valid for {WARN_DAYS} days or more"), ""),

@@ -50,7 +50,9 @@ fn obstacle(row: &NodeRow) -> Option<(Check, Level, String, &'static str)> {
     let cause = &row.drain_auto[..];
     match () {
         () if row.epoch == 0 => failed(Check::Nodes, "has never registered", "run \"muster join\" there; see its log"),
-        () if cause.starts_with("Refused") => failed(Check::Nodes, cause, "see docs/joining.md, A node is refused"),
+        () if cause.starts_with("Refused") => {
+            failed(Check::Nodes, cause, "see docs/operating/troubleshoot.md, A node is refused")
+        }
         () if row.not_responding => failed(Check::Nodes, "does not answer", "start muster-noded there; see its log"),
         () if cause.starts_with("gres/") => failed(Check::Devices, cause, "load the driver, or correct gres.conf"),
         () if cause.starts_with("Low ") => failed(Check::Devices, cause, "compare NodeName with \"muster-noded -C\""),

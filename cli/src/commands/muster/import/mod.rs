@@ -1,4 +1,4 @@
-//! `muster import slurm`: takes over the accounts and the past of a Slurm site (docs/import.md).
+//! `muster import slurm`: takes over the accounts and the past of a Slurm site (docs/operating/move-from-slurm.md).
 //!
 //! ```text
 //! Slurm's commands ─┬──────────────────► accounts, QOS ─► the planner of `sacctmgr load` ─► ChangeAccounting

@@ -1,4 +1,5 @@
-//! `muster join`, `muster renew` and `muster token`, and what `muster init` does for its own host. See docs/joining.md.
+//! `muster join`, `muster renew` and `muster token`, and what `muster init` does for its own host.
+//! See docs/operating/install.md.
 
 mod confirm;
 pub(super) mod founder;

@@ -9,8 +9,8 @@ const END: &str = "\
 .BR muster\\-controller (8),
 .BR muster\\-noded (8),
 and the guides in
-.IR /usr/share/doc/muster .
-.I compatibility.md
+.IR /usr/share/doc/muster/docs .
+.I reference/compatibility.md
 there lists the differences from Slurm.
 ";
 
