@@ -8,6 +8,7 @@
 
 mod controller;
 mod options;
+mod refusals;
 mod world;
 
 use std::path::{Path, PathBuf};

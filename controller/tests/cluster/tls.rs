@@ -1,6 +1,6 @@
 //! Controllers with TLS: required certificates, and their renewal at run time.
 
-#[path = "../../../channel/tests/tls/authority.rs"]
+#[path = "../../../channel/tests/connections/tls/authority.rs"]
 mod authority;
 
 use std::path::Path;

@@ -1,14 +1,11 @@
 //! srun's side of a step: output, input, acknowledgements, reconnecting, terminals.
 
 // A panic anywhere in this file fails the test, as it should.
-#![allow(clippy::unwrap_used)]
 
-mod support;
-
+use crate::support::srun::*;
+use crate::support::*;
 use muster_proto::durable::EndCause;
 use muster_proto::wire::*;
-use support::srun::*;
-use support::*;
 use tokio_stream::StreamExt;
 
 #[tokio::test]

@@ -1,9 +1,7 @@
 //! Seeds with fence devices of all behaviours, under random faults. Single scenarios of
-//! fencing are in `tests/stories.rs`.
+//! fencing are in `stories.rs`.
 
-mod seed;
-
-use seed::once;
+use crate::seed::once;
 
 const STORMS: [u64; 2] = [2, 4];
 

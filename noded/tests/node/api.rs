@@ -1,20 +1,17 @@
 //! The node's API for sbcast and listpids; prologs and epilogs.
 
 // A panic anywhere in this file fails the test, as it should.
-#![allow(clippy::unwrap_used)]
-
-mod support;
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
+use crate::support::*;
 use muster_channel::{Platform, dial};
 use muster_proto::durable::EndCause;
 use muster_proto::wire::node_client::NodeClient;
 use muster_proto::wire::*;
 use prost::Message;
-use support::*;
 use tokio_stream::iter;
 
 fn me() -> u32 {

@@ -1,11 +1,8 @@
 //! Which peers TLS accepts, and what the others learn.
 
 // A panic in a helper function should fail the test.
-#![allow(clippy::unwrap_used)]
 
-#[path = "tls/authority.rs"]
 mod authority;
-#[path = "tls/server.rs"]
 mod server;
 
 use std::path::Path;

@@ -1,18 +1,15 @@
 //! A new configuration on its way to a running daemon, and to the steps that it starts from then on.
 
 // A panic anywhere in this file fails the test, as it should.
-#![allow(clippy::unwrap_used)]
-
-mod support;
 
 use std::process::{Child, Command};
 
+use crate::support::*;
 use muster_noded::step_protocol::messages::Launch;
 use muster_proto::wire::{LaunchStep, order, report};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use prost::Message;
-use support::*;
 
 const SCRIPT: &str = "#!/bin/sh\nwhile [ ! -e done ]; do sleep 0.05; done\n";
 

@@ -1,12 +1,9 @@
 //! The Hello of a node.
 
 // A panic anywhere in this file fails the test, as it should.
-#![allow(clippy::unwrap_used)]
 
-mod support;
-
+use crate::support::*;
 use muster_proto::wire::{Hello, StoredConfig};
-use support::*;
 
 async fn hello(leader: &mut Leader) -> Hello {
     tokio::time::timeout(PATIENCE, leader.hellos.recv()).await.expect("a hello in time").unwrap()

@@ -1,9 +1,6 @@
 //! No action of a user can block the supervisor of the step, make it grow, or outlive it.
 
 // A panic anywhere in this file fails the test, as it should.
-#![allow(clippy::unwrap_used)]
-
-mod support;
 
 use std::ffi::CString;
 use std::fs::{self, OpenOptions};
@@ -16,13 +13,13 @@ use std::process::{Child, Command};
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::support::srun::*;
+use crate::support::*;
 use muster_proto::durable::EndCause;
 use muster_proto::wire::{EndAttempt, EndStep, Input, LaunchStep, order, to_tasks};
 use nix::libc;
 use nix::sys::stat::Mode;
 use nix::unistd::mkfifo;
-use support::srun::*;
-use support::*;
 use tokio::time::timeout;
 
 const NOBODY: u32 = 65_534;

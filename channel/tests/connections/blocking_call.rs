@@ -1,8 +1,5 @@
 //! A command's blocking call, without a runtime, to a real server.
 
-#[path = "controller/service.rs"]
-mod service;
-
 use std::collections::VecDeque;
 use std::io::Write;
 use std::sync::{Arc, Mutex};
@@ -12,6 +9,8 @@ use muster_channel::{Client, ClientOptions, NoAuth, Platform, serve};
 use muster_proto::wire::{ConfigText, Done, NotLeader, Ping, Submit, reply, request};
 use tokio::runtime::Runtime;
 use tonic::Status;
+
+use crate::service;
 
 type Answer = Result<reply::Body, Status>;
 

@@ -1,16 +1,13 @@
 //! No process of a step outlives it, and only a real check may say so.
 
 // A panic anywhere in this file fails the test, as it should.
-#![allow(clippy::unwrap_used)]
-
-mod support;
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use crate::support::*;
 use muster_proto::durable::EndCause;
 use muster_proto::wire::{EndAttempt, order};
-use support::*;
 
 const STEP_DIR: &str = "steps/100.1.4294967291";
 

@@ -2,18 +2,15 @@
 //! the daemon.
 
 // A panic anywhere in this file fails the test, as it should.
-#![allow(clippy::unwrap_used)]
-
-mod support;
 
 use std::fs::File;
 use std::io::Write;
 use std::path::PathBuf;
 use std::process::Command;
 
+use crate::support::*;
 use muster_proto::durable::EndCause;
 use muster_proto::wire::{EndAttempt, LaunchStep, order, report};
-use support::*;
 
 const NOBODY: u32 = 65_534;
 const STEPS: u32 = 70;

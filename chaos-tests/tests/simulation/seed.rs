@@ -3,10 +3,6 @@
 //! h2 forgets streams one second after their reset, by the machine's clock instead of the simulation's. On a loaded
 //! machine, two runs may differ for that reason. Then more runs follow, until two agree.
 
-// Each test binary uses only a part of it.
-#![allow(dead_code)]
-
-use std::path::PathBuf;
 use std::process::Command;
 
 /// `sim`'s option for a story.
@@ -35,17 +31,12 @@ pub(crate) fn twice(seed: u64, flags: &[&str]) -> String {
 
 /// Runs `sim` with the arguments `words`, and returns its output. Panics if a guarantee is broken.
 pub(crate) fn once_with(words: &[&str]) -> String {
-    let output = Command::new(simulator()).arg("--brief").args(words).output().expect("it was just built");
+    let output =
+        Command::new(env!("CARGO_BIN_EXE_sim")).arg("--brief").args(words).output().expect("it was just built");
     let said = String::from_utf8_lossy(&output.stdout).into_owned() + &String::from_utf8_lossy(&output.stderr);
     println!("{}", said.lines().next().unwrap_or_default());
     assert!(said.contains("all guarantees kept"), "guarantees broken:\n{said}\nreplay:\n  {}", replay(words));
     said
-}
-
-/// `sim` of the folder `MUSTER_BIN_DIR` if it is there, else the one of this test's profile.
-fn simulator() -> PathBuf {
-    let chosen = std::env::var_os("MUSTER_BIN_DIR").map(|folder| PathBuf::from(folder).join("sim"));
-    chosen.filter(|sim| sim.exists()).unwrap_or_else(|| env!("CARGO_BIN_EXE_sim").into())
 }
 
 fn replay(words: &[&str]) -> String {

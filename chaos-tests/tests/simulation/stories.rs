@@ -1,9 +1,7 @@
 //! Runs each story of the simulation. A story fails if it violates a guarantee, or does not test its subject.
 
-mod seed;
-
+use crate::seed::{STORY, once_with};
 use muster_chaos_tests::sim::STORIES;
-use seed::{STORY, once_with};
 
 /// The tests that share the stories, so that they use all cores.
 const PARTS: usize = 4;

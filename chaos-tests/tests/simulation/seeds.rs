@@ -1,12 +1,8 @@
-//! The whole cluster with faults, for seeds that follow from the commit: each commit is tested with others, and each
-//! failure can be replayed. One seed of each kind runs twice, and must give the same trace.
+//! The whole cluster with faults, with the same seeds for each commit. `deploy/test full` and `cargo xtask soak` draw
+//! new ones. One seed of each kind runs twice, and must give the same trace.
 
-mod seed;
-
-use std::process::Command;
-
+use crate::seed::{count, once, twice};
 use muster_chaos_tests::sim::Shape;
-use seed::{count, once, twice};
 
 /// Seeds for each commit.
 const SEEDS: u64 = 50;
@@ -23,8 +19,8 @@ const KINDS: [&[&str]; 8] = [
     &["--leases", "--changes"],
     &["--witnesses"],
 ];
-/// Used if there is no commit, as in a source archive.
-const NO_COMMIT: u64 = 20_260_101;
+/// Used unless `MUSTER_FIRST_SEED` names another.
+const FIRST_SEED: u64 = 20_260_101;
 
 #[test]
 fn promises_hold_under_faults_part_1() {
@@ -86,10 +82,6 @@ fn check_part(part: u64) {
     }
 }
 
-/// Derived from the commit, so that the same commit always uses the same seeds.
 fn first_seed() -> u64 {
-    let git = Command::new("git").args(["rev-parse", "HEAD"]).current_dir(env!("CARGO_MANIFEST_DIR")).output();
-    let commit = git.ok().filter(|output| output.status.success()).map(|output| output.stdout);
-    let digits = commit.and_then(|commit| String::from_utf8(commit).ok()).map(|commit| commit[..8].to_owned());
-    digits.and_then(|digits| u64::from_str_radix(&digits, 16).ok()).unwrap_or(NO_COMMIT)
+    std::env::var("MUSTER_FIRST_SEED").map_or(FIRST_SEED, |seed| seed.parse().expect("MUSTER_FIRST_SEED is a number"))
 }

@@ -1,20 +1,17 @@
 //! Invalid input to a node's API and to a supervisor's socket.
 
 // A panic anywhere in this file fails the test, as it should.
-#![allow(clippy::unwrap_used)]
-
-mod support;
 
 use std::os::unix::net::UnixStream as StdUnixStream;
 use std::path::PathBuf;
 
+use crate::support::*;
 use muster_channel::{Platform, dial, seal};
 use muster_noded::step_protocol::messages::{Pids, ToStep, from_step, to_step};
 use muster_noded::{FRAME_BYTES_MAX, read_frame, write_frame};
 use muster_proto::wire::node_client::NodeClient;
 use muster_proto::wire::*;
 use prost::Message;
-use support::*;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpStream, UnixStream};
 use tokio_stream::iter;

@@ -1,7 +1,7 @@
 //! Seeds that once found a bug of the cluster, of the simulation, or one that was added on
 //! purpose. They are never removed.
 
-mod seed;
+use crate::seed;
 
 /// The seed, the number of controllers, and what it found.
 const SEEDS: [(u64, usize, &str); 12] = [

@@ -1,17 +1,14 @@
 //! The node's lease with real supervisors, with and without a living daemon.
 
 // A panic anywhere in this file fails the test, as it should.
-#![allow(clippy::unwrap_used)]
-
-mod support;
 
 use std::path::Path;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use crate::support::*;
 use muster_proto::wire::{EndAttempt, order, report};
 use prost::Message;
-use support::*;
 
 const LEASE_MS: u64 = 2_000;
 const STEP_DIR: &str = "steps/100.1.4294967291";

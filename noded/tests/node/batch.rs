@@ -1,15 +1,12 @@
 //! Batch jobs from prolog to epilog, with real processes.
 
 // A panic anywhere in this file fails the test, as it should.
-#![allow(clippy::unwrap_used)]
-
-mod support;
 
 use std::fs;
 
+use crate::support::*;
 use muster_proto::durable::{EndCause, measure::Kind};
 use muster_proto::wire::{EndAttempt, Forget, SignalTasks, order};
-use support::*;
 
 fn end(cause: EndCause, kill_wait_s: u32) -> order::Body {
     order::Body::EndAttempt(EndAttempt { cause: cause as i32, kill_wait_s, ..Default::default() })

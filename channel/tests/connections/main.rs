@@ -1,0 +1,9 @@
+//! Clients and servers on real sockets, with real munge and TLS.
+
+#![allow(clippy::unwrap_used)]
+
+mod blocking_call;
+mod credentials;
+mod service;
+mod snapshot;
+mod tls;
