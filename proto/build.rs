@@ -1,9 +1,13 @@
 //! Compiles the .proto files with a compiler written in Rust, so that building Muster needs no `protoc`.
 
+use protox::prost_reflect::prost_types::{DescriptorProto, FileDescriptorSet};
+
 include!("parts.rs");
 
 /// `FieldDescriptorProto.Label.LABEL_REQUIRED`
 const REQUIRED: i32 = 2;
+/// `FieldDescriptorProto.Type.TYPE_ENUM`
+const ENUM: i32 = 14;
 
 fn main() {
     let files = [
@@ -26,6 +30,7 @@ fn main() {
         println!("cargo:rerun-if-changed={file}");
     }
     let mut set = protox::compile(files, ["."]).expect("the contracts are valid protobuf");
+    write_nested_fields(&set);
     let messages = set.file.iter_mut().flat_map(|file| &mut file.message_type);
     for field in messages.flat_map(|message| &mut message.field) {
         let is_alternative = field.oneof_index.is_some();
@@ -53,4 +58,34 @@ fn main() {
         .boxed(".muster.durable.Attempt.asked_size")
         .compile_fds(set)
         .expect("code generation writes to OUT_DIR");
+}
+
+/// Writes the tables of `src/field_levels.rs`.
+fn write_nested_fields(set: &FileDescriptorSet) {
+    let mut messages = Vec::new();
+    for file in set.file.iter().filter(|file| file.package() == "muster.durable") {
+        add_messages(".muster.durable", &file.message_type, &mut messages);
+    }
+    let index = |name: &str| messages.iter().position(|(known, _)| known == name);
+    let mut rows = String::new();
+    for (_, message) in &messages {
+        let nested = message.field.iter().filter_map(|field| match index(field.type_name()) {
+            Some(inner) => Some(format!("({}, Nested::Message({inner})),", field.number())),
+            None => (field.r#type == Some(ENUM)).then(|| format!("({}, Nested::Enum),", field.number())),
+        });
+        rows += &format!("&[{}],\n", nested.collect::<String>());
+    }
+    let command = index(".muster.durable.Command").expect("command.proto has it");
+    let code = format!("const COMMAND: usize = {command};\nconst MESSAGES: &[&[(u32, Nested)]] = &[\n{rows}];\n");
+    let folder = std::path::PathBuf::from(std::env::var_os("OUT_DIR").expect("cargo sets it"));
+    std::fs::write(folder.join("nested_fields.rs"), code).expect("OUT_DIR is writable");
+}
+
+/// Adds each message with its full name, and the messages that are declared in it.
+fn add_messages<'a>(scope: &str, messages: &'a [DescriptorProto], all: &mut Vec<(String, &'a DescriptorProto)>) {
+    for message in messages {
+        let name = format!("{scope}.{}", message.name());
+        add_messages(&name, &message.nested_type, all);
+        all.push((name, message));
+    }
 }

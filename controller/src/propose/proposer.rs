@@ -7,7 +7,7 @@ use std::time::Duration;
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use muster_channel::Holder;
-use muster_model::cluster::Outcome;
+use muster_model::cluster::{Cluster, Outcome};
 use muster_proto::durable::{Batch, Channel, Command, Origin, command};
 use muster_raft_store::ProposeError;
 use prost::Message;
@@ -197,9 +197,12 @@ impl Work {
     async fn prepare(&mut self, waiting: Vec<WaitingCommand>) -> impl Future<Output = AnsweredBatch> + use<> {
         let stamp_ms = self.stamp().await;
         let local = self.local.clone();
-        let feature_level = local.read(|cluster| cluster.meta().feature_level);
+        let count = waiting.len();
+        let (feature_level, waiting) = local.read(|cluster| (cluster.meta().feature_level, of_level(cluster, waiting)));
         async move {
-            let count = waiting.len();
+            if waiting.is_empty() {
+                return AnsweredBatch { commands: count, took: None };
+            }
             let (commands, answers): (Vec<_>, Vec<_>) =
                 waiting.into_iter().map(|waiting| (waiting.command, (waiting.answer, waiting.place))).unzip();
             let batch = Batch { stamp_ms, feature_level, generation: local.identity.generation, commands };
@@ -248,6 +251,17 @@ impl Work {
             }
         }
     }
+}
+
+/// Refuses the commands that need a newer feature level than the one in force, and returns the others.
+fn of_level(cluster: &Cluster, waiting: Vec<WaitingCommand>) -> Vec<WaitingCommand> {
+    let keep_or_refuse = |waiting: WaitingCommand| {
+        let Some(refusal) = cluster.refuse_newer(&waiting.command) else { return Some(waiting) };
+        // The caller may have given up.
+        let _ = waiting.answer.send(Ok(refusal));
+        None
+    };
+    waiting.into_iter().filter_map(keep_or_refuse).collect()
 }
 
 fn answer_each(answers: Vec<(oneshot::Sender<Answer>, Place)>, outcomes: Vec<Outcome>) {

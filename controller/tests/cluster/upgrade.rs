@@ -1,10 +1,12 @@
 //! A cluster with two versions of the program. The newer one supports feature level 2.
 
 use muster_controller::Controller;
-use muster_proto::wire::{FinishUpgrade, ListReplicas, ReplicaList, reply, request};
+use muster_proto::wire::{FinishUpgrade, ListReplicas, ReplicaList, Submit, reply, request};
 use muster_raft_store::MemoryDisk;
 
-use crate::stage::{ALICE, call, client, client_of, found, jobs, settings, soon, start_with, submit, users};
+use crate::stage::{
+    ALICE, batch, call, client, client_of, found, jobs, refused, settings, soon, start_with, submit, users,
+};
 
 const NAMES: [&str; 3] = ["a", "b", "c"];
 const OLD: u32 = 1;
@@ -106,6 +108,25 @@ async fn versions_are_replaced_one_by_one_and_may_go_back_until_the_level_is_rai
         }
         Ok(old) => ends_for_the_level(old).await,
     }
+    for controller in site.running {
+        controller.stop().await;
+    }
+}
+
+/// The old replica would drop a new field, and store another row than the others.
+#[tokio::test]
+async fn a_value_of_a_newer_level_stays_out_of_the_log() {
+    let mut site = Site::old().await;
+    site.restart_as(0, NEW).await;
+    site.restart_as(1, NEW).await;
+    site.running.remove(2).stop().await;
+    let alice = client_of(ALICE, site.addresses());
+    let before = jobs(&alice).await.len();
+    let mut request = batch("newer");
+    let request::Body::Submit(Submit { spec: Some(spec), .. }) = &mut request else { panic!("no submit") };
+    spec.request.sharing = 4_000;
+    assert_eq!(refused(&alice, request).await.1, "this needs feature level 4: run \"muster upgrade status\"");
+    assert_eq!(jobs(&alice).await.len(), before);
     for controller in site.running {
         controller.stop().await;
     }

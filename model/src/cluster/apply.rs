@@ -5,8 +5,8 @@ use muster_proto::durable::{AdminLevel, Batch, Channel, Command, Origin, PutRese
 
 use crate::cluster::audit::recorded_outcome;
 use crate::cluster::command_result::{Refusal, done, is_admin, outcome_of};
-use crate::cluster::level::{POLICY_LEVEL, PROOF_LEVEL};
 use crate::cluster::outcome::Outcome;
+use crate::cluster::requirements::{CommandSource, requirements};
 use crate::cluster::tables::changed_rows::ChangedRows;
 use crate::cluster::tables::changes::{Changes, Event};
 use crate::cluster::tables::cluster::Cluster;
@@ -45,10 +45,8 @@ impl Cluster {
         if batch.feature_level > self.understands() {
             return Outcome::Halt(format!("feature level {} is newer than this version", batch.feature_level));
         }
-        let needed = level_of(body, NEWER);
-        if needed > self.meta.feature_level && self.is_founded() {
-            let why = format!("this needs feature level {needed}: run \"muster upgrade status\"");
-            return Refusal::new(errno::ESLURM_NOT_SUPPORTED, why).into();
+        if let Some(refusal) = self.refuse_level(requirements(body).level) {
+            return refusal;
         }
         let mut origin = command.origin.clone().unwrap_or_default();
         origin.admin |= self.has_rights(&origin, body);
@@ -59,6 +57,21 @@ impl Cluster {
         self.refresh_settled();
         self.record_reservations();
         outcome
+    }
+
+    /// The refusal of a command that needs a newer feature level, or has a field that does. The leader must keep such a
+    /// command out of the log: an older controller would stop at it, or drop the field and store other rows.
+    pub fn refuse_newer(&self, command: &Command) -> Option<Outcome> {
+        if self.meta.feature_level >= self.understands() {
+            return None;
+        }
+        self.refuse_level(requirements(command.body.as_ref()?).level.max(command.level_of_fields()))
+    }
+
+    fn refuse_level(&self, needed: u32) -> Option<Outcome> {
+        let why = || format!("this needs feature level {needed}: run \"muster upgrade status\"");
+        let is_newer = needed > self.meta.feature_level && self.is_founded();
+        is_newer.then(|| Refusal::new(errno::ESLURM_NOT_SUPPORTED, why()).into())
     }
 
     /// Whether the user may create and change reservations.
@@ -73,7 +86,7 @@ impl Cluster {
         }
         match self.accounting.admin_level(&origin.user_name) {
             AdminLevel::None => false,
-            AdminLevel::Operator => !concerns_site(body),
+            AdminLevel::Operator => requirements(body).acts_as_root == AdminLevel::Operator,
             AdminLevel::Administrator => true,
         }
     }
@@ -98,10 +111,10 @@ impl Cluster {
         if !self.is_founded() && !founding {
             return Err(Refusal::new(errno::ESLURM_DISABLED, "the cluster is not founded"));
         }
-        let allowed = match door(body) {
-            Door::Leader => origin.channel() == Channel::Leader,
-            Door::Node => matches!(origin.channel(), Channel::Node | Channel::Leader),
-            Door::Client => matches!(origin.channel(), Channel::Client | Channel::Http | Channel::Leader),
+        let allowed = match requirements(body).source {
+            CommandSource::Leader => origin.channel() == Channel::Leader,
+            CommandSource::Node => matches!(origin.channel(), Channel::Node | Channel::Leader),
+            CommandSource::Client => matches!(origin.channel(), Channel::Client | Channel::Http | Channel::Leader),
         };
         if allowed { Ok(()) } else { Err(errno::ESLURM_ACCESS_DENIED.into()) }
     }
@@ -187,143 +200,5 @@ impl Cluster {
             Body::DeleteReservation(command) => outcome_of(self.delete_reservation(origin, command)),
             Body::AdvanceReservations(command) => outcome_of(self.advance_reservations(command)),
         }
-    }
-}
-
-/// Commands that were added after the first version, with the feature level that they need. For a new command, add a
-/// line here and raise [`crate::cluster::FEATURE_LEVEL_MAX`]. For changed behaviour, check the level in the command.
-const NEWER: &[Newer] = &[
-    (|body| matches!(body, Body::ProveNodeDead(_)), PROOF_LEVEL),
-    (|body| matches!(body, Body::ChangeAccounting(_) | Body::AdvanceUsage(_) | Body::TopJobs(_)), POLICY_LEVEL),
-    (
-        |body| matches!(body, Body::PutReservation(_) | Body::DeleteReservation(_) | Body::AdvanceReservations(_)),
-        POLICY_LEVEL,
-    ),
-];
-
-/// A kind of command, and the feature level that it needs.
-type Newer = (fn(&Body) -> bool, u32);
-
-fn level_of(body: &Body, newer: &[Newer]) -> u32 {
-    newer.iter().find(|(is, _)| is(body)).map_or(1, |(_, level)| *level)
-}
-
-/// What only administrators may do. Accounts have rules of their own.
-fn concerns_site(body: &Body) -> bool {
-    matches!(
-        body,
-        Body::FoundCluster(_)
-            | Body::ApplyConfig(_)
-            | Body::SetLogging(_)
-            | Body::RetireReplica(_)
-            | Body::CreateJoinToken(_)
-            | Body::RevokeJoinToken(_)
-            | Body::ConfirmNodeDead(_)
-            | Body::EndAdoption(_)
-            | Body::Import(_)
-            | Body::RequestFence(_)
-            | Body::SetTrigger(_)
-            | Body::ClearTriggers(_)
-            | Body::PutCrontab(_)
-            | Body::RebootNodes(_)
-            | Body::CancelFence(_)
-            | Body::UpdateNode(_)
-            | Body::UpdatePartition(_)
-            | Body::ChangeAccounting(_)
-    )
-}
-
-/// The kind of connection from which a command comes.
-enum Door {
-    Leader,
-    Node,
-    Client,
-}
-
-fn door(body: &Body) -> Door {
-    match body {
-        Body::CommitPlan(_)
-        | Body::ExpireJobs(_)
-        | Body::GiveTurns(_)
-        | Body::PurgeJobs(_)
-        | Body::PurgeRequests(_)
-        | Body::ContinueWork(_)
-        | Body::SuspectNode(_)
-        | Body::LoseNode(_)
-        | Body::ReturnNode(_)
-        | Body::ProveNodeDead(_)
-        | Body::RecordNodeHealth(_)
-        | Body::RaiseFeatureLevel(_)
-        | Body::AdmitReplica(_)
-        | Body::EnrollHost(_)
-        | Body::BeginGeneration(_)
-        | Body::SkipEntry(_)
-        | Body::BeginFenceCall(_)
-        | Body::EndFenceCall(_)
-        | Body::CloseFence(_)
-        | Body::FinishCall(_)
-        | Body::FireTriggers(_)
-        | Body::RepeatCronJobs(_)
-        | Body::AdvanceReboots(_)
-        | Body::AdvancePower(_)
-        | Body::ResetStatistics(_)
-        | Body::AdvanceUsage(_)
-        | Body::AdvanceReservations(_)
-        | Body::FinishOutbox(_) => Door::Leader,
-        Body::RegisterNode(_)
-        | Body::AdoptAttempts(_)
-        | Body::RecordPrepared(_)
-        | Body::RecordRefused(_)
-        | Body::RecordStepStarted(_)
-        | Body::RecordStepExit(_)
-        | Body::RecordReleased(_)
-        | Body::RecordSignalled(_) => Door::Node,
-        Body::FoundCluster(_)
-        | Body::ApplyConfig(_)
-        | Body::RetireReplica(_)
-        | Body::CreateJoinToken(_)
-        | Body::RevokeJoinToken(_)
-        | Body::PutBlobChunk(_)
-        | Body::RecordAudit(_)
-        | Body::SetLogging(_)
-        | Body::EndAdoption(_)
-        | Body::Import(_)
-        | Body::SubmitJob(_)
-        | Body::UpdateJob(_)
-        | Body::CancelJobs(_)
-        | Body::RequeueJob(_)
-        | Body::EndAllocation(_)
-        | Body::SuspendJob(_)
-        | Body::NotifyJob(_)
-        | Body::CreateStep(_)
-        | Body::SignalStep(_)
-        | Body::UpdateStep(_)
-        | Body::ConfirmNodeDead(_)
-        | Body::RequestFence(_)
-        | Body::CancelFence(_)
-        | Body::PutReservation(_)
-        | Body::SetTrigger(_)
-        | Body::ClearTriggers(_)
-        | Body::PutCrontab(_)
-        | Body::RebootNodes(_)
-        | Body::DeleteReservation(_)
-        | Body::UpdateNode(_)
-        | Body::UpdatePartition(_)
-        | Body::ChangeAccounting(_)
-        | Body::TopJobs(_) => Door::Client,
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use muster_proto::durable::{PurgeJobs, RetireReplica};
-
-    use super::*;
-
-    #[test]
-    fn a_command_has_the_level_of_the_version_that_brought_it() {
-        let newer: &[Newer] = &[(|body| matches!(body, Body::RetireReplica(_)), 7)];
-        assert_eq!(level_of(&Body::RetireReplica(RetireReplica::default()), newer), 7);
-        assert_eq!(level_of(&Body::PurgeJobs(PurgeJobs::default()), newer), 1);
     }
 }

@@ -2,6 +2,8 @@
 
 /// The newest feature level that this program supports.
 pub const FEATURE_LEVEL_MAX: u32 = 3;
+/// The level that every cluster has.
+pub const FIRST_LEVEL: u32 = 1;
 /// From this level on, time can count as proof of death, and nodes report their lease.
 pub const PROOF_LEVEL: u32 = 2;
 /// From this level on, the cluster has accounts and reservations.

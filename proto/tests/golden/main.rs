@@ -5,6 +5,7 @@
 //! line; the failing test prints it.
 
 mod known;
+mod levels;
 mod sample;
 
 use std::collections::BTreeMap;

@@ -95,8 +95,15 @@ impl ChangedRows {
     }
 }
 
+impl Row {
+    /// The hash that this row adds to the digest of the state, or to that of the history.
+    pub fn digest(&self) -> u128 {
+        hash(self.table, &self.key, self.value.as_deref().unwrap_or_default())
+    }
+}
+
 /// The hash of one row.
-pub(crate) fn hash(table: Table, key: &[u8], value: &[u8]) -> u128 {
+fn hash(table: Table, key: &[u8], value: &[u8]) -> u128 {
     let mut hasher = Sha256::new();
     hasher.update([table as u8]);
     hasher.update((key.len() as u64).to_be_bytes());

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use crate::cluster::tables::changed_rows;
 use crate::cluster::tables::changes::Row;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::dependents::{Dependents, Standing};
@@ -69,7 +68,7 @@ impl Cluster {
 
     /// The digest, computed again from all rows.
     pub(crate) fn digest_anew(&self) -> u128 {
-        let hash = |row: Row| changed_rows::hash(row.table, &row.key, row.value.as_deref().unwrap_or_default());
+        let hash = |row: Row| row.digest();
         self.stored_rows().map(hash).fold(0, u128::wrapping_add)
     }
 }

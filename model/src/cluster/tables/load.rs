@@ -6,7 +6,7 @@ use muster_proto::durable::{MetaRow, NodeRow, StepProgress, StepRecord};
 use prost::Message;
 
 use crate::accounting::Usage;
-use crate::cluster::tables::changed_rows;
+use crate::cluster::level::FIRST_LEVEL;
 use crate::cluster::tables::changes::{Changes, Row, RowError, Table};
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
@@ -27,6 +27,8 @@ impl Cluster {
             self.changed.record(&row);
             changes.rows.push(row);
         }
+        let level = self.meta.feature_level.max(FIRST_LEVEL);
+        debug_assert!(changes.rows.iter().all(|row| row.table.level() <= level), "a row of a newer feature level");
         changes.events.append(&mut self.events);
     }
 
@@ -34,8 +36,7 @@ impl Cluster {
     fn count_history(&mut self, rows: &[Row]) {
         let mut sum = history_sum(&self.meta);
         for row in rows.iter().filter(|row| row.table.is_history()) {
-            let value = row.value.as_deref().unwrap_or_default();
-            sum = sum.wrapping_add(changed_rows::hash(row.table, &row.key, value));
+            sum = sum.wrapping_add(row.digest());
         }
         self.meta.history_digest = sum.to_be_bytes().to_vec().into();
     }

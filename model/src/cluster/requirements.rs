@@ -1,0 +1,98 @@
+//! What each command of the log requires: a kind of connection, rights, and a feature level.
+
+use muster_proto::durable::{AdminLevel, command::Body};
+
+use crate::cluster::level::{FIRST_LEVEL, POLICY_LEVEL, PROOF_LEVEL};
+
+/// The kind of connection from which a command may come.
+pub(super) enum CommandSource {
+    Leader,
+    Node,
+    Client,
+}
+
+/// The requirements of one kind of command.
+pub(super) struct Requirements {
+    pub(super) source: CommandSource,
+    /// The lowest `AdminLevel` with which a user has the rights of root in this command.
+    pub(super) acts_as_root: AdminLevel,
+    /// The feature level that brought the command. A command whose behaviour changes checks the level itself.
+    pub(super) level: u32,
+}
+
+/// The `match` has no wildcard, so a new command does not compile until it has a line here.
+pub(super) fn requirements(body: &Body) -> Requirements {
+    let (source, acts_as_root, level) = match body {
+        Body::CommitPlan(_)
+        | Body::ExpireJobs(_)
+        | Body::GiveTurns(_)
+        | Body::PurgeJobs(_)
+        | Body::PurgeRequests(_)
+        | Body::ContinueWork(_)
+        | Body::SuspectNode(_)
+        | Body::LoseNode(_)
+        | Body::ReturnNode(_)
+        | Body::RecordNodeHealth(_)
+        | Body::RaiseFeatureLevel(_)
+        | Body::AdmitReplica(_)
+        | Body::EnrollHost(_)
+        | Body::BeginGeneration(_)
+        | Body::SkipEntry(_)
+        | Body::BeginFenceCall(_)
+        | Body::EndFenceCall(_)
+        | Body::CloseFence(_)
+        | Body::FinishCall(_)
+        | Body::FireTriggers(_)
+        | Body::RepeatCronJobs(_)
+        | Body::AdvanceReboots(_)
+        | Body::AdvancePower(_)
+        | Body::ResetStatistics(_)
+        | Body::FinishOutbox(_) => (CommandSource::Leader, AdminLevel::Operator, FIRST_LEVEL),
+        Body::ProveNodeDead(_) => (CommandSource::Leader, AdminLevel::Operator, PROOF_LEVEL),
+        Body::AdvanceUsage(_) | Body::AdvanceReservations(_) => {
+            (CommandSource::Leader, AdminLevel::Operator, POLICY_LEVEL)
+        }
+        Body::RegisterNode(_)
+        | Body::AdoptAttempts(_)
+        | Body::RecordPrepared(_)
+        | Body::RecordRefused(_)
+        | Body::RecordStepStarted(_)
+        | Body::RecordStepExit(_)
+        | Body::RecordReleased(_)
+        | Body::RecordSignalled(_) => (CommandSource::Node, AdminLevel::Operator, FIRST_LEVEL),
+        Body::FoundCluster(_)
+        | Body::ApplyConfig(_)
+        | Body::RetireReplica(_)
+        | Body::CreateJoinToken(_)
+        | Body::RevokeJoinToken(_)
+        | Body::SetLogging(_)
+        | Body::EndAdoption(_)
+        | Body::Import(_)
+        | Body::ConfirmNodeDead(_)
+        | Body::RequestFence(_)
+        | Body::CancelFence(_)
+        | Body::SetTrigger(_)
+        | Body::ClearTriggers(_)
+        | Body::PutCrontab(_)
+        | Body::RebootNodes(_)
+        | Body::UpdateNode(_)
+        | Body::UpdatePartition(_) => (CommandSource::Client, AdminLevel::Administrator, FIRST_LEVEL),
+        Body::PutBlobChunk(_)
+        | Body::RecordAudit(_)
+        | Body::SubmitJob(_)
+        | Body::UpdateJob(_)
+        | Body::CancelJobs(_)
+        | Body::RequeueJob(_)
+        | Body::EndAllocation(_)
+        | Body::SuspendJob(_)
+        | Body::NotifyJob(_)
+        | Body::CreateStep(_)
+        | Body::SignalStep(_)
+        | Body::UpdateStep(_) => (CommandSource::Client, AdminLevel::Operator, FIRST_LEVEL),
+        Body::PutReservation(_) | Body::DeleteReservation(_) | Body::TopJobs(_) => {
+            (CommandSource::Client, AdminLevel::Operator, POLICY_LEVEL)
+        }
+        Body::ChangeAccounting(_) => (CommandSource::Client, AdminLevel::Administrator, POLICY_LEVEL),
+    };
+    Requirements { source, acts_as_root, level }
+}
