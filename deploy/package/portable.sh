@@ -11,7 +11,7 @@ zig() { python3 -m ziglang "$@"; }
 
 # crate_folder NAME: where cargo unpacked the sources of that crate.
 crate_folder() {
-  cargo metadata --locked --format-version 1 --features muster-raft-store/static-rocksdb | python3 -c '
+  cargo metadata --locked --format-version 1 | python3 -c '
 import json, os, sys
 print(*[os.path.dirname(p["manifest_path"]) for p in json.load(sys.stdin)["packages"] if p["name"] == sys.argv[1]])' "$1"
 }
@@ -29,23 +29,22 @@ build_rocksdb() {
   local part
   for part in "$folder"/part*.cc; do [ -e "$part.o" ] || printf '%s\0' "$part"; done |
     xargs -0 -r -P "${CARGO_BUILD_JOBS:-$(nproc)}" -I{} python3 -m ziglang c++ -target "$arch-linux-gnu.$GLIBC" \
-      -std=c++17 -O2 -g0 -w -fPIC -ffunction-sections -fdata-sections -include cstdint -include system_error \
-      -DNDEBUG -DLZ4 -DOS_LINUX -DROCKSDB_PLATFORM_POSIX -DROCKSDB_LIB_IO_POSIX -DROCKSDB_SUPPORT_THREAD_LOCAL \
-      -DROCKSDB_FALLOCATE_PRESENT -DROCKSDB_RANGESYNC_PRESENT \
+      -std=c++20 -O2 -g0 -w -fPIC -ffunction-sections -fdata-sections -include cstdint -include system_error \
+      -DNDEBUG -DLZ4 -DOS_LINUX -DROCKSDB_PLATFORM_POSIX -DROCKSDB_LIB_IO_POSIX -DHAVE_ALIGNED_NEW -DHAVE_UINT128_EXTENSION \
+      -DROCKSDB_FALLOCATE_PRESENT -DROCKSDB_RANGESYNC_PRESENT -DROCKSDB_SCHED_GETCPU_PRESENT -DROCKSDB_AUXV_GETAUXVAL_PRESENT \
       -I"$sources/rocksdb" -I"$sources/rocksdb/include" -I"$sources/rocksdb/third-party/gtest-1.8.1/fused-src" \
       -I"$lz4" -c {} -o {}.o || return
   zig ar rcs "$folder/librocksdb.new" "$folder"/part*.cc.o && mv "$folder/librocksdb.new" "$folder/librocksdb.a"
 }
 
-# build_programs ARCH FOLDER: builds the three programs and copies them into FOLDER.
+# build_programs ARCH FOLDER: builds the programs and copies them into FOLDER.
 build_programs() {
   local arch=$1 folder=$2 target=${CARGO_TARGET_DIR:-$PWD/target} triple=$1-unknown-linux-gnu sources rocksdb
   sources=$(crate_folder librocksdb-sys)
   rocksdb=$target/rocksdb/${sources##*/}-$arch
   build_rocksdb "$arch" "$sources" "$rocksdb" || return
-  ROCKSDB_LIB_DIR=$rocksdb ROCKSDB_STATIC=1 ROCKSDB_INCLUDE_DIR=$sources/rocksdb/include \
-    cargo zigbuild --locked --target "$triple.$GLIBC" --release -p muster-controller -p muster-noded \
-    --features muster-raft-store/static-rocksdb || return
+  ROCKSDB_LIB_DIR=$rocksdb ROCKSDB_STATIC=1 \
+    cargo zigbuild --locked --target "$triple.$GLIBC" --release -p muster-controller -p muster-noded || return
   cargo zigbuild --locked --target "$triple.$GLIBC" --profile cli -p muster-cli || return
   install -D -t "$folder" "$target/$triple"/release/muster-{controller,noded} "$target/$triple/cli/muster"
 }

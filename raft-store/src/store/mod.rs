@@ -9,9 +9,14 @@
 #[cfg(test)]
 mod contract;
 mod disk;
+mod families;
+mod flush_gate;
 mod memory;
+mod older_rocksdb;
 mod rocks_log;
 mod rocks_rows;
+#[cfg(test)]
+mod rocks_rows_tests;
 mod room;
 mod watermark;
 

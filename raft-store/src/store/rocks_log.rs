@@ -10,11 +10,17 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
 
 use bytes::Bytes;
-use rocksdb::{DB, DBCompressionType, DBRecoveryMode, IteratorMode, Options, WriteBatch, WriteOptions};
+use rocksdb::{
+    BlockBasedOptions, DBCompressionType, DBRecoveryMode, DBWithThreadMode, IteratorMode, MultiThreaded, Options,
+    WriteBatch, WriteOptions,
+};
 
 use super::watermark::{SLOT_BYTES, decode_slot, encode_slot};
 use super::{Fact, LogFiles, LogOp, Watermark, closed, failure};
 use crate::errors::OpenError;
+
+/// A database that can get a column family while others read it.
+pub(super) type Database = DBWithThreadMode<MultiThreaded>;
 
 const ENTRY: u8 = b'e';
 const FACT: u8 = b'f';
@@ -22,18 +28,29 @@ const MEMTABLE_BYTES: usize = 32 << 20;
 /// RocksDB's property for the size of its tables in memory.
 pub(super) const MEMTABLES: &str = "rocksdb.cur-size-all-mem-tables";
 const INFO_LOGS_KEPT: usize = 4;
+/// The newest version of table files that RocksDB 7.8 reads. Later releases of RocksDB write newer ones by default.
+const TABLE_FILE_VERSION: i32 = 5;
 /// A table file is synced in steps of this size while it grows. One large sync at its end would delay the syncs of the
 /// log on the same file system.
 pub(super) const BYTES_A_SYNC: u64 = 1 << 20;
 
 pub(super) struct RocksLog {
-    db: RwLock<Option<Arc<DB>>>,
+    db: RwLock<Option<Arc<Database>>>,
     mark: Mutex<File>,
 }
 
 impl RocksLog {
     pub(super) fn open(directory: &Path, mark: &Path) -> Result<RocksLog, OpenError> {
-        let db = DB::open(&options(), directory).map_err(|error| open_error(directory, error))?;
+        RocksLog::of(Database::open(&options(), directory).map_err(|error| open_error(directory, error))?, mark)
+    }
+
+    /// Opens the log without changing it. Writes fail.
+    pub(super) fn open_read_only(directory: &Path, mark: &Path) -> Result<RocksLog, OpenError> {
+        let db = Database::open_for_read_only(&options(), directory, false);
+        RocksLog::of(db.map_err(|error| open_error(directory, error))?, mark)
+    }
+
+    fn of(db: Database, mark: &Path) -> Result<RocksLog, OpenError> {
         let mark_file = open_mark(mark).map_err(|error| OpenError::Io { path: mark.into(), why: error.to_string() })?;
         Ok(RocksLog { db: RwLock::new(Some(Arc::new(db))), mark: Mutex::new(mark_file) })
     }
@@ -48,7 +65,7 @@ impl RocksLog {
         Ok(self.db()?.property_int_value(MEMTABLES).map_err(failure)?.unwrap_or(0))
     }
 
-    fn db(&self) -> io::Result<Arc<DB>> {
+    fn db(&self) -> io::Result<Arc<Database>> {
         self.db.read().unwrap_or_else(PoisonError::into_inner).clone().ok_or_else(closed)
     }
 }
@@ -59,13 +76,21 @@ fn options() -> Options {
     options.set_wal_recovery_mode(DBRecoveryMode::TolerateCorruptedTailRecords);
     options.set_paranoid_checks(true);
     options.set_write_buffer_size(MEMTABLE_BYTES);
-    options.set_compression_type(DBCompressionType::Lz4);
+    set_file_format(&mut options);
     options.set_keep_log_file_num(INFO_LOGS_KEPT);
     options.set_bytes_per_sync(BYTES_A_SYNC);
     // RocksDB aborts the process if it cannot write its own log file because the disk is full. We get its errors
     // anyway.
     options.set_log_level(rocksdb::LogLevel::Fatal);
     options
+}
+
+/// Makes RocksDB write files that every build of Muster reads, whichever RocksDB it links.
+pub(super) fn set_file_format(options: &mut Options) {
+    let mut table = BlockBasedOptions::default();
+    table.set_format_version(TABLE_FILE_VERSION);
+    options.set_block_based_table_factory(&table);
+    options.set_compression_type(DBCompressionType::Lz4);
 }
 
 /// RocksDB reports damage as `Corruption`. Other errors come from the system.
@@ -93,7 +118,7 @@ fn name_the_log(path: &Path, why: String) -> String {
 
 /// The number of errors. If RocksDB stopped writing because of one, returns that error, which names the file and the
 /// cause.
-pub(super) fn background_errors(db: &DB) -> io::Result<u64> {
+pub(super) fn background_errors(db: &Database) -> io::Result<u64> {
     let errors = db.property_int_value("rocksdb.background-errors").map_err(failure)?.unwrap_or(0);
     if errors > 0 {
         // An empty batch changes nothing. If RocksDB has stopped writing, it refuses even this one.

@@ -3,7 +3,7 @@
 //! There is no write-ahead log, because the Raft log can bring the rows back. All families must be flushed together, or
 //! the applied record could be newer than the rows. With `atomic_flush`, RocksDB does so when a memtable is full. But a
 //! flush through its C interface ignores this option, and flushes only one family. A checkpoint flushes all of them,
-//! and has the files that would be left after a power failure.
+//! and has the files that would be left after a power failure. `flush_gate` keeps writes out of its start.
 
 use std::fs;
 use std::io;
@@ -13,33 +13,66 @@ use std::sync::{Arc, Mutex, PoisonError, RwLock};
 use muster_model::cluster::{Row, Table};
 use prost::Message;
 use rocksdb::checkpoint::Checkpoint;
-use rocksdb::{
-    ColumnFamily, DB, DBCompressionType, DBRawIterator, Options, ReadOptions, Snapshot, WriteBatch, WriteOptions,
-};
+use rocksdb::{DBRawIteratorWithThreadMode, Options, ReadOptions, SnapshotWithThreadMode, WriteBatch, WriteOptions};
 
-use super::rocks_log::{BYTES_A_SYNC, MEMTABLES, background_errors, open_error};
+use super::families::{self, CREATED_AT_START_LEVEL, family, family_for_writing};
+use super::flush_gate::FlushGate;
+use super::rocks_log::{BYTES_A_SYNC, Database, MEMTABLES, background_errors, open_error};
 use super::{KeyAndValue, RowFiles, RowView, closed, failure};
 use crate::encoding::AppliedRecord;
 use crate::errors::OpenError;
 
 const APPLIED: &[u8] = b"applied";
-const MEMTABLE_BYTES: usize = 64 << 20;
 const INFO_LOGS_KEPT: usize = 4;
+
+type Snapshot<'a> = SnapshotWithThreadMode<'a, Database>;
+type DBRawIterator<'a> = DBRawIteratorWithThreadMode<'a, Database>;
 
 pub(super) struct RocksRows {
     directory: PathBuf,
     place: u64,
-    db: RwLock<Option<Arc<DB>>>,
+    db: RwLock<Option<Arc<Database>>>,
     /// Held during a flush, because two flushes would use the same checkpoint directory.
     flushing: Mutex<()>,
+    gate: FlushGate,
 }
 
 impl RocksRows {
     pub(super) fn open(directory: &Path, place: u64) -> Result<RocksRows, OpenError> {
-        let db =
-            DB::open_cf_descriptors(&options(), directory, families()).map_err(|error| open_error(directory, error))?;
-        let db = RwLock::new(Some(Arc::new(db)));
-        Ok(RocksRows { directory: directory.into(), place, db, flushing: Mutex::new(()) })
+        RocksRows::open_with_tables(directory, place, CREATED_AT_START_LEVEL)
+    }
+
+    /// Creates the tables up to the feature level `level`. The others are created with their first row.
+    pub(super) fn open_with_tables(directory: &Path, place: u64, level: u32) -> Result<RocksRows, OpenError> {
+        let families = families::descriptors(directory, level);
+        RocksRows::of(
+            directory,
+            place,
+            families.and_then(|all| Database::open_cf_descriptors(&options(), directory, all)),
+        )
+    }
+
+    /// Opens the rows without changing any file. Writes fail.
+    pub(super) fn open_read_only(directory: &Path, place: u64) -> Result<RocksRows, OpenError> {
+        let open = |names| Database::open_cf_for_read_only(&options(), directory, names, false);
+        RocksRows::of(directory, place, families::existing(directory).and_then(open))
+    }
+
+    fn of(directory: &Path, place: u64, db: Result<Database, rocksdb::Error>) -> Result<RocksRows, OpenError> {
+        let db = RwLock::new(Some(Arc::new(db.map_err(|error| open_error(directory, error))?)));
+        Ok(RocksRows { directory: directory.into(), place, db, flushing: Mutex::new(()), gate: FlushGate::default() })
+    }
+
+    /// Whether the table has a column family.
+    pub(super) fn has(&self, table: Table) -> io::Result<bool> {
+        Ok(family(&*self.db()?, table).is_some())
+    }
+
+    /// Flushes and syncs all families together, and links their files into the directory `to`.
+    pub(super) fn checkpoint(&self, to: &Path) -> io::Result<()> {
+        let db = self.db()?;
+        let _closed = self.gate.close(|| write_applied_again(&db))?;
+        Checkpoint::new(&*db).and_then(|checkpoint| checkpoint.create_checkpoint(to)).map_err(failure)
     }
 
     pub(super) fn directory(&self) -> &Path {
@@ -55,11 +88,11 @@ impl RocksRows {
     /// Bytes in memory that will be written to the disk.
     pub(super) fn unwritten(&self) -> io::Result<u64> {
         let db = self.db()?;
-        let of = |table| Ok(db.property_int_value_cf(family(&db, table)?, MEMTABLES).map_err(failure)?.unwrap_or(0));
-        Table::ALL.into_iter().map(of).sum()
+        let of = |family| Ok(db.property_int_value_cf(&family, MEMTABLES).map_err(failure)?.unwrap_or(0));
+        Table::ALL.into_iter().filter_map(|table| family(&db, table)).map(of).sum()
     }
 
-    fn db(&self) -> io::Result<Arc<DB>> {
+    fn db(&self) -> io::Result<Arc<Database>> {
         self.db.read().unwrap_or_else(PoisonError::into_inner).clone().ok_or_else(closed)
     }
 }
@@ -78,90 +111,43 @@ fn options() -> Options {
     options
 }
 
-fn family_options() -> Options {
-    let mut options = Options::default();
-    options.set_write_buffer_size(MEMTABLE_BYTES);
-    options.set_compression_type(DBCompressionType::Lz4);
-    options
-}
-
-fn families() -> Vec<rocksdb::ColumnFamilyDescriptor> {
-    let names = std::iter::once(rocksdb::DEFAULT_COLUMN_FAMILY_NAME).chain(Table::ALL.into_iter().map(family_name));
-    names.map(|name| rocksdb::ColumnFamilyDescriptor::new(name, family_options())).collect()
-}
-
-/// DURABLE: the name of each column family.
-fn family_name(table: Table) -> &'static str {
-    match table {
-        Table::Meta => "meta",
-        Table::Config => "config",
-        Table::Replicas => "replicas",
-        Table::Nodes => "nodes",
-        Table::Partitions => "partitions",
-        Table::JoinTokens => "join_tokens",
-        Table::Jobs => "jobs",
-        Table::Requests => "requests",
-        Table::Blobs => "blobs",
-        Table::BlobBytes => "blob_bytes",
-        Table::History => "history",
-        Table::Work => "work",
-        Table::Outbox => "outbox",
-        Table::Crontabs => "crontabs",
-        Table::Triggers => "triggers",
-        Table::ArrayMails => "array_mails",
-        Table::Calls => "calls",
-        Table::Fences => "fences",
-        Table::Steps => "steps",
-        Table::StepProgress => "step_progress",
-        Table::StepHistory => "step_history",
-        Table::HistoryIndex => "history_index",
-        Table::Reservations => "reservations",
-        Table::Accounts => "accounts",
-        Table::Users => "users",
-        Table::Associations => "associations",
-        Table::Qos => "qos",
-        Table::Usages => "usages",
-        Table::UsagePeriods => "usage_periods",
-        Table::UsageReports => "usage_reports",
-        Table::ImportedReports => "imported_reports",
-        Table::Adoptions => "adoptions",
-        Table::Records => "records",
-        Table::JobAmendments => "job_amendments",
-        Table::Audit => "audit",
-    }
-}
-
-fn family(db: &DB, table: Table) -> io::Result<&ColumnFamily> {
-    db.cf_handle(family_name(table)).ok_or_else(|| failure(format!("no column family {}", family_name(table))))
-}
-
-fn batch_of(db: &DB, rows: &[Row]) -> io::Result<WriteBatch> {
+fn batch_of(db: &Database, rows: &[Row]) -> io::Result<WriteBatch> {
     let mut batch = WriteBatch::default();
     for row in rows {
-        let family = family(db, row.table)?;
+        let family = family_for_writing(db, row.table)?;
         match &row.value {
-            Some(value) => batch.put_cf(family, &row.key, value),
-            None => batch.delete_cf(family, &row.key),
+            Some(value) => batch.put_cf(&family, &row.key, value),
+            None => batch.delete_cf(&family, &row.key),
         }
     }
     Ok(batch)
 }
 
-fn write(db: &DB, batch: WriteBatch) -> io::Result<()> {
+fn write(db: &Database, batch: WriteBatch) -> io::Result<()> {
     let mut options = WriteOptions::default();
     options.disable_wal(true);
     db.write_opt(batch, &options).map_err(failure)
 }
 
-/// Flushes and syncs all families together, and links their files into the directory `to`.
-fn checkpoint(db: &DB, to: &Path) -> io::Result<()> {
-    Checkpoint::new(db).and_then(|checkpoint| checkpoint.create_checkpoint(to)).map_err(failure)
+/// Puts an entry into the memtable of the default family, and changes no value.
+fn write_applied_again(db: &Database) -> io::Result<()> {
+    let mut batch = WriteBatch::default();
+    match db.get(APPLIED).map_err(failure)? {
+        Some(applied) => batch.put(APPLIED, applied),
+        None => batch.delete(APPLIED),
+    }
+    write(db, batch)
+}
+
+/// Whether a flush has replaced the memtables since [`write_applied_again`].
+fn has_new_memtables(db: &Database) -> io::Result<bool> {
+    Ok(db.property_int_value("rocksdb.num-entries-active-mem-table").map_err(failure)? == Some(0))
 }
 
 /// Reads the applied record of rows that are not open.
 fn read_applied(directory: &Path) -> io::Result<Option<AppliedRecord>> {
     let names = std::iter::once(rocksdb::DEFAULT_COLUMN_FAMILY_NAME);
-    let db = DB::open_cf_for_read_only(&Options::default(), directory, names, false).map_err(failure)?;
+    let db = Database::open_cf_for_read_only(&Options::default(), directory, names, false).map_err(failure)?;
     decode_applied(db.get(APPLIED).map_err(failure)?)
 }
 
@@ -193,6 +179,7 @@ fn collect(mut rows: DBRawIterator<'_>, mut wanted: impl FnMut(&[u8], &[u8]) -> 
 impl RowFiles for RocksRows {
     fn write(&self, rows: &[Row], applied: &AppliedRecord) -> io::Result<()> {
         let db = self.db()?;
+        let _turn = self.gate.pass(|| has_new_memtables(&db))?;
         let mut batch = batch_of(&db, rows)?;
         batch.put(APPLIED, applied.encode_to_vec());
         write(&db, batch)
@@ -200,17 +187,19 @@ impl RowFiles for RocksRows {
 
     fn fill(&self, rows: &[Row]) -> io::Result<()> {
         let db = self.db()?;
+        let _turn = self.gate.pass(|| has_new_memtables(&db))?;
         write(&db, batch_of(&db, rows)?)
     }
 
     fn get(&self, table: Table, key: &[u8]) -> io::Result<Option<Vec<u8>>> {
         let db = self.db()?;
-        db.get_cf(family(&db, table)?, key).map_err(failure)
+        family(&db, table).map_or(Ok(None), |family| db.get_cf(&family, key).map_err(failure))
     }
 
     fn range(&self, table: Table, from: &[u8], to: Option<&[u8]>, limit: usize) -> io::Result<Vec<KeyAndValue>> {
         let db = self.db()?;
-        let mut rows = db.raw_iterator_cf(family(&db, table)?);
+        let Some(family) = family(&db, table) else { return Ok(Vec::new()) };
+        let mut rows = db.raw_iterator_cf(&family);
         rows.seek(from);
         let mut left = limit;
         collect(rows, |key, _| {
@@ -226,11 +215,10 @@ impl RowFiles for RocksRows {
 
     fn persist(&self) -> io::Result<Option<AppliedRecord>> {
         let _one_at_a_time = self.flushing.lock().unwrap_or_else(PoisonError::into_inner);
-        let db = self.db()?;
         // If the process is killed here, the next start deletes this directory with all rows that are not in force.
         let flushed = self.directory.with_extension("flushed");
         drop_directory(&flushed)?;
-        let applied = checkpoint(&db, &flushed).and_then(|()| read_applied(&flushed));
+        let applied = self.checkpoint(&flushed).and_then(|()| read_applied(&flushed));
         drop_directory(&flushed)?;
         applied
     }
@@ -253,13 +241,13 @@ impl RowFiles for RocksRows {
 struct RocksView {
     // The order matters: fields are dropped in this order, and the snapshot must go before its database.
     snapshot: Snapshot<'static>,
-    db: Arc<DB>,
+    db: Arc<Database>,
 }
 
 impl RocksView {
-    fn new(db: Arc<DB>) -> RocksView {
+    fn new(db: Arc<Database>) -> RocksView {
         let snapshot = db.snapshot();
-        // SAFETY: the snapshot borrows the `DB` inside the `Arc`, which does not move, and which `db` keeps alive until
+        // SAFETY: the snapshot borrows the `Database` inside the `Arc`, which does not move, and which `db` keeps alive until
         // after the snapshot was dropped (field order). Nothing hands the snapshot out with the longer lifetime.
         let snapshot = unsafe { std::mem::transmute::<Snapshot<'_>, Snapshot<'static>>(snapshot) };
         RocksView { snapshot, db }
@@ -272,8 +260,8 @@ impl RowView for RocksView {
     }
 
     fn scan(&self, table: Table, after: Option<&[u8]>, bytes_max: usize) -> io::Result<Vec<KeyAndValue>> {
-        let family = family(&self.db, table)?;
-        let mut rows = self.snapshot.raw_iterator_cf_opt(family, ReadOptions::default());
+        let Some(family) = family(&self.db, table) else { return Ok(Vec::new()) };
+        let mut rows = self.snapshot.raw_iterator_cf_opt(&family, ReadOptions::default());
         match after {
             Some(after) => {
                 rows.seek(after);

@@ -1,0 +1,89 @@
+//! What the rows need from the RocksDB that is linked.
+
+use std::path::Path;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+
+use muster_model::cluster::{Row, Table};
+use rocksdb::Options;
+
+use super::RowFiles;
+use super::families::existing;
+use super::rocks_log::Database;
+use super::rocks_rows::RocksRows;
+use crate::encoding::{AppliedRecord, Position};
+
+/// The row of entry `index`. The tables take turns, so most of them are empty when a flush begins.
+fn row_of(index: u64) -> Row {
+    let table = Table::ALL[index as usize % Table::ALL.len()];
+    Row { table, key: index.to_be_bytes().to_vec(), value: Some(vec![1]) }
+}
+
+fn apply(rows: &RocksRows, index: u64) {
+    let applied = AppliedRecord { at: Position { term: 1, index }, ..AppliedRecord::default() };
+    rows.write(&[row_of(index)], &applied).unwrap();
+}
+
+/// Fails unless the checkpoint has the rows from `first` up to its applied record, and not the next one.
+fn check_checkpoint(path: &Path, first: u64) {
+    let flushed = RocksRows::open_read_only(path, 1).unwrap();
+    let applied = flushed.applied().unwrap().unwrap().at.index;
+    let has = |index: u64| flushed.get(row_of(index).table, &row_of(index).key).unwrap().is_some();
+    assert_eq!((first..=applied + 1).find(|index| !has(*index)), Some(applied + 1), "the first missing row");
+    std::fs::remove_dir_all(path).unwrap();
+}
+
+#[test]
+fn a_flush_during_writes_has_every_row_up_to_its_applied_record() {
+    const FLUSHES: usize = 60;
+    let folder = tempfile::tempdir_in("/dev/shm").or_else(|_| tempfile::tempdir()).unwrap();
+    let (rows, copy) = (RocksRows::open(&folder.path().join("rows"), 1).unwrap(), folder.path().join("copy"));
+    let next = AtomicU64::new(1);
+    for _ in 0..FLUSHES {
+        let (first, has_ended) = (next.load(Ordering::SeqCst), AtomicBool::new(false));
+        apply(&rows, next.fetch_add(1, Ordering::SeqCst));
+        std::thread::scope(|threads| {
+            threads.spawn(|| {
+                for _ in (1..Table::ALL.len()).take_while(|_| !has_ended.load(Ordering::SeqCst)) {
+                    apply(&rows, next.fetch_add(1, Ordering::SeqCst));
+                    // This spreads the writes over the start of the flush.
+                    std::thread::sleep(std::time::Duration::from_micros(20));
+                }
+            });
+            rows.checkpoint(&copy).unwrap();
+            has_ended.store(true, Ordering::SeqCst);
+        });
+        check_checkpoint(&copy, first);
+        // The next round begins with empty memtables.
+        rows.persist().unwrap();
+    }
+}
+
+#[test]
+fn a_newer_table_is_not_on_disk_before_its_first_row() {
+    let folder = tempfile::tempdir().unwrap();
+    let rows = RocksRows::open_with_tables(folder.path(), 1, 0).unwrap();
+    let (row, view) = (row_of(3), rows.view().unwrap());
+    assert_eq!(rows.get(row.table, &row.key).unwrap(), None);
+    assert_eq!(rows.range(row.table, &[], None, 9).unwrap(), []);
+    assert_eq!(view.scan(row.table, None, 99).unwrap(), []);
+    assert_eq!(existing(folder.path()).unwrap(), ["default"]);
+
+    apply(&rows, 3);
+    rows.persist().unwrap();
+    assert_eq!(existing(folder.path()).unwrap(), ["default", "nodes"]);
+    assert_eq!(view.scan(row.table, None, 99).unwrap(), [], "the view is older than the row");
+    drop((view, rows));
+    let again = RocksRows::open_with_tables(folder.path(), 1, 0).unwrap();
+    assert_eq!(again.get(row.table, &row.key).unwrap(), row.value);
+}
+
+#[test]
+fn rows_with_a_table_of_a_newer_program_open() {
+    let folder = tempfile::tempdir().unwrap();
+    apply(&RocksRows::open_with_tables(folder.path(), 1, 0).unwrap(), 3);
+    let db = Database::open_cf(&Options::default(), folder.path(), ["nodes"]).unwrap();
+    db.create_cf("of_a_later_level", &Options::default()).unwrap();
+    drop(db);
+    let rows = RocksRows::open_with_tables(folder.path(), 1, 0).unwrap();
+    assert_eq!(rows.applied().unwrap().unwrap().at.index, 3);
+}
