@@ -39,6 +39,18 @@ impl Replica {
         &self,
         request: AppendEntriesRequest<Types>,
     ) -> Result<AppendEntriesResponse<Types>, String> {
+        let arrived = tokio::time::Instant::now();
+        let answer = self.answer_append(request).await?;
+        if !matches!(answer, AppendEntriesResponse::HigherVote(_)) {
+            self.inner.leader_contact.note(arrived);
+        }
+        Ok(answer)
+    }
+
+    async fn answer_append(
+        &self,
+        request: AppendEntriesRequest<Types>,
+    ) -> Result<AppendEntriesResponse<Types>, String> {
         let (leader, previous) = (request.vote, request.prev_log_id);
         let last = request.entries.last().map_or(previous, |entry| Some(entry.log_id));
         let early = request.entries.is_empty() && self.inner.own_acknowledgements.covers(&leader, previous);

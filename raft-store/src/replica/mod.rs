@@ -11,6 +11,7 @@ mod propose;
 mod read_index;
 mod reads;
 mod tasks;
+mod ticks;
 mod watch;
 mod watchdog;
 
@@ -57,6 +58,7 @@ pub(crate) struct Inner {
     peer_acknowledgements: Arc<PeerAcknowledgements>,
     /// The entries that this replica has acknowledged to its leader.
     own_acknowledgements: append::OwnAcknowledgements,
+    leader_contact: ticks::LeaderContact,
     /// Free space for proposals that wait. A permit is one byte.
     proposals: Semaphore,
     /// ReadIndex requests of this replica.

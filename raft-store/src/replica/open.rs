@@ -153,6 +153,7 @@ impl Replica {
             leadership,
             peer_acknowledgements: network.acknowledgements,
             own_acknowledgements: OwnAcknowledgements::default(),
+            leader_contact: Default::default(),
             proposals: Semaphore::new(PROPOSAL_BYTES_WAITING_MAX),
             own_reads: Coalescer::new(),
             follower_reads: Coalescer::new(),

@@ -22,26 +22,26 @@ pub(super) fn leadership_now(raft: &Raft, timers: &Timers) -> Leadership {
     leadership(&raft.metrics().borrow_watched(), Duration::from_millis(timers.election_max_ms))
 }
 
-/// Announces changes of the leadership. It also checks once per heartbeat, because Raft does not announce a lost
-/// quorum.
+/// Announces changes of the leadership. A leader also checks when its quorum is due to end, because Raft does not
+/// announce that.
 pub(super) async fn watch_leadership(replica: Arc<Inner>, sender: watch::Sender<Leadership>) {
     let lease = Duration::from_millis(replica.timers.election_max_ms);
-    let heartbeat = Duration::from_millis(replica.timers.heartbeat_ms);
     let mut metrics = replica.raft.metrics();
     loop {
-        let now = {
+        let (now, quorum_left) = {
             let metrics = metrics.borrow_and_update();
             if let Err(error) = &metrics.running_state {
                 replica.fault.set(format!("raft: {error}"));
             }
-            leadership(&metrics, lease)
+            let quorum_left = quorum_acked_ago(&metrics).and_then(|ago| lease.checked_sub(ago));
+            (leadership(&metrics, lease), quorum_left.filter(|left| !left.is_zero()))
         };
         sender.send_if_modified(|before| {
             let changed = *before != now;
             *before = now;
             changed
         });
-        if let Ok(Err(_)) = tokio::time::timeout(heartbeat, metrics.changed()).await {
+        if let Ok(Err(_)) = tokio::time::timeout(quorum_left.unwrap_or(lease), metrics.changed()).await {
             return;
         }
     }

@@ -15,6 +15,7 @@ use tokio::time::Instant;
 use super::Inner;
 use super::peer_status::voters_status;
 use crate::raft::Types;
+use crate::status::Role;
 
 /// A leader ends itself if it writes the same entry for this many election time-outs. Another replica may have been
 /// elected long ago, but Raft waits for the disk before it follows the new leader.
@@ -34,7 +35,8 @@ struct SlowWrite {
 pub(super) async fn watch_writes(replica: Arc<Inner>) {
     let heartbeat = Duration::from_millis(replica.timers.heartbeat_ms);
     let mut slow: Option<SlowWrite> = None;
-    loop {
+    let mut leadership = replica.leadership.clone();
+    while leadership.wait_for(|now| now.role == Role::Leader).await.is_ok() {
         tokio::time::sleep(heartbeat).await;
         slow = match write_began(&replica).filter(|began| began.elapsed() >= heartbeat && leads(&replica)) {
             None => None,
