@@ -1,6 +1,7 @@
 //! What `muster init` and `muster join` store for a host: `/var/lib/muster`, or the folder that `MUSTER_HOME` names.
 //!
 //! ```text
+//! format                           the version of all this
 //! cluster.name                     ClusterName of the cluster that this host has joined
 //! conf/slurm.conf, …               copy of the configuration in force
 //! pki/ca_cert.pem                  the cluster's authority
@@ -14,6 +15,8 @@ use std::fs::{self, File, OpenOptions, Permissions};
 use std::io::{self, Write};
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt, PermissionsExt, fchown, lchown};
 use std::path::{Component, Path, PathBuf};
+
+use muster_proto::format::{self, FORMAT, FORMAT_FILE};
 
 use crate::peers::identity::Role;
 
@@ -104,17 +107,39 @@ impl Home {
         self.0.join("pki").join(role.word())
     }
 
+    /// Fails if a program with this slurm.conf and cluster would use the folder, and it has another format.
+    ///
+    /// # Errors
+    /// The message says which format it has, and what to do.
+    pub fn check_format_for(&self, slurm_conf: &Path, cluster: &str) -> io::Result<()> {
+        if slurm_conf == self.conf_copy() || self.belongs_to(cluster) { self.check_format() } else { Ok(()) }
+    }
+
+    /// A folder without the file has format 2, because format 1 has no such folder.
+    fn check_format(&self) -> io::Result<()> {
+        let path = self.0.join(FORMAT_FILE);
+        let found = match fs::read(&path) {
+            Ok(text) => format::parse_marker(&text),
+            Err(why) if why.kind() == io::ErrorKind::NotFound => Ok(FORMAT),
+            Err(why) => return Err(about(&path, why)),
+        };
+        let checked = found.and_then(|found| if found == FORMAT { Ok(()) } else { Err(format::describe_other(found)) });
+        checked.map_err(|why| about(&self.0, io::Error::new(io::ErrorKind::InvalidData, why)))
+    }
+
     /// Makes the folder, and locks it against other writers until the file is dropped.
     ///
     /// # Errors
-    /// This user cannot write here.
+    /// This user cannot write here, or the folder has another format.
     pub fn lock(&self) -> io::Result<File> {
         make_folder(&self.0)?;
         let path = self.0.join(".lock");
         let mut options = OpenOptions::new();
         options.write(true).create(true).mode(0o600).custom_flags(rustix::fs::OFlags::NOFOLLOW.bits() as i32);
         let lock = options.open(&path).map_err(|why| about(&path, why))?;
-        lock.lock().map(|()| lock)
+        lock.lock()?;
+        self.check_format()?;
+        replace_file(&self.0.join(FORMAT_FILE), &format::marker(), 0o644, None).map(|_| lock)
     }
 
     /// Makes the private folder of a role for `owner`. `None`: it keeps its owner.
@@ -215,6 +240,24 @@ fn about(path: &Path, why: io::Error) -> io::Error {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_folder_of_a_newer_format_is_neither_used_nor_changed() {
+        let dir = tempfile::tempdir().unwrap();
+        let (home, marker) = (Home::at(dir.path()), dir.path().join(FORMAT_FILE));
+        drop(home.lock().unwrap());
+        home.store_cluster("ours").unwrap();
+        assert_eq!(fs::read_to_string(&marker).unwrap(), "2\n");
+        home.check_format_for(&home.conf_copy(), "ours").unwrap();
+
+        fs::write(&marker, "3\n").unwrap();
+        let refusal = format!("{}: {}", dir.path().display(), format::describe_other(3));
+        assert_eq!(home.lock().unwrap_err().to_string(), refusal);
+        assert_eq!(home.check_format_for(&home.conf_copy(), "").unwrap_err().to_string(), refusal);
+        assert_eq!(home.check_format_for(Path::new(SITE_CONF), "ours").unwrap_err().to_string(), refusal);
+        home.check_format_for(Path::new(SITE_CONF), "a demo").unwrap();
+        assert_eq!(fs::read_to_string(&marker).unwrap(), "3\n");
+    }
 
     #[test]
     fn the_copy_has_the_files_of_one_version_and_nothing_is_written_outside() {

@@ -10,6 +10,7 @@ pub mod adoption;
 pub mod blob;
 mod config_files;
 pub mod field_levels;
+pub mod format;
 pub mod golden;
 pub mod import;
 pub mod join_token;

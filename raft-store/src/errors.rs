@@ -28,14 +28,22 @@ pub enum OpenError {
     /// Durable data is missing or wrong. This replica may have forgotten a vote or an acknowledged entry, so it must
     /// not vote again.
     #[error(
-        "{path}: damaged: {why}. This replica must never vote again: empty the directory, and the controller joins as a \
-         new replica"
+        "{path}: damaged: {why}. This replica must never vote again. If the other controllers are a majority, move \
+         the directory aside: the controller then joins as a new replica"
     )]
     Damaged {
         /// The damaged file or directory.
         path: PathBuf,
         /// What is wrong.
         why: String,
+    },
+    /// It has another format than this program reads. Nothing is damaged.
+    #[error("{path}: {}", muster_proto::format::describe_other(*found))]
+    OtherFormat {
+        /// The store.
+        path: PathBuf,
+        /// Its format.
+        found: u32,
     },
     /// The cluster's feature level is newer than this program.
     #[error(

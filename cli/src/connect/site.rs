@@ -135,6 +135,9 @@ impl Site {
         let parsed = parse(&Disk, path);
         let errors = parsed.errors();
         let config = parsed.config.or_else(|| parsed.partial.filter(|config| goes_on_despite(&errors, config)));
+        let cluster = config.as_ref().map_or("", |config| &config.cluster_name);
+        let usable = muster_channel::Home::of_host().check_format_for(path.as_ref(), cluster);
+        usable.map_err(|why| SiteError::Invalid(why.to_string()))?;
         let config = config.ok_or_else(|| SiteError::Invalid(errors.join("\n")))?;
         Ok(Self { config, files: parsed.files })
     }

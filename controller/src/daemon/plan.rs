@@ -38,6 +38,7 @@ impl Plan {
         let conf_path = std::path::absolute(&conf_path).with_context(|| conf_path.display().to_string())?;
         let StartConfig { files, mut config, mut warnings } = StartConfig::read(&conf_path, flags)?;
         let home = Home::of_host();
+        home.check_format_for(&conf_path, &config.cluster_name)?;
         if conf_path == home.conf_copy() && nix::unistd::geteuid().is_root() {
             warnings.extend(root_settings::pin(&home, &mut config)?);
         }

@@ -46,4 +46,4 @@ pub use input::{FoundStep, Input, SupervisorState};
 pub use key::{AttemptKey, StepKey};
 pub use lease::NO_END;
 pub use machine::{Agent, AgentOptions};
-pub use row::{AttemptRow, EndingRow, Phase, Record, ReportRow, StepRow, record};
+pub use row::{AttemptRow, EndingRow, ForgottenRow, Phase, Record, ReportRow, StepRow, record};

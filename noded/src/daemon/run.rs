@@ -69,7 +69,9 @@ pub(crate) fn main() -> ExitCode {
 }
 
 fn run(flags: &Flags) -> Result<()> {
-    let own = OwnFiles::read(&slurm_conf(flags)?, flags)?;
+    let path = slurm_conf(flags)?;
+    let own = OwnFiles::read(&path, flags)?;
+    muster_channel::Home::of_host().check_format_for(&path, &own.configuration.config.cluster_name)?;
     let invocation = Invocation::of_this_process().context("cannot find the path of this program")?;
     let platform = Platform::real();
     if !flags.foreground {

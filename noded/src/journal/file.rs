@@ -46,7 +46,10 @@ impl FileJournal {
             file.write_all(MAGIC)?;
             file.sync_all()?;
         } else if !bytes.starts_with(MAGIC) {
-            return Err(io::Error::new(io::ErrorKind::InvalidData, format!("{} is not a journal", path.display())));
+            return Err(io::Error::new(
+                io::ErrorKind::InvalidData,
+                format!("{} {}", path.display(), what_it_is(&bytes)),
+            ));
         } else {
             let (_, end) = parse(&bytes);
             // Setting the same length would give up the room behind it.
@@ -84,6 +87,15 @@ impl FileJournal {
 
     fn file(&self) -> MutexGuard<'_, File> {
         self.file.lock().expect("no holder of this lock panics")
+    }
+}
+
+/// Describes a file that does not begin with [`MAGIC`].
+fn what_it_is(bytes: &[u8]) -> String {
+    let first_line = String::from_utf8_lossy(bytes.split(|byte| *byte == b'\n').next().unwrap_or_default());
+    match first_line.strip_prefix("muster-node-journal ").and_then(|version| version.parse::<u32>().ok()) {
+        Some(version) => format!("is a journal of version {version}: use the newer version of Muster"),
+        None => "is not a journal".to_owned(),
     }
 }
 

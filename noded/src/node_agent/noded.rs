@@ -72,6 +72,10 @@ impl Noded {
             settings.journal_complete = false;
         }
         let records: Vec<_> = loaded.records.iter().filter_map(|bytes| Record::decode(&bytes[..]).ok()).collect();
+        if records.len() < loaded.records.len() {
+            error!("the node's journal has records that this version cannot read");
+            settings.journal_complete = false;
+        }
         let is_new_boot = !records.iter().any(|record| record.begins_boot(&settings.boot_id));
         let (news, news_inbox) = mpsc::channel(NEWS_WAITING_MAX);
         let found = steps.open(news.clone()).await;

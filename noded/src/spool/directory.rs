@@ -7,8 +7,9 @@ use std::path::{Path, PathBuf};
 
 use thiserror::Error;
 
-use super::step_directory;
+use super::{format, step_directory};
 
+const JOURNAL: &str = "journal";
 const ID_BYTES: usize = 16;
 const KEY_BYTES: usize = 32;
 
@@ -21,7 +22,7 @@ pub enum SpoolError {
     /// Other users may write in it.
     #[error("{path} belongs to uid {owner} and has mode {mode:04o}: {what}", what = advice(.owner))]
     Open { path: PathBuf, owner: u32, mode: u32 },
-    /// The disk failed.
+    /// The disk failed, or the spool has another format.
     #[error("{0}: {1}")]
     Io(PathBuf, io::Error),
 }
@@ -62,6 +63,7 @@ impl Spool {
             OpenOptions::new().write(true).create(true).truncate(false).mode(0o600).open(lock).map_err(io_error)?;
         let locked = rustix::fs::flock(&lock, rustix::fs::FlockOperation::NonBlockingLockExclusive);
         locked.map_err(|_| SpoolError::Locked(path.clone()))?;
+        format::check(path, &path.join(JOURNAL), &crate::host::boot_id()).map_err(io_error)?;
         let fresh = !path.join("spool_id").exists();
         let id = read_or_make(&path.join("spool_id"), ID_BYTES, random).map_err(io_error)?;
         let key = read_or_make(&path.join("node_key"), KEY_BYTES, random).map_err(io_error)?;
@@ -74,7 +76,7 @@ impl Spool {
     /// Path of the journal.
     #[must_use]
     pub fn journal(&self) -> PathBuf {
-        self.path.join("journal")
+        self.path.join(JOURNAL)
     }
 
     /// Path of the configuration that leaders hand over.

@@ -1,6 +1,7 @@
 //! The node's spool directory: where each file is, who may read it, and how it is written.
 //!
 //! ```text
+//! SPOOL/format                                        the version of all this
 //! SPOOL/journal  node_key  spool_id  config  lock     private to the daemon
 //! SPOOL/journal.new  config.new                       the next version of these files
 //! SPOOL/lease                                         the end of the node's lease, for supervisors
@@ -10,6 +11,7 @@
 //! ```
 
 mod directory;
+mod format;
 mod in_place;
 mod login;
 

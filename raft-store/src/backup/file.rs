@@ -29,9 +29,11 @@ impl<R: Read> Chunks<R> {
         let mut magic = [0; MAGIC.len()];
         match source.read_exact(&mut magic) {
             Ok(()) if magic == *MAGIC => Ok(Self { source }),
-            Ok(()) => {
-                Err(BackupError::Snapshot("this is not a snapshot of Muster, or it is of a newer version".into()))
-            }
+            Ok(()) if magic[..7] == MAGIC[..7] && magic[7].is_ascii_digit() => Err(BackupError::Snapshot(format!(
+                "the file has version {}: use the newer version of Muster",
+                char::from(magic[7])
+            ))),
+            Ok(()) => Err(BackupError::Snapshot("this is not a snapshot of Muster".into())),
             Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Err(truncated()),
             Err(error) => Err(error.into()),
         }

@@ -10,6 +10,8 @@
 
 mod file;
 mod inspect;
+#[cfg(test)]
+mod recorded;
 mod recover;
 mod restore;
 mod save;

@@ -77,7 +77,8 @@ fn rpc() -> Vec<Sample> {
 }
 
 fn snapshot() -> Vec<Sample> {
-    let header = Header { format: 1, cluster_id: vec![7; 2], generation: 2, vote: vote(), applied: applied() };
+    let header =
+        Header { format: 1, cluster_id: vec![7; 2], generation: 2, vote: vote(), applied: applied(), rows_format: 0 };
     let row = KeyValue { key: b"k".to_vec(), value: b"v".to_vec() };
     let rows = RowsOf { table: 2, rows: vec![row.clone()] };
     let part = PartOf { table: 2, key: b"k".to_vec(), piece: b"xyz".to_vec(), ends: true };
@@ -85,6 +86,7 @@ fn snapshot() -> Vec<Sample> {
     let chunk = |name, sequence, body| Sample::alternative(name, &SnapshotChunk { sequence, body: Some(body) });
     vec![
         Sample::of(&header),
+        Sample::alternative("rows_format", &Header { rows_format: 2, ..header.clone() }),
         Sample::of(&row),
         Sample::of(&rows),
         Sample::of(&part),

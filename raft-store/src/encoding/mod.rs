@@ -8,6 +8,7 @@ mod checksum;
 mod durable;
 #[cfg(test)]
 mod golden;
+mod meta_outline;
 mod rpc;
 mod snapshot;
 
@@ -16,6 +17,7 @@ pub(crate) use durable::{
     AppliedRecord, IdentityRecord, LogRecord, MarkRecord, MemberRecord, MembershipRecord, Payload, Position,
     SkipsRecord, VoteRecord, Voters,
 };
+pub(crate) use meta_outline::MetaOutline;
 pub(crate) use rpc::{
     AppendReply, AppendRequest, DigestReply, DigestRequest, ReadIndexReply, ReadIndexRequest, SnapshotReply,
     StatusReply, StatusRequest, TransferReply, TransferRequest, VoteReply, VoteRequest, append_outcome,

@@ -36,6 +36,7 @@ pub(crate) enum ChunkBody {
 /// It is read from the same consistent view as the rows.
 #[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct Header {
+    /// The version of the chunks.
     #[prost(uint32, tag = "1")]
     pub(crate) format: u32,
     #[prost(bytes = "vec", tag = "2")]
@@ -46,6 +47,9 @@ pub(crate) struct Header {
     pub(crate) vote: VoteRecord,
     #[prost(message, required, tag = "5")]
     pub(crate) applied: AppliedRecord,
+    /// The format of the rows. 0: it is 1 or 2, and follows from the row of the table `Meta`.
+    #[prost(uint32, tag = "6")]
+    pub(crate) rows_format: u32,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]

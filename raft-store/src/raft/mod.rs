@@ -7,6 +7,7 @@ mod log_storage;
 mod network;
 mod runtime;
 mod snapshot;
+mod snapshot_reader;
 mod state_machine;
 #[cfg(test)]
 mod suite;
@@ -21,7 +22,8 @@ pub(crate) use log_storage::{Log, LogStorage};
 pub(crate) use network::Network;
 pub(crate) use runtime::seed_this_thread;
 pub use snapshot::CHUNK_BYTES_MAX;
-pub(crate) use snapshot::{SnapshotData, SnapshotLoader, chunks, receive};
+pub(crate) use snapshot::{CHUNK_ROW_BYTES_MAX, SnapshotData, chunks, receive};
+pub(crate) use snapshot_reader::{Received, RowReader, SnapshotLoader};
 pub(crate) use state_machine::{StateMachine, check_log_covers, snapshot_meta};
 
 use crate::command::{Command, Outcomes};

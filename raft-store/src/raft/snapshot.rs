@@ -9,13 +9,13 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures::stream::{self, BoxStream, StreamExt};
-use muster_model::cluster::{Cluster, Row, Table};
+use muster_model::cluster::{Cluster, Table};
+use muster_proto::format::FORMAT;
 
 use super::Vote;
 use super::convert::{vote, vote_record};
-use crate::encoding::{
-    AppliedRecord, ChunkBody, Footer, Header, KeyValue, PartOf, RowsOf, SnapshotChunk, open_chunk, seal_chunk,
-};
+use super::snapshot_reader::{CHUNKS_VERSION, SnapshotLoader};
+use crate::encoding::{AppliedRecord, ChunkBody, Footer, Header, KeyValue, PartOf, RowsOf, SnapshotChunk, seal_chunk};
 use crate::fault::Fault;
 use crate::identity::Identity;
 use crate::store::{RowFiles, RowView, Store};
@@ -23,13 +23,9 @@ use crate::store::{RowFiles, RowView, Store};
 /// Largest chunk, bytes. A larger row is sent in parts.
 pub const CHUNK_BYTES_MAX: usize = 1 << 20;
 /// Bytes of rows in one chunk. The rest is for keys, lengths, number and checksum.
-const CHUNK_ROW_BYTES_MAX: usize = CHUNK_BYTES_MAX * 3 / 4;
-/// Largest row that is received in parts, bytes.
-const ROW_BYTES_MAX: usize = 256 << 20;
+pub(crate) const CHUNK_ROW_BYTES_MAX: usize = CHUNK_BYTES_MAX * 3 / 4;
 /// Largest chunk that is accepted, bytes. A sender of another version may send larger ones.
 const CHUNK_BYTES_READ_MAX: usize = 16 << 20;
-/// Raise it if older replicas cannot read the new format.
-const FORMAT: u32 = 1;
 
 /// The snapshot data that openraft passes between the state machine and the network.
 pub(crate) enum SnapshotData {
@@ -134,11 +130,12 @@ pub(crate) fn chunks(
     fault: Fault,
 ) -> BoxStream<'static, Bytes> {
     let header = Header {
-        format: FORMAT,
+        format: CHUNKS_VERSION,
         cluster_id: identity.cluster_id.to_vec(),
         generation: identity.generation,
         vote: vote_record(leader),
         applied: view.applied.clone(),
+        rows_format: FORMAT,
     };
     let sender = Sender { view, header, step: Step::Header, sequence: 0, rows: 0 };
     let chunks = stream::unfold((sender, fault), |(mut sender, fault)| async move {
@@ -182,94 +179,4 @@ async fn next_chunk(chunks: &mut BoxStream<'_, Bytes>) -> Result<Bytes, String> 
         return Err(format!("a snapshot chunk of {} bytes", bytes.len()));
     }
     Ok(bytes)
-}
-
-/// Loads the state from the chunks of a snapshot, and checks that its digest is the one that the sender had.
-pub(crate) struct SnapshotLoader {
-    sequence: u64,
-    rows: u64,
-    cluster: Cluster,
-    /// The received parts of a large row.
-    part: Option<Row>,
-}
-
-impl SnapshotLoader {
-    /// Reads the first chunk. The caller must check the cluster id and the generation in the header.
-    pub(crate) fn begin(chunk: &[u8]) -> Result<(Header, SnapshotLoader), String> {
-        let ChunkBody::Header(header) = open_chunk(chunk, 0)? else {
-            return Err("a snapshot begins without its header".into());
-        };
-        if header.format != FORMAT {
-            return Err(format!("snapshot format {} is unknown", header.format));
-        }
-        Ok((header, SnapshotLoader { sequence: 1, rows: 0, cluster: Cluster::new(), part: None }))
-    }
-
-    /// Passes the rows of the next chunk to `keep`. Returns true after the last chunk, if the snapshot is complete and
-    /// correct.
-    pub(crate) fn take(
-        &mut self,
-        chunk: &[u8],
-        keep: &mut dyn FnMut(&[Row]) -> io::Result<()>,
-    ) -> Result<bool, String> {
-        let body = open_chunk(chunk, self.sequence)?;
-        self.sequence += 1;
-        match body {
-            ChunkBody::Header(_) => Err("a snapshot has two headers".into()),
-            ChunkBody::Rows(_) | ChunkBody::Footer(_) if self.part.is_some() => {
-                Err("the end of a row is missing".into())
-            }
-            ChunkBody::Rows(part) => {
-                let table = table_of(part.table)?;
-                let row = |row: KeyValue| Row { table, key: row.key, value: Some(row.value) };
-                self.keep_rows(part.rows.into_iter().map(row).collect(), keep).map(|()| false)
-            }
-            ChunkBody::Part(part) => {
-                let ends = part.ends;
-                self.add_part(part)?;
-                let whole = if ends { self.part.take() } else { None };
-                self.keep_rows(whole.into_iter().collect(), keep).map(|()| false)
-            }
-            ChunkBody::Footer(footer) => self.end(&footer).map(|()| true),
-        }
-    }
-
-    /// The state. Call it after the last chunk.
-    pub(crate) fn into_cluster(self) -> Cluster {
-        self.cluster
-    }
-
-    fn keep_rows(&mut self, rows: Vec<Row>, keep: &mut dyn FnMut(&[Row]) -> io::Result<()>) -> Result<(), String> {
-        keep(&rows).map_err(|error| error.to_string())?;
-        self.rows += rows.len() as u64;
-        // This includes the rows of tables that stay on disk, because the state checks the totals of the history.
-        rows.into_iter().try_for_each(|row| self.cluster.load(row)).map_err(|error| error.to_string())
-    }
-
-    fn add_part(&mut self, part: PartOf) -> Result<(), String> {
-        let table = table_of(part.table)?;
-        let row = self.part.get_or_insert_with(|| Row { table, key: part.key.clone(), value: Some(Vec::new()) });
-        let value = row.value.get_or_insert_default();
-        if (row.table, &row.key) != (table, &part.key) || value.len() + part.piece.len() > ROW_BYTES_MAX {
-            return Err("parts of a row do not fit together".into());
-        }
-        value.extend_from_slice(&part.piece);
-        Ok(())
-    }
-
-    fn end(&mut self, footer: &Footer) -> Result<(), String> {
-        self.cluster.loaded().map_err(|error| error.to_string())?;
-        if footer.rows != self.rows {
-            return Err(format!("{} rows of {} came", self.rows, footer.rows));
-        }
-        if footer.digest != self.cluster.digest().to_be_bytes() {
-            return Err("the digest of the rows differs from the sender's state".into());
-        }
-        Ok(())
-    }
-}
-
-fn table_of(number: u32) -> Result<Table, String> {
-    let table = Table::ALL.into_iter().find(|table| *table as u32 == number);
-    table.ok_or_else(|| format!("table {number} is unknown"))
 }

@@ -16,7 +16,7 @@ use crate::apply_progress::remedy;
 use crate::coalescing::Coalescer;
 use crate::current_rows::CurrentRows;
 use crate::describe;
-use crate::encoding::{AppliedRecord, LogRecord, Payload};
+use crate::encoding::{AppliedRecord, LogRecord, MetaOutline, Payload};
 use crate::errors::OpenError;
 use crate::fault::Fault;
 use crate::identity::Identity;
@@ -96,6 +96,7 @@ struct LoadedStore {
 impl LoadedStore {
     fn load(store: &Arc<dyn Store>, options: &Options) -> Result<LoadedStore, OpenError> {
         let (fault, rows) = (Fault::new(), CurrentRows::new(store.rows()));
+        check_level(&**store, options.feature_level_max)?;
         let applied = rows.get().applied().map_err(|error| io_error(&**store, error))?;
         let log = Arc::new(Log::open(&**store, rows.clone(), fault.clone())?);
         if let Some(applied) = &applied {
@@ -103,7 +104,6 @@ impl LoadedStore {
         }
         let cluster = load_cluster(&*rows.get()).map_err(|why| damaged(&**store, why))?;
         let cluster = cluster.of_level(options.feature_level_max);
-        check_level(&**store, &cluster)?;
         let state = ReplicatedState::new(store, rows, applied.as_ref(), cluster, fault, options.before_apply);
         let state = Arc::new(state.map_err(|error| io_error(&**store, error))?);
         Ok(LoadedStore { log, state, applied })
@@ -198,9 +198,11 @@ fn io_error(store: &dyn Store, error: io::Error) -> OpenError {
     OpenError::Io { path: store.path(), why: error.to_string() }
 }
 
-/// Fails if the feature level in force is newer than this program, which then could not apply new entries.
-fn check_level(store: &dyn Store, cluster: &Cluster) -> Result<(), OpenError> {
-    let (level, understands) = (cluster.meta().feature_level, cluster.understands());
+/// Fails if the feature level in force is newer than this program, which then could not apply new entries. This comes
+/// before the rows are loaded, because rows of a newer level may look like damage.
+fn check_level(store: &dyn Store, understands: u32) -> Result<(), OpenError> {
+    let meta = store.rows().get(Table::Meta, &[]).map_err(|error| damaged(store, error.to_string()))?;
+    let level = meta.map_or(0, |meta| MetaOutline::level(&meta));
     if level <= understands {
         return Ok(());
     }

@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! lock         locked while a process uses the directory
+//! format       the version of all this
 //! identity     checksum and IdentityRecord, replaced atomically
 //! log/         RocksDB: entries and vote
 //! watermark    the last acknowledged entry and vote, in two slots
@@ -17,13 +18,15 @@ use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
+use muster_model::cluster::Table;
+use muster_proto::format::{self, FORMAT, FORMAT_FILE};
 use prost::Message;
 use rustix::fs::{FlockOperation, flock};
 
 use super::rocks_log::RocksLog;
 use super::rocks_rows::RocksRows;
 use super::{LogFiles, Room, RowFiles, Store, failure, room};
-use crate::encoding::{IdentityRecord, crc32c};
+use crate::encoding::{IdentityRecord, MetaOutline, crc32c};
 use crate::errors::OpenError;
 use crate::identity::{Identity, StoreState};
 
@@ -38,6 +41,10 @@ impl StoreDirectory {
     pub(super) fn open(directory: &Path) -> Result<StoreDirectory, OpenError> {
         fs::create_dir_all(directory).map_err(|error| io_error(directory, error))?;
         let lock = lock(&directory.join("lock"))?;
+        let found = format_of(directory)?;
+        if found != FORMAT {
+            return Err(OpenError::OtherFormat { path: directory.into(), found });
+        }
         let path = directory.join("identity");
         let state = match fs::read(&path) {
             Ok(bytes) => decode_identity(&bytes).ok_or_else(|| damaged(&path, "its checksum does not match"))?,
@@ -52,6 +59,41 @@ impl StoreDirectory {
     }
 }
 
+/// The format of a locked store. Nothing is changed.
+pub(super) fn format_of(directory: &Path) -> Result<u32, OpenError> {
+    match fs::read(directory.join(FORMAT_FILE)) {
+        Ok(text) => format::parse_marker(&text).map_err(|why| OpenError::Io { path: directory.into(), why }),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => unmarked_format(directory),
+        Err(error) => Err(io_error(&directory.join(FORMAT_FILE), error)),
+    }
+}
+
+/// The rows tell the format. If none was ever flushed, the tables do: format 1 has none for steps.
+fn unmarked_format(directory: &Path) -> Result<u32, OpenError> {
+    let identity = fs::read(directory.join("identity")).ok().and_then(|bytes| decode_identity(&bytes)?.identity);
+    if identity.is_none() || !directory.join("rows").exists() {
+        return Ok(FORMAT);
+    }
+    let place = current_place(directory)?;
+    let path = place_path(directory, place);
+    if !path.exists() {
+        return Ok(FORMAT);
+    }
+    let rows = RocksRows::open_read_only(&path, place)?;
+    let unreadable = |error: io::Error| damaged(&path, &error.to_string());
+    Ok(match rows.get(Table::Meta, &[]).map_err(unreadable)? {
+        Some(meta) => MetaOutline::unmarked_format(&meta),
+        None if rows.has(Table::Steps).map_err(unreadable)? => FORMAT,
+        None => 1,
+    })
+}
+
+/// Records that the store has this program's format.
+pub(super) fn mark_format(directory: &Path) -> io::Result<()> {
+    let path = directory.join(FORMAT_FILE);
+    if path.exists() { Ok(()) } else { write_atomically(&path, format::marker().as_bytes()) }
+}
+
 /// Generates the store id of an empty directory. Fails if there is data without an identity.
 fn new_identity(directory: &Path) -> Result<StoreState, OpenError> {
     if directory.join("log").exists() {
@@ -63,7 +105,7 @@ fn new_identity(directory: &Path) -> Result<StoreState, OpenError> {
     Ok(state)
 }
 
-fn lock(path: &Path) -> Result<File, OpenError> {
+pub(super) fn lock(path: &Path) -> Result<File, OpenError> {
     let file = OpenOptions::new()
         .create(true)
         .truncate(false)
@@ -95,7 +137,7 @@ fn write_atomically(path: &Path, bytes: &[u8]) -> io::Result<()> {
     sync_directory(path.parent().expect("a file has a parent"))
 }
 
-fn sync_directory(directory: &Path) -> io::Result<()> {
+pub(super) fn sync_directory(directory: &Path) -> io::Result<()> {
     File::open(directory)?.sync_all()
 }
 
@@ -151,6 +193,7 @@ impl DiskStore {
     pub(super) fn open(directory: &Path) -> Result<DiskStore, OpenError> {
         let locked = StoreDirectory::open(directory)?;
         room::use_reserve(directory).map_err(|error| io_error(directory, error))?;
+        mark_format(directory).map_err(|error| io_error(directory, error))?;
         let log = RocksLog::open(&directory.join("log"), &directory.join("watermark"))?;
         let place = current_place(directory)?;
         drop_other_places(directory, place).map_err(|error| io_error(directory, error))?;
@@ -164,11 +207,11 @@ impl DiskStore {
     }
 }
 
-fn place_path(directory: &Path, place: u64) -> PathBuf {
+pub(super) fn place_path(directory: &Path, place: u64) -> PathBuf {
     directory.join(format!("rows-{place}"))
 }
 
-fn current_place(directory: &Path) -> Result<u64, OpenError> {
+pub(super) fn current_place(directory: &Path) -> Result<u64, OpenError> {
     const FIRST: u64 = 1;
     let path = directory.join("rows");
     match fs::read_to_string(&path) {
@@ -177,15 +220,19 @@ fn current_place(directory: &Path) -> Result<u64, OpenError> {
             place.ok_or_else(|| damaged(&path, "it names no rows"))
         }
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
-            write_atomically(&path, format!("rows-{FIRST}\n").as_bytes()).map_err(|error| io_error(&path, error))?;
+            set_current_place(directory, FIRST).map_err(|error| io_error(&path, error))?;
             Ok(FIRST)
         }
         Err(error) => Err(io_error(&path, error)),
     }
 }
 
+pub(super) fn set_current_place(directory: &Path, place: u64) -> io::Result<()> {
+    write_atomically(&directory.join("rows"), format!("rows-{place}\n").as_bytes())
+}
+
 /// Deletes rows that are not in force: those of a snapshot that was never installed, and those that one replaced.
-fn drop_other_places(directory: &Path, current: u64) -> io::Result<()> {
+pub(super) fn drop_other_places(directory: &Path, current: u64) -> io::Result<()> {
     for entry in fs::read_dir(directory)? {
         let path = entry?.path();
         let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
@@ -241,7 +288,7 @@ impl Store for DiskStore {
             return Err(failure("another snapshot came in between"));
         };
         sync_directory(next.directory())?;
-        write_atomically(&self.directory.path.join("rows"), format!("rows-{}\n", next.place()).as_bytes())?;
+        set_current_place(&self.directory.path, next.place())?;
         let old = std::mem::replace(&mut places.current, next);
         old.close();
         // A reader may still use the old database. Its files are then deleted at the next start.

@@ -71,7 +71,8 @@ async fn a_log_that_ends_before_what_was_acknowledged_is_damaged() {
     assert_eq!(
         error.to_string(),
         "memory: damaged: the log ends at entry 11, although entry 12 was acknowledged. This replica must never vote \
-         again: empty the directory, and the controller joins as a new replica"
+         again. If the other controllers are a majority, move the directory aside: the controller then joins as a new \
+         replica"
     );
 }
 

@@ -48,5 +48,8 @@ fn owners(config: &Config, is_controller: bool, is_node: bool) -> Result<Owners,
 
 /// The lock of this host's files.
 pub(super) fn lock(home: &Home) -> Result<std::fs::File, String> {
-    home.lock().map_err(|why| format!("{why}: run this as root"))
+    home.lock().map_err(|why| match why.kind() {
+        std::io::ErrorKind::InvalidData => why.to_string(),
+        _ => format!("{why}: run this as root"),
+    })
 }
