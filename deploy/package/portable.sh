@@ -44,7 +44,7 @@ build_programs() {
   rocksdb=$target/rocksdb/${sources##*/}-$arch
   build_rocksdb "$arch" "$sources" "$rocksdb" || return
   ROCKSDB_LIB_DIR=$rocksdb ROCKSDB_STATIC=1 \
-    cargo zigbuild --locked --target "$triple.$GLIBC" --release -p muster-controller -p muster-noded || return
+    cargo zigbuild --locked --target "$triple.$GLIBC" --release -p muster-controller -p muster-noded -p muster-migrate || return
   cargo zigbuild --locked --target "$triple.$GLIBC" --profile cli -p muster-cli || return
-  install -D -t "$folder" "$target/$triple"/release/muster-{controller,noded} "$target/$triple/cli/muster"
+  install -D -t "$folder" "$target/$triple"/release/muster-{controller,noded,migrate} "$target/$triple/cli/muster"
 }

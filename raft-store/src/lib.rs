@@ -43,8 +43,8 @@ mod transport;
 
 pub use apply_progress::applying_here;
 pub use backup::{
-    BackupError, Recovered, Restored, SavedSnapshot, SkippableEntry, SnapshotInfo, SoleVoter, inspect, recover,
-    restore, skip_entry, skippable, survivor,
+    BackupError, Conversion, Converter, Recovered, Restored, SavedSnapshot, SkippableEntry, SnapshotInfo, SoleVoter,
+    convert_snapshot, convert_store, inspect, recover, restore, skip_entry, skippable, survivor,
 };
 pub use durations::{DURATION_BUCKETS_US, Durations, Times};
 pub use errors::{MemberError, OpenError, ProposeError, ReadError, ReadIndexError};

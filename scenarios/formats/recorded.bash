@@ -77,10 +77,15 @@ start_controllers() {
   until_true 60 "the controllers" do_all_vote || exit 1
 }
 
-# expect_listings FORMAT
+# expect_listings FORMAT: the recorded ones. The script FORMAT/corrections.sed has the results that were wrong then.
 expect_listings() {
-  expect '' "$(diff "$FORMATS/$1/listings" <("list_format_$1") | head -n 7)" "differences from the recorded listings"
+  local corrections=$FORMATS/$1/corrections.sed
+  [ -e "$corrections" ] || corrections=/dev/null
+  expect '' "$(diff <(sed -E -f "$corrections" "$FORMATS/$1/listings") <("list_format_$1") | head -n 9)" \
+    "differences from the recorded listings"
 }
+
+migrate() { "$BUILT/muster-migrate" "$@"; }
 
 # The recorded job "held" runs with its script, argument and environment, and then the job that depends on it.
 expect_waiting_jobs_to_run() {

@@ -2,6 +2,7 @@
 # shellcheck shell=bash
 
 USERS=(alice bob carol)
+BUILT=$(realpath -m "${MUSTER_BIN_DIR:-${CARGO_TARGET_DIR:-$SCENARIOS/../target}/debug}")
 read -ra CONTROLLERS <<<"${SCENARIO_CONTROLLERS:-c1 c2 c3}"
 
 # set_local_time HOUR MINUTE SECOND: chooses the time zone in which it is this time now. So an hour or a day ends during
@@ -34,7 +35,7 @@ start_site() {
 
 # Everything is in memory, and readable for the users wherever the programs were built.
 make_directory() {
-  local built=${MUSTER_BIN_DIR:-${CARGO_TARGET_DIR:-$SCENARIOS/../target}/debug} name
+  local name
   DIR=/run/scenario BIN=/run/scenario/bin
   mount -t tmpfs -o mode=755 scenario /run || exit 1
   # Scenarios and their jobs work in WORK. The programs of the site write into RECORDS.
@@ -45,9 +46,9 @@ make_directory() {
   mknod -m 666 "$DIR/dev/gpu0" c 1 7
   mknod -m 666 "$DIR/dev/gpu1" c 1 8
   for name in muster muster-controller muster-noded; do
-    [ -x "$built/$name" ] || fail "$built/$name" "no such program: run cargo build --workspace --bins"
+    [ -x "$BUILT/$name" ] || fail "$BUILT/$name" "no such program: run cargo build --workspace --bins"
     touch "$BIN/$name"
-    mount --bind "$built/$name" "$BIN/$name"
+    mount --bind "$BUILT/$name" "$BIN/$name"
   done
   link_commands
   if [ -n "${SCENARIO_LOGS:-}" ]; then mount --bind "$SCENARIO_LOGS" "$DIR/log"; fi

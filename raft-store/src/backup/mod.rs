@@ -8,6 +8,7 @@
 //! the digest of the state at the end. The first entry of the new log is `BeginGeneration`. After it, nodes refuse
 //! orders of the old generation, and ids that may have been assigned since the snapshot are not used again.
 
+mod convert;
 mod file;
 mod inspect;
 #[cfg(test)]
@@ -26,6 +27,7 @@ use crate::encoding::{LogRecord, MemberRecord, MembershipRecord, Payload, Positi
 use crate::errors::OpenError;
 use crate::identity::Identity;
 
+pub use convert::{Conversion, Converter, convert_snapshot, convert_store};
 pub use inspect::{SnapshotInfo, inspect};
 pub use recover::{Recovered, recover, survivor};
 pub use restore::{Restored, restore};

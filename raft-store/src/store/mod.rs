@@ -13,6 +13,7 @@ mod families;
 mod flush_gate;
 mod memory;
 mod older_rocksdb;
+mod older_store;
 mod rocks_log;
 mod rocks_rows;
 #[cfg(test)]
@@ -33,6 +34,7 @@ use crate::errors::OpenError;
 use crate::identity::{Identity, StoreState};
 
 pub use memory::MemoryDisk;
+pub(crate) use older_store::OlderStore;
 pub use room::Room;
 pub(crate) use watermark::Watermark;
 

@@ -15,6 +15,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("muster-raft-store", &["muster-model", "muster-proto"]),
     ("muster-noded", &["muster-channel", "muster-dialect", "muster-model", "muster-proto"]),
     ("muster-controller", &["muster-channel", "muster-dialect", "muster-model", "muster-proto", "muster-raft-store"]),
+    ("muster-migrate", &["muster-dialect", "muster-model", "muster-proto", "muster-raft-store"]),
     ("muster-simulate", &["muster-dialect", "muster-model", "muster-proto"]),
     ("muster-cli", &["muster-channel", "muster-dialect", "muster-proto", "muster-simulate"]),
     ("muster-fuzz", &["muster-dialect", "muster-model", "muster-proto"]),
