@@ -27,6 +27,8 @@ fill_trees() {
   install -D -m 644 "$here/needrestart.conf" "$WORK/muster/etc/needrestart/conf.d/muster.conf"
   put_manuals muster muster
   put_daemon muster-controller "$programs/muster-controller"
+  put_program muster-controller usr/sbin "$programs/muster-migrate"
+  put muster-controller usr/share/man/man8 "$MANUALS/man/man8/muster-migrate.8"
   put_daemon muster-node "$programs/muster-noded"
   local page name
   mkdir -p "$WORK/muster-client/usr/bin"
@@ -35,11 +37,21 @@ fill_trees() {
     ln -s muster "$WORK/muster-client/usr/bin/$name"
     put_manuals muster-client "$name"
   done
+  put_notices muster muster-cli
+  put_notices muster-controller muster-controller muster-migrate
+  put_notices muster-node muster-noded
+  put_notices muster-client
   find "$WORK"/*/usr/share/man -type f -exec gzip -9n {} +
 }
 
 # put PACKAGE DIRECTORY FILE...
 put() { install -D -m 644 -t "$WORK/$1/$2" "${@:3}"; }
+
+# put_notices PACKAGE CRATE...
+put_notices() {
+  mkdir -p "$WORK/$1/usr/share/doc/$1"
+  write_notices "${@:2}" >"$WORK/$1/usr/share/doc/$1/copyright"
+}
 
 put_program() {
   install -D -t "$WORK/$1/$2" "$3"
@@ -67,6 +79,9 @@ write_manuals() {
   mkdir -p "$MANUALS/man/man8"
   daemon_page "$1/muster-controller" "keep the state of a Muster cluster, and schedule its jobs" controllers.md
   daemon_page "$1/muster-noded" "start and end job steps on a compute node" nodes.md
+  printf '%s\n' ".TH MUSTER-MIGRATE 8 \"\" \"Muster $VERSION\"" '.SH NAME' 'muster-migrate \- convert stored data of an older format' \
+    '.SH DESCRIPTION' .nf "$("$1/muster-migrate" --help | sed 's/-/\\-/g')" .fi '.SH SEE ALSO' \
+    '.I /usr/share/doc/muster/docs/reference/stability.md' >"$MANUALS/man/man8/muster-migrate.8"
 }
 
 # daemon_page PROGRAM SUMMARY GUIDE: a man page around the text of --help.

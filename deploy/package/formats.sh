@@ -25,7 +25,7 @@ deb_relations() {
     depends+=("libc6 (>= $(needed_glibc "$program"))")
     for library in $(other_libraries "$program"); do depends+=("$(dpkg -S "*/$library" | sed 's/:.*//; q')"); done
   done
-  echo "Depends: $(printf '%s, ' "${depends[@]}" | sed 's/, $//')"
+  echo "Depends: $(printf '%s\n' "${depends[@]}" | awk '!seen[$0]++' | paste -sd, | sed 's/,/, /g')"
   case $1 in
     muster) echo "Recommends: logrotate" ;;
     muster-node) printf '%s\n' "Recommends: libhwloc15" "Suggests: muster-client, libpmix2" ;;
