@@ -17,6 +17,8 @@ PACKAGES_TEST+=("${PACKAGES_FENCE[@]}" snmp snmpd openssl python3-requests)
 PACKAGES_TEST+=(runc busybox-static)
 # Scenarios read the pages of metrics. They also need promtool: see need_promtool.
 PACKAGES_TEST+=(curl)
+# deploy/lint.
+PACKAGES_TEST+=(git shellcheck)
 # The scenarios of logins.
 PACKAGES_TEST+=(pamtester libpam-modules)
 # deploy/first-hour boots hosts from the packages.

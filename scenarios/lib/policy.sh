@@ -1,7 +1,7 @@
 # Accounts, QOS, partitions and reservations. SETTING is KEY=VALUE, as sacctmgr or scontrol takes it.
 # shellcheck shell=bash
 
-manage() { must sacctmgr -i "$@"; }
+manage() { IS_SETUP=yes must sacctmgr -i "$@"; }
 
 # add_… NAME [SETTING]...
 add_account() { manage add account "$@"; }
@@ -13,8 +13,8 @@ add_reservation() { must scontrol create ReservationName="$1" "${@:2}"; }
 add_user() {
   manage add user "$1" account="$2" "${@:3}"
   [[ $(conf AccountingStorageEnforce) == *wckeys* ]] || return 0
-  run sacctmgr -i add user "$1" wckeys=pw
-  run sacctmgr -i modify user "$1" set defaultwckey=pw
+  IS_SETUP=yes run sacctmgr -i add user "$1" wckeys=pw
+  IS_SETUP=yes run sacctmgr -i modify user "$1" set defaultwckey=pw
 }
 
 # priority JOB [FORMAT]: what sprio shows; by default the sum.

@@ -131,7 +131,13 @@ kill_leader() {
 }
 
 # Called after each step that the cluster has accepted.
-end_step() { [ -z "${SCENARIO_KILL_LEADER:-}" ] || kill_leader; }
+end_step() {
+  case ${SCENARIO_KILL_LEADER:-} in
+    '') ;;
+    once) [ -n "${IS_SETUP:-}" ] || [ -e "$DIR/log/kills" ] || kill_leader ;;
+    *) kill_leader ;;
+  esac
+}
 
 # as USER COMMAND...
 as() { HOME=$DIR/work USER=$1 LOGNAME=$1 setpriv --reuid "$1" --regid "$1" --init-groups "${@:2}"; }

@@ -36,6 +36,7 @@ impl Site {
         let mut start = Command::new(&script);
         let cpus = std::env::var("MUSTER_DEMO_CPUS").unwrap_or_else(|_| "64".into());
         start.arg("up").env("MUSTER_DEMO_DIR", &directory).env("MUSTER_DEMO_CPUS", cpus);
+        start.env("MUSTER_DEMO_PROFILE", std::env::var("MUSTER_DEMO_PROFILE").unwrap_or_else(|_| "release".into()));
         start.envs(variables.iter().map(|(name, value)| (name, value)));
         eprintln!("starting {name} in {}", directory.display());
         ensure!(start.stdout(std::io::stderr()).status()?.success(), "deploy/demo up failed");
