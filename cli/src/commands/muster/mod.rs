@@ -13,6 +13,7 @@ mod fence_text;
 mod import;
 mod init;
 mod joining;
+mod links;
 mod manual;
 mod node;
 mod ping;
@@ -80,6 +81,7 @@ Usage: muster COMMAND
   config edit [NAME] [--why TEXT]     change slurm.conf, or another file of the version in force, in $EDITOR
   config rollback N [--why TEXT]      put the files of version N in force again
   config drift [--json]               hosts whose own files differ, and daemons that need a restart
+  links [DIR]                         create sbatch, squeue, … as links to this program, by default beside it
   manuals DIR                         write man pages and shell completions, as in /usr/share
   version                             what this is
   sbatch, srun, salloc, scancel, …    Slurm's commands, as under their own names
@@ -111,6 +113,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
         ["import", rest @ ..] => import::run(rest),
         ["snapshot", rest @ ..] => snapshot::run(rest),
         ["fence", rest @ ..] => fence::run(rest, json),
+        ["links", rest @ ..] => links::run(rest),
         ["manuals", dir] => manual::run(dir),
         ["why", job] => why::run(job, json),
         ["simulate", rest @ ..] => simulate::run(rest, json),
@@ -132,6 +135,7 @@ fn has_json(words: &[&str]) -> bool {
         ["fence", rest @ ..] => matches!(rest, ["list" | "history"]),
         ["upgrade", "finish"] => false,
         ["init" | "join" | "renew" | "drain" | "node" | "import" | "snapshot" | "manuals", ..] => false,
+        ["links", ..] => false,
         _ => true,
     }
 }
