@@ -2,6 +2,9 @@
 # $DIR is its directory, $BIN its commands.
 # shellcheck shell=bash
 
+mapfile -t COMMAND_NAMES < <(sed -n '/^const VERBS/,/^];/s/^ *("\([a-z]*\)",.*/\1/p' \
+  "$(dirname "${BASH_SOURCE[0]}")/../../cli/src/commands/mod.rs")
+
 # port_free PORT: succeeds if no process listens on it on any local address.
 port_free() {
   local hex
@@ -109,13 +112,11 @@ make_certificates() {
   said=$("$BIN/muster" pki init 2>&1 && "$BIN/muster" pki issue all 2>&1) || { echo "$said" >&2; return 1; }
 }
 
-# Gives the program `muster` the names of Slurm's commands.
+# Gives $BIN/muster the names of Slurm's commands. They come from the table that `muster links` uses, because the
+# program may not be built yet, or be a release without that command.
 link_commands() {
   local name
-  for name in sbatch srun salloc squeue sinfo scontrol scancel sbcast sdiag sacct sacctmgr sshare sprio sreport \
-    sattach scrontab sstat strigger; do
-    ln -sf muster "$BIN/$name"
-  done
+  for name in "${COMMAND_NAMES[@]}"; do ln -sf muster "$BIN/$name"; done
 }
 
 leader() { muster status | awk '/leader/ { print $1; exit }'; }
