@@ -6,6 +6,7 @@ mod advice;
 mod audit;
 mod certificates;
 mod config;
+mod dev;
 mod doctor;
 mod drain;
 mod fence;
@@ -81,6 +82,7 @@ Usage: muster COMMAND
   config edit [NAME] [--why TEXT]     change slurm.conf, or another file of the version in force, in $EDITOR
   config rollback N [--why TEXT]      put the files of version N in force again
   config drift [--json]               hosts whose own files differ, and daemons that need a restart
+  dev [--dir DIR] [--nodes N]         run a private cluster on this machine until Ctrl-C: muster dev --help
   links [DIR]                         create sbatch, squeue, … as links to this program, by default beside it
   manuals DIR                         write man pages and shell completions, as in /usr/share
   version                             what this is
@@ -113,6 +115,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
         ["import", rest @ ..] => import::run(rest),
         ["snapshot", rest @ ..] => snapshot::run(rest),
         ["fence", rest @ ..] => fence::run(rest, json),
+        ["dev", rest @ ..] => dev::run(rest),
         ["links", rest @ ..] => links::run(rest),
         ["manuals", dir] => manual::run(dir),
         ["why", job] => why::run(job, json),
@@ -135,7 +138,7 @@ fn has_json(words: &[&str]) -> bool {
         ["fence", rest @ ..] => matches!(rest, ["list" | "history"]),
         ["upgrade", "finish"] => false,
         ["init" | "join" | "renew" | "drain" | "node" | "import" | "snapshot" | "manuals", ..] => false,
-        ["links", ..] => false,
+        ["dev" | "links", ..] => false,
         _ => true,
     }
 }
@@ -147,6 +150,7 @@ fn help_of(command: &str) -> u8 {
         "init" => return print(init::USAGE),
         "join" => return print(joining::join::USAGE),
         "token" => return print(joining::token::USAGE),
+        "dev" => return print(dev::USAGE),
         "doctor" => return print(doctor::USAGE),
         "watch" => return print(&format!("{}\n", watch::USAGE)),
         "import" => return print(import::USAGE),

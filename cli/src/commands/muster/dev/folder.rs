@@ -1,0 +1,82 @@
+//! The private folder of `muster dev`: slurm.conf, the munge key, and `bin`, `log`, `run`, `spool` and `state`.
+
+use std::fs::{self, DirBuilder, File, Permissions};
+use std::io::{self, Write};
+use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsExt, symlink};
+use std::path::{Path, PathBuf};
+
+use super::super::links::{self, failure_at};
+use super::configuration::slurm_conf;
+use super::options::Options;
+
+/// The path of a Unix socket has 107 bytes at most, and munged's is `run/munge.sock` in this folder.
+const PATH_BYTES_MAX: usize = 90;
+/// Characters besides letters and digits that need no quotes in slurm.conf, in `PATH` and in a shell.
+const PATH_PUNCTUATION: &str = "/._-+@";
+
+/// A folder that only the calling user can enter.
+pub(super) struct Folder {
+    path: PathBuf,
+    is_temporary: bool,
+}
+
+impl Folder {
+    /// Takes the named folder if it is new or empty. Without a name, creates a temporary one.
+    pub(super) fn create(named: Option<&Path>) -> Result<Self, String> {
+        let temporary = std::env::temp_dir().join(format!("muster-dev-{:08x}", rand::random::<u32>()));
+        let path = named.unwrap_or(&temporary);
+        let path: PathBuf = std::path::absolute(path).map_err(failure_at(path))?.components().collect();
+        check_path(&path.to_string_lossy())?;
+        match DirBuilder::new().mode(0o700).create(&path) {
+            Err(error) if error.kind() == io::ErrorKind::AlreadyExists && named.is_some() => make_private(&path),
+            created => created,
+        }
+        .map_err(failure_at(&path))?;
+        Ok(Self { path, is_temporary: named.is_none() })
+    }
+
+    pub(super) fn path(&self) -> &Path {
+        &self.path
+    }
+
+    /// Writes what the daemons need, and the links to this program.
+    pub(super) fn fill(&self, options: &Options) -> Result<(), String> {
+        for name in ["log", "bin", "run", "spool", "state"] {
+            DirBuilder::new().mode(0o755).create(self.path.join(name)).map_err(failure_at(&self.path))?;
+        }
+        self.write("munge.key", &rand::random::<[u8; 128]>())?;
+        self.write("slurm.conf", slurm_conf(options, &self.path)?.as_bytes())?;
+        let bin = self.path.join("bin");
+        symlink(links::own_program()?, bin.join("muster")).map_err(failure_at(&bin))?;
+        links::create(&bin)
+    }
+
+    pub(super) fn remove_if_temporary(self) -> Result<(), String> {
+        if self.is_temporary { fs::remove_dir_all(&self.path).map_err(failure_at(&self.path)) } else { Ok(()) }
+    }
+
+    fn write(&self, name: &str, content: &[u8]) -> Result<(), String> {
+        let path = self.path.join(name);
+        let file = File::options().write(true).create_new(true).mode(0o600).open(&path);
+        file.and_then(|mut file| file.write_all(content)).map_err(failure_at(&path))
+    }
+}
+
+fn check_path(path: &str) -> Result<(), String> {
+    let is_plain = path.chars().all(|letter| letter.is_alphanumeric() || PATH_PUNCTUATION.contains(letter));
+    if is_plain && path.len() <= PATH_BYTES_MAX {
+        return Ok(());
+    }
+    Err(format!(
+        "{path}: the path may have {PATH_BYTES_MAX} bytes, and only letters, digits and {PATH_PUNCTUATION}. Name another with --dir"
+    ))
+}
+
+/// Refuses a link, a folder of another user, and one with files.
+fn make_private(path: &Path) -> io::Result<()> {
+    let found = path.symlink_metadata()?;
+    if !found.is_dir() || found.uid() != nix::unistd::geteuid().as_raw() || fs::read_dir(path)?.next().is_some() {
+        return Err(io::Error::other("--dir needs a new folder, or an empty one of your own"));
+    }
+    fs::set_permissions(path, Permissions::from_mode(0o700))
+}

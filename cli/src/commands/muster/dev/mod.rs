@@ -1,0 +1,91 @@
+//! `muster dev`: a private cluster on this machine, from the installed programs alone. It is for trying Muster and for
+//! testing scripts. It never uses the host's own configuration, munge key or units.
+
+mod configuration;
+mod folder;
+mod options;
+mod processes;
+mod start;
+
+use std::time::Duration;
+
+use tokio::signal::unix::{SignalKind, signal};
+use tokio::time::timeout;
+
+use self::folder::Folder;
+use self::options::Options;
+pub(super) use self::options::USAGE;
+use self::processes::{Processes, Programs};
+use super::{REPORTER, print, told};
+use crate::connect::{block_on, os_error};
+
+/// Longest start of the cluster.
+const START_TIMEOUT: Duration = Duration::from_secs(120);
+/// Time for cancelled jobs to end. Then they are killed.
+const CANCEL_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Runs the command with the words after `dev`.
+pub(super) fn run(words: &[&str]) -> u8 {
+    Options::parse(words).and_then(|options| block_on(run_cluster(&options))).map_or_else(|why| told(&why), |()| 0)
+}
+
+async fn run_cluster(options: &Options) -> Result<(), String> {
+    let programs = Programs::find()?;
+    let stop = stop_signal()?;
+    let folder = Folder::create(options.folder.as_deref())?;
+    let mut processes = Processes::new(programs, folder.path())?;
+    let served = serve(options, &folder, &mut processes, stop).await;
+    processes.kill_all();
+    served.map_err(|why| format!("{why}\nthe logs are in {}", folder.path().join("log").display()))?;
+    folder.remove_if_temporary()
+}
+
+/// Starts the cluster, and returns when it is told to stop.
+async fn serve(
+    options: &Options,
+    folder: &Folder,
+    processes: &mut Processes,
+    stop: impl Future<Output = ()>,
+) -> Result<(), String> {
+    tokio::pin!(stop);
+    folder.fill(options)?;
+    tokio::select! {
+        started = timeout(START_TIMEOUT, start::start(options, processes)) => {
+            started.map_err(|_| format!("the cluster did not start within {} s", START_TIMEOUT.as_secs()))??;
+        }
+        () = &mut stop => return Ok(()),
+    }
+    let dir = folder.path().display();
+    REPORTER.info("the cluster is ready, and runs until Ctrl-C. To use it, run this line in another shell:");
+    print(&format!("export SLURM_CONF={dir}/slurm.conf PATH={dir}/bin:\"$PATH\"\n"));
+    loop {
+        tokio::select! {
+            // Users kill daemons to see what the others do then.
+            ended = processes.next_exit() => REPORTER.error(&ended.ok_or("all daemons have ended")?),
+            () = &mut stop => break,
+        }
+    }
+    // Without this, an `srun` or `salloc` in another shell would go on waiting for the cluster.
+    let _killed_anyway = timeout(CANCEL_TIMEOUT, cancel_jobs(processes)).await;
+    Ok(())
+}
+
+async fn cancel_jobs(processes: &mut Processes) -> Result<(), String> {
+    processes.run(&["scancel", "--me"]).await?;
+    processes.wait_for(&["squeue", "-h"], str::is_empty).await
+}
+
+/// Catches the signals from now on. The future is ready when the first one has arrived.
+fn stop_signal() -> Result<impl Future<Output = ()>, String> {
+    let catch = |kind| signal(kind).map_err(|error| format!("cannot catch signals: {}", os_error(&error)));
+    let mut interrupt = catch(SignalKind::interrupt())?;
+    let mut terminate = catch(SignalKind::terminate())?;
+    let mut hangup = catch(SignalKind::hangup())?;
+    Ok(async move {
+        tokio::select! {
+            _ = interrupt.recv() => {}
+            _ = terminate.recv() => {}
+            _ = hangup.recv() => {}
+        }
+    })
+}

@@ -1,0 +1,172 @@
+//! The processes of `muster dev`: its daemons, the commands that it runs, and the end of all their descendants.
+
+use std::fs::{self, File};
+use std::os::unix::net::UnixStream;
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
+use std::time::Duration;
+
+use nix::sys::prctl::{set_child_subreaper, set_pdeathsig};
+use nix::sys::signal::{Signal, kill};
+use nix::sys::wait::waitpid;
+use nix::unistd::{AccessFlags, Pid, access};
+use tokio::process::Command;
+use tokio::task::JoinSet;
+use tokio::time::sleep;
+
+use super::super::links::{failure_at, own_program};
+use crate::connect::os_error;
+
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// Packages install daemons in these folders, which the `PATH` of ordinary users lacks.
+const DAEMON_FOLDERS: [&str; 2] = ["/usr/local/sbin", "/usr/sbin"];
+/// Other variables are not passed on: `SLURM_CONF`, `SINFO_PARTITION` and the like are about another cluster.
+const KEPT_VARIABLES: [&str; 3] = ["LD_LIBRARY_PATH", "PATH", "TZ"];
+
+/// The paths of the daemons.
+pub(super) struct Programs {
+    munged: PathBuf,
+    controller: PathBuf,
+    noded: PathBuf,
+}
+
+/// Everything that runs for one cluster.
+pub(super) struct Processes {
+    programs: Programs,
+    folder: PathBuf,
+    /// One task for each daemon. It ends with the daemon, and returns a message about that.
+    daemons: JoinSet<String>,
+    /// Children from before this program was executed, such as `tee` in `muster dev > >(tee log)`.
+    inherited: Vec<Pid>,
+}
+
+impl Programs {
+    pub(super) fn find() -> Result<Self, String> {
+        Ok(Self {
+            munged: find("munged", "munge")?,
+            controller: find("muster-controller", "muster-controller")?,
+            noded: find("muster-noded", "muster-node")?,
+        })
+    }
+}
+
+impl Processes {
+    /// Makes this process a subreaper: job steps survive their node daemon, and then become its children.
+    pub(super) fn new(programs: Programs, folder: &Path) -> Result<Self, String> {
+        set_child_subreaper(true).map_err(|error| format!("cannot become a subreaper: {}", error.desc()))?;
+        Ok(Self { programs, folder: folder.to_owned(), daemons: JoinSet::new(), inherited: children() })
+    }
+
+    /// Returns when munged listens.
+    pub(super) async fn start_munged(&mut self) -> Result<(), String> {
+        let socket = self.folder.join("run/munge.sock");
+        let mut command = self.command(&self.programs.munged);
+        // Without --force, munged refuses a socket that other users cannot reach.
+        command.args(["--foreground", "--force", "--key-file=munge.key", "--socket"]).arg(&socket);
+        command.args(["--pid-file=run/munged.pid", "--seed-file=run/munge.seed"]);
+        self.start_daemon("munged", command)?;
+        while UnixStream::connect(&socket).is_err() {
+            self.unless_a_daemon_ends(sleep(POLL_INTERVAL)).await?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn start_controller(&mut self, name: &str) -> Result<(), String> {
+        let mut command = self.command(&self.programs.controller);
+        command.args(["-D", "--name", name, "--pidfile", &format!("run/{name}.pid")]);
+        self.start_daemon(name, command)
+    }
+
+    pub(super) fn start_node(&mut self, name: &str) -> Result<(), String> {
+        let mut command = self.command(&self.programs.noded);
+        command.args(["-D", "-N", name]);
+        self.start_daemon(name, command)
+    }
+
+    /// Runs `muster WORDS` on the cluster, and returns its output.
+    pub(super) async fn run(&mut self, words: &[&str]) -> Result<String, String> {
+        let program = self.folder.join("bin/muster");
+        let output = self.command(&program).args(words).output();
+        let output = self.unless_a_daemon_ends(output).await?.map_err(failure_at(&program))?;
+        let (stdout, stderr) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
+        match output.status.success() {
+            true => Ok(stdout.into_owned()),
+            false => Err(format!("muster {} failed: {}", words.join(" "), (stderr + stdout).trim_end())),
+        }
+    }
+
+    /// Repeats `muster WORDS` until its output is the wanted one.
+    pub(super) async fn wait_for(&mut self, words: &[&str], is_wanted: fn(&str) -> bool) -> Result<(), String> {
+        while !is_wanted(&self.run(words).await?) {
+            sleep(POLL_INTERVAL).await;
+        }
+        Ok(())
+    }
+
+    /// Waits until a daemon ends, and says which one and how. `None`: no daemon is left.
+    pub(super) async fn next_exit(&mut self) -> Option<String> {
+        self.daemons.join_next().await?.ok()
+    }
+
+    /// Kills all descendants, one generation in each round. Only children are signalled, because the pid of a child
+    /// cannot be reused before it is reaped.
+    pub(super) fn kill_all(self) {
+        loop {
+            let mut killed = children();
+            killed.retain(|pid| !self.inherited.contains(pid) && kill(*pid, Signal::SIGKILL).is_ok());
+            if killed.is_empty() {
+                return;
+            }
+            killed.into_iter().for_each(|pid| _ = waitpid(pid, None));
+        }
+    }
+
+    fn start_daemon(&mut self, name: &str, mut command: Command) -> Result<(), String> {
+        let path = self.folder.join(format!("log/{name}.log"));
+        let log = File::create(&path).map_err(failure_at(&path))?;
+        command.stdout(log.try_clone().map_err(failure_at(&path))?).stderr(log);
+        // SAFETY: prctl(2) is safe after a fork. It ends the daemon even if this process gets SIGKILL.
+        unsafe { command.pre_exec(|| Ok(set_pdeathsig(Signal::SIGTERM)?)) };
+        let mut child = command.spawn().map_err(failure_at(command.as_std().get_program().as_ref()))?;
+        let name = name.to_owned();
+        self.daemons.spawn(async move {
+            let status = child.wait().await.map_or_else(|error| os_error(&error), |status| status.to_string());
+            format!("{name} has ended ({status}): see {}", path.display())
+        });
+        Ok(())
+    }
+
+    /// The command has a process group of its own, so that Ctrl-C reaches only `muster dev`.
+    fn command(&self, program: &Path) -> Command {
+        let mut command = Command::new(program);
+        command.env_clear().envs(KEPT_VARIABLES.iter().filter_map(|name| Some((name, std::env::var_os(name)?))));
+        command.env("SLURM_CONF", self.folder.join("slurm.conf")).env("MUSTER_HOME", self.folder.join("home"));
+        command.current_dir(&self.folder).stdin(Stdio::null()).process_group(0);
+        command
+    }
+
+    async fn unless_a_daemon_ends<T>(&mut self, work: impl Future<Output = T>) -> Result<T, String> {
+        tokio::select! {
+            result = work => Ok(result),
+            Some(ended) = self.next_exit() => Err(ended),
+        }
+    }
+}
+
+/// Looks beside this program, in `PATH`, and in [`DAEMON_FOLDERS`].
+fn find(name: &str, package: &str) -> Result<PathBuf, String> {
+    let (beside, path) = (own_program()?.with_file_name(name), std::env::var_os("PATH").unwrap_or_default());
+    let folders = std::env::split_paths(&path).chain(DAEMON_FOLDERS.map(PathBuf::from));
+    let mut files = std::iter::once(beside).chain(folders.filter_map(|dir| std::path::absolute(dir.join(name)).ok()));
+    let found = files.find(|file| file.is_file() && access(file, AccessFlags::X_OK).is_ok());
+    found.ok_or(format!("{name} is neither beside muster nor in PATH: install the package {package}"))
+}
+
+fn children() -> Vec<Pid> {
+    let parent = format!("\nPPid:\t{}\n", std::process::id());
+    let is_child = |pid: &Pid| {
+        fs::read(format!("/proc/{pid}/status")).is_ok_and(|status| String::from_utf8_lossy(&status).contains(&parent))
+    };
+    let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
+    entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok().map(Pid::from_raw)).filter(is_child).collect()
+}

@@ -1,0 +1,82 @@
+#!/bin/bash
+# muster dev runs a cluster with accounts for root or another user, and ends all its processes, and only those.
+# Muster's own: muster dev --help
+. "$(dirname "$0")/../lib/scenario.sh"
+# There is no cluster of start_site whose leader could be killed.
+unset SCENARIO_KILL_LEADER
+make_directory
+add_users
+ip link set lo up
+find "$BIN" -type l -delete
+export PATH=/usr/bin:/bin
+
+# start_dev USER OPTION...: sets DEV to the pid, and uses the cluster from now on.
+start_dev() {
+  : >line
+  setpriv --reuid "$1" --regid "$1" --init-groups "$BIN/muster" dev "${@:2}" >line 2>"$DIR/log/dev.err" &
+  DEV=$!
+  eventually 60 has_lines line 1 || fail "a cluster" "$(cat "$DIR/log/dev.err")"
+  eval "$(cat line)"
+}
+
+# stop_dev SIGNAL
+stop_dev() {
+  kill "-$1" "$DEV"
+  wait "$DEV"
+  expect 0 $? "the exit code after $1"
+}
+
+# The names of the living processes in this scenario, without its shells.
+processes() { ps -eo stat=,comm= | awk '$1 !~ /Z/ && $2 !~ /^(bash|ps|awk)$/ { print $2 }'; }
+
+# refused TEXT OPTION...
+refused() {
+  run as alice "$BIN/muster" dev "${@:2}"
+  expect "1 muster: error: $1" "$RC $ERR"
+}
+
+refused "--controllers is 1, 3 or 5" --controllers 2
+refused "--nodes is a number from 1 to 64" --nodes=65
+refused "--dir needs a value" --dir
+refused "no such option: --fast" --fast
+refused "$WORK/a b: the path may have 90 bytes, and only letters, digits and /._-+@. Name another with --dir" --dir 'a b'
+as alice mkdir used && echo mine >used/file
+refused "$WORK/used: --dir needs a new folder, or an empty one of your own" --dir used
+expect mine "$(cat used/*)"
+mount --bind /dev/null /usr/sbin/munged
+refused "munged is neither beside muster nor in PATH: install the package munge"
+umount /usr/sbin/munged
+
+# A daemon that cannot start ends the others. The daemons are found in PATH, too.
+mkdir alone broken && cp "$BIN/muster" alone && ln -s /bin/false broken/muster-noded
+PATH=$WORK/broken:$BIN:$PATH run alone/muster dev --nodes 1 --dir failed
+expect "1 muster: error: n1 has ended (exit status: 1): see $WORK/failed/log/n1.log" "$RC ${ERR%%$'\n'*}"
+expect '' "$(processes)"
+
+# An ordinary user, in a temporary folder. The variables of another cluster do not matter.
+SINFO_PARTITION=other start_dev alice
+expect "700 alice" "$(stat -c '%a %U' "$WORK"/muster-dev-*)"
+expect "" "$(ss -Hltn | awk '$4 !~ /^127\./')" "ports that are not on loopback"
+must as alice sbatch --wait -N2 -o job.out --wrap 'srun printenv SLURMD_NODENAME'
+expect "n1 n2" "$(sort job.out | xargs)"
+expect "alice|dev|COMPLETED" "$(as alice sacct -XnP -o user,account,state)"
+expect "dev|alice" "$(as alice sshare -UnP -o account,user)"
+must as alice sacctmgr -i modify account dev set grpjobs=0
+submit alice
+await_reason "$JOB" AssocGrpJobsLimit
+stop_dev INT
+expect '' "$(processes)$(find . -name 'muster-dev-*')"
+
+# Root, in a folder that is kept. A job that ignores SIGTERM, and has left its session, has lost its node daemon too.
+mkdir kept
+start_dev root --dir kept --controllers 3 --nodes 1
+expect "3 n1" "$(muster status | grep -cE 'leader|follower') $(sinfo -ho %N)"
+submit root --wrap "trap '' TERM; setsid sh -c 'touch $WORK/started; exec sleep 1000' & sleep 1000"
+expect dev "$(queued "$JOB" %a)"
+eventually 15 test -e started || fail "a running job" "$(squeue)"
+kill -9 "$(cat kept/run/n1.pid)"
+await 15 "muster: error: n1 has ended (signal: 9*" tail -1 "$DIR/log/dev.err"
+tail -f /dev/null &
+stop_dev TERM
+expect tail "$(processes)" "only the process that is not the cluster's"
+expect "c1.log c2.log c3.log munged.log n1.log" "$(cd kept/log && echo *)"
