@@ -44,6 +44,9 @@ EDITOR='muster config rollback 1 --why test; echo WaitTime=1 >>' run muster conf
 expect_match "1 .*version 7 has replaced version 6.*your edit is kept in .*" "$RC $ERR"
 expect "10000 4 sec" "$(conf MaxJobCount) $(conf KillWait)"
 expect_match "7 .* root +$(uname -n) +rollback to version 1: test" "$(muster config history | tail -1)"
+expect_match "VERSION +APPLIED +BY_UID +HASH / 7 +[-0-9T:]+ +0 +[0-9a-f]{12}" "$(muster config versions | sed -n '1p;$p' | one_line)"
+expect "$(muster config history --json)" "$(muster config versions --json)"
+expect "$(muster config show 7)" "$(muster config show 0 2>&1)" "0 is the version in force"
 run scontrol reconfigure
 expect 1 "$RC" "the files that were rolled back"
 must muster config apply --force

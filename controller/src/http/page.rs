@@ -71,7 +71,9 @@ impl Figures {
         page.gauge("muster_answer_bytes", help, self.answer_bytes as f64)?;
         page.counter("muster_elections_won", "How often this controller was elected.", self.elections_won)?;
         page.counter("muster_leader_changes", "How often it heard of another leader.", self.leader_changes)?;
-        page.histogram("muster_schedule_cycle_seconds", "Scheduling cycles.", &self.scheduling_cycles)
+        page.histogram("muster_schedule_cycle_seconds", "Scheduling cycles.", &self.scheduling_cycles)?;
+        let help = "The older name of muster_schedule_cycle_seconds.";
+        page.histogram("muster_schedule_pass_seconds", help, &self.scheduling_cycles)
     }
 
     fn of_requests(&self, page: &mut Page) -> Result<(), Error> {

@@ -75,6 +75,7 @@ Usage: muster COMMAND
   simulate TRACE [--with CHANGES]...  how long jobs would wait with another configuration: muster simulate --help
   config show [VERSION]               the configuration in force, or an older version
   config history [--json]             all versions: who applied them, when, from where and why
+  config versions [--json]            the same versions with their hashes
   config check [FILE]                 errors, and keys without effect, in this host's slurm.conf or in FILE
   config diff [FILE]                  what apply would change, and what scontrol has changed
   config diff VERSION VERSION         what differs between two versions

@@ -1,4 +1,4 @@
-//! `muster config history`, `show`, and `diff` of two versions.
+//! `muster config history`, `versions`, `show`, and `diff` of two versions.
 
 use muster_dialect::conf::Statements;
 use muster_proto::durable::ConfigFiles;
@@ -48,6 +48,21 @@ pub(super) async fn diff(reach: &Reach, old: &str, new: &str) -> Result<u8, Refu
 pub(super) async fn list(reach: &Reach, json: bool) -> Result<u8, Refusal> {
     let versions = versions(reach).await?;
     Ok(print(&if json { as_json(&versions) } else { as_table(&versions) }))
+}
+
+/// The older form of [`list`]. Scripts read its columns.
+pub(super) async fn list_hashes(reach: &Reach, json: bool) -> Result<u8, Refusal> {
+    let versions = versions(reach).await?;
+    Ok(print(&if json { as_json(&versions) } else { as_hash_table(&versions) }))
+}
+
+fn as_hash_table(versions: &[ConfigVersionInfo]) -> String {
+    let mut rows = vec![["VERSION", "APPLIED", "BY_UID", "HASH"].map(str::to_owned).to_vec()];
+    for it in versions {
+        let short_hash = hex(&it.hash).chars().take(12).collect();
+        rows.push(vec![it.version.to_string(), local(it.applied_ms), it.by_uid.to_string(), short_hash]);
+    }
+    aligned(&rows)
 }
 
 fn as_table(versions: &[ConfigVersionInfo]) -> String {

@@ -28,8 +28,9 @@ pub(super) fn run(words: &[&str], json: bool) -> u8 {
     let own = Site::path();
     match (&words[..], plain, options.force, json) {
         ([] | ["history"], true, _, _) => with_cluster(async |reach| history::list(reach, json).await),
+        (["versions"], true, _, _) => with_cluster(async |reach| history::list_hashes(reach, json).await),
         (["drift"], true, _, _) => with_cluster(async |reach| drift::run(reach, json).await),
-        (["show"], true, _, false) => with_cluster(async |reach| history::show(reach, None).await),
+        (["show"] | ["show", "0"], true, _, false) => with_cluster(async |reach| history::show(reach, None).await),
         (["show", version], true, _, false) => with_cluster(async |reach| history::show(reach, Some(version)).await),
         (["check"], true, _, false) => check(&own),
         (["check", path], true, _, false) => check(path),
