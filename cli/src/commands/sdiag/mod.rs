@@ -16,10 +16,14 @@ pub(crate) fn run(words: &[String]) -> u8 {
         Ok(read) => read,
         Err(code) => return code,
     };
-    let (_, reach) = match open(reporter) {
+    let (site, reach) = match open(reporter) {
         Ok(open) => open,
         Err(code) => return code,
     };
+    if let Some(cluster) = parsed.last("cluster").flatten().filter(|cluster| !site.is_meant(cluster)) {
+        site.report_unknown_cluster(cluster, reporter);
+        return 1;
+    }
     let reset = parsed.has("reset");
     match block_on(reach.client.call(request::Body::Stats(Stats { reset }))) {
         Ok(reply::Body::Stats(_)) if reset => u8::from(!to_stdout("Reset scheduling statistics\n")),

@@ -7,7 +7,7 @@ pub const SDIAG: Table = Table {
     command: "sdiag",
     options: &[
         Opt::short('a', "all", No).about("", "show everything; so it does without").met("everything is always shown"),
-        Opt::short('M', "cluster", Required).about("name", "send the request to this cluster").refused(),
+        Opt::short('M', "cluster", Required).about("name", "send the request to this cluster"),
         Opt::short('h', "help", No).about("", "show this text"),
         Opt::long("json", Optional).about("version", "print JSON").refused(),
         Opt::long("no-trunc", No).about("", "do not cut names").met("names are never cut"),
