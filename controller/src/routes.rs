@@ -3,8 +3,10 @@
 
 use std::sync::Arc;
 
+use axum::body::Body;
+use axum::routing::post;
 use futures::stream::BoxStream;
-use muster_channel::{MESSAGE_BYTES_MAX, REPLY_BYTES_MAX};
+use muster_channel::{CredentialError, MESSAGE_BYTES_MAX, REPLY_BYTES_MAX};
 use muster_proto::wire::controller_server::{Controller, ControllerServer};
 use muster_proto::wire::discovery_server::DiscoveryServer;
 use muster_proto::wire::node_sessions_server::{NodeSessions, NodeSessionsServer};
@@ -70,7 +72,14 @@ pub(crate) fn client_routes(controller: Arc<ControllerContext>) -> Routes {
         .max_decoding_message_size(MESSAGE_BYTES_MAX)
         .max_encoding_message_size(REPLY_BYTES_MAX);
     let discovery = DiscoveryServer::new(DiscoveryService::new(controller.clone()));
-    add_pages(Routes::new(ListingService { inner, answers }).add_service(sessions).add_service(discovery), controller)
+    let routes = Routes::new(ListingService { inner, answers }).add_service(sessions).add_service(discovery);
+    add_pages(refuse_old_nodes(routes), controller)
+}
+
+/// Nodes of the first release open their session with another method. They log the message of its status.
+fn refuse_old_nodes(routes: Routes) -> Routes {
+    let too_old = async || Status::unimplemented(CredentialError::TooOld.to_string()).into_http::<Body>();
+    routes.into_axum_router().route("/muster.wire.Controller/Session", post(too_old)).into()
 }
 
 /// The Raft port.

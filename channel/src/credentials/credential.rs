@@ -13,6 +13,8 @@ use crate::names::is_for_controller;
 
 /// Largest credential that is read, bytes. Ours have some 300; munge itself allows 1 MiB.
 const CREDENTIAL_BYTES_MAX: usize = 16 * 1024;
+/// What the programs of the first release call every controller.
+const FIRST_RELEASE_AUDIENCE: &str = "controller";
 
 /// The sender of a request, as its credential proves.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -43,6 +45,9 @@ pub enum CredentialError {
     /// It is for another controller, or for none by name.
     #[error("credential is for another controller")]
     AnotherController,
+    /// It is from the first release, whose credentials named no controller and so could be replayed at another one.
+    #[error("this program is too old for the cluster: install the controllers' version of Muster on this host")]
+    TooOld,
     /// It was made for another request, cluster or receiver.
     #[error("credential is bound to another {0}")]
     Bound(&'static str),
@@ -63,7 +68,7 @@ pub trait Credentials: Send + Sync + 'static {
     /// The payload, uid and gid of a credential.
     ///
     /// # Errors
-    /// Everything but `Bound` and `AnotherController`.
+    /// Everything but `Bound`, `AnotherController` and `TooOld`.
     fn unwrap(&self, credential: &[u8]) -> Result<(Vec<u8>, u32, u32), CredentialError>;
     /// Whether these calls block, and so need a thread of their own.
     fn blocks(&self) -> bool;
@@ -147,6 +152,9 @@ pub async fn verify(
     if claim.audience != expect.audience {
         if is_for_controller(&claim.audience) && is_for_controller(expect.audience) {
             return Err(CredentialError::AnotherController);
+        }
+        if claim.audience == FIRST_RELEASE_AUDIENCE && is_for_controller(expect.audience) {
+            return Err(CredentialError::TooOld);
         }
         return Err(CredentialError::Bound("receiver"));
     }

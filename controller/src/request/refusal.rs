@@ -100,6 +100,8 @@ impl From<CredentialError> for Refusal {
     fn from(why: CredentialError) -> Self {
         let error = match &why {
             CredentialError::Unavailable(why) => return Self::unable(why.clone()),
+            // With one of Slurm's error numbers, some old commands print only Slurm's text for it.
+            CredentialError::TooOld => return Self::with(errno::SLURM_ERROR, why.to_string()),
             CredentialError::Expired => errno::ESLURM_AUTH_EXPIRED,
             CredentialError::Replayed
             | CredentialError::Invalid(_)

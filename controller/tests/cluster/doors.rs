@@ -13,12 +13,16 @@ use muster_proto::wire::{
 use muster_raft_store::MemoryDisk;
 use prost::Message;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tonic::codegen::{Service, http};
 use tonic::transport::Channel;
 
 use crate::stage::{
     ALICE, BOB, FakeNode, batch, call, client, conf, credentials, found, jobs, one, refused, registration, soon, start,
     submit,
 };
+
+const TOO_OLD: &str =
+    "this program is too old for the cluster: install the controllers' version of Muster on this host";
 
 /// A signed request. The test chooses its id, and can change its claim.
 pub(crate) async fn signed(uid: u32, id: [u8; 16], body: request::Body, claim: impl FnOnce(&mut Claim)) -> Signed {
@@ -95,6 +99,32 @@ async fn a_credential_bound_to_something_else_is_refused() {
     let mut swapped = signed(ALICE, [3; 16], list(), |_| {}).await;
     swapped.request = signed(ALICE, [3; 16], batch("x"), |_| {}).await.request;
     assert!(failure(send(at, swapped).await).1.contains("another request"));
+    controller.stop().await;
+}
+
+/// The first release named no controller in its credentials. The error numbers are those with which it prints the message.
+#[tokio::test]
+async fn a_command_of_the_first_release_is_told_that_it_is_too_old() {
+    let controller = one().await;
+    let old = signed(ALICE, [4; 16], batch("old"), |claim| claim.audience = "controller".into()).await;
+    assert_eq!(failure(send(controller.client_address(), old).await), (u32::MAX, TOO_OLD.to_owned()));
+    assert!(jobs(&client(ALICE, &controller)).await.is_empty());
+    let watch = request::Body::Watch(Default::default());
+    let old = signed(ALICE, [5; 16], watch, |claim| claim.audience = "controller".into()).await;
+    let mut events = soon(ControllerClient::new(channel(controller.client_address())).watch(old)).await.unwrap();
+    let refused = soon(events.get_mut().message()).await.unwrap().unwrap().failure.unwrap();
+    assert_eq!((refused.error, refused.message.as_str()), (1005, TOO_OLD));
+    controller.stop().await;
+}
+
+#[tokio::test]
+async fn a_node_of_the_first_release_is_told_that_it_is_too_old() {
+    let controller = one().await;
+    let mut node = channel(controller.client_address());
+    soon(std::future::poll_fn(|context| node.poll_ready(context))).await.unwrap();
+    let session = http::Request::post("/muster.wire.Controller/Session").body(tonic::body::Body::empty()).unwrap();
+    let status = tonic::Status::from_header_map(soon(node.call(session)).await.unwrap().headers()).unwrap();
+    assert_eq!((status.code(), status.message()), (tonic::Code::Unimplemented, TOO_OLD));
     controller.stop().await;
 }
 
