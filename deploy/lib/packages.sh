@@ -19,6 +19,8 @@ PACKAGES_TEST+=(runc busybox-static)
 PACKAGES_TEST+=(curl)
 # deploy/lint.
 PACKAGES_TEST+=(git shellcheck)
+# The scenario of the public surface reads JSON.
+PACKAGES_TEST+=(jq)
 # The scenarios of logins.
 PACKAGES_TEST+=(pamtester libpam-modules)
 # deploy/first-hour boots hosts from the packages.

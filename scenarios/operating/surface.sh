@@ -1,0 +1,167 @@
+#!/bin/bash
+# Scripts keep working: surface.txt lists Muster's own commands, options, exit codes, JSON keys, metrics, routes,
+# configuration words and variables. No line may disappear. MUSTER_RENEW=1 adds the new ones, and removes none.
+. "$(dirname "$0")/../lib/scenario.sh"
+need curl jq
+# One controller that is never killed: exit codes must not depend on elections.
+unset SCENARIO_KILL_LEADER VISUAL
+# shellcheck disable=SC2034 # start_site reads it
+CONTROLLERS=(c1)
+GOLDEN=$SCENARIOS/operating/surface.txt
+start_site plain MetricsType=metrics/openmetrics MinJobAge=2 AccountingStorageType=accounting_storage/slurmdbd
+export MUSTER_HOME=$WORK/home EDITOR='sed -i s/KillWait=4/KillWait=5/'
+
+# fact KIND: notes each line of the input as a fact of this kind.
+fact() { awk -v kind="$1" '{ print kind, $0 }' >>facts; }
+
+# in_source REGEX PATH...: what matches in the Rust files of these paths, without their tests.
+in_source() {
+  (cd "$SCENARIOS/.." && find "${@:2}" -name '*.rs' -not -path '*test*' -exec sed -s '/^mod tests {/,$d' {} +) | grep -oP "$1"
+}
+
+# daemon_options PROGRAM FILE: the arms of its parser.
+daemon_options() {
+  in_source '\b(Long|Short)\(\K[^)]+' "$2" | grep -oP "\"[a-z-]+|'[a-zA-Z]" | sed "s/^\"/--/; s/^'/-/" | fact "option $1"
+}
+
+# The commands in `muster --help`, each with the words that may follow it, and with the options in its own help.
+offered() {
+  local name
+  muster --help | grep -oP '^  \K[a-z]+( [a-z|-]+)?(?= )' |
+    awk '{ print $1; split($2, words, "|"); for (i in words) print $1, words[i] }' | sort -u >commands
+  cat commands
+  grep -v ' ' commands | while read -r name; do
+    muster "$name" --help | grep -oP '(?<![\w-])--(?!help|format=)[a-z-]+' | sed "s/^/$name /"
+  done
+}
+
+# Runs muster with each line of the input, and notes its exit code and the keys of its JSON.
+run_lines() {
+  local line words misunderstood='usage:|no such (command|option)|has no option|unknown (option|word)'
+  while read -r line; do
+    read -ra words <<<"$line"
+    run muster "${words[@]}"
+    [[ ! ${ERR,,} =~ $misunderstood ]] || wrong "muster $line is not understood: $ERR"
+    echo "exit muster $line: $RC" >>facts
+    [[ $line != *--json* ]] || jq -r 'paths | map(strings) | select(length > 0) | join(".")' <<<"$OUT" | fact "json muster ${line%% --*}:"
+  done
+}
+
+daemon_options muster-controller controller/src/daemon/flags.rs
+daemon_options muster-noded noded/src/daemon/flags.rs
+daemon_options "muster-noded pam" noded/src/daemon/pam.rs
+in_source '"\K(muster_[a-z_]+|Muster[A-Z]\w+|\w+(?=", // Muster.s own))' dialect/src/conf | fact configuration
+in_source '^ *key\("\K\w+' dialect/src/conf/fence.rs | fact "configuration fence.conf"
+in_source '"\KMUSTER_[A-Z_]+(?="(?! \d))' {channel,cli,controller,noded}/src | grep -vx MUSTER_RENEW | fact variable
+in_source '"\KMUSTER_[A-Z_]+' controller/src/request/kind.rs | fact request
+# Some metrics are on the pages only with TLS, with other controllers, or after some time.
+in_source '"\Kmuster_[a-z_]+' controller/src/http | fact metric
+
+# The events of a job that waits, and of one with a step that ends and is forgotten.
+submit alice --hold
+muster watch --json --jobs --steps --nodes >events &
+await 15 '*state_ends*' cat events
+must as alice srun true
+
+mkdir site && cp "$DIR"/etc/{slurm,plain}.conf site && echo WaitTime=7 >>site/slurm.conf
+printf '%s\n' FenceAuto=no 'NodeName=n4 Agent=/bin/false' >site/fence.conf
+echo NoSuchKey=1 >broken.conf
+printf '%s\n' 'User|Account|Submit|ElapsedRaw|NCPUS' 'alice|physics|2026-12-01T10:00:00|600|1' >trace
+# A line may need what an earlier one has done. Each is a part of a fact, so a new option gets a new line.
+run_lines <<'LINES'
+version
+links bin
+dev --dir missing/dir --controllers 3 --nodes 2
+manuals manuals
+init --name c1
+init --prepare
+status --json
+replica list --json
+replica add c1
+replica remove c9
+replica replace c9
+replica transfer c9
+doctor --json --no-jobs
+doctor --wait 300
+why 1 --json
+watch --json --since 1 --jobs --steps --nodes --job 1 --user nosuch
+upgrade check --json
+upgrade status --json
+upgrade nodes n9 --batch 2 --timeout 60 --force
+upgrade finish
+token create node --ttl 30 --nodes n1
+token create controller
+token list --json
+token revoke 0
+join --name n1 --no-start --token-file missing
+renew
+pki init --dir pki --days 400
+pki issue replica c1 --dir pki
+pki issue node n1 --dir pki
+pki issue client root --dir pki
+pki issue all --dir pki
+pki renew --within 1 --dir pki
+pki renew --all --dir pki
+pki status --json --dir pki
+snapshot save state
+snapshot inspect state
+snapshot restore missing
+snapshot list
+snapshot adopted
+snapshot resume --why test
+import slurm --from missing --delete --dry-run
+import slurm --via false --bin missing --since now --export export
+simulate trace --json --conf site/slurm.conf --with KillWait=9 --html page
+simulate trace --sacctmgr version
+adopt site --dry-run --json
+adopt missing --force
+config --json
+config history --json
+config versions --json
+config show
+config show 0
+config check
+config check broken.conf
+config diff
+config diff site/slurm.conf
+config diff broken.conf
+config apply site/slurm.conf --why test --force
+config diff 1 2
+config drift --json
+drain n3 --why test --wait
+LINES
+must scontrol update NodeName=n4 State=DOWN Reason=test
+run_lines <<'LINES'
+fence n4 --dry-run
+fence n4 --why test --force
+fence list --json
+fence cancel n4 --why test
+fence history --json
+node confirm-dead n4 --why test
+config rollback 1 --why test
+config edit plain.conf --why test
+audit --json --user root --since now-1hours --until now+1hours --limit 9
+audit --json --job 1
+LINES
+
+# The help alone proves nothing, so each of its commands and options has to be in one of those lines.
+while read -r name word; do
+  grep -qE "^exit muster $name(${word:+( .*)? $word})[ :]" facts || wrong "no line of this scenario runs muster $name $word"
+  if [[ $word == --* ]]; then echo "option muster $name $word"; else echo "command muster $name${word:+ $word}"; fi >>facts
+done < <(offered)
+
+await 30 '*"gone"*"mark"*' cat events
+jq -rR 'fromjson? | .event + "." + keys[]' events | fact "json muster watch:"
+
+for route in $(in_source '\.route\("/\K[a-z]+(?=")' controller/src/http) \
+  $(in_source 'const PAGES.*= \K.*' controller/src/http | grep -oP '[a-z-]+' | sed 's|^|metrics/|'); do
+  if curl -sf "http://127.0.0.1:6817/$route" >>pages; then echo "route /$route" >>facts; fi
+done
+# Types other than gauges, and labels. The values of three labels are fixed words.
+sed -nE 's/^# TYPE (muster_.* (counter|histogram))$/\1/p' pages | fact metric
+sed -nE '/^muster_.*\{/ { s/\} .*/}/; s/\b(role|why|need)="([a-z_]*)"/\1=\2/; s/="[^"]*"//g; p }' pages | fact metric
+
+sort -u facts >present
+[ -z "${MUSTER_RENEW:-}" ] || sort -u -o "$GOLDEN" "$GOLDEN" present
+expect '' "$(comm -23 "$GOLDEN" present)" "what scripts may use, and is gone"
+expect '' "$(comm -13 "$GOLDEN" present)" "what is new (MUSTER_RENEW=1 adds it to surface.txt)"
