@@ -20,8 +20,8 @@ expect "0 muster-migrate: warning: jobs have not ended: 1" "$RC $ERR"
 run muster snapshot inspect forced
 expect_match ".* 1 Jobs.* 2 Steps.*" "$OUT"
 
-head -c -100 "$DIR/last.snapshot" >cut
-run migrate cut new
+head -c -100 "$DIR/last.snapshot" >truncated
+run migrate truncated new
 expect_match "1 .*: the snapshot is truncated: its end is missing" "$RC $ERR"
 run migrate "$DIR/last.snapshot" forced
 expect_match "1 .*: forced exists already" "$RC $ERR"

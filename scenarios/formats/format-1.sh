@@ -4,9 +4,11 @@
 # docs/reference/stability.md
 # shellcheck source=scenarios/formats/recorded.bash
 . "$(dirname "$0")/recorded.bash"
+need jq
 unpack 1
 stores=$DIR/state/plain
 checksums() { find "$1" -type f -exec cksum {} + | sort; }
+levels_of_controllers() { muster upgrade status --json | jq '.replicas[].feature_level' | xargs; }
 
 before=$(checksums "$stores/c1")
 run muster-controller -D --name c1
@@ -33,13 +35,16 @@ expect_part "in use by another process" "$ERR"
 expect_listings 1
 expect 2 "$(muster config history | grep -c '^ *[0-9]')" "configuration versions"
 
+submit bob -H
+expect 18 "$JOB" "the next job id"
+
 for name in n1 n2 n3 n4 n5 n6; do start_node "$name"; done
 expect_waiting_jobs_to_run
 must scontrol release "$(squeue -h -n half-done -t PD -o %F)"
 await 30 '' squeue -h -n half-done
-submit bob -H
-expect 23 "$JOB" "the next job id, after those of four array tasks"
 expect '' "$(cd "$DIR/spool" && ls -d n1/job00017 n1/steps/17.* 2>/dev/null)" "files of format 1 in the spool"
 
-await 30 '*' muster upgrade finish
-eventually 30 sh -c 'muster upgrade finish; muster upgrade status | grep -q "level 3"' || fail "level 3" "$(muster upgrade status)"
+# Accounts need the newest feature level. Each controller reports its own when it starts.
+await 30 '3 3 3' levels_of_controllers
+must muster upgrade finish
+expect 3 "$(muster upgrade status --json | jq .feature_level)"

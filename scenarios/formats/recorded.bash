@@ -8,7 +8,7 @@ fi
 # shellcheck source=scenarios/lib/scenario.sh
 . "$FORMATS/../lib/scenario.sh"
 export TZ=UTC
-unset SCENARIO_ROWS
+unset SCENARIO_ROWS SCENARIO_KILL_LEADER
 
 # Nodes remember their machine and its boot. So each run has the same ones.
 become_the_recorded_machine() {

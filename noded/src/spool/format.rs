@@ -1,6 +1,7 @@
 //! The format of a spool, and how one of format 1 becomes one of format 2.
 //!
-//! The two differ only in their attempts. So a spool of format 1 is taken over when no attempt is left to report.
+//! The two differ only in their attempts. So a spool of format 1 is taken over when all attempts have ended. The
+//! cluster has their results: `muster-migrate` refuses a store that lacks one.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -32,8 +33,6 @@ struct OldAttempt {
     phase: i32,
     #[prost(message, required, tag = "4")]
     order: OldOrder,
-    #[prost(message, repeated, tag = "12")]
-    reports: Vec<OldReport>,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -55,12 +54,6 @@ struct OldSpec {
 struct OldFacts {
     #[prost(uint32, tag = "1")]
     job_id: u32,
-}
-
-#[derive(Clone, PartialEq, Message)]
-struct OldReport {
-    #[prost(bool, tag = "2")]
-    acked: bool,
 }
 
 /// Makes sure that the locked spool has this program's format, and records that in it.
@@ -110,7 +103,7 @@ fn take_over(spool: &Path, journal: &FileJournal, boot_id: &str) -> io::Result<(
     if !has_format_1 {
         return Ok(());
     }
-    if let Some(open) = attempts.values().find(|attempt| is_same_boot && !is_reported(attempt)) {
+    if let Some(open) = attempts.values().find(|attempt| is_same_boot && attempt.phase() < Phase::Released) {
         return Err(io::Error::other(format!(
             "it has format 1, and this program reads format {FORMAT}. It takes the spool over when all jobs have \
              ended, and job {} has not: let it end with the old version of Muster, or reboot this node",
@@ -119,10 +112,6 @@ fn take_over(spool: &Path, journal: &FileJournal, boot_id: &str) -> io::Result<(
     }
     remove_files(spool, attempts.values())?;
     journal.replace(&records)
-}
-
-fn is_reported(attempt: &OldAttempt) -> bool {
-    attempt.phase() >= Phase::Released && attempt.reports.iter().all(|report| report.acked)
 }
 
 /// Removes the scripts and the folders of steps, which this program cannot read.
