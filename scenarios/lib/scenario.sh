@@ -14,6 +14,8 @@ if [ $$ -ne 1 ]; then
 fi
 
 export LC_ALL=C
+# Clearing huge pages is a sixth of the time of a short scenario.
+export MIMALLOC_ALLOW_THP=0
 unset "${!SLURM_@}" "${!SBATCH_@}" "${!SALLOC_@}" "${!SQUEUE_@}" "${!SACCT_@}" "${!SINFO_@}"
 umask 022
 . "$SCENARIOS/../deploy/lib/cluster.sh"

@@ -66,6 +66,8 @@ copy_empty_rows() {
   for name in "${CONTROLLERS[@]}"; do
     mkdir -p "$DIR/state/$cluster" && mkdir -m 700 "$DIR/state/$cluster/$name"
     cp -r "$SCENARIO_ROWS/rows-1" "$DIR/state/$cluster/$name"
+    # The controller would fill 64 MiB of memory for it.
+    : >"$DIR/state/$cluster/$name/reserve"
   done
 }
 

@@ -2,6 +2,7 @@
 # MaxJobsAccruePU: only so many waiting jobs of a user in the QOS gain age; the next one begins when one of them is
 # gone.
 # sacctmgr(1): MaxJobsAccruePerUser
+# It takes a minute.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site qos
 

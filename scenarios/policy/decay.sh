@@ -1,6 +1,7 @@
 #!/bin/bash
 # Usage halves every PriorityDecayHalfLife: with 2 minutes, each minute's calculation leaves 0.7071 of it.
 # slurm.conf(5): PriorityDecayHalfLife, PriorityCalcPeriod; waits for a priority calculation (1 minute)
+# It takes a minute.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site gang
 

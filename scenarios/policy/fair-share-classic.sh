@@ -1,6 +1,7 @@
 #!/bin/bash
 # With NO_FAIR_TREE, shares multiply down the tree, and a user bears a part of what the others of the account used.
 # Slurm's page "Classic Fairshare Algorithm". Waits for a priority calculation (1 minute)
+# It takes a minute.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site qos PriorityFlags=NO_FAIR_TREE
 

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Ties share the best rank and use up as many; children of an account with fairshare=parent compete one level up.
 # fair_tree web page: Ties; sacctmgr(1): Fairshare=parent; waits for a priority calculation (1 minute)
+# It takes a minute.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site qos
 

@@ -2,6 +2,7 @@
 # Fair tree: EffectvUsage = own usage / parent's; NormShares = own shares / siblings'; LevelFS = NormShares /
 # EffectvUsage; users are ranked depth first.
 # fair_tree web page; sshare(1); waits for a priority calculation (1 minute)
+# It takes a minute.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site qos
 

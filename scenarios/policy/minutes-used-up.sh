@@ -1,6 +1,7 @@
 #!/bin/bash
 # Without "safe", a job starts while minutes are left and ends when they are used up. RawUsage=0 gives them back.
 # slurm.conf(5): AccountingStorageEnforce. Waits for a priority calculation (1 minute)
+# It takes a minute.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site tiers
 

@@ -2,6 +2,7 @@
 # At a reservation's end its running jobs end as TIMEOUT and its waiting jobs are held (RESV_DEL_HOLD); with
 # NO_HOLD_JOBS_AFTER those run elsewhere.
 # reservations web page: Reservation Use, Reservation Deletion; slurm.conf(5): ResvOverRun
+# It takes a minute.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site qos
 

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Idle reserved time is charged to the users of the reservation in equal parts. Maintenance is planned down time.
 # sreport(1): reservation Utilization, cluster Utilization
+# It takes a minute.
 . "$(dirname "$0")/../lib/scenario.sh"
 set_local_time 11 59 0
 start_site qos

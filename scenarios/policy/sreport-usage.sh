@@ -1,6 +1,7 @@
 #!/bin/bash
 # For a past hour: allocated + down + idle + planned = reported; root has the sum of all users, and what sacct shows.
 # sreport(1): cluster Utilization, AccountUtilizationByUser, user TopUsage
+# It takes a minute.
 . "$(dirname "$0")/../lib/scenario.sh"
 set_local_time 11 59 0
 start_site qos

@@ -2,6 +2,7 @@
 # An operator suspends a job: its processes stop on all nodes, its cores are free, and its time stands still. That outlasts
 # a restart of the node daemon, and the time in which a stopped srun would count as lost.
 # scontrol(1): suspend, resume
+# It takes a minute.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site qos
 

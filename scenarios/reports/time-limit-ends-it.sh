@@ -1,6 +1,7 @@
 #!/bin/bash
 # At the time limit the job ends as TIMEOUT, and its log says DUE TO TIME LIMIT
 # Source: github QMCPACK/qmcpack#6009, Parsl/parsl#2207, broadinstitute/cromwell#2281
+# It takes a minute.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain
 

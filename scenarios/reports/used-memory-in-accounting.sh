@@ -1,6 +1,7 @@
 #!/bin/bash
 # sacct MaxRSS of a step that used 300 MB says about 300 MB (seff and reports read it)
 # Source: github fractal-analytics-platform/fractal-server#1681; seff; centre FAQs 'how much memory did my job use'
+# It takes a minute.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain
 

@@ -1,6 +1,7 @@
 #!/bin/bash
 # A job over its limit is ended: TIMEOUT, and its file tells so. Limits are whole minutes: this takes 70 to 100 s.
 # sbatch(1) --time; slurm.conf(5) OverTimeLimit.
+# It takes a minute.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

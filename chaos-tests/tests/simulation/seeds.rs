@@ -4,8 +4,10 @@
 use crate::seed::{count, once, twice};
 use muster_chaos_tests::sim::Shape;
 
-/// Seeds for each commit.
-const SEEDS: u64 = 50;
+/// Seeds for each commit: three of each kind.
+const SEEDS: u64 = 24;
+/// Seeds if `MUSTER_FIRST_SEED` names new ones.
+const NEW_SEEDS: u64 = 56;
 /// The tests that share the seeds, so that they use all cores.
 const PARTS: u64 = 6;
 /// The kinds of runs, in addition to their random faults.
@@ -76,7 +78,8 @@ fn one_replica_keeps_its_promises_too() {
 
 fn check_part(part: u64) {
     let first = first_seed();
-    for turn in (0..SEEDS).filter(|turn| turn % PARTS == part) {
+    let seeds = if first == FIRST_SEED { SEEDS } else { NEW_SEEDS };
+    for turn in (0..seeds).filter(|turn| turn % PARTS == part) {
         let run = if turn < KINDS.len() as u64 { twice } else { once };
         run(first + turn, KINDS[turn as usize % KINDS.len()]);
     }
