@@ -130,6 +130,12 @@ impl Controller {
         self.controller.member().is_some_and(|member| member.leads())
     }
 
+    /// The number of other replicas that have answered this one. Their connections need no further credential.
+    pub fn connected_peers(&self) -> usize {
+        let Some(member) = self.controller.member() else { return 0 };
+        member.peers().iter().filter(|peer| member.transport.silent_for(peer.replica).is_some()).count()
+    }
+
     /// The index that this replica has applied, and the digest of its state. At the same index all replicas must have the same digest.
     pub fn digest(&self) -> Option<(u64, u128)> {
         self.controller.member().map(|member| member.local.replica.digest())

@@ -64,6 +64,13 @@ async fn with_munge(raft: Timers) -> (Three, [Munged; 3]) {
     let munged = [Munged::new(), Munged::new(), Munged::new()];
     let hosts = munged.clone().map(|one| Host { credentials: Arc::new(one), ..Host::default() });
     let three = Three::start_on(hosts, raft).await;
+    // Two followers connect only when they first ask for each other's health, and need munge for that.
+    soon(async {
+        while three.controllers.iter().any(|controller| controller.connected_peers() < 2) {
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+    })
+    .await;
     (three, munged)
 }
 
@@ -170,7 +177,13 @@ async fn a_vote_without_munge_still_counts_when_the_leader_dies() {
     let leader = three.leader().await;
     let (sick, well) = ((leader + 1) % 3, (leader + 2) % 3);
     munged[sick].set_dead(true);
-    until_ready_says(&three, sick, 503).await;
+    // The leader must know of the problem, or it may choose that controller as its successor.
+    soon(async {
+        while replicas(&three).await.replicas.iter().all(|replica| replica.problems.is_empty()) {
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+    })
+    .await;
     let addresses = three.addresses();
     let well = addresses[well].clone();
     three.controllers.remove(leader).stop().await;

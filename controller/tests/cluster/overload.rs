@@ -105,7 +105,10 @@ async fn what_became_private_is_shown_no_more_once_that_is_acknowledged() {
 async fn a_brief_row_has_what_squeue_shows_and_little_else() {
     let controller = one().await;
     let alice = client(ALICE, &controller);
-    submit(&alice, "short").await;
+    // It is held, so that the scheduler does not change its reason between the two listings.
+    let request::Body::Submit(mut held) = crate::stage::batch("short") else { panic!("no submit") };
+    held.spec.as_mut().unwrap().policy.hold = true;
+    call(&alice, request::Body::Submit(held)).await;
     let full = jobs(&alice).await.remove(0);
     let asked = ListJobs { brief: true, ..ListJobs::default() };
     let reply::Body::Jobs(mut list) = call(&alice, request::Body::ListJobs(asked)).await else { panic!("no jobs") };
