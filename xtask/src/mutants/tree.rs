@@ -40,10 +40,7 @@ impl Tree {
             ok(git(root).args(add).arg(&tree.folder).arg(&commit))?;
         }
         let catchers: Vec<&Catcher> = chosen.iter().map(|mutant| &mutant.caught_by).collect();
-        if catchers.iter().any(|catcher| matches!(catcher, Catcher::Seed(_))) {
-            tree.build_simulator()?;
-        }
-        tree.build_tests(&catchers)?;
+        tree.build(&catchers)?;
         Ok(tree)
     }
 
@@ -69,39 +66,37 @@ impl Tree {
         words(git(root).args(who).args(["-p", "HEAD", "-m", "mutants", &files]))
     }
 
-    fn build_simulator(&mut self) -> Result<()> {
-        let built = self.built("build", &["-p", "muster-chaos-tests", "--bin", "sim"])?;
-        let (_, _, program) =
-            built.into_iter().find(|(_, name, _)| name == "sim").context("cargo built no simulator")?;
-        // Cargo would put it next to the product's simulator.
-        self.simulator = self.target.join("mutants/sim");
-        std::fs::copy(program, &self.simulator)?;
-        Ok(())
-    }
-
-    /// The test programs of all `catchers`, in one build.
-    fn build_tests(&mut self, catchers: &[&Catcher]) -> Result<()> {
+    /// The programs of all `catchers`. Two builds would have other features, and so compile each crate twice.
+    fn build(&mut self, catchers: &[&Catcher]) -> Result<()> {
         let mut chosen = BTreeSet::new();
         for catcher in catchers {
-            if let Catcher::Test { package, target, .. } = catcher {
-                chosen.insert(["-p", package]);
-                chosen.insert([target[0].as_str(), target.get(1).map_or("", String::as_str)]);
-            }
+            chosen.extend(match catcher {
+                Catcher::Test { package, target, .. } => {
+                    [["-p", package], [target[0].as_str(), target.get(1).map_or("", String::as_str)]]
+                }
+                // Cargo builds the simulator for the tests that start it.
+                Catcher::Seed(_) => [["-p", "muster-chaos-tests"], ["--test", "simulation"]],
+            });
         }
         if chosen.is_empty() {
             return Ok(());
         }
         let words: Vec<&str> = chosen.into_iter().flatten().filter(|word| !word.is_empty()).collect();
-        let built = self.built("test", &[&["--no-run"], &words[..]].concat())?;
+        let built = self.built(&words)?;
+        if let Some((_, _, simulator)) = built.iter().find(|(_, name, _)| name == "sim") {
+            self.simulator.clone_from(simulator);
+        }
         self.tests = built.into_iter().map(|(package, target, program)| ((package, target), program)).collect();
         Ok(())
     }
 
     /// Package, target and program for everything that cargo builds.
-    fn built(&self, what: &str, arguments: &[&str]) -> Result<Vec<(String, String, PathBuf)>> {
+    fn built(&self, arguments: &[&str]) -> Result<Vec<(String, String, PathBuf)>> {
         let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
         command.current_dir(&self.folder).env("CARGO_TARGET_DIR", self.target.join("mutants/build"));
-        command.args([what, "--quiet", "--locked", "--profile", "checked", "--message-format", "json"]).args(arguments);
+        command
+            .args(["test", "--no-run", "--quiet", "--locked", "--profile", "checked", "--message-format", "json"])
+            .args(arguments);
         let said = words(&mut command)?;
         Ok(said.lines().filter_map(program).collect())
     }
