@@ -95,7 +95,16 @@ impl Tree {
         let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
         command.current_dir(&self.folder).env("CARGO_TARGET_DIR", self.target.join("mutants/build"));
         command
-            .args(["test", "--no-run", "--quiet", "--locked", "--profile", "checked", "--message-format", "json"])
+            .args([
+                "test",
+                "--no-run",
+                "--quiet",
+                "--locked",
+                "--profile",
+                "checked",
+                "--message-format",
+                "json-render-diagnostics",
+            ])
             .args(arguments);
         let said = words(&mut command)?;
         Ok(said.lines().filter_map(program).collect())
