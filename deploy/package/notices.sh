@@ -14,11 +14,12 @@ crates() {
     | @tsv'
 }
 
-# licence_files FOLDER: also those of the C libraries in it. Of a choice between GPL and another licence, Muster takes the
-# other one: RocksDB's COPYING is the GPL, and LZ4's library has a BSD licence of its own.
+# licence_files FOLDER: also those of the C libraries in it. RocksDB offers the GPL or Apache-2.0, and Muster takes the
+# latter. Of LZ4, only the folder lib is linked.
 licence_files() {
   find "$1" -type f \( -iname 'licen[sc]e*' -o -iname 'copying*' -o -iname 'notice*' -o -iname 'copyright*' \) \
-    -not -name '*.rs' -not -path '*/rocksdb/COPYING' -not -path '*/snappy/*' -not -path '*/test*/*' | sort
+    -not -name '*.rs' -not -name '*GPL*' -printf '%P\n' |
+    awk '!/^(rocksdb\/COPYING|snappy\/|liblz4\/)|(^|\/)tests?\// || /^liblz4\/lib\//' | sort
 }
 
 # write_notices PACKAGE...: prints the file for the programs of these cargo packages. Equal texts stand once.
@@ -35,13 +36,14 @@ write_notices() {
     printf '\n======== %s\nLicence: %s\n' "$name" "$licence"
     [ "$authors" = - ] || echo "Authors: $authors"
     while read -r file; do
-      sum=$(tr -d '[:space:]' <"$file" | cksum)
+      sum=$(tr -d '[:space:]' <"$folder/$file" | cksum)
       if [ -n "${first_with[$sum]:-}" ]; then
-        echo "-------- ${file#"$folder"/}: the same as ${first_with[$sum]}"
+        echo "-------- $file: the same as ${first_with[$sum]}"
       else
-        first_with[$sum]="${file#"$folder"/} of $name"
-        echo "-------- ${file#"$folder"/}" && cat "$file"
+        first_with[$sum]="$file of $name"
+        echo "-------- $file" && cat "$folder/$file" && echo
       fi
     done < <(licence_files "$folder")
+    [ -n "$(licence_files "$folder")" ] || echo "The crate has no licence file. This file has the standard texts of its licences."
   done <<<"$list"
 }
