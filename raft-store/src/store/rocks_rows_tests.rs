@@ -8,6 +8,7 @@ use rocksdb::Options;
 
 use super::RowFiles;
 use super::families::existing;
+use super::flush_gate::FlushGate;
 use super::rocks_log::Database;
 use super::rocks_rows::RocksRows;
 use crate::encoding::{AppliedRecord, Position};
@@ -32,6 +33,18 @@ fn check_checkpoint(path: &Path, first: u64) {
     std::fs::remove_dir_all(path).unwrap();
 }
 
+#[test]
+fn a_write_waits_until_the_flush_has_its_memtables_and_no_longer() {
+    let (gate, questions) = (FlushGate::default(), AtomicU64::new(0));
+    let has_begun = || Ok(questions.fetch_add(1, Ordering::SeqCst) == 2);
+    let _flush = gate.close(|| Ok(())).unwrap();
+    drop(gate.pass(has_begun).unwrap());
+    assert_eq!(questions.load(Ordering::SeqCst), 3, "the write did not wait for the memtables");
+    drop(gate.pass(has_begun).unwrap());
+    assert_eq!(questions.load(Ordering::SeqCst), 3, "the next write does not ask");
+}
+
+/// Without the gate and with RocksDB 7.8, this fails within a few flushes if both threads have a core.
 #[test]
 fn a_flush_during_writes_has_every_row_up_to_its_applied_record() {
     const FLUSHES: usize = 60;
