@@ -147,7 +147,7 @@ impl Applier {
             return Err("the snapshot is not the one that was announced".into());
         }
         let state = &self.state;
-        state.store.switch_rows(snapshot.rows.clone()).map_err(|error| error.to_string())?;
+        let replaced = state.store.switch_rows(snapshot.rows.clone()).map_err(|error| error.to_string())?;
         let before = {
             let mut cluster = state.cluster.write().map_err(|_| EARLIER_PANIC)?;
             state.rows.replace(snapshot.rows);
@@ -157,8 +157,9 @@ impl Applier {
             state.index.store(at.index, Ordering::SeqCst);
             before
         };
-        // Dropping a large state takes time, so it happens after the lock is released.
-        drop(before);
+        // Dropping a large state takes time, so it happens after the lock is released. The old rows close only
+        // now, so that whoever finds them closed also finds the new ones.
+        drop((before, replaced));
         state.publish(position(&at), Vec::new());
         state.notify(at.index, Some(Notification::Missed));
         (self.at, self.membership, self.installed) = (Some(at), membership, snapshot.applied.installed);

@@ -58,21 +58,13 @@ impl Replica {
     /// nor send them to others. If a snapshot has replaced the rows meanwhile, reads the new ones.
     fn read_rows<T>(&self, read: impl Fn(&dyn RowFiles) -> io::Result<T>) -> Result<T, ReadError> {
         let state = &self.inner.state;
-        loop {
-            let rows = state.rows.get();
-            match read(&*rows) {
-                Ok(found) => return Ok(found),
-                // This cannot loop for ever: each round needs another new snapshot.
-                Err(_) if state.rows.get().place() != rows.place() => {}
-                Err(error) => {
-                    let why = format!("{}: {error}", state.store.path().display());
-                    // A closed store is not damaged: this replica was stopped.
-                    if error.kind() != CLOSED {
-                        self.inner.fault.set(format!("rows cannot be read: {why}"));
-                    }
-                    return Err(ReadError(why));
-                }
+        state.rows.with(read).map_err(|error| {
+            let why = format!("{}: {error}", state.store.path().display());
+            // A closed store is not damaged: this replica was stopped.
+            if error.kind() != CLOSED {
+                self.inner.fault.set(format!("rows cannot be read: {why}"));
             }
-        }
+            ReadError(why)
+        })
     }
 }

@@ -57,8 +57,8 @@ pub(super) async fn watch_store(replica: Arc<Inner>) {
             tracing::error!("{why}");
         }
         logged = slow.is_some();
-        let rows = replica.state.rows.get();
-        match replica.log.background_errors().and_then(|errors| Ok(errors + rows.background_errors()?)) {
+        let of_rows = replica.state.rows.with(|rows| rows.background_errors());
+        match replica.log.background_errors().and_then(|errors| Ok(errors + of_rows?)) {
             Ok(0) => {}
             Ok(errors) => return replica.fault.set(format!("RocksDB counts {errors} background errors")),
             Err(error) => return replica.fault.set(format!("store: {error}")),

@@ -25,7 +25,7 @@ use rustix::fs::{FlockOperation, flock};
 
 use super::rocks_log::RocksLog;
 use super::rocks_rows::RocksRows;
-use super::{LogFiles, Room, RowFiles, Store, failure, room};
+use super::{LogFiles, ReplacedRows, Room, RowFiles, Store, failure, room};
 use crate::encoding::{IdentityRecord, MetaOutline, crc32c};
 use crate::errors::OpenError;
 use crate::identity::{Identity, StoreState};
@@ -243,6 +243,18 @@ pub(super) fn drop_other_places(directory: &Path, current: u64) -> io::Result<()
     Ok(())
 }
 
+struct DeletedOnDrop(Arc<RocksRows>);
+
+impl Drop for DeletedOnDrop {
+    fn drop(&mut self) {
+        self.0.close();
+        // A reader may still use the old database. Its files are then deleted at the next start.
+        if let Err(error) = fs::remove_dir_all(self.0.directory()) {
+            tracing::warn!(path = %self.0.directory().display(), %error, "old rows stay until the next start");
+        }
+    }
+}
+
 impl Store for DiskStore {
     fn path(&self) -> PathBuf {
         self.directory.path.clone()
@@ -282,20 +294,14 @@ impl Store for DiskStore {
         Ok(fresh)
     }
 
-    fn switch_rows(&self, fresh: Arc<dyn RowFiles>) -> io::Result<()> {
+    fn switch_rows(&self, fresh: Arc<dyn RowFiles>) -> io::Result<ReplacedRows> {
         let mut places = self.rows.lock().unwrap_or_else(PoisonError::into_inner);
         let Some(next) = places.fresh.take_if(|next| next.place() == fresh.place()) else {
             return Err(failure("another snapshot came in between"));
         };
         sync_directory(next.directory())?;
         set_current_place(&self.directory.path, next.place())?;
-        let old = std::mem::replace(&mut places.current, next);
-        old.close();
-        // A reader may still use the old database. Its files are then deleted at the next start.
-        if let Err(error) = fs::remove_dir_all(old.directory()) {
-            tracing::warn!(path = %old.directory().display(), %error, "old rows stay until the next start");
-        }
-        Ok(())
+        Ok(Box::new(DeletedOnDrop(std::mem::replace(&mut places.current, next))))
     }
 
     fn room(&self) -> io::Result<Room> {

@@ -140,8 +140,8 @@ pub(crate) trait Store: Send + Sync {
     fn rows(&self) -> Arc<dyn RowFiles>;
     /// Empty rows, for a snapshot.
     fn fresh_rows(&self) -> io::Result<Arc<dyn RowFiles>>;
-    /// Puts `fresh` in force in one atomic step, and deletes the old rows. `fresh` must be flushed before.
-    fn switch_rows(&self, fresh: Arc<dyn RowFiles>) -> io::Result<()>;
+    /// Puts `fresh` in force in one atomic step. `fresh` must be flushed before.
+    fn switch_rows(&self, fresh: Arc<dyn RowFiles>) -> io::Result<ReplacedRows>;
     /// The free space on its disk.
     fn room(&self) -> io::Result<Room>;
     /// Reserves disk space for the next start, if there is enough.
@@ -157,6 +157,9 @@ pub(crate) trait Store: Send + Sync {
     /// Closes the store: all later calls fail, and it can be opened again.
     fn close(&self);
 }
+
+/// Rows that are no longer in force. Other threads can use them until this is dropped, which deletes them.
+pub(crate) type ReplacedRows = Box<dyn Send>;
 
 /// Where a replica stores its data.
 #[derive(Clone, Debug)]

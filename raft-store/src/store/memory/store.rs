@@ -8,7 +8,7 @@ use super::disk::{Handle, TOTAL_BYTES};
 use super::log::MemoryLog;
 use super::rows::{MemoryRows, RowsImage};
 use crate::identity::{Identity, StoreState};
-use crate::store::{LogFiles, Room, RowFiles, Store, failure};
+use crate::store::{LogFiles, ReplacedRows, Room, RowFiles, Store, failure};
 
 pub(in crate::store) struct MemoryStore {
     pub(super) handle: Handle,
@@ -54,7 +54,7 @@ impl Store for MemoryStore {
         Ok(self.rows_at(place))
     }
 
-    fn switch_rows(&self, fresh: Arc<dyn RowFiles>) -> io::Result<()> {
+    fn switch_rows(&self, fresh: Arc<dyn RowFiles>) -> io::Result<ReplacedRows> {
         let place = fresh.place();
         let switched = self.handle.write(|contents| {
             let there = contents.places.contains_key(&place);
@@ -64,7 +64,8 @@ impl Store for MemoryStore {
             }
             there
         })?;
-        if switched { Ok(()) } else { Err(failure("another snapshot came in between")) }
+        // No other thread uses the old rows.
+        if switched { Ok(Box::new(())) } else { Err(failure("another snapshot came in between")) }
     }
 
     fn room(&self) -> io::Result<Room> {
