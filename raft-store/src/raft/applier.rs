@@ -157,8 +157,8 @@ impl Applier {
             state.index.store(at.index, Ordering::SeqCst);
             before
         };
-        // Dropping a large state takes time, so it happens after the lock is released. The old rows close only
-        // now, so that whoever finds them closed also finds the new ones.
+        // Dropping a large state takes time, so it happens after the lock is released. The old rows must close
+        // after `rows.replace`: a thread that gets an error from them then repeats its call on the new rows.
         drop((before, replaced));
         state.publish(position(&at), Vec::new());
         state.notify(at.index, Some(Notification::Missed));
