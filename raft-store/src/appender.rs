@@ -252,6 +252,7 @@ impl Writer {
         if last <= self.mark.last || self.fault.why().is_some() {
             return;
         }
+        let _writing = self.stall.begin();
         if let Err(error) = self.set_mark(Watermark { last, ..self.mark }) {
             self.fault.set(format!("watermark: {error}"));
         }

@@ -31,6 +31,7 @@ mod errors;
 mod fault;
 mod identity;
 mod options;
+mod peak;
 mod raft;
 mod replica;
 mod replicated_state;

@@ -10,11 +10,9 @@ use crate::store::StoreKind;
 pub struct Timers {
     /// Longest pause between two messages of the leader to a follower.
     pub heartbeat_ms: u64,
-    /// Shortest silence after which a follower may start an election.
-    pub election_min_ms: u64,
-    /// The longest one, and the leader's lease. A failover takes about this long, plus one election time-out.
-    pub election_max_ms: u64,
-    /// Longest append on a follower, including its fsync.
+    /// Shortest silence after which a follower gives its leader up. Measured delays are added to it.
+    pub election_ms: u64,
+    /// Longest append on a follower, including its fsync. Heartbeats notice a connection that hangs much sooner.
     pub append_ms_max: u64,
     /// Longest transfer of a whole snapshot.
     pub snapshot_ms_max: u64,
@@ -29,10 +27,9 @@ pub struct Timers {
 impl Default for Timers {
     fn default() -> Self {
         Timers {
-            heartbeat_ms: 50,
-            election_min_ms: 150,
-            election_max_ms: 300,
-            append_ms_max: 2_000,
+            heartbeat_ms: 100,
+            election_ms: 400,
+            append_ms_max: 60_000,
             snapshot_ms_max: 600_000,
             propose_ms_max: 10_000,
             read_index_ms_max: 5_000,
@@ -48,7 +45,7 @@ pub struct Options {
     pub store: StoreKind,
     /// Raft's timers.
     pub timers: Timers,
-    /// The simulation's seed for election time-outs. It applies to the thread that opens the replica. `None`: random
+    /// The simulation's seed for openraft's random numbers. It applies to the thread that opens the replica. `None`: random
     /// ones.
     pub random_seed: Option<u64>,
     /// The runtime of Raft. With threads of its own, other work cannot delay heartbeats. `None`: the current runtime.

@@ -1,13 +1,17 @@
-//! How long a disk write has been in progress. The watchdog reads it.
+//! How long a disk write has been in progress, and how long recent ones took. The watchdog reads it.
 
 use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
 
 use tokio::time::Instant;
+
+use crate::peak::Peak;
 
 /// Clones share the time.
 #[derive(Clone, Default)]
 pub(crate) struct Stall {
     since: Arc<Mutex<Option<Instant>>>,
+    recent: Arc<Peak>,
 }
 
 /// The write is in progress until this is dropped.
@@ -24,6 +28,11 @@ impl Stall {
         *self.since.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// The longest of the recent writes that have ended.
+    pub(crate) fn slowest(&self) -> Duration {
+        self.recent.get()
+    }
+
     fn set(&self, since: Option<Instant>) {
         *self.since.lock().unwrap_or_else(PoisonError::into_inner) = since;
     }
@@ -31,6 +40,7 @@ impl Stall {
 
 impl Drop for WriteGuard {
     fn drop(&mut self) {
+        self.0.recent.note(self.0.since().map(|since| since.elapsed()).unwrap_or_default());
         self.0.set(None);
     }
 }

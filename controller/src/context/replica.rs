@@ -5,15 +5,17 @@ use std::time::Duration;
 
 use muster_model::config::InForce;
 use muster_proto::durable::ReplicaRow;
-use muster_raft_store::Leadership;
 use tokio::task::AbortHandle;
-use tokio::time::{Instant, timeout};
+use tokio::time::timeout;
 
 use crate::node_sessions::{ConfigHash, NodeHeartbeats, NodeSessions};
 use crate::propose::Proposer;
-use crate::raft_peers::{PeerAddress, PeerHealth, PeerLiveness, PeerTransport};
+use crate::raft_peers::{PeerAddress, PeerHealth, PeerTransport};
 use crate::request::{Caller, Visibility};
 use crate::state::{ChangeJournal, Freshness, JobWaiters, LocalReplica};
+
+/// While a request waits for a leader, it checks so often whether the old one is back.
+const LOOK_FOR_LEADER: Duration = Duration::from_millis(200);
 
 /// See the module.
 pub(crate) struct ReplicaContext {
@@ -26,7 +28,6 @@ pub(crate) struct ReplicaContext {
     pub(crate) heartbeats: NodeHeartbeats,
     pub(crate) config_hash: ConfigHash,
     pub(crate) transport: Arc<PeerTransport>,
-    pub(crate) peer_liveness: PeerLiveness,
     pub(crate) peer_health: PeerHealth,
     tasks: Mutex<Vec<AbortHandle>>,
 }
@@ -43,7 +44,6 @@ impl ReplicaContext {
             heartbeats: NodeHeartbeats::default(),
             config_hash: ConfigHash::default(),
             transport,
-            peer_liveness: PeerLiveness::default(),
             peer_health: PeerHealth::default(),
             tasks: Mutex::default(),
         }
@@ -63,15 +63,16 @@ impl ReplicaContext {
     /// and again.
     pub(crate) async fn until_led(&self, limit: Duration) {
         let mut leadership = self.local.leadership_changes();
-        let led = leadership.wait_for(|now| now.leader.is_some() && !self.leader_is_silent(now));
+        let led = async {
+            while leadership.borrow_and_update().leader.is_none() || self.local.replica.is_leader_late() {
+                // A late leader that is heard again is no change of the leadership.
+                if let Ok(Err(_)) = timeout(LOOK_FOR_LEADER, leadership.changed()).await {
+                    return;
+                }
+            }
+        };
         // After the limit the caller uses the leader that is known, if any.
         let _ = timeout(limit, led).await;
-    }
-
-    fn leader_is_silent(&self, leadership: &Leadership) -> bool {
-        let (own, now) = (self.local.identity.replica, Instant::now());
-        let other = leadership.leader.as_ref().map(|leader| leader.replica).filter(|leader| *leader != own);
-        other.is_some_and(|leader| self.peer_liveness.is_silent(leader, now))
     }
 
     /// Whether this controller leads, and a quorum has answered within the lease.

@@ -22,6 +22,7 @@ mod skip;
 mod start_config;
 mod state_record;
 mod store;
+mod timers;
 mod tls;
 mod user;
 

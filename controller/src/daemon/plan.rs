@@ -6,6 +6,7 @@ use std::path::PathBuf;
 
 use anyhow::{Context, Result, anyhow};
 use muster_channel::{Home, link_flags, listen_host};
+use muster_controller::Timers;
 use muster_dialect::conf::{Config, ControlHost};
 use muster_proto::durable::ConfigFiles;
 use nix::fcntl::OFlag;
@@ -13,7 +14,7 @@ use nix::fcntl::OFlag;
 use super::flags::Flags;
 use super::start_config::{StartConfig, state_dir};
 use super::user::SlurmUser;
-use super::{address, name, root_settings};
+use super::{address, name, root_settings, timers};
 
 /// See the module.
 pub(super) struct Plan {
@@ -29,6 +30,7 @@ pub(super) struct Plan {
     pub(super) controllers: Vec<String>,
     pub(super) state_dir: PathBuf,
     pub(super) user: SlurmUser,
+    pub(super) timers: Timers,
 }
 
 impl Plan {
@@ -56,6 +58,7 @@ impl Plan {
             name: host.name.clone(),
             advertise: advertise(&listen, &host.addr),
             controllers: others.map(|other| address::client(&config, other)).collect(),
+            timers: timers::of(&config, &mut warnings),
             conf_path,
             files,
             warnings,

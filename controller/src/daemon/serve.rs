@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result, anyhow};
 use muster_channel::Platform;
-use muster_controller::{Controller, MailProg, NameService, ProcessAgents, Settings, Timers, priority, read_config};
+use muster_controller::{Controller, MailProg, NameService, ProcessAgents, Settings, priority, read_config};
 use muster_raft_store::StoreKind;
 use tokio::runtime::{Builder, Handle};
 use tokio::signal::unix::{SignalKind, signal};
@@ -72,7 +72,7 @@ fn settings(plan: &Plan, raft: Handle, listings: Handle) -> Settings {
         fence_agents: Arc::new(ProcessAgents),
         home: None,
         own_uid: nix::unistd::geteuid().as_raw(),
-        timers: Timers::default(),
+        timers: plan.timers.clone(),
         raft_runtime: Some(raft),
         listing_runtime: Some(listings),
         random_seed: None,

@@ -1,41 +1,25 @@
-//! When the other controllers were last heard.
+//! Whether the connection to a peer hangs. After a partition, TCP may need minutes to notice that.
 
-use std::collections::BTreeMap;
-use std::sync::Mutex;
 use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// A leader that sent nothing for three heartbeats counts as gone for clients that look for the leader.
-const PEER_SILENCE: Duration = Duration::from_millis(150);
-/// If a peer has answered on a connection and then leaves calls unanswered for so long, another connection is tried: after a partition
-/// a TCP connection may hang for minutes. As long as an election time-out, so that a leader is soon followed again.
+/// Another connection is tried if calls stay unanswered for so long, plus the time that the first answer took.
 const CONNECTION_SILENCE: Duration = Duration::from_millis(300);
-
-/// When the last frame of each replica arrived. A follower names a dead leader until it votes for another one; this tells sooner.
-#[derive(Debug, Default)]
-pub(crate) struct PeerLiveness(Mutex<BTreeMap<u64, Instant>>);
-
-impl PeerLiveness {
-    /// A frame of a known replica arrived.
-    pub(crate) fn frame_received(&self, replica: u64) {
-        self.0.lock().expect("no holder of this lock panics").insert(replica, Instant::now());
-    }
-
-    /// A replica that was never heard is not silent.
-    pub(crate) fn is_silent(&self, replica: u64, now: Instant) -> bool {
-        let last = self.0.lock().expect("no holder of this lock panics").get(&replica).copied();
-        last.is_some_and(|at| now.duration_since(at) >= PEER_SILENCE)
-    }
-}
+/// The wait for a connection. It doubles after each one that never answered, for peers that are far away.
+const CONNECT: Duration = Duration::from_millis(500);
+/// So often at most. With a longer wait, a host that returns would be reached late.
+const CONNECT_DOUBLINGS_MAX: u32 = 2;
 
 /// Whether a peer answers on the current connection.
 #[derive(Clone, Copy, Default)]
 pub(super) struct ConnectionLiveness {
     /// The last answer, on any connection.
     pub(super) answered: Option<Instant>,
-    /// Whether it came on this connection. Before that, the connection may still be being opened.
-    here: bool,
+    /// How long the first answer on this connection took. `None`: the connection may still be being opened.
+    opening_took: Option<Duration>,
+    /// Connections in a row that never answered.
+    failures: u32,
     /// The first call since then.
     unanswered_since: Option<Instant>,
 }
@@ -46,16 +30,25 @@ impl ConnectionLiveness {
     }
 
     pub(super) fn answer_received(&mut self, now: Instant) {
-        *self = Self { answered: Some(now), here: true, unanswered_since: None };
+        let waited = self.unanswered_since.map(|since| now.duration_since(since)).unwrap_or_default();
+        let opening_took = self.opening_took.or(Some(waited.min(self.connect_limit())));
+        *self = Self { answered: Some(now), opening_took, failures: 0, unanswered_since: None };
     }
 
     pub(super) fn is_silent(&self, now: Instant) -> bool {
-        self.here && self.unanswered_since.is_some_and(|since| now.duration_since(since) >= CONNECTION_SILENCE)
+        let limit = self.opening_took.map_or(self.connect_limit() * 2, |took| CONNECTION_SILENCE + took);
+        self.unanswered_since.is_some_and(|since| now.duration_since(since) >= limit)
+    }
+
+    /// Longest wait for the next connection.
+    pub(super) fn connect_limit(&self) -> Duration {
+        CONNECT * (1 << self.failures.min(CONNECT_DOUBLINGS_MAX))
     }
 
     /// Another connection is used from now on.
     pub(super) fn reconnected(&mut self) {
-        (self.here, self.unanswered_since) = (false, None);
+        self.failures = self.failures.saturating_add(u32::from(self.opening_took.is_none()));
+        (self.opening_took, self.unanswered_since) = (None, None);
     }
 }
 
@@ -64,13 +57,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_replica_is_silent_after_three_heartbeats_and_an_unknown_one_never() {
-        let peers = PeerLiveness::default();
-        peers.frame_received(1);
-        let now = Instant::now();
-        let silent = |at| [1, 2].map(|replica| peers.is_silent(replica, at));
-        assert_eq!(silent(now), [false, false]);
-        assert_eq!(silent(now + PEER_SILENCE), [true, false]);
+    fn a_connection_that_never_answers_is_replaced_by_one_with_more_time() {
+        let (start, mut connection) = (Instant::now(), ConnectionLiveness::default());
+        for limit in [CONNECT, CONNECT * 2, CONNECT * 4, CONNECT * 4] {
+            connection.call_sent(start);
+            assert_eq!(connection.connect_limit(), limit);
+            assert!(!connection.is_silent(start + limit) && connection.is_silent(start + limit * 2));
+            connection.reconnected();
+        }
     }
 
     #[test]

@@ -20,6 +20,5 @@ mod raft_transport;
 mod transport;
 
 pub(crate) use health::PeerHealth;
-pub(crate) use liveness::PeerLiveness;
 pub(crate) use raft_transport::RaftTransport;
 pub(crate) use transport::{PeerAddress, PeerTransport};

@@ -26,12 +26,11 @@ use super::backoff::SharedBackoff;
 use super::connection::PeerNet;
 use super::frame;
 use super::link::{CurrentChannel, PeerLink, unreachable};
+use super::liveness::ConnectionLiveness;
 
-/// Longest wait for a connection.
-const CONNECT: Duration = Duration::from_millis(500);
 /// Longest wait for a token.
 pub(super) const OPEN: Duration = Duration::from_secs(2);
-/// Pause after a failed attempt to get a token: heartbeats ask 20 times a second.
+/// Pause after a failed attempt to get a token: Raft asks many times a second.
 const OPEN_PAUSE: Duration = Duration::from_millis(50);
 /// Frames of a snapshot that wait for the network.
 const FRAMES_AHEAD_MAX: usize = 4;
@@ -117,11 +116,11 @@ impl PeerTransport {
         if let Some(link) = links.get(&replica).filter(|link| link.address == address && link.name == name) {
             return link.clone();
         }
-        let backoff = SharedBackoff::new(replica);
+        let (backoff, liveness) = (SharedBackoff::new(replica), ConnectionLiveness::default());
         let link = Arc::new(PeerLink {
             address: address.to_owned(),
-            liveness: Mutex::default(),
-            channel: Mutex::new(self.dial(address, name.as_deref(), &backoff)),
+            liveness: Mutex::new(liveness),
+            channel: Mutex::new(self.dial(address, name.as_deref(), &backoff, liveness.connect_limit())),
             backoff,
             name,
             token: tokio::sync::Mutex::default(),
@@ -132,12 +131,12 @@ impl PeerTransport {
         link
     }
 
-    fn dial(&self, address: &str, name: Option<&str>, backoff: &SharedBackoff) -> CurrentChannel {
+    fn dial(&self, address: &str, name: Option<&str>, backoff: &SharedBackoff, limit: Duration) -> CurrentChannel {
         let _runtime = self.raft.as_ref().map(Handle::enter);
         let wanted = name.map_or_else(ExpectedPeer::any_replica, ExpectedPeer::replica);
         let (platform, alive) = (self.platform.wanting(&wanted), Arc::new(()));
         let net = PeerNet { inner: platform.net.clone(), backoff: backoff.clone(), alive: Arc::downgrade(&alive) };
-        let channel = dial(&Platform { net: Arc::new(net), ..platform }, address, CONNECT);
+        let channel = dial(&Platform { net: Arc::new(net), ..platform }, address, limit);
         CurrentChannel { channel, _alive: alive }
     }
 
@@ -150,7 +149,7 @@ impl PeerTransport {
         body: Bytes,
         limit: Duration,
     ) -> Result<Bytes, Unreachable> {
-        // Raft cancels heartbeats before `limit`, so the time-out below does not notice a connection that hangs.
+        // A call that takes long does not show a connection that hangs: a vote waits for the disk.
         if link.liveness().is_silent(Instant::now()) {
             tracing::debug!(replica = to, "a connection is silent: opening another one");
             self.reconnect(link);
@@ -162,14 +161,7 @@ impl PeerTransport {
             let answer = sent.map_err(|status| unreachable(status.message()))?.into_inner();
             self.accept(link, &token, answer).await
         };
-        match timeout(limit, call).await {
-            Ok(done) => done,
-            Err(_) => {
-                // The connection may hang for good: the next call uses another one.
-                self.reconnect(link);
-                Err(unreachable("no answer in time"))
-            }
-        }
+        timeout(limit, call).await.unwrap_or_else(|_| Err(unreachable("no answer in time")))
     }
 
     /// Sends many frames, and waits for one answer.
@@ -287,9 +279,10 @@ impl PeerTransport {
 
     /// Replaces the connection. Calls on the old one fail.
     pub(super) fn reconnect(&self, link: &PeerLink) {
-        let channel = self.dial(&link.address, link.name.as_deref(), &link.backoff);
-        *link.channel.lock().expect("no holder of this lock panics") = channel;
         link.liveness().reconnected();
+        let limit = link.liveness().connect_limit();
+        let channel = self.dial(&link.address, link.name.as_deref(), &link.backoff, limit);
+        *link.channel.lock().expect("no holder of this lock panics") = channel;
         if let Some(pending) = link.pending.lock().expect("no holder of this lock panics").take() {
             pending.fail_all();
         }

@@ -1,6 +1,6 @@
 //! The service of the Raft port.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 use futures::StreamExt;
@@ -75,7 +75,6 @@ impl RaftServer {
             return Err(refused("a retired replica"));
         }
         keep_connection(peer)?;
-        member.peer_liveness.frame_received(frame.from);
         Ok(member)
     }
 
@@ -91,11 +90,6 @@ impl RaftServer {
         member.local.replica.handle(frame.from, kind, frame.body).await.map_err(|why| refused(&why))
     }
 
-    async fn handle_numbered(self, frame: RaftFrame, peer: Arc<Peer>) -> RaftFrame {
-        let request = frame.request;
-        RaftFrame { request, ..frame::answer(self.handle(frame, &peer).await) }
-    }
-
     async fn handle_snapshot(self, peer: Peer, mut frames: Streaming<RaftFrame>) -> Result<Bytes, Failure> {
         let first = frames.message().await.ok().flatten().ok_or_else(|| refused("no frame"))?;
         let member = self.admit(&first, &peer)?;
@@ -109,6 +103,30 @@ impl RaftServer {
         let rest = rest.filter_map(|frame| async move { frame.ok().map(|frame| frame.body) });
         let chunks = futures::stream::once(async move { first.body }).chain(rest).boxed();
         member.local.replica.handle_stream(first_from, kind, chunks).await.map_err(|why| refused(&why))
+    }
+}
+
+/// A stream of frames from one peer. Its end may be the first sign that the leader's process is gone.
+struct Exchange {
+    server: RaftServer,
+    peer: Peer,
+    /// The replica, once a frame of it was accepted.
+    from: OnceLock<u64>,
+}
+
+impl Exchange {
+    async fn handle(self: Arc<Self>, frame: RaftFrame) -> RaftFrame {
+        let (request, from) = (frame.request, frame.from);
+        let handled = self.server.handle(frame, &self.peer).await.inspect(|_| _ = self.from.set(from));
+        RaftFrame { request, ..frame::answer(handled) }
+    }
+}
+
+impl Drop for Exchange {
+    fn drop(&mut self) {
+        if let (Some(from), Some(member)) = (self.from.get(), self.server.controller.member()) {
+            member.local.replica.on_connection_closed(*from);
+        }
     }
 }
 
@@ -189,11 +207,9 @@ impl Replica for RaftServer {
 
     /// Frames reach Raft in the order of their arrival. The exchange ends with the first one that is refused.
     async fn converse(&self, request: Request<Streaming<RaftFrame>>) -> Result<Response<Self::ConverseStream>, Status> {
-        let (server, peer) = (self.clone(), Arc::new(peer_of(&request)?));
+        let exchange = Arc::new(Exchange { server: self.clone(), peer: peer_of(&request)?, from: OnceLock::new() });
         let frames = request.into_inner().scan((), |(), frame| std::future::ready(frame.ok()));
-        let answers = frames
-            .map(move |frame| server.clone().handle_numbered(frame, peer.clone()))
-            .buffer_unordered(FRAMES_AT_ONCE_MAX);
+        let answers = frames.map(move |frame| exchange.clone().handle(frame)).buffer_unordered(FRAMES_AT_ONCE_MAX);
         let answers = answers.scan(false, |ended, answer| {
             let is_sent = !std::mem::replace(ended, answer.failure.is_some());
             std::future::ready(is_sent.then_some(Ok(answer)))

@@ -196,7 +196,7 @@ async fn a_vote_without_munge_still_counts_when_the_leader_dies() {
 async fn where_no_controller_has_munge_the_leader_stays() {
     // The election timeout is longer than the test, so a slow machine causes no election: the term changes
     // only if the leader hands over.
-    let raft = Timers { election_min_ms: 60_000, election_max_ms: 120_000, ..Timers::default() };
+    let raft = Timers { election_ms: 60_000, ..Timers::default() };
     let (three, munged) = with_munge(raft).await;
     let leader = three.leader().await;
     let standing = || (three.controllers[leader].leads(), three.controllers[leader].replica().unwrap().metrics().term);

@@ -53,7 +53,7 @@ pub(crate) fn users() -> UserTable {
 
 /// All controllers of a test share one thread. With the usual time-outs, a busy machine would cause elections.
 pub(crate) fn raft_timers() -> muster_raft_store::Timers {
-    muster_raft_store::Timers { election_min_ms: 1_000, election_max_ms: 2_000, ..Default::default() }
+    muster_raft_store::Timers { election_ms: 2_000, ..Default::default() }
 }
 
 /// The settings of a test controller.

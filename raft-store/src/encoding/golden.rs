@@ -56,8 +56,12 @@ fn rpc() -> Vec<Sample> {
     let last = Some(position(8, 41));
     let append = |name, outcome| Sample::alternative(name, &AppendReply { outcome, matched: last, vote: Some(vote()) });
     let entries = vec![Bytes::from_static(b"xyz")];
+    let request =
+        AppendRequest { vote: vote(), previous: last, committed: Some(position(8, 40)), entries, is_deserted: false };
+    let status = StatusReply { applied: 41, free_bytes: 7, low_bytes: 9, slowest_write_ms: 0 };
     vec![
-        Sample::of(&AppendRequest { vote: vote(), previous: last, committed: Some(position(8, 40)), entries }),
+        Sample::of(&request),
+        Sample::alternative("deserted", &AppendRequest { is_deserted: true, ..request }),
         append("success", append_outcome::SUCCESS),
         append("partial", append_outcome::PARTIAL),
         append("conflict", append_outcome::CONFLICT),
@@ -71,7 +75,8 @@ fn rpc() -> Vec<Sample> {
         Sample::of(&DigestRequest { index: 41 }),
         Sample::of(&DigestReply { digest: vec![1, 2] }),
         Sample::of(&StatusRequest {}),
-        Sample::of(&StatusReply { applied: 41, free_bytes: 7, low_bytes: 9 }),
+        Sample::of(&status),
+        Sample::alternative("slow", &StatusReply { slowest_write_ms: 5, ..status }),
         Sample::of(&SnapshotReply { vote: vote() }),
     ]
 }

@@ -15,6 +15,9 @@ pub(crate) struct AppendRequest {
     /// Encoded `LogRecord`s.
     #[prost(bytes = "bytes", repeated, tag = "4")]
     pub(crate) entries: Vec<Bytes>,
+    /// No majority answers the sender. So this message does not keep the receiver from electing another leader.
+    #[prost(bool, tag = "5")]
+    pub(crate) is_deserted: bool,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -119,6 +122,9 @@ pub(crate) struct StatusReply {
     /// The disk counts as full if it has less free space than this.
     #[prost(uint64, tag = "3")]
     pub(crate) low_bytes: u64,
+    /// The longest of its recent disk writes.
+    #[prost(uint64, tag = "4")]
+    pub(crate) slowest_write_ms: u64,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]

@@ -94,26 +94,29 @@ pub(super) fn decode_entry(bytes: Bytes) -> Result<Entry, String> {
     Ok(Entry { log_id: log_id(record.at), payload })
 }
 
-pub(super) fn encode_append(request: &AppendEntriesRequest<Types>) -> Bytes {
+pub(super) fn encode_append(request: &AppendEntriesRequest<Types>, is_deserted: bool) -> Bytes {
     let message = AppendRequest {
         vote: vote_record(&request.vote),
         previous: request.prev_log_id.as_ref().map(position),
         committed: request.leader_commit.as_ref().map(position),
         entries: request.entries.iter().map(encode_entry).collect(),
+        is_deserted,
     };
     message.encode_to_vec().into()
 }
 
-pub(crate) fn decode_append(body: Bytes) -> Result<AppendEntriesRequest<Types>, String> {
+/// Also returns whether the sender is without a quorum.
+pub(crate) fn decode_append(body: Bytes) -> Result<(AppendEntriesRequest<Types>, bool), String> {
     let message = AppendRequest::decode(body).map_err(|error| error.to_string())?;
     let entries = message.entries.into_iter().map(decode_entry).collect::<Result<Vec<_>, _>>()?;
     check_consecutive(message.previous, &entries)?;
-    Ok(AppendEntriesRequest {
+    let request = AppendEntriesRequest {
         vote: vote(message.vote),
         prev_log_id: message.previous.map(log_id),
         entries,
         leader_commit: message.committed.map(log_id),
-    })
+    };
+    Ok((request, message.is_deserted))
 }
 
 /// Fails if the entries do not follow each other. A gap in the log could never be closed.
@@ -153,7 +156,7 @@ pub(super) fn decode_append_reply(body: Bytes) -> Result<AppendEntriesResponse<T
     }
 }
 
-pub(super) fn encode_vote_request(request: &VoteRequest<Types>) -> Bytes {
+pub(crate) fn encode_vote_request(request: &VoteRequest<Types>) -> Bytes {
     let message = crate::encoding::VoteRequest {
         vote: vote_record(&request.vote),
         last: request.last_log_id.as_ref().map(position),
@@ -165,7 +168,8 @@ pub(super) fn encode_vote_request(request: &VoteRequest<Types>) -> Bytes {
 pub(crate) fn vote_request(body: Bytes) -> Result<VoteRequest<Types>, String> {
     let message = crate::encoding::VoteRequest::decode(body).map_err(|error| error.to_string())?;
     let mut request = VoteRequest::new(vote(message.vote), message.last.map(log_id));
-    request.leadership_transfer = message.transfer;
+    // It makes openraft ignore its own lease, which is far too long. The pre-vote protects a working leader.
+    request.leadership_transfer = true;
     Ok(request)
 }
 
@@ -178,7 +182,7 @@ pub(crate) fn encode_vote_reply(reply: &VoteResponse<Types>) -> Bytes {
     message.encode_to_vec().into()
 }
 
-pub(super) fn decode_vote_reply(body: Bytes) -> Result<VoteResponse<Types>, String> {
+pub(crate) fn decode_vote_reply(body: Bytes) -> Result<VoteResponse<Types>, String> {
     let reply = VoteReply::decode(body).map_err(|error| error.to_string())?;
     Ok(VoteResponse::new(vote(reply.vote), reply.last.map(log_id), reply.granted))
 }
@@ -245,8 +249,9 @@ mod tests {
             LogRecord { at, payload: Some(Payload::Blank(true)) }.encode_to_vec().into()
         };
         let vote = VoteRecord { term: 9, candidate: 1, won: true };
-        let request = AppendRequest { vote, previous, committed: None, entries: at.iter().map(entry).collect() };
-        decode_append(request.encode_to_vec().into())
+        let request =
+            AppendRequest { vote, previous, entries: at.iter().map(entry).collect(), ..AppendRequest::default() };
+        decode_append(request.encode_to_vec().into()).map(|(request, _)| request)
     }
 
     #[test]

@@ -5,12 +5,14 @@ use std::fmt::Debug;
 use std::io;
 use std::ops::{Bound, RangeBounds};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use bytes::Bytes;
 use futures::stream::{self, Stream};
 use openraft::storage::{IOFlushed, LogState, RaftLogStorage};
 use openraft::{OptionalSend, RaftLogReader};
 use prost::Message;
+use tokio::time::Instant;
 
 use super::convert::{decode_entry, encode_entry, log_id, position, vote, vote_record};
 use super::{Entry, LogId, Types, Vote};
@@ -42,9 +44,21 @@ struct Memory {
     last: Option<LogId>,
     purged: Option<LogId>,
     vote: Option<Vote>,
+    voting: Voting,
     committed: Option<LogId>,
     recent: BTreeMap<u64, Recent>,
     recent_bytes: usize,
+}
+
+/// The progress of this replica's newest vote.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Voting {
+    /// This process has not voted.
+    Never,
+    /// The vote waits for the disk.
+    Writing,
+    /// The vote became durable at this time, after this wait.
+    Written(Instant, Duration),
 }
 
 struct Recent {
@@ -92,6 +106,7 @@ impl Log {
             last: stored.end().map(log_id),
             purged: stored.purged.map(log_id),
             vote: stored.vote.map(vote),
+            voting: Voting::Never,
             committed: stored.committed.filter(|committed| Some(*committed) <= stored.end()).map(log_id),
             recent: BTreeMap::new(),
             recent_bytes: 0,
@@ -122,8 +137,24 @@ impl Log {
         self.memory().last.as_ref().map(position)
     }
 
+    /// The id of the last entry.
+    pub(crate) fn last_id(&self) -> Option<LogId> {
+        self.memory().last
+    }
+
+    /// The newest vote that is durable. No other replica knows of a newer one.
+    pub(crate) fn vote(&self) -> Option<Vote> {
+        self.memory().vote
+    }
+
+    pub(crate) fn voting(&self) -> Voting {
+        self.memory().voting
+    }
+
     /// Reads entries `from..to` up to `bytes_max`, but at least one if there is one.
     fn read(&self, from: u64, to: u64, bytes_max: usize) -> io::Result<Vec<Entry>> {
+        // The files may still have purged entries.
+        let from = from.max(self.memory().purged.map_or(0, |purged| purged.index + 1));
         let recent_from = match self.memory().read_recent(from, to, bytes_max) {
             Ok(entries) => return Ok(entries),
             Err(recent_from) => recent_from,
@@ -310,10 +341,16 @@ impl RaftLogStorage<Types> for LogStorage {
         self.clone()
     }
 
+    /// Raft needs only term and candidate on disk. That the candidate has won is not written: it would cost each new
+    /// leader two syncs, and then each follower two more.
     async fn save_vote(&mut self, vote: &Vote) -> Result<(), io::Error> {
-        let record = vote_record(vote);
-        let ops = vec![LogOp::Set(Fact::Vote, record.encode_to_vec())];
-        self.log.appender.write(ops, Effect::Vote(record)).await?;
+        if self.log.vote().is_none_or(|before| before.leader_id != vote.leader_id) {
+            let (record, began) = (vote_record(vote), Instant::now());
+            let ops = vec![LogOp::Set(Fact::Vote, record.encode_to_vec())];
+            self.log.memory().voting = Voting::Writing;
+            self.log.appender.write(ops, Effect::Vote(record)).await?;
+            self.log.memory().voting = Voting::Written(Instant::now(), began.elapsed());
+        }
         self.log.memory().vote = Some(*vote);
         Ok(())
     }
@@ -362,6 +399,8 @@ impl RaftLogStorage<Types> for LogStorage {
         self.log.appender.write(vec![LogOp::TruncateFrom(from)], Effect::Truncate(end)).await
     }
 
+    /// Raft sends no heartbeat while it waits here. So it waits only if the purge moves the end of the log, as after a
+    /// snapshot was installed.
     async fn purge(&mut self, to: LogId) -> Result<(), io::Error> {
         self.log.rows.check_purge(to.index)?;
         let at = position(&to);
@@ -374,7 +413,12 @@ impl RaftLogStorage<Types> for LogStorage {
             memory.purged = memory.purged.max(Some(to));
             memory.last = memory.last.max(Some(to));
         }
-        self.log.appender.write(ops, Effect::Purge(at)).await
+        if Some(at) > *self.log.appender.durable().borrow() {
+            return self.log.appender.write(ops, Effect::Purge(at)).await;
+        }
+        // An error ends the replica.
+        self.log.appender.submit(Work { ops, effect: Effect::Purge(at), done: Box::new(drop) }).await;
+        Ok(())
     }
 }
 

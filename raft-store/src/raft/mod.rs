@@ -5,6 +5,7 @@ mod applier;
 mod convert;
 mod log_storage;
 mod network;
+mod patience;
 mod runtime;
 mod snapshot;
 mod snapshot_reader;
@@ -15,11 +16,12 @@ mod suite;
 pub(crate) use acknowledgements::PeerAcknowledgements;
 pub(crate) use applier::{BEYOND, POISON};
 pub(crate) use convert::{
-    decode_append, encode_append_reply, encode_snapshot_reply, encode_transfer_reply, encode_vote_reply,
-    transfer_request, vote_request,
+    decode_append, decode_vote_reply, encode_append_reply, encode_snapshot_reply, encode_transfer_reply,
+    encode_vote_reply, encode_vote_request, transfer_request, vote_request,
 };
-pub(crate) use log_storage::{Log, LogStorage};
-pub(crate) use network::Network;
+pub(crate) use log_storage::{Log, LogStorage, Voting};
+pub(crate) use network::{HEARTBEAT_ANSWER_MS_MAX, Network};
+pub(crate) use patience::Patience;
 pub(crate) use runtime::seed_this_thread;
 pub use snapshot::CHUNK_BYTES_MAX;
 pub(crate) use snapshot::{CHUNK_ROW_BYTES_MAX, SnapshotData, chunks, receive};

@@ -3,6 +3,7 @@
 //! elections on the same thread would get no time. So errors of an exchange are returned after a pause.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -13,6 +14,7 @@ use openraft::network::{Backoff, RPCOption, RaftNetworkFactory};
 use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult};
 use openraft::raft::{TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse};
 use openraft::{OptionalSend, RaftNetworkV2};
+use tokio::time::Instant;
 
 use super::acknowledgements::PeerAcknowledgements;
 use super::convert::{
@@ -20,7 +22,7 @@ use super::convert::{
     encode_transfer, encode_vote_request,
 };
 use super::snapshot::{SnapshotData, chunks};
-use super::{LogId, Member, Snapshot, Types, Vote};
+use super::{LogId, Member, Patience, Snapshot, Types, Vote};
 use crate::fault::Fault;
 use crate::identity::{Identity, Peer};
 use crate::transport::{self, PeerExchange, RaftKind, Transport};
@@ -31,6 +33,10 @@ const APPENDS_AHEAD_MAX: usize = 8;
 const BACKOFF_MS: u64 = 100;
 /// Pause after an exchange failed. It is shorter than an election time-out, so a leader survives one broken connection.
 const EXCHANGE_PAUSE: Duration = Duration::from_millis(50);
+/// Longest wait for the answer to a heartbeat.
+pub(crate) const HEARTBEAT_ANSWER_MS_MAX: u64 = 2_000;
+/// The transport notices a time-out so much earlier than its caller, and can replace the connection.
+const TRANSPORT_LEAD: Duration = Duration::from_millis(50);
 
 /// Makes a [`Link`] to each peer.
 #[derive(Clone)]
@@ -41,13 +47,17 @@ pub(crate) struct Network {
     pub(crate) snapshot_timeout: Duration,
     pub(crate) fault: Fault,
     pub(crate) acknowledgements: Arc<PeerAcknowledgements>,
+    pub(crate) patience: Arc<Patience>,
+    /// This replica leads, and no majority answers it. Its appends say so.
+    pub(crate) is_deserted: Arc<AtomicBool>,
 }
 
 impl RaftNetworkFactory<Types> for Network {
     type Network = Link;
 
     async fn new_client(&mut self, target: u64, node: &Member) -> Link {
-        Link { to: Peer { replica: target, address: node.address.clone() }, network: self.clone() }
+        let to = Peer { replica: target, address: node.address.clone() };
+        Link { to, network: self.clone(), unanswered: AtomicU32::new(0) }
     }
 }
 
@@ -55,6 +65,8 @@ impl RaftNetworkFactory<Types> for Network {
 pub(crate) struct Link {
     to: Peer,
     network: Network,
+    /// Heartbeats in a row that were not answered in time.
+    unanswered: AtomicU32,
 }
 
 fn unreachable(why: impl ToString) -> RPCError<Types> {
@@ -71,15 +83,29 @@ impl Link {
         timeout: Duration,
         answer: impl Future<Output = Result<T, transport::Unreachable>>,
     ) -> Result<T, RPCError<Types>> {
-        match tokio::time::timeout(timeout, answer).await {
+        match tokio::time::timeout(timeout + TRANSPORT_LEAD, answer).await {
             Ok(answer) => answer.map_err(unreachable),
             Err(_) => Err(unreachable(format!("replica {} did not answer in {timeout:?}", self.to.replica))),
         }
     }
 
-    /// openraft's limit is one heartbeat. An fsync may take longer, and repeating the append would only add load.
-    fn append_timeout(&self, option: &RPCOption) -> Duration {
-        self.network.append_timeout.max(option.soft_ttl())
+    /// A heartbeat waits for no disk, so its time-out shows a connection that hangs. It doubles after each one.
+    fn heartbeat_timeout(&self) -> Duration {
+        let doubled = self.network.patience.time_out() * (1 << self.unanswered.load(Ordering::Relaxed).min(4));
+        doubled.min(Duration::from_millis(HEARTBEAT_ANSWER_MS_MAX) - TRANSPORT_LEAD * 2)
+    }
+
+    fn note_heartbeat(&self, took: Duration, timeout: Duration, is_answered: bool) {
+        if is_answered {
+            self.unanswered.store(0, Ordering::Relaxed);
+            self.network.patience.note_delay(took);
+        } else if took >= timeout {
+            self.unanswered.fetch_add(1, Ordering::Relaxed);
+        }
+    }
+
+    fn encode(&self, request: &AppendEntriesRequest<Types>) -> Bytes {
+        encode_append(request, self.network.is_deserted.load(Ordering::Relaxed))
     }
 
     /// Sends the append at once. The future returns the answer.
@@ -87,14 +113,20 @@ impl Link {
         &'a self,
         exchange: &dyn PeerExchange,
         request: AppendEntriesRequest<Types>,
-        timeout: Duration,
     ) -> impl Future<Output = AppendResult> + use<'a> {
         let (vote, previous) = (request.vote, request.prev_log_id);
         let last = request.entries.last().map_or(previous, |entry| Some(entry.log_id));
         let before = self.network.acknowledgements.up_to(self.to.replica, &vote);
-        let answer = exchange.call(RaftKind::Append, encode_append(&request), timeout);
+        let is_heartbeat = request.entries.is_empty() && previous <= before;
+        let timeout = if is_heartbeat { self.heartbeat_timeout() } else { self.network.append_timeout };
+        let answer = exchange.call(RaftKind::Append, self.encode(&request), timeout);
         async move {
-            let reply = decode_append_reply(self.within(timeout, answer).await?).map_err(unreachable)?;
+            let began = Instant::now();
+            let answer = self.within(timeout, answer).await;
+            if is_heartbeat {
+                self.note_heartbeat(began.elapsed(), timeout, answer.is_ok());
+            }
+            let reply = decode_append_reply(answer?).map_err(unreachable)?;
             if previous.is_none() && matches!(reply, AppendEntriesResponse::Conflict) {
                 return Err(unreachable("an append to an empty log cannot conflict"));
             }
@@ -183,9 +215,9 @@ impl RaftNetworkV2<Types> for Link {
     async fn append_entries(
         &mut self,
         request: AppendEntriesRequest<Types>,
-        option: RPCOption,
+        _option: RPCOption,
     ) -> Result<AppendEntriesResponse<Types>, RPCError<Types>> {
-        let body = self.call(RaftKind::Append, encode_append(&request), self.append_timeout(&option)).await?;
+        let body = self.call(RaftKind::Append, self.encode(&request), self.network.append_timeout).await?;
         decode_append_reply(body).map_err(unreachable)
     }
 
@@ -194,18 +226,18 @@ impl RaftNetworkV2<Types> for Link {
     fn stream_append<'s, S>(
         &'s mut self,
         requests: S,
-        option: RPCOption,
+        _option: RPCOption,
     ) -> BoxFuture<'s, Result<BoxStream<'s, Result<StreamAppendResult<Types>, RPCError<Types>>>, RPCError<Types>>>
     where
         S: Stream<Item = AppendEntriesRequest<Types>> + OptionalSend + Unpin + 'static,
     {
         let link: &'s Link = self;
-        let timeout = link.append_timeout(&option);
+        let timeout = link.network.append_timeout;
         async move {
             let opened = link.within(timeout, link.network.transport.exchange(&link.to, timeout)).await;
             let exchange = delay_error(opened).await?;
             let answers = requests
-                .map(move |request| link.append(&*exchange, request, timeout))
+                .map(move |request| link.append(&*exchange, request))
                 .buffered(APPENDS_AHEAD_MAX)
                 .then(delay_error);
             Ok(until_refused(answers).boxed())
@@ -219,15 +251,6 @@ impl RaftNetworkV2<Types> for Link {
         option: RPCOption,
     ) -> Result<VoteResponse<Types>, RPCError<Types>> {
         let body = self.call(RaftKind::Vote, encode_vote_request(&request), option.hard_ttl()).await?;
-        decode_vote_reply(body).map_err(unreachable)
-    }
-
-    async fn pre_vote(
-        &mut self,
-        request: VoteRequest<Types>,
-        option: RPCOption,
-    ) -> Result<VoteResponse<Types>, RPCError<Types>> {
-        let body = self.call(RaftKind::PreVote, encode_vote_request(&request), option.hard_ttl()).await?;
         decode_vote_reply(body).map_err(unreachable)
     }
 

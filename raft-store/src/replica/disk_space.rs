@@ -17,6 +17,8 @@ use crate::store::Room;
 
 /// Pause between two checks of the own disk, in milliseconds.
 const CHECK_MS: u64 = 500;
+/// While the state does not change, the pause is longer by this time.
+const IDLE: Duration = Duration::from_millis(1_500);
 /// How long a value counts. A busy replica may miss some requests.
 const VALID: Duration = Duration::from_secs(5);
 /// Pause between two attempts to create the reserve, or to release space.
@@ -50,8 +52,9 @@ fn too_full(voters: &[u64], room_of: impl Fn(u64) -> Option<Room>) -> Vec<(u64, 
 
 /// Checks the own disk, and on the leader those of the voters, for as long as the replica runs.
 pub(super) async fn watch_disk(replica: Arc<Inner>) {
-    let mut maintained = Instant::now();
+    let (mut maintained, mut applied) = (Instant::now(), replica.state.applied.subscribe());
     loop {
+        applied.mark_unchanged();
         match in_background(&replica, |state| state.store.room()).await {
             Ok(room) => replica.rooms.note(replica.identity.replica, room),
             Err(error) => tracing::debug!(%error, "the free disk space is unknown"),
@@ -65,6 +68,7 @@ pub(super) async fn watch_disk(replica: Arc<Inner>) {
             maintained = Instant::now();
         }
         tokio::time::sleep(Duration::from_millis(CHECK_MS)).await;
+        let _idle = tokio::time::timeout(IDLE, applied.changed()).await;
     }
 }
 

@@ -98,7 +98,8 @@ impl Replica {
             .transfer_leader(to)
             .await
             .map_err(|error| MemberError::Unavailable(error.to_string()))?;
-        let limit = Duration::from_millis(self.inner.timers.election_max_ms * 2);
+        // Candidate and voters write one after the other, and each may have to finish another write before.
+        let limit = self.inner.patience.time_out() * 2 + self.inner.slowest_write() * 8;
         let mut leadership = self.leadership();
         let own = self.inner.identity.replica;
         let other = leadership.wait_for(|now| now.leader.as_ref().is_some_and(|leader| leader.replica != own));
@@ -140,6 +141,9 @@ impl Replica {
     }
 
     async fn change(&self, change: Change, retain: bool) -> Result<(), MemberError> {
+        if self.is_deserted() {
+            return Err(MemberError::NotLeader { leader: None });
+        }
         let changed = async {
             loop {
                 match self.inner.raft.change_membership(change.clone(), retain).await {

@@ -2,7 +2,10 @@
 
 mod agreement;
 mod append;
+mod ballot;
+mod canvass;
 mod disk_space;
+mod election;
 mod members;
 mod open;
 mod peer_requests;
@@ -11,15 +14,14 @@ mod propose;
 mod read_index;
 mod reads;
 mod tasks;
-mod ticks;
 mod watch;
 mod watchdog;
 
-use std::sync::atomic::Ordering;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, PoisonError, RwLock};
 
 use muster_model::cluster::Cluster;
-use tokio::sync::{Semaphore, broadcast, watch as channel};
+use tokio::sync::{Notify, Semaphore, broadcast, watch as channel};
 
 use crate::apply_progress::NOT_AWAITED_AFTER;
 use crate::coalescing::Coalescer;
@@ -28,7 +30,7 @@ use crate::errors::{ProposeError, ReadIndexError};
 use crate::fault::Fault;
 use crate::identity::{Identity, Peer};
 use crate::options::Timers;
-use crate::raft::{Log, PeerAcknowledgements, Raft};
+use crate::raft::{Log, Patience, PeerAcknowledgements, Raft};
 use crate::replicated_state::ReplicatedState;
 use crate::skips::SkipMark;
 use crate::status::{Applied, IndexedNotification, Leadership, Notification};
@@ -58,7 +60,12 @@ pub(crate) struct Inner {
     peer_acknowledgements: Arc<PeerAcknowledgements>,
     /// The entries that this replica has acknowledged to its leader.
     own_acknowledgements: append::OwnAcknowledgements,
-    leader_contact: ticks::LeaderContact,
+    patience: Arc<Patience>,
+    ballot: Mutex<ballot::Ballot>,
+    /// The leader's connection has ended.
+    leader_closed: Notify,
+    /// This replica leads, and no majority answers it.
+    is_deserted: Arc<AtomicBool>,
     /// Free space for proposals that wait. A permit is one byte.
     proposals: Semaphore,
     /// ReadIndex requests of this replica.
@@ -162,6 +169,10 @@ impl Replica {
 
     fn not_leader(&self) -> ProposeError {
         ProposeError::NotLeader { leader: self.leader() }
+    }
+
+    fn is_deserted(&self) -> bool {
+        self.inner.is_deserted.load(Ordering::Relaxed) && !self.inner.leadership.borrow().quorum
     }
 
     fn log_end(&self) -> Option<Position> {

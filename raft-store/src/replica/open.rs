@@ -21,7 +21,10 @@ use crate::errors::OpenError;
 use crate::fault::Fault;
 use crate::identity::Identity;
 use crate::options::{Options, Timers};
-use crate::raft::{BEYOND, Log, LogStorage, Network, POISON, Raft, StateMachine, check_log_covers, seed_this_thread};
+use crate::raft::{
+    BEYOND, HEARTBEAT_ANSWER_MS_MAX, Log, LogStorage, Network, POISON, Patience, Raft, StateMachine, check_log_covers,
+    seed_this_thread,
+};
 use crate::replicated_state::ReplicatedState;
 use crate::skips::{self, MarkingTransport, SkipMark};
 use crate::store::{self, RowFiles, Store};
@@ -33,6 +36,8 @@ const PROPOSAL_BYTES_WAITING_MAX: usize = 64 << 20;
 const CORE_QUEUE_MAX: u64 = 16_384;
 /// Entries of one append to a follower.
 const APPEND_ENTRIES_MAX: u64 = 512;
+/// Longest wait for a vote, which the voter has to sync first.
+const VOTE_MS_MAX: u64 = 120_000;
 /// Rows of one read while the state is loaded.
 const LOAD_ROWS: usize = 4_096;
 
@@ -140,7 +145,7 @@ async fn start_raft(config: Config, network: Network, loaded: &LoadedStore) -> R
 impl Replica {
     /// The handle of a started Raft, with its tasks.
     fn assemble(raft: Raft, network: Network, loaded: LoadedStore, skip_mark: SkipMark, options: &Options) -> Replica {
-        let (announcer, leadership) = watch::channel(leadership_now(&raft, &options.timers));
+        let (announcer, leadership) = watch::channel(leadership_now(&raft, network.patience.time_out()));
         let inner = Arc::new(Inner {
             raft,
             log: loaded.log,
@@ -153,7 +158,10 @@ impl Replica {
             leadership,
             peer_acknowledgements: network.acknowledgements,
             own_acknowledgements: OwnAcknowledgements::default(),
-            leader_contact: Default::default(),
+            patience: network.patience,
+            ballot: Default::default(),
+            leader_closed: Default::default(),
+            is_deserted: network.is_deserted,
             proposals: Semaphore::new(PROPOSAL_BYTES_WAITING_MAX),
             own_reads: Coalescer::new(),
             follower_reads: Coalescer::new(),
@@ -241,20 +249,23 @@ fn network(timers: &Timers, identity: Identity, transport: Arc<dyn Transport>, f
         snapshot_timeout: Duration::from_millis(timers.snapshot_ms_max),
         fault,
         acknowledgements: Arc::default(),
+        patience: Arc::new(Patience::new(Duration::from_millis(timers.election_ms))),
+        is_deserted: Arc::default(),
     }
 }
 
 fn raft_config(options: &Options) -> Result<Config, OpenError> {
     let timers = &options.timers;
+    if timers.election_ms < timers.heartbeat_ms * 3 {
+        return Err(OpenError::Options("the election time-out is shorter than three heartbeats".into()));
+    }
     let config = Config {
         cluster_name: "muster".into(),
-        heartbeat_interval: timers.heartbeat_ms,
-        election_timeout_min: timers.election_min_ms,
-        election_timeout_max: timers.election_max_ms,
-        // A leader without a quorum stops its heartbeats, so that another replica can be elected. It tries again at
-        // this interval.
-        quorum_loss_probe_interval: Some(timers.election_max_ms * 4),
-        enable_pre_vote: Some(true),
+        // `election` is the timer. These three only say how long openraft waits for an answer.
+        enable_tick: false,
+        heartbeat_interval: HEARTBEAT_ANSWER_MS_MAX,
+        election_timeout_min: VOTE_MS_MAX,
+        election_timeout_max: VOTE_MS_MAX + 1,
         // A leader that restarts must win an election first, because its rows may be behind.
         enable_leader_restore: Some(false),
         install_snapshot_timeout: timers.snapshot_ms_max,

@@ -25,9 +25,9 @@ impl Replica {
         let raft = &self.inner.raft;
         match kind {
             RaftKind::Append => {
-                let request = decode_append(body)?;
+                let (request, is_deserted) = decode_append(body)?;
                 check_sender(from, &request.vote)?;
-                Ok(encode_append_reply(&self.append(request).await?))
+                Ok(encode_append_reply(&self.append(request, is_deserted).await?))
             }
             RaftKind::Vote => {
                 let request = vote_request(body)?;
@@ -37,11 +37,12 @@ impl Replica {
             RaftKind::PreVote => {
                 let request = vote_request(body)?;
                 self.check_may_vote(from, &request.vote)?;
-                Ok(encode_vote_reply(&raft.pre_vote(request).await.map_err(|error| error.to_string())?))
+                Ok(encode_vote_reply(&self.inner.answer_pre_vote(from, &request)))
             }
             RaftKind::TransferLeader => {
                 let request = transfer_request(body)?;
                 check_sender(from, request.from_leader())?;
+                self.inner.on_transfer();
                 let answer = raft.handle_transfer_leader(request).await.map_err(|error| error.to_string())?;
                 Ok(encode_transfer_reply(&answer))
             }

@@ -60,6 +60,9 @@ impl Replica {
         if let Some(why) = self.inner.fault.why().or_else(|| self.inner.disagreement.why()) {
             return Err(ProposeError::Unavailable(why));
         }
+        if self.is_deserted() {
+            return Err(ProposeError::NotLeader { leader: None });
+        }
         let cost = command.bytes().len().max(PROPOSAL_BYTES_MIN) as u32;
         let Ok(_waiting) = self.inner.proposals.try_acquire_many(cost) else {
             return Err(ProposeError::Unavailable("too many proposals are waiting".into()));

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use openraft::ReadPolicy;
+use openraft::raft::linearizable_read::LinearizerOption;
 use prost::Message;
 
 use super::Replica;
@@ -13,8 +13,6 @@ use crate::identity::Peer;
 use crate::status::Role;
 use crate::transport::RaftKind;
 
-/// Longest wait for the leader's answer, in heartbeats.
-const REPLY_HEARTBEATS_MAX: u64 = 20;
 /// Pause after a failed request, in milliseconds.
 const RETRY_PAUSE_MS: u64 = 10;
 
@@ -53,11 +51,18 @@ impl Replica {
         if role == Role::Leader {
             return self.confirm_committed().await.map_err(ReadIndexError::Unavailable);
         }
-        self.request_index_of(&leader.ok_or(ReadIndexError::NoLeader)?).await
+        let (leader, mut leadership) = (leader.ok_or(ReadIndexError::NoLeader)?, self.leadership());
+        let replaced = async { drop(leadership.wait_for(|now| now.leader.as_ref() != Some(&leader)).await) };
+        tokio::select! {
+            biased;
+            index = self.request_index_of(&leader) => index,
+            () = replaced => Err(ReadIndexError::NoLeader),
+        }
     }
 
     async fn request_index_of(&self, leader: &Peer) -> Result<u64, ReadIndexError> {
-        let limit = Duration::from_millis(self.inner.timers.heartbeat_ms * REPLY_HEARTBEATS_MAX);
+        // The leader may need one time-out for its quorum, and may be busy with an earlier request.
+        let limit = self.inner.patience.time_out() * 3;
         let body = ReadIndexRequest {}.encode_to_vec().into();
         let answer = self.inner.transport.call(leader, RaftKind::ReadIndex, body, limit);
         let answer = tokio::time::timeout(limit, answer).await;
@@ -73,7 +78,9 @@ impl Replica {
 
     /// Confirms that a quorum follows this leader, and returns its committed index.
     pub(super) async fn confirm_committed(&self) -> Result<u64, String> {
-        let linearizer = self.inner.raft.get_read_linearizer(ReadPolicy::ReadIndex).await;
+        let option =
+            LinearizerOption::new(Some(Duration::ZERO), true).with_wait_timeout(self.inner.patience.time_out());
+        let linearizer = self.inner.raft.get_read_linearizer(option).await;
         linearizer.map(|linearizer| linearizer.read_log_id().index()).map_err(|error| error.to_string())
     }
 

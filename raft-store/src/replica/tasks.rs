@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tokio::sync::watch;
 use tokio::task::AbortHandle;
 
-use super::{Inner, agreement, disk_space, ticks, watchdog};
+use super::{Inner, agreement, disk_space, election, watchdog};
 use crate::status::Leadership;
 
 /// They end when this is dropped.
@@ -16,7 +16,7 @@ impl Tasks {
     pub(super) fn start(replica: &Arc<Inner>, leadership: watch::Sender<Leadership>) -> Tasks {
         let tasks = [
             tokio::spawn(super::watch::watch_leadership(replica.clone(), leadership)),
-            tokio::spawn(ticks::drive_ticks(replica.clone())),
+            tokio::spawn(election::keep_time(replica.clone())),
             tokio::spawn(super::watch::watch_store(replica.clone())),
             tokio::spawn(agreement::compare_digests(replica.clone())),
             tokio::spawn(watchdog::watch_writes(replica.clone())),

@@ -10,7 +10,6 @@ use tokio::sync::watch;
 use super::{Inner, Replica};
 use crate::apply_progress::LOGGED_AFTER;
 use crate::identity::Peer;
-use crate::options::Timers;
 use crate::raft::{LogId, Raft, Types};
 use crate::status::{Leadership, Metrics, Role};
 
@@ -18,16 +17,16 @@ use crate::status::{Leadership, Metrics, Role};
 const STORE_CHECK_MS: u64 = 1_000;
 
 /// The leadership as Raft sees it now.
-pub(super) fn leadership_now(raft: &Raft, timers: &Timers) -> Leadership {
-    leadership(&raft.metrics().borrow_watched(), Duration::from_millis(timers.election_max_ms))
+pub(super) fn leadership_now(raft: &Raft, lease: Duration) -> Leadership {
+    leadership(&raft.metrics().borrow_watched(), lease)
 }
 
 /// Announces changes of the leadership. A leader also checks when its quorum is due to end, because Raft does not
 /// announce that.
 pub(super) async fn watch_leadership(replica: Arc<Inner>, sender: watch::Sender<Leadership>) {
-    let lease = Duration::from_millis(replica.timers.election_max_ms);
     let mut metrics = replica.raft.metrics();
     loop {
+        let lease = replica.patience.time_out();
         let (now, quorum_left) = {
             let metrics = metrics.borrow_and_update();
             if let Err(error) = &metrics.running_state {
@@ -75,13 +74,10 @@ fn role(state: ServerState) -> Role {
     }
 }
 
-fn quorum_acked_ago(metrics: &RaftMetrics<Types>) -> Option<Duration> {
-    metrics.last_quorum_acked.as_ref().map(|acked| acked.elapsed())
-}
-
 /// The only voter is its own quorum. It gets no acknowledgements, so the time of the last one never changes.
-fn votes_alone(metrics: &RaftMetrics<Types>) -> bool {
-    metrics.membership_config.membership().voter_ids().eq([metrics.id])
+fn quorum_acked_ago(metrics: &RaftMetrics<Types>) -> Option<Duration> {
+    let leads_alone = metrics.state == ServerState::Leader && metrics.membership_config.voter_ids().eq([metrics.id]);
+    if leads_alone { Some(Duration::ZERO) } else { metrics.last_quorum_acked.as_ref().map(|acked| acked.elapsed()) }
 }
 
 fn leadership(metrics: &RaftMetrics<Types>, lease: Duration) -> Leadership {
@@ -89,9 +85,15 @@ fn leadership(metrics: &RaftMetrics<Types>, lease: Duration) -> Leadership {
         |replica: u64| metrics.membership_config.membership().get_node(&replica).map(|node| node.address.clone());
     let leader = metrics.current_leader.and_then(|replica| Some(Peer { replica, address: address(replica)? }));
     let role = role(metrics.state);
-    let acked = || quorum_acked_ago(metrics).is_some_and(|ago| ago < lease);
-    let quorum = role == Role::Leader && (votes_alone(metrics) || acked());
+    let quorum = role == Role::Leader && quorum_acked_ago(metrics).is_some_and(|ago| ago < lease);
     Leadership { role, term: metrics.current_term, leader, quorum }
+}
+
+impl Inner {
+    /// On a leader: how long ago it sent the newest message that a majority has answered.
+    pub(super) fn quorum_acked_ago(&self) -> Option<Duration> {
+        quorum_acked_ago(&self.raft.metrics().borrow_watched())
+    }
 }
 
 impl Replica {

@@ -19,7 +19,7 @@ use crate::status::Role;
 
 /// A leader ends itself if it writes the same entry for this many election time-outs. Another replica may have been
 /// elected long ago, but Raft waits for the disk before it follows the new leader.
-const STALLED_ELECTIONS_MAX: u32 = 20;
+const STALLED_ELECTIONS_MAX: u32 = 15;
 
 /// A write that takes longer than a heartbeat.
 #[derive(Clone, Copy)]
@@ -27,13 +27,15 @@ struct SlowWrite {
     began: Instant,
     /// A replica that has finished the same write, and the longest time that it can have needed.
     faster: Option<(u64, Duration)>,
+    /// The slowest recent write of that replica.
+    its_slowest: Duration,
     /// When that replica was asked to take over.
     asked: Option<Instant>,
 }
 
 /// Watches the disk writes for as long as the replica runs.
 pub(super) async fn watch_writes(replica: Arc<Inner>) {
-    let heartbeat = Duration::from_millis(replica.timers.heartbeat_ms);
+    let heartbeat = replica.heartbeat();
     let mut slow: Option<SlowWrite> = None;
     let mut leadership = replica.leadership.clone();
     while leadership.wait_for(|now| now.role == Role::Leader).await.is_ok() {
@@ -42,7 +44,13 @@ pub(super) async fn watch_writes(replica: Arc<Inner>) {
             None => None,
             Some(began) => {
                 let known = slow.filter(|slow| slow.began == began);
-                Some(check(&replica, known.unwrap_or(SlowWrite { began, faster: None, asked: None })).await)
+                Some(
+                    check(
+                        &replica,
+                        known.unwrap_or(SlowWrite { began, faster: None, its_slowest: Duration::ZERO, asked: None }),
+                    )
+                    .await,
+                )
             }
         };
     }
@@ -63,13 +71,15 @@ fn leads(replica: &Inner) -> bool {
 }
 
 async fn check(replica: &Inner, mut slow: SlowWrite) -> SlowWrite {
-    let election = Duration::from_millis(replica.timers.election_max_ms);
-    if slow.faster.is_none() {
-        slow.faster = find_faster(replica).await.map(|faster| (faster, slow.began.elapsed()));
+    let election = Duration::from_millis(replica.timers.election_ms);
+    if slow.faster.is_none()
+        && let Some((faster, its_slowest)) = find_faster(replica).await
+    {
+        (slow.faster, slow.its_slowest) = (Some((faster, its_slowest.max(slow.began.elapsed()))), its_slowest);
     }
     let Some((faster, took)) = slow.faster else { return slow };
     let lasts = slow.began.elapsed();
-    if lasts >= election * STALLED_ELECTIONS_MAX {
+    if lasts >= (election * STALLED_ELECTIONS_MAX).max(slow.its_slowest * 4) {
         replica.fault.set(format!(
             "the disk has been writing one entry for {lasts:?}, and replica {faster} did the same within {took:?}: \
              another controller leads now"
@@ -92,11 +102,13 @@ async fn check(replica: &Inner, mut slow: SlowWrite) -> SlowWrite {
     slow
 }
 
-/// The replica that has applied most, if a majority of the voters has applied more than this leader.
-async fn find_faster(replica: &Inner) -> Option<u64> {
+/// The replica that has applied most, if a majority of the voters has applied more than this leader. Also its slowest
+/// recent write: it may have begun this one earlier than the leader.
+async fn find_faster(replica: &Inner) -> Option<(u64, Duration)> {
     let applied = replica.state.applied.borrow().index;
     let (voters, mut others) = voters_status(replica).await;
     others.retain(|(_, status)| status.applied > applied);
-    let first = others.iter().max_by_key(|(_, status)| status.applied).map(|(other, _)| *other);
-    first.filter(|_| others.len() * 2 > voters)
+    let first = others.iter().max_by_key(|(_, status)| status.applied);
+    let first = first.filter(|_| others.len() * 2 > voters);
+    first.map(|(other, status)| (*other, Duration::from_millis(status.slowest_write_ms)))
 }

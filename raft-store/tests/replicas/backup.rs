@@ -108,8 +108,7 @@ async fn a_restore_on_disk_is_complete_or_leaves_nothing() {
     let left = std::fs::read_dir(directory.path()).unwrap().count();
     assert_eq!(left, 1, "the temporary directory is gone");
     let mut patient = Options { random_seed: None, ..options(store, 1) };
-    patient.timers.election_min_ms = 1_000;
-    patient.timers.election_max_ms = 2_000;
+    patient.timers.election_ms = 2_000;
     let first = Replica::open(patient, restored.identity, Network::default().transport(1)).await.unwrap();
     first.read_index().await.unwrap();
     assert_eq!(missing(&first, 0..50), []);

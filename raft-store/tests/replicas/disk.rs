@@ -8,8 +8,7 @@ fn forgetful(path: &std::path::Path, replica: u64) -> Options {
     let store = StoreKind::Disk(path.join(replica.to_string()));
     let mut options = Options { snapshot_every: 30, log_keep: 0, random_seed: None, ..options(store, replica) };
     // Long time-outs, because other tests use the same disk.
-    options.timers.election_min_ms = 1_000;
-    options.timers.election_max_ms = 2_000;
+    options.timers.election_ms = 2_000;
     options
 }
 

@@ -104,7 +104,7 @@ async fn a_leader_whose_disk_hangs_hands_over() {
     let elected = second.wait_for(|now| now.leader.as_ref().is_some_and(|leader| leader.replica != 1));
     let leader = elected.await.unwrap().leader.clone().unwrap();
     write(&three.replicas[&leader.replica], 2).await.unwrap();
-    assert!(began.elapsed() < Duration::from_millis(600), "two election time-outs: {:?}", began.elapsed());
+    assert!(began.elapsed() < Duration::from_millis(800), "two election time-outs: {:?}", began.elapsed());
     waiting.abort();
 }
 

@@ -18,8 +18,7 @@ fn patient(directory: &Path) -> Options {
     let store = StoreKind::Disk(directory.to_path_buf());
     let mut options = Options { random_seed: None, ..options(store, 1) };
     // Long time-outs, because other tests use the same disk.
-    options.timers.election_min_ms = 1_000;
-    options.timers.election_max_ms = 2_000;
+    options.timers.election_ms = 2_000;
     options
 }
 

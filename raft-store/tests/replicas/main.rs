@@ -9,6 +9,7 @@ mod agreement;
 mod backup;
 mod cluster;
 mod disk;
+mod elections;
 mod faults;
 mod growth;
 mod leaders;

@@ -22,12 +22,22 @@ pub(crate) struct Network {
 struct Links {
     replicas: BTreeMap<u64, Replica>,
     cut: BTreeSet<u64>,
+    /// Added to the latency of each frame.
+    round_trip: Duration,
 }
 
 impl Network {
     /// Drops all frames from and to `replica`.
     pub(crate) fn cut_off(&self, replica: u64) {
         self.links.lock().unwrap().cut.insert(replica);
+    }
+
+    pub(crate) fn set_round_trip(&self, round_trip: Duration) {
+        self.links.lock().unwrap().round_trip = round_trip;
+    }
+
+    fn latency(&self) -> Duration {
+        LATENCY + self.links.lock().unwrap().round_trip
     }
 
     pub(crate) fn heal(&self) {
@@ -69,7 +79,7 @@ struct NetworkTransport {
 
 /// A frame that was sent.
 struct SentFrame {
-    sent: Instant,
+    arrives: Instant,
     kind: RaftKind,
     body: Bytes,
     answer: oneshot::Sender<Result<Bytes, Unreachable>>,
@@ -77,6 +87,7 @@ struct SentFrame {
 
 /// Delivers frames in order.
 struct Exchange {
+    network: Network,
     frames: mpsc::UnboundedSender<SentFrame>,
 }
 
@@ -86,9 +97,10 @@ const LATENCY: Duration = Duration::from_millis(1);
 impl Exchange {
     fn open(network: Network, from: u64, to: u64) -> Exchange {
         let (frames, sent) = mpsc::unbounded::<SentFrame>();
+        let exchange = Exchange { network: network.clone(), frames };
         tokio::spawn(async move {
             let arrived = sent.then(|frame| async move {
-                tokio::time::sleep_until(frame.sent + LATENCY).await;
+                tokio::time::sleep_until(frame.arrives).await;
                 frame
             });
             let handled = arrived.map(|SentFrame { kind, body, answer, .. }| {
@@ -102,14 +114,19 @@ impl Exchange {
             });
             handled.buffer_unordered(64).collect::<()>().await;
         });
-        Exchange { frames }
+        exchange
     }
 }
 
 impl PeerExchange for Exchange {
     fn call(&self, kind: RaftKind, body: Bytes, _: Duration) -> BoxFuture<'static, Result<Bytes, Unreachable>> {
         let (answer, answered) = oneshot::channel();
-        let _ = self.frames.unbounded_send(SentFrame { sent: Instant::now(), kind, body, answer });
+        let _ = self.frames.unbounded_send(SentFrame {
+            arrives: Instant::now() + self.network.latency(),
+            kind,
+            body,
+            answer,
+        });
         async move { answered.await.unwrap_or_else(|_| Err(not_connected())) }.boxed()
     }
 }
@@ -131,7 +148,7 @@ impl Transport for NetworkTransport {
     ) -> BoxFuture<'static, Result<Bytes, Unreachable>> {
         let (network, from, to) = (self.network.clone(), self.from, to.replica);
         async move {
-            tokio::time::sleep(LATENCY).await;
+            tokio::time::sleep(network.latency()).await;
             let answer = network.reach(from, to)?.handle(from, kind, body).await.map_err(Unreachable)?;
             network.reach(from, to).map(|_| answer)
         }

@@ -46,6 +46,7 @@ pub(super) const SLURMCTLD: &[&str] = &[
     "enable_configless",
     "idle_on_node_suspend",
     "muster_diskless_nodes",
+    "muster_election_ms",
     "muster_replica_port",
     "muster_snapshot_count",
     "muster_snapshot_dir",

@@ -269,6 +269,8 @@ pub(super) const SLURMCTLD: &[&str] = &[
     "max_powered_nodes",
     // Ours: munge proves the name of a node that has kept nothing from its last boot.
     "muster_diskless_nodes",
+    // Ours: the shortest election time-out.
+    "muster_election_ms",
     // Ours: where replicas reach each other.
     "muster_replica_port",
     // Ours: scheduled snapshots.

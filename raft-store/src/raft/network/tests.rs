@@ -74,8 +74,10 @@ fn link() -> (Link, Scripted) {
         snapshot_timeout: Duration::from_secs(1),
         fault: Fault::new(),
         acknowledgements: Arc::default(),
+        patience: Arc::new(Patience::new(Duration::from_secs(1))),
+        is_deserted: Arc::default(),
     };
-    (Link { to: Peer { replica: 2, address: "b:1".into() }, network }, peer)
+    (Link { to: Peer { replica: 2, address: "b:1".into() }, network, unanswered: AtomicU32::new(0) }, peer)
 }
 
 /// What openraft learns from `reply`: the last matching index, "conflict", a higher vote, or "unreachable".
