@@ -11,7 +11,7 @@
 //! are ignored, so there is no HPACK decoder. See RFC 9113 and "gRPC over HTTP/2".
 
 use std::io::{self, ErrorKind, Read, Write};
-use std::net::{TcpStream, ToSocketAddrs};
+use std::net::TcpStream;
 use std::time::{Duration, Instant};
 
 use muster_proto::wire::{Reply, Signed};
@@ -19,8 +19,6 @@ use prost::Message;
 
 use crate::REPLY_BYTES_MAX;
 
-/// For opening the connection.
-const CONNECT: Duration = Duration::from_secs(2);
 /// For the peer's settings, which a living process sends at once. If a process hangs, its kernel still accepts connections.
 const SETTINGS_MAX: Duration = Duration::from_secs(1);
 /// After this time the peer's settings and pings are acknowledged. The answer usually comes before, and ends the connection.
@@ -59,27 +57,21 @@ const PADDED: u8 = 8;
 #[derive(Debug, PartialEq)]
 pub(super) enum CallResult {
     Answer(Reply),
-    /// There was no connection, so nothing was carried out.
+    /// The request is too large for this way.
     NotSent,
     /// It may have been carried out.
     Silent,
 }
 
-/// Calls the controller at `address`.
-pub(super) fn call(address: &str, signed: &Signed, answer_max: Duration) -> CallResult {
+/// Calls the controller at the other end of `stream`.
+pub(super) fn call(mut stream: TcpStream, signed: &Signed, answer_max: Duration) -> CallResult {
     if signed.encoded_len() + MESSAGE_HEADER_BYTES > REQUEST_BYTES_MAX {
         return CallResult::NotSent;
     }
-    let Some(mut stream) = connect(address) else { return CallResult::NotSent };
     match exchange(&mut stream, signed, Instant::now() + answer_max) {
         Ok(Some(message)) => Reply::decode(&message[..]).map_or(CallResult::Silent, CallResult::Answer),
         Ok(None) | Err(_) => CallResult::Silent,
     }
-}
-
-fn connect(address: &str) -> Option<TcpStream> {
-    let mut found = address.to_socket_addrs().ok()?;
-    found.find_map(|address| TcpStream::connect_timeout(&address, CONNECT).ok())
 }
 
 /// The answer's message. `None` if the peer sent something else.
@@ -259,7 +251,7 @@ mod tests {
             asked
         });
         let signed = Signed { credential: b"c".to_vec().into(), request: b"r".to_vec().into(), session: None };
-        let result = call(&address, &signed, Duration::from_secs(20));
+        let result = call(TcpStream::connect(address).expect("it listens"), &signed, Duration::from_secs(20));
         assert!(peer.join().expect("it ends").starts_with(PREFACE));
         result
     }
@@ -281,7 +273,7 @@ mod tests {
         let address = hanging.local_addr().expect("it has one").to_string();
         let signed = Signed { credential: b"c".to_vec().into(), request: b"r".to_vec().into(), session: None };
         let (begun, answer_max) = (Instant::now(), Duration::from_secs(600));
-        assert_eq!(call(&address, &signed, answer_max), CallResult::Silent);
+        assert_eq!(call(TcpStream::connect(address).expect("it listens"), &signed, answer_max), CallResult::Silent);
         assert!(begun.elapsed() < answer_max / 2, "a hanging peer sends no settings");
     }
 

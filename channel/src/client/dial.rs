@@ -7,6 +7,7 @@ use hyper_util::rt::TokioIo;
 use tonic::transport::{Channel, Endpoint, Uri};
 use tower::service_fn;
 
+use crate::network::BoxStream;
 use crate::platform::Platform;
 
 /// A connection to `address` (`host:port`), which is opened at its first use and reopened when it breaks.
@@ -14,20 +15,24 @@ use crate::platform::Platform;
 /// Every attempt ends within `connect_timeout`. HTTP/2 pings detect a silent peer within about 10 s. Calls still need time-outs of their
 /// own.
 pub fn dial(platform: &Platform, address: &str, connect_timeout: Duration) -> Channel {
-    dial_with_keep_alive(platform, address, connect_timeout, Duration::from_secs(5))
+    dial_with_keep_alive(platform, address, connect_timeout, Duration::from_secs(5), None)
 }
 
-/// The same, but a silent peer is detected within twice `keep_alive`.
+/// The same, but a silent peer is detected within twice `keep_alive`. `opened`: the first connection, if there is one already.
 pub(super) fn dial_with_keep_alive(
     platform: &Platform,
     address: &str,
     connect_timeout: Duration,
     keep_alive: Duration,
+    mut opened: Option<BoxStream>,
 ) -> Channel {
     let net = platform.net.clone();
     let target = address.to_owned();
     let connector = service_fn(move |_: Uri| {
-        let connecting = net.connect(&target);
+        let connecting = match opened.take() {
+            Some(stream) => Box::pin(std::future::ready(Ok(stream))),
+            None => net.connect(&target),
+        };
         async move {
             let stream = tokio::time::timeout(connect_timeout, connecting).await;
             let stream = stream.map_err(|_| io::Error::from(io::ErrorKind::TimedOut))??;

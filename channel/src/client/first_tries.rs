@@ -1,6 +1,7 @@
 //! The first tries of a command that has nothing else to do: on this thread, without a runtime. If there is no plain answer, the command
 //! goes on with [`Client::ask`], which repeats the same request.
 
+use std::net::TcpStream;
 use std::time::Duration;
 
 use futures::FutureExt;
@@ -8,6 +9,7 @@ use muster_proto::wire::reply;
 
 use super::blocking_call::{CallResult, call};
 use super::outcome::{CallError, Outcome};
+use super::race::Race;
 use super::retries::{Client, Question};
 
 /// After this time without an answer the request is repeated. The usual stack needs as long to notice that its peer is gone.
@@ -25,8 +27,10 @@ impl Client {
         }
         let mut next = None;
         for turn in 0..=self.controllers().len() {
-            let address = next.take().unwrap_or_else(|| self.transport.nth(turn));
-            match self.try_blocking(&address, question)?.or_redirect(|| false)? {
+            let times_named = u32::from(next.is_some());
+            let preferred = next.take().unwrap_or_else(|| self.transport.nth(turn));
+            let Some((address, stream)) = self.transport.race(&preferred, times_named).run_blocking() else { continue };
+            match self.try_blocking(address, stream, question)?.or_redirect(|| false)? {
                 Outcome::Answer(reply::Body::Failure(failure), _) => return Err(CallError::Refused(failure)),
                 Outcome::Answer(body, _) => return Ok(Some(body)),
                 Outcome::Redirect(leader) if !leader.is_empty() && leader != address => next = Some(leader),
@@ -42,20 +46,21 @@ impl Client {
         Ok(None)
     }
 
-    fn try_blocking(&self, address: &str, question: &mut Question) -> Result<Outcome, CallError> {
-        match self.send_blocking(address, question)? {
+    fn try_blocking(&self, address: &str, stream: TcpStream, question: &mut Question) -> Result<Outcome, CallError> {
+        match self.send_blocking(address, stream, question)? {
             Outcome::Renamed(name) if self.transport.names.learn(address, &name) => {
-                self.send_blocking(address, question)
+                let again = Race { preferred: address, all: &[], times_named: 0 }.run_blocking();
+                again.map_or(Ok(Outcome::NotSent), |(_, stream)| self.send_blocking(address, stream, question))
             }
             outcome => Ok(outcome),
         }
     }
 
-    fn send_blocking(&self, address: &str, question: &mut Question) -> Result<Outcome, CallError> {
+    fn send_blocking(&self, address: &str, stream: TcpStream, question: &mut Question) -> Result<Outcome, CallError> {
         // Credentials that do not block are ready at the first poll.
         let signing = self.transport.sign(address, &question.encoded);
         let Some(signed) = signing.now_or_never() else { return Ok(Outcome::NotSent) };
-        Ok(match call(address, &signed?, ANSWER_MAX.min(self.transport.options.one_try)) {
+        Ok(match call(stream, &signed?, ANSWER_MAX.min(self.transport.options.one_try)) {
             CallResult::Answer(reply) => Outcome::of(reply, &self.transport.names),
             CallResult::NotSent => Outcome::NotSent,
             CallResult::Silent => {

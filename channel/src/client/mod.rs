@@ -10,6 +10,7 @@ mod blocking_call;
 mod dial;
 mod first_tries;
 mod outcome;
+mod race;
 mod retries;
 mod session_tokens;
 mod snapshot;

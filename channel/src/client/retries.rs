@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use muster_proto::wire::{Age, Failure, Ping, reply, request};
 use tokio::time::{Instant, timeout};
+use tonic::transport::Channel;
 
 use super::outcome::{CallError, Outcome, unable};
 use super::session_tokens::SessionTokens;
@@ -107,9 +108,23 @@ impl Client {
         let mut busy: Option<Failure> = None;
         let mut named: Vec<String> = Vec::new();
         let mut unreachable = None;
+        let mut times_named = 0;
         for turn in 0usize.. {
-            let address = next.take().unwrap_or_else(|| transport.nth(turn));
-            match self.try_once(&address, &encoded).await?.or_redirect(|| !sent && self.is_hopeless(started))? {
+            let preferred = next.take().unwrap_or_else(|| transport.nth(turn));
+            let (address, outcome) = match transport.connect(&preferred, times_named).await {
+                Some((address, channel)) => {
+                    let outcome = self.try_once(&address, channel, &encoded).await?;
+                    (address, outcome)
+                }
+                None => (preferred.clone(), Outcome::NotSent),
+            };
+            times_named = match &outcome {
+                Outcome::Redirect(leader) if *leader == preferred => times_named + 1,
+                Outcome::Redirect(leader) if !leader.is_empty() => 1,
+                Outcome::Busy(_) => 1,
+                _ => 0,
+            };
+            match outcome.or_redirect(|| !sent && self.is_hopeless(started))? {
                 Outcome::Answer(reply::Body::Failure(failure), _) => return Err(CallError::Refused(failure)),
                 Outcome::Answer(body, age) => return Ok((body, age)),
                 Outcome::Redirect(leader)
@@ -161,7 +176,7 @@ impl Client {
     /// [`CallError::Unreachable`] if it does not answer within one try. [`CallError::Refused`] also if it cannot check credentials.
     pub async fn call_one(&self, address: &str, body: request::Body) -> Result<reply::Body, CallError> {
         let encoded = self.transport.encode(body, |request| request.local = true);
-        match self.try_once(address, &encoded).await? {
+        match self.try_once(address, self.transport.channel(address), &encoded).await? {
             Outcome::Answer(reply::Body::Failure(failure), _) => Err(CallError::Refused(failure)),
             Outcome::Answer(body, _) => Ok(body),
             Outcome::Unable(hint) => Err(unable(hint)),
@@ -177,20 +192,25 @@ impl Client {
         }
     }
 
-    async fn try_once(&self, address: &str, request: &Encoded) -> Result<Outcome, CallError> {
-        match self.send(address, request).await? {
-            Outcome::Renamed(name) if self.transport.names.learn(address, &name) => self.send(address, request).await,
-            outcome => Ok(outcome),
+    async fn try_once(&self, address: &str, channel: Channel, request: &Encoded) -> Result<Outcome, CallError> {
+        let outcome = match self.send(address, channel.clone(), request).await? {
+            Outcome::Renamed(name) if self.transport.names.learn(address, &name) => {
+                self.send(address, channel, request).await?
+            }
+            outcome => outcome,
+        };
+        if matches!(outcome, Outcome::NotSent | Outcome::Silent) {
+            self.transport.drop_connection(address);
         }
+        Ok(outcome)
     }
 
-    async fn send(&self, address: &str, request: &Encoded) -> Result<Outcome, CallError> {
+    async fn send(&self, address: &str, channel: Channel, request: &Encoded) -> Result<Outcome, CallError> {
         let transport = &self.transport;
         let signed = match self.tokens.sign(transport, address, request).await? {
             Some(signed) => signed,
             None => transport.sign(address, request).await?,
         };
-        let channel = transport.channel(address);
         let answer = timeout(transport.options.one_try, transport.grpc(channel.clone()).call(signed.clone())).await;
         if let Ok(Ok(reply)) = &answer
             && let Some(reply::Body::Failure(Failure { session_is_void: true, .. })) = &reply.get_ref().body

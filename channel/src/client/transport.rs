@@ -11,6 +11,7 @@ use tonic::transport::Channel;
 
 use super::dial::dial_with_keep_alive;
 use super::outcome::CallError;
+use super::race::Race;
 use crate::credentials::{Credentials, seal};
 use crate::names::Names;
 use crate::platform::Platform;
@@ -118,8 +119,26 @@ impl Transport {
     pub(super) fn channel(&self, address: &str) -> Channel {
         match &*self.warm() {
             Some((at, channel)) if at == address => channel.clone(),
-            _ => dial_with_keep_alive(&self.platform, address, CONNECT, KEEP_ALIVE),
+            _ => dial_with_keep_alive(&self.platform, address, CONNECT, KEEP_ALIVE, None),
         }
+    }
+
+    pub(super) fn race<'a>(&'a self, preferred: &'a str, times_named: u32) -> Race<'a> {
+        Race { preferred, all: &self.options.controllers, times_named }
+    }
+
+    /// A connection to `preferred`, or to another controller if that one is silent.
+    pub(super) async fn connect(&self, preferred: &str, times_named: u32) -> Option<(String, Channel)> {
+        if let Some(warm) = self.warm().clone().filter(|(at, _)| at == preferred) {
+            return Some(warm);
+        }
+        let (address, stream) = self.race(preferred, times_named).run(&*self.platform.net).await?;
+        Some((address.to_owned(), dial_with_keep_alive(&self.platform, address, CONNECT, KEEP_ALIVE, Some(stream))))
+    }
+
+    /// The connection to `address` has failed, or hangs.
+    pub(super) fn drop_connection(&self, address: &str) {
+        self.warm().take_if(|(at, _)| at == address);
     }
 
     pub(super) fn keep(&self, address: &str, channel: Channel) {

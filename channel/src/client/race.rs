@@ -1,0 +1,139 @@
+//! Connects to the first controller that answers. A host without power refuses nothing, and must not delay a command.
+//!
+//! The preferred controller has a head start. If it has not answered by then, the others are called too, and the first
+//! connection wins (as in RFC 8305).
+
+use std::io;
+use std::net::{SocketAddr, TcpStream, ToSocketAddrs};
+use std::time::{Duration, Instant};
+
+use futures::stream::{FuturesUnordered, StreamExt};
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
+use rustix::io::Errno;
+use rustix::net::{AddressFamily, SocketFlags, SocketType};
+
+use super::transport::CONNECT;
+use crate::network::{BoxStream, Net};
+
+/// For a controller that is asked because it is next in `slurm.conf`.
+const HEAD_START: Duration = Duration::from_millis(40);
+/// For one that was named as the leader. No other can do its work, so this doubles each time that it loses.
+const LEADER_HEAD_START: Duration = Duration::from_millis(250);
+
+/// The controllers of one try.
+pub(super) struct Race<'a> {
+    pub(super) preferred: &'a str,
+    pub(super) all: &'a [String],
+    /// How often the preferred one was named as the leader.
+    pub(super) times_named: u32,
+}
+
+impl<'a> Race<'a> {
+    fn head_start(&self) -> Duration {
+        match self.times_named {
+            0 => HEAD_START,
+            times => (LEADER_HEAD_START * (1 << (times - 1).min(8))).min(CONNECT),
+        }
+    }
+
+    fn others(&self) -> impl Iterator<Item = &'a str> {
+        self.all.iter().map(String::as_str).filter(|other| *other != self.preferred)
+    }
+
+    /// `None`: the preferred controller refused at once, or none answered.
+    pub(super) async fn run(&self, net: &dyn Net) -> Option<(&'a str, BoxStream)> {
+        let connect = |address: &'a str| {
+            let connecting = tokio::time::timeout(CONNECT, net.connect(address));
+            async move { Some((address, connecting.await.ok()?.ok()?)) }
+        };
+        let mut attempts = FuturesUnordered::from_iter([connect(self.preferred)]);
+        if let Ok(first) = tokio::time::timeout(self.head_start(), attempts.next()).await {
+            return first.flatten();
+        }
+        attempts.extend(self.others().map(connect));
+        attempts.filter_map(std::future::ready).next().await
+    }
+
+    /// The same with plain TCP on this thread.
+    pub(super) fn run_blocking(&self) -> Option<(&'a str, TcpStream)> {
+        let mut attempts = begin(self.preferred);
+        let first = first_connected(&mut attempts, self.head_start());
+        if first.is_some() || attempts.is_empty() {
+            return first;
+        }
+        attempts.extend(self.others().flat_map(begin));
+        first_connected(&mut attempts, CONNECT)
+    }
+}
+
+/// Starts a connection to each IP address of `address`.
+fn begin(address: &str) -> Vec<(&str, TcpStream)> {
+    let found = address.to_socket_addrs().into_iter().flatten();
+    found.filter_map(|place| Some((address, begin_at(place).ok()?))).collect()
+}
+
+fn begin_at(place: SocketAddr) -> io::Result<TcpStream> {
+    let family = if place.is_ipv4() { AddressFamily::INET } else { AddressFamily::INET6 };
+    let socket =
+        rustix::net::socket_with(family, SocketType::STREAM, SocketFlags::NONBLOCK | SocketFlags::CLOEXEC, None)?;
+    match rustix::net::connect(&socket, &place) {
+        Ok(()) | Err(Errno::INPROGRESS) => Ok(socket.into()),
+        Err(why) => Err(why.into()),
+    }
+}
+
+/// Removes the attempts that end within `limit`, up to the first that succeeds. See EINPROGRESS in connect(2).
+fn first_connected<'a>(attempts: &mut Vec<(&'a str, TcpStream)>, limit: Duration) -> Option<(&'a str, TcpStream)> {
+    let until = Instant::now() + limit;
+    while !attempts.is_empty() {
+        let left = Timespec::try_from(until.saturating_duration_since(Instant::now())).ok()?;
+        let mut polled: Vec<_> = attempts.iter().map(|(_, stream)| PollFd::new(stream, PollFlags::OUT)).collect();
+        if poll(&mut polled, Some(&left)) == Err(Errno::INTR) {
+            continue;
+        }
+        let (address, stream) = attempts.remove(polled.iter().position(|one| !one.revents().is_empty())?);
+        if matches!(stream.take_error(), Ok(None)) && stream.set_nonblocking(false).is_ok() {
+            return Some((address, stream));
+        }
+    }
+    None
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::network::{BoxFuture, Listener};
+
+    /// Each address is the time to its connection in milliseconds. Others refuse.
+    struct Distances;
+
+    impl Net for Distances {
+        fn connect(&self, address: &str) -> BoxFuture<'static, io::Result<BoxStream>> {
+            let ms = address.parse().map_err(|_| io::Error::from(io::ErrorKind::ConnectionRefused));
+            Box::pin(async move {
+                tokio::time::sleep(Duration::from_millis(ms?)).await;
+                Ok(Box::new(tokio::io::duplex(1).0) as BoxStream)
+            })
+        }
+
+        fn listen(&self, _: &str) -> BoxFuture<'static, io::Result<Box<dyn Listener>>> {
+            unreachable!("it only dials")
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_silent_controller_costs_its_head_start_and_a_distant_leader_wins_in_the_end() {
+        let all = ["99999", "refuses", "1", "400"].map(str::to_owned);
+        let expected = [
+            ("99999", 0, Some("1"), 41),
+            ("refuses", 0, None, 0),
+            ("400", 1, Some("1"), 251),
+            ("400", 2, Some("400"), 400),
+        ];
+        for (preferred, times_named, winner, ms) in expected {
+            let began = tokio::time::Instant::now();
+            let won = Race { preferred, all: &all, times_named }.run(&Distances).await;
+            assert_eq!((won.map(|(address, _)| address), began.elapsed().as_millis()), (winner, ms));
+        }
+    }
+}
