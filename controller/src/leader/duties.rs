@@ -10,7 +10,9 @@ use tokio::task::JoinSet;
 use super::hand_config;
 use super::hand_over_backoff::HandOverBackoff;
 use super::term::Term;
-use super::{calls, dispatch, fence, give_way, liveness, membership, outbox, retention, schedule, time, timers, work};
+use super::{
+    calls, dispatch, fence, give_way, liveness, membership, outbox, retention, schedule, summon, time, timers, work,
+};
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::propose::leader_command;
 
@@ -80,6 +82,7 @@ fn start(term: &Term) -> JoinSet<()> {
     duties.spawn(dispatch::run(term.clone()));
     duties.spawn(hand_config::run(term.clone()));
     duties.spawn(liveness::run(term.clone()));
+    duties.spawn(summon::run(term.clone()));
     duties.spawn(fence::run(term.clone()));
     duties.spawn(time::run(term.clone()));
     duties.spawn(retention::run(term.clone()));

@@ -21,6 +21,7 @@ mod outbox;
 mod resume_file;
 mod retention;
 mod schedule;
+mod summon;
 mod term;
 mod time;
 mod timers;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use muster_channel::{Credentials, Expect, Holder, Peer, Platform, Speaker, verify};
 use muster_model::agent::{Agent, AttemptKey, Phase, StepKey};
-use muster_proto::wire::{Failure, Signed};
+use muster_proto::wire::{Failure, Signed, Summons};
 use prost::Message;
 use tokio::sync::{Notify, Semaphore, watch};
 use tokio_stream::StreamExt;
@@ -46,6 +46,8 @@ pub(crate) struct NodeApi {
     checks: Arc<Semaphore>,
     /// Notified when an administrator asks for a restart.
     pub(crate) restart: Arc<Notify>,
+    /// The last call of a new leader.
+    pub(crate) summons: watch::Sender<Summons>,
 }
 
 impl NodeApi {
@@ -60,8 +62,21 @@ impl NodeApi {
     ) -> Self {
         let (requests, checks) = (RequestLimit::of_process(), Arc::new(Semaphore::new(CHECKS_MAX)));
         let start_ms = (platform.wall_ms)();
-        let restart = Arc::default();
-        Self { settings, platform, steps, turns, start_ms, contact_ms, credentials, agent, requests, checks, restart }
+        let (restart, summons) = Default::default();
+        Self {
+            settings,
+            platform,
+            steps,
+            turns,
+            start_ms,
+            contact_ms,
+            credentials,
+            agent,
+            requests,
+            checks,
+            restart,
+            summons,
+        }
     }
 
     /// Checks that the credential is for this very node, and returns who sent the request and its content. The request counts for
@@ -71,14 +86,28 @@ impl NodeApi {
         peer: &Peer,
         signed: &Signed,
     ) -> Result<(Speaker, OpenRequest, M), Status> {
+        let speaker = self.speaker(signed).await?;
+        client_certificate::check(peer, &speaker).await?;
+        self.admit(peer, speaker, signed)
+    }
+
+    /// The sender of a credential for this node.
+    pub(super) async fn speaker(&self, signed: &Signed) -> Result<Speaker, Status> {
         let busy = |_| Status::resource_exhausted(format!("{CHECKS_MAX} credentials are being checked: try again"));
         let _check = self.checks.try_acquire().map_err(busy)?;
         let cluster_id = self.agent().newest().cluster_id.clone();
         let audience = format!("node:{}", self.settings.node_name);
         let expect = Expect { cluster: &self.settings.cluster, cluster_id: &cluster_id, audience: &audience };
-        let speaker = verify(&self.credentials, signed, expect).await;
-        let speaker = speaker.map_err(|e| Status::unauthenticated(e.to_string()))?;
-        client_certificate::check(peer, &speaker).await?;
+        verify(&self.credentials, signed, expect).await.map_err(|e| Status::unauthenticated(e.to_string()))
+    }
+
+    /// Gives an authenticated request its place, and decodes it.
+    pub(super) fn admit<M: Message + Default>(
+        &self,
+        peer: &Peer,
+        speaker: Speaker,
+        signed: &Signed,
+    ) -> Result<(Speaker, OpenRequest, M), Status> {
         let holder = if self.is_admin(speaker.uid) { Holder::Trusted } else { Holder::User(speaker.uid) };
         if !peer.proved(holder) {
             return Err(Status::unavailable("you have too many connections to this node"));

@@ -14,6 +14,7 @@ mod relay;
 mod request_limit;
 mod service;
 mod status;
+mod summon;
 mod upgrade;
 mod vouch;
 

@@ -3,7 +3,8 @@
 use muster_channel::{MESSAGE_BYTES_MAX, Peer};
 use muster_proto::wire::node_server::{Node, NodeServer};
 use muster_proto::wire::{
-    BroadcastChunk, BroadcastDone, DaemonProgram, DaemonStatus, FromRelay, FromTasks, PidList, Signed, ToRelay, ToTasks,
+    BroadcastChunk, BroadcastDone, DaemonProgram, DaemonStatus, FromRelay, FromTasks, PidList, Signed, Summoned,
+    ToRelay, ToTasks,
 };
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::service::Routes;
@@ -44,6 +45,10 @@ impl Node for NodeApi {
 
     async fn vouch(&self, request: Request<Signed>) -> Result<Response<Signed>, Status> {
         self.vouch_for(&peer(&request)?, request.into_inner()).await.map(Response::new)
+    }
+
+    async fn summon(&self, request: Request<Signed>) -> Result<Response<Summoned>, Status> {
+        self.summoned(&peer(&request)?, request.into_inner()).await.map(Response::new)
     }
 
     async fn describe(&self, request: Request<Signed>) -> Result<Response<DaemonStatus>, Status> {

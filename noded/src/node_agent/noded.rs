@@ -102,7 +102,7 @@ impl Noded {
             after_turn,
             contacts,
         );
-        let restart = api.restart.clone();
+        let (restart, summons) = (api.restart.clone(), api.summons.subscribe());
         let address = open_api(api, &settings, &platform, stopped.clone()).await?;
 
         let (is_drained, drained) = watch::channel(false);
@@ -128,7 +128,7 @@ impl Noded {
             start_ms,
             config_copy: ConfigCopy::open(settings.config_store.clone()),
         };
-        let session = LeaderSession { introduction, events, contact_ms };
+        let session = LeaderSession { introduction, events, contact_ms, summons };
         tokio::spawn(async move {
             program.start().await;
             session.session_loop().await;

@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use muster_channel::{MESSAGE_BYTES_MAX, NODE_MESSAGE_BYTES_MAX, dial};
 use muster_proto::wire::node_sessions_client::NodeSessionsClient;
-use muster_proto::wire::{FromNode, NewConfig, Registered, SessionRedirect, ToNode, from_node, to_node};
+use muster_proto::wire::{
+    FencingToken, FromNode, NewConfig, Registered, SessionRedirect, Summons, ToNode, from_node, to_node,
+};
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, timeout_at};
 use tokio_stream::wrappers::ReceiverStream;
@@ -49,6 +51,8 @@ pub(crate) struct LeaderSession {
     pub(crate) events: mpsc::Sender<SessionEvent>,
     /// When a leader last sent something, by the wall clock.
     pub(crate) contact_ms: watch::Sender<u64>,
+    /// Calls of new leaders. One ends any wait for another controller.
+    pub(crate) summons: watch::Receiver<Summons>,
 }
 
 /// Why there is no session.
@@ -57,6 +61,8 @@ enum SessionEnd {
     Closed,
     /// Another controller leads. Its address is empty if it is not known.
     Redirected(String),
+    /// The leader at this address has called.
+    Summoned(String),
     Unreachable(String),
     /// Connected, but the Hello was not answered.
     Silent,
@@ -82,9 +88,10 @@ impl LeaderSession {
         let mut last_error = String::new();
         let mut redirects = 0u32;
         let mut hello_max = HELLO;
+        let mut summons = self.summons.clone();
         loop {
             let address = next.take().unwrap_or_else(|| self.nth(turn));
-            let end = self.run(&address, hello_max).await;
+            let end = self.run(&address, hello_max, &mut summons).await;
             let waited = hello_max;
             hello_max = match end {
                 SessionEnd::Silent => (hello_max * 2).min(HELLO_MAX),
@@ -105,6 +112,11 @@ impl LeaderSession {
                     }
                     next = Some(leader).filter(|leader| !leader.is_empty());
                 }
+                SessionEnd::Summoned(leader) => {
+                    info!("a new leader has called from {leader}");
+                    (next, pause) = (Some(leader), PAUSE_FIRST_MS);
+                    continue;
+                }
                 SessionEnd::Silent => {
                     warn!("Unable to register with controller {address}: no answer in {waited:?}");
                 }
@@ -123,7 +135,10 @@ impl LeaderSession {
             if next.is_none() {
                 turn = turn.wrapping_add(1);
             }
-            tokio::time::sleep(Duration::from_millis(pause / 2 + random.below(pause))).await;
+            let rest = Duration::from_millis(pause / 2 + random.below(pause));
+            if let Ok(leader) = tokio::time::timeout(rest, self.summoned(&mut summons, |_, _| true)).await {
+                next = Some(leader);
+            }
             pause = (pause * 2).clamp(PAUSE_FIRST_MS, PAUSE_MAX_MS);
         }
     }
@@ -133,9 +148,32 @@ impl LeaderSession {
         controllers.get(turn % controllers.len().max(1)).cloned().unwrap_or_default()
     }
 
+    /// Waits for a call that `is_news`, and returns the leader's address.
+    async fn summoned(
+        &self,
+        summons: &mut watch::Receiver<Summons>,
+        is_news: impl Fn(&FencingToken, &SessionRedirect) -> bool,
+    ) -> String {
+        while summons.changed().await.is_ok() {
+            let Summons { fencing_token, leader } = summons.borrow_and_update().clone();
+            if let Some((_, leader)) = fencing_token.zip(leader).filter(|(token, leader)| is_news(token, leader)) {
+                self.introduction.settings.names.learn(&leader.leader_address, &leader.leader_name);
+                return leader.leader_address;
+            }
+        }
+        std::future::pending().await
+    }
+
     /// One session from Hello to end.
-    async fn run(&self, address: &str, hello_max: Duration) -> SessionEnd {
-        let mut session = match tokio::time::timeout(hello_max, self.open(address)).await {
+    async fn run(&self, address: &str, hello_max: Duration, summons: &mut watch::Receiver<Summons>) -> SessionEnd {
+        let opened = tokio::select! {
+            biased;
+            opened = tokio::time::timeout(hello_max, self.open(address)) => opened,
+            leader = self.summoned(summons, |_, leader| leader.leader_address != address) => {
+                return SessionEnd::Summoned(leader);
+            }
+        };
+        let mut session = match opened {
             Err(_) => return SessionEnd::Silent,
             Ok(Err(end)) => return end,
             Ok(Ok(session)) => session,
@@ -150,7 +188,13 @@ impl LeaderSession {
         if self.events.send(opened).await.is_err() {
             return SessionEnd::AgentGone;
         }
-        let end = self.exchange(session.up, session.down, outgoing, silence, &session.registered).await;
+        let order = |token: &FencingToken| (token.generation, token.term);
+        let own = session.registered.fencing_token.as_ref().map(order);
+        let end = tokio::select! {
+            biased;
+            end = self.exchange(session.up, session.down, outgoing, silence, &session.registered) => end,
+            leader = self.summoned(summons, |token, _| Some(order(token)) > own) => SessionEnd::Summoned(leader),
+        };
         match self.events.send(SessionEvent::Closed).await {
             Ok(()) => end,
             Err(_) => SessionEnd::AgentGone,
