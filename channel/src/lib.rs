@@ -32,7 +32,7 @@ pub mod joining;
 pub mod log;
 pub mod tls;
 
-pub use client::{CallError, Client, ClientOptions, Question, Saving, Watching, dial};
+pub use client::{CallError, Client, ClientOptions, Question, Saving, VALIDITY_MS, Watching, dial};
 pub use connections::shares::{Holder, Share, Shares};
 pub use credentials::{
     CredentialCheck, CredentialError, Credentials, Expect, HealthState, Munge, NoAuth, Speaker, seal, seal_claim,

@@ -5,7 +5,7 @@ use std::net::TcpStream;
 use std::time::Duration;
 
 use futures::FutureExt;
-use muster_proto::wire::reply;
+use muster_proto::wire::{Signed, reply};
 
 use super::blocking_call::{CallResult, call};
 use super::outcome::{CallError, Outcome};
@@ -60,11 +60,13 @@ impl Client {
         // Credentials that do not block are ready at the first poll.
         let signing = self.transport.sign(address, &question.encoded);
         let Some(signed) = signing.now_or_never() else { return Ok(Outcome::NotSent) };
-        Ok(match call(stream, &signed?, ANSWER_MAX.min(self.transport.options.one_try)) {
+        let began = self.transport.now();
+        let signed = Signed { age_ms: Some(question.age_ms(began)), ..signed? };
+        Ok(match call(stream, &signed, ANSWER_MAX.min(self.transport.options.one_try)) {
             CallResult::Answer(reply) => Outcome::of(reply, &self.transport.names),
             CallResult::NotSent => Outcome::NotSent,
             CallResult::Silent => {
-                question.sent = true;
+                question.on_silence(began);
                 Outcome::Silent
             }
         })

@@ -21,5 +21,5 @@ pub use dial::dial;
 pub use outcome::CallError;
 pub use retries::{Client, Question};
 pub use snapshot::Saving;
-pub use transport::ClientOptions;
+pub use transport::{ClientOptions, VALIDITY_MS};
 pub use watch::Watching;

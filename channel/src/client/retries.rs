@@ -32,13 +32,28 @@ pub struct Client {
 pub struct Question {
     pub(super) encoded: Encoded,
     started: Instant,
-    pub(super) sent: bool,
+    /// The first try that may have been carried out, by the monotonic clock and by the wall clock.
+    unanswered: Option<(Instant, u64)>,
 }
 
 impl Question {
     /// Whether it was sent to a controller that did not answer.
     pub fn may_be_done(&self) -> bool {
-        self.sent
+        self.unanswered.is_some()
+    }
+
+    /// A try that began at this time got no answer.
+    pub(super) fn on_silence(&mut self, began: (Instant, u64)) {
+        self.unanswered.get_or_insert(began);
+    }
+
+    /// The time since the first try that may have been carried out. The monotonic clock stands still while a host is
+    /// suspended, so the wall clock counts if it says more. That can only cause a refusal, never a second execution.
+    pub(super) fn age_ms(&self, now: (Instant, u64)) -> u64 {
+        let age_ms = |(at, wall_ms): (Instant, u64)| {
+            u64::try_from((now.0 - at).as_millis()).unwrap_or(u64::MAX).max(now.1.saturating_sub(wall_ms))
+        };
+        self.unanswered.map_or(0, age_ms)
     }
 }
 
@@ -78,7 +93,7 @@ impl Client {
 
     /// A request with an id of its own.
     pub fn question(&self, body: request::Body) -> Question {
-        Question { encoded: self.transport.encode(body, |_| ()), started: Instant::now(), sent: false }
+        Question { encoded: self.transport.encode(body, |_| ()), started: Instant::now(), unanswered: None }
     }
 
     /// Asks until there is an answer.
@@ -95,13 +110,13 @@ impl Client {
     /// See [`CallError`].
     pub async fn call_stale(&self, body: request::Body) -> Result<(reply::Body, Age), CallError> {
         let encoded = self.transport.encode(body, |request| request.stale = true);
-        let (body, age) = self.answer(Question { encoded, started: Instant::now(), sent: false }).await?;
+        let (body, age) = self.answer(Question { encoded, started: Instant::now(), unanswered: None }).await?;
         // An older controller does not know stale reads, and its answer is current.
         Ok((body, age.unwrap_or_default()))
     }
 
-    async fn answer(&self, question: Question) -> Result<(reply::Body, Option<Age>), CallError> {
-        let Question { encoded, started, mut sent } = question;
+    async fn answer(&self, mut question: Question) -> Result<(reply::Body, Option<Age>), CallError> {
+        let started = question.started;
         let (transport, give_up) = (&self.transport, self.transport.options.give_up);
         let mut pause = PAUSE_FIRST;
         let mut next = transport.warm_address();
@@ -111,9 +126,10 @@ impl Client {
         let mut times_named = 0;
         for turn in 0usize.. {
             let preferred = next.take().unwrap_or_else(|| transport.nth(turn));
+            let began = transport.now();
             let (address, outcome) = match transport.connect(&preferred, times_named).await {
                 Some((address, channel)) => {
-                    let outcome = self.try_once(&address, channel, &encoded).await?;
+                    let outcome = self.try_once(&address, channel, &question).await?;
                     (address, outcome)
                 }
                 None => (preferred.clone(), Outcome::NotSent),
@@ -124,7 +140,7 @@ impl Client {
                 Outcome::Busy(_) => 1,
                 _ => 0,
             };
-            match outcome.or_redirect(|| !sent && self.is_hopeless(started))? {
+            match outcome.or_redirect(|| !question.may_be_done() && self.is_hopeless(started))? {
                 Outcome::Answer(reply::Body::Failure(failure), _) => return Err(CallError::Refused(failure)),
                 Outcome::Answer(body, age) => return Ok((body, age)),
                 Outcome::Redirect(leader)
@@ -151,11 +167,11 @@ impl Client {
                     busy = Some(failure);
                     next = Some(address);
                 }
-                Outcome::Silent => sent = true,
+                Outcome::Silent => question.on_silence(began),
             }
             if started.elapsed() >= give_up {
                 return Err(match busy {
-                    _ if sent => CallError::Unknown(give_up),
+                    _ if question.may_be_done() => CallError::Unknown(give_up),
                     Some(failure) => CallError::Refused(failure),
                     None => CallError::Unreachable,
                 });
@@ -176,7 +192,8 @@ impl Client {
     /// [`CallError::Unreachable`] if it does not answer within one try. [`CallError::Refused`] also if it cannot check credentials.
     pub async fn call_one(&self, address: &str, body: request::Body) -> Result<reply::Body, CallError> {
         let encoded = self.transport.encode(body, |request| request.local = true);
-        match self.try_once(address, self.transport.channel(address), &encoded).await? {
+        let question = Question { encoded, started: Instant::now(), unanswered: None };
+        match self.try_once(address, self.transport.channel(address), &question).await? {
             Outcome::Answer(reply::Body::Failure(failure), _) => Err(CallError::Refused(failure)),
             Outcome::Answer(body, _) => Ok(body),
             Outcome::Unable(hint) => Err(unable(hint)),
@@ -192,10 +209,10 @@ impl Client {
         }
     }
 
-    async fn try_once(&self, address: &str, channel: Channel, request: &Encoded) -> Result<Outcome, CallError> {
-        let outcome = match self.send(address, channel.clone(), request).await? {
+    async fn try_once(&self, address: &str, channel: Channel, question: &Question) -> Result<Outcome, CallError> {
+        let outcome = match self.send(address, channel.clone(), question).await? {
             Outcome::Renamed(name) if self.transport.names.learn(address, &name) => {
-                self.send(address, channel, request).await?
+                self.send(address, channel, question).await?
             }
             outcome => outcome,
         };
@@ -205,12 +222,13 @@ impl Client {
         Ok(outcome)
     }
 
-    async fn send(&self, address: &str, channel: Channel, request: &Encoded) -> Result<Outcome, CallError> {
+    async fn send(&self, address: &str, channel: Channel, question: &Question) -> Result<Outcome, CallError> {
         let transport = &self.transport;
-        let signed = match self.tokens.sign(transport, address, request).await? {
+        let mut signed = match self.tokens.sign(transport, address, &question.encoded).await? {
             Some(signed) => signed,
-            None => transport.sign(address, request).await?,
+            None => transport.sign(address, &question.encoded).await?,
         };
+        signed.age_ms = Some(question.age_ms(transport.now()));
         let answer = timeout(transport.options.one_try, transport.grpc(channel.clone()).call(signed.clone())).await;
         if let Ok(Ok(reply)) = &answer
             && let Some(reply::Body::Failure(Failure { session_is_void: true, .. })) = &reply.get_ref().body

@@ -63,7 +63,12 @@ impl SessionTokens {
         let number = token.number.fetch_add(1, Ordering::Relaxed) + 1;
         let mac = token.key.prove(&token.id, number, &request.bytes);
         let proof = SessionProof { session: token.id.clone().into(), number, mac: mac.into() };
-        Ok(Some(Signed { credential: Vec::new().into(), request: request.bytes.clone().into(), session: Some(proof) }))
+        Ok(Some(Signed {
+            credential: Vec::new().into(),
+            request: request.bytes.clone().into(),
+            session: Some(proof),
+            age_ms: None,
+        }))
     }
 
     /// The controller does not know the token any more by which `signed` was signed.

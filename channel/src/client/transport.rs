@@ -18,8 +18,8 @@ use crate::platform::Platform;
 use crate::{MESSAGE_BYTES_MAX, REPLY_BYTES_MAX};
 
 /// How long a request id stays valid for execution. A later repeat is refused, never carried out. The cluster accepts ids that are valid
-/// for up to five minutes of its own time; the rest is for a client whose clock is fast.
-const VALIDITY_MS: u64 = 4 * 60 * 1000;
+/// for up to five minutes of its own time.
+pub const VALIDITY_MS: u64 = 4 * 60 * 1000;
 pub(super) const CONNECT: Duration = Duration::from_secs(2);
 /// After twice this time without any packet, a controller is given up and the next one is asked. Less would give up controllers that are
 /// only busy.
@@ -101,6 +101,11 @@ impl Transport {
             sender: "client".into(),
             ..Claim::default()
         }
+    }
+
+    /// By the monotonic clock, and by the wall clock.
+    pub(super) fn now(&self) -> (Instant, u64) {
+        (Instant::now(), (self.platform.wall_ms)())
     }
 
     /// The controller of this turn, in the order of the options.

@@ -108,7 +108,7 @@ pub async fn seal(
 ) -> Result<Signed, CredentialError> {
     let payload = seal_claim(&request, claim).encode_to_vec();
     let credential = on_own_thread(credentials, move |credentials| credentials.wrap(&payload)).await?;
-    Ok(Signed { credential, request: request.into(), session: None })
+    Ok(Signed { credential, request: request.into(), session: None, age_ms: None })
 }
 
 /// The same with a secret in `claim`, which only `reader` can read.
@@ -123,7 +123,7 @@ pub async fn seal_for(
 ) -> Result<Signed, CredentialError> {
     let payload = seal_claim(&request, claim).encode_to_vec();
     let credential = on_own_thread(credentials, move |credentials| credentials.wrap_for(&payload, reader)).await?;
-    Ok(Signed { credential, request: request.into(), session: None })
+    Ok(Signed { credential, request: request.into(), session: None, age_ms: None })
 }
 
 /// Checks that `signed` is fresh, unaltered and meant for us, and returns its sender.

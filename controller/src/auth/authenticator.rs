@@ -1,9 +1,10 @@
 //! Checks credentials and session tokens.
 
 use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 
 use muster_channel::tls::{PeerRefused, Role};
-use muster_channel::{CredentialError, Credentials, Expect, Peer, Speaker, controller_audience, verify};
+use muster_channel::{CredentialError, Credentials, Expect, Peer, Speaker, VALIDITY_MS, controller_audience, verify};
 use muster_dialect::errno;
 use muster_proto::durable::RequestKey;
 use muster_proto::wire::{NotLeader, Request, Signed, request};
@@ -42,6 +43,8 @@ pub(crate) struct Authenticator {
 impl Authenticator {
     /// Authenticates `signed`, and decodes the request in it.
     pub(crate) async fn authenticate(&self, signed: &Signed, peer: &Peer) -> Result<(Caller, request::Body), Refusal> {
+        let left = |age_ms: u64| Duration::from_millis(VALIDITY_MS.saturating_sub(age_ms));
+        let valid_until = signed.age_ms.map(|age_ms| Instant::now() + left(age_ms));
         let by_token = signed.session.is_some();
         let mut speaker = match by_token {
             true => self.session_tokens.check(signed, Instant::now())?,
@@ -74,6 +77,7 @@ impl Authenticator {
             private: peer.is_private(),
             certificate: peer.certificate(),
             key,
+            valid_until,
         };
         Ok((caller, body))
     }

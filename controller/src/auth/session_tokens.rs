@@ -107,7 +107,7 @@ mod tests {
     fn proof(given: &IssuedToken, number: u64, request: &'static [u8]) -> Signed {
         let mac = SessionKey::new(&KEY).unwrap().prove(&given.session, number, request);
         let session = SessionProof { session: given.session.clone(), number, mac: mac.into() };
-        Signed { credential: Default::default(), request: request.into(), session: Some(session) }
+        Signed { credential: Default::default(), request: request.into(), session: Some(session), age_ms: None }
     }
 
     #[test]

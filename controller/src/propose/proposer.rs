@@ -7,7 +7,7 @@ use std::time::Duration;
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use muster_channel::Holder;
-use muster_model::cluster::{Cluster, Outcome};
+use muster_model::cluster::{Cluster, Outcome, VALIDITY_MS_MAX};
 use muster_proto::durable::{Batch, Channel, Command, Origin, command};
 use muster_raft_store::ProposeError;
 use prost::Message;
@@ -75,12 +75,12 @@ impl Proposer {
     }
 
     /// Proposes a client's command, and waits for the outcome. Refuses it at once if too many wait already.
-    pub(crate) async fn propose(&self, command: Command) -> Answer {
+    pub(crate) async fn propose(&self, command: Command, valid_until: Option<Instant>) -> Answer {
         let bytes = check_size(&command)?;
         let too_many = || ProposeError::Unavailable("too many changes wait already, of yours or of all users".into());
         let place = self.room.ordinary(bytes, holder(&command)).ok_or_else(too_many)?;
         let (answer, pending) = oneshot::channel();
-        self.ordinary.try_send(WaitingCommand { command, answer, place }).map_err(|_| too_many())?;
+        self.ordinary.try_send(WaitingCommand { command, answer, place, valid_until }).map_err(|_| too_many())?;
         self.waiting.fetch_add(1, Ordering::Relaxed);
         PendingOutcome(pending).outcome().await
     }
@@ -90,7 +90,7 @@ impl Proposer {
     pub(crate) async fn enqueue(&self, command: Command) -> Result<PendingOutcome, ProposeError> {
         let place = self.room.reserved(check_size(&command)?).await;
         let (answer, pending) = oneshot::channel();
-        let taken = self.reserved.send(WaitingCommand { command, answer, place }).await;
+        let taken = self.reserved.send(WaitingCommand { command, answer, place, valid_until: None }).await;
         taken.map_err(|_| ProposeError::Unavailable("this controller is stopping".into()))?;
         self.waiting.fetch_add(1, Ordering::Relaxed);
         Ok(PendingOutcome(pending))
@@ -117,6 +117,15 @@ impl Proposer {
     /// Whether cluster time is so far behind this host's clock that a command should be proposed to move it.
     pub(crate) fn time_lags(&self) -> bool {
         matches!(self.next_stamp(), Stamp::Step { .. })
+    }
+
+    /// Whether cluster time has kept pace with the monotonic clock for as long as a request is remembered. After a step,
+    /// requests look older than they are, and their clients may still repeat them.
+    pub(crate) fn may_forget_requests(&self, applied_ms: u64) -> bool {
+        let now = Instant::now();
+        self.observe(applied_ms, now);
+        let steady = self.stamper.lock().expect("no holder of this lock panics").steady_for(now);
+        steady >= Duration::from_millis(VALIDITY_MS_MAX) && !self.time_lags()
     }
 
     fn next_stamp(&self) -> Stamp {
@@ -194,8 +203,10 @@ impl Work {
     }
 
     /// Stamps a batch. The returned future proposes it, and answers its commands.
-    async fn prepare(&mut self, waiting: Vec<WaitingCommand>) -> impl Future<Output = AnsweredBatch> + use<> {
+    async fn prepare(&mut self, mut waiting: Vec<WaitingCommand>) -> impl Future<Output = AnsweredBatch> + use<> {
         let stamp_ms = self.stamp().await;
+        let now = Instant::now();
+        waiting.iter_mut().for_each(|waiting| waiting.date(stamp_ms, now));
         let local = self.local.clone();
         let count = waiting.len();
         let (feature_level, waiting) = local.read(|cluster| (cluster.meta().feature_level, of_level(cluster, waiting)));

@@ -11,6 +11,7 @@ use muster_proto::durable::Command;
 use muster_raft_store::ProposeError;
 use prost::Message;
 use tokio::sync::oneshot;
+use tokio::time::Instant;
 
 use super::room::Place;
 use crate::services::FairQueue;
@@ -37,6 +38,17 @@ pub(crate) struct WaitingCommand {
     pub(crate) answer: oneshot::Sender<Answer>,
     /// Its share of the bytes that may wait, until it is answered.
     pub(crate) place: Place,
+    /// The end of its request's validity, by the monotonic clock.
+    pub(crate) valid_until: Option<Instant>,
+}
+
+impl WaitingCommand {
+    /// Turns the end of the validity into cluster time, which is `stamp_ms` now. So no wall clock has a part in it.
+    pub(super) fn date(&mut self, stamp_ms: u64, now: Instant) {
+        let (Some(key), Some(until)) = (&mut self.command.request, self.valid_until) else { return };
+        let left_ms = u64::try_from(until.saturating_duration_since(now).as_millis()).unwrap_or(0);
+        key.valid_until_ms = if left_ms == 0 { 0 } else { stamp_ms + left_ms };
+    }
 }
 
 /// The commands that wait.
@@ -150,7 +162,7 @@ impl Quota {
 
 #[cfg(test)]
 mod tests {
-    use muster_proto::durable::{Origin, PutBlobChunk, command};
+    use muster_proto::durable::{Origin, PutBlobChunk, RequestKey, command};
 
     use super::*;
 
@@ -162,7 +174,7 @@ mod tests {
         let chunk = PutBlobChunk { data: vec![0; bytes].into(), ..PutBlobChunk::default() };
         let origin = Some(Origin { uid, ..Origin::default() });
         let command = Command { origin, body: Some(command::Body::PutBlobChunk(chunk)), ..Command::default() };
-        WaitingCommand { command, answer: oneshot::channel().0, place: Place::default() }
+        WaitingCommand { command, answer: oneshot::channel().0, place: Place::default(), valid_until: None }
     }
 
     /// So many commands of each user.
@@ -184,6 +196,18 @@ mod tests {
             _ => 0,
         };
         batch.iter().map(size).collect()
+    }
+
+    #[test]
+    fn a_request_is_valid_for_the_time_that_is_left_whatever_the_clocks_say() {
+        let now = Instant::now();
+        let dated = |valid_until: Option<Instant>| {
+            let mut waiting = WaitingCommand { valid_until, ..waiting(OTHER, 1) };
+            waiting.command.request = Some(RequestKey { valid_until_ms: 7, ..RequestKey::default() });
+            waiting.date(90_000, now);
+            waiting.command.request.unwrap().valid_until_ms
+        };
+        assert_eq!([Some(now + Duration::from_secs(3)), Some(now), None].map(dated), [93_000, 0, 7]);
     }
 
     #[test]

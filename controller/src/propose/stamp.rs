@@ -16,6 +16,8 @@ pub(crate) const TOLERANCE_MS: u64 = 5_000;
 pub(crate) struct Stamper {
     applied_ms: u64,
     seen_at: Instant,
+    /// The last large step of cluster time, or the start of this process.
+    stepped_at: Instant,
 }
 
 /// The next stamp.
@@ -34,19 +36,31 @@ pub(crate) enum Stamp {
 
 impl Stamper {
     pub(crate) fn new(applied_ms: u64, now: Instant) -> Self {
-        Self { applied_ms, seen_at: now }
+        Self { applied_ms, seen_at: now, stepped_at: now }
     }
 
     /// Cluster time in the state is now `applied_ms`.
     pub(crate) fn observe(&mut self, applied_ms: u64, now: Instant) {
+        if applied_ms > self.paced_ms(now).saturating_add(TOLERANCE_MS) {
+            self.stepped_at = now;
+        }
         if applied_ms > self.applied_ms {
-            *self = Self::new(applied_ms, now);
+            (self.applied_ms, self.seen_at) = (applied_ms, now);
         }
     }
 
+    /// The time since the last large step.
+    pub(crate) fn steady_for(&self, now: Instant) -> Duration {
+        now - self.stepped_at
+    }
+
+    /// Cluster time by the monotonic clock.
+    fn paced_ms(&self, now: Instant) -> u64 {
+        self.applied_ms.saturating_add(ms(now - self.seen_at))
+    }
+
     pub(crate) fn next(&self, wall_ms: u64, now: Instant) -> Stamp {
-        let elapsed = u64::try_from((now - self.seen_at).as_millis()).unwrap_or(u64::MAX);
-        let paced = self.applied_ms.saturating_add(elapsed);
+        let paced = self.paced_ms(now);
         if wall_ms > paced.saturating_add(TOLERANCE_MS) {
             Stamp::Step { wall: wall_ms, otherwise: paced }
         } else if wall_ms.saturating_add(TOLERANCE_MS) < self.applied_ms {
@@ -62,6 +76,10 @@ impl Stamper {
 pub(crate) fn majority_agrees(wall_ms: u64, clocks: &[u64], voters: usize) -> bool {
     let agreeing = clocks.iter().filter(|clock| clock.abs_diff(wall_ms) <= TOLERANCE_MS).count();
     agreeing * 2 > voters
+}
+
+fn ms(time: Duration) -> u64 {
+    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }
 
 /// Pause after a refused step.
@@ -86,6 +104,16 @@ mod tests {
         let later = start + Duration::from_secs(2);
         assert_eq!(stamper.next(900_000, later), Stamp::Step { wall: 900_000, otherwise: 102_000 });
         assert_eq!(stamper.next(0, later), Stamp::Now(102_000));
+    }
+
+    #[test]
+    fn cluster_time_is_steady_since_its_last_large_step() {
+        let (start, s) = (Instant::now(), Duration::from_secs);
+        let mut stamper = Stamper::new(100_000, start);
+        stamper.observe(164_000, start + s(60));
+        assert_eq!(stamper.steady_for(start + s(70)), s(70));
+        stamper.observe(900_000, start + s(80));
+        assert_eq!(stamper.steady_for(start + s(90)), s(10));
     }
 
     #[test]

@@ -4,6 +4,7 @@ use muster_channel::tls::{Identity, KeyId};
 use muster_channel::{Holder, Peer};
 use muster_dialect::errno;
 use muster_proto::durable::{Channel, Command, Origin, RequestKey, command};
+use tokio::time::Instant;
 use tonic::Status;
 
 use super::refusal::Refusal;
@@ -34,6 +35,8 @@ pub(crate) struct Caller {
     pub(crate) token_key: Option<TokenKey>,
     /// Identifies the request. A repeat has the same key.
     pub(crate) key: RequestKey,
+    /// After this it must not be carried out. `None`: an older command has set the time in `key`, by its wall clock.
+    pub(crate) valid_until: Option<Instant>,
 }
 
 /// The secret key of a session token. `Debug` does not print it.

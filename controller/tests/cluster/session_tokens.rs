@@ -50,7 +50,7 @@ async fn session(controller: &Controller, uid: u32) -> IssuedToken {
 fn proven(given: &IssuedToken, number: u64, bytes: Vec<u8>) -> Signed {
     let mac = SessionKey::new(&KEY).unwrap().prove(&given.session, number, &bytes);
     let proof = SessionProof { session: given.session.clone(), number, mac: mac.into() };
-    Signed { credential: Default::default(), request: bytes.into(), session: Some(proof) }
+    Signed { credential: Default::default(), request: bytes.into(), session: Some(proof), age_ms: None }
 }
 
 fn is_void(reply: &Reply) -> bool {
