@@ -94,6 +94,8 @@ pub struct Timers {
     /// Pause between two rounds of health checks. An unhealthy leader hands over after several failed rounds: five to
     /// ten seconds.
     pub health_check: Duration,
+    /// A clock that has jumped ahead must keep its new time for so long before cluster time follows it.
+    pub clock_jump: Duration,
     /// Running jobs are charged this often, whatever `PriorityCalcPeriod` says. For simulated runs of less than a minute.
     pub advance_usage: Option<Duration>,
     /// Shortest pause between two scheduling cycles.
@@ -107,6 +109,7 @@ impl Default for Timers {
             heartbeat: Duration::from_millis(u64::from(HEARTBEAT_MS_MAX)),
             look_again: Duration::from_secs(1),
             ask_to_join: Duration::from_secs(1),
+            clock_jump: Duration::from_secs(10 * 60),
             advance_usage: None,
             health_check: Duration::from_secs(1),
             schedule_rest: Duration::from_millis(2),

@@ -60,6 +60,8 @@ pub(crate) enum What {
     LeaderClockAhead(i64),
     /// The clock of one controller jumps by this many ms, and back at the end.
     ClockJump(usize, i64),
+    /// The same for the clocks of all controllers.
+    AllClocksJump(i64),
     /// A controller gets an empty disk. Only if all others have their data.
     WipeDisk(usize),
     /// A controller's disk loses synced data, and is later replaced by an empty one. Only
@@ -116,6 +118,7 @@ impl What {
             What::WipeSpool(_) => "wiped spools",
             What::LeaderClockAhead(_) => "leaders' clocks ahead",
             What::ClockJump(..) => "clocks that jump",
+            What::AllClocksJump(_) => "jumps of all clocks",
             What::WipeDisk(_) => "disks replaced",
             What::DamageDisk(_) => "disks that lost what was synced",
             What::FullDisk(_) => "full disks",

@@ -99,6 +99,7 @@ pub const STATES: &[&str] = &[
     "strikes on a boot that nobody fences",
     // With changes of the cluster.
     "clocks that jump",
+    "jumps of all clocks",
     "controllers that ended for their disk",
     "damaged stores refused",
     "disks replaced",

@@ -69,6 +69,7 @@ impl Storm {
             // The majority of the clocks must be right, so only one is wrong at a time.
             What::LeaderClockAhead(_) | What::ClockJump(..) if self.is_a_clock_wrong() => Vec::new(),
             What::ClockJump(one, ms) => vec![self.turn_clock(all[one].clone(), ms)],
+            What::AllClocksJump(ms) => all.iter().map(|name| self.turn_clock(name.clone(), ms)).collect(),
             What::LeaderClockAhead(ms) => leader.into_iter().map(|name| self.turn_clock(name, ms)).collect(),
         }
     }

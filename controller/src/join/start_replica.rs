@@ -37,7 +37,7 @@ pub(crate) async fn start_replica(
     }
     let local = Arc::new(LocalReplica::new(identity, replica));
     let clocks = Clocks::new(controller.platform.clone(), transport.clone());
-    let (proposer, proposing) = Proposer::start(local.clone(), clocks);
+    let (proposer, proposing) = Proposer::start(local.clone(), clocks, controller.settings.timers.clock_jump);
     let member = Arc::new(ReplicaContext::new(local, proposer, transport));
     member.keep(proposing.abort_handle());
     start_tasks(controller, &member);

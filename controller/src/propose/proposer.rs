@@ -18,7 +18,7 @@ use super::clocks::Clocks;
 use super::inbox::Inbox;
 use super::queue::{Answer, COMMAND_BYTES_MAX, WaitingCommand};
 use super::room::{ORDINARY_WAITING_MAX, Place, Room};
-use super::stamp::{STEP_RETRY, Stamp, Stamper, majority_agrees};
+use super::stamp::{STEP_RETRY, Stamp, Stamper, TOLERANCE_MS, confirmed_ms};
 use crate::state::LocalReplica;
 
 /// Reports that may wait. Senders of further ones wait themselves.
@@ -48,12 +48,17 @@ impl PendingOutcome {
 }
 
 impl Proposer {
-    /// Starts the proposer of `local`. It asks `clocks` before cluster time makes a large step.
-    pub(crate) fn start(local: Arc<LocalReplica>, clocks: Clocks) -> (Self, tokio::task::JoinHandle<()>) {
+    /// Starts the proposer of `local`. It asks `clocks` before cluster time makes a large step, and follows a jump
+    /// of the own clock only after `hold`.
+    pub(crate) fn start(
+        local: Arc<LocalReplica>,
+        clocks: Clocks,
+        hold: Duration,
+    ) -> (Self, tokio::task::JoinHandle<()>) {
         let (ordinary, ordinary_out) = mpsc::channel(ORDINARY_WAITING_MAX);
         let (reserved, reserved_out) = mpsc::channel(RESERVED_WAITING_MAX);
         let waiting = Arc::new(AtomicUsize::new(0));
-        let stamper = Stamper::new(local.read(|cluster| cluster.now_ms()), Instant::now());
+        let stamper = Stamper::new(local.read(|cluster| cluster.now_ms()), clocks.wall_ms(), Instant::now(), hold);
         let stamper = Arc::new(Mutex::new(stamper));
         let proposer = Self {
             ordinary,
@@ -114,6 +119,14 @@ impl Proposer {
         }
     }
 
+    /// This host's clock, as far as another controller may rely on it: a recent jump ahead does not count.
+    pub(crate) fn vouched_ms(&self) -> u64 {
+        match self.next_stamp() {
+            Stamp::Now(stamp) => stamp.min(self.clocks.wall_ms()),
+            Stamp::Step { wall, .. } => wall,
+        }
+    }
+
     /// Whether cluster time is so far behind this host's clock that a command should be proposed to move it.
     pub(crate) fn time_lags(&self) -> bool {
         matches!(self.next_stamp(), Stamp::Step { .. })
@@ -129,7 +142,7 @@ impl Proposer {
     }
 
     fn next_stamp(&self) -> Stamp {
-        let stamper = self.stamper.lock().expect("no holder of this lock panics");
+        let mut stamper = self.stamper.lock().expect("no holder of this lock panics");
         stamper.next(self.clocks.wall_ms(), Instant::now())
     }
 
@@ -247,10 +260,8 @@ impl Work {
             Stamp::Step { otherwise, .. } if now < self.no_step_before => otherwise,
             Stamp::Step { wall, otherwise } => {
                 let (clocks, voters) = self.clocks.ask(&self.local).await;
-                // They must agree with the step, not with this host's clock, which may have
-                // been corrected in the meantime.
-                if majority_agrees(wall, &clocks, voters) {
-                    return wall;
+                if let Some(confirmed) = confirmed_ms(clocks, voters).filter(|ms| *ms > otherwise + TOLERANCE_MS) {
+                    return confirmed.min(wall);
                 }
                 tracing::warn!(
                     wall,

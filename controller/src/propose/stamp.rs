@@ -1,8 +1,9 @@
 //! Cluster time: the leader stamps each batch with it.
 //!
 //! One wrong clock must not expire every time limit. Stamps follow the leader's wall clock. But from one stamp to the next, cluster time
-//! may advance only as far as the leader's monotonic clock, plus a tolerance. A larger step needs a majority of replicas whose clocks
-//! agree with it. Until then, cluster time advances with the monotonic clock. It never goes back.
+//! may advance only as far as the leader's monotonic clock, plus a tolerance. A larger step goes only as far as the clocks of a
+//! majority have come. It waits for some minutes if this host's clock has just jumped, because a wrong time server moves all
+//! clocks at once. Until then, cluster time advances with the monotonic clock. It never goes back.
 
 use std::time::Duration;
 
@@ -18,6 +19,12 @@ pub(crate) struct Stamper {
     seen_at: Instant,
     /// The last large step of cluster time, or the start of this process.
     stepped_at: Instant,
+    /// The last reading of the wall clock, and its time.
+    wall: (u64, Instant),
+    /// When the wall clock was last found to have jumped.
+    jumped_at: Option<Instant>,
+    /// How long it must keep its new time before cluster time follows.
+    hold: Duration,
 }
 
 /// The next stamp.
@@ -25,7 +32,7 @@ pub(crate) struct Stamper {
 pub(crate) enum Stamp {
     /// The stamp of the next batch.
     Now(u64),
-    /// The wall clock is far ahead, so the other clocks must be compared: `wall` if they agree, else `otherwise`.
+    /// The wall clock is far ahead, so the other clocks must be asked: up to `wall` if they confirm it, else `otherwise`.
     Step {
         /// By this host's clock.
         wall: u64,
@@ -35,8 +42,8 @@ pub(crate) enum Stamp {
 }
 
 impl Stamper {
-    pub(crate) fn new(applied_ms: u64, now: Instant) -> Self {
-        Self { applied_ms, seen_at: now, stepped_at: now }
+    pub(crate) fn new(applied_ms: u64, wall_ms: u64, now: Instant, hold: Duration) -> Self {
+        Self { applied_ms, seen_at: now, stepped_at: now, wall: (wall_ms, now), jumped_at: None, hold }
     }
 
     /// Cluster time in the state is now `applied_ms`.
@@ -59,9 +66,16 @@ impl Stamper {
         self.applied_ms.saturating_add(ms(now - self.seen_at))
     }
 
-    pub(crate) fn next(&self, wall_ms: u64, now: Instant) -> Stamp {
+    pub(crate) fn next(&mut self, wall_ms: u64, now: Instant) -> Stamp {
+        let (before_ms, before) = std::mem::replace(&mut self.wall, (wall_ms, now));
+        if wall_ms.abs_diff(before_ms.saturating_add(ms(now - before))) > TOLERANCE_MS {
+            self.jumped_at = Some(now);
+        }
         let paced = self.paced_ms(now);
-        if wall_ms > paced.saturating_add(TOLERANCE_MS) {
+        let is_ahead = wall_ms > paced.saturating_add(TOLERANCE_MS);
+        if is_ahead && self.jumped_at.is_some_and(|at| now < at + self.hold) {
+            Stamp::Now(paced)
+        } else if is_ahead {
             Stamp::Step { wall: wall_ms, otherwise: paced }
         } else if wall_ms.saturating_add(TOLERANCE_MS) < self.applied_ms {
             // This host's clock is far behind cluster time, but time limits must still expire.
@@ -72,10 +86,11 @@ impl Stamper {
     }
 }
 
-/// Whether a majority of `voters` agrees with `wall_ms`. `clocks` are those of this replica and of the others that answered.
-pub(crate) fn majority_agrees(wall_ms: u64, clocks: &[u64], voters: usize) -> bool {
-    let agreeing = clocks.iter().filter(|clock| clock.abs_diff(wall_ms) <= TOLERANCE_MS).count();
-    agreeing * 2 > voters
+/// The latest time that the clocks of a majority of `voters` have reached. `clocks` are those of this replica and of the others
+/// that answered.
+pub(crate) fn confirmed_ms(mut clocks: Vec<u64>, voters: usize) -> Option<u64> {
+    clocks.sort_unstable();
+    clocks.iter().rev().nth(voters / 2).copied()
 }
 
 fn ms(time: Duration) -> u64 {
@@ -89,10 +104,12 @@ pub(crate) const STEP_RETRY: Duration = Duration::from_secs(1);
 mod tests {
     use super::*;
 
+    const HOLD: Duration = Duration::from_secs(600);
+
     #[test]
     fn a_stamp_follows_the_wall_clock_and_never_goes_back() {
         let start = Instant::now();
-        let stamper = Stamper::new(100_000, start);
+        let mut stamper = Stamper::new(100_000, 100_000, start, HOLD);
         assert_eq!(stamper.next(101_000, start), Stamp::Now(101_000));
         assert_eq!(stamper.next(99_000, start), Stamp::Now(100_000));
     }
@@ -100,7 +117,7 @@ mod tests {
     #[test]
     fn a_clock_far_ahead_must_be_confirmed_and_one_far_behind_is_ignored() {
         let start = Instant::now();
-        let stamper = Stamper::new(100_000, start);
+        let mut stamper = Stamper::new(100_000, 898_000, start, HOLD);
         let later = start + Duration::from_secs(2);
         assert_eq!(stamper.next(900_000, later), Stamp::Step { wall: 900_000, otherwise: 102_000 });
         assert_eq!(stamper.next(0, later), Stamp::Now(102_000));
@@ -109,7 +126,7 @@ mod tests {
     #[test]
     fn cluster_time_is_steady_since_its_last_large_step() {
         let (start, s) = (Instant::now(), Duration::from_secs);
-        let mut stamper = Stamper::new(100_000, start);
+        let mut stamper = Stamper::new(100_000, 100_000, start, HOLD);
         stamper.observe(164_000, start + s(60));
         assert_eq!(stamper.steady_for(start + s(70)), s(70));
         stamper.observe(900_000, start + s(80));
@@ -117,10 +134,19 @@ mod tests {
     }
 
     #[test]
+    fn a_clock_that_has_jumped_is_followed_only_if_it_stays_there() {
+        let (start, day_ms) = (Instant::now(), 86_400_000);
+        let mut stamper = Stamper::new(0, 0, start, HOLD);
+        let mut after = |ms: u64| stamper.next(day_ms + ms, start + Duration::from_millis(ms));
+        assert_eq!([1_000, 600_999].map(&mut after), [Stamp::Now(1_000), Stamp::Now(600_999)]);
+        assert_eq!(after(601_000), Stamp::Step { wall: day_ms + 601_000, otherwise: 601_000 });
+    }
+
+    #[test]
     fn a_majority_counts_voters_and_not_answers() {
-        assert!(majority_agrees(1_000, &[1_000], 1));
-        assert!(!majority_agrees(1_000, &[1_000], 2));
-        assert!(majority_agrees(1_000, &[1_000, 3_000], 3));
-        assert!(!majority_agrees(1_000_000, &[1_000_000, 3_000, 3_000], 3));
+        assert_eq!(confirmed_ms(vec![1_000], 1), Some(1_000));
+        assert_eq!(confirmed_ms(vec![1_000], 2), None);
+        assert_eq!(confirmed_ms(vec![9_000, 1_000], 3), Some(1_000));
+        assert_eq!(confirmed_ms(vec![1_000_000, 2_000, 3_000], 3), Some(3_000));
     }
 }

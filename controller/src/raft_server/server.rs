@@ -81,7 +81,7 @@ impl RaftServer {
     async fn handle(&self, frame: RaftFrame, peer: &Peer) -> Result<Bytes, Failure> {
         let member = self.admit(&frame, peer)?;
         if frame.kind == frame::WALL_CLOCK {
-            return Ok(Bytes::copy_from_slice(&(self.controller.platform.wall_ms)().to_be_bytes()));
+            return Ok(Bytes::copy_from_slice(&member.proposer.vouched_ms().to_be_bytes()));
         }
         if frame.kind == frame::HEALTH {
             return Ok(HealthReport { problems: self.controller.health.problems() }.encode_to_vec().into());

@@ -29,7 +29,9 @@ async fn site_on(platform: Platform) -> Controller {
     let read = files.clone();
     let settings = settings("a", &MemoryDisk::new(1), Vec::new());
     let read_files = Arc::new(move || Ok(read.clone()));
-    let settings = Settings { files, read_files, ..settings };
+    // A test lets time pass by setting the clock.
+    let timers = muster_controller::Timers { clock_jump: Duration::ZERO, ..settings.timers.clone() };
+    let settings = Settings { files, read_files, timers, ..settings };
     let controller = Controller::start(settings, platform, credentials(SLURM), Arc::new(users())).await.unwrap();
     found(&controller).await;
     controller

@@ -16,6 +16,7 @@ mod a_power_cut_between_rows_and_log;
 mod a_program_put_back;
 mod a_spool_wiped_under_living_steps;
 mod a_user_who_asks_for_all_he_may;
+mod a_wrong_time_server;
 mod accounts_under_faults;
 mod all_lose_power_thrice;
 mod devices_of_every_manner;
@@ -87,7 +88,7 @@ pub(super) struct Devices {
 }
 
 /// All stories.
-pub const ALL: [&Story; 42] = [
+pub const ALL: [&Story; 43] = [
     &a_clock_put_right_as_others_are_asked::STORY,
     &a_damaged_log::STORY,
     &a_leader_ahead_of_its_time::STORY,
@@ -101,6 +102,7 @@ pub const ALL: [&Story; 42] = [
     &a_program_put_back::STORY,
     &a_spool_wiped_under_living_steps::STORY,
     &a_user_who_asks_for_all_he_may::STORY,
+    &a_wrong_time_server::STORY,
     &accounts_under_faults::STORY,
     &all_lose_power_thrice::STORY,
     &devices_of_every_manner::SLOW,
