@@ -42,7 +42,7 @@ impl Call<'_> {
             Some(_) => {}
         }
         let problems = self.member.peer_health.problems(target).unwrap_or_default();
-        if health::worst(&problems) > self.controller.health.worst() {
+        if health::severity(health::worst(&problems)) > health::severity(self.controller.health.worst()) {
             return Err(refused(format!("{name} cannot serve: {}; {stays}", health::reasons(&problems))));
         }
         Ok(())

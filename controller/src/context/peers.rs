@@ -77,7 +77,9 @@ impl ReplicaContext {
         };
         let others = voters.map(|member| member.peer.replica).filter(|replica| *replica != own);
         let mut successors: Vec<Successor> = others.filter_map(successor).collect();
-        successors.sort_by_key(|next| (next.worst.is_none(), next.worst, std::cmp::Reverse(next.matched)));
+        successors.sort_by_key(|next| {
+            (next.worst.is_none(), next.worst.map(health::severity), std::cmp::Reverse(next.matched))
+        });
         successors
     }
 

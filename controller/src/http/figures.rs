@@ -23,7 +23,7 @@ pub(super) struct Figures {
     pub(super) member: Option<MemberFigures>,
     pub(super) failed: bool,
     /// For each need its name, and 1 if this controller lacks it.
-    pub(super) problems: [(&'static str, u64); 5],
+    pub(super) problems: [(&'static str, u64); 6],
     pub(super) kinds: Vec<(Kind, Count)>,
     /// By uid, and the sum of all others. `None`: hidden by `PrivateData`.
     pub(super) users: Option<(Vec<RpcStat>, u64)>,
@@ -142,7 +142,7 @@ impl LeaseFigures {
     }
 }
 
-fn problems(controller: &ControllerContext) -> [(&'static str, u64); 5] {
+fn problems(controller: &ControllerContext) -> [(&'static str, u64); 6] {
     let found = controller.health.problems();
     let is_lacking = |need| u64::from(found.iter().any(|problem| problem.need() == need));
     [
@@ -151,6 +151,7 @@ fn problems(controller: &ControllerContext) -> [(&'static str, u64); 5] {
         ("name_service", is_lacking(Need::NameService)),
         ("disk", is_lacking(Need::Disk)),
         ("memory", is_lacking(Need::Memory)),
+        ("clock", is_lacking(Need::Clock)),
     ]
 }
 

@@ -1,9 +1,9 @@
 //! Opens the replica of this controller, and starts the tasks of a member.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use muster_model::cluster::{Cluster, Event};
+use muster_proto::wire::Need;
 use muster_raft_store::{Identity, Notification, OpenError, Options, Replica, StoreKind, Transport};
 use tokio::time::{Instant, sleep};
 
@@ -12,7 +12,7 @@ use crate::config;
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::leader;
 use crate::logging;
-use crate::propose::{Clocks, Proposer};
+use crate::propose::{Clocks, Proposer, check_own_clock};
 use crate::raft_peers::{PeerTransport, RaftTransport};
 use crate::services::{add_one, priority};
 use crate::state::LocalReplica;
@@ -52,7 +52,7 @@ fn start_tasks(controller: &Arc<ControllerContext>, member: &Arc<ReplicaContext>
     member.journal.restart(member.local.applied());
     member.spawn(member.journal.clone().keep(member.local.clone(), events));
     member.spawn(member.freshness.clone().keep(member.local.clone()));
-    member.spawn(ask_peer_health(member.clone(), controller.settings.timers.health_check));
+    member.spawn(ask_peer_health(controller.clone(), member.clone()));
     member.spawn(count_elections(controller.clone(), member.clone()));
     member.spawn(logging::log_audit(member.clone(), controller.boot_ms()));
     member.spawn(logging::follow_verbosity(member.clone()));
@@ -80,10 +80,12 @@ async fn watch_failure(controller: Arc<ControllerContext>, member: Arc<ReplicaCo
     controller.fail(why);
 }
 
-async fn ask_peer_health(member: Arc<ReplicaContext>, pause: Duration) {
+async fn ask_peer_health(controller: Arc<ControllerContext>, member: Arc<ReplicaContext>) {
     loop {
-        member.peer_health.refresh(&member.transport, &member.peers()).await;
-        sleep(pause).await;
+        let peers = member.peers();
+        let clocks = member.peer_health.refresh(&member.transport, &peers).await;
+        controller.health.add(Need::Clock, check_own_clock(clocks, peers.len() + 1));
+        sleep(controller.settings.timers.health_check).await;
     }
 }
 

@@ -12,11 +12,13 @@
 
 mod clocks;
 mod inbox;
+mod own_clock;
 mod proposer;
 mod queue;
 mod room;
 mod stamp;
 
 pub(crate) use clocks::Clocks;
+pub(crate) use own_clock::check_own_clock;
 pub(crate) use proposer::{Proposer, leader_command};
 pub(crate) use queue::COMMAND_BYTES_MAX;

@@ -29,13 +29,16 @@ impl PeerHealth {
         (at.elapsed() <= FRESH).then(|| problems.clone())
     }
 
-    /// Asks `peers`, keeps their answers, and drops the reports of all other replicas.
-    pub(crate) async fn refresh(&self, transport: &PeerTransport, peers: &[Peer]) {
+    /// Asks `peers`, keeps their answers, and drops the reports of all other replicas. Returns how far their clocks are
+    /// ahead of this host's, in milliseconds.
+    pub(crate) async fn refresh(&self, transport: &PeerTransport, peers: &[Peer]) -> Vec<i64> {
         let answers = join_all(peers.iter().map(|peer| transport.health(peer))).await;
-        let answered = peers.iter().zip(answers).filter_map(|(peer, problems)| Some((peer.replica, problems?)));
+        let clocks = answers.iter().flatten().filter_map(|(_, ahead_ms)| *ahead_ms).collect();
+        let answered = peers.iter().zip(answers).filter_map(|(peer, answer)| Some((peer.replica, answer?.0)));
         let mut reports = self.reports();
         reports.retain(|replica, _| peers.iter().any(|peer| peer.replica == *replica));
         reports.extend(answered.map(|(replica, problems)| (replica, (Instant::now(), problems))));
+        clocks
     }
 
     fn reports(&self) -> MutexGuard<'_, BTreeMap<u64, (Instant, Vec<Problem>)>> {

@@ -79,11 +79,12 @@ impl PeerTransport {
         frame::wall_ms(&body)
     }
 
-    /// The problems that a peer reports, if it answers.
-    pub(crate) async fn health(&self, peer: &Peer) -> Option<Vec<Problem>> {
+    /// The problems that a peer reports, if it answers, and how far its clock is ahead of this host's, if that is known.
+    pub(crate) async fn health(&self, peer: &Peer) -> Option<(Vec<Problem>, Option<i64>)> {
         let link = self.link(peer.replica, &peer.address);
         let body = self.call(peer.replica, &link, frame::HEALTH, Bytes::new(), OPEN).await.ok()?;
-        HealthReport::decode(body).ok().map(|report| report.problems)
+        let HealthReport { problems, wall_ms } = HealthReport::decode(body).ok()?;
+        Some((problems, wall_ms.checked_signed_diff((self.platform.wall_ms)()).filter(|_| wall_ms != 0)))
     }
 
     /// Whether a replica refused this one since the last call of this function.

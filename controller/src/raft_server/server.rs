@@ -84,7 +84,8 @@ impl RaftServer {
             return Ok(Bytes::copy_from_slice(&member.proposer.vouched_ms().to_be_bytes()));
         }
         if frame.kind == frame::HEALTH {
-            return Ok(HealthReport { problems: self.controller.health.problems() }.encode_to_vec().into());
+            let (problems, wall_ms) = (self.controller.health.problems(), (self.controller.platform.wall_ms)());
+            return Ok(HealthReport { problems, wall_ms }.encode_to_vec().into());
         }
         let kind = RaftKind::from_number(frame.kind).ok_or_else(|| refused("a frame of an unknown kind"))?;
         member.local.replica.handle(frame.from, kind, frame.body).await.map_err(|why| refused(&why))

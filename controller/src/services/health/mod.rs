@@ -12,4 +12,4 @@ mod checks;
 mod status;
 
 pub(crate) use checks::HealthChecks;
-pub(crate) use status::{Health, describe, reasons, worst};
+pub(crate) use status::{Health, describe, reasons, severity, worst};

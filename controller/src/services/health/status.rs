@@ -38,7 +38,7 @@ impl Health {
         found.expect("the sender lives in `self`, and the condition was awaited")
     }
 
-    pub(super) fn add(&self, need: Need, result: Result<(), String>) {
+    pub(crate) fn add(&self, need: Need, result: Result<(), String>) {
         let mut states = self.states();
         let state = states.entry(need).or_default();
         let changed = state.add(result);
@@ -61,13 +61,27 @@ impl Health {
 
 /// The worst of `problems`; [`Need::None`]: there are none.
 pub(crate) fn worst(problems: &[Problem]) -> Need {
-    problems.iter().map(Problem::need).max().unwrap_or(Need::None)
+    problems.iter().map(Problem::need).max_by_key(|need| severity(*need)).unwrap_or(Need::None)
+}
+
+/// A higher number is a worse problem.
+pub(crate) fn severity(need: Need) -> u8 {
+    match need {
+        Need::None => 0,
+        Need::Clock => 1,
+        Need::Memory => 2,
+        Need::Disk => 3,
+        Need::NameService => 4,
+        Need::Certificates => 5,
+        Need::Authentication => 6,
+    }
 }
 
 /// The problem without paths and names, so that unauthenticated readers may see it.
 pub(crate) fn describe(need: Need) -> &'static str {
     match need {
         Need::None => "no problem",
+        Need::Clock => "the clock differs from those of the other controllers",
         Need::Memory => "the host is out of memory",
         Need::Disk => "the disk of StateSaveLocation is full",
         Need::NameService => "the name service does not answer",

@@ -43,6 +43,7 @@ fn check_needs(findings: &mut Findings, name: &str, pong: &Pong) {
             Need::Authentication => (Check::Munge, MUNGE_ADVICE),
             Need::Certificates => (Check::Certificates, "run \"muster renew\" there"),
             Need::NameService => (Check::Names, "mend the look-up of users there"),
+            Need::Clock => (Check::Clocks, "set the clock there"),
             Need::Disk => (Check::Disks, "free space at StateSaveLocation"),
             Need::Memory | Need::None => (Check::Controllers, "see docs/operating/controllers.md, Health checks"),
         };
