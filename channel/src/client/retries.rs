@@ -78,6 +78,13 @@ impl Client {
         self
     }
 
+    /// The same client, which asks until it has an answer, however long that takes.
+    #[must_use]
+    pub fn without_giving_up(mut self) -> Self {
+        Arc::make_mut(&mut self.transport.options).give_up = Duration::MAX;
+        self
+    }
+
     /// The controllers, as given.
     pub fn controllers(&self) -> &[String] {
         &self.transport.options.controllers

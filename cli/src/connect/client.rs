@@ -44,6 +44,11 @@ impl Client {
         Self { inner: self.inner.with_names(names), ..self }
     }
 
+    /// The same client, which waits out any outage of the controllers.
+    pub(crate) fn without_giving_up(self) -> Self {
+        Self { inner: self.inner.without_giving_up(), patience: Duration::MAX, ..self }
+    }
+
     /// As the channel's: one request id, whatever happens on the way.
     ///
     /// # Errors

@@ -25,9 +25,10 @@ pub(super) fn is_meant(lines: &[Parsed]) -> bool {
 pub(super) fn run(site: &Site, mut lines: Vec<Parsed>, words: &[String], reporter: Reporter) -> Result<u8, u8> {
     complete(&mut lines).map_err(|bad| bad.report(reporter))?;
     let here = Here::look(&[vec!["srun".to_owned()], words.to_vec()].concat());
-    let reach = site.reach(reporter).map_err(|error| error.report(reporter))?;
-    let srun = HetRun { site, reach, here, mine: Variables::of_this_process(), reporter };
-    match Inside::of(&lines[0], &srun.mine) {
+    let mine = Variables::of_this_process();
+    let inside = Inside::of(&lines[0], &mine);
+    let srun = HetRun { site, reach: inside.reach(site, reporter)?, here, mine, reporter };
+    match inside {
         Inside::Job { id, .. } => block_on(srun.in_job(&id, &lines)),
         Inside::Nothing => srun.in_own_job(&lines),
     }

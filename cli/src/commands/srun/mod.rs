@@ -70,7 +70,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
         return 1;
     }
     let here = Here::look(&[vec!["srun".to_owned()], words.to_vec()].concat());
-    match site.reach(reporter) {
+    match inside.reach(&site, reporter) {
         Ok(reach) if draft.client.test_only && matches!(inside, Inside::Nothing) => {
             match StepDraft::of(&draft, &parsed.operands, &here, &site, &inside) {
                 Ok(_) => test_only(&site, &reach, draft, &parsed.operands, &here, reporter),
@@ -78,7 +78,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
             }
         }
         Ok(reach) => block_on(launch(&site, &reach, draft, &parsed.operands, &inside, &here, reporter)),
-        Err(error) => error.report(reporter),
+        Err(code) => code,
     }
 }
 

@@ -9,7 +9,7 @@ use super::launch::{self, Launch};
 use super::sizing::{self, TaskRule};
 use super::streams::{Streams, StreamsError};
 use super::terminal;
-use crate::connect::{Here, Propagate, Site, Variables, captured, os_error};
+use crate::connect::{Here, Propagate, Reach, Reporter, Site, Variables, captured, os_error};
 use crate::request::{Draft, Granted, OptionError, Source, directory, from_environment, gpu_count};
 
 /// The step's id is the cluster's to give.
@@ -23,6 +23,15 @@ pub(super) enum Inside {
 }
 
 impl Inside {
+    /// A job must not fail because of the controllers. So its `srun` waits for them until the job ends it.
+    pub(super) fn reach(&self, site: &Site, reporter: Reporter) -> Result<Reach, u8> {
+        let reach = site.reach(reporter).map_err(|error| error.report(reporter))?;
+        Ok(match self {
+            Self::Job { .. } => Reach { client: reach.client.without_giving_up(), ..reach },
+            Self::Nothing => reach,
+        })
+    }
+
     /// `--jobid`, or the variables that a job sets.
     pub(super) fn of(parsed: &Parsed, variables: &Variables) -> Self {
         let option = parsed.last("jobid").flatten();
