@@ -1,5 +1,6 @@
 //! The settings with which a controller starts.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -37,6 +38,8 @@ pub struct Settings {
     pub read_files: ReadFiles,
     /// Client ports of the other controllers, `host:port`. A controller with an empty store asks them to be admitted.
     pub controllers: Vec<String>,
+    /// Raft ports of the other controllers by name, `host:port`. One is tried if the address in the log does not answer.
+    pub replica_addresses: BTreeMap<String, String>,
     /// Runs `MailProg`.
     pub mailer: Arc<dyn Mailer>,
     /// Calls fence agents.

@@ -135,6 +135,7 @@ impl World {
             files,
             read_files: Arc::new(move || Ok(shape.files(&changes))),
             controllers: self.shape.client_doors(),
+            replica_addresses: BTreeMap::new(),
             mailer: Arc::new(NoMail),
             fence_agents: Arc::new(self.bmcs.agents(&name, &self.trace, self.random(&format!("{name} agents"), start))),
             home: None,

@@ -32,6 +32,7 @@ pub(crate) async fn start(directory: &Path, lines: &str) -> Result<Controller> {
         files: files.clone(),
         read_files: Arc::new(move || Ok(files.clone())),
         controllers: Vec::new(),
+        replica_addresses: Default::default(),
         mailer: Arc::new(NoMail),
         fence_agents: Arc::new(NoAgents),
         home: None,

@@ -7,10 +7,9 @@ use muster_proto::wire::{JoinCluster, Joined, reply};
 
 use super::call::{ApiResult, Call};
 use super::change::answer_of;
+use crate::raft_peers::ADDRESS_BYTES_MAX;
 use crate::request::Refusal;
 
-/// Longest address, bytes: a DNS name and a port.
-const ADDRESS_BYTES_MAX: usize = 300;
 /// Longest version of a program, bytes.
 const VERSION_BYTES_MAX: usize = 64;
 

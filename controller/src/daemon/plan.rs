@@ -1,5 +1,6 @@
 //! The plan for the start, from the configuration and the flags. Everything is checked before anything is started.
 
+use std::collections::BTreeMap;
 use std::fs::{self, OpenOptions};
 use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::PathBuf;
@@ -28,6 +29,7 @@ pub(super) struct Plan {
     pub(super) replica_listen: String,
     pub(super) advertise: Option<String>,
     pub(super) controllers: Vec<String>,
+    pub(super) replica_addresses: BTreeMap<String, String>,
     pub(super) state_dir: PathBuf,
     pub(super) user: SlurmUser,
     pub(super) timers: Timers,
@@ -54,7 +56,9 @@ impl Plan {
         };
         let state_dir = state_dir(&config, flags)?;
         let others = config.slurmctld_hosts.iter().filter(|other| other.name != host.name);
+        let replica_address = |other: &ControlHost| Some((other.name.clone(), address::replica(&config, other).ok()?));
         Ok(Self {
+            replica_addresses: others.clone().filter_map(replica_address).collect(),
             name: host.name.clone(),
             advertise: advertise(&listen, &host.addr),
             controllers: others.map(|other| address::client(&config, other)).collect(),

@@ -68,6 +68,7 @@ fn settings(plan: &Plan, raft: Handle, listings: Handle) -> Settings {
             own => Err(own.errors().join("\n")),
         }),
         controllers: plan.controllers.clone(),
+        replica_addresses: plan.replica_addresses.clone(),
         mailer: Arc::new(MailProg),
         fence_agents: Arc::new(ProcessAgents),
         home: None,

@@ -28,6 +28,8 @@ pub(crate) async fn start_replica(
         controller.cluster().to_owned(),
         identity.clone(),
         controller.settings.raft_runtime.clone(),
+        controller.replica_address.clone(),
+        controller.settings.replica_addresses.clone(),
     );
     let raft_transport: Arc<dyn Transport> = Arc::new(RaftTransport(transport.clone()));
     let replica = Replica::open(options(controller), identity.clone(), raft_transport).await?;

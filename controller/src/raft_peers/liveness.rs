@@ -40,6 +40,11 @@ impl ConnectionLiveness {
         self.unanswered_since.is_some_and(|since| now.duration_since(since) >= limit)
     }
 
+    /// Whether the last connection never answered.
+    pub(super) fn has_failed(&self) -> bool {
+        self.failures > 0
+    }
+
     /// Longest wait for the next connection.
     pub(super) fn connect_limit(&self) -> Duration {
         CONNECT * (1 << self.failures.min(CONNECT_DOUBLINGS_MAX))

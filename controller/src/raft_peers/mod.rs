@@ -8,6 +8,7 @@
 //!
 //! [`crate::raft_server`] answers what the other controllers ask of this one.
 
+mod addresses;
 mod backoff;
 mod connection;
 mod exchange;
@@ -19,6 +20,7 @@ mod pending;
 mod raft_transport;
 mod transport;
 
+pub(crate) use addresses::{ADDRESS_BYTES_MAX, PeerAddress};
 pub(crate) use health::PeerHealth;
 pub(crate) use raft_transport::RaftTransport;
-pub(crate) use transport::{PeerAddress, PeerTransport};
+pub(crate) use transport::PeerTransport;

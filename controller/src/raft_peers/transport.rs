@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -22,6 +22,7 @@ use tokio::time::{Instant, timeout, timeout_at};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::Channel;
 
+use super::addresses::{PeerAddress, PeerAddresses};
 use super::backoff::SharedBackoff;
 use super::connection::PeerNet;
 use super::frame;
@@ -46,30 +47,27 @@ pub(crate) struct PeerTransport {
     /// The runtime of connections: Raft's own, so that no other thread lies between it and its peers. `None`: the current one.
     raft: Option<Handle>,
     links: Mutex<BTreeMap<u64, Arc<PeerLink>>>,
-    /// The replicas' addresses in the state. They may be newer than those that Raft started with.
-    addresses: Mutex<BTreeMap<u64, PeerAddress>>,
+    addresses: Mutex<PeerAddresses>,
+    /// `host:port` of the own Raft port.
+    own_address: String,
     /// A replica has refused this one, which may have been removed, or belong to an older generation.
     refused: AtomicBool,
 }
 
-/// Where a replica is, and the name in its certificate.
-#[derive(Clone)]
-pub(crate) struct PeerAddress {
-    pub(crate) address: String,
-    pub(crate) name: String,
-}
-
 impl PeerTransport {
+    /// `configured`: the Raft ports of the configuration, by name.
     pub(crate) fn new(
         platform: Platform,
         credentials: Arc<dyn Credentials>,
         cluster: String,
         identity: Identity,
         raft: Option<Handle>,
+        own_address: String,
+        configured: BTreeMap<String, String>,
     ) -> Arc<Self> {
-        let (links, addresses) = (Mutex::default(), Mutex::default());
+        let (links, addresses) = (Mutex::default(), Mutex::new(PeerAddresses { configured, ..Default::default() }));
         let refused = AtomicBool::new(false);
-        Arc::new(Self { platform, credentials, cluster, identity, raft, links, addresses, refused })
+        Arc::new(Self { platform, credentials, cluster, identity, raft, links, addresses, own_address, refused })
     }
 
     /// The wall clock of a peer, if it answers quickly.
@@ -106,15 +104,26 @@ impl PeerTransport {
 
     /// Sets the addresses that the state has now.
     pub(crate) fn set_addresses(&self, addresses: BTreeMap<u64, PeerAddress>) {
-        *self.addresses.lock().expect("no holder of this lock panics") = addresses;
+        self.addresses().stored = addresses;
     }
 
-    pub(super) fn link(&self, replica: u64, default_address: &str) -> Arc<PeerLink> {
-        let known = self.addresses.lock().expect("no holder of this lock panics").get(&replica).cloned();
-        let name = known.as_ref().map(|known| known.name.clone());
-        let address = known.as_ref().map_or(default_address, |known| &known.address);
+    /// An authenticated replica says where it listens. That address is tried next.
+    pub(crate) fn on_announced(&self, replica: u64, address: &str) {
+        self.addresses().announced.insert(replica, address.to_owned());
         let mut links = self.links.lock().expect("no holder of this lock panics");
-        if let Some(link) = links.get(&replica).filter(|link| link.address == address && link.name == name) {
+        links.retain(|to, link| *to != replica || link.address == address);
+    }
+
+    fn addresses(&self) -> MutexGuard<'_, PeerAddresses> {
+        self.addresses.lock().expect("no holder of this lock panics")
+    }
+
+    pub(super) fn link(&self, replica: u64, of_raft: &str) -> Arc<PeerLink> {
+        let mut links = self.links.lock().expect("no holder of this lock panics");
+        let tried = links.get(&replica).map(|link| (&link.address[..], link.liveness().has_failed()));
+        let name = self.addresses().name(replica);
+        let address = &self.addresses().choose(replica, of_raft, tried);
+        if let Some(link) = links.get(&replica).filter(|link| link.address == *address && link.name == name) {
             return link.clone();
         }
         let (backoff, liveness) = (SharedBackoff::new(replica), ConnectionLiveness::default());
@@ -253,6 +262,7 @@ impl PeerTransport {
             from: identity.replica,
             to,
             store_id: Bytes::copy_from_slice(&identity.store_id),
+            address: self.own_address.clone(),
         };
         let claim = Claim {
             cluster: self.cluster.clone(),

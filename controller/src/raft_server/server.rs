@@ -18,7 +18,7 @@ use tonic::{Request, Response, Status, Streaming};
 
 use super::tokens::Tokens;
 use crate::context::{ControllerContext, ReplicaContext};
-use crate::raft_peers::frame;
+use crate::raft_peers::{ADDRESS_BYTES_MAX, frame};
 use crate::request::peer_of;
 use crate::services::add_one;
 
@@ -54,6 +54,9 @@ impl RaftServer {
         let name = member.local.read(|cluster| cluster.replicas.get(&request.from).map(|row| row.name.clone()));
         check_certificate(peer, name.as_deref())?;
         keep_connection(peer)?;
+        if name.is_some() && (1..=ADDRESS_BYTES_MAX).contains(&request.address.len()) {
+            member.transport.on_announced(request.from, &request.address);
+        }
         Ok(self.tokens.issue(request.from, peer.name(), self.controller.platform.random.id()))
     }
 

@@ -67,6 +67,7 @@ pub(crate) fn settings(name: &str, disk: &MemoryDisk, controllers: Vec<String>) 
         files: files(),
         read_files: Arc::new(|| Ok(files())),
         controllers,
+        replica_addresses: Default::default(),
         mailer: Arc::new(NoMail),
         fence_agents: Arc::new(NoAgents),
         home: None,
