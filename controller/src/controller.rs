@@ -35,6 +35,9 @@ pub enum StartError {
     /// The store belongs to another cluster, is in use, or is damaged.
     #[error(transparent)]
     Store(#[from] OpenError),
+    /// The cluster has continued without the replica of this store.
+    #[error("{0}")]
+    Superseded(String),
     /// The store belongs to a replica with another name.
     #[error("the store belongs to replica {found}, this controller is {name}")]
     AnotherName {
@@ -78,6 +81,9 @@ impl Controller {
         let identity = store.identity;
         if let Some(found) = identity.as_ref().filter(|found| found.name != settings.name) {
             return Err(StartError::AnotherName { found: found.name.clone(), name: settings.name });
+        }
+        if let Some(why) = identity.as_ref().and_then(|found| join::is_superseded(&settings.store, found)) {
+            return Err(StartError::Superseded(why));
         }
         let controller = ControllerContext::new(ControllerParts {
             client_address: advertised(&settings, &*client),

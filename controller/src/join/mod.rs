@@ -10,6 +10,8 @@ mod admission;
 mod removal;
 mod request;
 mod start_replica;
+mod superseded;
 
 pub(crate) use admission::{ask_until_member, update_address};
 pub(crate) use start_replica::start_replica;
+pub(crate) use superseded::is_superseded;

@@ -8,6 +8,7 @@ use muster_raft_store::{Identity, Notification, OpenError, Options, Replica, Sto
 use tokio::time::{Instant, sleep};
 
 use super::removal::end_when_removed;
+use super::superseded::end_when_superseded;
 use crate::config;
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::leader;
@@ -31,6 +32,7 @@ pub(crate) async fn start_replica(
         controller.replica_address.clone(),
         controller.settings.replica_addresses.clone(),
     );
+    let claims = transport.newer_generation.subscribe();
     let raft_transport: Arc<dyn Transport> = Arc::new(RaftTransport(transport.clone()));
     let replica = Replica::open(options(controller), identity.clone(), raft_transport).await?;
     if let Some(raft) = &controller.settings.raft_runtime {
@@ -42,6 +44,7 @@ pub(crate) async fn start_replica(
     let (proposer, proposing) = Proposer::start(local.clone(), clocks, controller.settings.timers.clock_jump);
     let member = Arc::new(ReplicaContext::new(local, proposer, transport));
     member.keep(proposing.abort_handle());
+    member.spawn(end_when_superseded(controller.clone(), member.local.identity.clone(), claims));
     start_tasks(controller, &member);
     Ok(member)
 }

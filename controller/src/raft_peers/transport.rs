@@ -13,11 +13,11 @@ use futures::{FutureExt, StreamExt};
 use muster_channel::tls::ExpectedPeer;
 use muster_channel::{Credentials, Platform, dial, seal};
 use muster_proto::wire::replica_client::ReplicaClient;
-use muster_proto::wire::{Claim, HealthReport, OpenReplica, Problem, RaftFrame};
+use muster_proto::wire::{Claim, HealthReport, OpenReplica, Problem, RaftFrame, Signed};
 use muster_raft_store::{Identity, Peer, Unreachable};
 use prost::Message;
 use tokio::runtime::Handle;
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, timeout, timeout_at};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::Channel;
@@ -52,6 +52,8 @@ pub(crate) struct PeerTransport {
     own_address: String,
     /// A replica has refused this one, which may have been removed, or belong to an older generation.
     refused: AtomicBool,
+    /// The last claim of a peer that the cluster has a newer generation. Its credential is not checked yet.
+    pub(crate) newer_generation: watch::Sender<Signed>,
 }
 
 impl PeerTransport {
@@ -66,8 +68,19 @@ impl PeerTransport {
         configured: BTreeMap<String, String>,
     ) -> Arc<Self> {
         let (links, addresses) = (Mutex::default(), Mutex::new(PeerAddresses { configured, ..Default::default() }));
-        let refused = AtomicBool::new(false);
-        Arc::new(Self { platform, credentials, cluster, identity, raft, links, addresses, own_address, refused })
+        let (refused, newer_generation) = Default::default();
+        Arc::new(Self {
+            platform,
+            credentials,
+            cluster,
+            identity,
+            raft,
+            links,
+            addresses,
+            own_address,
+            refused,
+            newer_generation,
+        })
     }
 
     /// The wall clock of a peer, if it answers quickly.
@@ -275,6 +288,9 @@ impl PeerTransport {
         let signed = seal(&self.credentials, request.encode_to_vec(), claim).await;
         let signed = signed.map_err(|why| unreachable(&why.to_string()))?;
         let opened = link.client().open(signed).await.map_err(|status| unreachable(status.message()))?.into_inner();
+        if let Some(claim) = opened.newer_generation {
+            self.newer_generation.send_replace(claim);
+        }
         match opened.failure {
             Some(failure) => {
                 link.backoff.refused_by_answer(&failure.message);

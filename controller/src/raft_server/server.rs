@@ -16,6 +16,7 @@ use prost::Message;
 use tokio::runtime::Handle;
 use tonic::{Request, Response, Status, Streaming};
 
+use super::generation::prove_newer;
 use super::tokens::Tokens;
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::raft_peers::{ADDRESS_BYTES_MAX, frame};
@@ -186,7 +187,7 @@ impl Replica for RaftServer {
     async fn open(&self, request: Request<Signed>) -> Result<Response<ReplicaOpened>, Status> {
         let peer = peer_of(&request)?;
         let opened = match self.open_channel(request.get_ref(), &peer).await {
-            Ok(token) => ReplicaOpened { token, failure: None },
+            Ok(token) => ReplicaOpened { token, ..ReplicaOpened::default() },
             Err(failure) => {
                 // A leader that has just admitted this controller may call before the controller knows that it is a member.
                 let replica = claimed_id(request.get_ref());
@@ -196,7 +197,8 @@ impl Replica for RaftServer {
                     }
                     None => tracing::debug!(replica, why = failure.message, "a replica was refused"),
                 }
-                ReplicaOpened { token: Bytes::new(), failure: Some(failure) }
+                let newer_generation = prove_newer(&self.controller, request.get_ref(), &peer).await;
+                ReplicaOpened { token: Bytes::new(), failure: Some(failure), newer_generation }
             }
         };
         Ok(Response::new(opened))

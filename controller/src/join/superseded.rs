@@ -1,0 +1,66 @@
+//! A controller that hears of a newer generation of its cluster ends, and does not start again with that store. With
+//! another one of the old generation it could be a majority, and accept jobs that never run.
+
+use std::fs::File;
+use std::io::{self, Write};
+use std::path::Path;
+use std::sync::Arc;
+
+use muster_proto::wire::{OpenReplica, Signed};
+use muster_raft_store::{Identity, StoreKind};
+use prost::Message;
+use tokio::sync::watch;
+
+use crate::context::ControllerContext;
+use crate::raft_peers::frame;
+
+/// The file in the state directory that has the newer generation, as a decimal number.
+const MARKER: &str = "superseded";
+
+/// Waits for the `claims` of peers.
+pub(super) async fn end_when_superseded(
+    controller: Arc<ControllerContext>,
+    identity: Identity,
+    mut claims: watch::Receiver<Signed>,
+) {
+    while claims.changed().await.is_ok() {
+        let claim = claims.borrow_and_update().clone();
+        let Some(newer) = proven_generation(&controller, &identity, &claim).await else { continue };
+        if let StoreKind::Disk(directory) = &controller.settings.store
+            && let Err(why) = write_marker(directory, newer)
+        {
+            tracing::error!(%why, "cannot record the newer generation: do not start this controller again");
+        }
+        return controller.fail(reason(&identity, newer));
+    }
+}
+
+/// Why the replica of this store must not run. A recovery gives a store a generation above that of the marker.
+pub(crate) fn is_superseded(store: &StoreKind, identity: &Identity) -> Option<String> {
+    let StoreKind::Disk(directory) = store else { return None };
+    let newer = std::fs::read_to_string(directory.join(MARKER)).ok()?.trim().parse().ok()?;
+    (newer > identity.generation).then(|| reason(identity, newer))
+}
+
+async fn proven_generation(controller: &ControllerContext, own: &Identity, claim: &Signed) -> Option<u64> {
+    let speaker = controller.auth.verify(claim, &frame::audience(own.replica)).await.ok()?;
+    let said = OpenReplica::decode(&claim.request[..]).ok()?;
+    let is_newer = said.cluster_id[..] == own.cluster_id && said.generation > own.generation;
+    (is_newer && controller.auth.administrators.is_admin(speaker.uid)).then_some(said.generation)
+}
+
+fn write_marker(directory: &Path, generation: u64) -> io::Result<()> {
+    let mut file = File::create(directory.join(MARKER))?;
+    writeln!(file, "{generation}")?;
+    file.sync_all()?;
+    File::open(directory)?.sync_all()
+}
+
+fn reason(own: &Identity, newer: u64) -> String {
+    let (name, generation) = (&own.name, own.generation);
+    format!(
+        "replica {name} was removed from the cluster by a recovery or a restore: its store is of generation \
+         {generation}, and the cluster has {newer}. To add {name} again, move its directory under StateSaveLocation \
+         aside, remove /var/lib/muster/controller.state, and start it"
+    )
+}
