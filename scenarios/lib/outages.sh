@@ -61,3 +61,17 @@ shift_clocks() {
   local name
   for name in "${@:2}"; do echo "$1" >"$DIR/clock.next" && mv "$DIR/clock.next" "$DIR/clock.$name"; done
 }
+
+# give_disks: the disks of the controllers can be made slow. Call it before start_site.
+give_disks() {
+  need cc
+  eval "plain_$(declare -f start_controller)"
+  # shellcheck disable=SC2317 # start_site calls it
+  start_controller() {
+    [ -e "$DIR/slow-sync.so" ] || cc -shared -fPIC -o "$DIR/slow-sync.so" "$SCENARIOS/outages/slow-sync.c" || exit 1
+    LD_PRELOAD=$DIR/slow-sync.so SLOW_SYNC=$DIR/slow-sync plain_start_controller "$1"
+  }
+}
+
+# slow_syncs MILLISECONDS
+slow_syncs() { ln -sfn "$1" "$DIR/slow-sync"; }

@@ -1,11 +1,12 @@
-/* Preloaded into a controller: while the file SLOW_DISK exists, each sync takes 300 ms longer. */
+/* Preloaded into a controller. If SLOW_SYNC is a symbolic link to a number, each sync takes so many milliseconds longer. */
 #define _GNU_SOURCE
 #include <stdlib.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
 static int slowly(long call, int fd) {
-  if (access(getenv("SLOW_DISK"), F_OK) == 0) usleep(300000);
+  char ms[16] = "";
+  if (readlink(getenv("SLOW_SYNC"), ms, sizeof ms - 1) > 0) usleep(atoi(ms) * 1000);
   return (int)syscall(call, fd);
 }
 
