@@ -57,6 +57,8 @@ usage: cargo xtask COMMAND
   bench nodes [OPTION]... how long jobs take on many nodes, and a change of the leader
     --nodes N            in this process (1000)
     --kills N            of the leader (3)
+  bench failover [OPTION] after kill -9, with a silent host, slow disks, busy processors and a slow network (root)
+    --goals              fail if a figure misses its goal
   bench history [OPTION] how long sacct takes with a long history
     --jobs N             that have finished (1000000)
   bench report [OPTION]  how long sreport takes for a year
@@ -107,6 +109,14 @@ fn bench(mut parser: lexopt::Parser) -> Result<()> {
     let first = parser.try_raw_args().and_then(|raw| raw.peek().map(ToOwned::to_owned)).unwrap_or_default();
     if let Some(name) = ["history", "report"].into_iter().find(|name| first == *name) {
         return bench::run_history(name, parser.raw_args()?.skip(1));
+    }
+    if first == "failover" {
+        let _ = parser.next()?;
+        return match parser.next()? {
+            None => bench::run_failover(false),
+            Some(Long("goals")) => bench::run_failover(true),
+            Some(argument) => Err(argument.unexpected()).context(USAGE),
+        };
     }
     if bench::measured_elsewhere()? {
         return Ok(());

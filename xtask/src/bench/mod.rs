@@ -5,6 +5,7 @@
 //! and ratios. There is no pass or fail.
 
 mod accounts;
+mod bad_days;
 mod caller;
 mod commands;
 mod cost;
@@ -25,6 +26,7 @@ mod site;
 mod steps;
 mod users;
 
+pub(crate) use bad_days::run as run_failover;
 pub(crate) use flood::{Flood, run as run_flood};
 pub(crate) use history::run as run_history;
 pub(crate) use nodes::{Nodes, run as run_nodes};
