@@ -8,6 +8,7 @@ use muster_proto::durable::{BlobRef, PutBlobChunk, command};
 use muster_proto::wire::PutBlob;
 
 use super::call::{ApiResult, Call, done};
+use super::disk_space::Purpose;
 use crate::request::Refusal;
 
 /// Blobs up to this size are part of the job's command, bytes.
@@ -33,12 +34,18 @@ impl Call<'_> {
         let PutBlob { hash, size, offset, data, .. } = request;
         self.check_quota(owner, &BlobRef { hash: hash.clone(), size })?;
         let chunk = PutBlobChunk { hash, size, offset, data, owner };
-        let answer = self.propose_preparing(command::Body::PutBlobChunk(chunk)).await?;
+        let answer =
+            self.propose_preparing(command::Body::PutBlobChunk(chunk), self.purpose_of_blob(owner, size)).await?;
         Ok(done(answer.message, answer.count, answer.version))
     }
 
     /// Makes `bytes` a blob of `owner`. Returns its reference, and the bytes if they must be sent with the job's command.
-    pub(super) async fn store_blob(&self, owner: u32, bytes: Bytes) -> Result<(Bytes, Option<BlobRef>), Refusal> {
+    pub(super) async fn store_blob(
+        &self,
+        owner: u32,
+        bytes: Bytes,
+        purpose: Purpose,
+    ) -> Result<(Bytes, Option<BlobRef>), Refusal> {
         if bytes.is_empty() {
             return Ok((bytes, None));
         }
@@ -55,7 +62,7 @@ impl Call<'_> {
                 data: bytes.slice(offset..bytes.len().min(offset + PART_BYTES_MAX)),
                 owner,
             };
-            self.propose_preparing(command::Body::PutBlobChunk(chunk)).await?;
+            self.propose_preparing(command::Body::PutBlobChunk(chunk), purpose).await?;
         }
         Ok((Bytes::new(), Some(reference)))
     }

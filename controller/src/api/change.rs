@@ -7,6 +7,7 @@ use muster_model::cluster::Outcome;
 use muster_proto::durable::{Answer, Command, command};
 
 use super::call::{ApiResult, Call, done};
+use super::disk_space::Purpose;
 use crate::request::Refusal;
 
 impl Call<'_> {
@@ -19,15 +20,15 @@ impl Call<'_> {
     /// Proposes `body` as this request. A repeated request is applied once.
     pub(super) async fn propose(&self, body: command::Body) -> Result<Answer, Refusal> {
         self.require_leader()?;
-        self.check_disk_space(&body).await?;
+        self.check_disk_space(&body, Purpose::of(&body)).await?;
         let user_name = self.caller_name().await;
         self.proposed.store(true, Ordering::Relaxed);
         self.send(self.caller.command(&user_name, body)).await
     }
 
     /// Proposes a command that prepares the one that answers.
-    pub(super) async fn propose_preparing(&self, body: command::Body) -> Result<Answer, Refusal> {
-        self.check_disk_space(&body).await?;
+    pub(super) async fn propose_preparing(&self, body: command::Body, purpose: Purpose) -> Result<Answer, Refusal> {
+        self.check_disk_space(&body, purpose).await?;
         self.send(self.caller.preparing_command(body)).await
     }
 

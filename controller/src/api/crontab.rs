@@ -6,6 +6,7 @@ use muster_proto::durable::{CronJob, PutCrontab, SubmitJob, command};
 use muster_proto::wire::Script;
 
 use super::call::{ApiResult, Call};
+use super::disk_space::Purpose;
 use crate::request::Refusal;
 use crate::services::next_cron_ms;
 use crate::services::users::User;
@@ -48,8 +49,9 @@ impl Call<'_> {
             Refusal::with(errno::ESLURM_INVALID_TIME_VALUE, format!("the time of line {line} never comes"))
         })?;
         let mut submit = SubmitJob::default();
-        (submit.script, spec.script) = self.store_blob(user.uid, asked.script).await?;
-        (submit.environment, spec.exec.environment) = self.store_blob(user.uid, asked.environment).await?;
+        (submit.script, spec.script) = self.store_blob(user.uid, asked.script, Purpose::NewWork).await?;
+        (submit.environment, spec.exec.environment) =
+            self.store_blob(user.uid, asked.environment, Purpose::NewWork).await?;
         job.job = Some(SubmitJob { spec: Some(spec), ..submit });
         Ok(())
     }

@@ -1,18 +1,36 @@
-//! Requests that make the state grow are refused while the disks of the controllers are full. Everything else is still accepted:
-//! cancels, reports of nodes, and changes by operators.
+//! Requests that make the state grow are refused while the disks of the controllers are full. Steps of running jobs may use half
+//! of the space that is left then. Everything else is still accepted: cancels, reports of nodes, and changes by operators.
 
 use muster_dialect::errno;
 use muster_proto::durable::{accounting_change::Change, command::Body};
 use muster_raft_store::Room;
 
 use super::call::Call;
-use crate::request::Refusal;
+use crate::request::{ENVIRONMENT_BYTES_MAX, Refusal};
 
 const MIB: u64 = 1 << 20;
 
+/// What a command needs disk space for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Purpose {
+    /// A step of a job that runs already. The job fails if it is refused.
+    Step,
+    /// Anything else.
+    NewWork,
+}
+
+impl Purpose {
+    pub(super) fn of(body: &Body) -> Self {
+        if matches!(body, Body::CreateStep(_)) { Self::Step } else { Self::NewWork }
+    }
+}
+
 impl Call<'_> {
-    pub(super) async fn check_disk_space(&self, body: &Body) -> Result<(), Refusal> {
-        let full = self.member.local.replica.too_full();
+    pub(super) async fn check_disk_space(&self, body: &Body, purpose: Purpose) -> Result<(), Refusal> {
+        let full = match purpose {
+            Purpose::Step => self.too_full_for_steps(),
+            Purpose::NewWork => self.member.local.replica.too_full(),
+        };
         if full.is_empty() || !grows(body) {
             return Ok(());
         }
@@ -23,11 +41,33 @@ impl Call<'_> {
         }
         let full: Vec<String> =
             full.iter().map(|(replica, room)| describe(&self.member.name_of(*replica), room)).collect();
-        let why = format!(
-            "the controllers' disks are full: {}. Nothing was submitted; jobs can be cancelled",
-            full.join(", ")
-        );
-        Err(Refusal::with(errno::ESLURM_WRITING_TO_FILE, why))
+        let (error, result) = match purpose {
+            // With this error `srun` asks again.
+            Purpose::Step => (errno::ESLURM_DISABLED, "Steps wait for free space"),
+            Purpose::NewWork => (errno::ESLURM_WRITING_TO_FILE, "Nothing was submitted; jobs can be cancelled"),
+        };
+        Err(Refusal::with(error, format!("the controllers' disks are full: {}. {result}", full.join(", "))))
+    }
+
+    /// A client does not say what it sends ahead. It may be the environment of a step if its owner has a running job.
+    pub(super) fn purpose_of_blob(&self, owner: u32, size: u64) -> Purpose {
+        let runs_job =
+            || self.member.local.read(|cluster| cluster.jobs.active().any(|job| job.spec().identity.uid == owner));
+        let matters = !self.member.local.replica.too_full().is_empty();
+        if matters && size <= ENVIRONMENT_BYTES_MAX as u64 && runs_job() { Purpose::Step } else { Purpose::NewWork }
+    }
+
+    /// The voters that have no space for steps, unless a majority has some.
+    fn too_full_for_steps(&self) -> Vec<(u64, Room)> {
+        let replica = &self.member.local.replica;
+        if replica.too_full().is_empty() {
+            return Vec::new();
+        }
+        let voters = self.member.voters().0;
+        let for_steps = |room: Room| Room { low_bytes: room.low_bytes / 2, ..room };
+        let known = voters.iter().filter_map(|voter| Some((*voter, for_steps(replica.room_of(*voter)?))));
+        let (full, free): (Vec<_>, Vec<_>) = known.partition(|(_, room)| room.is_low());
+        if free.len() * 2 > voters.len() { Vec::new() } else { full }
     }
 }
 

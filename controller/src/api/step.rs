@@ -8,6 +8,7 @@ use muster_proto::wire::{MakeStep, StepMade, reply};
 use prost::Message;
 
 use super::call::{ApiResult, Call};
+use super::disk_space::Purpose;
 use crate::request::{ENVIRONMENT_BYTES_MAX, MULTI_PROG_BYTES_MAX, PROGRAM_BYTES_MAX, Refusal};
 use crate::views;
 
@@ -63,9 +64,9 @@ impl Call<'_> {
             return Err(Refusal::with(errno::ESLURM_WRITING_TO_FILE, "the environment is larger than 2 MiB"));
         }
         let long = take_program(&mut spec)?;
-        let (environment, reference) = self.store_blob(owner, request.environment).await?;
+        let (environment, reference) = self.store_blob(owner, request.environment, Purpose::Step).await?;
         spec.exec.environment = reference.or(spec.exec.environment);
-        let (program, reference) = self.store_blob(owner, long).await?;
+        let (program, reference) = self.store_blob(owner, long, Purpose::Step).await?;
         spec.program = reference;
         Ok(CreateStep { sluid, spec: Some(spec), environment, program, components: Vec::new() })
     }

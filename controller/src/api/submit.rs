@@ -6,6 +6,7 @@ use muster_proto::durable::{JobKind, JobSpec, SubmitJob, command};
 use muster_proto::wire::{Submit, Submitted, reply};
 
 use super::call::{ApiResult, Call};
+use super::disk_space::Purpose;
 use crate::request::{ENVIRONMENT_BYTES_MAX, Refusal};
 use crate::views;
 
@@ -30,8 +31,8 @@ impl Call<'_> {
         if test_only {
             return self.test_only(spec, components).await;
         }
-        let (script, script_ref) = self.store_blob(user.uid, script).await?;
-        let (environment, environment_ref) = self.store_blob(user.uid, environment).await?;
+        let (script, script_ref) = self.store_blob(user.uid, script, Purpose::NewWork).await?;
+        let (environment, environment_ref) = self.store_blob(user.uid, environment, Purpose::NewWork).await?;
         spec.script = script_ref.or(spec.script);
         spec.exec.environment = environment_ref.or(spec.exec.environment);
         let job = SubmitJob { spec: Some(spec), script, environment, components };

@@ -3,12 +3,15 @@
 use std::time::Duration;
 
 use muster_controller::Controller;
-use muster_proto::durable::{CancelJobs, JobTarget};
-use muster_proto::wire::{reply, request};
+use muster_dialect::errno;
+use muster_proto::blob;
+use muster_proto::durable::{CancelJobs, JobTarget, StepSpec};
+use muster_proto::wire::{MakeStep, PutBlob, reply, request};
 use muster_raft_store::MemoryDisk;
 
 use crate::http::get;
-use crate::stage::{ALICE, batch, call, client, found, jobs, refused, soon, start, submit};
+use crate::stage::{ALICE, BOB, FakeNode, batch, call, client, found, jobs, refused, soon, start, submit};
+use crate::steps::allocation;
 
 const MIB: u64 = 1 << 20;
 
@@ -43,5 +46,40 @@ async fn with_a_full_disk_jobs_are_refused_and_cancelled_and_later_taken_again()
     assert_eq!(jobs(&alice).await.len(), 1);
     leave(&disk, &controller, 5_000 * MIB).await;
     submit(&alice, "after").await;
+    controller.stop().await;
+}
+
+#[tokio::test]
+async fn steps_may_use_half_of_the_space_that_jobs_must_leave_and_then_wait() {
+    let disk = MemoryDisk::new(1);
+    let controller = start("a", &disk, Vec::new()).await;
+    found(&controller).await;
+    let alice = client(ALICE, &controller);
+    let mut node = FakeNode::open(&controller, "n1").await.unwrap();
+    let sluid = allocation(&alice, &mut node).await;
+    let step = || {
+        let spec = Some(StepSpec { step_id: u32::MAX, ntasks: 1, ..StepSpec::default() });
+        request::Body::MakeStep(MakeStep {
+            sluid,
+            spec,
+            environment: vec![b'e'; 300_000].into(),
+            ..MakeStep::default()
+        })
+    };
+    let ahead = || {
+        let hash = blob::name(b"A=1\0").to_vec().into();
+        request::Body::PutBlob(PutBlob { hash, size: 4, data: "A=1\0".into(), ..PutBlob::default() })
+    };
+
+    leave(&disk, &controller, 511 * MIB).await;
+    let why = "the controllers' disks are full: a has 511 MiB left and needs 512. Steps wait for free space";
+    assert_eq!(refused(&alice, step()).await, (errno::ESLURM_DISABLED.code, why.to_owned()));
+
+    leave(&disk, &controller, 512 * MIB).await;
+    assert!(matches!(call(&alice, step()).await, reply::Body::StepMade(_)));
+    call(&alice, ahead()).await;
+    let full = errno::ESLURM_WRITING_TO_FILE.code;
+    assert_eq!(refused(&client(BOB, &controller), ahead()).await.0, full, "bob has no running job");
+    assert_eq!(refused(&alice, batch("new")).await.0, full);
     controller.stop().await;
 }

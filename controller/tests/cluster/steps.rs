@@ -5,7 +5,7 @@ use muster_proto::wire::{ListHistory, MakeStep, Submit, WaitJob, order, reply, r
 
 use crate::stage::*;
 
-async fn allocation(alice: &muster_channel::Client, node: &mut FakeNode) -> u64 {
+pub(crate) async fn allocation(alice: &muster_channel::Client, node: &mut FakeNode) -> u64 {
     let spec = JobSpec {
         kind: JobKind::Alloc.into(),
         request: Ask { min_nodes: 1, ntasks: 1, cpus_per_task: 1, ..Ask::default() },

@@ -176,6 +176,9 @@ async fn make(client: &Client, step: &mut StepDraft, of: JobRef, reporter: Repor
                 }
                 if !told && !is_early {
                     let (job, why) = (of.job_id, &refusal.text);
+                    if refusal.error == errno::ESLURM_DISABLED {
+                        refusal.before.iter().for_each(|line| reporter.info(line));
+                    }
                     reporter.info(&format!("Job {job} step creation temporarily disabled, retrying ({why})"));
                     told = true;
                 }
