@@ -11,7 +11,8 @@ use super::hand_config;
 use super::hand_over_backoff::HandOverBackoff;
 use super::term::Term;
 use super::{
-    calls, dispatch, fence, give_way, liveness, membership, outbox, retention, schedule, summon, time, timers, work,
+    calls, crontabs, dispatch, fence, give_way, liveness, membership, outbox, retention, schedule, summon, time,
+    timers, work,
 };
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::propose::leader_command;
@@ -88,7 +89,7 @@ fn start(term: &Term) -> JoinSet<()> {
     duties.spawn(retention::run(term.clone()));
     duties.spawn(outbox::run(term.clone()));
     duties.spawn(timers::run(term.clone()));
-    duties.spawn(timers::repeat_cron_jobs(term.clone()));
+    duties.spawn(crontabs::run(term.clone()));
     duties.spawn(calls::run(term.clone()));
     duties.spawn(work::run(term.clone()));
     duties.spawn(membership::run(term.clone()));

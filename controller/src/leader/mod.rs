@@ -7,6 +7,7 @@
 //! No duty keeps what the next leader would need.
 
 mod calls;
+mod crontabs;
 mod dispatch;
 mod duties;
 mod fence;

@@ -1,14 +1,12 @@
-//! Timers of the site: fires triggers, repeats the jobs of crontabs, and advances reboots and power saving.
+//! Timers of the site: fires triggers, and advances reboots and power saving.
 
 use std::time::Duration;
 
-use muster_model::cluster::RECORDS_AT_ONCE_MAX;
-use muster_proto::durable::{AdvancePower, AdvanceReboots, FireTriggers, RepeatCronJobs, command::Body};
+use muster_proto::durable::{AdvancePower, AdvanceReboots, FireTriggers, command::Body};
 use tokio::time::Instant;
 
 use super::term::Term;
 use crate::context::SILENCE;
-use crate::services::next_cron_ms;
 
 pub(super) async fn run(term: Term) {
     let (began, mut power_at) = (Instant::now(), Instant::now());
@@ -31,30 +29,6 @@ fn triggers(term: &Term, knows_peers: bool) -> Option<Body> {
     let fire = FireTriggers { controllers: knows_peers.then(|| term.member.controller_status()) };
     let now_ms = term.member.now_ms();
     term.member.local.read(|cluster| cluster.are_triggers_due(&fire, now_ms)).then_some(Body::FireTriggers(fire))
-}
-
-/// A duty of its own, because the name service may be slow.
-pub(super) async fn repeat_cron_jobs(term: Term) {
-    loop {
-        tokio::time::sleep(term.controller.settings.timers.look_again).await;
-        let users: Vec<u32> = term.member.local.read(|cluster| cluster.crontabs.due_users().collect());
-        for uid in users {
-            let Some(command) = cron_jobs(&term, uid).await else { continue };
-            // The next round derives again what is due.
-            let _ = term.member.proposer.propose_as_leader(command).await;
-        }
-    }
-}
-
-/// `None`: nothing is due, or the name service does not answer.
-async fn cron_jobs(term: &Term, uid: u32) -> Option<Body> {
-    let user = term.controller.users.by_uid(uid).await.ok()?;
-    let identity = user.map(|user| user.identity(user.gid)).unwrap_or_default();
-    let due: Vec<_> =
-        term.member.local.read(|cluster| cluster.crontabs.due(uid).take(RECORDS_AT_ONCE_MAX).cloned().collect());
-    let now_ms = term.member.now_ms();
-    let begin_ms = due.iter().map(|entry| (entry.sluid, next_cron_ms(&entry.schedule, now_ms).unwrap_or(0))).collect();
-    (!due.is_empty()).then_some(Body::RepeatCronJobs(RepeatCronJobs { begin_ms, identity }))
 }
 
 fn reboots(term: &Term, led_since_ms: u64) -> Option<Body> {
