@@ -14,8 +14,9 @@ pub(super) async fn run(term: Term) {
         let rows: Vec<OutboxRow> =
             term.member.local.read(|cluster| cluster.outbox.in_turn(TOGETHER_MAX).into_iter().cloned().collect());
         let more = !rows.is_empty();
-        if more {
-            carry_out(&term, rows).await;
+        for row in rows {
+            send(&term, &row).await;
+            finish(&term, row.id).await;
         }
         if !more || !term.is_current() {
             tokio::time::sleep(term.controller.settings.timers.look_again).await;
@@ -23,15 +24,19 @@ pub(super) async fn run(term: Term) {
     }
 }
 
-async fn carry_out(term: &Term, rows: Vec<OutboxRow>) {
+/// A mail that cannot be sent is dropped.
+async fn send(term: &Term, row: &OutboxRow) {
     let program = term.member.config().map(|config| config.conf.mail_prog.clone()).unwrap_or_default();
-    for row in &rows {
-        let Some(mail) = term.member.local.read(|cluster| mail_text::compose(cluster, row)) else { continue };
-        if let Err(why) = term.controller.settings.mailer.send(&program, &mail).await {
-            tracing::warn!(job = %term.job_text(row.sluid), why, "a mail was not sent");
-        }
+    let Some(mail) = term.member.local.read(|cluster| mail_text::compose(cluster, row)) else { return };
+    if let Err(why) = term.controller.settings.mailer.send(&program, &mail).await {
+        tracing::warn!(job = %term.job_text(row.sluid), why, "a mail was not sent");
     }
-    // A mail that could not be sent is dropped: its failure was logged.
-    let ids = rows.iter().map(|row| row.id).collect();
-    let _ = term.member.proposer.propose_as_leader(command::Body::FinishOutbox(FinishOutbox { ids })).await;
+}
+
+/// Returns when the end of the mail is committed. No other mail is sent until then, so the next leader repeats at most this one.
+async fn finish(term: &Term, id: u64) {
+    let finish = || command::Body::FinishOutbox(FinishOutbox { ids: vec![id] });
+    while term.member.proposer.propose_as_leader(finish()).await.is_err() {
+        tokio::time::sleep(term.controller.settings.timers.look_again).await;
+    }
 }

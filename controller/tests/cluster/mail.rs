@@ -1,5 +1,6 @@
 //! Mails of several users.
 
+use std::future;
 use std::sync::Arc;
 
 use futures::future::join_all;
@@ -34,6 +35,16 @@ impl Mailer for PostOffice {
     }
 }
 
+/// Sends so many mails. The next one does not return.
+struct Stalling(usize, watch::Sender<Vec<u64>>);
+
+impl Mailer for Stalling {
+    fn send(&self, _: &str, mail: &Mail) -> BoxFuture<'_, Result<(), String>> {
+        self.1.send_modify(|ids| ids.push(mail.id));
+        if self.1.borrow().len() > self.0 { Box::pin(future::pending()) } else { Box::pin(future::ready(Ok(()))) }
+    }
+}
+
 /// Submits jobs and cancels them. Each end causes a mail.
 async fn cause_mails(user: &Client, uid: u32, count: usize) {
     let request::Body::Submit(mut asked) = batch("mails") else { unreachable!() };
@@ -56,4 +67,19 @@ async fn a_user_with_many_mails_does_not_delay_the_mail_of_another() {
     let before = all.iter().position(|to| to == "bob").expect("each mail is sent");
     assert!(before < 2 * TOGETHER, "{before} mails of alice were sent first");
     controller.stop().await;
+}
+
+#[tokio::test]
+async fn the_next_leader_repeats_only_the_mail_that_was_being_sent() {
+    let (disk, ids) = (MemoryDisk::new(1), watch::Sender::new(Vec::new()));
+    let sending = |most| Settings { mailer: Arc::new(Stalling(most, ids.clone())), ..settings("a", &disk, Vec::new()) };
+    let first = start_with(sending(5)).await;
+    found(&first).await;
+    cause_mails(&client(ALICE, &first), ALICE, 8).await;
+    soon(ids.subscribe().wait_for(|ids| ids.len() == 6)).await.unwrap();
+    first.stop().await;
+    let next = start_with(sending(usize::MAX)).await;
+    let sent = soon(ids.subscribe().wait_for(|ids| ids.len() >= 9)).await.unwrap().clone();
+    assert_eq!(sent.iter().map(|id| id - sent[0]).collect::<Vec<_>>(), [0, 1, 2, 3, 4, 5, 5, 6, 7]);
+    next.stop().await;
 }
