@@ -18,6 +18,7 @@ mod client;
 mod connections;
 mod credentials;
 mod descriptors;
+mod groups;
 mod home;
 mod names;
 mod network;
@@ -39,6 +40,7 @@ pub use credentials::{
     seal_for, verify,
 };
 pub use descriptors::close_on_exec;
+pub use groups::{group_id, group_name};
 pub use home::{Home, SITE_CONF, replace_file};
 pub use names::{Names, controller_audience};
 pub use network::{BoxFuture, BoxStream, Listener, Net, Tcp, listen_host};

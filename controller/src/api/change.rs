@@ -21,7 +21,7 @@ impl Call<'_> {
     pub(super) async fn propose(&self, body: command::Body) -> Result<Answer, Refusal> {
         self.require_leader()?;
         self.check_disk_space(&body, Purpose::of(&body)).await?;
-        let user_name = self.caller_name().await;
+        let user_name = self.name_for_rights(&body).await?;
         self.proposed.store(true, Ordering::Relaxed);
         self.send(self.caller.command(&user_name, body)).await
     }
@@ -39,6 +39,16 @@ impl Call<'_> {
             other => other,
         })?;
         answer_of(outcome)
+    }
+
+    /// Apply knows operators and coordinators by name. If the name service fails, a request that may need these rights waits.
+    async fn name_for_rights(&self, body: &command::Body) -> Result<String, Refusal> {
+        use command::Body::{ChangeAccounting, PutReservation, UpdateNode, UpdatePartition};
+        let needs_rights = matches!(body, ChangeAccounting(_) | PutReservation(_) | UpdateNode(_) | UpdatePartition(_));
+        match self.controller.users.by_uid(self.caller.uid).await {
+            Err(why) if needs_rights && !self.caller.admin => Err(why.into()),
+            user => Ok(user.ok().flatten().map(|user| user.name).unwrap_or_default()),
+        }
     }
 
     /// Only for the records: a name service that does not answer must not block an operator.

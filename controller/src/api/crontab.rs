@@ -42,7 +42,7 @@ impl Call<'_> {
     async fn complete_cron_job(&self, job: &mut CronJob, user: &User) -> Result<(), Refusal> {
         let (entry, asked) = (job.entry.get_or_insert_default(), job.job.take().unwrap_or_default());
         let mut spec = asked.spec.unwrap_or_default();
-        self.set_user(&mut spec, user)?;
+        self.set_user(&mut spec, &[], user).await?;
         self.check_script(&spec, asked.script.len(), asked.environment.len())?;
         spec.timing.begin_ms = next_cron_ms(&entry.schedule, self.member.now_ms()).ok_or_else(|| {
             let line = u64::from(entry.last_line) + 1;

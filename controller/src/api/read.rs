@@ -106,7 +106,7 @@ impl Call<'_> {
             Body::ListPartitions(request) => {
                 Reply::Partitions(views::partitions(controller, member, caller, &request).await?)
             }
-            Body::ListReservations(_) => Reply::Reservations(views::reservations(controller, member, caller).await),
+            Body::ListReservations(_) => Reply::Reservations(views::reservations(controller, member, caller).await?),
             Body::ListLicenses(_) => Reply::Licenses(views::licenses(member)),
             Body::ReadCrontab(request) => Reply::Script(self.crontab(request.user)?),
             Body::ListTriggers(_) => Reply::Triggers(self.triggers()),

@@ -6,6 +6,7 @@ use muster_proto::durable::{DeleteReservation, PutReservation, command, name_lis
 use super::call::{ApiResult, Call};
 use crate::request::Refusal;
 use crate::services::next_start_ms;
+use crate::services::users::groups_among;
 
 impl Call<'_> {
     pub(super) async fn put_reservation(&self, mut request: PutReservation) -> ApiResult {
@@ -13,6 +14,8 @@ impl Call<'_> {
         // Before the name service is asked, possibly many times.
         let origin = self.caller.origin(&self.caller_name().await);
         if !self.member.local.read(|cluster| cluster.may_reserve(&origin)) {
+            // An operator is known by name, so without the name service the answer is not "no".
+            self.controller.users.by_uid(self.caller.uid).await?;
             return Err(Refusal::slurm(errno::ESLURM_USER_ID_MISSING));
         }
         if let Some(users) = &mut request.users {
@@ -38,9 +41,12 @@ impl Call<'_> {
 
     pub(super) async fn delete_reservation(&self, mut request: DeleteReservation) -> ApiResult {
         self.require_leader()?;
-        // An administrator needs no groups, and so no name service.
-        let user = self.controller.users.by_uid(self.caller.uid).await.ok().flatten();
-        request.groups = user.into_iter().flat_map(|user| user.groups).map(|group| group.name).collect();
+        let row = self.member.local.read(|cluster| cluster.reservations.row(&request.name).cloned());
+        let origin = self.caller.origin(&self.caller_name().await);
+        // An operator needs no groups.
+        let row = row.filter(|_| !self.member.local.read(|cluster| cluster.may_reserve(&origin)));
+        let wanted = row.map(|row| row.groups).unwrap_or_default();
+        request.groups = groups_among(&*self.controller.users, self.caller.uid, &wanted).await?;
         self.change(command::Body::DeleteReservation(request)).await
     }
 }

@@ -22,7 +22,7 @@ impl Call<'_> {
         }
         let mut spec = spec.ok_or_else(|| Refusal::slurm(errno::SLURM_UNEXPECTED_MSG_ERROR))?;
         let user = self.user_of(&spec).await?;
-        self.set_user(&mut spec, &user)?;
+        self.set_user(&mut spec, &components, &user).await?;
         self.check_script(&spec, script.len(), environment.len())?;
         check_name(&spec)?;
         if spec.alloc_host.is_empty() {

@@ -5,7 +5,7 @@ use muster_proto::durable::JobSpec;
 
 use super::call::Call;
 use crate::request::Refusal;
-use crate::services::users::User;
+use crate::services::users::{GroupRules, User};
 
 impl Call<'_> {
     /// The user of the job: the caller, or the one that an administrator names with `--uid`.
@@ -23,7 +23,7 @@ impl Call<'_> {
         if user.uid == self.caller.uid && (spec.identity.gid == 0 || spec.identity.gid == self.caller.gid) {
             return Ok(self.caller.gid);
         }
-        let allowed = self.caller.admin || user.group_name(spec.identity.gid).is_some();
+        let allowed = self.caller.admin || user.is_in(spec.identity.gid);
         match spec.identity.gid {
             0 => Ok(user.gid),
             gid if allowed => Ok(gid),
@@ -31,9 +31,16 @@ impl Call<'_> {
         }
     }
 
-    /// Writes user and groups into `spec`.
-    pub(super) fn set_user(&self, spec: &mut JobSpec, user: &User) -> Result<(), Refusal> {
-        spec.identity = user.identity(self.group_of(spec, user)?);
+    /// Writes user and groups into `spec`. They also count for the further `components` of the job.
+    pub(super) async fn set_user(
+        &self,
+        spec: &mut JobSpec,
+        components: &[JobSpec],
+        user: &User,
+    ) -> Result<(), Refusal> {
+        let gid = self.group_of(spec, user)?;
+        let rules = self.member.local.read(|cluster| GroupRules::of(cluster, components.iter().chain([&*spec])));
+        spec.identity = rules.identity(&*self.controller.users, user, gid).await?;
         Ok(())
     }
 }

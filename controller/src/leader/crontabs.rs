@@ -9,6 +9,7 @@ use tokio::time::Instant;
 
 use super::term::Term;
 use crate::services::next_cron_ms;
+use crate::services::users::GroupRules;
 
 /// A name service that is down or starts may say that it does not know a user. After so long the user is gone.
 const GONE_AFTER: Duration = Duration::from_secs(24 * 3600);
@@ -36,7 +37,10 @@ async fn cron_jobs(term: &Term, uid: u32, absences: &mut Absences) -> Option<Bod
     let identity = match user {
         Some(user) => {
             absences.0.remove(&uid);
-            user.identity(user.gid)
+            let rules = term.member.local.read(|cluster| {
+                GroupRules::of(cluster, due.iter().filter_map(|entry| Some(cluster.jobs.get(entry.sluid)?.spec())))
+            });
+            rules.identity(users, &user, user.gid).await.ok()?
         }
         // Apply disables the entries of a user without a name.
         None => absences.is_gone(uid, Instant::now()).then(Identity::default)?,

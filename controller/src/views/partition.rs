@@ -19,6 +19,7 @@ use super::context::DisplayContext;
 use super::derived_fields::narrow;
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::request::{Caller, Refusal, Visibility};
+use crate::services::users::GroupNames;
 
 /// Partitions, in the order of the configuration.
 pub(crate) async fn partitions(
@@ -40,10 +41,10 @@ pub(crate) async fn partitions(
     }
     found.sort_by_key(|partition| partition.order);
     let groups = match !caller.admin && found.iter().any(|it| it.allow_groups.is_some()) {
-        true => groups_of_ordinary_user(controller, member, caller.uid).await,
+        true => groups_of_ordinary_user(controller, member, caller.uid, &found).await,
         false => None,
     };
-    Ok(PartitionList { partitions: found.iter().map(|it| info(&context, it, groups.as_deref())).collect() })
+    Ok(PartitionList { partitions: found.iter().map(|it| info(&context, it, groups.as_ref())).collect() })
 }
 
 /// `None`: an operator, or the name service does not answer. No partition is hidden then.
@@ -51,13 +52,24 @@ async fn groups_of_ordinary_user(
     controller: &ControllerContext,
     member: &ReplicaContext,
     uid: u32,
-) -> Option<Vec<String>> {
+    partitions: &[Arc<Partition>],
+) -> Option<GroupNames> {
     let user = controller.users.by_uid(uid).await.ok()??;
     let level = member.local.read(|cluster| cluster.accounting.admin_level(&user.name));
-    (level == AdminLevel::None).then(|| user.group_names())
+    if level != AdminLevel::None {
+        return None;
+    }
+    let wanted = partitions.iter().flat_map(|it| it.allow_groups.iter().flatten()).cloned().collect();
+    Some(controller.users.group_names(&user, &wanted, None).await)
 }
 
-fn info(context: &DisplayContext, partition: &Partition, groups: Option<&[String]>) -> PartitionInfo {
+/// Whether it is known that `AllowGroups` has none of these groups.
+fn is_of_other_groups(partition: &Partition, groups: &GroupNames) -> bool {
+    let is_known = partition.allow_groups.as_ref().is_some_and(|allowed| groups.check_decides(allowed).is_ok());
+    is_known && !admits_groups(&groups.all(), partition)
+}
+
+fn info(context: &DisplayContext, partition: &Partition, groups: Option<&GroupNames>) -> PartitionInfo {
     let members: Vec<&Arc<Node>> = partition.nodes.iter().filter_map(|index| context.nodes.get(index)).collect();
     let names: Vec<&str> = members.iter().map(|node| node.name()).collect();
     let inventory = &context.inventory;
@@ -73,7 +85,7 @@ fn info(context: &DisplayContext, partition: &Partition, groups: Option<&[String
         total_nodes: narrow(tres.nodes),
         max_time_s: partition.max_time_s.unwrap_or(UNLIMITED),
         default_time_s: partition.default_time_s,
-        of_other_groups: groups.is_some_and(|groups| !admits_groups(groups, partition)),
+        of_other_groups: groups.is_some_and(|groups| is_of_other_groups(partition, groups)),
         keys: keys(context, partition),
         tres: tres.list(&inventory.tracked_tres).to_string(),
     }

@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
+use futures::future::try_join_all;
 use muster_model::accounting::Accounting;
 use muster_model::cluster::Cluster;
 use muster_model::inventory::Inventory;
-use muster_model::policy::reservation::Reservation;
+use muster_model::policy::reservation::{Reservation, Reservations};
 use muster_model::policy::reserved::unused;
 use muster_model::resources::licenses::Licenses;
 use muster_model::resources::{JobClass, Tres};
@@ -14,34 +15,41 @@ use muster_proto::wire::{LicenseInfo, LicenseList, ReservationInfo, ReservationL
 
 use super::derived_fields::narrow;
 use crate::context::{ControllerContext, ReplicaContext};
-use crate::request::{Caller, Viewer, Visibility};
+use crate::request::{Caller, Refusal, Viewer, Visibility};
+use crate::services::users::groups_among;
 
 /// In the order of their creation. `PrivateData=reservations` leaves those that the caller can use.
 pub(crate) async fn reservations(
     controller: &ControllerContext,
     member: &ReplicaContext,
     caller: &Caller,
-) -> ReservationList {
+) -> Result<ReservationList, Refusal> {
     let now_ms = member.now_ms();
     let (all, inventory, accounting) = member
         .local
         .read(|cluster| (cluster.reservations.in_force().clone(), cluster.inventory(), cluster.accounting.clone()));
     let classes = match member.visibility(caller, "reservations") {
         Visibility::All => None,
-        Visibility::Own(viewer) => Some(possible_jobs(controller, &accounting, &viewer).await),
+        Visibility::Own(viewer) => {
+            Some(possible_jobs(groups_of(controller, &all, viewer.uid).await?, &accounting, &viewer))
+        }
     };
     let is_shown = |it: &&Arc<Reservation>| {
         classes.as_ref().is_none_or(|own| own.iter().any(|class| it.admits(class, &accounting)))
     };
     let mut reservations: Vec<_> = all.iter().filter(is_shown).map(|it| info(it, &inventory, now_ms)).collect();
     reservations.sort_by_key(|it| it.row.as_ref().map_or(0, |row| row.id));
-    ReservationList { reservations, now_ms }
+    Ok(ReservationList { reservations, now_ms })
+}
+
+/// The groups of a user, as far as reservations name them.
+async fn groups_of(controller: &ControllerContext, all: &Reservations, uid: u32) -> Result<Vec<String>, Refusal> {
+    let each = all.iter().map(|it| groups_among(&*controller.users, uid, &it.row.groups));
+    Ok(try_join_all(each).await?.concat())
 }
 
 /// A job of the user in each of the user's accounts, or one without an account.
-async fn possible_jobs(controller: &ControllerContext, accounting: &Accounting, viewer: &Viewer) -> Vec<JobClass> {
-    let user = controller.users.by_uid(viewer.uid).await.ok().flatten();
-    let groups = user.map(|user| user.group_names()).unwrap_or_default();
+fn possible_jobs(groups: Vec<String>, accounting: &Accounting, viewer: &Viewer) -> Vec<JobClass> {
     let class = |account| JobClass { user: viewer.uid, groups: groups.clone(), account, ..JobClass::default() };
     let own = accounting.associations.values().filter(|it| !it.row.user.is_empty() && it.row.user == viewer.name);
     let classes: Vec<JobClass> = own.map(|it| class(it.row.account.clone())).collect();

@@ -34,7 +34,7 @@ const LAYERS: &[(&str, &str)] = &[
     ),
     (
         "channel/src",
-        "connections, descriptors, names, programs, session_tokens, symlinks ← credentials, log, peers ← home, network \
+        "connections, descriptors, groups, names, programs, session_tokens, symlinks ← credentials, log, peers ← home, network \
          ← platform, server ← client, tls ← joining",
     ),
     ("cli/src", "connect ← listing, request ← commands"),

@@ -1,9 +1,11 @@
 //! A user, and what a name service can be asked.
 
+use std::collections::BTreeSet;
+
 use muster_channel::BoxFuture;
-use muster_proto::durable::Identity;
 use thiserror::Error;
 
+use super::group_names::GroupNames;
 use crate::request::Refusal;
 
 /// A user as the name service knows them.
@@ -28,34 +30,14 @@ pub struct User {
 pub struct Group {
     /// Group id.
     pub gid: u32,
-    /// Its name; empty where the name service has none.
+    /// Its name, if that comes with the user. Ask [`Users::group_names`].
     pub name: String,
 }
 
 impl User {
-    /// For a job that runs with the group `gid`.
-    pub(crate) fn identity(&self, gid: u32) -> Identity {
-        Identity {
-            uid: self.uid,
-            gid,
-            groups: self.groups.iter().map(|group| group.gid).collect(),
-            user_name: self.name.clone(),
-            group_name: self.group_name(gid).unwrap_or_default().to_owned(),
-            // For `AllowGroups`. Apply checks it, and cannot ask a name service.
-            group_names: self.group_names().into_iter().filter(|name| !name.is_empty()).collect(),
-            home: self.home.clone(),
-            shell: self.shell.clone(),
-        }
-    }
-
-    /// The names of all groups.
-    pub(crate) fn group_names(&self) -> Vec<String> {
-        self.groups.iter().map(|group| group.name.clone()).collect()
-    }
-
-    /// The name of the group, if the user is in it.
-    pub fn group_name(&self, gid: u32) -> Option<&str> {
-        self.groups.iter().find(|group| group.gid == gid).map(|group| group.name.as_str())
+    /// Whether the user is in this group.
+    pub(crate) fn is_in(&self, gid: u32) -> bool {
+        self.groups.iter().any(|group| group.gid == gid)
     }
 }
 
@@ -81,6 +63,17 @@ pub trait Users: Send + Sync + 'static {
     fn by_name(&self, name: &str) -> BoxFuture<'_, Result<Option<User>, UsersError>>;
     /// Whether there is a group of this name.
     fn has_group(&self, name: &str) -> BoxFuture<'_, Result<bool, UsersError>>;
+    /// Which of the `wanted` groups the user is in. For a job also the name of its group, and other names that are cheap.
+    fn group_names<'a>(
+        &'a self,
+        user: &'a User,
+        _wanted: &'a BTreeSet<String>,
+        _job_gid: Option<u32>,
+    ) -> BoxFuture<'a, GroupNames> {
+        let mut names = GroupNames::default();
+        user.groups.iter().for_each(|group| names.add(group.gid, group.name.clone()));
+        Box::pin(async { names })
+    }
     /// Whether it answers now. Cached answers do not count.
     fn check(&self) -> BoxFuture<'_, Result<(), UsersError>>;
 }
