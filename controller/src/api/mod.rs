@@ -10,6 +10,7 @@ mod audit;
 mod blobs;
 mod call;
 mod change;
+mod controller_lines;
 mod crontab;
 mod discovery;
 mod disk_space;

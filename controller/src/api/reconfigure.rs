@@ -1,9 +1,9 @@
 //! Puts a new configuration version in force, for the whole cluster at once.
 
-use muster_dialect::conf::{Config, Origin, PastVersion, Statements};
+use muster_dialect::conf::{Origin, PastVersion, Statements};
 use muster_dialect::errno;
 use muster_model::cluster::PROOF_LEVEL;
-use muster_proto::durable::{ApplyConfig, ConfigFiles, ConfigRow, ReplicaRow, command};
+use muster_proto::durable::{ApplyConfig, ConfigFiles, ConfigRow, command};
 use muster_proto::wire::Reconfigure;
 
 use super::call::{ApiResult, Call, done};
@@ -15,7 +15,8 @@ impl Call<'_> {
     /// Puts the files of the request in force. The leader's own files play no part.
     pub(super) async fn reconfigure(&self, mut request: Reconfigure) -> ApiResult {
         if !self.caller.admin {
-            return Err(Refusal::slurm(errno::ESLURM_USER_ID_MISSING));
+            let why = "only root and SlurmUser may change the configuration, whatever the AdminLevel of a user is";
+            return Err(Refusal::with(errno::ESLURM_USER_ID_MISSING, why));
         }
         self.require_leader()?;
         let files = request.files.take().filter(|files| !files.files.is_empty());
@@ -23,8 +24,10 @@ impl Call<'_> {
             files.ok_or_else(|| refused("the request has no files: upgrade this host's commands".to_owned()))?;
         let notes = check(&files, self.controller.cluster())?;
         check_level(&files, self.member)?;
-        if !request.force {
-            check_controllers(&files, self.member)?;
+        if !request.force
+            && let (Some(new), Some(known)) = (config::parse(&files).config, self.member.config())
+        {
+            self.check_controller_lines(&new, &known.conf).await.map_err(refused)?;
         }
         check_users(&files, self.controller, self.member).await?;
         let base_version = self.check_base(&files, &request).await?;
@@ -104,28 +107,6 @@ fn check_level(files: &ConfigFiles, member: &ReplicaContext) -> Result<(), Refus
     }
     let why = format!("ProofOfDeath needs feature level {PROOF_LEVEL}: run \"muster upgrade status\"");
     Err(Refusal::with(errno::ESLURM_NOT_SUPPORTED, why))
-}
-
-/// Refuses files by which no controller can be reached. Hosts would store them, and could not even ask for a rollback.
-fn check_controllers(files: &ConfigFiles, member: &ReplicaContext) -> Result<(), Refusal> {
-    let (Some(found), Some(known)) = (config::parse(files).config, member.config()) else { return Ok(()) };
-    let address = |conf: &Config, name: &str| {
-        let host = conf.slurmctld_hosts.iter().find(|host| host.name == name)?;
-        Some(format!("{}:{}", host.addr, conf.slurmctld_ports.0))
-    };
-    // The second comparison lets a rollback pass after files were forced.
-    let is_reached = |row: &ReplicaRow| {
-        let new = address(&found, &row.name);
-        new.is_some_and(|new| Some(&new) == address(&known.conf, &row.name).as_ref() || new == row.client_address)
-    };
-    if member.local.read(|cluster| cluster.replicas.iter().filter(|row| !row.retired).any(is_reached)) {
-        return Ok(());
-    }
-    Err(refused(
-        "by these SlurmctldHost lines and this SlurmctldPort, no host would reach a running controller: correct them. \
-         To move all controllers at once, use \"muster config apply --force\""
-            .to_owned(),
-    ))
 }
 
 /// Refuses users that do not exist: no controller would start with them.
