@@ -40,6 +40,7 @@ mod usage_sums;
 mod walk;
 mod watch;
 mod why;
+mod why_reserved;
 mod will_run;
 mod withheld;
 

@@ -13,6 +13,7 @@ use muster_proto::wire::JobWhy;
 use tokio::runtime::Handle;
 use tokio::task::JoinSet;
 
+use super::why_reserved::reserved;
 use crate::context::ReplicaContext;
 use crate::request::Refusal;
 
@@ -34,14 +35,14 @@ pub(crate) async fn why(
     if !job.is_startable() {
         return Ok(JobWhy { causes: member.local.read(|cluster| awaited_nodes(cluster, &job)), ..answer });
     }
-    let (member, job_asked) = (member.clone(), job.clone());
+    let (searcher, job_asked) = (member.clone(), job.clone());
     let mut standing = standing.clone().lock_owned().await;
     // If the client disconnects, the set is dropped, and a search that has not begun does not begin.
     let mut search = JoinSet::new();
     search.spawn_on(
         async move {
             loop {
-                let update = member.local.read(|cluster| standing.look(cluster, member.now_ms()));
+                let update = searcher.local.read(|cluster| standing.look(cluster, searcher.now_ms()));
                 standing.follow(update);
                 if standing.is_complete() {
                     return standing.why(&job_asked, &readiness, &limits);
@@ -52,8 +53,15 @@ pub(crate) async fn why(
         runtime,
     );
     let why = search.join_next().await.and_then(Result::ok).ok_or_else(Refusal::any_controller)?;
+    let mut causes = causes(&why.cause, &accounting);
+    if why.cause == Cause::Resources {
+        let now_ms = member.now_ms();
+        let reserved = member.local.read(|cluster| reserved(cluster, &job, now_ms));
+        causes.retain(|_| reserved.sentences.is_empty() || reserved.are_nodes_in_use);
+        causes.splice(..0, reserved.sentences);
+    }
     Ok(JobWhy {
-        causes: causes(&why.cause, &accounting),
+        causes,
         ahead: why.ahead,
         start_ms: why.start_ms.unwrap_or(0),
         planned: why.is_planned,
