@@ -6,7 +6,7 @@ use muster_proto::wire::Enrolled;
 
 use super::error::JoinError;
 use crate::home::{Home, make_folder, replace_file};
-use crate::peers::identity::Role;
+use crate::peers::identity::{Identity, Role};
 use crate::tls::{AUTHORITY_DAYS, Authority, Certificate, DAY_S, Key, MEMBER_DAYS};
 
 /// A certificate is renewed when it has fewer days left. So a host may be off for half a year.
@@ -105,11 +105,30 @@ pub fn renew_controller(home: &Home, now_s: u64) -> Result<bool, JoinError> {
     Ok(replace_file(&cert, &renewed, 0o644, owner)?)
 }
 
+/// Makes a copy of another controller's files those of the controller `name`, with a key of its own. Returns whether they
+/// named another one.
+///
+/// # Errors
+/// A file cannot be read or written.
+pub fn rename_controller(home: &Home, name: &str, now_s: u64) -> Result<bool, JoinError> {
+    let ((cert, key), owners) = (home.pair(Role::Replica), home.owners(Role::Replica));
+    let other = Certificate::read(&cert, &owners)?.identity.filter(|other| other.name != name);
+    let Some(own) = other.and_then(|other| Identity::new(&other.cluster, Role::Replica, name)) else {
+        return Ok(false);
+    };
+    let authority = Authority::read(&own.cluster, &home.authority(Role::Replica), &home.authority_key(), &owners)?;
+    let (new, owner) = (Key::generate()?, owners.last().copied());
+    let signed = authority.sign(&own, &new.public(), now_s, MEMBER_DAYS)?;
+    // The certificate is written last, so an interrupted call can be repeated.
+    replace_file(&key, &new.pem(), 0o600, owner)?;
+    Ok(replace_file(&cert, &signed, 0o644, owner)?)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::platform::Platform;
-    use crate::tls::{Identity, Tls};
+    use crate::tls::Tls;
 
     #[test]
     fn a_controller_renews_its_expired_certificate_and_its_authority() {

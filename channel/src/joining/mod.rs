@@ -16,5 +16,5 @@ mod token;
 
 pub use applicant::{Applicant, Enrollment, TOKEN_IS_VOID, conf_servers};
 pub use error::JoinError;
-pub use keys::{HostKeys, Owners, RENEW_DAYS, is_due, renew_controller};
+pub use keys::{HostKeys, Owners, RENEW_DAYS, is_due, rename_controller, renew_controller};
 pub use token::JoinToken;

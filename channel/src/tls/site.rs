@@ -67,7 +67,8 @@ impl TlsSite<'_> {
         !matches!(self.tls_type, "" | "tls/none") || self.home().is_some()
     }
 
-    fn home(&self) -> Option<Home> {
+    /// The folder of this host, if its certificates are those that it has joined with.
+    pub fn home(&self) -> Option<Home> {
         Some(Home::of_host()).filter(|home| home.has_authority_of(self.cluster) && self.wants_own_authority())
     }
 

@@ -15,6 +15,7 @@ use prost::Message;
 use super::flags::RestoredConfig;
 use super::plan::Plan;
 use super::store::{give_to_slurm_user, hex, sole_voter};
+use super::tls;
 
 fn open(file: &Path) -> Result<BufReader<File>> {
     let opened = File::open(file).with_context(|| file.display().to_string())?;
@@ -45,6 +46,7 @@ pub(super) fn restore(file: &Path, config: Option<RestoredConfig>, plan: &Plan) 
     let restored = muster_raft_store::restore(&StoreKind::Disk(dir.clone()), open(file)?, &sole_voter(plan), configure);
     let restored = restored.with_context(|| format!("{} was not restored", file.display()))?;
     give_to_slurm_user(plan)?;
+    tls::take_own_name(plan)?;
     println!(
         "{}: replica {} of generation {}, as of entry {}. Start this controller, then the others with empty directories \
          and without /var/lib/muster/controller.state.\n\

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use muster_channel::Platform;
-use muster_channel::joining::renew_controller;
+use muster_channel::joining::{rename_controller, renew_controller};
 use muster_channel::tls::{Role, Tls, TlsSite};
 
 use super::plan::Plan;
@@ -14,15 +14,28 @@ const RENEW_EVERY: Duration = Duration::from_secs(3600);
 
 /// Reads them as SlurmUser, who must also be able to read renewed ones.
 pub(super) fn load(plan: &Plan, platform: &Platform) -> Result<Option<Arc<Tls>>> {
-    let owners = [plan.user.uid.as_raw()];
-    let site = TlsSite {
+    site(plan, &[plan.user.uid.as_raw()]).daemon(Role::Replica, &plan.name, platform).context("TLS cannot be used")
+}
+
+/// After a restore, this host may have the files of another controller. They include the key of the cluster's authority.
+pub(super) fn take_own_name(plan: &Plan) -> Result<()> {
+    let Some(home) = site(plan, &[]).home().filter(|home| home.authority_key().exists()) else { return Ok(()) };
+    let failed = "the snapshot was restored, but this controller has no certificate";
+    let _locked = home.lock().context(failed)?;
+    if rename_controller(&home, &plan.name, (Platform::real().wall_ms)() / 1000).context(failed)? {
+        println!("{}: replaced by a certificate for {}", home.pair(Role::Replica).0.display(), plan.name);
+    }
+    Ok(())
+}
+
+fn site<'a>(plan: &'a Plan, owners: &'a [u32]) -> TlsSite<'a> {
+    TlsSite {
         tls_type: &plan.config.tls_type,
         parameters: &plan.config.tls_parameters,
         slurm_conf: &plan.conf_path,
         cluster: &plan.config.cluster_name,
-        owners: &owners,
-    };
-    site.daemon(Role::Replica, &plan.name, platform).context("TLS cannot be used")
+        owners,
+    }
 }
 
 /// Renews certificates of the cluster's own authority, as long as the controller runs.
