@@ -81,12 +81,12 @@ async fn cluster(fence: &str) -> Controller {
     controller
 }
 
-/// Starts a job on n1, and ends the node's session. Returns the job's sluid and the time.
+/// Starts a job on n1, and ends the node's session. Returns its epoch, and a time before its last message.
 async fn lost(controller: &Controller, lease_ms: u64) -> (u64, Instant) {
     submit(&client(ALICE, controller), "job").await;
-    let mut node = open(controller, lease_ms).await;
+    let (began, mut node) = (Instant::now(), open(controller, lease_ms).await);
     node.obey(0, |order| matches!(order.body, Some(order::Body::PrepareAttempt(_)))).await;
-    (node.registered.unwrap().epoch, Instant::now())
+    (node.registered.unwrap().epoch, began)
 }
 
 /// A value in /metrics.
