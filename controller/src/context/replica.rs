@@ -8,7 +8,7 @@ use muster_proto::durable::ReplicaRow;
 use tokio::task::AbortHandle;
 use tokio::time::timeout;
 
-use crate::node_sessions::{ConfigHash, NodeHeartbeats, NodeSessions};
+use crate::node_sessions::{ConfigHash, Greetings, NodeHeartbeats, NodeSessions};
 use crate::propose::Proposer;
 use crate::raft_peers::{PeerAddress, PeerHealth, PeerTransport};
 use crate::request::{Caller, Visibility};
@@ -24,6 +24,7 @@ pub(crate) struct ReplicaContext {
     pub(crate) freshness: Arc<Freshness>,
     pub(crate) waiters: JobWaiters,
     pub(crate) proposer: Proposer,
+    pub(crate) greetings: Greetings,
     pub(crate) sessions: NodeSessions,
     pub(crate) heartbeats: NodeHeartbeats,
     pub(crate) config_hash: ConfigHash,
@@ -40,6 +41,7 @@ impl ReplicaContext {
             freshness: Arc::default(),
             waiters: JobWaiters::default(),
             proposer,
+            greetings: Greetings::default(),
             sessions: NodeSessions::default(),
             heartbeats: NodeHeartbeats::default(),
             config_hash: ConfigHash::default(),

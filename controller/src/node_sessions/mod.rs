@@ -3,11 +3,13 @@
 //! Nothing of it is in the log. A new leader learns it from the nodes.
 
 mod config_hash;
+mod greetings;
 mod heartbeats;
 mod outbound;
 mod sessions;
 
 pub(crate) use config_hash::ConfigHash;
+pub(crate) use greetings::Greetings;
 pub(crate) use heartbeats::NodeHeartbeats;
 pub(crate) use outbound::{Outbound, message};
 pub(crate) use sessions::{NodeLink, NodeSessions};

@@ -61,6 +61,8 @@ pub(super) async fn register(
     // Checked first: a controller that does not lead must not use up the credential, which is valid only once.
     let member = controller.member().ok_or_else(any_controller)?;
     let term = leading_term(&member).await?;
+    // A node sends nothing more before it is registered, so anything else in its stream is the end.
+    let _place = member.greetings.admit(up.message()).await.ok_or_else(any_controller)?;
     let mut hello = authenticate(controller, peer, &signed).await?;
     let peer_host = peer.address.rsplit_once(':').map_or("", |(host, _)| host);
     hello.registration.iter_mut().for_each(|registration| peer_host.clone_into(&mut registration.peer_host));
@@ -75,7 +77,7 @@ pub(super) async fn register(
         registration.node_key = key.unwrap_or_default().into();
         registration.silent_epoch = silent_epoch(&member, &registration.name);
     }
-    propose(controller, member, hello, signed, term).await
+    propose(controller, member.clone(), hello, signed, term).await
 }
 
 fn claimed_name(signed: &Signed) -> String {

@@ -1,6 +1,7 @@
 //! The session of one node, from its Hello to its end.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures::StreamExt;
 use futures::future::BoxFuture;
@@ -22,6 +23,8 @@ use crate::services::add_one;
 
 /// Reports of one node that wait for their commit. Further ones wait in the node's stream.
 const REPORTS_AT_ONCE_MAX: usize = 128;
+/// Nodes are asked to register again only if none had to wait for so long.
+const CALM: Duration = Duration::from_secs(2);
 
 /// Serves a stream that a node opened.
 pub(crate) fn open(
@@ -196,9 +199,11 @@ impl Session {
 
     async fn acknowledge(&mut self, seq: u64, renews: bool) -> Option<()> {
         let RegisteredNode { member, node, term, .. } = &self.registered_node;
+        // A node gets other witnesses by registering again. That must not add to a crowd.
+        let is_calm = member.greetings.calm_for() >= CALM;
         let (lease_wanted_ms, witnesses_outdated) = member.local.read(|cluster| {
-            let node = cluster.nodes.get(*node);
-            node.map_or((0, false), |node| (cluster.lease_wanted_of_ms(node), cluster.are_witnesses_outdated(node)))
+            let of = |node| (cluster.lease_wanted_of_ms(node), is_calm && cluster.are_witnesses_outdated(node));
+            cluster.nodes.get(*node).map_or((0, false), |node| of(node))
         });
         let fencing_token = Some(member.local.fencing_token(*term));
         let ack =
