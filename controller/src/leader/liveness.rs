@@ -3,18 +3,23 @@
 //! If the site accepts time as proof (`ProofOfDeath`), this duty also declares that the work of a lost node has ended.
 //!
 //! The log does not say when nodes were last heard, so a new leader does not know. The silence of each node counts from the beginning of
-//! the term, so that an election alone marks no node down.
+//! the term, so that an election alone marks no node down. Nor does a time in which the leader could not have heard a node: because
+//! nodes had to wait for their registration, or because this process stood still.
 
 use std::time::Duration;
 
 use muster_dialect::conf::{Proof, heartbeat_ms};
 use muster_model::cluster::{Cluster, NOT_RESPONDING, Node};
 use muster_proto::durable::{LoseNode, NodeBase, ProveNodeDead, ReturnNode, SuspectNode, command};
+use tokio::time::Instant;
 
 use super::term::Term;
+use crate::propose::leader_command;
 
 /// `SlurmdTimeout` if the configuration cannot be parsed here.
 const SILENCE_DEFAULT_S: u32 = 300;
+/// If a timer fires so late, messages of nodes may wait unread too.
+const STOOD_STILL: Duration = Duration::from_secs(1);
 
 pub(super) async fn run(term: Term) {
     term.member.heartbeats.start();
@@ -22,15 +27,23 @@ pub(super) async fn run(term: Term) {
         tracing::warn!("ProofOfDeath=timeout is UNSAFE: a job may run twice if its node is only disconnected");
     }
     let mut limit_s = timeout_s(&term);
+    let mut awake_since = Instant::now();
     loop {
-        tokio::time::sleep(term.controller.settings.timers.look_again).await;
+        let wake_at = Instant::now() + term.controller.settings.timers.look_again;
+        tokio::time::sleep_until(wake_at).await;
+        if wake_at.elapsed() > STOOD_STILL {
+            awake_since = Instant::now();
+        }
+        let listened = awake_since.elapsed().min(term.member.greetings.calm_for());
         let before_s = std::mem::replace(&mut limit_s, timeout_s(&term));
         if heartbeat_ms(before_s) > heartbeat_ms(limit_s) {
             // A node learns its interval when it registers. Its silence under the old one says nothing.
             term.member.heartbeats.start();
         }
         term.member.sessions.end_slower_than(heartbeat_ms(limit_s));
-        for command in due(&term, Duration::from_secs(limit_s.into())).into_iter().chain(proven(&term)) {
+        // All are proposed at once. One after the other, the last ones would be out of date.
+        let mut proposed = Vec::new();
+        for command in due(&term, Duration::from_secs(limit_s.into()), listened).into_iter().chain(proven(&term)) {
             if let command::Body::ProveNodeDead(of) = &command {
                 // The node must register again. It gets no more messages for its old epoch.
                 term.member.sessions.end(of.node);
@@ -40,8 +53,11 @@ pub(super) async fn run(term: Term) {
                     "the work of a lost node counts as ended, because enough time has passed"
                 );
             }
+            proposed.extend(term.member.proposer.enqueue(leader_command(command)).await);
+        }
+        for pending in proposed {
             // The result is not needed: the next round derives what is due again.
-            let _ = term.member.proposer.propose_as_leader(command).await;
+            let _ = pending.outcome().await;
         }
     }
 }
@@ -51,15 +67,15 @@ fn timeout_s(term: &Term) -> u32 {
     term.member.config().map_or(SILENCE_DEFAULT_S, |config| config.conf.slurmd_timeout_s)
 }
 
-/// The commands that are due.
-fn due(term: &Term, limit: Duration) -> Vec<command::Body> {
+/// The commands that are due. `listened`: for how long this leader could have heard any node.
+fn due(term: &Term, limit: Duration, listened: Duration) -> Vec<command::Body> {
     let nodes: Vec<_> = term.member.local.read(|cluster| cluster.nodes.iter().cloned().collect());
     let now_ms = term.member.now_ms();
     let judged = nodes.iter().filter(|node| is_judged(node)).filter_map(|node| {
         let (heard, silence) = term.member.heartbeats.silence(node.index())?;
         // The time of its sleep does not count.
         let awake = Duration::from_millis(now_ms.saturating_sub(node.power().awake_ms));
-        judge(node, if node.row.not_responding { silence } else { silence.min(awake) }, limit, heard)
+        judge(node, if node.row.not_responding { silence } else { silence.min(awake) }, listened, limit, heard)
     });
     judged.collect()
 }
@@ -83,17 +99,17 @@ fn is_judged(node: &Node) -> bool {
 }
 
 /// `SlurmdTimeout=0` never declares a node down.
-fn judge(node: &Node, silence: Duration, limit: Duration, heard: bool) -> Option<command::Body> {
+fn judge(node: &Node, silence: Duration, listened: Duration, limit: Duration, heard: bool) -> Option<command::Body> {
     let (index, epoch) = (node.index(), node.row.epoch);
     let lost = node.row.base() == NodeBase::Down;
     if silence < limit / 3 || limit.is_zero() {
         let back = heard && node.row.not_responding;
         return back.then_some(command::Body::ReturnNode(ReturnNode { node: index, epoch }));
     }
-    if silence >= limit && !lost {
+    if silence.min(listened) >= limit && !lost {
         return Some(command::Body::LoseNode(LoseNode { node: index, epoch, why: NOT_RESPONDING.to_owned() }));
     }
-    if !node.row.not_responding {
+    if listened >= limit / 3 && !node.row.not_responding {
         return Some(command::Body::SuspectNode(SuspectNode { node: index, epoch }));
     }
     None
@@ -115,18 +131,27 @@ mod tests {
     #[test]
     fn a_silent_node_is_suspected_then_lost_and_returns_when_it_is_heard() {
         let up = node(NodeBase::Up, false);
-        assert_eq!(judge(&up, Duration::from_secs(99), LIMIT, true), None);
-        let suspected = judge(&up, Duration::from_secs(100), LIMIT, true);
+        assert_eq!(judge(&up, Duration::from_secs(99), LIMIT, LIMIT, true), None);
+        let suspected = judge(&up, Duration::from_secs(100), LIMIT, LIMIT, true);
         assert!(matches!(suspected, Some(command::Body::SuspectNode(it)) if it.epoch == 9));
         let silent = node(NodeBase::Up, true);
-        assert_eq!(judge(&silent, Duration::from_secs(299), LIMIT, true), None);
-        assert!(matches!(judge(&silent, LIMIT, LIMIT, true), Some(command::Body::LoseNode(_))));
-        assert!(matches!(judge(&silent, Duration::ZERO, LIMIT, true), Some(command::Body::ReturnNode(_))));
-        assert_eq!(judge(&silent, Duration::ZERO, LIMIT, false), None);
+        assert_eq!(judge(&silent, Duration::from_secs(299), LIMIT, LIMIT, true), None);
+        assert!(matches!(judge(&silent, LIMIT, LIMIT, LIMIT, true), Some(command::Body::LoseNode(_))));
+        assert!(matches!(judge(&silent, Duration::ZERO, LIMIT, LIMIT, true), Some(command::Body::ReturnNode(_))));
+        assert_eq!(judge(&silent, Duration::ZERO, LIMIT, LIMIT, false), None);
+    }
+
+    #[test]
+    fn silence_counts_only_while_the_leader_could_have_heard_the_node() {
+        let (up, silent, long) = (node(NodeBase::Up, false), node(NodeBase::Up, true), LIMIT * 9);
+        assert_eq!(judge(&up, long, Duration::from_secs(99), LIMIT, true), None);
+        assert!(matches!(judge(&up, long, Duration::from_secs(100), LIMIT, true), Some(command::Body::SuspectNode(_))));
+        assert_eq!(judge(&silent, long, Duration::from_secs(299), LIMIT, true), None);
+        assert_eq!(judge(&silent, long, Duration::ZERO, LIMIT, true), None, "it does not return either");
     }
 
     #[test]
     fn with_a_slurmd_timeout_of_zero_no_node_is_lost() {
-        assert_eq!(judge(&node(NodeBase::Up, false), Duration::from_secs(9999), Duration::ZERO, true), None);
+        assert_eq!(judge(&node(NodeBase::Up, false), Duration::from_secs(9999), LIMIT, Duration::ZERO, true), None);
     }
 }
