@@ -14,7 +14,8 @@ use tokio::io::AsyncWriteExt;
 use tokio::process::{Child, Command};
 use tokio::sync::mpsc;
 
-use crate::containment::process::{self, Process};
+use crate::containment::process::Process;
+use crate::containment::search::Search;
 use crate::containment::{daemon_children, unprotect};
 use crate::job_user::JobUser;
 
@@ -69,8 +70,15 @@ impl Writers {
         if of_attempt.len() >= WRITERS_PER_ATTEMPT_MAX {
             return Err(Errno::EAGAIN.into());
         }
-        let child = daemon_children::start(|| command.spawn(), |child| child.id().map(|pid| pid as i32))?;
-        of_attempt.extend(child.id().and_then(|pid| process::read(pid as i32)));
+        let mut child = daemon_children::start(|| command.spawn(), |child| child.id().map(|pid| pid as i32))?;
+        let (search, pid) = (Search::default(), child.id().unwrap_or(0) as i32);
+        of_attempt.extend(search.read(pid));
+        if let Some(why) = search.failure() {
+            // The end of the job would not find it. It has got no data yet.
+            let _ = child.start_kill();
+            daemon_children::forget(pid);
+            return Err(io::Error::other(why));
+        }
         Ok(child)
     }
 

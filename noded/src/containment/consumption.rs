@@ -10,6 +10,8 @@ use muster_proto::durable::measure::Kind;
 use nix::libc;
 use rustix::param::{clock_ticks_per_second, page_size};
 
+use crate::host::reading::text;
+
 /// The quantities that could be read.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Consumption(BTreeMap<Kind, u64>);
@@ -17,7 +19,7 @@ pub(crate) struct Consumption(BTreeMap<Kind, u64>);
 impl Consumption {
     /// Of a living process and the children that it has reaped.
     pub(crate) fn of_process(pid: i32) -> Self {
-        let read = |file| fs::read_to_string(format!("/proc/{pid}/{file}")).unwrap_or_default();
+        let read = |file| text(format!("/proc/{pid}/{file}")).unwrap_or_default();
         let mut found = Self::of_stat(&read("stat"), clock_ticks_per_second(), page_size() as u64).unwrap_or_default();
         found.add(&Self::of_io(&read("io")));
         found

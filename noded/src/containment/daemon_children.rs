@@ -10,8 +10,8 @@ use nix::sys::prctl::set_child_subreaper;
 use nix::sys::wait::{WaitPidFlag, waitpid};
 use nix::unistd::Pid;
 
-use super::process;
 use super::process::Process;
+use super::search::Search;
 
 static REGISTERED: Mutex<BTreeSet<i32>> = Mutex::new(BTreeSet::new());
 
@@ -34,7 +34,7 @@ pub(crate) fn start<T>(spawn: impl FnOnce() -> io::Result<T>, pid: impl Fn(&T) -
 
 /// Registers the children that exist now, and returns them.
 pub(crate) fn inherit() -> Vec<i32> {
-    let children = process::children(std::process::id() as i32);
+    let children = Search::default().children(std::process::id() as i32);
     registered().extend(&children);
     children
 }
@@ -45,18 +45,18 @@ pub(crate) fn forget(pid: i32) {
 }
 
 /// Children that this daemon did not start, and their descendants. Dead ones are reaped.
-pub(crate) fn orphans() -> Vec<Process> {
+pub(crate) fn orphans(search: &Search) -> Vec<Process> {
     let registered = registered();
     let own = std::process::id() as i32;
-    let unknown = process::children(own).into_iter().filter(|pid| !registered.contains(pid));
+    let unknown = search.children(own).into_iter().filter(|pid| !registered.contains(pid));
     let mut found = Vec::new();
     for pid in unknown {
-        let Some(process) = process::read(pid) else { continue };
+        let Some(process) = search.read(pid) else { continue };
         let is_reaped = process.is_zombie()
             && waitpid(Pid::from_raw(pid), Some(WaitPidFlag::WNOHANG)).is_ok_and(|s| s.pid().is_some());
         if !is_reaped {
             found.push(process);
-            found.extend(process::descendants(pid));
+            found.extend(search.descendants(pid));
         }
     }
     found

@@ -10,6 +10,7 @@ use super::killing::kill;
 use super::orphaned_steps;
 use super::process::{self, Process};
 use super::remains::Remains;
+use super::search::Search;
 use crate::host::since_boot_ms;
 use crate::spool::{exit_record, step_directory, step_socket};
 use crate::step_protocol::confinement::Cgroups;
@@ -30,8 +31,8 @@ pub(crate) struct Target {
 /// Searching and killing, round by round. `own` finds processes that the node daemon itself runs for the target.
 pub(crate) struct Emptying<F> {
     target: Target,
-    /// Of those steps that have not ended cleanly.
-    cgroups: Vec<Cgroups>,
+    /// Of those steps that have not ended cleanly. `None` until all launch files were read.
+    cgroups: Option<Vec<Cgroups>>,
     own: F,
     began: Instant,
     /// By supervisors, which still try.
@@ -47,9 +48,7 @@ impl<F: Fn() -> Vec<Process>> Emptying<F> {
     pub(crate) fn new(target: Target, timeout: Duration, own: F) -> Self {
         let (began, pause) = (Instant::now(), ROUND_FIRST);
         let tried_before = tried_before(&target.directories);
-        let cgroups =
-            target.directories.iter().filter_map(|dir| step_directory::launch(dir)?.confinement?.cgroups).collect();
-        Self { target, cgroups, own, began, tried_before, timeout, empty_rounds: 0, pause, drain_reason: None }
+        Self { target, cgroups: None, own, began, tried_before, timeout, empty_rounds: 0, pause, drain_reason: None }
     }
 
     /// How long processes of the target have been killed without success.
@@ -57,17 +56,17 @@ impl<F: Fn() -> Vec<Process>> Emptying<F> {
         self.tried_before + self.began.elapsed()
     }
 
-    /// Returns true when nothing was found in [`EMPTY_ROUNDS`] successive rounds.
+    /// Returns true when nothing was found, and no read failed, in [`EMPTY_ROUNDS`] successive rounds.
     pub(crate) async fn round(&mut self) -> bool {
         let left = self.kill_what_is_left().await;
-        if left.processes.is_empty() && !left.is_supervised {
-            self.cgroups.iter().for_each(Cgroups::remove);
+        if left.processes.is_empty() && !left.is_supervised && left.search.failure().is_none() {
+            self.cgroups.iter().flatten().for_each(Cgroups::remove);
             self.empty_rounds += 1;
             return self.empty_rounds == EMPTY_ROUNDS;
         }
         self.empty_rounds = 0;
         if self.tried_for() > self.timeout && self.drain_reason.is_none() {
-            let reason = kill_failed(left.processes.first());
+            let reason = kill_failed(&left);
             error!("{reason}");
             self.drain_reason = Some(reason);
         }
@@ -82,7 +81,7 @@ impl<F: Fn() -> Vec<Process>> Emptying<F> {
     }
 
     /// Sends SIGKILL to what is found, and returns it.
-    async fn kill_what_is_left(&self) -> Left {
+    async fn kill_what_is_left(&mut self) -> Left {
         let mut left = Left::default();
         for dir in self.target.directories.iter().filter(|dir| step_directory::is_locked(dir)) {
             left.is_supervised = true;
@@ -93,15 +92,33 @@ impl<F: Fn() -> Vec<Process>> Emptying<F> {
             }
         }
         if !left.is_supervised {
-            let remains = Remains::of(&self.target.marker, self.target.directories.iter().map(PathBuf::as_path));
-            left.processes = tokio::task::spawn_blocking(move || remains.find()).await.unwrap_or_default();
+            left = search_remains(&self.target).await;
             left.processes.extend((self.own)());
         }
-        left.processes.extend(self.cgroups.iter().flat_map(Cgroups::members));
-        self.cgroups.iter().for_each(Cgroups::kill);
+        let cgroups = self.cgroups.take().unwrap_or_else(|| cgroups_of(&left.search, &self.target.directories));
+        let is_known = left.search.failure().is_none();
+        left.processes.extend(cgroups.iter().flat_map(|cgroups| cgroups.members(&left.search)));
+        cgroups.iter().for_each(Cgroups::kill);
+        self.cgroups = is_known.then_some(cgroups);
         kill(&left.processes, self.tried_for());
         left
     }
+}
+
+async fn search_remains(target: &Target) -> Left {
+    let search = Search::default();
+    let remains = Remains::of(&search, &target.marker, target.directories.iter().map(PathBuf::as_path));
+    let searching = move || Left { processes: remains.find(&search), is_supervised: false, search };
+    tokio::task::spawn_blocking(searching).await.unwrap_or_else(|e| {
+        let left = Left::default();
+        left.search.fail(&e.to_string());
+        left
+    })
+}
+
+fn cgroups_of(search: &Search, directories: &[PathBuf]) -> Vec<Cgroups> {
+    let launches = directories.iter().filter_map(|dir| search.note(dir, step_directory::try_launch(dir))?);
+    launches.filter_map(|launch| launch.confinement?.cgroups).collect()
 }
 
 /// A supervisor holds its lock until everything of its step is gone. If it has reported the exit before that, the
@@ -119,11 +136,13 @@ struct Left {
     processes: Vec<Process>,
     /// A supervisor or its guard still holds the lock of its step.
     is_supervised: bool,
+    search: Search,
 }
 
 /// The node's drain reason, which begins as Slurm's.
-fn kill_failed(process: Option<&Process>) -> String {
-    process.map_or("Kill task failed".to_owned(), |process| format!("Kill task failed: {}", process.describe()))
+fn kill_failed(left: &Left) -> String {
+    let why = left.processes.first().map(Process::describe).or_else(|| left.search.failure().map(str::to_owned));
+    why.map_or("Kill task failed".to_owned(), |why| format!("Kill task failed: {why}"))
 }
 
 #[cfg(test)]
@@ -152,5 +171,18 @@ mod tests {
         let mut emptying = emptying();
         assert!(!emptying.round().await);
         assert_eq!(emptying.drain_reason(), Some("Kill task failed"));
+    }
+
+    #[tokio::test]
+    async fn a_file_that_cannot_be_read_proves_nothing() {
+        for file in ["launch", "lock"] {
+            let dir = tempfile::tempdir().unwrap();
+            std::fs::create_dir(dir.path().join(file)).unwrap();
+            let target = Target { marker: "m/7.1.".to_owned(), directories: vec![dir.path().to_owned()] };
+            let mut emptying = Emptying::new(target, TIMEOUT, Vec::new);
+            assert_eq!([emptying.round().await, emptying.round().await], [false, false], "{file}");
+            std::fs::remove_dir(dir.path().join(file)).unwrap();
+            assert_eq!([emptying.round().await, emptying.round().await], [false, true], "{file}");
+        }
     }
 }

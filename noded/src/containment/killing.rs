@@ -18,6 +18,7 @@ use nix::sys::signal::Signal;
 use tracing::warn;
 
 use super::process::{self, Process};
+use super::search::Search;
 
 /// Most processes are gone a few milliseconds after SIGKILL. One that is still there after this time is held.
 const HELD_AFTER: Duration = Duration::from_secs(2);
@@ -43,11 +44,11 @@ fn holders(prepared: &[Process]) -> Vec<Process> {
     let mut seen: BTreeSet<i32> = prepared.iter().map(|process| process.pid).collect();
     let is_held = |process: &&Process| !matches!(process.state, 'R' | 'S');
     let mut open: Vec<i32> = prepared.iter().filter(is_held).map(|process| process.pid).collect();
-    let mut found = Vec::new();
+    let (search, mut found) = (Search::default(), Vec::new());
     while let Some(pid) = open.pop() {
-        let Some(uid) = process::owner(pid).filter(|uid| *uid != 0) else { continue };
-        for holder in tracers(pid).into_iter().chain(servers(pid, uid)) {
-            if process::owner(holder) == Some(uid) && seen.insert(holder) {
+        let Some(uid) = search.owner(pid).filter(|uid| *uid != 0) else { continue };
+        for holder in tracers(&search, pid).into_iter().chain(servers(&search, pid, uid)) {
+            if search.owner(holder) == Some(uid) && seen.insert(holder) {
                 open.push(holder);
                 found.extend(process::read(holder));
             }
@@ -57,25 +58,26 @@ fn holders(prepared: &[Process]) -> Vec<Process> {
 }
 
 /// Each thread may have a tracer of its own.
-fn tracers(pid: i32) -> Vec<i32> {
-    let tracer = |thread: &PathBuf| process::status_number::<i32>(thread, "TracerPid:").filter(|tracer| *tracer != 0);
+fn tracers(search: &Search, pid: i32) -> Vec<i32> {
+    let number = |dir: &Path, field| i32::try_from(search.status_number(dir, field)?).ok();
+    let tracer = |thread: &PathBuf| number(thread, "TracerPid:").filter(|tracer| *tracer != 0);
     // The tracer is a thread too.
-    let process_of = |thread: i32| process::status_number(&Path::new("/proc").join(thread.to_string()), "Tgid:");
-    process::threads(pid).iter().filter_map(tracer).filter_map(process_of).collect()
+    let process_of = |thread: i32| number(&process::directory(thread), "Tgid:");
+    search.threads(pid).iter().filter_map(tracer).filter_map(process_of).collect()
 }
 
 /// The user's servers of file systems, if the process waits for one. It does not say for which.
-fn servers(pid: i32, uid: u32) -> Vec<i32> {
+fn servers(search: &Search, pid: i32, uid: u32) -> Vec<i32> {
     let waits = |thread: &Path| fs::read_to_string(thread.join("wchan")).is_ok_and(|name| name == WAITS_FOR_SERVER);
-    if !process::threads(pid).iter().any(|thread| waits(thread)) {
+    if !search.threads(pid).iter().any(|thread| waits(thread)) {
         return Vec::new();
     }
-    let users = process::all().into_iter().map(|process| process.pid).filter(|pid| process::owner(*pid) == Some(uid));
+    let users = search.all().into_iter().map(|process| process.pid).filter(|pid| search.owner(*pid) == Some(uid));
     users.filter(|pid| has_open(*pid, SERVERS_FILE)).collect()
 }
 
 fn has_open(pid: i32, file: &str) -> bool {
-    let Ok(mut descriptors) = fs::read_dir(format!("/proc/{pid}/fd")) else { return false };
+    let Ok(mut descriptors) = fs::read_dir(process::directory(pid).join("fd")) else { return false };
     descriptors
         .any(|entry| entry.and_then(|entry| fs::read_link(entry.path())).is_ok_and(|path| path == Path::new(file)))
 }

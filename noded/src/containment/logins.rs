@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::io;
 
 use super::process::{self, Process};
+use super::search::Search;
 use crate::step_protocol::confinement::Cgroups;
 
 /// Processes of logins that one job may have on a node before further logins are refused.
@@ -43,15 +44,30 @@ impl Logins {
 
     /// The living processes. Their zombies belong to other parents, and use nothing.
     pub(crate) fn members(&self, cgroups: Option<&Cgroups>) -> Vec<Process> {
+        self.find(&Search::default(), cgroups)
+    }
+
+    /// Whether it is proved that none lives.
+    pub(crate) fn are_gone(&self, cgroups: Option<&Cgroups>) -> bool {
+        let search = Search::default();
+        self.find(&search, cgroups).is_empty() && search.failure().is_none()
+    }
+
+    fn find(&self, search: &Search, cgroups: Option<&Cgroups>) -> Vec<Process> {
         let mut found: BTreeMap<i32, Process> = BTreeMap::new();
-        for known in self.known.take() {
-            let now = process::read(known.pid).filter(|now| now.started == known.started);
+        let before = self.known.take();
+        for known in &before {
+            let now = search.read(known.pid).filter(|now| now.started == known.started);
             if let Some(now) = now.filter(|now| !found.contains_key(&now.pid)) {
-                found.extend(process::descendants(now.pid).into_iter().chain([now]).map(|it| (it.pid, it)));
+                found.extend(search.descendants(now.pid).into_iter().chain([now]).map(|it| (it.pid, it)));
             }
         }
-        let confined = cgroups.filter(|_| self.has_cgroups.get()).map(Cgroups::members).unwrap_or_default();
+        let confined = cgroups.filter(|_| self.has_cgroups.get()).map(|it| it.members(search)).unwrap_or_default();
         found.extend(confined.into_iter().map(|it| (it.pid, it)));
+        // After a failed read, those that were not found may still live.
+        for known in before.into_iter().filter(|_| search.failure().is_some()) {
+            found.entry(known.pid).or_insert(known);
+        }
         let living: Vec<Process> = found.into_values().filter(|it| !it.is_zombie()).collect();
         self.known.replace(living.clone());
         living

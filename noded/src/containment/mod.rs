@@ -28,6 +28,7 @@ pub(crate) mod orphaned_steps;
 pub(crate) mod own_step;
 pub(crate) mod process;
 pub(crate) mod remains;
+pub(crate) mod search;
 
 pub use oom::protect_daemon;
 pub(crate) use oom::{protect_supervisor, unprotect, unprotect_task};

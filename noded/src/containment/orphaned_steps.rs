@@ -13,6 +13,7 @@ use tracing::{error, warn};
 
 use super::process;
 use super::process::Process;
+use super::search::Search;
 use crate::spool::paths;
 
 const ROUND: Duration = Duration::from_millis(20);
@@ -24,17 +25,18 @@ pub(crate) async fn end_all(spool: &Path) {
     let steps = paths::steps(spool);
     let mut seen_alone = BTreeSet::new();
     for _ in 0..ROUNDS_MAX {
-        let left = supervisors(&steps);
-        if left.is_empty() {
+        let search = Search::default();
+        let left = supervisors(&search, &steps);
+        if left.is_empty() && search.failure().is_none() {
             return;
         }
         for supervisor in left {
-            let members = process::descendants(supervisor.pid);
+            let members = search.descendants(supervisor.pid);
             warn!("killing {} of a removed spool and {} processes below it", supervisor.describe(), members.len());
             members.iter().for_each(|process| process.signal(Signal::SIGKILL as i32));
             // The supervisor reaps these processes, and their new children stay below it. So it is killed
             // last, when it was seen alone twice.
-            if members.is_empty() && !seen_alone.insert(supervisor.pid) {
+            if members.is_empty() && search.failure().is_none() && !seen_alone.insert(supervisor.pid) {
                 supervisor.signal(Signal::SIGKILL as i32);
             }
         }
@@ -45,7 +47,7 @@ pub(crate) async fn end_all(spool: &Path) {
 
 /// Kills the supervisor that works in `dir` and its descendants. Its guard ends what is not found here.
 pub(crate) fn kill(dir: &Path) {
-    for supervisor in supervisors(dir) {
+    for supervisor in supervisors(&Search::default(), dir) {
         let members = process::descendants(supervisor.pid);
         error!("{} does not answer: killing it and {} processes below it", supervisor.describe(), members.len());
         members.iter().chain([&supervisor]).for_each(|process| process.signal(Signal::SIGKILL as i32));
@@ -55,19 +57,19 @@ pub(crate) fn kill(dir: &Path) {
 /// Whether the supervisor of a step in `steps` lives above this process. The process belongs to that step then.
 pub(super) fn is_supervised(process: &Process, steps: &Path) -> bool {
     let parent = |process: &Process| process::read(process.parent);
-    iter::successors(parent(process), parent).any(|ancestor| is_supervisor(&ancestor, steps))
+    iter::successors(parent(process), parent).any(|ancestor| is_supervisor(&Search::default(), &ancestor, steps))
 }
 
-fn supervisors(dir: &Path) -> Vec<Process> {
-    process::all().into_iter().filter(|process| is_supervisor(process, dir)).collect()
+fn supervisors(search: &Search, dir: &Path) -> Vec<Process> {
+    search.all().into_iter().filter(|process| is_supervisor(search, process, dir)).collect()
 }
 
 /// Whether it is a supervisor whose working directory, removed or not, is `dir` or below it. Users cannot enter these
 /// directories.
-fn is_supervisor(process: &Process, dir: &Path) -> bool {
-    let cwd = || fs::read_link(format!("/proc/{}/cwd", process.pid));
-    let line = || fs::read(format!("/proc/{}/cmdline", process.pid)).unwrap_or_default();
+fn is_supervisor(search: &Search, process: &Process, dir: &Path) -> bool {
+    let [cwd, line] = ["cwd", "cmdline"].map(|file| process::directory(process.pid).join(file));
+    let is_stepd = |line: Vec<u8>| line.split(|byte| *byte == 0).nth(1) == Some(b"stepd");
     !process.is_zombie()
-        && cwd().is_ok_and(|cwd| cwd.starts_with(dir))
-        && line().split(|byte| *byte == 0).nth(1) == Some(b"stepd")
+        && search.note_if_allowed(&cwd, fs::read_link(&cwd)).is_some_and(|cwd| cwd.starts_with(dir))
+        && search.note_if_allowed(&line, fs::read(&line)).is_some_and(is_stepd)
 }

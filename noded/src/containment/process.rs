@@ -1,12 +1,12 @@
 //! One process: what /proc says of it, and signals that cannot reach another process with the same pid.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
-use std::path::{Path, PathBuf};
-use std::str::FromStr;
+use std::path::PathBuf;
 
 use nix::libc;
 use rustix::process::{Pid, PidfdFlags, Signal, kill_process, pidfd_open, pidfd_send_signal};
+
+use super::search::Search;
+use crate::host::reading::text;
 
 /// One process, as its stat line says.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -48,7 +48,7 @@ impl Process {
 
     /// For messages: pid, name, state, and the kernel function in which it waits.
     pub(crate) fn describe(&self) -> String {
-        let waits = fs::read_to_string(format!("/proc/{}/wchan", self.pid)).unwrap_or_default();
+        let waits = text(directory(self.pid).join("wchan")).unwrap_or_default();
         let waits = if waits.is_empty() || waits == "0" { "?".to_owned() } else { waits };
         format!("process {} ({}) state {} wchan {waits}", self.pid, self.name, self.state)
     }
@@ -61,13 +61,13 @@ pub(crate) fn named(signal: i32) -> Option<Signal> {
     Signal::from_named_raw(signal).or_else(|| is_real_time.then(|| unsafe { Signal::from_raw_unchecked(signal) }))
 }
 
-/// The process with this pid, if there is one.
+/// The process with this pid, if it can be read. A [`Search`] also tells whether it is gone.
 pub(crate) fn read(pid: i32) -> Option<Process> {
-    parse(&fs::read_to_string(format!("/proc/{pid}/stat")).ok()?)
+    Search::default().read(pid)
 }
 
 /// `PID (NAME) STATE PPID …`; the name may hold spaces and parentheses.
-fn parse(stat: &str) -> Option<Process> {
+pub(super) fn parse(stat: &str) -> Option<Process> {
     let (pid, rest) = stat.split_once(" (")?;
     let (name, rest) = rest.rsplit_once(") ")?;
     let mut fields = rest.split(' ');
@@ -81,72 +81,18 @@ fn parse(stat: &str) -> Option<Process> {
     Some(Process { pid: pid.parse().ok()?, parent, group, session, name: name.to_owned(), state, threads, started })
 }
 
-/// Every process of this host.
-pub(crate) fn all() -> Vec<Process> {
-    let Ok(entries) = fs::read_dir("/proc") else { return Vec::new() };
-    let pids = entries.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok());
-    pids.filter_map(read).collect()
-}
-
-/// The descendants of `root`, each after its parent, including those that are dead and not reaped yet.
+/// The descendants of `root` that can be read. A [`Search`] also tells whether these are all.
 pub(crate) fn descendants(root: i32) -> Vec<Process> {
-    if Path::new("/proc/thread-self/children").exists() {
-        return walk(root, children);
-    }
-    // A kernel without CONFIG_PROC_CHILDREN: find children by the parent of every process.
-    let mut of: BTreeMap<i32, Vec<i32>> = BTreeMap::new();
-    for process in all() {
-        of.entry(process.parent).or_default().push(process.pid);
-    }
-    walk(root, |pid| of.get(&pid).cloned().unwrap_or_default())
+    Search::default().descendants(root)
 }
 
-fn walk(root: i32, children: impl Fn(i32) -> Vec<i32>) -> Vec<Process> {
-    let mut found = Vec::new();
-    let mut seen = BTreeSet::from([root]);
-    let mut open = vec![root];
-    while let Some(pid) = open.pop() {
-        for child in children(pid) {
-            if seen.insert(child) {
-                open.push(child);
-                found.extend(read(child));
-            }
-        }
-    }
-    found
+/// `/proc/PID`.
+pub(crate) fn directory(pid: i32) -> PathBuf {
+    root().join(pid.to_string())
 }
 
-/// The directories of all threads of a process: `/proc/PID/task/TID`.
-pub(crate) fn threads(pid: i32) -> Vec<PathBuf> {
-    let Ok(threads) = fs::read_dir(format!("/proc/{pid}/task")) else { return Vec::new() };
-    threads.filter_map(|thread| Some(thread.ok()?.path())).collect()
-}
-
-/// Children of all threads of a process, from `/proc/PID/task/TID/children`.
-pub(crate) fn children(pid: i32) -> Vec<i32> {
-    let of = threads(pid).into_iter().filter_map(|thread| fs::read_to_string(thread.join("children")).ok());
-    of.flat_map(|line| line.split_whitespace().filter_map(|pid| pid.parse().ok()).collect::<Vec<i32>>()).collect()
-}
-
-/// A variable of a process's environment as it was at exec. Only root may read that of other users.
-pub(crate) fn variable(pid: i32, name: &str) -> Option<String> {
-    let environment = fs::read(format!("/proc/{pid}/environ")).ok()?;
-    environment.split(|byte| *byte == 0).find_map(|variable| {
-        let variable = std::str::from_utf8(variable).ok()?;
-        variable.strip_prefix(name)?.strip_prefix('=').map(str::to_owned)
-    })
-}
-
-/// Real user id of a process.
-pub(crate) fn owner(pid: i32) -> Option<u32> {
-    status_number(&Path::new("/proc").join(pid.to_string()), "Uid:")
-}
-
-/// The first number after `field` in the status file of a process or thread.
-pub(crate) fn status_number<T: FromStr>(dir: &Path, field: &str) -> Option<T> {
-    let status = fs::read_to_string(dir.join("status")).ok()?;
-    let line = status.lines().find_map(|line| line.strip_prefix(field))?;
-    line.split_whitespace().next()?.parse().ok()
+pub(super) fn root() -> PathBuf {
+    "/proc".into()
 }
 
 #[cfg(test)]

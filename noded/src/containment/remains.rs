@@ -9,7 +9,8 @@ use std::path::{Path, PathBuf};
 use nix::unistd::getsid;
 
 use super::own_step::MARKER;
-use super::process::{self, Process};
+use super::process::Process;
+use super::search::Search;
 use super::{daemon_children, orphaned_steps};
 use crate::spool::{exit_record, step_directory};
 
@@ -28,40 +29,41 @@ pub(super) struct Remains {
 
 impl Remains {
     /// Of the steps in these directories, except those whose supervisor saw that nothing was left.
-    pub(super) fn of<'a>(marker: &str, directories: impl Iterator<Item = &'a Path>) -> Self {
+    pub(super) fn of<'a>(search: &Search, marker: &str, directories: impl Iterator<Item = &'a Path>) -> Self {
         let marker = marker.to_owned();
         let mut remains = Self { marker, sessions: Vec::new(), users: Vec::new(), steps: PathBuf::new() };
         for dir in directories.filter(|dir| exit_record::read(dir).is_none_or(|record| !record.empty)) {
             // If the leader's pid belongs to a living process, the session is over and its number was reused.
-            let is_reused = |pid: i32| process::read(pid).is_some_and(|process| !process.is_zombie());
-            remains.sessions.extend(step_directory::session(dir).filter(|pid| !is_reused(*pid)));
-            remains.users.extend(step_directory::launch(dir).and_then(|launch| launch.user()));
+            let is_reused = |pid: i32| search.read(pid).is_some_and(|process| !process.is_zombie());
+            remains
+                .sessions
+                .extend(search.note(dir, step_directory::session(dir)).flatten().filter(|pid| !is_reused(*pid)));
+            let launch = search.note(dir, step_directory::try_launch(dir)).flatten();
+            remains.users.extend(launch.and_then(|launch| launch.user()));
             remains.steps = dir.parent().unwrap_or(dir).to_owned();
         }
         remains
     }
 
     /// Reads all of /proc.
-    pub(super) fn find(&self) -> Vec<Process> {
+    pub(super) fn find(&self, search: &Search) -> Vec<Process> {
         if self.users.is_empty() {
             return Vec::new();
         }
-        let mut found = process::all();
-        found.retain(|process| self.sessions.contains(&process.session) || self.is_marked(process));
-        found.extend(daemon_children::orphans().into_iter().filter(is_of_job));
-        found.retain(|process| {
-            let is_left = !process.is_zombie() && self.is_of_user(process);
-            is_left && !orphaned_steps::is_supervised(process, &self.steps)
-        });
+        let lives = |process: &Process| !process.is_zombie() && self.is_of_user(search, process);
+        let mut found = search.all();
+        found.retain(|it| lives(it) && (self.sessions.contains(&it.session) || self.is_marked(search, it)));
+        found.extend(daemon_children::orphans(search).into_iter().filter(is_of_job).filter(lives));
+        found.retain(|process| !orphaned_steps::is_supervised(process, &self.steps));
         found
     }
 
-    fn is_marked(&self, process: &Process) -> bool {
-        process::variable(process.pid, MARKER).is_some_and(|value| value.starts_with(&self.marker))
+    fn is_marked(&self, search: &Search, process: &Process) -> bool {
+        search.variable(process.pid, MARKER).is_some_and(|value| value.starts_with(&self.marker))
     }
 
-    fn is_of_user(&self, process: &Process) -> bool {
-        process::owner(process.pid).is_some_and(|uid| self.users.contains(&uid))
+    fn is_of_user(&self, search: &Search, process: &Process) -> bool {
+        search.owner(process.pid).is_some_and(|uid| self.users.contains(&uid))
     }
 }
 
@@ -94,7 +96,7 @@ mod tests {
         let dir = steps.join("7.1.0");
         fs::create_dir_all(&dir).unwrap();
         fs::write(dir.join("launch"), Launch { order, ..Launch::default() }.encode_to_vec()).unwrap();
-        Remains::of(MARK, [&*dir].into_iter())
+        Remains::of(&Search::default(), MARK, [&*dir].into_iter())
     }
 
     fn start(command: &mut Command) -> Child {
@@ -108,7 +110,7 @@ mod tests {
     }
 
     fn finds(remains: &Remains, pid: u32) -> bool {
-        remains.find().iter().any(|process| process.pid == pid as i32)
+        remains.find(&Search::default()).iter().any(|process| process.pid == pid as i32)
     }
 
     #[test]
@@ -141,7 +143,7 @@ mod tests {
         let is_found = finds(&remains, task);
         end(&mut supervisor);
         let is_found_alone = finds(&remains, task);
-        process::read(task as i32).unwrap().signal(nix::libc::SIGKILL);
+        Search::default().read(task as i32).unwrap().signal(nix::libc::SIGKILL);
         assert_eq!((is_found, is_found_alone), (false, true));
     }
 }

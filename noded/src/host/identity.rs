@@ -1,7 +1,8 @@
 //! The identity of this machine and of its boot, and the clock that counts since then.
 
 use std::fs;
-use std::sync::Arc;
+use std::io;
+use std::sync::{Arc, OnceLock};
 
 use muster_channel::WallClock;
 use rustix::time::{ClockId, clock_gettime};
@@ -32,10 +33,21 @@ pub(super) fn serial() -> Vec<u8> {
     found.map(|text| Sha256::digest(text)[..16].to_vec()).unwrap_or_default()
 }
 
-/// The random id that the kernel gave this boot.
+/// The random id that the kernel gave this boot. It is never empty once a spool is open.
 #[must_use]
 pub fn boot_id() -> String {
-    fs::read_to_string("/proc/sys/kernel/random/boot_id").unwrap_or_default().trim().to_owned()
+    read_boot_id().unwrap_or_default()
+}
+
+/// The same, with the error. Another id proves that all processes have ended, so a failed read must not pass for one.
+pub(crate) fn read_boot_id() -> io::Result<String> {
+    const FILE: &str = "/proc/sys/kernel/random/boot_id";
+    static KNOWN: OnceLock<String> = OnceLock::new();
+    if let Some(known) = KNOWN.get() {
+        return Ok(known.clone());
+    }
+    let text = fs::read_to_string(FILE).map_err(|e| io::Error::new(e.kind(), format!("{FILE}: {e}")))?;
+    Ok(KNOWN.get_or_init(|| text.trim().to_owned()).clone())
 }
 
 /// The boot-time clock: milliseconds since boot, including time in suspension. It cannot be set.

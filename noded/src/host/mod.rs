@@ -4,6 +4,7 @@ mod hardware;
 mod identity;
 
 pub(crate) mod launch_error;
+pub(crate) mod reading;
 pub(crate) mod shortage;
 pub(crate) mod topology;
 
@@ -11,4 +12,4 @@ pub use hardware::{Load, discover};
 pub use identity::{boot_clock, boot_id, boot_ms, machine_hash};
 
 pub(crate) use hardware::{load, memory_mib};
-pub(crate) use identity::since_boot_ms;
+pub(crate) use identity::{read_boot_id, since_boot_ms};

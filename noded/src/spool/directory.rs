@@ -63,8 +63,9 @@ impl Spool {
             OpenOptions::new().write(true).create(true).truncate(false).mode(0o600).open(lock).map_err(io_error)?;
         let locked = rustix::fs::flock(&lock, rustix::fs::FlockOperation::NonBlockingLockExclusive);
         locked.map_err(|_| SpoolError::Locked(path.clone()))?;
-        format::check(path, &path.join(JOURNAL), &crate::host::boot_id()).map_err(io_error)?;
-        let fresh = !path.join("spool_id").exists();
+        let boot_id = crate::host::read_boot_id().map_err(io_error)?;
+        format::check(path, &path.join(JOURNAL), &boot_id).map_err(io_error)?;
+        let fresh = !path.join("spool_id").try_exists().map_err(io_error)?;
         let id = read_or_make(&path.join("spool_id"), ID_BYTES, random).map_err(io_error)?;
         let key = read_or_make(&path.join("node_key"), KEY_BYTES, random).map_err(io_error)?;
         private_directory(&path.join("steps")).map_err(io_error)?;

@@ -13,6 +13,7 @@ use tokio::time::{Duration, Instant, sleep};
 use tracing::error;
 
 use super::{in_place, paths};
+use crate::host::reading::unless_gone;
 use muster_proto::durable::StepExit;
 
 /// How long a supervisor retries on a full disk: an administrator has to notice and make room.
@@ -61,9 +62,14 @@ pub(crate) async fn write_with_retries(
     }
 }
 
-/// The record, if the step has ended.
+/// The record, if the step has ended and it can be read.
 pub(crate) fn read(dir: &Path) -> Option<StepExit> {
-    StepExit::decode(&fs::read(dir.join(paths::EXIT)).ok()?[..]).ok()
+    try_read(dir).ok()?
+}
+
+/// `None` if the supervisor has written no record.
+pub(crate) fn try_read(dir: &Path) -> io::Result<Option<StepExit>> {
+    Ok(unless_gone(fs::read(dir.join(paths::EXIT)))?.and_then(|bytes| StepExit::decode(&bytes[..]).ok()))
 }
 
 #[cfg(test)]

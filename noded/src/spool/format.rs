@@ -71,7 +71,7 @@ pub(super) fn check(spool: &Path, journal: &Path, boot_id: &str) -> io::Result<(
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
         Err(error) => return Err(error),
     }
-    if journal.exists() {
+    if journal.try_exists()? {
         take_over(spool, &FileJournal::open(journal)?, boot_id)?;
     }
     // A full disk must not keep the daemon from starting. The next start checks the journal again.
@@ -117,6 +117,6 @@ fn take_over(spool: &Path, journal: &FileJournal, boot_id: &str) -> io::Result<(
 /// Removes the scripts and the folders of steps, which this program cannot read.
 fn remove_files<'a>(spool: &Path, attempts: impl Iterator<Item = &'a OldAttempt>) -> io::Result<()> {
     let scripts = attempts.map(|old| paths::job(spool, old.order.facts.job_id, old.attempt));
-    let steps = step_directory::list(spool).into_iter().map(|step| paths::step(spool, step));
+    let steps = step_directory::list(spool)?.into_iter().map(|step| paths::step(spool, step));
     scripts.chain(steps).filter(|folder| folder.exists()).try_for_each(fs::remove_dir_all)
 }

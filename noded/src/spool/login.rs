@@ -37,7 +37,7 @@ pub async fn admit_login(spool: &Path, uid: u32, pid: Option<u32>) -> Result<(),
 
 /// The directories of the user's extern steps that have not ended, the newest first.
 fn extern_steps(spool: &Path, uid: u32) -> Vec<PathBuf> {
-    let steps = step_directory::list(spool).into_iter().filter(|step| step.step == StepId::EXTERN.0);
+    let steps = step_directory::list(spool).into_iter().flatten().filter(|step| step.step == StepId::EXTERN.0);
     let is_own = |dir: &PathBuf| step_directory::launch(dir).and_then(|launch| launch.user()) == Some(uid);
     let live = steps.map(|step| paths::step(spool, step)).filter(|dir| exit_record::read(dir).is_none());
     let mut dirs: Vec<PathBuf> = live.filter(is_own).collect();

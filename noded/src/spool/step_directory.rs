@@ -11,6 +11,7 @@ use prost::Message;
 use rustix::fs::{FlockOperation, flock};
 
 use super::{exit_record, paths, script};
+use crate::host::reading::{text, unless_gone};
 use crate::step_protocol::messages::Launch;
 
 /// Makes the directory with its launch file and its lock file. The file that is returned holds the lock.
@@ -25,32 +26,45 @@ pub(crate) fn create(dir: &Path, launch: &Launch) -> io::Result<File> {
     Ok(lock)
 }
 
-/// Whether the step's supervisor, its guard or one of its processes lives.
+/// Whether the step's supervisor, its guard or one of its processes lives. A lock that cannot be tried counts as taken.
 pub(crate) fn is_locked(dir: &Path) -> bool {
-    let Ok(lock) = OpenOptions::new().read(true).write(true).open(dir.join(paths::LOCK)) else { return false };
-    flock(&lock, FlockOperation::NonBlockingLockExclusive).is_err()
+    match unless_gone(OpenOptions::new().read(true).write(true).open(dir.join(paths::LOCK))) {
+        Ok(Some(lock)) => flock(&lock, FlockOperation::NonBlockingLockExclusive).is_err(),
+        Ok(None) => false,
+        Err(_) => true,
+    }
 }
 
 /// Every step that has a directory.
-pub(crate) fn list(spool: &Path) -> Vec<StepKey> {
-    let Ok(entries) = fs::read_dir(paths::steps(spool)) else { return Vec::new() };
-    entries.filter_map(|entry| StepKey::parse(entry.ok()?.file_name().to_str()?)).collect()
+pub(crate) fn list(spool: &Path) -> io::Result<Vec<StepKey>> {
+    let entries = match fs::read_dir(paths::steps(spool)) {
+        // A file in its place holds no step.
+        Err(e) if e.kind() == io::ErrorKind::NotADirectory => return Ok(Vec::new()),
+        entries => unless_gone(entries)?.into_iter().flatten(),
+    };
+    let steps = entries.map(|entry| Ok(entry?.file_name().to_str().and_then(StepKey::parse)));
+    steps.filter_map(Result::transpose).collect()
 }
 
-/// The step's launch file, unless it was removed.
+/// The step's launch file, if it can be read.
 pub(crate) fn launch(dir: &Path) -> Option<Launch> {
-    Launch::decode(&fs::read(dir.join(paths::LAUNCH)).ok()?[..]).ok()
+    try_launch(dir).ok()?
+}
+
+/// `None` if the launch file was removed, or never completed. No supervisor starts without it.
+pub(crate) fn try_launch(dir: &Path) -> io::Result<Option<Launch>> {
+    Ok(unless_gone(fs::read(dir.join(paths::LAUNCH)))?.and_then(|bytes| Launch::decode(&bytes[..]).ok()))
 }
 
 /// The session that the step's supervisor leads or led.
-pub(crate) fn session(dir: &Path) -> Option<i32> {
-    fs::read_to_string(dir.join(paths::LOCK)).ok()?.parse().ok()
+pub(crate) fn session(dir: &Path) -> io::Result<Option<i32>> {
+    Ok(unless_gone(text(dir.join(paths::LOCK)))?.and_then(|pid| pid.parse().ok()))
 }
 
 /// Removes the large files of all steps of which nothing lives. The journal may not know of their exits yet.
 pub(crate) fn shrink_ended(spool: &Path) {
     let has_ended = |step: &StepKey| exit_record::read(&paths::step(spool, *step)).is_some_and(|record| record.empty);
-    list(spool).into_iter().filter(has_ended).for_each(|step| shrink(spool, step));
+    list(spool).into_iter().flatten().filter(has_ended).for_each(|step| shrink(spool, step));
 }
 
 /// Removes script and launch file of a step of which nothing lives. They may have megabytes, and are of no more use.

@@ -132,7 +132,7 @@ impl StepState {
                 self.narrate(|| narration::exited(pid, &exited));
                 self.outbox.push(exited);
             }
-        }) || !self.logins().is_empty()
+        }) || !self.logins.are_gone(self.launch.cgroups())
     }
 
     /// Makes the process of a login a part of this step; 0 only asks whether that is possible. `Err`: a text for the user.

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use muster_model::agent::{AttemptKey, Input, StepKey};
 use tokio::io::{copy, sink};
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 use tracing::info;
 
 use super::context::Context;
@@ -17,8 +17,16 @@ const LOOK_AGAIN: Duration = Duration::from_millis(50);
 
 /// Returns once nothing of the attempt lives. If that takes longer than `UnkillableStepTimeout`, it is reported.
 pub(super) async fn end_attempt(context: &Context, attempt: AttemptKey) {
+    let steps = match timeout(context.kill_timeout(), context.steps_of(attempt)).await {
+        Ok(steps) => steps,
+        Err(_) => {
+            let drain_reason = "Kill task failed: cannot list the steps in the spool".to_owned();
+            context.report(Input::KillFailed { attempt, drain_reason }).await;
+            context.steps_of(attempt).await
+        }
+    };
     let target = Target {
-        directories: context.steps_of(attempt).map(|step| context.directory(step)).collect(),
+        directories: steps.map(|step| context.directory(step)).collect(),
         marker: format!("{}/{attempt}.", context.mark()),
     };
     let mut emptying = Emptying::new(target, context.kill_timeout(), || context.writers.of(attempt));

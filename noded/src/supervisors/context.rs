@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use muster_model::agent::{AttemptKey, Input, NO_END, StepKey};
 use muster_proto::durable::GresFound;
-use tracing::warn;
+use tracing::{error, warn};
 
 use super::job_names::JobNames;
 use super::steps::News;
@@ -18,6 +18,9 @@ use crate::hooks::Hooks;
 use crate::spool::room::Shares;
 use crate::spool::{Spool, paths, step_directory};
 use crate::step_protocol::messages::Launch;
+
+/// Between two tries to list the steps in the spool.
+const LIST_AGAIN: Duration = Duration::from_millis(200);
 
 /// The settings for steps.
 #[derive(Clone, Debug)]
@@ -122,9 +125,23 @@ impl Context {
         }
     }
 
-    /// The steps of an attempt that have a directory.
-    pub(super) fn steps_of(&self, attempt: AttemptKey) -> impl Iterator<Item = StepKey> {
-        step_directory::list(&self.spool).into_iter().filter(move |step| step.attempt == attempt)
+    /// The steps that have a directory. Waits until the spool can be read: an empty list would mean that nothing lives.
+    pub(super) async fn steps(&self) -> Vec<StepKey> {
+        let mut is_logged = false;
+        loop {
+            match step_directory::list(&self.spool) {
+                Ok(steps) => return steps,
+                Err(e) if !is_logged => error!("cannot list the steps in the spool, retrying: {e}"),
+                Err(_) => {}
+            }
+            is_logged = true;
+            tokio::time::sleep(LIST_AGAIN).await;
+        }
+    }
+
+    /// Those of one attempt.
+    pub(super) async fn steps_of(&self, attempt: AttemptKey) -> impl Iterator<Item = StepKey> {
+        self.steps().await.into_iter().filter(move |step| step.attempt == attempt)
     }
 
     pub(super) fn mark(&self) -> &str {

@@ -106,15 +106,15 @@ impl Supervisors {
         if let Some(launch) = step_directory::launch(&dir) {
             self.context.names.learn(step.attempt, launch.facts());
         }
-        let exited = || exit_record::read(&dir).map(SupervisorState::Exited);
-        let found = match exited() {
-            Some(exited) => exited,
-            None if step_directory::is_locked(&dir) => {
+        // Before the record is read, because a supervisor writes it just before it ends.
+        let is_locked = step_directory::is_locked(&dir);
+        let found = match exit_record::try_read(&dir) {
+            Ok(Some(record)) => SupervisorState::Exited(record),
+            Ok(None) if !is_locked => SupervisorState::Lost,
+            Ok(None) | Err(_) => {
                 self.watch(step, None);
                 SupervisorState::Lives
             }
-            // The record may have been written between the two checks.
-            None => exited().unwrap_or(SupervisorState::Lost),
         };
         FoundStep { step, found }
     }
@@ -123,8 +123,8 @@ impl Supervisors {
 impl Steps for Supervisors {
     fn open(&self, news: News) -> BoxFuture<'_, Vec<FoundStep>> {
         self.context.set_news(news);
-        let found = step_directory::list(&self.context.spool).into_iter().map(|step| self.find(step)).collect();
         Box::pin(async move {
+            let found = self.context.steps().await.into_iter().map(|step| self.find(step)).collect();
             if self.context.is_new_spool {
                 orphaned_steps::end_all(&self.context.spool).await;
             }
@@ -221,7 +221,7 @@ impl Steps for Supervisors {
         let context = self.context.clone();
         Self::spawn(context.names.of_attempt(attempt), async move {
             // A supervisor that still keeps output for srun loses its files, not its connection.
-            context.steps_of(attempt).for_each(|step| context.remove_files(step));
+            context.steps_of(attempt).await.for_each(|step| context.remove_files(step));
             context.names.forget(attempt);
         });
     }

@@ -42,7 +42,9 @@ pub(super) async fn watch(context: &Context, step: StepKey, launch: Option<Launc
     let exit = match started {
         Ok(connection) => until_exit(context, step, connection, orders).await,
         // Without a directory nothing was started, so there is nothing to search for.
-        Err(failure) => StepExit { empty: !context.directory(step).exists(), ..failure.exit(step) },
+        Err(failure) => {
+            StepExit { empty: matches!(context.directory(step).try_exists(), Ok(false)), ..failure.exit(step) }
+        }
     };
     info!("the step ended with status {:#x}", exit.wait_status);
     let is_empty = exit.empty;
@@ -69,6 +71,8 @@ async fn until_exit(
             None => step_socket::connect(&dir).await,
         };
         match stream {
+            // That says nothing about the supervisor.
+            Err(e) if shortage::is_shortage(&e) => {}
             Err(_) => _ = unreachable_since.get_or_insert_with(Instant::now),
             Ok(stream) => {
                 unreachable_since = None;
@@ -80,10 +84,14 @@ async fn until_exit(
         let is_unreachable = unreachable_since.is_some_and(|since| since.elapsed() > ANSWER_MAX);
         let is_lost = !step_directory::is_locked(&dir) || is_unreachable;
         // Read after that check, because a supervisor writes its record just before it ends.
-        if let Some(record) = exit_record::read(&dir) {
-            return record;
-        }
-        if is_lost {
+        let may_have_record = match exit_record::try_read(&dir) {
+            Ok(Some(record)) => return record,
+            Ok(None) => false,
+            Err(e) => {
+                shortage::is_shortage(&e) || unreachable_since.is_none_or(|at| at.elapsed() < context.kill_timeout())
+            }
+        };
+        if is_lost && !may_have_record {
             warn!("the supervisor was killed; ending the processes that it left");
             cleanup::end_step(context, step).await;
             let error = "the step's supervisor was killed".to_owned();

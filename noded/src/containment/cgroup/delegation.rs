@@ -11,6 +11,7 @@ use muster_dialect::conf::CgroupConf;
 use tracing::warn;
 
 use super::{files, service};
+use crate::containment::search::Search;
 use crate::host::shortage::is_shortage;
 use crate::step_protocol::confinement::Hierarchy;
 
@@ -68,7 +69,7 @@ pub(super) fn take_over(hierarchy: &Hierarchy) -> io::Result<()> {
     if base.join("cgroup.type").exists() && super::DELEGATED.iter().any(|name| hierarchy.has(name)) {
         let leaf = base.join(LEAF);
         files::make(&leaf)?;
-        for pid in (0..MOVE_ROUNDS_MAX).flat_map(|_| files::pids(base)) {
+        for pid in (0..MOVE_ROUNDS_MAX).flat_map(|_| files::pids(&Search::default(), base)) {
             // It may have ended. If it stays, the controllers cannot be enabled.
             let _ = files::write(&leaf, "cgroup.procs", pid);
         }

@@ -8,12 +8,14 @@ use std::path::{Path, PathBuf};
 use nix::errno::Errno;
 
 use super::DELEGATED;
+use crate::containment::search::Search;
+use crate::host::reading::text;
 use crate::host::shortage::is_shortage;
 use crate::step_protocol::confinement::Hierarchy;
 
 /// Empty if the file cannot be read.
 pub(super) fn read(group: &Path, file: &str) -> String {
-    fs::read_to_string(group.join(file)).unwrap_or_default().trim().to_owned()
+    text(group.join(file)).unwrap_or_default().trim().to_owned()
 }
 
 /// The number of a line `KEY NUMBER`; 0 if there is none.
@@ -36,15 +38,26 @@ pub(super) fn make(group: &Path) -> io::Result<()> {
 }
 
 /// The group and all groups in it, the inner ones first.
-pub(super) fn tree(group: &Path) -> Vec<PathBuf> {
-    let entries = fs::read_dir(group).into_iter().flatten().flatten();
-    let inner = entries.filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_dir()));
-    inner.flat_map(|entry| tree(&entry.path())).chain([group.to_owned()]).collect()
+pub(super) fn tree(search: &Search, group: &Path) -> Vec<PathBuf> {
+    let entries = note(search, group, fs::read_dir(group)).into_iter().flatten();
+    let entries = entries.map_while(|entry| note(search, group, entry));
+    let inner = entries.filter(|entry| note(search, group, entry.file_type()).is_some_and(|kind| kind.is_dir()));
+    inner.flat_map(|entry| tree(search, &entry.path())).chain([group.to_owned()]).collect()
 }
 
 /// The processes of this very group. The kernel writes 0 for those of other namespaces.
-pub(super) fn pids(group: &Path) -> Vec<i32> {
-    read(group, "cgroup.procs").lines().filter_map(|pid| pid.parse().ok()).filter(|pid| *pid > 0).collect()
+pub(super) fn pids(search: &Search, group: &Path) -> Vec<i32> {
+    let path = group.join("cgroup.procs");
+    let listed = note(search, &path, text(&path)).unwrap_or_default();
+    listed.lines().filter_map(|pid| pid.parse().ok()).filter(|pid| *pid > 0).collect()
+}
+
+/// Two more errors say that a group has no process: it was just removed, or it is threaded and its parent lists them.
+fn note<T>(search: &Search, path: &Path, read: io::Result<T>) -> Option<T> {
+    match read.as_ref().err().and_then(io::Error::raw_os_error).map(Errno::from_raw) {
+        Some(Errno::ENODEV | Errno::EOPNOTSUPP) => None,
+        _ => search.note(path, read),
+    }
 }
 
 /// A shortage keeps its number, by which it is recognised. ENODEV means that the group was just removed.

@@ -8,7 +8,8 @@ use nix::libc;
 
 use super::files::{pids, tree, write};
 use super::{CPUACCT, FREEZER, MEMORY};
-use crate::containment::process::{self, Process};
+use crate::containment::process::Process;
+use crate::containment::search::Search;
 use crate::step_protocol::confinement::{Cgroups, Hierarchy};
 
 impl Cgroups {
@@ -42,9 +43,9 @@ impl Cgroups {
     }
 
     /// The living processes of the step, whatever became of their supervisor.
-    pub(crate) fn members(&self) -> Vec<Process> {
-        let groups = self.with(FREEZER).map(|hierarchy| tree(&self.of_step(hierarchy))).unwrap_or_default();
-        groups.iter().flat_map(|group| pids(group)).filter_map(process::read).collect()
+    pub(crate) fn members(&self, search: &Search) -> Vec<Process> {
+        let groups = self.with(FREEZER).map(|hierarchy| tree(search, &self.of_step(hierarchy))).unwrap_or_default();
+        groups.iter().flat_map(|group| pids(search, group)).filter_map(|pid| search.read(pid)).collect()
     }
 
     /// Stops all processes so that no signal continues them, or lets them run. Returns whether that was possible.
@@ -61,10 +62,11 @@ impl Cgroups {
     /// Kills all processes, however fast they fork, and leaves the step thawed.
     pub(crate) fn kill(&self) {
         let Some(hierarchy) = self.with(FREEZER) else { return };
+        let search = Search::default();
         // Only version 2 has this file, since Linux 5.14.
-        if write(&self.of_step(hierarchy), "cgroup.kill", 1).is_err() && !self.members().is_empty() {
+        if write(&self.of_step(hierarchy), "cgroup.kill", 1).is_err() && !self.members(&search).is_empty() {
             self.freeze(true);
-            self.members().iter().for_each(|process| process.signal(libc::SIGKILL));
+            self.members(&search).iter().for_each(|process| process.signal(libc::SIGKILL));
         }
         self.freeze(false);
     }
@@ -74,7 +76,7 @@ impl Cgroups {
         for step in self.hierarchies.iter().map(|hierarchy| self.of_step(hierarchy)) {
             let outer = step.ancestors().take(self.groups.len()).skip(1).map(Path::to_owned);
             // The kernel refuses to remove a group that is in use.
-            tree(&step).into_iter().chain(outer).for_each(|group| _ = fs::remove_dir(group));
+            tree(&Search::default(), &step).into_iter().chain(outer).for_each(|group| _ = fs::remove_dir(group));
         }
     }
 }

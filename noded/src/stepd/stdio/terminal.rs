@@ -31,7 +31,7 @@ fn give(slave: &OwnedFd, user: &JobUser) -> io::Result<()> {
     if !nix::unistd::Uid::effective().is_root() {
         return Ok(());
     }
-    let group = fs::read_to_string("/etc/group").ok().and_then(|groups| gid_of_tty(&groups));
+    let group = crate::host::reading::text("/etc/group").ok().and_then(|groups| gid_of_tty(&groups));
     fchown(slave, Some(user.uid), Some(group.unwrap_or(user.gid)))?;
     let mode = if group.is_some() { 0o620 } else { 0o600 };
     fs::File::from(slave.try_clone()?).set_permissions(Permissions::from_mode(mode))
