@@ -8,6 +8,7 @@ use std::sync::Once;
 
 use muster_channel::tls::TlsError;
 use muster_channel::{CredentialError, Names};
+use muster_dialect::address;
 use muster_dialect::conf::{self, Config};
 use thiserror::Error;
 
@@ -147,7 +148,7 @@ impl Site {
     pub(crate) fn controllers(&self) -> Vec<(String, String)> {
         let port = self.config.slurmctld_ports.0;
         let hosts = self.config.slurmctld_hosts.iter();
-        hosts.map(|host| (host.name.clone(), address(&host.addr, port))).collect()
+        hosts.map(|host| (host.name.clone(), address::join(&host.addr, port))).collect()
     }
 
     /// Whether `--clusters` means this one. Others cannot be reached from here.
@@ -217,10 +218,6 @@ fn goes_on_despite(errors: &[String], rest: &Config) -> bool {
         WARNED.call_once(|| to_stderr(&format!("warning: the command goes on despite {first}\n")));
     }
     true
-}
-
-fn address(host: &str, port: u16) -> String {
-    if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
 }
 
 #[cfg(test)]

@@ -2,16 +2,12 @@
 
 use std::net::{IpAddr, ToSocketAddrs};
 
+pub(super) use muster_dialect::address::join;
 use muster_dialect::conf::{Config, ControlHost};
 
 /// Default distance from the client port to the Raft port.
 const REPLICA_PORT_OFFSET: u16 = 3;
 const REPLICA_PORT_KEY: &str = "muster_replica_port";
-
-/// `host:port`, an IPv6 address in brackets.
-pub(super) fn join(host: &str, port: u16) -> String {
-    if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
-}
 
 /// The client port of a controller.
 pub(super) fn client(config: &Config, host: &ControlHost) -> String {
@@ -57,6 +53,5 @@ mod tests {
             assert!(!is_loopback(no), "{no}");
         }
         assert_eq!(host_of("[::1]:6817"), "[::1]");
-        assert_eq!(join("fd00::1", 1), "[fd00::1]:1");
     }
 }

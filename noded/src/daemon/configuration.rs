@@ -5,6 +5,7 @@ use std::sync::{Arc, OnceLock};
 
 use anyhow::{Context, Result, anyhow, bail};
 use muster_channel::{Credentials, Munge, Names, NoAuth};
+use muster_dialect::address;
 use muster_dialect::conf::{self, Config, NodeConf, Parsed, Severity};
 use muster_model::agent::AgentOptions;
 use muster_noded::containment::{ConfinementRules, processors_of};
@@ -136,7 +137,7 @@ impl Configuration {
         // The name of a cloud node need not resolve, and its machine may have any address.
         let is_unknown = self.node.state == conf::ConfiguredState::Cloud && self.node.addr == self.node.name;
         let host = if is_unknown { "0.0.0.0" } else { muster_channel::listen_host(&self.node.addr) };
-        flags.listen.clone().unwrap_or_else(|| format!("{host}:{}", self.node.port))
+        flags.listen.clone().unwrap_or_else(|| address::join(host, self.node.port))
     }
 
     /// The address for others, if this node listens on all addresses.
@@ -144,7 +145,7 @@ impl Configuration {
         let (host, port) = listen.rsplit_once(':')?;
         let host = host.trim_matches(['[', ']']);
         let everywhere = host.parse::<std::net::IpAddr>().is_ok_and(|address| address.is_unspecified());
-        everywhere.then(|| format!("{}:{port}", self.node.addr))
+        everywhere.then(|| address::join(&self.node.addr, port))
     }
 
     fn controllers(&self, flags: &Flags) -> Vec<String> {
@@ -158,8 +159,9 @@ impl Configuration {
     fn named_controllers(&self) -> impl Iterator<Item = (String, String)> {
         let port = self.config.slurmctld_ports.0;
         let with_port = move |addr: &str| {
-            let has_port = addr.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());
-            if has_port { addr.to_owned() } else { format!("{addr}:{port}") }
+            // An IPv6 address has at least two colons.
+            let has_port = addr.split_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());
+            if has_port { addr.to_owned() } else { address::join(addr, port) }
         };
         self.config.slurmctld_hosts.iter().map(move |host| (host.name.clone(), with_port(&host.addr)))
     }

@@ -2,7 +2,7 @@
 
 use muster_dialect::conf::NodeConf;
 use muster_dialect::conf::logging::level_number;
-use muster_dialect::{SLURM_VERSION, date};
+use muster_dialect::{SLURM_VERSION, address, date};
 use muster_proto::durable::JobTarget;
 use muster_proto::wire::{DaemonStatus, ListJobs, ListPids};
 
@@ -33,7 +33,7 @@ impl LocalNode {
     }
 
     pub(super) fn address(&self) -> String {
-        format!("{}:{}", self.node.addr, self.node.port)
+        address::join(&self.node.addr, self.node.port)
     }
 }
 

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use futures::StreamExt;
+use muster_dialect::address;
 use muster_proto::durable::NodeBase;
 use muster_proto::wire::NodeInfo;
 use tokio::time::{Instant, timeout_at};
@@ -22,7 +23,7 @@ pub(super) async fn check(findings: &mut Findings, site: &Site, nodes: &[NodeInf
             return None;
         }
         let address = if row.address.is_empty() || !row.node_addr.is_empty() {
-            format!("{}:{}", node.address, node.port)
+            address::join(&node.address, node.port)
         } else {
             row.address.clone()
         };
