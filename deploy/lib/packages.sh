@@ -13,6 +13,8 @@ PACKAGES_TEST+=(libfaketime)
 # `deploy/demo --fence`: BMCs, and the agents that talk to them. The scenarios of fencing also have a PDU and Redfish.
 PACKAGES_FENCE=(iproute2 openipmi ipmitool fence-agents)
 PACKAGES_TEST+=("${PACKAGES_FENCE[@]}" snmp snmpd openssl python3-requests)
+# The scenario of a spool that hangs.
+PACKAGES_TEST+=(bindfs)
 # The scenario of containers.
 PACKAGES_TEST+=(runc busybox-static)
 # Scenarios read the pages of metrics. They also need promtool: see need_promtool.

@@ -43,5 +43,5 @@ pub use node_agent::{Noded, StartError};
 pub use session::stored_config;
 pub use settings::{ConfigFollower, Settings};
 pub use step_protocol::{FRAME_BYTES_MAX, read_frame, write_frame};
-pub use stepd::{guarded, main as supervise};
+pub use stepd::main as supervise;
 pub use supervisors::{Ending, News, Steps};

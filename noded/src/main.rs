@@ -6,7 +6,7 @@ use std::ffi::OsString;
 use std::path::Path;
 use std::process::ExitCode;
 
-use muster_noded::{copy_as_user, guarded, supervise};
+use muster_noded::{copy_as_user, supervise};
 
 fn main() -> ExitCode {
     if let Err(e) = muster_channel::close_on_exec() {
@@ -15,7 +15,7 @@ fn main() -> ExitCode {
     }
     let arguments: Vec<OsString> = std::env::args_os().collect();
     match arguments.get(1).and_then(|first| first.to_str()) {
-        Some("stepd") if arguments.len() == 3 => guarded(|| supervise(Path::new(&arguments[2]))),
+        Some("stepd") if arguments.len() == 3 => supervise(Path::new(&arguments[2])),
         Some("copy-as-user") => copy_as_user(&arguments[2..]),
         Some("pam") => daemon::pam(),
         _ => daemon::main(),

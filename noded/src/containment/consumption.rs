@@ -10,6 +10,7 @@ use muster_proto::durable::measure::Kind;
 use nix::libc;
 use rustix::param::{clock_ticks_per_second, page_size};
 
+use super::process;
 use crate::host::reading::text;
 
 /// The quantities that could be read.
@@ -104,7 +105,7 @@ impl Consumption {
 /// The bytes that this process and its reaped children have read and written, as text. Only root may read those of a
 /// dead child itself.
 pub(super) fn own_io() -> String {
-    fs::read_to_string("/proc/self/io").unwrap_or_default()
+    fs::read_to_string(process::root().join("self/io")).unwrap_or_default()
 }
 
 #[cfg(test)]

@@ -1,12 +1,16 @@
 //! One process: what /proc says of it, and signals that cannot reach another process with the same pid.
 
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use nix::libc;
 use rustix::process::{Pid, PidfdFlags, Signal, kill_process, pidfd_open, pidfd_send_signal};
 
 use super::search::Search;
 use crate::host::reading::text;
+
+/// See [`work_in_proc`].
+static IS_IN_PROC: AtomicBool = AtomicBool::new(false);
 
 /// One process, as its stat line says.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -91,8 +95,19 @@ pub(crate) fn directory(pid: i32) -> PathBuf {
     root().join(pid.to_string())
 }
 
+/// From now on this process reaches /proc without the root directory, whose file system may hang. It must not change
+/// its working directory before [`leave_proc`].
+pub(crate) fn work_in_proc() {
+    IS_IN_PROC.store(std::env::set_current_dir("/proc").is_ok(), Ordering::Relaxed);
+}
+
+/// Undoes [`work_in_proc`].
+pub(crate) fn leave_proc() {
+    IS_IN_PROC.store(false, Ordering::Relaxed);
+}
+
 pub(super) fn root() -> PathBuf {
-    "/proc".into()
+    if IS_IN_PROC.load(Ordering::Relaxed) { "." } else { "/proc" }.into()
 }
 
 #[cfg(test)]

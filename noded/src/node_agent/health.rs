@@ -1,5 +1,6 @@
-//! Checks whether this node can run jobs: credentials can be read, its certificate is valid, and steps can be started. Each heartbeat
-//! tells the leader of a problem. The leader drains the node with that reason, and resumes it when the problem is over.
+//! Checks whether this node can run jobs: credentials can be read, its certificate is valid, steps can be started, and none has
+//! outlived the lease. Each heartbeat tells the leader of a problem. The leader drains the node with that reason, and resumes
+//! it when the problem is over.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -29,7 +30,8 @@ pub(crate) async fn check(
     while !problem.is_closed() {
         credentials.add(check.run().await);
         node.add(certificate().and_then(|()| steps.check()));
-        tell(node.why().or(credentials.why()).unwrap_or_default(), &problem);
+        let late_kill = steps.late_kill();
+        tell(late_kill.as_deref().or(node.why()).or(credentials.why()).unwrap_or_default(), &problem);
         tokio::time::sleep(CHECK_EVERY).await;
     }
 }

@@ -1,5 +1,5 @@
-//! The end of the node's lease as a file. The node daemon writes it at each renewal, and supervisors read it when the end that they
-//! know has come.
+//! The end of the node's lease as a file. The node daemon writes it at each renewal, for its own next run and for supervisors that it
+//! does not reach through shared memory.
 
 use std::fs;
 use std::io;

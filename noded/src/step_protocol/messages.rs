@@ -11,6 +11,9 @@ use super::confinement::{Cgroups, Confinement};
 /// As wait(2) shows a process that exited with code 1.
 pub const EXIT_CODE_1: u32 = 0x0100;
 
+/// Begins the error of a void exit whose tasks may have run beside the next attempt of their job.
+pub(crate) const KILLED_LATE: &str = "Outlived its lease";
+
 /// The launch file: everything that a supervisor needs to know.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct Launch {
@@ -62,7 +65,7 @@ pub struct Launch {
     /// The part of the marker variable that all tasks of this spool share.
     #[prost(string, tag = "15")]
     pub mark: String,
-    /// End of the node's lease at launch, by the boot-time clock, ms. Renewals are in the spool. 0: the node has no lease.
+    /// End of the node's lease at launch, by the boot-time clock, ms. Renewals come through `lease_page`. 0: the node has no lease.
     #[prost(uint64, tag = "16")]
     pub lease_until_ms: u64,
     /// Seconds between two samples of running tasks; 0: no samples.

@@ -1,65 +1,155 @@
-//! The guard of one step: the parent of its supervisor, which ends the step if the supervisor is killed.
+//! The guard of one step: the parent of its supervisor. It ends the step if the supervisor is killed, and when the node's
+//! lease ends.
 //!
 //! ```text
 //!   node daemon ──starts──► guard ──forks──► supervisor ──► tasks
 //!                             └── a subreaper: processes that lose the supervisor become its children, wherever they forked to
 //! ```
 //!
-//! It only waits, so it needs no memory, cannot hang, and cannot fail because of anything that a user does. It shares the supervisor's
-//! lock on the step's directory. The lock stays taken until nothing of the step lives, or until the supervisor has released it because
-//! it saw that itself.
+//! It only waits and kills, so it cannot fail because of anything that a user does. It shares the supervisor's lock on the step's
+//! directory. The lock stays taken until nothing of the step lives, or until the supervisor has released it because it saw that itself.
 //!
-//! Never here: reading files, listening, or any other work of the supervisor.
+//! Never in its main thread after the fork: a path that starts at the root directory, a line of the log, listening, or any other work
+//! of the supervisor. All of that can hang.
 
-use std::fs::OpenOptions;
+use std::fs::{File, OpenOptions};
+use std::io;
+use std::os::fd::AsFd;
 use std::process::ExitCode;
-use std::thread::sleep;
+use std::thread::{self, JoinHandle, sleep};
 use std::time::{Duration, Instant};
 
 use nix::errno::Errno;
-use nix::sys::signal::{SigSet, SigmaskHow, sigprocmask};
-use nix::sys::wait::waitpid;
+use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
+use nix::sys::signal::{SigSet, SigmaskHow, Signal, sigprocmask};
+use nix::sys::signalfd::{SfdFlags, SignalFd};
+use nix::sys::wait::{WaitPidFlag, WaitStatus, waitpid};
 use nix::unistd::{ForkResult, Pid, fork};
 use rustix::stdio::{dup2_stderr, dup2_stdout};
 
-use crate::containment::cgroup::service;
+use super::lease::{self, Lease};
 use crate::containment::killing::kill;
-use crate::containment::own_step;
+use crate::containment::{own_step, process};
+use crate::host::since_boot_ms;
+use crate::step_protocol::confinement::Cgroups;
 
 /// Between two rounds of killing.
 const ROUND_FIRST: Duration = Duration::from_millis(1);
 const ROUND_MAX: Duration = Duration::from_millis(200);
+/// After the end of the lease, the supervisor has this time to end the step itself and to write its notice.
+const SUPERVISOR_FIRST: Duration = Duration::from_millis(500);
+/// The shortest time between two looks at a lease that is about to end.
+const LOOK_PAUSE_MS: u64 = 20;
+
+/// What the guard needs to keep the lease.
+pub(super) struct Charge {
+    pub(super) lease: Option<Lease>,
+    /// The node daemon finds the lease's page by it.
+    pub(super) page_file: Option<File>,
+    pub(super) cgroups: Option<Cgroups>,
+}
 
 /// Runs `supervise` in a child, and kills everything that is left when the child has ended. To be called before any thread exists.
-pub fn guarded(supervise: impl FnOnce() -> ExitCode) -> ExitCode {
-    service::leave();
+pub(super) fn guarded(charge: Charge, supervise: impl FnOnce(Option<Lease>) -> ExitCode) -> ExitCode {
     // Before the fork, so that nothing is lost if the supervisor is killed at once.
     let _ = own_step::create();
+    let null = OpenOptions::new().write(true).open("/dev/null");
+    process::work_in_proc();
     // SAFETY: this process has one thread, so the child may do whatever the parent may.
     match unsafe { fork() } {
         Ok(ForkResult::Parent { child }) => {
-            guard(child);
+            close_inherited(null);
+            guard(child, &charge);
             ExitCode::SUCCESS
         }
         // Without a guard, the node daemon searches for what a killed supervisor leaves behind.
-        Ok(ForkResult::Child) | Err(_) => supervise(),
+        Ok(ForkResult::Child) | Err(_) => {
+            process::leave_proc();
+            drop((null, charge.page_file));
+            supervise(charge.lease)
+        }
     }
 }
 
-fn guard(supervisor: Pid) {
+fn guard(supervisor: Pid, charge: &Charge) {
     // Only SIGKILL ends it.
     let _ = sigprocmask(SigmaskHow::SIG_SETMASK, Some(&SigSet::all()), None);
-    close_inherited();
-    while waitpid(supervisor, None) == Err(Errno::EINTR) {}
+    match &charge.lease {
+        Some(lease) if ends_before(lease, supervisor) => end_beside(supervisor, lease, charge.cgroups.clone()),
+        Some(_) => {}
+        None => while waitpid(supervisor, None) == Err(Errno::EINTR) {},
+    }
     end_the_rest();
 }
 
 /// The supervisor's connections have to end with the supervisor. Standard input stays open: it is the lock.
-fn close_inherited() {
-    if let Ok(null) = OpenOptions::new().write(true).open("/dev/null") {
+fn close_inherited(null: io::Result<File>) {
+    if let Ok(null) = null {
         let _ = dup2_stdout(&null);
         let _ = dup2_stderr(&null);
     }
+}
+
+/// Waits for the end of the lease or of the supervisor, and returns whether the lease was first. It looks at the lease
+/// after half of the time that is left. If the page was not renewed by then, a thread reads the file.
+fn ends_before(lease: &Lease, supervisor: Pid) -> bool {
+    let mut reader: Option<JoinHandle<()>> = None;
+    while lives(supervisor) {
+        let (now_ms, until_ms) = (since_boot_ms(), lease.page.until_ms());
+        if lease.page.has_ended(now_ms) {
+            return true;
+        }
+        let pause_ms = (until_ms.saturating_sub(now_ms) / 2).max(LOOK_PAUSE_MS);
+        let is_stale = wait(until_ms.min(now_ms + pause_ms)) && lease.page.until_ms() == until_ms;
+        if is_stale && reader.as_ref().is_none_or(JoinHandle::is_finished) {
+            let lease = lease.clone();
+            reader = thread::Builder::new().spawn(move || lease.read_file()).ok();
+        }
+    }
+    false
+}
+
+/// Kills everything but the supervisor for as long as that lives. If it hangs, it records the exit when it wakes up.
+fn end_beside(supervisor: Pid, lease: &Lease, mut cgroups: Option<Cgroups>) {
+    let first_ms = lease.page.until_ms().saturating_add(SUPERVISOR_FIRST.as_millis() as u64);
+    while since_boot_ms() < first_ms {
+        wait(first_ms);
+        if !lives(supervisor) {
+            return;
+        }
+    }
+    let (began, mut pause) = (Instant::now(), ROUND_FIRST);
+    while lives(supervisor) {
+        let mut members = own_step::members();
+        members.retain(|process| process.pid != supervisor.as_raw() && !process.is_zombie());
+        kill(&members, began.elapsed());
+        lease.page.on_killed(since_boot_ms());
+        // They also have the processes of logins. Their paths start at the root directory.
+        if let Some(cgroups) = cgroups.take() {
+            let _ = thread::Builder::new().spawn(move || cgroups.kill());
+        }
+        sleep(pause);
+        pause = (pause * 2).min(ROUND_MAX);
+    }
+}
+
+/// Reaps the supervisor if it has ended.
+fn lives(supervisor: Pid) -> bool {
+    matches!(waitpid(supervisor, Some(WaitPidFlag::WNOHANG)), Ok(WaitStatus::StillAlive) | Err(Errno::EINTR))
+}
+
+/// Waits for this instant of the boot-time clock, or for SIGCHLD. Returns false if the signal came first.
+fn wait(until_ms: u64) -> bool {
+    let polled = || -> io::Result<bool> {
+        let children = SignalFd::with_flags(&Signal::SIGCHLD.into(), SfdFlags::SFD_NONBLOCK)?;
+        let timer = lease::timer(until_ms)?;
+        poll(&mut [children.as_fd(), timer.as_fd()].map(|fd| PollFd::new(fd, PollFlags::POLLIN)), PollTimeout::NONE)?;
+        Ok(children.read_signal()?.is_none())
+    };
+    polled().unwrap_or_else(|_| {
+        sleep(lease::LOOK_AGAIN);
+        true
+    })
 }
 
 fn end_the_rest() {

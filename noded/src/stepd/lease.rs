@@ -1,81 +1,104 @@
-//! The node's lease, as a supervisor keeps it. It needs no other process for that.
+//! The node's lease, as the guard and the supervisor of a step keep it.
 //!
 //! ```text
-//! node daemon ── renewal ─► SPOOL/lease ◄── at the end that is known ── supervisor: later? wait again : kill everything
+//! node daemon ─┬─► shared page ◄─┬── supervisor: at the end, kills everything and tells the user
+//!              │        ▲        └── guard: a moment later, kills everything again. It waits for no file system
+//!              └─► SPOOL/lease, read by a thread of the guard if the page is not renewed
 //! ```
 //!
-//! If the file cannot be read, the lease ends: an error never extends it.
+//! A node daemon of an older version writes only the file. A read that fails or hangs never extends the lease.
 
+use std::fs::File;
 use std::io;
 use std::os::fd::OwnedFd;
-use std::path::Path;
-use std::rc::Rc;
+use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
-use muster_model::agent::NO_END;
-use muster_proto::durable::EndCause;
+use muster_model::agent::{AttemptKey, StepKey};
+use rustix::process::{Pid, getpid, getppid};
 use rustix::time::{
     Itimerspec, TimerfdClockId, TimerfdFlags, TimerfdTimerFlags, Timespec, timerfd_create, timerfd_settime,
 };
 use tokio::io::unix::AsyncFd;
 use tokio::time::sleep;
-use tracing::{error, warn};
 
-use super::state::{Stage, StepState};
+use crate::containment::own_step::marker;
 use crate::host::{boot_id, since_boot_ms};
 use crate::spool::lease_file;
-use crate::step_protocol::messages::End;
+use crate::step_protocol::lease_page::LeasePage;
+use crate::step_protocol::messages::Launch;
 
-/// Pause between two rounds of SIGKILL. The next round also kills processes that were forked during this one.
-const KILL_AGAIN: Duration = Duration::from_millis(50);
 /// Without a timer that counts suspension, the clock is read this often.
-const LOOK_AGAIN_MS: u64 = 500;
+pub(super) const LOOK_AGAIN: Duration = Duration::from_millis(100);
+/// A leader waits this long and a tenth of the lease before it starts a job again. A kill after this time is late.
+const LATE_AFTER_MS: u64 = 2_000;
 
-/// Ends the step when the lease ends, however often it is renewed before.
-pub(super) async fn keep(state: Rc<StepState>) {
-    let boot_id = boot_id();
-    let mut until_ms = state.launch.lease_until_ms;
-    while until_ms != NO_END {
-        if let Err(e) = sleep_until_boot_time(until_ms).await {
-            warn!("no timer of the boot-time clock: {e}");
-            while since_boot_ms() < until_ms {
-                sleep(Duration::from_millis(LOOK_AGAIN_MS.min(until_ms - since_boot_ms()).max(1))).await;
+/// The lease of one step.
+#[derive(Clone)]
+pub(crate) struct Lease {
+    pub(super) page: Arc<LeasePage>,
+    spool: PathBuf,
+    boot_id: String,
+    guard: Pid,
+}
+
+impl Lease {
+    /// To be called by the guard before it forks. The guard keeps the file open. `None` if the node has no lease.
+    pub(super) fn of(launch: &Launch) -> io::Result<(Option<Self>, Option<File>)> {
+        if launch.lease_until_ms == 0 {
+            return Ok((None, None));
+        }
+        let step = StepKey { attempt: AttemptKey { sluid: launch.sluid, attempt: launch.attempt }, step: launch.step };
+        let (spool, boot_id) = (PathBuf::from(&launch.spool), boot_id());
+        // The start may have taken long. No task runs yet, so this read may block.
+        let until_ms = launch.lease_until_ms.max(lease_file::read(&spool, &boot_id).unwrap_or(0));
+        let (page, file) = LeasePage::create(&marker(&launch.mark, step), until_ms)?;
+        Ok((Some(Self { page: Arc::new(page), spool, boot_id, guard: getpid() }), file))
+    }
+
+    /// Takes a renewal from the spool. It may block for ever.
+    pub(super) fn read_file(&self) {
+        self.page.extend(lease_file::read(&self.spool, &self.boot_id).unwrap_or(0));
+    }
+
+    /// For the supervisor. It reads the file itself only if it has lost its guard.
+    pub(super) fn has_ended(&self) -> bool {
+        if since_boot_ms() >= self.page.until_ms() && getppid() != Some(self.guard) {
+            self.read_file();
+        }
+        self.page.has_ended(since_boot_ms())
+    }
+
+    /// Returns when the lease has ended, however often it is renewed before.
+    pub(super) async fn until_ended(&self) {
+        while !self.has_ended() {
+            if sleep_until_boot_time(self.page.until_ms()).await.is_err() {
+                sleep(LOOK_AGAIN).await;
             }
         }
-        match lease_file::read(Path::new(&state.launch.spool), &boot_id).filter(|renewed_ms| *renewed_ms > until_ms) {
-            Some(renewed_ms) => until_ms = renewed_ms,
-            None => return end(&state).await,
-        }
+    }
+
+    /// How long the step has outlived the lease, if its job may have started again meanwhile.
+    pub(super) fn outlived_ms(&self) -> Option<u64> {
+        Some(self.page.kill_delay_ms(since_boot_ms())).filter(|delay_ms| *delay_ms > LATE_AFTER_MS)
     }
 }
 
-/// Kills until the step has exited, even if it was already being ended.
-async fn end(state: &Rc<StepState>) {
-    if has_exited(state) {
-        return;
-    }
-    error!("{}: the node's lease has ended: killing everything", state.title);
-    state.end(End { cause: EndCause::NodeFail as i32, kill_wait_s: 0, whole: true, at_once: true });
-    while !has_exited(state) {
-        state.kill();
-        sleep(KILL_AGAIN).await;
-    }
-}
-
-fn has_exited(state: &StepState) -> bool {
-    matches!(*state.stage.borrow(), Stage::Exited(_))
-}
-
-/// The boot-time clock counts time in suspension. tokio's clock does not.
-async fn sleep_until_boot_time(until_ms: u64) -> io::Result<()> {
-    let timer: OwnedFd = timerfd_create(TimerfdClockId::Boottime, TimerfdFlags::NONBLOCK | TimerfdFlags::CLOEXEC)?;
+/// Becomes readable at this instant of the boot-time clock, which counts time in suspension. Other clocks do not.
+pub(super) fn timer(at_ms: u64) -> io::Result<OwnedFd> {
+    let timer = timerfd_create(TimerfdClockId::Boottime, TimerfdFlags::NONBLOCK | TimerfdFlags::CLOEXEC)?;
     // 0 would disarm the timer.
-    let (seconds, rest_ms) = ((until_ms / 1_000).min(i64::MAX as u64), (until_ms % 1_000).max(1));
+    let (seconds, rest_ms) = ((at_ms / 1_000).min(i64::MAX as u64), (at_ms % 1_000).max(1));
     let at = Timespec { tv_sec: seconds as i64, tv_nsec: rest_ms as i64 * 1_000_000 };
     let once = Itimerspec { it_interval: Timespec { tv_sec: 0, tv_nsec: 0 }, it_value: at };
     timerfd_settime(&timer, TimerfdTimerFlags::ABSTIME, &once)?;
+    Ok(timer)
+}
+
+async fn sleep_until_boot_time(until_ms: u64) -> io::Result<()> {
     // SAFETY: an OwnedFd names the same open file for as long as it lives, and it lives inside the AsyncFd.
-    let timer = unsafe { AsyncFd::register(timer) }?;
+    let timer = unsafe { AsyncFd::register(timer(until_ms)?) }?;
     let _passed = timer.readable().await?;
     Ok(())
 }

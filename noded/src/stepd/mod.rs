@@ -35,5 +35,4 @@ mod task;
 mod tasks;
 mod usage;
 
-pub use guard::guarded;
 pub use start::main;

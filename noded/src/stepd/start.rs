@@ -15,18 +15,37 @@ use rustix::stdio::{dup2_stderr, dup2_stdin, dup2_stdout};
 use tokio::net::{UnixListener, UnixStream};
 use tracing::{error, error_span};
 
+use super::guard::{Charge, guarded};
+use super::lease::Lease;
 use super::plan::Plan;
 use super::state::StepState;
-use super::{connection, lease, supervise, usage};
+use super::{connection, supervise, usage};
+use crate::containment::cgroup::service;
 use crate::containment::{own_step, protect_supervisor};
 use crate::spool::{exit_record, paths};
 use crate::step_protocol::messages::{EXIT_CODE_1, Launch};
 
 /// Supervises the step whose launch file is in `dir`. Standard input is the locked lock file, standard output the connection with the
-/// node daemon, and standard error the socket on which the supervisor listens. All are inherited.
+/// node daemon, and standard error the socket on which the supervisor listens. All are inherited. `dir` is absolute. To be called
+/// before any thread exists.
 pub fn main(dir: &Path) -> ExitCode {
+    service::leave();
+    match read_launch(dir) {
+        Ok((launch, charge)) => guarded(charge, |lease| logged(dir, || prepare(dir, launch, lease).and_then(run))),
+        Err(e) => logged(dir, || Err(e)),
+    }
+}
+
+fn read_launch(dir: &Path) -> io::Result<(Launch, Charge)> {
+    let launch = Launch::decode(&fs::read(dir.join(paths::LAUNCH))?[..])?;
+    let (lease, page_file) = Lease::of(&launch)?;
+    let cgroups = launch.cgroups().cloned();
+    Ok((launch, Charge { lease, page_file, cgroups }))
+}
+
+fn logged(dir: &Path, work: impl FnOnce() -> io::Result<()>) -> ExitCode {
     log_to(dir.join(paths::LOG));
-    match prepare(dir).and_then(run) {
+    match work() {
         Ok(()) => ExitCode::SUCCESS,
         Err(e) => {
             error!("the supervisor failed: {e}");
@@ -47,22 +66,23 @@ fn log_to(path: PathBuf) {
 /// The file descriptors from the node daemon.
 struct Inheritance {
     launch: Launch,
+    lease: Option<Lease>,
     /// Held until this process ends the step or itself.
     lock: OwnedFd,
     connection: OwnedFd,
     listener: OwnedFd,
 }
 
-fn prepare(dir: &Path) -> io::Result<Inheritance> {
+fn prepare(dir: &Path, launch: Launch, lease: Option<Lease>) -> io::Result<Inheritance> {
     chdir(dir)?;
-    let launch = Launch::decode(&fs::read(paths::LAUNCH)?[..])?;
+    lease.iter().try_for_each(|lease| lease.page.keep_from_children())?;
     own_step::create()?;
     protect_supervisor();
     let lock = rustix::io::fcntl_dupfd_cloexec(rustix::stdio::stdin(), 3)?;
     let connection = rustix::io::fcntl_dupfd_cloexec(rustix::stdio::stdout(), 3)?;
     let listener = rustix::io::fcntl_dupfd_cloexec(rustix::stdio::stderr(), 3)?;
     close_standard_streams()?;
-    Ok(Inheritance { launch, lock, connection, listener })
+    Ok(Inheritance { launch, lease, lock, connection, listener })
 }
 
 fn close_standard_streams() -> io::Result<()> {
@@ -79,7 +99,7 @@ fn run(inheritance: Inheritance) -> io::Result<()> {
     runtime.block_on(local.run_until(supervise(inheritance)))
 }
 
-async fn supervise(Inheritance { launch, lock, connection, listener }: Inheritance) -> io::Result<()> {
+async fn supervise(Inheritance { launch, lease, lock, connection, listener }: Inheritance) -> io::Result<()> {
     let (connection, listener) = (UnixStream::from_std(connection.into())?, UnixListener::from_std(listener.into())?);
     let plan = match Plan::of(&launch) {
         Ok(plan) => plan,
@@ -91,11 +111,9 @@ async fn supervise(Inheritance { launch, lock, connection, listener }: Inheritan
     };
     // This process serves one step, on one thread.
     let _job = launch.facts().map(|facts| error_span!("job", job = %facts.job_text()).entered());
-    let state = StepState::new(launch, title, is_batch);
+    let state = StepState::new(launch, lease, title, is_batch);
     let accepting = tokio::task::spawn_local(connection::accept_loop(state.clone(), listener, connection));
-    if state.launch.lease_until_ms != 0 {
-        tokio::task::spawn_local(lease::keep(state.clone()));
-    }
+    tokio::task::spawn_local(supervise::end_with_lease(state.clone()));
     if state.launch.sample_s != 0 {
         tokio::task::spawn_local(usage::sample_loop(state.clone()));
     }

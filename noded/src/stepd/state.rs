@@ -13,6 +13,7 @@ use tokio::task::JoinHandle;
 use tokio::time::{Duration, Instant, sleep};
 use tracing::warn;
 
+use super::lease::Lease;
 use super::narration;
 use super::stdio::exchange::Exchange;
 use super::stdio::input::Inputs;
@@ -53,6 +54,8 @@ pub(crate) enum Stage {
 
 pub(crate) struct StepState {
     pub(crate) launch: Launch,
+    /// `None` if the node had no lease when the step was launched.
+    pub(crate) lease: Option<Lease>,
     /// `JOB 12` or `STEP 12.0`.
     pub(crate) title: String,
     pub(crate) is_batch: bool,
@@ -93,10 +96,11 @@ pub(crate) struct StepState {
 }
 
 impl StepState {
-    pub(crate) fn new(launch: Launch, title: String, is_batch: bool) -> Rc<Self> {
+    pub(crate) fn new(launch: Launch, lease: Option<Lease>, title: String, is_batch: bool) -> Rc<Self> {
         Rc::new(Self {
             exchange: launch.spec().filter(|spec| spec.attached && !spec.mpi.is_empty()).map(|_| Rc::default()),
             launch,
+            lease,
             title,
             is_batch,
             outbox: Rc::default(),
@@ -124,6 +128,10 @@ impl StepState {
     /// Reaps dead children, orphans of tasks included. Returns whether anything of the step lives.
     pub(crate) fn reap(&self) -> bool {
         own_step::reap(|pid, status, used| {
+            // The guard may have killed it while this process was blocked.
+            if self.is_past_lease() {
+                self.on_lease_ended();
+            }
             if self.notice_writer.get() == Some(pid) {
                 self.notice_writer.set(None);
                 self.write_notices();
@@ -324,6 +332,10 @@ impl StepState {
         });
     }
 
+    pub(crate) fn is_past_lease(&self) -> bool {
+        self.has_lease_ended.get() || self.lease.as_ref().is_some_and(Lease::has_ended)
+    }
+
     /// Counts once: a second call finds tasks that the first one killed.
     fn on_lease_ended(&self) {
         if self.has_lease_ended.replace(true) {
@@ -355,6 +367,9 @@ impl StepState {
         self.launch.cgroups().inspect(|cgroups| cgroups.kill());
         let members: Vec<Process> = self.members().collect();
         kill(&members, self.killed_at.get().map_or(Duration::ZERO, |at| at.elapsed()));
+        if let Some(lease) = self.lease.as_ref().filter(|_| self.has_lease_ended.get()) {
+            lease.page.on_killed(since_boot_ms());
+        }
     }
 
     /// When SIGKILL was sent first, by the boot-time clock, ms. 0: it was not.

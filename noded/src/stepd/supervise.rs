@@ -21,7 +21,7 @@ use super::task::mpi_access::MpiAccess;
 use super::{cpu_frequency, epilog, mpi, usage};
 use crate::containment::own_step;
 use crate::spool::exit_record;
-use crate::step_protocol::messages::{EXIT_CODE_1, End};
+use crate::step_protocol::messages::{EXIT_CODE_1, End, KILLED_LATE};
 
 /// If srun accepts nothing for so long after the end of the tasks, the rest of the output is dropped.
 const DRAIN: Duration = Duration::from_secs(10);
@@ -31,6 +31,8 @@ const NOTICE_MAX: Duration = Duration::from_secs(5);
 const LATE_ATTACH_MAX: Duration = Duration::from_secs(1_200);
 /// For killing what tasks leave behind. A process that cannot be killed delays the exit no longer than this.
 const CLEANUP: Duration = Duration::from_secs(2);
+/// Between two rounds of SIGKILL at the end of the lease. The next round also kills what was forked during this one.
+const KILL_AGAIN: Duration = Duration::from_millis(50);
 /// Between TERM and KILL when the supervisor itself decides to end the step.
 const OWN_KILL_WAIT_S: u32 = 30;
 
@@ -50,6 +52,7 @@ pub(super) async fn run(state: &Rc<StepState>, plan: Option<&Plan>) -> io::Resul
     let void = record.void || state.is_ended_by_lease.get();
     let record =
         StepExit { empty: !state.reap(), void, killed_ms: state.killed_ms(), usage: usage::so_far(state), ..record };
+    let record = StepExit { error: late_kill(state).unwrap_or(record.error), ..record };
     if !record.drain_reason.is_empty() {
         report_node_failure(state, record).await;
         return Ok(());
@@ -60,6 +63,30 @@ pub(super) async fn run(state: &Rc<StepState>, plan: Option<&Plan>) -> io::Resul
     state.outbox.push(from_tasks::Body::Over(record.clone()));
     state.stage.send_replace(Stage::Exited(record));
     Ok(())
+}
+
+/// Ends the step when the node's lease ends. Kills until the step has exited, even if it was already being ended.
+pub(super) async fn end_with_lease(state: Rc<StepState>) {
+    let Some(lease) = &state.lease else { return };
+    lease.until_ended().await;
+    let has_exited = || matches!(*state.stage.borrow(), Stage::Exited(_));
+    if has_exited() {
+        return;
+    }
+    state.end(End { cause: EndCause::NodeFail as i32, kill_wait_s: 0, whole: true, at_once: true });
+    // After the kill, because the log is in the spool.
+    error!("{}: the node's lease has ended: killing everything", state.title);
+    while !has_exited() {
+        state.kill();
+        sleep(KILL_AGAIN).await;
+    }
+}
+
+/// The error of a step whose tasks may have run beside the next attempt of their job.
+fn late_kill(state: &StepState) -> Option<String> {
+    let had_tasks = state.is_ended_by_lease.get() && !state.tasks.is_empty();
+    let late_ms = state.lease.as_ref().filter(|_| had_tasks)?.outlived_ms()?;
+    Some(format!("{KILLED_LATE}: job {} was killed {} s late", state.launch.job_id(), late_ms / 1_000))
 }
 
 /// No task was run because the node failed. Reported to the node daemon first, because the exit
@@ -146,6 +173,9 @@ async fn run_tasks(state: &Rc<StepState>, plan: &Plan) -> io::Result<StepExit> {
     state.until_resumed().await;
     if state.is_ending.get() {
         return Ok(exit(state.status_without_tasks(), ""));
+    }
+    if state.is_past_lease() {
+        return Ok(StepExit { void: true, ..exit(state.status_without_tasks(), "") });
     }
     let mut children = signal(SignalKind::child())?;
     let launch = &state.launch;

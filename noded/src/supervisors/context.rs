@@ -11,6 +11,7 @@ use muster_proto::durable::GresFound;
 use tracing::{error, warn};
 
 use super::job_names::JobNames;
+use super::leases::Leases;
 use super::steps::News;
 use crate::broadcast::Writers;
 use crate::containment::ConfinementRules;
@@ -56,6 +57,7 @@ pub(super) struct Context {
     /// Room that steps take in the spool.
     pub(super) shares: Shares,
     pub(super) names: JobNames,
+    pub(super) leases: Leases,
     settings: RwLock<Arc<StepSettings>>,
     /// The spool's id, for the marker of its processes.
     mark: String,
@@ -72,6 +74,7 @@ impl Context {
             writers: Writers::default(),
             shares: Shares::default(),
             names: JobNames::default(),
+            leases: Leases::default(),
             settings: RwLock::new(Arc::new(settings)),
             mark: spool.id.iter().map(|byte| format!("{byte:02x}")).collect(),
             news: OnceLock::new(),
@@ -95,6 +98,7 @@ impl Context {
 
     pub(super) fn set_lease(&self, until_ms: u64) {
         self.lease_until_ms.store(if until_ms == NO_END { 0 } else { until_ms }, Ordering::Relaxed);
+        self.leases.renew(&self.mark, until_ms);
     }
 
     pub(super) fn set_news(&self, news: News) {

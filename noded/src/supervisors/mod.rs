@@ -5,6 +5,7 @@
 mod cleanup;
 mod context;
 mod job_names;
+mod leases;
 mod registry;
 mod spawn;
 mod steps;

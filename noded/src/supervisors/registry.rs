@@ -109,9 +109,16 @@ impl Supervisors {
         // Before the record is read, because a supervisor writes it just before it ends.
         let is_locked = step_directory::is_locked(&dir);
         let found = match exit_record::try_read(&dir) {
-            Ok(Some(record)) => SupervisorState::Exited(record),
+            Ok(Some(record)) => {
+                let _job = self.context.names.of_step(step).entered();
+                self.context.leases.on_exit(step, &record);
+                SupervisorState::Exited(record)
+            }
             Ok(None) if !is_locked => SupervisorState::Lost,
             Ok(None) | Err(_) => {
+                if let Ok(Some(guard)) = step_directory::session(&dir) {
+                    self.context.leases.add(step, guard);
+                }
                 self.watch(step, None);
                 SupervisorState::Lives
             }
@@ -139,7 +146,7 @@ impl Steps for Supervisors {
     fn keep_lease(&self, until_ms: u64) {
         self.context.set_lease(until_ms);
         if let Err(e) = lease_file::write(&self.context.spool, &host::boot_id(), until_ms) {
-            error!("cannot write the renewed lease; steps will end with the old one: {e}");
+            error!("cannot write the renewed lease; a restart of this daemon would end its steps early: {e}");
         }
     }
 
@@ -267,6 +274,10 @@ impl Steps for Supervisors {
         self.context.settings().confinement.check()?;
         shortage::check().map_err(|e| format!("cannot start processes: {e}"))?;
         room::check(&self.context.spool)
+    }
+
+    fn late_kill(&self) -> Option<String> {
+        self.context.leases.late_kill()
     }
 
     fn program(&self) -> Option<PathBuf> {

@@ -100,6 +100,11 @@ pub trait Steps: Send + Sync + 'static {
         Ok(())
     }
 
+    /// A drain reason, once a step was killed so long after the end of the lease that its job may have run twice.
+    fn late_kill(&self) -> Option<String> {
+        None
+    }
+
     /// The installed program, from which supervisors are started. `None` if steps are no processes.
     fn program(&self) -> Option<PathBuf> {
         None

@@ -47,6 +47,7 @@ pub(super) async fn watch(context: &Context, step: StepKey, launch: Option<Launc
         }
     };
     info!("the step ended with status {:#x}", exit.wait_status);
+    context.leases.on_exit(step, &exit);
     let is_empty = exit.empty;
     // A process that writes a file for the job belongs to the job.
     let exit = StepExit { empty: is_empty && context.writers.of(step.attempt).is_empty(), ..exit };
@@ -151,10 +152,13 @@ async fn start(context: &Context, step: StepKey, launch: &Launch) -> Result<Unix
             }
         })
     });
-    Ok(started.await.inspect_err(|_| context.shares.give_back(step))?)
+    let (connection, guard) = started.await.inspect_err(|_| context.shares.give_back(step))?;
+    context.leases.add(step, guard);
+    Ok(connection)
 }
 
-fn start_in(settings: &StepSettings, dir: &Path, launch: &Launch) -> io::Result<UnixStream> {
+/// Returns the connection with the supervisor, and the pid of its guard.
+fn start_in(settings: &StepSettings, dir: &Path, launch: &Launch) -> io::Result<(UnixStream, i32)> {
     let lock: File = step_directory::create(dir, launch)?;
     // Reserves room for the pid. A full disk must be noticed before the supervisor runs.
     lock.write_all_at(b" ", 0)?;
@@ -166,7 +170,7 @@ fn start_in(settings: &StepSettings, dir: &Path, launch: &Launch) -> io::Result<
     if let Err(e) = lock.write_all_at(pid.to_string().as_bytes(), 0) {
         warn!("{}: cannot write the pid of the supervisor: {e}", dir.display());
     }
-    Ok(own)
+    Ok((own, pid))
 }
 
 /// Passes orders on and reports, until the supervisor tells the step's exit. `None` if the connection ends before.

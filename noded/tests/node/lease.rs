@@ -8,6 +8,8 @@ use std::time::Duration;
 
 use crate::support::*;
 use muster_proto::wire::{EndAttempt, order, report};
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
 use prost::Message;
 
 const LEASE_MS: u64 = 2_000;
@@ -94,6 +96,74 @@ async fn jobs_run_while_the_lease_is_renewed_and_end_with_it() {
     // The refusal may be repeated before.
     while !matches!(leader.report().await, report::Body::Prepared(_)) {}
     node.stop().await;
+}
+
+fn parent(pid: &str) -> String {
+    let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap();
+    stat.rsplit_once(") ").unwrap().1.split(' ').nth(1).unwrap().to_owned()
+}
+
+fn supervisor(place: &Place) -> String {
+    parent(std::fs::read_to_string(place.work().join("pid")).unwrap().trim())
+}
+
+fn send(signal: Signal, pid: &str) {
+    kill(Pid::from_raw(pid.parse().unwrap()), signal).unwrap();
+}
+
+fn now_ms() -> u64 {
+    muster_noded::host::boot_clock()()
+}
+
+async fn until_exit(place: &Place) -> (u32, bool, String) {
+    until("the exit record", || exit_record(place).is_some()).await;
+    let record = exit_record(place).unwrap();
+    (record.wait_status, record.void, record.error)
+}
+
+#[tokio::test]
+async fn renewals_need_no_file_also_after_a_restart() {
+    let place = Place::new();
+    let (leader, node) = leased(&place).await;
+    node.stop().await;
+    let node = place.start(&leader).await;
+    // Every write of the file fails from now on.
+    let next = place.spool().join("lease.new");
+    until("a directory in the way", || {
+        std::fs::create_dir(&next).inspect_err(|_| _ = std::fs::remove_file(&next)).is_ok()
+    })
+    .await;
+    until("the end that the file has", || now_ms() > renewed_until(&place) + LEASE_MS / 2).await;
+    assert!(lives(&place, "pid") && exit_record(&place).is_none());
+    node.stop().await;
+    assert_eq!(until_exit(&place).await, (9, true, String::new()));
+}
+
+/// As a daemon of the previous version renews it.
+#[tokio::test]
+async fn a_renewal_in_the_file_alone_counts() {
+    let place = Place::new();
+    let (_leader, node) = leased(&place).await;
+    node.stop().await;
+    let later = renewed_until(&place) + LEASE_MS;
+    std::fs::write(place.spool().join("lease"), format!("{} {later}\n", muster_noded::host::boot_id())).unwrap();
+    assert_eq!(until_exit(&place).await, (9, true, String::new()));
+    assert!(now_ms() >= later);
+}
+
+#[tokio::test]
+async fn a_step_ends_with_the_lease_while_its_supervisor_and_the_file_hang() {
+    let place = Place::new();
+    let (_leader, node) = leased(&place).await;
+    node.stop().await;
+    let (file, supervisor) = (place.spool().join("lease"), supervisor(&place));
+    std::fs::remove_file(&file).unwrap();
+    // Nobody writes into it, so open(2) never returns.
+    nix::unistd::mkfifo(&file, nix::sys::stat::Mode::S_IRWXU).unwrap();
+    send(Signal::SIGSTOP, &supervisor);
+    until("the end of the tasks", || !lives(&place, "pid") && !lives(&place, "child")).await;
+    send(Signal::SIGCONT, &supervisor);
+    assert_eq!(until_exit(&place).await, (9, true, String::new()));
 }
 
 #[tokio::test]
