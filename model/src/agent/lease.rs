@@ -76,6 +76,8 @@ impl Agent {
         self.lease.until_ms = if until_ms == NO_END { 0 } else { until_ms };
         self.lease.ended = self.lease.until_ms == 0;
         self.end_lease_if_due(now, &mut out);
+        // A step may be launched before the next renewal, and its supervisor has to know the end.
+        out.extend(self.lease_deadline_ms().map(|until_ms| Action::KeepLease { until_ms }));
         out
     }
 

@@ -249,7 +249,7 @@ fn a_restarted_daemon_goes_on_with_the_lease_that_was_written_down() {
     let lives = vec![FoundStep { step: STEP, found: SupervisorState::Lives }];
     let again = |found| Agent::restore(OPTIONS, "boot", journal.clone(), found, 15_000).0;
     let mut in_time = again(lives.clone());
-    assert_eq!(in_time.resume_lease(21_000, 15_000), []);
+    assert_eq!(in_time.resume_lease(21_000, 15_000), [Action::KeepLease { until_ms: 21_000 }]);
     assert_eq!((in_time.next_deadline_ms(), in_time.lease_to_say_ms()), (Some(21_000), LEASE_MS));
     let told = again(lives).resume_lease(21_000, 30_000);
     assert!(told.iter().any(|action| matches!(action, Action::EndStep { at_once: true, .. })), "{told:?}");
