@@ -26,7 +26,7 @@ pub(super) struct CgroupRules {
     conf: CgroupConf,
     /// `task/cgroup`. Without it, groups only track and count.
     constrains: bool,
-    hierarchies: Vec<Hierarchy>,
+    pub(super) hierarchies: Vec<Hierarchy>,
     processors: Vec<Processor>,
     node_mib: u64,
     /// Processes and threads that the kernel allows.

@@ -6,6 +6,7 @@ use muster_dialect::conf::{Config, NodeConf, OciConf};
 use muster_proto::durable::{NodeAllocation, StepNode};
 use tracing::{error, warn};
 
+use super::cgroup::scopes::Scopes;
 use super::cgroup::service;
 use super::cgroup_rules::CgroupRules;
 use super::processors;
@@ -25,6 +26,7 @@ pub struct ConfinementRules {
     over_memory_kill: bool,
     cpu_governors: Vec<String>,
     supervisor_variable: Option<(OsString, OsString)>,
+    scopes: Scopes,
     /// What the site asks for and this host cannot do.
     problem: Option<String>,
 }
@@ -36,17 +38,21 @@ impl ConfinementRules {
         let processors = processors_of(config, node);
         let cgroups = CgroupRules::of(config, node, &processors).map_err(|e| format!("cannot confine jobs: {e}"));
         let binds = config.task_plugins.iter().any(|plugin| plugin == "task/affinity");
+        let supervisor_variable = service::prepare(&config.cgroup, &node.name).unwrap_or_else(|e| {
+            warn!("supervisors stay in the service of this daemon, which needs KillMode=process: {e}");
+            None
+        });
+        let leaves: Vec<_> = supervisor_variable.iter().flat_map(|(_, paths)| std::env::split_paths(paths)).collect();
+        let hierarchies = cgroups.iter().flatten().next().map_or(&[][..], |rules| &rules.hierarchies);
         Self {
+            scopes: Scopes::of(&config.cgroup, &node.name, hierarchies, &leaves),
             problem: cgroups.as_ref().err().cloned().inspect(|problem| error!("{problem}")),
             cgroups: cgroups.unwrap_or_default(),
             affinity: binds.then(|| affinity(config, node, processors)),
             runtime: config.oci.clone().map(|oci| runtime(oci, &config.tmp_fs)),
             over_memory_kill: config.over_memory_kill,
             cpu_governors: config.cpu_governors.clone(),
-            supervisor_variable: service::prepare(&config.cgroup, &node.name).unwrap_or_else(|e| {
-                warn!("supervisors stay in the service of this daemon, which needs KillMode=process: {e}");
-                None
-            }),
+            supervisor_variable,
         }
     }
 
@@ -55,9 +61,11 @@ impl ConfinementRules {
         self.supervisor_variable.clone()
     }
 
-    /// Fails if steps would be less confined than the site asks for. No step may start then.
+    /// Fails if steps would be less confined than the site asks for. No step may start then. Makes the node's scope
+    /// again if it is missing.
     pub(crate) fn check(&self) -> Result<(), String> {
-        self.problem.clone().map_or(Ok(()), Err)
+        self.problem.clone().map_or(Ok(()), Err)?;
+        self.scopes.restore().map_err(|e| format!("cannot confine jobs: {e}"))
     }
 
     /// Completes the launch file of a step with tasks.

@@ -17,6 +17,10 @@ use crate::step_protocol::confinement::Hierarchy;
 
 /// A group that enables controllers for inner groups may have no process itself. They move into this one.
 pub(super) const LEAF: &str = "muster_system";
+/// The name of the process that stays in the scope, because systemd removes a scope without processes.
+const KEEPER: &str = "muster-scope";
+/// Leaves a shell behind that is named `$0`. It reads from a pipe that only it could write to.
+const KEEPER_SCRIPT: &str = r#"printf %s "$0" >/proc/$$/comm; exec >/dev/null 2>&1; : | read -r _ <>/proc/self/fd/0 &"#;
 /// Rounds of moving processes out of a group. They may fork meanwhile.
 const MOVE_ROUNDS_MAX: usize = 10;
 
@@ -25,9 +29,9 @@ pub(super) fn scope(conf: &CgroupConf, node: &str, root: &Path) -> io::Result<Op
     if conf.ignore_systemd || !Path::new("/run/systemd/system").exists() || !rustix::process::geteuid().is_root() {
         return Ok(None);
     }
-    let unit = format!("muster-{node}.scope");
+    let unit = unit(node);
     let group = root.join(slice_path(&conf.slice)).join(&unit);
-    match if group.exists() { Ok(()) } else { start_scope(&unit, &conf.slice) } {
+    match keep(&group, &unit, &conf.slice) {
         Ok(()) => Ok(Some(group)),
         Err(e) if conf.ignore_systemd_on_failure => {
             warn!("systemd did not make {unit}, so jobs run in the cgroup of this daemon: {e}");
@@ -38,14 +42,41 @@ pub(super) fn scope(conf: &CgroupConf, node: &str, root: &Path) -> io::Result<Op
     }
 }
 
-/// systemd removes a scope without processes, so one sleeps in it.
+pub(super) fn unit(node: &str) -> String {
+    format!("muster-{node}.scope")
+}
+
+/// Whether the scope exists, and stays when its last step ends.
+pub(super) fn has_keeper(scope: &Path) -> bool {
+    let search = Search::default();
+    let mut pids = [scope.join(LEAF), scope.to_owned()].into_iter().flat_map(|group| files::pids(&search, &group));
+    pids.any(|pid| search.read(pid).is_some_and(|process| process.name == KEEPER)) || search.failure().is_some()
+}
+
+/// Makes the scope if it is missing, and gives it a keeper if it has none.
+pub(super) fn keep(scope: &Path, unit: &str, slice: &str) -> io::Result<()> {
+    // systemd may remove a scope without a keeper at any moment.
+    if has_keeper(scope) || (scope.exists() && start_keeper(scope).is_ok()) { Ok(()) } else { start_scope(unit, slice) }
+}
+
+fn start_keeper(scope: &Path) -> io::Result<()> {
+    let leaf = scope.join(LEAF);
+    files::make(&leaf)?;
+    let script = format!("echo $$ >\"$1\" || exit; {KEEPER_SCRIPT}");
+    run(Command::new("sh").args(["-c", &script, KEEPER]).arg(leaf.join("cgroup.procs")))
+}
+
 fn start_scope(unit: &str, slice: &str) -> io::Result<()> {
     let mut command = Command::new("systemd-run");
     command.args(["--scope", "--quiet", "--collect", "--unit", unit, "--slice", slice]);
     command.args(["--property=Delegate=yes", "--property=TasksMax=infinity"]);
     // At a shutdown the daemon stops first. Otherwise it would report the killed jobs as failed by their own fault.
     command.args(service::unit().map(|daemon| format!("--property=Before={daemon}")));
-    let output = command.args(["sh", "-c", "sleep infinity >/dev/null 2>&1 &"]).stdin(Stdio::null()).output()?;
+    run(command.args(["sh", "-c", KEEPER_SCRIPT, KEEPER]))
+}
+
+fn run(command: &mut Command) -> io::Result<()> {
+    let output = command.current_dir("/").stdin(Stdio::null()).output()?;
     if output.status.success() { Ok(()) } else { Err(io::Error::other(String::from_utf8_lossy(&output.stderr).trim())) }
 }
 

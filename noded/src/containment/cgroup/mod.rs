@@ -17,6 +17,7 @@ mod devices;
 mod files;
 mod limits;
 pub(super) mod mounts;
+pub(super) mod scopes;
 pub(crate) mod service;
 mod step;
 
