@@ -97,7 +97,6 @@ fn problem(row: &ReplicaRow, new: &Config, known: &Config) -> Option<String> {
 }
 
 fn address(conf: &Config, name: &str) -> Option<String> {
-    let host = conf.slurmctld_hosts.iter().find(|host| host.name == name)?.addr.trim_matches(['[', ']']);
-    let port = conf.slurmctld_ports.0;
-    Some(if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") })
+    let host = conf.slurmctld_hosts.iter().find(|host| host.name == name)?;
+    Some(muster_dialect::address::join(&host.addr, conf.slurmctld_ports.0))
 }
