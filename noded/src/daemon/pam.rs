@@ -9,7 +9,7 @@ use anyhow::{Context, Result, bail};
 use lexopt::Arg::{Long, Short};
 use lexopt::ValueExt;
 use muster_noded::spool::{LoginRefused, admit_login};
-use nix::unistd::{Group, User, getgrouplist};
+use nix::unistd::{User, getgrouplist};
 
 use super::configuration::slurm_conf;
 use super::flags::Flags;
@@ -124,6 +124,6 @@ fn options() -> Result<(Flags, Vec<String>), lexopt::Error> {
 
 fn is_in_any(user: &User, names: &[String]) -> bool {
     let own = || getgrouplist(&CString::new(user.name.as_str()).ok()?, user.gid).ok();
-    let mut groups = names.iter().filter_map(|name| Group::from_name(name).ok().flatten());
-    groups.any(|group| own().is_some_and(|own| own.contains(&group.gid)))
+    let mut groups = names.iter().filter_map(|name| muster_channel::group_id(name).ok().flatten());
+    groups.any(|gid| own().is_some_and(|own| own.contains(&gid.into())))
 }

@@ -86,7 +86,7 @@ pub(crate) fn user_id(text: &str) -> Result<u32, UserError> {
 
 /// A group's id by name or number; `None`: the name service knows no such name.
 pub(crate) fn group_id(text: &str) -> Option<u32> {
-    text.parse().ok().or_else(|| Some(nix::unistd::Group::from_name(text).ok()??.gid.as_raw()))
+    text.parse().ok().or_else(|| muster_channel::group_id(text).ok()?)
 }
 
 /// The name of the user who runs this process; its number if the name service knows none.
