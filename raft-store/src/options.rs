@@ -27,7 +27,7 @@ pub struct Timers {
 impl Default for Timers {
     fn default() -> Self {
         Timers {
-            heartbeat_ms: 100,
+            heartbeat_ms: 125,
             election_ms: 400,
             append_ms_max: 60_000,
             snapshot_ms_max: 600_000,

@@ -3,6 +3,7 @@
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use tokio::sync::Notify;
 use tokio::time::Instant;
 
 use crate::peak::Peak;
@@ -12,6 +13,7 @@ use crate::peak::Peak;
 pub(crate) struct Stall {
     since: Arc<Mutex<Option<Instant>>>,
     recent: Arc<Peak>,
+    begun: Arc<Notify>,
 }
 
 /// The write is in progress until this is dropped.
@@ -20,7 +22,13 @@ pub(crate) struct WriteGuard(Stall);
 impl Stall {
     pub(crate) fn begin(&self) -> WriteGuard {
         self.set(Some(Instant::now()));
+        self.begun.notify_one();
         WriteGuard(self.clone())
+    }
+
+    /// Returns when a write has begun since the last call.
+    pub(crate) async fn until_begun(&self) {
+        self.begun.notified().await;
     }
 
     /// When the present write began.

@@ -6,8 +6,8 @@ use muster_controller::Timers;
 use muster_dialect::conf::Config;
 
 const ELECTION_KEY: &str = "muster_election_ms";
-/// From three heartbeats to a minute.
-const ELECTION_MS: RangeInclusive<u64> = 300..=60_000;
+/// From the default to a minute.
+const ELECTION_MS: RangeInclusive<u64> = 400..=60_000;
 
 /// A wrong value is a warning, because it must not keep a controller from starting.
 pub(super) fn of(config: &Config, warnings: &mut Vec<String>) -> Timers {
@@ -40,8 +40,8 @@ mod tests {
             (of(&parsed.config.unwrap(), &mut warnings).raft.election_ms, warnings.join("\n"))
         };
         assert_eq!(with("2000"), (2_000, String::new()));
-        let warning = "SlurmctldParameters=muster_election_ms=2s is not a number from 300 to 60000: 400 is used";
+        let warning = "SlurmctldParameters=muster_election_ms=2s is not a number from 400 to 60000: 400 is used";
         assert_eq!(with("2s"), (400, warning.to_owned()));
-        assert_eq!(with("299").0, 400);
+        assert_eq!(with("399").0, 400);
     }
 }

@@ -36,6 +36,7 @@ pub(super) async fn keep_time(replica: Arc<Inner>) {
 /// Sends heartbeats until Raft ends.
 async fn lead(replica: &Inner) {
     replica.ballot().on_led(Instant::now());
+    *replica.last_heartbeat() = None;
     loop {
         let now = Instant::now();
         if let Some(ago) = replica.quorum_acked_ago() {
@@ -43,10 +44,13 @@ async fn lead(replica: &Inner) {
         }
         let is_led = replica.ballot().is_led(now, replica.patience.time_out());
         replica.is_deserted.store(!is_led, Ordering::Relaxed);
-        if replica.raft.trigger().heartbeat().await.is_err() {
-            return;
+        // A ReadIndex sends heartbeats too.
+        let last = *replica.last_heartbeat();
+        match last.map(|last| last + replica.heartbeat()).filter(|due| now < *due) {
+            Some(due) => sleep_until(due).await,
+            None if replica.raft.trigger().heartbeat().await.is_err() => return,
+            None => *replica.last_heartbeat() = Some(now),
         }
-        sleep_until(now + replica.heartbeat()).await;
     }
 }
 
@@ -95,6 +99,10 @@ async fn check_leader(replica: &Inner) {
 impl Inner {
     pub(super) fn ballot(&self) -> MutexGuard<'_, Ballot> {
         self.ballot.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn last_heartbeat(&self) -> MutexGuard<'_, Option<Instant>> {
+        self.last_heartbeat.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(super) fn moment(&self) -> Moment {

@@ -22,6 +22,7 @@ use std::sync::{Arc, Mutex, PoisonError, RwLock};
 
 use muster_model::cluster::Cluster;
 use tokio::sync::{Notify, Semaphore, broadcast, watch as channel};
+use tokio::time::Instant;
 
 use crate::apply_progress::NOT_AWAITED_AFTER;
 use crate::coalescing::Coalescer;
@@ -62,6 +63,8 @@ pub(crate) struct Inner {
     own_acknowledgements: append::OwnAcknowledgements,
     patience: Arc<Patience>,
     ballot: Mutex<ballot::Ballot>,
+    /// When this leader last sent heartbeats.
+    last_heartbeat: Mutex<Option<Instant>>,
     /// The leader's connection has ended.
     leader_closed: Notify,
     /// This replica leads, and no majority answers it.

@@ -160,6 +160,7 @@ impl Replica {
             own_acknowledgements: OwnAcknowledgements::default(),
             patience: network.patience,
             ballot: Default::default(),
+            last_heartbeat: Default::default(),
             leader_closed: Default::default(),
             is_deserted: network.is_deserted,
             proposals: Semaphore::new(PROPOSAL_BYTES_WAITING_MAX),

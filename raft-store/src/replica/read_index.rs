@@ -80,6 +80,7 @@ impl Replica {
     pub(super) async fn confirm_committed(&self) -> Result<u64, String> {
         let option =
             LinearizerOption::new(Some(Duration::ZERO), true).with_wait_timeout(self.inner.patience.time_out());
+        *self.inner.last_heartbeat() = Some(tokio::time::Instant::now());
         let linearizer = self.inner.raft.get_read_linearizer(option).await;
         linearizer.map(|linearizer| linearizer.read_log_id().index()).map_err(|error| error.to_string())
     }

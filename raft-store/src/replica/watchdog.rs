@@ -39,6 +39,13 @@ pub(super) async fn watch_writes(replica: Arc<Inner>) {
     let mut slow: Option<SlowWrite> = None;
     let mut leadership = replica.leadership.clone();
     while leadership.wait_for(|now| now.role == Role::Leader).await.is_ok() {
+        if write_began(&replica).is_none() {
+            tokio::select! {
+                biased;
+                () = replica.log.appender().stall().until_begun() => {}
+                () = replica.state.stall.until_begun() => {}
+            }
+        }
         tokio::time::sleep(heartbeat).await;
         slow = match write_began(&replica).filter(|began| began.elapsed() >= heartbeat && leads(&replica)) {
             None => None,
