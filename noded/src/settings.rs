@@ -59,4 +59,6 @@ pub struct Settings {
     pub admins: Vec<u32>,
     /// The boot-time clock, milliseconds. It continues when this daemon restarts.
     pub boot_clock_ms: WallClock,
+    /// Whether it checks munged and its own health. Nodes of a benchmark share one munged, and do not.
+    pub checks_health: bool,
 }

@@ -190,6 +190,7 @@ impl Configuration {
             agent: self.agent_options(),
             config_store: config_store(&spool.config()),
             admins,
+            checks_health: true,
             boot_clock_ms: host::boot_clock(),
         })
     }

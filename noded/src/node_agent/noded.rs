@@ -110,7 +110,9 @@ impl Noded {
         let program =
             HealthProgram { steps: steps.clone(), agent: agent.clone(), wall_ms, node_name, drained, is_new_boot };
         let (problem_found, problem) = watch::channel(String::new());
-        tokio::spawn(health::check(platform.clone(), credentials.clone(), steps.clone(), problem_found));
+        if settings.checks_health {
+            tokio::spawn(health::check(platform.clone(), credentials.clone(), steps.clone(), problem_found));
+        }
         let witnesses = Witnesses {
             settings: settings.clone(),
             platform: platform.clone(),

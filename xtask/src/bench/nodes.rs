@@ -37,7 +37,8 @@ pub(crate) struct Nodes {
 const REAL: usize = 4;
 /// Time for all nodes to connect.
 const CROWD_MAX: Duration = Duration::from_secs(300);
-const LOOK_AGAIN: Duration = Duration::from_millis(50);
+/// Each look costs the controllers a pass over all nodes.
+const LOOK_AGAIN: Duration = Duration::from_millis(200);
 /// Tasks of one array. Slurm's default allows 1,000.
 const ARRAY_TASKS: usize = 1_000;
 
@@ -189,7 +190,7 @@ fn settings(config: &Config, platform: &Platform, number: usize) -> Settings {
         cluster: config.cluster_name.clone(),
         node_name: format!("s{number}"),
         controllers: http::doors(config),
-        names: Names::default(),
+        names: Names::of(config.slurmctld_hosts.iter().map(|host| host.name.clone()).zip(http::doors(config))),
         listen: "127.0.0.1:0".into(),
         advertise: None,
         machine,
@@ -204,6 +205,7 @@ fn settings(config: &Config, platform: &Platform, number: usize) -> Settings {
         // 0: their slurm.conf is not compared with that of the controllers.
         config_follower: None,
         config_store: Arc::new(MemoryJournal::default()),
+        checks_health: false,
         boot_clock_ms: Arc::new(move || boot.elapsed().as_millis() as u64),
     }
 }
