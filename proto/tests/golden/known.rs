@@ -54,6 +54,7 @@ known! {
         ShareInfo ShareList UsageReport UsageTotal ListRecords RecordList
         AdoptionList ImportPart ListAdoptions ListSnapshots SnapshotFile SnapshotList
         AskHostConfig HostConfig HostConfigList ListHostConfigs NewConfig
+        Summoned Summons
         DaemonStatus ListTriggers TriggerList ReadCrontab RebootNode
         AuditList ListAudit
         ClusterDescription DescribeCluster Enroll Enrolled JoinTokenList ListJoinTokens
