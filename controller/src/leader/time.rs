@@ -7,6 +7,7 @@ use muster_model::cluster::TURNS_MAX;
 use muster_proto::durable::{
     AdvanceReservations, AdvanceUsage, ExpireJobs, GiveTurns, NextOccurrence, PurgeRequests, command,
 };
+use tokio::time::Instant;
 
 use super::term::Term;
 use crate::services::{next_start_ms, utc_offset_s};
@@ -16,11 +17,14 @@ const TOGETHER_MAX: usize = 1_000;
 
 /// A new leader waits so long at most for the nodes with jobs. They try to connect every few seconds.
 const REPORTS_WAIT_MAX: Duration = Duration::from_secs(15);
+/// Charges wait longer for them, because a charge is not taken back. This is the default of `PriorityCalcPeriod`.
+const CHARGES_WAIT_MAX: Duration = Duration::from_secs(300);
 
 pub(super) async fn run(term: Term) {
     let look_again = term.controller.settings.timers.look_again;
     let mut slice_ms = 0;
-    await_reports(&term, look_again).await;
+    let mut awaited = Awaited::at_start(&term);
+    await_reports(&term, &mut awaited, look_again).await;
     loop {
         if term.member.proposer.time_lags() {
             // Nothing was proposed for long, or all controllers were down. This command changes nothing, but its time stamp moves cluster time.
@@ -35,7 +39,8 @@ pub(super) async fn run(term: Term) {
             u128::from(now_ms.saturating_sub(term.member.local.read(|cluster| cluster.meta().usage_ms)))
                 >= every.as_millis()
         });
-        if is_early || term.member.local.read(|cluster| cluster.is_usage_due(now_ms)) {
+        let may_charge = awaited.is_over(&term, CHARGES_WAIT_MAX);
+        if may_charge && (is_early || term.member.local.read(|cluster| cluster.is_usage_due(now_ms))) {
             let advance = command::Body::AdvanceUsage(AdvanceUsage { utc_offset_s: utc_offset_s(now_ms) });
             let _ = term.member.proposer.propose_as_leader(advance).await;
         }
@@ -53,19 +58,46 @@ pub(super) async fn run(term: Term) {
     }
 }
 
-/// Jobs may have ended while no controller answered. Until their nodes have said so, they would be charged, and could
-/// be taken for jobs that exceeded their limit.
-async fn await_reports(term: &Term, look_again: Duration) {
-    let (began, now_ms) = (tokio::time::Instant::now(), term.member.now_ms().max((term.controller.platform.wall_ms)()));
-    let busy: Vec<u32> = term.member.local.read(|cluster| {
-        let is_due = cluster.is_usage_due(now_ms) || !cluster.due(now_ms, 1).is_empty();
-        let busy = cluster.nodes.iter().filter(|node| is_due && node.is_reachable() && !node.allocations.is_empty());
-        busy.map(|node| node.index()).collect()
-    });
-    let mut is_complete = busy.is_empty();
-    while !is_complete && began.elapsed() < REPORTS_WAIT_MAX {
-        is_complete = busy.iter().all(|node| term.member.sessions.link(*node).is_some());
-        // Reports follow the opening of a session.
+/// The nodes with jobs that this leader has not heard yet. Their jobs may have ended while no controller answered.
+/// Until the nodes have said so, such jobs would be charged, and could be taken for jobs that exceeded their limit.
+struct Awaited {
+    nodes: Vec<u32>,
+    since: Instant,
+}
+
+impl Awaited {
+    fn at_start(term: &Term) -> Self {
+        let nodes = term.member.local.read(|cluster| {
+            let busy = cluster.nodes.iter().filter(|node| node.is_reachable() && !node.allocations.is_empty());
+            busy.map(|node| node.index()).collect()
+        });
+        Self { nodes, since: Instant::now() }
+    }
+
+    /// Reports follow the opening of a session. So the wait is over one call after the last node has come.
+    fn is_over(&mut self, term: &Term, limit: Duration) -> bool {
+        if self.nodes.is_empty() || self.since.elapsed() >= limit {
+            return true;
+        }
+        let is_heard = |index: &u32| {
+            let node = term
+                .member
+                .local
+                .read(|cluster| cluster.nodes.get(*index).map(|it| (it.is_reachable(), it.row.unreported)));
+            node.is_none_or(|(is_reachable, owes_journal)| {
+                !is_reachable || (!owes_journal && term.member.sessions.link(*index).is_some())
+            })
+        };
+        self.nodes.retain(|index| !is_heard(index));
+        false
+    }
+}
+
+/// Waits for the nodes if a time limit has passed.
+async fn await_reports(term: &Term, awaited: &mut Awaited, look_again: Duration) {
+    let now_ms = term.member.now_ms().max((term.controller.platform.wall_ms)());
+    let is_due = term.member.local.read(|cluster| !cluster.due(now_ms, 1).is_empty());
+    while is_due && !awaited.is_over(term, REPORTS_WAIT_MAX) {
         tokio::time::sleep(look_again).await;
     }
 }
