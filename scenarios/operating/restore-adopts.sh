@@ -47,7 +47,7 @@ expect RUNNING "$(queued "${array}_1")"
 expect "bob n1 adopted" "$(adopted "$new")"
 expect 8 "$(shown node n1 CPUAlloc)"
 await 15 'bob|FAILED|4:0' result "$meanwhile"
-expect 'alice|NODE_FAIL|0:0' "$(result "$vanished")"
+expect 'PENDING ran after the snapshot, held' "$(queued "$vanished" '%T %r')"
 expect 'PENDING ran after the snapshot, held' "$(queued "$finished" '%T %r')"
 
 # The job on the silent node could start elsewhere now. A new job does.

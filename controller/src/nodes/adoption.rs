@@ -1,6 +1,6 @@
 //! After a restore: passes on what a node says it runs.
 
-use muster_model::cluster::Outcome;
+use muster_model::cluster::{Outcome, UPKEEP_LEVEL};
 use muster_proto::durable::{AdoptAttempts, command};
 
 use super::hello::RegisteredNode;
@@ -11,7 +11,10 @@ use super::report::from_node;
 pub(super) async fn record(registered: &RegisteredNode, report: AdoptAttempts) -> Option<()> {
     let (count, last) = (report.attempts.len(), report.last);
     // The session says whose resources these are, not the message.
-    let report = AdoptAttempts { node: registered.node, epoch: registered.epoch, ..report };
+    let mut report = AdoptAttempts { node: registered.node, epoch: registered.epoch, ..report };
+    if registered.member.local.read(|cluster| cluster.meta().feature_level) < UPKEEP_LEVEL {
+        report.forgotten_tasks.clear();
+    }
     let command = from_node(&registered.name, command::Body::AdoptAttempts(report));
     let outcome = match registered.member.proposer.enqueue(command).await {
         Ok(pending) => pending.outcome().await.map_err(|why| why.to_string()),

@@ -9,7 +9,7 @@ use prost::Message;
 use super::{Agent, AttemptRow, Phase, StepRow};
 
 /// Bytes of the attempts in one message. With the lists of sluids, the message fits into a command of the log.
-const PART_BYTES_MAX: usize = 512 * 1024;
+const PART_BYTES_MAX: usize = 384 * 1024;
 
 impl Agent {
     /// The journal in one or more parts. `now_ms`: by the boot-time clock.
@@ -20,7 +20,8 @@ impl Agent {
         found.sort_by_key(|it| (!it.released, !it.suspended));
         let begun = self.attempts.values().filter(|row| row.phase() != Phase::Refused);
         let kept: BTreeMap<u64, u32> = begun.map(|row| (row.sluid, row.attempt)).collect();
-        let mut forgotten = self.forgotten.clone();
+        let mut forgotten: BTreeMap<u64, u32> = self.forgotten.values().map(|row| (row.sluid, row.attempt)).collect();
+        let forgotten_tasks = self.forgotten.values().filter_map(|row| Some((row.sluid, row.task?))).collect();
         let refused = self.attempts.values().filter(|row| row.phase() == Phase::Refused);
         forgotten.extend(refused.map(|row| (row.sluid, row.attempt)));
         let (node, epoch) = (self.registration.node, self.registration.epoch);
@@ -35,7 +36,7 @@ impl Agent {
             bytes += attempt.encoded_len();
             part.attempts.push(attempt);
         }
-        parts.push(AdoptAttempts { forgotten, last: true, ..part });
+        parts.push(AdoptAttempts { forgotten, forgotten_tasks, last: true, ..part });
         parts
     }
 }

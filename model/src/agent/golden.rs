@@ -64,7 +64,7 @@ fn records() -> Vec<Sample> {
         record("Authority", Body::FencingToken(fencing_token)),
         record("Registration", Body::Registration(RegistrationRow { node: 4, epoch: 5, lease_ms: 0 })),
         record("Attempt", Body::Attempt(Box::new(attempt()))),
-        record("Forgotten", Body::Forgotten(ForgottenRow { sluid: 7, attempt: 2 })),
+        record("Forgotten", Body::Forgotten(ForgottenRow { sluid: 7, attempt: 2, task: None })),
         record("Boot", Body::Boot("b".into())),
         record("Witnesses", Body::Witnesses(WitnessSet { version: 2, witnesses: Vec::new() })),
         record("leased_registration", Body::Registration(RegistrationRow { node: 4, epoch: 5, lease_ms: 1_000 })),
@@ -76,7 +76,15 @@ fn rows() -> Vec<Sample> {
     let place = StepNode { node: 4, tasks: 2, ..StepNode::default() };
     vec![
         Sample::of(&RegistrationRow { node: 4, epoch: 5, lease_ms: 1_000 }),
-        Sample::of(&ForgottenRow { sluid: 7, attempt: 2 }),
+        Sample::of(&ForgottenRow { sluid: 7, attempt: 2, task: None }),
+        Sample::alternative(
+            "task",
+            &ForgottenRow {
+                sluid: 7,
+                attempt: 2,
+                task: Some(muster_proto::durable::ArrayTask { array_job_id: 5, task: 3 }),
+            },
+        ),
         Sample::of(&AttemptRow { suspended_since_ms: Some(9), ..attempt() }),
         Sample::of(&StepRow { leased: true, ..step() }),
         Sample::alternative("named_step", &StepRow { name: "n".into(), place: Some(place), ..StepRow::default() }),

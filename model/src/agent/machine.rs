@@ -36,7 +36,7 @@ pub struct Agent {
     pub(super) registration: RegistrationRow,
     pub(super) attempts: BTreeMap<AttemptKey, AttemptRow>,
     /// The highest forgotten attempt of each job.
-    pub(super) forgotten: BTreeMap<u64, u32>,
+    pub(super) forgotten: BTreeMap<u64, ForgottenRow>,
     /// Steps to launch as soon as their attempt is prepared. Not in the journal: after a
     /// restart the leader orders them again.
     pub(super) launches: BTreeMap<AttemptKey, Box<wire::LaunchStep>>,
@@ -176,8 +176,7 @@ impl Agent {
             bodies.push(record::Body::Registration(self.registration));
         }
         bodies.extend(self.witnesses().map(record::Body::Witnesses));
-        let forgotten = self.forgotten.iter().map(|(sluid, attempt)| ForgottenRow { sluid: *sluid, attempt: *attempt });
-        bodies.extend(forgotten.map(record::Body::Forgotten));
+        bodies.extend(self.forgotten.values().copied().map(record::Body::Forgotten));
         bodies.extend(self.attempts.values().map(|row| record::Body::Attempt(Box::new(row.clone()))));
         bodies.into_iter().map(|body| Record { next_seq: self.next_seq, body: Some(body) }).collect()
     }
@@ -201,8 +200,8 @@ impl Agent {
         let key = AttemptKey { sluid: row.sluid, attempt: row.attempt };
         self.attempts.remove(&key);
         self.launches.remove(&key);
-        let highest = self.forgotten.entry(row.sluid).or_default();
-        *highest = row.attempt.max(*highest);
+        let highest = self.forgotten.entry(row.sluid).or_insert(row);
+        highest.attempt = row.attempt.max(highest.attempt);
         while self.forgotten.len() > FORGOTTEN_MAX {
             self.forgotten.pop_first();
         }

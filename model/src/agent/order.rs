@@ -1,5 +1,6 @@
 //! Orders of the leader. A repeated order starts nothing, and is answered by the same report.
 
+use muster_proto::durable::ArrayTask;
 use muster_proto::wire::{self, order};
 
 use super::ending::How;
@@ -87,7 +88,7 @@ impl Agent {
             self.repeat(key, |kind| matches!(kind, Kind::Prepared | Kind::Refused | Kind::Released), out);
             return Ok(());
         }
-        if self.forgotten.get(&key.sluid).is_some_and(|last| key.attempt <= *last) {
+        if self.forgotten.get(&key.sluid).is_some_and(|last| key.attempt <= last.attempt) {
             return Err("an order for an attempt that is over and forgotten");
         }
         let of_job = AttemptKey { sluid: key.sluid, attempt: 0 }..AttemptKey { sluid: key.sluid, attempt: u32::MAX };
@@ -196,7 +197,8 @@ impl Agent {
         now: u64,
         out: &mut Vec<Action>,
     ) -> Result<(), &'static str> {
-        if self.forgotten.get(&key.sluid).is_some_and(|last| key.attempt <= *last) && !self.attempts.contains_key(&key)
+        if self.forgotten.get(&key.sluid).is_some_and(|last| key.attempt <= last.attempt)
+            && !self.attempts.contains_key(&key)
         {
             return Err("the end of an attempt that is over and forgotten");
         }
@@ -266,7 +268,9 @@ impl Agent {
         if row.phase() < Phase::Released {
             return Err("told to forget an attempt that is not over here");
         }
-        let forgotten = ForgottenRow { sluid: key.sluid, attempt: key.attempt };
+        let facts = row.prepare.as_ref().and_then(|prepare| prepare.facts.as_ref());
+        let task = facts.and_then(|it| Some(ArrayTask { array_job_id: it.array_job_id, task: it.array_task? }));
+        let forgotten = ForgottenRow { sluid: key.sluid, attempt: key.attempt, task };
         self.forget_row(forgotten);
         out.push(self.journal(record::Body::Forgotten(forgotten)));
         out.push(Action::Clean { attempt: key });

@@ -71,6 +71,9 @@ pub struct ForgottenRow {
     /// The attempt.
     #[prost(uint32, tag = "2")]
     pub attempt: u32,
+    /// `None`: the job was no task of an array.
+    #[prost(message, optional, tag = "3")]
+    pub task: Option<muster_proto::durable::ArrayTask>,
 }
 
 /// Progress of an attempt on this node. It only moves forward.

@@ -88,7 +88,7 @@ fn take_over(spool: &Path, journal: &FileJournal, boot_id: &str) -> io::Result<(
     for bytes in &mut records {
         if let Some(old) = OldRecord::decode(&bytes[..]).ok().filter(|old| old.attempt.order.spec.kind != 0) {
             let (sluid, attempt) = (old.attempt.sluid, old.attempt.attempt);
-            let body = Some(record::Body::Forgotten(ForgottenRow { sluid, attempt }));
+            let body = Some(record::Body::Forgotten(ForgottenRow { sluid, attempt, task: None }));
             *bytes = Record { next_seq: old.next_seq, body }.encode_to_vec();
             attempts.insert((sluid, attempt), old.attempt);
             has_format_1 = true;

@@ -29,7 +29,7 @@ known! {
         CreateJoinToken EnrollHost JoinTokenRow RevokeJoinToken
         AdvancePower Power
         AdvanceReservations DeleteReservation NameListChange NextOccurrence PutReservation ReservationRow ReservationUser
-        AdoptAttempts Adoption AdoptionRow EndAdoption NodeAttempt NodeStep
+        AdoptAttempts Adoption AdoptionRow ArrayTask EndAdoption NodeAttempt NodeStep
         Import ImportedNodeTime ImportedResources ImportedRun ImportedUsage NodeSpan
         JobNotice
         AuditRow Logging QueueTimes RecordAudit SetLogging

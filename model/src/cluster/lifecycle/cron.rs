@@ -5,8 +5,12 @@ use muster_proto::durable::{CrontabRow, HoldKind, Identity, RepeatCronJobs};
 
 use crate::cluster::budget::RECORDS_AT_ONCE_MAX;
 use crate::cluster::command_result::{CommandResult, done};
+use crate::cluster::level::UPKEEP_LEVEL;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
+
+/// A job whose run is skipped waits so long, unless the leader gives it its next time before that.
+const SKIPPED_WAIT_MS: u64 = 365 * 86_400_000;
 
 impl Cluster {
     /// A job is over. If it was cancelled, or ended while it waited, its entry becomes a comment.
@@ -20,6 +24,15 @@ impl Cluster {
         self.crontabs.put(row, &mut self.changed);
     }
 
+    /// The run for which the job waits has happened already. Returns whether the job is that of a crontab entry.
+    pub(crate) fn skip_cron_run(&mut self, job: &Job) -> bool {
+        let Some((mut row, at)) = self.crontabs.entry_of(job).map(|(row, at)| (row.clone(), at)) else { return false };
+        row.entries[at].over = true;
+        self.crontabs.put(row, &mut self.changed);
+        self.begin_at(job.sluid(), self.now_ms() + SKIPPED_WAIT_MS);
+        true
+    }
+
     pub(crate) fn repeat_cron_jobs(&mut self, command: &RepeatCronJobs) -> CommandResult {
         for (&sluid, &begin_ms) in command.begin_ms.iter().take(RECORDS_AT_ONCE_MAX) {
             let Some(job) = self.jobs.get(sluid) else { continue };
@@ -28,7 +41,7 @@ impl Cluster {
             // The uid may have been given to somebody else.
             if begin_ms == 0 || command.identity.user_name != job.spec().identity.user_name {
                 disable_entry(&mut row, at);
-            } else if job.is_over() {
+            } else if job.is_over() || (job.is_startable() && self.meta.feature_level >= UPKEEP_LEVEL) {
                 self.wait_for_next_run(sluid, begin_ms, &command.identity);
             }
             self.crontabs.put(row, &mut self.changed);
@@ -38,8 +51,12 @@ impl Cluster {
 
     fn wait_for_next_run(&mut self, sluid: u64, begin_ms: u64, identity: &Identity) {
         self.requeue_finished(sluid);
+        self.edit_job_and_spec(sluid, |_, spec| renew(&mut spec.identity, identity));
+        self.begin_at(sluid, begin_ms);
+    }
+
+    fn begin_at(&mut self, sluid: u64, begin_ms: u64) {
         self.edit_job_and_spec(sluid, |row, spec| {
-            renew(&mut spec.identity, identity);
             spec.timing.begin_ms = begin_ms;
             row.eligible_ms = if row.hold() == HoldKind::None { begin_ms } else { 0 };
         });

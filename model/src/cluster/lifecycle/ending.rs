@@ -31,11 +31,13 @@ pub(crate) struct Ending {
     pub(crate) hold: bool,
     /// When the work ended, if the node could not report that at once; `None`: now.
     pub(crate) at_ms: Option<u64>,
+    /// Nobody knows how the work ended. So no mail and no counter calls it a failure.
+    pub(crate) is_unknown: bool,
 }
 
 impl Ending {
     pub(crate) fn of(cause: EndCause) -> Self {
-        Self { cause, wait_status: 0, by_uid: None, requeue: false, hold: false, at_ms: None }
+        Self { cause, wait_status: 0, by_uid: None, requeue: false, hold: false, at_ms: None, is_unknown: false }
     }
 }
 
@@ -49,6 +51,13 @@ impl Cluster {
         let now = self.now_ms();
         self.charge_until(sluid, ending.at_ms.unwrap_or(now));
         self.edit_job(sluid, |row| mark_ended(row, ending, now));
+        if !ending.is_unknown {
+            self.announce_end(sluid, ending);
+        }
+        self.events.push(Event::ScheduleAgain);
+    }
+
+    fn announce_end(&mut self, sluid: u64, ending: Ending) {
         let counters = self.counters();
         match ending.cause {
             EndCause::Exited if ending.wait_status == 0 => counters.completed += 1,
@@ -56,7 +65,6 @@ impl Cluster {
             _ => counters.failed += u64::from(!ending.requeue),
         }
         self.send_mail(sluid, if ending.requeue { mail::REQUEUE } else { mail::END });
-        self.events.push(Event::ScheduleAgain);
     }
 
     /// Sets the phase of the newest attempt on one node. If that was the last node, the attempt is over.

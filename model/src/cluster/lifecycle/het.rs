@@ -14,7 +14,7 @@ impl Cluster {
         if !job.is_het() || !ends_all(job, attempt, ending) {
             return self.end_own_work(sluid, ending);
         }
-        let requeue = ending.requeue && self.jobs.components(job).all(|it| it.may_requeue());
+        let requeue = ending.requeue && (ending.is_unknown || self.jobs.components(job).all(|it| it.may_requeue()));
         for component in job.components() {
             self.end_own_work(component, Ending { requeue, hold: ending.hold && requeue, ..ending });
             if requeue {

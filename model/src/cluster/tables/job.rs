@@ -112,9 +112,12 @@ impl Job {
 
     /// Whether it may be requeued after its attempt was lost or failed.
     pub(crate) fn may_requeue(&self) -> bool {
-        // A job that was adopted after a restore may have no stored script.
-        let is_adopted = self.spec().script.as_ref().is_some_and(|script| script.hash.is_empty());
-        self.kind() == JobKind::Batch && self.spec().requeue.unwrap_or(false) && !is_adopted
+        self.has_script() && self.spec().requeue.unwrap_or(false)
+    }
+
+    /// A batch job that was adopted after a restore may have no stored script.
+    pub(crate) fn has_script(&self) -> bool {
+        self.kind() == JobKind::Batch && !self.spec().script.as_ref().is_some_and(|script| script.hash.is_empty())
     }
 
     /// Whether the job ends with this step: the batch script, or the step of a direct srun.

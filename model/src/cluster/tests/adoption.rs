@@ -2,8 +2,9 @@
 
 use muster_proto::durable::adoption_row::Outcome as Adoption;
 use muster_proto::durable::{
-    AdoptAttempts, ApplyConfig, BeginGeneration, EndAdoption, JobTarget, KnownAttempt, NodeAttempt, NodeBase, NodeStep,
-    RegisterNode, RequeueJob, StepExit, command::Body,
+    AdoptAttempts, ApplyConfig, ArrayTask, BeginGeneration, Dependency, DependencyTerm, EndAdoption, JobTarget,
+    KnownAttempt, NodeAttempt, NodeBase, NodeStep, RegisterNode, RequeueJob, StepExit, command::Body,
+    dependency_term::Kind,
 };
 
 use crate::cluster::testing::*;
@@ -196,4 +197,45 @@ fn a_job_whose_first_node_never_reports_ends() {
     scene.client(0, Body::EndAdoption(EndAdoption { why: "gone".to_owned() }));
     scene.released(sluid, 1);
     assert_eq!(scene.long_state(sluid), "NODE_FAIL");
+}
+
+#[test]
+fn nothing_follows_from_a_lost_result_until_a_person_decides() {
+    let mut scene = Scene::up();
+    scene.raise_level();
+    let with_mail =
+        changed(batch(), |it| (it.requeue, it.notify.mail_types) = (Some(false), muster_dialect::mail::FAIL));
+    let lost = scene.run(with_mail, &[(0, 1)]);
+    let after = |kind: Kind| {
+        let terms = vec![DependencyTerm { kind: kind.into(), job_id: 1, ..DependencyTerm::default() }];
+        changed(batch(), |it| {
+            (it.dependency, it.kill_on_invalid_dependency) = (Some(Dependency { terms, any: false }), true);
+        })
+    };
+    let (next, undo) = (scene.submit(after(Kind::AfterOk)), scene.submit(after(Kind::AfterNotOk)));
+    restore(&mut scene);
+    (0..4).for_each(|node| _ = report(&mut scene, node, Vec::new()));
+    scene.later(600_000);
+    for sluid in [lost, next, undo] {
+        assert!(scene.long_state(sluid) == "PENDING" && scene.place(sluid, &[(1, 1)]).is_err(), "{sluid}");
+    }
+    assert_eq!((result(&scene, lost), scene.cluster.outbox.in_turn(9).len()), (Some(Adoption::Held), 0));
+    scene.cancel(0, 1);
+    assert_eq!((scene.long_state(next), scene.place(undo, &[(1, 1)])), ("CANCELLED", Ok(())));
+}
+
+#[test]
+fn tasks_that_ran_after_the_snapshot_are_held_and_the_others_are_not() {
+    let mut scene = Scene::up();
+    scene.raise_level();
+    let whole = scene.submit(array(1, 4, 0));
+    let sluid = restore(&mut scene);
+    let forgotten_tasks = [(sluid, 1), (sluid + 1, 3), (sluid + 2, 99)]
+        .map(|(sluid, task)| (sluid, ArrayTask { array_job_id: 1, task }))
+        .into();
+    let epoch = scene.cluster.nodes.get(0).unwrap().row.epoch;
+    scene.node(Body::AdoptAttempts(AdoptAttempts { epoch, forgotten_tasks, last: true, ..AdoptAttempts::default() }));
+    let of = |task| scene.cluster.jobs.by_job_id(1, Some(task)).unwrap().sluid();
+    assert_eq!([of(1), of(3), whole].map(|it| result(&scene, it)), [Some(Adoption::Held), Some(Adoption::Held), None]);
+    assert_eq!(crate::resources::array::tasks(&scene.job(whole).row.pending_tasks).collect::<Vec<_>>(), [2, 4]);
 }

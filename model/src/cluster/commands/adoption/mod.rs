@@ -7,6 +7,7 @@
 
 mod attempt;
 mod job;
+mod lost_results;
 mod report;
 mod steps;
 mod waiting;

@@ -3,18 +3,15 @@
 //! | the state has | the node has | result |
 //! |---|---|---|
 //! | the attempt, on this node | it | it continues, with its newer steps and time limit |
-//! | the attempt, on this node | nothing | it ended after the snapshot: NODE_FAIL, because its result is lost |
+//! | the attempt, on this node | nothing | it ended after the snapshot, and its result is lost: held |
 //! | no job, a waiting one, or an older attempt | an attempt | adopted; if that is impossible, the node ends it |
-//! | a waiting job | a run that is over and forgotten | held |
+//! | a waiting job | a run that is over and forgotten | held; a crontab entry waits for its next time |
 
-use muster_dialect::state::Reason;
 use muster_proto::adoption::ADOPTED_AT_ONCE_MAX;
 use muster_proto::durable::adoption_row::Outcome;
-use muster_proto::durable::{AdoptAttempts, AdoptionRow, Attempt, EndCause, HoldKind, NodeAttempt, NodePhase};
+use muster_proto::durable::{AdoptAttempts, AdoptionRow, EndCause, NodeAttempt, NodePhase};
 
 use crate::cluster::command_result::{ReportResult, done, stale};
-use crate::cluster::commands::job::hold::hold_as;
-use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{Job, began_ms};
 
@@ -39,13 +36,13 @@ impl Cluster {
         for (sluid, attempt) in report.forgotten.iter().filter(|(sluid, _)| !report.kept.contains_key(sluid)) {
             self.hold_after_run(*sluid, *attempt);
         }
+        self.hold_forgotten_tasks(report);
         if report.last {
             self.note_reported(report.node);
         }
         Ok(done())
     }
 
-    /// The job is not requeued: it has most likely done its work.
     fn end_if_vanished(&mut self, sluid: u64, report: &AdoptAttempts) {
         let Some((job, attempt)) = self.placed(sluid) else { return };
         let Some(part) = self.live_part(sluid, report.node).filter(|part| part.epoch == report.epoch) else { return };
@@ -56,32 +53,10 @@ impl Cluster {
             return;
         }
         if attempt.cause() == EndCause::None {
-            self.note_adoption(AdoptionRow { start_ms: began_ms(attempt), ..row_of_job(job, Outcome::Vanished) });
+            let row = AdoptionRow { start_ms: began_ms(attempt), ..row_of_job(job, Outcome::Vanished) };
+            self.end_without_result(row);
         }
-        self.end_work(sluid, Ending::of(EndCause::NodeFail));
         self.set_phase(sluid, report.node, NodePhase::Released, "it ended after the snapshot");
-    }
-
-    /// Holds a waiting job that a node has run. Its next attempt gets a higher number, or the node would refuse it.
-    fn hold_after_run(&mut self, sluid: u64, number: u32) {
-        let is_older = |job: &Job| job.newest_attempt().is_none_or(|newest| newest.number < number);
-        let job = self.jobs.get(sluid).filter(|job| job.is_startable() && self.is_restored(job) && is_older(job));
-        let Some(job) = job.filter(|_| number < u32::MAX / 2).cloned() else { return };
-        self.note_adoption(AdoptionRow { attempt: number, ..row_of_job(&job, Outcome::Held) });
-        for component in job.components() {
-            self.hold_as_run_before(component);
-            self.edit_job(component, |row| {
-                (row.attempts, row.restarts) = (vec![Attempt { number, ..Attempt::default() }], number);
-            });
-        }
-    }
-
-    pub(super) fn hold_as_run_before(&mut self, sluid: u64) {
-        self.edit_job(sluid, |row| {
-            hold_as(row, HoldKind::Admin);
-            row.reason = u32::from(Reason::JobHeldAdmin.code());
-            "ran after the snapshot, held".clone_into(&mut row.reason_detail);
-        });
     }
 
     /// An adoption replaces what was noted before. Anything else does not.
@@ -110,7 +85,7 @@ pub(super) fn row_of(found: &NodeAttempt, outcome: Outcome) -> AdoptionRow {
     }
 }
 
-fn row_of_job(job: &Job, outcome: Outcome) -> AdoptionRow {
+pub(super) fn row_of_job(job: &Job, outcome: Outcome) -> AdoptionRow {
     AdoptionRow {
         sluid: job.sluid(),
         attempt: job.newest_attempt().map_or(0, |attempt| attempt.number),
