@@ -17,6 +17,20 @@ use super::stale;
 /// How long controllers that never answered are tried.
 const NEVER_REACHED: Duration = Duration::from_secs(20);
 
+fn needs_admin_host(body: &request::Body) -> bool {
+    use request::Body::{ChangeReplica, FinishUpgrade, Import, LoadArchive, PurgeHistory, Reconfigure, SetTrigger};
+    matches!(
+        body,
+        ChangeReplica(_)
+            | FinishUpgrade(_)
+            | Import(_)
+            | LoadArchive(_)
+            | PurgeHistory(_)
+            | Reconfigure(_)
+            | SetTrigger(_)
+    )
+}
+
 /// See the module.
 #[derive(Clone)]
 pub(crate) struct Client {
@@ -26,7 +40,11 @@ pub(crate) struct Client {
     failed: Arc<Mutex<Option<String>>>,
     patience: Duration,
     program: String,
+    /// Shows this host's certificate. It is made for the first request that only admin hosts may send.
+    as_host: Option<Arc<LazyLock<Option<Client>, MakeClient>>>,
 }
+
+type MakeClient = Box<dyn FnOnce() -> Option<Client> + Send>;
 
 impl Client {
     pub(crate) fn new(platform: &Platform, credentials: Arc<dyn Credentials>, options: ClientOptions) -> Self {
@@ -36,12 +54,21 @@ impl Client {
         let platform = Platform { net, ..platform.clone() };
         let program = options.program.clone();
         let inner = muster_channel::Client::new(platform, credentials, options);
-        Self { inner, reached, failed, patience: NEVER_REACHED, program }
+        Self { inner, reached, failed, patience: NEVER_REACHED, program, as_host: None }
     }
 
     /// As the channel's.
     pub(crate) fn with_names(self, names: Names) -> Self {
         Self { inner: self.inner.with_names(names), ..self }
+    }
+
+    /// `make` returns `None` if this user cannot show a certificate of the host.
+    pub(super) fn with_host_certificate(self, make: MakeClient) -> Self {
+        Self { as_host: Some(Arc::new(LazyLock::new(make))), ..self }
+    }
+
+    fn as_host(&self) -> &Self {
+        self.as_host.as_deref().and_then(|made| LazyLock::force(made).as_ref()).unwrap_or(self)
     }
 
     /// The same client, which waits out any outage of the controllers.
@@ -55,7 +82,8 @@ impl Client {
     /// See [`CallError`].
     pub(crate) async fn call(&self, body: request::Body) -> Result<reply::Body, CallError> {
         let Some(reporter) = stale::is_taken(&self.program, &body) else {
-            return self.ask(self.inner.question(body)).await;
+            let client = if needs_admin_host(&body) { self.as_host() } else { self };
+            return client.ask(client.inner.question(body)).await;
         };
         let (answer, age) = tokio::select! {
             answer = self.inner.call_stale(body) => answer?,
@@ -104,9 +132,10 @@ impl Client {
     /// # Errors
     /// See [`CallError`].
     pub(crate) async fn save_snapshot(&self) -> Result<muster_channel::Saving, CallError> {
+        let client = self.as_host();
         tokio::select! {
-            saving = self.inner.save_snapshot() => saving,
-            () = self.never_reached() => Err(self.unreachable()),
+            saving = client.inner.save_snapshot() => saving,
+            () = client.never_reached() => Err(client.unreachable()),
         }
     }
 

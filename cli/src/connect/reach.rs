@@ -47,7 +47,13 @@ impl Site {
         let cluster = self.config.cluster_name.clone();
         reporter.verbose(&format!("cluster {cluster}, controllers {}", options.controllers.join(" ")));
         reporter.debug(&format!("credentials are made by {}", credentials.name()));
-        let client = Client::new(&platform, credentials.clone(), options).with_names(self.names());
+        let mut client = Client::new(&platform, credentials.clone(), options.clone()).with_names(self.names());
+        if tls::wants_own_authority(self) {
+            let (credentials, names) = (credentials.clone(), self.names());
+            client = client.with_host_certificate(Box::new(move || {
+                Some(Client::new(&tls::of_host(&options.cluster)?, credentials, options).with_names(names))
+            }));
+        }
         Ok(Reach { platform, credentials, client, cluster })
     }
 

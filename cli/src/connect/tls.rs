@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use muster_channel::Platform;
-use muster_channel::tls::{TlsError, TlsSite};
+use muster_channel::tls::{Role, Tls, TlsError, TlsSite};
+use muster_channel::{Home, Platform};
 use nix::unistd::{User, geteuid};
 
 use super::site::Site;
@@ -25,6 +25,13 @@ pub(super) fn platform(site: &Site) -> Result<Platform, TlsError> {
     let owners: Vec<u32> = slurm_user.into_iter().chain([own.as_raw()]).collect();
     let tls = settings(site, &owners).command(&user, &platform)?;
     Ok(platform.with_tls(tls.as_ref()))
+}
+
+/// Connections that show the certificate with which this host has joined. `None`: this user can read none.
+pub(super) fn of_host(cluster: &str) -> Option<Platform> {
+    let (home, platform) = (Some(Home::of_host()).filter(|home| home.has_authority_of(cluster))?, Platform::real());
+    let tls = [Role::Replica, Role::Node].into_iter().find_map(|role| Tls::of_home(&home, role, &platform).ok()?)?;
+    Some(platform.with_tls(Some(&tls)))
 }
 
 /// Whether the site leaves its certificates to `muster init` and `muster join`.

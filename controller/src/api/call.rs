@@ -6,7 +6,7 @@ use std::sync::atomic::AtomicBool;
 use muster_proto::wire::{Age, Done, reply};
 use muster_raft_store::Role;
 
-use crate::context::{ControllerContext, ReplicaContext};
+use crate::context::{AdminHosts, ControllerContext, ReplicaContext};
 use crate::listing::EncodedListing;
 use crate::request::{Caller, Refusal};
 use crate::services::add_one;
@@ -45,6 +45,11 @@ impl Call<'_> {
             return Ok(());
         }
         Err(self.redirect())
+    }
+
+    /// For what would make root of one node root of the cluster.
+    pub(super) fn require_admin_host(&self) -> Result<(), Refusal> {
+        AdminHosts::of(self.controller, self.member).require(self.caller)
     }
 
     /// To the leader, if it is known.

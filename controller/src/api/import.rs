@@ -27,7 +27,7 @@ const CHUNK_ROWS: usize = 1_000;
 
 impl Call<'_> {
     pub(super) async fn import(&self, request: ImportPart) -> ApiResult {
-        self.caller.require_admin()?;
+        self.require_admin_host()?;
         self.require_leader()?;
         let mut import = request.import.unwrap_or_default();
         if import.runs.len() > IMPORTED_AT_ONCE_MAX {

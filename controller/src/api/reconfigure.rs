@@ -18,6 +18,7 @@ impl Call<'_> {
             let why = "only root and SlurmUser may change the configuration, whatever the AdminLevel of a user is";
             return Err(Refusal::with(errno::ESLURM_USER_ID_MISSING, why));
         }
+        self.require_admin_host()?;
         self.require_leader()?;
         let files = request.files.take().filter(|files| !files.files.is_empty());
         let files =

@@ -27,7 +27,7 @@ pub(super) struct Voter {
 
 impl Call<'_> {
     pub(super) async fn change_replica(&self, request: ChangeReplica) -> ApiResult {
-        self.caller.require_admin()?;
+        self.require_admin_host()?;
         self.require_leader()?;
         match Change::try_from(request.change) {
             Ok(Change::Add) => self.add_replica(&request.name).await,

@@ -15,6 +15,7 @@ use tonic::Status;
 use super::call::{ApiResult, Call};
 use super::route::not_a_member;
 use super::server::{ApiServer, AuthenticatedRequest};
+use crate::context::AdminHosts;
 use crate::request::Refusal;
 
 /// Snapshots that are sent at once.
@@ -68,6 +69,7 @@ impl ApiServer {
             return Err(Refusal::slurm(errno::SLURM_UNEXPECTED_MSG_ERROR));
         };
         let member = self.controller.member().ok_or_else(|| not_a_member(&self.controller))?;
+        AdminHosts::of(&self.controller, &member).require(&caller)?;
         let room = PLACES.try_acquire().map_err(|_| Refusal::busy("two snapshots are being taken already"))?;
         // The snapshot has everything that was acknowledged before this request.
         member.local.replica.read_index().await?;

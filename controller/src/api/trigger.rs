@@ -12,6 +12,8 @@ impl Call<'_> {
         if self.caller.uid != self.controller.settings.own_uid {
             return Err(Refusal::denied());
         }
+        // The controllers run its program.
+        self.require_admin_host()?;
         let controllers = Some(self.member.controller_status());
         self.change(command::Body::SetTrigger(SetTrigger { controllers, ..request })).await
     }

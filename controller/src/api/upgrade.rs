@@ -9,7 +9,7 @@ use crate::request::Refusal;
 impl Call<'_> {
     /// Apply checks the replicas' levels again. The level in force never falls.
     pub(super) async fn finish_upgrade(&self) -> ApiResult {
-        self.caller.require_admin()?;
+        self.require_admin_host()?;
         self.require_leader()?;
         let (now, all) = self.member.local.read(|cluster| {
             let rows = cluster.replicas.iter().filter(|row| !row.retired);

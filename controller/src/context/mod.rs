@@ -4,10 +4,12 @@
 //! [`ReplicaContext`] in one of three ways: its store already belongs to a replica, `muster init` founds the cluster here, or a leader
 //! admits it.
 
+mod admin_hosts;
 mod controller;
 mod peers;
 mod replica;
 
+pub(crate) use admin_hosts::AdminHosts;
 pub(crate) use controller::{ControllerContext, ControllerParts};
 pub(crate) use peers::SILENCE;
 pub(crate) use replica::ReplicaContext;

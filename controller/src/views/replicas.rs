@@ -4,7 +4,7 @@ use muster_proto::durable::ReplicaRow;
 use muster_proto::wire::{ReplicaInfo, ReplicaList};
 use muster_raft_store::{MemberState, Metrics};
 
-use crate::context::{ControllerContext, ReplicaContext};
+use crate::context::{AdminHosts, ControllerContext, ReplicaContext};
 
 pub(crate) fn replicas(controller: &ControllerContext, member: &ReplicaContext) -> ReplicaList {
     let local = &member.local;
@@ -21,6 +21,7 @@ pub(crate) fn replicas(controller: &ControllerContext, member: &ReplicaContext) 
         generation: meta.generation,
         feature_level: meta.feature_level,
         commit_index: metrics.committed_index,
+        lacks_admin_hosts: AdminHosts::of(controller, member) == AdminHosts::Undecided,
     }
 }
 

@@ -45,6 +45,7 @@ pub(super) const SLURMCTLD: &[&str] = &[
     "cloud_reg_addrs",
     "enable_configless",
     "idle_on_node_suspend",
+    "muster_admin_hosts",
     "muster_diskless_nodes",
     "muster_election_ms",
     "muster_replica_port",

@@ -267,6 +267,8 @@ pub(super) const SLURMCTLD: &[&str] = &[
     "idle_on_node_suspend",
     "max_dbd_msg_action",
     "max_powered_nodes",
+    // Ours: where root may change the cluster itself.
+    "muster_admin_hosts",
     // Ours: munge proves the name of a node that has kept nothing from its last boot.
     "muster_diskless_nodes",
     // Ours: the shortest election time-out.

@@ -73,6 +73,11 @@ pub(super) fn check_replicas(findings: &mut Findings, pinged: &[ControllerAnswer
     for (name, _, _) in pinged.iter().filter(|(name, _, answer)| answer.pong().is_some() && !is_member(name)) {
         findings.add(Check::Controllers, Level::Failed, name, "runs, but is not admitted", "see its log");
     }
+    if let Some(leader) = leader.filter(|_| list.lacks_admin_hosts) {
+        let what = "root of any node can change the configuration, and so run programs on the controllers";
+        let advice = "set SlurmctldParameters=muster_admin_hosts: docs/operating/security.md";
+        findings.add(Check::Controllers, Level::Warning, &leader.name, what, advice);
+    }
     if let Some(leader) = leader.filter(|_| list.replicas.iter().filter(|replica| replica.voter).count() < 3) {
         let what = "with fewer than three controllers, none may fail";
         let advice = "add controllers: docs/operating/controllers.md";

@@ -9,7 +9,7 @@ use muster_proto::durable::{Answer, ApplyConfig, ConfigFiles, ConfigRow, FoundCl
 
 use crate::accounting::UsageReset;
 use crate::cluster::command_result::{CommandResult, Refusal, done, require_admin};
-use crate::cluster::level::{POLICY_LEVEL, PROOF_LEVEL};
+use crate::cluster::level::{POLICY_LEVEL, PROOF_LEVEL, UPKEEP_LEVEL};
 use crate::cluster::outcome::Outcome;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
@@ -40,6 +40,7 @@ impl Cluster {
         meta.cluster_name = command.cluster_name.clone();
         meta.generation = command.generation;
         meta.feature_level = command.feature_level;
+        meta.founded_level = if command.feature_level >= UPKEEP_LEVEL { command.feature_level } else { 0 };
         meta.next_sluid = 1;
         meta.next_job_id = in_force.settings.first_job_id;
         meta.next_epoch = 1;
