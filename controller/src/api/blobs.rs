@@ -32,10 +32,10 @@ impl Call<'_> {
             return Err(Refusal::slurm(errno::ESLURM_USER_ID_MISSING));
         }
         let PutBlob { hash, size, offset, data, .. } = request;
-        self.check_quota(owner, &BlobRef { hash: hash.clone(), size })?;
+        let purpose = self.purpose_of_blob(owner, size);
+        self.check_quota(owner, &BlobRef { hash: hash.clone(), size }, purpose)?;
         let chunk = PutBlobChunk { hash, size, offset, data, owner };
-        let answer =
-            self.propose_preparing(command::Body::PutBlobChunk(chunk), self.purpose_of_blob(owner, size)).await?;
+        let answer = self.propose_preparing(command::Body::PutBlobChunk(chunk), purpose).await?;
         Ok(done(answer.message, answer.count, answer.version))
     }
 
@@ -50,7 +50,7 @@ impl Call<'_> {
             return Ok((bytes, None));
         }
         let reference = BlobRef { hash: blob::name(&bytes).to_vec().into(), size: bytes.len() as u64 };
-        self.check_quota(owner, &reference)?;
+        self.check_quota(owner, &reference, purpose)?;
         if bytes.len() <= INLINE_BYTES_MAX {
             return Ok((bytes, Some(reference)));
         }
@@ -68,7 +68,10 @@ impl Call<'_> {
     }
 
     /// Apply checks this too, but only after the bytes have been written to every controller's log.
-    fn check_quota(&self, owner: u32, reference: &BlobRef) -> Result<(), Refusal> {
+    fn check_quota(&self, owner: u32, reference: &BlobRef, purpose: Purpose) -> Result<(), Refusal> {
+        if purpose == Purpose::NewWork {
+            self.check_share_of_disk(owner, reference)?;
+        }
         let refused = self.member.local.read(|cluster| cluster.refuses_blob(owner, reference));
         refused.map_or(Ok(()), |answer| Err(Refusal::rejected(answer)))
     }

@@ -2,13 +2,17 @@
 //! of the space that is left then. Everything else is still accepted: cancels, reports of nodes, and changes by operators.
 
 use muster_dialect::errno;
-use muster_proto::durable::{accounting_change::Change, command::Body};
+use muster_proto::durable::{BlobRef, accounting_change::Change, command::Body};
 use muster_raft_store::Room;
 
 use super::call::Call;
 use crate::request::{ENVIRONMENT_BYTES_MAX, Refusal};
 
 const MIB: u64 = 1 << 20;
+/// Every user may store so many bytes, unless the disks are full.
+const SHARE_BYTES_MIN: u64 = MIB;
+/// The free space must be so many times what one user stores. Each byte is in the log, in the rows, and in a compaction.
+const SHARES: u64 = 8;
 
 /// What a command needs disk space for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,6 +53,25 @@ impl Call<'_> {
         Err(Refusal::with(error, format!("the controllers' disks are full: {}. {result}", full.join(", "))))
     }
 
+    /// One user must not fill the disks for all others, however small they are.
+    pub(super) fn check_share_of_disk(&self, owner: u32, reference: &BlobRef) -> Result<(), Refusal> {
+        let stored = self.member.local.read(|cluster| cluster.stored_bytes_with(owner, reference));
+        let Some(stored) = stored.filter(|bytes| *bytes > SHARE_BYTES_MIN) else { return Ok(()) };
+        let rooms = self.member.voters().0.into_iter().map(|voter| self.member.local.replica.room_of(voter));
+        match share_bytes(rooms.collect()).filter(|share| stored > *share) {
+            None => Ok(()),
+            Some(share) => {
+                let why = format!(
+                    "the scripts and environments of this user's jobs would take {} MiB, and the controllers' disks have \
+                     room for {} MiB of one user: cancel pending jobs, or submit again when some jobs have ended",
+                    stored.div_ceil(MIB),
+                    share.max(SHARE_BYTES_MIN) / MIB
+                );
+                Err(Refusal::with(errno::ESLURM_ACCOUNTING_POLICY, why))
+            }
+        }
+    }
+
     /// A client does not say what it sends ahead. It may be the environment of a step if its owner has a running job.
     pub(super) fn purpose_of_blob(&self, owner: u32, size: u64) -> Purpose {
         let runs_job =
@@ -69,6 +92,14 @@ impl Call<'_> {
         let (full, free): (Vec<_>, Vec<_>) = known.partition(|(_, room)| room.is_low());
         if free.len() * 2 > voters.len() { Vec::new() } else { full }
     }
+}
+
+/// What one user may store, by the space that a majority of the disks has left. `None`: unknown, or they are full.
+fn share_bytes(rooms: Vec<Option<Room>>) -> Option<u64> {
+    let mut left: Vec<u64> =
+        rooms.iter().flatten().map(|room| room.free_bytes.saturating_sub(room.low_bytes)).collect();
+    left.sort_unstable_by_key(|bytes| std::cmp::Reverse(*bytes));
+    left.get(rooms.len() / 2).filter(|bytes| **bytes > 0).map(|bytes| bytes / SHARES)
 }
 
 fn grows(body: &Body) -> bool {

@@ -101,9 +101,15 @@ impl Cluster {
 
     /// Why `owner` may not store this blob. The leader checks it before it writes the bytes into the log.
     pub fn refuses_blob(&self, owner: u32, reference: &BlobRef) -> Option<Answer> {
-        let is_begun = BlobKey::new(owner, &reference.hash).is_some_and(|key| self.blobs.get(&key).is_some());
-        let refusal = self.check_stored_bytes(owner, reference.size).err().filter(|_| !is_begun)?;
+        self.stored_bytes_with(owner, reference)?;
+        let refusal = self.check_stored_bytes(owner, reference.size).err()?;
         Some(Answer { error: refusal.error.code, message: refusal.message, ..Answer::default() })
+    }
+
+    /// The bytes that `owner` would store with this blob. `None`: it is stored or begun already.
+    pub fn stored_bytes_with(&self, owner: u32, reference: &BlobRef) -> Option<u64> {
+        let is_begun = BlobKey::new(owner, &reference.hash).is_some_and(|key| self.blobs.get(&key).is_some());
+        (!is_begun).then(|| self.blobs.stored_by(owner).bytes.saturating_add(reference.size))
     }
 
     /// Bytes that one user may store.
