@@ -15,6 +15,7 @@ fn main() {
         "durable/accounting.proto",
         "durable/adoption.proto",
         "durable/command.proto",
+        "durable/history.proto",
         "durable/joining.proto",
         "durable/import.proto",
         "durable/program.proto",

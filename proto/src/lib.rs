@@ -7,6 +7,7 @@
 //! This crate decides nothing. The pure crates use its messages; the feature `service` adds the gRPC stubs.
 
 pub mod adoption;
+pub mod archive;
 pub mod blob;
 mod config_files;
 pub mod field_levels;

@@ -2,7 +2,7 @@
 
 use muster_dialect::conf::{Origin, PastVersion, Statements};
 use muster_dialect::errno;
-use muster_model::cluster::PROOF_LEVEL;
+use muster_model::cluster::setting_beyond;
 use muster_proto::durable::{ApplyConfig, ConfigFiles, ConfigRow, command};
 use muster_proto::wire::Reconfigure;
 
@@ -102,11 +102,11 @@ pub(super) fn check(files: &ConfigFiles, cluster: &str) -> Result<String, Refusa
 
 /// Refuses settings that older replicas could not read.
 fn check_level(files: &ConfigFiles, member: &ReplicaContext) -> Result<(), Refusal> {
-    let names_proof = config::parse(files).config.is_some_and(|found| found.fence.names_proof);
-    if !names_proof || member.local.read(|cluster| cluster.meta().feature_level) >= PROOF_LEVEL {
+    let level = member.local.read(|cluster| cluster.meta().feature_level);
+    let Some(setting) = config::parse(files).config.and_then(|found| setting_beyond(&found, level)) else {
         return Ok(());
-    }
-    let why = format!("ProofOfDeath needs feature level {PROOF_LEVEL}: run \"muster upgrade status\"");
+    };
+    let why = format!("{setting}: run \"muster upgrade status\"");
     Err(Refusal::with(errno::ESLURM_NOT_SUPPORTED, why))
 }
 

@@ -7,7 +7,7 @@ use std::path::Path;
 use anyhow::{Context, Result};
 use muster_dialect::conf::{SISTERS, file_name};
 use muster_dialect::hostlist;
-use muster_model::cluster::{Cluster, PROOF_LEVEL};
+use muster_model::cluster::{Cluster, setting_beyond};
 use muster_proto::durable::ConfigFiles;
 use muster_raft_store::{ENTRY_BYTES_MAX, StoreKind};
 use prost::Message;
@@ -88,10 +88,8 @@ fn check_files(cluster: &Cluster, plan: &Plan) -> Result<(), String> {
     if let Some(name) = SISTERS.into_iter().find(is_lacking) {
         return Err(format!("it has a {name}, and there is none beside {path}: put one there. It may be empty"));
     }
-    if plan.config.fence.names_proof && cluster.meta().feature_level < PROOF_LEVEL {
-        return Err(format!(
-            "ProofOfDeath needs feature level {PROOF_LEVEL}, which the snapshot lacks: remove the key"
-        ));
+    if let Some(setting) = setting_beyond(&plan.config, cluster.meta().feature_level) {
+        return Err(format!("{setting}, which the snapshot lacks: remove the key"));
     }
     if plan.files.encoded_len() > ENTRY_BYTES_MAX {
         return Err(format!("the files of {path} have more than {ENTRY_BYTES_MAX} bytes"));

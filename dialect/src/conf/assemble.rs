@@ -112,6 +112,7 @@ impl Parts {
             bcast_exclude: globals.text("BcastExclude"),
             bcast_parameters: globals.words("BcastParameters"),
             slurmctld_parameters: globals.words("SlurmctldParameters"),
+            retention: super::Retention::read(globals, findings),
             snapshots: SnapshotSchedule::read(globals, findings),
             slurmd_parameters: globals.words("SlurmdParameters"),
             launch_parameters: globals.words("LaunchParameters"),

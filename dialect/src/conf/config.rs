@@ -116,6 +116,8 @@ pub struct Config {
     pub mail_domain: Option<String>,
     pub reboot_program: Option<String>,
     pub power: PowerConf,
+    /// How long the history is kept.
+    pub retention: super::Retention,
     /// `None`: no snapshots are scheduled.
     pub snapshots: Option<SnapshotSchedule>,
     pub tmp_fs: String,

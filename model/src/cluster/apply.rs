@@ -133,6 +133,7 @@ impl Cluster {
             Body::AdoptAttempts(command) => outcome_of(self.adopt_attempts(command)),
             Body::EndAdoption(command) => outcome_of(self.end_adoption(origin, command)),
             Body::Import(command) => outcome_of(self.import(origin, command)),
+            Body::EditHistory(command) => outcome_of(self.edit_history(command)),
             Body::SkipEntry(_) => outcome_of(self.skip_entry()),
             Body::RecordAudit(command) => recorded_outcome(command),
             Body::SetLogging(command) => outcome_of(self.set_logging(origin, command)),

@@ -1,5 +1,7 @@
 //! Feature levels: what a program supports, and what the cluster allows.
 
+use muster_dialect::conf::Config;
+
 /// The newest feature level that this program supports.
 pub const FEATURE_LEVEL_MAX: u32 = 4;
 /// The level that every cluster has.
@@ -10,3 +12,13 @@ pub const PROOF_LEVEL: u32 = 2;
 pub const POLICY_LEVEL: u32 = 3;
 /// From this level on, the history can be purged, and a restore draws no conclusion from a lost result.
 pub const UPKEEP_LEVEL: u32 = 4;
+
+/// The setting of `config` that `level` does not allow, with the level that it needs: "ProofOfDeath needs feature level 2".
+pub fn setting_beyond(config: &Config, level: u32) -> Option<String> {
+    let settings = [
+        ("ProofOfDeath", config.fence.names_proof, PROOF_LEVEL),
+        ("a Purge or Archive key", config.retention.is_named, UPKEEP_LEVEL),
+    ];
+    let (name, _, needed) = settings.into_iter().find(|(_, is_set, needed)| *is_set && level < *needed)?;
+    Some(format!("{name} needs feature level {needed}"))
+}

@@ -44,6 +44,7 @@ pub use budget::RECORDS_AT_ONCE_MAX;
 pub use check::Violation;
 pub use commands::accounting::EFFECTS_MAX;
 pub use commands::fence::operation::FENCES_KEPT_MAX;
+pub use commands::history::history_version;
 pub use commands::job::cancel::TARGETS_MAX;
 pub use commands::node::health::{HEALTH_CHECK, REFUSED};
 pub use commands::node::proof::{Leases, Provable, Unvouched};
@@ -54,7 +55,7 @@ pub use commands::step::layout::TASKS_ON_NODE_MAX;
 pub use duties::dispatch;
 pub use duties::due::DUE_MAX;
 pub use duties::fences::FenceDuty;
-pub use level::{FEATURE_LEVEL_MAX, FIRST_LEVEL, POLICY_LEVEL, PROOF_LEVEL, UPKEEP_LEVEL};
+pub use level::{FEATURE_LEVEL_MAX, FIRST_LEVEL, POLICY_LEVEL, PROOF_LEVEL, UPKEEP_LEVEL, setting_beyond};
 pub use lifecycle::blobs::BLOB_BYTES_MAX;
 pub use lifecycle::ending::REQUEUE_DELAY_MS;
 pub use lifecycle::mail;
@@ -63,7 +64,9 @@ pub use outcome::Outcome;
 pub use tables::blobs::BlobKey;
 pub use tables::changes::{Changes, Event, Row, RowError, Table};
 pub use tables::cluster::Cluster;
-pub use tables::history::{HistoryFilter, KeyRange, history_key, history_rows, imported_sluid, is_key_of};
+pub use tables::history::{
+    HistoryFilter, KeyRange, history_key, history_rows, imported_sluid, index_keys, is_key_of, run_of_key,
+};
 pub use tables::job::{
     Job, STEPLESS_RUN_MS, allocations, began_ms, can_wait, is_ending, is_over, node_is_over, step_id_of,
 };

@@ -2,7 +2,7 @@
 
 use muster_proto::durable::{AdminLevel, command::Body};
 
-use crate::cluster::level::{FIRST_LEVEL, POLICY_LEVEL, PROOF_LEVEL};
+use crate::cluster::level::{FIRST_LEVEL, POLICY_LEVEL, PROOF_LEVEL, UPKEEP_LEVEL};
 
 /// The kind of connection from which a command may come.
 pub(super) enum CommandSource {
@@ -49,6 +49,7 @@ pub(super) fn requirements(body: &Body) -> Requirements {
         | Body::ResetStatistics(_)
         | Body::FinishOutbox(_) => (CommandSource::Leader, AdminLevel::Operator, FIRST_LEVEL),
         Body::ProveNodeDead(_) => (CommandSource::Leader, AdminLevel::Operator, PROOF_LEVEL),
+        Body::EditHistory(_) => (CommandSource::Leader, AdminLevel::Operator, UPKEEP_LEVEL),
         Body::AdvanceUsage(_) | Body::AdvanceReservations(_) => {
             (CommandSource::Leader, AdminLevel::Operator, POLICY_LEVEL)
         }

@@ -32,6 +32,7 @@ known! {
         AdoptAttempts Adoption AdoptionRow ArrayTask EndAdoption NodeAttempt NodeStep
         Import ImportedNodeTime ImportedResources ImportedRun ImportedUsage NodeSpan
         JobNotice
+        ArchivePart EditHistory StoredRow
         AuditRow Logging QueueTimes RecordAudit SetLogging
         ReservedNode SharePeak HetStep UpdateStep AskedSize
         AdmitReplica Allocation Answer ApplyConfig ArraySpec Attempt AttemptNode Batch BeginFenceCall
@@ -59,6 +60,7 @@ known! {
         AuditList ListAudit
         ClusterDescription DescribeCluster Enroll Enrolled JoinTokenList ListJoinTokens
         AskWitness
+        ErasedUser PurgeHistory PurgePosition Purged
         DaemonProgram UpgradeDaemon
         LicenseInfo LicenseList ListLicenses ListReservations ReservationInfo ReservationList ComponentFacts LimitStep
         FromRelay MpiFence MpiFetch MpiMessage MpiWorld OpenLane StartRelay ToLanes ToRelay

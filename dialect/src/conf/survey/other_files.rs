@@ -3,6 +3,7 @@
 use super::super::config::Config;
 use super::super::diagnostics::Findings;
 use super::super::lexer::{self, Line, Pair};
+use super::super::retention::Retention;
 use super::{Effect, Verdict};
 
 /// Their names, in the directory of slurm.conf.
@@ -66,9 +67,7 @@ fn of_slurmdbd(pair: &Pair, config: &Config) -> (Effect, &'static str, String) {
         "disablecoorddbd" if is_on => (Effect::NotEnforced, "coordinators can change accounts"),
         "trackwckey" => (Effect::Ignored, "the same key of slurm.conf counts"),
         "defaultqos" | "allownodefacct" | "maxquerytimerange" | "parameters" => (Effect::Ignored, ""),
-        _ if key.starts_with("purge") || key.starts_with("archive") => {
-            (Effect::Ignored, "records are not purged or archived by age")
-        }
+        _ if Retention::is_key(&key) => (Effect::Ignored, "the same key of slurm.conf counts"),
         _ => (Effect::Ignored, "there is no slurmdbd and no database"),
     };
     (effect, remark, pair.key.clone())

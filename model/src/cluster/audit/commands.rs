@@ -100,6 +100,7 @@ impl Cluster {
             // The leader's housekeeping.
             Body::PurgeJobs(_)
             | Body::PurgeRequests(_)
+            | Body::EditHistory(_)
             | Body::SuspectNode(_)
             | Body::FinishCall(_)
             | Body::FireTriggers(_)

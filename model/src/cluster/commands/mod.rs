@@ -3,6 +3,7 @@
 pub(crate) mod accounting;
 mod adoption;
 pub(crate) mod fence;
+pub(crate) mod history;
 mod import;
 pub(crate) mod job;
 pub(crate) mod node;

@@ -35,6 +35,9 @@ impl AuditSeries {
     /// In the order of their numbers.
     pub const ALL: [Self; 4] = [Self::Administrators, Self::Users, Self::Work, Self::Cluster];
 
+    /// Those in which an entry can be erased with its user. What administrators did stays.
+    pub const OF_USERS: [Self; 2] = [Self::Users, Self::Work];
+
     /// The key of the entry at `position`.
     pub fn key(self, position: u64) -> Vec<u8> {
         [&[self as u8][..], &position.to_be_bytes()].concat()

@@ -120,6 +120,11 @@ impl Table {
         Table::JoinTokens,
     ];
 
+    /// The table with this number.
+    pub fn of_number(number: u32) -> Option<Self> {
+        Self::ALL.into_iter().find(|table| *table as u32 == number)
+    }
+
     /// The feature level from which the table may have rows. A store gets a newer table with its first row, because an
     /// older program may not open a store with a table that it does not know.
     pub fn level(self) -> u32 {
@@ -167,7 +172,7 @@ impl Table {
         !matches!(self, Table::BlobBytes | Table::Audit) && !self.is_history()
     }
 
-    /// Whether rows of this table are never changed or deleted.
+    /// Whether rows of this table are never changed. Only `EditHistory` deletes them.
     pub fn is_history(self) -> bool {
         matches!(
             self,

@@ -60,6 +60,11 @@ impl HistoryFilter<'_> {
         (0..=LAST_CLASS).map(of_class).collect()
     }
 
+    /// The ranges with exactly the runs that ended before `end_ms`.
+    pub fn ended_before(self, end_ms: u64) -> Vec<KeyRange> {
+        (0..=LAST_CLASS).map(|class| self.range(&[class], &[&[class][..], &end_ms.to_be_bytes()].concat())).collect()
+    }
+
     fn range(self, from: &[u8], to: &[u8]) -> KeyRange {
         let table = if self == Self::All { Table::History } else { Table::HistoryIndex };
         let prefix = self.prefix();
@@ -92,6 +97,17 @@ pub fn is_key_of(key: &[u8], sluid: u64) -> bool {
     history_key(key).get(9..17) == Some(&sluid.to_be_bytes())
 }
 
+/// The sluid and the attempt in a key of the history, or of its index.
+pub fn run_of_key(key: &[u8]) -> Option<(u64, u32)> {
+    let (sluid, attempt) = history_key(key).get(9..)?.split_first_chunk::<8>()?;
+    Some((u64::from_be_bytes(*sluid), u32::from_be_bytes(attempt.try_into().ok()?)))
+}
+
+/// The keys of the index that lead to the run with this key.
+pub fn index_keys(job: &JobRow, key: &[u8]) -> Vec<Vec<u8>> {
+    filters(job).map(|filter| [&filter.prefix(), key].concat()).collect()
+}
+
 /// Longest comment in the history, bytes.
 pub(crate) const NOTE_BYTES_MAX: usize = 1_024;
 
@@ -121,12 +137,8 @@ pub fn history_rows(mut job: JobRow, attempt: u32) -> Vec<Row> {
     let end_ms = job.end_ms;
     let class = lifetime_class(end_ms.saturating_sub(job.submit_ms));
     let key = [&[class][..], &end_ms.to_be_bytes(), &job.sluid.to_be_bytes(), &attempt.to_be_bytes()].concat();
-    let entry = |filter: HistoryFilter<'_>| Row {
-        table: Table::HistoryIndex,
-        key: [filter.prefix(), key.clone()].concat(),
-        value: Some(Vec::new()),
-    };
-    let mut rows: Vec<Row> = filters(&job).map(entry).collect();
+    let entry = |key| Row { table: Table::HistoryIndex, key, value: Some(Vec::new()) };
+    let mut rows: Vec<Row> = index_keys(&job, &key).into_iter().map(entry).collect();
     rows.push(Row { table: Table::History, key, value: Some(job.encode_to_vec()) });
     rows
 }

@@ -35,10 +35,15 @@ impl Cluster {
     /// History rows are never changed, so their part of the digest is a running sum.
     fn count_history(&mut self, rows: &[Row]) {
         let mut sum = history_sum(&self.meta);
-        for row in rows.iter().filter(|row| row.table.is_history()) {
+        for row in rows.iter().filter(|row| row.table.is_history() && row.value.is_some()) {
             sum = sum.wrapping_add(row.digest());
         }
         self.meta.history_digest = sum.to_be_bytes().to_vec().into();
+    }
+
+    /// For rows that are deleted.
+    pub(crate) fn take_from_history_sum(&mut self, part: u128) {
+        self.meta.history_digest = history_sum(&self.meta).wrapping_sub(part).to_be_bytes().to_vec().into();
     }
 
     fn encode(&self, table: Table, key: &[u8]) -> Option<Vec<u8>> {

@@ -3,7 +3,7 @@
 //! When an attempt ends, is requeued or purged, its steps are only moved here as a whole. Each later command then
 //! writes a few of them to the history, so that no command has to handle all steps of a job.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use muster_proto::durable::{StepProgress, StepRecord};
@@ -81,6 +81,16 @@ impl PastSteps {
         if self.moved.len() > MOVED_KEPT_MAX {
             self.moved.pop_front();
         }
+    }
+
+    /// Whether steps of this attempt are not in the history yet.
+    pub(crate) fn has_aside(&self, sluid: u64, attempt: u32) -> bool {
+        self.aside.contains_key(&(sluid, attempt))
+    }
+
+    /// These steps were deleted from the history.
+    pub(crate) fn forget_moved(&mut self, deleted: &BTreeSet<StepKey>) {
+        self.moved.retain(|(key, _)| !deleted.contains(key));
     }
 
     /// Steps of one attempt, including those that were moved last.

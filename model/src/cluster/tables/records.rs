@@ -58,6 +58,29 @@ impl RecordTable {
         }
     }
 
+    /// Whether the record is older than the newest of its series. That one stays, because the next number follows from it.
+    pub fn has_successor(&self, record: u64) -> bool {
+        let end = (record | (SERIES_KEYS - 1)).max(record.saturating_add(1));
+        self.rows.range(record.saturating_add(1)..end).next().is_some()
+    }
+
+    /// Removes a record by its age.
+    pub(crate) fn purge(&mut self, record: u64, changed: &mut ChangedRows) {
+        if self.has_successor(record) {
+            self.remove(record, changed);
+        }
+    }
+
+    /// Stores a purged record again. Returns whether it had its place.
+    pub(crate) fn put_back(&mut self, row: RecordRow, changed: &mut ChangedRows) -> bool {
+        let fits = row.end_ms != 0 && self.get(row.record).is_none() && self.has_successor(row.record);
+        if fits {
+            self.of_reservation.extend(reserved_time(&row).map(|it| (it.reservation, row.record)));
+            self.rows.put(row.record, row, changed);
+        }
+        fits
+    }
+
     fn remove(&mut self, record: u64, changed: &mut ChangedRows) {
         if let Some(time) = self.rows.remove(&record, changed).as_ref().and_then(reserved_time) {
             self.of_reservation.remove(&(time.reservation, record));

@@ -15,6 +15,7 @@ mod fair_share_reference;
 mod fences;
 mod het;
 mod history;
+mod history_edits;
 mod hostile;
 mod import;
 mod joining;

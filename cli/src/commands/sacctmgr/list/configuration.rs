@@ -1,5 +1,6 @@
 //! `list configuration`: what concerns accounting.
 
+use muster_dialect::conf::Retention;
 use muster_proto::wire::{ConfigText, ShowConfig, reply, request};
 
 use super::super::session::Session;
@@ -31,7 +32,7 @@ pub(super) fn list(session: &Session, _words: &[Word]) -> Result<(), Stop> {
 }
 
 fn text(config: &ConfigText) -> String {
-    let shown = config.keys.iter().filter(|pair| KEYS.contains(&pair.key.as_str()));
+    let shown = config.keys.iter().filter(|pair| KEYS.contains(&pair.key.as_str()) || Retention::is_key(&pair.key));
     let lines = shown.map(|pair| format!("{:<22} = {}\n", pair.key, pair.value));
     format!("Configuration data as of {}\n{}", local(config.now_ms), lines.collect::<String>())
 }

@@ -9,7 +9,7 @@ use muster_proto::durable::{Answer, ApplyConfig, ConfigFiles, ConfigRow, FoundCl
 
 use crate::accounting::UsageReset;
 use crate::cluster::command_result::{CommandResult, Refusal, done, require_admin};
-use crate::cluster::level::{POLICY_LEVEL, PROOF_LEVEL, UPKEEP_LEVEL};
+use crate::cluster::level::{POLICY_LEVEL, UPKEEP_LEVEL, setting_beyond};
 use crate::cluster::outcome::Outcome;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
@@ -75,8 +75,8 @@ impl Cluster {
             return Err(Refusal::new(errno::ESLURM_TRANSITION_STATE_NO_UPDATE, message));
         }
         let in_force = parse(current + 1, &files)?;
-        if in_force.conf.fence.names_proof && self.meta.feature_level < PROOF_LEVEL {
-            let why = format!("ProofOfDeath needs feature level {PROOF_LEVEL}: run \"muster upgrade status\"");
+        if let Some(setting) = setting_beyond(&in_force.conf, self.meta.feature_level) {
+            let why = format!("{setting}: run \"muster upgrade status\"");
             return Err(Refusal::new(errno::ESLURM_NOT_SUPPORTED, why));
         }
         if in_force.settings.cluster_name != self.meta.cluster_name {
