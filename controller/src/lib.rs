@@ -31,6 +31,7 @@ mod logging;
 mod node_sessions;
 mod nodes;
 mod propose;
+mod purge;
 mod raft_peers;
 mod raft_server;
 mod request;

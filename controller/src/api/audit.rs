@@ -37,6 +37,8 @@ impl Checked {
             Body::DeleteReservation(it) => of("delete-reservation").field("name", &it.name),
             Body::Reconfigure(_) => of("reconfigure").without_reason(),
             Body::Import(it) if !it.dry_run => of("import"),
+            Body::PurgeHistory(_) => of("purge"),
+            Body::LoadArchive(_) => of("load-archive"),
             Body::TransferLeader(it) => transfer(&it.to),
             Body::ChangeReplica(it) => {
                 of(&format!("{}-replica", it.change().as_str_name().to_lowercase())).field("name", &it.name)

@@ -109,7 +109,10 @@ fn grows(body: &Body) -> bool {
     if let Body::ChangeAccounting(command) = body {
         return command.changes.iter().any(|it| matches!(it.change, Some(Change::ModifyJobs(_))));
     }
-    matches!(body, Body::SubmitJob(_) | Body::CreateStep(_) | Body::PutBlobChunk(_) | Body::Import(_))
+    matches!(
+        body,
+        Body::SubmitJob(_) | Body::CreateStep(_) | Body::PutBlobChunk(_) | Body::Import(_) | Body::EditHistory(_)
+    )
 }
 
 fn describe(name: &str, room: &Room) -> String {

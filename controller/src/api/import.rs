@@ -5,23 +5,19 @@
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
-use std::time::Duration;
 
 use muster_dialect::errno;
-use muster_model::cluster::{HistoryFilter, Table, history_key, imported_sluid, is_key_of};
-use muster_proto::durable::{ImportedRun, JobRow, MetaRow, command};
+use muster_model::cluster::{HistoryFilter, Table, history_key, imported_sluid, run_of_key};
+use muster_proto::durable::{ImportedRun, JobRow, command};
 use muster_proto::import::IMPORTED_AT_ONCE_MAX;
 use muster_proto::wire::ImportPart;
-use muster_raft_store::ReadError;
 use prost::Message;
 
 use super::call::{ApiResult, Call, done};
+use crate::purge::Disk;
 use crate::request::Refusal;
 use crate::services::utc_offsets_s;
 
-/// Rows reach the disk a moment after they were applied.
-const STORED_WITHIN: Duration = Duration::from_secs(10);
-const LOOK_AGAIN: Duration = Duration::from_millis(2);
 /// Rows of the index that are read at once. The id of an array has one for each task.
 const CHUNK_ROWS: usize = 1_000;
 
@@ -34,7 +30,7 @@ impl Call<'_> {
             return Err(Refusal::slurm(errno::SLURM_PROTOCOL_INSANE_MSG_LENGTH));
         }
         self.member.local.replica.read_index().await?;
-        let stored = self.stored_meta().await?;
+        let stored = Disk(self.member).caught_up().await?;
         import.known_runs = stored.imported_runs;
         import.runs = self.new_runs(import.runs).await?;
         if request.dry_run {
@@ -46,58 +42,54 @@ impl Call<'_> {
         self.change(command::Body::Import(import)).await
     }
 
-    /// The row on disk, as soon as the disk has all imported runs.
-    async fn stored_meta(&self) -> Result<MetaRow, Refusal> {
-        let applied = self.member.local.read(|cluster| cluster.meta().imported_runs);
-        let began = tokio::time::Instant::now();
-        while began.elapsed() < STORED_WITHIN {
-            let bytes = self.member.local.replica.row(Table::Meta, &[]).map_err(failed)?;
-            let meta = MetaRow::decode(&bytes.unwrap_or_default()[..]).unwrap_or_default();
-            if meta.imported_runs >= applied {
-                return Ok(meta);
-            }
-            tokio::time::sleep(LOOK_AGAIN).await;
-        }
-        Err(Refusal::busy("the disk of the leader is slow"))
-    }
-
     /// As in Slurm's database, job id and submit time identify a run.
     async fn new_runs(&self, mut runs: Vec<ImportedRun>) -> Result<Vec<ImportedRun>, Refusal> {
         runs.sort_by_key(|run| (run.job_id, run.submit_s));
         let (mut known, mut new) = (BTreeMap::new(), Vec::new());
         for mut run in runs {
-            let submitted = match known.entry(run.job_id) {
+            let known = match known.entry(run.job_id) {
                 Entry::Occupied(entry) => entry.into_mut(),
-                Entry::Vacant(entry) => entry.insert(self.submit_times_s(run.job_id).await?),
+                Entry::Vacant(entry) => entry.insert(self.known_runs(run.job_id).await?),
             };
-            if !submitted.contains(&run.submit_s) {
-                run.earlier_runs = submitted.len() as u32;
-                submitted.push(run.submit_s);
+            if !known.submit_times_s.contains(&run.submit_s) {
+                run.earlier_runs = known.last_attempt;
+                known.last_attempt += 1;
+                known.submit_times_s.push(run.submit_s);
                 new.push(run);
             }
         }
         Ok(new)
     }
 
-    /// Of the imported runs with this job id.
-    async fn submit_times_s(&self, job_id: u32) -> Result<Vec<u64>, Refusal> {
-        let (replica, mut times) = (&self.member.local.replica, Vec::new());
+    async fn known_runs(&self, job_id: u32) -> Result<KnownRuns, Refusal> {
+        let (disk, sluid, mut known) = (Disk(self.member), imported_sluid(job_id), KnownRuns::default());
         for range in HistoryFilter::Job(job_id).ranges(0, 0) {
             let mut next = Some(range.from);
             while let Some(from) = next {
-                let found = replica.rows(range.table, &from, Some(&range.to), CHUNK_ROWS).map_err(failed)?;
+                let found = disk.rows(range.table, &from, &range.to, CHUNK_ROWS)?;
                 next = found.last().filter(|_| found.len() == CHUNK_ROWS).map(|(last, _)| [&last[..], &[0]].concat());
-                for (key, _) in found.iter().filter(|(key, _)| is_key_of(key, imported_sluid(job_id))) {
-                    let row = replica.row(Table::History, history_key(key)).map_err(failed)?.unwrap_or_default();
-                    times.push(JobRow::decode(&row[..]).unwrap_or_default().submit_ms / 1_000);
+                for (key, _) in &found {
+                    let Some((_, attempt)) = run_of_key(key).filter(|(of, _)| *of == sluid) else { continue };
+                    let row = disk.row(Table::History, history_key(key))?.unwrap_or_default();
+                    known.submit_times_s.push(JobRow::decode(&row[..]).unwrap_or_default().submit_ms / 1_000);
+                    known.last_attempt = known.last_attempt.max(attempt);
                 }
                 tokio::task::consume_budget().await;
             }
         }
-        Ok(times)
+        // An archive may have brought back steps without their run.
+        let steps_after = |attempt: u32| [&sluid.to_be_bytes()[..], &attempt.saturating_add(1).to_be_bytes()].concat();
+        while !disk.rows(Table::StepHistory, &steps_after(known.last_attempt), &steps_after(u32::MAX), 1)?.is_empty() {
+            known.last_attempt += 1;
+        }
+        Ok(known)
     }
 }
 
-fn failed(why: ReadError) -> Refusal {
-    Refusal::with(errno::ESLURM_INTERNAL, why.to_string())
+/// The imported runs with one job id.
+#[derive(Default)]
+struct KnownRuns {
+    submit_times_s: Vec<u64>,
+    /// The highest number that has rows. Lower ones may have been purged.
+    last_attempt: u32,
 }

@@ -21,6 +21,7 @@ mod import;
 mod init;
 mod join;
 mod join_tokens;
+mod purge;
 mod read;
 mod reconfigure;
 mod replicas;

@@ -72,6 +72,8 @@ impl Call<'_> {
             Body::TransferLeader(request) => self.transfer(&request.to).await,
             Body::ChangeReplica(request) => self.change_replica(request).await,
             Body::Import(request) => self.import(request).await,
+            Body::PurgeHistory(request) => self.purge_history(request).await,
+            Body::LoadArchive(part) => self.load_archive(part).await,
             Body::EndAdoption(request) => self.change(Command::EndAdoption(request)).await,
             Body::ListSnapshots(_) => self.list_snapshots(),
             Body::FinishUpgrade(_) => self.finish_upgrade().await,

@@ -11,8 +11,8 @@ use super::hand_config;
 use super::hand_over_backoff::HandOverBackoff;
 use super::term::Term;
 use super::{
-    calls, crontabs, dispatch, fence, give_way, liveness, membership, outbox, retention, schedule, summon, time,
-    timers, work,
+    calls, crontabs, dispatch, fence, give_way, liveness, membership, old_history, outbox, retention, schedule, summon,
+    time, timers, work,
 };
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::propose::leader_command;
@@ -87,6 +87,7 @@ fn start(term: &Term) -> JoinSet<()> {
     duties.spawn(fence::run(term.clone()));
     duties.spawn(time::run(term.clone()));
     duties.spawn(retention::run(term.clone()));
+    duties.spawn(old_history::run(term.clone()));
     duties.spawn(outbox::run(term.clone()));
     duties.spawn(timers::run(term.clone()));
     duties.spawn(crontabs::run(term.clone()));

@@ -17,6 +17,7 @@ mod hand_config;
 mod hand_over_backoff;
 mod liveness;
 mod membership;
+mod old_history;
 mod order;
 mod outbox;
 mod resume_file;

@@ -60,6 +60,8 @@ kinds! {
     EndAdoption(Body::EndAdoption(_)) = "MUSTER_END_ADOPTION" 9481,
     ListAdoptions(Body::ListAdoptions(_)) = "MUSTER_LIST_ADOPTIONS" 9482,
     ListSnapshots(Body::ListSnapshots(_)) = "MUSTER_LIST_SNAPSHOTS" 9483,
+    PurgeHistory(Body::PurgeHistory(_)) = "MUSTER_PURGE_HISTORY" 9484,
+    LoadArchive(Body::LoadArchive(_)) = "MUSTER_LOAD_ARCHIVE" 9485,
     Watch(Body::Watch(_)) = "MUSTER_WATCH" 9010,
     JobNodes(Body::JobNodes(_)) = "REQUEST_JOB_ALLOCATION_INFO" 4014,
     ConfigVersions(Body::ConfigVersions(_)) = "MUSTER_CONFIG_VERSIONS" 9006,

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use jiff::civil::{Date, date};
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ToSpan};
+use muster_dialect::conf::PurgeAge;
 use muster_dialect::cron::Schedule;
 use muster_model::accounting::{Period, Span};
 
@@ -18,6 +19,26 @@ pub(crate) fn utc_offsets_s(from_s: u64, to_s: u64) -> BTreeMap<u64, i32> {
     let (zone, from) = (TimeZone::system(), timestamp(from_s));
     let changes = zone.following(from).map(|it| (it.timestamp().as_second().cast_unsigned(), it.offset().seconds()));
     changes.take_while(|(at_s, _)| *at_s <= to_s).chain([(0, zone.to_offset(from).seconds())]).collect()
+}
+
+/// Records that ended before this time are purged: so long before the beginning of this hour, day or month.
+pub(crate) fn purge_limit_s(age: PurgeAge, now_s: u64, zone: &TimeZone) -> u64 {
+    let now = timestamp(now_s).to_zoned(zone.clone());
+    let before = |day: Date, span: jiff::Span| day.checked_sub(span).map_or(0, |day| midnight(day, zone));
+    match age {
+        PurgeAge::Hours(hours) => {
+            let in_hour_s = u64::from(now.minute().unsigned_abs()) * 60 + u64::from(now.second().unsigned_abs());
+            now_s.saturating_sub(in_hour_s + u64::from(hours) * 3_600)
+        }
+        PurgeAge::Days(days) => before(now.date(), i32::from(days).days()),
+        PurgeAge::Months(months) => before(now.date().first_of_month(), i32::from(months).months()),
+    }
+}
+
+/// The hour, the day and the month that begin at `at_s` or have it.
+pub(crate) fn first_periods(at_s: u64, zone: &TimeZone) -> [(Span, u64); 3] {
+    let day = timestamp(at_s).to_zoned(zone.clone()).date();
+    [(Span::Hour, at_s), (Span::Day, day_number(day)), (Span::Month, month(day))]
 }
 
 /// The next time of a crontab entry, ms. `None`: the schedule is not valid, or its day never comes.
@@ -94,6 +115,17 @@ mod tests {
     fn shown(start_s: u64, end_s: u64, open_day: u64, zone: &TimeZone) -> Vec<(Span, u64, u64)> {
         let spans = spans(start_s, end_s, open_day, zone);
         spans.into_iter().map(|(from, to)| (from.span, from.start, to.start)).collect()
+    }
+
+    #[test]
+    fn a_purge_counts_back_from_the_beginning_of_its_unit() {
+        let zone = TimeZone::fixed(jiff::tz::Offset::from_seconds(19_800).unwrap());
+        let at_s = |text: &str| text.parse::<Timestamp>().unwrap().as_second().cast_unsigned();
+        let limit = |age| purge_limit_s(age, at_s("2026-03-31T10:20:30+05:30"), &zone);
+        assert_eq!(limit(PurgeAge::Hours(11)), at_s("2026-03-30T23:00:00+05:30"));
+        assert_eq!(limit(PurgeAge::Days(31)), at_s("2026-02-28T00:00:00+05:30"));
+        assert_eq!(limit(PurgeAge::Months(3)), at_s("2025-12-01T00:00:00+05:30"));
+        assert_eq!([PurgeAge::Days(u16::MAX), PurgeAge::Months(u16::MAX)].map(limit), [0, 0]);
     }
 
     #[test]

@@ -1,0 +1,16 @@
+//! Purges of the history, and their archives (docs/adr/0046).
+//!
+//! ```text
+//! keys or user ─► plan: sweeps over ranges of keys ─► part: rows read from the leader's disk ─► archive ─► EditHistory
+//! ```
+
+mod archive;
+mod disk;
+mod load;
+mod part;
+mod plan;
+
+pub(crate) use disk::Disk;
+pub(crate) use load::load;
+pub(crate) use part::purge_part;
+pub(crate) use plan::Plan;
