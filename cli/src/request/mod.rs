@@ -28,6 +28,7 @@ mod line;
 pub(crate) mod new_config;
 mod option_error;
 mod placement;
+pub(crate) mod purge;
 mod resources;
 mod target;
 mod task_hosts;

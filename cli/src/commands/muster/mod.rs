@@ -9,6 +9,7 @@ mod config;
 mod dev;
 mod doctor;
 mod drain;
+mod erase_user;
 mod fence;
 mod fence_text;
 mod import;
@@ -68,6 +69,7 @@ Usage: muster COMMAND
   snapshot adopted                    after a restore: the jobs that began after the snapshot, and the nodes that are silent
   snapshot resume --why TEXT          after a restore: start older jobs although a silent node may run them
   import slurm OPTIONS                accounts, usage and job history of a Slurm site: muster import --help
+  erase-user NAME [--uid UID] --yes   delete what the history has about a user
   fence NODE [--why TEXT] [--force]   switch a DOWN node off by its fence agents; --dry-run: say what would be done
   fence cancel NODE [--why TEXT]      call a fence operation off
   fence list|history [--json]         fence operations that are open, or all; which nodes keep a lease
@@ -113,6 +115,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
         ["watch", rest @ ..] => watch::run(rest, json),
         ["drain", rest @ ..] => drain::run(rest),
         ["node", "confirm-dead", rest @ ..] => node::confirm_dead(rest),
+        ["erase-user", rest @ ..] => erase_user::run(rest),
         ["import", rest @ ..] => import::run(rest),
         ["snapshot", rest @ ..] => snapshot::run(rest),
         ["fence", rest @ ..] => fence::run(rest, json),
@@ -139,7 +142,7 @@ fn has_json(words: &[&str]) -> bool {
         ["fence", rest @ ..] => matches!(rest, ["list" | "history"]),
         ["upgrade", "finish"] => false,
         ["init" | "join" | "renew" | "drain" | "node" | "import" | "snapshot" | "manuals", ..] => false,
-        ["dev" | "links", ..] => false,
+        ["dev" | "erase-user" | "links", ..] => false,
         _ => true,
     }
 }

@@ -8,6 +8,7 @@
 //! Texts, names and abbreviations are those of Slurm 22.05. The cluster decides what is allowed.
 
 mod account;
+mod archive;
 mod association;
 mod cluster;
 mod conditions;

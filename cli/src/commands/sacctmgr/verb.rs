@@ -3,7 +3,7 @@
 use super::session::{Session, Statement};
 use super::stop::Stop;
 use super::word::{Word, is_short_for};
-use super::{account, cluster, coordinator, dump, job, list, load, qos, stats, user};
+use super::{account, archive, cluster, coordinator, dump, job, list, load, qos, stats, user};
 use crate::connect::to_stdout;
 use crate::request::version;
 
@@ -25,7 +25,7 @@ const VERBS: [(&str, usize, Verb); 16] = [
     ("modify", 1, modify),
     ("update", 1, modify),
     ("version", 4, version),
-    ("archive", 3, |_, _| Err(not_built("archive"))),
+    ("archive", 3, archive::run),
     ("clear", 3, stats::clear),
     // There is no slurmdbd that could do these.
     ("reconfigure", 4, |_, _| Err(not_built("reconfigure"))),
@@ -66,6 +66,8 @@ Commands:
   delete ENTITY where SPECS           delete accounts, users, QOS or coordinators
   list ENTITY [SPECS]                 list accounts, associations, the cluster, the configuration, problems, QOS,
                                       events, reservations, runaway jobs, stats, transactions, TRES, users or wckeys
+  archive dump [SPECS]                purge old records, and write them to a file on the leader's host
+  archive load FILE                   put the records of such a file back
   clear stats                         reset the statistics of requests
   dump CLUSTER [file=FILE]            write accounts and users to a file
   load FILE [clean]                   add and change what the file says; clean: delete everything else first
@@ -73,7 +75,7 @@ Commands:
   exit, quit, !!                      in scripts: end, and repeat the last command
 
 Known to Slurm, and not supported by this version:
-  archive, reconfigure, shutdown; federations, resources
+  reconfigure, shutdown; federations, resources
 ";
 
 /// Runs one command line, without the program's name.
@@ -142,6 +144,6 @@ fn version(_: &Session, words: &[Word]) -> Result<(), Stop> {
     if words.is_empty() { Ok(()) } else { Err(Stop::error("too many arguments for version keyword")) }
 }
 
-fn printed(text: &str) -> Result<(), Stop> {
+pub(super) fn printed(text: &str) -> Result<(), Stop> {
     if to_stdout(text) { Ok(()) } else { Err(Stop::quiet(1)) }
 }
