@@ -69,14 +69,15 @@ impl Simulator {
     }
 
     /// The kind of a seed's run, in addition to its faults. The kinds take turns, so that everything is reached. Every
-    /// eighth run is a story, with another seed than its own.
+    /// ninth run is a story, with another seed than its own.
     fn arguments(&self, plan: &Plan, seed: u64) -> Vec<String> {
-        const KINDS: [&[&str]; 7] = [
+        const KINDS: [&[&str]; 8] = [
             &[],
             &["--fencing"],
             &["--changes"],
             &["--fencing", "--changes"],
             &["--accounts"],
+            &["--bad-day"],
             &["--leases"],
             &["--leases", "--changes"],
         ];
@@ -181,10 +182,10 @@ mod tests {
         let stories = vec!["one".to_owned(), "two".to_owned()];
         let simulator = Simulator { program: String::new(), stories, states: String::new() };
         let plan = Plan { minutes: 1, jobs: 1, replicas: 5, nodes: 50, from: None };
-        let runs: Vec<String> = (16..32).map(|seed| simulator.arguments(&plan, seed).join(" ")).collect();
-        assert_eq!(runs[0], "--replicas 5 --nodes 50 16");
-        assert_eq!(runs[3], "--fencing --changes --replicas 5 --nodes 50 19");
-        assert_eq!([&runs[7], &runs[15]], ["--story one 23", "--story two 31"]);
+        let runs: Vec<String> = (18..36).map(|seed| simulator.arguments(&plan, seed).join(" ")).collect();
+        assert_eq!(runs[0], "--replicas 5 --nodes 50 18");
+        assert_eq!(runs[3], "--fencing --changes --replicas 5 --nodes 50 21");
+        assert_eq!([&runs[8], &runs[17]], ["--story one 26", "--story two 35"]);
     }
 
     #[test]

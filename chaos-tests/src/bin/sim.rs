@@ -14,6 +14,7 @@ const USAGE: &str = "usage: sim [SIZE] [--calm] [--again N] [--brief] SEED | sim
   SIZE: --replicas N (3), --nodes N (4), --submitters N (3).
   --fencing: nodes can be fenced. --leases: they keep leases. --changes: replicas, disks, clocks, slurm.conf and programs change meanwhile.
   --witnesses: at least six nodes, which extend each other's leases.
+  --bad-day: slow disks, distance, wrong clocks and a dead leader, which last; not together with --changes.
   --accounts: with accounts, limits and preemption; not together with --changes.
   --brief leaves the trace out. --again N runs the seed N times more, in this process, and shows where a run departs.
   RUST_LOG=muster_controller=debug,muster_noded=debug shows the daemons' own words.";
@@ -66,6 +67,7 @@ fn parse() -> Result<Wanted> {
             "--accounts" => wanted.shape.accounts = true,
             "--leases" => wanted.shape.leases = true,
             "--witnesses" => wanted.shape = wanted.shape.with_witnesses(),
+            "--bad-day" => wanted.shape = wanted.shape.with_bad_day(),
             "--fencing" => wanted.shape.fencing = true,
             "--replicas" => wanted.shape.replicas = words.next().context(USAGE)?.parse().context(USAGE)?,
             "--nodes" => wanted.shape.nodes = words.next().context(USAGE)?.parse().context(USAGE)?,
@@ -73,7 +75,7 @@ fn parse() -> Result<Wanted> {
             number => wanted.numbers.push(number.parse().context(USAGE)?),
         }
     }
-    if wanted.shape.accounts && wanted.shape.changes {
+    if (wanted.shape.accounts || wanted.shape.bad_day) && wanted.shape.changes {
         bail!("{USAGE}");
     }
     // A seed on the command line replaces the story's own.
@@ -125,6 +127,9 @@ fn many(from: u64, count: u64, shape: &Shape) -> Result<bool> {
         }
         if shape.accounts {
             child.arg("--accounts");
+        }
+        if shape.bad_day {
+            child.arg("--bad-day");
         }
         if shape.witnesses {
             child.arg("--witnesses");

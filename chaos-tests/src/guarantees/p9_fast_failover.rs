@@ -10,19 +10,20 @@ const LEADER_MS_MAX: u64 = 2_000;
 const SUBMIT_MS_MAX: u64 = 2_000 + 1_500 + 500;
 
 pub(super) fn check(seen: &Seen) -> Vec<String> {
+    let (leader_ms, submit_ms) = (LEADER_MS_MAX + seen.allowance_ms, SUBMIT_MS_MAX + seen.allowance_ms);
     let mut found = Vec::new();
     for (from, to) in &seen.calm {
         for (gone, back) in &seen.leaderless {
-            if back.min(to).saturating_sub(*gone.max(from)) > LEADER_MS_MAX {
+            if back.min(to).saturating_sub(*gone.max(from)) > leader_ms {
                 found.push(format!("nobody led from {gone} to {back}, undisturbed from {from} to {to}"));
             }
         }
         for (name, submit) in &seen.submits {
             let began = submit.asked_ms.max(*from);
-            let late = submit.told_ms > began + SUBMIT_MS_MAX && began + SUBMIT_MS_MAX <= *to;
-            if late
-                || (submit.told == Told::Unknown && submit.told_ms <= *to && began + SUBMIT_MS_MAX <= submit.told_ms)
-            {
+            let late = submit.told_ms > began + submit_ms && began + submit_ms <= *to;
+            // A client gives up after about `SUBMIT_MS_MAX`, which may be before the allowance has passed.
+            let is_unanswered = submit.told == Told::Unknown && submit.told_ms <= *to;
+            if late || (is_unanswered && began.max(from + seen.allowance_ms) + SUBMIT_MS_MAX <= submit.told_ms) {
                 let (asked, told) = (submit.asked_ms, submit.told_ms);
                 found.push(format!("{name} asked at {asked} was told at {told}, undisturbed from {from} to {to}"));
             }

@@ -120,6 +120,8 @@ pub struct Seen {
     pub node_faults: BTreeMap<String, u64>,
     /// Periods in which a majority of controllers ran without faults.
     pub calm: Vec<(u64, u64)>,
+    /// The time that slow disks and distance add to a failover, ms.
+    pub allowance_ms: u64,
     /// Periods without a leader that has a quorum.
     pub leaderless: Vec<(u64, u64)>,
     /// Valid requests that were finally refused: name and reason.

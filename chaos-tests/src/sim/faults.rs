@@ -1,5 +1,6 @@
 //! The faults of a run and their times, which follow from the seed.
 
+use super::bad_day;
 use super::chance::{Dice, mixed};
 use super::site::Shape;
 
@@ -91,6 +92,12 @@ pub(crate) enum What {
     SlowNet(u64),
     /// Each sync of a controller's disk takes this many ms.
     SlowDisk(usize, u64),
+    /// The same for the disks of all controllers.
+    AllDisksSlow(u64),
+    /// Each message between controllers takes this many ms.
+    Distance(u64),
+    /// The leader's host answers no packet and closes no connection, as without power.
+    SilentLeader,
 }
 
 impl What {
@@ -133,6 +140,9 @@ impl What {
             What::SlowNet(_) => "slow networks",
             What::SlowDisk(_, STALLED_MS..) => "stalled disks",
             What::SlowDisk(..) => "slow disks",
+            What::AllDisksSlow(_) => "slow disks at all controllers",
+            What::Distance(_) => "distant controllers",
+            What::SilentLeader => "silent leaders",
         }
     }
 }
@@ -174,6 +184,9 @@ pub(crate) fn plan(seed: u64, shape: &Shape) -> Vec<Fault> {
         faults.extend(plan_downgrades(seed, shape));
     }
     faults.extend(plan_broken_links(seed, shape));
+    if shape.bad_day {
+        faults = bad_day::after(faults, seed, shape);
+    }
     faults.sort_by_key(|fault| fault.at_ms);
     faults
 }

@@ -9,6 +9,7 @@
 //!         └─ watch: looks at the replicas every few virtual milliseconds
 //! ```
 
+mod bad_day;
 mod bmc;
 mod books;
 mod calm;

@@ -69,6 +69,8 @@ pub struct Shape {
     pub changes: bool,
     /// Whether there are accounts, limits and preemption. Not with `changes`: the older program has none.
     pub accounts: bool,
+    /// Whether the later faults last until the clients are done.
+    pub bad_day: bool,
 }
 
 impl Default for Shape {
@@ -87,6 +89,7 @@ impl Default for Shape {
             witnesses: false,
             changes: false,
             accounts: false,
+            bad_day: false,
         }
     }
 }
@@ -105,6 +108,12 @@ impl Shape {
     #[must_use]
     pub fn with_witnesses(self) -> Self {
         Self { leases: true, witnesses: true, nodes: self.nodes.max(6), ..self }
+    }
+
+    /// The same with lasting faults, and with the time to see what follows from them.
+    #[must_use]
+    pub fn with_bad_day(self) -> Self {
+        Self { bad_day: true, safety_ms: 22_000, ..self }
     }
 
     /// Whether programs have two versions. The older one founds the cluster.

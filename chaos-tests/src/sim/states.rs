@@ -53,6 +53,9 @@ pub const STATES: &[&str] = &[
     "one-way partitions",
     "power cuts of all controllers",
     "slow disks",
+    "slow disks at all controllers",
+    "distant controllers",
+    "silent leaders",
     "slow networks",
     "wiped spools",
     // Outcomes.

@@ -25,6 +25,7 @@ pub(super) enum Undo {
     Join(Vec<(String, String)>),
     Hear(Vec<(String, String)>),
     NormalNet,
+    NormalLink(String, String),
     NormalDisk(String),
     EaseDisk(String),
     MendDisk(String),
@@ -116,7 +117,9 @@ impl Storm {
         if let What::SlowDisk(_, ms) = fault.what {
             self.calm.not_before_ms = self.calm.not_before_ms.max(now_ms + fault.for_ms + ms);
         }
-        let lasts = !fault.what.is_a_crash() && fault.what.disturbs_controllers();
+        let allowance_ms = fault.what.allowance_ms();
+        self.world.oracle.seen().allowance_ms += allowance_ms.unwrap_or(0);
+        let lasts = !fault.what.is_a_crash() && fault.what.disturbs_controllers() && allowance_ms.is_none();
         for undo in undo {
             self.serial += 1;
             self.disturbances += usize::from(lasts);
@@ -210,6 +213,9 @@ impl Storm {
             }
             Undo::Nothing => {}
             Undo::NormalNet => sim.set_max_message_latency(Duration::from_millis(LATENCY_MS_MAX)),
+            Undo::NormalLink(one, other) => {
+                sim.set_link_latency(one.as_str(), other.as_str(), Duration::from_millis(1))
+            }
             Undo::EaseDisk(name) => self.ease_disk(sim, now_ms, name),
             Undo::MendDisk(name) => self.mend_disk(sim, now_ms, name),
             Undo::ReplaceDisk(name) => self.replace_disk(sim, now_ms, name),

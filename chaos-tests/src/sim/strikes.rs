@@ -60,6 +60,11 @@ impl Storm {
             What::DamageDisk(one) => self.damage_disk(sim, now_ms, &all[one]),
             What::FullDisk(one) | What::FailSyncs(one) => self.fail_disk(&all[one], what),
             What::SlowDisk(one, ms) => self.slow_disk(&all[one], ms),
+            What::AllDisksSlow(ms) => all.iter().flat_map(|name| self.slow_disk(name, ms)).collect(),
+            What::Distance(ms) => {
+                all.iter().flat_map(|name| to_others(name, name, &all)).map(|link| delay(sim, link, ms)).collect()
+            }
+            What::SilentLeader => leader.iter().map(|name| self.part(sim, self.everybody_but(name))).collect(),
             What::Upgrade(one) => self.upgrade(sim, now_ms, &all[one]),
             What::Downgrade(one) => self.downgrade(sim, now_ms, &all[one]),
             What::RaiseLevel => {
@@ -109,6 +114,11 @@ impl Storm {
 /// Pairs from `from` to all except `one`.
 fn to_others(from: &str, one: &str, all: &[String]) -> Vec<(String, String)> {
     pairs(from, all.iter().filter(|other| *other != one))
+}
+
+fn delay(sim: &Sim<'_>, (one, other): (String, String), ms: u64) -> Undo {
+    sim.set_link_latency(one.as_str(), other.as_str(), Duration::from_millis(ms));
+    Undo::NormalLink(one, other)
 }
 
 /// Drops the messages from the first to the second of each pair.

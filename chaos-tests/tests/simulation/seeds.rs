@@ -55,6 +55,13 @@ fn promises_hold_under_faults_part_6() {
 }
 
 #[test]
+fn a_majority_serves_through_faults_that_last() {
+    for turn in 0..4 {
+        once(first_seed() + turn, &["--bad-day"]);
+    }
+}
+
+#[test]
 fn a_calm_cluster_answers_every_submit() {
     let said = twice(first_seed(), &["--calm"]);
     assert_eq!(
