@@ -158,7 +158,7 @@ async fn a_step_ends_with_the_lease_while_its_supervisor_and_the_file_hang() {
     node.stop().await;
     let (file, supervisor) = (place.spool().join("lease"), supervisor(&place));
     std::fs::remove_file(&file).unwrap();
-    // Nobody writes into it, so open(2) never returns.
+    // A FIFO without a writer: open(2) blocks for ever.
     nix::unistd::mkfifo(&file, nix::sys::stat::Mode::S_IRWXU).unwrap();
     send(Signal::SIGSTOP, &supervisor);
     until("the end of the tasks", || !lives(&place, "pid") && !lives(&place, "child")).await;

@@ -1,4 +1,4 @@
-//! Look-ups of one kind, and their answers. A look-up goes on when nobody waits for it, and its answer serves the next request.
+//! A cache for one kind of name service look-up. A look-up continues after its request has timed out, and its result is cached.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;

@@ -31,7 +31,7 @@ pub(crate) struct Ending {
     pub(crate) hold: bool,
     /// When the work ended, if the node could not report that at once; `None`: now.
     pub(crate) at_ms: Option<u64>,
-    /// Nobody knows how the work ended. So no mail and no counter calls it a failure.
+    /// The result is unknown: no mail is sent, and the job is not counted as failed.
     pub(crate) is_unknown: bool,
 }
 

@@ -1,4 +1,4 @@
-//! The node's scope after the configuration was read. Anybody with root can end its keeper or stop it, so it is checked before
+//! The node's systemd scope. Root can stop it, or kill the process that keeps it alive. So it is checked before
 //! each step and with the node's health.
 
 use std::io;

@@ -1,6 +1,6 @@
 //! Runs that ended after the snapshot, and that their nodes have forgotten.
 //!
-//! Nobody knows whether they succeeded. So their jobs are held: no dependent job starts or is cancelled, no mail is sent,
+//! Their exit codes are lost. So their jobs are held: no dependent job starts or is cancelled, no mail is sent,
 //! and nothing runs again, until a person cancels or releases them.
 
 use std::collections::{BTreeMap, BTreeSet};
