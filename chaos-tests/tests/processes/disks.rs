@@ -82,21 +82,25 @@ fn rows_damaged_under_a_running_controller_end_it_when_they_are_read_and_the_oth
     let c3_alone = |line: &&str| !line.starts_with("SlurmctldHost=") || line.contains("=c3(");
     site.write("c3.conf", &(conf.lines().filter(c3_alone).collect::<Vec<_>>().join("\n") + "\n"));
     let ask_c3 = |site: &Site, what: &[&str]| {
-        finish(site.command("scontrol").args(what).env("SLURM_CONF", site.path("c3.conf"))).unwrap_or_default()
+        let mut command = site.command("timeout");
+        command.args(["20", "scontrol"]).args(what).env("SLURM_CONF", site.path("c3.conf"));
+        // A listing then has c3's own state. For anything else, c3 may send the command to the leader.
+        finish(command.env("MUSTER_STALE", "1")).unwrap_or_default()
     };
-    let c3_has_script = |site: &Site| ask_c3(site, &["write", "batch_script", id, "-"]).trim_end() == script.trim_end();
-    eventually("it has applied the submit", || c3_has_script(&site));
+    let c3_has_job = |site: &Site| ask_c3(site, &["show", "job", id]).contains("JobState=PENDING");
+    let script_of_c3 = |site: &Site| ask_c3(site, &["write", "batch_script", id, "-"]);
+    eventually("it has applied the submit", || c3_has_job(&site));
     // A stop flushes the rows into files, from which they are read after the restart.
     site.stop("c3");
     site.start_controller("c3");
-    eventually("it serves again", || ask_c3(&site, &["show", "job", id]).contains("JobState=PENDING"));
+    eventually("it serves again", || c3_has_job(&site));
     let damaged = spoil_rows(&site.path("state/proc/c3"));
 
-    let mut asking = site.command("timeout");
-    asking.args(["20", "scontrol", "write", "batch_script", id, "-"]).env("SLURM_CONF", site.path("c3.conf"));
-    let answer = asking.output().expect("timeout is installed");
-    assert_ne!(answer.stdout, script.as_bytes(), "{} was not where the script stood", damaged.display());
-    assert!(!String::from_utf8_lossy(&answer.stdout).contains(&script[20..60]), "no part of it was served");
+    eventually("it reads the script, and ends", || {
+        let answer = script_of_c3(&site);
+        assert!(answer.is_empty() || answer.trim_end() == script.trim_end(), "a damaged script was served");
+        site.daemon("c3").child.try_wait().expect("it is ours").is_some()
+    });
     assert!(!site.daemon("c3").ends().success());
     let said = site.daemon("c3").said();
     assert!(said.contains(&damaged.display().to_string()) && said.contains("orruption"), "{said}");
@@ -106,7 +110,7 @@ fn rows_damaged_under_a_running_controller_end_it_when_they_are_read_and_the_oth
     fs::remove_dir_all(site.path("state/proc/c3")).expect("the site is ours");
     site.start_controller("c3");
     eventually("the wiped one is admitted and votes", || site.voters() == 3);
-    eventually("it has its rows anew", || c3_has_script(&site));
+    eventually("it has its rows anew", || c3_has_job(&site) && script_of_c3(&site).trim_end() == script.trim_end());
 }
 
 /// Text that cannot be compressed.
