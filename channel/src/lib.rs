@@ -36,8 +36,8 @@ pub mod tls;
 pub use client::{CallError, Client, ClientOptions, Question, Saving, VALIDITY_MS, Watching, dial};
 pub use connections::shares::{Holder, Share, Shares};
 pub use credentials::{
-    CredentialCheck, CredentialError, Credentials, Expect, HealthState, Munge, NoAuth, Speaker, seal, seal_claim,
-    seal_for, verify,
+    CredentialCheck, CredentialError, Credentials, Expect, HealthState, Munge, NoAuth, ResumeKey, Speaker, seal,
+    seal_claim, seal_for, verify,
 };
 pub use descriptors::close_on_exec;
 pub use groups::{group_id, group_name};

@@ -57,9 +57,11 @@ await_second_attempt() {
   eventually 10 has_lines "$DIR/work/attempts" $(($(wc -l <"$DIR/work/attempts") + 10))
 }
 
-# Every one of the six nodes has five witnesses, and has told the leader so in another registration.
+has_five_witnesses() { [[ $(sed -n 's/.*this node has \([0-9]\) witnesses.*/\1/p' "$1" | tr -d '\n') =~ ^(5|.*55)$ ]]; }
+
+# Every one of the six nodes has five witnesses. One that had others before has told the leader so in another registration.
 await_witnesses() {
   local i
-  for i in 1 2 3 4 5 6; do await 30 '[2-9]' grep -c 'this node has 5 witnesses' "$DIR/log/n$i.out"; done
+  for i in 1 2 3 4 5 6; do until_true 30 "the witnesses of n$i" has_five_witnesses "$DIR/log/n$i.out" || exit 1; done
   await 30 '*Nodes that keep a lease: n\[1-6\]' muster fence list
 }

@@ -5,8 +5,10 @@ mod health;
 mod munge;
 mod munge_socket;
 mod no_auth;
+mod resume_key;
 
 pub use credential::{CredentialError, Credentials, Expect, Speaker, seal, seal_claim, seal_for, verify};
 pub use health::{CredentialCheck, HealthState};
 pub use munge::Munge;
 pub use no_auth::NoAuth;
+pub use resume_key::ResumeKey;

@@ -8,7 +8,7 @@ use muster_proto::durable::ReplicaRow;
 use tokio::task::AbortHandle;
 use tokio::time::timeout;
 
-use crate::node_sessions::{ConfigHash, Greetings, NodeHeartbeats, NodeSessions};
+use crate::node_sessions::{ConfigHash, Greetings, NodeHeartbeats, NodeSessions, Pace};
 use crate::propose::Proposer;
 use crate::raft_peers::{PeerAddress, PeerHealth, PeerTransport};
 use crate::request::{Caller, Visibility};
@@ -25,6 +25,7 @@ pub(crate) struct ReplicaContext {
     pub(crate) waiters: JobWaiters,
     pub(crate) proposer: Proposer,
     pub(crate) greetings: Greetings,
+    pace: Pace,
     pub(crate) sessions: NodeSessions,
     pub(crate) heartbeats: NodeHeartbeats,
     pub(crate) config_hash: ConfigHash,
@@ -42,6 +43,7 @@ impl ReplicaContext {
             waiters: JobWaiters::default(),
             proposer,
             greetings: Greetings::default(),
+            pace: Pace::default(),
             sessions: NodeSessions::default(),
             heartbeats: NodeHeartbeats::default(),
             config_hash: ConfigHash::default(),
@@ -49,6 +51,20 @@ impl ReplicaContext {
             peer_health: PeerHealth::default(),
             tasks: Mutex::default(),
         }
+    }
+
+    /// The number of nodes in the state.
+    pub(crate) fn node_count(&self) -> usize {
+        self.local.read(|cluster| cluster.nodes.count())
+    }
+
+    /// Whether a quorum confirms after this call that this controller leads in `term`. Then the state is current. For
+    /// the sessions of nodes, which ask together.
+    pub(crate) async fn confirm_term(&self, term: u64) -> bool {
+        self.pace.gather(self.node_count()).await;
+        // A deposed leader would ask its successor.
+        let led = self.local.leads_in(term);
+        led && self.local.replica.read_index().await.is_ok() && self.local.leads_in(term)
     }
 
     /// Starts a task that ends with [`ReplicaContext::stop`].

@@ -98,6 +98,7 @@ impl Figures {
             self.refused.iter().map(|(why, count)| ("why", (*why).to_owned(), *count as f64)).collect();
         page.labelled("muster_refused", "What was refused, by reason.", MetricType::Counter, &refused)?;
         page.counter("muster_stale_reports", "Reports of nodes about what is over.", self.stale_reports)?;
+        page.counter("muster_resumed_sessions", "Sessions of nodes that needed no log entry.", self.resumed_sessions)?;
         page.counter("muster_slow_watches", "Watches told to resume.", self.slow_watches)
     }
 }

@@ -18,6 +18,7 @@ use prost::Message;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::term::Term;
+use crate::node_sessions::Pace;
 
 /// Pause between two searches for absent nodes.
 const PAUSE: Duration = Duration::from_millis(150);
@@ -30,6 +31,7 @@ const CALL_MAX: Duration = Duration::from_secs(1);
 pub(super) async fn run(term: Term) {
     let began = Instant::now();
     let beat_ms = term.member.config().map_or(HEARTBEAT_MS_MAX, |config| heartbeat_ms(config.conf.slurmd_timeout_s));
+    let overdue_ms = beat_ms.saturating_add(Pace::spread_ms(term.member.node_count(), beat_ms));
     let mut absent: BTreeSet<u32> = term
         .member
         .local
@@ -37,7 +39,7 @@ pub(super) async fn run(term: Term) {
     while !absent.is_empty() {
         sleep(PAUSE).await;
         term.member.sessions.nodes().iter().for_each(|node| _ = absent.remove(node));
-        let is_overdue = began.elapsed() >= Duration::from_millis(beat_ms.into());
+        let is_overdue = began.elapsed() >= Duration::from_millis(overdue_ms.into());
         let is_due = |node: &Node| is_overdue || !node.allocations.is_empty();
         let due: Vec<u32> = term.member.local.read(|cluster| {
             absent.extract_if(.., |node| cluster.nodes.get(*node).is_none_or(|node| is_due(node))).collect()

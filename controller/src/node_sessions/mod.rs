@@ -6,10 +6,12 @@ mod config_hash;
 mod greetings;
 mod heartbeats;
 mod outbound;
+mod pace;
 mod sessions;
 
 pub(crate) use config_hash::ConfigHash;
 pub(crate) use greetings::Greetings;
 pub(crate) use heartbeats::NodeHeartbeats;
 pub(crate) use outbound::{Outbound, message};
+pub(crate) use pace::Pace;
 pub(crate) use sessions::{NodeLink, NodeSessions};

@@ -3,7 +3,7 @@
 use muster_model::cluster::{Outcome, UPKEEP_LEVEL};
 use muster_proto::durable::{AdoptAttempts, command};
 
-use super::hello::RegisteredNode;
+use super::answer::RegisteredNode;
 use super::report::from_node;
 
 /// Returns when it is committed, because the node's further reports are about these attempts. `None` ends the session:

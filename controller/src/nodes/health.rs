@@ -3,7 +3,7 @@
 use muster_model::cluster::{HEALTH_CHECK, Node, REFUSED};
 use muster_proto::durable::{NodeBase, RecordNodeHealth, command};
 
-use super::hello::RegisteredNode;
+use super::answer::RegisteredNode;
 use super::holder::silent_epoch;
 use crate::context::ControllerContext;
 

@@ -14,7 +14,8 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 use tonic::{Status, Streaming};
 
-use super::hello::{RegisteredNode, any_controller, register};
+use super::answer::{RegisteredNode, any_controller};
+use super::hello::register;
 use super::renewal::Renewals;
 use super::{adoption, health, inventory, report};
 use crate::context::ControllerContext;
@@ -39,7 +40,7 @@ pub(crate) fn open(
 
 async fn run(controller: Arc<ControllerContext>, peer: Peer, mut up: Streaming<FromNode>, outbound: Outbound) {
     let mut name = String::new();
-    let (registered_node, registered) = match register(&controller, &peer, &mut up, &mut name).await {
+    let (registered_node, registered) = match register(&controller, &peer, &mut up, &outbound, &mut name).await {
         Ok(registered_node) => registered_node,
         Err(last_message) => {
             if let NodeMessage::Refused(refused) = &last_message {
@@ -114,7 +115,7 @@ impl Session {
                     // The outcome is unknown: the node opens a new session and repeats the report.
                     None => return Some(any_controller()),
                 },
-                renewed = self.renewals.ended() => self.renew(renewed).await?,
+                (seq, renews) = self.renewals.ended() => self.renew(seq, renews).await?,
                 () = ended(&mut end) => return None,
                 changed = leadership.changed() => {
                     changed.ok()?;
@@ -144,7 +145,7 @@ impl Session {
             from_node::Body::Inventory(inventory) => self.on_inventory(&inventory).await,
             from_node::Body::Adopt(report) => adoption::record(&self.registered_node, report).await,
             from_node::Body::HostConfig(answer) => member.sessions.link(*node).map(|link| link.on_host_config(answer)),
-            from_node::Body::Hello(_) => None,
+            from_node::Body::Hello(_) | from_node::Body::Resume(_) | from_node::Body::ResumeProof(_) => None,
         }
     }
 
@@ -176,8 +177,9 @@ impl Session {
         let has_leases = member.local.read(|cluster| {
             cluster.lease_wanted_ms() != 0 || cluster.nodes.get(*node).is_some_and(|node| node.row.lease_ms != 0)
         });
-        if has_leases {
-            self.renewals.heartbeat_received(member, *term, heartbeat.seq);
+        if has_leases && self.renewals.heartbeat_received(member, *term, heartbeat.seq) {
+            // One answer is enough. If the quorum is slow, the next heartbeat shows the node that this leader lives.
+            return Some(());
         }
         self.acknowledge(heartbeat.seq, false).await
     }
@@ -188,13 +190,12 @@ impl Session {
         member.local.read(|cluster| cluster.nodes.get(*node)?.row.logging.clone())
     }
 
-    async fn renew(&mut self, renewed: Option<u64>) -> Option<()> {
+    async fn renew(&mut self, seq: u64, renews: bool) -> Option<()> {
         let RegisteredNode { member, term, .. } = &self.registered_node;
-        if let Some(seq) = self.renewals.take_next() {
-            self.renewals.heartbeat_received(member, *term, seq);
+        if let Some(next) = self.renewals.take_next() {
+            self.renewals.heartbeat_received(member, *term, next);
         }
-        let Some(seq) = renewed else { return Some(()) };
-        self.acknowledge(seq, true).await
+        self.acknowledge(seq, renews).await
     }
 
     async fn acknowledge(&mut self, seq: u64, renews: bool) -> Option<()> {

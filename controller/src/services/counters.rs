@@ -37,6 +37,8 @@ pub(crate) struct Counters {
     pub(crate) refused_frames: AtomicU64,
     /// Reports of nodes about an older epoch or attempt.
     pub(crate) stale_reports: AtomicU64,
+    /// Sessions that nodes opened without a registration.
+    pub(crate) resumed_sessions: AtomicU64,
     /// Watches that had to resume because their client read too slowly.
     pub(crate) slow_watches: AtomicU64,
     /// How often this controller was elected.

@@ -18,6 +18,7 @@ mod membership;
 mod overload;
 mod policy;
 mod replicas;
+mod resume;
 mod session_tokens;
 mod shares;
 mod stage;

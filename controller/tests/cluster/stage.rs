@@ -290,12 +290,7 @@ impl FakeNode {
             ..Claim::default()
         };
         let signed = seal(&credentials(uid), hello.encode_to_vec(), claim).await.expect("auth/none always works");
-        let (up, frames) = mpsc::channel(64);
-        let channel = dial(&platform, address, Duration::from_secs(5));
-        let mut client = NodeSessionsClient::new(channel).max_decoding_message_size(NODE_MESSAGE_BYTES_MAX);
-        up.send(message(from_node::Body::Hello(signed))).await.expect("the receiver is here");
-        let down = soon(client.open(ReceiverStream::new(frames))).await.expect("a session opens").into_inner();
-        let mut node = Self { up, down, registered: None, seq: 0, orders: Vec::new(), acks: Vec::new() };
+        let mut node = Self::begin(address, from_node::Body::Hello(signed)).await;
         match node.next().await {
             Some(to_node::Body::Registered(registered)) => {
                 node.registered = Some(registered);
@@ -306,12 +301,22 @@ impl FakeNode {
         }
     }
 
+    /// Connects, and sends the first message.
+    pub(crate) async fn begin(address: &str, first: from_node::Body) -> Self {
+        let (up, frames) = mpsc::channel(64);
+        let channel = dial(&Platform::real(), address, Duration::from_secs(5));
+        let mut client = NodeSessionsClient::new(channel).max_decoding_message_size(NODE_MESSAGE_BYTES_MAX);
+        up.send(message(first)).await.expect("the receiver is here");
+        let down = soon(client.open(ReceiverStream::new(frames))).await.expect("a session opens").into_inner();
+        Self { up, down, registered: None, seq: 0, orders: Vec::new(), acks: Vec::new() }
+    }
+
     /// The next message; `None`: the session has ended.
     pub(crate) async fn next(&mut self) -> Option<to_node::Body> {
         soon(self.down.message()).await.ok()??.body
     }
 
-    async fn say(&self, body: from_node::Body) {
+    pub(crate) async fn say(&self, body: from_node::Body) {
         // If the session has ended, the reader notices it.
         let _ = self.up.send(message(body)).await;
     }

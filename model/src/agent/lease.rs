@@ -60,6 +60,12 @@ impl Agent {
         if obeyed { self.lease.wanted_ms.unwrap_or(self.kept_ms()) } else { 0 }
     }
 
+    /// Whether this node has neither a lease nor work, and has not been told yet which lease to keep.
+    #[must_use]
+    pub fn takes_any_lease(&self) -> bool {
+        self.kept_ms() == 0 && self.lease.wanted_ms.is_none() && self.attempts.is_empty()
+    }
+
     /// Whether a new step gets a supervisor that ends it with the lease.
     pub(super) fn is_leased(&self) -> bool {
         self.kept_ms() != 0

@@ -81,6 +81,12 @@ impl Agent {
         }
     }
 
+    /// Whether any report is not acknowledged.
+    #[must_use]
+    pub fn has_news(&self) -> bool {
+        self.attempts.values().flat_map(|row| &row.reports).any(|kept| !kept.acked)
+    }
+
     /// Reports that are not acknowledged, in their order. `now`: the clock of [`Agent::on`], ms.
     #[must_use]
     pub fn unacknowledged(&self, now: u64) -> Vec<wire::Report> {

@@ -108,6 +108,7 @@ pub(crate) const REGISTRATION: &[Bound<RegisterNode>] = &[
     bound!("description of the hardware", 256 * 1024, "written with each change of the node", |it| {
         it.hardware.as_ref().map_or(0, prost::Message::encoded_len)
     }),
+    bound!("resume key of a node", 32, "an Ed25519 key", |it| it.resume_key.len()),
     bound!("witnesses of a node", 8 * 1024, "five names and addresses", |it| {
         it.witnesses.as_ref().map_or(0, prost::Message::encoded_len)
     }),

@@ -10,7 +10,8 @@ pub const FIRST_LEVEL: u32 = 1;
 pub const PROOF_LEVEL: u32 = 2;
 /// From this level on, the cluster has accounts and reservations.
 pub const POLICY_LEVEL: u32 = 3;
-/// From this level on, the history can be purged, and a restore draws no conclusion from a lost result.
+/// From this level on, the history can be purged, a restore draws no conclusion from a lost result, and nodes resume
+/// their sessions.
 pub const UPKEEP_LEVEL: u32 = 4;
 
 /// The setting of `config` that `level` does not allow, with the level that it needs: "ProofOfDeath needs feature level 2".

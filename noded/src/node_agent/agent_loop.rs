@@ -249,7 +249,13 @@ impl AgentLoop {
                 Ok(())
             }
             // The session handles these.
-            Some(to_node::Body::NewConfig(_) | to_node::Body::AskHostConfig(_)) | None => Ok(()),
+            Some(
+                to_node::Body::NewConfig(_)
+                | to_node::Body::AskHostConfig(_)
+                | to_node::Body::Challenge(_)
+                | to_node::Body::CredentialNeeded(_),
+            )
+            | None => Ok(()),
         }
     }
 

@@ -3,7 +3,7 @@
 use std::io;
 use std::sync::{Arc, Mutex};
 
-use muster_channel::{Credentials, Platform, serve};
+use muster_channel::{Credentials, Platform, ResumeKey, serve};
 use muster_model::agent::{Agent, AgentOptions, Record, SupervisorState};
 use muster_proto::wire::AttemptHere;
 use prost::Message;
@@ -122,6 +122,7 @@ impl Noded {
         let (events, session_inbox) = mpsc::channel(SESSION_WAITING_MAX);
         let net = platform.net.clone();
         let introduction = Introduction {
+            resume_key: ResumeKey::new([platform.random.id(), platform.random.id()]),
             settings: settings.clone(),
             platform,
             credentials,

@@ -3,10 +3,10 @@
 use std::sync::{Arc, Mutex};
 
 use bytes::Bytes;
-use muster_channel::{CredentialError, Credentials, Platform, seal};
+use muster_channel::{CredentialError, Credentials, Platform, ResumeKey, seal};
 use muster_model::agent::{Agent, AttemptRow};
 use muster_proto::durable::{KnownAttempt, RegisterNode};
-use muster_proto::wire::{Claim, FromNode, Hello, Registered, from_node};
+use muster_proto::wire::{Claim, Hello, Registered, from_node};
 use prost::Message;
 
 use super::config_copy::ConfigCopy;
@@ -22,15 +22,26 @@ pub(crate) struct Introduction {
     pub(crate) address: String,
     pub(crate) start_ms: u64,
     pub(crate) config_copy: ConfigCopy,
+    pub(crate) resume_key: ResumeKey,
 }
 
 impl Introduction {
     /// A Hello with a credential for the controller at `address`.
-    pub(super) async fn hello(&self, address: &str) -> Result<FromNode, CredentialError> {
+    pub(super) async fn hello(&self, address: &str) -> Result<from_node::Body, CredentialError> {
         let hello = self.content();
         let claim = self.claim(address, hello.cluster_id.clone());
         let signed = seal(&self.credentials, hello.encode_to_vec(), claim).await?;
-        Ok(FromNode { body: Some(from_node::Body::Hello(signed)) })
+        Ok(from_node::Body::Hello(signed))
+    }
+
+    /// A Hello without a credential, to be signed with `resume_key`.
+    pub(super) fn resumption(&self) -> Bytes {
+        self.content().encode_to_vec().into()
+    }
+
+    /// Whether a report waits for a leader.
+    pub(super) fn has_news(&self) -> bool {
+        self.agent.lock().expect("no holder of this lock panics").has_news()
     }
 
     /// Takes the files out of a registration, if there are any. They are put in force on this node, and stored.
@@ -45,10 +56,10 @@ impl Introduction {
 
     fn content(&self) -> Hello {
         let settings = &self.settings;
-        let (newest, attempts, lease_ms, witnesses) = {
+        let (newest, attempts, lease_ms, takes_any_lease, witnesses) = {
             let agent = self.agent.lock().expect("no holder of this lock panics");
             let attempts = agent.attempts().map(known_attempt).collect();
-            (agent.newest().clone(), attempts, agent.lease_to_say_ms(), agent.witnesses())
+            (agent.newest().clone(), attempts, agent.lease_to_say_ms(), agent.takes_any_lease(), agent.witnesses())
         };
         let stored_config = self.config_copy.version();
         let registration = RegisterNode {
@@ -64,7 +75,9 @@ impl Introduction {
             journal_complete: settings.journal_complete,
             attempts,
             lease_ms,
+            takes_any_lease,
             witnesses,
+            resume_key: Bytes::copy_from_slice(self.resume_key.public()),
             // The leader sets the other fields.
             ..RegisterNode::default()
         };

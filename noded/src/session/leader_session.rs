@@ -2,20 +2,17 @@
 
 use std::time::Duration;
 
-use muster_channel::{MESSAGE_BYTES_MAX, NODE_MESSAGE_BYTES_MAX, dial};
-use muster_proto::wire::node_sessions_client::NodeSessionsClient;
 use muster_proto::wire::{
     FencingToken, FromNode, NewConfig, Registered, SessionRedirect, Summons, ToNode, from_node, to_node,
 };
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, timeout_at};
-use tokio_stream::wrappers::ReceiverStream;
 use tonic::Streaming;
 use tracing::{debug, info, warn};
 
 use super::hello::Introduction;
+use super::opening::{NextSession, SessionEnd, UP_WAITING_MAX};
 
-const CONNECT: Duration = Duration::from_secs(2);
 /// How long a controller may take to answer the Hello. It takes longer when thousands of nodes register at once, and a node that starts
 /// again adds to them. So this time doubles after each silence.
 const HELLO: Duration = Duration::from_secs(5);
@@ -26,8 +23,6 @@ const PAUSE_MAX_MS: u64 = 2_000;
 const PAUSE_REFUSED_MS: u64 = 10_000;
 /// Heartbeat intervals without a message after which the session is closed.
 const SILENT_BEATS_MAX: u32 = 4;
-/// Messages that wait for the leader. Beyond it the session is closed, and the next one repeats everything.
-const UP_WAITING_MAX: usize = 4_096;
 /// Every so many redirects in a row, there is a line in the log.
 const REDIRECTS_LOGGED: u32 = 10;
 /// Heartbeat interval if the leader names none, milliseconds.
@@ -55,29 +50,6 @@ pub(crate) struct LeaderSession {
     pub(crate) summons: watch::Receiver<Summons>,
 }
 
-/// Why there is no session.
-enum SessionEnd {
-    /// It was open.
-    Closed,
-    /// Another controller leads. Its address is empty if it is not known.
-    Redirected(String),
-    /// The leader at this address has called.
-    Summoned(String),
-    Unreachable(String),
-    /// Connected, but the Hello was not answered.
-    Silent,
-    Failed(String),
-    Refused(String),
-    /// The node agent has ended.
-    AgentGone,
-}
-
-struct OpenSession {
-    registered: Box<Registered>,
-    up: mpsc::Sender<FromNode>,
-    down: Streaming<ToNode>,
-}
-
 impl LeaderSession {
     /// Runs until the node agent ends.
     pub(crate) async fn session_loop(self) {
@@ -89,9 +61,11 @@ impl LeaderSession {
         let mut redirects = 0u32;
         let mut hello_max = HELLO;
         let mut summons = self.summons.clone();
+        let mut next_session = NextSession::default();
         loop {
             let address = next.take().unwrap_or_else(|| self.nth(turn));
-            let end = self.run(&address, hello_max, &mut summons).await;
+            let end = self.run(&address, hello_max, &mut summons, &mut next_session).await;
+            let mut spread_ms = 0;
             let waited = hello_max;
             hello_max = match end {
                 SessionEnd::Silent => (hello_max * 2).min(HELLO_MAX),
@@ -103,6 +77,7 @@ impl LeaderSession {
                     redirects = 0;
                     info!("session with {address} ended");
                     (pause, last_error) = (PAUSE_FIRST_MS, String::new());
+                    spread_ms = if self.introduction.has_news() { 0 } else { next_session.spread_ms.into() };
                 }
                 SessionEnd::Redirected(leader) => {
                     // A few redirects are normal during an election. Many in a row mean that there is no leader.
@@ -127,15 +102,18 @@ impl LeaderSession {
                     warn!("Unable to register with controller {address}: {why}");
                     last_error = why;
                 }
-                SessionEnd::Refused(why) => {
-                    warn!("Registration refused by {address}: {why}");
+                SessionEnd::Refused(refused) => {
+                    warn!("Registration refused by {address}: {}", refused.why);
+                    if refused.boot_over && self.events.send(SessionEvent::BootOver).await.is_err() {
+                        return;
+                    }
                     pause = PAUSE_REFUSED_MS;
                 }
             }
             if next.is_none() {
                 turn = turn.wrapping_add(1);
             }
-            let rest = Duration::from_millis(pause / 2 + random.below(pause));
+            let rest = Duration::from_millis(pause / 2 + random.below(pause + spread_ms));
             if let Ok(leader) = tokio::time::timeout(rest, self.summoned(&mut summons, |_, _| true)).await {
                 next = Some(leader);
             }
@@ -165,10 +143,16 @@ impl LeaderSession {
     }
 
     /// One session from Hello to end.
-    async fn run(&self, address: &str, hello_max: Duration, summons: &mut watch::Receiver<Summons>) -> SessionEnd {
+    async fn run(
+        &self,
+        address: &str,
+        hello_max: Duration,
+        summons: &mut watch::Receiver<Summons>,
+        next: &mut NextSession,
+    ) -> SessionEnd {
         let opened = tokio::select! {
             biased;
-            opened = tokio::time::timeout(hello_max, self.open(address)) => opened,
+            opened = tokio::time::timeout(hello_max, self.introduction.open(address, next)) => opened,
             leader = self.summoned(summons, |_, leader| leader.leader_address != address) => {
                 return SessionEnd::Summoned(leader);
             }
@@ -257,45 +241,5 @@ impl LeaderSession {
             body => return Some(ToNode { body }),
         }
         None
-    }
-
-    async fn open(&self, address: &str) -> Result<OpenSession, SessionEnd> {
-        let failed = |e: &dyn std::fmt::Display| SessionEnd::Failed(e.to_string());
-        let mut client = NodeSessionsClient::new(dial(&self.introduction.platform, address, CONNECT))
-            .max_encoding_message_size(MESSAGE_BYTES_MAX)
-            .max_decoding_message_size(NODE_MESSAGE_BYTES_MAX);
-        let (up, frames) = mpsc::channel(UP_WAITING_MAX);
-        let hello = self.introduction.hello(address).await.map_err(|e| failed(&e))?;
-        up.send(hello).await.map_err(|_| failed(&"the session was closed"))?;
-        let answer = client.open(ReceiverStream::new(frames)).await;
-        let answer = answer.map_err(|status| SessionEnd::Unreachable(status.message().to_owned()))?;
-        let mut down = answer.into_inner();
-        let first = down.message().await.map_err(|status| failed(&status.message()))?;
-        let first = first.ok_or_else(|| failed(&"the session was closed"))?;
-        match first.body {
-            Some(to_node::Body::Registered(registered)) => {
-                Ok(OpenSession { registered: Box::new(registered), up, down })
-            }
-            Some(to_node::Body::Redirect(redirect)) => Err(self.redirected(address, redirect)),
-            Some(to_node::Body::Refused(refused)) if refused.r#final => {
-                if refused.boot_over {
-                    self.events.send(SessionEvent::BootOver).await.map_err(|_| SessionEnd::AgentGone)?;
-                }
-                Err(SessionEnd::Refused(refused.why))
-            }
-            Some(to_node::Body::Refused(refused)) => Err(SessionEnd::Failed(refused.why)),
-            _ => Err(SessionEnd::Failed("the answer to the Hello is of an unknown kind".into())),
-        }
-    }
-
-    /// A name without an address is that of the controller that was asked: it wants its name in the credential.
-    fn redirected(&self, asked: &str, redirect: SessionRedirect) -> SessionEnd {
-        let SessionRedirect { leader_address, leader_name } = redirect;
-        let is_named = !leader_name.is_empty();
-        let address = if is_named && leader_address.is_empty() { asked.to_owned() } else { leader_address };
-        if is_named {
-            self.introduction.settings.names.learn(&address, &leader_name);
-        }
-        SessionEnd::Redirected(address)
     }
 }

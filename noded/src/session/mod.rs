@@ -7,6 +7,7 @@
 mod config_copy;
 mod hello;
 mod leader_session;
+mod opening;
 mod witnesses;
 
 pub(crate) use config_copy::ConfigCopy;

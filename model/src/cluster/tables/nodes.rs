@@ -56,6 +56,11 @@ impl NodeTable {
         &self.names
     }
 
+    /// The number of nodes, including removed ones.
+    pub fn count(&self) -> usize {
+        self.names.len()
+    }
+
     /// Gives each node its line of the configuration in force.
     pub(super) fn give_lines(&mut self, mut line_of: impl FnMut(&str) -> NodeLine) {
         for shared in self.rows.values_mut() {

@@ -159,3 +159,47 @@ fn the_witnesses_of_a_lost_node_with_jobs_stay_awake() {
     needed.sort_unstable();
     assert_eq!((1..8).filter(|index| scene.cluster.nodes.get(*index).unwrap().is_awake()).collect::<Vec<_>>(), needed);
 }
+
+#[test]
+fn a_node_without_work_gets_its_lease_with_its_first_registration() {
+    let mut scene = scene(8, 7);
+    scene.node(Body::RegisterNode(RegisterNode { takes_any_lease: true, ..registration(7, "boot-1", 1, vec![]) }));
+    assert_eq!(scene.cluster.nodes.get(7).unwrap().row.lease_ms, LEASE_MS);
+    assert!(!is_outdated(&scene, 7));
+}
+
+#[test]
+fn a_registration_needs_no_log_entry_only_if_it_would_change_nothing() {
+    use muster_proto::durable::{LoseNode, NodeRow, SuspectNode};
+
+    fn epoch(scene: &Scene, node: u32) -> u64 {
+        scene.cluster.nodes.get(node).unwrap().row.epoch
+    }
+    fn lose(scene: &mut Scene, node: u32) {
+        scene.lead(Body::LoseNode(LoseNode { node, epoch: epoch(scene, node), why: "gone".into() }));
+    }
+    let changes: [(&str, fn(&mut Scene, &mut RegisterNode)); 12] = [
+        ("nothing", |_, _| ()),
+        ("boot", |_, it| it.boot_id = "boot-2".into()),
+        ("spool", |_, it| it.spool_id = vec![9; 16].into()),
+        ("daemon", |_, it| it.start_ms = 7),
+        ("key", |_, it| it.resume_key = vec![9; 32].into()),
+        ("address", |_, it| it.address = "elsewhere:1".into()),
+        ("version", |_, it| it.version = "9".into()),
+        ("hardware", |_, it| it.hardware.as_mut().unwrap().cpus = 2),
+        ("lease", |_, it| it.lease_ms = 0),
+        ("suspected", |scene, _| drop(scene.lead(Body::SuspectNode(SuspectNode { node: 0, epoch: epoch(scene, 0) })))),
+        ("lost", |scene, _| lose(scene, 0)),
+        ("witness lost", |scene, _| lose(scene, members(&sets(scene, 0)[0])[0])),
+    ];
+    for (what, change) in changes {
+        let mut scene = scene(8, 8);
+        let witnesses = sets(&scene, 0).pop();
+        let mut command = RegisterNode { witnesses, lease_ms: LEASE_MS, ..registration(0, "boot-1", 1, vec![]) };
+        change(&mut scene, &mut command);
+        let row = |scene: &Scene| NodeRow { registered_ms: 0, ..scene.cluster.nodes.get(0).unwrap().row.clone() };
+        let (is_registered, before) = (scene.cluster.is_registered_as(&command), row(&scene));
+        scene.node(Body::RegisterNode(command));
+        assert_eq!((is_registered, row(&scene) == before), (what == "nothing", what == "nothing"), "{what}");
+    }
+}

@@ -103,8 +103,7 @@ impl NodeSessions for Door {
                             config: hello.stored_config.is_none().then(config),
                             lease_ms: registration.lease_ms,
                             lease_wanted_ms: door.lease.wanted_ms(),
-                            wants_attempts: false,
-                            witnesses: None,
+                            ..Registered::default()
                         };
                         let _ = door.hellos.send(hello);
                         sender.send(down(to_node::Body::Registered(registered))).await.unwrap();
@@ -129,6 +128,7 @@ impl NodeSessions for Door {
                     }
                     from_node::Body::Adopt(_) => panic!("this leader did not ask for attempts"),
                     from_node::Body::Inventory(inventory) => drop(door.inventories.send(inventory)),
+                    from_node::Body::Resume(_) | from_node::Body::ResumeProof(_) => panic!("it may not resume"),
                     from_node::Body::HostConfig(_) => {}
                 }
             }

@@ -188,13 +188,18 @@ impl Cluster {
 
     /// Drains a node that returns with work that should have ended with its lease.
     pub(crate) fn check_outlived(&mut self, index: u32, holds: &[KnownAttempt]) {
-        if !self.proof_of_death().has_leases() || self.meta.feature_level < PROOF_LEVEL {
-            return;
-        }
-        let outlived = holds.iter().find(|held| held.lives && self.is_proven_dead(held, index));
-        if let Some(job_id) = outlived.and_then(|held| self.jobs.get(held.sluid)).map(|job| job.row.job_id) {
+        if let Some(job_id) = self.outlived(index, holds) {
             self.drain_by_itself(index, &format!("{OUTLIVED}: job {job_id}; reboot the node"));
         }
+    }
+
+    /// The id of such a job.
+    pub(super) fn outlived(&self, index: u32, holds: &[KnownAttempt]) -> Option<u32> {
+        if !self.proof_of_death().has_leases() || self.meta.feature_level < PROOF_LEVEL {
+            return None;
+        }
+        let outlived = holds.iter().find(|held| held.lives && self.is_proven_dead(held, index))?;
+        Some(self.jobs.get(outlived.sluid)?.row.job_id)
     }
 
     fn is_proven_dead(&self, held: &KnownAttempt, index: u32) -> bool {

@@ -76,6 +76,10 @@ impl Cluster {
         }
         self.note_registration(index, command);
         self.note_witnesses(index, command.witnesses.as_ref());
+        if command.takes_any_lease {
+            let lease_ms = self.nodes.get(index).map_or(0, |node| self.lease_wanted_of_ms(node));
+            self.edit_node(index, |row| row.lease_ms = lease_ms);
+        }
         let rebooted = matches!(kinship, Kinship::NewBoot);
         let on_request = rebooted && node.row.reboot.is_some();
         if on_request {
@@ -98,6 +102,27 @@ impl Cluster {
         self.check_outlived(index, &command.attempts);
         self.events.push(crate::cluster::tables::changes::Event::ScheduleAgain);
         Ok(Answer { count: index, version: epoch, ..done() })
+    }
+
+    /// Whether `command` would change nothing but the time of the last registration. Then it needs no log entry.
+    pub fn is_registered_as(&self, command: &RegisterNode) -> bool {
+        let Some(node) = self.nodes.by_name(&command.name) else { return false };
+        let row = &node.row;
+        let is_in_service = row.base() == NodeBase::Up
+            && !(row.removed || row.not_responding || row.unreported)
+            && node.is_awake()
+            && self.fences.open_on(node.index()).is_none();
+        let is_same_daemon = matches!(kinship(node, command), Kinship::Continues)
+            && (row.boot_ms, row.start_ms, row.lease_ms) == (command.boot_ms, command.start_ms, command.lease_ms)
+            && (&row.version, &row.address, &row.resume_key)
+                == (&command.version, &command.address, &command.resume_key)
+            && row.hardware == command.hardware
+            && !command.takes_any_lease;
+        let has_its_witnesses = row.witness_sets == command.witnesses.as_slice() && !self.are_witnesses_outdated(node);
+        let has_no_new_drain = row.drain_auto.is_empty()
+            && row.hardware.as_ref().is_none_or(|found| self.lack_of(node, found).is_none())
+            && self.outlived(node.index(), &command.attempts).is_none();
+        is_in_service && is_same_daemon && has_its_witnesses && has_no_new_drain
     }
 
     fn give_epoch(&mut self, index: u32, command: &RegisterNode) {
@@ -123,6 +148,7 @@ impl Cluster {
             }
             row.lease_ms = lease_ms;
             row.registered_ms = now;
+            row.resume_key = command.resume_key.clone();
             row.hardware.clone_from(&command.hardware);
             row.version.clone_from(&command.version);
             row.boot_ms = command.boot_ms;
@@ -162,13 +188,17 @@ impl Cluster {
     /// Drains a node that has less than configured, with Slurm's reason. If an operator has resumed a node that lacks
     /// devices, a new leader leaves it so: the same report of the same daemon is no news.
     fn check_hardware(&mut self, index: u32, found: Option<&Hardware>, is_news: bool) {
-        let tolerant = self.settings().is_some_and(|settings| settings.config_overrides);
         let Some((node, found)) = self.nodes.get(index).zip(found) else { return };
-        match shortage(node, found).filter(|_| !tolerant).or_else(|| node.line.missing_devices()) {
+        match self.lack_of(node, found) {
             Some(why) if !is_news && why.starts_with(DEVICE_SHORTAGE) => {}
             Some(why) => self.drain_by_itself(index, &why),
             None => self.lift_drain(index, |cause| cause.starts_with(SHORTAGE) || cause.starts_with(DEVICE_SHORTAGE)),
         }
+    }
+
+    fn lack_of(&self, node: &Node, found: &Hardware) -> Option<String> {
+        let tolerant = self.settings().is_some_and(|settings| settings.config_overrides);
+        shortage(node, found).filter(|_| !tolerant).or_else(|| node.line.missing_devices())
     }
 
     /// After a change of the configuration: drains the nodes that lack devices now, and no longer the others.

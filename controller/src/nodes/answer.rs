@@ -1,0 +1,120 @@
+//! What a node is told at the beginning of its session.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use muster_dialect::conf::{self, Config};
+use muster_proto::wire::to_node::Body as NodeMessage;
+use muster_proto::wire::{Hello, Registered, SessionRedirect, SessionRefused, StoredConfig};
+use muster_raft_store::Identity;
+
+use crate::context::{ControllerContext, ReplicaContext};
+use crate::node_sessions::Pace;
+
+/// Heartbeats during a lease: twice as many as a session may miss before its node gives it up.
+const BEATS_OF_LEASE: u32 = 8;
+
+/// A node whose registration is committed.
+pub(super) struct RegisteredNode {
+    pub(super) member: Arc<ReplicaContext>,
+    pub(super) node: u32,
+    pub(super) epoch: u64,
+    pub(super) name: String,
+    /// The term in which it was registered. The session ends with it.
+    pub(super) term: u64,
+}
+
+/// The answer to a node that the state has registered. `None`: it is not in the configuration.
+pub(super) fn welcome(
+    controller: &ControllerContext,
+    member: &Arc<ReplicaContext>,
+    hello: &Hello,
+    term: u64,
+) -> Option<(RegisteredNode, Registered)> {
+    let name = hello.registration.as_ref()?.name.clone();
+    let held = hello.stored_config.clone().unwrap_or_default();
+    let registered = member.local.read(|cluster| {
+        let node = cluster.nodes.by_name(&name)?;
+        let config = cluster.config()?;
+        let heartbeat_ms = heartbeat_ms(controller.settings.timers.heartbeat, &config.conf);
+        Some(Registered {
+            fencing_token: Some(member.local.fencing_token(term)),
+            node: node.index(),
+            epoch: node.row.epoch,
+            config_version: config.version,
+            config: (!is_in_force(&held, &member.local.identity, config.version)).then(|| config.files.clone()),
+            heartbeat_ms,
+            cluster: controller.cluster().to_owned(),
+            lease_ms: node.row.lease_ms,
+            wants_attempts: node.row.unreported,
+            lease_wanted_ms: cluster.lease_wanted_of_ms(node),
+            witnesses: node.row.witness_sets.last().cloned(),
+            may_resume: !node.row.resume_key.is_empty(),
+            spread_ms: Pace::spread_ms(cluster.nodes.count(), heartbeat_ms),
+        })
+    })?;
+    compare_configurations(member, &name, hello.conf_hash);
+    let node = RegisteredNode { node: registered.node, epoch: registered.epoch, member: member.clone(), name, term };
+    Some((node, registered))
+}
+
+/// Whether the node has these files already. After a recovery, a new generation may use the same version number for other files.
+fn is_in_force(held: &StoredConfig, identity: &Identity, version: u64) -> bool {
+    held.cluster_id[..] == identity.cluster_id && held.generation == identity.generation && held.version == version
+}
+
+/// Logs an error if a node's slurm.conf is not the one in force, as slurmctld does.
+fn compare_configurations(member: &ReplicaContext, name: &str, conf_hash: u64) {
+    let Some(config) = member.config() else { return };
+    let differs = conf_hash != 0 && conf_hash != member.config_hash.of(&config);
+    if differs && !config.conf.has_debug_flag("NO_CONF_HASH") {
+        tracing::error!(
+            "Node {name} appears to have a different slurm.conf than the slurmctld.  This could cause issues with \
+             communication and functionality.  Please review both files and make sure they are the same.  If this is \
+             expected ignore, and set DebugFlags=NO_CONF_HASH in your slurm.conf."
+        );
+    }
+}
+
+/// Short enough for `SlurmdTimeout` and for the lease: a hanging session may cost at most half of the lease.
+fn heartbeat_ms(at_most: Duration, conf: &Config) -> u32 {
+    let of_lease = match conf.fence.lease_s {
+        0 => u32::MAX,
+        lease_s => lease_s.saturating_mul(1_000) / BEATS_OF_LEASE,
+    };
+    let at_most = u32::try_from(at_most.as_millis()).unwrap_or(u32::MAX);
+    at_most.min(conf::heartbeat_ms(conf.slurmd_timeout_s)).min(of_lease)
+}
+
+/// `is_final`: only an administrator can mend it.
+pub(super) fn refused(why: &str, is_final: bool) -> NodeMessage {
+    NodeMessage::Refused(SessionRefused { why: why.to_owned(), r#final: is_final, boot_over: false })
+}
+
+/// To the leader. Without an address: this controller has that name.
+pub(super) fn redirect(leader_address: String, leader_name: String) -> NodeMessage {
+    NodeMessage::Redirect(SessionRedirect { leader_address, leader_name })
+}
+
+/// No leader is known: any controller may know more soon.
+pub(super) fn any_controller() -> NodeMessage {
+    redirect(String::new(), String::new())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn heartbeats_are_frequent_enough_for_a_short_slurmd_timeout_and_a_short_lease() {
+        let beat = |slurmd_timeout: u32, fence: &str| {
+            let slurm = format!("ClusterName=c\nSlurmctldHost=h\nNodeName=n1\nSlurmdTimeout={slurmd_timeout}\n");
+            let files = [("/e/slurm.conf".to_owned(), slurm), ("/e/fence.conf".to_owned(), fence.to_owned())];
+            let parsed = conf::parse(&conf::Stored(&files), "/e/slurm.conf");
+            heartbeat_ms(Duration::from_secs(5), &parsed.config.expect("it has no errors"))
+        };
+        assert_eq!([beat(300, ""), beat(6, ""), beat(0, "")], [5_000, 1_000, 5_000]);
+        assert_eq!(beat(300, "ProofOfDeath=lease LeaseSec=20"), 2_500);
+        assert_eq!(beat(300, "ProofOfDeath=lease LeaseSec=120"), 5_000);
+    }
+}
