@@ -57,6 +57,8 @@ fn main() {
         .boxed(".muster.durable.StepProgress.imported")
         .boxed(".muster.durable.StepSpec.het")
         .boxed(".muster.durable.Attempt.asked_size")
+        // The queue of each session has room for 32 messages from the start.
+        .boxed(".muster.wire.ToNode.body.order")
         .compile_fds(set)
         .expect("code generation writes to OUT_DIR");
 }

@@ -110,7 +110,7 @@ fn obey(data: &[u8]) {
     for (now_ms, said) in (0..).zip(messages::<ToNode>(data)) {
         let input = match said.body {
             Some(to_node::Body::Registered(registered)) => Input::Registered(Box::new(registered)),
-            Some(to_node::Body::Order(order)) => Input::Order(Box::new(order)),
+            Some(to_node::Body::Order(order)) => Input::Order(order),
             Some(to_node::Body::Ack(ack)) => Input::Acked { seq: ack.seq },
             Some(to_node::Body::HeartbeatAck(ack)) => Input::HeartbeatAcked(Box::new(ack)),
             Some(to_node::Body::NewConfig(_) | to_node::Body::AskHostConfig(_)) => Input::Tick,

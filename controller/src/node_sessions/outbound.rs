@@ -78,12 +78,20 @@ mod tests {
 
     use super::*;
 
+    #[test]
+    fn a_message_takes_little_room_in_the_queue_of_each_node() {
+        assert!(size_of::<ToNode>() <= 256, "{}", size_of::<ToNode>());
+    }
+
     #[tokio::test]
     async fn large_orders_are_bounded_by_bytes() {
         let (outbound, mut messages) = Outbound::open();
         let order = |bytes: usize| {
             let launch = LaunchStep { script: vec![0; bytes].into(), ..LaunchStep::default() };
-            message(to_node::Body::Order(Order { body: Some(order::Body::LaunchStep(launch)), ..Order::default() }))
+            message(to_node::Body::Order(Box::new(Order {
+                body: Some(order::Body::LaunchStep(launch)),
+                ..Order::default()
+            })))
         };
         assert!(outbound.try_send(order(WAITING_BYTES_MAX + 1)), "alone");
         assert!(!outbound.try_send(order(1)));

@@ -49,7 +49,7 @@ struct OpenSessions {
 impl NodeLink {
     /// Sends an order if there is room for it. Otherwise it is derived again later.
     pub(crate) fn order(&self, order: Order) -> bool {
-        self.outbound.try_send(message(to_node::Body::Order(order)))
+        self.outbound.try_send(message(to_node::Body::Order(Box::new(order))))
     }
 
     /// Whether the node has this version of the configuration, or will have it before any later message.

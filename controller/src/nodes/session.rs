@@ -218,7 +218,7 @@ impl Session {
         for (sluid, attempt, body) in orders {
             let fencing_token = Some(member.local.fencing_token(*term));
             let order = Order { fencing_token, epoch: *epoch, node: *node, sluid, attempt, body: Some(body) };
-            self.outbound.send(message(NodeMessage::Order(order))).await.ok()?;
+            self.outbound.send(message(NodeMessage::Order(Box::new(order)))).await.ok()?;
         }
         Some(())
     }

@@ -157,7 +157,7 @@ async fn a_cancelled_job_is_ended_on_its_node_and_a_pending_one_at_once() {
     loop {
         match node.next().await {
             Some(to_node::Body::Order(order)) if matches!(order.body, Some(order::Body::PrepareAttempt(_))) => {
-                let Order { sluid, attempt, node: at, epoch, .. } = order;
+                let Order { sluid, attempt, node: at, epoch, .. } = *order;
                 node.report(report::Body::Prepared(RecordPrepared {
                     sluid,
                     attempt,

@@ -335,7 +335,7 @@ impl FakeNode {
         loop {
             match self.next().await.expect("the session lives") {
                 to_node::Body::Order(order) => {
-                    self.orders.push(order.clone());
+                    self.orders.push((*order).clone());
                     self.carry_out(&order, wait_status).await;
                     if until(&order) {
                         return;

@@ -60,7 +60,7 @@ fn check(answer: &[u8], about: &str) {
 async fn until_started(node: &mut FakeNode) {
     loop {
         let Some(to_node::Body::Order(order)) = node.next().await else { continue };
-        let Order { sluid: uid, attempt, node: index, epoch, .. } = order;
+        let Order { sluid: uid, attempt, node: index, epoch, .. } = *order;
         match order.body {
             Some(order::Body::PrepareAttempt(_)) => {
                 let held = RecordPrepared { sluid: uid, attempt, node: index, epoch, launched: false, age_ms: 0 };

@@ -259,9 +259,9 @@ impl AgentLoop {
         }
     }
 
-    fn on_order(&mut self, order: Order) -> io::Result<()> {
+    fn on_order(&mut self, order: Box<Order>) -> io::Result<()> {
         debug!(target: "flag::Agent", job = %self.agent().job_text(&order), order = %order.kind(), "Agent");
-        self.on(Input::Order(Box::new(order)))
+        self.on(Input::Order(order))
     }
 
     fn send_heartbeat(&mut self) -> io::Result<()> {

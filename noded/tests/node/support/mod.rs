@@ -178,7 +178,7 @@ impl Leader {
         let (fencing_token, body) = (Some(fencing_token(1)), Some(body));
         let order = Order { fencing_token, epoch: EPOCH, node: NODE, sluid, attempt, body };
         // The order is lost if the node has left this session.
-        let _ = session.send(down(to_node::Body::Order(order))).await;
+        let _ = session.send(down(to_node::Body::Order(Box::new(order)))).await;
     }
 
     /// Hands over a version of the cluster's configuration.
