@@ -57,6 +57,7 @@ usage: cargo xtask COMMAND
   bench nodes [OPTION]... how long jobs take on many nodes, and a change of the leader
     --nodes N            in this process (1000)
     --kills N            of the leader (3)
+    --goals              fail if a figure misses its goal
   bench failover [OPTION] after kill -9, with a silent host, slow disks, busy processors and a slow network (root)
     --goals              fail if a figure misses its goal
   bench history [OPTION] how long sacct takes with a long history
@@ -161,9 +162,10 @@ fn requests(mut parser: lexopt::Parser) -> Result<()> {
 }
 
 fn nodes(mut parser: lexopt::Parser) -> Result<bench::Nodes> {
-    let mut nodes = bench::Nodes { nodes: 1_000, kills: 3 };
+    let mut nodes = bench::Nodes { nodes: 1_000, kills: 3, checks_goals: false };
     while let Some(argument) = parser.next()? {
         match argument {
+            Long("goals") => nodes.checks_goals = true,
             Long("nodes") => nodes.nodes = parser.value()?.parse()?,
             Long("kills") => nodes.kills = parser.value()?.parse()?,
             argument => return Err(argument.unexpected()).context(USAGE),

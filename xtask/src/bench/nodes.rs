@@ -31,12 +31,16 @@ pub(crate) struct Nodes {
     pub(crate) nodes: usize,
     /// How often the leader is killed.
     pub(crate) kills: usize,
+    /// A figure that misses its goal is an error.
+    pub(crate) checks_goals: bool,
 }
 
 /// Real node daemons of `deploy/demo`. They also have sessions.
 const REAL: usize = 4;
 /// Time for all nodes to connect.
 const CROWD_MAX: Duration = Duration::from_secs(300);
+/// For the first registration of all nodes, and for their return after each kill.
+const GOAL: Duration = Duration::from_secs(10);
 /// Each look costs the controllers a pass over all nodes.
 const LOOK_AGAIN: Duration = Duration::from_millis(200);
 /// Tasks of one array. Slurm's default allows 1,000.
@@ -73,15 +77,13 @@ pub(crate) fn run(nodes: &Nodes) -> Result<()> {
 fn measure(site: &Site, config: &Config, nodes: &Nodes, begun: Instant) -> Result<()> {
     let all = nodes.nodes + REAL;
     until_all(config, all, None)?;
-    println!("{:<48} {:>10.1}", format!("{all} nodes registered for the first time, s"), begun.elapsed().as_secs_f64());
+    let registered = begun.elapsed();
+    println!("{:<48} {:>10.1}", format!("{all} nodes registered for the first time, s"), registered.as_secs_f64());
     run_jobs(site, nodes.nodes)?;
     if nodes.nodes <= wide_step::NODES_MAX {
         wide_step::measure(site, nodes.nodes)?;
     }
-    if nodes.kills == 0 {
-        return Ok(());
-    }
-    let mut figures = Vec::new();
+    let (mut figures, mut any_down) = (Vec::new(), false);
     for _ in 0..nodes.kills {
         // The leader must have heard all nodes before it is killed.
         std::thread::sleep(Duration::from_secs(5));
@@ -101,9 +103,14 @@ fn measure(site: &Site, config: &Config, nodes: &Nodes, begun: Instant) -> Resul
         let states = site.run("sinfo", &["-h", "-N", "-o", "%T"])?;
         let down = states.lines().filter(|state| state.contains("down") || state.contains('*')).count();
         println!("{:<48} {down:>10}   of {}", "nodes down or not responding", states.lines().count());
+        any_down |= down != 0;
     }
     let most = figures.iter().copied().fold(0.0, f64::max);
-    println!("{:<48} {:>10.1}   most {most:.1} of {}", "median, s", super::median(figures), nodes.kills);
+    if nodes.kills != 0 {
+        println!("{:<48} {:>10.1}   most {most:.1} of {}", "median, s", super::median(figures), nodes.kills);
+    }
+    let is_met = registered <= GOAL && most <= GOAL.as_secs_f64() && !any_down;
+    ensure!(is_met || !nodes.checks_goals, "the goal is registration and return within {GOAL:?}, and no node down");
     Ok(())
 }
 
