@@ -84,10 +84,14 @@ impl Part<'_> {
         let (Some((sluid, attempt)), Some(value)) = (run_of_key(key), self.disk.row(Table::History, key)?) else {
             return Ok(true);
         };
+        // Only the row itself says which rows of the index belong to it.
+        let Ok(job) = JobRow::decode(&value[..]) else {
+            tracing::warn!(sluid, attempt, "a run in the history cannot be read, and is not purged");
+            return Ok(true);
+        };
         if !self.take_all(Table::StepHistory, &[&sluid.to_be_bytes()[..], &attempt.to_be_bytes()].concat())? {
             return Ok(false);
         }
-        let job = JobRow::decode(&value[..]).unwrap_or_default();
         let amended = amendments::prefix(PastJob { sluid, uid: job.spec.as_ref().map_or(0, |spec| spec.identity.uid) });
         let has_amendments = !self.disk.rows_of(Table::JobAmendments, &amended, 1)?.is_empty();
         if has_amendments && self.is_last_run(&job, key)? && !self.take_all(Table::JobAmendments, &amended)? {

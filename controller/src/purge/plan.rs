@@ -112,8 +112,9 @@ impl Sweep {
             (Takes::All, _) => true,
             (Takes::EndedBefore(limit_ms), Table::StepHistory) => {
                 // A step that ended with its node has no end of its own.
+                // One that never began, or cannot be read, has no age. It leaves with its job.
                 let progress = StepRecord::decode(value).unwrap_or_default().progress.unwrap_or_default();
-                progress.end_ms.max(progress.start_ms) < *limit_ms
+                (1..*limit_ms).contains(&progress.end_ms.max(progress.start_ms))
             }
             (Takes::EndedBefore(limit_ms), _) => (1..*limit_ms).contains(&record().end_ms),
             (Takes::OfUser(user), Table::Audit) => AuditRow::decode(value).is_ok_and(|row| row.uid() == Some(user.uid)),
@@ -146,4 +147,22 @@ fn with_first_byte(table: Table, byte: u8) -> KeyRange {
 fn periods_before((span, start): (Span, u64)) -> [KeyRange; 2] {
     let (from, to) = (Period { span, start: 0 }.prefix(), Period { span, start }.prefix());
     [Table::UsageReports, Table::ImportedReports].map(|table| KeyRange { table, from: from.clone(), to: to.clone() })
+}
+
+#[cfg(test)]
+mod tests {
+    use muster_proto::durable::StepProgress;
+
+    use super::*;
+
+    #[test]
+    fn a_step_without_a_known_age_is_not_purged_by_age() {
+        let sweep = Sweep { range: whole(Table::StepHistory), takes: Takes::EndedBefore(100) };
+        let step = |start_ms, end_ms| {
+            let progress = Some(StepProgress { start_ms, end_ms, ..StepProgress::default() });
+            StepRecord { progress, ..StepRecord::default() }.encode_to_vec()
+        };
+        let rows = [step(5, 99), step(5, 0), step(5, 100), step(0, 0), vec![0xff; 3]];
+        assert_eq!(rows.map(|row| sweep.takes(b"", &row)), [true, true, false, false, false]);
+    }
 }
