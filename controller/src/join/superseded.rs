@@ -38,7 +38,16 @@ pub(super) async fn end_when_superseded(
 /// Why the replica of this store must not run. A recovery gives a store a generation above that of the marker.
 pub(crate) fn is_superseded(store: &StoreKind, identity: &Identity) -> Option<String> {
     let StoreKind::Disk(directory) = store else { return None };
-    let newer = std::fs::read_to_string(directory.join(MARKER)).ok()?.trim().parse().ok()?;
+    let marker = directory.join(MARKER);
+    let newer = match read_marker(&marker) {
+        Ok(newer) => newer?,
+        Err(why) => {
+            let marker = marker.display();
+            return Some(format!(
+                "{marker} cannot be read: {why}. It exists only if a recovery has replaced this store"
+            ));
+        }
+    };
     (newer > identity.generation).then(|| reason(identity, newer))
 }
 
@@ -49,10 +58,20 @@ async fn proven_generation(controller: &ControllerContext, own: &Identity, claim
     (is_newer && controller.auth.administrators.is_admin(speaker.uid)).then_some(said.generation)
 }
 
+/// `None`: there is none.
+fn read_marker(path: &Path) -> io::Result<Option<u64>> {
+    match std::fs::read_to_string(path) {
+        Err(why) if why.kind() == io::ErrorKind::NotFound => Ok(None),
+        text => text?.trim().parse().map(Some).map_err(io::Error::other),
+    }
+}
+
 fn write_marker(directory: &Path, generation: u64) -> io::Result<()> {
-    let mut file = File::create(directory.join(MARKER))?;
+    let next = directory.join(MARKER).with_extension("new");
+    let mut file = File::create(&next)?;
     writeln!(file, "{generation}")?;
     file.sync_all()?;
+    std::fs::rename(next, directory.join(MARKER))?;
     File::open(directory)?.sync_all()
 }
 
@@ -63,4 +82,20 @@ fn reason(own: &Identity, newer: u64) -> String {
          {generation}, and the cluster has {newer}. To add {name} again, move its directory under StateSaveLocation \
          aside, remove /var/lib/muster/controller.state, and start it"
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_missing_marker_means_that_the_store_is_not_superseded() {
+        let directory = tempfile::tempdir().unwrap();
+        let marker = directory.path().join(MARKER);
+        assert_eq!(read_marker(&marker).unwrap(), None);
+        write_marker(directory.path(), 7).unwrap();
+        assert_eq!(read_marker(&marker).unwrap(), Some(7));
+        std::fs::write(&marker, "").unwrap();
+        assert!(read_marker(&marker).is_err());
+    }
 }
