@@ -28,6 +28,8 @@ pub const FENCE_LEVELS_MAX: u32 = 9;
 const TIMEOUT_S_MAX: u64 = 600;
 /// Longest of the other times, seconds: a week.
 const TIME_S_MAX: u64 = 7 * 24 * 3_600;
+/// Shortest lease with a watchdog, whose time-out is a tenth of it, seconds.
+const WATCHED_LEASE_S_MIN: u32 = 60;
 /// Devices of one node on one level.
 const DEVICES_MAX: usize = 8;
 /// Parameters of one agent.
@@ -56,6 +58,8 @@ pub struct FenceConf {
     pub names_proof: bool,
     /// `LeaseSec`: time for which a node keeps its work without a renewal; 0: nodes keep no leases.
     pub lease_s: u32,
+    /// `WatchdogDevice`: resets a node whose work outlives its lease.
+    pub watchdog: Option<String>,
     /// In the order of the file.
     pub devices: Vec<FenceDevice>,
     /// For each node: indices into `devices`, by level, then in the order of the file.
@@ -92,6 +96,7 @@ impl Default for FenceConf {
             proof: Proof::Certain,
             names_proof: false,
             lease_s: 0,
+            watchdog: None,
             devices: Vec::new(),
             of_node: BTreeMap::new(),
         }
@@ -140,6 +145,7 @@ const GLOBAL: &[Key] = &[
     key("AgentDir", Text, "/usr/sbin"),
     key("ProofOfDeath", Choice(&proof::NAMES), ""),
     key("LeaseSec", Count(TIME_S_MAX), ""),
+    key("WatchdogDevice", Text, ""),
 ];
 
 const NODE: &[Key] = &[
@@ -183,6 +189,7 @@ fn read_global(pairs: &[Pair], implied: Proof, slurmd_timeout_s: u32, findings: 
         proof,
         names_proof: proof != Proof::Certain && fields.text("ProofOfDeath").is_some(),
         lease_s,
+        watchdog: fields.text("WatchdogDevice").map(str::to_owned),
         auto: fields.boolean("FenceAuto").unwrap_or(defaults.auto),
         delay_s: number("FenceDelay", defaults.delay_s),
         max_fences: number("MaxFences", defaults.max_fences),
@@ -194,6 +201,16 @@ fn read_global(pairs: &[Pair], implied: Proof, slurmd_timeout_s: u32, findings: 
     };
     if !conf.agent_dir.starts_with('/') {
         findings.error(fields.place("AgentDir"), "AgentDir is not an absolute path");
+    }
+    if let Some(device) = &conf.watchdog {
+        let at = fields.place("WatchdogDevice");
+        if !device.starts_with("/dev/") {
+            findings.error(at, "WatchdogDevice is not a path below /dev");
+        } else if lease_s == 0 {
+            findings.warn(at, "WatchdogDevice has no effect: nodes keep no leases");
+        } else if lease_s < WATCHED_LEASE_S_MIN {
+            findings.error(at, format!("WatchdogDevice needs a LeaseSec of at least {WATCHED_LEASE_S_MIN}"));
+        }
     }
     conf
 }

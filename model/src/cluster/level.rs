@@ -18,6 +18,7 @@ pub const UPKEEP_LEVEL: u32 = 4;
 pub fn setting_beyond(config: &Config, level: u32) -> Option<String> {
     let settings = [
         ("ProofOfDeath", config.fence.names_proof, PROOF_LEVEL),
+        ("WatchdogDevice", config.fence.watchdog.is_some(), UPKEEP_LEVEL),
         ("a Purge or Archive key", config.retention.is_named, UPKEEP_LEVEL),
     ];
     let (name, _, needed) = settings.into_iter().find(|(_, is_set, needed)| *is_set && level < *needed)?;

@@ -208,6 +208,8 @@ impl Configuration {
             task_prolog: scripts.task_prolog.clone(),
             task_epilog: scripts.task_epilog.clone(),
         };
+        let lease_s = self.config.fence.lease_s;
+        let device = self.config.fence.watchdog.clone().filter(|_| lease_s != 0);
         StepSettings {
             node_name: self.node.name.clone(),
             slurm_conf: self.path.to_string_lossy().into_owned(),
@@ -219,6 +221,7 @@ impl Configuration {
             confinement: ConfinementRules::of(&self.config, &self.node),
             sample_s: self.config.task_sample_s,
             unkillable_s: self.config.unkillable_step_timeout_s,
+            watchdog: device.map(|device| muster_noded::supervisors::WatchdogSettings { device, lease_s }),
         }
     }
 }

@@ -113,6 +113,7 @@ async fn serve(
     }
     let journal = Arc::new(FileJournal::open(&spool.journal()).context("the node's journal")?.with_room());
     let supervisors = Supervisors::new(spool, configuration.step_settings());
+    let _watchdog = supervisors.start_watchdog().context("the thread of the watchdog")?;
     if flags.clean_start {
         clean(&*journal, &spool.path)?;
         settings.config_store.replace(&[])?;

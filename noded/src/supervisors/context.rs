@@ -13,6 +13,7 @@ use tracing::{error, warn};
 use super::job_names::JobNames;
 use super::leases::Leases;
 use super::steps::News;
+use super::watchdog::{WatchdogProblem, WatchdogSettings};
 use crate::broadcast::Writers;
 use crate::containment::ConfinementRules;
 use crate::hooks::Hooks;
@@ -46,6 +47,8 @@ pub struct StepSettings {
     pub sample_s: u32,
     /// Cgroups, binding and containers.
     pub confinement: ConfinementRules,
+    /// `None`: the node has no watchdog, or no lease.
+    pub watchdog: Option<WatchdogSettings>,
 }
 
 pub(super) struct Context {
@@ -58,6 +61,7 @@ pub(super) struct Context {
     pub(super) shares: Shares,
     pub(super) names: JobNames,
     pub(super) leases: Leases,
+    pub(super) watchdog: WatchdogProblem,
     settings: RwLock<Arc<StepSettings>>,
     /// The spool's id, for the marker of its processes.
     mark: String,
@@ -75,6 +79,7 @@ impl Context {
             shares: Shares::default(),
             names: JobNames::default(),
             leases: Leases::default(),
+            watchdog: WatchdogProblem::default(),
             settings: RwLock::new(Arc::new(settings)),
             mark: spool.id.iter().map(|byte| format!("{byte:02x}")).collect(),
             news: OnceLock::new(),
@@ -99,6 +104,11 @@ impl Context {
     pub(super) fn set_lease(&self, until_ms: u64) {
         self.lease_until_ms.store(if until_ms == NO_END { 0 } else { until_ms }, Ordering::Relaxed);
         self.leases.renew(&self.mark, until_ms);
+    }
+
+    /// The end of the lease, if steps live that have to end with it.
+    pub(super) fn lease_of_steps_ms(&self) -> Option<u64> {
+        Some(self.lease_until_ms.load(Ordering::Relaxed)).filter(|until_ms| *until_ms != 0 && self.leases.has_steps())
     }
 
     pub(super) fn set_news(&self, news: News) {

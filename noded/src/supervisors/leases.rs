@@ -49,6 +49,11 @@ impl Leases {
         }
     }
 
+    /// Whether a step was started whose exit is not known.
+    pub(super) fn has_steps(&self) -> bool {
+        !self.guards().is_empty()
+    }
+
     /// The reason for which this node is drained until the daemon restarts.
     pub(super) fn late_kill(&self) -> Option<String> {
         self.late_kill.get().cloned()

@@ -10,8 +10,10 @@ mod registry;
 mod spawn;
 mod steps;
 mod watch;
+mod watchdog;
 
 pub use context::StepSettings;
 pub use registry::Supervisors;
 pub use spawn::reap_inherited;
 pub use steps::{Ending, News, Steps};
+pub use watchdog::{Watchdog, WatchdogSettings};

@@ -50,6 +50,14 @@ impl Supervisors {
         self.context.set_settings(settings);
     }
 
+    /// Feeds the hardware watchdog whenever one is configured.
+    ///
+    /// # Errors
+    /// Its thread cannot be started.
+    pub fn start_watchdog(&self) -> std::io::Result<super::Watchdog> {
+        super::Watchdog::start(self.context.clone())
+    }
+
     fn watch(&self, step: StepKey, launch: Option<Launch>) {
         let (orders, waiting) = mpsc::channel(ORDERS_WAITING_MAX);
         self.orders().insert(step, orders);
@@ -272,6 +280,7 @@ impl Steps for Supervisors {
 
     fn check(&self) -> Result<(), String> {
         self.context.settings().confinement.check()?;
+        self.context.watchdog.check()?;
         shortage::check().map_err(|e| format!("cannot start processes: {e}"))?;
         room::check(&self.context.spool)
     }

@@ -306,6 +306,7 @@ impl Place {
             unkillable_s: 60,
             sample_s: 1,
             confinement: Default::default(),
+            watchdog: None,
         };
         let journal = Arc::new(FileJournal::open(&spool.journal()).unwrap().with_room());
         let steps: Arc<dyn Steps> = Arc::new(Supervisors::new(&spool, steps));
