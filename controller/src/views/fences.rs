@@ -28,6 +28,7 @@ pub(crate) fn fences(member: &ReplicaContext, caller: &Caller, request: &ListFen
                 Proof::Certain => String::new(),
                 proof => proof.shown().to_owned(),
             },
+            has_watchdog: conf.is_some_and(|conf| conf.watchdog.is_some()),
             leased: folded(&leased),
             unleased: folded(&unleased),
             witnesses: witnesses_of_lost(cluster),

@@ -17,6 +17,7 @@ pub(super) enum Check {
     Versions,
     Nodes,
     Devices,
+    Fencing,
     Jobs,
 }
 

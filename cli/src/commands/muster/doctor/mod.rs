@@ -6,13 +6,14 @@ mod controllers;
 mod findings;
 mod names;
 mod nodes;
+mod proof;
 mod test_jobs;
 
 pub(super) use self::nodes::sleeps;
 
 use std::time::Duration;
 
-use muster_proto::wire::{ListNodes, ListReplicas, reply, request};
+use muster_proto::wire::{ListFences, ListNodes, ListReplicas, reply, request};
 
 use self::findings::{Check, Findings, Level};
 use super::ping::{Answer, ping};
@@ -22,8 +23,8 @@ use crate::connect::{Reach, Site, block_on, now_ms};
 pub(super) const USAGE: &str = "\
 Usage: muster doctor [--json] [--no-jobs] [--wait SECONDS]
 
-Checks munge, controllers, clocks, disks, names, certificates, versions, nodes and devices, and runs a test job on each
-node that has room. Exit code 1 if a check fails; warnings do not count.
+Checks munge, controllers, clocks, disks, names, certificates, versions, nodes, devices and fencing, and runs a test job
+on each node that has room. Exit code 1 if a check fails; warnings do not count.
 
   --no-jobs        run no test jobs
   --wait SECONDS   how long all test jobs together may take (60)
@@ -73,6 +74,9 @@ async fn examine(site: &Site, reach: &Reach, wait: Option<Duration>) -> Findings
     controllers::check_replicas(&mut findings, &pinged, &replicas);
     let leader = replicas.replicas.iter().find(|replica| replica.role == "leader");
     nodes::check(&mut findings, &list, leader.map_or("", |leader| &leader.version));
+    if let Ok(Ok(reply::Body::Fences(fences))) = ask(request::Body::ListFences(ListFences::default())).await {
+        proof::check(&mut findings, &fences);
+    }
     names::check(&mut findings, site, &list.nodes).await;
     if let Some(wait) = wait {
         test_jobs::run(&mut findings, reach, &list.nodes, wait).await;
