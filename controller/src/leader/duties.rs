@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use muster_model::cluster::audit::Description;
+use muster_model::sched::Standing;
 use muster_proto::durable::command::Body;
 use tokio::task::JoinSet;
 
@@ -11,8 +12,8 @@ use super::hand_config;
 use super::hand_over_backoff::HandOverBackoff;
 use super::term::Term;
 use super::{
-    calls, crontabs, dispatch, fence, give_way, liveness, membership, old_history, outbox, retention, schedule, summon,
-    time, timers, work,
+    calls, crontabs, dispatch, fence, give_way, liveness, membership, old_history, outbox, retention, schedule,
+    standby, summon, time, timers, work,
 };
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::propose::leader_command;
@@ -25,12 +26,13 @@ pub(crate) async fn run(controller: Arc<ControllerContext>, member: Arc<ReplicaC
     let mut changes = member.local.leadership_changes();
     let hand_over_backoff = Arc::new(HandOverBackoff::default());
     let mut recorded = 0;
+    let mut standing = Standing::default();
     loop {
         let now = member.local.leadership();
         if now.leads() {
             let (controller, hand_over_backoff) = (controller.clone(), hand_over_backoff.clone());
             let term = Term { controller, member: member.clone(), number: now.term, hand_over_backoff };
-            lead(&term, &mut recorded).await;
+            lead(&term, &mut recorded, std::mem::take(&mut standing)).await;
             // If only the quorum was late, the duties pause and the nodes stay connected.
             if member.local.leads_in(term.number) {
                 tracing::warn!(term = term.number, "no majority answers: the leader's duties pause");
@@ -39,14 +41,18 @@ pub(crate) async fn run(controller: Arc<ControllerContext>, member: Arc<ReplicaC
                 member.sessions.end_all();
                 member.heartbeats.clear();
             }
-        } else if changes.changed().await.is_err() {
-            return;
+        } else {
+            tokio::select! {
+                biased;
+                changed = changes.changed() => if changed.is_err() { return },
+                () = standby::follow(&member, &mut standing) => {}
+            }
         }
     }
 }
 
 /// Returns when `term` has ended, or its quorum is late. `recorded`: the newest term that the audit has of this leader.
-async fn lead(term: &Term, recorded: &mut u64) {
+async fn lead(term: &Term, recorded: &mut u64, standing: Standing) {
     let mut changes = term.member.local.leadership_changes();
     let ended = async { while term.is_current() && changes.changed().await.is_ok() {} };
     let duties = async {
@@ -54,7 +60,7 @@ async fn lead(term: &Term, recorded: &mut u64) {
             tokio::time::sleep(BARRIER_RETRY).await;
         }
         tracing::info!(term = term.number, name = term.controller.name(), "leading");
-        let mut duties = start(term);
+        let mut duties = start(term, standing);
         if std::mem::replace(recorded, term.number) != term.number {
             record_election(term).await;
         }
@@ -77,9 +83,9 @@ async fn record_election(term: &Term) {
 }
 
 /// All duties. They end when the set is dropped.
-fn start(term: &Term) -> JoinSet<()> {
+fn start(term: &Term, standing: Standing) -> JoinSet<()> {
     let mut duties = JoinSet::new();
-    duties.spawn(schedule::run(term.clone()));
+    duties.spawn(schedule::run(term.clone(), standing));
     duties.spawn(dispatch::run(term.clone()));
     duties.spawn(hand_config::run(term.clone()));
     duties.spawn(liveness::run(term.clone()));

@@ -23,6 +23,7 @@ mod outbox;
 mod resume_file;
 mod retention;
 mod schedule;
+mod standby;
 mod summon;
 mod term;
 mod time;

@@ -13,6 +13,7 @@ use tokio::time::Instant;
 
 use super::term::Term;
 use super::wake::{Wake, WakeReason};
+use crate::context::ReplicaContext;
 
 /// The pause is so many times as long as planning took, which so takes at most a fifth of a processor.
 const PAUSE_TIMES: u32 = 4;
@@ -21,11 +22,11 @@ const PAUSE_MAX: Duration = Duration::from_secs(2);
 /// Estimates that take no longer are made in each cycle.
 const ESTIMATE_CHEAP: Duration = Duration::from_millis(3);
 
-pub(super) async fn run(term: Term) {
+/// `standing`: what this controller has read as a follower.
+pub(super) async fn run(term: Term, mut standing: Standing) {
     let timers = term.controller.settings.timers.clone();
     let mut wake = Wake::new(term.member.local.replica.events(), timers.look_again);
     let mut estimated = Estimated::default();
-    let mut standing = Standing::default();
     loop {
         let Cycle { took, again } = cycle(&term, &mut estimated, &mut standing).await;
         let ended = Instant::now();
@@ -80,7 +81,7 @@ struct Cycle {
 }
 
 async fn cycle(term: &Term, estimated: &mut Estimated, standing: &mut Standing) -> Cycle {
-    let mut took = read(term, standing).await;
+    let mut took = read(&term.member, standing).await;
     let started = Instant::now();
     for (sluid, why) in standing.leave_out_refused() {
         tracing::warn!(
@@ -126,11 +127,11 @@ fn trace_backfill(term: &Term, plan: &CommitPlan) {
 }
 
 /// Reads what changed in the cluster since the last cycle. Returns how long that took, without waiting for the state.
-async fn read(term: &Term, standing: &mut Standing) -> Duration {
+pub(super) async fn read(member: &ReplicaContext, standing: &mut Standing) -> Duration {
     let mut took = Duration::ZERO;
     loop {
-        let now_ms = term.member.now_ms();
-        let (started, update) = term.member.local.read(|cluster| (Instant::now(), standing.look(cluster, now_ms)));
+        let now_ms = member.now_ms();
+        let (started, update) = member.local.read(|cluster| (Instant::now(), standing.look(cluster, now_ms)));
         standing.follow(update);
         took += started.elapsed();
         if standing.is_complete() {

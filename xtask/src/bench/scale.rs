@@ -14,7 +14,7 @@ use anyhow::{Context, Result, ensure};
 use muster_channel::Client;
 use muster_dialect::conf::Config;
 use muster_proto::durable::{JobSpec, Request};
-use muster_proto::wire::{WaitJob, request, wait_job};
+use muster_proto::wire::{Submitted, WaitJob, request, wait_job};
 use tokio::runtime::Runtime;
 
 use super::caller::{client_with_session_tokens, config, fill_with, job, submit, submit_job};
@@ -53,6 +53,8 @@ const JOBS_IN_A_ROW: usize = 100;
 const QUIET: Duration = Duration::from_secs(30);
 /// Minimum time for the latency measurement while snapshots are saved.
 const SAVING: Duration = Duration::from_secs(10);
+/// Time for a restarted follower to read the queue.
+const SETTLING: Duration = Duration::from_secs(20);
 /// Room for the jobs of the latency measurement.
 const JOBS_MORE: usize = 1_000_000;
 /// Longest time for the start of a controller.
@@ -75,7 +77,8 @@ pub(crate) fn run(scale: &Scale) -> Result<()> {
         runtime.block_on(client.call(request::Body::ChangeAccounting(command)))?;
     }
     print_memory(&site, scale, "before")?;
-    runtime.block_on(take_all_nodes(&client))?;
+    let blocker = runtime.block_on(submit_for_all_nodes(&client))?;
+    runtime.block_on(until_started(&client, &blocker))?;
     let begun = Instant::now();
     let kind = |number: usize| waiting_job(number, scale.owners);
     runtime.block_on(fill_with(&client, scale.jobs, kind, |number| progress(number, scale.jobs)))?;
@@ -95,6 +98,8 @@ pub(crate) fn run(scale: &Scale) -> Result<()> {
     let stops =
         (0..scale.stops).map(|_| planned_stop(&site, &config, &runtime, &client)).collect::<Result<Vec<_>>>()?;
     print_stops(stops);
+    let took = runtime.block_on(start_after_kill(&site, &client, &blocker))?;
+    row("kill -9 of the leader until a job starts, s", format!("{took:.1}"));
     row("restart of a follower until it serves, s", format!("{:.1}", restart_follower(&site, &config)?));
     row("restart of all until a submit is accepted, s", format!("{:.1}", restart_all(&site, &runtime, &client)?));
     wait_whole(&site)?;
@@ -118,14 +123,34 @@ fn progress(number: usize, of: usize) {
     }
 }
 
-/// Starts a job that uses all nodes, so that later ones have to wait.
-async fn take_all_nodes(client: &Client) -> Result<()> {
+/// A job that uses all nodes, so that later ones have to wait.
+async fn submit_for_all_nodes(client: &Client) -> Result<Submitted> {
     let request = Request { min_nodes: 4, ntasks: 256, cpus_per_task: 1, ..Request::default() };
-    let spec = JobSpec { request, ..job("all", false) };
-    let sluid = submit_job(client, spec, "sleep 100000").await?.sluid;
-    let wait = WaitJob { sluid, until: wait_job::Until::Started.into(), patience_ms: 30_000, ..WaitJob::default() };
+    submit_job(client, JobSpec { request, ..job("all", false) }, "sleep 100000").await
+}
+
+async fn until_started(client: &Client, job: &Submitted) -> Result<()> {
+    let until = wait_job::Until::Started.into();
+    let wait = WaitJob { sluid: job.sluid, until, patience_ms: 30_000, ..WaitJob::default() };
     client.call(request::Body::WaitJob(wait)).await?;
     Ok(())
+}
+
+/// Seconds from the kill until `blocker` is cancelled, and the first job of the queue runs in its place.
+async fn start_after_kill(site: &Site, client: &Client, blocker: &Submitted) -> Result<f64> {
+    let next = submit_for_all_nodes(client).await?;
+    site.run("scontrol", &["update", &format!("JobId={}", next.job_id), "Priority=4294967290"])?;
+    tokio::time::sleep(SETTLING).await;
+    let leader = leader(site)?;
+    let (pid, begun) = (site.pid(&leader)?, Instant::now());
+    ensure!(Command::new("kill").args(["-9", &pid]).status()?.success(), "kill {leader}");
+    site.run("scancel", &[&blocker.job_id.to_string()])?;
+    until_started(client, &next).await?;
+    let took = begun.elapsed().as_secs_f64();
+    until_gone(&pid);
+    start(site, &leader)?;
+    wait_whole(site)?;
+    Ok(took)
 }
 
 /// Resident memory of each controller, and the parts in RocksDB and on the heap that are not returned.
