@@ -42,6 +42,18 @@ tests:
                 c1 lacks authentication. Its log has the reason.
   - interval: 1m
     input_series:
+      - {series: 'muster_time_ahead_seconds{cluster="main",instance="c1"}', values: 0x5 3600x40}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: MusterTimeAhead, exp_alerts: []}
+      - eval_time: 40m
+        alertname: MusterTimeAhead
+        exp_alerts:
+          - exp_labels: {cluster: main, severity: warning}
+            exp_annotations:
+              summary: >-
+                Cluster time is ahead of the controllers' clocks. Check the clocks, then run "muster clock correct".
+  - interval: 1m
+    input_series:
       - {series: 'muster_leader_changes_total{cluster="main",instance="c1"}', values: 0x5 1+1x40}
     alert_rule_test:
       - {eval_time: 5m, alertname: MusterLeaderChangesOften, exp_alerts: []}

@@ -23,6 +23,13 @@ groups:
         annotations:
           summary: >-
             {{ $labels.instance }} lacks {{ $labels.need }}. Its log has the reason.
+      - alert: MusterTimeAhead
+        expr: min by (cluster) (muster_time_ahead_seconds) > 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            Cluster time is ahead of the controllers' clocks. Check the clocks, then run "muster clock correct".
       - alert: MusterLeaderChangesOften
         expr: max by (cluster) (increase(muster_leader_changes_total[30m])) > 5
         labels: {severity: warning}

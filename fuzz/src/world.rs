@@ -109,7 +109,13 @@ impl World {
     pub(crate) fn apply(&mut self, command: Command) -> Outcome {
         self.index += 1;
         self.now_ms += 10;
-        let batch = Batch { stamp_ms: self.now_ms, feature_level: 1, generation: 1, commands: vec![command] };
+        let batch = Batch {
+            stamp_ms: self.now_ms,
+            time_corrections: 0,
+            feature_level: 1,
+            generation: 1,
+            commands: vec![command],
+        };
         let mut changes = Changes::default();
         let outcome = self.cluster.apply(self.index, &batch, &mut changes).remove(0);
         for row in changes.rows {

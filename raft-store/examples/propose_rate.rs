@@ -73,7 +73,7 @@ impl Transport for InProcess {
 fn batch(body: Body) -> Batch {
     let origin = Origin { channel: Channel::Leader as i32, admin: true, ..Origin::default() };
     let command = Command { origin: Some(origin), request: None, body: Some(body) };
-    Batch { stamp_ms: 1_000, feature_level: 1, generation: 1, commands: vec![command] }
+    Batch { stamp_ms: 1_000, time_corrections: 0, feature_level: 1, generation: 1, commands: vec![command] }
 }
 
 fn founding() -> Batch {

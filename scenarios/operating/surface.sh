@@ -89,6 +89,7 @@ upgrade check --json
 upgrade status --json
 upgrade nodes n9 --batch 2 --timeout 60 --force
 upgrade finish
+clock correct
 token create node --ttl 30 --nodes n1
 token create controller
 token list --json

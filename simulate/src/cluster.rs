@@ -66,7 +66,13 @@ impl VirtualCluster {
     pub fn apply(&mut self, commands: Vec<Body>) -> Vec<Outcome> {
         let command = |body| Command { origin: Some(Self::origin()), request: None, body: Some(body) };
         let commands = commands.into_iter().map(command).collect();
-        let batch = Batch { stamp_ms: self.now_ms, feature_level: FEATURE_LEVEL_MAX, generation: 1, commands };
+        let batch = Batch {
+            stamp_ms: self.now_ms,
+            time_corrections: 0,
+            feature_level: FEATURE_LEVEL_MAX,
+            generation: 1,
+            commands,
+        };
         let mut changes = Changes::default();
         let outcomes = match self.encodes_rows {
             true => self.state.apply(0, &batch, &mut changes),

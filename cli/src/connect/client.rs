@@ -18,10 +18,13 @@ use super::stale;
 const NEVER_REACHED: Duration = Duration::from_secs(20);
 
 fn needs_admin_host(body: &request::Body) -> bool {
-    use request::Body::{ChangeReplica, FinishUpgrade, Import, LoadArchive, PurgeHistory, Reconfigure, SetTrigger};
+    use request::Body::{
+        ChangeReplica, CorrectTime, FinishUpgrade, Import, LoadArchive, PurgeHistory, Reconfigure, SetTrigger,
+    };
     matches!(
         body,
         ChangeReplica(_)
+            | CorrectTime(_)
             | FinishUpgrade(_)
             | Import(_)
             | LoadArchive(_)

@@ -44,12 +44,16 @@ impl Checked {
                 of(&format!("{}-replica", it.change().as_str_name().to_lowercase())).field("name", &it.name)
             }
             Body::FinishUpgrade(_) => of("finish-upgrade"),
+            Body::CorrectTime(_) => of("correct-time"),
             Body::CreateJoinToken(_) => of("create-token"),
             Body::Enroll(it) if !it.secret.is_empty() => of("join").field("name", &it.name),
             Body::Stats(it) if it.reset => of("reset-statistics"),
             _ => return None,
         };
-        Some(Self { description, is_anonymous: matches!(body, Body::FinishUpgrade(_) | Body::Stats(_)) })
+        Some(Self {
+            description,
+            is_anonymous: matches!(body, Body::FinishUpgrade(_) | Body::CorrectTime(_) | Body::Stats(_)),
+        })
     }
 }
 

@@ -108,6 +108,7 @@ async fn finish(
     founding.origin = founding.origin.map(|leader| Origin { uid: origin.uid, host: origin.host, ..leader });
     let first = Batch {
         stamp_ms: (controller.platform.wall_ms)(),
+        time_corrections: 0,
         feature_level: level,
         generation: identity.generation,
         commands: vec![founding, leader_command(command::Body::AdmitReplica(admit))],

@@ -11,6 +11,7 @@ mod blobs;
 mod call;
 mod change;
 mod controller_lines;
+mod correct_time;
 mod crontab;
 mod discovery;
 mod disk_space;

@@ -77,6 +77,7 @@ impl Call<'_> {
             Body::EndAdoption(request) => self.change(Command::EndAdoption(request)).await,
             Body::ListSnapshots(_) => self.list_snapshots(),
             Body::FinishUpgrade(_) => self.finish_upgrade().await,
+            Body::CorrectTime(_) => self.correct_time().await,
             Body::JoinCluster(request) => self.join(request).await,
             Body::Enroll(request) => self.enroll(request).await,
             Body::CreateJoinToken(request) => self.create_join_token(request).await,

@@ -66,6 +66,7 @@ pub(super) struct MemberFigures {
     /// Name of each other replica and how often it refused this one, or was refused.
     pub(super) refusals: Vec<(String, u64)>,
     pub(super) proposals_waiting: usize,
+    pub(super) time_ahead_s: u64,
     pub(super) node_sessions: usize,
     pub(super) refused_orders: u64,
     pub(super) frames_waiting: usize,
@@ -189,6 +190,7 @@ impl MemberFigures {
             leads,
             knows_leader: local.leadership().leader.is_some(),
             proposals_waiting: member.proposer.waiting(),
+            time_ahead_s: member.proposer.time_ahead_s(),
             node_sessions: member.sessions.count(),
             refused_orders: member.heartbeats.refused_orders(),
             frames_waiting: member.sessions.frames_waiting(),

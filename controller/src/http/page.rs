@@ -154,6 +154,7 @@ fn of_store(member: &MemberFigures, page: &mut Page) -> Result<(), Error> {
     page.gauge("muster_listing_read_seconds_max", help, seconds(member.listings.max_us))?;
     let help = "The most records that a listing took while it held the state.";
     page.gauge("muster_state_read_records_max", help, member.records_held_max as f64)?;
+    page.gauge("muster_time_ahead_seconds", "Of cluster time over this host's clock.", member.time_ahead_s as f64)?;
     page.gauge("muster_snapshot_index", "Rows are flushed up to here.", raft.snapshot_index as f64)?;
     page.gauge("muster_purged_index", "The log begins after this.", raft.purged_index as f64)?;
     let kept = raft.last_index.saturating_sub(raft.purged_index);

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use muster_model::cluster::{Cluster, Event};
+use muster_model::cluster::Event;
 use muster_proto::wire::Need;
 use muster_raft_store::{Identity, Notification, OpenError, Options, Replica, StoreKind, Transport};
-use tokio::time::{Instant, sleep};
+use tokio::time::sleep;
 
 use super::removal::end_when_removed;
 use super::superseded::end_when_superseded;
@@ -123,7 +123,7 @@ async fn watch_events(controller: Arc<ControllerContext>, member: Arc<ReplicaCon
     member.learn_addresses();
     learn_config(&controller, &member).await;
     while let Some(notification) = events.next().await {
-        member.proposer.observe(member.local.read(Cluster::now_ms), Instant::now());
+        member.proposer.observe(&member.local);
         if let Notification::Event(event) = &notification {
             logging::trace(&member, event);
         }

@@ -1,6 +1,6 @@
 //! Retention: deletes finished jobs after MinJobAge, and expired request ids.
 
-use muster_model::cluster::{Cluster, Outcome};
+use muster_model::cluster::Outcome;
 use muster_proto::durable::{PurgeJobs, PurgeRequests, command};
 
 use super::term::Term;
@@ -31,7 +31,7 @@ async fn delete_due(term: &Term) -> bool {
     }
     let forgettable = local.read(|cluster| cluster.requests.next_expiry_ms()).is_some_and(|at| at <= now_ms);
     let mut more = full;
-    if forgettable && proposer.may_forget_requests(local.read(Cluster::now_ms)) {
+    if forgettable && proposer.may_forget_requests(local) {
         let purge = PurgeRequests { max_rows: REQUESTS_MAX };
         let purged = proposer.propose_as_leader(command::Body::PurgeRequests(purge)).await;
         more |= matches!(purged, Ok(Outcome::Done(answer)) if answer.count >= REQUESTS_MAX);

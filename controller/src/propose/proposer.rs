@@ -106,9 +106,22 @@ impl Proposer {
         self.enqueue(leader_command(body)).await?.outcome().await
     }
 
-    /// Cluster time in the state is now `applied_ms`.
-    pub(crate) fn observe(&self, applied_ms: u64, now: Instant) {
-        self.stamper.lock().expect("no holder of this lock panics").observe(applied_ms, now);
+    /// Follows the cluster time in the state.
+    pub(crate) fn observe(&self, local: &LocalReplica) {
+        let applied = local.read(applied_time);
+        self.stamper.lock().expect("no holder of this lock panics").observe(applied, Instant::now());
+    }
+
+    /// How far cluster time is ahead of this host's clock, seconds. 0 within the tolerance.
+    pub(crate) fn time_ahead_s(&self) -> u64 {
+        let ahead_ms = self.now_ms().saturating_sub(self.clocks.wall_ms());
+        if ahead_ms > TOLERANCE_MS { (ahead_ms + 500) / 1_000 } else { 0 }
+    }
+
+    /// The latest time that the clocks of a majority have reached. `None`: no majority answers.
+    pub(crate) async fn time_of_majority_ms(&self, local: &LocalReplica) -> Option<u64> {
+        let (clocks, voters) = self.clocks.ask(local).await;
+        confirmed_ms(clocks, voters)
     }
 
     /// Cluster time as it would be stamped now, without a large step.
@@ -134,9 +147,9 @@ impl Proposer {
 
     /// Whether cluster time has kept pace with the monotonic clock for as long as a request is remembered. After a step,
     /// requests look older than they are, and their clients may still repeat them.
-    pub(crate) fn may_forget_requests(&self, applied_ms: u64) -> bool {
+    pub(crate) fn may_forget_requests(&self, local: &LocalReplica) -> bool {
+        self.observe(local);
         let now = Instant::now();
-        self.observe(applied_ms, now);
         let steady = self.stamper.lock().expect("no holder of this lock panics").steady_for(now);
         steady >= Duration::from_millis(VALIDITY_MS_MAX) && !self.time_lags()
     }
@@ -150,6 +163,11 @@ impl Proposer {
     pub(crate) fn waiting(&self) -> usize {
         self.waiting.load(Ordering::Relaxed)
     }
+}
+
+/// Cluster time, and how often it was set back.
+fn applied_time(cluster: &Cluster) -> (u64, u64) {
+    (cluster.now_ms(), cluster.time_corrections())
 }
 
 /// The holder of the room that the command uses.
@@ -217,7 +235,7 @@ impl Work {
 
     /// Stamps a batch. The returned future proposes it, and answers its commands.
     async fn prepare(&mut self, mut waiting: Vec<WaitingCommand>) -> impl Future<Output = AnsweredBatch> + use<> {
-        let stamp_ms = self.stamp().await;
+        let (stamp_ms, time_corrections) = self.stamp().await;
         let now = Instant::now();
         waiting.iter_mut().for_each(|waiting| waiting.date(stamp_ms, now));
         let local = self.local.clone();
@@ -229,7 +247,8 @@ impl Work {
             }
             let (commands, answers): (Vec<_>, Vec<_>) =
                 waiting.into_iter().map(|waiting| (waiting.command, (waiting.answer, waiting.place))).unzip();
-            let batch = Batch { stamp_ms, feature_level, generation: local.identity.generation, commands };
+            let generation = local.identity.generation;
+            let batch = Batch { stamp_ms, time_corrections, feature_level, generation, commands };
             let took = match local.replica.propose(batch).await {
                 Ok(proposed) => {
                     answer_each(answers, proposed.outcomes);
@@ -247,14 +266,19 @@ impl Work {
         }
     }
 
-    async fn stamp(&mut self) -> u64 {
+    /// The stamp, and the number of corrections that it knows of.
+    async fn stamp(&mut self) -> (u64, u64) {
         let now = Instant::now();
-        let applied_ms = self.local.read(|cluster| cluster.now_ms());
-        let next = {
+        let applied = self.local.read(applied_time);
+        let (next, corrections) = {
             let mut stamper = self.stamper.lock().expect("no holder of this lock panics");
-            stamper.observe(applied_ms, now);
-            stamper.next(self.clocks.wall_ms(), now)
+            stamper.observe(applied, now);
+            (stamper.next(self.clocks.wall_ms(), now), stamper.corrections())
         };
+        (self.confirm(next, now).await, corrections)
+    }
+
+    async fn confirm(&mut self, next: Stamp, now: Instant) -> u64 {
         match next {
             Stamp::Now(stamp) => stamp,
             Stamp::Step { otherwise, .. } if now < self.no_step_before => otherwise,

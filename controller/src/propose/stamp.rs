@@ -3,7 +3,7 @@
 //! One wrong clock must not expire every time limit. Stamps follow the leader's wall clock. But from one stamp to the next, cluster time
 //! may advance only as far as the leader's monotonic clock, plus a tolerance. A larger step goes only as far as the clocks of a
 //! majority have come. It waits for some minutes if this host's clock has just jumped, because a wrong time server moves all
-//! clocks at once. Until then, cluster time advances with the monotonic clock. It never goes back.
+//! clocks at once. Until then, cluster time advances with the monotonic clock. Only an operator sets it back.
 
 use std::time::Duration;
 
@@ -17,6 +17,8 @@ pub(crate) const TOLERANCE_MS: u64 = 5_000;
 pub(crate) struct Stamper {
     applied_ms: u64,
     seen_at: Instant,
+    /// How often cluster time was set back.
+    corrections: u64,
     /// The last large step of cluster time, or the start of this process.
     stepped_at: Instant,
     /// The last reading of the wall clock, and its time.
@@ -43,17 +45,27 @@ pub(crate) enum Stamp {
 
 impl Stamper {
     pub(crate) fn new(applied_ms: u64, wall_ms: u64, now: Instant, hold: Duration) -> Self {
-        Self { applied_ms, seen_at: now, stepped_at: now, wall: (wall_ms, now), jumped_at: None, hold }
+        Self { applied_ms, seen_at: now, corrections: 0, stepped_at: now, wall: (wall_ms, now), jumped_at: None, hold }
     }
 
-    /// Cluster time in the state is now `applied_ms`.
-    pub(crate) fn observe(&mut self, applied_ms: u64, now: Instant) {
+    /// Cluster time in the state is `applied_ms`, after so many `corrections`.
+    pub(crate) fn observe(&mut self, (applied_ms, corrections): (u64, u64), now: Instant) {
+        if corrections < self.corrections {
+            return;
+        }
+        if std::mem::replace(&mut self.corrections, corrections) < corrections {
+            (self.applied_ms, self.seen_at) = (applied_ms, now);
+        }
         if applied_ms > self.paced_ms(now).saturating_add(TOLERANCE_MS) {
             self.stepped_at = now;
         }
         if applied_ms > self.applied_ms {
             (self.applied_ms, self.seen_at) = (applied_ms, now);
         }
+    }
+
+    pub(crate) fn corrections(&self) -> u64 {
+        self.corrections
     }
 
     /// The time since the last large step.
@@ -104,6 +116,15 @@ pub(crate) const STEP_RETRY: Duration = Duration::from_secs(1);
 mod tests {
     use super::*;
 
+    #[test]
+    fn a_correction_sets_the_stamps_back_and_an_older_reading_does_not_undo_it() {
+        let start = Instant::now();
+        let mut stamper = Stamper::new(900_000, 100_000, start, HOLD);
+        stamper.observe((100_000, 1), start);
+        stamper.observe((900_000, 0), start);
+        assert_eq!((stamper.next(100_100, start), stamper.corrections()), (Stamp::Now(100_100), 1));
+    }
+
     const HOLD: Duration = Duration::from_secs(600);
 
     #[test]
@@ -127,9 +148,9 @@ mod tests {
     fn cluster_time_is_steady_since_its_last_large_step() {
         let (start, s) = (Instant::now(), Duration::from_secs);
         let mut stamper = Stamper::new(100_000, 100_000, start, HOLD);
-        stamper.observe(164_000, start + s(60));
+        stamper.observe((164_000, 0), start + s(60));
         assert_eq!(stamper.steady_for(start + s(70)), s(70));
-        stamper.observe(900_000, start + s(80));
+        stamper.observe((900_000, 0), start + s(80));
         assert_eq!(stamper.steady_for(start + s(90)), s(10));
     }
 

@@ -22,12 +22,13 @@ pub(crate) struct Disk<'m>(pub(crate) &'m ReplicaContext);
 impl Disk<'_> {
     /// The meta row on disk, as soon as the disk has what is applied now.
     pub(crate) async fn caught_up(self) -> Result<MetaRow, Refusal> {
-        let progress = |meta: &MetaRow| (history_version(meta), meta.cluster_ms);
-        let (version, time_ms) = self.0.local.read(|cluster| progress(cluster.meta()));
+        let time_of = |meta: &MetaRow| (meta.time_corrections.map(|it| it.count), meta.cluster_ms);
+        let progress = |meta: &MetaRow| (history_version(meta), time_of(meta));
+        let (version, time) = self.0.local.read(|cluster| progress(cluster.meta()));
         let began = tokio::time::Instant::now();
         while began.elapsed() < STORED_WITHIN {
             let meta = MetaRow::decode(&self.row(Table::Meta, &[])?.unwrap_or_default()[..]).unwrap_or_default();
-            if history_version(&meta) >= version && meta.cluster_ms >= time_ms {
+            if history_version(&meta) >= version && time_of(&meta) >= time {
                 return Ok(meta);
             }
             tokio::time::sleep(LOOK_AGAIN).await;

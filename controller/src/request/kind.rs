@@ -97,4 +97,5 @@ kinds! {
     ListReservations(Body::ListReservations(_)) = "REQUEST_RESERVATION_INFO" 2024,
     ListLicenses(Body::ListLicenses(_)) = "REQUEST_LICENSE_INFO" 1021,
     FinishUpgrade(Body::FinishUpgrade(_)) = "MUSTER_FINISH_UPGRADE" 9013,
+    CorrectTime(Body::CorrectTime(_)) = "MUSTER_CORRECT_TIME" 9037,
 }

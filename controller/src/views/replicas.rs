@@ -21,6 +21,7 @@ pub(crate) fn replicas(controller: &ControllerContext, member: &ReplicaContext) 
         generation: meta.generation,
         feature_level: meta.feature_level,
         commit_index: metrics.committed_index,
+        time_ahead_s: member.proposer.time_ahead_s(),
         lacks_admin_hosts: AdminHosts::of(controller, member) == AdminHosts::Undecided,
     }
 }

@@ -33,6 +33,17 @@ pub enum Span {
     Month = 3,
 }
 
+impl Span {
+    /// Periods with an earlier start are over, if usage is counted up to `usage_ms`, on `day`.
+    pub(crate) fn first_not_over(self, usage_ms: u64, day: u64) -> u64 {
+        match self {
+            Span::Hour => (usage_ms / 1_000 + 1).saturating_sub(HOUR_S),
+            Span::Day => day,
+            Span::Month => month_of(day),
+        }
+    }
+}
+
 /// An hour, a day or a month.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Period {

@@ -32,7 +32,9 @@ impl Cluster {
     }
 
     fn apply_commands(&mut self, batch: &Batch) -> Vec<Outcome> {
-        self.meta.cluster_ms = self.meta.cluster_ms.max(batch.stamp_ms);
+        if batch.time_corrections == self.time_corrections() {
+            self.meta.cluster_ms = self.meta.cluster_ms.max(batch.stamp_ms);
+        }
         let outcomes = batch.commands.iter().map(|command| self.apply_command(batch, command)).collect();
         self.move_past_steps(batch.commands.len() * MOVED_BY_COMMAND);
         outcomes
@@ -53,7 +55,7 @@ impl Cluster {
         if let Err(refusal) = self.check_door(&origin, body) {
             return refusal.into();
         }
-        let outcome = self.audited(&origin, body, |cluster| cluster.answer(&origin, command, body));
+        let outcome = self.audited(&origin, body, |cluster| cluster.answer(&origin, batch, command, body));
         self.refresh_settled();
         self.record_reservations();
         outcome
@@ -92,15 +94,17 @@ impl Cluster {
     }
 
     /// Applies a client's request once. A repeated request gets the first answer.
-    fn answer(&mut self, origin: &Origin, command: &Command, body: &Body) -> Outcome {
-        let Some(key) = &command.request else { return self.carry_out(origin, body) };
-        let id = match self.admit_request(origin, key) {
+    fn answer(&mut self, origin: &Origin, batch: &Batch, command: &Command, body: &Body) -> Outcome {
+        let Some(mut key) = command.request.clone() else { return self.carry_out(origin, body) };
+        // The stamp is ahead only if cluster time was set back since.
+        key.valid_until_ms = key.valid_until_ms.saturating_sub(batch.stamp_ms.saturating_sub(self.now_ms()));
+        let id = match self.admit_request(origin, &key) {
             Ok(id) => id,
             Err(outcome) => return outcome,
         };
         let outcome = self.carry_out(origin, body);
         if let Outcome::Done(answer) | Outcome::Rejected(answer) = &outcome {
-            self.remember_request(id, key.clone(), answer.clone());
+            self.remember_request(id, key, answer.clone());
         }
         outcome
     }
@@ -134,6 +138,7 @@ impl Cluster {
             Body::EndAdoption(command) => outcome_of(self.end_adoption(origin, command)),
             Body::Import(command) => outcome_of(self.import(origin, command)),
             Body::EditHistory(command) => outcome_of(self.edit_history(command)),
+            Body::SetTimeBack(command) => outcome_of(self.set_time_back(command)),
             Body::SkipEntry(_) => outcome_of(self.skip_entry()),
             Body::RecordAudit(command) => recorded_outcome(command),
             Body::SetLogging(command) => outcome_of(self.set_logging(origin, command)),

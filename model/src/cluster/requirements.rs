@@ -49,7 +49,7 @@ pub(super) fn requirements(body: &Body) -> Requirements {
         | Body::ResetStatistics(_)
         | Body::FinishOutbox(_) => (CommandSource::Leader, AdminLevel::Operator, FIRST_LEVEL),
         Body::ProveNodeDead(_) => (CommandSource::Leader, AdminLevel::Operator, PROOF_LEVEL),
-        Body::EditHistory(_) => (CommandSource::Leader, AdminLevel::Operator, UPKEEP_LEVEL),
+        Body::EditHistory(_) | Body::SetTimeBack(_) => (CommandSource::Leader, AdminLevel::Operator, UPKEEP_LEVEL),
         Body::AdvanceUsage(_) | Body::AdvanceReservations(_) => {
             (CommandSource::Leader, AdminLevel::Operator, POLICY_LEVEL)
         }

@@ -151,7 +151,13 @@ impl Scene {
     }
 
     pub(crate) fn apply(&mut self, command: Command) -> Outcome {
-        let batch = Batch { stamp_ms: self.now_ms, feature_level: 1, generation: 1, commands: vec![command] };
+        let batch = Batch {
+            stamp_ms: self.now_ms,
+            time_corrections: self.cluster.time_corrections(),
+            feature_level: 1,
+            generation: 1,
+            commands: vec![command],
+        };
         let mut changes = Changes::default();
         let index = self.log.len() as u64 + 1;
         let before = self.checks.then(|| self.cluster.clone());

@@ -118,6 +118,12 @@ fn first_of_generation(
     };
     let origin = Origin { channel: Channel::Leader.into(), admin: true, ..Origin::default() };
     let command = Command { origin: Some(origin), request: None, body: Some(Body::BeginGeneration(begin)) };
-    let batch = Batch { stamp_ms, feature_level, generation: identity.generation, commands: vec![command] };
+    let batch = Batch {
+        stamp_ms,
+        time_corrections: 0,
+        feature_level,
+        generation: identity.generation,
+        commands: vec![command],
+    };
     LogRecord { at, payload: Some(Payload::Batch(batch.encode_to_vec().into())) }
 }

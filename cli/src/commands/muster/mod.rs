@@ -5,6 +5,7 @@ mod adopt;
 mod advice;
 mod audit;
 mod certificates;
+mod clock;
 mod config;
 mod dev;
 mod doctor;
@@ -52,6 +53,7 @@ Usage: muster COMMAND
   replica remove NAME                 take a replica out; refused where too few of the others answer
   replica replace NAME                give the place of a dead replica to a new, empty controller NAME
   replica transfer [NAME]             hand leadership over, before maintenance for instance
+  clock correct                       set cluster time back to the controllers' clocks, after they were wrong
   watch [--since INDEX] [--json]      what changes, as it changes; more words: muster watch --help
   audit [--user|--job|--since ...]    who changed what, when, and from which host: muster audit --help
   why JOBID [--json]                  why a job does not start, and what would let it start now
@@ -111,6 +113,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
         ["status"] | ["replica", "list"] => with_site(|site, reach| replicas::run(site, reach, json)),
         ["replica", rest @ ..] => replica::run(rest),
         ["upgrade", rest @ ..] => upgrade::run(rest, json),
+        ["clock", rest @ ..] => clock::run(rest),
         ["audit", rest @ ..] => audit::run(rest, json),
         ["watch", rest @ ..] => watch::run(rest, json),
         ["drain", rest @ ..] => drain::run(rest),
@@ -142,7 +145,7 @@ fn has_json(words: &[&str]) -> bool {
         ["fence", rest @ ..] => matches!(rest, ["list" | "history"]),
         ["upgrade", "finish"] => false,
         ["init" | "join" | "renew" | "drain" | "node" | "import" | "snapshot" | "manuals", ..] => false,
-        ["dev" | "erase-user" | "links", ..] => false,
+        ["clock" | "dev" | "erase-user" | "links", ..] => false,
         _ => true,
     }
 }

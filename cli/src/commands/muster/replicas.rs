@@ -233,6 +233,9 @@ fn remarks(list: Option<&ReplicaList>, lines: &[Line]) -> Vec<String> {
     for line in lines.iter().filter(|line| !line.problems.is_empty()) {
         remarks.push(format!("{} cannot serve: {}.", line.name, line.problems));
     }
+    if let Some(ahead_s @ 1..) = list.map(|list| list.time_ahead_s) {
+        remarks.push(format!("Cluster time is {ahead_s} s ahead. If the clocks are right, run: muster clock correct"));
+    }
     let versions: BTreeSet<&str> = lines.iter().map(|line| line.version.as_str()).filter(|it| !it.is_empty()).collect();
     if versions.len() > 1 {
         remarks.push(format!("Versions differ: {}.", versions.into_iter().collect::<Vec<_>>().join(", ")));
@@ -259,6 +262,7 @@ fn as_json(site: &Site, list: Option<&ReplicaList>, lines: &[Line]) -> String {
         "term": list.map(|list| list.term),
         "commit_index": list.map(|list| list.commit_index),
         "feature_level": list.map(|list| list.feature_level),
+        "time_ahead_s": list.map(|list| list.time_ahead_s),
         "replicas": replicas,
     });
     format!("{value:#}\n")

@@ -101,6 +101,7 @@ impl Cluster {
             Body::PurgeJobs(_)
             | Body::PurgeRequests(_)
             | Body::EditHistory(_)
+            | Body::SetTimeBack(_)
             | Body::SuspectNode(_)
             | Body::FinishCall(_)
             | Body::FireTriggers(_)

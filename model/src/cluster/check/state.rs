@@ -104,7 +104,7 @@ impl Cluster {
         if self.meta.next_sluid < before.meta.next_sluid || self.meta.next_epoch < before.meta.next_epoch {
             found.push(Violation::Id("a floor went down".to_owned()));
         }
-        if self.now_ms() < before.now_ms() {
+        if self.now_ms() < before.now_ms() && self.time_corrections() == before.time_corrections() {
             found.push(Violation::Derived("time went back".to_owned()));
         }
         found

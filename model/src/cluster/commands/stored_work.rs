@@ -53,6 +53,7 @@ impl Cluster {
             Body::RequeueJob(command) => self.requeue_some(origin, command, cursor),
             Body::SuspendJob(command) => self.suspend_some(origin, command, cursor),
             Body::AdvanceUsage(_) => self.enforce_usage(),
+            Body::SetTimeBack(command) => self.shift_jobs(origin, command, cursor),
             _ => Ok(done()),
         }
     }

@@ -19,8 +19,6 @@ use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::records::reserved_time;
 use crate::resources::Tres;
 
-const HOUR_S: u64 = 3_600;
-
 /// The periods before these are complete on disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ReportHorizon {
@@ -78,11 +76,7 @@ impl Cluster {
     }
 
     fn first_not_over(&self, span: Span) -> u64 {
-        match span {
-            Span::Hour => (self.meta.usage_ms / 1_000 + 1).saturating_sub(HOUR_S),
-            Span::Day => self.meta.report_day,
-            Span::Month => month_of(self.meta.report_day),
-        }
+        span.first_not_over(self.meta.usage_ms, self.meta.report_day)
     }
 
     /// Returns the work that it took, in rows.

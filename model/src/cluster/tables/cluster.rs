@@ -126,6 +126,11 @@ impl Cluster {
         self.meta.cluster_ms
     }
 
+    /// How often cluster time was set back.
+    pub fn time_corrections(&self) -> u64 {
+        self.meta.time_corrections.map_or(0, |corrections| corrections.count)
+    }
+
     /// Identity of the cluster, counters, and the next free ids.
     pub fn meta(&self) -> &MetaRow {
         &self.meta

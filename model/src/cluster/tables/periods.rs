@@ -1,6 +1,6 @@
 //! Stores usage by hour, day and month.
 
-use muster_proto::durable::UsageSubject;
+use muster_proto::durable::{TimeCorrections, UsageSubject};
 use prost::Message;
 
 use crate::accounting::{Period, Usage, hours};
@@ -35,7 +35,13 @@ impl Cluster {
         if *usage == Usage::default() {
             return;
         }
-        let (table, key, value) = (Table::UsageReports, period.key(subject), Some(usage.row().encode_to_vec()));
+        let (mut table, mut key, value) = (Table::UsageReports, period.key(subject), Some(usage.row().encode_to_vec()));
+        // A row of the history is never replaced. Reports add these rows to it.
+        let was_over = |it: &TimeCorrections| period.start < period.span.first_not_over(it.usage_ms, it.report_day);
+        if let Some(corrections) = self.meta.time_corrections.filter(was_over) {
+            table = Table::ImportedReports;
+            key.extend(corrections.import.to_be_bytes());
+        }
         self.changed.write_to_disk(Row { table, key, value });
     }
 

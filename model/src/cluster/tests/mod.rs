@@ -42,6 +42,7 @@ mod step_rows;
 mod steps;
 mod submit;
 mod suspension;
+mod time_back;
 mod time_min;
 mod updates;
 mod usage;

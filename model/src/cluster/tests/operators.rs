@@ -320,7 +320,13 @@ fn tasks_of_an_array_are_all_updated_also_where_one_command_may_not() {
 fn unchecked_submit(scene: &Scene) -> muster_proto::durable::Batch {
     let body = Some(Body::SubmitJob(submission(batch())));
     let command = muster_proto::durable::Command { origin: Some(origin(ALICE, Channel::Client)), request: None, body };
-    muster_proto::durable::Batch { stamp_ms: scene.now_ms, feature_level: 1, generation: 1, commands: vec![command] }
+    muster_proto::durable::Batch {
+        stamp_ms: scene.now_ms,
+        time_corrections: 0,
+        feature_level: 1,
+        generation: 1,
+        commands: vec![command],
+    }
 }
 
 #[test]

@@ -58,7 +58,13 @@ impl Scene {
         self.index += 1;
         let origin = Some(Origin { host: "login".into(), channel: channel.into(), ..Origin::default() });
         let commands = vec![Command { origin, request, body: Some(body) }];
-        let batch = Batch { stamp_ms: self.now_ms, feature_level: FEATURE_LEVEL_MAX, generation: 1, commands };
+        let batch = Batch {
+            stamp_ms: self.now_ms,
+            time_corrections: 0,
+            feature_level: FEATURE_LEVEL_MAX,
+            generation: 1,
+            commands,
+        };
         self.cluster.apply(self.index, &batch, &mut Changes::default()).remove(0)
     }
 

@@ -73,6 +73,16 @@ pub(super) fn check_replicas(findings: &mut Findings, pinged: &[ControllerAnswer
     for (name, _, _) in pinged.iter().filter(|(name, _, answer)| answer.pong().is_some() && !is_member(name)) {
         findings.add(Check::Controllers, Level::Failed, name, "runs, but is not admitted", "see its log");
     }
+    if let Some(leader) = leader.filter(|_| list.time_ahead_s != 0) {
+        let what = format!("cluster time is {} s ahead of its clock", list.time_ahead_s);
+        findings.add(
+            Check::Clocks,
+            Level::Warning,
+            &leader.name,
+            &what,
+            "if the clocks are right: muster clock correct",
+        );
+    }
     if let Some(leader) = leader.filter(|_| list.lacks_admin_hosts) {
         let what = "root of any node can change the configuration, and so run programs on the controllers";
         let advice = "set SlurmctldParameters=muster_admin_hosts: docs/operating/security.md";

@@ -7,5 +7,6 @@ mod logging;
 pub(crate) mod replicas;
 pub(crate) mod requests;
 mod reset;
+mod set_time_back;
 pub(crate) mod skip_entry;
 mod triggers;
