@@ -32,7 +32,7 @@ known! {
         AdoptAttempts Adoption AdoptionRow ArrayTask EndAdoption NodeAttempt NodeStep
         Import ImportedNodeTime ImportedResources ImportedRun ImportedUsage NodeSpan
         JobNotice
-        ArchivePart EditHistory StoredRow
+        ArchivePart EditHistory SetTimeBack StoredRow TimeCorrections
         AuditRow Logging QueueTimes RecordAudit SetLogging
         ReservedNode SharePeak HetStep UpdateStep AskedSize
         AdmitReplica Allocation Answer ApplyConfig ArraySpec Attempt AttemptNode Batch BeginFenceCall
@@ -66,6 +66,7 @@ known! {
         FromRelay MpiFence MpiFetch MpiMessage MpiWorld OpenLane StartRelay ToLanes ToRelay
         Age AttachStep AttemptFacts AttemptHere FencingToken BroadcastChunk BroadcastDone BroadcastStart
         ChangeReplica Claim ConfigText ConfigVersionInfo ConfigVersionList ConfigVersions Done DurationStat
+        CorrectTime CredentialNeeded
         EndAttempt EndStep Failure FenceList FencePlan FencePlanStep FinishUpgrade Forget FromNode FromTasks
         GetSessionToken HealthReport Heartbeat HeartbeatAck StoredConfig Hello PrepareAttempt InitCluster Input Inventory JobInfo JobList
         JobNodes JobNow JoinCluster Joined KeyValue LaunchStep ListFences ListHistory ListJobs ListNodes
