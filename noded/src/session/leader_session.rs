@@ -54,7 +54,8 @@ impl LeaderSession {
     /// Runs until the node agent ends.
     pub(crate) async fn session_loop(self) {
         let random = &self.introduction.platform.random;
-        let mut turn = random.next_u64() as usize;
+        // The first controller is the most likely leader.
+        let mut turn = 0usize;
         let mut pause = PAUSE_FIRST_MS;
         let mut next = None;
         let mut last_error = String::new();
@@ -74,7 +75,7 @@ impl LeaderSession {
             match end {
                 SessionEnd::AgentGone => return,
                 SessionEnd::Closed => {
-                    redirects = 0;
+                    (redirects, turn) = (0, random.next_u64() as usize);
                     info!("session with {address} ended");
                     (pause, last_error) = (PAUSE_FIRST_MS, String::new());
                     spread_ms = if self.introduction.has_news() { 0 } else { next_session.spread_ms.into() };

@@ -21,7 +21,7 @@ pub(super) const OUTAGE: Story = Story {
 /// Then one of them returns, and the lease ends.
 pub(super) const SPLIT: Story = Story {
     name: "witnesses-cut-off-with-their-node",
-    seed: 6,
+    seed: 9,
     faults: &[
         fault(3_000, 22_000, What::CutNode(0)),
         fault(3_000, 5_000, What::CutNode(1)),
