@@ -3,16 +3,22 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
 
+use muster_model::cluster::{FEATURE_LEVEL_MAX, FIRST_LEVEL, PROOF_LEVEL};
+
+use super::chance::Dice;
 use super::site::Shape;
 
-/// Feature level of the programs at the start of a run with upgrades.
-pub(crate) const OLD_LEVEL: u32 = 1;
-/// Feature level of the new programs.
-pub(crate) const NEW_LEVEL: u32 = 2;
+/// Feature levels of the programs at the start of a run with upgrades, and of the new ones. The first pair begins with
+/// leases, and is that of all stories.
+const LEVELS: [(u32, u32); 2] = [(FIRST_LEVEL, PROOF_LEVEL), (FEATURE_LEVEL_MAX - 1, FEATURE_LEVEL_MAX)];
 
 /// Shared by hosts, faults and clients. Cheap to clone.
 #[derive(Clone)]
-pub(crate) struct Changes(Arc<Mutex<Inner>>);
+pub(crate) struct Changes {
+    old_level: u32,
+    pub(crate) new_level: u32,
+    inner: Arc<Mutex<Inner>>,
+}
 
 #[derive(Default)]
 struct Inner {
@@ -36,12 +42,15 @@ struct Inner {
 
 impl Changes {
     /// The state at the start of a run.
-    pub(crate) fn new(shape: &Shape) -> Self {
+    pub(crate) fn new(seed: u64, shape: &Shape) -> Self {
+        let pair = if shape.story.is_some() { 0 } else { Dice::new(seed, "levels").index(LEVELS.len()) };
+        let (old_level, new_level) = LEVELS[pair];
         let members = shape.controllers();
-        let level = |name: String| (name, if shape.upgrades() { OLD_LEVEL } else { NEW_LEVEL });
+        let level = |name: String| (name, if shape.upgrades() { old_level } else { new_level });
         let levels = members.iter().cloned().map(level).collect();
         let new_words = !shape.upgrades();
-        Self(Arc::new(Mutex::new(Inner { members, levels, new_words, ..Inner::default() })))
+        let inner = Arc::new(Mutex::new(Inner { members, levels, new_words, ..Inner::default() }));
+        Self { old_level, new_level, inner }
     }
 
     /// The configured replicas.
@@ -58,7 +67,7 @@ impl Changes {
     pub(crate) fn add(&self, name: &str) {
         let mut inner = self.inner();
         inner.members.push(name.to_owned());
-        inner.levels.insert(name.to_owned(), NEW_LEVEL);
+        inner.levels.insert(name.to_owned(), self.new_level);
         inner.edits += 1;
     }
 
@@ -87,20 +96,20 @@ impl Changes {
 
     /// The newest feature level of the program on `name`'s host.
     pub(crate) fn level(&self, name: &str) -> u32 {
-        self.inner().levels.get(name).copied().unwrap_or(NEW_LEVEL)
+        self.inner().levels.get(name).copied().unwrap_or(self.new_level)
     }
 
     /// Installs the new program on a host. Returns whether it is newer.
     pub(crate) fn upgrade(&self, name: &str) -> bool {
         let mut inner = self.inner();
         inner.put_back.remove(name);
-        inner.levels.insert(name.to_owned(), NEW_LEVEL) == Some(OLD_LEVEL)
+        inner.levels.insert(name.to_owned(), self.new_level) == Some(self.old_level)
     }
 
     /// Installs the old program again. Returns whether the host had the new one.
     pub(crate) fn downgrade(&self, name: &str) -> bool {
         let mut inner = self.inner();
-        let newer = inner.levels.insert(name.to_owned(), OLD_LEVEL) == Some(NEW_LEVEL);
+        let newer = inner.levels.insert(name.to_owned(), self.old_level) == Some(self.new_level);
         if newer {
             inner.put_back.insert(name.to_owned());
         }
@@ -134,13 +143,13 @@ impl Changes {
 
     /// Whether `name` ended with error `why` because its program is too old.
     pub(crate) fn is_too_old(&self, name: &str, why: &str) -> bool {
-        self.level(name) == OLD_LEVEL && why.contains("feature level")
+        self.level(name) == self.old_level && why.contains("feature level")
     }
 
     /// Whether every controller has the new program.
     pub(crate) fn all_upgraded(&self) -> bool {
         let inner = self.inner();
-        inner.members.iter().all(|name| inner.levels.get(name) == Some(&NEW_LEVEL))
+        inner.members.iter().all(|name| inner.levels.get(name) == Some(&self.new_level))
     }
 
     /// Whether the disk of `name` fails from now on.
@@ -169,6 +178,6 @@ impl Changes {
     }
 
     fn inner(&self) -> MutexGuard<'_, Inner> {
-        self.0.lock().expect("no holder of this lock panics")
+        self.inner.lock().expect("no holder of this lock panics")
     }
 }

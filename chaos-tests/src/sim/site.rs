@@ -219,7 +219,7 @@ mod tests {
     fn the_configuration_has_no_findings() {
         let shape = Shape { fencing: true, leases: true, ..Shape::default() };
         let stored: Vec<_> =
-            shape.files(&Changes::new(&shape)).files.into_iter().map(|file| (file.path, file.text)).collect();
+            shape.files(&Changes::new(1, &shape)).files.into_iter().map(|file| (file.path, file.text)).collect();
         let parsed = muster_dialect::conf::parse(&muster_dialect::conf::Stored(&stored), "slurm.conf");
         let found: Vec<String> = parsed.diagnostics.iter().map(ToString::to_string).collect();
         assert_eq!(found, Vec::<String>::new());

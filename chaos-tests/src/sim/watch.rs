@@ -7,7 +7,6 @@ use muster_model::cluster::{Cluster, Job};
 use muster_proto::durable::{FenceState, NodeBase, NodePhase};
 use muster_raft_store::{Replica, Role};
 
-use super::changes::NEW_LEVEL;
 use super::proof::Proofs;
 use super::seats::{Committed, attempt, look};
 use super::states::OLD_PROGRAMS_SERVED;
@@ -245,7 +244,7 @@ impl Watch {
 
     /// A program may only be too old for the feature level in force.
     pub(crate) fn check_refused(&mut self, refused: u64) {
-        if refused > 0 && self.level < NEW_LEVEL {
+        if refused > 0 && self.level < self.world.changes.new_level {
             let level = self.level;
             self.breaches.insert(format!("P10 always-on: an older program was refused at feature level {level}"));
         }

@@ -78,7 +78,7 @@ impl World {
         let munged = controllers.iter().map(|name| (name.clone(), Munged::new())).collect();
         let skew = |name: String| (name.clone(), Arc::new(AtomicI64::new(skew_ms(seed, &name))));
         let skews = controllers.into_iter().map(skew).collect();
-        let (seats, bmcs, changes) = (Seats::default(), bmcs(seed, &shape), Changes::new(&shape));
+        let (seats, bmcs, changes) = (Seats::default(), bmcs(seed, &shape), Changes::new(seed, &shape));
         Self { seed, shape, trace, seats, bmcs, machines, changes, disks, munged, skews, oracle }
     }
 
