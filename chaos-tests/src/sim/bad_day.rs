@@ -21,11 +21,18 @@ pub(super) fn after(mut brief: Vec<Fault>, seed: u64, shape: &Shape) -> Vec<Faul
         What::AllClocksJump(jump_ms),
     ];
     lasting.retain(|_| !dice.once_in(3));
+    if dice.once_in(2) {
+        lasting.push(What::HangSpool(dice.index(shape.nodes)));
+    }
     if shape.replicas >= 3 {
         lasting.push(if dice.once_in(2) { What::SilentLeader } else { What::CrashLeader });
     }
     // A controller that has just started cannot know that its clock has jumped.
     let mut at_ms = BRIEF_UNTIL_MS + 1_000;
+    if dice.once_in(3) {
+        brief.push(Fault { at_ms: BRIEF_UNTIL_MS, for_ms: 100, what: What::MoveControllers });
+        at_ms += 2_000;
+    }
     for what in lasting {
         at_ms += dice.between(100, 1_000);
         brief.push(Fault { at_ms, for_ms: shape.safety_ms, what });

@@ -21,6 +21,7 @@ impl What {
             | What::MuteNode(node)
             | What::DeafenNode(node)
             | What::WipeSpool(node)
+            | What::HangSpool(node)
             | What::IsolateLeaderWith(node)
             | What::Rejoin(node) => Some(node),
             _ => None,
@@ -39,6 +40,7 @@ impl What {
             What::CrashLeader
                 | What::CrashController(_)
                 | What::CrashAll
+                | What::MoveControllers
                 | What::WipeDisk(_)
                 | What::Upgrade(_)
                 | What::Downgrade(_)

@@ -98,6 +98,10 @@ pub(crate) enum What {
     Distance(u64),
     /// The leader's host answers no packet and closes no connection, as without power.
     SilentLeader,
+    /// A node's spool hangs: noded answers nothing, and closes no connection. Its processes continue.
+    HangSpool(usize),
+    /// All controllers restart with another Raft port, and keep it.
+    MoveControllers,
 }
 
 impl What {
@@ -143,6 +147,8 @@ impl What {
             What::AllDisksSlow(_) => "slow disks at all controllers",
             What::Distance(_) => "distant controllers",
             What::SilentLeader => "silent leaders",
+            What::HangSpool(_) => "hung spools",
+            What::MoveControllers => "moves of all controllers",
         }
     }
 }

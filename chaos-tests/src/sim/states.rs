@@ -56,6 +56,8 @@ pub const STATES: &[&str] = &[
     "slow disks at all controllers",
     "distant controllers",
     "silent leaders",
+    "hung spools",
+    "moves of all controllers",
     "slow networks",
     "wiped spools",
     // Outcomes.

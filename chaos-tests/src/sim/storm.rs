@@ -24,6 +24,7 @@ pub(super) enum Undo {
     Start(String),
     Join(Vec<(String, String)>),
     Hear(Vec<(String, String)>),
+    Release(Vec<(String, String)>),
     NormalNet,
     NormalLink(String, String),
     NormalDisk(String),
@@ -211,6 +212,7 @@ impl Storm {
                     sim.repair_oneway(from.as_str(), to.as_str());
                 }
             }
+            Undo::Release(pairs) => pairs.iter().for_each(|(one, other)| sim.release(one.as_str(), other.as_str())),
             Undo::Nothing => {}
             Undo::NormalNet => sim.set_max_message_latency(Duration::from_millis(LATENCY_MS_MAX)),
             Undo::NormalLink(one, other) => {

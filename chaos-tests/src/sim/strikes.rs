@@ -1,5 +1,6 @@
 //! Applies each kind of fault to the simulation.
 
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use turmoil::Sim;
@@ -64,7 +65,15 @@ impl Storm {
             What::Distance(ms) => {
                 all.iter().flat_map(|name| to_others(name, name, &all)).map(|link| delay(sim, link, ms)).collect()
             }
-            What::SilentLeader => leader.iter().map(|name| self.part(sim, self.everybody_but(name))).collect(),
+            What::SilentLeader => leader.iter().map(|name| hold(sim, self.everybody_but(name))).collect(),
+            What::HangSpool(node) => {
+                let held = hold(sim, self.everybody_but(&self.node(node)));
+                self.crash_node(sim, now_ms, node, false).into_iter().chain([held]).collect()
+            }
+            What::MoveControllers => {
+                self.world.replica_port.fetch_add(1, Ordering::Relaxed);
+                self.strike(sim, now_ms, What::CrashAll)
+            }
             What::Upgrade(one) => self.upgrade(sim, now_ms, &all[one]),
             What::Downgrade(one) => self.downgrade(sim, now_ms, &all[one]),
             What::RaiseLevel => {
@@ -119,6 +128,12 @@ fn to_others(from: &str, one: &str, all: &[String]) -> Vec<(String, String)> {
 fn delay(sim: &Sim<'_>, (one, other): (String, String), ms: u64) -> Undo {
     sim.set_link_latency(one.as_str(), other.as_str(), Duration::from_millis(ms));
     Undo::NormalLink(one, other)
+}
+
+/// Messages wait. A partition would refuse new connections at once.
+fn hold(sim: &Sim<'_>, between: Vec<(String, String)>) -> Undo {
+    between.iter().for_each(|(one, other)| sim.hold(one.as_str(), other.as_str()));
+    Undo::Release(between)
 }
 
 /// Drops the messages from the first to the second of each pair.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::future::pending;
 use std::rc::Rc;
 use std::sync::Arc;
-use std::sync::atomic::AtomicI64;
+use std::sync::atomic::{AtomicI64, AtomicU16, Ordering};
 use std::time::Duration;
 
 use muster_channel::{NoAuth, Platform, Random};
@@ -64,6 +64,8 @@ pub(crate) struct World {
     pub(crate) munged: BTreeMap<String, Munged>,
     /// Error of each controller's clock, ms.
     pub(crate) skews: BTreeMap<String, Arc<AtomicI64>>,
+    /// The Raft port of controllers that start now.
+    pub(crate) replica_port: Arc<AtomicU16>,
 }
 
 impl World {
@@ -79,7 +81,8 @@ impl World {
         let skew = |name: String| (name.clone(), Arc::new(AtomicI64::new(skew_ms(seed, &name))));
         let skews = controllers.into_iter().map(skew).collect();
         let (seats, bmcs, changes) = (Seats::default(), bmcs(seed, &shape), Changes::new(seed, &shape));
-        Self { seed, shape, trace, seats, bmcs, machines, changes, disks, munged, skews, oracle }
+        let replica_port = Arc::new(REPLICA_PORT.into());
+        Self { seed, shape, trace, seats, bmcs, machines, changes, disks, munged, skews, oracle, replica_port }
     }
 
     /// Starts every controller and node.
@@ -126,16 +129,18 @@ impl World {
             advance_usage: self.shape.accounts.then_some(Duration::from_millis(1_300)),
             ..Timers::default()
         };
+        let port = self.replica_port.load(Ordering::Relaxed);
+        let others = self.changes.members().into_iter().filter(|other| *other != name);
         let settings = Settings {
             name: name.clone(),
             client_listen: format!("0.0.0.0:{CLIENT_PORT}"),
-            replica_listen: format!("0.0.0.0:{REPLICA_PORT}"),
+            replica_listen: format!("0.0.0.0:{port}"),
             advertise: Some(name.clone()),
             store: StoreKind::Memory(self.disks[&name].clone()),
             files,
             read_files: Arc::new(move || Ok(shape.files(&changes))),
             controllers: self.shape.client_doors(),
-            replica_addresses: BTreeMap::new(),
+            replica_addresses: others.map(|other| (other.clone(), format!("{other}:{port}"))).collect(),
             mailer: Arc::new(NoMail),
             fence_agents: Arc::new(self.bmcs.agents(&name, &self.trace, self.random(&format!("{name} agents"), start))),
             home: None,
