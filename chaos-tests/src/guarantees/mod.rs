@@ -1,5 +1,6 @@
 //! One checker for each guarantee. Each is a pure function of the recorded run and the replicas' states after healing.
 
+mod honest_status;
 mod no_limit_exceeded;
 mod p10_always_on;
 mod p11_no_poison;
@@ -87,6 +88,7 @@ pub fn breaches(seen: &Seen, states: &[FinalState]) -> Vec<String> {
         ("P9 fast-failover", p9_fast_failover::check(seen)),
         ("P10 always-on", p10_always_on::check(seen)),
         ("P11 no-poison", p11_no_poison::check(seen)),
+        ("honest-status", honest_status::check(seen)),
         ("usage-counted-once", usage_counted_once::check(seen, states)),
         ("no-limit-exceeded", no_limit_exceeded::check(states)),
     ];

@@ -8,6 +8,8 @@ use crate::oracle::{Seen, Told};
 const LEADER_MS_MAX: u64 = 2_000;
 /// For a submit: the same, plus one try, which may have been sent to a controller that died, and a pause of the client.
 const SUBMIT_MS_MAX: u64 = 2_000 + 1_500 + 500;
+/// For a new command, while a leader stands and any other controller is silent.
+const COMMAND_MS_MAX: u64 = 1_000;
 
 pub(super) fn check(seen: &Seen) -> Vec<String> {
     let (leader_ms, submit_ms) = (LEADER_MS_MAX + seen.allowance_ms, SUBMIT_MS_MAX + seen.allowance_ms);
@@ -16,6 +18,12 @@ pub(super) fn check(seen: &Seen) -> Vec<String> {
         for (gone, back) in &seen.leaderless {
             if back.min(to).saturating_sub(*gone.max(from)) > leader_ms {
                 found.push(format!("nobody led from {gone} to {back}, undisturbed from {from} to {to}"));
+            }
+        }
+        for it in seen.statuses.iter().filter(|it| it.asked_ms > from + leader_ms && it.told_ms <= *to) {
+            let was_led = seen.leaderless.iter().all(|(gone, back)| *gone > it.told_ms || *back < it.asked_ms);
+            if was_led && it.told_ms - it.asked_ms > COMMAND_MS_MAX + seen.allowance_ms {
+                found.push(format!("a new command took from {} to {}, with a leader", it.asked_ms, it.told_ms));
             }
         }
         for (name, submit) in &seen.submits {

@@ -83,6 +83,17 @@ pub struct Read {
     pub held: Vec<u64>,
 }
 
+/// One `muster status`.
+#[derive(Clone, Copy, Debug)]
+pub struct Status {
+    /// When the command began, virtual ms.
+    pub asked_ms: u64,
+    /// When it ended, virtual ms.
+    pub told_ms: u64,
+    /// Whether it showed a cluster that serves.
+    pub is_green: bool,
+}
+
 /// The time limit of an attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Limit {
@@ -108,6 +119,8 @@ pub struct Seen {
     pub placed: BTreeMap<(u64, u32), Vec<String>>,
     /// In the order of their answers.
     pub reads: Vec<Read>,
+    /// One after the other.
+    pub statuses: Vec<Status>,
     /// Writes of each register, in order. Each register has a single writer. The first entry is the initial value.
     pub writes: BTreeMap<String, Vec<Write>>,
     /// In the order of their answers.

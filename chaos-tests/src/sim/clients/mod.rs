@@ -12,6 +12,7 @@ mod lasting;
 mod operator;
 mod reader;
 mod repeater;
+mod status;
 mod submitter;
 mod wishes;
 mod writer;
@@ -80,7 +81,8 @@ pub(crate) async fn run(world: World, stage: Stage) -> turmoil::Result {
     }
     let readers = (0..world.shape.readers).map(|at| tokio::spawn(reader::run(world.clone(), stage.clone(), at)));
     let operator = tokio::spawn(operator::run(world.clone(), stage.clone()));
-    let readers: Vec<_> = readers.chain([operator]).collect();
+    let status = world.shape.story.is_none().then(|| tokio::spawn(status::run(world.clone(), stage.clone())));
+    let readers: Vec<_> = readers.chain([operator]).chain(status).collect();
     let users = (0..world.shape.submitters).map(|at| tokio::spawn(submitter::run(world.clone(), at)));
     let writers = [tokio::spawn(writer::run_user(world.clone())), tokio::spawn(writer::run_operator(world.clone()))];
     let users = users.chain(writers).chain([tokio::spawn(repeater::run(world.clone()))]);
