@@ -47,5 +47,6 @@ pub use controller::{Controller, StartError};
 pub use services::fence_agents::{FenceAction, FenceAgents, FenceCall, FenceSaid, NoAgents, ProcessAgents};
 pub use services::mail::{Mail, MailProg, Mailer, NoMail};
 pub use services::priority;
+pub use services::program::{Processes, ProgramCall, Programs};
 pub use services::users::{Group, GroupNames, NameService, User, UserTable, Users, UsersError};
 pub use settings::{ReadFiles, Settings, Timers, advertised_address};

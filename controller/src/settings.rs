@@ -42,6 +42,8 @@ pub struct Settings {
     pub replica_addresses: BTreeMap<String, String>,
     /// Runs `MailProg`.
     pub mailer: Arc<dyn Mailer>,
+    /// Runs the other programs of the site.
+    pub programs: Arc<dyn crate::services::program::Programs>,
     /// Calls fence agents.
     pub fence_agents: Arc<dyn FenceAgents>,
     /// Where the key of the cluster's own authority is. `None`: the cluster has none.

@@ -68,10 +68,10 @@ impl Simulator {
         Ok(Self { program, stories, states })
     }
 
-    /// The kind of a seed's run, in addition to its faults. The kinds take turns, so that everything is reached. Every
-    /// ninth run is a story, with another seed than its own.
+    /// The kind of a seed's run, in addition to its faults. The kinds take turns, so that everything is reached. After
+    /// them comes a story, with another seed than its own.
     fn arguments(&self, plan: &Plan, seed: u64) -> Vec<String> {
-        const KINDS: [&[&str]; 8] = [
+        const KINDS: [&[&str]; 12] = [
             &[],
             &["--fencing"],
             &["--changes"],
@@ -80,6 +80,10 @@ impl Simulator {
             &["--bad-day"],
             &["--leases"],
             &["--leases", "--changes"],
+            &["--site"],
+            &["--gangs"],
+            &["--witnesses"],
+            &["--bad-day", "--leases"],
         ];
         let turn = seed / (KINDS.len() as u64 + 1);
         let (replicas, nodes) = (plan.replicas.to_string(), plan.nodes.to_string());

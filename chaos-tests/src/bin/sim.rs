@@ -16,6 +16,8 @@ const USAGE: &str = "usage: sim [SIZE] [--calm] [--again N] [--brief] SEED | sim
   --witnesses: at least six nodes, which extend each other's leases.
   --bad-day: slow disks, distance, wrong clocks and a dead leader, which last; not together with --changes.
   --accounts: with accounts, limits and preemption; not together with --changes.
+  --site: programs, power saving, reservations, triggers, a crontab, heterogeneous jobs, an import; no other kind.
+  --gangs: jobs share cores, and take turns.
   --brief leaves the trace out. --again N runs the seed N times more, in this process, and shows where a run departs.
   RUST_LOG=muster_controller=debug,muster_noded=debug shows the daemons' own words.";
 
@@ -65,6 +67,8 @@ fn parse() -> Result<Wanted> {
             "--states" => list(STATES),
             "--changes" => wanted.shape.changes = true,
             "--accounts" => wanted.shape.accounts = true,
+            "--site" => wanted.shape.site = true,
+            "--gangs" => wanted.shape.gangs = true,
             "--leases" => wanted.shape.leases = true,
             "--witnesses" => wanted.shape = wanted.shape.with_witnesses(),
             "--bad-day" => wanted.shape = wanted.shape.with_bad_day(),
@@ -119,27 +123,18 @@ fn many(from: u64, count: u64, shape: &Shape) -> Result<bool> {
         let mut child = Command::new(std::env::current_exe()?);
         child.args(["--brief", "--replicas", &shape.replicas.to_string(), "--nodes", &shape.nodes.to_string()]);
         child.args(["--submitters", &shape.submitters.to_string(), &seed.to_string()]);
-        if !shape.faults {
-            child.arg("--calm");
-        }
-        if shape.changes {
-            child.arg("--changes");
-        }
-        if shape.accounts {
-            child.arg("--accounts");
-        }
-        if shape.bad_day {
-            child.arg("--bad-day");
-        }
-        if shape.witnesses {
-            child.arg("--witnesses");
-        }
-        if shape.leases {
-            child.arg("--leases");
-        }
-        if shape.fencing {
-            child.arg("--fencing");
-        }
+        let kinds = [
+            (!shape.faults, "--calm"),
+            (shape.changes, "--changes"),
+            (shape.accounts, "--accounts"),
+            (shape.bad_day, "--bad-day"),
+            (shape.witnesses, "--witnesses"),
+            (shape.leases, "--leases"),
+            (shape.fencing, "--fencing"),
+            (shape.site, "--site"),
+            (shape.gangs, "--gangs"),
+        ];
+        child.args(kinds.into_iter().filter_map(|(is_on, option)| is_on.then_some(option)));
         let output = child.stderr(Stdio::inherit()).output()?;
         broken |= !output.status.success();
         for line in String::from_utf8_lossy(&output.stdout).lines() {

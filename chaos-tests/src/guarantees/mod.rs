@@ -13,6 +13,7 @@ mod p6_one_voice;
 mod p7_honest_reads;
 mod p8_same_state;
 mod p9_fast_failover;
+mod site_features;
 mod usage_counted_once;
 
 use std::collections::BTreeMap;
@@ -89,6 +90,7 @@ pub fn breaches(seen: &Seen, states: &[FinalState]) -> Vec<String> {
         ("P10 always-on", p10_always_on::check(seen)),
         ("P11 no-poison", p11_no_poison::check(seen)),
         ("honest-status", honest_status::check(seen)),
+        ("site-features", site_features::check(seen, states)),
         ("usage-counted-once", usage_counted_once::check(seen, states)),
         ("no-limit-exceeded", no_limit_exceeded::check(states)),
     ];

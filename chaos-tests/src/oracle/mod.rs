@@ -5,6 +5,7 @@
 
 pub mod accounts;
 mod registers;
+pub mod site;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -145,6 +146,8 @@ pub struct Seen {
     pub poison: Vec<(String, Option<String>)>,
     /// The number of repeated requests with a correct answer, by kind.
     pub repeats: BTreeMap<&'static str, u64>,
+    /// Empty without `--site`.
+    pub site: site::SiteSeen,
     /// Daemons that ended by themselves although they had no fault.
     pub ended: Vec<String>,
 }

@@ -26,6 +26,7 @@ mod munged;
 mod net;
 mod panics;
 mod power;
+mod programs;
 mod proof;
 mod recovery;
 mod registers;

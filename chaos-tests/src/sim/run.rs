@@ -186,6 +186,7 @@ impl Run {
         let now_ms = self.now_ms();
         if let Some(storm) = &mut self.storm {
             self.watch.breaches.extend(storm.power(&mut self.sim, now_ms));
+            storm.save_power(&mut self.sim, now_ms);
             storm.bury_ended(&mut self.sim, now_ms);
             if now_ms % LOOK_MS < TICK_MS {
                 storm.look_for_calm(now_ms);
@@ -249,6 +250,7 @@ impl Run {
         self.stage.is_done()
             && self.world.bmcs.is_at_rest()
             && replicas.iter().all(|(_, replica)| look(replica, |cluster| cluster.fences.open().next().is_none()))
+            && replicas.iter().all(|(_, replica)| look(replica, has_no_call_left))
             && look_for_leader(&self.world.seats).is_some()
             && self.all_vote(&replicas)
             && digests.windows(2).all(|pair| pair[0] == pair[1])
@@ -267,7 +269,9 @@ impl Run {
 
     fn states(&self) -> Vec<FinalState> {
         let replicas = self.world.seats.replicas();
-        replicas.iter().map(|(name, replica)| final_state(name, replica, &self.watch.committed)).collect()
+        let states = replicas.iter().map(|(name, replica)| final_state(name, replica, &self.watch.committed));
+        // A site has accounting only for its import.
+        states.map(|state| FinalState { books: state.books.filter(|_| self.world.shape.accounts), ..state }).collect()
     }
 
     /// Reasons why the run is not at rest.
@@ -292,6 +296,11 @@ impl Run {
         }
         found
     }
+}
+
+/// Whether all programs of the site have run, also those of triggers.
+fn has_no_call_left(cluster: &muster_model::cluster::Cluster) -> bool {
+    cluster.calls.runnable().next().is_none() && cluster.triggers.iter().next().is_none()
 }
 
 fn outcomes(world: &World) -> BTreeMap<&'static str, u64> {

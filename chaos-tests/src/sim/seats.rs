@@ -122,7 +122,7 @@ fn final_job(job: &Job, committed: &Committed) -> FinalJob {
         attempts,
         finished: job.is_over(),
         state: job.state().long().to_owned(),
-        batch: job.kind() == JobKind::Batch,
+        batch: job.kind() == JobKind::Batch && row.het_offset == 0,
         held: row.hold != 0,
     }
 }

@@ -2,6 +2,7 @@
 
 use super::changes::Changes;
 use super::stories::Story;
+use crate::oracle::site::{EPILOG, PROLOG, RESUME, SUSPEND};
 use muster_channel::Names;
 use muster_controller::{Group, User, UserTable};
 use muster_proto::durable::{ConfigFile, ConfigFiles, Hardware};
@@ -71,6 +72,10 @@ pub struct Shape {
     pub accounts: bool,
     /// Whether the later faults last until the clients are done.
     pub bad_day: bool,
+    /// Whether there are programs of the site, power saving, reservations, triggers, a crontab, heterogeneous jobs, and an import.
+    pub site: bool,
+    /// Whether jobs share cores, and take turns.
+    pub gangs: bool,
 }
 
 impl Default for Shape {
@@ -90,6 +95,8 @@ impl Default for Shape {
             changes: false,
             accounts: false,
             bad_day: false,
+            site: false,
+            gangs: false,
         }
     }
 }
@@ -99,8 +106,8 @@ impl Shape {
     pub fn of(story: &'static Story) -> Self {
         let (replicas, fencing, leases) = (story.replicas, story.devices.is_some(), story.leases);
         let nodes = if story.gangs { 2 } else { Self::default().nodes };
-        let shape =
-            Self { replicas, nodes, fencing, leases, accounts: story.accounts, story: Some(story), ..Self::default() };
+        let (accounts, gangs) = (story.accounts, story.gangs);
+        let shape = Self { replicas, nodes, fencing, leases, accounts, gangs, story: Some(story), ..Self::default() };
         if story.witnesses { shape.with_witnesses() } else { shape }
     }
 
@@ -159,6 +166,20 @@ impl Shape {
         )
     }
 
+    /// Only the last node sleeps, so that the jobs can end if it does not wake.
+    fn site_conf(&self) -> String {
+        format!(
+            "PrologSlurmctld={PROLOG}\nEpilogSlurmctld={EPILOG}\nSuspendProgram={SUSPEND}\nResumeProgram={RESUME}\n\
+             SuspendTime=1\nSuspendTimeout=2\nResumeTimeout=10\nSuspendExcNodes=n[1-{}]\n",
+            self.nodes - 1
+        )
+    }
+
+    /// How far the clocks of all hosts are ahead, ms. With a crontab a minute ends during the faults.
+    pub(crate) fn clock_ahead_ms(&self) -> i64 {
+        if self.site { 50_000 } else { 0 }
+    }
+
     /// slurm.conf and its sisters.
     pub(crate) fn files(&self, changes: &Changes) -> ConfigFiles {
         let hosts: String = changes.members().iter().map(|name| format!("SlurmctldHost={name}\n")).collect();
@@ -170,8 +191,9 @@ impl Shape {
              NodeName=n[1-{nodes}] CPUs={CORES} Sockets=1 CoresPerSocket={CORES} ThreadsPerCore=1 RealMemory=8000\n\
              PartitionName=debug Nodes=n[1-{nodes}] Default=YES MaxTime=INFINITE State=UP\n"
         );
-        let text = if self.story.is_some_and(|story| story.gangs) { format!("{GANGS}{text}") } else { text };
+        let text = if self.gangs { format!("{GANGS}{text}") } else { text };
         let text = if self.accounts { text + ACCOUNTING } else { text };
+        let text = if self.site { text + &self.site_conf() } else { text };
         let mut files = vec![ConfigFile { path: "slurm.conf".into(), text }];
         let leases = self.leases && changes.has_new_words();
         let proof = if self.witnesses { "witness" } else { "lease" };

@@ -85,6 +85,14 @@ pub const STATES: &[&str] = &[
     PROVEN_BY_TIME,
     // With gangs.
     "steps resumed",
+    // With the features of a site.
+    "heterogeneous jobs",
+    "imports",
+    "nodes resumed",
+    "nodes suspended",
+    "reservations",
+    "runs of crontabs",
+    "triggers set",
     // With fencing.
     "fence calls repeated",
     "fence levels that failed",

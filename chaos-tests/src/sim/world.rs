@@ -22,6 +22,7 @@ use super::clock;
 use super::machine::Machine;
 use super::munged::Munged;
 use super::net::SimNet;
+use super::programs::{SimPrograms, Switches};
 use super::seats::Seats;
 use super::site::{self, CLIENT_PORT, CLUSTER, NODE_PORT, REPLICA_PORT, SLURM_UID, Shape};
 use super::steps::SimSteps;
@@ -66,6 +67,8 @@ pub(crate) struct World {
     pub(crate) skews: BTreeMap<String, Arc<AtomicI64>>,
     /// The Raft port of controllers that start now.
     pub(crate) replica_port: Arc<AtomicU16>,
+    /// Orders of power saving.
+    pub(crate) switches: Switches,
 }
 
 impl World {
@@ -78,11 +81,27 @@ impl World {
         let controllers = [shape.controllers(), shape.spares()].concat();
         let disks = controllers.iter().cloned().map(disk).collect();
         let munged = controllers.iter().map(|name| (name.clone(), Munged::new())).collect();
-        let skew = |name: String| (name.clone(), Arc::new(AtomicI64::new(skew_ms(seed, &name))));
+        let skew =
+            |name: String| (name.clone(), Arc::new(AtomicI64::new(skew_ms(seed, &name) + shape.clock_ahead_ms())));
         let skews = controllers.into_iter().map(skew).collect();
         let (seats, bmcs, changes) = (Seats::default(), bmcs(seed, &shape), Changes::new(seed, &shape));
-        let replica_port = Arc::new(REPLICA_PORT.into());
-        Self { seed, shape, trace, seats, bmcs, machines, changes, disks, munged, skews, oracle, replica_port }
+        let (replica_port, switches) = (Arc::new(REPLICA_PORT.into()), Switches::default());
+        oracle.seen().site.has_programs = shape.site;
+        Self {
+            seed,
+            shape,
+            trace,
+            seats,
+            bmcs,
+            machines,
+            changes,
+            disks,
+            munged,
+            skews,
+            oracle,
+            replica_port,
+            switches,
+        }
     }
 
     /// Starts every controller and node.
@@ -105,7 +124,7 @@ impl World {
 
     /// The environment of `host` at its `start`th start.
     pub(crate) fn platform(&self, host: &str, start: u64) -> Platform {
-        let own = || Arc::new(AtomicI64::new(skew_ms(self.seed, host)));
+        let own = || Arc::new(AtomicI64::new(skew_ms(self.seed, host) + self.shape.clock_ahead_ms()));
         let skew = self.skews.get(host).cloned().unwrap_or_else(own);
         let random = self.random(host, start);
         Platform { net: Arc::new(SimNet), wall_ms: clock::wall(skew), random, free_memory_mib: Arc::new(|| None) }
@@ -142,6 +161,7 @@ impl World {
             controllers: self.shape.client_doors(),
             replica_addresses: others.map(|other| (other.clone(), format!("{other}:{port}"))).collect(),
             mailer: Arc::new(NoMail),
+            programs: Arc::new(SimPrograms::new(&self, self.random(&format!("{name} programs"), start))),
             fence_agents: Arc::new(self.bmcs.agents(&name, &self.trace, self.random(&format!("{name} agents"), start))),
             home: None,
             own_uid: SLURM_UID,

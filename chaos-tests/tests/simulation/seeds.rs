@@ -57,8 +57,15 @@ fn promises_hold_under_faults_part_6() {
 #[test]
 fn a_majority_serves_through_faults_that_last() {
     for turn in 0..4 {
-        once(first_seed() + turn, &["--bad-day"]);
+        once(first_seed() + turn, if turn % 2 == 0 { &["--bad-day"] } else { &["--bad-day", "--leases"] });
     }
+}
+
+#[test]
+fn the_features_of_a_site_work_under_faults() {
+    let said = twice(first_seed(), &["--site"]) + &once(first_seed() + 1, &["--site"]);
+    assert_eq!(count(&said, "imports"), 1);
+    once(first_seed(), &["--gangs"]);
 }
 
 #[test]

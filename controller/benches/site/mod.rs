@@ -34,6 +34,7 @@ pub(crate) async fn start(directory: &Path, lines: &str) -> Result<Controller> {
         controllers: Vec::new(),
         replica_addresses: Default::default(),
         mailer: Arc::new(NoMail),
+        programs: Arc::new(muster_controller::Processes),
         fence_agents: Arc::new(NoAgents),
         home: None,
         own_uid: ROOT,

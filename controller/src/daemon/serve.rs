@@ -70,6 +70,7 @@ fn settings(plan: &Plan, raft: Handle, listings: Handle) -> Settings {
         controllers: plan.controllers.clone(),
         replica_addresses: plan.replica_addresses.clone(),
         mailer: Arc::new(MailProg),
+        programs: Arc::new(muster_controller::Processes),
         fence_agents: Arc::new(ProcessAgents),
         home: None,
         own_uid: nix::unistd::geteuid().as_raw(),

@@ -14,7 +14,7 @@ use tokio::task::JoinSet;
 use super::resume_file;
 use super::term::Term;
 use super::wake::Wake;
-use crate::services::program;
+use crate::services::program::ProgramCall;
 
 /// Longest run of a trigger's program, by strigger(1). Programs of power saving get this too, or their nodes' timeout.
 const COMMAND_MAX: Duration = Duration::from_secs(300);
@@ -74,26 +74,27 @@ async fn call(term: &Term, config: &InForce, row: &CallRow) -> Result<(), String
     let (patterns, limit_s) = match row.kind() {
         Kind::Prolog => (&scripts.prolog_slurmctld, scripts.prolog_timeout_s),
         Kind::Epilog => (&scripts.epilog_slurmctld, scripts.epilog_timeout_s),
-        Kind::Command => return run_command(row, &variables).await,
+        Kind::Command => return run_command(term, row, &variables).await,
         Kind::Suspend | Kind::Resume => {
             tracing::info!(command = row.command.join(" "), "power saving runs a program");
             let file =
                 row.command.last().filter(|_| row.kind() == Kind::Resume).and_then(|it| resume_file::write(term, it));
             variables.extend(file.as_ref().map(|path| ("SLURM_RESUME_FILE".to_owned(), path.display().to_string())));
-            return run_command(row, &variables).await;
+            return run_command(term, row, &variables).await;
         }
     };
     let limit = limit_s.map_or(Duration::MAX, |seconds| Duration::from_secs(seconds.into()));
     for pattern in patterns {
         for path in programs(pattern) {
-            program::run(&path, &[], &variables, limit).await?;
+            let call = ProgramCall { program: &path, arguments: &[], variables: &variables, limit };
+            term.controller.settings.programs.run(call).await?;
         }
     }
     Ok(())
 }
 
-async fn run_command(row: &CallRow, variables: &[(String, String)]) -> Result<(), String> {
+async fn run_command(term: &Term, row: &CallRow, variables: &[(String, String)]) -> Result<(), String> {
     let (path, arguments) = row.command.split_first().ok_or("no program")?;
     let limit = COMMAND_MAX.max(Duration::from_secs(row.timeout_s.into()));
-    program::run(Path::new(path), arguments, variables, limit).await
+    term.controller.settings.programs.run(ProgramCall { program: Path::new(path), arguments, variables, limit }).await
 }

@@ -4,6 +4,7 @@ use std::path::Path;
 use std::process::Stdio;
 use std::time::Duration;
 
+use muster_channel::BoxFuture;
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 use tokio::process::{Child, Command};
@@ -14,9 +15,38 @@ pub(super) const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin
 /// Longest value of a variable, bytes. The kernel refuses 128 KiB with the name.
 const VALUE_BYTES_MAX: usize = 127 * 1024;
 
+/// One run of a program of the site.
+#[derive(Clone, Copy, Debug)]
+pub struct ProgramCall<'a> {
+    /// Its path.
+    pub program: &'a Path,
+    /// Without its name.
+    pub arguments: &'a [String],
+    /// Its whole environment.
+    pub variables: &'a [(String, String)],
+    /// Its longest run.
+    pub limit: Duration,
+}
+
+/// Runs prologs, epilogs, and the programs of triggers and of power saving.
+pub trait Programs: Send + Sync + 'static {
+    /// The program ends when the future is dropped. The error is for the log.
+    fn run<'a>(&'a self, call: ProgramCall<'a>) -> BoxFuture<'a, Result<(), String>>;
+}
+
+/// Runs them as processes.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Processes;
+
+impl Programs for Processes {
+    fn run<'a>(&'a self, call: ProgramCall<'a>) -> BoxFuture<'a, Result<(), String>> {
+        Box::pin(run(call.program, call.arguments, call.variables, call.limit))
+    }
+}
+
 /// Runs it with only these variables. Its process group is killed after `limit`, or when the future is dropped. The
 /// error is for the log.
-pub(crate) async fn run(
+pub(super) async fn run(
     program: &Path,
     arguments: &[String],
     variables: &[(String, String)],

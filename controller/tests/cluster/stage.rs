@@ -69,6 +69,7 @@ pub(crate) fn settings(name: &str, disk: &MemoryDisk, controllers: Vec<String>) 
         controllers,
         replica_addresses: Default::default(),
         mailer: Arc::new(NoMail),
+        programs: Arc::new(muster_controller::Processes),
         fence_agents: Arc::new(NoAgents),
         home: None,
         own_uid: SLURM,

@@ -12,6 +12,7 @@ mod lasting;
 mod operator;
 mod reader;
 mod repeater;
+mod site;
 mod status;
 mod submitter;
 mod wishes;
@@ -89,6 +90,7 @@ pub(crate) async fn run(world: World, stage: Stage) -> turmoil::Result {
     let users =
         users.chain([tokio::spawn(administrator::run(world.clone())), tokio::spawn(hostile::run(world.clone()))]);
     let users = users.chain([tokio::spawn(heavy::run(world.clone()))]);
+    let users = users.chain(world.shape.site.then(|| tokio::spawn(site::run(world.clone()))));
     let lasts = world.shape.story.is_some_and(|story| story.lasting);
     let users = users.chain(lasts.then(|| tokio::spawn(lasting::run(world.clone()))));
     for user in users.collect::<Vec<_>>() {

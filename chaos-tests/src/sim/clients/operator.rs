@@ -47,7 +47,7 @@ async fn hurry(world: &World, client: &Client) {
 }
 
 fn wanted(world: &World, row: &JobRow) -> Option<request::Body> {
-    let spec = row.spec.as_ref()?;
+    let spec = row.spec.as_ref().filter(|spec| !spec.cron)?;
     let target = JobTarget { sluid: row.sluid, job_id: row.job_id, ..JobTarget::default() };
     let pending = row.state == JobState::Pending.code();
     let unknown = world.oracle.seen().submits.get(&spec.name).is_some_and(|submit| submit.told == Told::Unknown);
