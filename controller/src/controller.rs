@@ -136,6 +136,11 @@ impl Controller {
         self.controller.member().is_some_and(|member| member.leads())
     }
 
+    /// The number of nodes that have a session with this controller.
+    pub fn node_sessions(&self) -> usize {
+        self.controller.member().map_or(0, |member| member.sessions.count())
+    }
+
     /// The number of other replicas that have answered this one. Their connections need no further credential.
     pub fn connected_peers(&self) -> usize {
         let Some(member) = self.controller.member() else { return 0 };

@@ -26,7 +26,7 @@ const IDLE: Duration = Duration::from_secs(600);
 const UNPROVEN_REQUESTS_MAX: usize = 4;
 
 /// Upper limit, however many files this process may open.
-const CONNECTIONS_MAX: usize = 100_000;
+const CONNECTIONS_MAX: usize = 200_000;
 /// Unproven connections: enough for ten thousand nodes that reconnect at once. Each takes some 20 KB.
 const UNPROVEN_MAX: usize = 16_384;
 /// Requests under way on proven connections, including waits and watches. Each takes some 10 KB.

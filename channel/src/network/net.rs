@@ -49,4 +49,8 @@ pub trait Listener: Send + 'static {
     fn accept(&mut self) -> BoxFuture<'_, io::Result<(BoxStream, Peer)>>;
     /// Its own address, as `ip:port`.
     fn address(&self) -> io::Result<String>;
+    /// Whether each connection takes a file descriptor of this process.
+    fn takes_files(&self) -> bool {
+        true
+    }
 }

@@ -36,7 +36,8 @@ pub async fn serve(
     let (accepted, incoming) = mpsc::channel(ACCEPTED_WAITING_MAX);
     // A JoinSet aborts its tasks when it is dropped, so the socket closes with this future.
     let mut accepting = JoinSet::new();
-    accepting.spawn(accept_loop(listener, ConnectionLimits::new(files_max()), accepted));
+    let files = if listener.takes_files() { files_max() } else { usize::MAX };
+    accepting.spawn(accept_loop(listener, ConnectionLimits::new(files), accepted));
     let limit = PartialMessageLimit::of_server();
     Server::builder()
         .layer(tower::layer::layer_fn(move |inner| LimitedRequests(LimitedMessages { inner, limit: limit.clone() })))

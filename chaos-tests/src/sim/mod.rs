@@ -17,6 +17,7 @@ mod chance;
 mod changes;
 mod clients;
 mod clock;
+mod crowd;
 mod disks;
 mod faults;
 mod heard;

@@ -38,4 +38,8 @@ impl Listener for SimListener {
     fn address(&self) -> io::Result<String> {
         Ok(self.0.local_addr()?.to_string())
     }
+
+    fn takes_files(&self) -> bool {
+        false
+    }
 }

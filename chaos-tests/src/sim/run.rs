@@ -51,6 +51,9 @@ pub struct Report {
 
 /// Runs `seed`. `keep`: the report contains the lines of the trace.
 pub fn run(seed: u64, shape: &Shape, keep: bool) -> Report {
+    if shape.crowd {
+        return super::crowd::run(seed, shape);
+    }
     let before = cpu_seconds();
     panics::begin();
     heard::begin();
@@ -108,17 +111,7 @@ struct Run {
 
 impl Run {
     fn new(world: World) -> Self {
-        let mut builder = Builder::new();
-        builder
-            .enable_tokio_io()
-            .rng_seed(world.seed)
-            .epoch(SystemTime::UNIX_EPOCH + Duration::from_millis(EPOCH_MS))
-            .simulation_duration(Duration::from_secs(3_600))
-            .tick_duration(Duration::from_millis(TICK_MS))
-            .min_message_latency(Duration::from_millis(1))
-            .max_message_latency(Duration::from_millis(LATENCY_MS_MAX))
-            .tcp_capacity(SEGMENTS_MAX);
-        let mut sim = builder.build();
+        let mut sim = new_sim(world.seed);
         world.start(&mut sim);
         let stage = Stage::default();
         sim.client(LOGIN, clients::run(world.clone(), stage.clone()));
@@ -330,8 +323,23 @@ fn outcomes(world: &World) -> BTreeMap<&'static str, u64> {
     count
 }
 
+/// A network without hosts.
+pub(super) fn new_sim(seed: u64) -> Sim<'static> {
+    let mut builder = Builder::new();
+    builder
+        .enable_tokio_io()
+        .rng_seed(seed)
+        .epoch(SystemTime::UNIX_EPOCH + Duration::from_millis(EPOCH_MS))
+        .simulation_duration(Duration::from_secs(3_600))
+        .tick_duration(Duration::from_millis(TICK_MS))
+        .min_message_latency(Duration::from_millis(1))
+        .max_message_latency(Duration::from_millis(LATENCY_MS_MAX))
+        .tcp_capacity(SEGMENTS_MAX);
+    builder.build()
+}
+
 /// Processor time of this thread.
-fn cpu_seconds() -> f64 {
+pub(super) fn cpu_seconds() -> f64 {
     let used = rustix::time::clock_gettime(rustix::time::ClockId::ThreadCPUTime);
     used.tv_sec as f64 + used.tv_nsec as f64 / 1e9
 }

@@ -61,6 +61,11 @@ impl Seats {
         self.inner().running.values().filter_map(|controller| controller.cluster_id()).collect()
     }
 
+    /// The number of nodes that have a session with the leader.
+    pub(crate) fn node_sessions(&self) -> usize {
+        self.inner().running.values().filter(|it| it.leads()).map(|it| it.node_sessions()).max().unwrap_or(0)
+    }
+
     /// All running replicas.
     pub(crate) fn replicas(&self) -> Vec<(String, Replica)> {
         let inner = self.inner();

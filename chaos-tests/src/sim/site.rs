@@ -31,6 +31,8 @@ pub(crate) const SLURMD_TIMEOUT_S: u32 = 2;
 const LEASE_S: u32 = 3;
 /// Initial `MinJobAge`: longer than a run.
 const MIN_JOB_AGE_S: u32 = 3_600;
+/// Nodes in one range of a host list.
+const RANGE_MAX: usize = 50_000;
 /// Controllers that can be added later.
 const SPARES: usize = 2;
 
@@ -76,6 +78,8 @@ pub struct Shape {
     pub site: bool,
     /// Whether jobs share cores, and take turns.
     pub gangs: bool,
+    /// Whether there are no jobs, and only the nodes look for a leader.
+    pub crowd: bool,
 }
 
 impl Default for Shape {
@@ -97,6 +101,7 @@ impl Default for Shape {
             bad_day: false,
             site: false,
             gangs: false,
+            crowd: false,
         }
     }
 }
@@ -170,7 +175,8 @@ impl Shape {
     fn site_conf(&self) -> String {
         format!(
             "PrologSlurmctld={PROLOG}\nEpilogSlurmctld={EPILOG}\nSuspendProgram={SUSPEND}\nResumeProgram={RESUME}\n\
-             SuspendTime=1\nSuspendTimeout=2\nResumeTimeout=10\nSuspendExcNodes=n[1-{}]\n",
+             SuspendTime=1\nSuspendTimeout=2\nResumeTimeout=10\nSuspendExcNodes=n[1-{}]\n\
+             AccountingStorageType=accounting_storage/slurmdbd\n",
             self.nodes - 1
         )
     }
@@ -183,13 +189,20 @@ impl Shape {
     /// slurm.conf and its sisters.
     pub(crate) fn files(&self, changes: &Changes) -> ConfigFiles {
         let hosts: String = changes.members().iter().map(|name| format!("SlurmctldHost={name}\n")).collect();
-        let (nodes, min_job_age_s) = (self.nodes, MIN_JOB_AGE_S + changes.edits());
+        let timeout_s = match (self.crowd, self.bad_day) {
+            (false, _) => SLURMD_TIMEOUT_S,
+            (true, true) => 2 * SLURMD_TIMEOUT_S,
+            (true, false) => 300,
+        };
+        let range = |first: usize| format!("{first}-{}", self.nodes.min(first + RANGE_MAX - 1));
+        let ranges: Vec<String> = (1..=self.nodes).step_by(RANGE_MAX).map(range).collect();
+        let (nodes, min_job_age_s) = (ranges.join(","), MIN_JOB_AGE_S + changes.edits());
         let text = format!(
             "ClusterName={CLUSTER}\n{hosts}SlurmUser=slurm\nSlurmdUser=root\nAuthType=auth/none\nCredType=cred/none\n\
              SelectType=select/cons_tres\nSelectTypeParameters=CR_Core\nReturnToService=2\n\
-             SlurmdTimeout={SLURMD_TIMEOUT_S}\nKillWait=1\nMinJobAge={min_job_age_s}\nStateSaveLocation=/sim\n\
-             NodeName=n[1-{nodes}] CPUs={CORES} Sockets=1 CoresPerSocket={CORES} ThreadsPerCore=1 RealMemory=8000\n\
-             PartitionName=debug Nodes=n[1-{nodes}] Default=YES MaxTime=INFINITE State=UP\n"
+             SlurmdTimeout={timeout_s}\nKillWait=1\nMinJobAge={min_job_age_s}\nStateSaveLocation=/sim\n\
+             NodeName=n[{nodes}] CPUs={CORES} Sockets=1 CoresPerSocket={CORES} ThreadsPerCore=1 RealMemory=8000\n\
+             PartitionName=debug Nodes=n[{nodes}] Default=YES MaxTime=INFINITE State=UP\n"
         );
         let text = if self.gangs { format!("{GANGS}{text}") } else { text };
         let text = if self.accounts { text + ACCOUNTING } else { text };

@@ -54,7 +54,7 @@ pub(crate) struct World {
     /// Controllers that run.
     pub(crate) seats: Seats,
     /// By name.
-    pub(crate) machines: BTreeMap<String, Machine>,
+    pub(crate) machines: Arc<BTreeMap<String, Machine>>,
     /// The devices that switch nodes off.
     pub(crate) bmcs: Bmcs,
     /// Changes by people.
@@ -76,7 +76,7 @@ impl World {
     pub(crate) fn new(seed: u64, shape: Shape, trace: Trace) -> Self {
         let oracle = Oracle::default();
         let machine = |name: String| (name.clone(), Machine::new(&name, &oracle, &trace));
-        let machines = shape.node_names().into_iter().map(machine).collect();
+        let machines = Arc::new(shape.node_names().into_iter().map(machine).collect());
         let disk = |name: String| (name.clone(), MemoryDisk::new(mixed(seed, &name)));
         let controllers = [shape.controllers(), shape.spares()].concat();
         let disks = controllers.iter().cloned().map(disk).collect();
@@ -104,8 +104,7 @@ impl World {
         }
     }
 
-    /// Starts every controller and node.
-    pub(crate) fn start(&self, sim: &mut Sim<'_>) {
+    pub(crate) fn start_controllers(&self, sim: &mut Sim<'_>) {
         for name in [self.shape.controllers(), self.shape.spares()].concat() {
             let (world, starts) = (self.clone(), Rc::new(Cell::new(0)));
             sim.host(name.clone(), move || {
@@ -113,11 +112,16 @@ impl World {
                 world.clone().controller(name.clone(), starts.get())
             });
         }
+    }
+
+    /// Starts every controller and node.
+    pub(crate) fn start(&self, sim: &mut Sim<'_>) {
+        self.start_controllers(sim);
         for machine in self.machines.values().cloned() {
             let (world, starts) = (self.clone(), Rc::new(Cell::new(0)));
             sim.host(machine.name.clone(), move || {
                 starts.set(starts.get() + 1);
-                world.clone().node(machine.clone(), starts.get())
+                world.clone().node(machine.clone(), (machine.name.clone(), NODE_PORT), starts.get())
             });
         }
     }
@@ -141,7 +145,7 @@ impl World {
         let files = self.shape.files(&self.changes);
         let (shape, changes) = (self.shape, self.changes.clone());
         let timers = Timers {
-            heartbeat: HEARTBEAT,
+            heartbeat: if shape.crowd { Timers::default().heartbeat } else { HEARTBEAT },
             look_again: Duration::from_millis(250),
             ask_to_join: Duration::from_millis(100),
             health_check: HEALTH_CHECK,
@@ -170,7 +174,7 @@ impl World {
             listing_runtime: None,
             random_seed: Some(mixed(self.seed, &format!("{name} raft {start}"))),
             // Frequent enough that runs include purges, and followers that need a snapshot.
-            snapshot_every: Some(SNAPSHOT_EVERY),
+            snapshot_every: (!shape.crowd).then_some(SNAPSHOT_EVERY),
             feature_level_max: self.shape.upgrades().then(|| self.changes.level(&name)),
         };
         let users = Arc::new(site::users(&self.shape));
@@ -193,7 +197,7 @@ impl World {
         pending().await
     }
 
-    async fn node(self, machine: Machine, start: u64) -> turmoil::Result {
+    pub(super) async fn node(self, machine: Machine, (host, port): (String, u16), start: u64) -> turmoil::Result {
         let name = machine.name.clone();
         let booted_ms = machine.booted_ms();
         let settings = muster_noded::Settings {
@@ -201,8 +205,8 @@ impl World {
             node_name: name.clone(),
             controllers: self.shape.client_doors(),
             names: self.shape.names(),
-            listen: format!("0.0.0.0:{NODE_PORT}"),
-            advertise: Some(format!("{name}:{NODE_PORT}")),
+            listen: format!("0.0.0.0:{port}"),
+            advertise: Some(format!("{host}:{port}")),
             machine: [name.as_bytes(), &[0; 32]].concat()[..32].to_vec(),
             boot_id: machine.boot_id(),
             spool_id: machine.spool_id(),

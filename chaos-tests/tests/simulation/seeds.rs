@@ -69,6 +69,13 @@ fn the_features_of_a_site_work_under_faults() {
 }
 
 #[test]
+fn a_thousand_nodes_return_without_log_entries_and_none_is_lost_in_a_storm() {
+    let said = once(first_seed(), &["--crowd", "--nodes", "1000"]);
+    assert!(count(&said, "return: log entries") <= 10, "{said}");
+    once(first_seed(), &["--crowd", "--nodes", "1000", "--bad-day"]);
+}
+
+#[test]
 fn a_calm_cluster_answers_every_submit() {
     let said = twice(first_seed(), &["--calm"]);
     assert_eq!(

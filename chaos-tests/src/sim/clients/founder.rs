@@ -7,7 +7,7 @@ use crate::sim::site::SLURM_UID;
 use crate::sim::world::World;
 
 /// Founds the cluster at the first controller. The others ask for admission by themselves.
-pub(super) async fn found(world: &World) {
+pub(crate) async fn found(world: &World) {
     let first = world.shape.client_doors()[..1].to_vec();
     let founder = client(world, SLURM_UID, "init", first);
     let told = until_told(&founder, request::Body::InitCluster(InitCluster::default())).await;

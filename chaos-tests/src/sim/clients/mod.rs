@@ -26,6 +26,7 @@ use muster_channel::{CallError, Client, ClientOptions, NoAuth};
 use muster_proto::wire::{reply, request};
 use tokio::time::sleep;
 
+pub(crate) use self::founder::found;
 use super::site::{CLUSTER, LOGIN};
 use super::world::World;
 
@@ -73,7 +74,7 @@ impl Stage {
 
 /// The login host's program.
 pub(crate) async fn run(world: World, stage: Stage) -> turmoil::Result {
-    founder::found(&world).await;
+    found(&world).await;
     if world.shape.accounts {
         accounts::make(&world).await;
     }
