@@ -127,7 +127,7 @@ impl RunStep {
 /// Seconds from one instant to another, which is now where it is not known.
 fn between_s(job: &Job, start_ms: u64, end_ms: u64) -> u64 {
     let end_ms = if end_ms == 0 { job.now_ms } else { end_ms };
-    if start_ms == 0 { 0 } else { end_ms.saturating_sub(start_ms) / 1000 }
+    if start_ms == 0 { 0 } else { (end_ms / 1000).saturating_sub(start_ms / 1000) }
 }
 
 impl Job {
@@ -147,11 +147,11 @@ impl Job {
         };
         if let Some(attempt) = self.row.attempts.last_mut() {
             if attempt.start_ms == 0 {
-                attempt.start_ms = attempt.placed_ms;
+                attempt.start_ms = attempt.placed_ms.max(self.row.end_ms);
             }
             cut(&mut attempt.start_ms, &mut self.row.end_ms);
             let until_ms = if self.row.end_ms == 0 { end_ms } else { self.row.end_ms };
-            self.info.run_ms = self.info.run_ms.min(until_ms.saturating_sub(attempt.start_ms));
+            self.info.run_ms = self.info.run_ms.min((until_ms / 1000).saturating_sub(attempt.start_ms / 1000) * 1000);
         }
         for step in self.info.steps.iter_mut().filter_map(|info| info.step.as_mut()?.progress.as_mut()) {
             cut(&mut step.start_ms, &mut step.end_ms);

@@ -135,7 +135,8 @@ impl Job {
     pub(super) fn start_ms(&self) -> u64 {
         match self.attempt() {
             Some(attempt) if has_begun(&self.row) && (self.row.requeue_pending || !self.is_pending()) => {
-                if attempt.start_ms == 0 { attempt.placed_ms } else { attempt.start_ms }
+                // A run that ended before it began took no time.
+                if attempt.start_ms == 0 { attempt.placed_ms.max(self.row.end_ms) } else { attempt.start_ms }
             }
             _ if self.row.reason == u32::from(Reason::BeginTime.code()) && self.row.estimated_start_ms == 0 => {
                 self.row.eligible_ms

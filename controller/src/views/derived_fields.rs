@@ -85,14 +85,15 @@ fn end_estimate_ms(context: &DisplayContext, job: &Job, attempt: Option<&Attempt
     }
 }
 
-/// Elapsed time without suspensions.
+/// Elapsed time without suspensions. Once the run is over, it is the difference of whole seconds, as its usage is.
 fn run_ms(attempt: &Attempt, job_end_ms: u64, now_ms: u64) -> u64 {
-    let end = match (attempt.end_ms, job_end_ms) {
-        (0, 0) => now_ms,
-        (0, end) => end,
-        (end, _) => end,
+    let whole = |ms: u64| ms / 1_000 * 1_000;
+    let (start, end) = match if attempt.end_ms == 0 { job_end_ms } else { attempt.end_ms } {
+        0 => return now_ms.saturating_sub(began_ms(attempt)).saturating_sub(attempt.suspended_until(now_ms)),
+        _ if attempt.start_ms == 0 => return 0,
+        end => (attempt.start_ms, end),
     };
-    end.saturating_sub(began_ms(attempt)).saturating_sub(attempt.suspended_until(end))
+    whole(end).saturating_sub(whole(start)).saturating_sub(whole(attempt.suspended_until(end)))
 }
 
 /// "[3-20%4]", in full length: the command cuts it.
@@ -114,6 +115,13 @@ mod tests {
         let attempt = Attempt { start_ms: 1_000, suspended_ms: 300, suspended_since_ms: 2_000, ..Attempt::default() };
         assert_eq!(run_ms(&attempt, 0, 3_000), 700);
         let ended = Attempt { end_ms: 2_500, suspended_since_ms: 0, ..attempt };
-        assert_eq!(run_ms(&ended, 2_500, 9_000), 1_200);
+        assert_eq!(run_ms(&ended, 2_500, 9_000), 1_000);
+    }
+
+    #[test]
+    fn a_run_that_is_over_took_its_end_less_its_start_and_no_time_if_it_never_began() {
+        let ended = Attempt { placed_ms: 500, start_ms: 1_900, end_ms: 3_100, ..Attempt::default() };
+        assert_eq!(run_ms(&ended, 3_100, 9_000), 2_000);
+        assert_eq!(run_ms(&Attempt { start_ms: 0, ..ended }, 3_100, 9_000), 0);
     }
 }

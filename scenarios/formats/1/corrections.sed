@@ -5,3 +5,5 @@ s/^(2\.0\|first\|.*\|2\|4\|)\|/\1n[1-2]|/
 s/\|CANCELLED by 0\|0:15\|/|CANCELLED by 0|0:0|/
 # sacct showed no GPUs for a step.
 s/^(3\.batch\|FAILED\|cpu=1,)/\1gres\/gpu=1,/
+# Elapsed was a second less than End less Start.
+s/^((1|1\.batch|1\.0|2)\|[^|]*\|[a-z]+=[^|]*)\|0\|/\1|1|/
