@@ -13,6 +13,7 @@
 //! Nothing is silently ignored. Unknown or invalid text is an error. An obsolete key causes a warning with its
 //! replacement. A key that this version does not use causes a note.
 
+mod admin_hosts;
 mod assemble;
 mod cgroup;
 mod check;
