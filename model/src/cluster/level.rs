@@ -10,8 +10,8 @@ pub const FIRST_LEVEL: u32 = 1;
 pub const PROOF_LEVEL: u32 = 2;
 /// From this level on, the cluster has accounts and reservations.
 pub const POLICY_LEVEL: u32 = 3;
-/// From this level on, the history can be purged, a restore draws no conclusion from a lost result, and nodes resume
-/// their sessions.
+/// From this level on, the history can be purged, a restore draws no conclusion from a lost result, nodes resume
+/// their sessions, cluster time can be set back, and a job has its batch step when it is placed.
 pub const UPKEEP_LEVEL: u32 = 4;
 
 /// The setting of `config` that `level` does not allow, with the level that it needs: "ProofOfDeath needs feature level 2".

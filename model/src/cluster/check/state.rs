@@ -247,7 +247,7 @@ fn check_job(job: &Job, found: &mut Vec<Violation>) {
         if is_over(attempt) && job.step_records().iter().any(|step| !has_ended(step)) {
             wrong("a step lives on after its attempt");
         }
-        if attempt.start_ms == 0 && job.steps.is_some() {
+        if attempt.start_ms == 0 && job.steps().all().any(|step| step.id() != muster_dialect::step::StepId::BATCH.0) {
             wrong("a step before the attempt runs");
         }
     }

@@ -1,7 +1,7 @@
 //! Signals and notices on their way to a step. Each stays in the state until its nodes confirm it.
 //!
-//! A node may start the script before the cluster has its report, and so before the batch step exists. Signals for the
-//! script wait in the attempt until then.
+//! Below feature level 4, the batch step exists only when the attempt runs. Signals for the script wait in the attempt
+//! until then.
 
 use muster_dialect::errno;
 use muster_dialect::step::StepId;
@@ -28,7 +28,7 @@ impl Job {
     /// `None`: the job does not wait for its batch step.
     fn held_signals(&self) -> Option<&[PendingSignal]> {
         let attempt = self.live_attempt().filter(|attempt| attempt.start_ms == 0 && !is_ending(attempt))?;
-        self.runs_script().then_some(&attempt.held_signals)
+        (self.runs_script() && self.step(StepId::BATCH.0).is_none()).then_some(&attempt.held_signals)
     }
 }
 

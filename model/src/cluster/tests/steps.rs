@@ -229,3 +229,26 @@ fn each_part_of_a_heterogeneous_step_counts_for_max_step_count() {
         assert_eq!(matches!(outcome, Outcome::Done(_)), is_created, "{outcome:?}");
     }
 }
+
+#[test]
+fn a_job_has_its_batch_step_when_it_is_placed() {
+    let mut scene = Scene::up();
+    scene.raise_level();
+    let [runs, cancelled] = [0, 1].map(|node| {
+        let sluid = scene.submit(batch());
+        scene.place(sluid, &[(node, 1)]).unwrap();
+        assert_eq!(scene.job(sluid).step(BATCH).unwrap().nodes()[0].node, node);
+        sluid
+    });
+    assert!(matches!(scene.exit(runs, 0, BATCH, 0), Outcome::Stale(_)));
+    scene.held(runs, 0);
+    scene.exit(runs, 0, BATCH, 0);
+    assert_eq!((scene.long_state(runs), scene.job(runs).step_records().len()), ("COMPLETING", 1));
+
+    // The node had started the script, and its report comes after the cancel.
+    scene.cancel(ALICE, scene.job(cancelled).row.job_id);
+    scene.exit(cancelled, 1, BATCH, 15);
+    scene.released(cancelled, 1);
+    assert_eq!(scene.job(cancelled).step(BATCH).unwrap().progress.wait_status, 15);
+    assert_eq!(scene.reloaded().digest(), scene.cluster.digest());
+}

@@ -55,6 +55,9 @@ impl Cluster {
         if has(&step.progress.ended, position) {
             return Ok(done());
         }
+        if attempt.start_ms == 0 && !is_ending(attempt) {
+            return Err(stale("the attempt does not run yet"));
+        }
         let mut left = living_on(step, Some(attempt));
         left.remove(position);
         let (last, ending) = (left.is_empty(), is_ending(attempt));

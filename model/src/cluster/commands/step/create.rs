@@ -19,6 +19,7 @@ use crate::cluster::bounds::{STEP, check};
 use crate::cluster::command_result::{CommandResult, Refusal, done, is_admin};
 use crate::cluster::commands::step::layout::lay_out;
 use crate::cluster::commands::step::room::Room;
+use crate::cluster::level::UPKEEP_LEVEL;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{Job, allocations, is_ending};
 use crate::cluster::tables::step::{batch_step, has, one_task_on};
@@ -42,7 +43,19 @@ pub(super) struct Planning<'a> {
 }
 
 impl Cluster {
-    /// When an attempt starts to run, creates the batch step, and the extern step if configured.
+    /// When a job is placed. So its script has a step, although a node may start it before the cluster has the report.
+    pub(crate) fn place_batch_step(&mut self, sluid: u64) {
+        let Some((job, attempt)) = self.placed(sluid).filter(|_| self.meta.feature_level >= UPKEEP_LEVEL) else {
+            return;
+        };
+        let Some((_, allocation)) = allocations(attempt).next().filter(|_| job.runs_script()) else { return };
+        let ((spec, place), user) = (batch_step(allocation), job.spec().identity.uid);
+        let made = StepRecord { spec: Some(spec), nodes: vec![place], user, progress: None };
+        self.add_step(sluid, made, StepProgress::default());
+    }
+
+    /// When an attempt starts to run, creates the extern step if configured. Also the batch step, if the job was placed
+    /// at an older feature level.
     pub(crate) fn make_first_steps(&mut self, sluid: u64) {
         let Some(job) = self.jobs.get(sluid) else { return };
         let Some(attempt) = job.live_attempt() else { return };
@@ -52,7 +65,8 @@ impl Cluster {
             .collect();
         let first = allocations(attempt).find(|(part, _)| part.phase() == NodePhase::Running);
         let batch = first.filter(|_| job.runs_script()).map(|(_, allocation)| batch_step(allocation));
-        let (start_ms, user) = (self.now_ms(), job.spec().identity.uid);
+        let (start_ms, user, waited_ms) = (self.now_ms(), job.spec().identity.uid, attempt.suspended_ms);
+        let is_placed = job.step(StepId::BATCH.0).is_some();
         if self.settings().is_some_and(|settings| settings.contain) {
             let started = BitSet::first(u32::try_from(running.len()).unwrap_or(u32::MAX)).to_bytes().into();
             let spec = StepSpec { step_id: StepId::EXTERN.0, name: "extern".to_owned(), ..StepSpec::default() };
@@ -60,7 +74,11 @@ impl Cluster {
             let state = StepState::Running.into();
             self.add_step(sluid, made, StepProgress { state, start_ms, started, ..StepProgress::default() });
         }
-        if let Some((spec, place)) = batch {
+        if is_placed {
+            if waited_ms != 0 {
+                self.edit_step(sluid, StepId::BATCH.0, |step, _| step.suspended_at_start_ms = waited_ms);
+            }
+        } else if let Some((spec, place)) = batch {
             let made = StepRecord { spec: Some(spec), nodes: vec![place], user, progress: None };
             self.add_step(sluid, made, StepProgress::default());
             self.release_held_signals(sluid);
