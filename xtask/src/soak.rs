@@ -71,7 +71,7 @@ impl Simulator {
     /// The kind of a seed's run, in addition to its faults. The kinds take turns, so that everything is reached. After
     /// them comes a story, with another seed than its own.
     fn arguments(&self, plan: &Plan, seed: u64) -> Vec<String> {
-        const KINDS: [&[&str]; 12] = [
+        const KINDS: [&[&str]; 13] = [
             &[],
             &["--fencing"],
             &["--changes"],
@@ -82,6 +82,7 @@ impl Simulator {
             &["--leases", "--changes"],
             &["--site"],
             &["--gangs"],
+            &["--restore"],
             &["--witnesses"],
             &["--bad-day", "--leases"],
         ];
@@ -186,10 +187,10 @@ mod tests {
         let stories = vec!["one".to_owned(), "two".to_owned()];
         let simulator = Simulator { program: String::new(), stories, states: String::new() };
         let plan = Plan { minutes: 1, jobs: 1, replicas: 5, nodes: 50, from: None };
-        let runs: Vec<String> = (18..36).map(|seed| simulator.arguments(&plan, seed).join(" ")).collect();
-        assert_eq!(runs[0], "--replicas 5 --nodes 50 18");
-        assert_eq!(runs[3], "--fencing --changes --replicas 5 --nodes 50 21");
-        assert_eq!([&runs[8], &runs[17]], ["--story one 26", "--story two 35"]);
+        let runs: Vec<String> = (0..28).map(|seed| simulator.arguments(&plan, seed).join(" ")).collect();
+        assert_eq!(runs[0], "--replicas 5 --nodes 50 0");
+        assert_eq!(runs[3], "--fencing --changes --replicas 5 --nodes 50 3");
+        assert_eq!([&runs[13], &runs[27]], ["--story one 13", "--story two 27"]);
     }
 
     #[test]

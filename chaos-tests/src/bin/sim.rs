@@ -19,6 +19,7 @@ const USAGE: &str = "usage: sim [SIZE] [--calm] [--again N] [--brief] SEED | sim
   --site: programs, power saving, reservations, triggers, a crontab, heterogeneous jobs, an import; no other kind.
   --gangs: jobs share cores, and take turns.
   --crowd: no jobs; thousands of --nodes register, and return after the leader's death. With --bad-day they restart then.
+  --restore: all controllers lose their disks, and an older snapshot is restored; no other kind.
   --brief leaves the trace out. --again N runs the seed N times more, in this process, and shows where a run departs.
   RUST_LOG=muster_controller=debug,muster_noded=debug shows the daemons' own words.";
 
@@ -71,6 +72,7 @@ fn parse() -> Result<Wanted> {
             "--site" => wanted.shape.site = true,
             "--gangs" => wanted.shape.gangs = true,
             "--crowd" => wanted.shape.crowd = true,
+            "--restore" => wanted.shape.restore = true,
             "--leases" => wanted.shape.leases = true,
             "--witnesses" => wanted.shape = wanted.shape.with_witnesses(),
             "--bad-day" => wanted.shape = wanted.shape.with_bad_day(),
@@ -135,6 +137,7 @@ fn many(from: u64, count: u64, shape: &Shape) -> Result<bool> {
             (shape.fencing, "--fencing"),
             (shape.site, "--site"),
             (shape.gangs, "--gangs"),
+            (shape.restore, "--restore"),
             (shape.crowd, "--crowd"),
         ];
         child.args(kinds.into_iter().filter_map(|(is_on, option)| is_on.then_some(option)));

@@ -146,6 +146,8 @@ pub struct Seen {
     pub poison: Vec<(String, Option<String>)>,
     /// The number of repeated requests with a correct answer, by kind.
     pub repeats: BTreeMap<&'static str, u64>,
+    /// When a snapshot was restored, virtual ms.
+    pub restored_ms: Option<u64>,
     /// Empty without `--site`.
     pub site: site::SiteSeen,
     /// Daemons that ended by themselves although they had no fault.

@@ -88,6 +88,8 @@ pub(crate) enum What {
     LoseOthers,
     /// Forced recovery: the only remaining controller continues alone.
     Recover,
+    /// All controllers lose their disks, and the first one restores the saved snapshot.
+    Restore,
     /// Messages take up to this many ms.
     SlowNet(u64),
     /// Each sync of a controller's disk takes this many ms.
@@ -141,6 +143,7 @@ impl What {
             What::ReinstallOthers => "majorities reinstalled",
             What::LoseOthers => "majorities lost",
             What::Recover => "forced recoveries",
+            What::Restore => "restores",
             What::SlowNet(_) => "slow networks",
             What::SlowDisk(_, STALLED_MS..) => "stalled disks",
             What::SlowDisk(..) => "slow disks",
@@ -190,6 +193,11 @@ pub(crate) fn plan(seed: u64, shape: &Shape) -> Vec<Fault> {
         faults.extend(plan_downgrades(seed, shape));
     }
     faults.extend(plan_broken_links(seed, shape));
+    if shape.restore {
+        // A node that has booted since cannot say what it ran.
+        faults.retain(|fault| !matches!(fault.what, What::RebootNode(_)));
+        faults.push(Fault { at_ms: dice.between(7_000, 12_000), for_ms: 100, what: What::Restore });
+    }
     if shape.bad_day {
         faults = bad_day::after(faults, seed, shape);
     }

@@ -1,7 +1,7 @@
 //! A majority is permanently lost, and after a forced recovery the remaining controller
-//! continues alone, in a new generation.
+//! continues alone, in a new generation. Or all are lost, and a snapshot is restored.
 
-use muster_raft_store::{SoleVoter, StoreKind, recover};
+use muster_raft_store::{SoleVoter, StoreKind, recover, restore};
 use turmoil::Sim;
 
 use super::site::{CLIENT_PORT, REPLICA_PORT};
@@ -39,12 +39,7 @@ impl Storm {
     pub(super) fn recover(&mut self, sim: &mut Sim<'_>, now_ms: u64) -> Vec<Undo> {
         let Some((name, _)) = self.world.seats.replicas().into_iter().next() else { return Vec::new() };
         let _ = self.crash_controller(sim, now_ms, name.clone());
-        let voter = SoleVoter {
-            name: name.clone(),
-            address: format!("{name}:{REPLICA_PORT}"),
-            client_address: format!("{name}:{CLIENT_PORT}"),
-            now_s: 1_800_000_000 + now_ms / 1000,
-        };
+        let voter = sole_voter(&name, now_ms);
         match recover(&StoreKind::Memory(self.world.disks[&name].clone()), &voter) {
             Ok(recovered) => self.world.trace.event_at(now_ms, &format!("{name} goes on alone: {recovered:?}")),
             Err(why) => self.world.seats.failed(&name, &format!("forced recovery: {why}")),
@@ -53,8 +48,32 @@ impl Storm {
         vec![Undo::Nothing]
     }
 
+    pub(super) fn restore(&mut self, sim: &mut Sim<'_>, now_ms: u64) -> Vec<Undo> {
+        let (world, all) = (self.world.clone(), self.world.changes.members());
+        let Some(snapshot) = world.snapshot.get() else { return Vec::new() };
+        for name in &all {
+            let _ = self.crash_controller(sim, now_ms, name.clone());
+            self.put_new_disk(name);
+        }
+        let store = StoreKind::Memory(world.disks[&all[0]].clone());
+        if let Err(why) = restore(&store, &snapshot[..], &sole_voter(&all[0], now_ms), |_| Ok(None)) {
+            world.seats.failed(&all[0], &format!("restore: {why}"));
+        }
+        world.oracle.seen().restored_ms = Some(now_ms);
+        all.into_iter().map(Undo::Start).collect()
+    }
+
     fn all_but(&self, leader: Option<String>) -> Vec<String> {
         let Some(leader) = leader else { return Vec::new() };
         self.world.changes.members().into_iter().filter(|name| *name != leader).collect()
+    }
+}
+
+fn sole_voter(name: &str, now_ms: u64) -> SoleVoter {
+    SoleVoter {
+        name: name.to_owned(),
+        address: format!("{name}:{REPLICA_PORT}"),
+        client_address: format!("{name}:{CLIENT_PORT}"),
+        now_s: 1_800_000_000 + now_ms / 1000,
     }
 }

@@ -80,6 +80,8 @@ pub struct Shape {
     pub gangs: bool,
     /// Whether there are no jobs, and only the nodes look for a leader.
     pub crowd: bool,
+    /// Whether all controllers lose their disks, and an older snapshot is restored.
+    pub restore: bool,
 }
 
 impl Default for Shape {
@@ -102,6 +104,7 @@ impl Default for Shape {
             site: false,
             gangs: false,
             crowd: false,
+            restore: false,
         }
     }
 }

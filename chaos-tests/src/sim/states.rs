@@ -83,6 +83,9 @@ pub const STATES: &[&str] = &[
     // With leases.
     LEASES_OVER,
     PROVEN_BY_TIME,
+    // With a restore.
+    "jobs cancelled after a restore",
+    "restores",
     // With gangs.
     "steps resumed",
     // With the features of a site.

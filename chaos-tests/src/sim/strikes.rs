@@ -27,6 +27,7 @@ impl Storm {
             What::ReinstallOthers => self.reinstall_others(sim, now_ms, leader),
             What::LoseOthers => self.lose_others(sim, now_ms, leader),
             What::Recover => self.recover(sim, now_ms),
+            What::Restore => self.restore(sim, now_ms),
             What::IsolateLeader => leader.iter().map(|name| self.part(sim, to_others(name, name, &all))).collect(),
             What::IsolateLeaderWith(node) => {
                 let node = self.node(node);

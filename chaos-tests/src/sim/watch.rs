@@ -73,6 +73,11 @@ impl Watch {
     /// Checks all replicas at `now_ms`.
     pub(crate) fn look(&mut self, now_ms: u64) {
         self.looks += 1;
+        if self.world.oracle.seen().restored_ms.is_some_and(|at_ms| now_ms < at_ms + 2 * LOOK_MS) {
+            // Indexes and terms continue from those of the snapshot.
+            self.digests.clear();
+            self.leaders.clear();
+        }
         if let [one, other, ..] = self.world.seats.clusters().into_iter().collect::<Vec<_>>()[..] {
             self.breaches.insert(format!("P6 one-voice: two clusters: {one:02x?} and {other:02x?}"));
         }

@@ -69,6 +69,8 @@ pub(crate) struct World {
     pub(crate) replica_port: Arc<AtomicU16>,
     /// Orders of power saving.
     pub(crate) switches: Switches,
+    /// The file that a restore reads.
+    pub(crate) snapshot: Arc<std::sync::OnceLock<Vec<u8>>>,
 }
 
 impl World {
@@ -101,6 +103,7 @@ impl World {
             oracle,
             replica_port,
             switches,
+            snapshot: Arc::default(),
         }
     }
 

@@ -76,6 +76,14 @@ fn a_thousand_nodes_return_without_log_entries_and_none_is_lost_in_a_storm() {
 }
 
 #[test]
+fn no_job_runs_twice_after_a_restore() {
+    for turn in 0..2 {
+        let said = once(first_seed() + turn, &["--restore"]);
+        assert!(first_seed() != FIRST_SEED || count(&said, "restores") == 1, "{said}");
+    }
+}
+
+#[test]
 fn a_calm_cluster_answers_every_submit() {
     let said = twice(first_seed(), &["--calm"]);
     assert_eq!(

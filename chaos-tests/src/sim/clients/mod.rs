@@ -12,6 +12,7 @@ mod lasting;
 mod operator;
 mod reader;
 mod repeater;
+mod restorer;
 mod site;
 mod status;
 mod submitter;
@@ -84,17 +85,27 @@ pub(crate) async fn run(world: World, stage: Stage) -> turmoil::Result {
     let readers = (0..world.shape.readers).map(|at| tokio::spawn(reader::run(world.clone(), stage.clone(), at)));
     let operator = tokio::spawn(operator::run(world.clone(), stage.clone()));
     let status = world.shape.story.is_none().then(|| tokio::spawn(status::run(world.clone(), stage.clone())));
-    let readers: Vec<_> = readers.chain([operator]).chain(status).collect();
-    let users = (0..world.shape.submitters).map(|at| tokio::spawn(submitter::run(world.clone(), at)));
-    let writers = [tokio::spawn(writer::run_user(world.clone())), tokio::spawn(writer::run_operator(world.clone()))];
-    let users = users.chain(writers).chain([tokio::spawn(repeater::run(world.clone()))]);
-    let users =
-        users.chain([tokio::spawn(administrator::run(world.clone())), tokio::spawn(hostile::run(world.clone()))]);
-    let users = users.chain([tokio::spawn(heavy::run(world.clone()))]);
-    let users = users.chain(world.shape.site.then(|| tokio::spawn(site::run(world.clone()))));
+    let restorer = world.shape.restore.then(|| tokio::spawn(restorer::run(world.clone(), stage.clone())));
+    let readers: Vec<_> = readers.chain([operator]).chain(status).chain(restorer).collect();
+    let mut users: Vec<_> =
+        (0..world.shape.submitters).map(|at| tokio::spawn(submitter::run(world.clone(), at))).collect();
+    // These rely on what was acknowledged.
+    if !world.shape.restore {
+        users.extend([
+            tokio::spawn(writer::run_user(world.clone())),
+            tokio::spawn(writer::run_operator(world.clone())),
+            tokio::spawn(repeater::run(world.clone())),
+        ]);
+    }
+    users.extend([
+        tokio::spawn(administrator::run(world.clone())),
+        tokio::spawn(hostile::run(world.clone())),
+        tokio::spawn(heavy::run(world.clone())),
+    ]);
+    users.extend(world.shape.site.then(|| tokio::spawn(site::run(world.clone()))));
     let lasts = world.shape.story.is_some_and(|story| story.lasting);
-    let users = users.chain(lasts.then(|| tokio::spawn(lasting::run(world.clone()))));
-    for user in users.collect::<Vec<_>>() {
+    users.extend(lasts.then(|| tokio::spawn(lasting::run(world.clone()))));
+    for user in users {
         user.await?;
     }
     stage.0.done.store(true, Ordering::Relaxed);
