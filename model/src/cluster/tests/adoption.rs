@@ -239,3 +239,19 @@ fn tasks_that_ran_after_the_snapshot_are_held_and_the_others_are_not() {
     assert_eq!([of(1), of(3), whole].map(|it| result(&scene, it)), [Some(Adoption::Held), Some(Adoption::Held), None]);
     assert_eq!(crate::resources::array::tasks(&scene.job(whole).row.pending_tasks).collect::<Vec<_>>(), [2, 4]);
 }
+
+#[test]
+fn an_allocation_without_a_result_decides_no_dependency() {
+    let mut scene = Scene::up();
+    scene.raise_level();
+    let [awaited, alone] = [1, 2].map(|cores| scene.run(salloc(1), &[(0, cores)]));
+    let (kind, job_id) = (Kind::AfterNotOk.into(), scene.job(awaited).row.job_id);
+    let terms = vec![DependencyTerm { kind, job_id, ..DependencyTerm::default() }];
+    let cleanup = scene.submit(changed(batch(), |it| it.dependency = Some(Dependency { terms, any: false })));
+    restore(&mut scene);
+    (0..4).for_each(|node| _ = report(&mut scene, node, Vec::new()));
+    assert_eq!([awaited, alone].map(|it| result(&scene, it)), [Some(Adoption::Held), Some(Adoption::Vanished)]);
+    assert!(scene.job(awaited).is_held() && scene.place(cleanup, &[(1, 1)]).is_err());
+    scene.cancel(ALICE, job_id);
+    assert_eq!(scene.place(cleanup, &[(1, 1)]), Ok(()));
+}

@@ -28,7 +28,8 @@ impl Cluster {
             self.note_adoption(found);
             return self.end_work(sluid, failed);
         };
-        let is_held = job.has_script() && !job.spec().cron;
+        // An allocation cannot run again. It is held only for the jobs that depend on it.
+        let is_held = (job.has_script() || self.jobs.dependents().awaits(sluid)) && !job.spec().cron;
         let at_ms = self.meta.adoption.map(|it| it.restored_ms.max(found.start_ms).max(self.meta.usage_ms));
         if is_held {
             found.set_outcome(Outcome::Held);
