@@ -116,6 +116,8 @@ fn bench(mut parser: lexopt::Parser) -> Result<()> {
         return match parser.next()? {
             None => bench::run_failover(false),
             Some(Long("goals")) => bench::run_failover(true),
+            // For the script of this benchmark.
+            Some(Long("relay")) => bench::run_relay(),
             Some(argument) => Err(argument.unexpected()).context(USAGE),
         };
     }

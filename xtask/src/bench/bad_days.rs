@@ -12,6 +12,7 @@ pub(crate) fn run(checks_goals: bool) -> Result<()> {
     println!("machine: {}", super::disk::machine());
     let mut script = Command::new(root.join("chaos-tests/failover"));
     script.env("MUSTER_BIN_DIR", programs).env("MUSTER_GOALS", if checks_goals { "yes" } else { "no" });
+    script.env("MUSTER_XTASK", std::env::current_exe()?);
     ensure!(script.status()?.success(), "a figure has missed its goal, or was not measured");
     Ok(())
 }

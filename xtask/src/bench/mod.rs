@@ -10,6 +10,7 @@ mod caller;
 mod commands;
 mod cost;
 mod disk;
+mod distance;
 mod failover;
 mod flood;
 mod history;
@@ -27,6 +28,7 @@ mod steps;
 mod users;
 
 pub(crate) use bad_days::run as run_failover;
+pub(crate) use distance::run as run_relay;
 pub(crate) use flood::{Flood, run as run_flood};
 pub(crate) use history::run as run_history;
 pub(crate) use nodes::{Nodes, run as run_nodes};
