@@ -58,3 +58,5 @@ pub const MESSAGE_BYTES_MAX: usize = 4 * 1024 * 1024;
 pub const NODE_MESSAGE_BYTES_MAX: usize = 72 * 1024 * 1024;
 /// Largest listing that a client accepts in one reply, bytes.
 pub const REPLY_BYTES_MAX: usize = 1024 * 1024 * 1024;
+/// In the headers of a node's session: how long its Hello may have to wait for other nodes, ms.
+pub const WAIT_MS_HEADER: &str = "muster-wait-ms";

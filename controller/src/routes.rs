@@ -58,7 +58,12 @@ impl NodeSessions for NodeSessionsService {
 
     async fn open(&self, request: Request<Streaming<FromNode>>) -> Result<Response<Self::OpenStream>, Status> {
         let peer = peer_of(&request)?;
-        Ok(Response::new(nodes::open(self.0.clone(), peer, request.into_inner())))
+        let mut response = Response::new(nodes::open(self.0.clone(), peer, request.into_inner()));
+        if let Some(member) = self.0.member() {
+            let wait_ms = crate::node_sessions::Pace::wait_ms(member.node_count());
+            response.metadata_mut().insert(muster_channel::WAIT_MS_HEADER, wait_ms.into());
+        }
+        Ok(response)
     }
 }
 

@@ -6,6 +6,8 @@ use tokio::time::{Instant, sleep};
 
 /// Nodes that return to a new leader in one millisecond.
 const RETURNS_IN_MS: usize = 5;
+/// Time that a slow leader takes for one registration, ms.
+const REGISTRATION_MS: u64 = 2;
 /// Questions to the quorum are gathered for one millisecond for each so many nodes.
 const GATHERED_IN_MS: usize = 250;
 /// Longest time for which they are gathered.
@@ -27,6 +29,11 @@ impl Pace {
     /// The time over which `nodes` spread their return, ms. Two heartbeats are at most a quarter of a lease.
     pub(crate) fn spread_ms(nodes: usize, heartbeat_ms: u32) -> u32 {
         u32::try_from(nodes / RETURNS_IN_MS).unwrap_or(u32::MAX).min(heartbeat_ms.saturating_mul(2))
+    }
+
+    /// How long a node may have to wait if all `nodes` come at once, ms. If it left earlier, it would lose its place.
+    pub(crate) fn wait_ms(nodes: usize) -> u64 {
+        nodes as u64 * REGISTRATION_MS
     }
 
     /// Waits until the others continue too, so that all share one question to the quorum and one log entry.

@@ -11,12 +11,10 @@ use tonic::Streaming;
 use tracing::{debug, info, warn};
 
 use super::hello::Introduction;
-use super::opening::{NextSession, SessionEnd, UP_WAITING_MAX};
+use super::opening::{HELLO_MAX, NextSession, SessionEnd, UP_WAITING_MAX};
 
-/// How long a controller may take to answer the Hello. It takes longer when thousands of nodes register at once, and a node that starts
-/// again adds to them. So this time doubles after each silence.
+/// How long a controller may take to answer the Hello, unless it asks for more. This time doubles after each silence.
 const HELLO: Duration = Duration::from_secs(5);
-const HELLO_MAX: Duration = Duration::from_secs(40);
 const PAUSE_FIRST_MS: u64 = 20;
 const PAUSE_MAX_MS: u64 = 2_000;
 /// After a refusal that only an administrator can mend, for example because another machine has this node's name.
@@ -67,7 +65,6 @@ impl LeaderSession {
             let address = next.take().unwrap_or_else(|| self.nth(turn));
             let end = self.run(&address, hello_max, &mut summons, &mut next_session).await;
             let mut spread_ms = 0;
-            let waited = hello_max;
             hello_max = match end {
                 SessionEnd::Silent => (hello_max * 2).min(HELLO_MAX),
                 _ => HELLO,
@@ -94,7 +91,7 @@ impl LeaderSession {
                     continue;
                 }
                 SessionEnd::Silent => {
-                    warn!("Unable to register with controller {address}: no answer in {waited:?}");
+                    warn!("Unable to register with controller {address}: no answer in time");
                 }
                 SessionEnd::Unreachable(why) | SessionEnd::Failed(why) if why == last_error => {
                     debug!("{address}: {why}");
@@ -153,15 +150,14 @@ impl LeaderSession {
     ) -> SessionEnd {
         let opened = tokio::select! {
             biased;
-            opened = tokio::time::timeout(hello_max, self.introduction.open(address, next)) => opened,
+            opened = self.introduction.open(address, hello_max, next) => opened,
             leader = self.summoned(summons, |_, leader| leader.leader_address != address) => {
                 return SessionEnd::Summoned(leader);
             }
         };
         let mut session = match opened {
-            Err(_) => return SessionEnd::Silent,
-            Ok(Err(end)) => return end,
-            Ok(Ok(session)) => session,
+            Err(end) => return end,
+            Ok(session) => session,
         };
         self.introduction.take_config(&mut session.registered);
         if session.registered.heartbeat_ms == 0 {

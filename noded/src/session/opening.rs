@@ -2,16 +2,19 @@
 
 use std::time::Duration;
 
-use muster_channel::{MESSAGE_BYTES_MAX, NODE_MESSAGE_BYTES_MAX, dial};
+use muster_channel::{MESSAGE_BYTES_MAX, NODE_MESSAGE_BYTES_MAX, WAIT_MS_HEADER, dial};
 use muster_proto::wire::node_sessions_client::NodeSessionsClient;
 use muster_proto::wire::{FromNode, Registered, SessionRedirect, SessionRefused, ToNode, from_node, to_node};
 use tokio::sync::mpsc;
+use tokio::time::{Instant, timeout, timeout_at};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Streaming;
 
 use super::hello::Introduction;
 
 const CONNECT: Duration = Duration::from_secs(2);
+/// Longest wait for a credential, and for the answer to a Hello.
+pub(super) const HELLO_MAX: Duration = Duration::from_secs(40);
 /// Messages that wait for the leader. Beyond it the session is closed, and the next one repeats everything.
 pub(super) const UP_WAITING_MAX: usize = 4_096;
 
@@ -48,7 +51,13 @@ pub(super) struct NextSession {
 }
 
 impl Introduction {
-    pub(super) async fn open(&self, address: &str, next: &mut NextSession) -> Result<OpenSession, SessionEnd> {
+    /// `patience`: the wait for an answer, unless the controller asks for more.
+    pub(super) async fn open(
+        &self,
+        address: &str,
+        patience: Duration,
+        next: &mut NextSession,
+    ) -> Result<OpenSession, SessionEnd> {
         let mut client = NodeSessionsClient::new(dial(&self.platform, address, CONNECT))
             .max_encoding_message_size(MESSAGE_BYTES_MAX)
             .max_decoding_message_size(NODE_MESSAGE_BYTES_MAX);
@@ -59,11 +68,16 @@ impl Introduction {
             Some(hello) => send(&up, from_node::Body::Resume(hello.clone())).await?,
             None => self.register(address, &up, next).await?,
         }
-        let answer = client.open(ReceiverStream::new(frames)).await;
+        let began = Instant::now();
+        let answer =
+            timeout(patience, client.open(ReceiverStream::new(frames))).await.map_err(|_| SessionEnd::Silent)?;
         let answer = answer.map_err(|status| SessionEnd::Unreachable(status.message().to_owned()))?;
+        let asked_ms = answer.metadata().get(WAIT_MS_HEADER).and_then(|value| value.to_str().ok()?.parse().ok());
+        let until = began + Duration::from_millis(asked_ms.unwrap_or(0)).min(HELLO_MAX).max(patience);
         let mut down = answer.into_inner();
         loop {
-            let message = down.message().await.map_err(|status| failed(&status.message()))?;
+            let message = timeout_at(until, down.message()).await.map_err(|_| SessionEnd::Silent)?;
+            let message = message.map_err(|status| failed(&status.message()))?;
             match (message.ok_or_else(|| failed(&"the session was closed"))?.body, &resumption) {
                 (Some(to_node::Body::Challenge(challenge)), Some(hello)) => {
                     send(&up, from_node::Body::ResumeProof(self.resume_key.prove(&challenge, hello).into())).await?;
@@ -93,7 +107,8 @@ impl Introduction {
         up: &mpsc::Sender<FromNode>,
         next: &mut NextSession,
     ) -> Result<(), SessionEnd> {
-        let hello = self.hello(address).await.map_err(|why| failed(&why))?;
+        let hello = timeout(HELLO_MAX, self.hello(address)).await.map_err(|_| failed(&"no credential was made"))?;
+        let hello = hello.map_err(|why| failed(&why))?;
         next.may_resume = false;
         send(up, hello).await
     }
