@@ -154,3 +154,15 @@ async fn a_replica_that_comes_back_older_than_the_level_ends_and_says_why() {
         controller.stop().await;
     }
 }
+
+#[tokio::test]
+async fn a_new_controller_that_is_older_than_the_level_ends_and_says_why() {
+    let newest = crate::stage::one().await;
+    let mut settings = settings(NAMES[1], &MemoryDisk::new(2), vec![newest.client_address().to_owned()]);
+    settings.feature_level_max = Some(OLD);
+    let old = start_with(settings).await;
+    let why = soon(old.failed()).await;
+    assert!(why.contains("install the version of the other controllers"), "{why}");
+    old.stop().await;
+    newest.stop().await;
+}
