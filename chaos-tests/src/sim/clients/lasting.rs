@@ -14,7 +14,7 @@ use crate::sim::world::World;
 const RUN_MS: u64 = 14_000;
 const NAME: &str = "lasting";
 
-/// For stories that request it. Uses one core of the first node, and starts before all other jobs.
+/// For stories that request it, and bad days with leases. Uses one core of the first node, and starts before all other jobs.
 pub(super) async fn run(world: World) {
     let client = patient(&world, FIRST_UID, NAME);
     let spec = wishes::waiting(NAME.to_owned(), FIRST_UID, 0);

@@ -103,7 +103,7 @@ pub(crate) async fn run(world: World, stage: Stage) -> turmoil::Result {
         tokio::spawn(heavy::run(world.clone())),
     ]);
     users.extend(world.shape.site.then(|| tokio::spawn(site::run(world.clone()))));
-    let lasts = world.shape.story.is_some_and(|story| story.lasting);
+    let lasts = world.shape.story.is_some_and(|story| story.lasting) || (world.shape.bad_day && world.shape.leases);
     users.extend(lasts.then(|| tokio::spawn(lasting::run(world.clone()))));
     for user in users {
         user.await?;
