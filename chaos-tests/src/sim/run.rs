@@ -27,8 +27,8 @@ const TICK_MS: u64 = 2;
 const FOUNDING_MS_MAX: u64 = 15_000;
 /// Time until everything is at rest after healing, virtual ms. While jobs wait, one must end within this time.
 const REST_MS_MAX: u64 = 40_000;
-/// Network segments that can wait at a simulated host. turmoil ends the run if there are more.
-const SEGMENTS_MAX: usize = 65_536;
+/// Network segments, and new connections, that can wait at a simulated host. turmoil ends the run if there are more.
+const SEGMENTS_MAX: usize = 262_144;
 
 /// The result of a run.
 #[derive(Clone, Debug)]
