@@ -46,15 +46,15 @@ leaders_log() { cat "$DIR"/log/c?.out; }
 # The first attempt has not ended.
 expect_first_attempt_alone() {
   local lines
-  lines=$(wc -l <"$DIR/work/attempts")
-  eventually 10 has_lines "$DIR/work/attempts" $((lines + 3)) || fail "the job to continue" "no more lines" "$1"
-  expect 1 "$(cut -d' ' -f1 "$DIR/work/attempts" | sort -u)" "attempts $1"
+  lines=$(wc -l <"$WORK/attempts")
+  eventually 10 has_lines "$WORK/attempts" $((lines + 3)) || fail "the job to continue" "no more lines" "$1"
+  expect 1 "$(cut -d' ' -f1 "$WORK/attempts" | sort -u)" "attempts $1"
 }
 
 # await_second_attempt SECONDS: it has begun on another node. An attempt that still lived would have written meanwhile.
 await_second_attempt() {
   await "$1" 'n[2-9]' attempt_node 2
-  eventually 10 has_lines "$DIR/work/attempts" $(($(wc -l <"$DIR/work/attempts") + 10))
+  eventually 10 has_lines "$WORK/attempts" $(($(wc -l <"$WORK/attempts") + 10))
 }
 
 has_five_witnesses() { [[ $(sed -n 's/.*this node has \([0-9]\) witnesses.*/\1/p' "$1" | tr -d '\n') =~ ^(5|.*55)$ ]]; }
