@@ -69,7 +69,7 @@ impl Crowd {
             self.world.disks.values().for_each(|disk| disk.set_sync_ms(sync_ms));
             self.hosts.iter().for_each(|host| self.sim.bounce(host.as_str()));
         }
-        let leader = look_for_leader(&self.world.seats).ok_or("liveness: nobody leads")?;
+        let leader = look_for_leader(&self.world.seats).ok_or("liveness: there is no leader")?;
         self.world.seats.leave(&leader);
         self.sim.crash(leader);
         self.measure(["return: virtual ms", "return: log entries", "return: CPU ms"])
