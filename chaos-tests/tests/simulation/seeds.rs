@@ -65,6 +65,7 @@ fn a_majority_serves_through_faults_that_last() {
 fn the_features_of_a_site_work_under_faults() {
     let said = twice(first_seed(), &["--site"]) + &once(first_seed() + 1, &["--site"]);
     assert_eq!(count(&said, "imports"), 1);
+    assert!(first_seed() != FIRST_SEED || count(&said, "reservations") > 0, "{said}");
     once(first_seed(), &["--gangs"]);
 }
 

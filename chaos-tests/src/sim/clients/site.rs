@@ -78,7 +78,8 @@ async fn reservations(world: &World) {
         let create = PutReservation {
             name: name.clone(),
             create: true,
-            start_ms: Some(0),
+            // Before now on every controller's clock.
+            start_ms: Some(EPOCH_MS + now_ms()),
             duration_s: Some(3_600),
             nodes: Some(node.clone()),
             users: Some(NameListChange { names: vec!["slurm".to_owned()], ..NameListChange::default() }),
