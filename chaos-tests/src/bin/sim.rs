@@ -83,6 +83,11 @@ fn parse() -> Result<Wanted> {
             number => wanted.numbers.push(number.parse().context(USAGE)?),
         }
     }
+    let kinds = kinds(&wanted.shape);
+    let alone = kinds.iter().find(|kind| ["--site", "--restore"].contains(kind));
+    if let Some(kind) = alone.filter(|_| kinds.len() > 1) {
+        bail!("{kind} goes with no other kind");
+    }
     if (wanted.shape.accounts || wanted.shape.bad_day) && wanted.shape.changes {
         bail!("{USAGE}");
     }
@@ -91,6 +96,23 @@ fn parse() -> Result<Wanted> {
         wanted.numbers.extend(wanted.story_seed);
     }
     Ok(wanted)
+}
+
+/// The options that ask for the kinds of this shape.
+fn kinds(shape: &Shape) -> Vec<&'static str> {
+    let kinds = [
+        (shape.changes, "--changes"),
+        (shape.accounts, "--accounts"),
+        (shape.bad_day, "--bad-day"),
+        (shape.witnesses, "--witnesses"),
+        (shape.leases, "--leases"),
+        (shape.fencing, "--fencing"),
+        (shape.site, "--site"),
+        (shape.gangs, "--gangs"),
+        (shape.restore, "--restore"),
+        (shape.crowd, "--crowd"),
+    ];
+    kinds.into_iter().filter_map(|(is_on, option)| is_on.then_some(option)).collect()
 }
 
 fn list(words: &[&str]) {
@@ -127,20 +149,7 @@ fn many(from: u64, count: u64, shape: &Shape) -> Result<bool> {
         let mut child = Command::new(std::env::current_exe()?);
         child.args(["--brief", "--replicas", &shape.replicas.to_string(), "--nodes", &shape.nodes.to_string()]);
         child.args(["--submitters", &shape.submitters.to_string(), &seed.to_string()]);
-        let kinds = [
-            (!shape.faults, "--calm"),
-            (shape.changes, "--changes"),
-            (shape.accounts, "--accounts"),
-            (shape.bad_day, "--bad-day"),
-            (shape.witnesses, "--witnesses"),
-            (shape.leases, "--leases"),
-            (shape.fencing, "--fencing"),
-            (shape.site, "--site"),
-            (shape.gangs, "--gangs"),
-            (shape.restore, "--restore"),
-            (shape.crowd, "--crowd"),
-        ];
-        child.args(kinds.into_iter().filter_map(|(is_on, option)| is_on.then_some(option)));
+        child.args(kinds(shape)).args((!shape.faults).then_some("--calm"));
         let output = child.stderr(Stdio::inherit()).output()?;
         broken |= !output.status.success();
         for line in String::from_utf8_lossy(&output.stdout).lines() {

@@ -3,6 +3,7 @@
 //! Processors take no virtual time. So the times are those of the protocol, and the processor time is reported beside them.
 
 use std::collections::BTreeMap;
+use std::io::{IsTerminal, stderr};
 
 use muster_proto::durable::NodeBase;
 use turmoil::Sim;
@@ -123,6 +124,9 @@ impl Crowd {
     fn until_ms(&mut self, at_ms: u64) -> Result<(), String> {
         while self.now_ms() < at_ms {
             self.sim.step().map_err(|why| format!("a host ended: {why}"))?;
+        }
+        if stderr().is_terminal() {
+            eprint!("\r{at_ms} virtual ms: {} nodes have a session\x1b[K\r", self.world.seats.node_sessions());
         }
         let replicas = self.world.seats.replicas();
         let down =
