@@ -74,8 +74,9 @@ async fn examine(site: &Site, reach: &Reach, wait: Option<Duration>) -> Findings
     controllers::check_replicas(&mut findings, &pinged, &replicas);
     let leader = replicas.replicas.iter().find(|replica| replica.role == "leader");
     nodes::check(&mut findings, &list, leader.map_or("", |leader| &leader.version));
-    if let Ok(Ok(reply::Body::Fences(fences))) = ask(request::Body::ListFences(ListFences::default())).await {
-        proof::check(&mut findings, &fences);
+    match ask(request::Body::ListFences(ListFences::default())).await {
+        Ok(Ok(reply::Body::Fences(fences))) => proof::check(&mut findings, &fences),
+        _ => findings.add(Check::Fencing, Level::Warning, "cluster", "not checked: no answer", "run \"muster fence list\""),
     }
     names::check(&mut findings, site, &list.nodes).await;
     if let Some(wait) = wait {
