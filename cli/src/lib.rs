@@ -4,7 +4,7 @@
 //! ```text
 //! argv[0] ─► commands/   one folder a command: what it asks the cluster, and its exit code
 //!              ├─► request/   creates requests from options, scripts and environment; allocations
-//!              ├─► listing/   from answers to text: filter, sort, print
+//!              ├─► listing/   the options of listings; `muster_fields` filters, sorts and prints
 //!              └─► connect/   the site's configuration, the client, messages to the user
 //! ```
 //!

@@ -8,8 +8,7 @@ use muster_dialect::options::tables::{
     SSHARE, SSTAT, STRIGGER,
 };
 use muster_dialect::options::{Opt, Support, Table};
-
-use super::{HISTORY, JOBS, STEPS};
+use muster_fields::records::{HISTORY, JOBS, STEPS};
 
 const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/compatibility.md");
 const COMMANDS: [Table; 17] = [

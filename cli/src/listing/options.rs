@@ -6,11 +6,10 @@ use muster_dialect::hostlist;
 use muster_dialect::memory::SizeUnit;
 use muster_dialect::options::Parsed;
 use muster_dialect::state::Reason;
+use muster_fields::text::{Durations, FieldPrinter, Listing, Sizes, Titles};
+use muster_fields::{Columns, Field, Record};
 
-use super::field::{Columns, Field, Record};
-use super::lines::{Listing, Titles};
 use super::query_error::QueryError;
-use super::value::{Durations, FieldPrinter, Sizes};
 use crate::connect::{Variables, user_id, zone};
 
 /// A uid that no user has.

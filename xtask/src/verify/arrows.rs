@@ -10,6 +10,7 @@ use serde_json::Value;
 const ALLOWED: &[(&str, &[&str])] = &[
     ("muster-dialect", &[]),
     ("muster-proto", &[]),
+    ("muster-fields", &["muster-dialect", "muster-proto"]),
     ("muster-channel", &["muster-proto"]),
     ("muster-model", &["muster-dialect", "muster-proto"]),
     ("muster-raft-store", &["muster-model", "muster-proto"]),
@@ -17,7 +18,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("muster-controller", &["muster-channel", "muster-dialect", "muster-model", "muster-proto", "muster-raft-store"]),
     ("muster-migrate", &["muster-dialect", "muster-model", "muster-proto", "muster-raft-store"]),
     ("muster-simulate", &["muster-dialect", "muster-model", "muster-proto"]),
-    ("muster-cli", &["muster-channel", "muster-dialect", "muster-proto", "muster-simulate"]),
+    ("muster-cli", &["muster-channel", "muster-dialect", "muster-fields", "muster-proto", "muster-simulate"]),
     ("muster-fuzz", &["muster-dialect", "muster-model", "muster-proto"]),
     ("xtask", &["muster-channel", "muster-dialect", "muster-model", "muster-noded", "muster-proto", "muster-simulate"]),
 ];

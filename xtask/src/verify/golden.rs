@@ -8,8 +8,16 @@ use anyhow::Result;
 
 use super::files;
 
-const FOLDERS: [&str; 7] =
-    ["raft-store/src", "model/src", "noded/src", "controller/src", "channel/src", "cli/src", "dialect/src"];
+const FOLDERS: [&str; 8] = [
+    "raft-store/src",
+    "model/src",
+    "noded/src",
+    "controller/src",
+    "channel/src",
+    "cli/src",
+    "fields/src",
+    "dialect/src",
+];
 const DERIVED: &str = "prost::Message)]";
 /// Wire types of protobuf's encoding.
 const VARINT: u64 = 0;

@@ -1,4 +1,4 @@
-//! `model/` and `dialect/` must be pure: no code in them does I/O or uses random numbers.
+//! `model/`, `dialect/` and `fields/` must be pure: no code in them does I/O or uses random numbers.
 //! `cli/` must not listen on a port.
 //!
 //! `model/clippy.toml` forbids the same, with reasons. This check does not need clippy, and finds more.
@@ -44,7 +44,11 @@ const PORT_FINDER: &str = "cli/src/commands/muster/dev/configuration.rs";
 /// One line for each forbidden word, with file and line.
 pub(super) fn breaches(root: &Path) -> Result<Vec<String>> {
     let mut found = Vec::new();
-    let pure = [("model/src", [BANNED, BANNED_IN_MODEL].concat()), ("dialect/src", BANNED.to_vec())];
+    let pure = [
+        ("model/src", [BANNED, BANNED_IN_MODEL].concat()),
+        ("dialect/src", BANNED.to_vec()),
+        ("fields/src", BANNED.to_vec()),
+    ];
     for (folder, banned) in pure.into_iter().chain([("cli/src", BANNED_IN_COMMANDS.to_vec())]) {
         for path in files(&root.join(folder), "rs")? {
             let text = std::fs::read_to_string(&path)?;

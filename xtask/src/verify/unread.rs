@@ -13,8 +13,8 @@ use super::files;
 use super::modules::Modules;
 use super::tokens::{Token, is_name, product_tokens};
 
-const READERS: [&str; 7] =
-    ["proto/src", "channel/src", "model/src", "raft-store/src", "controller/src", "noded/src", "cli/src"];
+const READERS: [&str; 8] =
+    ["proto/src", "channel/src", "model/src", "raft-store/src", "controller/src", "noded/src", "fields/src", "cli/src"];
 
 /// One line for each unread field, and for each exception that is not needed any more.
 pub(super) fn breaches(root: &Path) -> Result<Vec<String>> {

@@ -5,13 +5,13 @@ use std::io::IsTerminal;
 use std::time::Duration;
 
 use muster_dialect::hostlist;
+use muster_fields::records::{Job, Node};
 use muster_proto::durable::{NodePhase, UpdateNode};
 use muster_proto::wire::{ListJobs, ListNodes, reply, request};
 
 use super::table::aligned;
 use super::{REPORTER, print, told, with_site};
 use crate::connect::{Reach, Refusal, block_on, local, unexpected};
-use crate::listing::{Job, Node};
 
 const USAGE: &str = "usage: muster drain NODES|ALL [--why TEXT] [--wait]";
 /// The reason of nodes that have none, without `--why`.

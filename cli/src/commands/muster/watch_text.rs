@@ -1,16 +1,16 @@
 //! Changes as lines: for people, and as JSON objects for programs.
 
-use std::rc::Rc;
+use std::sync::Arc;
 
 use muster_dialect::exit_code::ExitCode;
 use muster_dialect::printable::printable;
+use muster_fields::records::{Job, Node, Step};
 use muster_proto::durable::{StepProgress, StepState};
 use muster_proto::wire::watched::Kind;
 use muster_proto::wire::{JobInfo, NodeInfo, StepInfo, Watched};
 use serde_json::{Value, json};
 
 use crate::connect::local;
-use crate::listing::{Job, Node, Step};
 
 /// One line.
 #[derive(Debug)]
@@ -91,7 +91,7 @@ impl Line<'_> {
                 )
             }
             Self::Node(when, node) => {
-                let node = Node::new((*node).clone(), &Rc::default());
+                let node = Node::new((*node).clone(), &Arc::default());
                 let why = match node.row.reason.as_str() {
                     "" => String::new(),
                     why => format!(" reason={}", printable(why)),
@@ -112,7 +112,7 @@ impl When {
 }
 
 fn job_text(job: &JobInfo) -> String {
-    let job = Job::new(job.clone(), 0, &Rc::default());
+    let job = Job::new(job.clone(), 0, &Arc::default());
     let (user, name, nodes) = (&job.spec.identity.user_name, &job.spec.name, &job.info.nodes);
     let place = if nodes.is_empty() { format!("reason={}", job.reason()) } else { format!("nodes={nodes}") };
     let exit = if job.row.end_ms == 0 { String::new() } else { format!(" exit={}", exit_code(job.row.exit_status)) };
@@ -124,7 +124,7 @@ fn exit_code(wait_status: u32) -> String {
 }
 
 fn of_job(when: When, job: &JobInfo) -> Value {
-    let job = Job::new(job.clone(), 0, &Rc::default());
+    let job = Job::new(job.clone(), 0, &Arc::default());
     let (info, row, spec) = (&job.info, &job.row, &job.spec);
     json!({
         "event": "job", "index": when.index, "time_ms": when.now_ms, "sluid": row.sluid, "job_id": row.job_id,
@@ -159,7 +159,7 @@ fn of_step(when: When, step: &StepInfo) -> Value {
 }
 
 fn of_node(when: When, node: &NodeInfo) -> Value {
-    let node = Node::new(node.clone(), &Rc::default());
+    let node = Node::new(node.clone(), &Arc::default());
     json!({
         "event": "node", "index": when.index, "time_ms": when.now_ms, "name": node.row.name,
         "state": node.state().to_string(), "reason": node.row.reason, "running_jobs": node.info.running_jobs,

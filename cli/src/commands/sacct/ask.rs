@@ -1,11 +1,14 @@
 //! The question, and its listing: a line a job, and a line a step.
 
+use muster_fields::json;
+use muster_fields::records::{Job, Run};
+use muster_fields::text::Durations;
 use muster_proto::durable::{JobRow, JobTarget};
 use muster_proto::wire::{JobList, ListAccounting, ListHistory, reply, request};
 
 use super::query::HistoryQuery;
 use crate::connect::{Reach, Refusal, Reporter, to_stdout};
-use crate::listing::{Durations, Job, Options, Run, data};
+use crate::listing::Options;
 use crate::request::target;
 
 pub(super) async fn run(reach: &Reach, query: &HistoryQuery, options: Options<'_>, reporter: Reporter) -> u8 {
@@ -48,7 +51,7 @@ pub(super) async fn run(reach: &Reach, query: &HistoryQuery, options: Options<'_
     let lines = jobs.into_iter().flat_map(|job| Run::lines(job, asked.is_empty(), is_shown));
     let lines: Vec<Run> = lines.collect();
     let text = match query.notation {
-        Some(notation) => notation.print("jobs", data::runs(&lines), &reach.cluster),
+        Some(notation) => notation.print("jobs", json::runs(&lines), &reach.cluster),
         None => query.listing.print(&lines, &options.printer(list.now_ms, Durations::Long)),
     };
     u8::from(!to_stdout(&text))

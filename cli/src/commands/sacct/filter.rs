@@ -4,9 +4,10 @@ use std::ops::RangeInclusive;
 
 use muster_dialect::state::{JobState, StateFilter};
 use muster_dialect::time::TimeLimit;
+use muster_fields::records::{Job, JobFilter, has_begun};
 
 use crate::connect::group_id;
-use crate::listing::{Job, JobFilter, Options, QueryError, has_begun, words};
+use crate::listing::{Options, QueryError, words};
 
 /// A state of `--state`.
 #[derive(Clone, Copy)]

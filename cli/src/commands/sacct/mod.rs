@@ -7,9 +7,10 @@ mod query;
 use muster_dialect::conf::AccountingStorage;
 use muster_dialect::options::tables::SACCT;
 use muster_dialect::state::SQUEUE_STATES;
+use muster_fields::records::HISTORY;
 
 use crate::connect::{Site, Variables, block_on, now_ms, to_stdout};
-use crate::listing::{HISTORY, Options};
+use crate::listing::Options;
 use crate::request::command_line;
 use query::HistoryQuery;
 

@@ -5,11 +5,13 @@ use muster_dialect::format::{Format, parse_widths};
 use muster_dialect::jobid::JobSpec;
 use muster_dialect::memory::SizeUnit;
 use muster_dialect::options::Parsed;
+use muster_fields::Field;
+use muster_fields::records::{Run, history_columns};
+use muster_fields::text::Listing;
 
 use super::filter::RunFilter;
 use crate::connect::{user_id, zone};
-use crate::listing::data::Notation;
-use crate::listing::{Field, Listing, Options, QueryError, Run, history_columns, words};
+use crate::listing::{Notation, Options, QueryError, words};
 
 /// Which runs, and how they are shown.
 pub(super) struct HistoryQuery {

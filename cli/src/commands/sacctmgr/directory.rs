@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
-use std::rc::Rc;
+use std::sync::Arc;
 
 use muster_proto::durable::{AccountRow, AssociationRow, QosRow, UserRow};
 use muster_proto::wire::{AccountingList, AssociationInfo};
@@ -21,11 +21,11 @@ pub(super) enum Order {
 
 /// Everything that the caller may see.
 pub(super) struct Directory {
-    pub(super) cluster: Rc<str>,
-    pub(super) accounts: BTreeMap<String, Rc<AccountRow>>,
-    pub(super) users: BTreeMap<String, Rc<UserRow>>,
+    pub(super) cluster: Arc<str>,
+    pub(super) accounts: BTreeMap<String, Arc<AccountRow>>,
+    pub(super) users: BTreeMap<String, Arc<UserRow>>,
     /// By id, which is the order of their creation.
-    pub(super) qos: BTreeMap<u32, Rc<QosRow>>,
+    pub(super) qos: BTreeMap<u32, Arc<QosRow>>,
     associations: Vec<Member>,
     /// Indexes of `associations`, by account: its own one first.
     of_account: BTreeMap<String, Vec<usize>>,
@@ -48,9 +48,9 @@ impl Directory {
         let associations: Vec<Member> = list.associations.into_iter().map(Member::from).collect();
         let mut directory = Self {
             cluster: list.cluster.into(),
-            accounts: list.accounts.into_iter().map(|row| (row.name.clone(), Rc::new(row))).collect(),
-            users: list.users.into_iter().map(|row| (row.name.clone(), Rc::new(row))).collect(),
-            qos: list.qos.into_iter().map(|row| (row.qos, Rc::new(row))).collect(),
+            accounts: list.accounts.into_iter().map(|row| (row.name.clone(), Arc::new(row))).collect(),
+            users: list.users.into_iter().map(|row| (row.name.clone(), Arc::new(row))).collect(),
+            qos: list.qos.into_iter().map(|row| (row.qos, Arc::new(row))).collect(),
             of_account: BTreeMap::new(),
             below: BTreeMap::new(),
             associations,
@@ -150,13 +150,13 @@ impl Directory {
 
     /// Accounts that the user coordinates, with those below them.
     pub(super) fn coordinated(&self, user: &str) -> Vec<String> {
-        let named: Vec<&Rc<AccountRow>> =
+        let named: Vec<&Arc<AccountRow>> =
             self.accounts.values().filter(|row| row.coordinators.iter().any(|name| name == user)).collect();
         let is_below = |account: &&String| named.iter().any(|row| self.is_within(account, &row.name));
         self.accounts.keys().filter(is_below).cloned().collect()
     }
 
-    pub(super) fn qos_named(&self, name: &str) -> Option<&Rc<QosRow>> {
+    pub(super) fn qos_named(&self, name: &str) -> Option<&Arc<QosRow>> {
         self.qos.values().find(|row| row.name == name)
     }
 }

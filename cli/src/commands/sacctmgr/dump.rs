@@ -2,6 +2,7 @@
 
 use std::fmt::Write;
 
+use muster_fields::records::{admin_level, tres_text};
 use muster_proto::durable::{AccountRow, AdminLevel, LimitKind, UserRow};
 
 use super::directory::{Directory, Member, Order, ROOT};
@@ -11,7 +12,6 @@ use super::settings::{SHARES_OF_PARENT, signed};
 use super::stop::Stop;
 use super::word::Word;
 use crate::connect::{os_error, to_stdout};
-use crate::listing::{admin_level, tres_text};
 
 const COMMENT: &str = "\
 # Accounts, users and limits of a cluster, for \"sacctmgr load\". Each line is \"TITLE - 'NAME':OPTION=VALUE:...\".
@@ -103,7 +103,7 @@ fn of_account(account: &AccountRow) -> String {
 }
 
 fn of_user(directory: &Directory, user: &UserRow) -> String {
-    let coordinates = |row: &&std::rc::Rc<AccountRow>| row.coordinators.contains(&user.name);
+    let coordinates = |row: &&std::sync::Arc<AccountRow>| row.coordinators.contains(&user.name);
     let accounts: Vec<&str> = directory.accounts.values().filter(coordinates).map(|row| row.name.as_str()).collect();
     let level = user.admin_level();
     let options = [

@@ -1,6 +1,7 @@
 //! `modify job`: comments, the derived exit code and the workload key of jobs that have ended.
 
 use muster_dialect::jobid::JobSpec;
+use muster_fields::records::Job;
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::{JobAmendment, ModifyJobs, PastJob, job_amendment::Field};
 use muster_proto::wire::ListHistory;
@@ -10,7 +11,6 @@ use super::session::{Session, Statement};
 use super::stop::Stop;
 use super::word::Word;
 use crate::connect::{block_on, local, now_ms, to_stdout};
-use crate::listing::Job;
 use crate::request::target;
 
 const CONDITIONS: &[Known] = &[

@@ -2,11 +2,11 @@
 
 use muster_dialect::time::{self, TimeLimit};
 use muster_dialect::tres::{TresList, TresName};
+use muster_fields::records::tres_text;
 use muster_proto::durable::{Limit, LimitKind};
 
 use super::settings::invalid;
 use super::word::Word;
-use crate::listing::tres_text;
 
 /// The value that removes a limit.
 const NO_LIMIT: u64 = u64::MAX;

@@ -1,11 +1,11 @@
 //! What follows `set` for accounts, users and the cluster: shares, limits and QOS.
 
+use muster_fields::records::shares;
 use muster_proto::durable::{AssociationSettings, LimitKind, NameChanges};
 
 use super::limits::{self, ASSOCIATION_LIMITS};
 use super::stop::Stop;
 use super::word::{Sign, Word, names};
-use crate::listing::shares;
 
 /// Limits in the order in which Slurm shows them.
 const LIMITS: [(LimitKind, &str); 14] = [

@@ -1,5 +1,6 @@
 //! `add`, `modify` and `delete user`.
 
+use muster_fields::records::admin_level;
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::accounting_effect::Kind;
 use muster_proto::durable::{AddUsers, AdminLevel, AssociationFilter, AssociationSettings, ModifyUsers, WorkloadKeys};
@@ -13,7 +14,6 @@ use super::settings;
 use super::stop::Stop;
 use super::word::{Word, is_short_for};
 use crate::connect::{to_stderr, user_id};
-use crate::listing::admin_level;
 
 pub(super) const CONDITIONS: &[Known] = &[
     (Key::Names, "names", 1),

@@ -2,11 +2,11 @@
 
 use muster_dialect::exit_code::ExitCode;
 use muster_dialect::state::JobState;
+use muster_fields::records::has_begun;
 use muster_proto::durable::JobRow;
 use muster_proto::wire::{Submitted, WaitJob, reply, request, wait_job};
 
 use crate::connect::{Client, Refusal, Reporter, refusal};
-use crate::listing::has_begun;
 
 /// How long one question may wait for the end, ms.
 const PATIENCE_MS: u32 = 30_000;

@@ -1,10 +1,12 @@
 //! `scontrol --json` and `--yaml`: `show ENTITY [ID]` and `ping`. An id that names nothing gives an empty list.
 
 use std::collections::BTreeSet;
-use std::rc::Rc;
+use std::sync::Arc;
 
 use muster_dialect::jobid::JobSpec;
 use muster_dialect::{errno, hostlist};
+use muster_fields::json;
+use muster_fields::records::{Job, Node, Reservation, Step};
 use muster_proto::wire::{ListJobs, ListLicenses, ListSteps, reply, request};
 use serde_json::{Value as Json, json};
 
@@ -12,8 +14,7 @@ use super::show::in_full;
 use super::update::is_reservation;
 use super::{Control, ask, ping};
 use crate::connect::{Reach, Refusal, Site, block_on, unexpected};
-use crate::listing::data::{self, Notation};
-use crate::listing::{Job, Node, Reservation, Step};
+use crate::listing::Notation;
 use crate::request::target;
 
 /// One document that was asked for.
@@ -49,7 +50,7 @@ impl Query<'_> {
     async fn jobs(&self) -> Result<String, Refusal> {
         let targets = self.job_id()?.iter().map(target).collect();
         let list = self.reach.client.jobs(ListJobs { targets, ..ListJobs::default() }).await?;
-        Ok(self.print("jobs", data::jobs(&Job::all(list.jobs, list.now_ms, &self.reach.cluster))))
+        Ok(self.print("jobs", json::jobs(&Job::all(list.jobs, list.now_ms, &self.reach.cluster))))
     }
 
     async fn steps(&self) -> Result<String, Refusal> {
@@ -57,27 +58,27 @@ impl Query<'_> {
         let (targets, step_id) = (id.iter().map(target).collect(), id.and_then(|id| id.step).map(|step| step.0));
         let list = self.reach.client.steps(ListSteps { targets, step_id, users: Vec::new() }).await?;
         let steps: Vec<Step> = list.steps.into_iter().map(|info| Step::new(info, &self.reach.cluster)).collect();
-        Ok(self.print("steps", data::steps(&steps)))
+        Ok(self.print("steps", json::steps(&steps)))
     }
 
     async fn nodes(&self) -> Result<String, Refusal> {
         let names = self.id.map(|list| BTreeSet::from_iter(hostlist::parse(list).unwrap_or_default()));
-        let cluster = Rc::from(self.reach.cluster.as_str());
+        let cluster = Arc::from(self.reach.cluster.as_str());
         let nodes = self.reach.client.nodes().await?.nodes.into_iter().map(|info| Node::new(info, &cluster));
         let nodes = nodes.filter(|node| names.as_ref().is_none_or(|names| names.contains(&node.row.name)));
-        Ok(self.print("nodes", data::nodes(nodes.collect())))
+        Ok(self.print("nodes", json::nodes(nodes.collect())))
     }
 
     async fn partitions(&self, of_all_groups: bool) -> Result<String, Refusal> {
         let mut all = self.reach.client.partitions().await?;
         all.retain(|it| self.id.map_or(of_all_groups || !it.of_other_groups, |name| name == it.name));
-        Ok(self.print("partitions", data::partitions(&all)))
+        Ok(self.print("partitions", json::partitions(&all)))
     }
 
     async fn reservations(&self) -> Result<String, Refusal> {
         let all = self.reach.client.reservations().await?.reservations.into_iter().map(Reservation::new);
         let all: Vec<_> = all.filter(|it| self.id.is_none_or(|name| name == it.row.name)).collect();
-        Ok(self.print("reservations", data::reservations(&all)))
+        Ok(self.print("reservations", json::reservations(&all)))
     }
 
     async fn licenses(&self) -> Result<String, Refusal> {

@@ -3,12 +3,12 @@
 use muster_dialect::conf::NodeConf;
 use muster_dialect::conf::logging::level_number;
 use muster_dialect::{SLURM_VERSION, address, date};
+use muster_fields::records::Job;
 use muster_proto::durable::JobTarget;
 use muster_proto::wire::{DaemonStatus, ListJobs, ListPids};
 
 use super::Control;
 use crate::connect::{Reach, Site, block_on};
-use crate::listing::Job;
 
 /// Slurm lets a job without a time limit end after a year.
 const YEAR_MS: u64 = 365 * 86_400_000;

@@ -20,10 +20,10 @@ mod write_config;
 pub(crate) use verb::help;
 
 use muster_dialect::options::tables::SCONTROL;
+use muster_fields::text::Form;
 
 use crate::connect::{Reach, Refusal, Reporter, Site, to_stderr, to_stdout, unexpected, zone};
-use crate::listing::Form;
-use crate::listing::data::Notation;
+use crate::listing::Notation;
 use crate::request::command_line;
 use muster_proto::wire::{Done, reply, request};
 

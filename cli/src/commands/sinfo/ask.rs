@@ -1,14 +1,17 @@
 //! Sends one request, and prints its listing.
 
-use std::rc::Rc;
+use std::sync::Arc;
 
 use muster_dialect::format::Format;
+use muster_fields::records::{Line, Node, Reservation};
+use muster_fields::text::{Durations, reservation_lines};
+use muster_fields::{Field, json};
 use muster_proto::wire::{NodeList, PartitionInfo};
 
 use super::group;
 use super::query::ListQuery;
 use crate::connect::{Reach, Refusal, Reporter, to_stdout};
-use crate::listing::{Durations, Field, Line, Node, Options, Reservation, data, reservation_lines};
+use crate::listing::Options;
 
 pub(super) async fn once(reach: &Reach, query: &mut ListQuery, options: Options<'_>, reporter: Reporter) -> u8 {
     match listing(reach, query, options).await {
@@ -27,7 +30,7 @@ pub(super) async fn reservations(reach: &Reach, query: &ListQuery, options: Opti
         Ok(list) => {
             let all: Vec<_> = list.reservations.into_iter().map(Reservation::new).collect();
             if let Some(notation) = query.notation {
-                return u8::from(!to_stdout(&notation.print("reservations", data::reservations(&all), &reach.cluster)));
+                return u8::from(!to_stdout(&notation.print("reservations", json::reservations(&all), &reach.cluster)));
             }
             let printer = options.printer(list.now_ms, Durations::Infinite);
             u8::from(!to_stdout(&reservation_lines(&all, !options.parsed.has("noheader"), &printer)))
@@ -40,21 +43,21 @@ pub(super) async fn reservations(reach: &Reach, query: &ListQuery, options: Opti
 }
 
 async fn listing(reach: &Reach, query: &mut ListQuery, options: Options<'_>) -> Result<String, Refusal> {
-    let partitions: Vec<_> = reach.client.partitions().await?.into_iter().map(Rc::new).collect();
+    let partitions: Vec<_> = reach.client.partitions().await?.into_iter().map(Arc::new).collect();
     let NodeList { nodes, now_ms, .. } = reach.client.nodes().await?;
-    let cluster = Rc::from(reach.cluster.as_str());
-    let nodes: Vec<_> = nodes.into_iter().map(|info| Rc::new(Node::new(info, &cluster))).collect();
+    let cluster = Arc::from(reach.cluster.as_str());
+    let nodes: Vec<_> = nodes.into_iter().map(|info| Arc::new(Node::new(info, &cluster))).collect();
     fit(&mut query.listing.format, &partitions, &nodes);
     let lines = group::lines(&partitions, &nodes, query);
     if let Some(notation) = query.notation {
-        return Ok(notation.print("sinfo", data::lines(&lines), &reach.cluster));
+        return Ok(notation.print("sinfo", json::lines(&lines), &reach.cluster));
     }
     Ok(query.listing.print(&lines, &options.printer(now_ms, Durations::Infinite)))
 }
 
 /// Columns of built-in formats that are as wide as their longest text.
-fn fit(format: &mut Format<&'static Field<Line>>, partitions: &[Rc<PartitionInfo>], nodes: &[Rc<Node>]) {
-    let marked = |partition: &Rc<PartitionInfo>| partition.name.chars().count() + usize::from(partition.is_default);
+fn fit(format: &mut Format<&'static Field<Line>>, partitions: &[Arc<PartitionInfo>], nodes: &[Arc<Node>]) {
+    let marked = |partition: &Arc<PartitionInfo>| partition.name.chars().count() + usize::from(partition.is_default);
     let partition = partitions.iter().map(marked).max().unwrap_or(0);
     let node = nodes.iter().map(|node| node.row.name.chars().count()).max().unwrap_or(0);
     format.fit(|field| match field.name {

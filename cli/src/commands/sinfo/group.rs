@@ -5,16 +5,16 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
-use std::rc::Rc;
+use std::sync::Arc;
 
 use muster_dialect::state::NodeFlags;
+use muster_fields::records::{Line, Node, Take, is_hidden};
 use muster_proto::wire::PartitionInfo;
 
 use super::query::ListQuery;
-use crate::listing::{Line, Node, Take, is_hidden};
 
 /// The lines, in the order of the listing.
-pub(super) fn lines(partitions: &[Rc<PartitionInfo>], nodes: &[Rc<Node>], query: &ListQuery) -> Vec<Line> {
+pub(super) fn lines(partitions: &[Arc<PartitionInfo>], nodes: &[Arc<Node>], query: &ListQuery) -> Vec<Line> {
     let takes: Vec<Take> = query.listing.format.fields().map(|field| field.take).collect();
     let by_partition = takes.iter().any(|take| matches!(take, Take::Partition(_)));
     let mut lines: Vec<Line> = Vec::new();
@@ -22,11 +22,11 @@ pub(super) fn lines(partitions: &[Rc<PartitionInfo>], nodes: &[Rc<Node>], query:
         let first = if by_partition || query.by_node { lines.len() } else { 0 };
         for node in members(partition, nodes).filter(|node| query.takes(node)) {
             let shares = |line: &&mut Line| {
-                let same_node = !query.by_node || line.nodes.first().is_some_and(|other| Rc::ptr_eq(other, node));
+                let same_node = !query.by_node || line.nodes.first().is_some_and(|other| Arc::ptr_eq(other, node));
                 same_node && takes.iter().all(|take| line.agrees(node, *take))
             };
             match lines[first..].iter_mut().find(shares) {
-                Some(line) if line.nodes.iter().any(|other| Rc::ptr_eq(other, node)) => {}
+                Some(line) if line.nodes.iter().any(|other| Arc::ptr_eq(other, node)) => {}
                 Some(line) => line.nodes.push(node.clone()),
                 None => {
                     lines.push(Line { partition: partition.clone(), nodes: vec![node.clone()], exact: query.exact })
@@ -42,7 +42,7 @@ pub(super) fn lines(partitions: &[Rc<PartitionInfo>], nodes: &[Rc<Node>], query:
     lines
 }
 
-fn members<'a>(partition: &PartitionInfo, nodes: &'a [Rc<Node>]) -> impl Iterator<Item = &'a Rc<Node>> + use<'a> {
+fn members<'a>(partition: &PartitionInfo, nodes: &'a [Arc<Node>]) -> impl Iterator<Item = &'a Arc<Node>> + use<'a> {
     let names = muster_dialect::hostlist::parse(&partition.nodes).unwrap_or_default();
     let names: BTreeSet<String> = names.into_iter().collect();
     nodes.iter().filter(move |node| names.contains(&node.row.name))
@@ -56,8 +56,8 @@ fn is_shown(partition: &PartitionInfo, query: &ListQuery) -> bool {
 }
 
 /// Partitions as configured, then states from the highest number down; `-N`: names of nodes.
-fn sort(lines: &mut [Line], partitions: &[Rc<PartitionInfo>], query: &ListQuery) {
-    let place = |line: &Line| partitions.iter().position(|partition| Rc::ptr_eq(partition, &line.partition));
+fn sort(lines: &mut [Line], partitions: &[Arc<PartitionInfo>], query: &ListQuery) {
+    let place = |line: &Line| partitions.iter().position(|partition| Arc::ptr_eq(partition, &line.partition));
     if !query.listing.order.is_empty() {
         query.listing.sort(lines);
     } else if query.by_node {

@@ -6,9 +6,10 @@ mod query;
 
 use muster_dialect::options::tables::SINFO;
 use muster_dialect::state::SINFO_STATES;
+use muster_fields::records::NODES;
 
 use crate::connect::{Variables, block_on, open, repeat, to_stdout};
-use crate::listing::{NODES, Options};
+use crate::listing::Options;
 use crate::request::command_line;
 use query::ListQuery;
 

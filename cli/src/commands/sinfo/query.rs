@@ -1,10 +1,12 @@
 //! The query of sinfo: options, then `SINFO_*` variables for options that were not given.
 
+use crate::listing::{Notation, Options, QueryError, words};
 use muster_dialect::format::Format;
 use muster_dialect::state::{NodeBase, NodeFlags, NodeState, SINFO_STATES};
-
-use crate::listing::data::{Notation, SINFO_FORMAT};
-use crate::listing::{Field, Line, Listing, NODES, Node, Options, QueryError, Titles, order, words};
+use muster_fields::Field;
+use muster_fields::json::SINFO_FORMAT;
+use muster_fields::records::{Line, NODES, Node};
+use muster_fields::text::{Listing, Titles, order};
 
 /// Which nodes and partitions, and how they are shown.
 pub(super) struct ListQuery {

@@ -3,10 +3,12 @@
 mod query;
 
 use muster_dialect::options::tables::SPRIO;
+use muster_fields::records::{PRIORITIES, Priority};
+use muster_fields::text::Durations;
 use muster_proto::wire::PriorityList;
 
 use crate::connect::{Reach, Reporter, Site, Variables, block_on, to_stdout};
-use crate::listing::{Durations, Options, PRIORITIES, Priority, QueryError};
+use crate::listing::{Options, QueryError};
 use crate::request::{command_line, usage};
 use query::PriorityQuery;
 

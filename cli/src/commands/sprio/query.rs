@@ -1,8 +1,9 @@
 //! The query of sprio: which jobs, and how they are shown.
 
+use crate::listing::{Options, QueryError, words};
+use muster_fields::records::{PRIORITIES, Priority};
+use muster_fields::text::{Listing, Titles, order};
 use muster_proto::wire::{ListPriorities, PriorityInfo, PriorityWeights};
-
-use crate::listing::{Listing, Options, PRIORITIES, Priority, QueryError, Titles, order, words};
 
 /// See the module.
 pub(super) struct PriorityQuery {

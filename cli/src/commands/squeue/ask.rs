@@ -2,11 +2,14 @@
 
 use muster_dialect::errno;
 use muster_dialect::jobid::JobSpec;
+use muster_fields::json;
+use muster_fields::records::{Job, Step};
+use muster_fields::text::{Durations, Listing};
 use muster_proto::wire::{ListJobs, ListSteps};
 
 use super::query::{ListQuery, Records};
 use crate::connect::{Reach, Refusal, Reporter, to_stdout};
-use crate::listing::{Durations, Job, Listing, Options, Step, data};
+use crate::listing::Options;
 use crate::request::target;
 
 pub(super) async fn once(reach: &Reach, query: &ListQuery, options: Options<'_>, reporter: Reporter) -> u8 {
@@ -64,7 +67,7 @@ async fn jobs(
     jobs.sort_by_cached_key(Job::order);
     listing.sort(&mut jobs);
     if let Some(notation) = query.notation {
-        return Ok(notation.print("jobs", data::jobs(&jobs), &reach.cluster));
+        return Ok(notation.print("jobs", json::jobs(&jobs), &reach.cluster));
     }
     Ok(listing.print(&jobs, &options.printer(list.now_ms, Durations::Short)))
 }
@@ -85,7 +88,7 @@ async fn steps(
     steps.sort_by_key(Step::order);
     listing.sort(&mut steps);
     if let Some(notation) = query.notation {
-        return Ok(notation.print("steps", data::steps(&steps), &reach.cluster));
+        return Ok(notation.print("steps", json::steps(&steps), &reach.cluster));
     }
     Ok(listing.print(&steps, &options.printer(list.now_ms, Durations::Short)))
 }

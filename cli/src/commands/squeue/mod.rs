@@ -5,9 +5,10 @@ mod query;
 
 use muster_dialect::options::tables::SQUEUE;
 use muster_dialect::state::SQUEUE_STATES;
+use muster_fields::records::JOBS;
 
 use crate::connect::{Variables, block_on, open, repeat, to_stdout};
-use crate::listing::{JOBS, Options, QueryError};
+use crate::listing::{Options, QueryError};
 use crate::request::{command_line, usage};
 use query::ListQuery;
 

@@ -1,13 +1,12 @@
 //! The query of squeue: options, then `SQUEUE_*` variables for options that were not given.
 
+use crate::listing::{Notation, Options, QueryError, words};
 use muster_dialect::format::Format;
 use muster_dialect::jobid::JobSpec;
 use muster_dialect::state::{JobFlags, JobState, SQUEUE_STATES, StateFilter};
-
-use crate::listing::data::Notation;
-use crate::listing::{
-    Columns, Field, JOBS, Job, JobFilter, Listing, Options, QueryError, Record, STEPS, Step, Titles, order, words,
-};
+use muster_fields::records::{JOBS, Job, JobFilter, STEPS, Step};
+use muster_fields::text::{Listing, Titles, order};
+use muster_fields::{Columns, Field, Record};
 
 /// Which jobs or steps, and how they are shown.
 pub(super) struct ListQuery {

@@ -3,12 +3,12 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use muster_fields::records::ReservationRecord;
 use muster_proto::durable::{UsageSubject, usage_subject::Kind};
 
 use super::conditions::{Conditions, is_wanted};
 use super::kind::ReportKind;
 use super::sums::{Amounts, Sums, add};
-use crate::listing::ReservationRecord;
 
 /// Jobs of `sizesbyaccount` by their CPUs, unless `grouping=` says otherwise.
 const SIZES: [u32; 4] = [50, 250, 500, 1_000];

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use muster_fields::records::ReservationRecord;
 use muster_proto::durable::{RecordRow, UsageSubject, usage_subject::Kind};
 use muster_proto::wire::UsageReport;
 
 use super::conditions::{Conditions, is_wanted};
 use super::query::ReportQuery;
-use crate::listing::ReservationRecord;
 
 /// Seconds of each resource.
 pub(super) type Amounts = BTreeMap<String, u64>;

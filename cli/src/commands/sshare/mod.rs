@@ -4,9 +4,11 @@ mod query;
 
 use muster_dialect::options::Parsed;
 use muster_dialect::options::tables::SSHARE;
+use muster_fields::records::{SHARES, Share};
+use muster_fields::text::Durations;
 
 use crate::connect::{Reach, Reporter, Site, Variables, block_on, to_stdout};
-use crate::listing::{Durations, Options, SHARES, Share};
+use crate::listing::Options;
 use crate::request::command_line;
 use query::ShareQuery;
 
@@ -68,7 +70,7 @@ async fn ask(reach: &Reach, query: &ShareQuery, options: Options<'_>, reporter: 
 /// `--helpformat`: four names on a line, each as wide as the longest.
 fn field_names() -> String {
     let line = |fields: &[_]| {
-        let names = fields.iter().map(|field: &crate::listing::Field<Share>| format!("{:<17}", field.name));
+        let names = fields.iter().map(|field: &muster_fields::Field<Share>| format!("{:<17}", field.name));
         names.collect::<Vec<_>>().join(" ") + "\n"
     };
     SHARES.chunks(4).map(line).collect()

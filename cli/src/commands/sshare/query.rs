@@ -2,10 +2,12 @@
 
 use muster_dialect::format::parse_widths;
 use muster_dialect::options::Parsed;
+use muster_fields::records::{Share, share_columns};
+use muster_fields::text::{Listing, Titles};
 use muster_proto::wire::ListShares;
 
 use crate::connect::{Reporter, own_name};
-use crate::listing::{Listing, Options, QueryError, Share, Titles, share_columns, words};
+use crate::listing::{Options, QueryError, words};
 
 const FORMAT: &str = "Account,User,RawShares,NormShares,RawUsage,EffectvUsage,FairShare";
 const FORMAT_LONG: &str = "Account,User,RawShares,NormShares,RawUsage,NormUsage,EffectvUsage,FairShare,LevelFS,\

@@ -4,11 +4,11 @@ use futures::{StreamExt, stream};
 use muster_dialect::jobid::JobSpec;
 use muster_dialect::step::StepId;
 use muster_dialect::{errno, hostlist};
+use muster_fields::records::RunningStep;
 use muster_proto::measures::add_measure;
 use muster_proto::wire::{JobNodes, ListJobs, ListPids, ListSteps, PidList, StepInfo, StepPlace, reply, request};
 
 use crate::connect::{Reach, Reporter};
-use crate::listing::RunningStep;
 use crate::request::target;
 
 /// Nodes that sstat asks at a time. Each takes a connection.

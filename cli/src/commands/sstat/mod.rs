@@ -5,9 +5,11 @@ mod ask;
 use muster_dialect::format::parse_widths;
 use muster_dialect::jobid::JobSpec;
 use muster_dialect::options::tables::SSTAT;
+use muster_fields::records::{RUNNING_STEPS, RunningStep, running_step_columns};
+use muster_fields::text::{Durations, Listing};
 
 use crate::connect::{Site, Variables, block_on, now_ms, to_stdout};
-use crate::listing::{Durations, Listing, Options, QueryError, RUNNING_STEPS, RunningStep, running_step_columns};
+use crate::listing::{Options, QueryError};
 use crate::request::command_line;
 use ask::Survey;
 

@@ -76,7 +76,13 @@ async fn examine(site: &Site, reach: &Reach, wait: Option<Duration>) -> Findings
     nodes::check(&mut findings, &list, leader.map_or("", |leader| &leader.version));
     match ask(request::Body::ListFences(ListFences::default())).await {
         Ok(Ok(reply::Body::Fences(fences))) => proof::check(&mut findings, &fences),
-        _ => findings.add(Check::Fencing, Level::Warning, "cluster", "not checked: no answer", "run \"muster fence list\""),
+        _ => findings.add(
+            Check::Fencing,
+            Level::Warning,
+            "cluster",
+            "not checked: no answer",
+            "run \"muster fence list\"",
+        ),
     }
     names::check(&mut findings, site, &list.nodes).await;
     if let Some(wait) = wait {

@@ -1,7 +1,9 @@
 //! `list accounts`.
 
-use std::rc::Rc;
+use std::sync::Arc;
 
+use muster_fields::Value;
+use muster_fields::records::AccountingLine;
 use muster_proto::durable::AccountRow;
 
 use super::super::account::CONDITIONS;
@@ -11,7 +13,6 @@ use super::super::session::Session;
 use super::super::stop::Stop;
 use super::super::word::Word;
 use super::{association, confirm_conditions, print};
-use crate::listing::{AccountingLine, Value};
 
 const FORMAT: &str = "account,description,organization";
 const FORMAT_OF_ASSOCIATIONS: &str = ",cluster,parentname,user,share,priority,grpjobs,grpnodes,grpcpus,grpmem,grpsubmit,\
@@ -26,7 +27,7 @@ pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let directory = session.directory_for(&conditions)?;
     let mut associations = association::grouped(&directory, &conditions, |row| &row.account);
     let has_coordinators = conditions.has(Key::WithCoordinators);
-    let line = |row: Rc<AccountRow>| {
+    let line = |row: Arc<AccountRow>| {
         let coordinators = if has_coordinators { directory.coordinators(&row.name) } else { Vec::new() };
         let associations = associations.remove(&row.name);
         let is_deleted = directory.own(&row.name).is_some_and(|own| own.deleted);
@@ -49,8 +50,8 @@ pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
 }
 
 /// By name.
-pub(in super::super) fn matching_accounts(directory: &Directory, conditions: &Conditions) -> Vec<Rc<AccountRow>> {
-    let is_meant = |row: &&Rc<AccountRow>| {
+pub(in super::super) fn matching_accounts(directory: &Directory, conditions: &Conditions) -> Vec<Arc<AccountRow>> {
+    let is_meant = |row: &&Arc<AccountRow>| {
         conditions.takes(Key::Names, &row.name)
             && conditions.takes(Key::Descriptions, &row.description)
             && conditions.takes(Key::Organizations, &row.organization)

@@ -1,8 +1,9 @@
 //! `list associations`.
 
 use std::collections::BTreeMap;
-use std::rc::Rc;
+use std::sync::Arc;
 
+use muster_fields::records::{AccountingLine, AssociationLine};
 use muster_proto::durable::{AssociationRow, NameChanges};
 
 use super::super::conditions::{Conditions, Key, Known};
@@ -12,7 +13,6 @@ use super::super::settings::signed;
 use super::super::stop::Stop;
 use super::super::word::Word;
 use super::print;
-use crate::listing::{AccountingLine, AssociationLine};
 
 const CONDITIONS: &[Known] = &[
     (Key::Accounts, "accounts", 2),
@@ -40,7 +40,7 @@ pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let indents = if conditions.has(Key::Tree) { indents(&members) } else { vec![0; members.len()] };
     let lines = members.iter().zip(indents).map(|(member, indent)| AccountingLine {
         cluster: directory.cluster.clone(),
-        association: Some(Rc::new(AssociationLine { indent, ..shown(&directory, member, &conditions) })),
+        association: Some(Arc::new(AssociationLine { indent, ..shown(&directory, member, &conditions) })),
         ..AccountingLine::default()
     });
     let format = if conditions.has(Key::WithoutLimits) { FORMAT_WITHOUT_LIMITS } else { FORMAT };
@@ -97,7 +97,7 @@ pub(super) fn grouped(
     for member in members.iter().filter(|it| is_meant(directory, it, conditions)) {
         groups.entry(of(&member.row).to_owned()).or_default().push(AccountingLine {
             cluster: directory.cluster.clone(),
-            association: Some(Rc::new(shown(directory, member, conditions))),
+            association: Some(Arc::new(shown(directory, member, conditions))),
             ..AccountingLine::default()
         });
     }

@@ -1,9 +1,11 @@
 //! `list clusters`: the one that there is.
 
-use std::rc::Rc;
+use std::sync::Arc;
 
 use muster_dialect::hostlist;
 use muster_dialect::tres::sorted_by_name;
+use muster_fields::Value;
+use muster_fields::records::AccountingLine;
 use muster_proto::durable::{ClusterEvent, Series, record_row::About};
 use muster_proto::wire::ListRecords;
 
@@ -15,7 +17,6 @@ use super::super::stop::Stop;
 use super::super::word::Word;
 use super::{association, print};
 use crate::connect::block_on;
-use crate::listing::{AccountingLine, Value};
 
 /// This cluster has no classification, features or federation.
 const OF_LIST: &[Known] = &[
@@ -43,7 +44,7 @@ pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
         let root = directory.own(ROOT).map(|own| association::shown(&directory, own, &conditions));
         lines.push(AccountingLine {
             cluster: directory.cluster.clone(),
-            association: root.map(Rc::new),
+            association: root.map(Arc::new),
             cells: cells(session)?,
             ..AccountingLine::default()
         });

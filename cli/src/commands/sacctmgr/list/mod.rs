@@ -14,13 +14,14 @@ mod user;
 
 use muster_dialect::date::TimeFormat;
 use muster_dialect::format::parse_widths;
+use muster_fields::records::{AccountingLine, accounting_columns};
+use muster_fields::text::{Durations, FieldPrinter, Listing, Sizes, Titles};
 
 use super::conditions::{Conditions, Key};
 use super::session::{Layout, Session};
 use super::stop::Stop;
 use super::word::{Word, is_short_for};
 use crate::connect::{now_ms, to_stdout, zone};
-use crate::listing::{AccountingLine, Durations, FieldPrinter, Listing, Sizes, Titles, accounting_columns};
 
 pub(super) use account::matching_accounts;
 pub(super) use association::is_meant as is_association_meant;

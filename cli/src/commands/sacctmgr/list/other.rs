@@ -1,8 +1,10 @@
 //! `list tres`, `wckeys`, `problems` and `runawayjobs`.
 
-use std::rc::Rc;
+use std::sync::Arc;
 
 use muster_dialect::tres::TresName;
+use muster_fields::Value;
+use muster_fields::records::AccountingLine;
 use muster_proto::durable::{AdminLevel, UserRow};
 
 use super::super::conditions::{Conditions, Key, Known};
@@ -12,7 +14,6 @@ use super::super::stop::Stop;
 use super::super::word::Word;
 use super::print;
 use crate::connect::{to_stdout, user_id};
-use crate::listing::{AccountingLine, Value};
 
 /// Slurm's number of the first resource that a site adds.
 const FIRST_ADDED: i64 = 1_001;
@@ -57,7 +58,7 @@ pub(super) fn wckeys(session: &Session, words: &[Word]) -> Result<(), Stop> {
             && conditions.takes(Key::Users, &user.name)
             && conditions.takes(Key::Clusters, &directory.cluster)
     });
-    let line = |(user, key): (&Rc<UserRow>, &String)| AccountingLine {
+    let line = |(user, key): (&Arc<UserRow>, &String)| AccountingLine {
         cluster: directory.cluster.clone(),
         user: Some(user.clone()),
         cells: vec![

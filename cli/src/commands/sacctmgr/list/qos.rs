@@ -1,7 +1,8 @@
 //! `list qos`.
 
-use std::rc::Rc;
+use std::sync::Arc;
 
+use muster_fields::records::AccountingLine;
 use muster_proto::durable::QosRow;
 
 use super::super::conditions::{Conditions, Key};
@@ -11,7 +12,6 @@ use super::super::session::Session;
 use super::super::stop::Stop;
 use super::super::word::Word;
 use super::print;
-use crate::listing::AccountingLine;
 
 const FORMAT: &str = "name,priority,gracetime,preempt,preemptexempttime,preemptmode,flags%40,usagethreshold,usagefactor,\
     grptres,grptresmins,grptresrunmins,grpjobs,grpsubmit,grpwall,maxtres,maxtrespernode,maxtresmins,maxwall,maxtrespu,\
@@ -25,8 +25,8 @@ pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
 }
 
 /// In the order of their creation.
-pub(in super::super) fn matching_qos(directory: &Directory, conditions: &Conditions) -> Vec<Rc<QosRow>> {
-    let is_meant = |row: &&Rc<QosRow>| {
+pub(in super::super) fn matching_qos(directory: &Directory, conditions: &Conditions) -> Vec<Arc<QosRow>> {
+    let is_meant = |row: &&Arc<QosRow>| {
         conditions.takes(Key::Names, &row.name)
             && conditions.takes(Key::Descriptions, &row.description)
             && conditions.takes(Key::Ids, &row.qos.to_string())

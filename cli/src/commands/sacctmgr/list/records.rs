@@ -1,5 +1,7 @@
 //! What the lists of transactions, events and reservations share: their time, and how they ask for it.
 
+use muster_fields::Value;
+use muster_fields::records::AccountingLine;
 use muster_proto::durable::Series;
 use muster_proto::wire::{ListRecords, RecordList};
 
@@ -7,7 +9,6 @@ use super::super::conditions::{Conditions, Key, time_ms};
 use super::super::session::Session;
 use super::super::stop::Stop;
 use crate::connect::{block_on, now_ms};
-use crate::listing::{AccountingLine, Value};
 
 /// The records from `Start=`, or else from `default_ms`, to `End=`. The oldest is first.
 pub(super) fn fetch(

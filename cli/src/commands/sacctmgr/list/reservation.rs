@@ -1,5 +1,6 @@
 //! `list reservations`: past, present and future ones.
 
+use muster_fields::records::ReservationRecord;
 use muster_proto::durable::Series;
 use muster_proto::wire::ReportUsage;
 
@@ -10,7 +11,6 @@ use super::super::word::Word;
 use super::print;
 use super::records::{fetch, line, yesterday_ms};
 use crate::connect::{block_on, local};
-use crate::listing::ReservationRecord;
 
 const CONDITIONS: &[Known] = &[
     (Key::Clusters, "clusters", 1),

@@ -1,7 +1,8 @@
 //! `list users`.
 
-use std::rc::Rc;
+use std::sync::Arc;
 
+use muster_fields::records::{AccountingLine, admin_level};
 use muster_proto::durable::UserRow;
 
 use super::super::conditions::{Conditions, Key};
@@ -11,7 +12,6 @@ use super::super::stop::Stop;
 use super::super::user::CONDITIONS;
 use super::super::word::{Word, is_short_for};
 use super::{association, confirm_conditions, print};
-use crate::listing::{AccountingLine, admin_level};
 
 const FORMAT_OF_ASSOCIATIONS: &str = ",cluster,account,partition,share,priority,maxjobs,maxnodes,maxcpus,maxsubmit,maxwall,\
     maxcpumins,qos,defaultqos";
@@ -25,7 +25,7 @@ pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let directory = session.directory_for(&conditions)?;
     let mut associations = association::grouped(&directory, &conditions, |row| &row.user);
     let has_coordinators = conditions.has(Key::WithCoordinators);
-    let line = |row: Rc<UserRow>| {
+    let line = |row: Arc<UserRow>| {
         let coordinated = if has_coordinators { directory.coordinated(&row.name) } else { Vec::new() };
         let associations = associations.remove(&row.name);
         let coordinators = coordinated.join(",").into();
@@ -47,9 +47,9 @@ pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
 }
 
 /// By name.
-pub(in super::super) fn matching_users(directory: &Directory, conditions: &Conditions) -> Vec<Rc<UserRow>> {
+pub(in super::super) fn matching_users(directory: &Directory, conditions: &Conditions) -> Vec<Arc<UserRow>> {
     let levels = conditions.of(Key::AdminLevels);
-    let is_meant = |row: &&Rc<UserRow>| {
+    let is_meant = |row: &&Arc<UserRow>| {
         conditions.takes(Key::Names, &row.name)
             && conditions.takes(Key::DefaultAccounts, &row.default_account)
             && conditions.takes(Key::DefaultWckeys, &row.default_wckey)

@@ -1,8 +1,10 @@
 //! What a file changes, line by line.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::rc::Rc;
+use std::sync::Arc;
 
+use muster_fields::Value;
+use muster_fields::records::{AccountingLine, AssociationLine, admin_level};
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::{
     AccountRow, AddAccounts, AddUsers, AssociationFilter, AssociationRow, AssociationSettings, Coordinators,
@@ -17,7 +19,6 @@ use super::super::stop::Stop;
 use super::super::user::level;
 use super::difference::different;
 use super::file::{Line, Title};
-use crate::listing::{AccountingLine, AssociationLine, Value, admin_level};
 
 const FORMAT_OF_ACCOUNTS: &str = "name,description,organization,qos";
 const FORMAT_OF_USERS: &str = "name,defaultaccount,defaultwckey,qos,adminlevel,coordinators";
@@ -162,7 +163,7 @@ impl<'a> LoadPlan<'a> {
         let above = if parent == ROOT { &name } else { parent };
         self.added[0].push(AccountingLine {
             cells: vec![("Name", Value::Text(name.clone().into()))],
-            account: Some(Rc::new(AccountRow {
+            account: Some(Arc::new(AccountRow {
                 name: name.clone(),
                 description: description.clone().unwrap_or_else(|| name.clone()),
                 organization: organization.clone().unwrap_or_else(|| above.to_owned()),
@@ -236,7 +237,7 @@ impl<'a> LoadPlan<'a> {
                     ..UserRow::default()
                 };
                 let cells = vec![("Name", Value::Text(user.name.clone().into()))];
-                self.added[2].push(AccountingLine { cells, user: Some(Rc::new(user)), ..AccountingLine::default() });
+                self.added[2].push(AccountingLine { cells, user: Some(Arc::new(user)), ..AccountingLine::default() });
             }
             return;
         };
@@ -325,5 +326,5 @@ fn shown(account: &str, user: &str, parent: &str, settings: &AssociationSettings
         parent: parent.to_owned(),
         ..AssociationLine::default()
     };
-    AccountingLine { association: Some(Rc::new(association)), ..AccountingLine::default() }
+    AccountingLine { association: Some(Arc::new(association)), ..AccountingLine::default() }
 }

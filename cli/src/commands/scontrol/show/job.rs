@@ -1,11 +1,12 @@
 //! `scontrol show job [ID]`.
 
 use muster_dialect::jobid::JobSpec;
+use muster_fields::records::Job;
+use muster_fields::text::show_job;
 use muster_proto::wire::ListJobs;
 
 use super::super::Control;
 use crate::connect::block_on;
-use crate::listing::{Job, show_job};
 use crate::request::target;
 
 pub(super) fn run(control: &Control, id: Option<&str>) -> u8 {

@@ -1,12 +1,13 @@
 //! `scontrol show node [LIST]`.
 
-use std::rc::Rc;
+use std::sync::Arc;
 
 use muster_dialect::hostlist;
+use muster_fields::records::Node;
+use muster_fields::text::show_node;
 
 use super::super::Control;
 use crate::connect::block_on;
-use crate::listing::{Node, show_node};
 
 pub(super) fn run(control: &Control, id: Option<&str>) -> u8 {
     let names = match id.map(hostlist::parse) {
@@ -22,7 +23,7 @@ pub(super) fn run(control: &Control, id: Option<&str>) -> u8 {
         Ok(list) => list.nodes,
         Err(refusal) => return control.fail(&format!("slurm_load_node error: {}", refusal.text)),
     };
-    let cluster = Rc::from(reach.cluster.as_str());
+    let cluster = Arc::from(reach.cluster.as_str());
     let nodes = nodes.into_iter().map(|info| Node::new(info, &cluster));
     if names.is_empty() {
         return control.print(&nodes.map(|node| show_node(node, &control.form)).collect::<String>());

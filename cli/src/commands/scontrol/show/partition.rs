@@ -1,10 +1,11 @@
 //! `scontrol show partition [NAME]`.
 
+use muster_fields::records::is_hidden;
+use muster_fields::text::show_partition;
 use muster_proto::wire::PartitionInfo;
 
 use super::super::Control;
 use crate::connect::block_on;
-use crate::listing::{is_hidden, show_partition};
 
 pub(super) fn run(control: &Control, id: Option<&str>) -> u8 {
     let reach = match control.reach() {

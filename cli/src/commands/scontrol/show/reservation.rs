@@ -1,10 +1,11 @@
 //! `scontrol show reservation [NAME]` and `scontrol show licenses [NAME]`.
 
+use muster_fields::records::Reservation;
+use muster_fields::text::show_reservation;
 use muster_proto::wire::{LicenseInfo, ListLicenses, reply, request};
 
 use super::super::{Control, ask};
 use crate::connect::block_on;
-use crate::listing::{Reservation, show_reservation};
 
 pub(super) fn run(control: &Control, id: Option<&str>) -> u8 {
     let reach = match control.reach() {

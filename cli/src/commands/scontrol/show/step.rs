@@ -1,11 +1,12 @@
 //! `scontrol show step [ID]`.
 
 use muster_dialect::jobid::JobSpec;
+use muster_fields::records::Step;
+use muster_fields::text::show_step;
 use muster_proto::wire::{ListJobs, ListSteps};
 
 use super::super::Control;
 use crate::connect::{Reach, block_on};
-use crate::listing::{Step, show_step};
 use crate::request::target;
 
 pub(super) fn run(control: &Control, id: Option<&str>) -> u8 {

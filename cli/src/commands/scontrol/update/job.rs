@@ -6,6 +6,7 @@ use muster_dialect::jobid;
 use muster_dialect::memory::parse_mib;
 use muster_dialect::state::JobState;
 use muster_dialect::time::TimeLimit;
+use muster_fields::records::Job;
 use muster_proto::durable::{JobField, JobSpec, JobTarget, Sharing, UpdateJob};
 use muster_proto::wire::{ListJobs, request};
 
@@ -15,7 +16,6 @@ use super::resize::write_scripts;
 use super::time_limit::{INVALID, LimitChange};
 use super::{Pair, unsupported};
 use crate::connect::{Reach, block_on, now_ms, user_id, zone};
-use crate::listing::Job;
 use crate::request::{dependency_of, gres_list, mail_types, target};
 
 pub(super) fn run(control: &Control, pairs: &[Pair]) -> u8 {

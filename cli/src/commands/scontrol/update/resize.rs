@@ -5,10 +5,10 @@ use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
 
 use muster_dialect::cpus_per_node;
+use muster_fields::records::Job;
 
 use super::super::Control;
 use crate::connect::os_error;
-use crate::listing::Job;
 
 /// Variables that were about the tasks on all nodes.
 const UNSET: [&str; 3] = ["SLURM_NPROCS", "SLURM_NTASKS", "SLURM_TASKS_PER_NODE"];

@@ -2,10 +2,10 @@
 
 use muster_dialect::date;
 use muster_dialect::time::{TimeLimit, parse_seconds};
+use muster_fields::records::flag_word;
 use muster_proto::durable::{NameListChange, PutReservation, ReservationFlag, name_list_change::How};
 
 use crate::connect::{now_ms, zone};
-use crate::listing::flag_word;
 
 /// PURGE_COMP without a time, seconds.
 const PURGE_AFTER_S: u32 = 300;

@@ -1,0 +1,18 @@
+//! The fields of jobs, nodes and all other records, for every front end: the commands, and the controllers' own.
+//!
+//! ```text
+//! answer ─► records ─► a table of fields: names, titles, typed values ─┬─► text: columns, order, `scontrol show`
+//!                                                                      └─► json
+//! ```
+//!
+//! Everything here is a pure function. The clock and the time zone are arguments.
+
+mod field;
+mod value;
+
+pub mod json;
+pub mod records;
+pub mod text;
+
+pub use field::{Columns, Field, Record};
+pub use value::Value;

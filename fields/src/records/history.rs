@@ -1,0 +1,203 @@
+//! sacct's lines: a job's run, and each of its steps.
+
+use std::sync::Arc;
+
+use muster_dialect::hostlist;
+use muster_dialect::state::JobState;
+use muster_dialect::step::StepId;
+use muster_proto::durable::{EndCause, StepProgress, StepSpec, StepState, Usage};
+use muster_proto::wire::StepInfo;
+
+use super::job::{Job, has_begun};
+use super::measured::Measurements;
+use crate::field::Record;
+use crate::value::{Value, made};
+
+/// A job or one of its steps.
+#[derive(Debug, Clone)]
+pub struct Run {
+    pub(crate) job: Arc<Job>,
+    /// `None`: this is the job's own line.
+    pub(crate) step: Option<RunStep>,
+}
+
+/// A step of a run.
+#[derive(Debug, Clone)]
+pub struct RunStep {
+    pub(crate) spec: StepSpec,
+    pub(crate) progress: StepProgress,
+    pub(crate) usage: Usage,
+    pub(crate) nodes: Vec<String>,
+    pub(crate) cpus: u32,
+    pub(crate) mem_mib: u64,
+    pub(crate) tres: String,
+}
+
+/// Where a field gets its value for a job and for a step; `None`: it is empty there.
+#[derive(Clone, Copy)]
+pub struct Take {
+    pub job: Option<fn(&Job) -> Value<'_>>,
+    pub step: Option<fn(&Run, &RunStep) -> Value<'static>>,
+    pub(crate) width: usize,
+    pub(crate) right: bool,
+}
+
+impl Record for Run {
+    type Take = Take;
+
+    fn value(&self, take: Take) -> Value<'_> {
+        let value = match &self.step {
+            None => take.job.map(|value| value(&self.job)),
+            Some(step) => take.step.map(|value| value(self, step)),
+        };
+        value.unwrap_or(Value::Text("".into()))
+    }
+}
+
+impl Run {
+    /// The lines of a job: its own, then batch, extern and interactive, then the numbered steps. `steps` chooses among
+    /// them.
+    pub fn lines(job: Job, own: bool, steps: impl Fn(u32) -> bool) -> Vec<Self> {
+        let number = |info: &StepInfo| info.step.as_ref()?.spec.as_ref().map(|spec| spec.step_id);
+        let shown = job.info.steps.iter().filter(|info| number(info).is_some_and(&steps)).cloned();
+        let mut steps: Vec<RunStep> = shown.map(RunStep::new).collect();
+        steps.sort_by_key(RunStep::order);
+        let job = Arc::new(job);
+        let own = own.then(|| Self { job: job.clone(), step: None });
+        own.into_iter().chain(steps.into_iter().map(|step| Self { job: job.clone(), step: Some(step) })).collect()
+    }
+
+    /// From its start to its end, or until now, without suspensions; seconds.
+    pub(crate) fn elapsed_s(&self, step: &RunStep) -> u64 {
+        between_s(&self.job, step.progress.start_ms + self.suspended_ms(step), step.progress.end_ms)
+    }
+
+    pub(crate) fn suspended_ms(&self, step: &RunStep) -> u64 {
+        if step.progress.start_ms == 0 { 0 } else { step.progress.suspended_until(self.job.attempt(), self.job.now_ms) }
+    }
+}
+
+impl RunStep {
+    fn new(info: StepInfo) -> Self {
+        let record = info.step.unwrap_or_default();
+        let progress = record.progress.unwrap_or_default();
+        Self {
+            usage: progress.usage.clone(),
+            spec: record.spec.unwrap_or_default(),
+            progress,
+            nodes: hostlist::parse(&info.nodes).unwrap_or_default(),
+            mem_mib: record.nodes.iter().map(|node| node.mem_mib).sum(),
+            cpus: info.cpus,
+            tres: info.tres,
+        }
+    }
+
+    pub(crate) fn id(&self) -> StepId {
+        StepId(self.spec.step_id)
+    }
+
+    pub(crate) fn measured(&self) -> Measurements<'_> {
+        Measurements { measures: &self.usage.measures, nodes: &self.nodes }
+    }
+
+    fn order(&self) -> (bool, u32) {
+        let id = self.id();
+        (id.is_normal(), if id.is_normal() { id.0 } else { u32::MAX - id.0 })
+    }
+
+    pub(crate) fn node_list(&self) -> Value<'static> {
+        made(hostlist::fold(&self.nodes))
+    }
+
+    pub(crate) fn state(&self) -> &'static str {
+        let status = self.progress.wait_status;
+        match (self.progress.state(), self.progress.cause()) {
+            (StepState::Pending, _) => "PENDING",
+            (StepState::Running | StepState::Completing, _) => "RUNNING",
+            (StepState::Ended, EndCause::OutOfMemory) => "OUT_OF_MEMORY",
+            (StepState::Ended, EndCause::NodeFail) => "NODE_FAIL",
+            (StepState::Ended, EndCause::Timeout) if self.id().is_normal() => "TIMEOUT",
+            (StepState::Ended, _) if status & 0x7f != 0 => "CANCELLED",
+            (StepState::Ended, _) if status != 0 => "FAILED",
+            (StepState::Ended, _) => "COMPLETED",
+        }
+    }
+}
+
+/// Seconds from one instant to another, which is now where it is not known.
+fn between_s(job: &Job, start_ms: u64, end_ms: u64) -> u64 {
+    let end_ms = if end_ms == 0 { job.now_ms } else { end_ms };
+    if start_ms == 0 { 0 } else { (end_ms / 1000).saturating_sub(start_ms / 1000) }
+}
+
+impl Job {
+    /// Leaves only what was between two times; `end_ms` 0: now.
+    pub fn truncate(&mut self, start_ms: u64, end_ms: u64) {
+        let now_ms = self.now_ms;
+        let end_ms = if end_ms == 0 { now_ms } else { end_ms.min(now_ms) };
+        let cut = |start: &mut u64, end: &mut u64| {
+            if *start != 0 {
+                *start = (*start).max(start_ms).min(end_ms);
+            }
+            *end = match *end {
+                0 if end_ms == now_ms => 0,
+                0 => end_ms,
+                end => end.min(end_ms),
+            };
+        };
+        if let Some(attempt) = self.row.attempts.last_mut() {
+            if attempt.start_ms == 0 {
+                attempt.start_ms = attempt.placed_ms.max(self.row.end_ms);
+            }
+            cut(&mut attempt.start_ms, &mut self.row.end_ms);
+            let until_ms = if self.row.end_ms == 0 { end_ms } else { self.row.end_ms };
+            self.info.run_ms = self.info.run_ms.min((until_ms / 1000).saturating_sub(attempt.start_ms / 1000) * 1000);
+        }
+        for step in self.info.steps.iter_mut().filter_map(|info| info.step.as_mut()?.progress.as_mut()) {
+            cut(&mut step.start_ms, &mut step.end_ms);
+        }
+    }
+
+    /// As in Slurm, the signal with which the cluster ended a job is shown only for its steps.
+    pub(crate) fn run_exit_status(&self) -> u32 {
+        match self.attempt().map(|it| it.cause()) {
+            Some(EndCause::Preempted | EndCause::Timeout | EndCause::Cancelled) => 0,
+            _ => self.row.exit_status,
+        }
+    }
+
+    /// When the run began; 0: it did not.
+    pub fn run_start_ms(&self) -> u64 {
+        if has_begun(&self.row) { self.start_ms() } else { 0 }
+    }
+
+    /// How long it waited after it could have started.
+    pub(crate) fn planned_s(&self) -> u64 {
+        let start_ms = self.run_start_ms();
+        between_s(self, self.row.eligible_ms, if start_ms == 0 { self.row.end_ms } else { start_ms })
+    }
+
+    /// Why the job waited, if it never ran. After a run, the state shows how it ended.
+    pub fn run_reason(&self) -> &str {
+        if has_begun(&self.row) { "None" } else { self.reason() }
+    }
+
+    /// `CANCELLED by 1000` names the user. Accounting has no COMPLETING, so such a job shows only its base state.
+    pub(crate) fn run_state(&self) -> Value<'static> {
+        match self.status().base {
+            JobState::Pending if self.row.requeue_pending && has_begun(&self.row) => Value::Text("REQUEUED".into()),
+            JobState::Cancelled if self.row.cancelled_by_set => made(format!("CANCELLED by {}", self.row.cancelled_by)),
+            base => Value::Text(base.long().into()),
+        }
+    }
+
+    /// All that the steps used.
+    pub(crate) fn usage(&self) -> Usage {
+        let parts = self.info.steps.iter().filter_map(|info| Some(&info.step.as_ref()?.progress.as_ref()?.usage));
+        parts.fold(Usage::default(), |all, part| Usage {
+            user_us: all.user_us + part.user_us,
+            system_us: all.system_us + part.system_us,
+            ..all
+        })
+    }
+}

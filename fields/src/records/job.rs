@@ -1,0 +1,204 @@
+//! A job as the listings see it: the messages taken apart, and what follows from several of their fields.
+
+use std::sync::Arc;
+
+use muster_dialect::pattern;
+use muster_dialect::state::{JobFlags, JobState, JobStatus, Reason};
+use muster_dialect::time::{TimeLimit, UNLIMITED_S};
+use muster_proto::durable::{Attempt, HoldKind, JobKind, JobRow, JobSpec};
+use muster_proto::wire::JobInfo;
+
+use crate::field::Record;
+use crate::value::Value;
+
+/// The value of `%a` until a task has started.
+const NO_TASK: u32 = 0xffff_fffe;
+
+/// A job with all parts of its record; those that did not come are empty.
+#[derive(Debug, Clone, Default)]
+pub struct Job {
+    /// Without its row.
+    pub info: JobInfo,
+    /// Without its spec.
+    pub row: JobRow,
+    pub spec: Box<JobSpec>,
+    /// The cluster's clock.
+    pub now_ms: u64,
+    pub cluster: Arc<str>,
+}
+
+impl Record for Job {
+    /// `None`: jobs never have a value in this version.
+    type Take = Option<fn(&Job) -> Value<'_>>;
+
+    fn value(&self, take: Self::Take) -> Value<'_> {
+        take.map_or(Value::Absent, |take| take(self))
+    }
+}
+
+impl Job {
+    pub fn new(mut info: JobInfo, now_ms: u64, cluster: &Arc<str>) -> Self {
+        let mut row = info.row.take().unwrap_or_default();
+        let spec = row.spec.take().unwrap_or_default();
+        Self { info, row, spec, now_ms, cluster: cluster.clone() }
+    }
+
+    /// The jobs in an answer.
+    pub fn all(jobs: Vec<JobInfo>, now_ms: u64, cluster: &str) -> Vec<Self> {
+        let cluster = Arc::from(cluster);
+        jobs.into_iter().map(|info| Self::new(info, now_ms, &cluster)).collect()
+    }
+
+    /// A pending job once for each partition that it waits in.
+    pub fn by_partition(self) -> Vec<Self> {
+        let names: Vec<String> = self.info.effective_partition.split(',').map(str::to_owned).collect();
+        let of = |name| {
+            let mut job = self.clone();
+            job.info.effective_partition = name;
+            job
+        };
+        names.into_iter().map(of).collect()
+    }
+
+    /// `12`, `12_3`, `12_[3-5%2]`, `12+1`.
+    pub fn id(&self) -> String {
+        let row = &self.row;
+        match (row.array_job_id, row.array_task) {
+            (0, _) if row.het_job_id != 0 => format!("{}+{}", row.het_job_id, row.het_offset),
+            (0, _) => row.job_id.to_string(),
+            (array, Some(task)) => format!("{array}_{task}"),
+            (array, None) => format!("{array}_{}", self.info.array_pending),
+        }
+    }
+
+    /// Sorted by id, with an array's own record before its tasks.
+    pub fn order(&self) -> u64 {
+        let task = self.row.array_task.map_or(0, |task| u64::from(task) + 1);
+        u64::from(self.array_id()) << 32 | task
+    }
+
+    /// Job id of the array, or of the job itself.
+    pub(crate) fn array_id(&self) -> u32 {
+        if self.row.array_job_id == 0 { self.row.job_id } else { self.row.array_job_id }
+    }
+
+    /// The state that users see.
+    pub fn status(&self) -> JobStatus {
+        let base = JobState::from_code(self.row.state & 0xff).unwrap_or(JobState::Pending);
+        let waits_for_none = self.row.reason == u32::from(Reason::ReservationDeleted.code())
+            && self.row.hold() != HoldKind::None
+            && base == JobState::Pending;
+        let flags = [
+            (self.info.completing, JobFlags::COMPLETING),
+            (self.info.configuring, JobFlags::CONFIGURING),
+            (waits_for_none, JobFlags::RESV_DEL_HOLD),
+            (self.row.special_exit && base == JobState::Pending, JobFlags::SPECIAL_EXIT),
+        ];
+        let flags = flags.into_iter().filter(|(is_so, _)| *is_so).fold(JobFlags::NONE, |all, (_, flag)| all | flag);
+        JobStatus::new(base, flags)
+    }
+
+    pub(crate) fn is_pending(&self) -> bool {
+        self.status().base == JobState::Pending
+    }
+
+    /// `Resources`, or the longer text that goes with it.
+    pub fn reason(&self) -> &str {
+        if !self.row.reason_detail.is_empty() {
+            return &self.row.reason_detail;
+        }
+        u16::try_from(self.row.reason).ok().and_then(Reason::from_code).map_or("None", Reason::text)
+    }
+
+    /// All reservations that it names, as in listings while the job exists. Without any, the one that attracted it.
+    pub fn reservations(&self) -> &str {
+        let named = Some(self.spec.policy.reservation.as_str()).filter(|names| !names.is_empty());
+        named.unwrap_or_else(|| self.used_reservation().unwrap_or_default())
+    }
+
+    /// For accounting: the one in which it runs or ran. Before that, the first one that it names.
+    pub(crate) fn reservation(&self) -> &str {
+        let first = self.spec.policy.reservation.split(',').next().unwrap_or_default();
+        self.used_reservation().unwrap_or(first)
+    }
+
+    fn used_reservation(&self) -> Option<&str> {
+        let attempt = self.attempt().filter(|_| !self.is_pending())?;
+        Some(attempt.allocation.as_ref()?.reservation.as_str()).filter(|name| !name.is_empty())
+    }
+
+    pub(crate) fn attempt(&self) -> Option<&Attempt> {
+        self.row.attempts.last()
+    }
+
+    /// When it began or is expected to; 0: not known.
+    pub(crate) fn start_ms(&self) -> u64 {
+        match self.attempt() {
+            Some(attempt) if has_begun(&self.row) && (self.row.requeue_pending || !self.is_pending()) => {
+                // A run that ended before it began took no time.
+                if attempt.start_ms == 0 { attempt.placed_ms.max(self.row.end_ms) } else { attempt.start_ms }
+            }
+            _ if self.row.reason == u32::from(Reason::BeginTime.code()) && self.row.estimated_start_ms == 0 => {
+                self.row.eligible_ms
+            }
+            _ => self.row.estimated_start_ms,
+        }
+    }
+
+    /// When it ended or must end; 0: not known.
+    pub fn end_ms(&self) -> u64 {
+        if self.row.end_ms == 0 { self.info.end_estimate_ms } else { self.row.end_ms }
+    }
+
+    /// Until its limit.
+    pub(crate) fn time_left(&self) -> Value<'static> {
+        match self.info.effective_time_limit_s {
+            UNLIMITED_S => Value::Limit(TimeLimit::Unlimited),
+            limit => Value::Seconds(i64::from(limit) - i64::try_from(self.info.run_ms / 1000).unwrap_or(i64::MAX)),
+        }
+    }
+
+    /// For a batch job: the path relative to the job's directory, with its patterns expanded.
+    pub(crate) fn std_path(&self, asked: &str, default: &str) -> Value<'static> {
+        if self.spec.kind() != JobKind::Batch {
+            return Value::Absent;
+        }
+        let (row, spec) = (&self.row, &self.spec);
+        let array = (row.array_job_id != 0).then(|| (row.array_job_id, row.array_task.unwrap_or(NO_TASK)));
+        let job = pattern::PatternJob { job: row.job_id, array, user: &spec.identity.user_name, name: &spec.name };
+        let text = if asked.is_empty() { default } else { asked };
+        Value::Text(pattern::show(text, &spec.exec.work_dir, &job).into())
+    }
+
+    pub(crate) fn std_out(&self) -> Value<'static> {
+        let default = if self.row.array_job_id == 0 { "slurm-%j.out" } else { "slurm-%A_%a.out" };
+        self.std_path(&self.spec.exec.std_out, default)
+    }
+
+    /// Where output goes, unless it was given a file.
+    pub(crate) fn std_err(&self) -> Value<'static> {
+        if self.spec.exec.std_err.is_empty() { self.std_out() } else { self.std_path(&self.spec.exec.std_err, "") }
+    }
+}
+
+/// Whether the run that the record is of has begun: a requeued job keeps its last attempt until the next.
+pub fn has_begun(row: &JobRow) -> bool {
+    row.attempts.last().is_some_and(|attempt| attempt.number > row.restarts)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_requeued_run_keeps_its_start_and_one_that_had_not_begun_has_none() {
+        let job = |state: JobState, restarts, requeue_pending| {
+            let attempts = vec![Attempt { number: 1, start_ms: 5_000, end_ms: 9_000, ..Attempt::default() }];
+            let row = JobRow { state: state.code(), restarts, requeue_pending, attempts, ..JobRow::default() };
+            Job { row, ..Job::default() }
+        };
+        assert_eq!(job(JobState::Pending, 0, true).start_ms(), 5_000);
+        assert_eq!(job(JobState::Pending, 1, false).start_ms(), 0);
+        assert!(!has_begun(&job(JobState::Cancelled, 1, false).row));
+    }
+}

@@ -1,0 +1,87 @@
+//! From values to text, in the forms that each command has for times and sizes.
+
+use jiff::tz::TimeZone;
+use muster_dialect::date::TimeFormat;
+use muster_dialect::memory::{SizeUnit, print_bytes, print_mib, print_mib_unconverted};
+use muster_dialect::time;
+
+use crate::field::{Field, Record};
+use crate::value::Value;
+
+/// How a command writes durations and limits.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Durations {
+    /// squeue: `1:02:03`, `UNLIMITED`.
+    Short,
+    /// sinfo: `1:02:03`, `infinite`.
+    Infinite,
+    /// sacct and scontrol: `01:02:03`, `UNLIMITED`.
+    Long,
+}
+
+/// How a command writes sizes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Sizes {
+    /// In the largest unit that is exact.
+    Exact,
+    /// `--noconvert`
+    Plain,
+    /// `--units`
+    In(SizeUnit),
+}
+
+/// Turns values into text.
+#[derive(Debug, Clone)]
+pub struct FieldPrinter {
+    /// The cluster's clock.
+    pub now_ms: u64,
+    pub zone: TimeZone,
+    pub times: TimeFormat,
+    pub durations: Durations,
+    pub sizes: Sizes,
+}
+
+impl FieldPrinter {
+    /// The text of a field of `record`.
+    pub fn field<R: Record>(&self, field: &Field<R>, record: &R) -> String {
+        self.text(record.value(field.take), field.absent)
+    }
+
+    /// `absent`: the text for a missing value.
+    pub fn text(&self, value: Value<'_>, absent: &str) -> String {
+        match value {
+            Value::Absent => absent.to_owned(),
+            Value::Text(text) | Value::Ranked(_, text) => text.into_owned(),
+            Value::Number(number) => number.to_string(),
+            Value::Flag(flag) => u8::from(flag).to_string(),
+            Value::Share(share) => format!("{:.14}", f64::from(share) / f64::from(u32::MAX)),
+            Value::Fraction(value, digits) => format!("{:.digits$}", value as f64 / (1_u64 << 32) as f64),
+            Value::Time(ms) => self.times.print((ms / 1000) as i64, (self.now_ms / 1000) as i64, &self.zone),
+            Value::Seconds(seconds) => match self.durations {
+                Durations::Long => time::long(seconds.try_into().unwrap_or(0)),
+                Durations::Short | Durations::Infinite => time::short_signed(seconds),
+            },
+            Value::Limit(limit) => match self.durations {
+                Durations::Short => limit.short(),
+                Durations::Infinite => limit.short_for_sinfo(),
+                Durations::Long => limit.to_string(),
+            },
+            Value::CpuTime(us) => time::cpu(us / 1_000_000, (us % 1_000_000) as u32),
+            Value::Mib(mib) => match self.sizes {
+                Sizes::Exact => print_mib(mib),
+                Sizes::Plain => print_mib_unconverted(mib),
+                Sizes::In(unit) => unit.print(mib.saturating_mul(1 << 20)),
+            },
+            Value::Transferred(bytes) if self.sizes == Sizes::Exact => SizeUnit::MIB.print(bytes),
+            Value::Bytes(bytes) | Value::Transferred(bytes) => match self.sizes {
+                Sizes::Exact => print_bytes(bytes),
+                Sizes::Plain => bytes.to_string(),
+                Sizes::In(unit) => unit.print(bytes),
+            },
+            Value::Tres(items) => {
+                let items = items.into_iter().map(|(name, amount)| format!("{name}={}", self.text(amount, "")));
+                items.collect::<Vec<_>>().join(",")
+            }
+        }
+    }
+}

@@ -1,0 +1,138 @@
+//! The value of a field, before it becomes text. JSON needs the number, a column its format, and sorting its order.
+
+use std::borrow::Cow;
+use std::cmp::Ordering;
+
+use muster_dialect::exit_code::ExitCode;
+use muster_dialect::time::TimeLimit;
+use muster_dialect::tres::sorted_by_name;
+
+/// A field's value.
+#[derive(Debug, Clone, PartialEq)]
+pub enum Value<'a> {
+    /// No value. Each field has its own text for that.
+    Absent,
+    Text(Cow<'a, str>),
+    Number(i64),
+    /// 1 or 0.
+    Flag(bool),
+    /// A text that is sorted by a number: a state, a job's id.
+    Ranked(u64, Cow<'a, str>),
+    /// A part of the largest 32-bit number.
+    Share(u32),
+    /// In units of 2⁻³², and how many digits are shown after the point.
+    Fraction(u64, usize),
+    /// Milliseconds since the epoch.
+    Time(u64),
+    /// A duration, seconds; negative: a job past its end.
+    Seconds(i64),
+    Limit(TimeLimit),
+    /// Microseconds on processors.
+    CpuTime(u64),
+    Mib(u64),
+    /// A measured size.
+    Bytes(u64),
+    /// Bytes that were read or written, which are shown in MiB.
+    Transferred(u64),
+    /// Amounts of resources: `cpu=2,mem=4G`.
+    Tres(Vec<(String, Value<'static>)>),
+}
+
+/// A text; an empty one counts as no value.
+pub(crate) fn text(text: &str) -> Value<'_> {
+    if text.is_empty() { Value::Absent } else { Value::Text(text.into()) }
+}
+
+/// The same of a text that was made for the listing.
+pub(crate) fn made(text: String) -> Value<'static> {
+    if text.is_empty() { Value::Absent } else { Value::Text(text.into()) }
+}
+
+/// Any number.
+pub(crate) fn number(number: impl TryInto<i64>) -> Value<'static> {
+    Value::Number(number.try_into().unwrap_or(i64::MAX))
+}
+
+/// A number, of which 0 means that nothing was asked for.
+pub(crate) fn asked(number: u32) -> Value<'static> {
+    if number == 0 { Value::Absent } else { Value::Number(number.into()) }
+}
+
+/// Milliseconds since the epoch; 0: not known.
+pub(crate) fn time(ms: u64) -> Value<'static> {
+    if ms == 0 { Value::Absent } else { Value::Time(ms) }
+}
+
+/// A duration.
+pub(crate) fn seconds(seconds: u64) -> Value<'static> {
+    Value::Seconds(seconds.try_into().unwrap_or(i64::MAX))
+}
+
+/// A limit as messages have it.
+pub(crate) fn limit(seconds: u32) -> Value<'static> {
+    Value::Limit(TimeLimit::from_field(seconds))
+}
+
+/// A list of resources, sorted by name. Its memory, `mem_mib`, is printed like other sizes.
+pub(crate) fn tres(list: &str, mem_mib: u64) -> Value<'static> {
+    let item = |(name, amount): (&str, &str)| match name {
+        "mem" => (name.to_owned(), Value::Mib(mem_mib)),
+        _ => (name.to_owned(), made(amount.to_owned())),
+    };
+    Value::Tres(sorted_by_name(list).split(',').filter_map(|it| it.split_once('=')).map(item).collect())
+}
+
+/// wait(2)'s status as `code:signal`.
+pub(crate) fn exit_code(wait_status: u32) -> Value<'static> {
+    Value::Ranked(wait_status.into(), ExitCode::from_wait_status(wait_status.cast_signed()).to_string().into())
+}
+
+impl Value<'_> {
+    /// Numbers and times by what they are, texts by their letters; what is not known comes last.
+    pub fn compare(&self, other: &Self) -> Ordering {
+        match (self.letters(), other.letters()) {
+            (Some(a), Some(b)) => a.cmp(b),
+            (Some(a), None) => a.cmp(""),
+            (None, Some(b)) => "".cmp(b),
+            (None, None) => self.rank().cmp(&other.rank()),
+        }
+    }
+
+    fn letters(&self) -> Option<&str> {
+        match self {
+            Self::Text(text) => Some(text),
+            _ => None,
+        }
+    }
+
+    fn rank(&self) -> i128 {
+        match self {
+            Self::Absent | Self::Text(_) | Self::Tres(_) => i128::MAX,
+            Self::Number(number) | Self::Seconds(number) => i128::from(*number),
+            Self::Flag(flag) => i128::from(*flag),
+            Self::Share(share) => i128::from(*share),
+            Self::Ranked(size, _)
+            | Self::Fraction(size, _)
+            | Self::Time(size)
+            | Self::CpuTime(size)
+            | Self::Mib(size)
+            | Self::Bytes(size)
+            | Self::Transferred(size) => i128::from(*size),
+            Self::Limit(limit) => limit.seconds().map_or(i128::from(i64::MAX), i128::from),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_is_not_known_is_sorted_last_and_an_empty_text_first() {
+        let order = |a: Value, b: Value| a.compare(&b);
+        assert_eq!(order(time(5), Value::Absent), Ordering::Less);
+        assert_eq!(order(Value::Seconds(90), Value::Limit(TimeLimit::Unlimited)), Ordering::Less);
+        assert_eq!(order(Value::Absent, text("a")), Ordering::Less);
+        assert_eq!(order(Value::Ranked(9, "a".into()), Value::Ranked(10, "b".into())), Ordering::Less);
+    }
+}
