@@ -2,7 +2,7 @@
 
 use jiff::tz::TimeZone;
 use muster_dialect::format::{parse_letters, parse_names, parse_widths};
-use muster_dialect::options::tables::{SBATCH, SQUEUE};
+use muster_dialect::options::tables::{SACCT, SQUEUE};
 use muster_dialect::pattern::{PatternJob, PatternPlace};
 use muster_dialect::{
     cpus_per_node, date, dependency, distribution, exit_code, hostlist, jobid, memory, options, pattern, script,
@@ -42,7 +42,7 @@ fn feed(text: &str) {
     let _ = parse_letters(text, Some).header(|_| "TITLE") + &parse_names(text, |_| Some(())).header(|()| "TITLE");
     let _ = parse_widths::<()>(text, |_| Vec::new());
     let words: Vec<String> = text.split(' ').map(str::to_owned).collect();
-    let _ = options::parse(&SBATCH, &words).map_err(|e| e.to_string());
+    let _ = options::parse(&SACCT, &words).map_err(|e| e.to_string());
     let _ = options::parse(&SQUEUE, &words).map_err(|e| e.to_string());
 }
 

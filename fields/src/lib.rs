@@ -3,6 +3,7 @@
 //! ```text
 //! answer ─► records ─► a table of fields: names, titles, typed values ─┬─► text: columns, order, `scontrol show`
 //!                                                                      └─► json
+//! options, variables, `scontrol update` ─► request: a table of what a job can request ─► job
 //! ```
 //!
 //! Everything here is a pure function. The clock and the time zone are arguments.
@@ -12,6 +13,7 @@ mod value;
 
 pub mod json;
 pub mod records;
+pub mod request;
 pub mod text;
 
 pub use field::{Columns, Field, Record};

@@ -2,12 +2,12 @@
 
 use jiff::tz::TimeZone;
 use muster_dialect::format::{Column, Width, parse_letters, parse_names, parse_widths};
-use muster_dialect::options::tables::{SALLOC, SBATCH, SRUN};
 use muster_dialect::pattern::{PatternJob, PatternPlace};
 use muster_dialect::{
     conf, cpus_per_node, date, dependency, distribution, exit_code, hostlist, jobid, memory, options, pattern, script,
     signal, state, step, time, tres,
 };
+use muster_fields::request::{SALLOC, SBATCH, SRUN};
 use muster_model::config::InForce;
 use muster_model::resources::licenses;
 use muster_proto::durable::{ConfigFile, ConfigFiles};

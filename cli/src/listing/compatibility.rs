@@ -2,19 +2,22 @@
 //! nothing, and fields without a value. `MUSTER_RENEW=1 cargo test -p muster-cli compatibility` writes them.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::LazyLock;
 
 use muster_dialect::options::tables::{
-    SACCT, SALLOC, SATTACH, SBATCH, SBCAST, SCANCEL, SCONTROL, SCRONTAB, SDIAG, SINFO, SPRIO, SQUEUE, SREPORT, SRUN,
-    SSHARE, SSTAT, STRIGGER,
+    SACCT, SATTACH, SBCAST, SCANCEL, SCONTROL, SCRONTAB, SDIAG, SINFO, SPRIO, SQUEUE, SREPORT, SSHARE, SSTAT, STRIGGER,
 };
 use muster_dialect::options::{Opt, Support, Table};
 use muster_fields::records::{HISTORY, JOBS, STEPS};
+use muster_fields::request::{SALLOC, SBATCH, SRUN};
 
 const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/compatibility.md");
-const COMMANDS: [Table; 17] = [
-    SBATCH, SRUN, SALLOC, SBCAST, SCANCEL, SQUEUE, SINFO, SACCT, SCONTROL, SDIAG, SPRIO, SSHARE, SREPORT, STRIGGER,
-    SATTACH, SCRONTAB, SSTAT,
-];
+static COMMANDS: LazyLock<[Table; 17]> = LazyLock::new(|| {
+    [
+        *SBATCH, *SRUN, *SALLOC, SBCAST, SCANCEL, SQUEUE, SINFO, SACCT, SCONTROL, SDIAG, SPRIO, SSHARE, SREPORT,
+        STRIGGER, SATTACH, SCRONTAB, SSTAT,
+    ]
+});
 
 #[test]
 fn the_page_lists_the_options_and_fields_of_the_code() {
@@ -44,7 +47,7 @@ fn options(table: &Table) -> impl Iterator<Item = &'static Opt> {
 /// A line for each group of commands that refuse the same options.
 fn refused() -> String {
     let mut commands: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-    for table in &COMMANDS {
+    for table in &*COMMANDS {
         for opt in options(table).filter(|opt| opt.support == Support::Refused) {
             commands.entry(opt.long).or_default().push(table.command);
         }
@@ -65,7 +68,7 @@ fn refused() -> String {
 /// A line for each reason why options change nothing.
 fn met() -> String {
     let mut reasons: BTreeMap<&str, Vec<String>> = BTreeMap::new();
-    for table in &COMMANDS {
+    for table in &*COMMANDS {
         for opt in options(table) {
             if let Support::Met(why) = opt.support {
                 reasons.entry(why).or_default().push(format!("{} --{}", table.command, opt.long));

@@ -1,23 +1,17 @@
-//! Applies options, one at a time. Each belongs to one of the modules in this folder.
+//! Applies options, one at a time. The table of `muster_fields` has those that go into the job.
 
+use muster_dialect::hostlist;
 use muster_dialect::options::Found;
+use muster_fields::request::{Input, OptionError, by_option};
 
 use super::draft::{Draft, GivenOption, Source};
-use super::option_error::OptionError;
-use super::{behaviour, client, placement, resources, task_options, timing, who};
+use super::{client, hint, step_options, task_hosts, task_options};
+use crate::connect::{Site, zone};
 
 /// Applies an option if it belongs to this group. Returns whether it did.
 type Group = fn(&mut Draft, GivenOption<'_>) -> Result<bool, OptionError>;
 
-const GROUPS: [Group; 7] = [
-    resources::apply,
-    placement::apply,
-    timing::apply,
-    who::apply,
-    behaviour::apply,
-    task_options::apply,
-    client::apply,
-];
+const GROUPS: [Group; 4] = [hint::apply, step_options::apply, task_options::apply, client::apply];
 
 impl Draft {
     /// Takes the options of one source, in their order.
@@ -35,6 +29,13 @@ impl Draft {
     pub(crate) fn apply(&mut self, name: &'static str, value: Option<&str>, source: Source) -> Result<(), OptionError> {
         let given = GivenOption { name, value, source };
         self.note(&given);
+        if let Some(field) = by_option(name).filter(|field| field.is_of_job()) {
+            hint::forget_beside(self, name);
+            let from_file = self.before_setting(given)?;
+            let value = from_file.as_deref().or(value);
+            field.set(&mut self.job, &Input { name, value, now_ms: self.now_ms, zone })?;
+            return self.after_setting(given);
+        }
         for group in GROUPS {
             if group(self, given)? {
                 return Ok(());
@@ -42,4 +43,42 @@ impl Draft {
         }
         Err(OptionError::NotBuilt(name.to_owned()))
     }
+
+    /// Returns the value if the user gave a file that has it.
+    fn before_setting(&self, given: GivenOption<'_>) -> Result<Option<String>, OptionError> {
+        match (given.name, given.text()) {
+            ("gres", "help") => Err(gres_help()),
+            ("nodefile", path) => hosts_of(path).map(Some),
+            ("nodelist" | "exclude", path) if path.contains('/') => hosts_of(path).map(Some),
+            _ => Ok(None),
+        }
+    }
+
+    /// What an option of the job also means for the step or for the command.
+    fn after_setting(&mut self, given: GivenOption<'_>) -> Result<(), OptionError> {
+        match given.name {
+            "mem" | "mem-per-cpu" | "mem-per-gpu" => self.choose_memory(&given)?,
+            "job-name" => self.step.name.clone_from(&self.job.name),
+            "exclusive" => self.step.exclusive = true,
+            "open-mode" => self.client.open_mode_given = true,
+            "gres" | "gpus-per-node" => {
+                let (client, list) = (&mut self.client, &mut self.job.request.tres_per_node);
+                list.clone_into(if given.name == "gres" { &mut client.gres } else { &mut client.gpus_per_node });
+                *list = format!("{},{}", client.gpus_per_node, client.gres).trim_matches(',').to_owned();
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+}
+
+fn hosts_of(path: &str) -> Result<String, OptionError> {
+    let invalid = |why| OptionError::Usage(format!("{why}\nInvalid --nodefile node file"));
+    task_hosts::read_file(path).map(|hosts| hostlist::fold(&hosts)).map_err(invalid)
+}
+
+fn gres_help() -> OptionError {
+    let types = Site::read().map(|site| site.config.gres_types.clone()).unwrap_or_default();
+    let lines: String = types.iter().map(|name| format!("{name}[[:type]:count]\n")).collect();
+    OptionError::Help(format!("Valid gres options are:\n{lines}"))
 }

@@ -1,14 +1,30 @@
 //! Options that stay on this side of the wire.
 
+use muster_fields::request::{OptionError, number};
+
 use super::draft::{Draft, GivenOption};
-use super::option_error::{OptionError, number};
-use crate::connect::{Export, Propagate};
+use crate::connect::{Export, Propagate, group_id, user_id};
 
 /// Takes the option if it is one of these.
 pub(super) fn apply(draft: &mut Draft, given: GivenOption<'_>) -> Result<bool, OptionError> {
     let text = given.text();
     let client = &mut draft.client;
     match given.name {
+        "chdir" => client.chdir = Some(text.to_owned()),
+        "array" => client.array = Some(text.to_owned()),
+        "uid" => client.uid = Some(root_only("uid", user_id(text).ok())?),
+        "gid" => client.gid = Some(root_only("gid", group_id(text))?),
+        "clusters" => client.cluster = Some(text.to_owned()),
+        "kill-on-invalid-dep" => match text.to_ascii_lowercase().as_str() {
+            word @ ("yes" | "no") => client.kill_on_invalid_dependency = Some(word == "yes"),
+            _ => return Err(OptionError::Specification(given.name)),
+        },
+        // A job always starts when all its nodes are ready.
+        "wait-all-nodes" => {
+            if number(given.name, text)? > 1 {
+                return Err(OptionError::Specification(given.name));
+            }
+        }
         "quiet" => client.quiet = true,
         "verbose" => client.verbose = verbosity(client.verbose, given.value),
         "parsable" => client.parsable = true,
@@ -62,4 +78,11 @@ fn kill_signal(value: Option<&str>) -> Result<u8, OptionError> {
     value.map_or(Ok(15), |text| {
         muster_dialect::signal::parse(text).map_err(|_| OptionError::Specification("kill-command"))
     })
+}
+
+fn root_only(option: &'static str, id: Option<u32>) -> Result<u32, OptionError> {
+    if !rustix::process::getuid().is_root() {
+        return Err(OptionError::Usage(format!("--{option} only permitted by root user")));
+    }
+    id.ok_or(OptionError::Specification(option))
 }

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use muster_proto::durable::{JobSpec, Request, StepSpec};
+use muster_fields::request::OptionError;
+use muster_proto::durable::{JobSpec, StepSpec};
 
 use super::client_side::ClientSide;
-use super::option_error::OptionError;
 
 /// Where an option was given. Later ones are stronger.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -20,10 +20,8 @@ pub(crate) enum Source {
 /// The request as it grows.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Draft {
-    /// For `Submit`. Its request is [`Draft::request`], put in at the end.
+    /// For `Submit`.
     pub job: JobSpec,
-    /// Requested resources.
-    pub request: Request,
     /// Options that only steps have.
     pub step: StepSpec,
     /// Options that the command carries out itself.
@@ -34,7 +32,7 @@ pub(crate) struct Draft {
     given: BTreeMap<&'static str, Source>,
     /// The last value of each option that was given.
     pub(super) values: BTreeMap<&'static str, Option<String>>,
-    now_ms: u64,
+    pub(super) now_ms: u64,
 }
 
 /// An option that the groups below may apply.
@@ -58,7 +56,6 @@ impl Draft {
     pub(crate) fn new(now_ms: u64) -> Self {
         Self {
             job: JobSpec::default(),
-            request: Request::default(),
             step: StepSpec::default(),
             client: ClientSide::default(),
             memory: None,
@@ -79,10 +76,6 @@ impl Draft {
         self.given.get(name).is_some_and(|at| *at >= source)
     }
 
-    pub(super) fn now_ms(&self) -> u64 {
-        self.now_ms
-    }
-
     /// Notes which way of asking for memory is used; a stronger source takes the place of a weaker one.
     pub(super) fn choose_memory(&mut self, given: &GivenOption<'_>) -> Result<(), OptionError> {
         if let Some((source, name)) = self.memory
@@ -93,9 +86,6 @@ impl Draft {
             return Err(OptionError::Fatal("--mem, --mem-per-cpu, and --mem-per-gpu are mutually exclusive.".into()));
         }
         self.memory = Some((given.source, given.name));
-        self.request.mem_per_node_mib = None;
-        self.request.mem_per_cpu_mib = None;
-        self.request.mem_per_gres_mib = 0;
         Ok(())
     }
 }

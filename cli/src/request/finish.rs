@@ -1,12 +1,10 @@
 //! The last step: what a draft becomes when the options are all applied.
 
-use muster_dialect::errno::ESLURM_INVALID_ARRAY;
-use muster_dialect::hostlist;
-use muster_dialect::jobid;
-use muster_proto::durable::{ArraySpec, Exec, Identity, JobKind, JobSpec, TaskRange};
+use muster_fields::request::OptionError;
+use muster_fields::request::array_spec;
+use muster_proto::durable::{Exec, Identity, JobKind, JobSpec};
 
 use super::draft::Draft;
-use super::option_error::OptionError;
 use crate::connect::{Here, Propagate, Site, captured};
 
 /// Facts that the command knows besides its options.
@@ -33,7 +31,6 @@ impl Draft {
             return Err(OptionError::Refused("Incompatible begin and deadline time specification".into()));
         }
         self.complete_counts(site, command.kind)?;
-        self.count_required_nodes()?;
         let array = self.client.array.as_deref().filter(|text| !text.is_empty());
         let array = array.map(|text| array_spec(text, site.config.max_array_size)).transpose()?;
         let propagate = self.client.propagate.unwrap_or_else(|| configured(site));
@@ -44,7 +41,6 @@ impl Draft {
         }
         Ok(JobSpec {
             kind: command.kind.into(),
-            request: self.request,
             kill_on_invalid_dependency: self.client.kill_on_invalid_dependency == Some(true),
             array,
             command: command.script,
@@ -81,23 +77,6 @@ impl Draft {
             _ => Ok(()),
         }
     }
-
-    /// The job needs at least as many nodes as `-w` names. The cluster refuses an invalid list.
-    fn count_required_nodes(&mut self) -> Result<(), OptionError> {
-        let request = &mut self.request;
-        let Ok(mut named) = hostlist::parse(&request.required_nodes) else { return Ok(()) };
-        hostlist::sort(&mut named);
-        named.dedup();
-        let count = u32::try_from(named.len()).unwrap_or(u32::MAX);
-        if count <= request.min_nodes {
-            return Ok(());
-        }
-        if request.max_nodes > 0 && request.max_nodes < count {
-            return Err(OptionError::Refused(format!("invalid number of nodes (-N {count}-{})", request.max_nodes)));
-        }
-        request.min_nodes = count;
-        Ok(())
-    }
 }
 
 /// Resource limits that are sent if the user does not choose them.
@@ -120,42 +99,9 @@ pub(crate) fn directory(chdir: Option<&str>, current: &str) -> String {
     }
 }
 
-/// The tasks as ranges of even steps.
-fn array_spec(text: &str, max_array_size: u32) -> Result<ArraySpec, OptionError> {
-    let spec =
-        jobid::ArraySpec::parse(text, max_array_size).map_err(|_| OptionError::Submission(ESLURM_INVALID_ARRAY))?;
-    Ok(ArraySpec { ranges: ranges(&spec.ids), max_running: spec.limit.unwrap_or(0) })
-}
-
-/// Ascending ids as few ranges: each is as long as its step stays the same.
-pub(crate) fn ranges(ids: &[u32]) -> Vec<TaskRange> {
-    let mut out: Vec<TaskRange> = Vec::new();
-    for id in ids {
-        match out.last_mut() {
-            Some(range) if range.first == range.last => {
-                range.step = id - range.last;
-                range.last = *id;
-            }
-            Some(range) if range.last.checked_add(range.step) == Some(*id) => range.last = *id,
-            _ => out.push(TaskRange { first: *id, last: *id, step: 1 }),
-        }
-    }
-    out
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn arrays_become_ranges() {
-        let range = |first, last, step| TaskRange { first, last, step };
-        let spec = array_spec("1,3,5-9:2%2", 100).expect("valid");
-        assert_eq!((spec.ranges, spec.max_running), (vec![range(1, 9, 2)], 2));
-        assert_eq!(array_spec("0-9,20", 100).expect("valid").ranges, [range(0, 9, 1), range(20, 20, 1)]);
-        assert_eq!(array_spec("7", 100).expect("valid").ranges, [range(7, 7, 1)]);
-        assert_eq!(array_spec("1-5000", 1001), Err(OptionError::Submission(ESLURM_INVALID_ARRAY)));
-    }
 
     #[test]
     fn directories_are_absolute() {

@@ -111,15 +111,16 @@ fn fill(head: &str, words: &[String], indent: usize, out: &mut String) {
 #[cfg(test)]
 mod tests {
     use muster_dialect::options::tables::{
-        SACCT, SALLOC, SBATCH, SBCAST, SCANCEL, SCONTROL, SDIAG, SINFO, SPRIO, SQUEUE, SREPORT, SRUN, SSHARE,
+        SACCT, SBCAST, SCANCEL, SCONTROL, SDIAG, SINFO, SPRIO, SQUEUE, SREPORT, SSHARE,
     };
+    use muster_fields::request::{SALLOC, SBATCH, SRUN};
 
     use super::*;
 
     #[test]
     fn every_option_of_the_built_commands_is_explained() {
         let all =
-            [SACCT, SALLOC, SBATCH, SBCAST, SCANCEL, SCONTROL, SDIAG, SINFO, SPRIO, SQUEUE, SREPORT, SRUN, SSHARE];
+            [SACCT, *SALLOC, *SBATCH, SBCAST, SCANCEL, SCONTROL, SDIAG, SINFO, SPRIO, SQUEUE, SREPORT, *SRUN, SSHARE];
         for table in all {
             for opt in listed(&table) {
                 let name = format!("{} --{}", table.command, opt.long);
@@ -136,7 +137,7 @@ mod tests {
         assert!(text.contains("\n  -A, --account=name          charge the job to this account\n"), "{text}");
         assert!(text.contains("\n      --wrap=command          a command instead of a script\n"));
         assert!(text.contains("\nHelp options:\n  -h, --help "));
-        for table in [SBATCH, SRUN, SQUEUE, SCANCEL] {
+        for table in [*SBATCH, *SRUN, SQUEUE, SCANCEL] {
             assert!(help(&table).lines().all(|line| line.len() <= COLUMNS + 8), "{}", table.command);
         }
     }

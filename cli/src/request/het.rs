@@ -2,6 +2,7 @@
 
 use muster_dialect::options::{Found, Parsed, Table};
 use muster_dialect::{errno, het};
+use muster_fields::request::OptionError;
 use muster_proto::durable::{JobSpec, JobTarget};
 use muster_proto::wire::{JobInfo, ListJobs};
 
@@ -9,7 +10,6 @@ use super::allocation::{Granted, give_back};
 use super::command_line;
 use super::draft::Draft;
 use super::finish::Command;
-use super::option_error::OptionError;
 use crate::connect::{Client, Here, Refusal, Reporter, Site, Variables};
 
 /// As [`command_line::read`], for each component. A `:` counts before the script or command. For srun it counts

@@ -3,9 +3,10 @@
 mod table;
 
 use muster_dialect::options::Table;
+use muster_fields::request::OptionError;
+use muster_fields::request::options_in;
 
 use super::draft::{Draft, Source};
-use super::option_error::OptionError;
 use crate::connect::Variables;
 use table::Form;
 
@@ -30,7 +31,7 @@ pub(crate) fn variables_of<'a>(command: &str, variables: &'a Variables) -> Vec<(
 /// # Errors
 /// The first value that is not valid.
 pub(crate) fn from_environment(draft: &mut Draft, table: &Table, variables: &Variables) -> Result<(), OptionError> {
-    for (option, value) in variables_of(table.command, variables) {
+    for (option, value) in options_in(table.command, |name| variables.get(name)) {
         draft.apply(option, value, Source::Environment)?;
     }
     Ok(())

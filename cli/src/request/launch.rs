@@ -1,6 +1,7 @@
 //! Options of srun for the start of a step.
 
-use super::option_error::{OptionError, number};
+use muster_fields::request::{OptionError, number};
+
 use super::transfer::TransferOptions;
 
 /// `None`: the configuration decides.

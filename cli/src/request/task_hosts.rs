@@ -2,9 +2,9 @@
 
 use muster_dialect::distribution::arbitrary;
 use muster_dialect::hostlist;
+use muster_fields::request::OptionError;
 
 use super::draft::{Draft, Source};
-use super::option_error::OptionError;
 use crate::connect::os_error;
 
 /// The variable in which a job passes its `--nodelist` on to its steps.
@@ -20,7 +20,7 @@ impl Draft {
         let own = if self.client.is_srun { Source::CommandLine } else { Source::Script };
         let (has_tasks, has_distribution) = (self.is_given("ntasks", own), self.is_given("distribution", own));
         let Some(mut hosts) = self.task_hosts(has_distribution)? else { return Ok(()) };
-        let request = &mut self.request;
+        let request = &mut self.job.request;
         if hosts.len() < if has_tasks { request.ntasks as usize } else { 1 } {
             return Err(bad_file("Too few NodeNames in Slurm Hostfile"));
         }
@@ -40,11 +40,11 @@ impl Draft {
     /// From `--nodelist`, the host file, or the job.
     fn task_hosts(&self, has_distribution: bool) -> Result<Option<Vec<String>>, OptionError> {
         let variable = |name| std::env::var(name).ok().filter(|text| !text.is_empty());
-        let given = Some(self.request.required_nodes.clone()).filter(|list| !list.is_empty());
+        let given = Some(self.job.request.required_nodes.clone()).filter(|list| !list.is_empty());
         if let (None, Some(path)) = (&given, variable("SLURM_HOSTFILE")) {
             return read_file(&path).map(Some).map_err(|why| bad_file(&why));
         }
-        if self.request.distribution != "arbitrary" {
+        if self.job.request.distribution != "arbitrary" {
             return Ok(None);
         }
         match given.or_else(|| variable(OF_JOB)).and_then(|list| arbitrary::read_hostfile(&list)) {

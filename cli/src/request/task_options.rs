@@ -1,11 +1,10 @@
-//! How nodes bind, measure and enclose tasks: `--cpu-bind`, `--mem-bind`, `--cpu-freq`, `--acctg-freq`, `--container`.
+//! How nodes bind and enclose tasks: `--cpu-bind`, `--mem-bind`, `--container`.
 
 use muster_dialect::binding::{CpuBind, MemBind};
-use muster_dialect::cpu_frequency::CpuFrequency;
+use muster_fields::request::OptionError;
 use muster_proto::durable::TaskOptions;
 
 use super::draft::{Draft, GivenOption};
-use super::option_error::OptionError;
 use crate::connect::Variables;
 
 const CPU_HELP: &str = "\
@@ -42,12 +41,6 @@ pub(super) fn apply(draft: &mut Draft, given: GivenOption<'_>) -> Result<bool, O
             MemBind::parse(text).map_err(|e| OptionError::Usage(e.to_string()))?;
             append(&mut options.get_or_insert_default().mem_bind, text);
         }
-        "cpu-freq" => {
-            let asked = CpuFrequency::parse(text)
-                .map_err(|e| OptionError::Usage(format!("{e}\nInvalid --cpu-freq argument")))?;
-            options.get_or_insert_default().cpu_frequency = asked.to_string();
-        }
-        "acctg-freq" => options.get_or_insert_default().sample_s = sample_s(text)?,
         "container" => {
             let path = std::path::absolute(text).map_err(|_| OptionError::Specification("container"))?;
             options.get_or_insert_default().container = path.to_string_lossy().into_owned();
@@ -61,23 +54,6 @@ fn append(words: &mut String, more: &str) {
     *words = format!("{words},{more}").trim_matches(',').to_owned();
 }
 
-/// `30` or `task=30`. Only tasks are sampled, so other kinds can only be turned off.
-fn sample_s(text: &str) -> Result<Option<u32>, OptionError> {
-    let mut found = None;
-    for item in text.to_ascii_lowercase().split(',') {
-        let (kind, seconds) = item.split_once('=').unwrap_or(("task", item));
-        match (kind, seconds.parse()) {
-            ("task", Ok(seconds)) => found = Some(seconds),
-            ("energy" | "network" | "filesystem", Ok(0)) => {}
-            ("energy" | "network" | "filesystem", Ok(_)) => {
-                return Err(OptionError::NotBuilt(format!("acctg-freq={item}")));
-            }
-            _ => return Err(OptionError::Refused(format!("Invalid --acctg-freq specification: {item}"))),
-        }
-    }
-    Ok(found)
-}
-
 /// Removes `SLURM_CPU_BIND` if a node has set it. It describes the step in which this srun runs, and may not fit another.
 pub(crate) fn forget_binding(variables: &mut Variables) {
     let part = |name| variables.get(&format!("SLURM_CPU_BIND_{name}")).unwrap_or_default().to_owned();
@@ -89,7 +65,7 @@ pub(crate) fn forget_binding(variables: &mut Variables) {
 impl Draft {
     /// For a step, with the binding that other options imply.
     pub(crate) fn task_options(&self) -> Option<Box<TaskOptions>> {
-        let request = &self.request;
+        let request = &self.job.request;
         let mut cpu_bind = String::from(match self.client.hint.as_deref() {
             Some("compute_bound" | "memory_bound") => "cores",
             Some(_) => "threads",

@@ -1,9 +1,10 @@
 //! Options, and the request that they create.
 
-use muster_dialect::options::{parse, tables::SBATCH};
+use muster_dialect::options::parse;
+use muster_fields::request::{OptionError, SBATCH};
 use muster_proto::durable::{JobSpec, Request, Sharing};
 
-use super::{Draft, OptionError, Source, from_environment};
+use super::{Draft, Source, from_environment};
 use crate::connect::Variables;
 
 const NOW_MS: u64 = 1_800_000_000_000;
@@ -20,9 +21,9 @@ fn draft(environment: &[(&str, &str)], script: &[&str], line: &[&str]) -> Result
     Ok(draft)
 }
 
-pub(super) fn of(line: &[&str]) -> (JobSpec, Request) {
+fn of(line: &[&str]) -> (JobSpec, Request) {
     let draft = draft(&[], &[], line).expect("valid values");
-    (draft.job, draft.request)
+    (draft.job.clone(), draft.job.request)
 }
 
 #[test]
@@ -58,7 +59,7 @@ fn sizes_are_kept_with_whether_they_were_asked_for() {
 #[test]
 fn a_stronger_source_changes_the_kind_of_memory() {
     let stronger = draft(&[("SBATCH_MEM_PER_NODE", "1G")], &["--mem=2G"], &["--mem-per-cpu=500"]).expect("valid");
-    assert_eq!((stronger.request.mem_per_node_mib, stronger.request.mem_per_cpu_mib), (None, Some(500)));
+    assert_eq!((stronger.job.request.mem_per_node_mib, stronger.job.request.mem_per_cpu_mib), (None, Some(500)));
     assert!(matches!(draft(&[], &[], &["--mem=1", "--mem-per-gpu=1"]), Err(OptionError::Fatal(_))));
     assert_eq!(of(&["--mem=0"]).1.mem_per_node_mib, Some(0));
 }

@@ -4,8 +4,8 @@ use std::path::Path;
 use std::process::Command;
 
 use muster_dialect::conf::Config;
+use muster_fields::request::OptionError;
 
-use super::option_error::OptionError;
 use crate::connect::os_error;
 
 /// `None`: `BcastParameters` or `BcastExclude` decides.

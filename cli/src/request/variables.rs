@@ -33,7 +33,7 @@ impl Draft {
 
     /// Variables of the options that were given.
     pub(crate) fn name_options(&self, out: &mut Variables) {
-        let request = &self.request;
+        let request = &self.job.request;
         let counts = [
             ("SLURM_NTASKS", request.ntasks),
             ("SLURM_NPROCS", request.ntasks),
@@ -64,7 +64,7 @@ impl Draft {
 
     /// GPUs that were asked for: of a job, since what a step asks for is not named.
     pub(crate) fn name_gpus(&self, out: &mut Variables) {
-        let request = &self.request;
+        let request = &self.job.request;
         if !self.step.gpu_bind.is_empty() {
             out.set("SLURM_GPU_BIND", self.step.gpu_bind.as_str());
         }
@@ -89,7 +89,7 @@ impl Draft {
 
     /// Memory that was asked for. An salloc does not name what a default gives.
     pub(crate) fn name_memory(&self, out: &mut Variables) {
-        let request = &self.request;
+        let request = &self.job.request;
         let memory = [("SLURM_MEM_PER_NODE", request.mem_per_node_mib), ("SLURM_MEM_PER_CPU", request.mem_per_cpu_mib)];
         for (name, mib) in memory {
             if let Some(mib) = mib {

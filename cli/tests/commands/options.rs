@@ -6,29 +6,33 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
+use std::sync::LazyLock;
 
 use muster_dialect::options::{Opt, Support, Table, Takes, tables};
+use muster_fields::request::{SALLOC, SBATCH, SRUN};
 
 use crate::controller::Requests;
 use crate::{cluster, compare, start, words};
 
 /// Each command with a command line for the test. The option replaces the star.
-const COMMANDS: [(Table, &str); 14] = [
-    (tables::SACCT, "sacct * -a"),
-    (tables::SACCTMGR, "sacctmgr * list user"),
-    (tables::SALLOC, "salloc * true"),
-    (tables::SBATCH, "sbatch * job.sh"),
-    (tables::SBCAST, "sbcast * -j101 slurm.conf /tmp/x"),
-    (tables::SCANCEL, "scancel * 101"),
-    (tables::SCONTROL, "scontrol * show job 101"),
-    (tables::SDIAG, "sdiag *"),
-    (tables::SINFO, "sinfo *"),
-    (tables::SPRIO, "sprio *"),
-    (tables::SQUEUE, "squeue *"),
-    (tables::SREPORT, "sreport * user top"),
-    (tables::SRUN, "srun * true"),
-    (tables::SSHARE, "sshare *"),
-];
+static COMMANDS: LazyLock<[(Table, &str); 14]> = LazyLock::new(|| {
+    [
+        (tables::SACCT, "sacct * -a"),
+        (tables::SACCTMGR, "sacctmgr * list user"),
+        (*SALLOC, "salloc * true"),
+        (*SBATCH, "sbatch * job.sh"),
+        (tables::SBCAST, "sbcast * -j101 slurm.conf /tmp/x"),
+        (tables::SCANCEL, "scancel * 101"),
+        (tables::SCONTROL, "scontrol * show job 101"),
+        (tables::SDIAG, "sdiag *"),
+        (tables::SINFO, "sinfo *"),
+        (tables::SPRIO, "sprio *"),
+        (tables::SQUEUE, "squeue *"),
+        (tables::SREPORT, "sreport * user top"),
+        (*SRUN, "srun * true"),
+        (tables::SSHARE, "sshare *"),
+    ]
+});
 
 /// Lines for options that change nothing in the usual one.
 const LINES: &[(&str, &str)] = &[
@@ -159,7 +163,7 @@ fn each_option_has_an_effect_or_is_refused() {
     std::fs::write(path("job.sh"), "#!/bin/sh\n").expect("the directory is ours");
     std::fs::write(path("pbs.sh"), "#!/bin/sh\n#PBS -N torque\n").expect("the directory is ours");
     let mut wrong = Vec::new();
-    for (table, usual) in COMMANDS {
+    for (table, usual) in *COMMANDS {
         let mut plain = BTreeMap::new();
         let mut text = String::new();
         for opt in table.options.iter().filter(|opt| opt.means == opt.long) {

@@ -134,6 +134,3 @@ impl Table {
         self.options.iter().find(own)
     }
 }
-
-#[cfg(test)]
-mod tests;

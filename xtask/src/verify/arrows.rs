@@ -19,7 +19,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("muster-migrate", &["muster-dialect", "muster-model", "muster-proto", "muster-raft-store"]),
     ("muster-simulate", &["muster-dialect", "muster-model", "muster-proto"]),
     ("muster-cli", &["muster-channel", "muster-dialect", "muster-fields", "muster-proto", "muster-simulate"]),
-    ("muster-fuzz", &["muster-dialect", "muster-model", "muster-proto"]),
+    ("muster-fuzz", &["muster-dialect", "muster-fields", "muster-model", "muster-proto"]),
     ("xtask", &["muster-channel", "muster-dialect", "muster-model", "muster-noded", "muster-proto", "muster-simulate"]),
 ];
 

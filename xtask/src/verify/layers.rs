@@ -37,7 +37,7 @@ const LAYERS: &[(&str, &str)] = &[
         "connections, descriptors, groups, names, programs, session_tokens, symlinks ← credentials, log, peers ← home, network \
          ← platform, server ← client, tls ← joining",
     ),
-    ("fields/src", "value ← field ← records ← json, text"),
+    ("fields/src", "value ← field ← records ← json, text; request"),
     ("cli/src", "connect ← listing, request ← commands"),
 ];
 

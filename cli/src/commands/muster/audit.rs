@@ -5,6 +5,7 @@ use muster_dialect::date;
 use muster_dialect::errno::SlurmError;
 use muster_dialect::jobid::JobSpec;
 use muster_dialect::printable::printable;
+use muster_fields::request::target;
 use muster_proto::durable::AuditRow;
 use muster_proto::wire::{ListAudit, reply, request};
 use serde_json::json;
@@ -12,7 +13,6 @@ use serde_json::json;
 use super::table::aligned;
 use super::{REPORTER, print, told, with_site};
 use crate::connect::{Reach, Refusal, block_on, local, now_ms, unexpected, user_id, zone};
-use crate::request::target;
 
 pub(super) const USAGE: &str =
     "usage: muster audit [--user NAME[,NAME]] [--job ID[,ID]] [--since TIME] [--until TIME] [--limit N|all] [--json]";

@@ -3,13 +3,13 @@
 
 use muster_channel::{CallError, Watching};
 use muster_dialect::jobid::JobSpec;
+use muster_fields::request::target;
 use muster_proto::wire::watched::Kind;
 use muster_proto::wire::{Watch, Watched};
 
 use super::watch_text::{Line, lines};
 use super::{REPORTER, told, with_site};
 use crate::connect::{Reach, Refusal, block_on, to_stdout, user_id};
-use crate::request::target;
 
 pub(super) const USAGE: &str =
     "usage: muster watch [--since INDEX] [--jobs] [--steps] [--nodes] [--job ID[,ID]] [--user NAME[,NAME]] [--json]";

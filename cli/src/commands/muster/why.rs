@@ -1,12 +1,12 @@
 //! `muster why JOBID`: why a job does not start, when it should, and what would let it start now.
 
 use muster_dialect::jobid::JobSpec;
+use muster_fields::request::target;
 use muster_proto::wire::{JobWhy, WhyJob, reply, request};
 use serde_json::json;
 
 use super::{REPORTER, print, told, with_site};
 use crate::connect::{Refusal, block_on, local};
-use crate::request::target;
 
 pub(super) fn run(word: &str, json: bool) -> u8 {
     let Ok(id) = JobSpec::parse(word) else { return told(&format!("Invalid job id specified: {word}")) };

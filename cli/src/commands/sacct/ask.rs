@@ -2,6 +2,7 @@
 
 use muster_fields::json;
 use muster_fields::records::{Job, Run};
+use muster_fields::request::target;
 use muster_fields::text::Durations;
 use muster_proto::durable::{JobRow, JobTarget};
 use muster_proto::wire::{JobList, ListAccounting, ListHistory, reply, request};
@@ -9,7 +10,6 @@ use muster_proto::wire::{JobList, ListAccounting, ListHistory, reply, request};
 use super::query::HistoryQuery;
 use crate::connect::{Reach, Refusal, Reporter, to_stdout};
 use crate::listing::Options;
-use crate::request::target;
 
 pub(super) async fn run(reach: &Reach, query: &HistoryQuery, options: Options<'_>, reporter: Reporter) -> u8 {
     let question = ListHistory {

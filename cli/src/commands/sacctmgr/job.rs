@@ -2,6 +2,7 @@
 
 use muster_dialect::jobid::JobSpec;
 use muster_fields::records::Job;
+use muster_fields::request::target;
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::{JobAmendment, ModifyJobs, PastJob, job_amendment::Field};
 use muster_proto::wire::ListHistory;
@@ -11,7 +12,6 @@ use super::session::{Session, Statement};
 use super::stop::Stop;
 use super::word::Word;
 use crate::connect::{block_on, local, now_ms, to_stdout};
-use crate::request::target;
 
 const CONDITIONS: &[Known] = &[
     (Key::Clusters, "clusters", 1),

@@ -3,11 +3,11 @@
 mod hold;
 mod program;
 
-use muster_dialect::options::tables::SALLOC;
+use muster_fields::request::SALLOC;
 use muster_proto::durable::JobKind;
 
 use crate::connect::{Here, Reach, Reporter, Site, Variables, block_on, now_ms};
-use crate::request::{Command, Draft, Signals, Source, from_environment, het, obtain};
+use crate::request::{Command, Draft, Signals, Source, from_environment, het, obtain, report};
 use hold::Held;
 use program::Program;
 
@@ -29,7 +29,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
         let applied = from_environment(&mut draft, &SALLOC, &mine)
             .and_then(|()| draft.apply_all(&parsed.options, Source::CommandLine));
         if let Err(bad) = applied {
-            return bad.report(reporter);
+            return report(&bad, reporter);
         }
         draft.report_options(reporter);
         drafts.push(draft);
@@ -69,7 +69,7 @@ async fn allocate(
     let chdir = client.chdir.clone();
     let (job, further) = match het::into_jobs(drafts.into_iter().map(|draft| (draft, command.clone())), &here, site) {
         Ok(jobs) => jobs,
-        Err(bad) => return bad.report(reporter),
+        Err(bad) => return report(&bad, reporter),
     };
     let Ok(mut signals) = Signals::install() else {
         reporter.error("signals cannot be waited for");

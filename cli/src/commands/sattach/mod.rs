@@ -7,11 +7,12 @@ use muster_dialect::hostlist;
 use muster_dialect::jobid::JobSpec;
 use muster_dialect::options::tables::SATTACH;
 use muster_dialect::step::StepId;
+use muster_fields::request::target;
 use muster_proto::wire::{JobNodes, ListSteps, StepMade, reply, request};
 
 use super::srun::tasks::Tasks;
 use crate::connect::{Reach, Refusal, block_on, failed, open, to_stdout, unexpected};
-use crate::request::{command_line, target};
+use crate::request::{command_line, report};
 use watch::Watch;
 
 /// Runs the command with the words after its name.
@@ -21,7 +22,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
 
 fn attach(words: &[String]) -> Result<u8, u8> {
     let (parsed, reporter) = command_line::read(&SATTACH, words)?;
-    let watch = Watch::of(&parsed, reporter).map_err(|bad| bad.report(reporter))?;
+    let watch = Watch::of(&parsed, reporter).map_err(|bad| report(&bad, reporter))?;
     let (job, step_id) = operand(&parsed.operands).map_err(|why| {
         reporter.error(why);
         reporter.bare("Usage: sattach [options] <jobid.stepid>");

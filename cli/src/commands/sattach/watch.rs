@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use muster_dialect::options::Parsed;
+use muster_fields::request::OptionError;
 use muster_proto::wire::{Output, StepMade, from_tasks};
 
 use crate::commands::srun::links::Links;
@@ -12,7 +13,6 @@ use crate::commands::srun::streams::{Input, OutputFiles};
 use crate::commands::srun::tasks::{Tasks, exit_code};
 use crate::commands::srun::{stdin, terminal};
 use crate::connect::{Reach, Reporter, failed};
-use crate::request::OptionError;
 
 /// The options. A filter is the only task of its stream.
 pub(super) struct Watch {

@@ -4,14 +4,14 @@ mod script;
 mod send;
 mod wait;
 
-use muster_dialect::options::tables::SBATCH;
 use muster_dialect::options::{self, Parsed};
 use muster_dialect::pbs;
 use muster_dialect::script::directives;
+use muster_fields::request::{OptionError, SBATCH};
 use muster_proto::durable::JobKind;
 
 use crate::connect::{Here, Reporter, Site, Variables, now_ms, refusal};
-use crate::request::{Command, Draft, OptionError, Source, from_environment, het};
+use crate::request::{Command, Draft, Source, from_environment, het, report};
 use script::{Origin, SCRIPT_BYTES_DEFAULT, origin};
 pub(crate) use send::Submission;
 
@@ -62,7 +62,7 @@ fn prepare(parsed: &[Parsed], site: &Site, words: &[String], reporter: Reporter)
         script: absolute(&origin, &here.directory),
     };
     let drafts = drafts.into_iter().map(|draft| (draft, command.clone()));
-    let (mut job, components) = het::into_jobs(drafts, &here, site).map_err(|bad| bad.report(reporter))?;
+    let (mut job, components) = het::into_jobs(drafts, &here, site).map_err(|bad| report(&bad, reporter))?;
     job.export_none = client.get_user_env || client.export.as_ref().is_some_and(crate::connect::Export::wants_login);
     if !client.open_mode_given {
         job.exec.append = site.config.job_file_append;
@@ -101,15 +101,15 @@ fn draft(
     reporter: Reporter,
 ) -> Result<Draft, u8> {
     let mut draft = Draft::new(now_ms());
-    let report = |bad: OptionError| bad.report(reporter);
-    draft.apply_all(&lines.options, Source::Script).map_err(report)?;
+    let refuse = |bad: OptionError| report(&bad, reporter);
+    draft.apply_all(&lines.options, Source::Script).map_err(refuse)?;
     if !(parsed.has("ignore-pbs") || lines.has("ignore-pbs") || variables.get("SBATCH_IGNORE_PBS").is_some()) {
         let pbs = pbs::translate(&script_words(text, "#PBS", origin, reporter)?);
         pbs.unknown.iter().for_each(|option| reporter.bare(&format!("sbatch: warning: #PBS {option} has no effect")));
-        draft.apply_all(&script_options(&pbs.options, reporter)?.options, Source::Pbs).map_err(report)?;
+        draft.apply_all(&script_options(&pbs.options, reporter)?.options, Source::Pbs).map_err(refuse)?;
     }
-    from_environment(&mut draft, &SBATCH, variables).map_err(report)?;
-    draft.apply_all(&parsed.options, Source::CommandLine).map_err(report)?;
+    from_environment(&mut draft, &SBATCH, variables).map_err(refuse)?;
+    draft.apply_all(&parsed.options, Source::CommandLine).map_err(refuse)?;
     draft.report_options(reporter);
     Ok(draft)
 }

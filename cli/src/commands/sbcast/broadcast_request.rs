@@ -2,10 +2,11 @@
 
 use muster_dialect::jobid::JobSpec;
 use muster_dialect::options::Parsed;
+use muster_fields::request::OptionError;
 use thiserror::Error;
 
 use crate::connect::{Reporter, Variables};
-use crate::request::{OptionError, TransferOptions, variables_of};
+use crate::request::{TransferOptions, variables_of};
 
 /// Copies at a time: Slurm's own bound.
 const FANOUT_MAX: usize = 8;

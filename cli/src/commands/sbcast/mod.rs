@@ -15,7 +15,7 @@ use muster_dialect::state::JobState;
 use muster_proto::wire::{BroadcastStart, JobNodes, NodeAddresses, StepPlace, reply, request};
 
 use crate::connect::{Here, Reach, Refusal, Reporter, Variables, block_on, open, os_error, unexpected};
-use crate::request::{Granted, command_line, het};
+use crate::request::{Granted, command_line, het, report};
 use broadcast_request::BroadcastRequest;
 use node::Copy;
 
@@ -38,7 +38,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
     request.compress = request.transfer.compresses(&site.config);
     match request.transfer.libraries(&request.source, &site.config) {
         Ok(libraries) => block_on(to_components(&reach, &request, &libraries, reporter)),
-        Err(error) => error.report(reporter),
+        Err(error) => report(&error, reporter),
     }
 }
 

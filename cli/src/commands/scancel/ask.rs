@@ -9,12 +9,12 @@ use muster_dialect::jobid::{ArraySel, JobSpec};
 use muster_dialect::printable::printable;
 use muster_dialect::state::JobState;
 use muster_fields::records::Job;
+use muster_fields::request::target;
 use muster_proto::wire::ListJobs;
 
 use super::kill;
 use super::query::CancelQuery;
 use crate::connect::{Client, Refusal, Reporter};
-use crate::request::target;
 
 /// Goes through the ids, or else through the jobs that match. The exit code.
 pub(crate) async fn each(client: &Client, query: &CancelQuery, reporter: Reporter) -> u8 {

@@ -3,12 +3,12 @@
 use muster_channel::CallError;
 use muster_dialect::errno;
 use muster_dialect::jobid::JobSpec;
+use muster_fields::request::target;
 use muster_proto::durable::CancelJobs;
 use muster_proto::wire::{Done, reply, request};
 
 use super::query::CancelQuery;
 use crate::connect::{Client, Refusal, Reporter, unexpected};
-use crate::request::target;
 
 /// Ids that go into one request.
 const TARGETS_MAX: usize = 1_000;

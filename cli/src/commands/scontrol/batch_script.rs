@@ -3,11 +3,11 @@
 use std::io::Write;
 
 use muster_dialect::jobid::JobSpec;
+use muster_fields::request::target;
 use muster_proto::wire::{ReadScript, reply, request};
 
 use super::{Control, ask};
 use crate::connect::{block_on, os_error, to_stdout};
-use crate::request::target;
 
 /// Writes the script to `slurm-JOB.sh`, to a file, or with `-` to standard output.
 pub(super) fn run(control: &Control, words: &[String]) -> u8 {

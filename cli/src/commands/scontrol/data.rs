@@ -7,6 +7,7 @@ use muster_dialect::jobid::JobSpec;
 use muster_dialect::{errno, hostlist};
 use muster_fields::json;
 use muster_fields::records::{Job, Node, Reservation, Step};
+use muster_fields::request::target;
 use muster_proto::wire::{ListJobs, ListLicenses, ListSteps, reply, request};
 use serde_json::{Value as Json, json};
 
@@ -15,7 +16,6 @@ use super::update::is_reservation;
 use super::{Control, ask, ping};
 use crate::connect::{Reach, Refusal, Site, block_on, unexpected};
 use crate::listing::Notation;
-use crate::request::target;
 
 /// One document that was asked for.
 struct Query<'a> {

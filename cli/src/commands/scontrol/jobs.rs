@@ -5,13 +5,13 @@ use std::collections::BTreeSet;
 use muster_dialect::errno;
 use muster_dialect::jobid::JobSpec;
 use muster_fields::records::Job;
+use muster_fields::request::target;
 use muster_proto::durable::{JobField, JobTarget, NotifyJob, RequeueJob, SuspendJob, TopJobs, UpdateJob};
 use muster_proto::wire::{ListJobs, WaitJob, reply, request, wait_job};
 use nix::sys::signal::{SigSet, Signal};
 
 use super::{Control, ask, change};
 use crate::connect::{Reach, Refusal, block_on};
-use crate::request::target;
 
 /// How long one wait lasts before it is asked again, ms.
 const PATIENCE_MS: u32 = 20_000;

@@ -1,13 +1,14 @@
 //! From the entries of a crontab to jobs. They start in the user's home directory, with the login environment.
 
 use muster_dialect::cron::{self, Entry};
-use muster_dialect::options::{self, Parsed, tables::SBATCH};
+use muster_dialect::options::{self, Parsed};
+use muster_fields::request::SBATCH;
 use muster_proto::durable::{CronEntry, CronJob, JobKind, SubmitJob};
 use nix::unistd::{Uid, User};
 
 use super::{Crontab, fail};
 use crate::connect::{Here, Variables, now_ms};
-use crate::request::{Command, Draft, Source};
+use crate::request::{Command, Draft, Source, report};
 
 /// Options of sbatch that make no sense for a recurring job.
 const REFUSED: &[&str] =
@@ -34,12 +35,12 @@ fn job(crontab: &Crontab, entry: &Entry, here: &Here) -> Result<SubmitJob, u8> {
     let reporter = crontab.reporter;
     let parsed = parse(&entry.options).map_err(|why| fail(reporter, &why))?;
     let mut draft = Draft::new(now_ms());
-    draft.apply_all(&parsed.options, Source::Script).map_err(|bad| bad.report(reporter))?;
+    draft.apply_all(&parsed.options, Source::Script).map_err(|bad| report(&bad, reporter))?;
     let environment = draft.environment(&Variables::default(), here).and_then(|variables| variables.encoded());
     let environment = environment.map_err(|why| fail(reporter, &why.to_string()))?;
     let name = entry.command.split_whitespace().next().unwrap_or_default().to_owned();
     let command = Command { kind: JobKind::Batch, script: name.clone(), name, args: Vec::new() };
-    let mut spec = draft.into_job(here, &crontab.site, command).map_err(|bad| bad.report(reporter))?;
+    let mut spec = draft.into_job(here, &crontab.site, command).map_err(|bad| report(&bad, reporter))?;
     (spec.cron, spec.export_none) = (true, true);
     spec.exec.append |= !parsed.has("open-mode") && crontab.site.config.job_file_append;
     let script = format!("#!/bin/sh\n# This script was created by scrontab.\n\n{}\n", entry.command);

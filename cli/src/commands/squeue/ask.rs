@@ -4,13 +4,13 @@ use muster_dialect::errno;
 use muster_dialect::jobid::JobSpec;
 use muster_fields::json;
 use muster_fields::records::{Job, Step};
+use muster_fields::request::target;
 use muster_fields::text::{Durations, Listing};
 use muster_proto::wire::{ListJobs, ListSteps};
 
 use super::query::{ListQuery, Records};
 use crate::connect::{Reach, Refusal, Reporter, to_stdout};
 use crate::listing::Options;
-use crate::request::target;
 
 pub(super) async fn once(reach: &Reach, query: &ListQuery, options: Options<'_>, reporter: Reporter) -> u8 {
     if let Some(name) = unknown_node(reach, &query.filter.nodes).await {

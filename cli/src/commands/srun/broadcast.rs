@@ -4,12 +4,13 @@ use std::path::Path;
 
 use muster_dialect::pattern::broadcast_name;
 use muster_dialect::step::StepId;
+use muster_fields::request::OptionError;
 use muster_proto::durable::StepSpec;
 use muster_proto::wire::{NodeAddresses, StepMade};
 
 use crate::commands::sbcast::{copy, copy_libraries};
 use crate::connect::{Reach, Site, Variables};
-use crate::request::{Draft, OptionError};
+use crate::request::Draft;
 
 #[derive(Clone, Debug)]
 pub(super) struct Broadcast {

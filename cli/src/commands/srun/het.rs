@@ -3,12 +3,13 @@
 use muster_dialect::het::COMPONENTS_MAX;
 use muster_dialect::jobid::{ArraySpec, JobSpec};
 use muster_dialect::options::Parsed;
+use muster_fields::request::OptionError;
 
 use super::prepare::{self, Inside, StepDraft};
 use super::{job_command, step};
 use crate::commands::sbatch::Submission;
 use crate::connect::{Here, Reach, Reporter, Site, Variables, block_on};
-use crate::request::{Draft, Granted, OptionError, Signals, give_back, het, obtain};
+use crate::request::{Draft, Granted, Signals, give_back, het, obtain, report};
 
 /// Options that srun carries out once for the whole step. Those of the first component count.
 const OF_WHOLE_STEP: [&str; 7] =
@@ -23,7 +24,7 @@ pub(super) fn is_meant(lines: &[Parsed]) -> bool {
 
 /// Both results are the exit code. `Err`: no task has run.
 pub(super) fn run(site: &Site, mut lines: Vec<Parsed>, words: &[String], reporter: Reporter) -> Result<u8, u8> {
-    complete(&mut lines).map_err(|bad| bad.report(reporter))?;
+    complete(&mut lines).map_err(|bad| report(&bad, reporter))?;
     let here = Here::look(&[vec!["srun".to_owned()], words.to_vec()].concat());
     let mine = Variables::of_this_process();
     let inside = Inside::of(&lines[0], &mine);
@@ -93,17 +94,17 @@ struct HetRun<'a> {
 
 impl HetRun<'_> {
     async fn in_job(&self, id: &str, lines: &[Parsed]) -> Result<u8, u8> {
-        let report = |bad: OptionError| bad.report(self.reporter);
-        let id = JobSpec::parse(id).map_err(|_| report(OptionError::number("jobid", id)))?;
+        let refuse = |bad: OptionError| report(&bad, self.reporter);
+        let id = JobSpec::parse(id).map_err(|_| refuse(OptionError::number("jobid", id)))?;
         let jobs = het::components(&self.reach.client, id.job, None).await;
         let jobs = jobs.map_err(|refusal| step::expired(id.job, &refusal, self.reporter))?;
-        let parts = assign(lines, jobs.len(), id.het.unwrap_or(0) as usize).map_err(report)?;
+        let parts = assign(lines, jobs.len(), id.het.unwrap_or(0) as usize).map_err(refuse)?;
         let (mut drafts, mut steps) = (Vec::new(), Vec::new());
         for (offset, line) in &parts {
             let (job, mut line) = (&jobs[*offset], Parsed::clone(line));
             line.options.retain(|found| !["het-group", "jobid"].contains(&found.means()));
             let inside = Inside::Job { id: job.job_id.to_string(), nodes: Some(job.node_count()) };
-            let (draft, step) = self.part(&line, *offset, &inside, parts.len()).map_err(report)?;
+            let (draft, step) = self.part(&line, *offset, &inside, parts.len()).map_err(refuse)?;
             steps.push((job, if step.is_sized() { step } else { step.sized_by(job) }));
             drafts.push(draft);
         }
@@ -112,15 +113,15 @@ impl HetRun<'_> {
 
     fn in_own_job(&self, lines: &[Parsed]) -> Result<u8, u8> {
         let (client, cluster, reporter) = (&self.reach.client, &self.site.config.cluster_name, self.reporter);
-        let report = |bad: OptionError| bad.report(reporter);
+        let refuse = |bad: OptionError| report(&bad, reporter);
         if let Some(name) = ["het-group", "relative"].into_iter().find(|name| lines.iter().any(|line| line.has(name))) {
-            return Err(report(OptionError::Fatal(format!("--{name} option invalid for job allocation request"))));
+            return Err(refuse(OptionError::Fatal(format!("--{name} option invalid for job allocation request"))));
         }
         let parts = lines.iter().map(|line| self.part(line, 0, &Inside::Nothing, lines.len()));
-        let (drafts, mut steps): (Vec<Draft>, Vec<StepDraft>) = parts.collect::<Result<_, _>>().map_err(report)?;
+        let (drafts, mut steps): (Vec<Draft>, Vec<StepDraft>) = parts.collect::<Result<_, _>>().map_err(refuse)?;
         let commands = lines.iter().map(|line| job_command(&line.operands));
         let (job, components) =
-            het::into_jobs(drafts.iter().cloned().zip(commands), &self.here, self.site).map_err(report)?;
+            het::into_jobs(drafts.iter().cloned().zip(commands), &self.here, self.site).map_err(refuse)?;
         let wishes = drafts[0].client.clone();
         if wishes.test_only {
             let submission =
@@ -166,7 +167,7 @@ impl HetRun<'_> {
 
     fn signals(&self) -> Result<Signals, u8> {
         Signals::install()
-            .map_err(|_| OptionError::Refused("signals cannot be waited for".into()).report(self.reporter))
+            .map_err(|_| report(&OptionError::Refused("signals cannot be waited for".into()), self.reporter))
     }
 
     /// `steps` is not empty. Returns exit code and wait status.

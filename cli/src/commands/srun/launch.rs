@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use muster_dialect::variables::PRESERVED;
 use muster_dialect::{cpus_per_node, hostlist};
+use muster_fields::request::OptionError;
 use muster_proto::durable::StepSpec;
 use muster_proto::wire::StepMade;
 use nix::unistd::{AccessFlags, access};
@@ -14,7 +15,7 @@ use super::broadcast::Broadcast;
 use super::tasks::exit_code;
 use super::{mpi, multi_prog};
 use crate::connect::{Reach, Reporter, Site, Variables, failed, os_error, user_name};
-use crate::request::{Draft, OptionError, Source};
+use crate::request::{Draft, Source};
 
 /// The exit code of a step that was killed, as Slurm does it after a failed prolog.
 const KILLED: u8 = 137;
@@ -26,7 +27,7 @@ pub(super) fn complete(draft: &mut Draft, command: &[String]) -> Result<(), Opti
         for (name, value) in [("overlap", ""), ("whole", ""), ("mpi", "none"), ("cpu-bind", "none"), ("mem", "0")] {
             draft.apply(name, Some(value), Source::Environment)?;
         }
-        draft.request.tres_per_task.clear();
+        draft.job.request.tres_per_task.clear();
         draft.step.gpu_bind.clear();
     }
     match command.first() {

@@ -30,11 +30,11 @@ pub(super) mod tasks;
 pub(super) mod terminal;
 mod tree;
 
-use muster_dialect::options::tables::SRUN;
+use muster_fields::request::SRUN;
 use muster_proto::durable::JobKind;
 
 use crate::connect::{Here, Reach, Reporter, Site, Variables, block_on};
-use crate::request::{ClientSide, Command, Draft, Granted, Signals, give_back, obtain};
+use crate::request::{ClientSide, Command, Draft, Granted, Signals, give_back, obtain, report};
 use prepare::{Inside, StepDraft};
 
 /// Runs the command with the words after its name.
@@ -58,7 +58,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
     let inside = Inside::of(&parsed, &mine);
     let draft = match prepare::draft(&parsed, &mine, &inside) {
         Ok(draft) => draft,
-        Err(bad) => return bad.report(reporter),
+        Err(bad) => return report(&bad, reporter),
     };
     draft.report_options(reporter);
     if parsed.operands.is_empty() {
@@ -74,7 +74,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
         Ok(reach) if draft.client.test_only && matches!(inside, Inside::Nothing) => {
             match StepDraft::of(&draft, &parsed.operands, &here, &site, &inside) {
                 Ok(_) => test_only(&site, &reach, draft, &parsed.operands, &here, reporter),
-                Err(bad) => bad.report(reporter),
+                Err(bad) => report(&bad, reporter),
             }
         }
         Ok(reach) => block_on(launch(&site, &reach, draft, &parsed.operands, &inside, &here, reporter)),
@@ -98,7 +98,7 @@ async fn launch(
     let client = draft.client.clone();
     let step = match StepDraft::of(&draft, command, here, site, inside) {
         Ok(step) => step,
-        Err(bad) => return bad.report(reporter),
+        Err(bad) => return report(&bad, reporter),
     };
     match inside {
         Inside::Job { .. } => step::run_inside(site, reach, step, inside, &client, &mut signals, reporter).await,
@@ -128,7 +128,7 @@ async fn own_allocation(
     reporter: Reporter,
 ) -> Result<Granted, u8> {
     let client: ClientSide = draft.client.clone();
-    let job = draft.into_job(here, site, job_command(command)).map_err(|bad| bad.report(reporter))?;
+    let job = draft.into_job(here, site, job_command(command)).map_err(|bad| report(&bad, reporter))?;
     obtain(&reach.client, job, Vec::new(), &client, signals, reporter).await.map_err(|denied| denied.0)
 }
 
@@ -150,6 +150,6 @@ fn test_only(site: &Site, reach: &Reach, draft: Draft, command: &[String], here:
             };
             submission.carry_out(&reach.client, &site.config.cluster_name, reporter)
         }
-        Err(bad) => bad.report(reporter),
+        Err(bad) => report(&bad, reporter),
     }
 }

@@ -5,6 +5,7 @@ use std::io;
 
 use bytes::Bytes;
 use muster_dialect::mpi::MpiType;
+use muster_fields::request::OptionError;
 use muster_proto::durable::StepSpec;
 use muster_proto::mpi::{Decoder, encode};
 use muster_proto::wire::mpi_message::Body;
@@ -17,7 +18,6 @@ use super::node::Event;
 use super::stdin::PIECE_BYTES_MAX;
 use super::tasks::Tasks;
 use crate::connect::to_stdout;
-use crate::request::OptionError;
 
 /// `--mpi=list`.
 pub(super) fn list() -> u8 {

@@ -3,9 +3,10 @@
 use std::io::Read;
 
 use muster_dialect::multi_prog::{self, MultiProgError};
+use muster_fields::request::OptionError;
 use muster_proto::durable::StepSpec;
 
-use crate::request::{Draft, OptionError, Source};
+use crate::request::{Draft, Source};
 
 /// Largest `--multi-prog` file, bytes: what the contract carries.
 const MULTI_PROG_BYTES_MAX: usize = 64 * 1024;
@@ -20,7 +21,7 @@ pub(super) fn read(draft: &mut Draft, path: &str) -> Result<(), OptionError> {
         let why = format!("multi_prog config file {path} is larger than {MULTI_PROG_BYTES_MAX} bytes");
         return Err(OptionError::Refused(why));
     }
-    let (named, request) = (multi_prog::task_count(&String::from_utf8_lossy(&text)), &draft.request);
+    let (named, request) = (multi_prog::task_count(&String::from_utf8_lossy(&text)), &draft.job.request);
     if !request.ntasks_set && named > request.min_nodes.max(1).saturating_mul(request.ntasks_per_node.max(1)) {
         draft.apply("ntasks", Some(&named.to_string()), Source::CommandLine)?;
     }

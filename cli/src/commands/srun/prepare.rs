@@ -1,8 +1,8 @@
 //! From srun's options and surroundings to the step that is wanted.
 
 use muster_dialect::options::Parsed;
-use muster_dialect::options::tables::SRUN;
 use muster_dialect::tres::GresRequest;
+use muster_fields::request::{OptionError, SRUN, gpu_count};
 use muster_proto::durable::{Request, StepSpec};
 
 use super::launch::{self, Launch};
@@ -10,7 +10,7 @@ use super::sizing::{self, TaskRule};
 use super::streams::{Streams, StreamsError};
 use super::terminal;
 use crate::connect::{Here, Propagate, Reach, Reporter, Site, Variables, captured, os_error};
-use crate::request::{Draft, Granted, OptionError, Source, directory, from_environment, gpu_count};
+use crate::request::{Draft, Granted, Source, directory, from_environment};
 
 /// The step's id is the cluster's to give.
 const STEP_ID_NEXT: u32 = u32::MAX;
@@ -79,7 +79,7 @@ pub(super) fn draft(parsed: &Parsed, variables: &Variables, inside: &Inside) -> 
 fn reconcile_tasks(draft: &mut Draft) {
     let is_given = |name| draft.is_given(name, Source::CommandLine);
     let replaces_tasks = is_given("ntasks-per-node") && !is_given("ntasks");
-    let request = &mut draft.request;
+    let request = &mut draft.job.request;
     let (tasks, per_node, nodes) = (request.ntasks, request.ntasks_per_node, request.min_nodes);
     if replaces_tasks {
         (request.ntasks, request.ntasks_set) = (0, false);
@@ -150,7 +150,7 @@ impl StepDraft {
             sized: if is_inside {
                 sizes.tasks > 0
             } else {
-                draft.request.ntasks_set && draft.request.options().ntasks_per_gpu == 0
+                draft.job.request.ntasks_set && draft.job.request.options().ntasks_per_gpu == 0
             },
             rule: TaskRule::of(draft, is_inside),
             nodes: if is_inside { sizes.min_nodes } else { 0 },
@@ -187,7 +187,7 @@ impl StepDraft {
 
 /// The part of the job's devices that the step wants, and how its tasks share them.
 fn request_devices(spec: &mut StepSpec, draft: &Draft, inside: &Inside) -> Result<(), OptionError> {
-    let (request, is_given) = (&draft.request, |name| draft.is_given(name, Source::CommandLine));
+    let (request, is_given) = (&draft.job.request, |name| draft.is_given(name, Source::CommandLine));
     // An option of the step replaces --gpus-per-task of the job.
     let has_own = ["gres", "gpus", "gpus-per-node", "gpus-per-socket"].into_iter().any(is_given);
     if !has_own || is_given("gpus-per-task") || is_given("tres-per-task") {
@@ -236,7 +236,7 @@ fn for_all_sockets(request: &Request) -> Result<String, OptionError> {
 }
 
 fn fill(spec: &mut StepSpec, draft: &Draft, command: &[String], here: &Here, site: &Site) {
-    let request = &draft.request;
+    let request = &draft.job.request;
     let name = command[0].rsplit('/').next().unwrap_or_default();
     spec.step_id = if draft.client.interactive { muster_dialect::step::StepId::INTERACTIVE.0 } else { STEP_ID_NEXT };
     if spec.name.is_empty() {
@@ -290,7 +290,7 @@ struct Sizes {
 
 impl Sizes {
     fn of(draft: &Draft, inside: &Inside) -> Result<Self, OptionError> {
-        let request = &draft.request;
+        let request = &draft.job.request;
         let (mut min_nodes, mut max_nodes) = (request.min_nodes, request.max_nodes);
         if let Inside::Job { nodes: Some(nodes), .. } = inside
             && draft.client.relative_given

@@ -1,9 +1,10 @@
 //! Options that size a step by the cores and GPUs of its job. Source: srun(1).
 
 use muster_dialect::tres::GPU;
+use muster_fields::request::gpu_count;
 use muster_proto::durable::{NodeAllocation, StepSizing, StepSpec};
 
-use crate::request::{Draft, Granted, Source, gpu_count};
+use crate::request::{Draft, Granted, Source};
 
 /// Without `--ntasks`: how the number of tasks follows from the allocation.
 #[derive(Clone, Copy, Debug)]
@@ -17,7 +18,7 @@ pub(super) enum TaskRule {
 impl TaskRule {
     /// `None`: the number is known, or is that of the nodes.
     pub(super) fn of(draft: &Draft, is_inside: bool) -> Option<Self> {
-        let (request, is_given) = (&draft.request, |name| draft.is_given(name, Source::CommandLine));
+        let (request, is_given) = (&draft.job.request, |name| draft.is_given(name, Source::CommandLine));
         let has_count = request.ntasks_set || request.ntasks_per_node != 0 || !request.tres_per_task.is_empty();
         let names_nodes = is_inside && ["nodelist", "exclude", "relative"].into_iter().any(is_given);
         match request.options().ntasks_per_gpu {
@@ -60,7 +61,7 @@ fn usable_cpus(spec: &StepSpec, node: &NodeAllocation) -> u32 {
 
 /// Completes a step that has its devices. In a job of its own, most of these options have already sized the job.
 pub(super) fn apply(spec: &mut StepSpec, draft: &Draft, is_inside: bool) {
-    let (request, options) = (&draft.request, draft.request.options());
+    let (request, options) = (&draft.job.request, draft.job.request.options());
     let is_given = |name| draft.is_given(name, Source::CommandLine);
     let has_gpus = !spec.without_gres && !draft.client.interactive;
     if options.ntasks_per_gpu != 0 && has_gpus && spec.gpu_bind.is_empty() {

@@ -5,11 +5,11 @@ use muster_dialect::jobid::JobSpec;
 use muster_dialect::step::StepId;
 use muster_dialect::{errno, hostlist};
 use muster_fields::records::RunningStep;
+use muster_fields::request::target;
 use muster_proto::measures::add_measure;
 use muster_proto::wire::{JobNodes, ListJobs, ListPids, ListSteps, PidList, StepInfo, StepPlace, reply, request};
 
 use crate::connect::{Reach, Reporter};
-use crate::request::target;
 
 /// Nodes that sstat asks at a time. Each takes a connection.
 const NODES_ASKED_MAX: usize = 64;

@@ -3,13 +3,13 @@
 use muster_dialect::jobid::{ArraySel, JobSpec as JobId};
 use muster_dialect::state::JobState;
 use muster_dialect::time::{TimeLimit, UNLIMITED_S};
+use muster_fields::request::ranges;
 use muster_proto::durable::{Exec, Identity, ImportedResources, ImportedRun, JobSpec, Policy, Request, Timing};
 use muster_proto::import::IMPORTED_HOURS_MAX;
 
 use super::fields::{cut, known_tres, microseconds, wait_status};
 use super::records::{Field, Record};
 use super::summary::Summary;
-use crate::request::ranges;
 
 /// `Err`: why it is left out, as a heading of the summary.
 pub(super) fn run(record: &Record, summary: &mut Summary) -> Result<ImportedRun, &'static str> {

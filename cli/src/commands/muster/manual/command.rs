@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use muster_dialect::options::{Opt, Support, Table, tables};
+use muster_fields::request::{SALLOC, SBATCH, SRUN};
 
 use crate::commands::{sacctmgr, scontrol};
 use crate::request::synopsis;
@@ -65,7 +66,9 @@ impl Command {
             options: &[],
             verbs: verbs(super::super::HELP),
         };
-        tables::ALL.iter().map(Self::of).chain([own]).collect()
+        let mut all: Vec<_> = tables::OTHERS.iter().chain([&*SALLOC, &*SBATCH, &*SRUN]).map(Self::of).collect();
+        all.sort_by_key(|command| command.name);
+        all.into_iter().chain([own]).collect()
     }
 
     fn of(table: &Table) -> Self {

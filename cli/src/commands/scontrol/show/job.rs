@@ -2,12 +2,12 @@
 
 use muster_dialect::jobid::JobSpec;
 use muster_fields::records::Job;
+use muster_fields::request::target;
 use muster_fields::text::show_job;
 use muster_proto::wire::ListJobs;
 
 use super::super::Control;
 use crate::connect::block_on;
-use crate::request::target;
 
 pub(super) fn run(control: &Control, id: Option<&str>) -> u8 {
     let invalid = "slurm_load_jobs error: Invalid job id specified";

@@ -2,12 +2,12 @@
 
 use muster_dialect::jobid::JobSpec;
 use muster_fields::records::Step;
+use muster_fields::request::target;
 use muster_fields::text::show_step;
 use muster_proto::wire::{ListJobs, ListSteps};
 
 use super::super::Control;
 use crate::connect::{Reach, block_on};
-use crate::request::target;
 
 pub(super) fn run(control: &Control, id: Option<&str>) -> u8 {
     let (targets, step_id) = match id.map(JobSpec::parse) {

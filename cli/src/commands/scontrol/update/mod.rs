@@ -6,9 +6,10 @@ mod partition;
 mod reservation;
 mod resize;
 mod step;
-mod time_limit;
 
 use super::Control;
+
+const INVALID_LIMIT: &str = "scontrol: error: Invalid TimeLimit value";
 
 /// One `KEY=VALUE` of an update, with the key in lower case.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -17,6 +18,18 @@ struct Pair {
     value: String,
     /// As the user wrote it.
     word: String,
+}
+
+impl Pair {
+    /// `+`, `-`, or none: the sign of `Key+=Value`.
+    fn sign(&self) -> Option<char> {
+        self.word.split('=').next()?.chars().next_back().filter(|last| matches!(last, '+' | '-'))
+    }
+
+    /// `Key+=30` is the same as `Key=+30`.
+    fn signed_value(&self) -> String {
+        self.sign().into_iter().chain(self.value.chars()).collect()
+    }
 }
 
 /// Runs it with the words after `update`.

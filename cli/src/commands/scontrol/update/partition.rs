@@ -71,7 +71,7 @@ fn send(control: &Control, pairs: &[Pair], create: bool) -> u8 {
             control.reporter.error("Acceptable State values are UP, DOWN, DRAIN and INACTIVE");
             return control.fail(&format!("slurm_{} error: No error", if create { "create" } else { "update" }));
         }
-        match (pair.key.as_str(), pair.word.split('=').next().and_then(|key| key.chars().next_back())) {
+        match (pair.key.as_str(), pair.sign()) {
             ("nodes", Some(sign @ ('+' | '-'))) => _ = update.keys.insert(format!("Nodes{sign}"), pair.value.clone()),
             (_, Some('+' | '-')) => return unsupported(control, pair),
             ("priority", _) => update

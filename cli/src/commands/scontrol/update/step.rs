@@ -4,14 +4,13 @@ use muster_dialect::errno;
 use muster_dialect::jobid::JobSpec;
 use muster_dialect::step::StepId;
 use muster_dialect::time::UNLIMITED_S;
+use muster_fields::request::{LimitChange, target};
 use muster_proto::durable::UpdateStep;
 use muster_proto::wire::{ListSteps, request};
 
 use super::super::{Control, change};
-use super::time_limit::{INVALID, LimitChange};
-use super::{Pair, unsupported};
+use super::{INVALID_LIMIT, Pair, unsupported};
 use crate::connect::{Reach, Refusal, block_on};
-use crate::request::target;
 
 pub(super) fn run(control: &Control, pairs: &[Pair]) -> u8 {
     let (mut id, mut limit) = (None, None);
@@ -24,7 +23,7 @@ pub(super) fn run(control: &Control, pairs: &[Pair]) -> u8 {
     }
     let Some(id) = id else { return control.fail("scontrol: error: Invalid StepID parameter") };
     let Some(limit) = limit else { return control.fail("No changes specified") };
-    let Some(limit) = LimitChange::of(limit) else { return control.fail(INVALID) };
+    let Some(limit) = LimitChange::parse(&limit.signed_value()) else { return control.fail(INVALID_LIMIT) };
     match control.reach().map(|reach| block_on(update(&reach, &id, limit))) {
         Ok(Ok(())) => 0,
         Ok(Err(refusal)) => control.fail(&format!("slurm_update error: {}", refusal.text)),

@@ -1,5 +1,24 @@
-use super::tables::{ALL, SACCT, SBATCH, SCANCEL, SCONTROL, SINFO, SQUEUE, SRUN};
+//! The table, and how command lines are read with it.
+
+use jiff::tz::TimeZone;
+use muster_dialect::options::tables::{OTHERS, SACCT, SCANCEL, SCONTROL, SINFO, SQUEUE};
+use muster_dialect::options::{Table, Takes, parse};
+use muster_proto::durable::JobSpec;
+
 use super::*;
+
+pub(super) const NOW_MS: u64 = 1_800_000_000_000;
+
+/// The job of these options of sbatch.
+pub(super) fn job(line: &str) -> Result<JobSpec, OptionError> {
+    let mut job = JobSpec::default();
+    for found in parse(&SBATCH, &words(line)).unwrap().options {
+        let input =
+            Input { name: found.means(), value: found.value.as_deref(), now_ms: NOW_MS, zone: || TimeZone::UTC };
+        by_option(input.name).unwrap().set(&mut job, &input)?;
+    }
+    Ok(job)
+}
 
 fn words(line: &str) -> Vec<String> {
     line.split_whitespace().map(str::to_owned).collect()
@@ -59,14 +78,14 @@ fn an_option_is_refused_under_each_of_its_spellings() {
 fn errors_are_glibcs_to_the_letter() {
     let hint = |c: &str| format!("\nTry \"{c} --help\" for more information");
     for (table, line, text) in [
-        (&SBATCH, "--badopt", "sbatch: unrecognized option '--badopt'"),
-        (&SBATCH, "--badopt=3", "sbatch: unrecognized option '--badopt=3'"),
-        (&SBATCH, "--hold=3 x", "sbatch: option '--hold' doesn't allow an argument"),
-        (&SBATCH, "--time", "sbatch: option '--time' requires an argument"),
-        (&SBATCH, "-t", "sbatch: option requires an argument -- 't'"),
-        (&SBATCH, "-Hy", "sbatch: invalid option -- 'y'"),
+        (&*SBATCH, "--badopt", "sbatch: unrecognized option '--badopt'"),
+        (&*SBATCH, "--badopt=3", "sbatch: unrecognized option '--badopt=3'"),
+        (&*SBATCH, "--hold=3 x", "sbatch: option '--hold' doesn't allow an argument"),
+        (&*SBATCH, "--time", "sbatch: option '--time' requires an argument"),
+        (&*SBATCH, "-t", "sbatch: option requires an argument -- 't'"),
+        (&*SBATCH, "-Hy", "sbatch: invalid option -- 'y'"),
         (
-            &SBATCH,
+            &*SBATCH,
             "--node=3",
             "sbatch: option '--node=3' is ambiguous; possibilities: '--nodefile' '--nodelist' '--nodes'",
         ),
@@ -84,7 +103,7 @@ fn errors_are_glibcs_to_the_letter() {
 
 #[test]
 fn tables_are_consistent() {
-    for table in ALL {
+    for table in OTHERS.iter().chain([&*SALLOC, &*SBATCH, &*SRUN]) {
         for opt in table.options.iter().filter(|opt| !opt.long.is_empty()) {
             let named = table.options.iter().filter(|other| other.long == opt.long).count();
             assert_eq!(named, 1, "{} --{} twice", table.command, opt.long);

@@ -3,11 +3,11 @@
 use muster_dialect::jobid::{ArraySel, JobSpec};
 use muster_proto::durable::{JobTarget, TaskRange};
 
-use crate::request::ranges;
+use super::array::ranges;
 
 /// The job, array tasks or whole array that an id means. The step, if one is named, is the caller's.
 #[must_use]
-pub(crate) fn target(id: &JobSpec) -> JobTarget {
+pub fn target(id: &JobSpec) -> JobTarget {
     let (array_task, tasks): (Option<u32>, Vec<TaskRange>) = match &id.array {
         None | Some(ArraySel::All) => (None, Vec::new()),
         Some(ArraySel::Task(task)) => (Some(*task), Vec::new()),

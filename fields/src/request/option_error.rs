@@ -3,11 +3,9 @@
 use muster_dialect::errno::SlurmError;
 use thiserror::Error;
 
-use crate::connect::{Reporter, submission_failed};
-
 /// An option that cannot be taken.
 #[derive(Debug, Error, Clone, PartialEq, Eq)]
-pub(crate) enum OptionError {
+pub enum OptionError {
     /// A number was expected; exit 1.
     #[error("Invalid numeric value \"{value}\" for {option}.")]
     Number { option: String, value: String },
@@ -40,29 +38,13 @@ pub(crate) enum OptionError {
 impl OptionError {
     /// `--ntasks` and what was given for it.
     #[must_use]
-    pub(crate) fn number(option: &str, value: &str) -> Self {
+    pub fn number(option: &str, value: &str) -> Self {
         Self::Number { option: format!("--{option}"), value: value.to_owned() }
-    }
-
-    /// Tells the user, and gives the exit code.
-    #[must_use]
-    pub(crate) fn report(&self, reporter: Reporter) -> u8 {
-        match self {
-            Self::Help(text) => _ = crate::connect::to_stdout(text),
-            Self::Fatal(text) => reporter.fatal(text),
-            Self::Submission(error) => reporter.error(&submission_failed(reporter.program, &error.text())),
-            Self::Date { line, .. } => {
-                reporter.bare(line);
-                reporter.error(&self.to_string());
-            }
-            _ => reporter.error(&self.to_string()),
-        }
-        self.exit_code()
     }
 
     /// 255 for most, 1 where Slurm gives 1.
     #[must_use]
-    pub(crate) fn exit_code(&self) -> u8 {
+    pub fn exit_code(&self) -> u8 {
         match self {
             Self::Help(_) => 0,
             Self::Specification(_) | Self::Date { .. } | Self::Usage(_) => 255,
@@ -86,7 +68,7 @@ pub(super) fn count(option: &str, value: &str) -> Result<u32, OptionError> {
 ///
 /// # Errors
 /// [`OptionError::Number`] for anything else.
-pub(super) fn number(option: &str, value: &str) -> Result<u32, OptionError> {
+pub fn number(option: &str, value: &str) -> Result<u32, OptionError> {
     let bad = || OptionError::number(option, value);
     let digits = value.trim();
     if digits.is_empty() || !digits.bytes().all(|b| b.is_ascii_digit()) {

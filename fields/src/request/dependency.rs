@@ -3,12 +3,13 @@
 use muster_dialect::dependency::{DependencyList, Kind, Target, Tasks, Term};
 use muster_dialect::errno::ESLURM_DEPENDENCY;
 use muster_proto::durable::dependency_term::Kind as WireKind;
-use muster_proto::durable::{Dependency, DependencyTerm};
+use muster_proto::durable::{Dependency, DependencyTerm, JobField, JobSpec, UpdateJob};
 
+use super::field::{Input, put};
 use super::option_error::OptionError;
 
 /// The terms; empty for an empty text.
-pub(super) fn parse(text: &str) -> Result<Option<Dependency>, OptionError> {
+fn parse(text: &str) -> Result<Option<Dependency>, OptionError> {
     let list = DependencyList::parse(text).map_err(|_| OptionError::Submission(ESLURM_DEPENDENCY))?;
     if list.terms.is_empty() {
         return Ok(None);
@@ -22,9 +23,15 @@ pub(super) fn parse(text: &str) -> Result<Option<Dependency>, OptionError> {
     Ok(Some(Dependency { terms, any: list.any }))
 }
 
-/// For `scontrol update Dependency=`. An empty list removes all dependencies. `None`: the text is not valid.
-pub(crate) fn dependency_of(text: &str) -> Option<Dependency> {
-    parse(text).ok().map(Option::unwrap_or_default)
+pub(super) fn set(job: &mut JobSpec, input: &Input<'_>) -> Result<(), OptionError> {
+    parse(input.text()).map(|terms| (job.dependency, job.dependency_text) = (terms, input.text().to_owned()))
+}
+
+/// An empty list removes all dependencies.
+pub(super) fn update(update: &mut UpdateJob, input: &Input<'_>) -> Option<()> {
+    put(update, JobField::Dependency, parse(input.text()).ok(), |job, terms| {
+        (job.dependency, job.dependency_text) = (Some(terms.unwrap_or_default()), input.text().to_owned());
+    })
 }
 
 fn term(term: &Term) -> Option<DependencyTerm> {

@@ -134,7 +134,7 @@ fn is_broken(all: u64, each: u64) -> bool {
 }
 
 /// GPUs of all types in one list.
-pub(crate) fn gpus(list: &str) -> u64 {
+pub fn gpus(list: &str) -> u64 {
     GresRequest::gpus(&GresRequest::parse_list(list).unwrap_or_default())
 }
 
@@ -142,17 +142,17 @@ fn narrow(count: u64) -> u32 {
     u32::try_from(count).unwrap_or(u32::MAX)
 }
 
-pub(super) fn refuse(why: &str) -> Result<(), OptionError> {
+pub fn refuse(why: &str) -> Result<(), OptionError> {
     Err(OptionError::Refused(format!("{why}\nInvalid generic resource (gres) specification")))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::request::tests::of;
+    use crate::request::tests::job;
 
     fn completed(line: &str) -> Result<Request, String> {
-        let mut request = of(&line.split(' ').collect::<Vec<_>>()).1;
+        let mut request = job(line).unwrap().request;
         complete(&mut request).map_err(|error| error.to_string())?;
         Ok(request)
     }

@@ -1,0 +1,92 @@
+//! Generic resources: `--gres`, and the `--gpus*` options that are short for it.
+
+use muster_dialect::options::Opt;
+use muster_dialect::options::Takes::Required;
+use muster_dialect::tres::GresRequest;
+use muster_proto::durable::{GresBinding, JobField, Request, UpdateJob};
+
+use super::field::{ALL, Input, RequestField, option, put};
+use super::option_error::OptionError;
+
+pub(super) const FIELDS: &[RequestField] = &[
+    option(ALL, Opt::long("cpus-per-gpu", Required).about("n", "CPUs for each GPU"))
+        .variables(&["SBATCH_CPUS_PER_GPU", "SALLOC_CPUS_PER_GPU", "SLURM_CPUS_PER_GPU"])
+        .count(|job| &mut job.request.options_mut().cpus_per_gpu),
+    option(ALL, Opt::short('G', "gpus", Required).about("[type:]n", "GPUs of the whole job"))
+        .variables(&["SBATCH_GPUS", "SALLOC_GPUS", "SLURM_GPUS"])
+        .parsed(|job, input| set_gpus(&mut job.request.tres_per_job, input)),
+    option(ALL, Opt::long("gpus-per-node", Required).about("[type:]n", "GPUs on each node"))
+        .variables(&["SBATCH_GPUS_PER_NODE", "SALLOC_GPUS_PER_NODE", "SLURM_GPUS_PER_NODE"])
+        .parsed(|job, input| set_gpus(&mut job.request.tres_per_node, input)),
+    option(ALL, Opt::long("gpus-per-socket", Required).about("[type:]n", "GPUs on each socket"))
+        .parsed(|job, input| set_gpus(&mut job.request.tres_per_socket, input)),
+    option(ALL, Opt::long("gpus-per-task", Required).about("[type:]n", "GPUs for each task"))
+        .variables(&["SBATCH_GPUS_PER_TASK", "SALLOC_GPUS_PER_TASK", "SLURM_GPUS_PER_TASK"])
+        .parsed(|job, input| set_gpus(&mut job.request.tres_per_task, input)),
+    option(ALL, Opt::long("gres", Required).about("name[:type][:n]", "generic resources on each node"))
+        .variables(&["SBATCH_GRES", "SALLOC_GRES", "SLURM_GRES", "SLURM_STEP_GRES"])
+        .parsed(|job, input| set_list(&mut job.request.tres_per_node, input))
+        .update_with(&["Gres", "TresPerNode"], update_list),
+    option(ALL, Opt::long("gres-flags", Required).about("flags", "how generic resources and cores go together"))
+        .variables(&["SBATCH_GRES_FLAGS", "SALLOC_GRES_FLAGS", "SLURM_GRES_FLAGS"])
+        .parsed(|job, input| input.text().split(',').try_for_each(|flag| set_flag(&mut job.request, flag))),
+    option(ALL, Opt::long("ntasks-per-gpu", Required).about("n", "tasks for each GPU"))
+        .variables(&["SLURM_NTASKS_PER_GPU"])
+        .count(|job| &mut job.request.options_mut().ntasks_per_gpu),
+    option(ALL, Opt::long("ntasks-per-tres", Required).about("n", "tasks for each GPU"))
+        .count(|job| &mut job.request.options_mut().ntasks_per_gpu),
+    option(ALL, Opt::long("tres-per-task", Required).about("list", "resources for each task"))
+        .variables(&["SBATCH_TRES_PER_TASK", "SALLOC_TRES_PER_TASK", "SLURM_TRES_PER_TASK"])
+        .parsed(|job, input| set_list(&mut job.request.tres_per_task, input)),
+];
+
+/// Refuses lists that are not valid, and names that `GresTypes` does not have. As in Slurm, after all other options.
+pub(super) fn check_names(request: &Request, gres_types: &[String]) -> Result<(), OptionError> {
+    let lists = [&request.tres_per_node, &request.tres_per_job, &request.tres_per_task, &request.tres_per_socket];
+    let is_known = |item: &GresRequest| item.count == 0 || gres_types.contains(&item.name);
+    let is_valid = |list: &String| GresRequest::parse_list(list).is_ok_and(|items| items.iter().all(is_known));
+    if lists.into_iter().all(is_valid) { Ok(()) } else { Err(invalid()) }
+}
+
+fn set_gpus(list: &mut String, input: &Input<'_>) -> Result<(), OptionError> {
+    *list = with_prefix("gres:gpu:", input.text());
+    Ok(())
+}
+
+fn set_list(list: &mut String, input: &Input<'_>) -> Result<(), OptionError> {
+    *list = as_written(input.text());
+    Ok(())
+}
+
+fn update_list(update: &mut UpdateJob, input: &Input<'_>) -> Option<()> {
+    let list = GresRequest::parse_list(input.text()).ok().map(|_| as_written(input.text()));
+    put(update, JobField::Gres, list, |job, list| job.request.tres_per_node = list)
+}
+
+/// `gres:gpu,gres:shard:4`, as the contract and squeue have it.
+fn as_written(text: &str) -> String {
+    match text.eq_ignore_ascii_case("none") {
+        true => String::new(),
+        false => with_prefix("gres:", &text.replace("gres:", "").replace("gres/", "").replace('=', ":")),
+    }
+}
+
+fn with_prefix(prefix: &str, text: &str) -> String {
+    text.split(',').filter(|item| !item.is_empty()).map(|item| format!("{prefix}{item}")).collect::<Vec<_>>().join(",")
+}
+
+fn set_flag(request: &mut Request, flag: &str) -> Result<(), OptionError> {
+    match flag.to_ascii_lowercase().as_str() {
+        "enforce-binding" => request.options_mut().set_gres_binding(GresBinding::Enforced),
+        "disable-binding" => request.options_mut().set_gres_binding(GresBinding::Disabled),
+        // Both always hold: each task can open all devices of its step, and several may use one shared GPU.
+        "allow-task-sharing" | "multiple-tasks-per-sharing" => {}
+        "one-task-per-sharing" => return Err(OptionError::NotBuilt(format!("gres-flags={flag}"))),
+        _ => return Err(OptionError::Specification("gres-flags")),
+    }
+    Ok(())
+}
+
+fn invalid() -> OptionError {
+    OptionError::Refused("Invalid generic resource (gres) specification".into())
+}

@@ -1,0 +1,52 @@
+//! Whose job it is, and its labels.
+
+use muster_dialect::mail;
+use muster_dialect::options::Opt;
+use muster_dialect::options::Takes::Required;
+use muster_proto::durable::{JobField, JobSpec};
+
+use super::field::{ALL, Input, RequestField, option};
+use super::option_error::OptionError;
+
+pub(super) const FIELDS: &[RequestField] = &[
+    option(ALL, Opt::short('A', "account", Required).about("name", "charge the job to this account"))
+        .variables(&["SBATCH_ACCOUNT", "SALLOC_ACCOUNT", "SLURM_ACCOUNT"])
+        .text(|job| &mut job.policy.account)
+        .update(&["Account"], JobField::Account),
+    option(ALL, Opt::long("comment", Required).about("text", "a comment of any kind"))
+        .text(|job| &mut job.comment)
+        .update(&["Comment"], JobField::Comment),
+    option(ALL, Opt::long("extra", Required).about("text", "text that node filters may use"))
+        .text(|job| &mut job.extra)
+        .update(&["Extra"], JobField::Extra),
+    option(ALL, Opt::short('J', "job-name", Required).about("name", "name of the job"))
+        .variables(&["SBATCH_JOB_NAME", "SLURM_JOB_NAME"])
+        .text(|job| &mut job.name)
+        .update(&["JobName", "Name"], JobField::Name),
+    option(ALL, Opt::long("mail-type", Required).about("events", "tell by mail of these events"))
+        .parsed(mail_types)
+        .update(&["MailType"], JobField::MailTypes),
+    option(ALL, Opt::long("mail-user", Required).about("user", "who gets that mail"))
+        .text(|job| &mut job.notify.mail_user)
+        .update(&["MailUser"], JobField::MailUser),
+    option(ALL, Opt::long("mcs-label", Required).about("label", "label of multi-category security"))
+        .text(|job| &mut job.mcs_label),
+    option(ALL, Opt::short('p', "partition", Required).about("names", "partition of the job"))
+        .variables(&["SBATCH_PARTITION", "SALLOC_PARTITION", "SLURM_PARTITION"])
+        .text(|job| &mut job.policy.partitions)
+        .update(&["Partition"], JobField::Partitions),
+    option(ALL, Opt::short('q', "qos", Required).about("name", "quality of service"))
+        .variables(&["SBATCH_QOS", "SALLOC_QOS", "SLURM_QOS"])
+        .text(|job| &mut job.policy.qos)
+        .update(&["QOS"], JobField::Qos),
+    option(ALL, Opt::long("wckey", Required).about("key", "key of the workload"))
+        .variables(&["SBATCH_WCKEY", "SALLOC_WCKEY", "SLURM_WCKEY"])
+        .text(|job| &mut job.policy.wckey)
+        .update(&["WCKey"], JobField::Wckey),
+    RequestField::without_option().text(|job| &mut job.admin_comment).update(&["AdminComment"], JobField::AdminComment),
+];
+
+fn mail_types(job: &mut JobSpec, input: &Input<'_>) -> Result<(), OptionError> {
+    job.notify.mail_types = mail::parse(input.text()).ok_or(OptionError::Specification(input.name))?;
+    Ok(())
+}

@@ -1,0 +1,32 @@
+//! What a job can request. One row has the option, its variables, its keys of `scontrol update`, and its place in the job.
+//!
+//! The rows are in one file for each subject, and `table` joins them.
+
+mod array;
+mod counts;
+mod dependency;
+mod field;
+mod gpu_counts;
+mod gres;
+mod labels;
+mod of_command;
+mod option_error;
+mod placement;
+mod refused;
+mod resources;
+mod running;
+mod table;
+mod target;
+#[cfg(test)]
+mod tests;
+mod time_limit;
+mod timing;
+
+pub use array::{array_spec, ranges};
+pub use counts::{complete, count_required_nodes, count_tasks_by_shape};
+pub use field::{Input, RequestField};
+pub use gpu_counts::{gpus as gpu_count, refuse as refuse_gres};
+pub use option_error::{OptionError, number};
+pub use table::{SALLOC, SBATCH, SRUN, by_key, by_option, options_in};
+pub use target::target;
+pub use time_limit::LimitChange;

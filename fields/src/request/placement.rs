@@ -1,0 +1,206 @@
+//! Where: nodes, features, and how tasks are laid out over them.
+
+use muster_dialect::distribution::{Distribution, DistributionError, NodeOrder, arbitrary};
+use muster_dialect::errno;
+use muster_dialect::options::Opt;
+use muster_dialect::options::Takes::{No, Optional, Required};
+use muster_dialect::time::parse_seconds;
+use muster_proto::durable::{JobField, JobSpec, PlacementOptions, Sharing, UpdateJob};
+
+use super::field::{ALL, Input, RequestField, option, put};
+use super::option_error::{OptionError, number};
+
+pub(super) const FIELDS: &[RequestField] = &[
+    option(ALL, Opt::short('C', "constraint", Required).about("list", "features that the nodes must have"))
+        .variables(&["SBATCH_CONSTRAINT", "SALLOC_CONSTRAINT", "SLURM_CONSTRAINT"])
+        .text(|job| &mut job.request.features)
+        .update(&["Features"], JobField::Features),
+    option(ALL, Opt::long("contiguous", No).about("", "the nodes must be neighbours"))
+        .flag(|job| &mut job.request.contiguous)
+        .update_with(&["Contiguous"], |update, input| {
+            put(update, JobField::Contiguous, input.yes_or_no(), |job, on| job.request.contiguous = on)
+        }),
+    option(
+        ALL,
+        Opt::short('m', "distribution", Required).about("type", "how tasks are laid out over nodes, sockets and cores"),
+    )
+    .variables(&["SBATCH_DISTRIBUTION", "SLURM_DISTRIBUTION"])
+    .parsed(|job, input| distribution(input.text()).map(|text| job.request.distribution = text)),
+    option(ALL, Opt::short('x', "exclude", Required).about("nodes", "nodes that must not be used"))
+        .text(|job| &mut job.request.excluded_nodes)
+        .update(&["ExcNodeList"], JobField::ExcludedNodes),
+    option(
+        ALL,
+        Opt::long("exclusive", Optional)
+            .about("user|mcs|topo", "share neither nodes with other jobs nor CPUs with other steps"),
+    )
+    .variables(&["SBATCH_EXCLUSIVE", "SALLOC_EXCLUSIVE", "SLURM_EXCLUSIVE"])
+    .parsed(exclusive),
+    option(ALL, Opt::short('L', "licenses", Required).about("name[:n]", "licenses that the job uses"))
+        .text(|job| &mut job.request.licenses)
+        .update(&["Licenses"], JobField::Licenses),
+    option(ALL, Opt::long("network", Required).about("type", "network of the job"))
+        .variables(&["SBATCH_NETWORK", "SALLOC_NETWORK", "SLURM_NETWORK"])
+        .text(|job| &mut job.network),
+    option(ALL, Opt::short('F', "nodefile", Required).about("file", "file with the nodes to use"))
+        .text(|job| &mut job.request.required_nodes),
+    option(ALL, Opt::short('w', "nodelist", Required).about("nodes|file", "nodes that must be used"))
+        .text(|job| &mut job.request.required_nodes)
+        .update(&["ReqNodeList", "NodeList"], JobField::RequiredNodes),
+    option(ALL, Opt::short('N', "nodes", Required).about("min[-max]", "how many nodes"))
+        .variables(&["SLURM_JOB_NUM_NODES", "SLURM_NNODES"])
+        .parsed(|job, input| nodes(input.text()).map(|range| (job.request.min_nodes, job.request.max_nodes) = range))
+        .update_with(&["NumNodes", "ReqNodes"], update_nodes),
+    option(ALL, Opt::short('s', "oversubscribe", No).about("", "share the nodes with other jobs"))
+        .parsed(oversubscribe)
+        .update_with(&["OverSubscribe", "Shared"], update_sharing),
+    option(ALL, Opt::long("prefer", Required).about("list", "features that nodes should have"))
+        .text(|job| &mut job.request.options_mut().prefer)
+        .update(&["Prefer"], JobField::Prefer),
+    option(ALL, Opt::long("reboot", No).about("", "reboot the nodes first; for administrators only"))
+        .parsed(reboot)
+        .update_with(&["Reboot"], update_reboot),
+    option(ALL, Opt::long("reservation", Required).about("names", "use what these reservations set aside"))
+        .variables(&["SBATCH_RESERVATION", "SALLOC_RESERVATION", "SLURM_RESERVATION"])
+        .text(|job| &mut job.policy.reservation)
+        .update(&["ReservationName", "Reservation"], JobField::Reservation),
+    option(ALL, Opt::long("spread-job", No).about("", "use as many nodes as possible"))
+        .switches(&["SBATCH_SPREAD_JOB", "SALLOC_SPREAD_JOB", "SLURM_SPREAD_JOB"])
+        .flag(|job| &mut job.request.options_mut().spread_job),
+    option(
+        ALL,
+        Opt::long("switches", Required).about("n[@time]", "at most so many switches, and how long to wait for it"),
+    )
+    .variables(&["SBATCH_REQ_SWITCH", "SALLOC_REQ_SWITCH", "SLURM_REQ_SWITCH"])
+    .parsed(|job, input| switches(job.request.options_mut(), input.text())),
+    option(ALL, Opt::long("use-min-nodes", No).about("", "prefer the smaller of a range of nodes"))
+        .switches(&["SBATCH_USE_MIN_NODES", "SALLOC_USE_MIN_NODES", "SLURM_USE_MIN_NODES"])
+        .flag(|job| &mut job.request.options_mut().use_min_nodes),
+];
+
+/// `3`, `1-4`, `2k`. One number is both bounds.
+fn nodes(text: &str) -> Result<(u32, u32), OptionError> {
+    let count = |part: &str, told: &str| {
+        thousands(part).ok_or_else(|| OptionError::Usage(format!("\"{told}\" is not a valid node count")))
+    };
+    let (least, most) = text.split_once('-').unwrap_or((text, text));
+    // As in Slurm: if the first number of a range is valid, the message names the rest.
+    let (least, most) = (count(least, text)?, count(most, most)?);
+    if most < least {
+        return Err(OptionError::Usage(format!("Maximum node count {most} is less than minimum node count {least}")));
+    }
+    if most == 0 {
+        return Err(OptionError::Submission(errno::ESLURM_INVALID_NODE_COUNT));
+    }
+    Ok((least, most))
+}
+
+fn thousands(text: &str) -> Option<u32> {
+    let (digits, unit) = match text.strip_suffix(['k', 'K']) {
+        Some(digits) => (digits, 1024),
+        None => match text.strip_suffix(['m', 'M']) {
+            Some(digits) => (digits, 1024 * 1024),
+            None => (text, 1),
+        },
+    };
+    if digits.is_empty() || !digits.bytes().all(|b| b.is_ascii_digit()) {
+        return None;
+    }
+    digits.parse::<u32>().ok()?.checked_mul(unit)
+}
+
+/// `count[@max-time]`. Without a time, the site's `max_switch_wait` holds.
+fn switches(options: &mut PlacementOptions, text: &str) -> Result<(), OptionError> {
+    let (count, time) = text.split_once('@').map_or((text, None), |(count, time)| (count, Some(time)));
+    let seconds = time.map_or(Ok(None), parse_seconds).map_err(|_| OptionError::Specification("switches"))?;
+    options.switches = number("switches", count)?;
+    options.switch_wait_s = seconds.and_then(|seconds| seconds.try_into().ok()).unwrap_or(u32::MAX);
+    Ok(())
+}
+
+/// In lower case, and with the defaults instead of `*`.
+fn distribution(text: &str) -> Result<String, OptionError> {
+    let parsed = Distribution::parse(text).map_err(|error| match error {
+        DistributionError::Invalid => OptionError::Specification("distribution"),
+        DistributionError::PlaneSize => OptionError::Usage(format!("{error}\n{}", DistributionError::Invalid)),
+    })?;
+    match parsed.nodes.unwrap_or(NodeOrder::Block) {
+        NodeOrder::Plane(_) => Ok(text.to_ascii_lowercase()),
+        NodeOrder::Arbitrary if arbitrary::is_arbitrary(text) => Err(OptionError::Specification("distribution")),
+        NodeOrder::Arbitrary => Ok("arbitrary".to_owned()),
+        nodes => Ok(Distribution { nodes: Some(nodes), ..parsed }.to_string()),
+    }
+}
+
+fn update_nodes(update: &mut UpdateJob, input: &Input<'_>) -> Option<()> {
+    put(update, JobField::MinNodes, input.range(), |job, (least, _)| job.request.min_nodes = least)?;
+    put(update, JobField::MaxNodes, input.range(), |job, (_, most)| job.request.max_nodes = most)
+}
+
+fn exclusive(job: &mut JobSpec, input: &Input<'_>) -> Result<(), OptionError> {
+    job.request.set_sharing(match input.text().to_ascii_lowercase().as_str() {
+        "" | "1" => Sharing::Exclusive,
+        "user" => Sharing::User,
+        "mcs" | "topo" => return Err(OptionError::NotBuilt(format!("exclusive={}", input.text()))),
+        _ => return Err(OptionError::Specification("exclusive")),
+    });
+    Ok(())
+}
+
+fn oversubscribe(job: &mut JobSpec, _: &Input<'_>) -> Result<(), OptionError> {
+    job.request.set_sharing(Sharing::Shared);
+    Ok(())
+}
+
+fn update_sharing(update: &mut UpdateJob, input: &Input<'_>) -> Option<()> {
+    let shares = input.text().eq_ignore_ascii_case("ok").then_some(true).or(input.yes_or_no());
+    put(update, JobField::Sharing, shares, |job, shares| {
+        job.request.set_sharing(if shares { Sharing::Shared } else { Sharing::Exclusive });
+    })
+}
+
+/// Only whole nodes can reboot.
+fn reboot(job: &mut JobSpec, _: &Input<'_>) -> Result<(), OptionError> {
+    job.reboot = 1;
+    job.request.set_sharing(Sharing::Exclusive);
+    Ok(())
+}
+
+fn update_reboot(update: &mut UpdateJob, input: &Input<'_>) -> Option<()> {
+    if input.yes_or_no()? {
+        update.set(JobField::Sharing, |job| job.request.set_sharing(Sharing::Exclusive));
+    }
+    put(update, JobField::Reboot, input.yes_or_no(), |job, reboots| job.reboot = reboots.into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn node_counts_are_one_number_or_two() {
+        assert_eq!(nodes("3"), Ok((3, 3)));
+        assert_eq!(nodes("1-4"), Ok((1, 4)));
+        assert_eq!(nodes("0-2"), Ok((0, 2)));
+        assert_eq!(nodes("0"), Err(OptionError::Submission(errno::ESLURM_INVALID_NODE_COUNT)));
+        assert_eq!(nodes("1k"), Ok((1024, 1024)));
+        assert_eq!(
+            nodes("3-1"),
+            Err(OptionError::Usage("Maximum node count 1 is less than minimum node count 3".into()))
+        );
+        assert_eq!(nodes("1-2-3"), Err(OptionError::Usage("\"2-3\" is not a valid node count".into())));
+        assert_eq!(nodes("abc"), Err(OptionError::Usage("\"abc\" is not a valid node count".into())));
+        assert!(nodes("4294967295k").is_err() && nodes("").is_err() && nodes("1-").is_err());
+    }
+
+    #[test]
+    fn distributions_have_up_to_three_levels() {
+        for good in ["block", "cyclic:block", "plane=3", "block:cyclic:fcyclic", "arbitrary"] {
+            assert_eq!(distribution(good).as_deref(), Ok(good));
+        }
+        assert_eq!(["*:Block", "NoPack"].map(|text| distribution(text).unwrap()), ["block:block", "block,nopack"]);
+        for bad in ["foo", "block:x", "block,x", "plane=0"] {
+            assert!(distribution(bad).is_err(), "{bad}");
+        }
+    }
+}

@@ -1,0 +1,124 @@
+//! How the job runs: files, samples, and what happens when something fails.
+
+use muster_dialect::cpu_frequency::CpuFrequency;
+use muster_dialect::options::Opt;
+use muster_dialect::options::Takes::{No, Optional, Required};
+use muster_proto::durable::{JobField, JobSpec, UpdateJob};
+
+use super::field::{ALL, BATCH, Input, RUN, RequestField, option, put};
+use super::option_error::OptionError;
+
+pub(super) const FIELDS: &[RequestField] = &[
+    option(ALL, Opt::long("acctg-freq", Required).about("type=seconds", "how often usage is sampled, by type of data"))
+        .variables(&["SBATCH_ACCTG_FREQ", "SALLOC_ACCTG_FREQ", "SLURM_ACCTG_FREQ"])
+        .parsed(|job, input| {
+            sample_s(input.text()).map(|seconds| job.exec.task_options.get_or_insert_default().sample_s = seconds)
+        }),
+    option(ALL, Opt::long("cpu-freq", Required).about("min[-max][:governor]", "frequency of the CPUs"))
+        .variables(&["SLURM_CPU_FREQ_REQ"])
+        .parsed(cpu_frequency),
+    option(
+        BATCH,
+        Opt::short('a', "array", Required)
+            .about("indexes[%max]", "submit an array of jobs, at most max of them running at a time"),
+    )
+    .variables(&["SBATCH_ARRAY_INX"])
+    .update_with(&["ArrayTaskThrottle"], |update, input| {
+        put(update, JobField::ArrayThrottle, input.text().parse().ok(), |job, limit| {
+            job.array.get_or_insert_default().max_running = limit
+        })
+    }),
+    option(ALL, Opt::short('D', "chdir", Required).about("directory", "directory in which the job works"))
+        .variables(&["SLURM_REMOTE_CWD", "SLURM_WORKING_DIR"])
+        .update_with(&["WorkDir"], |update, input| {
+            put(update, JobField::WorkDir, Some(input.text()), |job, path| path.clone_into(&mut job.exec.work_dir))
+        }),
+    option(BATCH | RUN, Opt::short('e', "error", Required).about("file", "where standard error goes"))
+        .variables(&["SBATCH_ERROR", "SLURM_STDERRMODE", "SRUN_ERROR"])
+        .text(|job| &mut job.exec.std_err)
+        .update(&["StdErr"], JobField::StdErr),
+    option(BATCH | RUN, Opt::short('i', "input", Required).about("file", "where standard input comes from"))
+        .variables(&["SBATCH_INPUT", "SLURM_STDINMODE", "SRUN_INPUT"])
+        .text(|job| &mut job.exec.std_in)
+        .update(&["StdIn"], JobField::StdIn),
+    option(BATCH | RUN, Opt::short('o', "output", Required).about("file", "where standard output goes"))
+        .variables(&["SBATCH_OUTPUT", "SLURM_STDOUTMODE", "SRUN_OUTPUT"])
+        .text(|job| &mut job.exec.std_out)
+        .update(&["StdOut"], JobField::StdOut),
+    option(ALL, Opt::short('k', "no-kill", Optional).about("off", "go on when a node fails"))
+        .variables(&["SBATCH_NO_KILL", "SALLOC_NO_KILL", "SLURM_NO_KILL"])
+        .parsed(no_kill),
+    option(BATCH, Opt::long("no-requeue", No).about("", "never put the job back into the queue"))
+        .switches(&["SBATCH_NO_REQUEUE"])
+        .parsed(no_requeue),
+    option(
+        BATCH | RUN,
+        Opt::long("open-mode", Required).about("append|truncate", "what happens to output files that exist"),
+    )
+    .variables(&["SBATCH_OPEN_MODE", "SLURM_OPEN_MODE"])
+    .parsed(open_mode),
+    option(BATCH, Opt::long("requeue", Optional).about("value", "put the job back into the queue if a node fails"))
+        .switches(&["SBATCH_REQUEUE"])
+        .parsed(requeue)
+        .update_with(&["Requeue"], update_requeue),
+];
+
+/// `30` or `task=30`. Only tasks are sampled, so other kinds can only be turned off.
+fn sample_s(text: &str) -> Result<Option<u32>, OptionError> {
+    let mut found = None;
+    for item in text.to_ascii_lowercase().split(',') {
+        let (kind, seconds) = item.split_once('=').unwrap_or(("task", item));
+        match (kind, seconds.parse()) {
+            ("task", Ok(seconds)) => found = Some(seconds),
+            ("energy" | "network" | "filesystem", Ok(0)) => {}
+            ("energy" | "network" | "filesystem", Ok(_)) => {
+                return Err(OptionError::NotBuilt(format!("acctg-freq={item}")));
+            }
+            _ => return Err(OptionError::Refused(format!("Invalid --acctg-freq specification: {item}"))),
+        }
+    }
+    Ok(found)
+}
+
+fn cpu_frequency(job: &mut JobSpec, input: &Input<'_>) -> Result<(), OptionError> {
+    let invalid = |why| OptionError::Usage(format!("{why}\nInvalid --cpu-freq argument"));
+    let frequency = CpuFrequency::parse(input.text()).map_err(invalid)?;
+    job.exec.task_options.get_or_insert_default().cpu_frequency = frequency.to_string();
+    Ok(())
+}
+
+fn open_mode(job: &mut JobSpec, input: &Input<'_>) -> Result<(), OptionError> {
+    job.exec.append = match input.text().to_ascii_lowercase().as_str() {
+        "append" | "a" => true,
+        "truncate" | "t" => false,
+        _ => return Err(OptionError::Specification("open-mode")),
+    };
+    Ok(())
+}
+
+fn no_kill(job: &mut JobSpec, input: &Input<'_>) -> Result<(), OptionError> {
+    job.no_kill = match input.text().to_ascii_lowercase().as_str() {
+        "" | "set" | "1" | "yes" => true,
+        "off" | "no" => false,
+        _ => return Err(OptionError::Specification("no-kill")),
+    };
+    Ok(())
+}
+
+fn requeue(job: &mut JobSpec, input: &Input<'_>) -> Result<(), OptionError> {
+    job.requeue = match input.text() {
+        "" | "1" => Some(true),
+        other => return Err(OptionError::NotBuilt(format!("requeue={other}"))),
+    };
+    Ok(())
+}
+
+fn no_requeue(job: &mut JobSpec, _: &Input<'_>) -> Result<(), OptionError> {
+    job.requeue = Some(false);
+    Ok(())
+}
+
+fn update_requeue(update: &mut UpdateJob, input: &Input<'_>) -> Option<()> {
+    let requeues = input.text().parse::<u8>().ok().filter(|n| *n < 2).map(|n| n == 1);
+    put(update, JobField::Requeue, requeues, |job, requeues| job.requeue = Some(requeues))
+}

@@ -1,0 +1,65 @@
+//! The rows of all subjects as one table, and the options of sbatch, salloc and srun that follow from it.
+
+use std::sync::LazyLock;
+
+use muster_dialect::options::{Opt, Table};
+
+use super::field::{ALLOC, BATCH, RUN, RequestField};
+use super::{gres, labels, of_command, placement, refused, resources, running, timing};
+
+const SUBJECTS: [&[RequestField]; 8] = [
+    labels::FIELDS,
+    timing::FIELDS,
+    placement::FIELDS,
+    resources::FIELDS,
+    gres::FIELDS,
+    running::FIELDS,
+    of_command::FIELDS,
+    refused::FIELDS,
+];
+
+pub static SBATCH: LazyLock<Table> = LazyLock::new(|| table("sbatch"));
+pub static SALLOC: LazyLock<Table> = LazyLock::new(|| table("salloc"));
+pub static SRUN: LazyLock<Table> = LazyLock::new(|| table("srun"));
+
+/// The row of an option, by its full name.
+pub fn by_option(name: &str) -> Option<&'static RequestField> {
+    rows().find(|row| row.option.is_some_and(|option| option.long == name))
+}
+
+/// The row of a key of `scontrol update`, in any case.
+pub fn by_key(key: &str) -> Option<&'static RequestField> {
+    rows().find(|row| row.keys.iter().any(|known| known.eq_ignore_ascii_case(key)))
+}
+
+/// The options that the environment gives a command, with their values. A later one wins.
+pub fn options_in<'a>(
+    command: &str,
+    variable: impl Fn(&str) -> Option<&'a str>,
+) -> Vec<(&'static str, Option<&'a str>)> {
+    let of_row = |row: &RequestField| {
+        let name = row.option.map_or("", |option| option.means);
+        row.values_in(bit(command), &variable).into_iter().map(move |value| (name, value))
+    };
+    rows().flat_map(of_row).collect()
+}
+
+fn rows() -> impl Iterator<Item = &'static RequestField> {
+    SUBJECTS.into_iter().flatten()
+}
+
+fn bit(command: &str) -> u8 {
+    match command {
+        "sbatch" => BATCH,
+        "salloc" => ALLOC,
+        "srun" => RUN,
+        _ => 0,
+    }
+}
+
+fn table(command: &'static str) -> Table {
+    let mut options: Vec<Opt> =
+        rows().filter(|row| row.commands & bit(command) != 0).filter_map(|row| row.option).collect();
+    options.sort_unstable_by_key(|option| option.long);
+    Table { command, options: options.leak() }
+}
