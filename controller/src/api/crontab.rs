@@ -2,11 +2,10 @@
 
 use muster_dialect::cron::ENTRIES_MAX;
 use muster_dialect::errno;
-use muster_proto::durable::{CronJob, PutCrontab, SubmitJob, command};
+use muster_proto::durable::{CronJob, PutCrontab, command};
 use muster_proto::wire::Script;
 
 use super::call::{ApiResult, Call};
-use super::disk_space::Purpose;
 use crate::request::Refusal;
 use crate::services::next_cron_ms;
 use crate::services::users::User;
@@ -41,18 +40,12 @@ impl Call<'_> {
 
     async fn complete_cron_job(&self, job: &mut CronJob, user: &User) -> Result<(), Refusal> {
         let (entry, asked) = (job.entry.get_or_insert_default(), job.job.take().unwrap_or_default());
-        let mut spec = asked.spec.unwrap_or_default();
-        self.set_user(&mut spec, &[], user).await?;
-        self.check_script(&spec, asked.script.len(), asked.environment.len())?;
-        spec.timing.begin_ms = next_cron_ms(&entry.schedule, self.member.now_ms()).ok_or_else(|| {
+        let mut admitted = self.admit(asked, user).await?;
+        admitted.spec.timing.begin_ms = next_cron_ms(&entry.schedule, self.member.now_ms()).ok_or_else(|| {
             let line = u64::from(entry.last_line) + 1;
             Refusal::with(errno::ESLURM_INVALID_TIME_VALUE, format!("the time of line {line} never comes"))
         })?;
-        let mut submit = SubmitJob::default();
-        (submit.script, spec.script) = self.store_blob(user.uid, asked.script, Purpose::NewWork).await?;
-        (submit.environment, spec.exec.environment) =
-            self.store_blob(user.uid, asked.environment, Purpose::NewWork).await?;
-        job.job = Some(SubmitJob { spec: Some(spec), ..submit });
+        job.job = Some(self.store(admitted).await?);
         Ok(())
     }
 }

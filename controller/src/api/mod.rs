@@ -1,11 +1,12 @@
 //! Requests of users and operators: one request message, authenticated in one place, then one file for each family of requests.
 //!
 //! ```text
-//! Signed ─► server (caller, limits) ─► route ─┬─► change ─► leader completes ─► proposer ─► outcome ─┐
-//!                                             ├─► read ─► ReadIndex ─► views, on any replica ────────┼─► Reply
-//!                                             └─► the cluster itself: ping, init, join, transfer ────┘
+//! Signed ─► server ─► serve (limits) ─► route ─┬─► change ─► leader completes ─► proposer ─► outcome ─┐
+//!                                              ├─► read ─► ReadIndex ─► views, on any replica ────────┼─► Reply
+//!                                              └─► the cluster itself: ping, init, join, transfer ────┘
 //! ```
 
+mod admission;
 mod audit;
 mod blobs;
 mod call;
@@ -28,6 +29,7 @@ mod reconfigure;
 mod replicas;
 mod reservation;
 mod route;
+mod serve;
 mod server;
 mod snapshot;
 mod step;

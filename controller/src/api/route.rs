@@ -84,7 +84,7 @@ impl Call<'_> {
             Body::RevokeJoinToken(request) => self.change(Command::RevokeJoinToken(request)).await,
             Body::ListJoinTokens(_) => self.list_join_tokens().await,
 
-            Body::UpdateJob(request) => self.change(Command::UpdateJob(request)).await,
+            Body::UpdateJob(request) => self.update_job(request).await,
             Body::CancelJobs(request) => self.change(Command::CancelJobs(request)).await,
             Body::RequeueJob(request) => self.change(Command::RequeueJob(request)).await,
             Body::EndAllocation(request) => self.change(Command::EndAllocation(request)).await,

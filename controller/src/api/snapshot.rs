@@ -14,7 +14,7 @@ use tonic::Status;
 
 use super::call::{ApiResult, Call};
 use super::route::not_a_member;
-use super::server::{ApiServer, AuthenticatedRequest};
+use super::server::ApiServer;
 use crate::context::AdminHosts;
 use crate::request::Refusal;
 
@@ -62,7 +62,7 @@ impl ApiServer {
     }
 
     async fn take(&self, signed: &Signed, peer: &Peer) -> Result<(SavedSnapshot, SemaphorePermit<'static>), Refusal> {
-        let AuthenticatedRequest { caller, body, .. } = self.authenticate(signed, peer).await?;
+        let (caller, body) = self.authenticate(signed, peer).await?;
         caller.require_admin()?;
         caller.require_private(self.controller.name())?;
         let request::Body::SaveSnapshot(_) = body else {

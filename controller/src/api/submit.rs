@@ -1,41 +1,22 @@
 //! A new job.
 
-use muster_dialect::het::COMPONENTS_MAX;
-use muster_dialect::{errno, hostlist};
-use muster_proto::durable::{JobKind, JobSpec, SubmitJob, command};
+use muster_dialect::hostlist;
+use muster_proto::durable::{JobSpec, SubmitJob, command};
 use muster_proto::wire::{Submit, Submitted, reply};
 
 use super::call::{ApiResult, Call};
-use super::disk_space::Purpose;
-use crate::request::{ENVIRONMENT_BYTES_MAX, Refusal};
 use crate::views;
-
-/// Longest name of a job, bytes. Names are kept in memory on every replica.
-const NAME_BYTES_MAX: usize = 1_024;
 
 impl Call<'_> {
     pub(super) async fn submit(&self, request: Submit) -> ApiResult {
         self.require_leader()?;
         let Submit { spec, script, environment, test_only, components } = request;
-        if components.len() >= COMPONENTS_MAX as usize {
-            return Err(Refusal::slurm(errno::ESLURM_INVALID_HET_JOB_COMP_TOO_LARGE));
-        }
-        let mut spec = spec.ok_or_else(|| Refusal::slurm(errno::SLURM_UNEXPECTED_MSG_ERROR))?;
-        let user = self.user_of(&spec).await?;
-        self.set_user(&mut spec, &components, &user).await?;
-        self.check_script(&spec, script.len(), environment.len())?;
-        check_name(&spec)?;
-        if spec.alloc_host.is_empty() {
-            spec.alloc_host = self.caller.host.clone();
-        }
+        let user = self.user_of(spec.as_ref().unwrap_or(&JobSpec::default())).await?;
+        let job = self.admit(SubmitJob { spec, script, environment, components }, &user).await?;
         if test_only {
-            return self.test_only(spec, components).await;
+            return self.test_only(job.spec, job.components).await;
         }
-        let (script, script_ref) = self.store_blob(user.uid, script, Purpose::NewWork).await?;
-        let (environment, environment_ref) = self.store_blob(user.uid, environment, Purpose::NewWork).await?;
-        spec.script = script_ref.or(spec.script);
-        spec.exec.environment = environment_ref.or(spec.exec.environment);
-        let job = SubmitJob { spec: Some(spec), script, environment, components };
+        let job = self.store(job).await?;
         let answer = self.propose(command::Body::SubmitJob(job)).await?;
         let partition = self.member.local.read(|cluster| {
             cluster.jobs.get(answer.sluid).map(|job| job.spec().policy.partitions.clone()).unwrap_or_default()
@@ -47,21 +28,6 @@ impl Call<'_> {
             partition,
             ..Submitted::default()
         }))
-    }
-
-    pub(super) fn check_script(&self, spec: &JobSpec, script: usize, environment: usize) -> Result<(), Refusal> {
-        let stored = spec.script.as_ref().map_or(0, |blob| blob.size);
-        let size = stored.max(script as u64);
-        if spec.kind() == JobKind::Batch && size == 0 {
-            return Err(Refusal::slurm(errno::ESLURM_JOB_SCRIPT_MISSING));
-        }
-        if size > self.script_bytes_max() {
-            return Err(Refusal::with(errno::ESLURM_WRITING_TO_FILE, "the script is larger than max_script_size"));
-        }
-        if environment > ENVIRONMENT_BYTES_MAX {
-            return Err(Refusal::with(errno::ESLURM_WRITING_TO_FILE, "the environment is larger than 2 MiB"));
-        }
-        Ok(())
     }
 
     /// When and where the job would start. Nothing is created. The search takes as long as a listing, so it needs the
@@ -82,8 +48,4 @@ impl Call<'_> {
         }
         Ok(reply::Body::Submitted(all))
     }
-}
-
-fn check_name(spec: &JobSpec) -> Result<(), Refusal> {
-    if spec.name.len() > NAME_BYTES_MAX { Err(Refusal::slurm(errno::ESLURM_PATHNAME_TOO_LONG)) } else { Ok(()) }
 }

@@ -24,7 +24,7 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 
 use super::route::not_a_member;
-use super::server::{ApiServer, AuthenticatedRequest};
+use super::server::ApiServer;
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::request::{Kind, Refusal, normalize};
 use crate::services::add_one;
@@ -77,7 +77,7 @@ impl ApiServer {
 
     async fn begin(&self, signed: &Signed, peer: &Peer) -> Result<(WatchStream, WatchView), Refusal> {
         let started = Instant::now();
-        let AuthenticatedRequest { caller, mut body, .. } = self.authenticate(signed, peer).await?;
+        let (caller, mut body) = self.authenticate(signed, peer).await?;
         normalize(&mut body)?;
         let request::Body::Watch(request) = body else {
             return Err(Refusal::slurm(errno::SLURM_UNEXPECTED_MSG_ERROR));

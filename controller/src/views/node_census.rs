@@ -1,11 +1,10 @@
 //! The state and the resources of each node, for metrics.
 
-use muster_dialect::state::{NodeBase, NodeFlags, NodeState};
+use muster_dialect::state::NodeState;
 use muster_dialect::tres::GPU;
+use muster_fields::records::node_state;
 use muster_model::cluster::Node;
 use muster_model::resources::Tres;
-use muster_proto::durable;
-use muster_proto::durable::power::{Request, State};
 use muster_proto::wire::{ListNodes, NodeInfo};
 
 use super::{context, node};
@@ -49,7 +48,7 @@ fn figures(node: &Node, info: NodeInfo) -> NodeFigures {
     let allocated_gpus = gpus(&node.allocations.values().map(Tres::from).sum::<Tres>()).min(gpus(&for_jobs));
     NodeFigures {
         name: node.name().to_owned(),
-        state: state(&info, &node.row),
+        state: node_state(&info, &node.row),
         is_usable: node.is_usable(),
         cpus: Amounts { total: info.cpus.into(), for_jobs: for_jobs.cpus, allocated: info.alloc_cpus.into() },
         mem_mib: Amounts { total: info.real_memory_mib, for_jobs: for_jobs.mem_mib, allocated: info.alloc_mem_mib },
@@ -63,33 +62,4 @@ fn figures(node: &Node, info: NodeInfo) -> NodeFigures {
 /// Of all types, whether or not `AccountingStorageTRES` tracks them.
 pub(super) fn gpus(tres: &Tres) -> u64 {
     tres.gres.iter().filter(|(kind, _)| kind.name == GPU).map(|(_, count)| count).sum()
-}
-
-/// As `sinfo` shows it: keep it the same as `Node::state` in `cli/src/listing/node.rs`.
-fn state(info: &NodeInfo, row: &durable::NodeRow) -> NodeState {
-    let base = match row.base() {
-        durable::NodeBase::Unknown => NodeBase::Unknown,
-        durable::NodeBase::Down => NodeBase::Down,
-        durable::NodeBase::Future => NodeBase::Future,
-        durable::NodeBase::Up if info.alloc_cpus == 0 => NodeBase::Idle,
-        durable::NodeBase::Up if info.alloc_cpus >= info.cpus => NodeBase::Allocated,
-        durable::NodeBase::Up => NodeBase::Mixed,
-    };
-    let power = row.power.unwrap_or_default();
-    let facts = [
-        (row.drain, NodeFlags::DRAIN),
-        (row.not_responding, NodeFlags::NOT_RESPONDING),
-        (row.fail, NodeFlags::FAIL),
-        (info.cloud, NodeFlags::CLOUD),
-        (!matches!(power.request(), Request::None | Request::Up), NodeFlags::POWER_DOWN),
-        (power.state() == State::PoweringDown, NodeFlags::POWERING_DOWN),
-        (power.state() == State::PoweredDown, NodeFlags::POWERED_DOWN),
-        (power.state() == State::PoweringUp, NodeFlags::POWERING_UP),
-        (row.reboot.is_some_and(|reboot| reboot.issued_ms == 0), NodeFlags::REBOOT_REQUESTED),
-        (row.reboot.is_some_and(|reboot| reboot.issued_ms != 0), NodeFlags::REBOOT_ISSUED),
-        (row.maint || info.maintenance, NodeFlags::MAINTENANCE),
-        (!info.reservation.is_empty(), NodeFlags::RESERVED),
-        (info.completing, NodeFlags::COMPLETING),
-    ];
-    NodeState::new(base, facts.into_iter().filter(|(fact, _)| *fact).fold(NodeFlags::NONE, |all, (_, flag)| all | flag))
 }

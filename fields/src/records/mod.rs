@@ -24,7 +24,7 @@ pub use history::{Run, RunStep};
 pub use history_fields::{HISTORY, history_columns};
 pub use job::{Job, has_begun};
 pub use job_fields::JOBS;
-pub use node::{Line, Node, Take, is_hidden};
+pub use node::{Line, Node, Take, is_hidden, node_state};
 pub use node_fields::NODES;
 pub use priority::{PRIORITIES, Priority};
 pub use reservation::{Reservation, flag_word};

@@ -25,36 +25,8 @@ impl Node {
         Self { info, row, cluster: cluster.clone() }
     }
 
-    /// State and flags; idle, mixed or allocated by what it has given away.
     pub fn state(&self) -> NodeState {
-        let (info, row) = (&self.info, &self.row);
-        let base = match row.base() {
-            durable::NodeBase::Unknown => NodeBase::Unknown,
-            durable::NodeBase::Down => NodeBase::Down,
-            durable::NodeBase::Future => NodeBase::Future,
-            durable::NodeBase::Up if info.alloc_cpus == 0 => NodeBase::Idle,
-            durable::NodeBase::Up if info.alloc_cpus >= info.cpus => NodeBase::Allocated,
-            durable::NodeBase::Up => NodeBase::Mixed,
-        };
-        let power = row.power.unwrap_or_default();
-        let facts = [
-            (row.drain, NodeFlags::DRAIN),
-            (row.not_responding, NodeFlags::NOT_RESPONDING),
-            (row.fail, NodeFlags::FAIL),
-            (info.cloud, NodeFlags::CLOUD),
-            (!matches!(power.request(), Request::None | Request::Up), NodeFlags::POWER_DOWN),
-            (power.state() == State::PoweringDown, NodeFlags::POWERING_DOWN),
-            (power.state() == State::PoweredDown, NodeFlags::POWERED_DOWN),
-            (power.state() == State::PoweringUp, NodeFlags::POWERING_UP),
-            (row.reboot.is_some_and(|reboot| reboot.issued_ms == 0), NodeFlags::REBOOT_REQUESTED),
-            (row.reboot.is_some_and(|reboot| reboot.issued_ms != 0), NodeFlags::REBOOT_ISSUED),
-            (row.maint || info.maintenance, NodeFlags::MAINTENANCE),
-            (!info.reservation.is_empty(), NodeFlags::RESERVED),
-            (info.completing, NodeFlags::COMPLETING),
-            (info.planned && info.alloc_cpus == 0, NodeFlags::PLANNED),
-        ];
-        let flags = facts.into_iter().filter(|(fact, _)| *fact).fold(NodeFlags::NONE, |all, (_, flag)| all | flag);
-        NodeState::new(base, flags)
+        node_state(&self.info, &self.row)
     }
 
     pub(crate) fn is_usable(&self) -> bool {
@@ -65,6 +37,37 @@ impl Node {
     pub(crate) fn is_allocated(&self) -> bool {
         matches!(self.state().base, NodeBase::Allocated | NodeBase::Mixed) || self.info.completing
     }
+}
+
+/// State and flags; idle, mixed or allocated by what the node has given away.
+pub fn node_state(info: &NodeInfo, row: &NodeRow) -> NodeState {
+    let base = match row.base() {
+        durable::NodeBase::Unknown => NodeBase::Unknown,
+        durable::NodeBase::Down => NodeBase::Down,
+        durable::NodeBase::Future => NodeBase::Future,
+        durable::NodeBase::Up if info.alloc_cpus == 0 => NodeBase::Idle,
+        durable::NodeBase::Up if info.alloc_cpus >= info.cpus => NodeBase::Allocated,
+        durable::NodeBase::Up => NodeBase::Mixed,
+    };
+    let power = row.power.unwrap_or_default();
+    let facts = [
+        (row.drain, NodeFlags::DRAIN),
+        (row.not_responding, NodeFlags::NOT_RESPONDING),
+        (row.fail, NodeFlags::FAIL),
+        (info.cloud, NodeFlags::CLOUD),
+        (!matches!(power.request(), Request::None | Request::Up), NodeFlags::POWER_DOWN),
+        (power.state() == State::PoweringDown, NodeFlags::POWERING_DOWN),
+        (power.state() == State::PoweredDown, NodeFlags::POWERED_DOWN),
+        (power.state() == State::PoweringUp, NodeFlags::POWERING_UP),
+        (row.reboot.is_some_and(|reboot| reboot.issued_ms == 0), NodeFlags::REBOOT_REQUESTED),
+        (row.reboot.is_some_and(|reboot| reboot.issued_ms != 0), NodeFlags::REBOOT_ISSUED),
+        (row.maint || info.maintenance, NodeFlags::MAINTENANCE),
+        (!info.reservation.is_empty(), NodeFlags::RESERVED),
+        (info.completing, NodeFlags::COMPLETING),
+        (info.planned && info.alloc_cpus == 0, NodeFlags::PLANNED),
+    ];
+    let flags = facts.into_iter().filter(|(fact, _)| *fact).fold(NodeFlags::NONE, |all, (_, flag)| all | flag);
+    NodeState::new(base, flags)
 }
 
 /// Nodes of a partition that share a line. Empty if the partition has no matching node.

@@ -15,7 +15,10 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("muster-model", &["muster-dialect", "muster-proto"]),
     ("muster-raft-store", &["muster-model", "muster-proto"]),
     ("muster-noded", &["muster-channel", "muster-dialect", "muster-model", "muster-proto"]),
-    ("muster-controller", &["muster-channel", "muster-dialect", "muster-model", "muster-proto", "muster-raft-store"]),
+    (
+        "muster-controller",
+        &["muster-channel", "muster-dialect", "muster-fields", "muster-model", "muster-proto", "muster-raft-store"],
+    ),
     ("muster-migrate", &["muster-dialect", "muster-model", "muster-proto", "muster-raft-store"]),
     ("muster-simulate", &["muster-dialect", "muster-model", "muster-proto"]),
     ("muster-cli", &["muster-channel", "muster-dialect", "muster-fields", "muster-proto", "muster-simulate"]),

@@ -1,0 +1,75 @@
+//! The one place where a job enters or changes: submits, their components, `--test-only`, crontabs and updates.
+//!
+//! It has the rules that need the leader: the name service, and sizes. The rules of the state are checked by apply.
+
+use muster_dialect::errno;
+use muster_dialect::het::COMPONENTS_MAX;
+use muster_proto::durable::{JobKind, JobSpec, SubmitJob, UpdateJob, command};
+
+use super::call::{ApiResult, Call};
+use super::disk_space::Purpose;
+use crate::request::{ENVIRONMENT_BYTES_MAX, Refusal};
+use crate::services::users::User;
+
+/// Longest name of a job, bytes. Names are kept in memory on every replica.
+const NAME_BYTES_MAX: usize = 1_024;
+
+/// A new job that has passed the leader's checks.
+pub(super) struct Admitted {
+    pub(super) spec: JobSpec,
+    pub(super) components: Vec<JobSpec>,
+    script: bytes::Bytes,
+    environment: bytes::Bytes,
+}
+
+impl Call<'_> {
+    /// Checks a new job of `user`, and completes it with what only the leader knows. Nothing is stored.
+    pub(super) async fn admit(&self, job: SubmitJob, user: &User) -> Result<Admitted, Refusal> {
+        let SubmitJob { spec, script, environment, components } = job;
+        if components.len() >= COMPONENTS_MAX as usize {
+            return Err(Refusal::slurm(errno::ESLURM_INVALID_HET_JOB_COMP_TOO_LARGE));
+        }
+        let mut spec = spec.ok_or_else(|| Refusal::slurm(errno::SLURM_UNEXPECTED_MSG_ERROR))?;
+        self.set_user(&mut spec, &components, user).await?;
+        self.check_script(&spec, script.len(), environment.len())?;
+        components.iter().chain([&spec]).try_for_each(check_name)?;
+        if spec.alloc_host.is_empty() {
+            spec.alloc_host = self.caller.host.clone();
+        }
+        Ok(Admitted { spec, components, script, environment })
+    }
+
+    /// Stores script and environment if they are large. Returns the job as a command has it.
+    pub(super) async fn store(&self, job: Admitted) -> Result<SubmitJob, Refusal> {
+        let Admitted { mut spec, components, script, environment } = job;
+        let (script, script_ref) = self.store_blob(spec.identity.uid, script, Purpose::NewWork).await?;
+        let (environment, environment_ref) = self.store_blob(spec.identity.uid, environment, Purpose::NewWork).await?;
+        spec.script = script_ref.or(spec.script);
+        spec.exec.environment = environment_ref.or(spec.exec.environment);
+        Ok(SubmitJob { spec: Some(spec), script, environment, components })
+    }
+
+    pub(super) async fn update_job(&self, update: UpdateJob) -> ApiResult {
+        update.spec.iter().try_for_each(|spec| check_name(spec))?;
+        self.change(command::Body::UpdateJob(update)).await
+    }
+
+    fn check_script(&self, spec: &JobSpec, script: usize, environment: usize) -> Result<(), Refusal> {
+        let stored = spec.script.as_ref().map_or(0, |blob| blob.size);
+        let size = stored.max(script as u64);
+        if spec.kind() == JobKind::Batch && size == 0 {
+            return Err(Refusal::slurm(errno::ESLURM_JOB_SCRIPT_MISSING));
+        }
+        if size > self.script_bytes_max() {
+            return Err(Refusal::with(errno::ESLURM_WRITING_TO_FILE, "the script is larger than max_script_size"));
+        }
+        if environment > ENVIRONMENT_BYTES_MAX {
+            return Err(Refusal::with(errno::ESLURM_WRITING_TO_FILE, "the environment is larger than 2 MiB"));
+        }
+        Ok(())
+    }
+}
+
+fn check_name(spec: &JobSpec) -> Result<(), Refusal> {
+    if spec.name.len() > NAME_BYTES_MAX { Err(Refusal::slurm(errno::ESLURM_PATHNAME_TOO_LONG)) } else { Ok(()) }
+}
