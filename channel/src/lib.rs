@@ -18,6 +18,7 @@ mod client;
 mod connections;
 mod credentials;
 mod descriptors;
+mod files;
 mod groups;
 mod home;
 mod names;
@@ -28,6 +29,7 @@ mod programs;
 mod server;
 mod session_tokens;
 mod symlinks;
+mod time_zone;
 
 pub mod joining;
 pub mod log;
@@ -40,6 +42,7 @@ pub use credentials::{
     seal_claim, seal_for, verify,
 };
 pub use descriptors::close_on_exec;
+pub use files::{OddBytes, open_with_directories, read_configuration, read_text, read_text_file};
 pub use groups::{group_id, group_name};
 pub use home::{Home, SITE_CONF, replace_file};
 pub use names::{Names, controller_audience};
@@ -60,3 +63,4 @@ pub const NODE_MESSAGE_BYTES_MAX: usize = 72 * 1024 * 1024;
 pub const REPLY_BYTES_MAX: usize = 1024 * 1024 * 1024;
 /// In the headers of a node's session: how long its Hello may have to wait for other nodes, ms.
 pub const WAIT_MS_HEADER: &str = "muster-wait-ms";
+pub use time_zone::time_zone;
