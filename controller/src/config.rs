@@ -32,11 +32,11 @@ struct Disk;
 
 impl Source for Disk {
     fn read(&self, path: &str) -> Result<String, String> {
-        std::fs::read_to_string(path).map_err(|why| why.to_string())
+        muster_channel::read_configuration(path).map_err(|why| why.to_string())
     }
 
     fn read_if_present(&self, path: &str) -> Result<Option<String>, String> {
-        match std::fs::read_to_string(path) {
+        match muster_channel::read_configuration(path) {
             Err(why) if why.kind() == std::io::ErrorKind::NotFound => Ok(None),
             read => read.map(Some).map_err(|why| why.to_string()),
         }

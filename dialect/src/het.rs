@@ -15,7 +15,7 @@ const PROPAGATED: &str = "account acctg-freq begin chdir clusters comment deadli
 
 /// Variables that are the same for all components, or have another name that is set for each.
 const COMMON: &str = "CLUSTER_NAME JOBID JOB_DEPENDENCY JOB_END_TIME JOB_GID JOB_START_TIME JOB_UID JOB_USER NNODES \
-    NODELIST NODE_ALIASES RESTART_COUNT SUBMIT_DIR SUBMIT_HOST";
+    NODELIST RESTART_COUNT SUBMIT_DIR SUBMIT_HOST";
 
 /// Whether an option of one component also holds for those after it.
 #[must_use]

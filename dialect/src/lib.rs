@@ -11,6 +11,7 @@
 /// The Slurm release with the same interface, as `--version` and `SLURM_VERSION` show it.
 pub const SLURM_VERSION: &str = "26.05.0";
 
+pub mod abbreviation;
 pub mod address;
 pub mod binding;
 pub mod conf;

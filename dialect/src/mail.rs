@@ -20,6 +20,7 @@ pub const MARKS: [(u32, u32); 3] = [(50, TIME_LIMIT_50), (80, TIME_LIMIT_80), (9
 
 const TYPES: [(&str, u32); 13] = [
     ("NONE", 0),
+    ("INVALID_DEPEND", INVALID_DEPEND),
     ("BEGIN", BEGIN),
     ("END", END),
     ("FAIL", FAIL),
@@ -30,7 +31,6 @@ const TYPES: [(&str, u32); 13] = [
     ("TIME_LIMIT_50", TIME_LIMIT_50),
     ("STAGE_OUT", STAGE_OUT),
     ("ARRAY_TASKS", ARRAY_TASKS),
-    ("INVALID_DEPEND", INVALID_DEPEND),
     ("ALL", ALL),
 ];
 

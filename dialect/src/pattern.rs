@@ -1,7 +1,6 @@
 //! `%` patterns in the names of standard files: `slurm-%A_%a.out`, `%x.%j`, `out.%5t`.
 //!
-//! Two readers: scontrol shows what is known before a node runs the job ([`show`]), the node replaces all of it
-//! ([`expand`]). A backslash anywhere switches replacement off on the node, and is taken out.
+//! A backslash anywhere switches replacement off, and is taken out.
 
 use crate::step::StepId;
 
@@ -10,7 +9,7 @@ pub const OUTPUT_OF_JOB: &str = "slurm-%j.out";
 /// The default of an array.
 pub const OUTPUT_OF_ARRAY: &str = "slurm-%A_%a.out";
 /// The value of `%a` for a job that is no array task: Slurm's "not set".
-const NO_TASK: u32 = 0xffff_fffe;
+pub const NO_TASK: u32 = 0xffff_fffe;
 /// Longest padding, in digits.
 const PADDING_MAX: usize = 10;
 /// Longest result, in bytes: PATH_MAX.
@@ -25,6 +24,8 @@ pub struct PatternJob<'a> {
     pub array: Option<(u32, u32)>,
     pub user: &'a str,
     pub name: &'a str,
+    /// How often the job was requeued.
+    pub restarts: u32,
 }
 
 /// Where the file is opened.
@@ -64,24 +65,12 @@ pub fn files(pattern: &str) -> Files {
     letters.max().unwrap_or(Files::One)
 }
 
-/// As scontrol's `StdOut=` shows it: below the working directory, with `%A %a %j %u %x` replaced where they have no width.
-/// The text of an empty pattern is the directory.
+/// As scontrol's `StdOut=` shows it for a batch job. `node`: the first one; empty before the job has one.
 #[must_use]
-pub fn show(pattern: &str, work_dir: &str, job: &PatternJob<'_>) -> String {
-    let mut out = if pattern.starts_with('/') { String::new() } else { format!("{work_dir}/") };
-    for piece in pieces(pattern) {
-        if out.len() > PATH_BYTES_MAX {
-            break;
-        }
-        match piece {
-            Piece::Letter { letter, width: None, text } => match job_value(letter, job) {
-                Some(value) => out.push_str(&value),
-                None => out.push_str(text),
-            },
-            Piece::Letter { text, .. } | Piece::Text(text) => out.push_str(text),
-        }
-    }
-    bounded(out)
+pub fn show(pattern: &str, work_dir: &str, job: &PatternJob<'_>, node: &str) -> String {
+    let node = if node.is_empty() { "(null)" } else { node };
+    let name = expand(pattern, job, &PatternPlace { step: StepId::BATCH, node, node_index: 0, task: 0 });
+    if name.starts_with('/') { name } else { bounded(format!("{work_dir}/{name}")) }
 }
 
 /// As the node opens it; a relative name is relative to the task's directory.
@@ -150,29 +139,18 @@ enum Value {
     Text(String),
 }
 
-/// The values that do not depend on a node.
-fn job_value(letter: char, job: &PatternJob<'_>) -> Option<String> {
-    Some(match letter {
-        'A' => job.array.map_or(job.job, |(array, _)| array).to_string(),
-        'a' => job.array.map_or(NO_TASK, |(_, task)| task).to_string(),
-        'j' => job.job.to_string(),
-        'u' => file_name(job.user),
-        'x' => file_name(job.name),
-        _ => return None,
-    })
-}
-
 fn value(letter: char, job: &PatternJob<'_>, place: &PatternPlace<'_>) -> Option<Value> {
     Some(match letter {
         '%' => Value::Text("%".to_owned()),
         'A' => Value::Number(job.array.map_or(job.job, |(array, _)| array)),
         'a' => Value::Number(job.array.map_or(NO_TASK, |(_, task)| task)),
-        'b' => Value::Number(job.array?.1 % 10),
+        'b' => Value::Number(job.array.map_or(NO_TASK, |(_, task)| task) % 10),
         'J' if place.step == StepId::BATCH => Value::Number(job.job),
         'J' => Value::Job(job.job, format!(".{}", place.step)),
         'j' => Value::Number(job.job),
         'N' => Value::Text(file_name(place.node)),
         'n' => Value::Number(place.node_index),
+        'r' => Value::Number(job.restarts),
         's' if place.step.is_normal() => Value::Number(place.step.0),
         's' => Value::Text(place.step.to_string()),
         't' => Value::Number(place.task),
@@ -244,8 +222,9 @@ pub fn broadcast_name(prefix: &str, job_id: u32, step: StepId, node: &str) -> St
 mod tests {
     use super::*;
 
-    const JOB: PatternJob<'_> = PatternJob { job: 231, array: None, user: "root", name: "nm" };
-    const TASK: PatternJob<'_> = PatternJob { job: 235, array: Some((231, 13)), user: "root", name: "arr" };
+    const JOB: PatternJob<'_> = PatternJob { job: 231, array: None, user: "root", name: "nm", restarts: 0 };
+    const TASK: PatternJob<'_> =
+        PatternJob { job: 235, array: Some((231, 13)), user: "root", name: "arr", restarts: 2 };
     const BATCH: PatternPlace<'_> = PatternPlace { step: StepId::BATCH, node: "vm", node_index: 0, task: 0 };
     const STEP: PatternPlace<'_> = PatternPlace { step: StepId(0), node: "vm", node_index: 1, task: 1 };
 
@@ -266,7 +245,7 @@ mod tests {
             ("E\\\\%j", "E\\%j"),
             ("bs%j\\", "bs%j"),
             ("c\\b", "cb"),
-            ("%b", "%b"),
+            ("%b", "4"),
         ] {
             assert_eq!(expand(pattern, &JOB, &BATCH), name, "{pattern}");
         }
@@ -286,20 +265,21 @@ mod tests {
 
     #[test]
     fn scontrol_shows_what_is_known_before() {
-        let shown = |pattern| show(pattern, "/w", &JOB);
+        let shown = |pattern| show(pattern, "/w", &JOB, "vm");
         for (pattern, name) in [
             ("%j", "/w/231"),
-            ("%J%N%n%s%t%b%%%q%", "/w/%J%N%n%s%t%b%%%q%"),
+            ("%J%N%n%s%t%b%%%q%", "/w/231vm0batch04%%q%"),
             ("%A_%a", "/w/231_4294967294"),
             ("%u.%x", "/w/root.nm"),
-            ("%5j", "/w/%5j"),
-            ("a\\%j", "/w/a\\231"),
+            ("%5j", "/w/00231"),
+            ("a\\%j", "/w/a%j"),
             ("/abs/%x.%j", "/abs/nm.231"),
             ("", "/w/"),
         ] {
             assert_eq!(shown(pattern), name, "{pattern}");
         }
-        assert_eq!(show(OUTPUT_OF_ARRAY, "/w", &TASK), "/w/slurm-231_13.out");
+        assert_eq!(show(OUTPUT_OF_ARRAY, "/w", &TASK, ""), "/w/slurm-231_13.out");
+        assert_eq!(show("%N.%r", "/w", &TASK, ""), "/w/(null).2");
     }
 
     #[test]
@@ -311,7 +291,7 @@ mod tests {
         let (name, pattern) = ("x".repeat(1 << 20), "%x".repeat(1 << 18));
         let job = PatternJob { name: &name, ..JOB };
         assert_eq!(expand(&pattern, &job, &BATCH).len(), PATH_BYTES_MAX);
-        assert_eq!(show(&pattern, "/w", &job).len(), PATH_BYTES_MAX);
+        assert_eq!(show(&pattern, "/w", &job, "").len(), PATH_BYTES_MAX);
     }
 
     #[test]

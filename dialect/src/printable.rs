@@ -9,7 +9,8 @@ use std::borrow::Cow;
 /// Replaces each character that is not printable by a question mark, as ls(1) does for file names.
 #[must_use]
 pub fn printable(text: &str) -> Cow<'_, str> {
-    if text.contains(is_hidden) { text.replace(is_hidden, "?").into() } else { text.into() }
+    let is_plain = text.bytes().fold(true, |is_plain, byte| is_plain & (b' '..=b'~').contains(&byte));
+    if !is_plain && text.contains(is_hidden) { text.replace(is_hidden, "?").into() } else { text.into() }
 }
 
 /// Control characters, and those that break lines or change the direction of writing.

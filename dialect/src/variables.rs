@@ -3,18 +3,30 @@
 //! | program | variables |
 //! |---|---|
 //! | prolog and epilog | [`Job::for_hooks`], [`Node::identity`], [`gpus`] |
-//! | batch script | [`Job::for_tasks`], [`Node::variables`], [`topology`], [`Request::variables`], [`Layout::variables`], [`NODE_ALIASES`], [`submission`], [`task`] |
+//! | batch script | [`Job::for_tasks`], [`Node::variables`], [`topology`], [`Request::variables`], [`Layout::variables`], [`LAUNCHERS`], [`submission`], [`task`] |
 //! | task of srun | [`Job::for_tasks`], [`Node::variables`], [`topology`], [`Step::variables`], [`Layout::variables`], [`submission`], [`task`] |
-//! | shell of salloc | [`Job::for_tasks`], [`Request::variables`], [`Layout::of_nodes`], [`NODE_ALIASES`], [`submission`] |
+//! | shell of salloc | [`Job::for_tasks`], [`Request::variables`], [`Layout::of_nodes`], [`LAUNCHERS`], [`submission`] |
 //! | sbatch and srun, for what they send along | [`Request::variables`], [`submission`] |
 //!
 //! Sources: the sections on environment variables of sbatch(1), salloc(1) and srun(1), and the page "Prolog and Epilog Guide".
 
+use crate::sluid::sluid;
+
 /// Name and value.
 pub type Variable = (&'static str, String);
 
-/// For batch scripts and shells of salloc: nodes have no other names than those of slurm.conf.
-pub const NODE_ALIASES: (&str, &str) = ("SLURM_NODE_ALIASES", "(null)");
+/// With these, `mpirun` starts its daemons with an `srun` that takes no resources. They do not replace the user's.
+pub const LAUNCHERS: [(&str, &str); 6] = [
+    ("HYDRA_BOOTSTRAP", "slurm"),
+    ("HYDRA_LAUNCHER_EXTRA_ARGS", "--external-launcher"),
+    ("I_MPI_HYDRA_BOOTSTRAP", "slurm"),
+    ("I_MPI_HYDRA_BOOTSTRAP_EXEC_EXTRA_ARGS", "--external-launcher"),
+    ("OMPI_MCA_plm_slurm_args", "--external-launcher"),
+    ("PRTE_MCA_plm_slurm_args", "--external-launcher"),
+];
+
+/// A job without a time limit is said to end after 365 days, seconds.
+const NO_LIMIT_S: u32 = 365 * 24 * 3_600;
 
 /// The variables that keep the job's values in a step with `--preserve-env`.
 pub const PRESERVED: [&str; 4] = ["SLURM_NNODES", "SLURM_NTASKS", "SLURM_NPROCS", "SLURM_TASKS_PER_NODE"];
@@ -51,6 +63,12 @@ pub struct Job<'a> {
     pub restarts: u32,
     /// Only for a job array.
     pub array: Option<ArrayTask>,
+    pub sluid: u64,
+    pub licenses: &'a str,
+    pub extra: &'a str,
+    /// As [`exclusive`] gives it.
+    pub exclusive: &'a str,
+    pub oversubscribes: bool,
 }
 
 /// One task of a job array, with facts about the array.
@@ -83,7 +101,7 @@ impl Job<'_> {
             ("SLURM_JOB_RESERVATION", self.reservation),
         ];
         out.extend(optional.iter().filter(|(_, text)| !text.is_empty()).map(|(name, text)| (*name, text.to_string())));
-        out.extend(self.times());
+        out.extend(self.run());
         if self.restarts > 0 {
             out.push(("SLURM_RESTART_COUNT", self.restarts.to_string()));
         }
@@ -137,13 +155,35 @@ impl Job<'_> {
         out
     }
 
-    fn times(&self) -> Vec<Variable> {
-        if self.start_s == 0 {
-            return Vec::new();
-        }
-        let end = self.time_limit_s.map(|limit_s| self.start_s + u64::from(limit_s));
-        let start = ("SLURM_JOB_START_TIME", self.start_s.to_string());
-        [start].into_iter().chain(end.map(|end_s| ("SLURM_JOB_END_TIME", end_s.to_string()))).collect()
+    /// Which run it is, and its times. For tasks and hooks.
+    #[must_use]
+    pub fn run(&self) -> Vec<Variable> {
+        let end_s = self.start_s + u64::from(self.time_limit_s.unwrap_or(NO_LIMIT_S));
+        let times = [("SLURM_JOB_START_TIME", self.start_s.to_string()), ("SLURM_JOB_END_TIME", end_s.to_string())];
+        let id = (self.sluid != 0).then(|| ("SLURM_JOB_SLUID", sluid(self.sluid)));
+        times.into_iter().filter(|_| self.start_s != 0).chain(id).collect()
+    }
+
+    /// What it has besides nodes, and how it shares them. For batch scripts and hooks.
+    #[must_use]
+    pub fn terms(&self) -> Vec<Variable> {
+        let all = [
+            ("SLURM_JOB_EXCLUSIVE", self.exclusive),
+            ("SLURM_JOB_OVERSUBSCRIBE", if self.oversubscribes { "YES" } else { "NO" }),
+            ("SLURM_JOB_LICENSES", self.licenses),
+            ("SLURM_JOB_EXTRA", self.extra),
+        ];
+        all.into_iter().filter(|(_, text)| !text.is_empty()).map(|(name, text)| (name, text.to_owned())).collect()
+    }
+}
+
+/// The word for a job that has its nodes alone, or shares them only with jobs of its user.
+#[must_use]
+pub fn exclusive(whole_nodes: bool, user_nodes: bool) -> &'static str {
+    match (whole_nodes, user_nodes) {
+        (true, _) => "NODE",
+        (false, true) => "USER",
+        (false, false) => "NO",
     }
 }
 
@@ -356,10 +396,10 @@ mod tests {
     }
 
     #[test]
-    fn an_unlimited_job_has_a_start_and_no_end() {
+    fn an_unlimited_job_ends_after_a_year() {
         let job = Job { start_s: 100, ..Job::default() };
-        assert_eq!(lines(job.times()), ["SLURM_JOB_START_TIME=100"]);
+        assert_eq!(lines(job.run()), ["SLURM_JOB_START_TIME=100", "SLURM_JOB_END_TIME=31536100"]);
         let limited = Job { time_limit_s: Some(60), ..job };
-        assert_eq!(lines(limited.times()), ["SLURM_JOB_START_TIME=100", "SLURM_JOB_END_TIME=160"]);
+        assert_eq!(lines(limited.run()), ["SLURM_JOB_START_TIME=100", "SLURM_JOB_END_TIME=160"]);
     }
 }

@@ -10,7 +10,7 @@ use muster_dialect::{
 };
 use proptest::prelude::*;
 
-const JOB: PatternJob<'_> = PatternJob { job: 1, array: Some((1, 2)), user: "u", name: "n" };
+const JOB: PatternJob<'_> = PatternJob { job: 1, array: Some((1, 2)), user: "u", name: "n", restarts: 0 };
 const PLACE: PatternPlace<'_> = PatternPlace { step: step::StepId(0), node: "n1", node_index: 0, task: 0 };
 
 fn feed(text: &str) {
@@ -38,7 +38,7 @@ fn feed(text: &str) {
     let _ = state::NodeState::new(state::NodeBase::Idle, state::NodeFlags::NONE).matches_filter(text);
     let _ = script::check(text.as_bytes());
     let _ = script::directives(&format!("#!\n#SBATCH{text}"), "#SBATCH");
-    let _ = pattern::expand(text, &JOB, &PLACE) + &pattern::show(text, "/w", &JOB);
+    let _ = pattern::expand(text, &JOB, &PLACE) + &pattern::show(text, "/w", &JOB, "n1");
     let _ = parse_letters(text, Some).header(|_| "TITLE") + &parse_names(text, |_| Some(())).header(|()| "TITLE");
     let _ = parse_widths::<()>(text, |_| Vec::new());
     let words: Vec<String> = text.split(' ').map(str::to_owned).collect();

@@ -2,6 +2,7 @@
 
 use muster_dialect::format::{Format, parse_built_in, parse_letters, parse_names};
 
+use crate::key::{Key, Shape};
 use crate::value::Value;
 
 /// The record in one line of a listing.
@@ -14,7 +15,7 @@ pub trait Record: 'static {
 
 /// A field of a listing.
 pub struct Field<R: Record> {
-    /// As `-O` and `--format` name it, in any case.
+    /// As `-O` and `--format` name it, in any case. Empty: it is no column.
     pub name: &'static str,
     /// As `-o` names it.
     pub letter: Option<char>,
@@ -24,12 +25,25 @@ pub struct Field<R: Record> {
     /// Every record has it: the short rows of squeue, and `ALL` of sacct.
     pub usual: bool,
     pub take: R::Take,
+    pub(crate) json: Option<Key>,
+    /// `scontrol show` prints `KEY=value` at the `*` of its template, if there is a value.
+    pub(crate) shown: Option<&'static str>,
+    /// Only in the table of jobs.
+    pub(crate) history: Option<InHistory>,
+}
+
+/// The column of sacct that has the same value for a job, and none for a step.
+#[derive(Clone, Copy)]
+pub(crate) struct InHistory {
+    pub(crate) name: &'static str,
+    pub(crate) width: usize,
+    pub(crate) json: Option<Key>,
 }
 
 impl<R: Record> Field<R> {
     /// A field of which nothing is known where there is no value.
     pub(crate) const fn new(letter: Option<char>, name: &'static str, header: &'static str, take: R::Take) -> Self {
-        Self { name, letter, header, absent: "N/A", usual: false, take }
+        Self { name, letter, header, absent: "N/A", usual: false, take, json: None, shown: None, history: None }
     }
 
     /// Sets another text for a missing value.
@@ -41,6 +55,30 @@ impl<R: Record> Field<R> {
     /// See [`Field::usual`].
     pub(crate) const fn usual(mut self) -> Self {
         self.usual = true;
+        self
+    }
+
+    /// Its place in the record's JSON, such as `time/start`.
+    pub(crate) const fn json(mut self, path: &'static str, shape: Shape) -> Self {
+        self.json = Some(Key::new(path, shape));
+        self
+    }
+
+    /// The first version of JSON that has it.
+    pub(crate) const fn since(mut self, version: u8) -> Self {
+        self.json.as_mut().expect("`json` comes first").since = version;
+        self
+    }
+
+    /// The last version of JSON that has it.
+    pub(crate) const fn until(mut self, version: u8) -> Self {
+        self.json.as_mut().expect("`json` comes first").until = version;
+        self
+    }
+
+    /// See [`Field::shown`].
+    pub(crate) const fn shown(mut self, key: &'static str) -> Self {
+        self.shown = Some(key);
         self
     }
 }
@@ -80,5 +118,5 @@ pub(crate) fn by_letter<R: Record>(fields: &'static [Field<R>], letter: char) ->
 
 /// The field of a name, in any case.
 pub(crate) fn by_name<R: Record>(fields: &'static [Field<R>], name: &str) -> Option<&'static Field<R>> {
-    fields.iter().find(|field| field.name.eq_ignore_ascii_case(name))
+    fields.iter().find(|field| !name.is_empty() && field.name.eq_ignore_ascii_case(name))
 }

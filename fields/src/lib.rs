@@ -9,6 +9,7 @@
 //! Everything here is a pure function. The clock and the time zone are arguments.
 
 mod field;
+mod key;
 mod value;
 
 pub mod json;

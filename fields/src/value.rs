@@ -36,6 +36,8 @@ pub enum Value<'a> {
     Transferred(u64),
     /// Amounts of resources: `cpu=2,mem=4G`.
     Tres(Vec<(String, Value<'static>)>),
+    /// What only JSON has a form for.
+    Tree(serde_json::Value),
 }
 
 /// A text; an empty one counts as no value.
@@ -46,6 +48,11 @@ pub(crate) fn text(text: &str) -> Value<'_> {
 /// The same of a text that was made for the listing.
 pub(crate) fn made(text: String) -> Value<'static> {
     if text.is_empty() { Value::Absent } else { Value::Text(text.into()) }
+}
+
+/// The words whose condition holds, with commas between them.
+pub(crate) fn words<'a>(all: impl IntoIterator<Item = (bool, &'a str)>) -> Value<'static> {
+    made(all.into_iter().filter_map(|(holds, word)| holds.then_some(word)).collect::<Vec<_>>().join(","))
 }
 
 /// Any number.
@@ -107,7 +114,7 @@ impl Value<'_> {
 
     fn rank(&self) -> i128 {
         match self {
-            Self::Absent | Self::Text(_) | Self::Tres(_) => i128::MAX,
+            Self::Absent | Self::Text(_) | Self::Tres(_) | Self::Tree(_) => i128::MAX,
             Self::Number(number) | Self::Seconds(number) => i128::from(*number),
             Self::Flag(flag) => i128::from(*flag),
             Self::Share(share) => i128::from(*share),

@@ -16,7 +16,7 @@ use muster_proto::durable::{ConfigFile, ConfigFiles};
 const FILES: [&str; 6] = ["slurm.conf", "gres.conf", "cgroup.conf", "topology.conf", "fence.conf", "more.conf"];
 /// The current time for parsers.
 const NOW_S: i64 = 1_795_306_514;
-const JOB: PatternJob<'_> = PatternJob { job: 1, array: Some((1, 2)), user: "u", name: "n" };
+const JOB: PatternJob<'_> = PatternJob { job: 1, array: Some((1, 2)), user: "u", name: "n", restarts: 0 };
 const PLACE: PatternPlace<'_> = PatternPlace { step: step::StepId(0), node: "n1", node_index: 0, task: 0 };
 
 pub(crate) fn slurm_conf(data: &[u8]) {
@@ -67,7 +67,7 @@ pub(crate) fn formats(data: &[u8]) {
         vec![Column { field: field.to_owned(), width: Width::Free, right: true, suffix: " ".into(), marks_cut: true }]
     };
     let _ = parse_widths(&text, column).row(String::clone);
-    let _ = pattern::expand(&text, &JOB, &PLACE) + &pattern::show(&text, "/w", &JOB);
+    let _ = pattern::expand(&text, &JOB, &PLACE) + &pattern::show(&text, "/w", &JOB, "n1");
 }
 
 pub(crate) fn script_lines(data: &[u8]) {

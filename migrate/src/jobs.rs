@@ -63,6 +63,8 @@ fn job_spec(old: old::JobSpec) -> JobSpec {
     let mut asked = old.request.unwrap_or_default();
     let reservation = std::mem::take(&mut asked.reservation);
     JobSpec {
+        defaults: None,
+        tuning: None,
         identity: Identity {
             uid: old.uid,
             gid: old.gid,

@@ -127,7 +127,8 @@ impl HookContext<'_> {
             out.extend(hook_variables::exit(facts.wait_status, facts.derived_exit));
         }
         out.extend(node.identity());
-        out.extend(job_variables::job(&spec, &facts).for_hooks());
+        let job = job_variables::job(&spec, &facts);
+        out.extend([job.for_hooks(), job.run(), job.terms()].concat());
         out.extend(gpus(gpu_indices));
         out
     }

@@ -1,7 +1,7 @@
 //! From the orders of a leader to the variables of `muster_dialect::variables`.
 
-use muster_dialect::variables::{ArrayTask, Job};
-use muster_proto::durable::JobSpec;
+use muster_dialect::variables::{ArrayTask, Job, exclusive};
+use muster_proto::durable::{JobSpec, Sharing};
 use muster_proto::wire::AttemptFacts;
 
 /// The variables about a job, for the prolog, the epilog, the batch script and the tasks.
@@ -27,6 +27,11 @@ pub(crate) fn job<'a>(spec: &'a JobSpec, facts: &'a AttemptFacts) -> Job<'a> {
         start_s: facts.start_ms / 1000,
         time_limit_s: spec.timing.time_limit_s.filter(|limit| *limit != u32::MAX),
         restarts: facts.restarts,
+        sluid: facts.sluid,
+        licenses: &spec.request.licenses,
+        extra: &spec.extra,
+        exclusive: exclusive(facts.whole_nodes, facts.user_nodes),
+        oversubscribes: spec.request.sharing() == Sharing::Shared,
         array: facts.array_task.map(|task| ArrayTask {
             job_id: facts.array_job_id,
             task,

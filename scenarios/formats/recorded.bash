@@ -37,6 +37,9 @@ fence_operations() { muster fence history | awk -F '  +' '/^[0-9]/ { print $1, $
 # The answers depend neither on the day on which they are asked, nor on running nodes.
 list_format_1() {
   local job
+  # Without ids, sacct leaves out the jobs that were never eligible.
+  # shellcheck disable=SC2317 # ask calls it
+  sacct() { command sacct -j "$(seq -s, 99),$(seq -s, 5000 5099)" "$@"; }
   ask squeue -a -t all -r -S i -o '%i|%j|%u|%P|%T|%l|%D|%C|%m|%b|%f|%E|%k|%y|%V|%Z'
   ask sacct -aP -S 2020-01-01 -D -o jobid,jobname,user,partition,state,exitcode,nnodes,ncpus,nodelist,submit,start,end
   ask used_resources

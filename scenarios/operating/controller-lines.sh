@@ -28,5 +28,5 @@ must muster config rollback 1
 
 cp right "$SLURM_CONF"
 run as alice scontrol reconfigure
-expect_match "1 .*only root and SlurmUser may change the configuration.*slurm_reconfigure error: Invalid user id" \
+expect_match "1 .*only root and SlurmUser may change the configuration.*slurm_reconfigure error:Invalid user id" \
   "$RC $(one_line <<<"$ERR")"

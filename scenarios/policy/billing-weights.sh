@@ -13,7 +13,7 @@ billed() {
   must scontrol reconfigure
   submit alice -p p1 -n2 --mem=2G --gres=gpu:1
   await_state $JOB RUNNING
-  expect "cpu=2,mem=2G,node=1,billing=$2,gres/gpu=1" "$(shown job $JOB TRES)"
+  expect "cpu=2,mem=2G,node=1,billing=$2,gres/gpu=1" "$(shown job $JOB AllocTRES)"
   expect "billing=$2,cpu=2,gres/gpu=1,mem=2G,node=1" "$(sacct -nXP -j $JOB -o alloctres)"
 }
 billed FAIR_TREE 11
@@ -23,4 +23,4 @@ submit alice
 await_reason $JOB AssocGrpBilling
 add_partition p2 Nodes=ALL TRESBillingWeights=CPU=2.5
 submit root -p p2 -n3
-await 15 '*billing=7' shown job $JOB TRES
+await 15 '*billing=7' shown job $JOB AllocTRES

@@ -34,6 +34,6 @@ submit alice -p p3 -n8
 await_reason $JOB Resources
 cancel_all
 first_job 4 EXCLUSIVE -n1
-expect "cpu=8,mem=800M,node=1,billing=8,gres/gpu=2" "$(shown job $JOB TRES)"
+expect "cpu=8,mem=800M,node=1,billing=8,gres/gpu=2" "$(shown job $JOB AllocTRES)"
 submit alice -p p4 -n1
 await_reason $JOB Resources

@@ -12,7 +12,7 @@ add_partition p2 Nodes=n2 DefMemPerNode=700 MaxMemPerNode=1000
 check() {
   submit alice "${@:2}"
   await_state $JOB RUNNING
-  expect "$1,node=1" "$(shown job $JOB TRES | sed 's/,billing.*//')" "${*:2}"
+  expect "$1,node=1" "$(shown job $JOB AllocTRES | sed 's/,billing.*//')" "${*:2}"
 }
 check cpu=2,mem=600M -p p1 -n2
 check cpu=2,mem=1200M -p p1 --mem-per-cpu=1200

@@ -8,7 +8,7 @@ add_account pa,pb
 add_user alice,bob pa
 add_user carol pb adminlevel=operator
 manage add coordinator account=pa names=bob
-for user in alice bob carol; do submit $user --hold; done
+for user in alice bob carol; do submit $user -w n4; done
 add_reservation r1 start=now duration=10 nodes=n1 users=alice
 add_reservation r2 start=now duration=10 nodes=n2 accounts=pa
 add_reservation r3 start=now duration=10 nodes=n3 users=root

@@ -16,7 +16,8 @@ N=$(shown reservation $R Nodes)
 expect "ReservationName=$R StartTime=$S EndTime=$E Duration=00:10:00
    Nodes=$N NodeCnt=1 CoreCnt=8 Features=(null) PartitionName=main Flags=
    TRES=cpu=8
-   Users=alice Groups=(null) Accounts=(null) Licenses=(null) State=ACTIVE BurstBuffer=(null) Watts=n/a
+   AllowedPartitions=(null) QOS=(null)
+   Users=alice Groups=(null) Accounts=(null) Licenses=(null) State=ACTIVE BurstBuffer=(null)
    MaxStartDelay=(null)" "$(scontrol show reservation $R)"
 expect 600 $(($(date -d $E +%s) - $(date -d $S +%s)))
 expect "RESV_NAME     STATE           START_TIME             END_TIME     DURATION  NODELIST" "$(sinfo -T | head -1)"

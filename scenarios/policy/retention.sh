@@ -7,7 +7,8 @@
 give_clocks
 start_site policy MinJobAge=2
 
-history() { sacct -anP -S now-9days -E now+9days -o jobid,user,state,comment "$@"; }
+# Without ids, sacct leaves out the jobs that were never eligible.
+history() { sacct -anP -j "$(seq -s, 400)" -S now-9days -E now+9days -o jobid,user,state,comment "$@"; }
 count() { history -X | wc -l; }
 usage() { sreport -nP -t seconds cluster UserUtilizationByAccount start=now-9days end=now+9days format=login | xargs; }
 # The digest of the history has to match its rows.
@@ -40,7 +41,7 @@ expect 1 "$RC"
 must sacctmgr -i archive dump PurgeJobAfter=4days PurgeStepAfter=4days
 expect "Purged 0 records" "$OUT"
 must sacctmgr -i archive dump PurgeStepAfter=2days Steps Directory="$WORK"
-expect "$old|alice|COMPLETED|checked" "$(history -j "$old")"
+expect "$old|alice|COMPLETED|checked" "$(history | grep "^${old}[|.]")"
 
 mkdir archive
 printf '%s\n' PurgeJobAfter=2days PurgeUsageAfter=2days ArchiveJobs=yes "ArchiveDir=$WORK/archive" >>"$SLURM_CONF"

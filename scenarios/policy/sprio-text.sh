@@ -16,8 +16,8 @@ A=$JOB
 submit bob
 B=$JOB
 await 10 '[1-9]*' priority $B
-expect '          JOBID PARTITION     USER   PRIORITY       SITE        AGE      ASSOC  FAIRSHARE    JOBSIZE  PARTITION        QOS        NICE                 TRES' "$(sprio -l | head -1)"
-expect "$A main alice 450 1000 5000 7 cpu=100,mem=10" "$(sprio -hl -j $A | awk '{print $1, $2, $3, $9, $10, $11, $12, $13}')"
+expect '          JOBID PARTITION     USER  ACCOUNT   PRIORITY       SITE        AGE      ASSOC  FAIRSHARE    JOBSIZE  PARTITION    QOSNAME        QOS        NICE                 TRES' "$(sprio -l | head -1)"
+expect "$A main alice 450 1000 q1 5000 7 cpu=100,mem=10" "$(sprio -hl -j $A | awk '{print $1, $2, $3, $10, $11, $12, $13, $14, $15}')"
 expect "0.1406250 0.2500000 1.0000000 cpu=0.03,mem=0.00" "$(priority $A '%j %p %q %t')"
 expect "$B" "$(sprio -h -u bob -o %i | tr -d ' ')"
 expect "$A $B" "$(echo $(sprio -h -o %i))"

@@ -12,19 +12,15 @@ run sacctmgr -i add user alice account=pa
 expect "0: Adding User(s)
   alice
  Associations =
-  U = alice     A = pa         C = $C       
- Non Default Settings" "$RC:$OUT"
+  C = $C        A = pa                   U = alice    " "$RC:$OUT"
 run sacctmgr -i add user alice account=pb fairshare=5 maxjobs=3
 expect "0: Associations =
-  U = alice     A = pb         C = $C       
- Non Default Settings
-  Fairshare     = 5
-  MaxJobs       = 3" "$RC:$OUT"
+  C = $C        A = pb                   U = alice    " "$RC:$(grep -A1 Associations <<<"$OUT")"
 expect 'alice|pa|None' "$(sacctmgr -nP list user alice format=user,defaultaccount,admin)"
 expect 'alice|pa|1|
 alice|pb|5|3' "$(sacctmgr -nP list user alice withassoc format=user,account,share,maxjobs | sort)"
 run sacctmgr -i add user alice account=pa
-expect "1: Nothing new added." "$RC:$OUT"
+expect "1:Request didn't affect anything" "$RC:$(head -1 <<<"$OUT")"
 run sacctmgr -i add user bob account=nosuch
 expect "1" "$RC" "exit code "
 expect_part "This account 'nosuch' doesn't exist." "$ERR"

@@ -1,13 +1,17 @@
 #!/bin/bash
-# A job whose output directory does not exist fails at once, with a state that says so; the node stays in service and
-# nothing hangs
+# Missing directories of output files are made, with the user's rights. If that is not possible, the job fails at once and the
+# node stays in service.
 # Source: github DataBiosphere/toil#4633, SckyzO/slurm_exporter#171, thasso/pyjip#12
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain
 
-id=$(new_job root -o no/such/dir/%j.out --wrap 'touch ran')
-eventually 30 is_over "$id" || wrong "still $(shown job "$id" JobState)"
-[ "$(shown job "$id" JobState)" = FAILED ] || wrong "state $(shown job "$id" JobState)"
+id=$(new_job alice -J nm -o 'logs/%x/%j.out' --wrap 'echo script; srun -o tasks/%t echo task; srun -o steps/all echo step')
+await_state "$id" COMPLETED
+expect 'script task step' "$(cat "logs/nm/$id.out" tasks/0 steps/all | xargs)"
+expect alice "$(stat -c %U logs logs/nm tasks steps | sort -u)"
+
+mkdir -m 755 closed
+id=$(new_job alice -o closed/more/%j.out --wrap 'touch ran')
+await_state "$id" FAILED
 [ ! -e ran ] || wrong "it ran without its output"
-sinfo -h -N -o '%N %T %E' | grep -iE 'drain|down' && wrong "a node left service"
-exit 0
+await 15 idle sinfo -h -o %T

@@ -9,7 +9,7 @@ id=$(new_job root --hold --comment '** time_limit (60m) x=1 **' -J 'a b' -o "$WO
 out=$(scontrol -o show job "$id")
 [ "$(wc -l <<<"$out")" = 1 ] || wrong "$(wc -l <<<"$out") lines"
 [[ $out =~ ^JobId=$id\ JobName=a\ b\ UserId= ]] || wrong "begins: ${out:0:80}"
-for k in JobState Reason Dependency Requeue Restarts BatchFlag ExitCode RunTime TimeLimit SubmitTime EligibleTime StartTime EndTime Partition NodeList NumNodes NumCPUs TRES Command WorkDir StdErr StdIn StdOut; do
+for k in JobState Reason Dependency Requeue Restarts BatchFlag ExitCode RunTime TimeLimit SubmitTime EligibleTime StartTime EndTime Partition NodeList NumNodes NumCPUs ReqTRES AllocTRES Command WorkDir StdErr StdIn StdOut; do
   grep -q " $k=" <<<"$out" || wrong "no $k"
 done
 grep -qF "StdOut=$WORK/o $id.txt" <<<"$out" || wrong "StdOut: $(grep -o 'StdOut=.*' <<<"$out")"

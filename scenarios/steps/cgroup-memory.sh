@@ -14,13 +14,13 @@ for plugin in $(cgroup_plugins); do
   run as alice srun -n2 --mem=50 sh -c "[ \$SLURM_PROCID = 0 ] && echo \$SLURM_JOB_ID || $(eat 200)"
   expect 1 $RC "$plugin"
   expect_part "srun: error: n1: task 1: Out Of Memory" "$ERR"
-  expect_part "oom-kill event(s) in StepId=$OUT.0. Some of your processes may have been killed" "$ERR"
+  expect_part "oom_kill event in StepId=$OUT.0. Some of the step tasks have been OOM Killed." "$ERR"
   await 10 "OUT_OF_MEMORY|0:125 OUT_OF_MEMORY|0:125" result "$OUT"
   expect_near 50000000 "$(sacct -nP -j "$OUT.0" -o maxrss --noconvert)" 8000000 MaxRSS
 
   submit alice --mem=50 -o "$WORK/out" --wrap "$(eat 200); true"
   await 20 "OUT_OF_MEMORY|0:125 OUT_OF_MEMORY|0:125" result $JOB
-  expect_part "oom-kill event(s) in StepId=$JOB.batch." "$(cat out)"
+  expect_part "oom_kill event in StepId=$JOB.batch." "$(cat out)"
   # The step has its own limit. SIGKILL alone is no lack of memory.
   submit alice --mem=500 --wrap "srun --mem=50 $(eat 200); srun sh -c 'kill -9 \$\$'; true"
   await 20 "COMPLETED|0:0 COMPLETED|0:0 OUT_OF_MEMORY|0:125 CANCELLED|0:9" result $JOB

@@ -5,9 +5,7 @@
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 
-j=$(new_job alice --deadline=now+60 -t 5 --wrap 'sleep 60')
-await_end "$j"
-expect "DEADLINE DeadLine" "$(job_state "$j") $(shown job "$j" Reason)" "too long"
+expect_refusal alice "Requested time limit is invalid (missing or exceeds some limit)" --deadline=now+60 -t 5
 k=$(new_job alice --deadline=now+1hour -t 5 --wrap true)
 await_end "$k"
 expect COMPLETED "$(job_state "$k")" "in time"

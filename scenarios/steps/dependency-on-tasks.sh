@@ -15,5 +15,5 @@ submit alice -d "afterany:$failed,afterok:${array}_4"
 expect "afterok:${array}_4(unfulfilled)" "$(shown job "$JOB" Dependency)"
 submit alice -d "afterok:$failed" --kill-on-invalid-dep=yes
 expect CANCELLED "$(job_state "$JOB")"
-submit alice -d "afterok:$array?afterok:999999"
+submit alice -d "afterok:$array?afterany:999999"
 await_state "$JOB" RUNNING

@@ -18,7 +18,7 @@ scancel "$j"
 await_state "$k" RUNNING
 u=$(new_job alice -w n2 --exclusive=user --wrap 'sleep 60')
 await_state "$u" RUNNING
-expect USER "$(shown job "$u" OverSubscribe)"
+expect USER "$(shown job "$u" Exclusive)"
 v=$(new_job alice -w n2 --exclusive=user --wrap 'sleep 60')
 await_state "$v" RUNNING
 b=$(new_job bob -w n2 --wrap 'sleep 60')

@@ -11,7 +11,7 @@ try() { srun "\$@" bash -c '$g' 2>>err | sort | tr '\n' ' '; echo; }
 try --gpu-bind=single:1; try --gpu-bind=per_task:1; try --gpu-bind=map_gpu:1,0; try --gpu-bind=mask_gpu:0x3,0x1; try --gpu-bind=none; try
 X
 salloc -Q -w n1 -n2 --gres=gpu:2 bash x >out 2>&1
-expect "0:0 1:1 ~0:0 1:1 ~0:1 1:0 ~0:0,1 1:0 ~0: 1: ~0:0,1 1:0,1 ~" "$(tr '\n' '~' <out)"
+expect "0:0 1:1 ~0:0 1:1 ~0:1 1:0 ~0:0,1 1:0 ~0:0,1 1:0,1 ~0:0,1 1:0,1 ~" "$(tr '\n' '~' <out)"
 srun --gres=gpu:1 --gpu-bind=bogus true >out 2>&1
 expect_match "[1-9][0-9]*" $? "exit code of a bad word"
-expect "srun: error: Invalid --gpu-bind argument: gpu:bogus" "$(head -1 out)"
+expect "srun: error: Invalid --gpu-bind argument: bogus" "$(head -1 out)"

@@ -11,4 +11,4 @@ expect "0,1|0,1|0,1|0,1|0,1|2||" "$(cat out)" "batch"
 j=$(new_job alice -o out2 --wrap 'env | grep -c -E "CUDA|GPU" ; srun --quiet env | grep -c -E "CUDA|GPU"')
 await_end "$j"
 expect "0~0~" "$(tr '\n' '~' <out2)" "without GPUs"
-expect "gres:gpu:2" "$(shown job "$(new_job alice --hold --gres=gpu:2 --wrap true)" TresPerNode)" "TresPerNode"
+expect "gres/gpu:2" "$(shown job "$(new_job alice --hold --gres=gpu:2 --wrap true)" TresPerNode)" "TresPerNode"

@@ -23,5 +23,5 @@ n2:0:3
 n2:0:4 n2:1:4
 gpu-bind: usable_gres=0x1; bit_alloc=0x3; local_inx=0; global_list=0; local_list=0 n2:0:1
 n2:0:4" "$(cat out)"
-expect_part "cpu=10,mem=1500M" "$(shown job "$j" TRES)"
+expect_part "cpu=10,mem=1500M" "$(shown job "$j" AllocTRES)"
 expect "5 1 4 1 2 2 1" "$(sacct -nP -j "$j" -o AllocTRES | sed 's/.*gpu=\([0-9]*\).*/\1/' | paste -sd' ')" "GPUs in sacct"

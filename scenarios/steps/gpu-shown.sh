@@ -10,7 +10,7 @@ await_state "$j" RUNNING
 expect_part "GRES=gpu:1(IDX:0)" "$(scontrol show job -d "$j")"
 expect_match ".*GresUsed=gpu:(\(null\):)?1\(IDX:0\).*" "$(scontrol show node n1 -d | tr '\n' ' ')"
 expect_part "gres/gpu=1" "$(scontrol show node n1 | grep AllocTRES)"
-expect "gres:gpu:1" "$(squeue -h -j "$j" -o %b)" "squeue %b"
+expect "gres/gpu:1" "$(squeue -h -j "$j" -o %b)" "squeue %b"
 k=$(new_job alice -w n1 --gres=gpu:2 --wrap 'sleep 60')
 await_reason "$k" Resources
 scancel "$j"

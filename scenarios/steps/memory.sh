@@ -9,7 +9,7 @@ t() {
   local j
   j=$(new_job alice -w n1 "$@" -o out --wrap 'echo "$SLURM_MEM_PER_NODE|$SLURM_MEM_PER_CPU"')
   await_end "$j"
-  echo "$(cat out) $(scontrol show job "$j" | grep -o 'mem=[^,]*')"
+  echo "$(cat out) $(shown job "$j" AllocTRES | grep -o 'mem=[^,]*')"
 }
 expect "|100 mem=200M" "$(t -n2)" "default"
 expect "1024| mem=1G" "$(t --mem=1G)" "--mem=1G"

@@ -7,7 +7,7 @@ start_site steps
 submit alice -w n1 -o "$WORK/batch"
 await_state $JOB RUNNING
 must as alice scontrol notify $JOB two words
-await 15 "slurmstepd-n1: error: two words" cat batch
+await 15 "error: two words" sed 's/^\[[0-9T:.-]*\] //' batch
 for n in {1..20}; do must scontrol notify $JOB burst $n; done
 await 15 20 grep -c burst batch
 run as bob scontrol notify $JOB hello

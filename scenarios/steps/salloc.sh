@@ -9,7 +9,7 @@ start_site steps
 n() { sed -E '/Pending job|queued and waiting|has been allocated/d; s/allocation [0-9]+/allocation N/' "$1" | tr '\n' '~'; }
 as alice salloc -n1 -w n1 bash -c 'exit 5' 2>err
 expect 5 $? "exit code"
-expect "salloc: Granted job allocation N~salloc: Relinquishing job allocation N~" "$(n err | sed 's,salloc: Job allocation N has been revoked.~,,; s,salloc: Waiting for resource configuration~salloc: Nodes n1 are ready for job~,,')" "(it tells of waiting for the node only if it waits)"
+expect "salloc: Granted job allocation N~salloc: Nodes n1 are ready for job~salloc: Relinquishing job allocation N~" "$(n err | sed 's,salloc: Job allocation N has been revoked.~,,; s,salloc: Waiting for resource configuration~,,')" "(it tells of waiting for the node only if it waits)"
 as alice salloc -n1 /nonexist 2>err
 expect 1 $?
 expect_part 'Unable to find command "/nonexist"' "$(cat err)"

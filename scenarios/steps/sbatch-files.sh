@@ -17,7 +17,7 @@ expect "second" "$(xargs <a)" "written anew"
 j=$(new_job alice -o a --open-mode=append --wrap 'echo third')
 await_end "$j"
 expect "second third" "$(xargs <a)" "append"
-j=$(new_job alice -o nodir/x --wrap 'true')
+j=$(new_job alice -o a/x --wrap 'true')
 await_end "$j"
-expect "FAILED 0:53" "$(job_state "$j") $(shown job "$j" ExitCode)" "missing directory"
+expect "FAILED 0:53" "$(job_state "$j") $(shown job "$j" ExitCode)" "a file in place of a directory"
 expect "$WORK/slurm-N.out" "$(shown job "$(new_job alice --hold --wrap true)" StdOut | sed 's/-[0-9]*\./-N./')" "StdOut"

@@ -9,11 +9,11 @@ submit alice -w 'n[1-2]' -N2 -t 60 --wrap "srun sh $WORK/task"
 await 20 "$JOB.0|2|n?1-2?|n2|1|4???????" \
   as alice sstat -nP --noconvert -j $JOB -o jobid,ntasks,nodelist,maxrssnode,maxrsstask,maxrss
 expect "JobID|NTasks| $JOB.batch|1| $JOB.0|2|" "$(sstat -ap -o jobid,ntasks $JOB | paste -sd' ')"
-expect_part "JobID         MaxVMSize  MaxVMSizeNode " "$(sstat $JOB)"
+expect_part "JobID         AllocTRES  MaxVMSize  MaxVMSizeNode " "$(sstat $JOB)"
 run as bob sstat -n -j $JOB
 expect_match "0 .*StepId=$JOB.0: Invalid user id" "$RC$OUT $ERR"
 expect "sstat: error: StepId=$JOB.7 not found running." "$(sstat -n -j $JOB.7 2>&1)"
-expect "sstat: error: couldn't get steps for job 999" "$(sstat -n -j 999 2>&1)"
+expect "sstat: error: couldn't get steps for JobId=999" "$(sstat -n -j 999 2>&1)"
 
 export SLURMD_NODENAME=n2
 pid=$(scontrol listpids $JOB.0 | awk '$5 == 1 { print $1 }')

@@ -4,8 +4,8 @@
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 
-expect_match 'sbatch: Job [0-9]+ to start at [0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:]{8} using 2 processors on nodes n\[1-2\] in partition debug' "$(as alice sbatch --test-only -N2 --wrap true 2>&1)" "sbatch"
-expect_match 'srun: Job [0-9]+ to start at .* using 3 processors on nodes n1 in partition debug' "$(as alice srun --test-only -n3 true 2>&1)" "srun"
+expect_match 'sbatch: Job [0-9]+ to start at [0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:]{8} a using 2 processors on nodes n\[1-2\] in partition debug' "$(as alice sbatch --test-only -N2 --wrap true 2>&1)" "sbatch"
+expect_match 'srun: Job [0-9]+ to start at .* a using 3 processors on nodes n1 in partition debug' "$(as alice srun --test-only -n3 true 2>&1)" "srun"
 expect "allocation failure: Requested node configuration is not available rc=1" "$(as alice sbatch --test-only -N9 --wrap true 2>&1 | xargs) rc=$(
   as alice sbatch --test-only -N9 --wrap true 2>/dev/null
   echo $?

@@ -12,6 +12,6 @@ k=$(new_job alice -t 0-0:1 -o out2 --wrap 'trap "" TERM; srun -Q sleep 300; exit
 await_state "$k" RUNNING
 await_end "$j" 110
 expect "TIMEOUT TimeLimit 0:15" "$(job_state "$j") $(shown job "$j" Reason) $(shown job "$j" ExitCode)"
-expect_match "slurmstepd.*: error: \*\*\* JOB $j ON n1 CANCELLED AT .* DUE TO TIME LIMIT \*\*\*" "$(cat out)"
+expect_match "\[[0-9T:.-]+\] error: \*\*\* JOB $j ON n1 CANCELLED AT .* DUE TO TIME LIMIT \*\*\*" "$(cat out)"
 await_end "$k" 30
 expect TIMEOUT "$(job_state "$k")" "a script that ignores SIGTERM"

@@ -6,7 +6,7 @@ start_site steps
 
 submit alice -H -J named
 must scontrol update jobname=named userid=alice gres=gpu:1 taskspernode=2 contiguous=yes prefer=slow
-expect "gres:gpu:1 2 1" "$(queued "$JOB" '%b %C %O')"
+expect "gres/gpu:1 2 1" "$(queued "$JOB" '%b %C %O')"
 expect "scontrol: error: No jobs with name 'named'" "$(scontrol update jobname=named userid=bob nice=1 2>&1)"
 expect "Job is not running for job $JOB" "$(scontrol update jobid="$JOB" endtime=now+100 2>&1)"
 must scontrol release name=named

@@ -3,7 +3,7 @@
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use jiff::tz::TimeZone;
-use muster_dialect::date;
+use muster_dialect::date::{self, TimeFormat};
 
 /// Milliseconds since the epoch.
 #[must_use]
@@ -14,7 +14,13 @@ pub(crate) fn now_ms() -> u64 {
 /// `TZ`, else the system's time zone.
 #[must_use]
 pub(crate) fn zone() -> TimeZone {
-    TimeZone::system()
+    muster_channel::time_zone()
+}
+
+/// How the user wants to see times.
+#[must_use]
+pub(crate) fn time_format() -> TimeFormat {
+    TimeFormat::from_variable(std::env::var("SLURM_TIME_FORMAT").ok().as_deref())
 }
 
 /// Milliseconds since the epoch as Slurm prints an instant.

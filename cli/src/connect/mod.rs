@@ -17,9 +17,10 @@ mod tls;
 
 pub(crate) use blob::{is_large, send_ahead};
 pub(crate) use client::{Client, block_on};
-pub(crate) use clock::{local, now_ms, repeat, zone};
+pub(crate) use clock::{local, now_ms, repeat, time_format, zone};
 pub(crate) use process::{
-    Export, ExportError, Here, Propagate, Variables, captured, group_id, own_name, proper_name, user_id, user_name,
+    Export, ExportError, Here, Propagate, Variables, captured, group_id, own_group_name, own_name, proper_name,
+    user_id, user_name,
 };
 pub(crate) use reach::{Reach, host_name, open};
 pub(crate) use refusal::{ONE_TRY, Refusal, failed, submission_failed, unexpected};

@@ -5,6 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use muster_channel::{ClientOptions, Credentials, Munge, NoAuth, Platform};
+use muster_dialect::conf::AccountingStorage;
+use muster_dialect::tres::TresName;
 
 use super::Reporter;
 use super::client::Client;
@@ -19,6 +21,9 @@ pub(crate) struct Reach {
     pub credentials: Arc<dyn Credentials>,
     pub client: Client,
     pub cluster: String,
+    /// This and the next: by this host's configuration.
+    pub has_accounts: bool,
+    pub tracked_tres: Vec<TresName>,
 }
 
 impl Site {
@@ -45,7 +50,7 @@ impl Site {
             give_up: give_up(reporter.program),
         };
         let cluster = self.config.cluster_name.clone();
-        reporter.verbose(&format!("cluster {cluster}, controllers {}", options.controllers.join(" ")));
+        reporter.debug(&format!("cluster {cluster}, controllers {}", options.controllers.join(" ")));
         reporter.debug(&format!("credentials are made by {}", credentials.name()));
         let mut client = Client::new(&platform, credentials.clone(), options.clone()).with_names(self.names());
         if tls::wants_own_authority(self) {
@@ -54,7 +59,15 @@ impl Site {
                 Some(Client::new(&tls::of_host(&options.cluster)?, credentials, options).with_names(names))
             }));
         }
-        Ok(Reach { platform, credentials, client, cluster })
+        let has_accounts = self.config.accounting_storage == AccountingStorage::Slurmdbd;
+        Ok(Reach {
+            platform,
+            credentials,
+            client,
+            cluster,
+            has_accounts,
+            tracked_tres: self.config.accounting_tres.clone(),
+        })
     }
 
     fn credentials(&self) -> Result<Arc<dyn Credentials>, SiteError> {

@@ -60,11 +60,11 @@ pub(crate) struct Disk;
 
 impl conf::Source for Disk {
     fn read(&self, path: &str) -> Result<String, String> {
-        std::fs::read_to_string(path).map_err(|error| os_error(&error))
+        muster_channel::read_configuration(path).map_err(|error| os_error(&error))
     }
 
     fn read_if_present(&self, path: &str) -> Result<Option<String>, String> {
-        match std::fs::read_to_string(path) {
+        match muster_channel::read_configuration(path) {
             Ok(text) => Ok(Some(text)),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
             Err(error) => Err(os_error(&error)),

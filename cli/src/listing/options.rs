@@ -1,6 +1,5 @@
 //! Options that squeue, sinfo and sacct share. A variable replaces an option that was not given.
 
-use muster_dialect::date::TimeFormat;
 use muster_dialect::format::Format;
 use muster_dialect::hostlist;
 use muster_dialect::memory::SizeUnit;
@@ -10,7 +9,7 @@ use muster_fields::text::{Durations, FieldPrinter, Listing, Sizes, Titles};
 use muster_fields::{Columns, Field, Record};
 
 use super::query_error::QueryError;
-use crate::connect::{Variables, user_id, zone};
+use crate::connect::{Variables, time_format, user_id, zone};
 
 /// A uid that no user has.
 const UNKNOWN_UID: u32 = u32::MAX;
@@ -108,13 +107,12 @@ impl<'a> Options<'a> {
 
     /// Prints values as `SLURM_TIME_FORMAT` asks.
     pub(crate) fn printer(&self, now_ms: u64, durations: Durations) -> FieldPrinter {
-        let times = TimeFormat::from_variable(self.variables.get("SLURM_TIME_FORMAT"));
         let sizes = match self.text("units", "").and_then(SizeUnit::parse) {
             Some(unit) => Sizes::In(unit),
             None if self.parsed.has("noconvert") => Sizes::Plain,
             None => Sizes::Exact,
         };
-        FieldPrinter { now_ms, zone: zone(), times, durations, sizes }
+        FieldPrinter { now_ms, zone: zone(), times: time_format(), durations, sizes }
     }
 }
 

@@ -1,6 +1,6 @@
 //! Options of listings that cannot be taken.
 
-use crate::connect::Reporter;
+use crate::connect::{Reporter, to_stdout};
 
 /// The printed error. The exit code is 1.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -11,6 +11,8 @@ pub(crate) enum QueryError {
     Fatal(String),
     /// As `Value`, without the name of the program.
     Bare(String),
+    /// The user has asked for the possible values. The exit code is 0.
+    Choices { title: &'static str, lines: String },
 }
 
 impl QueryError {
@@ -20,6 +22,10 @@ impl QueryError {
             Self::Value(text) => reporter.error(text),
             Self::Fatal(text) => reporter.fatal(text),
             Self::Bare(text) => reporter.bare(text),
+            Self::Choices { title, lines } => {
+                reporter.bare(title);
+                return u8::from(!to_stdout(lines));
+            }
         }
         1
     }

@@ -58,6 +58,12 @@ impl Draft {
     fn after_setting(&mut self, given: GivenOption<'_>) -> Result<(), OptionError> {
         match given.name {
             "mem" | "mem-per-cpu" | "mem-per-gpu" => self.choose_memory(&given)?,
+            "tres-per-task" if given.text().split(',').any(|item| item.starts_with("cpu")) => {
+                self.note_cpus_of_tres(given)?
+            }
+            "cpus-per-task" if given.source == Source::CommandLine && self.client.has_cpus_of_tres => {
+                return Err(two_cpu_counts());
+            }
             "job-name" => self.step.name.clone_from(&self.job.name),
             "exclusive" => self.step.exclusive = true,
             "open-mode" => self.client.open_mode_given = true,
@@ -70,6 +76,22 @@ impl Draft {
         }
         Ok(())
     }
+
+    /// `--tres-per-task=cpu=2` counts as `--cpus-per-task=2`.
+    fn note_cpus_of_tres(&mut self, given: GivenOption<'_>) -> Result<(), OptionError> {
+        let is_on_line = given.source == Source::CommandLine;
+        if is_on_line && !self.client.has_cpus_of_tres && self.is_given("cpus-per-task", Source::CommandLine) {
+            return Err(two_cpu_counts());
+        }
+        self.client.has_cpus_of_tres |= is_on_line;
+        let cpus = self.job.request.cpus_per_task.to_string();
+        self.note(&GivenOption { name: "cpus-per-task", value: Some(&cpus), ..given });
+        Ok(())
+    }
+}
+
+fn two_cpu_counts() -> OptionError {
+    OptionError::Fatal("You can not have --tres-per-task=cpu= and --cpus-per-task please use one or the other".into())
 }
 
 fn hosts_of(path: &str) -> Result<String, OptionError> {

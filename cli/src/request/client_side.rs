@@ -48,6 +48,8 @@ pub(crate) struct ClientSide {
     pub disable_status: bool,
     pub quit_on_interrupt: bool,
     pub open_mode_given: bool,
+    /// The command line has `--tres-per-task=cpu=`.
+    pub has_cpus_of_tres: bool,
     pub relative_given: bool,
     pub kill_on_bad_exit_given: bool,
     /// `--interactive`: salloc's shell on a node.

@@ -1,7 +1,7 @@
 //! Completes the numbers of nodes, tasks and CPUs, as far as that depends on where an option was given.
 
 use muster_fields::request::OptionError;
-use muster_fields::request::{complete, count_required_nodes, count_tasks_by_shape, refuse_gres};
+use muster_fields::request::{complete, count_required_nodes, count_tasks_by_shape};
 use muster_proto::durable::JobKind;
 
 use super::draft::{Draft, Source};
@@ -27,7 +27,8 @@ impl Draft {
         if !self.client.is_srun && ["nodes", "extra-node-info"].iter().any(|name| self.is_given(name, Source::Script)) {
             count_tasks_by_shape(&mut self.job.request);
         }
-        count_required_nodes(&mut self.job.request)
+        count_required_nodes(&mut self.job.request)?.iter().for_each(|warning| reporter.info(warning));
+        Ok(())
     }
 
     /// Of `--cpus-per-task` and `--cpus-per-gpu`, one on the command line wins.
@@ -38,7 +39,10 @@ impl Draft {
             _ if !request.cpus_per_task_set || request.options().cpus_per_gpu == 0 => {}
             [true, false] => request.options_mut().cpus_per_gpu = 0,
             [false, true] => (request.cpus_per_task, request.cpus_per_task_set) = (0, false),
-            _ => return refuse_gres("--cpus-per-gpu is mutually exclusive with --cpus-per-task"),
+            _ => {
+                let text = "--cpus-per-task, --tres-per-task=cpu:#, and --cpus-per-gpu are mutually exclusive";
+                return Err(OptionError::Fatal(text.into()));
+            }
         }
         Ok(())
     }

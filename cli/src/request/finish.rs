@@ -1,7 +1,6 @@
 //! The last step: what a draft becomes when the options are all applied.
 
-use muster_fields::request::OptionError;
-use muster_fields::request::array_spec;
+use muster_fields::request::{OptionError, array_spec};
 use muster_proto::durable::{Exec, Identity, JobKind, JobSpec};
 
 use super::draft::Draft;
@@ -36,6 +35,9 @@ impl Draft {
         let propagate = self.client.propagate.unwrap_or_else(|| configured(site));
         let work_dir = directory(self.client.chdir.as_deref(), &here.directory);
         let mut job = self.job;
+        if !self.step.gpu_bind.is_empty() {
+            job.tuning.get_or_insert_default().gpu_bind = self.step.gpu_bind;
+        }
         if job.name.is_empty() {
             job.name = command.name;
         }

@@ -3,8 +3,7 @@
 mod table;
 
 use muster_dialect::options::Table;
-use muster_fields::request::OptionError;
-use muster_fields::request::options_in;
+use muster_fields::request::{OptionError, is_switched_on, options_in};
 
 use super::draft::{Draft, Source};
 use crate::connect::Variables;
@@ -18,7 +17,11 @@ pub(crate) fn variables_of<'a>(command: &str, variables: &'a Variables) -> Vec<(
         match form {
             Form::Value if value.is_empty() => {}
             Form::Value => out.push((*option, Some(value))),
-            Form::Flag => out.push((*option, None)),
+            // The manuals of these commands also name `true`.
+            Form::Flag if is_switched_on(value) || ["true", "t"].contains(&&*value.to_lowercase()) => {
+                out.push((*option, None))
+            }
+            Form::Flag => {}
             Form::OptionalValue => out.push((*option, Some(value).filter(|value| !value.is_empty()))),
         }
     }

@@ -1,6 +1,7 @@
 //! Options about a step and its tasks.
 
-use muster_dialect::tres::GpuBind;
+use muster_dialect::errno;
+use muster_dialect::tres::{GPU, GpuBind};
 use muster_fields::request::{OptionError, number};
 
 use super::draft::{Draft, GivenOption};
@@ -20,6 +21,7 @@ pub(super) fn apply(draft: &mut Draft, given: GivenOption<'_>) -> Result<bool, O
         "task-prolog" => text.clone_into(&mut step.task_prolog),
         "task-epilog" => text.clone_into(&mut step.task_epilog),
         "gpu-bind" => step.gpu_bind = binding(text)?,
+        "tres-bind" => step.gpu_bind = tres_binding(text)?,
         "accel-bind" => step.gpu_bind = accel_binding(text)?,
         "wait" if draft.client.is_srun => step.wait_s = number("wait", text)?,
         "kill-on-bad-exit" => {
@@ -40,6 +42,20 @@ pub(super) fn apply(draft: &mut Draft, given: GivenOption<'_>) -> Result<bool, O
 
 fn binding(text: &str) -> Result<String, OptionError> {
     GpuBind::parse(text).map(|_| text.to_owned()).map_err(|error| OptionError::Refused(error.to_string()))
+}
+
+/// `--tres-bind` in the form of `--gpu-bind`. Tasks always see all of their step's other resources.
+fn tres_binding(text: &str) -> Result<String, OptionError> {
+    let mut of_gpus = String::new();
+    for item in text.split('+') {
+        match item.strip_prefix("gres/").and_then(|item| item.split_once(':')) {
+            Some((GPU, bind)) if GpuBind::parse(bind).is_ok() => bind.clone_into(&mut of_gpus),
+            Some((_, "none")) => {}
+            Some((name, _)) if name != GPU => return Err(OptionError::NotBuilt(format!("tres-bind={item}"))),
+            _ => return Err(OptionError::Submission(errno::ESLURM_INVALID_TRES)),
+        }
+    }
+    Ok(of_gpus)
 }
 
 /// `--accel-bind` in the form of `--gpu-bind`.

@@ -1,5 +1,7 @@
 //! `SLURM_*` variables that follow from options, and so are known before anything is allocated. The node adds the rest.
 
+use muster_fields::request::tres_per_task;
+
 use super::draft::Draft;
 use crate::connect::{ExportError, Here, Variables};
 
@@ -47,6 +49,11 @@ impl Draft {
         for (name, count) in counts.into_iter().filter(|(_, count)| *count > 0) {
             out.set(name, count.to_string());
         }
+        let per_task =
+            tres_per_task(request.cpus_per_task_set.then_some(request.cpus_per_task), &request.tres_per_task);
+        if !per_task.is_empty() {
+            out.set("SLURM_TRES_PER_TASK", per_task);
+        }
         if !request.distribution.is_empty() {
             out.set("SLURM_DISTRIBUTION", request.distribution.split([',', '=']).next().unwrap_or_default());
             if let Some((_, size)) = request.distribution.split_once("plane=") {
@@ -67,6 +74,7 @@ impl Draft {
         let request = &self.job.request;
         if !self.step.gpu_bind.is_empty() {
             out.set("SLURM_GPU_BIND", self.step.gpu_bind.as_str());
+            out.set("SLURM_TRES_BIND", format!("gres/gpu:{}", self.step.gpu_bind));
         }
         let options = request.options();
         let counts = [

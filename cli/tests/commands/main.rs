@@ -133,7 +133,8 @@ fn command(words: &[String]) -> Command {
     let (uid, words) = match words.split_first() {
         Some((first, rest)) if first == "user" => ("1001", rest),
         Some((first, rest)) if first == "root" => ("0", rest),
-        _ => ("", words),
+        // Root also sees hidden partitions.
+        _ => (if rustix::process::getuid().is_root() { "" } else { "0" }, words),
     };
     let mut command = Command::new(if uid.is_empty() { binary } else { "unshare" });
     if !uid.is_empty() {

@@ -37,6 +37,8 @@ static COMMANDS: LazyLock<[(Table, &str); 14]> = LazyLock::new(|| {
 /// Lines for options that change nothing in the usual one.
 const LINES: &[(&str, &str)] = &[
     ("sacct --allusers", "user sacct *"),
+    ("sacct --array", "sacct * -a -j 104"),
+    ("sacct --expand-patterns", "sacct * -a -o stdout%40"),
     ("sacct --delimiter", "sacct * -a -P"),
     ("sacct --truncate", "sacct * -a -S 2026-11-22T00:00 -o elapsed"),
     ("sacct --units", "sacct * -a -o reqmem"),
@@ -63,12 +65,16 @@ const LINES: &[(&str, &str)] = &[
     ("sbatch --wrap", "sbatch *"),
     ("sbcast --jobid", "sbcast * slurm.conf /tmp/x"),
     ("scancel --quiet", "scancel * -s USR1 4711"),
-    ("scontrol --all", "scontrol * show partition"),
+    ("scontrol --all", "user scontrol * show partition"),
     ("scontrol --hide", "scontrol * show partition"),
     ("scontrol --quiet", "scontrol * show job 4711"),
+    ("sinfo --all", "user sinfo *"),
     ("sinfo --exact", "sinfo * -o %m"),
     ("sinfo --hide", "SINFO_ALL=1 sinfo *"),
+    ("squeue --all", "user squeue *"),
+    ("squeue --expand-patterns", "squeue * -O stdout:40"),
     ("squeue --noconvert", "squeue * -o %m"),
+    ("squeue --notme", "user squeue *"),
     ("srun --bcast", "srun * /bin/true"),
     ("srun --gpus-per-socket", "srun * --sockets-per-node=1 true"),
     ("srun --gpus-per-task", "srun * -n1 true"),
@@ -118,6 +124,7 @@ const VALUES: &[(&str, &str)] = &[
     ("nodes", "2"),
     ("open-mode", "append"),
     ("partition", "short"),
+    ("profile", "task"),
     ("propagate", "CORE"),
     ("signal", "USR1"),
     ("sort", "-i"),
@@ -125,6 +132,7 @@ const VALUES: &[(&str, &str)] = &[
     ("state", "RUNNING"),
     ("states", "down"),
     ("tres", "mem"),
+    ("tres-bind", "gres/gpu:closest"),
     ("tres-per-task", "gres:gpu:1"),
     ("units", "K"),
     ("user", "1"),
@@ -206,6 +214,8 @@ fn of(list: &[(&str, &'static str)], name: &str) -> Option<&'static str> {
 /// The option on a command line.
 fn written(opt: &Opt) -> String {
     match (opt.takes, of(VALUES, opt.long)) {
+        // Once, it adds nothing to a listing.
+        _ if opt.long == "verbose" => "--verbose --verbose".to_owned(),
         (Takes::No, _) | (Takes::Optional, None) => format!("--{}", opt.long),
         (_, value) => format!("--{}={}", opt.long, value.unwrap_or("1")),
     }

@@ -180,6 +180,11 @@ fn running() -> JobInfo {
         mem_mib: 4000,
         gres: "gpu:2(IDX:0-1)".into(),
         cpus: 4,
+        cores: vec![0b1111].into(),
+        sockets: 2,
+        cores_per_socket: 4,
+        used_cpus: 2,
+        used_mem_mib: 1000,
     };
     JobInfo {
         num_nodes: 2,

@@ -2,8 +2,9 @@
 //!
 //! It has the rules that need the leader: the name service, and sizes. The rules of the state are checked by apply.
 
-use muster_dialect::errno;
 use muster_dialect::het::COMPONENTS_MAX;
+use muster_dialect::{errno, hostlist};
+use muster_model::cluster::DIALECT_LEVEL;
 use muster_proto::durable::{JobKind, JobSpec, SubmitJob, UpdateJob, command};
 
 use super::call::{ApiResult, Call};
@@ -25,7 +26,7 @@ pub(super) struct Admitted {
 impl Call<'_> {
     /// Checks a new job of `user`, and completes it with what only the leader knows. Nothing is stored.
     pub(super) async fn admit(&self, job: SubmitJob, user: &User) -> Result<Admitted, Refusal> {
-        let SubmitJob { spec, script, environment, components } = job;
+        let SubmitJob { spec, script, environment, mut components } = job;
         if components.len() >= COMPONENTS_MAX as usize {
             return Err(Refusal::slurm(errno::ESLURM_INVALID_HET_JOB_COMP_TOO_LARGE));
         }
@@ -35,6 +36,9 @@ impl Call<'_> {
         components.iter().chain([&spec]).try_for_each(check_name)?;
         if spec.alloc_host.is_empty() {
             spec.alloc_host = self.caller.host.clone();
+        }
+        if !self.has_dialect_level() {
+            components.iter_mut().chain([&mut spec]).for_each(lower_level);
         }
         Ok(Admitted { spec, components, script, environment })
     }
@@ -50,8 +54,12 @@ impl Call<'_> {
     }
 
     pub(super) async fn update_job(&self, update: UpdateJob) -> ApiResult {
-        update.spec.iter().try_for_each(|spec| check_name(spec))?;
+        update.spec.iter().try_for_each(check_name)?;
         self.change(command::Body::UpdateJob(update)).await
+    }
+
+    pub(super) fn has_dialect_level(&self) -> bool {
+        self.member.local.read(|cluster| cluster.meta().feature_level) >= DIALECT_LEVEL
     }
 
     fn check_script(&self, spec: &JobSpec, script: usize, environment: usize) -> Result<(), Refusal> {
@@ -67,6 +75,17 @@ impl Call<'_> {
             return Err(Refusal::with(errno::ESLURM_WRITING_TO_FILE, "the environment is larger than 2 MiB"));
         }
         Ok(())
+    }
+}
+
+/// New commands keep working until an upgrade is finished: what is only shown is dropped, and a pool gives its first nodes.
+fn lower_level(spec: &mut JobSpec) {
+    spec.tuning = None;
+    let request = &mut spec.request;
+    if request.placement_options.as_mut().is_some_and(|options| std::mem::take(&mut options.node_pool)) {
+        let mut pool = hostlist::parse(&request.required_nodes).unwrap_or_default();
+        pool.truncate(request.min_nodes.max(1) as usize);
+        (request.required_nodes, request.max_nodes) = (hostlist::fold(&pool), request.min_nodes);
     }
 }
 

@@ -15,6 +15,9 @@ use crate::views;
 /// Arguments and `--multi-prog` text up to this size stay in the step's row, bytes. Longer ones become a blob.
 const SHORT_PROGRAM_BYTES_MAX: usize = 4 * 1024;
 
+/// Of the command line of srun, so much is kept for listings, bytes.
+const SUBMIT_LINE_BYTES_MAX: usize = 512;
+
 /// Takes arguments and `--multi-prog` text out of `spec` if they are long.
 fn take_program(spec: &mut StepSpec) -> Result<Bytes, Refusal> {
     if spec.multi_prog_text.len() > MULTI_PROG_BYTES_MAX {
@@ -63,6 +66,8 @@ impl Call<'_> {
         if request.environment.len() > ENVIRONMENT_BYTES_MAX {
             return Err(Refusal::with(errno::ESLURM_WRITING_TO_FILE, "the environment is larger than 2 MiB"));
         }
+        let kept = if self.has_dialect_level() { SUBMIT_LINE_BYTES_MAX } else { 0 };
+        spec.submit_line.truncate(spec.submit_line.floor_char_boundary(kept));
         let long = take_program(&mut spec)?;
         let (environment, reference) = self.store_blob(owner, request.environment, Purpose::Step).await?;
         spec.exec.environment = reference.or(spec.exec.environment);

@@ -228,6 +228,12 @@ fn facts_of_all(cluster: &Cluster, job: &Job, attempt: &Attempt) -> AttemptFacts
         |count: fn(&NodeAllocation) -> u32| cpus_per_node::print(&allocations(attempt).map(count).collect::<Vec<_>>());
     AttemptFacts {
         job_id: row.job_id,
+        sluid: row.sluid,
+        whole_nodes: attempt.allocation.as_ref().is_some_and(|it| it.whole_nodes),
+        user_nodes: attempt
+            .allocation
+            .as_ref()
+            .is_some_and(|it| muster_model::policy::has_user_nodes(job.request(), it)),
         array_job_id: row.array_job_id,
         array_task: row.array_task,
         array_count: u32::try_from(array::count(tasks)).unwrap_or(u32::MAX),

@@ -103,6 +103,8 @@ async fn cycle(term: &Term, estimated: &mut Estimated, standing: &mut Standing) 
         (estimated.at, estimated.took) = (Some(Instant::now()), took);
     }
     term.controller.counters.scheduling_cycles.add(took);
+    let wall_ms = (term.controller.platform.wall_ms)();
+    term.controller.counters.last_cycle_ms.store(wall_ms, std::sync::atomic::Ordering::Relaxed);
     if plan.placements.is_empty() && plan.waiting_jobs.is_empty() && plan.preempts.is_empty() {
         return Cycle { took, again: false };
     }

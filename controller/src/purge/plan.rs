@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use jiff::tz::TimeZone;
 use muster_dialect::conf::{Records, Retention};
 use muster_model::accounting::{Period, Span};
 use muster_model::cluster::tables::audit::AuditSeries;
@@ -58,7 +57,7 @@ impl Plan {
         let mut plan =
             Self { sweeps: Vec::new(), archived: retention.archived.clone(), directory: retention.directory.clone() };
         for (records, age) in &retention.ages {
-            let zone = TimeZone::system();
+            let zone = muster_channel::time_zone();
             let limit_s = purge_limit_s(*age, now_ms / 1_000, &zone);
             let ended = Takes::EndedBefore(limit_s * 1_000);
             match records {

@@ -11,12 +11,12 @@ use muster_model::accounting::{Period, Span};
 
 /// What the leader tells the replicas about its time zone.
 pub(crate) fn utc_offset_s(now_ms: u64) -> i32 {
-    TimeZone::system().to_offset(timestamp(now_ms / 1_000)).seconds()
+    muster_channel::time_zone().to_offset(timestamp(now_ms / 1_000)).seconds()
 }
 
 /// The same for the past: the offset at `from_s`, and each change until `to_s`.
 pub(crate) fn utc_offsets_s(from_s: u64, to_s: u64) -> BTreeMap<u64, i32> {
-    let (zone, from) = (TimeZone::system(), timestamp(from_s));
+    let (zone, from) = (muster_channel::time_zone(), timestamp(from_s));
     let changes = zone.following(from).map(|it| (it.timestamp().as_second().cast_unsigned(), it.offset().seconds()));
     changes.take_while(|(at_s, _)| *at_s <= to_s).chain([(0, zone.to_offset(from).seconds())]).collect()
 }
@@ -43,7 +43,8 @@ pub(crate) fn first_periods(at_s: u64, zone: &TimeZone) -> [(Span, u64); 3] {
 
 /// The next time of a crontab entry, ms. `None`: the schedule is not valid, or its day never comes.
 pub(crate) fn next_cron_ms(schedule: &str, now_ms: u64) -> Option<u64> {
-    let next_s = Schedule::parse(schedule)?.next(timestamp(now_ms / 1_000).as_second(), &TimeZone::system())?;
+    let next_s =
+        Schedule::parse(schedule)?.next(timestamp(now_ms / 1_000).as_second(), &muster_channel::time_zone())?;
     u64::try_from(next_s).ok().map(|seconds| seconds * 1_000)
 }
 

@@ -47,6 +47,8 @@ pub(crate) struct Counters {
     pub(crate) leader_changes: AtomicU64,
     /// Scheduling cycles of this leader.
     pub(crate) scheduling_cycles: Durations,
+    /// When the last of them ended, by the wall clock.
+    pub(crate) last_cycle_ms: AtomicU64,
 }
 
 /// Requests of one kind or one user.

@@ -1,6 +1,5 @@
 //! When reservations repeat. The leader computes this, because "every day at 8:00" depends on its time zone.
 
-use jiff::tz::TimeZone;
 use muster_dialect::date::{self, Repetition};
 use muster_model::policy::reservation::repetition;
 use muster_proto::durable::{ReservationFlag, ReservationRow};
@@ -17,6 +16,6 @@ pub(crate) fn next_start_ms(row: &ReservationRow, now_ms: u64) -> u64 {
     };
     let seconds = |ms: u64| i64::try_from(ms / 1_000).unwrap_or(i64::MAX);
     let missed_ms = now_ms.saturating_sub(row.length_ms);
-    let next = date::next(seconds(row.start_ms), seconds(missed_ms), repetition, &TimeZone::system());
+    let next = date::next(seconds(row.start_ms), seconds(missed_ms), repetition, &muster_channel::time_zone());
     next.and_then(|next| u64::try_from(next).ok()).map_or(0, |next| next * 1_000 + row.start_ms % 1_000)
 }

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use muster_dialect::hostlist;
 use muster_dialect::jobid::print_ids;
-use muster_model::cluster::Node;
+use muster_dialect::step::StepId;
+use muster_model::cluster::{Job, Node};
 use muster_model::resources::BitSet;
 use muster_proto::durable::{Attempt, GresAllocation, NodeAllocation};
 use muster_proto::wire::NodeDetail;
@@ -31,10 +32,12 @@ pub(super) fn fold(nodes: &Nodes, indices: impl Iterator<Item = u32>) -> String 
 }
 
 /// Neighbouring nodes with the same resources share a line: `Nodes=n[1-2] CPU_IDs=0-1 Mem=200 GRES=gpu:1(IDX:0)`.
-pub(super) fn details(nodes: &Nodes, attempt: &Attempt) -> Vec<NodeDetail> {
+pub(super) fn details(nodes: &Nodes, job: &Job) -> Vec<NodeDetail> {
+    let Some(attempt) = job.shown_attempt() else { return Vec::new() };
+    let used = used_by_steps(job);
     let mut lines: Vec<(Vec<&str>, NodeDetail)> = Vec::new();
     for share in allocations(attempt) {
-        let detail = detail(nodes, share);
+        let detail = detail(nodes, share, used.get(&share.node).copied().unwrap_or_default());
         match lines.last_mut() {
             Some((names, last)) if *last == detail => names.push(name(nodes, share.node)),
             _ => lines.push((vec![name(nodes, share.node)], detail)),
@@ -43,8 +46,19 @@ pub(super) fn details(nodes: &Nodes, attempt: &Attempt) -> Vec<NodeDetail> {
     lines.into_iter().map(|(names, detail)| NodeDetail { nodes: hostlist::fold(&names), ..detail }).collect()
 }
 
-fn detail(nodes: &Nodes, share: &NodeAllocation) -> NodeDetail {
-    let per_core = nodes.get(&share.node).map_or(1, |node| node.total().cpus_per_core());
+/// Cores and MiB that steps of srun have, by node.
+fn used_by_steps(job: &Job) -> BTreeMap<u32, (u32, u64)> {
+    let mut used = BTreeMap::new();
+    for part in job.live_steps().filter(|step| StepId(step.id()).is_normal()).flat_map(|step| step.nodes()) {
+        let (cores, mem_mib): &mut (u32, u64) = used.entry(part.node).or_default();
+        (*cores, *mem_mib) = (*cores + BitSet::from_bytes(&part.cores).len(), *mem_mib + part.mem_mib);
+    }
+    used
+}
+
+fn detail(nodes: &Nodes, share: &NodeAllocation, (used_cores, used_mem_mib): (u32, u64)) -> NodeDetail {
+    let total = nodes.get(&share.node).map(|node| node.total());
+    let per_core = total.map_or(1, |total| total.cpus_per_core());
     let cores = BitSet::from_bytes(&share.cores);
     let cpus: Vec<u32> = cores.iter().flat_map(|core| core * per_core..(core + 1) * per_core).collect();
     NodeDetail {
@@ -53,6 +67,12 @@ fn detail(nodes: &Nodes, share: &NodeAllocation) -> NodeDetail {
         mem_mib: share.mem_mib,
         gres: share.gres.iter().map(gres_detail).collect::<Vec<_>>().join(","),
         cpus: share.cpus,
+        cores: share.cores.clone(),
+        sockets: total.map_or(0, |total| total.sockets),
+        cores_per_socket: total.map_or(0, |total| total.cores_per_socket),
+        // Steps may overlap.
+        used_cpus: used_cores.saturating_mul(per_core).min(share.cpus),
+        used_mem_mib: used_mem_mib.min(share.mem_mib),
     }
 }
 

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use muster_dialect::state::Reason;
+use muster_model::accounting::Accounting;
 use muster_model::cluster::{AccountState, Job};
 use muster_model::config::{Partition, PreemptWords};
 use muster_model::inventory::{Inventory, InventoryPartition};
@@ -18,6 +19,7 @@ pub(super) struct DisplayContext {
     pub(super) nodes: Nodes,
     pub(super) inventory: Arc<Inventory>,
     pub(super) now_ms: u64,
+    pub(super) accounting: Arc<Accounting>,
     accounts: AccountState,
     local: Arc<LocalReplica>,
     factors: ByClass<Option<ClassPriority>>,
@@ -27,9 +29,10 @@ pub(super) struct DisplayContext {
 impl DisplayContext {
     pub(super) fn of(member: &ReplicaContext) -> Self {
         let now_ms = member.now_ms();
-        let (inventory, accounts) = member.local.read(|cluster| (cluster.inventory(), cluster.account_state()));
+        let (inventory, accounting, accounts) =
+            member.local.read(|cluster| (cluster.inventory(), cluster.accounting.clone(), cluster.account_state()));
         let (local, factors, limits) = (member.local.clone(), ByClass::default(), ByClass::default());
-        Self { nodes: nodes(member), inventory, now_ms, accounts, local, factors, limits }
+        Self { nodes: nodes(member), inventory, now_ms, accounting, accounts, local, factors, limits }
     }
 
     /// As users see it.

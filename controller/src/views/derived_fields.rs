@@ -5,7 +5,7 @@ use muster_dialect::state::{JobFlags, JobState};
 use muster_model::cluster::{Job, began_ms};
 use muster_model::inventory::MemorySetting;
 use muster_model::policy::partition::default_time_limit_s;
-use muster_model::policy::tres::expected_nodes;
+use muster_model::policy::tres::{expected, expected_nodes};
 use muster_model::resources::{Tres, UNLIMITED, array};
 use muster_proto::durable::{Attempt, Request};
 use muster_proto::wire::JobInfo;
@@ -41,6 +41,10 @@ pub(super) fn derived(context: &DisplayContext, job: &Job, tres: &Tres) -> JobIn
         run_ms: attempt.map_or(0, |attempt| run_ms(attempt, job.row.end_ms, context.now_ms)),
         ..JobInfo::default()
     }
+}
+
+pub(super) fn requested_tres(context: &DisplayContext, job: &Job) -> Tres {
+    expected(job.request(), context.first_partition(job), &context.inventory)
 }
 
 /// The memory of the job if it requests none.

@@ -5,12 +5,11 @@ use std::collections::BTreeMap;
 use muster_dialect::errno;
 use muster_model::cluster::{Job, Table};
 use muster_proto::durable::StepRecord;
-use muster_proto::wire::{JobInfo, JobList, ListHistory, RequestedTres};
+use muster_proto::wire::{JobInfo, JobList, ListHistory};
 use muster_raft_store::ReadError;
 
 use super::amendments::Amendments;
 use super::context::DisplayContext;
-use super::derived_fields::narrow;
 use super::imported::with_imported;
 use super::job::info;
 use super::past_runs::past_runs;
@@ -68,19 +67,9 @@ pub(crate) async fn history(
     let list = JobList { index, now_ms: context.now_ms, ..JobList::default() };
     let rows = jobs.into_iter().take(rows_max).map(move |(job, steps)| {
         let steps = steps.into_iter().map(|step| with_resources(&context, step)).collect();
-        with_imported(JobInfo { steps, requested: Some(requested(&context, &job)), ..info(&context, &job) })
+        with_imported(JobInfo { steps, ..info(&context, &job) })
     });
     Ok((rows, list))
-}
-
-fn requested(context: &DisplayContext, job: &Job) -> RequestedTres {
-    let tres = job.requested_tres(&context.inventory);
-    RequestedTres {
-        nodes: narrow(tres.nodes),
-        cpus: narrow(tres.cpus),
-        mem_mib: tres.mem_mib,
-        tres: tres.list(&context.inventory.tracked_tres).to_string(),
-    }
 }
 
 /// The last run of each job. A requeued job has several.

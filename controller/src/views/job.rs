@@ -1,27 +1,69 @@
 //! One job with all its fields, as `scontrol show job` needs it.
 
 use muster_model::cluster::Job;
-use muster_model::inventory::MemorySetting;
+use muster_model::inventory::{MemorySetting, Select, Unit};
+use muster_model::policy::{has_user_nodes, takes_user_nodes, takes_whole_nodes};
+use muster_model::resources::Tres;
 use muster_proto::durable::{Attempt, JobKind, JobRow, Request};
-use muster_proto::wire::JobInfo;
+use muster_proto::wire::{JobInfo, RequestedTres};
 
 use super::allocation::{self, Nodes};
 use super::context::DisplayContext;
 use super::dependency;
-use super::derived_fields::{default_memory, derived};
+use super::derived_fields::{default_memory, derived, narrow, requested_tres};
 use super::withheld::job_row;
 
 pub(super) fn info(context: &DisplayContext, job: &Job) -> JobInfo {
-    let (attempt, tres) = (job.shown_attempt(), job.tres(&context.inventory));
+    let (attempt, asked) = (job.shown_attempt(), requested_tres(context, job));
+    let tres = if attempt.is_some() { job.tres(&context.inventory) } else { asked.clone() };
+    let (request, (whole_nodes, user_nodes)) = (job.request(), exclusive(context, job));
     JobInfo {
         row: Some(row(context, job)),
         tres: tres.list(&context.inventory.tracked_tres).to_string(),
         batch_host: batch_host(&context.nodes, job, attempt),
-        details: attempt.map(|it| allocation::details(&context.nodes, it)).unwrap_or_default(),
+        details: allocation::details(&context.nodes, job),
+        requested: Some(requested(context, &asked)),
+        billing: tres.billing,
+        qos_id: context.accounting.qos.get(&job.spec().policy.qos).map_or(0, |qos| qos.row.qos),
+        whole_nodes,
+        user_nodes,
+        names_memory: request.mem_per_node_mib.is_some() || request.mem_per_cpu_mib.is_some(),
+        select_type: attempt.map_or_else(String::new, |_| select_type(context.inventory.select)),
         dependency: dependency::text(job),
         preempt_eligible_ms: context.preempt_eligible_ms(job),
         ..derived(context, job, &tres)
     }
+}
+
+fn requested(context: &DisplayContext, tres: &Tres) -> RequestedTres {
+    RequestedTres {
+        nodes: narrow(tres.nodes),
+        cpus: narrow(tres.cpus),
+        mem_mib: tres.mem_mib,
+        tres: tres.list(&context.inventory.tracked_tres).to_string(),
+    }
+}
+
+/// Whether it has its nodes alone, and whether it shares them only with its user's jobs.
+fn exclusive(context: &DisplayContext, job: &Job) -> (bool, bool) {
+    let request = job.request();
+    match (job.shown_attempt().and_then(|attempt| attempt.allocation.as_ref()), context.first_partition(job)) {
+        (Some(allocation), _) => (allocation.whole_nodes, has_user_nodes(request, allocation)),
+        (None, Some(it)) => {
+            (takes_whole_nodes(request, &it.rules, context.inventory.select), takes_user_nodes(request, &it.rules))
+        }
+        (None, None) => (false, false),
+    }
+}
+
+fn select_type(select: Select) -> String {
+    let unit = match select.unit {
+        Unit::Cpu => "CR_CPU",
+        Unit::Core => "CR_CORE",
+        Unit::Socket => "CR_SOCKET",
+        Unit::Node => "CR_LINEAR",
+    };
+    [unit, if select.memory { "_MEMORY" } else { "" }].concat()
 }
 
 /// The record without older attempts. Default memory is shown as if the user had requested it.
@@ -37,7 +79,7 @@ fn row(context: &DisplayContext, job: &Job) -> JobRow {
 }
 
 fn show_default_memory(request: &mut Request, default: MemorySetting) {
-    if request.mem_per_node_mib.is_some() || request.mem_per_cpu_mib.is_some() {
+    if request.mem_per_node_mib.is_some() || request.mem_per_cpu_mib.is_some() || request.mem_per_gres_mib != 0 {
         return;
     }
     match (default.per_node_mib, default.per_cpu_mib) {

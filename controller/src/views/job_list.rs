@@ -23,8 +23,18 @@ pub(crate) async fn jobs(
     request: &ListJobs,
 ) -> (impl Iterator<Item = JobInfo>, JobList) {
     let index = member.local.applied();
-    let records = walk::records(member, visibility, &request.targets, &request.users).await;
+    let mut records = walk::records(member, visibility, &request.targets, &request.users).await;
     let context = DisplayContext::of(member);
+    let partitions = &context.inventory.partitions;
+    if request.without_hidden && partitions.values().any(|it| it.rules.hidden) {
+        records.retain(|job| {
+            !job.spec()
+                .policy
+                .partitions
+                .split(',')
+                .all(|name: &str| partitions.get(name).is_some_and(|it| it.rules.hidden))
+        });
+    }
     let list = JobList { index, now_ms: context.now_ms, ..JobList::default() };
     let (brief, by_task) = (request.brief, request.one_row_a_task);
     let rows_max = if request.max_rows == 0 { usize::MAX } else { request.max_rows as usize };
@@ -33,6 +43,9 @@ pub(crate) async fn jobs(
         let mut info = if brief { summary::info(&context, &job) } else { job::info(&context, &job) };
         if !brief && let Some(open) = dependency::open_text(member, &job) {
             info.dependency = open;
+        }
+        if !brief && let Some(row) = &mut info.row {
+            row.association = job.association(&context.accounting);
         }
         let tasks = match named_tasks(&job, &request.targets) {
             Some(named) if by_task || named.len() == 1 => named.into_iter().map(Some).collect(),

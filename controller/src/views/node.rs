@@ -74,6 +74,8 @@ struct NodeUsage {
     completing: BTreeMap<u32, bool>,
     waiting: BTreeMap<u32, bool>,
     running: BTreeMap<u32, u32>,
+    /// Names of the nodes on which waiting jobs are planned.
+    planned: BTreeSet<String>,
 }
 
 impl NodeUsage {
@@ -83,6 +85,7 @@ impl NodeUsage {
             completing: BTreeMap::new(),
             waiting: BTreeMap::new(),
             running: BTreeMap::new(),
+            planned: planned(member),
         };
         let mut partitions: Vec<_> = member.local.read(|cluster| cluster.partitions.iter().cloned().collect());
         partitions.sort_by_key(|partition| partition.order);
@@ -116,6 +119,12 @@ impl NodeUsage {
             }
         }
     }
+}
+
+fn planned(member: &ReplicaContext) -> BTreeSet<String> {
+    let jobs: Vec<Arc<Job>> = member.local.take(|cluster| cluster.jobs.planned().take(PART_RECORDS).cloned().collect());
+    let lists: BTreeSet<&str> = jobs.iter().map(|job| job.row.estimated_nodes.as_str()).collect();
+    lists.into_iter().flat_map(|list| hostlist::parse(list).unwrap_or_default()).collect()
 }
 
 fn active_after(cluster: &Cluster, uid: u64) -> Vec<Arc<Job>> {
@@ -160,7 +169,9 @@ fn info(
         clock_ahead_ms: heartbeat.and_then(|it| it.clock_ahead_ms(member.now_ms())),
         certificates_end_s: heartbeat.map_or(0, |it| it.certificates_end_s),
         reason_user: String::new(),
-        planned: false,
+        planned: usage.planned.contains(node.name()),
+        spec_mem_mib: line.spec_mem_mib,
+        suspend_time_s: line.power.idle_ms().and_then(|ms| (ms / 1_000).try_into().ok()),
         address: set_or(&node.row.node_addr, &line.address),
         core_spec: line.spec_cores,
         cfg_tres: text(configured(inventory, node)),

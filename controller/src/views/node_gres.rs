@@ -22,7 +22,7 @@ fn sockets(node: &Node, gres: &NodeGres) -> Option<BitSet> {
     Some(cores.filter(|core| *core < total.cores).map(|core| core / total.cores_per_socket.max(1)).collect())
 }
 
-/// `gpu:a100:1(IDX:0)`. As in Slurm, devices without a type and without cores have only a count.
+/// `gpu:a100:1(IDX:0)`. In the order of `Gres`. What is only counted has no indices.
 pub(super) fn used(node: &Node) -> String {
     let item = |(of, pool): (&GresKind, &GresFree)| {
         let (mut count, mut indices) = (0, BitSet::default());
@@ -30,15 +30,19 @@ pub(super) fn used(node: &Node) -> String {
             count += gres.count;
             indices.add(&BitSet::from_bytes(&gres.indices));
         }
-        let is_wired = node.total().wiring.as_ref().is_some_and(|wiring| wiring.devices.contains_key(&of.name));
         let indices = if indices.is_empty() { "N/A".to_owned() } else { ranges(&indices) };
         match of.kind.as_str() {
-            "" if !is_wired && pool.shares.is_none() => format!("{}:{count}", of.name),
-            "" => format!("{}:(null):{count}(IDX:{indices})", of.name),
+            "" if pool.indices.is_empty() && pool.shares.is_none() => format!("{}:{count}", of.name),
+            "" => format!("{}:{count}(IDX:{indices})", of.name),
             kind => format!("{}:{kind}:{count}(IDX:{indices})", of.name),
         }
     };
-    node.total().gres.iter().map(item).collect::<Vec<_>>().join(",")
+    let place = |of: &GresKind| {
+        node.line.gres.iter().position(|it| it.name == of.name && it.kind.as_deref().unwrap_or_default() == of.kind)
+    };
+    let mut all: Vec<_> = node.total().gres.iter().collect();
+    all.sort_by_key(|(of, _)| place(of));
+    all.into_iter().map(item).collect::<Vec<_>>().join(",")
 }
 
 fn ranges(numbers: &BitSet) -> String {

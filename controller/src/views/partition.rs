@@ -6,7 +6,6 @@ use std::sync::Arc;
 use muster_dialect::conf::PartitionConf;
 use muster_dialect::errno;
 use muster_dialect::hostlist;
-use muster_dialect::time::TimeLimit;
 use muster_model::cluster::Node;
 use muster_model::config::Partition;
 use muster_model::policy::partition::admits_groups;
@@ -124,6 +123,10 @@ fn keys(context: &DisplayContext, partition: &Partition) -> BTreeMap<String, Str
         ("MaxMemPerNode", memory(partition.max_mem_per_node_mib)),
         ("TRESBillingWeights", partition.billing_weights.as_ref().map_or_else(String::new, |it| it.text.clone())),
     ];
+    if let Some(over_ms) = partition.over_time_limit_ms {
+        let minutes = over_ms.map_or_else(|| "UNLIMITED".to_owned(), |ms| (ms / 60_000).to_string());
+        keys.insert("OverTimeLimit".to_owned(), minutes);
+    }
     keys.extend(known.into_iter().map(|(key, value)| (key.to_owned(), value)));
     keys
 }
@@ -136,15 +139,10 @@ fn memory(mib: u64) -> String {
 fn of_line(conf: &PartitionConf) -> BTreeMap<String, String> {
     let all = || "ALL".to_owned();
     let words = |words: &Option<Vec<String>>| words.as_ref().map(|words| words.join(",")).unwrap_or_default();
-    let over_time = conf.over_time_limit.map(|limit| match limit {
-        TimeLimit::Unlimited => "UNLIMITED".to_owned(),
-        limit => limit.seconds().map_or_else(String::new, |seconds| (seconds / 60).to_string()),
-    });
     let pairs = [
         ("AllocNodes", conf.alloc_nodes.clone().unwrap_or_else(all)),
         ("Alternate", conf.alternate.clone().unwrap_or_default()),
         ("NodeSets", conf.node_sets.join(",")),
-        ("OverTimeLimit", over_time.unwrap_or_else(|| "NONE".to_owned())),
         ("SelectTypeParameters", words(&conf.select_type_parameters)),
     ];
     pairs.into_iter().map(|(key, value)| (key.to_owned(), value)).collect()

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use jiff::tz::TimeZone;
 use muster_dialect::errno;
 use muster_model::accounting::{Accounting, ROOT};
 use muster_model::cluster::Table;
@@ -67,7 +66,8 @@ async fn sums(
         memory.take(rows.iter().map(|(key, value)| sums.add(&key[..key.len().saturating_sub(suffix)], value)).sum())
     };
     add(open, 0)?;
-    for (from, to) in spans(start_s, end_s.min(horizon.hour_s).max(start_s), horizon.day, &TimeZone::system()) {
+    for (from, to) in spans(start_s, end_s.min(horizon.hour_s).max(start_s), horizon.day, &muster_channel::time_zone())
+    {
         for (table, suffix) in TABLES {
             let (mut next, end) = (Some(from.prefix()), to.prefix());
             while let Some(from) = next {

@@ -77,8 +77,16 @@ fn with_requests(text: StatsText, controller: &ControllerContext, member: &Repli
         refused_orders: member.heartbeats.refused_orders(),
         elections_won: now(&counters.elections_won),
         leader_changes: now(&counters.leader_changes),
+        last_cycle_ms: now(&counters.last_cycle_ms),
+        clock_calls_us: clock_calls_us(controller),
         ..text
     }
+}
+
+fn clock_calls_us(controller: &ControllerContext) -> u64 {
+    let started = tokio::time::Instant::now();
+    (0..1_000).for_each(|_| _ = std::hint::black_box((controller.platform.wall_ms)()));
+    started.elapsed().as_micros().try_into().unwrap_or(u64::MAX)
 }
 
 fn with_raft(text: StatsText, controller: &ControllerContext, metrics: &Metrics) -> StatsText {

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use jiff::tz::TimeZone;
 use muster_dialect::{date, hostlist};
 use muster_model::cluster::{Cluster, Job, Node};
 use muster_model::config::Partition;
@@ -73,5 +72,5 @@ fn sentence(reservation: &Reservation, nodes: &str, now_ms: u64) -> String {
 
 /// In this controller's time zone.
 fn local(ms: u64) -> String {
-    date::iso((ms / 1_000).cast_signed(), &TimeZone::system())
+    date::iso((ms / 1_000).cast_signed(), &muster_channel::time_zone())
 }

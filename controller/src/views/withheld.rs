@@ -1,5 +1,5 @@
-//! Removes what no answer may contain, not even for administrators: the arguments of steps, and references to stored scripts,
-//! environments and arguments. Every view takes its records of jobs and steps from here.
+//! Removes what no answer may contain, not even for administrators: the programs of steps, and references to stored scripts,
+//! environments and arguments. As in Slurm, the line that was typed stays. Every view takes its records of jobs and steps from here.
 
 use muster_model::cluster::Job;
 use muster_proto::durable::{Exec, JobRow, StepRecord, StepSpec};

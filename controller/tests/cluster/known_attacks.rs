@@ -2,7 +2,7 @@
 //! are tested elsewhere: credentials in `channel/tests/connections/credentials.rs`, listening commands in
 //! `xtask/src/verify/purity.rs`, files in `noded`.
 
-use muster_proto::durable::{JobField, JobKind, JobSpec, StepSpec, UpdateJob};
+use muster_proto::durable::{JobKind, JobSpec, StepSpec};
 use muster_proto::wire::controller_client::ControllerClient;
 use muster_proto::wire::{
     GetSessionToken, JoinCluster, MakeStep, Ping, SaveSnapshot, Signed, SnapshotPiece, Submit, reply, request, to_node,
@@ -65,21 +65,15 @@ async fn snapshot(address: &str, signed: Signed) -> Option<SnapshotPiece> {
 
 /// CVE-2023-49934: text from a user was executed, in Slurm as SQL. Here it could only reach the mail program.
 #[tokio::test]
-async fn a_mail_address_that_is_a_command_is_refused_at_submit_and_update() {
+async fn a_mail_address_that_is_a_command_gets_no_mail() {
     let controller = one().await;
     let alice = client(ALICE, &controller);
-    let job_id = submit(&alice, "plain").await;
-    for address in ["|/tmp/own", "/tmp/file", "-f", "a\nBcc: b", "a,|b"] {
-        let (_, why) = refused(&alice, job(|spec| spec.notify.mail_user = address.into())).await;
-        assert!(why.starts_with("Invalid mail address"), "{why}");
-        let target = Some(muster_proto::durable::JobTarget { job_id, ..Default::default() });
-        let update = UpdateJob { target, ..UpdateJob::default() }
-            .with(JobField::MailUser, |spec| spec.notify.mail_user = address.into());
-        let (_, why) = refused(&alice, request::Body::UpdateJob(update)).await;
-        assert!(why.starts_with("Invalid mail address"), "{why}");
+    for address in ["|/tmp/own", "/tmp/file", "-f", "a\nBcc: b", "a,|b", "alice+slurm@example.org"] {
+        let notify = (address.into(), muster_dialect::mail::END);
+        let answer = call(&alice, job(|spec| (spec.notify.mail_user, spec.notify.mail_types) = notify)).await;
+        let muster_proto::wire::reply::Body::Submitted(submitted) = answer else { panic!("{answer:?}") };
+        assert_eq!(submitted.message.starts_with("warning: no mail is sent to"), !address.starts_with("alice"));
     }
-    call(&alice, job(|spec| spec.notify.mail_user = "alice+slurm@example.org".into())).await;
-    assert_eq!(jobs(&alice).await.len(), 2);
     controller.stop().await;
 }
 

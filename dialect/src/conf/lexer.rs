@@ -180,6 +180,9 @@ impl Reader<'_> {
     }
 
     fn value(&mut self, value_at: Place, findings: &mut Findings) -> String {
+        if self.marks.get(self.next).is_some_and(|mark| "“”„‘’".contains(mark.c)) {
+            findings.warn(value_at, "a curly quote is part of the value: write \" to quote it");
+        }
         if !self.marks.get(self.next).is_some_and(|mark| mark.is('"')) {
             return self.take_while(|mark| !mark.is_blank());
         }
@@ -231,6 +234,12 @@ mod tests {
         assert_eq!(pairs("User=\"x y\"\tK = v"), [pair("User", "x y"), pair("K", "v")]);
         assert_eq!(pairs("E=\"\""), [pair("E", "")]);
         assert_eq!(pairs("\r\nA=1\r\n\r\n"), [pair("A", "1")]);
+    }
+
+    #[test]
+    fn curly_quotes_are_named() {
+        let (_, findings) = read("MailDomain=“a.org”");
+        assert!(findings.len() == 1 && findings[0].contains("a curly quote is part of the value"), "{findings:?}");
     }
 
     #[test]

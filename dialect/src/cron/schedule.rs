@@ -27,7 +27,7 @@ impl Schedule {
     /// Reads `0 3 * * mon-fri` or `@daily`.
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
-        let text = match text {
+        let text = match text.to_ascii_lowercase().as_str() {
             "@yearly" | "@annually" => "0 0 1 1 *",
             "@monthly" => "0 0 1 * *",
             "@weekly" => "0 0 * * 0",
@@ -36,7 +36,7 @@ impl Schedule {
             "@elevenses" => "0 11 * * *",
             "@fika" => "0 15 * * *",
             "@teatime" => "0 16 * * *",
-            fields => fields,
+            _ => text,
         };
         let fields: Vec<&str> = text.split_whitespace().take(6).collect();
         let [minute, hour, day, month, weekday] = fields[..] else { return None };

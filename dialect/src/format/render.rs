@@ -1,5 +1,7 @@
 //! Lines from columns.
 
+use std::borrow::Cow;
+
 use super::{Column, Format, Piece, Width};
 use crate::printable::printable;
 
@@ -26,21 +28,32 @@ impl<F> Format<F> {
     /// One line. `cell` returns the complete text of a field.
     #[must_use]
     pub fn row(&self, mut cell: impl FnMut(&F) -> String) -> String {
-        self.line(|column, line| append(line, column, &printable(&cell(&column.field)), column.marks_cut))
+        let mut line = String::new();
+        self.add_row(&mut line, |field| cell(field).into());
+        line
     }
 
-    fn line(&self, mut write: impl FnMut(&Column<F>, &mut String)) -> String {
+    /// The same at the end of `out`.
+    pub fn add_row<'a>(&self, out: &mut String, mut cell: impl FnMut(&F) -> Cow<'a, str>) {
+        self.add_line(out, |column, out| append(out, column, &printable(&cell(&column.field)), column.marks_cut));
+    }
+
+    fn line(&self, write: impl FnMut(&Column<F>, &mut String)) -> String {
         let mut line = String::new();
+        self.add_line(&mut line, write);
+        line
+    }
+
+    fn add_line(&self, out: &mut String, mut write: impl FnMut(&Column<F>, &mut String)) {
         for piece in &self.pieces {
             match piece {
-                Piece::Literal(text) => line.push_str(text),
+                Piece::Literal(text) => out.push_str(text),
                 Piece::Column(column) => {
-                    write(column, &mut line);
-                    line.push_str(&column.suffix);
+                    write(column, out);
+                    out.push_str(&column.suffix);
                 }
             }
         }
-        line
     }
 
     pub fn fields(&self) -> impl Iterator<Item = &F> {
@@ -69,11 +82,12 @@ fn append<F>(line: &mut String, column: &Column<F>, text: &str, mark: bool) {
         Width::Fixed(width) => width,
         Width::Longest => text.chars().count().max(LONGEST_MIN),
     };
-    // The first `width` characters, or one less and a mark.
-    match text.char_indices().nth(width) {
-        Some(_) if mark => line.extend(text.chars().take(width - 1).chain(['+'])),
-        Some((end, _)) => line.push_str(&text[..end]),
-        None if column.right => line.push_str(&format!("{text:>width$}")),
-        None => line.push_str(&format!("{text:<width$}")),
-    }
+    let Some(blanks) = width.checked_sub(text.chars().count()) else {
+        // The first `width` characters, or one less and a mark.
+        return line.extend(text.chars().take(width - usize::from(mark)).chain(mark.then_some('+')));
+    };
+    let [before, after] = if column.right { [blanks, 0] } else { [0, blanks] };
+    line.extend(std::iter::repeat_n(' ', before));
+    line.push_str(text);
+    line.extend(std::iter::repeat_n(' ', after));
 }

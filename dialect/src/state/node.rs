@@ -213,8 +213,9 @@ impl fmt::Display for NodeState {
 }
 
 /// The words that sinfo lists when `-t` names another, in its order.
-pub const SINFO_STATES: &str = "unknown,down,idle,allocated,?,mixed,future,drain,drained,draining,no_respond,reserved,\
-    perfctrs,cloud,completing,powering_down,powered_down,power_down,powering_up,fail,maint,reboot,reboot^,unknown";
+pub const SINFO_STATES: &str = "unknown,down,idle,allocated,mixed,future,drain,drained,draining,no_respond,reserved,\
+    planned,blocked,cloud,completing,powering_down,powered_down,power_down,powering_up,power_up,inval,fail,maint,reboot,\
+    reboot^,external,dynamic_future,dynamic_norm";
 
 impl NodeState {
     /// Whether `sinfo -t WORD` shows this node. `None`: sinfo does not know WORD. Accepts
@@ -268,7 +269,7 @@ impl NodeState {
             "reboot" | "boot" => self.has(NodeFlags::REBOOT_REQUESTED) || self.has(NodeFlags::REBOOT_ISSUED),
             "reboot_requested" => self.has(NodeFlags::REBOOT_REQUESTED),
             "reboot^" | "reboot_issued" => self.has(NodeFlags::REBOOT_ISSUED),
-            "perfctrs" | "npc" | "?" => false,
+            "perfctrs" | "npc" | "?" | "blocked" | "power_up" | "external" | "dynamic_future" | "dynamic_norm" => false,
             _ => return None,
         })
     }

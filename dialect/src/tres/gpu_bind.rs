@@ -5,7 +5,7 @@ use thiserror::Error;
 /// Tasks are counted on each node, from 0.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum GpuBind {
-    /// `none`: no variable names GPUs.
+    /// `none`: each task sees all.
     None,
     /// `closest`: those near the cores of the task.
     Closest,
@@ -19,7 +19,7 @@ pub enum GpuBind {
 
 /// Why a text is no [`GpuBind`].
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
-#[error("Invalid --gpu-bind argument: gpu:{0}")]
+#[error("Invalid --gpu-bind argument: {0}")]
 pub struct GpuBindError(String);
 
 impl GpuBind {
@@ -46,7 +46,7 @@ impl GpuBind {
     pub fn of_task(&self, task: usize, gpus: &[u32], is_near: impl Fn(u32) -> bool) -> Vec<u32> {
         let all = gpus.iter().copied();
         match self {
-            Self::None => Vec::new(),
+            Self::None => all.collect(),
             Self::Closest if all.clone().any(&is_near) => all.filter(|gpu| is_near(*gpu)).collect(),
             Self::Closest => all.collect(),
             Self::Single(tasks) => all.cycle().skip(task / *tasks as usize).take(1).collect(),
@@ -73,9 +73,13 @@ fn number(text: &str, radix: u32) -> Option<u128> {
 fn masks(list: &str, mask: impl Fn(&str) -> Option<u128>) -> Option<GpuBind> {
     let item = |item: &str| {
         let (value, tasks) = item.split_once('*').unwrap_or((item, "1"));
-        mask(value).zip(count(tasks))
+        mask(value).zip(tasks.parse().ok())
     };
-    list.split(',').map(item).collect::<Option<_>>().map(GpuBind::Masks)
+    list.split(',')
+        .map(item)
+        .collect::<Option<Vec<_>>>()
+        .filter(|all| all.iter().any(|(_, tasks)| *tasks != 0))
+        .map(GpuBind::Masks)
 }
 
 #[cfg(test)]

@@ -1,14 +1,24 @@
-//! `--json` and `--yaml`, with the names and shapes of Slurm's data parser v0.0.44.
+//! `--json` and `--yaml`, with the names and shapes of Slurm's data parsers v0.0.42 to v0.0.45.
 //!
-//! A table of keys says where each field of the listings stands in the object of its record. So text and JSON show the
-//! same values.
+//! ```text
+//! rows with a path and a shape ─► Object, once for a listing ─► Writer: text in pieces, without a tree
+//! ```
+//!
+//! The rows are those of the listings, so text and JSON show the same values.
 
-mod history;
-mod jobs;
-mod key;
-mod nodes;
+mod accounting;
+mod document;
+mod lists;
+mod object;
+mod shape;
+mod statistics;
+mod writer;
 
-pub use history::runs;
-pub use jobs::{jobs, steps};
-pub use key::optional;
-pub use nodes::{SINFO_FORMAT, lines, nodes, partitions, reservations};
+pub use accounting::{accounts, associations, qos, shares, users};
+pub use document::{Document, Origin, VERSIONS, Version};
+pub use lists::{
+    ControllerPing, SINFO_FORMAT, job_states, jobs, licenses, lines, nodes, partitions, pings, reservations, runs,
+    steps,
+};
+pub use statistics::statistics;
+pub use writer::{Notation, Writer};

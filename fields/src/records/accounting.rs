@@ -37,6 +37,8 @@ pub struct AssociationLine {
     /// The way from the root: `/physics/0-alice/`.
     pub lineage: String,
     pub is_deleted: bool,
+    /// It is of its user's default account.
+    pub is_default: bool,
     /// `tree`: the level of the account. Else 0.
     pub indent: usize,
 }

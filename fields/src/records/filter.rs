@@ -1,5 +1,7 @@
 //! Filters for jobs that the request to the cluster does not have.
 
+use std::ops::RangeInclusive;
+
 use muster_dialect::hostlist;
 use muster_dialect::state::StateFilter;
 
@@ -16,23 +18,36 @@ pub struct JobFilter {
     pub reservations: Vec<String>,
     pub nodes: Vec<String>,
     pub states: Vec<StateFilter>,
+    /// `--notme`
+    pub not_of_user: Option<u32>,
+    /// `--running-over` and `--running-under`, seconds.
+    pub running_s: Option<RangeInclusive<u64>>,
 }
 
 impl JobFilter {
     pub fn takes(&self, job: &Job) -> bool {
         let license = |word| str::split(word, [':', '*']).next().unwrap_or(word);
         let on_a_node = || hostlist::parse(&job.info.nodes).unwrap_or_default().iter().any(|n| self.nodes.contains(n));
-        one_of(&self.accounts, [job.spec.policy.account.as_str()])
+        in_any_case(&self.accounts, &job.spec.policy.account)
             && one_of(&self.names, [job.spec.name.as_str()])
             && one_of(&self.partitions, job.info.effective_partition.split(','))
-            && one_of(&self.qos, [job.spec.policy.qos.as_str()])
+            && in_any_case(&self.qos, &job.spec.policy.qos)
             && one_of(&self.reservations, job.reservations().split(','))
             && one_of(&self.licenses, job.spec.request.licenses.split(',').map(license))
             && (self.states.is_empty() || self.states.iter().any(|filter| filter.matches(job.status())))
+            && self.not_of_user != Some(job.spec.identity.uid)
+            && self
+                .running_s
+                .as_ref()
+                .is_none_or(|range| !job.is_pending() && range.contains(&(job.info.run_ms / 1_000)))
             && (self.nodes.is_empty() || on_a_node())
     }
 }
 
 fn one_of<'a>(wanted: &[String], names: impl IntoIterator<Item = &'a str>) -> bool {
     wanted.is_empty() || names.into_iter().any(|name| wanted.iter().any(|wanted| wanted == name))
+}
+
+fn in_any_case(wanted: &[String], name: &str) -> bool {
+    wanted.is_empty() || wanted.iter().any(|wanted| wanted.to_lowercase() == name.to_lowercase())
 }

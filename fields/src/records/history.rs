@@ -1,5 +1,6 @@
 //! sacct's lines: a job's run, and each of its steps.
 
+use std::borrow::Cow;
 use std::sync::Arc;
 
 use muster_dialect::hostlist;
@@ -11,6 +12,7 @@ use muster_proto::wire::StepInfo;
 use super::job::{Job, has_begun};
 use super::measured::Measurements;
 use crate::field::Record;
+use crate::key::Key;
 use crate::value::{Value, made};
 
 /// A job or one of its steps.
@@ -40,6 +42,8 @@ pub struct Take {
     pub step: Option<fn(&Run, &RunStep) -> Value<'static>>,
     pub(crate) width: usize,
     pub(crate) right: bool,
+    /// Its place in the JSON of a step.
+    pub(crate) step_json: Option<Key>,
 }
 
 impl Record for Run {
@@ -177,9 +181,14 @@ impl Job {
         between_s(self, self.row.eligible_ms, if start_ms == 0 { self.row.end_ms } else { start_ms })
     }
 
-    /// Why the job waited, if it never ran. After a run, the state shows how it ended.
-    pub fn run_reason(&self) -> &str {
-        if has_begun(&self.row) { "None" } else { self.reason() }
+    /// Why the job waited, if it ended without a run. As in Slurm, accounting has no reason of a job that still waits.
+    pub fn run_reason(&self) -> Cow<'_, str> {
+        if has_begun(&self.row) || self.is_pending() { "None".into() } else { self.reason() }
+    }
+
+    /// The processors that it was given.
+    pub(crate) fn run_cpus(&self) -> u32 {
+        if has_begun(&self.row) { self.info.num_cpus } else { 0 }
     }
 
     /// `CANCELLED by 1000` names the user. Accounting has no COMPLETING, so such a job shows only its base state.

@@ -1,22 +1,28 @@
 //! sacct's columns. A job's line and a step's have some of them each.
 
+use std::sync::LazyLock;
+
 use muster_dialect::format::{Column, Width};
+use muster_dialect::sluid::sluid;
 use muster_dialect::time::TimeLimit;
 use muster_proto::durable::measure::Kind;
 use muster_proto::wire::RequestedTres;
 
 use super::history::{Run, RunStep, Take};
 use super::job::{Job, has_begun};
+use super::job_fields::{JOBS, OTHERS};
 use super::measured::{IN, OUT, Statistic};
 use super::step::layout;
-use crate::field::{Field, by_name};
-use crate::value::{Value, asked, exit_code, limit, made, number, seconds, text, time, tres};
+use crate::field::{Field, InHistory, by_name};
+use crate::key::Shape::{CpuTime, Exit, Number, Set, Text, Tres, Words};
+use crate::key::{Key, Shape};
+use crate::value::{Value, asked, exit_code, limit, made, number, seconds, text, time, tres, words};
 
-type OfJob = fn(&Job) -> Value<'_>;
-type OfStep = fn(&Run, &RunStep) -> Value<'static>;
+pub(super) type OfJob = fn(&Job) -> Value<'_>;
+pub(super) type OfStep = fn(&Run, &RunStep) -> Value<'static>;
 
-const fn field(name: &'static str, width: usize, job: Option<OfJob>, step: Option<OfStep>) -> Field<Run> {
-    Field::new(None, name, name, Take { job, step, width, right: true }).or("").usual()
+pub(super) const fn field(name: &'static str, width: usize, job: Option<OfJob>, step: Option<OfStep>) -> Field<Run> {
+    Field::new(None, name, name, Take { job, step, width, right: true, step_json: None }).or("").usual()
 }
 
 const fn both(name: &'static str, width: usize, job: OfJob, step: OfStep) -> Field<Run> {
@@ -42,10 +48,27 @@ impl Field<Run> {
         self
     }
 
-    /// Not in 22.05: listed by name, and not by `ALL`.
-    const fn newer(mut self) -> Self {
+    /// A name that Slurm 26.05 no longer has: it is taken, and not listed by `ALL`.
+    const fn older(mut self) -> Self {
         self.usual = false;
         self
+    }
+
+    /// Its place in the JSON of a step.
+    pub(super) const fn step_json(mut self, path: &'static str, shape: Shape) -> Self {
+        self.take.step_json = Some(Key::new(path, shape));
+        self
+    }
+
+    /// The first version of JSON that has it for a step.
+    pub(super) const fn step_since(mut self, version: u8) -> Self {
+        self.take.step_json.as_mut().expect("`step_json` comes first").since = version;
+        self
+    }
+
+    /// The same place for a job and for a step.
+    const fn both_json(self, path: &'static str, shape: Shape) -> Self {
+        self.json(path, shape).step_json(path, shape)
     }
 
     /// A title that is shorter than the name.
@@ -68,63 +91,76 @@ pub fn history_columns(name: &str) -> Vec<Column<&'static Field<Run>>> {
     let begins = |field: &&Field<Run>| {
         !name.is_empty() && field.name.get(..name.len()).is_some_and(|head| head.eq_ignore_ascii_case(name))
     };
-    by_name(HISTORY, name).or_else(|| HISTORY.iter().find(begins)).map(Field::column).into_iter().collect()
+    by_name(&HISTORY, name).or_else(|| HISTORY.iter().find(begins)).map(Field::column).into_iter().collect()
 }
 
-/// The fields of `--format=ALL`, in order.
-pub const HISTORY: &[Field<Run>] = &[
-    both("Account", 10, |j| text(&j.spec.policy.account), |run, _| made(run.job.spec.policy.account.clone())),
-    job("AdminComment", 15, |j| text(&j.spec.admin_comment)),
-    both("AllocCPUS", 10, |j| number(j.info.num_cpus), |_, s| number(s.cpus)),
+/// The fields of `--format=ALL`, in order: those of this file, and those that the table of jobs has for sacct.
+pub static HISTORY: LazyLock<Vec<Field<Run>>> = LazyLock::new(|| {
+    let of_job = |row: &Field<Job>| {
+        let InHistory { name, width, json } = row.history?;
+        Some(Field { json, ..field(name, width, row.take, None) })
+    };
+    let own = OWN.iter().map(|row| Field { ..*row });
+    let mut all: Vec<_> = own.chain(JOBS.fields.iter().chain(OTHERS).filter_map(of_job)).collect();
+    all.sort_by_cached_key(|field| field.name.to_ascii_lowercase());
+    all
+});
+
+const OWN: &[Field<Run>] = &[
+    both("Account", 10, |j| text(&j.spec.policy.account), |run, _| made(run.job.spec.policy.account.clone()))
+        .json("account", Text),
+    both("AllocCPUS", 10, |j| number(j.run_cpus()), |_, s| number(s.cpus)),
     both(
         "AllocNodes",
         10,
         |j| number(if has_begun(&j.row) { j.info.num_nodes } else { 0 }),
         |_, s| number(s.nodes.len()),
-    ),
+    )
+    .json("allocation_nodes", Number),
     both(
         "AllocTRES",
         10,
         |j| if has_begun(&j.row) { tres(&j.info.tres, j.info.mem_mib) } else { Value::Absent },
         |_, s| tres(&s.tres, s.mem_mib),
-    ),
-    both("AssocID", 7, |j| number(j.row.association), |run, _| number(run.job.row.association)),
+    )
+    .both_json("tres/allocated", Tres),
+    both("AssocID", 7, |j| number(j.row.association), |run, _| number(run.job.row.association))
+        .json("association/id", Number),
     step("AveCPU", 10, |_, s| s.measured().one(Kind::CpuMs, Statistic::Mean)),
-    none("AveCPUFreq", 10),
+    none("AveCPUFreq", 10).step_json("statistics/CPU/actual_frequency", Number),
     step("AveDiskRead", 14, |_, s| s.measured().one(Kind::ReadBytes, Statistic::Mean)),
     step("AveDiskWrite", 14, |_, s| s.measured().one(Kind::WrittenBytes, Statistic::Mean)),
     step("AvePages", 10, |_, s| s.measured().one(Kind::Pages, Statistic::Mean)),
     step("AveRSS", 10, |_, s| s.measured().one(Kind::ResidentBytes, Statistic::Mean)),
     step("AveVMSize", 10, |_, s| s.measured().one(Kind::VirtualBytes, Statistic::Mean)),
-    none("BlockID", 16),
-    both("Cluster", 10, |j| text(&j.cluster), |run, _| made(run.job.cluster.to_string())),
-    job("Comment", 14, |j| text(&j.spec.comment)),
-    job("Constraints", 19, |j| text(&j.spec.request.features)),
+    none("BlockID", 16).json("block", Text),
+    both("Cluster", 10, |j| text(&j.cluster), |run, _| made(run.job.cluster.to_string())).json("cluster", Text),
     // As in Slurm without `AcctGatherEnergyType`.
-    both("ConsumedEnergy", 14, |_| number(0), |_, _| number(0)),
+    both("ConsumedEnergy", 14, |_| number(0), |_, _| number(0)).step_json("statistics/energy/consumed", Set),
     both("ConsumedEnergyRaw", 17, |_| number(0), |_, _| number(0)),
-    job("Container", 19, |j| j.spec.exec.task_options.as_ref().map_or(Value::Absent, |it| text(&it.container))),
     both("CPUTime", 10, |j| seconds(cpu_s(j)), |run, s| seconds(run.elapsed_s(s) * u64::from(s.cpus))),
     both("CPUTimeRAW", 10, |j| number(cpu_s(j)), |run, s| number(run.elapsed_s(s) * u64::from(s.cpus))),
     none("DBIndex", 10).left(),
-    job("DerivedExitCode", 15, |j| exit_code(j.row.derived_exit)),
-    both("Elapsed", 10, |j| seconds(j.info.run_ms / 1000), |run, s| seconds(run.elapsed_s(s))),
+    both("Elapsed", 10, |j| seconds(j.info.run_ms / 1000), |run, s| seconds(run.elapsed_s(s)))
+        .both_json("time/elapsed", Number),
     both("ElapsedRaw", 10, |j| number(j.info.run_ms / 1000), |run, s| number(run.elapsed_s(s))),
-    both("Eligible", 19, |j| time(j.row.eligible_ms), |_, s| time(s.progress.start_ms)).or("Unknown"),
-    both("End", 19, |j| time(j.row.end_ms), |_, s| time(s.progress.end_ms)).or("Unknown"),
-    none("Exclusive", 14).newer(),
-    both("ExitCode", 8, |j| exit_code(j.run_exit_status()), |_, s| exit_code(s.progress.wait_status)),
-    job("Extra", 14, |j| text(&j.spec.extra)).newer(),
-    none("FailedNode", 8).titled("FailedNo").newer(),
-    job("Flags", 19, |j| match () {
-        () if j.row.backfilled => text("SchedBackfill"),
-        () if has_begun(&j.row) => text("SchedMain"),
-        () => Value::Absent,
-    }),
-    job("GID", 6, |j| number(j.spec.identity.gid)),
-    job("Group", 9, |j| text(&j.spec.identity.group_name)),
-    both("JobID", 12, |j| made(j.id()), |run, s| made(format!("{}.{}", run.job.id(), s.id()))).left(),
-    both("JobIDRaw", 12, |j| number(j.row.job_id), |run, s| made(format!("{}.{}", run.job.row.job_id, s.id()))).left(),
+    both("Eligible", 19, |j| time(j.row.eligible_ms), |_, s| time(s.progress.start_ms))
+        .or("Unknown")
+        .json("time/eligible", Number),
+    both("End", 19, |j| time(j.row.end_ms), |_, s| time(s.progress.end_ms))
+        .or("Unknown")
+        .json("time/end", Number)
+        .step_json("time/end", Set),
+    both("ExitCode", 8, |j| exit_code(j.run_exit_status()), |_, s| exit_code(s.progress.wait_status))
+        .both_json("exit_code", Exit),
+    none("FailedNode", 8).titled("FailedNo").json("failed_node", Text),
+    job("Flags", 19, |j| start_flags(j, ["SchedMain", "SchedBackfill", "StartReceived"])),
+    both("JobID", 12, |j| made(j.id()), |run, s| made(format!("{}.{}", run.job.id(), s.id())))
+        .left()
+        .step_json("step/id", Text),
+    both("JobIDRaw", 12, |j| number(j.row.job_id), |run, s| made(format!("{}.{}", run.job.row.job_id, s.id())))
+        .left()
+        .json("job_id", Number),
     both(
         "JobName",
         10,
@@ -133,9 +169,11 @@ pub const HISTORY: &[Field<Run>] = &[
             "" => made(s.id().to_string()),
             name => made(name.to_owned()),
         },
-    ),
-    step("Layout", 9, |_, s| text(if s.id().is_normal() { layout(&s.spec, s.nodes.len()) } else { "Unknown" })),
-    job("Licenses", 10, |j| text(&j.spec.request.licenses)).newer(),
+    )
+    .json("name", Text)
+    .step_json("step/name", Text),
+    step("Layout", 9, |_, s| text(if s.id().is_normal() { layout(&s.spec, s.nodes.len()) } else { "Unknown" }))
+        .step_json("task/distribution", Text),
     step("MaxDiskRead", 12, |_, s| s.measured().one(Kind::ReadBytes, Statistic::Max)),
     step("MaxDiskReadNode", 15, |_, s| s.measured().one(Kind::ReadBytes, Statistic::MaxNode)),
     step("MaxDiskReadTask", 15, |_, s| s.measured().one(Kind::ReadBytes, Statistic::MaxTask)),
@@ -151,48 +189,49 @@ pub const HISTORY: &[Field<Run>] = &[
     step("MaxVMSize", 10, |_, s| s.measured().one(Kind::VirtualBytes, Statistic::Max)),
     step("MaxVMSizeNode", 14, |_, s| s.measured().one(Kind::VirtualBytes, Statistic::MaxNode)),
     step("MaxVMSizeTask", 14, |_, s| s.measured().one(Kind::VirtualBytes, Statistic::MaxTask)),
-    job("McsLabel", 12, |j| text(&j.spec.mcs_label)),
     step("MinCPU", 10, |_, s| s.measured().one(Kind::CpuMs, Statistic::Min)),
     step("MinCPUNode", 10, |_, s| s.measured().one(Kind::CpuMs, Statistic::MinNode)),
     step("MinCPUTask", 10, |_, s| s.measured().one(Kind::CpuMs, Statistic::MinTask)),
-    both("NCPUS", 10, |j| number(j.info.num_cpus), |_, s| number(s.cpus)),
-    both("NNodes", 8, |j| number(j.info.num_nodes), |_, s| number(s.nodes.len())),
+    both("NCPUS", 10, |j| number(j.run_cpus()), |_, s| number(s.cpus)),
+    both("NNodes", 8, |j| number(j.info.num_nodes), |_, s| number(s.nodes.len())).step_json("nodes/count", Number),
     both(
         "NodeList",
         15,
         |j| text(if j.info.nodes.is_empty() { "None assigned" } else { &j.info.nodes }),
         |_, s| s.node_list(),
-    ),
-    step("NTasks", 8, |_, s| number(s.spec.ntasks.max(1))),
-    none("OriginalSLUID", 14).newer(),
-    none("OverSubscribe", 14).newer(),
-    job("Partition", 10, |j| text(&j.info.effective_partition)),
-    job("Planned", 10, |j| seconds(j.planned_s())).newer(),
-    job("PlannedCPU", 10, |j| seconds(planned_cpu_s(j))).newer(),
-    job("PlannedCPURAW", 13, |j| number(planned_cpu_s(j))).newer(),
-    job("Priority", 10, |j| number(j.row.priority)),
-    job("QOS", 10, |j| text(&j.spec.policy.qos)),
-    none("QOSRAW", 6),
-    none("QOSREQ", 10).newer(),
-    job("Reason", 22, |j| text(j.run_reason())),
-    none("ReqCPUFreq", 10),
-    none("ReqCPUFreqGov", 13),
-    none("ReqCPUFreqMax", 13),
-    none("ReqCPUFreqMin", 13),
-    both("ReqCPUS", 8, |j| number(requested(j).cpus), |_, s| number(s.cpus)),
+    )
+    .json("nodes", Text)
+    .step_json("nodes/range", Text),
+    step("NTasks", 8, |_, s| number(s.spec.ntasks.max(1))).step_json("tasks/count", Number),
+    both("OriginalSLUID", 14, |j| made(sluid(j.row.sluid)), |run, _| made(sluid(run.job.row.sluid)))
+        .json("original_sluid", Text)
+        .since(45),
+    job("Planned", 10, |j| seconds(j.planned_s())).json("time/planned", Set),
+    job("PlannedCPU", 10, |j| seconds(planned_cpu_s(j))),
+    job("PlannedCPURAW", 13, |j| number(planned_cpu_s(j))),
+    job("QOSRAW", 6, |j| asked(j.info.qos_id)),
+    job("QOSREQ", 10, |j| text(if j.spec.defaults.is_some_and(|it| !it.qos) { &j.spec.policy.qos } else { "" }))
+        .json("qosreq", Text),
+    job("Reason", 22, |j| Value::Text(j.run_reason())).json("state/reason", Text),
+    both("ReqCPUFreq", 10, |_| text("Unknown"), |_, s| frequency(s)),
+    both("ReqCPUFreqGov", 13, |_| text("Unknown"), |_, s| frequency(s)).step_json("CPU/governor", Text),
+    both("ReqCPUFreqMax", 13, |_| text("Unknown"), |_, s| frequency(s)),
+    both("ReqCPUFreqMin", 13, |_| text("Unknown"), |_, s| frequency(s)),
+    both("ReqCPUS", 8, |j| number(requested(j).cpus), |_, s| number(s.cpus)).json("required/CPUs", Number),
     job("ReqMem", 10, |j| Value::Mib(requested(j).mem_mib)),
     both("ReqNodes", 8, |j| number(requested(j).nodes), |_, s| number(s.nodes.len())),
-    none("ReqReservation", 20).newer(),
-    job("ReqTRES", 10, |j| tres(&requested(j).tres, requested(j).mem_mib)),
-    job("Reservation", 20, |j| text(j.reservation())),
+    job("ReqReservation", 20, |j| text(&j.spec.policy.reservation)).json("reservation/requested", Text).since(43),
+    job("ReqTRES", 10, |j| tres(&requested(j).tres, requested(j).mem_mib)).json("tres/requested", Tres),
+    job("Reservation", 20, |j| text(j.reservation())).json("reservation/name", Text),
     job("ReservationId", 8, |j| asked(j.attempt().filter(|_| has_begun(&j.row)).map_or(0, |it| it.reservation)))
-        .titled("Reservat"),
-    job("Reserved", 10, |j| seconds(j.planned_s())),
-    job("Restarts", 8, |j| number(j.row.restarts)).newer(),
-    job("ResvCPU", 10, |j| seconds(planned_cpu_s(j))),
-    job("ResvCPURAW", 10, |j| number(planned_cpu_s(j))),
-    none("SegmentSize", 11).newer(),
-    none("SLUID", 14).newer(),
+        .titled("Reservat")
+        .json("reservation/id", Number),
+    job("Reserved", 10, |j| seconds(j.planned_s())).older(),
+    job("ResvCPU", 10, |j| seconds(planned_cpu_s(j))).older(),
+    job("ResvCPURAW", 10, |j| number(planned_cpu_s(j))).older(),
+    both("SLUID", 14, |j| made(sluid(j.row.sluid)), |run, _| made(sluid(run.job.row.sluid)))
+        .json("sluid", Text)
+        .since(45),
     both(
         "Start",
         19,
@@ -202,22 +241,26 @@ pub const HISTORY: &[Field<Run>] = &[
         },
         |_, s| time(s.progress.start_ms),
     )
-    .or("Unknown"),
-    both("State", 10, Job::run_state, |_, s| text(s.state())),
-    job("StdErr", 20, Job::std_err).newer(),
-    job("StdIn", 20, |j| j.std_path(&j.spec.exec.std_in, "/dev/null")).newer(),
-    job("StdOut", 20, Job::std_out).newer(),
-    both("Submit", 19, |j| time(j.row.submit_ms), |_, s| time(s.progress.start_ms)).or("Unknown"),
-    job("SubmitLine", 20, |j| text(&j.spec.submit_line)),
+    .or("Unknown")
+    .json("time/start", Number)
+    .step_json("time/start", Set),
+    both("State", 10, Job::run_state, |_, s| text(s.state())).step_json("state", Words),
+    both("Submit", 19, |j| time(j.row.submit_ms), |_, s| time(s.progress.start_ms))
+        .or("Unknown")
+        .json("time/submission", Number),
+    both("SubmitLine", 20, |j| text(&j.spec.submit_line), |_, s| made(s.spec.submit_line.clone()))
+        .both_json("submit_line", Text)
+        .step_since(45),
     both(
         "Suspended",
         10,
         |j| seconds(j.attempt().map_or(0, |it| it.suspended_until(j.now_ms) / 1000)),
         |run, s| seconds(run.suspended_ms(s) / 1000),
-    ),
-    job("SystemComment", 15, |j| text(&j.row.system_comment)),
-    both("SystemCPU", 10, |j| Value::CpuTime(j.usage().system_us), |_, s| Value::CpuTime(s.usage.system_us)),
-    job("Timelimit", 10, |j| limit(j.info.effective_time_limit_s)),
+    )
+    .both_json("time/suspended", Number),
+    both("SystemCPU", 10, |j| Value::CpuTime(j.usage().system_us), |_, s| Value::CpuTime(s.usage.system_us))
+        .both_json("time/system", CpuTime),
+    job("Timelimit", 10, |j| partition_limit(j).unwrap_or_else(|| limit(j.info.effective_time_limit_s))),
     job("TimelimitRaw", 10, |j| match TimeLimit::from_field(j.info.effective_time_limit_s) {
         TimeLimit::Minutes(minutes) => number(minutes),
         unlimited => Value::Limit(unlimited),
@@ -231,29 +274,29 @@ pub const HISTORY: &[Field<Run>] = &[
             Value::CpuTime(usage.user_us + usage.system_us)
         },
         |_, s| Value::CpuTime(s.usage.user_us + s.usage.system_us),
-    ),
-    step("TRESUsageInAve", 14, |_, s| s.measured().list(IN, Statistic::Mean)),
-    step("TRESUsageInMax", 14, |_, s| s.measured().list(IN, Statistic::Max)),
+    )
+    .both_json("time/total", CpuTime),
+    // Slurm's JSON has `TRESUsageIn` under "requested", and `TRESUsageOut` under "consumed".
+    step("TRESUsageInAve", 14, |_, s| s.measured().list(IN, Statistic::Mean)).step_json("tres/requested/average", Tres),
+    step("TRESUsageInMax", 14, |_, s| s.measured().list(IN, Statistic::Max)).step_json("tres/requested/max", Tres),
     step("TRESUsageInMaxNode", 18, |_, s| s.measured().list(IN, Statistic::MaxNode)),
     step("TRESUsageInMaxTask", 18, |_, s| s.measured().list(IN, Statistic::MaxTask)),
-    step("TRESUsageInMin", 14, |_, s| s.measured().list(IN, Statistic::Min)),
+    step("TRESUsageInMin", 14, |_, s| s.measured().list(IN, Statistic::Min)).step_json("tres/requested/min", Tres),
     step("TRESUsageInMinNode", 18, |_, s| s.measured().list(IN, Statistic::MinNode)),
     step("TRESUsageInMinTask", 18, |_, s| s.measured().list(IN, Statistic::MinTask)),
-    step("TRESUsageInTot", 14, |_, s| s.measured().list(IN, Statistic::Total)),
-    step("TRESUsageOutAve", 15, |_, s| s.measured().list(OUT, Statistic::Mean)),
-    step("TRESUsageOutMax", 15, |_, s| s.measured().list(OUT, Statistic::Max)),
+    step("TRESUsageInTot", 14, |_, s| s.measured().list(IN, Statistic::Total)).step_json("tres/requested/total", Tres),
+    step("TRESUsageOutAve", 15, |_, s| s.measured().list(OUT, Statistic::Mean))
+        .step_json("tres/consumed/average", Tres),
+    step("TRESUsageOutMax", 15, |_, s| s.measured().list(OUT, Statistic::Max)).step_json("tres/consumed/max", Tres),
     step("TRESUsageOutMaxNode", 19, |_, s| s.measured().list(OUT, Statistic::MaxNode)),
     step("TRESUsageOutMaxTask", 19, |_, s| s.measured().list(OUT, Statistic::MaxTask)),
-    step("TRESUsageOutMin", 15, |_, s| s.measured().list(OUT, Statistic::Min)),
+    step("TRESUsageOutMin", 15, |_, s| s.measured().list(OUT, Statistic::Min)).step_json("tres/consumed/min", Tres),
     step("TRESUsageOutMinNode", 19, |_, s| s.measured().list(OUT, Statistic::MinNode)),
     step("TRESUsageOutMinTask", 19, |_, s| s.measured().list(OUT, Statistic::MinTask)),
-    step("TRESUsageOutTot", 15, |_, s| s.measured().list(OUT, Statistic::Total)),
-    job("UID", 6, |j| number(j.spec.identity.uid)),
-    job("User", 9, |j| text(&j.spec.identity.user_name)),
-    both("UserCPU", 10, |j| Value::CpuTime(j.usage().user_us), |_, s| Value::CpuTime(s.usage.user_us)),
-    job("WCKey", 10, |j| text(&j.spec.policy.wckey)),
+    step("TRESUsageOutTot", 15, |_, s| s.measured().list(OUT, Statistic::Total)).step_json("tres/consumed/total", Tres),
+    both("UserCPU", 10, |j| Value::CpuTime(j.usage().user_us), |_, s| Value::CpuTime(s.usage.user_us))
+        .both_json("time/user", CpuTime),
     none("WCKeyID", 10),
-    job("WorkDir", 20, |j| text(&j.spec.exec.work_dir)),
 ];
 
 /// Seconds of all its processors.
@@ -268,4 +311,23 @@ fn planned_cpu_s(job: &Job) -> u64 {
 
 fn requested(job: &Job) -> RequestedTres {
     job.info.requested.clone().unwrap_or_default()
+}
+
+/// How the job was started. `names`: by the main scheduler, by backfill, and at all.
+pub(super) fn start_flags(job: &Job, names: [&str; 3]) -> Value<'static> {
+    let has_begun = has_begun(&job.row);
+    words([has_begun && !job.row.backfilled, has_begun && job.row.backfilled, has_begun].into_iter().zip(names))
+}
+
+/// A job that asks for no time limit has its partition's only when it starts.
+fn partition_limit(job: &Job) -> Option<Value<'static>> {
+    (job.spec.defaults?.time_limit && !has_begun(&job.row)).then(|| text("Partition_Limit"))
+}
+
+/// `--cpu-freq` as it was given.
+fn frequency(step: &RunStep) -> Value<'static> {
+    match step.spec.exec.task_options.as_ref().map_or("", |it| &it.cpu_frequency) {
+        "" => text(if step.id().is_normal() { "Unknown" } else { "0" }),
+        given => made(given.to_owned()),
+    }
 }

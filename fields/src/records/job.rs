@@ -1,18 +1,16 @@
 //! A job as the listings see it: the messages taken apart, and what follows from several of their fields.
 
+use std::borrow::Cow;
 use std::sync::Arc;
 
-use muster_dialect::pattern;
+use muster_dialect::signal;
 use muster_dialect::state::{JobFlags, JobState, JobStatus, Reason};
 use muster_dialect::time::{TimeLimit, UNLIMITED_S};
-use muster_proto::durable::{Attempt, HoldKind, JobKind, JobRow, JobSpec};
+use muster_proto::durable::{Attempt, HoldKind, JobRow, JobSpec};
 use muster_proto::wire::JobInfo;
 
 use crate::field::Record;
 use crate::value::Value;
-
-/// The value of `%a` until a task has started.
-const NO_TASK: u32 = 0xffff_fffe;
 
 /// A job with all parts of its record; those that did not come are empty.
 #[derive(Debug, Clone, Default)]
@@ -25,6 +23,8 @@ pub struct Job {
     /// The cluster's clock.
     pub now_ms: u64,
     pub cluster: Arc<str>,
+    /// `--expand-patterns`
+    pub expands_patterns: bool,
 }
 
 impl Record for Job {
@@ -40,7 +40,7 @@ impl Job {
     pub fn new(mut info: JobInfo, now_ms: u64, cluster: &Arc<str>) -> Self {
         let mut row = info.row.take().unwrap_or_default();
         let spec = row.spec.take().unwrap_or_default();
-        Self { info, row, spec, now_ms, cluster: cluster.clone() }
+        Self { info, row, spec, now_ms, cluster: cluster.clone(), expands_patterns: false }
     }
 
     /// The jobs in an answer.
@@ -102,12 +102,32 @@ impl Job {
         self.status().base == JobState::Pending
     }
 
+    /// The base state, then the flag that users see in its place.
+    pub(crate) fn states(&self) -> Vec<&'static str> {
+        let mut states = vec![self.status().base.long(), self.status().long()];
+        states.dedup();
+        states
+    }
+
     /// `Resources`, or the longer text that goes with it.
-    pub fn reason(&self) -> &str {
-        if !self.row.reason_detail.is_empty() {
-            return &self.row.reason_detail;
-        }
-        u16::try_from(self.row.reason).ok().and_then(Reason::from_code).map_or("None", Reason::text)
+    pub fn reason(&self) -> Cow<'_, str> {
+        self.reason_detail().unwrap_or_else(|| self.reason_word().into())
+    }
+
+    pub(crate) fn reason_word(&self) -> &'static str {
+        let own = u16::try_from(self.row.reason).ok().and_then(Reason::from_code).map_or("None", Reason::text);
+        if self.deadly_signal().is_some() { "RaisedSignal" } else { own }
+    }
+
+    pub(crate) fn reason_detail(&self) -> Option<Cow<'_, str>> {
+        let raised = self.deadly_signal().map(|number| format!("RaisedSignal:{number}({})", signal::describe(number)));
+        raised.map(Cow::from).or_else(|| Some(Cow::from(&self.row.reason_detail)).filter(|text| !text.is_empty()))
+    }
+
+    /// The signal by which the job has failed.
+    fn deadly_signal(&self) -> Option<u8> {
+        let has_failed = self.row.reason == u32::from(Reason::NonZeroExitCode.code());
+        Some((self.row.exit_status & 0x7f) as u8).filter(|number| has_failed && *number != 0)
     }
 
     /// All reservations that it names, as in listings while the job exists. Without any, the one that attracted it.
@@ -123,12 +143,22 @@ impl Job {
     }
 
     fn used_reservation(&self) -> Option<&str> {
-        let attempt = self.attempt().filter(|_| !self.is_pending())?;
+        let attempt = self.shown_attempt()?;
         Some(attempt.allocation.as_ref()?.reservation.as_str()).filter(|name| !name.is_empty())
     }
 
     pub(crate) fn attempt(&self) -> Option<&Attempt> {
         self.row.attempts.last()
+    }
+
+    /// The run that a job is in or was in.
+    pub(crate) fn shown_attempt(&self) -> Option<&Attempt> {
+        self.attempt().filter(|_| !self.is_pending())
+    }
+
+    /// Whether it has nodes, or had them when it ended.
+    pub(crate) fn is_placed(&self) -> bool {
+        !self.info.nodes.is_empty()
     }
 
     /// When it began or is expected to; 0: not known.
@@ -147,7 +177,13 @@ impl Job {
 
     /// When it ended or must end; 0: not known.
     pub fn end_ms(&self) -> u64 {
-        if self.row.end_ms == 0 { self.info.end_estimate_ms } else { self.row.end_ms }
+        match (self.row.end_ms, self.info.effective_time_limit_s) {
+            (0, limit_s) if self.is_pending() && limit_s != UNLIMITED_S && self.start_ms() != 0 => {
+                self.start_ms() + u64::from(limit_s) * 1_000
+            }
+            (0, _) => self.info.end_estimate_ms,
+            (end_ms, _) => end_ms,
+        }
     }
 
     /// Until its limit.
@@ -156,28 +192,6 @@ impl Job {
             UNLIMITED_S => Value::Limit(TimeLimit::Unlimited),
             limit => Value::Seconds(i64::from(limit) - i64::try_from(self.info.run_ms / 1000).unwrap_or(i64::MAX)),
         }
-    }
-
-    /// For a batch job: the path relative to the job's directory, with its patterns expanded.
-    pub(crate) fn std_path(&self, asked: &str, default: &str) -> Value<'static> {
-        if self.spec.kind() != JobKind::Batch {
-            return Value::Absent;
-        }
-        let (row, spec) = (&self.row, &self.spec);
-        let array = (row.array_job_id != 0).then(|| (row.array_job_id, row.array_task.unwrap_or(NO_TASK)));
-        let job = pattern::PatternJob { job: row.job_id, array, user: &spec.identity.user_name, name: &spec.name };
-        let text = if asked.is_empty() { default } else { asked };
-        Value::Text(pattern::show(text, &spec.exec.work_dir, &job).into())
-    }
-
-    pub(crate) fn std_out(&self) -> Value<'static> {
-        let default = if self.row.array_job_id == 0 { "slurm-%j.out" } else { "slurm-%A_%a.out" };
-        self.std_path(&self.spec.exec.std_out, default)
-    }
-
-    /// Where output goes, unless it was given a file.
-    pub(crate) fn std_err(&self) -> Value<'static> {
-        if self.spec.exec.std_err.is_empty() { self.std_out() } else { self.std_path(&self.spec.exec.std_err, "") }
     }
 }
 

@@ -1,16 +1,22 @@
-//! The fields of a job: squeue's columns, and what `scontrol show job` prints.
+//! The fields of a job. One row says where a field stands in squeue, `scontrol show job`, sacct and their JSON.
 
 use muster_dialect::cpu_frequency::CpuFrequency;
 use muster_dialect::mail;
 use muster_dialect::sluid::sluid;
-use muster_dialect::state::JobState;
-use muster_proto::durable::{Attempt, EndCause, GresBinding, JobKind, Request, Sharing};
+use muster_proto::durable::{GresBinding, JobKind};
 
 use super::job::Job;
-use crate::field::{Columns, Field};
+use super::job_files::Stream;
+use super::job_values::{
+    array_task, before_suspension_ms, exclusive, exit_status, gres, het_offset, job_gres, min_cpus, node_range,
+    nodes_or_reason, oversubscribe, per_gpu, per_task, shape, suspend_time_ms, tres_bind,
+};
+use crate::field::{Columns, Field, InHistory};
+use crate::key::Shape::{Bound, Exit, Flag, Number, Optional, Set, Text};
+use crate::key::{Key, Shape};
 use crate::value::{Value, asked, exit_code, limit, made, number, seconds, text, time};
 
-type Take = fn(&Job) -> Value<'_>;
+pub(super) type Take = fn(&Job) -> Value<'_>;
 
 const fn letter(letter: char, name: &'static str, header: &'static str, take: Take) -> Field<Job> {
     Field::new(Some(letter), name, header, Some(take))
@@ -25,6 +31,22 @@ const fn none(name: &'static str, header: &'static str) -> Field<Job> {
     Field::new(None, name, header, None)
 }
 
+impl Field<Job> {
+    /// Its name and width in sacct.
+    const fn history(mut self, name: &'static str, width: usize) -> Self {
+        self.history = Some(InHistory { name, width, json: None });
+        self
+    }
+
+    /// Its place in the JSON of sacct, from version `since` on.
+    const fn history_json(mut self, path: &'static str, shape: Shape, since: u8) -> Self {
+        let mut key = Key::new(path, shape);
+        key.since = since;
+        self.history.as_mut().expect("`history` comes first").json = Some(key);
+        self
+    }
+}
+
 /// squeue's columns.
 pub const JOBS: Columns<Job> = Columns {
     fields: JOB,
@@ -36,75 +58,108 @@ pub const JOBS: Columns<Job> = Columns {
         ("packjobidset", "HetJobIDSet"),
         ("packjoboffset", "HetJobOffset"),
     ],
-    all: "%a|%b|%c|%d|%e|%f|%g|%h|%i|%j|%k|%l|%m|%n|%o|%p|%q|%r|%t|%u|%v|%w|%x|%y|%z|%A|%B|%C|%D|%E|%F|%G|%H|%I|%J|%K|%L|%M|\
-          %N|%O|%P|%Q|%R|%S|%T|%U|%V|%W|%X|%Y|%Z",
+    all: "%a|%b|%c|%d|%e|%f|%g|%h|%i|%j|%k|%l|%m|%n|%o|%p|%q|%r|%s|%t|%u|%v|%w|%x|%y|%z|%A|%B|%C|%D|%E|%F|%G|%H|%I|%J|%K|%L|\
+          %M|%N|%O|%P|%Q|%R|%S|%T|%U|%V|%W|%X|%Y|%Z",
 };
 
 const JOB: &[Field<Job>] = &[
-    letter('a', "Account", "ACCOUNT", |j| text(&j.spec.policy.account)).or("(null)").usual(),
-    name("AccrueTime", "ACCRUE_TIME", |j| time(j.row.accrue_ms)),
-    name("admin_comment", "ADMIN_COMMENT", |j| text(&j.spec.admin_comment)).or("(null)"),
-    name("AllocNodes", "ALLOC_NODES", |j| text(&j.spec.alloc_host)).or(""),
+    letter('a', "Account", "ACCOUNT", |j| text(&j.spec.policy.account)).or("(null)").usual().json("account", Text),
+    name("AccrueTime", "ACCRUE_TIME", |j| time(j.row.accrue_ms)).json("accrue_time", Set),
+    name("admin_comment", "ADMIN_COMMENT", |j| text(&j.spec.admin_comment))
+        .or("(null)")
+        .json("admin_comment", Text)
+        .history("AdminComment", 15)
+        .history_json("comment/administrator", Text, 0),
+    name("AllocNodes", "ALLOC_NODES", |j| text(&j.spec.alloc_host)).or("").json("allocating_node", Text),
     name("AllocSID", "ALLOC_SID", |j| number(j.spec.alloc_sid)),
     letter('F', "ArrayJobID", "ARRAY_JOB_ID", |j| number(j.array_id())).usual(),
     letter('K', "ArrayTaskID", "ARRAY_TASK_ID", array_task).usual(),
-    none("AssocID", "ASSOC_ID"),
-    name("BatchFlag", "BATCH_FLAG", |j| Value::Flag(j.spec.kind() == JobKind::Batch)),
-    letter('B', "BatchHost", "EXEC_HOST", |j| text(&j.info.batch_host)),
-    none("BoardsPerNode", "BOARDS_PER_NODE"),
-    none("BurstBuffer", "BURST_BUFFER").or("(null)"),
-    none("BurstBufferState", "BURST_BUFFER_STATE"),
-    name("Cluster", "CLUSTER", |j| text(&j.cluster)),
-    none("ClusterFeature", "CLUSTER_FEATURES").or("(null)"),
-    letter('o', "Command", "COMMAND", |j| text(&j.spec.command)).or("(null)"),
-    letter('k', "Comment", "COMMENT", |j| text(&j.spec.comment)).or("(null)"),
-    name("Container", "CONTAINER", |j| {
-        j.spec.exec.task_options.as_ref().map_or(Value::Absent, |it| text(&it.container))
-    })
-    .or("(null)"),
-    none("ContainerID", "CONTAINERID"),
-    none("ContainerType", "CONTAINERTYPE"),
-    letter('O', "Contiguous", "CONTIGUOUS", |j| Value::Flag(j.spec.request.contiguous)),
-    letter('I', "Cores", "CORES_PER_SOCKET", |j| asked(j.spec.request.cores_per_socket)).or("*"),
-    letter('X', "CoreSpec", "CORE_SPEC", |j| asked(j.spec.request.core_spec)),
-    name("CPUsPerTask", "CPUS_PER_TASK", |j| number(j.spec.request.cpus_per_task.max(1))),
+    name("AssocID", "ASSOC_ID", |j| number(j.row.association)).json("association_id", Number),
+    name("BatchFlag", "BATCH_FLAG", |j| Value::Flag(j.spec.kind() == JobKind::Batch)).json("batch_flag", Flag),
+    letter('B', "BatchHost", "EXEC_HOST", |j| text(&j.info.batch_host)).or("n/a").json("batch_host", Text),
+    none("BoardsPerNode", "BOARDS_PER_NODE").or("0"),
+    none("BurstBuffer", "BURST_BUFFER").or("(null)").json("burst_buffer", Text),
+    none("BurstBufferState", "BURST_BUFFER_STATE").json("burst_buffer_state", Text),
+    name("Cluster", "CLUSTER", |j| text(&j.cluster)).json("cluster", Text),
+    none("ClusterFeature", "CLUSTER_FEATURES").or("(null)").json("cluster_features", Text),
+    letter('o', "Command", "COMMAND", |j| text(&j.spec.command)).or("(null)").json("command", Text),
+    letter('k', "Comment", "COMMENT", |j| text(&j.spec.comment))
+        .or("(null)")
+        .json("comment", Text)
+        .history("Comment", 14)
+        .history_json("comment/job", Text, 0),
+    name("Container", "CONTAINER", |j| text(j.spec.exec.task_options.as_ref().map_or("", |it| &it.container)))
+        .or("(null)")
+        .json("container", Text)
+        .history("Container", 19)
+        .history_json("container", Text, 0),
+    none("ContainerID", "CONTAINERID").json("container_id", Text),
+    none("ContainerType", "CONTAINERTYPE").json("container_type", Text).since(45),
+    letter('O', "Contiguous", "CONTIGUOUS", |j| Value::Flag(j.spec.request.contiguous)).json("contiguous", Flag),
+    letter('I', "Cores", "CORES_PER_SOCKET", |j| asked(j.spec.request.cores_per_socket))
+        .or("*")
+        .json("cores_per_socket", Optional),
+    letter('X', "CoreSpec", "CORE_SPEC", |j| asked(j.spec.request.core_spec)).json("core_spec", Number),
+    name("CPUsPerTask", "CPUS_PER_TASK", |j| number(j.spec.request.cpus_per_task.max(1)))
+        .json("cpus_per_task", Optional),
     name("cpus-per-task", "CPUS_PER_TASK", |j| number(j.spec.request.cpus_per_task.max(1))),
-    name("cpus-per-tres", "CPUS_PER_TRES", |j| per_gpu(j.spec.request.options().cpus_per_gpu.into())),
+    name("cpus-per-tres", "CPUS_PER_TRES", |j| per_gpu(j.spec.request.options().cpus_per_gpu.into()))
+        .json("cpus_per_tres", Text)
+        .shown("CpusPerTres"),
     name("CronJob", "CRON_JOB", |j| text(if j.spec.cron { "Yes" } else { "" })).or("No"),
-    name("Deadline", "DEADLINE", |j| time(j.spec.timing.deadline_ms)),
-    name("DelayBoot", "DELAY_BOOT", |j| seconds(j.spec.timing.delay_boot_s.into())),
-    letter('E', "Dependency", "DEPENDENCY", |j| text(&j.info.dependency)).or("(null)"),
-    name("DerivedEC", "DERIVED_EC", |j| exit_code(j.row.derived_exit)),
-    name("EligibleTime", "ELIGIBLE_TIME", |j| time(j.row.eligible_ms)),
-    letter('e', "EndTime", "END_TIME", |j| time(j.end_ms())).usual(),
-    letter('x', "ExcNodes", "EXC_NODES", |j| text(&j.spec.request.excluded_nodes)).or(""),
-    none("Exclusive", "EXCLUSIVE"),
-    name("exit_code", "EXIT_CODE", |j| match shown_attempt(j).map(|it| it.cause()) {
-        Some(EndCause::NodeFail) => exit_code(0),
-        _ => exit_code(j.row.exit_status),
-    }),
-    letter('f', "Feature", "FEATURES", |j| text(&j.spec.request.features)).or("(null)"),
-    letter('G', "GroupID", "GROUP", |j| number(j.spec.identity.gid)),
-    letter('g', "GroupName", "GROUP", |j| text(&j.spec.identity.group_name)).or(""),
-    name("HetJobID", "HET_JOB_ID", |j| asked(j.row.het_job_id)),
+    name("Deadline", "DEADLINE", |j| time(j.spec.timing.deadline_ms)).json("deadline", Set),
+    name("DelayBoot", "DELAY_BOOT", |j| seconds(j.spec.timing.delay_boot_s.into())).json("delay_boot", Set),
+    letter('E', "Dependency", "DEPENDENCY", |j| text(&j.info.dependency)).or("(null)").json("dependency", Text),
+    name("DerivedEC", "DERIVED_EC", |j| exit_code(j.row.derived_exit))
+        .json("derived_exit_code", Exit)
+        .history("DerivedExitCode", 15)
+        .history_json("derived_exit_code", Exit, 0),
+    name("EligibleTime", "ELIGIBLE_TIME", |j| time(j.row.eligible_ms)).json("eligible_time", Set),
+    letter('e', "EndTime", "END_TIME", |j| time(j.end_ms())).usual().json("end_time", Set),
+    letter('x', "ExcNodes", "EXC_NODES", |j| text(&j.spec.request.excluded_nodes)).or("").json("excluded_nodes", Text),
+    name("Exclusive", "EXCLUSIVE", exclusive).history("Exclusive", 14).history_json("exclusive", Text, 45),
+    name("exit_code", "EXIT_CODE", exit_status).json("exit_code", Exit),
+    letter('f', "Feature", "FEATURES", |j| text(&j.spec.request.features))
+        .or("(null)")
+        .json("features", Text)
+        .history("Constraints", 19)
+        .history_json("constraints", Text, 0),
+    letter('G', "GroupID", "GROUP", |j| number(j.spec.identity.gid)).json("group_id", Number).history("GID", 6),
+    letter('g', "GroupName", "GROUP", |j| text(&j.spec.identity.group_name))
+        .or("")
+        .json("group_name", Text)
+        .history("Group", 9)
+        .history_json("group", Text, 0),
+    name("HetJobID", "HET_JOB_ID", |j| asked(j.row.het_job_id)).json("het_job_id", Set),
     name("HetJobIDSet", "HET_JOB_ID_SET", |j| match j.row.het_size {
         0 => Value::Absent,
         size => made(format!("{}-{}", j.row.het_job_id, j.row.het_job_id + size - 1)),
-    }),
-    name("HetJobOffset", "HET_JOB_OFFSET", |j| match j.row.het_job_id {
-        0 => Value::Absent,
-        _ => number(j.row.het_offset),
-    }),
+    })
+    .json("het_job_id_set", Text),
+    name("HetJobOffset", "HET_JOB_OFFSET", het_offset).json("het_job_offset", Set),
     letter('i', "JobArrayID", "JOBID", |j| Value::Ranked(j.order(), j.id().into())).usual(),
-    letter('A', "JobID", "JOBID", |j| number(j.row.job_id)).usual(),
-    name("LastSchedEval", "LAST_SCHED_EVAL", |j| time(j.row.last_sched_ms.max(j.row.submit_ms))),
-    letter('W', "Licenses", "LICENSES", |j| text(&j.spec.request.licenses)).or("(null)"),
-    none("LicensesAlloc", "LICENSES_ALLOC"),
-    none("MaxCPUs", "MAX_CPUS"),
-    name("MaxNodes", "MAX_NODES", |j| number(j.spec.request.max_nodes)),
-    name("MCSLabel", "MCSLABEL", |j| text(&j.spec.mcs_label)),
-    name("mem-per-tres", "MEM_PER_TRES", |j| per_gpu(j.spec.request.mem_per_gres_mib)),
-    letter('c', "MinCpus", "MIN_CPUS", |j| number(min_cpus(&j.spec.request))),
+    letter('A', "JobID", "JOBID", |j| number(j.row.job_id)).usual().json("job_id", Number),
+    name("LastSchedEval", "LAST_SCHED_EVAL", |j| time(j.row.last_sched_ms.max(j.row.submit_ms)))
+        .json("last_sched_evaluation", Set),
+    letter('W', "Licenses", "LICENSES", |j| text(&j.spec.request.licenses))
+        .or("(null)")
+        .json("licenses", Text)
+        .history("Licenses", 10)
+        .history_json("licenses", Text, 0),
+    name("LicensesAlloc", "LICENSES_ALLOC", |j| text(if j.is_placed() { &j.spec.request.licenses } else { "" }))
+        .or("(null)")
+        .json("licenses_allocated", Text)
+        .since(43),
+    name("MaxCPUs", "MAX_CPUS", |j| number(j.info.num_cpus)),
+    name("MaxNodes", "MAX_NODES", |j| number(j.spec.request.max_nodes.max(j.info.num_nodes))),
+    name("MCSLabel", "MCSLABEL", |j| text(&j.spec.mcs_label))
+        .json("mcs_label", Text)
+        .history("McsLabel", 12)
+        .history_json("mcs/label", Text, 0),
+    name("mem-per-tres", "MEM_PER_TRES", |j| per_gpu(j.spec.request.mem_per_gres_mib))
+        .json("memory_per_tres", Text)
+        .shown("MemPerTres"),
+    letter('c', "MinCpus", "MIN_CPUS", |j| number(min_cpus(&j.spec.request))).json("minimum_cpus_per_node", Optional),
     letter('m', "MinMemory", "MIN_MEMORY", |j| {
         Value::Mib(j.spec.request.mem_per_cpu_mib.or(j.spec.request.mem_per_node_mib).unwrap_or(0))
     }),
@@ -112,187 +167,206 @@ const JOB: &[Field<Job>] = &[
         0 => Value::Absent,
         least => seconds(least.into()),
     }),
-    letter('d', "MinTmpDisk", "MIN_TMP_DISK", |j| Value::Mib(j.spec.request.tmp_disk_mib)),
-    letter('j', "Name", "NAME", |j| text(&j.spec.name)).or("").usual(),
-    name("Network", "NETWORK", |j| text(&j.spec.network)).or("(null)"),
-    letter('y', "Nice", "NICE", |j| number(j.spec.policy.nice)),
-    letter('N', "NodeList", "NODELIST", |j| text(&j.info.nodes)).or("").usual(),
-    none("NTPerBoard", "NTASKS_PER_BOARD"),
-    name("NTPerCore", "NTASKS_PER_CORE", |j| asked(j.spec.request.ntasks_per_core)),
-    name("NTPerNode", "NTASKS_PER_NODE", |j| number(j.spec.request.ntasks_per_node)),
-    name("NTPerSocket", "NTASKS_PER_SOCKET", |j| asked(j.spec.request.ntasks_per_socket)),
-    letter('C', "NumCPUs", "CPUS", |j| number(j.info.num_cpus)).usual(),
-    letter('D', "NumNodes", "NODES", |j| number(j.info.num_nodes)).usual(),
-    name("NumTasks", "TASKS", |j| asked(j.info.num_tasks)).or("0").usual(),
-    none("Origin", "ORIGIN"),
+    letter('d', "MinTmpDisk", "MIN_TMP_DISK", |j| Value::Mib(j.spec.request.tmp_disk_mib))
+        .json("minimum_tmp_disk_per_node", Set),
+    letter('j', "Name", "NAME", |j| text(&j.spec.name)).or("").usual().json("name", Text),
+    name("Network", "NETWORK", |j| text(&j.spec.network)).or("(null)").json("network", Text),
+    letter('y', "Nice", "NICE", |j| number(j.spec.policy.nice)).json("nice", Number),
+    letter('N', "NodeList", "NODELIST", |j| text(&j.info.nodes)).or("").usual().json("nodes", Text),
+    none("NTPerBoard", "NTASKS_PER_BOARD").or("0").json("tasks_per_board", Set),
+    name("NTPerCore", "NTASKS_PER_CORE", |j| asked(j.spec.request.ntasks_per_core)).json("tasks_per_core", Bound),
+    name("NTPerNode", "NTASKS_PER_NODE", |j| number(j.spec.request.ntasks_per_node)).json("tasks_per_node", Set),
+    name("NTPerSocket", "NTASKS_PER_SOCKET", |j| asked(j.spec.request.ntasks_per_socket))
+        .json("tasks_per_socket", Bound),
+    letter('C', "NumCPUs", "CPUS", |j| number(j.info.num_cpus)).usual().json("cpus", Optional),
+    letter('D', "NumNodes", "NODES", |j| number(j.info.num_nodes)).usual().json("node_count", Optional),
+    name("NumTasks", "TASKS", |j| asked(j.info.num_tasks)).or("0").usual().json("tasks", Optional),
+    none("Origin", "ORIGIN").json("federation_origin", Text),
     none("OriginRaw", "ORIGIN_RAW"),
-    letter('h', "OverSubscribe", "OVER_SUBSCRIBE", |j| text(sharing(&j.spec.request))),
-    letter('P', "Partition", "PARTITION", |j| text(&j.info.effective_partition)).or("").usual(),
+    letter('h', "OverSubscribe", "OVER_SUBSCRIBE", oversubscribe).history("OverSubscribe", 14).history_json(
+        "oversubscribe",
+        Text,
+        45,
+    ),
+    letter('P', "Partition", "PARTITION", |j| text(&j.info.effective_partition))
+        .or("")
+        .usual()
+        .json("partition", Text)
+        .history("Partition", 10)
+        .history_json("partition", Text, 0),
     name("PendingTime", "PENDING_TIME", |j| {
         let until = if j.is_pending() { j.now_ms } else { j.start_ms() };
         number(until.saturating_sub(j.row.submit_ms) / 1000)
     }),
-    name("PreemptTime", "PREEMPT_TIME", |j| time(shown_attempt(j).map_or(0, |attempt| attempt.preempted_ms))),
-    name("Prefer", "PREFER", |j| text(&j.spec.request.options().prefer)).or("(null)"),
+    name("PreemptTime", "PREEMPT_TIME", |j| time(j.shown_attempt().map_or(0, |it| it.preempted_ms)))
+        .json("preempt_time", Set),
+    name("Prefer", "PREFER", |j| text(&j.spec.request.options().prefer)).or("(null)").json("prefer", Text),
     letter('p', "Priority", "PRIORITY", |j| Value::Share(j.row.priority)).usual(),
-    letter('Q', "PriorityLong", "PRIORITY", |j| number(j.row.priority)).usual(),
-    none("Profile", "PROFILE").or("(null)"),
-    letter('q', "QOS", "QOS", |j| text(&j.spec.policy.qos)).or("(null)").usual(),
-    letter('r', "Reason", "REASON", |j| text(j.reason())).usual(),
+    letter('Q', "PriorityLong", "PRIORITY", |j| number(j.row.priority))
+        .usual()
+        .json("priority", Set)
+        .history("Priority", 10)
+        .history_json("priority", Set, 0),
+    none("Profile", "PROFILE").or("NotSet"),
+    letter('q', "QOS", "QOS", |j| text(&j.spec.policy.qos))
+        .or("(null)")
+        .usual()
+        .json("qos", Text)
+        .history("QOS", 10)
+        .history_json("qos", Text, 0),
+    letter('r', "Reason", "REASON", |j| Value::Text(j.reason())).usual(),
     letter('R', "ReasonList", "NODELIST(REASON)", nodes_or_reason).or("").usual(),
-    name("Reboot", "REBOOT", |j| number(j.spec.reboot)),
-    letter('n', "ReqNodes", "REQ_NODES", |j| text(&j.spec.request.required_nodes)).or(""),
-    name("ReqSwitch", "REQ_SWITCH", |j| asked(j.spec.request.options().switches)).or("0"),
-    name("Requeue", "REQUEUE", |j| Value::Flag(j.spec.requeue.unwrap_or(true))),
-    letter('v', "Reservation", "RESERVATION", |j| text(j.reservations())).or("(null)"),
-    name("ResizeTime", "RESIZE_TIME", |j| time(shown_attempt(j).map_or(0, |attempt| attempt.resized_ms))),
-    name("RestartCnt", "RESTART_COUNT", |j| number(j.row.restarts)).usual(),
+    name("Reboot", "REBOOT", |j| number(j.spec.reboot)).json("reboot", Flag),
+    letter('n', "ReqNodes", "REQ_NODES", |j| text(&j.spec.request.required_nodes)).or("").json("required_nodes", Text),
+    name("ReqSwitch", "REQ_SWITCH", |j| asked(j.spec.request.options().switches))
+        .or("0")
+        .json("required_switches", Number),
+    name("Requeue", "REQUEUE", |j| Value::Flag(j.spec.requeue.unwrap_or(true))).json("requeue", Flag),
+    letter('v', "Reservation", "RESERVATION", |j| text(j.reservations())).or("(null)").json("resv_name", Text),
+    name("ResizeTime", "RESIZE_TIME", |j| time(j.shown_attempt().map_or(0, |it| it.resized_ms)))
+        .json("resize_time", Set),
+    name("RestartCnt", "RESTART_COUNT", |j| number(j.row.restarts))
+        .usual()
+        .json("restart_cnt", Number)
+        .history("Restarts", 8)
+        .history_json("restart_cnt", Number, 0),
     none("ResvPort", ""),
-    letter('Y', "SchedNodes", "SCHEDNODES", |j| match j.is_pending() {
-        true => text(&j.row.estimated_nodes),
-        false => Value::Absent,
-    })
-    .or("(null)"),
-    letter('z', "SCT", "S:C:T", |j| {
-        let star = |count: u32| if count == 0 { "*".to_owned() } else { count.to_string() };
-        let request = &j.spec.request;
-        made([request.sockets_per_node, request.cores_per_socket, request.threads_per_core].map(star).join(":"))
-    }),
-    none("SegmentSize", "SEGMENT_SIZE"),
+    letter('Y', "SchedNodes", "SCHEDNODES", |j| text(if j.is_pending() { &j.row.estimated_nodes } else { "" }))
+        .or("(null)")
+        .json("scheduled_nodes", Text),
+    letter('z', "SCT", "S:C:T", shape),
+    name("SegmentSize", "SEGMENT_SIZE", |j| asked(j.spec.tuning.as_ref().map_or(0, |it| it.segment_size)))
+        .json("segment_size", Number)
+        .since(43)
+        .history("SegmentSize", 11)
+        .history_json("segment_size", Number, 43),
     none("SelectJobInfo", ""),
-    none("SiblingsActive", "ACTIVE_SIBLINGS"),
+    none("SiblingsActive", "ACTIVE_SIBLINGS").json("federation_siblings_active", Text),
     none("SiblingsActiveRaw", "ACTIVE_SIBLINGS_RAW"),
-    none("SiblingsViable", "VIABLE_SIBLINGS"),
+    none("SiblingsViable", "VIABLE_SIBLINGS").json("federation_siblings_viable", Text),
     none("SiblingsViableRaw", "VIALBLE_SIBLINGS_RAW"),
-    letter('s', "SLUID", "SLUID", |j| made(sluid(j.row.sluid))).usual(),
-    letter('H', "Sockets", "SOCKETS_PER_NODE", |j| asked(j.spec.request.sockets_per_node)).or("*"),
-    none("SPerBoard", "SOCKETS_PER_BOARD"),
-    letter('S', "StartTime", "START_TIME", |j| time(j.start_ms())).usual(),
+    letter('s', "SLUID", "SLUID", |j| made(sluid(j.row.sluid))).usual().json("step_id/sluid", Text).since(44),
+    letter('H', "Sockets", "SOCKETS_PER_NODE", |j| asked(j.spec.request.sockets_per_node))
+        .or("*")
+        .json("sockets_per_node", Optional),
+    none("SPerBoard", "SOCKETS_PER_BOARD").or("0").json("sockets_per_board", Number),
+    letter('S', "StartTime", "START_TIME", |j| time(j.start_ms())).usual().json("start_time", Set),
     letter('T', "State", "STATE", |j| Value::Ranked(j.status().code().into(), j.status().long().into())).usual(),
     letter('t', "StateCompact", "ST", |j| Value::Ranked(j.status().code().into(), j.status().compact().into())).usual(),
-    name("StdErr", "STDERR", Job::std_err),
-    name("StdIn", "STDIN", |j| j.std_path(&j.spec.exec.std_in, "/dev/null")),
-    name("StdOut", "STDOUT", Job::std_out),
-    letter('V', "SubmitTime", "SUBMIT_TIME", |j| time(j.row.submit_ms)).usual(),
-    none("system_comment", "SYSTEM_COMMENT").or("(null)"),
-    letter('J', "Threads", "THREADS_PER_CORE", |j| asked(j.spec.request.threads_per_core)).or("*"),
+    name("StdErr", "STDERR", |j| j.file(Stream::Err))
+        .or("(null)")
+        .json("standard_error", Text)
+        .history("StdErr", 20)
+        .history_json("stderr", Text, 0),
+    name("StdIn", "STDIN", |j| j.file(Stream::In))
+        .json("standard_input", Text)
+        .history("StdIn", 20)
+        .history_json("stdin", Text, 0),
+    name("StdOut", "STDOUT", |j| j.file(Stream::Out))
+        .json("standard_output", Text)
+        .history("StdOut", 20)
+        .history_json("stdout", Text, 0),
+    letter('V', "SubmitTime", "SUBMIT_TIME", |j| time(j.row.submit_ms)).usual().json("submit_time", Set),
+    name("system_comment", "SYSTEM_COMMENT", |j| text(&j.row.system_comment))
+        .or("(null)")
+        .json("system_comment", Text)
+        .history("SystemComment", 15)
+        .history_json("comment/system", Text, 0),
+    letter('J', "Threads", "THREADS_PER_CORE", |j| asked(j.spec.request.threads_per_core))
+        .or("*")
+        .json("threads_per_core", Optional),
     letter('L', "TimeLeft", "TIME_LEFT", Job::time_left).usual(),
-    letter('l', "TimeLimit", "TIME_LIMIT", |j| limit(j.info.effective_time_limit_s)).usual(),
+    letter('l', "TimeLimit", "TIME_LIMIT", |j| limit(j.info.effective_time_limit_s))
+        .usual()
+        .json("time_limit", Optional),
     letter('M', "TimeUsed", "TIME", |j| seconds(j.info.run_ms / 1000)).usual(),
     name("tres-alloc", "TRES_ALLOC", |j| text(&j.info.tres)),
-    none("tres-bind", "TRES_BIND"),
-    none("tres-freq", "TRES_FREQ"),
-    name("tres-per-job", "TRES_PER_JOB", |j| text(&j.spec.request.tres_per_job)),
-    letter('b', "tres-per-node", "TRES_PER_NODE", |j| text(&j.spec.request.tres_per_node)),
-    name("tres-per-socket", "TRES_PER_SOCKET", |j| text(&j.spec.request.tres_per_socket)),
-    name("tres-per-task", "TRES_PER_TASK", |j| text(&j.spec.request.tres_per_task)),
-    letter('U', "UserID", "UID", |j| number(j.spec.identity.uid)).usual(),
-    letter('u', "UserName", "USER", |j| text(&j.spec.identity.user_name)).or("").usual(),
-    name("Wait4Switch", "WAIT4SWITCH", |j| seconds(j.spec.request.options().switch_wait_s.into())),
-    letter('w', "WCKey", "WCKEY", |j| text(&j.spec.policy.wckey)).or("(null)"),
-    letter('Z', "WorkDir", "WORK_DIR", |j| text(&j.spec.exec.work_dir)).or(""),
+    name("tres-bind", "TRES_BIND", tres_bind).json("tres_bind", Text).shown("TresBind"),
+    name("tres-freq", "TRES_FREQ", |j| match j.spec.tuning.as_ref().map_or("", |it| &it.gpu_frequency) {
+        "" => Value::Absent,
+        given => made(format!("gpu:{given}")),
+    })
+    .json("tres_freq", Text)
+    .shown("TresFreq"),
+    name("tres-per-job", "TRES_PER_JOB", |j| gres(&j.spec.request.tres_per_job))
+        .json("tres_per_job", Text)
+        .shown("TresPerJob"),
+    letter('b', "tres-per-node", "TRES_PER_NODE", |j| gres(&j.spec.request.tres_per_node))
+        .json("tres_per_node", Text)
+        .shown("TresPerNode"),
+    name("tres-per-socket", "TRES_PER_SOCKET", |j| gres(&j.spec.request.tres_per_socket))
+        .json("tres_per_socket", Text)
+        .shown("TresPerSocket"),
+    name("tres-per-task", "TRES_PER_TASK", per_task).json("tres_per_task", Text).shown("TresPerTask"),
+    letter('U', "UserID", "UID", |j| number(j.spec.identity.uid)).usual().json("user_id", Number).history("UID", 6),
+    letter('u', "UserName", "USER", |j| text(&j.spec.identity.user_name))
+        .or("")
+        .usual()
+        .json("user_name", Text)
+        .history("User", 9)
+        .history_json("user", Text, 0),
+    name("Wait4Switch", "WAIT4SWITCH", |j| seconds(j.spec.request.options().switch_wait_s.into()))
+        .json("maximum_switch_wait_time", Number),
+    letter('w', "WCKey", "WCKEY", |j| text(&j.spec.policy.wckey))
+        .or("(null)")
+        .json("wckey", Text)
+        .history("WCKey", 10)
+        .history_json("wckey/wckey", Text, 0),
+    letter('Z', "WorkDir", "WORK_DIR", |j| text(&j.spec.exec.work_dir))
+        .or("")
+        .json("current_working_directory", Text)
+        .history("WorkDir", 20)
+        .history_json("working_directory", Text, 0),
 ];
 
-/// Fields that only `scontrol show job` has.
-pub(crate) const SHOWN: &[Field<Job>] = &[
-    name("ArrayTaskThrottle", "", |j| asked(j.row.array_limit)),
+/// Fields that squeue has no column for.
+pub(crate) const OTHERS: &[Field<Job>] = &[
+    name("AllocTRES", "", |j| text(if j.is_placed() { &j.info.tres } else { "" }))
+        .or("(null)")
+        .json("tres_alloc_str", Text),
+    name("ArrayTaskThrottle", "", |j| asked(j.row.array_limit)).json("array_max_tasks", Set),
     name("CpuFrequency", "", |j| {
         let asked = j.spec.exec.task_options.as_ref().and_then(|it| CpuFrequency::parse(&it.cpu_frequency).ok());
         asked.map_or(Value::Absent, |asked| made(asked.describe()))
     }),
-    name("MailType", "", |j| made(mail::print(j.spec.notify.mail_types))),
-    name("MailUser", "", |j| match (j.spec.notify.mail_types, j.spec.notify.mail_user.as_str()) {
-        (0, _) => Value::Absent,
-        (_, "") => text(&j.spec.identity.user_name),
-        (_, user) => text(user),
-    }),
-    name("GresEnforceBind", "", |j| match j.spec.request.options().gres_binding() {
-        GresBinding::Preferred => Value::Absent,
-        GresBinding::Enforced => text("Yes"),
-        GresBinding::Disabled => text("No"),
+    name("Extra", "", |j| text(&j.spec.extra)).json("extra", Text).history("Extra", 14).history_json("extra", Text, 0),
+    name("Flags", "", |j| {
+        let options = j.spec.request.options();
+        let flags = [
+            (options.gres_binding() == GresBinding::Enforced, "GresEnforceBind=Yes"),
+            (options.gres_binding() == GresBinding::Disabled, "GresEnforceBind=No"),
+            (j.spec.kill_on_invalid_dependency, "KillOnInvalidDependent=Yes"),
+            (options.spread_job, "SpreadJob=Yes"),
+        ];
+        made(flags.into_iter().filter_map(|(holds, flag)| holds.then_some(flag)).collect::<Vec<_>>().join(" "))
     }),
     name("JobGres", "", job_gres),
-    name("NtasksPerTRES", "", |j| asked(j.spec.request.options().ntasks_per_gpu)),
-    name("SpreadJob", "", |j| text(if j.spec.request.options().spread_job { "Yes" } else { "" })),
-    name("MinMemoryCPU", "", |j| j.spec.request.mem_per_cpu_mib.map_or(Value::Absent, Value::Mib)),
-    name("NumNodes-range", "", |j| match (j.spec.request.min_nodes, j.spec.request.max_nodes) {
-        (least, most) if j.is_pending() && least != 0 && most != 0 => {
-            made(format!("{}-{most}", j.info.num_nodes.max(least)))
-        }
-        _ => number(j.info.num_nodes),
-    }),
+    name("MailType", "", |j| made(mail::print(j.spec.notify.mail_types))),
+    name("MailUser", "", |j| if j.spec.notify.mail_types == 0 { Value::Absent } else { mail_user(j) }),
+    name("MinMemoryCPU", "", |j| j.spec.request.mem_per_cpu_mib.map_or(Value::Absent, Value::Mib))
+        .json("memory_per_cpu", Optional),
+    name("NtasksPerTRES", "", |j| asked(j.spec.request.options().ntasks_per_gpu))
+        .json("tasks_per_tres", Set)
+        .shown("NtasksPerTRES"),
+    name("NumNodes-range", "", node_range),
+    name("OOMKillStep", "", |j| asked(j.spec.exec.task_options.as_ref().is_some_and(|it| it.oom_kill_step).into())),
+    name("PreemptEligibleTime", "", |j| time(j.info.preempt_eligible_ms)).json("preemptable_time", Set),
     // For programs that split at blanks.
     name("Reason-word", "", |j| made(j.reason().replace(' ', "_"))),
-    name("PreemptEligibleTime", "", |j| time(j.info.preempt_eligible_ms)),
+    name("ReqTRES", "", |j| text(j.info.requested.as_ref().map_or("", |it| &it.tres))).json("tres_req_str", Text),
     name("Scheduler", "", |j| text(if j.row.backfilled { "Backfill" } else { "Main" })),
-    name("SecsPreSuspend", "", |j| number(shown_attempt(j).map_or(0, |attempt| before_suspension_ms(attempt) / 1000))),
-    name("SuspendTime", "", |j| time(shown_attempt(j).map_or(0, suspend_time_ms))).or("None"),
+    name("SecsPreSuspend", "", |j| number(j.shown_attempt().map_or(0, |it| before_suspension_ms(it) / 1000)))
+        .json("pre_sus_time", Set),
+    name("StdErr-expanded", "", |j| j.expanded_file(Stream::Err)).json("stderr_expanded", Text),
+    name("StdIn-expanded", "", |j| j.expanded_file(Stream::In)).json("stdin_expanded", Text),
+    name("StdOut-expanded", "", |j| j.expanded_file(Stream::Out)).json("stdout_expanded", Text),
+    name("SubmitLine", "", |j| text(&j.spec.submit_line)).json("submit_line", Text),
+    name("SuspendTime", "", |j| time(j.shown_attempt().map_or(0, suspend_time_ms)))
+        .or("None")
+        .json("suspend_time", Set),
+    name("IsBatch", "", |j| if j.spec.kind() == JobKind::Batch { Value::Text("".into()) } else { Value::Absent }),
 ];
 
-/// The run that a job is in or was in.
-fn shown_attempt(job: &Job) -> Option<&muster_proto::durable::Attempt> {
-    job.attempt().filter(|_| !job.is_pending())
-}
-
-/// `3`; for an array's own record its tasks: `3-20%2`.
-fn array_task(job: &Job) -> Value<'_> {
-    match (job.row.array_job_id, job.row.array_task) {
-        (0, _) => Value::Absent,
-        (_, Some(task)) => number(task),
-        (_, None) => text(job.info.array_pending.trim_matches(['[', ']'])),
-    }
-}
-
-/// Where it runs, or why it does not.
-fn nodes_or_reason(job: &Job) -> Value<'_> {
-    let failed = [JobState::Failed, JobState::Timeout, JobState::Deadline, JobState::OutOfMemory];
-    let base = job.status().base;
-    if !job.info.completing && (base == JobState::Pending || failed.contains(&base)) {
-        return made(format!("({})", job.reason()));
-    }
-    text(&job.info.nodes)
-}
-
-/// The CPUs that each node must have.
-fn min_cpus(request: &Request) -> u32 {
-    let tasks = if request.overcommit || request.ntasks == 1 { 1 } else { request.ntasks_per_node.max(1) };
-    request.min_cpus_per_node.max(tasks.saturating_mul(request.cpus_per_task.max(1)))
-}
-
-fn per_gpu(amount: u64) -> Value<'static> {
-    if amount == 0 { Value::Absent } else { made(format!("gres:gpu:{amount}")) }
-}
-
-/// `gpu:a100:4`: what it has on all nodes together.
-fn job_gres(job: &Job) -> Value<'_> {
-    let mut counts = std::collections::BTreeMap::new();
-    for gres in shown_attempt(job).iter().flat_map(|it| &it.allocation).flat_map(|it| &it.nodes).flat_map(|it| &it.gres)
-    {
-        *counts.entry(format!("{}:{}", gres.name, gres.r#type)).or_insert(0) += gres.count;
-    }
-    let items: Vec<_> = counts.iter().map(|(kind, count)| format!("{}:{count}", kind.trim_end_matches(':'))).collect();
-    if items.is_empty() { Value::Absent } else { made(items.join(",")) }
-}
-
-fn sharing(request: &Request) -> &'static str {
-    match request.sharing() {
-        Sharing::Exclusive => "NO",
-        Sharing::User => "USER",
-        Sharing::Shared => "YES",
-        Sharing::Partition => "OK",
-    }
-}
-
-/// When it was last suspended or resumed; 0: never.
-fn suspend_time_ms(attempt: &Attempt) -> u64 {
-    attempt.suspended_since_ms.max(attempt.resumed_ms)
-}
-
-/// Its run time until then.
-fn before_suspension_ms(attempt: &Attempt) -> u64 {
-    if attempt.start_ms == 0 {
-        0
-    } else {
-        suspend_time_ms(attempt).saturating_sub(attempt.start_ms + attempt.suspended_ms)
-    }
+pub(super) fn mail_user(job: &Job) -> Value<'_> {
+    text(if job.spec.notify.mail_user.is_empty() { &job.spec.identity.user_name } else { &job.spec.notify.mail_user })
 }

@@ -2,14 +2,21 @@
 
 mod accounting;
 mod accounting_fields;
+mod cycles;
 mod filter;
 mod history;
 mod history_fields;
+pub(crate) mod history_json;
 mod job;
 pub(crate) mod job_fields;
+mod job_files;
+pub(crate) mod job_json;
+mod job_values;
 mod measured;
 pub(crate) mod node;
 pub(crate) mod node_fields;
+pub(crate) mod node_json;
+pub(crate) mod partition_fields;
 mod priority;
 pub(crate) mod reservation;
 mod reserved_time;
@@ -19,6 +26,7 @@ pub(crate) mod step;
 
 pub use accounting::{AccountingField, AccountingLine, AssociationLine, tres_text};
 pub use accounting_fields::{accounting_columns, admin_level, shares};
+pub use cycles::Cycles;
 pub use filter::JobFilter;
 pub use history::{Run, RunStep};
 pub use history_fields::{HISTORY, history_columns};

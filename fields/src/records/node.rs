@@ -64,7 +64,7 @@ pub fn node_state(info: &NodeInfo, row: &NodeRow) -> NodeState {
         (row.maint || info.maintenance, NodeFlags::MAINTENANCE),
         (!info.reservation.is_empty(), NodeFlags::RESERVED),
         (info.completing, NodeFlags::COMPLETING),
-        (info.planned && info.alloc_cpus == 0, NodeFlags::PLANNED),
+        (info.planned && info.alloc_cpus < info.cpus, NodeFlags::PLANNED),
     ];
     let flags = facts.into_iter().filter(|(fact, _)| *fact).fold(NodeFlags::NONE, |all, (_, flag)| all | flag);
     NodeState::new(base, flags)
@@ -84,6 +84,8 @@ pub struct Line {
 pub enum Take {
     /// From the partition.
     Partition(fn(&PartitionInfo) -> Value<'_>),
+    /// A key of the partition's line in slurm.conf. `ALL`, `N/A` and `NONE` are no value.
+    Key(&'static str),
     /// From each node: nodes with different values have separate lines. The text is for a line without nodes.
     Node(fn(&Node) -> Value<'_>, &'static str),
     /// Sizes of a node, with colons between: the least is shown, with a `+` where other nodes have more.
@@ -98,6 +100,10 @@ impl Record for Line {
     fn value(&self, take: Take) -> Value<'_> {
         match (take, self.nodes.first()) {
             (Take::Partition(value), _) => value(&self.partition),
+            (Take::Key(name), _) => match key(&self.partition, name) {
+                Value::Text(text) if ["ALL", "N/A", "NONE"].contains(&&*text) => Value::Absent,
+                value => value,
+            },
             (Take::Node(value, _), Some(node)) => value(node),
             (Take::Node(_, none), None) => Value::Text(none.into()),
             (Take::Sizes(sizes), _) => self.sizes(sizes),
@@ -107,6 +113,14 @@ impl Record for Line {
 }
 
 impl Line {
+    pub(crate) fn of_node(node: Node) -> Self {
+        Self { partition: Arc::default(), nodes: vec![Arc::new(node)], exact: true }
+    }
+
+    pub(crate) fn of_partition(partition: PartitionInfo) -> Self {
+        Self { partition: Arc::new(partition), nodes: Vec::new(), exact: true }
+    }
+
     fn sizes(&self, sizes: &[fn(&NodeInfo) -> u64]) -> Value<'static> {
         let range = |of: &fn(&NodeInfo) -> u64| {
             let sizes = self.nodes.iter().map(|node| of(&node.info));

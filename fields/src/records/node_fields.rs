@@ -1,14 +1,16 @@
-//! The fields of nodes and partitions: sinfo's columns, and what `scontrol show node` and `show partition` print.
+//! The fields of nodes: sinfo's columns, and what `scontrol show node` prints.
 
 use std::sync::Arc;
 
-use muster_dialect::hostlist;
 use muster_dialect::state::PartitionState;
+use muster_dialect::{SLURM_VERSION, hostlist};
 use muster_proto::durable::{NodeBase, reboot::Next};
 use muster_proto::wire::{NodeInfo, PartitionInfo};
 
 use super::node::{Line, Node, Take, key, small_key};
+use super::partition_fields::oversubscribe;
 use crate::field::{Columns, Field};
+use crate::key::Shape::{Bound, Number, Optional, Set, Text, Words};
 use crate::value::{Value, limit, made, number, text, time};
 
 pub(crate) const UNKNOWN_LOAD: u32 = u32::MAX;
@@ -30,7 +32,7 @@ const fn node(letter: char, name: &'static str, header: &'static str, take: fn(&
 }
 
 /// The same without a letter.
-const fn node_name(name: &'static str, header: &'static str, take: fn(&Node) -> Value<'_>) -> Field<Line> {
+pub(super) const fn node_name(name: &'static str, header: &'static str, take: fn(&Node) -> Value<'_>) -> Field<Line> {
     Field::new(None, name, header, Take::Node(take, ""))
 }
 
@@ -67,20 +69,22 @@ const fn nodes(
 pub const NODES: Columns<Line> = Columns {
     fields: NODE,
     aliases: &[],
-    all: "%a|%b|%c|%d|%e|%f|%g|%h|%l|%m|%n|%o|%p|%r|%s|%t|%u|%v|%w|%z|%A |%B |%C |%D |%E |%F |%G |%H |%I |%L |%M |%N |%O |%P |\
+    all: "%a|%b|%c|%d|%e|%f|%g|%h|%i|%l|%m|%n|%o|%p|%r|%s|%t|%u|%v|%w|%z|%A |%B |%C |%D |%E |%F |%G |%H |%I |%L |%M |%N |%O |%P |\
           %R |%S |%T |%U |%V |%X |%Y |%Z ",
 };
 
 const NODE: &[Field<Line>] = &[
-    Field::new(None, "AllocMem", "ALLOCMEM", Take::Sizes(&[|n| n.alloc_mem_mib])),
+    Field::new(None, "AllocMem", "ALLOCMEM", Take::Sizes(&[|n| n.alloc_mem_mib])).json("alloc_memory", Number),
     partition('S', "AllocNodes", "ALLOCNODES", |p| small_key(p, "AllocNodes")).or("all"),
     partition('a', "Available", "AVAIL", |p| {
         PartitionState::parse(&p.state).map_or(Value::Absent, |s| text(s.compact()))
     }),
-    node('V', "Cluster", "CLUSTER", |n| text(&n.cluster)),
-    node_name("Comment", "COMMENT", |n| text(n.row.comment.as_deref().unwrap_or_default())).or(""),
-    sizes('Y', "Cores", "CORES", &[|n| n.cores_per_socket.into()]),
-    sizes('c', "CPUs", "CPUS", &[|n| n.cpus.into()]),
+    node('V', "Cluster", "CLUSTER", |n| text(&n.cluster)).json("cluster_name", Text),
+    node_name("Comment", "COMMENT", |n| text(n.row.comment.as_deref().unwrap_or_default()))
+        .or("(null)")
+        .json("comment", Text),
+    sizes('Y', "Cores", "CORES", &[|n| n.cores_per_socket.into()]).json("cores", Number),
+    sizes('c', "CPUs", "CPUS", &[|n| n.cpus.into()]).json("cpus", Number),
     nodes('O', "CPUsLoad", "CPU_LOAD", |all| {
         range(
             all,
@@ -93,26 +97,32 @@ const NODE: &[Field<Line>] = &[
         made(format!("{used}/{idle}/{other}/{}", used + idle + other))
     }),
     partition('L', "DefaultTime", "DEFAULTTIME", |p| p.default_time_s.map_or(Value::Absent, limit)).or("n/a"),
-    sizes('d', "Disk", "TMP_DISK", &[|n| n.tmp_disk_mib]),
-    node_name("Extra", "EXTRA", |n| text(n.row.extra.as_deref().unwrap_or_default())).or(""),
-    node('f', "Features", "AVAIL_FEATURES", |n| text(&n.info.features)).or("(null)"),
-    node('b', "features_act", "ACTIVE_FEATURES", |n| text(&n.info.active_features)).or("(null)"),
+    sizes('d', "Disk", "TMP_DISK", &[|n| n.tmp_disk_mib]).json("temporary_disk", Number),
+    node_name("Extra", "EXTRA", |n| text(n.row.extra.as_deref().unwrap_or_default())).or("(null)").json("extra", Text),
+    Field::new(Some('f'), "Features", "AVAIL_FEATURES", Take::Node(|n| text(&n.info.features), "(null)"))
+        .or("(null)")
+        .json("features", Words),
+    node('b', "features_act", "ACTIVE_FEATURES", |n| text(&n.info.active_features))
+        .or("(null)")
+        .json("active_features", Words),
     nodes('e', "FreeMem", "FREE_MEM", |all| {
         range(all, |n| (n.free_mem_mib != UNKNOWN_MEMORY).then_some(n.free_mem_mib), |mib| mib.to_string())
-    }),
-    node('G', "Gres", "GRES", |n| text(&n.info.gres)).or("(null)"),
-    node_name("GresUsed", "GRES_USED", |n| text(&n.info.alloc_gres)).or("gpu:0"),
+    })
+    .json("free_mem", Optional),
+    node('G', "Gres", "GRES", |n| text(&n.info.gres)).or("(null)").json("gres", Text),
+    node_name("GresUsed", "GRES_USED", |n| text(&n.info.alloc_gres)).or("(null)").json("gres_used", Text),
     partition('g', "Groups", "GROUPS", |p| match key(p, "AllowGroups") {
         Value::Text(all) if all.eq_ignore_ascii_case("all") => Value::Absent,
         groups => groups,
     })
     .or("all"),
     partition('B', "MaxCPUsPerNode", "MAX_CPUS_PER_NODE", |p| key(p, "MaxCPUsPerNode")).or("UNLIMITED"),
-    sizes('m', "Memory", "MEMORY", &[|n| n.real_memory_mib]),
+    sizes('m', "Memory", "MEMORY", &[|n| n.real_memory_mib]).json("real_memory", Number),
     node('o', "NodeAddr", "NODE_ADDR", |n| {
         text(n.info.address.rsplit_once(':').map_or(n.info.address.as_str(), |(host, _)| host))
     })
-    .or(""),
+    .or("")
+    .json("address", Text),
     nodes('A', "NodeAI", "NODES(A/I)", |all| {
         let [allocated, idle, _] = by_state(all);
         made(format!("{allocated}/{idle}"))
@@ -121,21 +131,21 @@ const NODE: &[Field<Line>] = &[
         let [allocated, idle, other] = by_state(all);
         made(format!("{allocated}/{idle}/{other}/{}", all.len()))
     }),
-    node('n', "NodeHost", "HOSTNAMES", |n| text(&n.info.host_name)).or(""),
+    node('n', "NodeHost", "HOSTNAMES", |n| text(&n.info.host_name)).or("").json("hostname", Text),
     nodes('N', "NodeList", "NODELIST", |all| {
         made(hostlist::fold(&all.iter().map(|node| node.row.name.as_str()).collect::<Vec<_>>()))
     })
     .or(""),
     nodes('D', "Nodes", "NODES", |all| number(all.len())),
-    partition('h', "OverSubscribe", "OVERSUBSCRIBE", |p| key(p, "OverSubscribe")).or("NO"),
+    partition('h', "OverSubscribe", "OVERSUBSCRIBE", oversubscribe),
     partition('P', "Partition", "PARTITION", |p| made(format!("{}{}", p.name, if p.is_default { "*" } else { "" }))),
     partition('R', "PartitionName", "PARTITION", |p| text(&p.name)),
-    node_name("Port", "PORT", |n| number(n.info.port)),
+    node_name("Port", "PORT", |n| number(n.info.port)).json("port", Number),
     partition('M', "PreemptMode", "PREEMPT_MODE", |p| key(p, "PreemptMode")).or("OFF"),
     partition('I', "PriorityJobFactor", "PRIO_JOB_FACTOR", |p| key(p, "PriorityJobFactor")).or("1"),
     partition('p', "PriorityTier", "PRIO_TIER", |p| key(p, "PriorityTier")).or("1"),
-    node('E', "Reason", "REASON", |n| text(&n.row.reason)).or("none"),
-    node('i', "Reservation", "RESERVATION", |n| text(&n.info.reservation)),
+    node('E', "Reason", "REASON", |n| text(&n.row.reason)).or("none").json("reason", Text),
+    node('i', "Reservation", "RESERVATION", |n| text(&n.info.reservation)).or("").json("reservation", Text),
     partition('r', "Root", "ROOT", |p| small_key(p, "RootOnly")).or("no"),
     partition('s', "Size", "JOB_SIZE", job_size),
     sizes(
@@ -144,40 +154,53 @@ const NODE: &[Field<Line>] = &[
         "S:C:T",
         &[|n| n.sockets.into(), |n| n.cores_per_socket.into(), |n| n.threads_per_core.into()],
     ),
-    sizes('X', "Sockets", "SOCKETS", &[|n| n.sockets.into()]),
+    sizes('X', "Sockets", "SOCKETS", &[|n| n.sockets.into()]).json("sockets", Number),
     state(Some('t'), "StateCompact", "STATE", |n| made(n.state().compact())),
     state(None, "StateComplete", "STATECOMPLETE", |n| made(n.state().complete())),
     state(Some('T'), "StateLong", "STATE", |n| made(n.state().long())),
-    sizes('Z', "Threads", "THREADS", &[|n| n.threads_per_core.into()]),
+    sizes('Z', "Threads", "THREADS", &[|n| n.threads_per_core.into()]).json("threads", Number),
     partition('l', "Time", "TIMELIMIT", |p| limit(p.max_time_s)),
-    node('H', "TimeStamp", "TIMESTAMP", |n| given(n, time(n.row.reason_ms / 1000 * 1000))).or("Unknown"),
-    node('u', "User", "USER", |n| given(n, text(&n.info.reason_user))).or("Unknown"),
+    node('H', "TimeStamp", "TIMESTAMP", |n| given(n, time(n.row.reason_ms / 1000 * 1000)))
+        .or("Unknown")
+        .json("reason_changed_at", Set),
+    node('u', "User", "USER", |n| given(n, text(&n.info.reason_user))).or("Unknown").json("reason_set_by_user", Text),
     node('U', "UserLong", "USER", |n| given(n, made(format!("{}({})", n.info.reason_user, n.row.reason_uid))))
         .or("Unknown"),
-    node('v', "Version", "VERSION", |n| text(&n.row.version)),
-    Field::new(Some('w'), "Weight", "WEIGHT", Take::Node(|n| number(n.info.weight), "0")),
+    node('v', "Version", "VERSION", |n| text(if n.row.version.is_empty() { "" } else { SLURM_VERSION }))
+        .json("version", Text),
+    Field::new(Some('w'), "Weight", "WEIGHT", Take::Node(|n| number(n.info.weight), "0")).json("weight", Number),
 ];
 
 /// Fields that only `scontrol show node` has.
 pub(crate) const NODE_SHOWN: &[Field<Line>] = &[
-    node_name("AllocTRES", "", |n| text(&n.info.alloc_tres)).or(""),
-    node_name("Arch", "", |n| text(n.row.hardware.as_ref().map_or("", |hardware| &hardware.arch))),
-    node_name("Boards", "", |n| number(n.info.boards)),
-    node_name("BootTime", "", |n| time(n.row.boot_ms)).or("None"),
-    node_name("CfgTRES", "", |n| text(&n.info.cfg_tres)).or(""),
-    node_name("CPUAlloc", "", |n| number(n.info.alloc_cpus)),
+    node_name("AllocTRES", "", |n| text(&n.info.alloc_tres)).or("").json("tres_used", Text),
+    node_name("Arch", "", |n| text(n.row.hardware.as_ref().map_or("", |hardware| &hardware.arch)))
+        .json("architecture", Text),
+    node_name("Boards", "", |n| number(n.info.boards)).json("boards", Number),
+    node_name("BootTime", "", |n| time(n.row.boot_ms)).or("None").json("boot_time", Set),
+    node_name("CfgTRES", "", |n| text(&n.info.cfg_tres)).or("").json("tres", Text),
+    node_name("CPUAlloc", "", |n| number(n.info.alloc_cpus)).json("alloc_cpus", Number),
     node_name("CPUEfctv", "", |n| {
         number(n.info.cpus.saturating_sub(n.info.core_spec * n.info.threads_per_core.max(1)))
-    }),
-    node_name("LastBusyTime", "", |n| time(n.row.last_busy_ms)).or("Unknown"),
+    })
+    .json("effective_cpus", Number),
+    node_name("InstanceId", "", |n| text(n.row.instance_id.as_deref().unwrap_or_default())).json("instance_id", Text),
+    node_name("InstanceType", "", |n| text(n.row.instance_type.as_deref().unwrap_or_default()))
+        .json("instance_type", Text),
+    node_name("LastBusyTime", "", |n| time(n.row.last_busy_ms)).or("Unknown").json("last_busy", Set),
     node_name("NextState", "", |n| match n.row.reboot.unwrap_or_default().next() {
         Next::Unchanged => Value::Absent,
         next => text(next.as_str_name()),
     }),
-    node_name("OS", "", |n| text(n.row.hardware.as_ref().map_or("", |hardware| &hardware.os))),
-    node_name("Partitions", "", |n| made(n.info.partitions.join(","))),
-    node_name("SlurmdStartTime", "", |n| time(n.row.start_ms)).or("None"),
+    node_name("OS", "", |n| text(n.row.hardware.as_ref().map_or("", |hardware| &hardware.os)))
+        .json("operating_system", Text),
+    node_name("Partitions", "", |n| made(n.info.partitions.join(","))).json("partitions", Words),
+    node_name("SlurmdStartTime", "", |n| time(n.row.start_ms)).or("None").json("slurmd_start_time", Set),
     node_name("State", "", |n| made(n.state().to_string())),
+    node_name("SuspendTime", "", |n| n.info.suspend_time_s.map_or(Value::Absent, number))
+        .or("INFINITE")
+        .json("suspend_time", Bound)
+        .since(45),
     node_name("ThreadsPerCore", "", |n| match n.row.base() {
         // A node that never came has no threads to tell of beyond the configured ones.
         NodeBase::Unknown => number(n.info.threads_per_core.max(1)),
@@ -185,25 +208,8 @@ pub(crate) const NODE_SHOWN: &[Field<Line>] = &[
     }),
 ];
 
-const fn key_of(name: &'static str, take: fn(&PartitionInfo) -> Value<'_>) -> Field<Line> {
-    Field::new(None, name, "", Take::Partition(take))
-}
-
-/// Fields that only `scontrol show partition` has. All other names are keys of slurm.conf.
-pub(crate) const PARTITION_SHOWN: &[Field<Line>] = &[
-    key_of("Default", |p| text(if p.is_default { "YES" } else { "NO" })),
-    key_of("DefaultTime", |p| p.default_time_s.map_or(Value::Absent, limit)).or("NONE"),
-    key_of("MaxTime", |p| limit(p.max_time_s)),
-    key_of("Nodes", |p| text(&p.nodes)).or("(null)"),
-    key_of("PartitionName", |p| text(&p.name)),
-    key_of("State", |p| text(&p.state)),
-    key_of("TotalCPUs", |p| number(p.total_cpus)),
-    key_of("TotalNodes", |p| number(p.total_nodes)),
-    key_of("TRES", |p| text(&p.tres)),
-];
-
 /// A value that exists only together with a reason.
-fn given<'a>(node: &Node, value: Value<'a>) -> Value<'a> {
+pub(super) fn given<'a>(node: &Node, value: Value<'a>) -> Value<'a> {
     if node.row.reason.is_empty() { Value::Absent } else { value }
 }
 

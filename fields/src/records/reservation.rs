@@ -4,8 +4,12 @@ use muster_proto::durable::{ReservationFlag, ReservationRow};
 use muster_proto::wire::ReservationInfo;
 
 use crate::field::{Field, Record};
+use crate::key::Shape::{Number, Optional, Set, Text, Words};
 use crate::value::{Value, made, number, seconds, text, time};
 use muster_dialect::time::long;
+
+/// The default time of the flag `PURGE_COMP`, seconds.
+const PURGE_AFTER_S: u32 = 300;
 
 /// A reservation with its row. The row is empty if the answer has none.
 #[derive(Debug, Clone, Default)]
@@ -67,20 +71,27 @@ const fn field(name: &'static str, take: Take) -> Field<Reservation> {
 }
 
 pub(crate) const FIELDS: &[Field<Reservation>] = &[
-    field("Accounts", |r| names(r.row.accounts.iter(), r.row.excludes_accounts)),
-    field("CoreCnt", |r| number(r.info.core_count)),
+    field("Accounts", |r| names(r.row.accounts.iter(), r.row.excludes_accounts)).json("accounts", Text),
+    field("CoreCnt", |r| number(r.info.core_count)).json("core_count", Number),
     field("Duration", |r| seconds(r.length_s())),
-    field("EndTime", |r| time(r.row.end_ms)),
-    field("Features", |r| text(&r.row.features)),
-    field("Flags", |r| made(r.flags())).or(""),
-    field("Groups", |r| names(r.row.groups.iter(), false)),
-    field("Licenses", |r| text(&r.row.licenses)),
-    field("Name", |r| text(&r.row.name)),
-    field("NodeCnt", |r| number(r.info.node_count)),
-    field("Nodes", |r| text(&r.info.nodes)),
-    field("PartitionName", |r| text(&r.row.partition)),
-    field("StartTime", |r| time(r.row.start_ms)),
+    field("EndTime", |r| time(r.row.end_ms)).json("end_time", Set),
+    field("Features", |r| text(&r.row.features)).json("features", Text),
+    field("Flags", |r| made(r.flags())).or("").json("flags", Words),
+    field("Groups", |r| names(r.row.groups.iter(), false)).json("groups", Text),
+    field("Licenses", |r| text(&r.row.licenses)).json("licenses", Text),
+    field("Name", |r| text(&r.row.name)).json("name", Text),
+    field("NodeCnt", |r| number(r.info.node_count)).json("node_count", Number),
+    field("Nodes", |r| text(&r.info.nodes)).json("node_list", Text),
+    field("PartitionName", |r| text(&r.row.partition)).json("partition", Text),
+    field("StartTime", |r| time(r.row.start_ms)).json("start_time", Set),
     field("State", |r| text(r.state())),
-    field("TRES", |r| text(&r.info.tres)),
-    field("Users", |r| names(r.row.users.iter().map(|user| &user.name), r.row.excludes_users)),
+    field("TRES", |r| text(&r.info.tres)).json("tres", Text),
+    field("Users", |r| names(r.row.users.iter().map(|user| &user.name), r.row.excludes_users)).json("users", Text),
+    field("", |r| number(if r.row.purge_after_s == 0 { PURGE_AFTER_S } else { r.row.purge_after_s }))
+        .json("purge_completed/time", Set),
+    // Muster has none of these.
+    field("", |_| Value::Absent).json("burst_buffer", Text),
+    field("", |_| Value::Absent).json("core_specializations", Words),
+    field("", |_| Value::Absent).json("max_start_delay", Number),
+    field("", |_| Value::Absent).json("watts", Optional).until(44),
 ];

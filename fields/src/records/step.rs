@@ -1,12 +1,17 @@
 //! The fields of a step: columns of `squeue -s`, and what `scontrol show step` prints.
 
+use muster_dialect::pattern::NO_TASK;
+use muster_dialect::sluid::sluid;
 use muster_dialect::step::StepId;
 use muster_dialect::time::UNLIMITED_S;
 use muster_proto::durable::{StepProgress, StepSpec};
 use muster_proto::wire::StepInfo;
 
+use super::job_values::gres;
 use crate::field::{Columns, Field, Record};
-use crate::value::{Value, limit, number, seconds, text, time};
+use crate::key::Shape::{Number, Optional, Set, Text, Words};
+use crate::request::tres_per_task;
+use crate::value::{Value, limit, made, number, seconds, text, time};
 
 /// A step with all parts of its record; those that did not come are empty.
 #[derive(Debug, Clone, Default)]
@@ -53,7 +58,11 @@ impl Step {
 
     /// A value that only steps of srun have.
     fn of_srun<'a>(&self, value: Value<'a>) -> Value<'a> {
-        if StepId(self.spec.step_id).is_normal() { value } else { Value::Absent }
+        if self.is_of_srun() { value } else { Value::Absent }
+    }
+
+    fn is_of_srun(&self) -> bool {
+        StepId(self.spec.step_id).is_normal()
     }
 }
 
@@ -74,54 +83,81 @@ const fn none(name: &'static str, header: &'static str) -> Field<Step> {
 pub const STEPS: Columns<Step> = Columns { fields: STEP, aliases: &[], all: "%b|%i|%j|%l|%u|%A|%M|%N|%P|%S|%U|" };
 
 const STEP: &[Field<Step>] = &[
-    name("ArrayJobID", "ARRAY_JOB_ID", |s| number(s.info.array_job_id)),
+    name("ArrayJobID", "ARRAY_JOB_ID", |s| number(s.info.array_job_id)).json("array/job_id", Number),
     name("ArrayTaskID", "ARRAY_TASK_ID", |s| s.info.array_task.map_or(Value::Absent, number)),
-    name("Cluster", "CLUSTER", |s| text(&s.cluster)),
-    none("Container", "CONTAINER"),
-    none("ContainerID", "CONTAINERID"),
-    none("ContainerType", "CONTAINERTYPE"),
+    name("Cluster", "CLUSTER", |s| text(&s.cluster)).json("cluster", Text),
+    none("Container", "CONTAINER").json("container", Text),
+    none("ContainerID", "CONTAINERID").json("container_id", Text),
+    none("ContainerType", "CONTAINERTYPE").json("container_type", Text),
     none("CPUFreq", "CPU_FREQ"),
-    none("cpus-per-tres", "CPUS_PER_TRES"),
+    none("cpus-per-tres", "CPUS_PER_TRES").json("tres/per/cpu", Text),
     name("JobID", "JOB_ID", |s| number(s.info.job_id)),
-    none("mem-per-tres", "MEM_PER_TRES"),
-    none("Network", "NETWORK"),
-    letter('N', "Nodes", "NODELIST", |s| text(&s.info.nodes)).or(""),
+    none("mem-per-tres", "MEM_PER_TRES").json("tres/per/memory", Text),
+    none("Network", "NETWORK").json("network", Text),
+    letter('N', "Nodes", "NODELIST", |s| text(&s.info.nodes)).or("").json("nodes", Text),
     name("NumCPUs", "NUM_CPUS", |s| number(s.info.cpus)),
-    letter('A', "NumTasks", "TASKS", |s| number(s.spec.ntasks)),
-    letter('P', "Partition", "PARTITION", |s| text(&s.info.partition)).or(""),
-    letter('S', "StartTime", "START_TIME", |s| time(s.progress.start_ms)),
-    name("StdErr", "STDERR", |s| text(&s.spec.exec.std_err)).or(""),
-    name("StdIn", "STDIN", |s| text(&s.spec.exec.std_in)).or(""),
-    name("StdOut", "STDOUT", |s| text(&s.spec.exec.std_out)).or(""),
-    letter('i', "StepID", "STEPID", |s| Value::Ranked(s.order(), s.id().into())),
+    letter('A', "NumTasks", "TASKS", |s| number(s.spec.ntasks)).json("number_tasks", Number),
+    letter('P', "Partition", "PARTITION", |s| text(&s.info.partition)).or("").json("partition", Text),
+    letter('S', "StartTime", "START_TIME", |s| time(s.progress.start_ms)).json("time/start", Set),
+    name("StdErr", "STDERR", |s| text(&s.spec.exec.std_err)).or("").json("stderr", Text),
+    name("StdIn", "STDIN", |s| text(&s.spec.exec.std_in)).or("").json("stdin", Text),
+    name("StdOut", "STDOUT", |s| text(&s.spec.exec.std_out)).or("").json("stdout", Text),
+    letter('i', "StepID", "STEPID", |s| Value::Ranked(s.order(), s.id().into())).json("id", Text),
     letter('j', "StepName", "NAME", |s| match s.spec.name.as_str() {
         "" => Value::Text(StepId(s.spec.step_id).to_string().into()),
         name => text(name),
-    }),
-    name("StepState", "STATE", |_| text("RUNNING")),
-    letter('l', "TimeLimit", "TIME_LIMIT", |s| limit(s.spec.time_limit_s.unwrap_or(UNLIMITED_S))),
-    letter('M', "TimeUsed", "TIME", |s| seconds(s.info.run_ms / 1000)),
-    none("tres-bind", "TRES_BIND"),
-    none("tres-freq", "TRES_FREQ"),
-    none("tres-per-job", "TRES_PER_STEP"),
-    Field::new(Some('b'), "tres-per-node", "TRES_PER_JOB", None),
-    none("tres-per-socket", "TRES_PER_SOCKET"),
-    none("tres-per-step", "TRES_PER_STEP"),
-    none("tres-per-task", "TRES_PER_TASK"),
+    })
+    .json("name", Text),
+    name("StepState", "STATE", |_| text("RUNNING")).json("state", Words),
+    letter('l', "TimeLimit", "TIME_LIMIT", |s| limit(s.spec.time_limit_s.unwrap_or(UNLIMITED_S)))
+        .json("time/limit", Optional),
+    letter('M', "TimeUsed", "TIME", |s| seconds(s.info.run_ms / 1000)).json("time/running", Set),
+    name("tres-bind", "TRES_BIND", |s| match s.spec.gpu_bind.as_str() {
+        "" => Value::Absent,
+        given => made(format!("gres/gpu:{given}")),
+    })
+    .json("tres/binding", Text),
+    none("tres-freq", "TRES_FREQ").json("tres/frequency", Text),
+    name("tres-per-job", "TRES_PER_STEP", |s| gres(&s.spec.tres_per_step)),
+    letter('b', "tres-per-node", "TRES_PER_JOB", |s| gres(&s.spec.tres_per_node)).json("tres/per/node", Text),
+    none("tres-per-socket", "TRES_PER_SOCKET").json("tres/per/socket", Text),
+    name("tres-per-step", "TRES_PER_STEP", |s| gres(&s.spec.tres_per_step)).json("tres/per/step", Text),
+    name("tres-per-task", "TRES_PER_TASK", |s| {
+        made(tres_per_task(s.spec.cpus_per_task_set.then_some(s.spec.cpus_per_task), &s.spec.tres_per_task))
+    })
+    .json("tres/per/task", Text),
     letter('U', "UserID", "UID", |s| number(s.info.user)),
-    letter('u', "UserName", "USER", |s| text(&s.info.user_name)).or(""),
+    letter('u', "UserName", "USER", |s| text(&s.info.user_name)).or("").json("user", Text),
 ];
 
-/// Fields that only `scontrol show step` has.
-pub(crate) const SHOWN: &[Field<Step>] = &[
-    name("CPUs", "", |s| s.of_srun(number(s.info.cpus))).or("0"),
+/// Fields that squeue has no column for.
+pub(crate) const OTHERS: &[Field<Step>] = &[
+    name("", "", |s| number(s.info.array_task.unwrap_or(NO_TASK))).json("array/task_id", Number),
+    name("", "", frequency).json("cpu/frequency/governor", Optional),
+    name("", "", frequency).json("cpu/frequency/max", Optional),
+    name("", "", frequency).json("cpu/frequency/min", Optional),
+    none("", "").json("reserved_ports", Text),
+    name("", "", |s| made(sluid(s.info.sluid))).json("sluid", Text),
+    name("", "", |s| time(s.progress.start_ms)).json("start_time", Set).until(44),
+    name("", "", |s| text(&s.spec.exec.std_err)).json("stderr_expanded", Text),
+    name("", "", |s| text(&s.spec.exec.std_in)).json("stdin_expanded", Text),
+    name("", "", |s| text(&s.spec.exec.std_out)).json("stdout_expanded", Text),
+    name("", "", |s| text(&s.spec.submit_line)).json("submit_line", Text),
+    name("", "", |s| text(if s.is_of_srun() { layout(&s.spec, s.nodes) } else { "Unknown" }))
+        .json("task/distribution", Text),
+    name("CPUs", "", |s| s.of_srun(number(s.info.cpus))).or("0").json("number_cpus", Number),
     name("Dist", "", |s| s.of_srun(text(layout(&s.spec, s.nodes)))),
     name("Name", "", |s| text(&s.spec.name)).or("(null)"),
     name("NodeCount", "", |s| number(s.nodes)),
-    name("SrunHost", "", |s| text(&s.spec.srun_host)).or("(null)"),
-    name("SrunPid", "", |s| number(s.spec.srun_pid)),
-    name("TRES", "", |s| s.of_srun(text(&s.info.tres))).or("(null)"),
+    name("SrunHost", "", |s| text(&s.spec.srun_host)).or("(null)").json("srun/host", Text),
+    name("SrunPid", "", |s| number(s.spec.srun_pid)).json("srun/pid", Number),
+    name("TRES", "", |s| s.of_srun(text(&s.info.tres))).or("(null)").json("tres/allocation", Text),
 ];
+
+/// As in Slurm: 0 for a step that srun has not started.
+fn frequency(step: &Step) -> Value<'_> {
+    if step.is_of_srun() { Value::Absent } else { number(0) }
+}
 
 /// The first level of `-m`. Without one, Slurm says `Cyclic` if no node has more than one task.
 pub(crate) fn layout(spec: &StepSpec, nodes: usize) -> &'static str {

@@ -21,7 +21,7 @@ fn limit_nodes(request: &mut Request) -> Option<String> {
         return None;
     }
     (request.min_nodes, request.max_nodes) = (nodes.min(tasks), request.max_nodes.min(tasks));
-    (tasks < nodes).then(|| format!("Warning: can't run {tasks} processes on {nodes} nodes, setting nnodes to {tasks}"))
+    (tasks < nodes).then(|| too_few_tasks(tasks, nodes))
 }
 
 /// Without a number of tasks, a job has one for each socket, core and thread that it requests.
@@ -33,18 +33,28 @@ pub fn count_tasks_by_shape(request: &mut Request) {
     }
 }
 
-/// The job needs at least as many nodes as `-w` names. The cluster refuses an invalid list.
-pub fn count_required_nodes(request: &mut Request) -> Result<(), OptionError> {
-    let Ok(mut named) = hostlist::parse(&request.required_nodes) else { return Ok(()) };
+/// The job has all nodes that `-w` names, unless it asks for fewer: then they are a pool. Returns a warning for the user.
+/// The cluster refuses an invalid list.
+pub fn count_required_nodes(request: &mut Request) -> Result<Option<String>, OptionError> {
+    let Ok(mut named) = hostlist::parse(&request.required_nodes) else { return Ok(None) };
     hostlist::sort(&mut named);
     named.dedup();
     let count = u32::try_from(named.len()).unwrap_or(u32::MAX);
-    if count <= request.min_nodes {
-        return Ok(());
+    let has_few_tasks = request.max_nodes == 0 && request.ntasks_set && request.ntasks < count;
+    if has_few_tasks {
+        (request.min_nodes, request.max_nodes) = (request.ntasks, request.ntasks);
     }
-    if request.max_nodes > 0 && request.max_nodes < count {
+    if !(1..count).contains(&request.max_nodes) {
+        request.min_nodes = request.min_nodes.max(count);
+    } else if request.distribution.starts_with("arbitrary") {
         return Err(OptionError::Refused(format!("invalid number of nodes (-N {count}-{})", request.max_nodes)));
+    } else {
+        request.options_mut().node_pool = true;
     }
-    request.min_nodes = count;
-    Ok(())
+    Ok(has_few_tasks.then(|| too_few_tasks(request.ntasks, count)))
+}
+
+/// The warning that a job or step gets fewer nodes than it has asked for.
+pub fn too_few_tasks(tasks: u32, nodes: u32) -> String {
+    format!("warning: can't run {tasks} processes on {nodes} nodes, setting nnodes to {tasks}")
 }

@@ -37,7 +37,7 @@ pub struct RequestField {
     switches: &'static [&'static str],
     /// `None`: the command carries it out.
     setter: Option<Setter>,
-    /// Keys of `scontrol update`.
+    /// Keys of `scontrol update`, with the letters that may be left out in brackets.
     pub(super) keys: &'static [&'static str],
     update: Option<Update>,
 }
@@ -108,7 +108,7 @@ impl RequestField {
         let read = |name: &&str| (commands_of(name) & command != 0).then(|| variable(name)).flatten();
         let needs_value = self.option.is_some_and(|option| option.takes == Takes::Required);
         let values = self.variables.iter().filter_map(read).map(|value| Some(value).filter(|value| !value.is_empty()));
-        let switches = self.switches.iter().filter_map(read).map(|_| None);
+        let switches = self.switches.iter().filter_map(read).filter(|value| is_switched_on(value)).map(|_| None);
         values.filter(|value| value.is_some() || !needs_value).chain(switches).collect()
     }
 
@@ -152,6 +152,11 @@ impl RequestField {
     pub(super) const fn update_with(self, keys: &'static [&'static str], change: UpdateFunction) -> Self {
         Self { keys, update: Some(Update::Parsed(change)), ..self }
     }
+}
+
+/// The value of a variable that stands for an option without a value: empty, `yes`, or a number other than 0.
+pub fn is_switched_on(value: &str) -> bool {
+    value.is_empty() || value.eq_ignore_ascii_case("yes") || value.parse::<i64>().is_ok_and(|number| number != 0)
 }
 
 fn commands_of(variable: &str) -> u8 {

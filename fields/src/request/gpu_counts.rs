@@ -91,7 +91,7 @@ fn count_tasks(request: &mut Request, job: u64, node: u64, task: u64) -> Result<
     let names_tasks = request.ntasks_set || request.ntasks_per_node != 0;
     if job == 0 && given == 0 {
         return refuse(
-            "Failed to validate job spec. --gpus-per-task used without either --gpus or -n/--ntasks is not allowed.",
+            "Failed to validate job spec. --gpus-per-task or --tres-per-task used without either --gpus or -n/--ntasks is not allowed.",
         );
     }
     if is_broken(job, task) {
@@ -142,7 +142,7 @@ fn narrow(count: u64) -> u32 {
     u32::try_from(count).unwrap_or(u32::MAX)
 }
 
-pub fn refuse(why: &str) -> Result<(), OptionError> {
+fn refuse(why: &str) -> Result<(), OptionError> {
     Err(OptionError::Refused(format!("{why}\nInvalid generic resource (gres) specification")))
 }
 

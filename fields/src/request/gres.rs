@@ -6,7 +6,7 @@ use muster_dialect::tres::GresRequest;
 use muster_proto::durable::{GresBinding, JobField, Request, UpdateJob};
 
 use super::field::{ALL, Input, RequestField, option, put};
-use super::option_error::OptionError;
+use super::option_error::{OptionError, count};
 
 pub(super) const FIELDS: &[RequestField] = &[
     option(ALL, Opt::long("cpus-per-gpu", Required).about("n", "CPUs for each GPU"))
@@ -26,7 +26,7 @@ pub(super) const FIELDS: &[RequestField] = &[
     option(ALL, Opt::long("gres", Required).about("name[:type][:n]", "generic resources on each node"))
         .variables(&["SBATCH_GRES", "SALLOC_GRES", "SLURM_GRES", "SLURM_STEP_GRES"])
         .parsed(|job, input| set_list(&mut job.request.tres_per_node, input))
-        .update_with(&["Gres", "TresPerNode"], update_list),
+        .update_with(&["Gr[es]", "TresPerN[ode]"], update_list),
     option(ALL, Opt::long("gres-flags", Required).about("flags", "how generic resources and cores go together"))
         .variables(&["SBATCH_GRES_FLAGS", "SALLOC_GRES_FLAGS", "SLURM_GRES_FLAGS"])
         .parsed(|job, input| input.text().split(',').try_for_each(|flag| set_flag(&mut job.request, flag))),
@@ -37,7 +37,7 @@ pub(super) const FIELDS: &[RequestField] = &[
         .count(|job| &mut job.request.options_mut().ntasks_per_gpu),
     option(ALL, Opt::long("tres-per-task", Required).about("list", "resources for each task"))
         .variables(&["SBATCH_TRES_PER_TASK", "SALLOC_TRES_PER_TASK", "SLURM_TRES_PER_TASK"])
-        .parsed(|job, input| set_list(&mut job.request.tres_per_task, input)),
+        .parsed(|job, input| set_per_task(&mut job.request, input)),
 ];
 
 /// Refuses lists that are not valid, and names that `GresTypes` does not have. As in Slurm, after all other options.
@@ -58,12 +58,37 @@ fn set_list(list: &mut String, input: &Input<'_>) -> Result<(), OptionError> {
     Ok(())
 }
 
+/// `cpu=2,gres/gpu=1`. What the list does not name stays as it is.
+fn set_per_task(request: &mut Request, input: &Input<'_>) -> Result<(), OptionError> {
+    let mut others = Vec::new();
+    for item in input.text().split(',') {
+        match item.strip_prefix("cpu=").or_else(|| item.strip_prefix("cpu:")) {
+            Some(cpus) => (request.cpus_per_task, request.cpus_per_task_set) = (count(input.name, cpus)?, true),
+            None => others.push(item),
+        }
+    }
+    if !others.is_empty() {
+        request.tres_per_task = as_written(&others.join(","));
+    }
+    Ok(())
+}
+
+/// What each task has, as `--tres-per-task` takes it. `gres`: as it is stored.
+pub fn tres_per_task(cpus: Option<u32>, gres: &str) -> String {
+    let item = |item: GresRequest| match item.kind {
+        Some(kind) => format!("gres/{}:{kind}={}", item.name, item.count),
+        None => format!("gres/{}={}", item.name, item.count),
+    };
+    let others = GresRequest::parse_list(gres).unwrap_or_default().into_iter().filter(|it| it.count != 0).map(item);
+    cpus.map(|cpus| format!("cpu={cpus}")).into_iter().chain(others).collect::<Vec<_>>().join(",")
+}
+
 fn update_list(update: &mut UpdateJob, input: &Input<'_>) -> Option<()> {
     let list = GresRequest::parse_list(input.text()).ok().map(|_| as_written(input.text()));
     put(update, JobField::Gres, list, |job, list| job.request.tres_per_node = list)
 }
 
-/// `gres:gpu,gres:shard:4`, as the contract and squeue have it.
+/// `gres:gpu,gres:shard:4`, as it is stored.
 fn as_written(text: &str) -> String {
     match text.eq_ignore_ascii_case("none") {
         true => String::new(),

@@ -12,38 +12,40 @@ pub(super) const FIELDS: &[RequestField] = &[
     option(ALL, Opt::short('A', "account", Required).about("name", "charge the job to this account"))
         .variables(&["SBATCH_ACCOUNT", "SALLOC_ACCOUNT", "SLURM_ACCOUNT"])
         .text(|job| &mut job.policy.account)
-        .update(&["Account"], JobField::Account),
+        .update(&["A[ccount]"], JobField::Account),
     option(ALL, Opt::long("comment", Required).about("text", "a comment of any kind"))
         .text(|job| &mut job.comment)
-        .update(&["Comment"], JobField::Comment),
+        .update(&["Com[ment]"], JobField::Comment),
     option(ALL, Opt::long("extra", Required).about("text", "text that node filters may use"))
         .text(|job| &mut job.extra)
-        .update(&["Extra"], JobField::Extra),
+        .update(&["Ext[ra]"], JobField::Extra),
     option(ALL, Opt::short('J', "job-name", Required).about("name", "name of the job"))
         .variables(&["SBATCH_JOB_NAME", "SLURM_JOB_NAME"])
         .text(|job| &mut job.name)
-        .update(&["JobName", "Name"], JobField::Name),
+        .update(&["JobN[ame]", "Na[me]"], JobField::Name),
     option(ALL, Opt::long("mail-type", Required).about("events", "tell by mail of these events"))
         .parsed(mail_types)
-        .update(&["MailType"], JobField::MailTypes),
+        .update(&["MailT[ype]"], JobField::MailTypes),
     option(ALL, Opt::long("mail-user", Required).about("user", "who gets that mail"))
         .text(|job| &mut job.notify.mail_user)
-        .update(&["MailUser"], JobField::MailUser),
+        .update(&["MailU[ser]"], JobField::MailUser),
     option(ALL, Opt::long("mcs-label", Required).about("label", "label of multi-category security"))
         .text(|job| &mut job.mcs_label),
     option(ALL, Opt::short('p', "partition", Required).about("names", "partition of the job"))
         .variables(&["SBATCH_PARTITION", "SALLOC_PARTITION", "SLURM_PARTITION"])
         .text(|job| &mut job.policy.partitions)
-        .update(&["Partition"], JobField::Partitions),
+        .update(&["Pa[rtition]"], JobField::Partitions),
     option(ALL, Opt::short('q', "qos", Required).about("name", "quality of service"))
         .variables(&["SBATCH_QOS", "SALLOC_QOS", "SLURM_QOS"])
         .text(|job| &mut job.policy.qos)
-        .update(&["QOS"], JobField::Qos),
+        .update(&["QO[S]"], JobField::Qos),
     option(ALL, Opt::long("wckey", Required).about("key", "key of the workload"))
         .variables(&["SBATCH_WCKEY", "SALLOC_WCKEY", "SLURM_WCKEY"])
         .text(|job| &mut job.policy.wckey)
-        .update(&["WCKey"], JobField::Wckey),
-    RequestField::without_option().text(|job| &mut job.admin_comment).update(&["AdminComment"], JobField::AdminComment),
+        .update(&["W[CKey]"], JobField::Wckey),
+    RequestField::without_option()
+        .text(|job| &mut job.admin_comment)
+        .update(&["AdminC[omment]"], JobField::AdminComment),
 ];
 
 fn mail_types(job: &mut JobSpec, input: &Input<'_>) -> Result<(), OptionError> {

@@ -21,11 +21,13 @@ mod target;
 mod tests;
 mod time_limit;
 mod timing;
+mod tuning;
 
 pub use array::{array_spec, ranges};
-pub use counts::{complete, count_required_nodes, count_tasks_by_shape};
-pub use field::{Input, RequestField};
-pub use gpu_counts::{gpus as gpu_count, refuse as refuse_gres};
+pub use counts::{complete, count_required_nodes, count_tasks_by_shape, too_few_tasks};
+pub use field::{Input, RequestField, is_switched_on};
+pub use gpu_counts::gpus as gpu_count;
+pub use gres::tres_per_task;
 pub use option_error::{OptionError, number};
 pub use table::{SALLOC, SBATCH, SRUN, by_key, by_option, options_in};
 pub use target::target;

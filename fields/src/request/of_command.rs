@@ -56,6 +56,11 @@ pub(super) const FIELDS: &[RequestField] = &[
     option(BATCH, Opt::long("get-user-env", Optional).about("value", "load the environment of a login of the user"))
         .switches(&["SBATCH_GET_USER_ENV"]),
     option(ALL, Opt::long("gid", Required).about("group", "group of the job; for root only")),
+    option(ALL, Opt::long("tres-bind", Required).about("gres/gpu:type", "bind tasks to GPUs")).variables(&[
+        "SBATCH_TRES_BIND",
+        "SALLOC_TRES_BIND",
+        "SLURM_TRES_BIND",
+    ]),
     option(ALL, Opt::long("gpu-bind", Required).about("type", "bind tasks to GPUs")).variables(&[
         "SBATCH_GPU_BIND",
         "SALLOC_GPU_BIND",

@@ -14,10 +14,10 @@ pub(super) const FIELDS: &[RequestField] = &[
     option(ALL, Opt::short('C', "constraint", Required).about("list", "features that the nodes must have"))
         .variables(&["SBATCH_CONSTRAINT", "SALLOC_CONSTRAINT", "SLURM_CONSTRAINT"])
         .text(|job| &mut job.request.features)
-        .update(&["Features"], JobField::Features),
+        .update(&["F[eatures]"], JobField::Features),
     option(ALL, Opt::long("contiguous", No).about("", "the nodes must be neighbours"))
         .flag(|job| &mut job.request.contiguous)
-        .update_with(&["Contiguous"], |update, input| {
+        .update_with(&["Con[tiguous]"], |update, input| {
             put(update, JobField::Contiguous, input.yes_or_no(), |job, on| job.request.contiguous = on)
         }),
     option(
@@ -28,7 +28,7 @@ pub(super) const FIELDS: &[RequestField] = &[
     .parsed(|job, input| distribution(input.text()).map(|text| job.request.distribution = text)),
     option(ALL, Opt::short('x', "exclude", Required).about("nodes", "nodes that must not be used"))
         .text(|job| &mut job.request.excluded_nodes)
-        .update(&["ExcNodeList"], JobField::ExcludedNodes),
+        .update(&["Exc[NodeList]"], JobField::ExcludedNodes),
     option(
         ALL,
         Opt::long("exclusive", Optional)
@@ -38,7 +38,7 @@ pub(super) const FIELDS: &[RequestField] = &[
     .parsed(exclusive),
     option(ALL, Opt::short('L', "licenses", Required).about("name[:n]", "licenses that the job uses"))
         .text(|job| &mut job.request.licenses)
-        .update(&["Licenses"], JobField::Licenses),
+        .update(&["L[icenses]"], JobField::Licenses),
     option(ALL, Opt::long("network", Required).about("type", "network of the job"))
         .variables(&["SBATCH_NETWORK", "SALLOC_NETWORK", "SLURM_NETWORK"])
         .text(|job| &mut job.network),
@@ -46,24 +46,24 @@ pub(super) const FIELDS: &[RequestField] = &[
         .text(|job| &mut job.request.required_nodes),
     option(ALL, Opt::short('w', "nodelist", Required).about("nodes|file", "nodes that must be used"))
         .text(|job| &mut job.request.required_nodes)
-        .update(&["ReqNodeList", "NodeList"], JobField::RequiredNodes),
+        .update(&["ReqNodeL[ist]", "NodeList"], JobField::RequiredNodes),
     option(ALL, Opt::short('N', "nodes", Required).about("min[-max]", "how many nodes"))
         .variables(&["SLURM_JOB_NUM_NODES", "SLURM_NNODES"])
         .parsed(|job, input| nodes(input.text()).map(|range| (job.request.min_nodes, job.request.max_nodes) = range))
         .update_with(&["NumNodes", "ReqNodes"], update_nodes),
     option(ALL, Opt::short('s', "oversubscribe", No).about("", "share the nodes with other jobs"))
         .parsed(oversubscribe)
-        .update_with(&["OverSubscribe", "Shared"], update_sharing),
+        .update_with(&["Ov[erSubscribe]", "Sh[ared]"], update_sharing),
     option(ALL, Opt::long("prefer", Required).about("list", "features that nodes should have"))
         .text(|job| &mut job.request.options_mut().prefer)
-        .update(&["Prefer"], JobField::Prefer),
+        .update(&["Pre[fer]"], JobField::Prefer),
     option(ALL, Opt::long("reboot", No).about("", "reboot the nodes first; for administrators only"))
         .parsed(reboot)
-        .update_with(&["Reboot"], update_reboot),
+        .update_with(&["Reb[oot]"], update_reboot),
     option(ALL, Opt::long("reservation", Required).about("names", "use what these reservations set aside"))
         .variables(&["SBATCH_RESERVATION", "SALLOC_RESERVATION", "SLURM_RESERVATION"])
         .text(|job| &mut job.policy.reservation)
-        .update(&["ReservationName", "Reservation"], JobField::Reservation),
+        .update(&["Res[ervationName]", "Reservation"], JobField::Reservation),
     option(ALL, Opt::long("spread-job", No).about("", "use as many nodes as possible"))
         .switches(&["SBATCH_SPREAD_JOB", "SALLOC_SPREAD_JOB", "SLURM_SPREAD_JOB"])
         .flag(|job| &mut job.request.options_mut().spread_job),

@@ -40,11 +40,6 @@ pub(super) const FIELDS: &[RequestField] = &[
         ALLOC,
         Opt::long("get-user-env", Optional).about("value", "load the environment of a login of the user").refused(),
     ),
-    option(ALL, Opt::long("gpu-freq", Required).about("[type=]value", "frequency of the GPUs").refused()).variables(&[
-        "SBATCH_GPU_FREQ",
-        "SALLOC_GPU_FREQ",
-        "SLURM_GPU_FREQ",
-    ]),
     option(RUN, Opt::long("ignore-signals", Required).about("list", "signals that srun leaves alone").refused()),
     option(ALL, Opt::long("mem-update", Required).about("margin@delay", "shrink the memory to what is used").refused()),
     option(RUN, Opt::long("msg-timeout", Required).about("seconds", "how long messages may take").refused()),
@@ -53,36 +48,16 @@ pub(super) const FIELDS: &[RequestField] = &[
         Opt::short('Z', "no-allocate", No).about("", "run without an allocation; for administrators only").refused(),
     ),
     option(
-        ALL,
-        Opt::long("oom-kill-step", Optional)
-            .about("0|1", "end the whole step when one task is out of memory")
-            .refused(),
-    )
-    .variables(&["SLURM_OOMKILLSTEP"]),
-    option(
         RUN,
         Opt::long("parsable", No).about("", "print the job id alone, and the cluster after a semicolon").refused(),
     ),
     option(ALL, Opt::long("power", Required).about("flags", "how power is managed").refused()),
-    option(ALL, Opt::long("profile", Required).about("types", "data to collect about the job").refused()).variables(&[
-        "SBATCH_PROFILE",
-        "SALLOC_PROFILE",
-        "SLURM_PROFILE",
-    ]),
     option(ALL, Opt::long("resources", Required).about("names", "resources of the hierarchy to use").refused()),
     option(ALL, Opt::long("resv-ports", Optional).about("n", "reserve ports for the step").refused())
         .variables(&["SLURM_RESV_PORTS"]),
-    option(ALL, Opt::long("segment", Required).about("n", "size of the segments that stay within a block").refused())
-        .variables(&["SBATCH_SEGMENT_SIZE", "SALLOC_SEGMENT_SIZE", "SRUN_SEGMENT_SIZE"]),
     option(ALL, Opt::long("spread-segments", No).about("", "put each segment on a block of its own").refused()),
-    option(ALL, Opt::long("stepmgr", No).about("", "manage the steps on the first node of the job").refused()),
     option(ALL, Opt::long("thread-spec", Required).about("n", "threads to set aside for the system").refused())
         .variables(&["SBATCH_THREAD_SPEC", "SALLOC_THREAD_SPEC", "SLURM_THREAD_SPEC"]),
-    option(ALL, Opt::long("tres-bind", Required).about("tres:type", "bind tasks to resources").refused()).variables(&[
-        "SBATCH_TRES_BIND",
-        "SALLOC_TRES_BIND",
-        "SLURM_TRES_BIND",
-    ]),
     option(RUN, Opt::long("wait-for-children", No).about("", "a step is over when all of its processes are").refused()),
     option(ALLOC | RUN, Opt::long("x11", Optional).about("all|first|last", "forward X11").refused()),
 ];

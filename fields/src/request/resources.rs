@@ -14,11 +14,11 @@ pub(super) const FIELDS: &[RequestField] = &[
         .parsed(|job, input| number(input.name, input.text()).map(|n| job.request.core_spec = n)),
     option(ALL, Opt::long("cores-per-socket", Required).about("n", "only nodes with this many cores a socket"))
         .count(|job| &mut job.request.cores_per_socket)
-        .update(&["ReqCores"], JobField::Cores),
+        .update(&["ReqC[ores]"], JobField::Cores),
     option(ALL, Opt::short('c', "cpus-per-task", Required).about("n", "CPUs for each task"))
         .variables(&["SLURM_CPUS_PER_TASK", "SRUN_CPUS_PER_TASK"])
         .parsed(cpus_per_task)
-        .update_with(&["CPUsPerTask"], |update, input| {
+        .update_with(&["CPUsPerTa[sk]"], |update, input| {
             put(update, JobField::CpusPerTask, input.text().parse().ok(), |job, n| job.request.cpus_per_task = n)
         }),
     option(
@@ -30,17 +30,17 @@ pub(super) const FIELDS: &[RequestField] = &[
     option(ALL, Opt::long("mem-per-cpu", Required).about("size[KMGT]", "memory for each CPU"))
         .variables(&["SBATCH_MEM_PER_CPU", "SALLOC_MEM_PER_CPU", "SLURM_MEM_PER_CPU"])
         .parsed(|job, input| mib(input).map(|mib| without_memory(job).mem_per_cpu_mib = Some(mib)))
-        .update(&["MinMemoryCPU"], JobField::Memory),
+        .update(&["MinMemoryC[PU]"], JobField::Memory),
     option(ALL, Opt::long("mem-per-gpu", Required).about("size[KMGT]", "memory for each GPU"))
         .variables(&["SBATCH_MEM_PER_GPU", "SALLOC_MEM_PER_GPU", "SLURM_MEM_PER_GPU"])
         .parsed(|job, input| mib(input).map(|mib| without_memory(job).mem_per_gres_mib = mib)),
     option(ALL, Opt::long("mem", Required).about("size[KMGT]", "memory on each node"))
         .variables(&["SBATCH_MEM_PER_NODE", "SALLOC_MEM_PER_NODE", "SLURM_MEM_PER_NODE"])
         .parsed(|job, input| mib(input).map(|mib| without_memory(job).mem_per_node_mib = Some(mib)))
-        .update(&["MinMemoryNode"], JobField::Memory),
+        .update(&["MinMemoryN[ode]"], JobField::Memory),
     option(ALL, Opt::long("mincpus", Required).about("n", "CPUs that each node must have"))
         .count(|job| &mut job.request.min_cpus_per_node)
-        .update(&["MinCPUsNode"], JobField::MinCpusPerNode),
+        .update(&["MinC[PUsNode]"], JobField::MinCpusPerNode),
     option(ALL, Opt::short('n', "ntasks", Required).about("n", "how many tasks"))
         .variables(&["SLURM_NPROCS", "SLURM_NTASKS"])
         .parsed(tasks)
@@ -53,7 +53,7 @@ pub(super) const FIELDS: &[RequestField] = &[
     option(ALL, Opt::long("ntasks-per-node", Required).about("n", "tasks on each node"))
         .variables(&["SLURM_NTASKS_PER_NODE"])
         .count(|job| &mut job.request.ntasks_per_node)
-        .update(&["TasksPerNode"], JobField::TasksPerNode),
+        .update(&["Ta[sksPerNode]"], JobField::TasksPerNode),
     option(ALL, Opt::long("tasks-per-node", Required).alias_of("ntasks-per-node")),
     option(ALL, Opt::long("ntasks-per-socket", Required).about("n", "at most so many tasks on a socket"))
         .variables(&["SLURM_NTASKS_PER_SOCKET"])
@@ -63,15 +63,15 @@ pub(super) const FIELDS: &[RequestField] = &[
         .flag(|job| &mut job.request.overcommit),
     option(ALL, Opt::long("sockets-per-node", Required).about("n", "only nodes with this many sockets"))
         .count(|job| &mut job.request.sockets_per_node)
-        .update(&["ReqSockets"], JobField::Sockets),
+        .update(&["ReqS[ockets]"], JobField::Sockets),
     option(ALL, Opt::long("threads-per-core", Required).about("n", "only nodes with this many threads a core"))
         .variables(&["SBATCH_THREADS_PER_CORE", "SALLOC_THREADS_PER_CORE", "SLURM_THREADS_PER_CORE"])
         .count(|job| &mut job.request.threads_per_core)
-        .update(&["ReqThreads"], JobField::Threads),
+        .update(&["ReqT[hreads]"], JobField::Threads),
     option(ALL, Opt::long("tmp", Required).about("size[KMGT]", "temporary disk that each node must have"))
         .parsed(|job, input| mib(input).map(|mib| job.request.tmp_disk_mib = mib))
-        .update(&["MinTmpDiskNode"], JobField::TmpDisk),
-    RequestField::without_option().update_with(&["NumCPUs"], update_cpus),
+        .update(&["MinTm[pDiskNode]"], JobField::TmpDisk),
+    RequestField::without_option().update_with(&["NumCPU[s]"], update_cpus),
 ];
 
 fn tasks(job: &mut JobSpec, input: &Input<'_>) -> Result<(), OptionError> {

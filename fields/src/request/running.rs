@@ -23,14 +23,14 @@ pub(super) const FIELDS: &[RequestField] = &[
             .about("indexes[%max]", "submit an array of jobs, at most max of them running at a time"),
     )
     .variables(&["SBATCH_ARRAY_INX"])
-    .update_with(&["ArrayTaskThrottle"], |update, input| {
+    .update_with(&["ArrayTaskT[hrottle]"], |update, input| {
         put(update, JobField::ArrayThrottle, input.text().parse().ok(), |job, limit| {
             job.array.get_or_insert_default().max_running = limit
         })
     }),
     option(ALL, Opt::short('D', "chdir", Required).about("directory", "directory in which the job works"))
         .variables(&["SLURM_REMOTE_CWD", "SLURM_WORKING_DIR"])
-        .update_with(&["WorkDir"], |update, input| {
+        .update_with(&["Wo[rkDir]"], |update, input| {
             put(update, JobField::WorkDir, Some(input.text()), |job, path| path.clone_into(&mut job.exec.work_dir))
         }),
     option(BATCH | RUN, Opt::short('e', "error", Required).about("file", "where standard error goes"))
@@ -48,6 +48,9 @@ pub(super) const FIELDS: &[RequestField] = &[
     option(ALL, Opt::short('k', "no-kill", Optional).about("off", "go on when a node fails"))
         .variables(&["SBATCH_NO_KILL", "SALLOC_NO_KILL", "SLURM_NO_KILL"])
         .parsed(no_kill),
+    option(ALL, Opt::long("oom-kill-step", Optional).about("0|1", "end all tasks on a node when one is out of memory"))
+        .variables(&["SLURM_OOMKILLSTEP", "SLURM_OOM_KILL_STEP"])
+        .parsed(oom_kill_step),
     option(BATCH, Opt::long("no-requeue", No).about("", "never put the job back into the queue"))
         .switches(&["SBATCH_NO_REQUEUE"])
         .parsed(no_requeue),
@@ -60,20 +63,17 @@ pub(super) const FIELDS: &[RequestField] = &[
     option(BATCH, Opt::long("requeue", Optional).about("value", "put the job back into the queue if a node fails"))
         .switches(&["SBATCH_REQUEUE"])
         .parsed(requeue)
-        .update_with(&["Requeue"], update_requeue),
+        .update_with(&["Requ[eue]"], update_requeue),
 ];
 
-/// `30` or `task=30`. Only tasks are sampled, so other kinds can only be turned off.
+/// `30` or `task=30`. Only tasks are sampled, so other kinds have no effect.
 fn sample_s(text: &str) -> Result<Option<u32>, OptionError> {
     let mut found = None;
     for item in text.to_ascii_lowercase().split(',') {
         let (kind, seconds) = item.split_once('=').unwrap_or(("task", item));
         match (kind, seconds.parse()) {
             ("task", Ok(seconds)) => found = Some(seconds),
-            ("energy" | "network" | "filesystem", Ok(0)) => {}
-            ("energy" | "network" | "filesystem", Ok(_)) => {
-                return Err(OptionError::NotBuilt(format!("acctg-freq={item}")));
-            }
+            ("energy" | "network" | "filesystem", Ok(_)) => {}
             _ => return Err(OptionError::Refused(format!("Invalid --acctg-freq specification: {item}"))),
         }
     }
@@ -84,6 +84,15 @@ fn cpu_frequency(job: &mut JobSpec, input: &Input<'_>) -> Result<(), OptionError
     let invalid = |why| OptionError::Usage(format!("{why}\nInvalid --cpu-freq argument"));
     let frequency = CpuFrequency::parse(input.text()).map_err(invalid)?;
     job.exec.task_options.get_or_insert_default().cpu_frequency = frequency.to_string();
+    Ok(())
+}
+
+fn oom_kill_step(job: &mut JobSpec, input: &Input<'_>) -> Result<(), OptionError> {
+    match (input.text(), &mut job.exec.task_options) {
+        ("" | "1", options) => options.get_or_insert_default().oom_kill_step = true,
+        ("0", options) => options.iter_mut().for_each(|options| options.oom_kill_step = false),
+        _ => return Err(OptionError::Specification(input.name)),
+    }
     Ok(())
 }
 

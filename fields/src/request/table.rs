@@ -2,18 +2,20 @@
 
 use std::sync::LazyLock;
 
+use muster_dialect::abbreviation;
 use muster_dialect::options::{Opt, Table};
 
 use super::field::{ALLOC, BATCH, RUN, RequestField};
-use super::{gres, labels, of_command, placement, refused, resources, running, timing};
+use super::{gres, labels, of_command, placement, refused, resources, running, timing, tuning};
 
-const SUBJECTS: [&[RequestField]; 8] = [
+const SUBJECTS: [&[RequestField]; 9] = [
     labels::FIELDS,
     timing::FIELDS,
     placement::FIELDS,
     resources::FIELDS,
     gres::FIELDS,
     running::FIELDS,
+    tuning::FIELDS,
     of_command::FIELDS,
     refused::FIELDS,
 ];
@@ -27,9 +29,11 @@ pub fn by_option(name: &str) -> Option<&'static RequestField> {
     rows().find(|row| row.option.is_some_and(|option| option.long == name))
 }
 
-/// The row of a key of `scontrol update`, in any case.
+/// The row of a key of `scontrol update`, which may be shortened.
 pub fn by_key(key: &str) -> Option<&'static RequestField> {
-    rows().find(|row| row.keys.iter().any(|known| known.eq_ignore_ascii_case(key)))
+    let keys: Vec<&str> = rows().flat_map(|row| row.keys).copied().collect();
+    let whole = abbreviation::complete(keys, key)?;
+    rows().find(|row| row.keys.iter().any(|known| abbreviation::whole(known) == whole))
 }
 
 /// The options that the environment gives a command, with their values. A later one wins.

@@ -15,10 +15,10 @@ use super::time_limit::LimitChange;
 pub(super) const FIELDS: &[RequestField] = &[
     option(ALL, Opt::short('b', "begin", Required).about("time", "do not start before this time"))
         .parsed(begin)
-        .update_with(&["StartTime", "EligibleTime"], update_begin),
+        .update_with(&["St[artTime]", "El[igibleTime]"], update_begin),
     option(ALL, Opt::long("deadline", Required).about("time", "remove the job if it cannot end by then"))
         .parsed(deadline)
-        .update(&["Deadline"], JobField::Deadline),
+        .update(&["Dea[dline]"], JobField::Deadline),
     option(ALL, Opt::long("delay-boot", Required).about("minutes", "how long to wait for nodes that need no reboot"))
         .variables(&["SBATCH_DELAY_BOOT", "SALLOC_DELAY_BOOT", "SLURM_DELAY_BOOT"])
         .parsed(|job, input| limit_s(input).map(|seconds| job.timing.delay_boot_s = seconds)),
@@ -28,14 +28,14 @@ pub(super) const FIELDS: &[RequestField] = &[
     )
     .variables(&["SLURM_DEPENDENCY"])
     .parsed(dependency::set)
-    .update_with(&["Dependency"], dependency::update),
+    .update_with(&["D[ependency]"], dependency::update),
     option(ALL, Opt::short('H', "hold", No).about("", "submit the job held")).flag(|job| &mut job.policy.hold),
     option(ALL, Opt::long("nice", Optional).about("n", "lower the priority of the job"))
         .parsed(nice)
-        .update(&["Nice"], JobField::Nice),
+        .update(&["Ni[ce]"], JobField::Nice),
     option(ALL, Opt::long("priority", Required).about("n", "priority of the job; for administrators only"))
         .parsed(priority)
-        .update_with(&["Priority"], update_priority),
+        .update_with(&["Pr[iority]"], update_priority),
     option(
         ALL,
         Opt::long("signal", Required)
@@ -46,14 +46,14 @@ pub(super) const FIELDS: &[RequestField] = &[
     option(ALL, Opt::short('t', "time", Required).about("limit", "time limit: minutes, h:m:s or d-h:m:s"))
         .variables(&["SBATCH_TIMELIMIT", "SALLOC_TIMELIMIT", "SLURM_TIMELIMIT"])
         .parsed(|job, input| limit_s(input).map(|seconds| job.timing.time_limit_s = Some(seconds)))
-        .update_with(&["TimeLimit"], update_limit),
+        .update_with(&["TimeL[imit]"], update_limit),
     option(ALL, Opt::long("time-min", Required).about("limit", "shortest time limit that will do"))
         .parsed(|job, input| limit_s(input).map(|seconds| job.timing.time_min_s = seconds))
-        .update(&["TimeMin"], JobField::TimeMin),
+        .update(&["TimeM[in]"], JobField::TimeMin),
     RequestField::without_option().update_with(&["ResetAccrueTime"], |update, input| {
         put(update, JobField::ResetAccrueTime, input.value.is_none().then_some(()), |_, ()| ())
     }),
-    RequestField::without_option().update_with(&["SiteFactor"], |update, input| {
+    RequestField::without_option().update_with(&["SiteF[actor]"], |update, input| {
         put(update, JobField::SiteFactor, input.text().parse().ok(), |job, n| job.policy.site_factor = n)
     }),
 ];

@@ -72,7 +72,7 @@ impl<R: Record> Listing<R> {
         }
         text += &self.head();
         for record in records {
-            text += &self.format.row(|field| printer.field(field, record));
+            self.format.add_row(&mut text, |field| printer.field(field, record));
             text.push('\n');
         }
         text

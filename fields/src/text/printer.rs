@@ -1,5 +1,7 @@
 //! From values to text, in the forms that each command has for times and sizes.
 
+use std::borrow::Cow;
+
 use jiff::tz::TimeZone;
 use muster_dialect::date::TimeFormat;
 use muster_dialect::memory::{SizeUnit, print_bytes, print_mib, print_mib_unconverted};
@@ -43,15 +45,15 @@ pub struct FieldPrinter {
 
 impl FieldPrinter {
     /// The text of a field of `record`.
-    pub fn field<R: Record>(&self, field: &Field<R>, record: &R) -> String {
+    pub fn field<'a, R: Record>(&self, field: &Field<R>, record: &'a R) -> Cow<'a, str> {
         self.text(record.value(field.take), field.absent)
     }
 
     /// `absent`: the text for a missing value.
-    pub fn text(&self, value: Value<'_>, absent: &str) -> String {
-        match value {
-            Value::Absent => absent.to_owned(),
-            Value::Text(text) | Value::Ranked(_, text) => text.into_owned(),
+    pub fn text<'a>(&self, value: Value<'a>, absent: &'a str) -> Cow<'a, str> {
+        Cow::Owned(match value {
+            Value::Absent | Value::Tree(_) => return absent.into(),
+            Value::Text(text) | Value::Ranked(_, text) => return text,
             Value::Number(number) => number.to_string(),
             Value::Flag(flag) => u8::from(flag).to_string(),
             Value::Share(share) => format!("{:.14}", f64::from(share) / f64::from(u32::MAX)),
@@ -82,6 +84,6 @@ impl FieldPrinter {
                 let items = items.into_iter().map(|(name, amount)| format!("{name}={}", self.text(amount, "")));
                 items.collect::<Vec<_>>().join(",")
             }
-        }
+        })
     }
 }

@@ -1,16 +1,19 @@
 //! `scontrol show job` and `scontrol show step`.
 
-use super::template::Form;
-use crate::records::job_fields::SHOWN;
+use std::sync::LazyLock;
+
+use muster_dialect::hostlist;
+
+use super::template::{Form, Template};
+use crate::records::job_fields::OTHERS;
 use crate::records::{JOBS, Job, STEPS, Step, step};
-use crate::value::Value;
 
 const SHOW: &str = "\
 JobId={JobID}< ArrayJobId={ArrayJobID} ArrayTaskId={ArrayTaskID}>< ArrayTaskThrottle={ArrayTaskThrottle}>\
 < HetJobId={HetJobID} HetJobOffset={HetJobOffset}> JobName={Name:(null)}
 <HetJobIdSet={HetJobIDSet}>
 UserId={UserName:(null)}({UserID}) GroupId={GroupName:(null)}({GroupID}) MCS_label={MCSLabel}
-Priority={PriorityLong} Nice={Nice} Account={Account} QOS={QOS}
+Priority={PriorityLong} Nice={Nice} Account={Account} QOS={QOS}< WCKey={WCKey}>
 JobState={State} Reason={Reason-word} Dependency={Dependency}
 Requeue={Requeue} Restarts={RestartCnt} BatchFlag={BatchFlag} Reboot={Reboot} ExitCode={exit_code}
 +DerivedExitCode={DerivedEC}
@@ -29,7 +32,8 @@ NodeList={NodeList}
 <SchedNodeList={SchedNodes}>
 NumNodes={NumNodes-range} NumCPUs={NumCPUs} NumTasks={NumTasks:N/A} CPUs/Task={CPUsPerTask} \
 ReqB:S:C:T=0:0:{Cores}:{Threads}
-TRES={tres-alloc:}
+ReqTRES={ReqTRES:}
+AllocTRES={AllocTRES}
 Socks/Node={Sockets} NtasksPerN:B:S:C={NTPerNode}:0:{NTPerSocket:*}:{NTPerCore:*} CoreSpec={CoreSpec:*}
 +JOB_GRES={JobGres:(null)}";
 
@@ -39,43 +43,41 @@ MinCPUsNode={MinCpus} <MinMemoryCPU={MinMemoryCPU}|MinMemoryNode={MinMemory}> Mi
 Features={Feature} DelayBoot={DelayBoot}
 <Prefer={Prefer}>
 <Reservation={Reservation}>
-OverSubscribe={OverSubscribe} Contiguous={Contiguous} Licenses={Licenses} Network={Network}
+OverSubscribe={OverSubscribe} Exclusive={Exclusive} Contiguous={Contiguous} Licenses={Licenses} \
+LicensesAlloc={LicensesAlloc} Network={Network}
 Command={Command}
+<SubmitLine={SubmitLine}>
 WorkDir={WorkDir}
-<AdminComment={admin_comment} >
-<Comment={Comment} >
-<Container={Container}>
-<StdErr={StdErr}>
-<StdIn={StdIn}>
-<StdOut={StdOut}>
+<AdminComment={admin_comment}>
+<Comment={Comment}>
+<Extra={Extra}>
+<{IsBatch}StdErr={StdErr-expanded:}>
+<StdIn={StdIn-expanded}>
+<StdOut={StdOut-expanded}>
+<SegmentSize={SegmentSize}>
 <Switches={ReqSwitch}@{Wait4Switch}>
 <{CpuFrequency}>
-Power=
-<GresEnforceBind={GresEnforceBind}>
-<SpreadJob={SpreadJob}>
-<CpusPerTres={cpus-per-tres}>
-<MemPerTres={mem-per-tres}>
-<TresPerJob={tres-per-job}>
-<TresPerNode={tres-per-node}>
-<TresPerSocket={tres-per-socket}>
-<TresPerTask={tres-per-task}>
-<NtasksPerTRES={NtasksPerTRES}>
+<{Flags}>
+<OOMKillStep={OOMKillStep}>
+*
 <MailUser={MailUser} MailType={MailType}>
-
-";
+<ContainerType=(null) Container={Container} ContainerID=(null)>";
 
 /// `scontrol show job`.
 pub fn show_job(job: &Job, form: &Form) -> String {
-    let fill = |template| form.fill(template, job, &[JOBS.fields, SHOWN], |_| Value::Absent);
-    let mut lines = fill(SHOW);
-    if form.details {
-        lines.extend(job.info.details.iter().map(|node| {
-            let (nodes, cpus, mem, gres) = (&node.nodes, &node.cpu_ids, node.mem_mib, &node.gres);
-            format!("  Nodes={nodes} CPU_IDs={cpus} Mem={mem} GRES={gres}")
-        }));
+    static TEMPLATES: LazyLock<[Template<Job>; 2]> =
+        LazyLock::new(|| [SHOW, SHOW_REST].map(|text| Template::new(text, &[JOBS.fields, OTHERS])));
+    let mut text = String::with_capacity(2 * SHOW.len());
+    TEMPLATES[0].add_lines(&mut text, job, form);
+    let details = if form.details { &job.info.details[..] } else { &[] };
+    for alike in details.chunk_by(|a, b| (&a.cpu_ids, a.mem_mib, &a.gres) == (&b.cpu_ids, b.mem_mib, &b.gres)) {
+        let names = alike.iter().flat_map(|it| hostlist::parse(&it.nodes).unwrap_or_default());
+        let nodes = hostlist::fold(&names.collect::<Vec<_>>());
+        let (cpus, mem, gres) = (&alike[0].cpu_ids, alike[0].mem_mib, &alike[0].gres);
+        text += &format!("{}  Nodes={nodes} CPU_IDs={cpus} Mem={mem} GRES={gres}", form.gap());
     }
-    lines.extend(fill(SHOW_REST));
-    form.print(&lines)
+    TEMPLATES[1].add_lines(&mut text, job, form);
+    form.end(text)
 }
 
 const SHOW_STEP: &str = "\
@@ -89,5 +91,7 @@ SrunHost:Pid={SrunHost}:{SrunPid}";
 
 /// `scontrol show step`.
 pub fn show_step(step: &Step, form: &Form) -> String {
-    form.print(&form.fill(SHOW_STEP, step, &[STEPS.fields, step::SHOWN], |_| Value::Absent))
+    static TEMPLATE: LazyLock<Template<Step>> =
+        LazyLock::new(|| Template::new(SHOW_STEP, &[STEPS.fields, step::OTHERS]));
+    form.print(&TEMPLATE, step)
 }

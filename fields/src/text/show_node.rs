@@ -1,14 +1,12 @@
 //! `scontrol show node` and `scontrol show partition`.
 
-use std::sync::Arc;
+use std::sync::LazyLock;
 
 use muster_proto::wire::PartitionInfo;
 
-use super::template::Form;
-use crate::records::node::key;
-use crate::records::node_fields::{NODE_SHOWN, PARTITION_SHOWN};
-use crate::records::{Line, NODES, Node};
-use crate::value::Value;
+use super::template::{Form, Template};
+use crate::records::node_fields::NODE_SHOWN;
+use crate::records::{Line, NODES, Node, partition_fields};
 
 const SHOW_NODE: &str = "\
 NodeName={NodeList}< Arch={Arch}> CoresPerSocket={Cores} {}
@@ -25,38 +23,38 @@ State={State} ThreadsPerCore={ThreadsPerCore} TmpDisk={Disk} Weight={Weight} Own
 <NextState={NextState}>
 <Partitions={Partitions} >
 BootTime={BootTime} SlurmdStartTime={SlurmdStartTime}
-LastBusyTime={LastBusyTime}
+LastBusyTime={LastBusyTime} ResumeAfterTime=None SuspendTime={SuspendTime}
 CfgTRES={CfgTRES}
 AllocTRES={AllocTRES}
-CapWatts=n/a
 CurrentWatts=0 AveWatts=0
-ExtSensorsJoules=n/s ExtSensorsWatts=0 ExtSensorsTemp=n/s
 <Reason={Reason} [{User:}@{TimeStamp:Unknown}]>
 <Comment={Comment}>
-<Extra={Extra}>";
+<Extra={Extra}>
+<InstanceId={InstanceId} InstanceType={InstanceType:(null)}|InstanceId=(null) InstanceType={InstanceType}>
+<ReservationName={Reservation}>";
 
 /// `scontrol show node`.
 pub fn show_node(node: Node, form: &Form) -> String {
-    let line = Line { partition: Arc::default(), nodes: vec![Arc::new(node)], exact: true };
-    form.print(&form.fill(SHOW_NODE, &line, &[NODES.fields, NODE_SHOWN], |_| Value::Absent))
+    static TEMPLATE: LazyLock<Template<Line>> = LazyLock::new(|| Template::new(SHOW_NODE, &[NODES.fields, NODE_SHOWN]));
+    form.print(&TEMPLATE, &Line::of_node(node))
 }
 
 const SHOW_PARTITION: &str = "\
 PartitionName={PartitionName}
 AllowGroups={AllowGroups:ALL} <DenyAccounts={DenyAccounts}|AllowAccounts={AllowAccounts:ALL}> \
 <DenyQos={DenyQos}|AllowQos={AllowQos:ALL}>
-<Alternate={Alternate}>
-AllocNodes={AllocNodes:ALL} Default={Default} QoS={QOS:N/A}
-DefaultTime={DefaultTime} DisableRootJobs={DisableRootJobs:NO} ExclusiveUser={ExclusiveUser:NO} \
-GraceTime={GraceTime:0} Hidden={Hidden:NO}
+AllocNodes={AllocNodes}< Alternate={Alternate}> Default={Default} QoS={QoS}
+DefaultTime={DefaultTime} DisableRootJobs={DisableRootJobs:NO} Exclusive={Exclusive} GraceTime={GraceTime:0} \
+Hidden={Hidden:NO}
 MaxNodes={MaxNodes:UNLIMITED} MaxTime={MaxTime} MinNodes={MinNodes:0} LLN={LLN:NO} \
-MaxCPUsPerNode={MaxCPUsPerNode:UNLIMITED}
+MaxCPUsPerNode={MaxCPUsPerNode:UNLIMITED} MaxCPUsPerSocket=UNLIMITED
+<NodeSets={NodeSets}>
 Nodes={Nodes}
 PriorityJobFactor={PriorityJobFactor:1} PriorityTier={PriorityTier:1} RootOnly={RootOnly:NO} ReqResv={ReqResv:NO} \
 OverSubscribe={OverSubscribe:NO}
 OverTimeLimit={OverTimeLimit:NONE} PreemptMode={PreemptMode:OFF}
 State={State} TotalCPUs={TotalCPUs} TotalNodes={TotalNodes} SelectTypeParameters={SelectTypeParameters:NONE}
-JobDefaults={JobDefaults:(null)}
+JobDefaults=(null)
 <DefMemPerCPU={DefMemPerCPU}|DefMemPerNode={DefMemPerNode:UNLIMITED}> \
 <MaxMemPerCPU={MaxMemPerCPU}|MaxMemPerNode={MaxMemPerNode:UNLIMITED}>
 <TRES={TRES}>
@@ -64,7 +62,7 @@ JobDefaults={JobDefaults:(null)}
 
 /// `scontrol show partition`.
 pub fn show_partition(partition: PartitionInfo, form: &Form) -> String {
-    let partition = Arc::new(partition);
-    let line = Line { partition: partition.clone(), nodes: Vec::new(), exact: true };
-    form.print(&form.fill(SHOW_PARTITION, &line, &[PARTITION_SHOWN], |name| key(&partition, name)))
+    static TEMPLATE: LazyLock<Template<Line>> =
+        LazyLock::new(|| Template::new(SHOW_PARTITION, &[partition_fields::FIELDS]));
+    form.print(&TEMPLATE, &Line::of_partition(partition))
 }

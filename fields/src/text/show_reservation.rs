@@ -3,21 +3,22 @@
 use muster_dialect::time::long;
 
 use super::printer::FieldPrinter;
-use super::template::Form;
+use super::template::{Form, Template};
 use crate::records::Reservation;
 use crate::records::reservation::FIELDS;
-use crate::value::{Value, time};
+use crate::value::time;
 
 const SHOW: &str = "\
 ReservationName={Name} StartTime={StartTime} EndTime={EndTime} Duration={Duration}
 Nodes={Nodes} NodeCnt={NodeCnt} CoreCnt={CoreCnt} Features={Features} PartitionName={PartitionName} Flags={Flags}
 TRES={TRES}
-Users={Users} Groups={Groups} Accounts={Accounts} Licenses={Licenses} State={State} BurstBuffer=(null) Watts=n/a
+AllowedPartitions=(null) QOS=(null)
+Users={Users} Groups={Groups} Accounts={Accounts} Licenses={Licenses} State={State} BurstBuffer=(null)
 MaxStartDelay=(null)";
 
 /// `scontrol show reservation`.
 pub fn show_reservation(reservation: &Reservation, form: &Form) -> String {
-    form.print(&form.fill(SHOW, reservation, &[FIELDS], |_| Value::Absent))
+    form.print(&Template::new(SHOW, &[FIELDS]), reservation)
 }
 
 /// `sinfo -T`: the first column is as wide as the longest name.
@@ -31,8 +32,8 @@ pub fn reservation_lines(all: &[Reservation], header: bool, printer: &FieldPrint
         [
             row.name.clone(),
             reservation.state().to_owned(),
-            printer.text(time(row.start_ms), ""),
-            printer.text(time(row.end_ms), ""),
+            printer.text(time(row.start_ms), "").into_owned(),
+            printer.text(time(row.end_ms), "").into_owned(),
             long(reservation.length_s()),
             reservation.info.nodes.clone(),
         ]
@@ -71,14 +72,14 @@ mod tests {
         Reservation::new(info)
     }
 
-    /// The text of Slurm 22.05.8.
     #[test]
     fn a_reservation_is_shown_as_slurm_shows_it() {
-        let form = Form { one_line: false, details: false, zone: TimeZone::UTC };
+        let form = Form::new(0, TimeZone::UTC, TimeFormat::Standard);
         let shown = "ReservationName=r1 StartTime=2026-11-21T22:39:20 EndTime=2026-11-21T23:39:20 Duration=01:00:00
    Nodes=n1 NodeCnt=1 CoreCnt=4 Features=(null) PartitionName=(null) Flags=SPEC_NODES,PURGE_COMP=00:00:05
    TRES=cpu=4
-   Users=alice Groups=(null) Accounts=(null) Licenses=(null) State=ACTIVE BurstBuffer=(null) Watts=n/a
+   AllowedPartitions=(null) QOS=(null)
+   Users=alice Groups=(null) Accounts=(null) Licenses=(null) State=ACTIVE BurstBuffer=(null)
    MaxStartDelay=(null)
 
 ";

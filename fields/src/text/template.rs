@@ -3,14 +3,15 @@
 //! - `{Name}` is a field's value. `{Name:none}` sets another text for a missing value. `{}` is empty.
 //! - `<Key={Name}>` is left out if the field has no value. `<A|B>` is the first part that has one.
 //! - A line that begins with `+` is only for `--details`. An empty line is left out.
+//! - The line `*` stands for the fields that name their own key.
 
+use jiff::tz::TimeZone;
 use muster_dialect::date::TimeFormat;
 use muster_dialect::printable::printable;
 
 use super::printer::{Durations, FieldPrinter, Sizes};
 use crate::field::{Field, Record};
 use crate::value::{Value, time};
-use jiff::tz::TimeZone;
 
 /// How records are printed.
 #[derive(Clone, Debug)]
@@ -19,100 +20,141 @@ pub struct Form {
     pub one_line: bool,
     /// `--details`
     pub details: bool,
-    /// Time zone for times.
-    pub zone: TimeZone,
+    pub printer: FieldPrinter,
 }
 
 impl Form {
-    fn printer(&self) -> FieldPrinter {
-        let (zone, times) = (self.zone.clone(), TimeFormat::Standard);
-        FieldPrinter { now_ms: 0, zone, times, durations: Durations::Long, sizes: Sizes::Exact }
+    /// Without options.
+    pub fn new(now_ms: u64, zone: TimeZone, times: TimeFormat) -> Self {
+        let printer = FieldPrinter { now_ms, zone, times, durations: Durations::Long, sizes: Sizes::Exact };
+        Self { one_line: false, details: false, printer }
     }
 
     /// `2026-11-21T22:33:06`, or `absent` for 0.
     pub fn date(&self, ms: u64, absent: &str) -> String {
-        self.printer().text(time(ms), absent)
+        self.printer.text(time(ms), absent).into_owned()
     }
 
-    /// A record with its line ends.
-    pub(crate) fn print(&self, lines: &[String]) -> String {
-        if self.one_line { lines.join(" ") + "\n" } else { lines.join("\n   ") + "\n\n" }
+    /// A record that has one template, with its line ends.
+    pub(super) fn print<R: Record>(&self, template: &Template<R>, record: &R) -> String {
+        let mut text = String::new();
+        template.add_lines(&mut text, record, self);
+        self.end(text)
     }
 
-    /// The lines that `template` gives for `record`. A name that is no field's is looked up with `other`.
-    pub(crate) fn fill<'a, R: Record>(
-        &self,
-        template: &str,
-        record: &'a R,
-        fields: &[&'static [Field<R>]],
-        other: impl Fn(&str) -> Value<'a>,
-    ) -> Vec<String> {
-        let printer = self.printer();
-        let value = |name: &str, none: Option<&str>| {
-            let field = fields.iter().flat_map(|fields| fields.iter()).find(|field| field.name == name);
-            let value = field.map_or_else(|| other(name), |field| record.value(field.take));
-            match (value, none) {
-                (Value::Absent, None) => Err(field.map_or("", |field| field.absent)),
-                (value, none) => Ok(printable(&printer.text(value, none.unwrap_or_default())).into_owned()),
+    /// What stands between two lines of a record.
+    pub(super) fn gap(&self) -> &'static str {
+        if self.one_line { " " } else { "\n   " }
+    }
+
+    pub(super) fn end(&self, text: String) -> String {
+        text + if self.one_line { "\n" } else { "\n\n" }
+    }
+}
+
+/// A template whose names are looked up.
+pub(super) struct Template<R: Record>(Vec<TemplateLine<R>>);
+
+struct TemplateLine<R: Record> {
+    is_detail: bool,
+    parts: Vec<Part<R>>,
+}
+
+enum Part<R: Record> {
+    Text(&'static str),
+    /// With its text for a missing value. `None`: the choice around it is left out then.
+    Field(R::Take, Option<&'static str>),
+    Choices(Vec<Vec<Part<R>>>),
+}
+
+impl<R: Record> Template<R> {
+    pub(super) fn new(text: &'static str, tables: &[&'static [Field<R>]]) -> Self {
+        let fields = || tables.iter().copied().flatten();
+        let find = |name: &str| fields().find(|field| field.name == name).expect("a test reads each template");
+        let mut lines = Vec::new();
+        for line in text.lines() {
+            if line == "*" {
+                let keyed = |field: &Field<R>| {
+                    let own = vec![Part::Text(field.shown?), Part::Text("="), Part::Field(field.take, None)];
+                    Some(TemplateLine { is_detail: false, parts: vec![Part::Choices(vec![own])] })
+                };
+                lines.extend(fields().filter_map(keyed));
+                continue;
             }
-        };
-        let shown = template.lines().filter_map(|line| match line.strip_prefix('+') {
-            Some(line) => self.details.then_some(line),
-            None => Some(line),
-        });
-        shown
-            .map(|line| (line, expand(line, &value)))
-            .filter(|(from, to)| from.is_empty() || !to.is_empty())
-            .map(|(_, to)| to)
-            .collect()
+            let mut parts = Vec::new();
+            for (at, piece) in line.trim_start_matches('+').split(['<', '>']).enumerate() {
+                match at % 2 {
+                    0 => parts.extend(plain_parts(piece, &find, false)),
+                    _ => parts.push(Part::Choices(piece.split('|').map(|it| plain_parts(it, &find, true)).collect())),
+                }
+            }
+            lines.push(TemplateLine { is_detail: line.starts_with('+'), parts });
+        }
+        Self(lines)
+    }
+
+    /// `out`: the record so far.
+    pub(super) fn add_lines(&self, out: &mut String, record: &R, form: &Form) {
+        for line in self.0.iter().filter(|line| form.details || !line.is_detail) {
+            let before = out.len();
+            if before != 0 {
+                out.push_str(form.gap());
+            }
+            let start = out.len();
+            add_parts(out, &line.parts, record, form);
+            if out.len() == start {
+                out.truncate(before);
+            }
+        }
     }
 }
 
-/// The value of a name as text, or the field's own text for a missing value.
-type Lookup<'a> = dyn Fn(&str, Option<&str>) -> Result<String, &'static str> + 'a;
-
-fn expand(line: &str, value: &Lookup<'_>) -> String {
-    let mut out = String::new();
-    for (at, part) in line.split(['<', '>']).enumerate() {
-        if at % 2 == 0 {
-            out += &names(part, &|name, none| value(name, none).or_else(|absent| Ok(absent.to_owned())))
-                .unwrap_or_default();
-        } else {
-            out += &part.split('|').find_map(|part| names(part, value).ok()).unwrap_or_default();
-        }
-    }
-    out
+fn plain_parts<R: Record>(
+    text: &'static str,
+    find: &impl Fn(&str) -> &'static Field<R>,
+    is_choice: bool,
+) -> Vec<Part<R>> {
+    let part = |(at, piece): (usize, &'static str)| match piece.split_once(':') {
+        _ if at % 2 == 0 => Part::Text(piece),
+        Some((name, none)) => Part::Field(find(name).take, Some(none)),
+        None => Part::Field(find(piece).take, (!is_choice).then_some(find(piece).absent)),
+    };
+    text.split(['{', '}']).enumerate().filter(|(_, piece)| !piece.is_empty()).map(part).collect()
 }
 
-/// Replaces each `{Name}`; an error where one has no value.
-fn names(part: &str, value: &Lookup<'_>) -> Result<String, &'static str> {
-    let mut out = String::new();
-    for (at, piece) in part.split(['{', '}']).enumerate() {
-        match piece.split_once(':') {
-            _ if at % 2 == 0 => out += piece,
-            _ if piece.is_empty() => {}
-            Some((name, none)) => out += &value(name, Some(none))?,
-            None => out += &value(piece, None)?,
+/// Returns false, and adds nothing, if a field lacks the value that it needs.
+fn add_parts<R: Record>(out: &mut String, parts: &[Part<R>], record: &R, form: &Form) -> bool {
+    let start = out.len();
+    for part in parts {
+        match part {
+            Part::Text(text) => out.push_str(text),
+            Part::Field(take, none) => match (record.value(*take), none) {
+                (Value::Absent, None) => {
+                    out.truncate(start);
+                    return false;
+                }
+                (value, none) => out.push_str(&printable(&form.printer.text(value, none.unwrap_or_default()))),
+            },
+            Part::Choices(choices) => _ = choices.iter().any(|parts| add_parts(out, parts, record, form)),
         }
     }
-    Ok(out)
+    true
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::records::{JOBS, Job};
 
     #[test]
     fn parts_without_a_value_are_left_out_or_replaced() {
-        let value = |name: &str, none: Option<&str>| match (name, none) {
-            ("A", _) => Ok("1".to_owned()),
-            (_, Some(none)) => Ok(none.to_owned()),
-            (_, None) => Err("(null)"),
-        };
-        let told = |line| expand(line, &value);
-        assert_eq!(told("a={A} b={B} c={B:N/A} {}"), "a=1 b=(null) c=N/A ");
-        assert_eq!(told("x< b={B}>< a={A}>"), "x a=1");
-        assert_eq!(told("<b={B}|a={A}> <b={B}|c={B:0}>"), "a=1 c=0");
-        assert_eq!(told("<b={B}>"), "");
+        let mut job = Job::default();
+        (job.row.job_id, job.spec.request.tres_per_node) = (1, "gres:gpu:2".into());
+        let form = Form::new(0, TimeZone::UTC, TimeFormat::Standard);
+        let told = |text| form.print(&Template::new(text, &[JOBS.fields]), &job).trim_end_matches('\n').to_owned();
+        assert_eq!(told("a={JobID} b={QOS} c={QOS:N/A} {}"), "a=1 b=(null) c=N/A ");
+        assert_eq!(told("x< b={QOS}>< a={JobID}>"), "x a=1");
+        assert_eq!(told("<b={QOS}|a={JobID}> <b={QOS}|c={QOS:0}>"), "a=1 c=0");
+        assert_eq!(told("x\n<b={QOS}>\n+details\n*"), "x\n   TresPerNode=gres/gpu:2");
     }
 }

@@ -80,6 +80,10 @@ pub(crate) const JOB: &[Bound<JobSpec>] = &[
     bound!("dependency list", DEPENDENCY_TERMS_MAX, "each is looked at when the job it names changes", |job| {
         job.dependency.as_ref().map_or(0, |dependency| dependency.terms.len())
     }),
+    bound!("binding and frequency of GPUs", PATH_BYTES_MAX, SHOWN, |job| job
+        .tuning
+        .as_ref()
+        .map_or(0, prost::Message::encoded_len)),
     bound!("resource limits", 64, "Linux has 16", |job| job.exec.rlimits.len()),
     bound!("options, arguments and texts together", JOB_BYTES_MAX, SHOWN, prost::Message::encoded_len),
 ];

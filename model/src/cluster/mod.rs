@@ -55,7 +55,9 @@ pub use commands::step::layout::TASKS_ON_NODE_MAX;
 pub use duties::dispatch;
 pub use duties::due::DUE_MAX;
 pub use duties::fences::FenceDuty;
-pub use level::{FEATURE_LEVEL_MAX, FIRST_LEVEL, POLICY_LEVEL, PROOF_LEVEL, UPKEEP_LEVEL, setting_beyond};
+pub use level::{
+    DIALECT_LEVEL, FEATURE_LEVEL_MAX, FIRST_LEVEL, POLICY_LEVEL, PROOF_LEVEL, UPKEEP_LEVEL, setting_beyond,
+};
 pub use lifecycle::blobs::BLOB_BYTES_MAX;
 pub use lifecycle::ending::REQUEUE_DELAY_MS;
 pub use lifecycle::mail;

@@ -45,6 +45,8 @@ pub struct Partition {
     pub allow_qos: Option<Vec<String>>,
     /// `DenyQos`
     pub deny_qos: Vec<String>,
+    /// Whether these four lists name an account or a QOS in any case.
+    pub ignores_case: bool,
     /// `QOS`: its limits hold in this partition; empty: none.
     pub qos: String,
     /// `PriorityTier`
@@ -111,6 +113,7 @@ impl Partition {
             deny_accounts: conf.deny_accounts.clone(),
             allow_qos: only(&conf.allow_qos),
             deny_qos: conf.deny_qos.clone(),
+            ignores_case: false,
             qos: conf.qos.clone().unwrap_or_default().to_lowercase(),
             priority_tier: conf.priority_tier,
             priority_job_factor: conf.priority_job_factor,
@@ -130,6 +133,11 @@ impl Partition {
             conf: Some(conf.clone()),
             overrides: BTreeMap::new(),
         }
+    }
+
+    /// Whether one of its lists of accounts or QOS has `name`.
+    pub(crate) fn lists(&self, list: &[String], name: &str) -> bool {
+        list.iter().any(|it| it == name || (self.ignores_case && it.to_lowercase() == name.to_lowercase()))
     }
 
     /// `OverSubscribe=EXCLUSIVE`
@@ -157,6 +165,7 @@ impl Partition {
             deny_accounts: Vec::new(),
             allow_qos: None,
             deny_qos: Vec::new(),
+            ignores_case: false,
             qos: String::new(),
             priority_tier: 1,
             priority_job_factor: 1,

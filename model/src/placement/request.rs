@@ -15,6 +15,7 @@ use crate::placement::constraint::Constraint;
 use crate::placement::features::Features;
 use crate::placement::{cores, gres};
 use crate::policy::memory::{Memory, memory};
+use crate::policy::named_nodes::NamedNodes;
 use crate::policy::partition::node_counts;
 use crate::policy::{Denial, takes_user_nodes, takes_whole_nodes};
 use crate::resources::licenses;
@@ -82,9 +83,7 @@ pub(crate) struct ResourceRequest {
 impl ResourceRequest {
     pub(crate) fn of(request: &Request, partition: &InventoryPartition, inventory: &Inventory) -> Result<Self, Denial> {
         let rules = &partition.rules;
-        let required = inventory.positions_of(&request.required_nodes).ok_or(Denial::NodeName)?;
-        // Excluded nodes that do not exist are ignored.
-        let excluded = inventory.known_positions_of(&request.excluded_nodes);
+        let NamedNodes { required, excluded } = NamedNodes::of(request, inventory).ok_or(Denial::NodeName)?;
         let one = if inventory.select.one_task_per_core { 1 } else { u32::MAX };
         let per_socket = gres::parse(&request.tres_per_socket).map_err(|_| Denial::Gres)?;
         let mut per_job = gres::parse(&request.tres_per_job).map_err(|_| Denial::Gres)?;

@@ -6,6 +6,7 @@ use muster_proto::durable::{Allocation, NodeAllocation, Request};
 
 use crate::config::Partition;
 use crate::inventory::{Inventory, InventoryPartition};
+use crate::policy::named_nodes::NamedNodes;
 use crate::policy::partition::{node_counts, wanted_cpus};
 use crate::policy::reserved::Stay;
 use crate::policy::{Conflict, Denial, Occupants, takes_user_nodes, takes_whole_nodes};
@@ -70,10 +71,15 @@ fn check_size(request: &Request, rules: &Partition, allocation: &Allocation) -> 
 
 fn check_names(request: &Request, inventory: &Inventory, allocation: &Allocation) -> Result<(), Denial> {
     let has = |position: &u32| allocation.nodes.iter().any(|share| share.node == inventory.node(*position).index);
-    let required = inventory.positions_of(&request.required_nodes).ok_or(Denial::AllocationNames)?;
-    // Excluded nodes that do not exist any more are ignored.
-    let excluded = inventory.known_positions_of(&request.excluded_nodes);
-    if required.iter().all(has) && !excluded.iter().any(has) { Ok(()) } else { Err(Denial::AllocationNames) }
+    let NamedNodes { required, excluded } = NamedNodes::of(request, inventory).ok_or(Denial::AllocationNames)?;
+    let is_excluded = |share: &NodeAllocation| {
+        inventory.position_of(share.node).is_some_and(|it| excluded.binary_search(&it).is_ok())
+    };
+    if required.iter().all(has) && !allocation.nodes.iter().any(is_excluded) {
+        Ok(())
+    } else {
+        Err(Denial::AllocationNames)
+    }
 }
 
 fn check_free(share: &NodeAllocation, free: &NodeFree, inventory: &Inventory) -> Result<(), Conflict> {

@@ -13,6 +13,7 @@ pub mod cores;
 pub mod deadline;
 pub mod limit;
 pub mod memory;
+pub(crate) mod named_nodes;
 pub mod partition;
 pub mod preemption;
 pub mod priority;

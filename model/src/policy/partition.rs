@@ -64,7 +64,7 @@ pub fn admits_groups(groups: &[String], rules: &Partition) -> bool {
 /// Whether the account and the QOS may use the partition. Without accounting, jobs have no QOS.
 pub fn admits_account(class: &JobClass, rules: &Partition) -> Result<(), Denial> {
     let allows = |allowed: &Option<Vec<String>>, denied: &[String], name: &String| {
-        allowed.as_ref().is_none_or(|names| names.contains(name)) && !denied.contains(name)
+        allowed.as_ref().is_none_or(|names| rules.lists(names, name)) && !rules.lists(denied, name)
     };
     if !allows(&rules.allow_accounts, &rules.deny_accounts, &class.account) {
         return Err(Denial::Account);
@@ -83,7 +83,7 @@ pub fn account_text(denial: Denial, class: &JobClass, rules: &Partition) -> Stri
         _ => return String::new(),
     };
     let why = match allowed {
-        Some(allowed) if !allowed.contains(own) => format!("{} allows {} not {own}", rules.name, allowed.join(",")),
+        Some(allowed) if !rules.lists(allowed, own) => format!("{} allows {} not {own}", rules.name, allowed.join(",")),
         _ => format!("{} denies {} including {own}", rules.name, denied.join(",")),
     };
     format!("Job's {what} not permitted to use this partition ({why})")

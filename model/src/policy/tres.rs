@@ -22,12 +22,28 @@ pub fn requested(request: &Request, partition: Option<&InventoryPartition>, inve
         Memory::PerCpu(mib) => mib.saturating_mul(cpus),
         Memory::All => partition.map_or(0, |partition| partition.least_node.1).saturating_mul(nodes),
     };
-    let gpus =
-        gres.iter().filter(|(kind, _)| kind.name == "gpu").fold(0_u64, |sum, (_, count)| sum.saturating_add(*count));
-    let mem_mib = mem_mib.max(request.mem_per_gres_mib.saturating_mul(gpus));
+    let mem_mib = mem_mib.max(request.mem_per_gres_mib.saturating_mul(gpus(&gres)));
     let tres = Tres { cpus, mem_mib, nodes, gres, licenses: licenses::held(&request.licenses), billing: 0 };
     let billing = partition.map_or(cpus, |partition| billing(&tres, &partition.rules, inventory));
     Tres { billing, ..tres }
+}
+
+/// What listings show as requested. It includes the nodes that follow from `--ntasks-per-node`, and the CPUs of `--cpus-per-gpu`.
+pub fn expected(request: &Request, partition: Option<&InventoryPartition>, inventory: &Inventory) -> Tres {
+    let (counts_tasks, cpus_per_gpu) =
+        (request.ntasks_per_node != 0 && request.max_nodes == 0, request.options().cpus_per_gpu);
+    if !counts_tasks && cpus_per_gpu == 0 {
+        return requested(request, partition, inventory);
+    }
+    let min_nodes = if counts_tasks { expected_nodes(request, partition, inventory) } else { request.min_nodes.max(1) };
+    let cpus = gpus(&requested_gres(request, min_nodes.into())).saturating_mul(cpus_per_gpu.into());
+    let min_cpus_per_node =
+        request.min_cpus_per_node.max(cpus.div_ceil(min_nodes.into()).try_into().unwrap_or(u32::MAX));
+    requested(&Request { min_nodes, min_cpus_per_node, ..request.clone() }, partition, inventory)
+}
+
+fn gpus(gres: &BTreeMap<GresKind, u64>) -> u64 {
+    gres.iter().filter(|(kind, _)| kind.name == "gpu").fold(0, |sum, (_, count)| sum.saturating_add(*count))
 }
 
 /// `--gpus=4 --gpus-per-node=2` means the same devices twice, so the highest number counts.

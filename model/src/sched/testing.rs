@@ -203,6 +203,7 @@ fn partition(text: &str, index: &BTreeMap<String, u32>) -> Partition {
         min_nodes: number("MinNodes").unwrap_or(0),
         max_nodes: number("MaxNodes"),
         max_cpus_per_node: number("MaxCPUsPerNode"),
+        ignores_case: true,
         root_only: false,
         disable_root_jobs: false,
         allow_groups: None,

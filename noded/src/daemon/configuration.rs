@@ -238,7 +238,7 @@ pub(super) fn slurm_conf(flags: &Flags) -> Result<PathBuf> {
 
 /// Reads this host's own files.
 pub(super) fn read_own_files(path: &Path) -> Parsed {
-    let read = |path: &str| std::fs::read_to_string(path).map_err(|e| e.to_string());
+    let read = |path: &str| muster_channel::read_configuration(path).map_err(|e| e.to_string());
     conf::parse(&read, &path.to_string_lossy())
 }
 

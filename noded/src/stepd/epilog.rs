@@ -1,5 +1,7 @@
 //! Task epilogs: the site's and the step's own, as the user, once for each task.
 
+use std::rc::Rc;
+
 use nix::sys::signal::Signal;
 use nix::unistd::Pid;
 use tokio::signal::unix::Signal as Signals;
@@ -18,7 +20,7 @@ const ALL_AFTER_END_MAX: Duration = Duration::from_secs(30);
 const KILL_MAX: Duration = Duration::from_secs(2);
 
 /// Runs them one after the other. Runs none if a task could not be killed, or once the node's lease has ended.
-pub(super) async fn run_all(state: &StepState, context: &TaskContext<'_>, children: &mut Signals) {
+pub(super) async fn run_all(state: &Rc<StepState>, context: &TaskContext<'_>, children: &mut Signals) {
     if state.tasks.has_live() {
         return;
     }
@@ -38,7 +40,7 @@ pub(super) async fn run_all(state: &StepState, context: &TaskContext<'_>, childr
 }
 
 /// Lets the runtime remove the container of each task, within the time of an epilog.
-pub(super) async fn remove_containers(state: &StepState, context: &TaskContext<'_>, children: &mut Signals) {
+pub(super) async fn remove_containers(state: &Rc<StepState>, context: &TaskContext<'_>, children: &mut Signals) {
     let Some(container) = &context.enclosure.container else { return };
     for task in context.plan.tasks.iter().take_while(|_| !state.has_lease_ended.get()) {
         let started = Instant::now();
@@ -54,7 +56,7 @@ pub(super) async fn remove_containers(state: &StepState, context: &TaskContext<'
 }
 
 /// Returns whether the epilog has ended.
-async fn wait(state: &StepState, program: &str, spawned: nix::Result<Pid>, children: &mut Signals) -> bool {
+async fn wait(state: &Rc<StepState>, program: &str, spawned: nix::Result<Pid>, children: &mut Signals) -> bool {
     let epilog = match spawned {
         Ok(pid) => pid.as_raw(),
         Err(e) => {
@@ -73,7 +75,7 @@ async fn wait(state: &StepState, program: &str, spawned: nix::Result<Pid>, child
 }
 
 /// Waits until the process has no entry in /proc, because it may be reaped elsewhere.
-async fn until_reaped(state: &StepState, pid: i32, children: &mut Signals) {
+async fn until_reaped(state: &Rc<StepState>, pid: i32, children: &mut Signals) {
     while state.reap() && process::read(pid).is_some() {
         children.recv().await;
     }

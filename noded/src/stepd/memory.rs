@@ -4,13 +4,20 @@ use std::rc::Rc;
 
 use muster_dialect::step::StepId;
 
+use super::plan::environment::ends_on_oom;
 use super::state::StepState;
 use super::task::notice;
 
 impl StepState {
-    /// Whether a process of this task was killed for lack of memory.
-    pub(super) fn is_out_of_memory(&self, local: usize) -> bool {
-        self.has_exceeded_memory.get() || self.oom_kills(local) > 0
+    /// Returns whether a process of this task was killed for lack of memory. With `--oom-kill-step`, that ends the others.
+    pub(super) fn on_task_end(self: &Rc<Self>, local: usize) -> bool {
+        let is_out_of_memory = self.has_exceeded_memory.get() || self.oom_kills(local) > 0;
+        if is_out_of_memory && self.launch.order.as_deref().is_some_and(ends_on_oom) {
+            // The caller has borrowed the tasks.
+            let state = self.clone();
+            tokio::task::spawn_local(async move { state.kill() });
+        }
+        is_out_of_memory
     }
 
     /// `OverMemoryKill`: kills the step if its tasks together have more than its limit.
@@ -28,8 +35,8 @@ impl StepState {
         if kills > 0 {
             self.has_exceeded_memory.set(true);
             self.report(&format!(
-                "Detected {kills} oom-kill event(s) in {}. Some of your processes may have been killed by the cgroup \
-                 out-of-memory handler.",
+                "Detected {kills} oom_kill event{} in {}. Some of the step tasks have been OOM Killed.",
+                if kills == 1 { "" } else { "s" },
                 self.name()
             ));
         }
@@ -40,7 +47,7 @@ impl StepState {
     }
 
     fn report(&self, text: &str) {
-        self.notify_user(&(notice::prefix(&self.launch.node_name) + text));
+        self.notify_user(&(notice::prefix() + text));
     }
 
     fn name(&self) -> String {

@@ -19,7 +19,7 @@ use super::stdio::exchange::Exchange;
 use super::stdio::input::Inputs;
 use super::stdio::outbox::Outbox;
 use super::task::error_file::ErrorFile;
-use super::task::notice;
+use super::task::notice::{self, Cancellation};
 use super::tasks::Tasks;
 use crate::containment::killing::kill;
 use crate::containment::logins::Logins;
@@ -126,7 +126,7 @@ impl StepState {
     }
 
     /// Reaps dead children, orphans of tasks included. Returns whether anything of the step lives.
-    pub(crate) fn reap(&self) -> bool {
+    pub(crate) fn reap(self: &Rc<Self>) -> bool {
         own_step::reap(|pid, status, used| {
             // The guard may have killed it while this process was blocked.
             if self.is_past_lease() {
@@ -136,7 +136,7 @@ impl StepState {
                 self.notice_writer.set(None);
                 self.write_notices();
             }
-            if let Some(exited) = self.tasks.on_reaped(pid, status, &used, |local| self.is_out_of_memory(local)) {
+            if let Some(exited) = self.tasks.on_reaped(pid, status, &used, |local| self.on_task_end(local)) {
                 self.narrate(|| narration::exited(pid, &exited));
                 self.outbox.push(exited);
             }
@@ -160,7 +160,7 @@ impl StepState {
     }
 
     /// The same, but returns whether a task lives.
-    pub(crate) fn reap_tasks(&self) -> bool {
+    pub(crate) fn reap_tasks(self: &Rc<Self>) -> bool {
         self.reap();
         self.tasks.has_live()
     }
@@ -223,7 +223,7 @@ impl StepState {
             return;
         }
         match self.is_batch {
-            true => self.notify_user(&format!("{}{text}", notice::prefix(&self.launch.node_name))),
+            true => self.notify_user(&format!("{}{text}", notice::prefix())),
             false => self.outbox.push(from_tasks::Body::Notice(format!("srun: {text}"))),
         }
     }
@@ -317,7 +317,12 @@ impl StepState {
         if has_live_task && (self.is_batch || !end.whole || position == 0) {
             let cause = EndCause::try_from(end.cause).unwrap_or(EndCause::None);
             let now_ms = muster_channel::Platform::real().wall_ms;
-            self.notify_user(&notice::ended(&self.launch.node_name, &self.title, cause, now_ms()));
+            let how = match self.launch.spec().is_some_and(|spec| spec.kill_on_bad_exit) {
+                _ if end.at_once => Cancellation::Killed,
+                true if !end.whole => Cancellation::TaskFailure,
+                _ => Cancellation::Terminated,
+            };
+            self.notify_user(&notice::ended(&self.launch.node_name, &self.title, cause, how, now_ms()));
         }
     }
 

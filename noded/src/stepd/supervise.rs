@@ -113,7 +113,7 @@ pub(super) async fn end_all(state: &Rc<StepState>) {
     state.launch.cgroups().inspect(|cgroups| cgroups.remove());
 }
 
-async fn kill_all(state: &StepState) {
+async fn kill_all(state: &Rc<StepState>) {
     let reap = || {
         state.launch.cgroups().inspect(|cgroups| cgroups.kill());
         state.logins().iter().for_each(|process| process.signal(nix::libc::SIGKILL));
@@ -248,7 +248,7 @@ async fn start_and_wait(
     Ok(readers.unwrap_or_default())
 }
 
-async fn until_notice_written(state: &StepState, children: &mut Signal) {
+async fn until_notice_written(state: &Rc<StepState>, children: &mut Signal) {
     while state.reap() && state.is_writing_notice() {
         children.recv().await;
     }

@@ -154,7 +154,7 @@ async fn cancelled_step(at_once: bool, signal: u32) {
     let end = EndStep { step_id: 4, cause: EndCause::Cancelled as i32, kill_wait_s: 30, at_once };
     leader.order(100, 1, order::Body::EndStep(end)).await;
     let received = srun.receive().await;
-    assert!(received.notices[0].starts_with("slurmstepd-n1: error: *** STEP 12.4 ON n1 CANCELLED AT "), "{received:?}");
+    assert!(received.notices[0].contains("] error: *** STEP 12.4 ON n1 CANCELLED AT "), "{received:?}");
     assert_eq!(received.exits, [(0, signal)]);
     node.stop().await;
 }
@@ -165,7 +165,7 @@ async fn a_missing_program_gives_slurms_message() {
     let (mut leader, node) = prepared(&place).await;
     leader.order(100, 1, order::Body::LaunchStep(step(&place.work(), 0, 1, &["/no/such/program"]))).await;
     let received = attach(&node, me(), 0, 0, false).await.receive().await;
-    assert_eq!(received.err, "slurmstepd-n1: error: execve(): /no/such/program: No such file or directory\n");
+    assert!(received.err.ends_with("] error: execve(): /no/such/program: No such file or directory\n"), "{received:?}");
     assert_eq!(received.over, Some(0x200));
     node.stop().await;
 }
@@ -178,8 +178,8 @@ async fn a_missing_directory_is_replaced_by_tmp() {
     launch.spec.as_mut().unwrap().exec.work_dir = "/nosuch".into();
     leader.order(100, 1, order::Body::LaunchStep(launch)).await;
     let received = attach(&node, me(), 0, 0, false).await.receive().await;
-    let line = "slurmstepd-n1: error: couldn't chdir to `/nosuch': No such file or directory: going to /tmp instead\n";
-    assert_eq!((received.of(0), received.err), ("/tmp\n".into(), line.repeat(2)));
+    let line = "] error: couldn't chdir to `/nosuch': No such file or directory: going to /tmp instead\n";
+    assert_eq!((received.of(0), received.err.matches(line).count()), ("/tmp\n".into(), 2));
     node.stop().await;
 }
 

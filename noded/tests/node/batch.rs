@@ -96,7 +96,7 @@ async fn a_cancelled_job_leaves_no_process_behind() {
     let pid = fs::read_to_string(&escaped).unwrap();
     assert!(!std::path::Path::new("/proc").join(pid.trim()).exists());
     let output = fs::read_to_string(place.work().join("slurm-12.out")).unwrap();
-    assert!(output.contains("slurmstepd-n1: error: *** JOB 12 ON n1 CANCELLED AT "), "{output}");
+    assert!(output.contains("] error: *** JOB 12 ON n1 CANCELLED AT "), "{output}");
     node.stop().await;
 }
 
@@ -149,12 +149,11 @@ async fn output_that_cannot_be_opened_ends_the_job_as_slurm_does() {
     leader.order(100, 1, prepare(&place.work())).await;
     leader.prepared().await;
     let mut launch = batch(&place.work(), "#!/bin/sh\ntrue\n");
-    launch.job.as_mut().unwrap().exec.std_out = "nosuch/%x.%j".into();
+    launch.job.as_mut().unwrap().exec.std_out = "/dev/null/%x.%j".into();
     leader.order(100, 1, order::Body::LaunchStep(launch)).await;
     let exit = leader.exit().await;
     assert_eq!(exit.exit.wait_status, 53);
-    let path = place.work().join("nosuch/job.12");
-    assert_eq!(exit.exit.error, format!("Could not open stdout file {}: No such file or directory", path.display()));
+    assert_eq!(exit.exit.error, "Could not open stdout file /dev/null/job.12: Not a directory");
     node.stop().await;
 }
 
@@ -169,7 +168,10 @@ async fn a_missing_interpreter_gives_slurms_message() {
     leader.order(100, 1, order::Body::LaunchStep(batch(&place.work(), script))).await;
     assert_eq!(leader.exit().await.exit.wait_status, 0x200);
     let output = fs::read_to_string(place.work().join("slurm-12.out")).unwrap();
-    assert_eq!(output, "slurmstepd-n1: error: execve(): bad interpreter(/no/such/shell): No such file or directory\n");
+    assert!(
+        output.ends_with("] error: execve(): bad interpreter(/no/such/shell): No such file or directory\n"),
+        "{output}"
+    );
     node.stop().await;
 }
 

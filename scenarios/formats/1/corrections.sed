@@ -7,3 +7,7 @@ s/\|CANCELLED by 0\|0:15\|/|CANCELLED by 0|0:0|/
 s/^(3\.batch\|FAILED\|cpu=1,)/\1gres\/gpu=1,/
 # Elapsed was a second less than End less Start.
 s/^((1|1\.batch|1\.0|2)\|[^|]*\|[a-z]+=[^|]*)\|0\|/\1|1|/
+# Texts of Slurm 22.05.
+s/\|gres:gpu:/|gres\/gpu:/
+# sacct showed CPUs for a job that never had any.
+s/\|[0-9]+(\|None assigned\|)/|0\1/

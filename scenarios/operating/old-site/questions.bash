@@ -17,8 +17,9 @@ ask_accounts() {
 }
 
 # The fields that Slurm 22.05 fills otherwise than later versions are not asked for: Start of a job that never ran.
+# Later versions list a job that was never eligible only by its id.
 ask_jobs() {
-  local sacct=(sacct -anP -S 2024-01-01 -E now -s CA,CD,F,RQ) fields
+  local sacct=(sacct -anP -S 2024-01-01 -E now -s CA,CD,F,RQ -j "$(seq -s, 5000 5099)") fields
   for fields in jobidraw,jobname,user,uid,group,account,qos,wckey,partition,state,exitcode,derivedexitcode,comment \
     submit,eligible,end,elapsed,cputime,timelimit,priority,workdir \
     nodelist,alloctres,reqtres,reqmem,ncpus,nnodes,ntasks,layout \
@@ -50,5 +51,5 @@ ask_all() {
 }
 
 # Without the lines that differ for a reason: Muster prints a line end in a name as "?", and adds up the CPU time of a job
-# from those of its steps, which sacct has rounded.
-comparable() { grep -Ev '^(5001\|5001\|two|lines\||[^.|]*\|[0-9:]*\.[0-9]*\|)' "$@"; }
+# from those of its steps, which sacct has rounded. Slurm 22.05 shows CPUs for a job that never ran.
+comparable() { grep -Ev '^(5001\|5001\|two|lines\||[^.|]*\|[0-9:]*\.[0-9]*\||[^|]*\|None assigned\|)' "$@"; }

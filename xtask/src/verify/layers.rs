@@ -34,10 +34,10 @@ const LAYERS: &[(&str, &str)] = &[
     ),
     (
         "channel/src",
-        "connections, descriptors, groups, names, programs, session_tokens, symlinks ← credentials, log, peers ← home, network \
+        "connections, descriptors, files, groups, names, programs, session_tokens, symlinks, time_zone ← credentials, log, peers ← home, network \
          ← platform, server ← client, tls ← joining",
     ),
-    ("fields/src", "value ← field ← records ← json, text; request"),
+    ("fields/src", "key, request, value ← field ← records ← json, text"),
     ("cli/src", "connect ← listing, request ← commands"),
 ];
 

@@ -5,12 +5,16 @@ use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::thread;
 use std::time::Duration;
 
+use muster_channel::{OddBytes, read_text};
 use muster_proto::durable::{ConfigFile, ConfigFiles};
 use muster_simulate::{Progress, Report, Runs, Setting, Trace, page, simulate_all, table};
 
 use super::{print, told};
 use crate::commands::sacctmgr::rehearse;
 use crate::connect::Site;
+
+/// Largest trace, bytes: about five million jobs.
+const TRACE_BYTES_MAX: usize = 1 << 30;
 
 pub(super) const USAGE: &str = "\
 Usage: muster simulate [--conf FILE] [--sacctmgr COMMAND]... [--with CHANGES]... [--html FILE] [--json] TRACE
@@ -117,12 +121,12 @@ fn setting(site: &Site, trace: &Trace, accounts: &[&str], changes: &str) -> Resu
 }
 
 fn text_of(path: &str) -> Result<String, String> {
-    let mut text = String::new();
-    let read = match path {
-        "-" => io::stdin().read_to_string(&mut text).map(drop),
-        _ => std::fs::read_to_string(path).map(|whole| text = whole),
+    let read = |from: &mut dyn Read| read_text(from, TRACE_BYTES_MAX, OddBytes::Anywhere);
+    let text = match path {
+        "-" => read(&mut io::stdin()),
+        _ => std::fs::File::open(path).and_then(|mut file| read(&mut file)),
     };
-    read.map(|()| text).map_err(|error| format!("{path}: {error}"))
+    text.map_err(|error| format!("{path}: {error}"))
 }
 
 fn simulate_with_progress(settings: &[Setting], trace: &Trace) -> Vec<Runs> {

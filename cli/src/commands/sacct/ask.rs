@@ -7,6 +7,7 @@ use muster_fields::text::Durations;
 use muster_proto::durable::{JobRow, JobTarget};
 use muster_proto::wire::{JobList, ListAccounting, ListHistory, reply, request};
 
+use super::filter::was_eligible;
 use super::query::HistoryQuery;
 use crate::connect::{Reach, Refusal, Reporter, to_stdout};
 use crate::listing::Options;
@@ -30,7 +31,8 @@ pub(super) async fn run(reach: &Reach, query: &HistoryQuery, options: Options<'_
     };
     let mut jobs = Job::all(list.jobs, list.now_ms, &reach.cluster);
     let period_ms = query.start_ms..=if query.end_ms == 0 { u64::MAX } else { query.end_ms };
-    jobs.retain(|job| query.filter.takes(job, &period_ms));
+    jobs.retain(|job| query.filter.takes(job, &period_ms) && (!query.jobs.is_empty() || was_eligible(job, &period_ms)));
+    jobs.iter_mut().for_each(|job| job.expands_patterns = options.parsed.has("expand-patterns"));
     if jobs.is_empty()
         && let Some(complaint) = unknown_qos(reach, query.filter.qos()).await
     {
@@ -50,11 +52,10 @@ pub(super) async fn run(reach: &Reach, query: &HistoryQuery, options: Options<'_
     let is_shown = |step| !query.allocations && (asked.is_empty() || asked.contains(&step));
     let lines = jobs.into_iter().flat_map(|job| Run::lines(job, asked.is_empty(), is_shown));
     let lines: Vec<Run> = lines.collect();
-    let text = match query.notation {
-        Some(notation) => notation.print("jobs", json::runs(&lines), &reach.cluster),
-        None => query.listing.print(&lines, &options.printer(list.now_ms, Durations::Long)),
-    };
-    u8::from(!to_stdout(&text))
+    match query.notation {
+        Some(notation) => notation.print(reach, |out| json::runs(out, &lines)),
+        None => u8::from(!to_stdout(&query.listing.print(&lines, &options.printer(list.now_ms, Durations::Long)))),
+    }
 }
 
 /// `whole`: the value of `--whole-hetjob`. With `no` an id means only one component, else any component means all.

@@ -2,7 +2,7 @@
 
 use std::ops::RangeInclusive;
 
-use muster_dialect::state::{JobState, StateFilter};
+use muster_dialect::state::{JobState, Reason, StateFilter};
 use muster_dialect::time::TimeLimit;
 use muster_fields::records::{Job, JobFilter, has_begun};
 
@@ -70,6 +70,12 @@ impl RunFilter {
             && self.cpus.contains(&job.info.num_cpus)
             && self.time_limits_s.contains(&job.info.effective_time_limit_s)
     }
+}
+
+/// sacct(1): a question by time lists the jobs that were eligible to run by the end of the period.
+pub(super) fn was_eligible(job: &Job, period_ms: &RangeInclusive<u64>) -> bool {
+    let waits_for_tasks = job.row.reason == u32::from(Reason::JobArrayTaskLimit.code());
+    has_begun(&job.row) || ((1..=job.now_ms.min(*period_ms.end())).contains(&job.row.eligible_ms) && !waits_for_tasks)
 }
 
 fn is_named<T: PartialEq>(wanted: &[T], own: &T) -> bool {

@@ -21,7 +21,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
         Err(code) => return code,
     };
     let options = Options { parsed: &parsed, variables: &Variables::of_this_process() };
-    if let Some(text) = options.help(HISTORY, SQUEUE_STATES) {
+    if let Some(text) = options.help(&HISTORY, SQUEUE_STATES) {
         return u8::from(!to_stdout(&text));
     }
     let query = match HistoryQuery::read(options, now_ms()) {

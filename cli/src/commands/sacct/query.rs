@@ -125,5 +125,6 @@ fn window(parsed: &Parsed, by_id: bool, by_state: bool, now_ms: u64) -> Result<(
         (None, _, true) => now_ms,
         _ => midnight,
     };
-    Ok((from, end.unwrap_or(0)))
+    // sacct(1), DEFAULT TIME WINDOW: states with a start alone are those of that second.
+    Ok((from, end.or(start.filter(|_| by_state).map(|start| start + 999)).unwrap_or(0)))
 }

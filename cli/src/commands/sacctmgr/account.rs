@@ -6,7 +6,6 @@ use muster_proto::durable::{AddAccounts, AssociationFilter, AssociationSettings,
 
 use super::association;
 use super::conditions::{Conditions, Key, Known};
-use super::directory::ROOT;
 use super::list::{is_association_meant, matching_accounts};
 use super::session::{Session, Statement, is_reset, lines};
 use super::settings;
@@ -54,7 +53,11 @@ pub(super) fn add(session: &Session, words: &[Word]) -> Result<(), Stop> {
     change.settings = Some(settings).filter(|settings| *settings != AssociationSettings::default());
     let plan = session.plan(vec![Change::AddAccounts(change.clone())], "adding accounts")?;
     match plan.names(Kind::Account) {
-        added if added.is_empty() => Err(Stop::told(" Nothing new added.")),
+        added if added.is_empty() => {
+            let cluster = &session.site.config.cluster_name;
+            let line = |name| format!(" Already existing account {name} on cluster {cluster}");
+            Err(Stop::told(change.names.iter().map(line).collect::<Vec<_>>().join("\n")))
+        }
         added => plan.commit(&added_text(&added, &change, &session.site.config.cluster_name)),
     }
 }
@@ -70,18 +73,16 @@ fn is_description(word: &Word) -> bool {
 fn added_text(added: &[String], change: &AddAccounts, cluster: &str) -> String {
     let description = change.description.as_deref().unwrap_or("Account Name");
     let organization = change.organization.as_deref().unwrap_or("Parent/Account Name");
-    let association = |name: &String| format!("  A = {name:<10.10} C = {cluster:<10.10}\n");
+    let association = |name: &String| format!("  C = {cluster:<10} A = {name:<20}\n");
     let associations: String = added.iter().map(association).collect();
     let mut text = format!(
         " Adding Account(s)\n{} Settings\n  Description     = {description}\n  Organization    = {organization}\n \
-         Associations\n{associations}",
+         Associations =\n{associations}",
         lines(added),
     );
-    if *change != (AddAccounts { names: change.names.clone(), ..AddAccounts::default() }) {
-        let parent = if change.parent.is_empty() { ROOT } else { &change.parent };
-        text += " Settings\n";
-        text += &settings::shown(&change.settings.clone().unwrap_or_default(), Some(parent));
-    }
+    let parent = Some(change.parent.as_str()).filter(|parent| !parent.is_empty());
+    text += " Settings\n";
+    text += &settings::shown(&change.settings.clone().unwrap_or_default(), parent);
     text
 }
 

@@ -23,7 +23,7 @@ pub(super) fn modified_text(plan: &Plan<'_>, (what, kind): (&str, Kind), associa
 fn modified(cluster: &str, effect: &AccountingEffect) -> String {
     let AccountingEffect { account, user, parent, .. } = effect;
     match (user.is_empty(), parent.is_empty()) {
-        (false, _) => format!("  C = {cluster:<10} A = {account:<20} U = {user:<9}{}\n", partition(effect, 0)),
+        (false, _) => format!("  C = {cluster:<10} A = {account:<20} U = {user:<9}{}\n", partition(effect)),
         (true, false) => format!("  C = {cluster:<10} A = {account} of {parent}\n"),
         (true, true) => format!("  C = {cluster:<10} A = {account}\n"),
     }
@@ -32,17 +32,17 @@ fn modified(cluster: &str, effect: &AccountingEffect) -> String {
 /// `  C = pol        A = physics    U = alice    `
 pub(super) fn deleted(cluster: &str, effect: &AccountingEffect) -> String {
     let AccountingEffect { account, user, .. } = effect;
-    format!("  C = {cluster:<10} A = {account:<10} U = {user:<9}{}\n", partition(effect, 0))
+    format!("  C = {cluster:<10} A = {account:<10} U = {user:<9}{}\n", partition(effect))
 }
 
-/// `  U = alice     A = physics    C = pol       `
+/// `  C = pol        A = physics              U = alice    `
 pub(super) fn added(cluster: &str, effect: &AccountingEffect) -> String {
     let AccountingEffect { account, user, .. } = effect;
-    let partition = partition(effect, 10);
-    format!("  U = {user:<9.9} A = {account:<10.10} C = {cluster:<10.10}{partition}\n")
+    let partition = partition(effect);
+    format!("  C = {cluster:<10} A = {account:<20} U = {user:<9}{partition}\n")
 }
 
-fn partition(effect: &AccountingEffect, width: usize) -> String {
+fn partition(effect: &AccountingEffect) -> String {
     let name = &effect.partition;
-    if name.is_empty() { String::new() } else { format!(" P = {name:<width$}") }
+    if name.is_empty() { String::new() } else { format!(" P = {name}") }
 }

@@ -2,8 +2,9 @@
 
 use std::fmt::Write;
 
+use muster_dialect::time;
 use muster_fields::records::{admin_level, tres_text};
-use muster_proto::durable::{AccountRow, AdminLevel, LimitKind, UserRow};
+use muster_proto::durable::{AccountRow, AdminLevel, Limit, LimitKind, QosRow, UserRow};
 
 use super::directory::{Directory, Member, Order, ROOT};
 use super::list::require_level;
@@ -33,6 +34,22 @@ const LIMITS: [(LimitKind, &str); 14] = [
     (LimitKind::MaxJobsAccrue, "MaxJobsAccrue"),
     (LimitKind::MaxSubmitJobs, "MaxSubmitJobs"),
     (LimitKind::MaxWallPerJob, "MaxWallDurationPerJob"),
+];
+
+/// Those that only a QOS has, or has under another name.
+const QOS_LIMITS: [(LimitKind, &str); 12] = [
+    (LimitKind::MaxJobsPerAccount, "MaxJobsPA"),
+    (LimitKind::MaxJobs, "MaxJobsPU"),
+    (LimitKind::MaxJobsAccruePerAccount, "MaxJobsAccruePA"),
+    (LimitKind::MaxJobsAccrue, "MaxJobsAccruePU"),
+    (LimitKind::MaxSubmitJobsPerAccount, "MaxSubmitJobsPA"),
+    (LimitKind::MaxSubmitJobs, "MaxSubmitJobsPU"),
+    (LimitKind::MaxTresPerAccount, "MaxTRESPerAccount"),
+    (LimitKind::MaxTresPerUser, "MaxTRESPerUser"),
+    (LimitKind::MaxTresRunMinsPerAccount, "MaxTRESRunMinsPerAccount"),
+    (LimitKind::MaxTresRunMinsPerUser, "MaxTRESRunMinsPerUser"),
+    (LimitKind::MinPrioThreshold, "MinPrioThreshold"),
+    (LimitKind::MinTresPerJob, "MinTRESPerJob"),
 ];
 
 pub(super) fn run(session: &Session, words: &[Word]) -> Result<(), Stop> {
@@ -70,9 +87,53 @@ pub(super) fn run(session: &Session, words: &[Word]) -> Result<(), Stop> {
 fn text(directory: &Directory) -> String {
     let root = directory.own(ROOT).cloned().unwrap_or_default();
     let in_force = Member { row: root.in_force, ..Member::default() };
-    let mut text = format!("Cluster - '{}'{}\n", directory.cluster, settings(&in_force));
+    let mut text: String = directory.qos.values().map(|row| qos_line(row)).collect();
+    // A QOS may preempt one that comes after it.
+    for row in directory.qos.values().filter(|row| !row.preempt.is_empty()) {
+        _ = writeln!(text, "QOS - '{}':Preempt='{}'", row.name, row.preempt.join(","));
+    }
+    text += &format!("Cluster - '{}'{}\n", directory.cluster, settings(&in_force));
     put_members(directory, ROOT, &mut text);
     text
+}
+
+/// Without what it may preempt.
+pub(super) fn qos_line(row: &QosRow) -> String {
+    let factor = |millionths: Option<u64>| millionths.map(|it| format!("{}.{:06}", it / 1_000_000, it % 1_000_000));
+    let given = |number: u32| (number != 0).then(|| number.to_string());
+    let word = |text: &str| (!text.is_empty()).then(|| format!("'{text}'"));
+    let options = [
+        ("Flags", word(&row.flags.join(","))),
+        ("GraceTime", given(row.grace_s)),
+        ("LimitFactor", factor(row.limit_factor)),
+        ("PreemptExemptTime", row.preempt_exempt_s.map(|seconds| format!("'{}'", time::long(seconds.into())))),
+        ("PreemptMode", word(&row.preempt_mode)),
+        ("Priority", given(row.priority)),
+        ("UsageFactor", factor(row.usage_factor)),
+        ("UsageThreshold", factor(row.usage_threshold)),
+    ];
+    let options = options.into_iter().filter_map(|(name, value)| Some(format!(":{name}={}", value?)));
+    let shared = LIMITS.into_iter().filter(|(kind, _)| QOS_LIMITS.iter().all(|(own, _)| own != kind));
+    let limits = limits(&row.limits, shared.chain(QOS_LIMITS));
+    format!(
+        "QOS - '{}':Description={}{limits}{}\n",
+        row.name,
+        description(&row.description),
+        options.collect::<String>()
+    )
+}
+
+/// In quotes that the text does not end.
+fn description(text: &str) -> String {
+    if text.contains('\'') { format!("\"{text}\"") } else { format!("'{text}'") }
+}
+
+fn limits(limits: &[Limit], names: impl IntoIterator<Item = (LimitKind, &'static str)>) -> String {
+    let option = |(kind, name)| match limits.iter().find(|limit| limit.kind() == kind)? {
+        limit if limit.tres.is_empty() => Some(format!(":{name}={}", limit.value)),
+        _ => Some(format!(":{name}={}", quoted(tres_text(limits, kind)))),
+    };
+    names.into_iter().filter_map(option).collect()
 }
 
 /// The lines of what is in an account, then those of each account below it.
@@ -99,7 +160,7 @@ fn line(directory: &Directory, member: &Member) -> String {
 }
 
 fn of_account(account: &AccountRow) -> String {
-    format!(":Description='{}':Organization='{}'", account.description, account.organization)
+    format!(":Description={}:Organization={}", description(&account.description), description(&account.organization))
 }
 
 fn of_user(directory: &Directory, user: &UserRow) -> String {
@@ -125,18 +186,12 @@ fn settings(member: &Member) -> String {
         put("DefaultQOS", format!("'{}'", row.default_qos));
     }
     put("Fairshare", if row.shares == u32::MAX { SHARES_OF_PARENT.to_owned() } else { row.shares.to_string() });
-    for (kind, name) in LIMITS {
-        match row.limits.iter().find(|limit| limit.kind() == kind) {
-            Some(limit) if limit.tres.is_empty() => put(name, limit.value.to_string()),
-            Some(_) => put(name, quoted(tres_text(&row.limits, kind))),
-            None => {}
-        }
-    }
+    text += &limits(&row.limits, LIMITS);
     if row.priority != 0 {
-        put("Priority", row.priority.to_string());
+        text += &format!(":Priority={}", row.priority);
     }
     if let Some(qos) = &row.qos {
-        put("QOS", format!("'{}'", signed(qos)));
+        text += &format!(":QOS='{}'", signed(qos));
     }
     text
 }

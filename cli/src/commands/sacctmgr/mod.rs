@@ -5,7 +5,7 @@
 //!            └────► list ──► directory: everything that the caller may see ─► lines ─► listing
 //! ```
 //!
-//! Texts, names and abbreviations are those of Slurm 22.05. The cluster decides what is allowed.
+//! Texts, names and abbreviations are those of Slurm. The cluster decides what is allowed.
 
 mod account;
 mod archive;
@@ -39,6 +39,7 @@ use muster_dialect::conf::AccountingStorage;
 use muster_dialect::options::tables::SACCTMGR;
 
 use crate::connect::Site;
+use crate::listing::Notation;
 use crate::request::command_line;
 pub(crate) use load::{OldAccounts, OldRow, take_over};
 pub(crate) use rehearsal::rehearse;
@@ -64,7 +65,12 @@ pub(crate) fn run(words: &[String]) -> u8 {
         () if parsed.has("parsable") => Layout::Ended,
         () => Layout::Columns,
     };
+    let notation = match Notation::read(&parsed) {
+        Ok(notation) => notation,
+        Err(error) => return error.report(reporter),
+    };
     let session = Session {
+        notation,
         reporter,
         site,
         immediate: parsed.has("immediate"),

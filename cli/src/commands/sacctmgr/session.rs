@@ -3,6 +3,7 @@
 use std::cell::{OnceCell, RefCell};
 
 use muster_channel::CallError;
+use muster_fields::json::Writer;
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::accounting_effect::Kind;
 use muster_proto::durable::{AccountingChange, AccountingEffect, ChangeAccounting};
@@ -16,6 +17,7 @@ use super::rehearsal;
 use super::stop::Stop;
 use super::word::Word;
 use crate::connect::{Reach, Reporter, Site, block_on, to_stdout, unexpected};
+use crate::listing::Notation;
 
 /// How lists are printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,6 +41,8 @@ pub(super) struct Session {
     pub(super) associations: bool,
     pub(super) header: bool,
     pub(super) layout: Layout,
+    /// `--json` or `--yaml`.
+    pub(super) notation: Option<Notation>,
     pub(super) reach: OnceCell<Reach>,
     /// The cluster of a simulation, which takes the place of the real one.
     pub(super) rehearsal: Option<RefCell<VirtualCluster>>,
@@ -86,6 +90,7 @@ impl Session {
             associations: false,
             header: true,
             layout: Layout::Columns,
+            notation: None,
             reach: OnceCell::new(),
             rehearsal: None,
         }
@@ -113,6 +118,14 @@ impl Session {
     /// Prints what a command is about to change. Returns whether the output is still open.
     pub(super) fn show(&self, text: &str) -> bool {
         self.rehearsal.is_some() || to_stdout(text)
+    }
+
+    /// Prints a list as JSON or YAML.
+    pub(super) fn print_data(&self, notation: Notation, members: impl FnOnce(&mut Writer<'_>)) -> Result<(), Stop> {
+        match notation.print(self.reach()?, members) {
+            0 => Ok(()),
+            code => Err(Stop::quiet(code)),
+        }
     }
 
     /// The accounts as they are now.

@@ -81,7 +81,10 @@ pub(super) fn add(session: &Session, words: &[Word]) -> Result<(), Stop> {
 }
 
 fn nothing_new() -> Stop {
-    Stop::told(" Nothing new added.")
+    Stop::told(
+        "Request didn't affect anything\nNothing added.\nMake sure the accounts requested here have been added to the \
+         system/cluster. (sacctmgr add account...)",
+    )
 }
 
 /// Asks about users that this host does not know.
@@ -125,7 +128,7 @@ fn added_text(plan: &Plan<'_>, change: &AddUsers) -> String {
         ];
         let settings: String = settings.into_iter().flatten().collect();
         if !settings.is_empty() {
-            text += &format!(" Settings =\n{settings}");
+            text += &format!(" Settings\n{settings}");
         }
     }
     let associations: String = plan.of(Kind::Association).map(|it| association::added(cluster, it)).collect();
@@ -137,7 +140,7 @@ fn added_text(plan: &Plan<'_>, change: &AddUsers) -> String {
     if !wckeys.is_empty() {
         text += &format!(" WCKeys =\n{wckeys}");
     }
-    if !associations.is_empty() {
+    if !associations.is_empty() && change.settings.is_some() {
         text += " Non Default Settings\n";
         text += &settings::shown(&change.settings.clone().unwrap_or_default(), None);
     }

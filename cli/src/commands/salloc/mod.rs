@@ -3,6 +3,7 @@
 mod hold;
 mod program;
 
+use muster_dialect::variables::LAUNCHERS;
 use muster_fields::request::SALLOC;
 use muster_proto::durable::JobKind;
 
@@ -58,6 +59,9 @@ async fn allocate(
         client.immediate_s = client.immediate_s.or(further.immediate_s);
     }
     let mut environment = mine.clone();
+    for (name, value) in LAUNCHERS.into_iter().filter(|(name, _)| mine.get(name).is_none()) {
+        environment.set(name, value);
+    }
     draft.name_options(&mut environment);
     draft.name_gpus(&mut environment);
     draft.name_memory(&mut environment);
@@ -80,11 +84,8 @@ async fn allocate(
         Err(denied) => return denied.0,
     };
     reporter.info(&format!("Granted job allocation {}", granted.job_id));
-    if !site.config.scripts.prolog.is_empty() || !site.config.scripts.prolog_slurmctld.is_empty() {
-        // Slurm prints these lines before and after the prologs, which have ended by now. Wrappers read the second.
-        reporter.info("Waiting for resource configuration");
-        reporter.info(&format!("Nodes {} are ready for job", granted.info.nodes));
-    }
+    // Wrappers wait for this line. The prologs have ended by now.
+    reporter.info(&format!("Nodes {} are ready for job", granted.info.nodes));
     if client.bell {
         crate::connect::to_stderr("\u{7}");
     }

@@ -7,7 +7,7 @@ mod wait;
 use muster_dialect::options::{self, Parsed};
 use muster_dialect::pbs;
 use muster_dialect::script::directives;
-use muster_fields::request::{OptionError, SBATCH};
+use muster_fields::request::{OptionError, SBATCH, is_switched_on};
 use muster_proto::durable::JobKind;
 
 use crate::connect::{Here, Reporter, Site, Variables, now_ms, refusal};
@@ -103,7 +103,10 @@ fn draft(
     let mut draft = Draft::new(now_ms());
     let refuse = |bad: OptionError| report(&bad, reporter);
     draft.apply_all(&lines.options, Source::Script).map_err(refuse)?;
-    if !(parsed.has("ignore-pbs") || lines.has("ignore-pbs") || variables.get("SBATCH_IGNORE_PBS").is_some()) {
+    if !(parsed.has("ignore-pbs")
+        || lines.has("ignore-pbs")
+        || variables.get("SBATCH_IGNORE_PBS").is_some_and(is_switched_on))
+    {
         let pbs = pbs::translate(&script_words(text, "#PBS", origin, reporter)?);
         pbs.unknown.iter().for_each(|option| reporter.bare(&format!("sbatch: warning: #PBS {option} has no effect")));
         draft.apply_all(&script_options(&pbs.options, reporter)?.options, Source::Pbs).map_err(refuse)?;

@@ -74,10 +74,10 @@ fn announcement(submitted: &Submitted, wishes: &ClientSide, cluster: &str) -> St
     }
 }
 
-/// The message of `--test-only`.
+/// The message of `--test-only`. The stray `a` is Slurm's.
 pub(crate) fn would_start(submitted: &Submitted) -> String {
     format!(
-        "Job {} to start at {} using {} processors on nodes {} in partition {}",
+        "Job {} to start at {} a using {} processors on nodes {} in partition {}",
         submitted.job_id,
         local(submitted.estimated_start_ms),
         submitted.estimated_cpus,

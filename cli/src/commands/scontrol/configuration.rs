@@ -16,7 +16,7 @@ pub(super) fn reconfigure(control: &Control) -> u8 {
         Ok(()) => 0,
         Err(refusal) => {
             refusal.before.iter().for_each(|line| control.reporter.bare(line));
-            control.fail(&format!("slurm_reconfigure error: {}", refusal.text))
+            control.fail(&format!("slurm_reconfigure error:{}", refusal.text))
         }
     }
 }

@@ -5,16 +5,15 @@ use std::sync::Arc;
 
 use muster_dialect::jobid::JobSpec;
 use muster_dialect::{errno, hostlist};
-use muster_fields::json;
+use muster_fields::json::{self, Writer};
 use muster_fields::records::{Job, Node, Reservation, Step};
 use muster_fields::request::target;
 use muster_proto::wire::{ListJobs, ListLicenses, ListSteps, reply, request};
-use serde_json::{Value as Json, json};
 
 use super::show::in_full;
 use super::update::is_reservation;
-use super::{Control, ask, ping};
-use crate::connect::{Reach, Refusal, Site, block_on, unexpected};
+use super::{Control, ask, pids, ping};
+use crate::connect::{Reach, Refusal, Site, block_on, now_ms, unexpected};
 use crate::listing::Notation;
 
 /// One document that was asked for.
@@ -30,12 +29,13 @@ pub(super) fn run(control: &Control, notation: Notation, words: &[String]) -> u8
     let Ok(site) = control.site() else { return 1 };
     let Ok(reach) = control.reach() else { return 1 };
     let query = Query { reach, notation, id: parts.next() };
-    let document = match (verb.as_str(), in_full(&entity)) {
+    let printed = match (verb.as_str(), in_full(&entity)) {
         ("ping", "") => Ok(block_on(query.pings(&site))),
+        ("listjobs" | "liststeps", _) => return pids::as_data(control, &verb, &words[1..], notation),
         ("show", "jobs" | "jobid") => block_on(query.jobs()),
         ("show", "steps" | "stepid") => block_on(query.steps()),
         ("show", "nodes" | "nodename") => block_on(query.nodes()),
-        ("show", "partitions" | "partitionname") => block_on(query.partitions(control.all)),
+        ("show", "partitions" | "partitionname") => block_on(query.partitions(control)),
         ("show", "licenses") => block_on(query.licenses()),
         ("show", entity) if is_reservation(entity) => block_on(query.reservations()),
         _ => {
@@ -43,67 +43,63 @@ pub(super) fn run(control: &Control, notation: Notation, words: &[String]) -> u8
                 .fail(&format!("--json and --yaml for \"{}\": not supported by this version", words.join(" ")));
         }
     };
-    document.map_or_else(|refusal| refusal.report(control.reporter, &refusal.text), |text| control.print(&text))
+    printed.unwrap_or_else(|refusal| refusal.report(control.reporter, &refusal.text))
 }
 
 impl Query<'_> {
-    async fn jobs(&self) -> Result<String, Refusal> {
+    async fn jobs(&self) -> Result<u8, Refusal> {
         let targets = self.job_id()?.iter().map(target).collect();
         let list = self.reach.client.jobs(ListJobs { targets, ..ListJobs::default() }).await?;
-        Ok(self.print("jobs", json::jobs(&Job::all(list.jobs, list.now_ms, &self.reach.cluster))))
+        let jobs = Job::all(list.jobs, list.now_ms, &self.reach.cluster);
+        Ok(self.print(|out| json::jobs(out, &jobs, list.now_ms)))
     }
 
-    async fn steps(&self) -> Result<String, Refusal> {
+    async fn steps(&self) -> Result<u8, Refusal> {
         let id = self.job_id()?;
         let (targets, step_id) = (id.iter().map(target).collect(), id.and_then(|id| id.step).map(|step| step.0));
         let list = self.reach.client.steps(ListSteps { targets, step_id, users: Vec::new() }).await?;
         let steps: Vec<Step> = list.steps.into_iter().map(|info| Step::new(info, &self.reach.cluster)).collect();
-        Ok(self.print("steps", json::steps(&steps)))
+        Ok(self.print(|out| json::steps(out, &steps, list.now_ms)))
     }
 
-    async fn nodes(&self) -> Result<String, Refusal> {
+    async fn nodes(&self) -> Result<u8, Refusal> {
         let names = self.id.map(|list| BTreeSet::from_iter(hostlist::parse(list).unwrap_or_default()));
         let cluster = Arc::from(self.reach.cluster.as_str());
         let nodes = self.reach.client.nodes().await?.nodes.into_iter().map(|info| Node::new(info, &cluster));
         let nodes = nodes.filter(|node| names.as_ref().is_none_or(|names| names.contains(&node.row.name)));
-        Ok(self.print("nodes", json::nodes(nodes.collect())))
+        Ok(self.print(|out| json::nodes(out, nodes.collect(), now_ms())))
     }
 
-    async fn partitions(&self, of_all_groups: bool) -> Result<String, Refusal> {
+    async fn partitions(&self, control: &Control) -> Result<u8, Refusal> {
         let mut all = self.reach.client.partitions().await?;
-        all.retain(|it| self.id.map_or(of_all_groups || !it.of_other_groups, |name| name == it.name));
-        Ok(self.print("partitions", json::partitions(&all)))
+        all.retain(|it| self.id.map_or_else(|| control.shows(it), |name| name == it.name));
+        Ok(self.print(|out| json::partitions(out, all, now_ms())))
     }
 
-    async fn reservations(&self) -> Result<String, Refusal> {
+    async fn reservations(&self) -> Result<u8, Refusal> {
         let all = self.reach.client.reservations().await?.reservations.into_iter().map(Reservation::new);
         let all: Vec<_> = all.filter(|it| self.id.is_none_or(|name| name == it.row.name)).collect();
-        Ok(self.print("reservations", json::reservations(&all)))
+        Ok(self.print(|out| json::reservations(out, &all, now_ms())))
     }
 
-    async fn licenses(&self) -> Result<String, Refusal> {
+    async fn licenses(&self) -> Result<u8, Refusal> {
         let reply::Body::Licenses(list) = ask(&self.reach, request::Body::ListLicenses(ListLicenses {})).await? else {
             return Err(Refusal::of(&unexpected(), ""));
         };
-        let all = list.licenses.iter().filter(|it| self.id.is_none_or(|name| name == it.name)).map(|it| {
-            let free = it.total.saturating_sub(it.used);
-            json!({ "LicenseName": it.name, "Total": it.total, "Used": it.used, "Free": free, "Reserved": it.reserved })
-        });
-        Ok(self.print("licenses", all))
+        let all: Vec<_> = list.licenses.into_iter().filter(|it| self.id.is_none_or(|name| name == it.name)).collect();
+        Ok(self.print(|out| json::licenses(out, &all, now_ms())))
     }
 
-    async fn pings(&self, site: &Site) -> String {
-        let all = ping::all(site, &self.reach).await.into_iter().enumerate().map(|(at, (name, up))| {
-            json!({ "hostname": name, "pinged": if up { "UP" } else { "DOWN" }, "responding": up, "primary": at == 0 })
-        });
-        self.print("pings", all)
+    async fn pings(&self, site: &Site) -> u8 {
+        let all = ping::all(site, &self.reach).await;
+        self.print(|out| json::pings(out, &all))
     }
 
     fn job_id(&self) -> Result<Option<JobSpec>, Refusal> {
         self.id.map(JobSpec::parse).transpose().map_err(|_| Refusal::of_failure(errno::ESLURM_INVALID_JOB_ID.code, ""))
     }
 
-    fn print(&self, name: &str, records: impl Iterator<Item = Json>) -> String {
-        self.notation.print(name, records, &self.reach.cluster)
+    fn print(&self, members: impl FnOnce(&mut Writer<'_>)) -> u8 {
+        self.notation.print(&self.reach, members)
     }
 }

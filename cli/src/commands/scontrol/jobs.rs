@@ -21,13 +21,13 @@ pub(super) fn hold(control: &Control, ids: &[String], by_user: bool) -> u8 {
         let field = if by_user { JobField::UserHold } else { JobField::Hold };
         request::Body::UpdateJob(UpdateJob::of(target).with(field, |spec| spec.policy.hold = true))
     };
-    each(control, ids, "hold", body, Some("slurm_suspend error"))
+    each(control, ids, "hold", body, Some("slurm_suspend error:"))
 }
 
 pub(super) fn release(control: &Control, ids: &[String]) -> u8 {
     let body =
         |target| request::Body::UpdateJob(UpdateJob::of(target).with(JobField::Hold, |spec| spec.policy.hold = false));
-    each(control, ids, "release", body, Some("slurm_suspend error"))
+    each(control, ids, "release", body, Some("slurm_suspend error:"))
 }
 
 /// Options may precede the ids: `incomplete`, `State=SpecialExit`.
@@ -184,7 +184,7 @@ pub(super) fn ids_by_name(reach: &Reach, name: &str, user: Option<u32>) -> Resul
 fn told(control: &Control, job: &str, why: &str, then: Option<&str>) -> u8 {
     control.fail(&format!("{why} for job {job}"));
     if let Some(then) = then {
-        control.fail(&format!("{then}: {why}"));
+        control.fail(&format!("{then}{why}"));
     }
     1
 }

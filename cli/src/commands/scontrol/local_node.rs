@@ -53,7 +53,7 @@ pub(super) fn pidinfo(control: &Control, words: &[String]) -> u8 {
         let jobs = Job::all(list.jobs, list.now_ms, &local.reach.cluster);
         let job = jobs.iter().find(|job| job.row.job_id == job_id).ok_or(unknown)?;
         let end_ms = if job.end_ms() == 0 { job.run_start_ms() + YEAR_MS } else { job.end_ms() };
-        let end = date::asctime((end_ms / 1_000) as i64, &control.form.zone);
+        let end = date::asctime((end_ms / 1_000) as i64, &control.form.printer.zone);
         let left_s = end_ms.saturating_sub(list.now_ms) / 1_000;
         Ok(format!("Slurm JobId={job_id} ends at {end}\nJob remaining time is {left_s} seconds\n"))
     })

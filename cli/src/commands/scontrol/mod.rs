@@ -20,19 +20,20 @@ mod write_config;
 pub(crate) use verb::help;
 
 use muster_dialect::options::tables::SCONTROL;
+use muster_fields::records::is_hidden;
 use muster_fields::text::Form;
 
-use crate::connect::{Reach, Refusal, Reporter, Site, to_stderr, to_stdout, unexpected, zone};
+use crate::connect::{Reach, Refusal, Reporter, Site, now_ms, time_format, to_stderr, to_stdout, unexpected, zone};
 use crate::listing::Notation;
 use crate::request::command_line;
-use muster_proto::wire::{Done, reply, request};
+use muster_proto::wire::{Done, PartitionInfo, reply, request};
 
 /// The context of a scontrol command.
 struct Control {
     form: Form,
     /// `--hide`: hidden partitions are left out.
     hide: bool,
-    /// `--all`: partitions of other groups are shown.
+    /// `--all`: hidden partitions are shown.
     all: bool,
     reporter: Reporter,
 }
@@ -43,7 +44,11 @@ pub(crate) fn run(words: &[String]) -> u8 {
         Ok(read) => read,
         Err(code) => return code,
     };
-    let form = Form { one_line: parsed.has("oneliner"), details: parsed.has("details"), zone: zone() };
+    let form = Form {
+        one_line: parsed.has("oneliner"),
+        details: parsed.has("details"),
+        ..Form::new(now_ms(), zone(), time_format())
+    };
     let control = Control { form, hide: parsed.has("hide"), all: parsed.has("all"), reporter };
     if parsed.has("clusters")
         && let Err(code) = control.site().and_then(|site| site.announce_cluster(&parsed, reporter))
@@ -67,6 +72,11 @@ impl Control {
     /// The connection to the cluster.
     fn reach(&self) -> Result<Reach, u8> {
         self.site()?.reach(self.reporter).map_err(|error| error.report(self.reporter))
+    }
+
+    /// Whether a partition is listed without being named. As in Slurm, root sees all unless it asks otherwise.
+    fn shows(&self, partition: &PartitionInfo) -> bool {
+        !is_hidden(partition) || (!self.hide && (self.all || rustix::process::getuid().is_root()))
     }
 
     /// Prints to standard output; the exit code.

@@ -1,12 +1,16 @@
-//! `scontrol listpids [JOB[.STEP]] [NODE]`: the processes of jobs on this host.
+//! `scontrol listpids [JOB[.STEP]] [NODE]`, `listjobs [NODE]` and `liststeps [NODE]`: what has processes on this host.
+
+use std::collections::BTreeSet;
 
 use muster_dialect::jobid::JobSpec;
 use muster_dialect::step::StepId;
 use muster_proto::wire::{ListPids, PidInfo};
+use serde_json::json;
 
 use super::Control;
 use super::local_node::LocalNode;
 use crate::connect::block_on;
+use crate::listing::Notation;
 
 const HEADER: &str = "PID      JOBID    STEPID   LOCALID GLOBALID\n";
 
@@ -28,6 +32,47 @@ pub(super) fn run(control: &Control, words: &[String]) -> u8 {
     };
     let printed = control.print(&(HEADER.to_owned() + &pids.iter().map(line).collect::<String>()));
     if pids.is_empty() { control.fail("No job steps exist on this node.") } else { printed }
+}
+
+pub(super) fn jobs(control: &Control, words: &[String]) -> u8 {
+    let line = |job: u32| format!("{job:<8}\n");
+    let print =
+        |(_, steps)| control.print(&("JOBID\n".to_owned() + &jobs_of(steps).into_iter().map(line).collect::<String>()));
+    steps_here(control, words).map_or_else(|code| code, print)
+}
+
+pub(super) fn steps(control: &Control, words: &[String]) -> u8 {
+    let line = |(job, step): &(u32, u32)| format!("{job:<8} {:<8}\n", StepId(*step).to_string());
+    let print = |(_, steps): (_, Steps)| {
+        control.print(&("JOBID    STEPID  \n".to_owned() + &steps.iter().map(line).collect::<String>()))
+    };
+    steps_here(control, words).map_or_else(|code| code, print)
+}
+
+/// `listjobs` or `liststeps` as JSON.
+pub(super) fn as_data(control: &Control, verb: &str, words: &[String], notation: Notation) -> u8 {
+    let step = |(job, step): (u32, u32)| json!({ "job_id": job, "step_id": StepId(step).to_string() });
+    let print = |(local, steps): (LocalNode, Steps)| {
+        notation.print(&local.reach, |out| match verb {
+            "listjobs" => out.key("jobs").list(jobs_of(steps), |out, job| out.tree(&json!({ "job_id": job }))),
+            _ => out.key("steps").list(steps, |out, it| out.tree(&step(it))),
+        })
+    };
+    steps_here(control, words).map_or_else(|code| code, print)
+}
+
+/// Job id and step.
+type Steps = BTreeSet<(u32, u32)>;
+
+/// The error is the exit code.
+fn steps_here(control: &Control, words: &[String]) -> Result<(LocalNode, Steps), u8> {
+    let local = LocalNode::find(control, words.first())?;
+    let pids = block_on(ask(&local, &ListPids::default())).map_err(|why| control.fail(&why))?;
+    Ok((local, pids.iter().map(|it| (it.job_id, it.step_id)).collect()))
+}
+
+fn jobs_of(steps: Steps) -> BTreeSet<u32> {
+    steps.into_iter().map(|(job, _)| job).collect()
 }
 
 /// `12`, `12.0`, `12.batch`, or `*` for all jobs.

@@ -28,6 +28,8 @@ const VERBS: &[Verb] = &[
     ("setdebug", "change how much the controllers, or nodes=LIST, log", logging::set_level),
     ("setdebugflags", "add (+FLAG) or remove (-FLAG) DebugFlags, also of nodes=LIST", logging::set_flags),
     ("listpids", "list the processes of jobs on this host", pids::run),
+    ("listjobs", "list the jobs on this host", pids::jobs),
+    ("liststeps", "list the steps on this host", pids::steps),
     ("pidinfo", "the job of a process on this host", super::local_node::pidinfo),
     ("write", "write the batch script of a job, or the configuration", batch_script::run),
     ("create", "make a partition or reservation", update::create),
@@ -47,8 +49,6 @@ const NOT_BUILT: &[&str] = &[
     "fsdampeningfactor",
     "getaddrs",
     "getent",
-    "listjobs",
-    "liststeps",
     "schedloglevel",
     "shutdown",
     "takeover",
@@ -71,6 +71,8 @@ pub(super) fn run(control: &Control, words: &[String]) -> u8 {
     if NOT_BUILT.contains(&wanted.as_str()) {
         return control.fail(&format!("{wanted}: not supported by this version"));
     }
+    // `list` has always meant `listpids`.
+    let wanted = if wanted.len() > 1 && "list".starts_with(&wanted) { "listp".to_owned() } else { wanted };
     let mut longer = VERBS.iter().filter(|(name, ..)| wanted.len() > 1 && name.starts_with(&wanted));
     match (longer.next(), longer.next()) {
         (Some((.., verb)), None) => verb(control, rest),

@@ -5,6 +5,7 @@ mod jobs;
 
 use std::io::Read;
 
+use muster_channel::{OddBytes, read_text};
 use muster_dialect::cron::TEXT_BYTES_MAX;
 use muster_dialect::options::tables::SCRONTAB;
 use muster_proto::durable::PutCrontab;
@@ -79,16 +80,12 @@ impl Crontab {
 
 /// `-` is standard input.
 fn read(path: &str, reporter: Reporter) -> Result<String, u8> {
-    let (mut text, limit) = (String::new(), TEXT_BYTES_MAX as u64 + 1);
-    let read = match path {
-        "-" => std::io::stdin().take(limit).read_to_string(&mut text),
-        path => std::fs::File::open(path).and_then(|file| file.take(limit).read_to_string(&mut text)),
+    let read = |from: &mut dyn Read| read_text(from, TEXT_BYTES_MAX, OddBytes::InComments);
+    let text = match path {
+        "-" => read(&mut std::io::stdin()),
+        path => std::fs::File::open(path).and_then(|mut file| read(&mut file)),
     };
-    match read {
-        Ok(bytes) if bytes <= TEXT_BYTES_MAX => Ok(text),
-        Ok(_) => Err(fail(reporter, &format!("a crontab may have {TEXT_BYTES_MAX} bytes"))),
-        Err(error) => Err(fail(reporter, &format!("{path}: {}", os_error(&error)))),
-    }
+    text.map_err(|error| fail(reporter, &format!("{path}: {}", os_error(&error))))
 }
 
 fn fail(reporter: Reporter, why: &str) -> u8 {

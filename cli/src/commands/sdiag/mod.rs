@@ -4,9 +4,11 @@ mod page;
 
 use muster_dialect::options::Parsed;
 use muster_dialect::options::tables::SDIAG;
+use muster_fields::json;
 use muster_proto::wire::{Stats, reply, request};
 
 use crate::connect::{Refusal, block_on, open, to_stdout};
+use crate::listing::Notation;
 use crate::request::command_line;
 use page::{Order, page};
 
@@ -15,6 +17,10 @@ pub(crate) fn run(words: &[String]) -> u8 {
     let (parsed, reporter) = match command_line::read(&SDIAG, words) {
         Ok(read) => read,
         Err(code) => return code,
+    };
+    let notation = match Notation::read(&parsed) {
+        Ok(notation) => notation,
+        Err(error) => return error.report(reporter),
     };
     let (site, reach) = match open(reporter) {
         Ok(open) => open,
@@ -27,7 +33,10 @@ pub(crate) fn run(words: &[String]) -> u8 {
     let reset = parsed.has("reset");
     match block_on(reach.client.call(request::Body::Stats(Stats { reset }))) {
         Ok(reply::Body::Stats(_)) if reset => u8::from(!to_stdout("Reset scheduling statistics\n")),
-        Ok(reply::Body::Stats(stats)) => u8::from(!to_stdout(&page(&stats, order(&parsed)))),
+        Ok(reply::Body::Stats(stats)) => match notation {
+            Some(notation) => notation.print(&reach, |out| json::statistics(out, &stats)),
+            None => u8::from(!to_stdout(&page(&stats, order(&parsed)))),
+        },
         Ok(reply::Body::Done(_)) => 0,
         Ok(_) => 1,
         Err(error) => {

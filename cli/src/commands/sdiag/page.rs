@@ -3,6 +3,8 @@
 use std::cmp::Reverse;
 
 use muster_dialect::date;
+use muster_fields::records::Cycles;
+use muster_proto::durable::Counters;
 use muster_proto::wire::{DurationStat, RpcStat, StatsText};
 
 use crate::connect::zone;
@@ -19,7 +21,7 @@ pub(super) enum Order {
 const RULE: &str = "*******************************************************\n";
 
 pub(super) fn page(stats: &StatsText, order: Order) -> String {
-    heading(stats) + &jobs(stats) + &scheduling(stats) + &replica(stats) + &requests(stats, order)
+    heading(stats) + &jobs(stats) + &scheduling(stats) + &requests(stats, order) + "\n" + &replica(stats)
 }
 
 fn at(ms: u64) -> String {
@@ -29,8 +31,8 @@ fn at(ms: u64) -> String {
 fn heading(stats: &StatsText) -> String {
     format!(
         "{RULE}sdiag output at {}\nData since      {}\n{RULE}\
-         Server thread count:  {}\nAgent queue size:     {}\nAgent count:          {}\nAgent thread count:   0\n\
-         DBD Agent queue size: 0\n\n",
+         Server thread count:  {}\nRPC queue enabled:    0\nAgent queue size:     {}\nAgent count:          {}\n\
+         Agent thread count:   0\nDBD Agent queue size: 0\n\n",
         at(stats.now_ms),
         at(stats.since_ms),
         stats.calls_under_way,
@@ -55,25 +57,29 @@ fn jobs(stats: &StatsText) -> String {
     )
 }
 
+/// Muster's one cycle also backfills, so it is shown under both names. It always looks at the whole queue that it is given.
 fn scheduling(stats: &StatsText) -> String {
-    let counters = stats.counters.unwrap_or_default();
-    let mean = |total: u64| total.checked_div(counters.plans).unwrap_or(0);
-    let passes = stats.scheduling_cycles.unwrap_or_default();
+    let Counters { plans, plan_us_last, plan_us_max, plan_depth_last, backfilled, .. } =
+        stats.counters.unwrap_or_default();
+    let Cycles { mean_us, mean_depth, per_minute } = Cycles::of(stats);
     format!(
-        "Main schedule statistics (microseconds):\n\tLast cycle:   {}\n\tMax cycle:    {}\n\tTotal cycles: {}\n\
-         \tMean cycle:   {}\n\tMean depth cycle:  {}\n\tLast queue length: {}\n\
-         \tPasses of this controller: {}, mean {}, max {}\n\n\
-         Backfilling stats\n\tTotal backfilled jobs (since the cluster was founded): {}\n\n",
-        counters.plan_us_last,
-        counters.plan_us_max,
-        counters.plans,
-        mean(counters.plan_us_total),
-        mean(counters.plan_depth_total),
-        counters.plan_depth_last,
-        passes.count,
-        mean_us(passes),
-        passes.max_us,
-        counters.backfilled,
+        "Main schedule statistics (microseconds):\n\tLast cycle:   {plan_us_last}\n\tMax cycle:    {plan_us_max}\n\
+         \tTotal cycles: {plans}\n\tMean cycle:   {mean_us}\n\tMean depth cycle:  {mean_depth}\n\
+         \tCycles per minute: {per_minute}\n\tLast queue length: {plan_depth_last}\n\n\
+         Main scheduler exit:\n\tEnd of job queue:{plans:>2}\n\tHit default_queue_depth: 0\n\
+         \tHit sched_max_job_start: 0\n\tBlocked on licenses: 0\n\tHit max_rpc_cnt: 0\n\tTimeout (max_sched_time): 0\n\n\
+         Backfilling stats\n\tTotal backfilled jobs (since last slurm start): {backfilled}\n\
+         \tTotal backfilled jobs (since last stats cycle start): {backfilled}\n\
+         \tTotal backfilled heterogeneous job components: 0\n\tTotal cycles: {plans}\n\tLast cycle when: {}\n\
+         \tLast cycle: {plan_us_last}\n\tMax cycle:  {plan_us_max}\n\tMean cycle: {mean_us}\n\
+         \tLast depth cycle: {plan_depth_last}\n\tLast depth cycle (try sched): {plan_depth_last}\n\
+         \tDepth Mean: {mean_depth}\n\tDepth Mean (try depth): {mean_depth}\n\tLast queue length: {plan_depth_last}\n\
+         \tQueue length mean: {mean_depth}\n\tLast table size: 0\n\tMean table size: 0\n\n\
+         Backfill exit\n\tEnd of job queue:{plans:>2}\n\tHit bf_max_job_start: 0\n\tHit bf_max_job_test: 0\n\
+         \tSystem state changed: 0\n\tHit table size limit (bf_node_space_size): 0\n\tTimeout (bf_max_time): 0\n\n\
+         Latency for 1000 calls to gettimeofday(): {} microseconds\n\n",
+        at(stats.last_cycle_ms),
+        stats.clock_calls_us,
     )
 }
 
@@ -85,10 +91,11 @@ fn replica(stats: &StatsText) -> String {
     format!(
         "Replicated log of {} ({}, term {})\n\tCommit index:  {}\n\tApplied index: {} (lag {lag})\n\
          \tEntries kept:  {}\n\tRows flushed:  {flushed}, up to {}\n\tSyncs:   {}\n\tApplies: {}\n\
+         \tScheduling passes: {}\n\
          \tProposals waiting: {}\n\tElections won: {}, changes of leader heard of: {}\n\n\
          Doors\n\tNode sessions: {}, waits for jobs: {}, watches: {}, listings under way: {}\n\
          \tRefused: {} credentials, {} malformed, {} when busy, {} over the user's budget, {} replica frames\n\
-         \tStale reports of nodes: {}, orders that nodes refused: {}\n\n",
+         \tStale reports of nodes: {}, orders that nodes refused: {}\n",
         stats.name,
         stats.role,
         stats.term,
@@ -98,6 +105,7 @@ fn replica(stats: &StatsText) -> String {
         stats.snapshot_index,
         duration(syncs),
         duration(applies),
+        duration(stats.scheduling_cycles.unwrap_or_default()),
         stats.proposals_waiting,
         stats.elections_won,
         stats.leader_changes,

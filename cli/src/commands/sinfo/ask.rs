@@ -15,7 +15,7 @@ use crate::listing::Options;
 
 pub(super) async fn once(reach: &Reach, query: &mut ListQuery, options: Options<'_>, reporter: Reporter) -> u8 {
     match listing(reach, query, options).await {
-        Ok(text) => u8::from(!to_stdout(&text)),
+        Ok(code) => code,
         Err(refusal) => {
             refusal.before.iter().for_each(|line| reporter.error(line));
             reporter.bare(&format!("slurm_load_partitions: {}", refusal.text));
@@ -30,7 +30,7 @@ pub(super) async fn reservations(reach: &Reach, query: &ListQuery, options: Opti
         Ok(list) => {
             let all: Vec<_> = list.reservations.into_iter().map(Reservation::new).collect();
             if let Some(notation) = query.notation {
-                return u8::from(!to_stdout(&notation.print("reservations", json::reservations(&all), &reach.cluster)));
+                return notation.print(reach, |out| json::reservations(out, &all, list.now_ms));
             }
             let printer = options.printer(list.now_ms, Durations::Infinite);
             u8::from(!to_stdout(&reservation_lines(&all, !options.parsed.has("noheader"), &printer)))
@@ -42,7 +42,7 @@ pub(super) async fn reservations(reach: &Reach, query: &ListQuery, options: Opti
     }
 }
 
-async fn listing(reach: &Reach, query: &mut ListQuery, options: Options<'_>) -> Result<String, Refusal> {
+async fn listing(reach: &Reach, query: &mut ListQuery, options: Options<'_>) -> Result<u8, Refusal> {
     let partitions: Vec<_> = reach.client.partitions().await?.into_iter().map(Arc::new).collect();
     let NodeList { nodes, now_ms, .. } = reach.client.nodes().await?;
     let cluster = Arc::from(reach.cluster.as_str());
@@ -50,9 +50,9 @@ async fn listing(reach: &Reach, query: &mut ListQuery, options: Options<'_>) -> 
     fit(&mut query.listing.format, &partitions, &nodes);
     let lines = group::lines(&partitions, &nodes, query);
     if let Some(notation) = query.notation {
-        return Ok(notation.print("sinfo", json::lines(&lines), &reach.cluster));
+        return Ok(notation.print(reach, |out| json::lines(out, &lines, now_ms)));
     }
-    Ok(query.listing.print(&lines, &options.printer(now_ms, Durations::Infinite)))
+    Ok(u8::from(!to_stdout(&query.listing.print(&lines, &options.printer(now_ms, Durations::Infinite)))))
 }
 
 /// Columns of built-in formats that are as wide as their longest text.

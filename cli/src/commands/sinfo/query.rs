@@ -42,7 +42,10 @@ impl ListQuery {
             reasons: parsed.has("list-reasons"),
             exact: parsed.has("exact"),
             responding: if parsed.has("dead") { Some(false) } else { parsed.has("responding").then_some(true) },
-            all: !parsed.has("hide") && (parsed.has("all") || options.variables.get("SINFO_ALL").is_some()),
+            all: !parsed.has("hide")
+                && (parsed.has("all")
+                    || rustix::process::getuid().is_root()
+                    || options.variables.get("SINFO_ALL").is_some()),
             listing: Listing {
                 format: format(options),
                 order: options.text("sort", "SINFO_SORT").map_or_else(Vec::new, |keys| order(keys, NODES.fields)),
@@ -77,7 +80,7 @@ fn format(options: Options<'_>) -> Format<&'static Field<Line>> {
         (_, true, ..) => "%20E %9u %19H %N",
         (_, _, true, true) => "%#N %.6D %.#P %.11T %4c %.8z %.6m %.8d %.6w %.8f %20E",
         (_, _, true, _) => "%#N %.6D %.#P %6t",
-        (_, _, _, true) => "%#P %.5a %.10l %.10s %.4r %.8h %.10g %.6D %.11T %N",
+        (_, _, _, true) => "%#P %.5a %.10l %.10s %.4r %.8h %.10g %.6D %.11T %11i %N",
         _ => "%#P %.5a %.10l %.6D %.6t %N",
     };
     let plain = !summary && !reasons && !by_node && !long;

@@ -86,7 +86,10 @@ fn built_in(options: Options<'_>, weights: &PriorityWeights) -> String {
     if long || options.parsed.has("user") {
         format += " %.8u";
     }
-    let is_shown = |weight: u32| weight != 0 || long && !norm;
+    if long {
+        format += " %.8o";
+    }
+    let is_shown = |weight: u32| weight != 0 || long;
     let factors = [
         ('a', weights.age),
         ('b', weights.association),
@@ -96,6 +99,8 @@ fn built_in(options: Options<'_>, weights: &PriorityWeights) -> String {
         ('q', weights.qos),
     ];
     let letters = factors.into_iter().filter(|(_, weight)| is_shown(*weight)).map(|(letter, _)| letter);
+    // The name of the QOS stands before its factor.
+    let letters = letters.flat_map(|letter| (long && letter == 'q').then_some('n').into_iter().chain([letter]));
     let has_tres = is_shown(u32::from(!weights.tres.is_empty()));
     if norm {
         format += " %10y";
@@ -103,6 +108,8 @@ fn built_in(options: Options<'_>, weights: &PriorityWeights) -> String {
         return format + if has_tres { " %20t" } else { "" };
     }
     format += " %.10Y %.10S";
-    letters.for_each(|letter| format += &format!(" %.10{}", letter.to_ascii_uppercase()));
+    letters.for_each(|letter| {
+        format += &format!(" %.10{}", if letter == 'n' { letter } else { letter.to_ascii_uppercase() })
+    });
     format + if long { " %.11N" } else { "" } + if has_tres { " %.20T" } else { "" }
 }

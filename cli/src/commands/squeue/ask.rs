@@ -22,7 +22,7 @@ pub(super) async fn once(reach: &Reach, query: &ListQuery, options: Options<'_>,
         Records::Steps(ids, listing) => steps(reach, query, options, ids, listing).await,
     };
     match listed {
-        Ok(text) => u8::from(!to_stdout(&text)),
+        Ok(code) => code,
         Err(refusal) => {
             refusal.before.iter().for_each(|line| reporter.error(line));
             reporter.bare(&format!("slurm_load_jobs error: {}", refusal.text));
@@ -41,18 +41,14 @@ async fn unknown_node<'a>(reach: &Reach, names: &'a [String]) -> Option<&'a Stri
     names.iter().find(|name| !is_known(name))
 }
 
-async fn jobs(
-    reach: &Reach,
-    query: &ListQuery,
-    options: Options<'_>,
-    listing: &Listing<Job>,
-) -> Result<String, Refusal> {
+async fn jobs(reach: &Reach, query: &ListQuery, options: Options<'_>, listing: &Listing<Job>) -> Result<u8, Refusal> {
     let question = ListJobs {
         targets: query.jobs.iter().map(target).collect(),
         users: query.users.clone(),
         one_row_a_task: query.one_row_a_task,
         max_rows: 0,
-        brief: query.notation.is_none() && query.is_brief(),
+        brief: (query.notation.is_none() || query.is_only_state) && query.is_brief(),
+        without_hidden: query.without_hidden,
     };
     let list = reach.client.jobs(question).await?;
     // A single unknown id is an error. Among several ids it is ignored.
@@ -64,12 +60,14 @@ async fn jobs(
         jobs = jobs.into_iter().flat_map(Job::by_partition).collect();
     }
     jobs.retain(|job| query.filter.takes(job));
+    jobs.iter_mut().for_each(|job| job.expands_patterns = options.parsed.has("expand-patterns"));
     jobs.sort_by_cached_key(Job::order);
     listing.sort(&mut jobs);
-    if let Some(notation) = query.notation {
-        return Ok(notation.print("jobs", json::jobs(&jobs), &reach.cluster));
-    }
-    Ok(listing.print(&jobs, &options.printer(list.now_ms, Durations::Short)))
+    Ok(match query.notation {
+        Some(notation) if query.is_only_state => notation.print(reach, |out| json::job_states(out, &jobs)),
+        Some(notation) => notation.print(reach, |out| json::jobs(out, &jobs, list.now_ms)),
+        None => u8::from(!to_stdout(&listing.print(&jobs, &options.printer(list.now_ms, Durations::Short)))),
+    })
 }
 
 async fn steps(
@@ -78,7 +76,7 @@ async fn steps(
     options: Options<'_>,
     ids: &[JobSpec],
     listing: &Listing<Step>,
-) -> Result<String, Refusal> {
+) -> Result<u8, Refusal> {
     let targets = ids.iter().chain(&query.jobs).map(target).collect();
     let question = ListSteps { targets, step_id: None, users: query.users.clone() };
     let list = reach.client.steps(question).await?;
@@ -87,8 +85,8 @@ async fn steps(
     steps.retain(|step| ids.is_empty() || is_meant(step));
     steps.sort_by_key(Step::order);
     listing.sort(&mut steps);
-    if let Some(notation) = query.notation {
-        return Ok(notation.print("steps", json::steps(&steps), &reach.cluster));
-    }
-    Ok(listing.print(&steps, &options.printer(list.now_ms, Durations::Short)))
+    Ok(match query.notation {
+        Some(notation) => notation.print(reach, |out| json::steps(out, &steps, list.now_ms)),
+        None => u8::from(!to_stdout(&listing.print(&steps, &options.printer(list.now_ms, Durations::Short)))),
+    })
 }

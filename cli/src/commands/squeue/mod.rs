@@ -32,8 +32,11 @@ pub(crate) fn run(words: &[String]) -> u8 {
         }
     };
     query.records.unknown_fields().iter().for_each(|line| reporter.error(line));
-    // Slurm's line ends with an empty one.
-    query.unknown_users.iter().for_each(|name| reporter.error(&format!("Invalid user: {name}\n")));
+    for name in &query.unknown_users {
+        reporter.error(&format!("Invalid user: {name}"));
+        // As in Slurm.
+        reporter.bare("");
+    }
     match open(reporter).and_then(|open| open.0.announce_cluster(&parsed, reporter).map(|()| open)) {
         Ok((site, reach)) => {
             query.filter.nodes.iter_mut().for_each(|name| *name = site.node_name(name));

@@ -1,9 +1,12 @@
 //! The query of squeue: options, then `SQUEUE_*` variables for options that were not given.
 
+use std::ops::RangeInclusive;
+
 use crate::listing::{Notation, Options, QueryError, words};
 use muster_dialect::format::Format;
 use muster_dialect::jobid::JobSpec;
 use muster_dialect::state::{JobFlags, JobState, SQUEUE_STATES, StateFilter};
+use muster_dialect::time::parse_seconds;
 use muster_fields::records::{JOBS, Job, JobFilter, STEPS, Step};
 use muster_fields::text::{Listing, Titles, order};
 use muster_fields::{Columns, Field, Record};
@@ -17,6 +20,10 @@ pub(super) struct ListQuery {
     pub(super) users: Vec<u32>,
     pub(super) filter: JobFilter,
     pub(super) one_row_a_task: bool,
+    /// `--only-job-state`
+    pub(super) is_only_state: bool,
+    /// Jobs of hidden partitions are left out.
+    pub(super) without_hidden: bool,
     /// `-P`: a pending job once for each of its partitions.
     pub(super) by_partition: bool,
     pub(super) records: Records,
@@ -36,6 +43,7 @@ pub(super) enum Records {
 const FORMAT: &str = "%.18i %.9P %.8j %.8u %.2t %.10M %.6D %R";
 const FORMAT_LONG: &str = "%.18i %.9P %.8j %.8u %.8T %.10M %.9l %.6D %R";
 const FORMAT_START: &str = "%.18i %.9P %.8j %.8u %.2t %.19S %.6D %20Y %R";
+const FORMAT_STATE: &str = "%.18i %.2t";
 const FORMAT_STEPS: &str = "%.15i %.8j %.9P %.8u %.9M %N";
 
 impl ListQuery {
@@ -51,13 +59,17 @@ impl ListQuery {
             return Err(QueryError::Value(format!("Unrecognized option: {word}")));
         }
         let mut unknown_users = Vec::new();
+        let (notation, is_only_state) = (Notation::read(parsed)?, parsed.has("only-job-state"));
+        let lists_each_state = is_only_state && notation.is_some();
         Ok(Self {
-            notation: Notation::read(options.parsed)?,
+            notation,
+            is_only_state,
+            without_hidden: jobs.is_none() && is_without_hidden(options),
             jobs: ids(jobs.unwrap_or_default())?,
             users: users(options, &mut unknown_users),
             unknown_users,
-            filter: filter(options)?,
-            one_row_a_task: parsed.has("array") || options.variables.get("SQUEUE_ARRAY").is_some(),
+            filter: filter(options, lists_each_state)?,
+            one_row_a_task: lists_each_state || parsed.has("array") || options.variables.get("SQUEUE_ARRAY").is_some(),
             by_partition: parsed.has("priority") || options.variables.get("SQUEUE_PRIORITY").is_some(),
             records: Records::read(options, steps),
             iterate_s: options.iterate_s("")?,
@@ -77,6 +89,7 @@ impl Records {
         let [long, start] = ["long", "start"].map(|option| options.parsed.has(option));
         match steps {
             Some(ids) => Self::Steps(ids, listing(options, &STEPS, FORMAT_STEPS, "P,i")),
+            None if options.parsed.has("only-job-state") => Self::Jobs(listing(options, &JOBS, FORMAT_STATE, "t")),
             None if start => Self::Jobs(listing(options, &JOBS, FORMAT_START, "S")),
             None if long => Self::Jobs(listing(options, &JOBS, FORMAT_LONG, "P,t,-p")),
             None => Self::Jobs(listing(options, &JOBS, FORMAT, "P,t,-p")),
@@ -116,7 +129,25 @@ fn of_variables<R: Record>(options: Options<'_>, columns: &Columns<R>) -> Option
     letters.or_else(|| options.variables.get("SQUEUE_FORMAT2").map(|text| columns.names(text)))
 }
 
-fn filter(options: Options<'_>) -> Result<JobFilter, QueryError> {
+/// As in Slurm, root sees everything unless it asks otherwise.
+fn is_without_hidden(options: Options<'_>) -> bool {
+    let is_all = options.parsed.has("all") || options.variables.get("SQUEUE_ALL").is_some();
+    let sees_all =
+        is_all || rustix::process::getuid().is_root() || options.text("partition", "SQUEUE_PARTITION").is_some();
+    options.parsed.has("hide") || !sees_all
+}
+
+/// `--running-over` and `--running-under`.
+fn running_s(options: Options<'_>) -> Result<Option<RangeInclusive<u64>>, QueryError> {
+    let invalid = |_| QueryError::Fatal("Invalid time limit specification".to_owned());
+    let seconds = |option| options.text(option, "").map(parse_seconds).transpose().map_err(invalid);
+    let (over, under) = (seconds("running-over")?, seconds("running-under")?);
+    let range = over.map_or(0, |over| over.unwrap_or(u64::MAX))..=under.flatten().unwrap_or(u64::MAX);
+    Ok((over.is_some() || under.is_some()).then_some(range))
+}
+
+/// `is_of_all_states`: unless states are named.
+fn filter(options: Options<'_>, is_of_all_states: bool) -> Result<JobFilter, QueryError> {
     Ok(JobFilter {
         accounts: options.words("account", "SQUEUE_ACCOUNT"),
         names: options.words("name", "SQUEUE_NAMES"),
@@ -127,8 +158,10 @@ fn filter(options: Options<'_>) -> Result<JobFilter, QueryError> {
         nodes: options.nodes("nodelist", "SQUEUE_NODELIST")?,
         states: match options.parsed.has("start") {
             true => vec![StateFilter::Base(JobState::Pending)],
-            false => states(options.text("states", "SQUEUE_STATES"))?,
+            false => states(options.text("states", "SQUEUE_STATES").or(is_of_all_states.then_some("all")))?,
         },
+        not_of_user: options.parsed.has("notme").then(|| rustix::process::getuid().as_raw()),
+        running_s: running_s(options)?,
     })
 }
 
@@ -168,7 +201,10 @@ fn states(text: Option<&str>) -> Result<Vec<StateFilter>, QueryError> {
         return Ok(active.into_iter().chain([StateFilter::Flag(JobFlags::COMPLETING)]).collect());
     };
     let invalid = |word: &str| {
-        QueryError::Value(format!("Invalid job state specified: {word}\nValid job states include: {SQUEUE_STATES}"))
+        QueryError::Value(format!(
+            "Invalid job state specified: {word}\nValid job states include: {}",
+            SQUEUE_STATES.to_lowercase()
+        ))
     };
     words(text).iter().map(|word| StateFilter::parse(word).ok_or_else(|| invalid(word))).collect()
 }

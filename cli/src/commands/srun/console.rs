@@ -348,7 +348,7 @@ impl Console {
     }
 
     fn report_terminating(&self) {
-        self.reporter.info(&format!("launch/slurm: _step_signal: Terminating StepId={}", self.name()));
+        self.reporter.info(&format!("Terminating StepId={}", self.name()));
     }
 
     fn report_aborted(&mut self) {

@@ -2,7 +2,7 @@
 
 use muster_dialect::options::Parsed;
 use muster_dialect::tres::GresRequest;
-use muster_fields::request::{OptionError, SRUN, gpu_count};
+use muster_fields::request::{OptionError, SRUN, gpu_count, too_few_tasks};
 use muster_proto::durable::{Request, StepSpec};
 
 use super::launch::{self, Launch};
@@ -63,6 +63,13 @@ pub(super) fn draft(parsed: &Parsed, variables: &Variables, inside: &Inside) -> 
         let text = format!("plane={size}");
         variables.set("SLURM_DISTRIBUTION", text);
     }
+    // A script that sets one of the older variables means it to replace what its job has.
+    if ["SLURM_CPUS_PER_TASK", "SRUN_CPUS_PER_TASK"].into_iter().any(|name| variables.get(name).is_some())
+        && let Some(list) = variables.get("SLURM_TRES_PER_TASK")
+    {
+        let others = list.split(',').filter(|item| !item.starts_with("cpu")).collect::<Vec<_>>().join(",");
+        variables.set("SLURM_TRES_PER_TASK", others);
+    }
     crate::request::forget_binding(&mut variables);
     from_environment(&mut draft, &SRUN, &variables)?;
     draft.apply_all(&parsed.options, Source::CommandLine)?;
@@ -88,7 +95,7 @@ fn reconcile_tasks(draft: &mut Draft) {
         && ![0, tasks].contains(&nodes.min(tasks).saturating_mul(per_node))
     {
         crate::connect::Reporter::new("srun").bare(&format!(
-            "srun: Warning: can't honor --ntasks-per-node set to {per_node} which doesn't match the requested tasks \
+            "srun: warning: can't honor --ntasks-per-node set to {per_node} which doesn't match the requested tasks \
              {tasks} with the number of requested nodes {nodes}. Ignoring --ntasks-per-node."
         ));
         request.ntasks_per_node = 0;
@@ -128,6 +135,10 @@ impl StepDraft {
         fill(&mut spec, draft, command, here, site);
         request_devices(&mut spec, draft, inside)?;
         let is_inside = *inside != Inside::Nothing;
+        if !is_inside && !spec.distribution.starts_with("arbitrary") {
+            // The list has chosen the nodes of the job, and may have been a pool.
+            spec.nodes.clear();
+        }
         sizing::apply(&mut spec, draft, is_inside);
         let launch = Launch::plan(draft, site, &mut spec)?;
         check_pty(&mut spec);
@@ -206,8 +217,7 @@ fn request_devices(spec: &mut StepSpec, draft: &Draft, inside: &Inside) -> Resul
         spec.without_gres = has_own && lists.iter().all(|list| list.is_empty());
     }
     if (has_own || is_given("gpus-per-task"))
-        && !is_given("gpu-bind")
-        && !is_given("accel-bind")
+        && !["gpu-bind", "tres-bind", "accel-bind"].into_iter().any(is_given)
         && *inside != Inside::Nothing
     {
         // The binding of the job was meant for other GPUs.
@@ -267,6 +277,7 @@ fn fill(spec: &mut StepSpec, draft: &Draft, command: &[String], here: &Here, sit
     spec.exec.rlimits = captured(&draft.client.propagate.clone().unwrap_or_else(|| configured(site)));
     spec.srun_host.clone_from(&here.host);
     spec.srun_pid = here.pid;
+    here.line.clone_into(&mut spec.submit_line);
     spec.attached = true;
     if !draft.client.kill_on_bad_exit_given {
         spec.kill_on_bad_exit = site.config.kill_on_bad_exit;
@@ -306,9 +317,7 @@ impl Sizes {
         if request.ntasks_set && tasks < min_nodes {
             // An allocation that is larger than the step is no surprise.
             if draft.is_given("nodes", Source::CommandLine) {
-                warnings.push(format!(
-                    "Warning: can't run {tasks} processes on {min_nodes} nodes, setting nnodes to {tasks}"
-                ));
+                warnings.push(too_few_tasks(tasks, min_nodes));
             }
             (min_nodes, max_nodes) = (tasks, tasks);
         }
@@ -351,6 +360,9 @@ fn environment(draft: &Draft, here: &Here, spec: &StepSpec, inside: &Inside, sit
     if *inside == Inside::Nothing {
         out.set("SLURM_SUBMIT_DIR", here.directory.as_str());
         out.set("SLURM_SUBMIT_HOST", here.host.as_str());
+        if let Some(gpus) = draft.job.request.tres_per_job.strip_prefix("gres:gpu:") {
+            out.set("SLURM_GPUS", gpus.replace("gres:gpu:", ""));
+        }
     }
     if let Inside::Job { nodes, .. } = inside
         && spec.distribution.is_empty()

@@ -162,7 +162,7 @@ async fn make(client: &Client, step: &mut StepDraft, of: JobRef, reporter: Repor
         match client.call(request::Body::MakeStep(wanted.clone())).await {
             Ok(reply::Body::StepMade(made)) => {
                 if told {
-                    reporter.info(&format!("Step created for job {}", made.job_id));
+                    reporter.info(&format!("Step created for StepId={}.{}", made.job_id, made.step_id));
                 }
                 return Ok(made);
             }

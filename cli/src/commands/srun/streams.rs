@@ -96,7 +96,7 @@ impl Streams {
     /// A file cannot be opened: which, and why.
     pub(super) fn open(&self, job_id: u32, step_id: u32) -> Result<OutputFiles, (&'static str, io::Error)> {
         let place = PatternPlace { step: StepId(step_id), node: "", node_index: 0, task: 0 };
-        let job = PatternJob { job: job_id, array: None, user: &self.user, name: &self.name };
+        let job = PatternJob { job: job_id, array: None, user: &self.user, name: &self.name, restarts: restarts() };
         let open = |pattern: &str| create(&expand(pattern, &job, &place), self.append);
         let output = match &self.output {
             Output::File(pattern) => Some(open(pattern).map_err(|error| ("stdout", error))?),
@@ -147,7 +147,7 @@ fn output(text: &str) -> Output {
 }
 
 fn create(path: &str, append: bool) -> io::Result<File> {
-    let file = File::options().append(true).create(true).open(path)?;
+    let file = muster_channel::open_with_directories(path.as_ref(), File::options().append(true).create(true))?;
     if !append && file.metadata()?.is_file() {
         file.set_len(0)?;
     }
@@ -157,6 +157,11 @@ fn create(path: &str, append: bool) -> io::Result<File> {
 fn user_name() -> String {
     let user = nix::unistd::User::from_uid(nix::unistd::getuid()).ok().flatten();
     user.map(|user| user.name).unwrap_or_default()
+}
+
+/// For `%r`. Only batch jobs are requeued, and their steps have the count in a variable.
+fn restarts() -> u32 {
+    std::env::var("SLURM_RESTART_COUNT").ok().and_then(|count| count.parse().ok()).unwrap_or(0)
 }
 
 #[cfg(test)]

@@ -4,6 +4,7 @@ mod query;
 
 use muster_dialect::options::Parsed;
 use muster_dialect::options::tables::SSHARE;
+use muster_fields::json;
 use muster_fields::records::{SHARES, Share};
 use muster_fields::text::Durations;
 
@@ -63,8 +64,11 @@ async fn ask(reach: &Reach, query: &ShareQuery, options: Options<'_>, reporter: 
         }
     };
     let shares = list.into_iter().map(|info| Share { info, cluster: reach.cluster.clone() });
-    let text = query.listing.print(&query.shown(shares), &options.printer(0, Durations::Long));
-    u8::from(!to_stdout(&text))
+    let shares = query.shown(shares);
+    match query.notation {
+        Some(notation) => notation.print(reach, |out| json::shares(out, &shares)),
+        None => u8::from(!to_stdout(&query.listing.print(&shares, &options.printer(0, Durations::Long)))),
+    }
 }
 
 /// `--helpformat`: four names on a line, each as wide as the longest.

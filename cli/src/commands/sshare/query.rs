@@ -7,7 +7,7 @@ use muster_fields::text::{Listing, Titles};
 use muster_proto::wire::ListShares;
 
 use crate::connect::{Reporter, own_name};
-use crate::listing::{Options, QueryError, words};
+use crate::listing::{Notation, Options, QueryError, words};
 
 const FORMAT: &str = "Account,User,RawShares,NormShares,RawUsage,EffectvUsage,FairShare";
 const FORMAT_LONG: &str = "Account,User,RawShares,NormShares,RawUsage,NormUsage,EffectvUsage,FairShare,LevelFS,\
@@ -15,6 +15,7 @@ const FORMAT_LONG: &str = "Account,User,RawShares,NormShares,RawUsage,NormUsage,
 
 /// See the module.
 pub(super) struct ShareQuery {
+    pub(super) notation: Option<Notation>,
     /// Empty: all accounts.
     accounts: Vec<String>,
     /// Empty: all users.
@@ -28,7 +29,13 @@ impl ShareQuery {
     pub(super) fn read(options: Options<'_>) -> Result<Self, QueryError> {
         let parsed = options.parsed;
         let accounts = options.words("accounts", "").iter().map(|name| name.to_lowercase()).collect();
-        Ok(Self { accounts, users: users(parsed), is_flat: parsed.has("Users"), listing: listing(options)? })
+        Ok(Self {
+            notation: Notation::read(parsed)?,
+            accounts,
+            users: users(parsed),
+            is_flat: parsed.has("Users"),
+            listing: listing(options)?,
+        })
     }
 
     pub(super) fn question(&self) -> ListShares {

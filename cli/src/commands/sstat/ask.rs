@@ -41,7 +41,7 @@ impl Survey {
 
     /// By default the step of srun with the lowest number: sstat(1).
     async fn steps(&self, job: &JobSpec) -> Result<Vec<StepInfo>, String> {
-        let unknown = format!("couldn't get steps for job {}", job.job);
+        let unknown = format!("couldn't get steps for JobId={}", job.job);
         let question =
             ListSteps { targets: vec![target(job)], step_id: job.step.map(|step| step.0), users: Vec::new() };
         let mut steps = self.reach.client.steps(question).await.map_err(|it| format!("{unknown}: {}", it.text))?.steps;
@@ -58,7 +58,7 @@ impl Survey {
         Err(match job.step {
             _ if !is_known => unknown,
             Some(step) => format!("StepId={}.{step} not found running.", job.job),
-            None => format!("no steps running for job {}", job.job),
+            None => format!("No steps running for JobId={}", job.job),
         })
     }
 

@@ -1,6 +1,6 @@
 //! The user, the host and the directory of this process.
 
-use nix::unistd::{Uid, User};
+use nix::unistd::{Group, Uid, User};
 use thiserror::Error;
 
 /// The facts about this process that are part of every job.
@@ -97,6 +97,12 @@ pub(crate) fn own_name() -> String {
 /// The same of any user.
 pub(crate) fn user_name(uid: u32) -> String {
     User::from_uid(Uid::from_raw(uid)).ok().flatten().map_or_else(|| uid.to_string(), |user| user.name)
+}
+
+/// The name of this process's group, or its number.
+pub(crate) fn own_group_name() -> String {
+    let gid = nix::unistd::getgid();
+    Group::from_gid(gid).ok().flatten().map_or_else(|| gid.to_string(), |group| group.name)
 }
 
 /// The first part of the comment in the user's entry, which is mostly the person's name.

@@ -1,7 +1,6 @@
 //! The allocated resources, and the variables that describe them to a command.
 
 use muster_dialect::cpus_per_node;
-use muster_dialect::time::UNLIMITED_S;
 use muster_proto::wire::{JobInfo, StepPlace};
 
 use crate::connect::{Reporter, Variables};
@@ -56,7 +55,6 @@ impl Granted {
             ("SLURM_NODELIST", self.info.nodes.clone()),
             ("SLURM_JOB_NUM_NODES", count.clone()),
             ("SLURM_NNODES", count),
-            ("SLURM_NODE_ALIASES", "(null)".to_owned()),
             ("SLURM_JOB_CPUS_PER_NODE", cpus_per_node::print(&cpus)),
             ("SLURM_TASKS_PER_NODE", cpus_per_node::print(&tasks)),
             ("SLURM_JOB_RESERVATION", spec.policy.reservation),
@@ -65,13 +63,6 @@ impl Granted {
         ] {
             if !value.is_empty() {
                 out.set(name, value);
-            }
-        }
-        let attempt = row.attempts.last();
-        if let Some(start_s) = attempt.map(|it| it.start_ms.max(it.placed_ms) / 1_000).filter(|start_s| *start_s != 0) {
-            out.set("SLURM_JOB_START_TIME", start_s.to_string());
-            if let Some(limit_s) = spec.timing.time_limit_s.filter(|limit_s| *limit_s != UNLIMITED_S) {
-                out.set("SLURM_JOB_END_TIME", (start_s + u64::from(limit_s)).to_string());
             }
         }
     }

@@ -5,7 +5,7 @@
 pub(crate) enum Form {
     /// As the option's value; an empty one is as if it were not set.
     Value,
-    /// Being set is enough.
+    /// On or off.
     Flag,
     /// As the option's value, or the bare option.
     OptionalValue,

@@ -21,6 +21,7 @@ pub(super) const SCHEDULER: &[&str] = &[
     "preempt_reorder_count",
     "preempt_strict_order",
     "preempt_youngest_first",
+    "requeue_delay",
     "whole_hetjob",
 ];
 

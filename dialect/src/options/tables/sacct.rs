@@ -21,9 +21,7 @@ pub const SACCT: Table = Table {
         Opt::short('D', "duplicates", No).about("", "each run of a job that was requeued"),
         Opt::short('E', "endtime", Required).about("time", "only jobs before this time"),
         Opt::long("env-vars", No).about("", "print the environment of the job").refused(),
-        Opt::long("expand-patterns", No)
-            .about("", "show file names with their patterns filled in")
-            .met("patterns are always filled in"),
+        Opt::long("expand-patterns", No).about("", "show file names with their patterns filled in"),
         Opt::long("federation", No).about("", "show the whole federation").met("there are no federations"),
         Opt::short('f', "file", Required).about("file", "file of the completion log").refused(),
         Opt::short('F', "flags", Required).about("list", "only jobs with these flags").refused(),

@@ -10,7 +10,7 @@ pub const SACCTMGR: Table = Table {
         Opt::long("autocomplete", Required).about("text", "complete a word, for shells").refused(),
         Opt::short('h', "help", No).about("", "show this text"),
         Opt::short('i', "immediate", No).about("", "make changes without asking"),
-        Opt::long("json", Optional).about("version", "print JSON").refused(),
+        Opt::long("json", Optional).about("version", "print JSON"),
         Opt::short('n', "noheader", No).about("", "no line of titles"),
         Opt::short('o', "oneliner", No).about("", "one line for each record").met("each record is one line"),
         Opt::short('p', "parsable", No).about("", "fields with a | after each"),
@@ -20,6 +20,6 @@ pub const SACCTMGR: Table = Table {
         Opt::long("usage", No).about("", "show the options in brief"),
         Opt::short('v', "verbose", No).about("", "print more"),
         Opt::short('V', "version", No).about("", "print the version"),
-        Opt::long("yaml", Optional).about("version", "print YAML").refused(),
+        Opt::long("yaml", Optional).about("version", "print YAML"),
     ],
 };

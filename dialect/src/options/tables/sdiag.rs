@@ -9,7 +9,7 @@ pub const SDIAG: Table = Table {
         Opt::short('a', "all", No).about("", "show everything; so it does without").met("everything is always shown"),
         Opt::short('M', "cluster", Required).about("name", "send the request to this cluster"),
         Opt::short('h', "help", No).about("", "show this text"),
-        Opt::long("json", Optional).about("version", "print JSON").refused(),
+        Opt::long("json", Optional).about("version", "print JSON"),
         Opt::long("no-trunc", No).about("", "do not cut names").met("names are never cut"),
         Opt::short('r', "reset", No).about("", "set the counters to zero; for administrators only"),
         Opt::short('i', "sort-by-id", No).about("", "requests by their number"),
@@ -17,7 +17,7 @@ pub const SDIAG: Table = Table {
         Opt::short('T', "sort-by-time2", No).about("", "requests by their average time"),
         Opt::long("usage", No).about("", "show the options in brief"),
         Opt::short('V', "version", No).about("", "print the version"),
-        Opt::long("yaml", Optional).about("version", "print YAML").refused(),
+        Opt::long("yaml", Optional).about("version", "print YAML"),
         Opt::long("autocomplete", Required).about("word", "completions for a shell").refused(),
     ],
 };

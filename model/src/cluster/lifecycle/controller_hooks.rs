@@ -2,12 +2,13 @@
 
 use muster_dialect::variables::{self, ArrayTask, Variable};
 use muster_dialect::{cpus_per_node, hook_variables, hostlist};
-use muster_proto::durable::{CallRow, ControllerProlog, EndCause, FinishCall, call_row::Kind};
+use muster_proto::durable::{CallRow, ControllerProlog, EndCause, FinishCall, Sharing, call_row::Kind};
 
 use crate::cluster::command_result::{ReportResult, done, stale};
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::tables::cluster::Cluster;
-use crate::cluster::tables::job::{Job, allocations, is_ending};
+use crate::cluster::tables::job::{Job, allocations, began_ms, is_ending};
+use crate::policy::has_user_nodes;
 use crate::resources::array;
 
 impl Cluster {
@@ -18,7 +19,9 @@ impl Cluster {
         let names: Vec<&str> =
             shares().filter_map(|share| self.nodes.get(share.node)).map(|node| node.name()).collect();
         let cpus: Vec<u32> = shares().map(|share| share.cpus).collect();
-        let mut all = variables::Job {
+        let attempt = job.newest_attempt();
+        let allocation = attempt.and_then(|attempt| attempt.allocation.as_ref());
+        let facts = variables::Job {
             cluster: &self.meta.cluster_name,
             id: row.job_id,
             name: &spec.name,
@@ -37,9 +40,22 @@ impl Cluster {
             cpus_per_node: &cpus_per_node::print(&cpus),
             restarts: row.restarts,
             array: array_task(job),
+            sluid: row.sluid,
+            start_s: attempt.map_or(0, began_ms) / 1_000,
+            time_limit_s: job.time_limit_s(),
+            licenses: &spec.request.licenses,
+            extra: &spec.extra,
+            exclusive: variables::exclusive(
+                allocation.is_some_and(|it| it.whole_nodes),
+                allocation.is_some_and(|it| has_user_nodes(&spec.request, it)),
+            ),
+            oversubscribes: spec.request.sharing() == Sharing::Shared,
             ..variables::Job::default()
+        };
+        let mut all = facts.for_hooks();
+        if self.has_current_rules() {
+            all.extend([facts.run(), facts.terms()].concat());
         }
-        .for_hooks();
         let exec = &spec.exec;
         all.extend(hook_variables::request([&exec.std_in, &exec.std_out, &exec.std_err], &spec.request.features));
         all

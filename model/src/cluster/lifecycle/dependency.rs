@@ -30,8 +30,8 @@ const CIRCLE_JOBS_MAX: usize = 100;
 const DEPENDENTS_REFRESHED_MAX: usize = 1_000;
 
 impl Cluster {
-    /// Replaces job ids by SLUIDs. A job id that no record has belongs to an old job: Slurm
-    /// treats that dependency as satisfied.
+    /// Replaces job ids by SLUIDs. A job id that no record has belongs to an old job. Its result is not known, and
+    /// any other dependency on it is satisfied.
     pub(crate) fn resolve_dependency(&self, spec: &mut JobSpec) -> Result<(), Refusal> {
         let Some(dependency) = &mut spec.dependency else { return Ok(()) };
         if dependency.terms.len() > DEPENDENCY_TERMS_MAX {
@@ -43,6 +43,10 @@ impl Cluster {
                 target.map_or(0, |job| if job.row.array_sluid == 0 { job.sluid() } else { job.row.array_sluid });
             term.array = target.is_some_and(|job| job.row.array_sluid != 0);
             term.failed = false;
+            let needs_result = matches!(term.kind(), Kind::AfterOk | Kind::AfterNotOk);
+            if target.is_none() && needs_result && self.has_current_rules() {
+                return Err(errno::ESLURM_DEPENDENCY.into());
+            }
         }
         if dependency.any && dependency.terms.iter().any(|term| term.sluid == 0 && term.kind() != Kind::Singleton) {
             dependency.terms.clear();

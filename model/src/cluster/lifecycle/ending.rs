@@ -104,12 +104,21 @@ impl Cluster {
         if job.row.requeue_pending {
             drop(job);
             self.set_steps_aside(sluid);
-            self.edit_job_and_spec(sluid, make_pending_again);
+            let delay_ms = self.requeue_delay_ms();
+            self.edit_job_and_spec(sluid, |row, spec| make_pending_again(row, spec, delay_ms));
             self.restart_age(sluid);
         }
         self.on_job_over(sluid);
         self.free_corresponding(sluid);
         self.events.push(Event::ScheduleAgain);
+    }
+
+    /// `SchedulerParameters=requeue_delay`. As in Slurm, the job waits one second more.
+    pub(crate) fn requeue_delay_ms(&self) -> u64 {
+        let config = self.config().filter(|_| self.has_current_rules());
+        let seconds =
+            config.and_then(|config| config.conf.scheduler_parameters.get("requeue_delay")?.parse::<u32>().ok());
+        seconds.map_or(REQUEUE_DELAY_MS, |seconds| (u64::from(seconds) + 1) * 1_000)
     }
 
     /// Writes the history of an attempt, or of a job that was cancelled while it waited.
@@ -241,7 +250,7 @@ fn restore_asked(row: &mut JobRow, spec: &mut JobSpec) {
     }
 }
 
-pub(super) fn make_pending_again(row: &mut JobRow, spec: &mut JobSpec) {
+pub(super) fn make_pending_again(row: &mut JobRow, spec: &mut JobSpec, delay_ms: u64) {
     restore_asked(row, spec);
     row.requeue_pending = false;
     row.restarts += 1;
@@ -252,7 +261,7 @@ pub(super) fn make_pending_again(row: &mut JobRow, spec: &mut JobSpec) {
             spec.timing.begin_ms.max(row.end_ms)
         }
         Some(attempt) if has_lost_a_node(attempt) => row.end_ms,
-        _ => row.end_ms.saturating_add(REQUEUE_DELAY_MS),
+        _ => row.end_ms.saturating_add(delay_ms),
     };
     let at_once = begin_ms == row.end_ms;
     spec.timing.begin_ms = begin_ms;

@@ -11,6 +11,15 @@ impl Cluster {
     /// Ends the work of the live attempt. If it is already ending, the first cause stays.
     pub(crate) fn end_work(&mut self, sluid: u64, ending: Ending) {
         let Some((job, attempt)) = self.placed(sluid).filter(|(_, attempt)| !is_ending(attempt)) else { return };
+        // A victim that leaves within its grace time is preempted, whatever its exit status.
+        let is_victim =
+            (1..=ending.at_ms.unwrap_or(u64::MAX)).contains(&attempt.preempted_ms) && self.has_current_rules();
+        let ending = match ending.cause {
+            EndCause::Exited | EndCause::OutOfMemory if is_victim && !ending.is_unknown => {
+                Ending { cause: EndCause::Preempted, requeue: attempt.preempt_requeues, ..ending }
+            }
+            _ => ending,
+        };
         if !job.is_het() || !ends_all(job, attempt, ending) {
             return self.end_own_work(sluid, ending);
         }

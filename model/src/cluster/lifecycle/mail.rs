@@ -1,6 +1,7 @@
 //! Mails to users. They are rows of the outbox, which the leader sends.
 
 use muster_dialect::errno;
+use muster_proto::durable::Notify;
 
 use crate::cluster::command_result::{CommandResult, Refusal, done};
 use crate::cluster::tables::cluster::Cluster;
@@ -25,18 +26,30 @@ pub fn is_address(text: &str) -> bool {
     text.len() <= ADDRESSES_BYTES_MAX && text.split(',').all(is_one)
 }
 
-/// Refuses a `--mail-user` that is not valid. Empty: the job's user.
-pub(crate) fn check_address(text: &str) -> Result<(), Refusal> {
-    if text.is_empty() || is_address(text) {
-        return Ok(());
+const ADDRESS_RULE: &str = "only letters, digits and . _ + @ - are allowed, and no + or - at the beginning";
+
+/// Whether the job's mails can be sent. Empty: to the job's user.
+pub(super) fn is_recipient(text: &str) -> bool {
+    text.is_empty() || is_address(text)
+}
+
+/// For the user of a new job that will get no mail; else empty.
+pub(crate) fn address_warning(notify: &Notify) -> String {
+    match notify.mail_types == 0 || is_recipient(&notify.mail_user) {
+        true => String::new(),
+        false => format!("warning: no mail is sent to {:?}: {ADDRESS_RULE}", notify.mail_user),
     }
-    let why = format!(
-        "Invalid mail address {text:?}: only letters, digits and . _ + @ - are allowed, and no + or - at the beginning"
-    );
-    Err(Refusal::new(errno::SLURM_ERROR, why))
 }
 
 impl Cluster {
+    /// By the current rules, a job is taken with any address.
+    pub(crate) fn check_address(&self, text: &str) -> Result<(), Refusal> {
+        match self.has_current_rules() || is_recipient(text) {
+            true => Ok(()),
+            false => Err(Refusal::new(errno::SLURM_ERROR, format!("Invalid mail address {text:?}: {ADDRESS_RULE}"))),
+        }
+    }
+
     pub(crate) fn finish_outbox(&mut self, ids: &[u64]) -> CommandResult {
         for id in ids {
             self.outbox.remove(*id, &mut self.changed);

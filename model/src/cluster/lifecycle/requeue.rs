@@ -15,10 +15,11 @@ impl Cluster {
             return self.edit_job(sluid, |row| (row.state, row.reason, row.requeue_pending) = (pending, 0, true));
         }
         self.set_steps_aside(sluid);
+        let delay_ms = self.requeue_delay_ms();
         self.edit_job_and_spec(sluid, |row, spec| {
             (row.state, row.reason, row.end_ms) = (pending, 0, now);
             row.reason_detail.clear();
-            make_pending_again(row, spec);
+            make_pending_again(row, spec, delay_ms);
         });
         self.restart_age(sluid);
         self.events.push(Event::ScheduleAgain);

@@ -3,6 +3,7 @@
 use muster_dialect::conf::{AccountingEnforce, FenceConf};
 use std::collections::BTreeMap;
 
+use crate::cluster::level::DIALECT_LEVEL;
 use crate::cluster::tables::cluster::Cluster;
 use crate::config::NodeLine;
 
@@ -27,8 +28,13 @@ impl Cluster {
         let Some(in_force) = &self.in_force else { return };
         let nodes = self.nodes.iter().filter(|node| !node.row.removed);
         let index_of = nodes.map(|node| (node.row.name.clone(), node.index())).collect();
-        self.partitions.rebuild(in_force, &index_of);
+        self.partitions.rebuild(in_force, &index_of, self.meta.feature_level >= DIALECT_LEVEL);
         self.take_partition_qos();
+    }
+
+    /// See [`DIALECT_LEVEL`].
+    pub(crate) fn has_current_rules(&self) -> bool {
+        self.meta.feature_level >= DIALECT_LEVEL
     }
 
     /// Whether a job runs in this partition, or may start there.

@@ -299,6 +299,11 @@ impl Job {
         self.steps().get(step_id)
     }
 
+    /// The steps that have not ended.
+    pub fn live_steps(&self) -> impl Iterator<Item = &Arc<Step>> {
+        self.steps().live()
+    }
+
     pub(crate) fn steps(&self) -> &Steps {
         self.steps.as_deref().unwrap_or(&NO_STEPS)
     }

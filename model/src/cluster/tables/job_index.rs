@@ -19,6 +19,8 @@ pub(crate) struct JobIndex {
     pub(crate) array_running: BTreeMap<u32, u32>,
     pub(crate) by_user: BTreeMap<u32, BTreeSet<u64>>,
     pub(crate) startable: BTreeSet<u64>,
+    /// Those of `startable` for which the scheduler has named nodes.
+    pub(crate) planned: BTreeSet<u64>,
     pub(crate) active: BTreeSet<u64>,
     /// (end ms, sluid) of records that are over.
     pub(crate) ended: BTreeSet<(u64, u64)>,
@@ -49,6 +51,7 @@ pub(crate) struct IndexKeys {
     array_runs: bool,
     user: Option<u32>,
     startable: bool,
+    planned: bool,
     active: bool,
     ended_ms: Option<u64>,
     due_ms: Option<u64>,
@@ -74,6 +77,7 @@ impl IndexKeys {
             array_runs: row.array_task.is_some() && live.is_some_and(|attempt| attempt.end_ms == 0),
             user: Some(job.spec().identity.uid),
             startable,
+            planned: startable && !row.estimated_nodes.is_empty(),
             active: live.is_some(),
             ended_ms: job.is_over().then_some(row.end_ms),
             due_ms: due_ms(job),
@@ -140,6 +144,9 @@ impl JobIndex {
         if keys.startable {
             self.startable.insert(sluid);
         }
+        if keys.planned {
+            self.planned.insert(sluid);
+        }
         if keys.active {
             self.active.insert(sluid);
         }
@@ -165,6 +172,9 @@ impl JobIndex {
     }
 
     pub(crate) fn remove(&mut self, sluid: u64, keys: &IndexKeys) {
+        if keys.planned {
+            self.planned.remove(&sluid);
+        }
         if let Some(job_id) = keys.job_id.filter(|job_id| self.by_job_id.get(job_id) == Some(&sluid)) {
             self.by_job_id.remove(&job_id);
         }

@@ -153,6 +153,11 @@ impl JobTable {
         self.index.startable.iter().filter_map(|sluid| self.rows.get(sluid))
     }
 
+    /// Waiting records for which the scheduler has named nodes.
+    pub fn planned(&self) -> impl Iterator<Item = &Arc<Job>> {
+        self.index.planned.iter().filter_map(|sluid| self.rows.get(sluid))
+    }
+
     /// The number of records in [`JobTable::startable`].
     pub fn startable_count(&self) -> usize {
         self.index.startable.len()

@@ -53,8 +53,11 @@ impl PartitionTable {
     }
 
     /// `index_of`: the index of each configured node, by name.
-    pub(crate) fn rebuild(&mut self, in_force: &InForce, index_of: &BTreeMap<String, u32>) {
+    pub(crate) fn rebuild(&mut self, in_force: &InForce, index_of: &BTreeMap<String, u32>, ignores_case: bool) {
         let partitions = in_force.partitions(index_of, self.changes.iter());
-        self.merged = partitions.into_iter().map(|(name, partition)| (name, Arc::new(partition))).collect();
+        self.merged = partitions
+            .into_iter()
+            .map(|(name, partition)| (name, Arc::new(Partition { ignores_case, ..partition })))
+            .collect();
     }
 }

@@ -9,6 +9,7 @@ mod audit;
 mod blobs;
 mod cost;
 mod crontabs;
+mod current_rules;
 mod dependencies;
 mod edges;
 mod fair_share_reference;

@@ -121,6 +121,18 @@ fn a_job_with_grace_time_ends_later() {
 }
 
 #[test]
+fn a_job_that_exits_in_its_grace_time_is_requeued() {
+    let mut scene =
+        site_with("SchedulerParameters=requeue_delay=4\n", QosSettings { grace_s: Some(30), ..QosSettings::default() });
+    let victim = running(&mut scene, &[4])[0];
+    scene.submit(job("high", 4));
+    assert_eq!(schedule(&mut scene), [victim]);
+    scene.exit(victim, 0, BATCH, 0);
+    scene.released(victim, 0);
+    assert_eq!((scene.long_state(victim), scene.job(victim).begin_ms()), ("PENDING", scene.now_ms + 5_000));
+}
+
+#[test]
 fn a_partition_with_a_higher_tier_preempts() {
     let mut scene = Scene::up_with(&format!("{PARTITION}{CONF}{URGENT}"));
     let victim = scene.submit(job("", 4));

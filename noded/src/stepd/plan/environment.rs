@@ -39,9 +39,12 @@ pub(crate) fn of_step(launch: &Launch, order: &LaunchStep, task_ids: &[u32]) -> 
     set_all(&mut env, variables::topology(&facts.switches, &launch.node_name));
     StepGpus::of(launch, order).name_all(&mut env);
     add_all(&mut env, variables::submission(&job.exec.work_dir, &job.alloc_host));
+    variables::LAUNCHERS.into_iter().for_each(|(name, value)| add(&mut env, name, value));
+    set(&mut env, "SLURM_OOM_KILL_STEP", u8::from(ends_on_oom(order)).to_string());
     if is_batch {
         add_batch(&mut env, launch, &job, &facts, task_ids);
     } else {
+        set(&mut env, "SLURM_JOB_GROUP", &job.identity.group_name);
         add_step(&mut env, order, task_ids);
     }
     super::het::add_variables(&mut env, order, task_ids);
@@ -51,6 +54,13 @@ pub(crate) fn of_step(launch: &Launch, order: &LaunchStep, task_ids: &[u32]) -> 
 /// Whether the variables of a login are added to those of the batch script.
 pub(crate) fn wants_login(step: u32, job: &JobSpec) -> bool {
     step == StepId::BATCH.0 && job.export_none
+}
+
+/// `--oom-kill-step` of srun. A batch script passes on that of its job.
+pub(crate) fn ends_on_oom(order: &LaunchStep) -> bool {
+    let of_srun = order.spec.as_ref().filter(|spec| spec.step_id != StepId::BATCH.0).map(|spec| &spec.exec);
+    let exec = of_srun.or(order.job.as_ref().map(|job| &job.exec));
+    exec.and_then(|exec| exec.task_options.as_ref()).is_some_and(|options| options.oom_kill_step)
 }
 
 /// Adds the variables of a single task. Call this after the fork, which gives the pid.
@@ -87,7 +97,10 @@ fn add_batch(env: &mut Environment, launch: &Launch, job: &JobSpec, facts: &Atte
     let layout = Layout { node_count: facts.node_count, tasks_per_node: &facts.tasks, node_position: 0, task_ids };
     set(env, "ENVIRONMENT", "BATCH");
     set(env, "HOSTNAME", &launch.node_name);
-    set(env, variables::NODE_ALIASES.0, variables::NODE_ALIASES.1);
+    for name in ["SLURM_STEP_ID", "SLURM_STEPID"] {
+        set(env, name, StepId::BATCH.0.cast_signed().to_string());
+    }
+    set_all(env, job_variables::job(job, facts).terms());
     set_all(env, layout.variables());
     set_all(env, requested(&job.request, facts).variables());
 }

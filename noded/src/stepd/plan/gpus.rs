@@ -94,7 +94,7 @@ impl StepGpus {
             self.gpus.iter().any(|gpu| gpu.number == number && BitSet::from_bytes(&gpu.device.cores).intersects(cores))
         };
         let numbers = bind.of_task(local, &self.gpus.iter().map(|gpu| gpu.number).collect::<Vec<_>>(), is_near);
-        let is_outside = *bind != GpuBind::None && numbers.is_empty();
+        let is_outside = numbers.is_empty();
         let mut own: Vec<&Gpu> = self.gpus.iter().filter(|gpu| numbers.contains(&gpu.number)).collect();
         own.extend(self.gpus.first().filter(|_| is_outside));
         unset(env);

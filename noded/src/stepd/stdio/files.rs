@@ -127,6 +127,7 @@ struct FileNames {
     step: StepId,
     node: String,
     node_index: u32,
+    restarts: u32,
 }
 
 impl FileNames {
@@ -140,11 +141,18 @@ impl FileNames {
             step: StepId(launch.step),
             node: launch.node_name.split('.').next().unwrap_or_default().to_owned(),
             node_index: facts.node_position,
+            restarts: facts.restarts,
         }
     }
 
     fn expand(&self, pattern: &str, task: u32) -> String {
-        let job = PatternJob { job: self.job_id, array: self.array, user: &self.user, name: &self.job_name };
+        let job = PatternJob {
+            job: self.job_id,
+            array: self.array,
+            user: &self.user,
+            name: &self.job_name,
+            restarts: self.restarts,
+        };
         let place = PatternPlace { step: self.step, node: &self.node, node_index: self.node_index, task };
         pattern::expand(pattern, &job, &place)
     }

@@ -59,7 +59,7 @@ pub(crate) fn spawn_epilog(context: &TaskContext<'_>, program: &str, task: &Task
     spawn_after(context, task, |env| {
         let mut env = env.clone();
         env.insert(SCRIPT_CONTEXT.into(), "epilog_task".into());
-        execute(context.node_name, &[program.to_owned()], &env)
+        execute(&[program.to_owned()], &env)
     })
 }
 
@@ -116,16 +116,11 @@ fn become_task(context: &TaskContext<'_>, task: &TaskPlan, streams: &TaskStreams
     let pmi = context.mpi.inherit(task.local);
     opening::close_others(reporter.map(AsFd::as_fd).into_iter().chain(pmi.as_ref().map(AsFd::as_fd)));
     if let Err(e) = context.enclosure.enter(task) {
-        return fail(context, &format!("cannot enter the cgroups of the step: {e}"));
+        return fail(&format!("cannot enter the cgroups of the step: {e}"));
     }
     set_rlimits(plan);
     if let Err(errno) = placed.and_then(|()| plan.user.take_identity()) {
-        notice::print(&format!(
-            "{}cannot become uid {}: {}",
-            notice::prefix(context.node_name),
-            plan.user.uid,
-            errno.desc()
-        ));
+        notice::print(&format!("{}cannot become uid {}: {}", notice::prefix(), plan.user.uid, errno.desc()));
         return LAUNCH_FAILED;
     }
     umask(Mode::from_bits_truncate(plan.umask));
@@ -159,7 +154,7 @@ fn run(context: &TaskContext<'_>, task: &TaskPlan, argv: &[String]) -> i32 {
     let plan = context.plan;
     let mut env = plan.environment.clone();
     if plan.login && !login::fill(&mut env) {
-        notice::print(&format!("{}cannot get the login environment", notice::prefix(context.node_name)));
+        notice::print(&format!("{}cannot get the login environment", notice::prefix()));
     }
     environment::of_task(&mut env, task.local, task.global, std::process::id());
     let gpus = plan.gpus.bind(&mut env, task.local, context.enclosure.cores(task));
@@ -168,28 +163,28 @@ fn run(context: &TaskContext<'_>, task: &TaskPlan, argv: &[String]) -> i32 {
         notice::print(&format!(
             "{}Bind request does not specify any devices within the allocation for task {}. Binding to the first \
              device in the allocation instead.",
-            notice::prefix(context.node_name),
+            notice::prefix(),
             task.global
         ));
     }
     if let Err(why) = context.enclosure.bind(task, context.node_name, &mut env) {
-        return fail(context, &why);
+        return fail(&why);
     }
     context.mpi.name(task.local, &mut env);
     for prolog in [context.task_prolog, &plan.task_prolog] {
         if !prolog.is_empty() && !run_task_prolog(prolog, &mut env) {
-            notice::print(&format!("{}TaskProlog failed status=1", notice::prefix(context.node_name)));
+            notice::print(&format!("{}TaskProlog failed status=1", notice::prefix()));
             return LAUNCH_FAILED;
         }
     }
-    let Some(container) = &context.enclosure.container else { return execute(context.node_name, argv, &env) };
+    let Some(container) = &context.enclosure.container else { return execute(argv, &env) };
     let ran = container.run(task.global, argv, &env);
-    ran.unwrap_or_else(|e| fail(context, &format!("container {}: {e:#}", container.bundle)))
+    ran.unwrap_or_else(|e| fail(&format!("container {}: {e:#}", container.bundle)))
 }
 
 /// Tells the user why the task cannot run. Returns its exit code.
-fn fail(context: &TaskContext<'_>, why: &str) -> i32 {
-    notice::print(&(notice::prefix(context.node_name) + why));
+fn fail(why: &str) -> i32 {
+    notice::print(&(notice::prefix() + why));
     LAUNCH_FAILED
 }
 
@@ -245,7 +240,7 @@ fn enter_directory(context: &TaskContext<'_>) -> Result<(), String> {
     let dir = &context.plan.work_dir;
     chdir(if dir.is_empty() { "/" } else { &dir[..] }).map_err(|errno| {
         let _ = chdir("/tmp");
-        notice::no_directory(context.node_name, dir, errno.desc())
+        notice::no_directory(dir, errno.desc())
     })
 }
 

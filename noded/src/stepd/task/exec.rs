@@ -14,17 +14,17 @@ use crate::host::shortage;
 use crate::stepd::plan::environment::{Environment, PATH_DEFAULT};
 
 /// Returns only on failure: the error's number, which Slurm uses as exit code.
-pub(super) fn execute(node_name: &str, argv: &[String], env: &Environment) -> i32 {
+pub(super) fn execute(argv: &[String], env: &Environment) -> i32 {
     let program = &argv[0];
     let Some(path) = find(program, env) else {
-        notice::print(&notice::no_program(node_name, program, Errno::ENOENT.desc()));
+        notice::print(&notice::no_program(program, Errno::ENOENT.desc()));
         return Errno::ENOENT as i32;
     };
     let c_string = |text: &str| CString::new(text).ok();
     let arguments: Option<Vec<CString>> = argv.iter().map(|word| c_string(word)).collect();
     let variables: Vec<CString> = env.iter().filter_map(|(key, value)| c_string(&format!("{key}={value}"))).collect();
     let (Some(path_c), Some(arguments)) = (c_string(&path), arguments) else {
-        notice::print(&notice::no_program(node_name, program, Errno::EINVAL.desc()));
+        notice::print(&notice::no_program(program, Errno::EINVAL.desc()));
         return Errno::EINVAL as i32;
     };
     let execute = || -> io::Result<Infallible> { Ok(execve(&path_c, &arguments, &variables)?) };
@@ -32,8 +32,8 @@ pub(super) fn execute(node_name: &str, argv: &[String], env: &Environment) -> i3
     let errno = failure.raw_os_error().map_or(Errno::UnknownErrno, Errno::from_raw);
     let interpreter = interpreter(&path).filter(|_| errno == Errno::ENOENT);
     notice::print(&match interpreter {
-        Some(interpreter) => notice::bad_interpreter(node_name, &interpreter, errno.desc()),
-        None => notice::no_program(node_name, program, errno.desc()),
+        Some(interpreter) => notice::bad_interpreter(&interpreter, errno.desc()),
+        None => notice::no_program(program, errno.desc()),
     });
     errno as i32
 }

@@ -115,7 +115,7 @@ fn open(
 
 fn create(path: &Path, truncate: bool) -> io::Result<File> {
     // Always O_APPEND, because tasks, standard error and notices may share the file and must not overwrite each other.
-    let file = OpenOptions::new().append(true).create(true).mode(0o666).open(path)?;
+    let file = muster_channel::open_with_directories(path, OpenOptions::new().append(true).create(true).mode(0o666))?;
     if truncate && file.metadata()?.is_file() {
         file.set_len(0)?;
     }

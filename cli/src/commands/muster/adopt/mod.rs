@@ -67,7 +67,9 @@ fn other_files(root: &str, config: &Config) -> Vec<Verdict> {
 fn with_includes(text: &str, path: &Path) -> String {
     let patterns = text.lines().filter_map(|line| line.trim().strip_prefix("include")).map(str::trim);
     let included = patterns.flat_map(|pattern| programs(&path.with_file_name(pattern).to_string_lossy()));
-    included.filter_map(|path| fs::read_to_string(path).ok()).fold(text.to_owned(), |all, more| all + "\n" + &more)
+    included
+        .filter_map(|path| muster_channel::read_configuration(path).ok())
+        .fold(text.to_owned(), |all, more| all + "\n" + &more)
 }
 
 /// Applies the files to their cluster if it exists. Otherwise makes them the ones that `muster init` reads.

@@ -74,7 +74,7 @@ fn edit(draft: &Path, mut files: Files, index: usize) -> Result<Option<Files>, R
     let before = files[index].1.clone();
     loop {
         run_editor(draft)?;
-        files[index].1 = fs::read_to_string(draft).map_err(|why| failed(draft, &why))?;
+        files[index].1 = muster_channel::read_configuration(draft).map_err(|why| failed(draft, &why))?;
         let parsed = conf::parse(&Stored(&files), &files[0].0);
         if files[index].1 == before || parsed.config.is_some() {
             return Ok((files[index].1 != before).then_some(parsed.files));

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use muster_fields::Value;
+use muster_fields::json;
 use muster_fields::records::AccountingLine;
 use muster_proto::durable::AccountRow;
 
@@ -39,6 +40,9 @@ pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
         )
     };
     let lines: Vec<AccountingLine> = matching_accounts(&directory, &conditions).into_iter().flat_map(line).collect();
+    if let Some(notation) = session.notation {
+        return session.print_data(notation, |out| json::accounts(out, &lines));
+    }
     let mut format = FORMAT.to_owned();
     if conditions.has(Key::WithAssociations) {
         format += FORMAT_OF_ASSOCIATIONS;

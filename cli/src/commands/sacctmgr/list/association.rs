@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use muster_fields::json;
 use muster_fields::records::{AccountingLine, AssociationLine};
 use muster_proto::durable::{AssociationRow, NameChanges};
 
@@ -44,7 +45,11 @@ pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
         ..AccountingLine::default()
     });
     let format = if conditions.has(Key::WithoutLimits) { FORMAT_WITHOUT_LIMITS } else { FORMAT };
-    print(session, &conditions, format, &lines.collect::<Vec<_>>())
+    let lines: Vec<_> = lines.collect();
+    if let Some(notation) = session.notation {
+        return session.print_data(notation, |out| json::associations(out, &lines));
+    }
+    print(session, &conditions, format, &lines)
 }
 
 /// Whether the conditions on associations take it.
@@ -132,6 +137,7 @@ pub(super) fn shown(directory: &Directory, member: &Member, conditions: &Conditi
         parent_id: parent_id.map_or(0, |own| own.row.association),
         lineage: directory.lineage(row),
         is_deleted: member.deleted,
+        is_default: directory.users.get(&row.user).is_some_and(|user| user.default_account == row.account),
         indent: 0,
         row: row.clone(),
     }

@@ -12,7 +12,6 @@ mod reservation;
 mod transaction;
 mod user;
 
-use muster_dialect::date::TimeFormat;
 use muster_dialect::format::parse_widths;
 use muster_fields::records::{AccountingLine, accounting_columns};
 use muster_fields::text::{Durations, FieldPrinter, Listing, Sizes, Titles};
@@ -21,7 +20,7 @@ use super::conditions::{Conditions, Key};
 use super::session::{Layout, Session};
 use super::stop::Stop;
 use super::word::{Word, is_short_for};
-use crate::connect::{now_ms, to_stdout, zone};
+use crate::connect::{now_ms, time_format, to_stdout, zone};
 
 pub(super) use account::matching_accounts;
 pub(super) use association::is_meant as is_association_meant;
@@ -51,6 +50,9 @@ const LISTS: [(&str, usize, List); 17] = [
     ("users", 1, user::list),
     ("wckeys", 1, other::wckeys),
 ];
+/// Those that have JSON.
+const AS_DATA: [&str; 4] = ["accounts", "associations", "qos", "users"];
+
 const NO_ENTITY: &str = "No valid entity in list command\nInput line must include \"Account\", \"Association\", \
     \"Cluster\", \"Configuration\",\n\"Event\", \"Federation\", \"Problem\", \"QOS\", \"Resource\", \"Reservation\",\n\
     \"RunAwayJobs\", \"Stats\", \"Transaction\", \"TRES\", \"User\", or \"WCKey\"";
@@ -59,7 +61,10 @@ const NO_ENTITY: &str = "No valid entity in list command\nInput line must includ
 pub(super) fn run(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let Some((entity, words)) = words.split_first() else { return Err(Stop::error(NO_ENTITY)) };
     let list = LISTS.iter().find(|(name, letters, _)| is_short_for(entity.value(), name, *letters));
-    let (.., list) = list.ok_or_else(|| Stop::error(NO_ENTITY))?;
+    let (name, _, list) = list.ok_or_else(|| Stop::error(NO_ENTITY))?;
+    if session.notation.is_some() && !AS_DATA.contains(name) {
+        return Err(not_built(&format!("{name} with --json or --yaml")));
+    }
     let joins = |word: &&Word| word.is_flag("where", 5) || word.is_flag("and", 3);
     let words: Vec<Word> = words.iter().filter(|word| !joins(word)).cloned().collect();
     list(session, &words)
@@ -96,7 +101,7 @@ pub(super) fn table(session: &Session, format: &str, lines: &[AccountingLine]) -
     let printer = FieldPrinter {
         now_ms: now_ms(),
         zone: zone(),
-        times: TimeFormat::Standard,
+        times: time_format(),
         durations: Durations::Long,
         sizes: Sizes::Exact,
     };

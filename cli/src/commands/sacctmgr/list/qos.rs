@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use muster_fields::json;
 use muster_fields::records::AccountingLine;
 use muster_proto::durable::QosRow;
 
@@ -15,13 +16,17 @@ use super::print;
 
 const FORMAT: &str = "name,priority,gracetime,preempt,preemptexempttime,preemptmode,flags%40,usagethreshold,usagefactor,\
     grptres,grptresmins,grptresrunmins,grpjobs,grpsubmit,grpwall,maxtres,maxtrespernode,maxtresmins,maxwall,maxtrespu,\
-    maxjobspu,maxsubmitpu,maxtrespa,maxjobspa,maxsubmitpa,mintres";
+    maxjobspu,maxsubmitpu,maxtrespa,maxtresrunminspa,maxtresrunminspu,maxjobspa,maxsubmitpa,mintres";
 
 pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let conditions = Conditions::read(words, CONDITIONS, Key::Names)?;
     let rows = matching_qos(&session.directory_for(&conditions)?, &conditions);
     let line = |qos| AccountingLine { qos: Some(qos), ..AccountingLine::default() };
-    print(session, &conditions, FORMAT, &rows.into_iter().map(line).collect::<Vec<_>>())
+    let lines: Vec<_> = rows.into_iter().map(line).collect();
+    if let Some(notation) = session.notation {
+        return session.print_data(notation, |out| json::qos(out, &lines));
+    }
+    print(session, &conditions, FORMAT, &lines)
 }
 
 /// In the order of their creation.

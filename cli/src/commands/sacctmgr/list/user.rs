@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use muster_fields::json;
 use muster_fields::records::{AccountingLine, admin_level};
 use muster_proto::durable::UserRow;
 
@@ -35,6 +36,9 @@ pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
         )
     };
     let lines: Vec<AccountingLine> = matching_users(&directory, &conditions).into_iter().flat_map(line).collect();
+    if let Some(notation) = session.notation {
+        return session.print_data(notation, |out| json::users(out, &lines, &directory.cluster));
+    }
     let wckey = if session.site.config.track_wckey { "defaultwckey," } else { "" };
     let mut format = format!("user,defaultaccount,{wckey}adminlevel");
     if conditions.has(Key::WithAssociations) {

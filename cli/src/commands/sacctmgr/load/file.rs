@@ -6,6 +6,7 @@ use super::super::word::Word;
 /// What a line is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Title {
+    Qos,
     Cluster,
     Parent,
     Account,
@@ -22,15 +23,29 @@ pub(super) struct Line {
     pub(super) options: Vec<Word>,
 }
 
-const TITLES: [(Title, &str); 4] =
-    [(Title::Cluster, "cluster"), (Title::Parent, "parent"), (Title::Account, "account"), (Title::User, "user")];
+const TITLES: [(Title, &str); 5] = [
+    (Title::Qos, "qos"),
+    (Title::Cluster, "cluster"),
+    (Title::Parent, "parent"),
+    (Title::Account, "account"),
+    (Title::User, "user"),
+];
+
+const CURLY_QUOTES: [char; 4] = ['‘', '’', '“', '”'];
 
 /// # Errors
 /// A line has another form.
 pub(super) fn lines(text: &str) -> Result<Vec<Line>, Stop> {
     let numbered = text.lines().zip(1..).map(|(line, number)| (line.trim(), number));
     let is_text = |(line, _): &(&str, usize)| !line.is_empty() && !line.starts_with('#');
-    numbered.filter(is_text).map(|(line, number)| parse(line, number).ok_or_else(|| misformed(line, number))).collect()
+    let read = |(line, number): (&str, usize)| match line
+        .split([':', '-', '='])
+        .any(|part| part.trim().starts_with(CURLY_QUOTES))
+    {
+        true => Err(Stop::error(format!(" line({number}) has curly quotes, where ' is meant: {line}"))),
+        false => parse(line, number).ok_or_else(|| misformed(line, number)),
+    };
+    numbered.filter(is_text).map(read).collect()
 }
 
 fn misformed(line: &str, number: usize) -> Stop {
@@ -40,24 +55,33 @@ fn misformed(line: &str, number: usize) -> Stop {
 fn parse(line: &str, number: usize) -> Option<Line> {
     let (title, rest) = line.split_once('-')?;
     let (title, _) = TITLES.iter().find(|(_, name)| name.eq_ignore_ascii_case(title.trim()))?;
-    let mut parts = parts(rest.trim()).into_iter();
+    let mut parts = parts(rest.trim())?.into_iter();
     let name = parts.next().filter(|name| !name.is_empty())?.to_lowercase();
     let options = parts.filter(|part| !part.is_empty()).map(|part| Word::parse(&part)).collect();
     Some(Line { number, title: *title, name, options })
 }
 
-/// Parts between colons. Quotes keep colons, and are left out.
-fn parts(text: &str) -> Vec<String> {
-    let (mut parts, mut quote) = (vec![String::new()], None);
-    for letter in text.chars() {
+/// Parts between colons, up to a comment. Quotes keep colons, and are left out. `None`: a quote is not closed.
+///
+/// A quote ends only at the end of its part, so a text may have an apostrophe. In a list of resources, the colon before a
+/// type needs no quotes.
+fn parts(text: &str) -> Option<Vec<String>> {
+    let (mut parts, mut part, mut quote) = (Vec::new(), String::new(), None);
+    for (at, letter) in text.char_indices() {
+        let ends_part = || text[at + 1..].trim_start().chars().next().is_none_or(|next| matches!(next, ':' | '#'));
+        let is_in_gres = || {
+            part.rsplit([',', '=']).next().is_some_and(|it| it.to_lowercase().starts_with("gres/") && !it.contains(':'))
+        };
         match (quote, letter) {
             (None, '\'' | '"') => quote = Some(letter),
-            (Some(open), letter) if letter == open => quote = None,
-            (None, ':') => parts.push(String::new()),
-            (_, letter) => parts.last_mut().expect("it begins with one part and only grows").push(letter),
+            (Some(open), letter) if letter == open && ends_part() => quote = None,
+            (None, '#') => break,
+            (None, ':') if !is_in_gres() => parts.push(std::mem::take(&mut part).trim_end().to_owned()),
+            (_, letter) => part.push(letter),
         }
     }
-    parts
+    parts.push(part.trim_end().to_owned());
+    quote.is_none().then_some(parts)
 }
 
 #[cfg(test)]

@@ -3,6 +3,7 @@
 mod difference;
 mod file;
 mod plan;
+mod qos_line;
 mod takeover;
 
 use muster_proto::durable::AssociationFilter;
@@ -30,7 +31,7 @@ pub(super) fn run(session: &Session, words: &[Word]) -> Result<(), Stop> {
         }
     }
     let path = path.ok_or_else(|| Stop::error(" No filename given, specify one with file=''"))?;
-    let text = std::fs::read_to_string(&path)
+    let text = muster_channel::read_text_file(&path, muster_channel::OddBytes::Anywhere)
         .map_err(|error| Stop::error(format!(" Unable to read \"{path}\": {}", os_error(&error))))?;
     let directory = session.directory()?;
     let before = if clean { emptied(&directory) } else { Vec::new() };

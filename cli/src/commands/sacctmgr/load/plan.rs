@@ -19,6 +19,7 @@ use super::super::stop::Stop;
 use super::super::user::level;
 use super::difference::different;
 use super::file::{Line, Title};
+use super::qos_line::qos_change;
 
 const FORMAT_OF_ACCOUNTS: &str = "name,description,organization,qos";
 const FORMAT_OF_USERS: &str = "name,defaultaccount,defaultwckey,qos,adminlevel,coordinators";
@@ -61,11 +62,12 @@ impl<'a> LoadPlan<'a> {
         };
         let (mut has_cluster, mut parent) = (false, ROOT.to_owned());
         for line in lines {
-            if !has_cluster && line.title != Title::Cluster {
+            if !has_cluster && !matches!(line.title, Title::Cluster | Title::Qos) {
                 let why = " Nothing new added.\n You need to specify a cluster name first with 'Cluster - $NAME' in your file";
                 return Err(Stop::error(why));
             }
             match line.title {
+                Title::Qos => plan.changes.extend(qos_change(known, &line)?),
                 Title::Cluster => {
                     session.check_clusters(&[cluster.map_or_else(|| line.name.clone(), str::to_owned)])?;
                     has_cluster = true;

@@ -47,7 +47,7 @@ async fn page(control: &Control, site: &Site, reach: &Reach) -> Result<String, S
         next_job_id: told("NEXT_JOB_ID").parse().unwrap_or(0),
         slurm_user_uid: user_id(&config.slurm_user).ok(),
         slurmd_user_uid: user_id(&config.slurmd_user).ok(),
-        controllers: ping::all(site, reach).await,
+        controllers: ping::all(site, reach).await.into_iter().map(|it| (it.name, it.is_up)).collect(),
         pmix: false,
     };
     Ok(show::page(&config, &runtime).split_inclusive('\n').map(|line| as_changed(line, &told)).collect())

@@ -38,7 +38,7 @@ pub(super) fn run(control: &Control, words: &[String]) -> u8 {
         "frontend" => control.print("No nodes in the system\n"),
         "burstbuffer" | "bbstat" | "dwstat" | "federation" => 0,
         "assoc_mgr" | "topoconf" => control.fail(&format!("show {entity}: not supported by this version")),
-        _ => control.fail(&format!("invalid entity:{word} for keyword:show ")),
+        _ => control.fail(&format!("invalid entity:{word} for keyword:show")),
     }
 }
 

@@ -1,6 +1,5 @@
 //! `scontrol show partition [NAME]`.
 
-use muster_fields::records::is_hidden;
 use muster_fields::text::show_partition;
 use muster_proto::wire::PartitionInfo;
 
@@ -16,11 +15,7 @@ pub(super) fn run(control: &Control, id: Option<&str>) -> u8 {
         Ok(partitions) => partitions,
         Err(refusal) => return control.fail(&format!("slurm_load_partitions error: {}", refusal.text)),
     };
-    let is_meant = |partition: &PartitionInfo| match id {
-        Some(id) => partition.name == id,
-        None if control.hide => !is_hidden(partition),
-        None => control.all || !partition.of_other_groups,
-    };
+    let is_meant = |partition: &PartitionInfo| id.map_or_else(|| control.shows(partition), |id| partition.name == id);
     let shown = partitions.into_iter().filter(is_meant);
     let shown: Vec<String> = shown.map(|partition| show_partition(partition, &control.form)).collect();
     match (shown.is_empty(), id) {

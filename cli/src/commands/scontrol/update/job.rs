@@ -1,8 +1,8 @@
 //! `scontrol update JobId=ID Key=Value…`, and the same with `JobName=NAME [UserId=USER]`.
 
 use muster_dialect::errno::{self, SlurmError};
-use muster_dialect::jobid;
 use muster_dialect::state::JobState;
+use muster_dialect::{abbreviation, jobid};
 use muster_fields::records::Job;
 use muster_fields::request::{Input, by_key, target};
 use muster_proto::durable::{JobField, JobTarget, UpdateJob};
@@ -23,7 +23,7 @@ pub(super) fn run(control: &Control, pairs: &[Pair]) -> u8 {
         match set(&mut update, pair) {
             Set::Done => {}
             Set::EndTime(ms) => end_ms = Some(ms),
-            Set::Invalid if pair.key == "timelimit" => return control.fail(INVALID_LIMIT),
+            Set::Invalid if is_time_limit(pair) => return control.fail(INVALID_LIMIT),
             Set::Invalid => return control.fail(&format!("Invalid input: {}\nRequest aborted", pair.word)),
             Set::Unknown => return unsupported(control, pair),
         }
@@ -95,12 +95,16 @@ enum Set {
 }
 
 fn set(update: &mut UpdateJob, pair: &Pair) -> Set {
-    let value = if pair.key == "timelimit" { pair.signed_value() } else { pair.value.clone() };
+    let value = if is_time_limit(pair) { pair.signed_value() } else { pair.value.clone() };
     let input =
         Input { name: "update", value: Some(value.as_str()).filter(|it| !it.is_empty()), now_ms: now_ms(), zone };
     match by_key(&pair.key) {
         Some(field) => field.change(update, &input).map_or(Set::Invalid, |()| Set::Done),
-        None if pair.key == "endtime" => input.instant_ms().map_or(Set::Invalid, Set::EndTime),
+        None if abbreviation::matches("En[dTime]", &pair.key) => input.instant_ms().map_or(Set::Invalid, Set::EndTime),
         None => Set::Unknown,
     }
+}
+
+fn is_time_limit(pair: &Pair) -> bool {
+    abbreviation::matches("TimeL[imit]", &pair.key)
 }

@@ -1,5 +1,6 @@
 //! `scontrol update NodeName=LIST State=… Reason=…`.
 
+use muster_dialect::abbreviation;
 use muster_dialect::state::NodeUpdate;
 use muster_proto::durable::UpdateNode;
 use muster_proto::wire::request;
@@ -8,15 +9,32 @@ use super::super::{Control, change};
 use super::{Pair, unsupported};
 use crate::connect::block_on;
 
+/// The keys and states that may be shortened.
+const KEYS: [&str; 11] = [
+    "r[eason]",
+    "w[eight]",
+    "f[eatures]",
+    "ava[ilablefeatures]",
+    "act[ivefeatures]",
+    "c[omment]",
+    "e[xtra]",
+    "instancei[d]",
+    "instancet[ype]",
+    "g[res]",
+    "s[tate]",
+];
+const STATES: [&str; 9] =
+    ["RES[UME]", "DRA[IN]", "DOW[N]", "IDL[E]", "UND[RAIN]", "FAI[L]", "CAN[CEL_REBOOT]", "POWER_D[OWN]", "POWER_U[P]"];
+
 pub(super) fn run(control: &Control, pairs: &[Pair]) -> u8 {
     let mut update = UpdateNode::default();
     let mut state_word = "";
     for pair in pairs {
         let value = || Some(pair.value.clone());
-        match pair.key.as_str() {
+        match abbreviation::complete(KEYS, &pair.key).as_deref().unwrap_or(&pair.key) {
             "nodename" | "node" | "nodes" | "nodelist" => update.names.clone_from(&pair.value),
             "state" => {
-                update.state.clone_from(&pair.value);
+                update.state = abbreviation::complete(STATES, &pair.value).unwrap_or_else(|| pair.value.clone());
                 state_word = &pair.word;
             }
             "reason" => update.reason = value(),
@@ -29,6 +47,8 @@ pub(super) fn run(control: &Control, pairs: &[Pair]) -> u8 {
             "gres" => return control.fail("slurm_update error: Invalid generic resource (gres) specification"),
             "comment" => update.comment = value(),
             "extra" => update.extra = value(),
+            "instanceid" => update.instance_id = value(),
+            "instancetype" => update.instance_type = value(),
             "nodeaddr" => update.address = value(),
             "nodehostname" => update.host_name = value(),
             _ => return unsupported(control, pair),

@@ -1,5 +1,6 @@
 //! `scontrol update|create|delete PartitionName=NAME`.
 
+use muster_dialect::abbreviation;
 use muster_dialect::state::PartitionState;
 use muster_proto::durable::UpdatePartition;
 use muster_proto::wire::request;
@@ -9,41 +10,44 @@ use super::{Pair, unsupported};
 use crate::connect::{Refusal, block_on};
 
 /// Keys of partition lines that can be changed, as slurm.conf spells them.
-const KEYS: [&str; 33] = [
-    "AllocNodes",
-    "AllowAccounts",
-    "AllowGroups",
-    "AllowQos",
-    "Alternate",
+const KEYS: [&str; 35] = [
+    "AllocN[odes]",
+    "AllowA[ccounts]",
+    "AllowG[roups]",
+    "AllowQ[os]",
+    "Alt[ernate]",
     "Default",
-    "DefaultTime",
-    "DefMemPerCPU",
-    "DefMemPerNode",
-    "DenyAccounts",
-    "DenyQos",
-    "DisableRootJobs",
-    "ExclusiveUser",
-    "GraceTime",
-    "Hidden",
-    "LLN",
-    "MaxCPUsPerNode",
-    "MaxMemPerCPU",
-    "MaxMemPerNode",
-    "MaxNodes",
-    "MaxTime",
-    "MinNodes",
+    "DefaultT[ime]",
+    "DefMemPerC[PU]",
+    "DefMemPerN[ode]",
+    "DenyA[ccounts]",
+    "DenyQ[os]",
+    "D[isableRootJobs]",
+    "E[xclusive]",
+    "ExclusiveU[ser]",
+    "Grace[Time]",
+    "H[idden]",
+    "L[LN]",
+    "MaxC[PUsPerNode]",
+    "MaxMemPerC[PU]",
+    "MaxMemPerN[ode]",
+    "MaxN[odes]",
+    "MaxT[ime]",
+    "Mi[nNodes]",
     "Nodes",
-    "OverSubscribe",
-    "OverTimeLimit",
-    "PreemptMode",
-    "PriorityJobFactor",
-    "PriorityTier",
+    "OverS[ubscribe]",
+    "OverT[imeLimit]",
+    "Pre[emptMode]",
+    "Pri[ority]",
+    "PriorityJ[obFactor]",
+    "PriorityT[ier]",
     "QOS",
-    "ReqResv",
-    "RootOnly",
-    "State",
-    "TRESBillingWeights",
+    "Req[Resv]",
+    "Roo[tOnly]",
+    "St[ate]",
+    "T[RESBillingWeights]",
 ];
+const STATES: [&str; 4] = ["U[P]", "D[OWN]", "DR[AIN]", "I[NACTIVE]"];
 
 pub(super) fn update(control: &Control, pairs: &[Pair]) -> u8 {
     send(control, pairs, false)
@@ -61,33 +65,59 @@ pub(super) fn delete(control: &Control, pair: &Pair) -> u8 {
 
 fn send(control: &Control, pairs: &[Pair], create: bool) -> u8 {
     let mut update = UpdatePartition { create, ..UpdatePartition::default() };
+    let mut exclusive = None;
     for pair in pairs {
         if matches!(pair.key.as_str(), "partitionname" | "partition" | "part") {
             update.name.clone_from(&pair.value);
             continue;
         }
-        if pair.key == "state" && PartitionState::parse(&pair.value).is_none() {
-            control.reporter.error(&format!("Invalid input: {}", pair.word));
-            control.reporter.error("Acceptable State values are UP, DOWN, DRAIN and INACTIVE");
-            return control.fail(&format!("slurm_{} error: No error", if create { "create" } else { "update" }));
-        }
-        match (pair.key.as_str(), pair.sign()) {
-            ("nodes", Some(sign @ ('+' | '-'))) => _ = update.keys.insert(format!("Nodes{sign}"), pair.value.clone()),
-            (_, Some('+' | '-')) => return unsupported(control, pair),
-            ("priority", _) => update
-                .keys
-                .extend(["PriorityJobFactor", "PriorityTier"].map(|key| (key.to_owned(), pair.value.clone()))),
-            _ => match KEYS.iter().find(|key| key.eq_ignore_ascii_case(&pair.key)) {
-                Some(key) => {
-                    update.keys.insert((*key).to_owned(), pair.value.clone());
+        let Some(key) = abbreviation::complete(KEYS, &pair.key) else { return unsupported(control, pair) };
+        let value = pair.value.clone();
+        match (key.as_str(), pair.sign()) {
+            ("Nodes", Some(sign)) => _ = update.keys.insert(format!("Nodes{sign}"), value),
+            (_, Some(_)) => return unsupported(control, pair),
+            ("Priority", _) => {
+                update.keys.extend(["PriorityJobFactor", "PriorityTier"].map(|key| (key.to_owned(), value.clone())))
+            }
+            ("State", _) => {
+                let state = abbreviation::complete(STATES, &value).unwrap_or(value);
+                if PartitionState::parse(&state).is_none() {
+                    control.reporter.error(&format!("Invalid input: {}", pair.word));
+                    control.reporter.error("Acceptable State values are UP, DOWN, DRAIN and INACTIVE");
+                    return control
+                        .fail(&format!("slurm_{} error: No error", if create { "create" } else { "update" }));
                 }
-                None => return unsupported(control, pair),
-            },
+                update.keys.insert(key, state);
+            }
+            ("Exclusive", _) => exclusive = Some(pair),
+            _ => _ = update.keys.insert(key, value),
         }
+    }
+    if let Some(code) = exclusive.and_then(|pair| set_exclusive(control, &mut update, pair).err()) {
+        return code;
     }
     let what = if create { "Error creating the partition" } else { "slurm_update error" };
     let failed = |refusal: Refusal| control.fail(&format!("{what}: {}", refusal.text));
     ask(control, update).map_or_else(|code| code, |done| done.map_or_else(failed, |()| 0))
+}
+
+/// `Exclusive=` stands for two older keys. The error is the exit code.
+fn set_exclusive(control: &Control, update: &mut UpdatePartition, pair: &Pair) -> Result<(), u8> {
+    let value = pair.value.to_ascii_uppercase();
+    if !["NO", "NODE", "USER"].contains(&value.as_str()) {
+        return Err(unsupported(control, pair));
+    }
+    update.keys.insert("ExclusiveUser".to_owned(), if value == "USER" { "YES" } else { "NO" }.to_owned());
+    if value == "NODE" {
+        update.keys.insert("OverSubscribe".to_owned(), "EXCLUSIVE".to_owned());
+        return Ok(());
+    }
+    let all = block_on(control.reach()?.client.partitions()).map_err(|refusal| control.fail(&refusal.text))?;
+    let mode = all.iter().find(|it| it.name == update.name).and_then(|it| it.keys.get("OverSubscribe"));
+    if mode.is_some_and(|mode| mode == "EXCLUSIVE") {
+        update.keys.entry("OverSubscribe".to_owned()).or_insert_with(|| "NO".to_owned());
+    }
+    Ok(())
 }
 
 /// The outer error is the exit code of a cluster that cannot be spoken to.

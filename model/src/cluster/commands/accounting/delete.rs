@@ -1,6 +1,6 @@
 //! Deletes accounts and users. Refused while they have jobs.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use muster_dialect::errno;
@@ -41,7 +41,6 @@ impl Draft<'_> {
 
     /// Refuses to take away the default account of a user who has other accounts too.
     fn check_default_accounts(&self, accounts: &[String]) -> Result<(), Refusal> {
-        let cluster = &self.cluster.meta.cluster_name;
         let members = accounts.iter().flat_map(|account| self.accounting.members(account)).map(|it| &it.row);
         let has_others = |row: &AssociationRow| {
             let mut all = self.accounting.associations.values();
@@ -51,18 +50,37 @@ impl Draft<'_> {
             let user = self.accounting.users.get(&row.user);
             user.is_some_and(|user| user.default_account == row.account) && has_others(row)
         };
+        let advice = "Please either remove the accounts listed above from list and resubmit,\n or change these users' \
+                      default accounts to remove the account(s).";
+        self.refuse_defaults(members.filter(is_default), advice)
+    }
+
+    /// The same for associations that are deleted by their users.
+    fn check_default_associations(&self, rows: &[AssociationRow]) -> Result<(), Refusal> {
+        let ids: BTreeSet<u32> = rows.iter().map(|row| row.association).collect();
+        let staying =
+            self.accounting.associations.values().map(|it| &it.row).filter(|it| !ids.contains(&it.association));
+        let is_default = |row: &AssociationRow| {
+            self.accounting.users.get(&row.user).is_some_and(|it| it.default_account == row.account)
+        };
+        // For each user who stays: whether the default account stays too.
+        let mut keeps_default: BTreeMap<&str, bool> = BTreeMap::new();
+        staying.for_each(|row| *keeps_default.entry(&row.user).or_default() |= is_default(row));
+        let lost = rows.iter().filter(|row| is_default(row) && keeps_default.get(row.user.as_str()) == Some(&false));
+        let advice = "You must change the default account of these users or remove the users completely from the affected \
+                      clusters to allow these changes.";
+        self.refuse_defaults(lost.filter(|_| self.cluster.has_current_rules()), advice)
+    }
+
+    fn refuse_defaults<'a>(&self, rows: impl Iterator<Item = &'a AssociationRow>, advice: &str) -> Result<(), Refusal> {
+        let cluster = &self.cluster.meta.cluster_name;
         let line = |row: &AssociationRow| format!("  C = {cluster:<15} A = {:<10} U = {:<9}\n", row.account, row.user);
-        let lines: String = members.filter(is_default).take(LINES_SHOWN).map(line).collect();
+        let lines: String = rows.take(LINES_SHOWN).map(line).collect();
         if lines.is_empty() {
             return Ok(());
         }
         let error = errno::ESLURM_NO_REMOVE_DEFAULT_ACCOUNT;
-        let why = format!(
-            "Error with request: {}\n{lines} Please either remove the accounts listed above from list and resubmit,\n or \
-             change these users' default accounts to remove the account(s).\n Changes Discarded",
-            error.text()
-        );
-        Err(Refusal::new(error, why))
+        Err(Refusal::new(error, format!("Error with request: {}\n{lines} {advice}\n Changes Discarded", error.text())))
     }
 
     /// Deletes users, or only their associations with some accounts or partitions. Who has none left then is deleted too.
@@ -72,6 +90,7 @@ impl Draft<'_> {
         }
         let rows = self.user_associations(filter)?;
         rows.iter().try_for_each(|row| self.require_coordinator(&row.account))?;
+        self.check_default_associations(&rows)?;
         self.delete_associations(&rows)?;
         let is_whole = filter.accounts.is_empty() && filter.partitions.is_empty();
         let named = if is_whole { self.named_users(filter)? } else { Vec::new() };

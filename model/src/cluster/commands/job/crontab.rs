@@ -51,11 +51,11 @@ impl Cluster {
         let repeats = |spec: &JobSpec| {
             spec.cron && spec.identity.uid == user && spec.kind() == JobKind::Batch && spec.array.is_none()
         };
-        // A dependency is dropped once it is met, so this one would hold for the first run only.
+        // A dependency is dropped once it is met, so this one holds for the first run only. Runs of one entry never overlap.
         let mut terms = submit.spec.iter().flat_map(|spec| &spec.dependency).flat_map(|it| &it.terms);
         let is_singleton = terms.any(|term| term.kind() == Kind::Singleton);
         let answer = match submit.spec.as_ref().is_some_and(repeats) {
-            true if is_singleton => {
+            true if is_singleton && !self.has_current_rules() => {
                 Err(Refusal::new(errno::ESLURM_NOT_SUPPORTED, "--dependency=singleton is not supported in a crontab"))
             }
             true => self.submit_job(origin, submit),

@@ -9,6 +9,7 @@ use muster_proto::durable::{Answer, JobSpec, Origin, SubmitJob};
 
 use crate::cluster::command_result::{CommandResult, Refusal, done};
 use crate::cluster::tables::cluster::Cluster;
+use crate::policy::named_nodes::NamedNodes;
 
 /// Free job ids that are tried as the first of a heterogeneous job, after `MaxJobId` was reached.
 const FIRST_IDS_MAX: usize = 1_000;
@@ -72,7 +73,8 @@ impl Cluster {
         let partitions = names.into_iter().filter_map(|name| inventory.partitions.get(name));
         let nodes: usize = partitions.map(|it| it.positions.len()).sum();
         let needed: usize = jobs().map(|job| job.request().min_nodes as usize).sum();
-        let mut required = jobs().flat_map(|job| inventory.known_positions_of(&job.request().required_nodes).to_vec());
+        let named = jobs().filter_map(|job| NamedNodes::of(job.request(), &inventory));
+        let mut required = named.flat_map(|nodes| nodes.required.to_vec());
         let mut seen = BTreeSet::new();
         if needed <= nodes.min(inventory.nodes.len()) && required.all(|position| seen.insert(position)) {
             return Ok(());

@@ -4,18 +4,18 @@ use std::sync::Arc;
 
 use muster_dialect::errno;
 use muster_dialect::state::JobState;
-use muster_proto::durable::{Answer, HoldKind, JobKind, JobRow, JobSpec, Origin, SubmitJob};
+use muster_proto::durable::{Answer, Defaults, HoldKind, JobKind, JobRow, JobSpec, Origin, SubmitJob};
 
 use crate::cluster::bounds;
 use crate::cluster::command_result::{CommandResult, Refusal, done, is_admin};
-use crate::cluster::lifecycle::mail::check_address;
+use crate::cluster::lifecycle::mail::address_warning;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
 use crate::cluster::tables::specs::InternedSpec;
 use crate::placement::feasible::{check_names, feasible};
 use crate::policy::memory::spread_memory;
-use crate::policy::{Readiness, site_defaults};
+use crate::policy::{Readiness, deadline, site_defaults};
 use crate::resources::array;
 
 impl Cluster {
@@ -24,6 +24,7 @@ impl Cluster {
         self.check_submitter(origin, &spec)?;
         bounds::shorten(&mut spec);
         bounds::check(bounds::JOB, &spec)?;
+        spec.defaults = self.has_current_rules().then(|| defaults(&spec));
         self.complete_request(&mut spec)?;
         self.choose_reserved_partition(&mut spec);
         let partitions = self.choose_partitions(&mut spec)?;
@@ -33,6 +34,10 @@ impl Cluster {
             site_defaults::apply(&mut spec.request, &config.conf, first);
         }
         self.spread_memory(&mut spec);
+        if let Some(defaults) = &mut spec.defaults {
+            let has_default = partitions.first().is_some_and(|first| first.default_time_s.is_some());
+            defaults.time_limit = spec.timing.time_limit_s.is_none() && !has_default;
+        }
         self.check_partitions(&mut spec, &partitions)?;
         self.check_feasible(&spec)?;
         let pending_tasks = self.check_array(&mut spec)?;
@@ -43,7 +48,8 @@ impl Cluster {
         self.check_dependency_room(&spec)?;
         let job = self.first_record(origin, spec, pending_tasks);
         self.keep_blobs(command, job.spec())?;
-        let answer = Answer { sluid: job.sluid(), job_id: job.row.job_id, ..done() };
+        let message = address_warning(&job.spec().notify);
+        let answer = Answer { sluid: job.sluid(), job_id: job.row.job_id, message, ..done() };
         self.counters().submitted += 1;
         let startable_now = job.row.eligible_ms != 0 && job.row.eligible_ms <= self.now_ms();
         self.insert_job(job);
@@ -72,7 +78,7 @@ impl Cluster {
         if spec.reboot != 0 {
             self.require_reboot_program()?;
         }
-        check_address(&spec.notify.mail_user)?;
+        self.check_address(&spec.notify.mail_user)?;
         if spec.identity.uid == 0 && self.settings().is_some_and(|settings| settings.disable_root_jobs) {
             return Err(errno::ESLURM_USER_ID_MISSING.into());
         }
@@ -95,6 +101,16 @@ impl Cluster {
             return Err(errno::ESLURM_INVALID_TIME_LIMIT.into());
         }
         spec.timing.limit_is_default = spec.timing.deadline_ms != 0 && spec.timing.time_limit_s.is_none();
+        let too_late_ms = deadline::too_late_ms(&spec.timing);
+        if self.has_current_rules() && (1..=self.now_ms().max(spec.timing.begin_ms)).contains(&too_late_ms) {
+            let has_minimum = spec.timing.time_min_s != 0;
+            return Err(if has_minimum {
+                errno::ESLURM_INVALID_TIME_MIN_LIMIT
+            } else {
+                errno::ESLURM_INVALID_TIME_LIMIT
+            }
+            .into());
+        }
         if spec.requeue.is_none() {
             let default = self.settings().is_none_or(|settings| settings.job_requeue);
             spec.requeue = Some(default && spec.kind() == JobKind::Batch);
@@ -214,4 +230,12 @@ impl Cluster {
         self.meta.next_priority = priority.saturating_sub(1).max(1);
         priority
     }
+}
+
+/// What the user has left to the site. For the time limit, that is known only with the partition.
+fn defaults(spec: &JobSpec) -> Defaults {
+    let policy = &spec.policy;
+    let [account, partition, qos, wckey] =
+        [&policy.account, &policy.partitions, &policy.qos, &policy.wckey].map(String::is_empty);
+    Defaults { account, partition, qos, wckey, time_limit: false }
 }

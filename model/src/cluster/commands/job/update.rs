@@ -5,14 +5,13 @@ use std::sync::Arc;
 use muster_dialect::errno;
 use muster_dialect::state::JobState;
 use muster_proto::durable::{
-    Answer, HoldKind, JobField, JobRow, JobSpec, JobTarget, Origin, Timing, UpdateJob, command::Body,
+    Answer, Defaults, HoldKind, JobField, JobRow, JobSpec, JobTarget, Origin, Timing, UpdateJob, command::Body,
 };
 
 use super::update_fields::{Changes, Until};
 use crate::cluster::bounds;
 use crate::cluster::budget::Budget;
 use crate::cluster::command_result::{CommandResult, Refusal, done, is_admin};
-use crate::cluster::lifecycle::mail::check_address;
 use crate::cluster::lifecycle::target::SomeOf;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
@@ -100,7 +99,7 @@ impl Cluster {
         if changes.has(JobField::MinNodes) && new.request.min_nodes == 0 {
             return Err(Denial::NodeCount.into());
         }
-        check_address(&new.notify.mail_user)?;
+        self.check_address(&new.notify.mail_user)?;
         let job = command.target.as_ref().and_then(|target| self.jobs.find(target.sluid, target.job_id, None));
         let mut spec = job.map(|job| job.spec().clone()).unwrap_or_default();
         changes.apply(&mut spec);
@@ -187,6 +186,7 @@ impl Cluster {
         changes.apply(&mut spec);
         bounds::check(bounds::JOB, &spec)?;
         self.check_changed_policy(changes, &job, &mut spec)?;
+        spec.defaults.iter_mut().for_each(|defaults| forget_defaults(defaults, changes));
         if spec.request != *job.request() {
             self.spread_memory(&mut spec);
         }
@@ -214,6 +214,14 @@ impl Cluster {
         }
         Ok(())
     }
+}
+
+fn forget_defaults(defaults: &mut Defaults, changes: &Changes<'_>) {
+    defaults.account &= !changes.has(JobField::Account);
+    defaults.partition &= !changes.has(JobField::Partitions);
+    defaults.qos &= !changes.has(JobField::Qos);
+    defaults.wckey &= !changes.has(JobField::Wckey);
+    defaults.time_limit &= !changes.has(JobField::TimeLimit);
 }
 
 /// What an update sets also holds after a requeue.

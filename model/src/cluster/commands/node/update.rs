@@ -32,6 +32,8 @@ impl Cluster {
         }
         let addresses = one_for_each("NodeAddr", command.address.as_deref(), indexes.len())?;
         let host_names = one_for_each("NodeHostname", command.host_name.as_deref(), indexes.len())?;
+        let ids = instances("InstanceId", command.instance_id.as_deref(), indexes.len())?;
+        let types = instances("InstanceType", command.instance_type.as_deref(), indexes.len())?;
         // As in Slurm, a node that cannot be changed does not keep the others from it.
         let (mut refusal, mut unchanged) = (None, Vec::new());
         for (at, index) in indexes.iter().copied().enumerate() {
@@ -41,6 +43,12 @@ impl Cluster {
                 continue;
             }
             self.change_node(origin, command, index, [addresses.get(at), host_names.get(at)]);
+            if !ids.is_empty() || !types.is_empty() {
+                self.edit_node(index, |row| {
+                    row.instance_id = ids.get(at).cloned().or(row.instance_id.take());
+                    row.instance_type = types.get(at).cloned().or(row.instance_type.take());
+                });
+            }
             self.grant_wish(index, wish);
         }
         self.events.push(Event::ScheduleAgain);
@@ -198,6 +206,15 @@ impl Cluster {
 fn one_for_each(key: &str, list: Option<&str>, count: usize) -> Result<Vec<String>, Refusal> {
     let Some(list) = list else { return Ok(Vec::new()) };
     let names = if list.is_empty() { vec![String::new()] } else { hostlist::parse(list).unwrap_or_default() };
+    for_each_node(key, names, count)
+}
+
+/// The same for a list that is no host list.
+fn instances(key: &str, list: Option<&str>, count: usize) -> Result<Vec<String>, Refusal> {
+    list.map_or(Ok(Vec::new()), |list| for_each_node(key, list.split(',').map(str::to_owned).collect(), count))
+}
+
+fn for_each_node(key: &str, names: Vec<String>, count: usize) -> Result<Vec<String>, Refusal> {
     match &names[..] {
         _ if names.iter().any(|name| name.len() > HOST_NAME_BYTES_MAX) => Err(errno::ESLURM_PATHNAME_TOO_LONG.into()),
         [one] => Ok(vec![one.clone(); count]),

@@ -9,7 +9,7 @@ use muster_proto::durable::{Answer, ApplyConfig, ConfigFiles, ConfigRow, FoundCl
 
 use crate::accounting::UsageReset;
 use crate::cluster::command_result::{CommandResult, Refusal, done, require_admin};
-use crate::cluster::level::{POLICY_LEVEL, UPKEEP_LEVEL, setting_beyond};
+use crate::cluster::level::{DIALECT_LEVEL, POLICY_LEVEL, UPKEEP_LEVEL, setting_beyond};
 use crate::cluster::outcome::Outcome;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
@@ -108,6 +108,10 @@ impl Cluster {
             self.make_first_accounts();
         }
         self.meta.feature_level = level;
+        if now < DIALECT_LEVEL && level >= DIALECT_LEVEL {
+            self.rebuild_partitions();
+            self.events.push(Event::ScheduleAgain);
+        }
         Outcome::Done(Answer { version: u64::from(level), ..done() })
     }
 

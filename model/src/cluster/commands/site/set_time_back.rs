@@ -9,7 +9,6 @@ use muster_proto::durable::{Answer, JobRow, NodeRow, Origin, SetTimeBack, TimeCo
 use crate::accounting::local_day;
 use crate::cluster::budget::Budget;
 use crate::cluster::command_result::{CommandResult, Refusal, done};
-use crate::cluster::lifecycle::ending::REQUEUE_DELAY_MS;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 
@@ -110,8 +109,9 @@ impl Cluster {
         let steps: Vec<u32> = job.steps().live().map(|step| step.id()).collect();
         let ended_ms = job.newest_attempt().map_or(0, |attempt| attempt.end_ms);
         let begin_ms = job.spec().timing.begin_ms;
-        let is_requeue_delay =
-            ended_ms > shift.now_ms && begin_ms <= ended_ms.saturating_add(2 * REQUEUE_DELAY_MS) && !job.spec().cron;
+        let is_requeue_delay = ended_ms > shift.now_ms
+            && begin_ms <= ended_ms.saturating_add(2 * self.requeue_delay_ms())
+            && !job.spec().cron;
         let keeps_eligible = job.row.eligible_ms == begin_ms && !is_requeue_delay;
         self.edit_job_and_spec(sluid, |row, spec| {
             shift_row(row, keeps_eligible, shift);

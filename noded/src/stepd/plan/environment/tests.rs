@@ -123,8 +123,18 @@ const OF_THE_JOB: &[&str] = &[
     "USER=alice",
 ];
 
+const OF_EACH_STEP: &[&str] = &[
+    "HYDRA_BOOTSTRAP=slurm",
+    "HYDRA_LAUNCHER_EXTRA_ARGS=--external-launcher",
+    "I_MPI_HYDRA_BOOTSTRAP=slurm",
+    "I_MPI_HYDRA_BOOTSTRAP_EXEC_EXTRA_ARGS=--external-launcher",
+    "OMPI_MCA_plm_slurm_args=--external-launcher",
+    "PRTE_MCA_plm_slurm_args=--external-launcher",
+    "SLURM_OOM_KILL_STEP=0",
+];
+
 fn with(more: &[&'static str]) -> Vec<&'static str> {
-    let mut all = OF_THE_JOB.to_vec();
+    let mut all = [OF_THE_JOB, OF_EACH_STEP].concat();
     all.extend(more);
     all.sort_by_key(|line| line.split('=').next());
     all
@@ -140,7 +150,10 @@ fn a_batch_script_has_the_variables_of_its_job() {
         "SLURM_MEM_PER_CPU=100",
         "SLURM_NNODES=2",
         "SLURM_NODEID=0",
-        "SLURM_NODE_ALIASES=(null)",
+        "SLURM_STEPID=-5",
+        "SLURM_STEP_ID=-5",
+        "SLURM_JOB_EXCLUSIVE=NO",
+        "SLURM_JOB_OVERSUBSCRIBE=NO",
         "SLURM_NPROCS=4",
         "SLURM_NTASKS=4",
         "SLURM_NTASKS_PER_NODE=2",
@@ -179,6 +192,7 @@ fn a_task_has_the_variables_of_its_step_and_keeps_those_of_srun() {
         "SLURM_DISTRIBUTION=cyclic",
         "SLURM_GPUS_ON_NODE=2",
         "SLURM_GTIDS=0,1",
+        "SLURM_JOB_GROUP=",
         "SLURM_LAUNCH_NODE_IPADDR=10.0.0.1",
         "SLURM_NNODES=1",
         "SLURM_NODEID=0",

@@ -94,6 +94,7 @@ fn associations(lines: &[Line]) -> impl Iterator<Item = (Key, &Line)> {
                 parent = &line.name;
                 return None;
             }
+            Title::Qos => return None,
             Title::Cluster => (ROOT, ""),
             Title::Account => (line.name.as_str(), ""),
             Title::User => (parent, line.name.as_str()),

@@ -1,0 +1,167 @@
+//! The members of the documents about jobs, nodes and partitions.
+
+use std::sync::Arc;
+
+use muster_proto::wire::{LicenseInfo, PartitionInfo};
+use serde_json::json;
+
+use super::object::Object;
+use super::writer::Writer;
+use crate::records::{
+    HISTORY, JOBS, Job, Line, NODES, Node, Reservation, Run, STEPS, Step, history_json, job_fields, job_json,
+    node_fields, node_json, partition_fields, reservation, step,
+};
+
+/// The fields in which the nodes of one entry of `sinfo --json` agree, as `-O` takes them.
+pub const SINFO_FORMAT: &str =
+    "Partition,StateComplete,Features,features_act,Gres,GresUsed,Reason,Reservation,Comment,Extra";
+
+/// Whether a controller answers.
+#[derive(Clone, Debug)]
+pub struct ControllerPing {
+    pub name: String,
+    pub is_up: bool,
+    pub latency_us: u64,
+}
+
+pub fn jobs(out: &mut Writer<'_>, all: &[Job], now_ms: u64) {
+    let object = Object::of(&[JOBS.fields, job_fields::OTHERS, job_json::FIELDS], out.version);
+    out.key("jobs").list(all, |out, job| object.write(out, job));
+    time(out.key("last_backfill"), all.iter().map(|job| job.row.last_sched_ms).max().unwrap_or(0));
+    time(out.key("last_update"), now_ms);
+}
+
+/// `squeue --only-job-state`. As in Slurm, a task or a component is named by its own job id.
+pub fn job_states(out: &mut Writer<'_>, all: &[Job]) {
+    out.key("jobs").list(all, |out, job| {
+        let row = &job.row;
+        let id = match (row.array_task, row.het_job_id) {
+            (Some(task), _) => format!("{}_{task}", row.job_id),
+            (None, 0) => job.id(),
+            (None, _) => format!("{}+{}", row.job_id, row.het_offset),
+        };
+        out.tree(&json!({ "job_id": id, "state": job.states() }));
+    });
+}
+
+pub fn steps(out: &mut Writer<'_>, all: &[Step], now_ms: u64) {
+    let object = Object::of(&[STEPS.fields, step::OTHERS], out.version);
+    out.key("steps").list(all, |out, step| object.write(out, step));
+    time(out.key("last_update"), now_ms);
+}
+
+/// The jobs of `sacct` that have lines, each with its steps.
+pub fn runs(out: &mut Writer<'_>, lines: &[Run]) {
+    let rows = || HISTORY.iter().chain(history_json::FIELDS);
+    let of_job = Object::of_keys(rows().filter_map(|row| Some((row.json?, row.take))), out.version);
+    let of_step = Object::of_keys(rows().filter_map(|row| Some((row.take.step_json?, row.take))), out.version);
+    out.key("jobs").list(lines.chunk_by(|a, b| Arc::ptr_eq(&a.job, &b.job)), |out, lines| {
+        out.object(|out| {
+            of_job.write_members(out, &Run { job: lines[0].job.clone(), step: None });
+            out.key("steps").list(lines.iter().filter(|it| it.step.is_some()), |out, it| of_step.write(out, it));
+        });
+    });
+}
+
+pub fn nodes(out: &mut Writer<'_>, all: Vec<Node>, now_ms: u64) {
+    let object = Object::of(&[NODES.fields, node_fields::NODE_SHOWN, node_json::OF_NODE], out.version);
+    out.key("nodes").list(all, |out, node| object.write(out, &Line::of_node(node)));
+    time(out.key("last_update"), now_ms);
+}
+
+/// The entries of `sinfo`.
+pub fn lines(out: &mut Writer<'_>, all: &[Line], now_ms: u64) {
+    let [of_line, of_partition] =
+        [node_json::OF_LINE, partition_fields::FIELDS].map(|it| Object::of(&[it], out.version));
+    out.key("sinfo").list(all, |out, line| {
+        out.object(|out| {
+            of_line.write_members(out, line);
+            of_partition.write(out.key("partition"), line);
+        });
+    });
+    if out.version.0 <= 44 {
+        time(out.key("last_update"), now_ms);
+    }
+}
+
+pub fn partitions(out: &mut Writer<'_>, all: Vec<PartitionInfo>, now_ms: u64) {
+    let object = Object::of(&[partition_fields::FIELDS], out.version);
+    out.key("partitions").list(all, |out, partition| object.write(out, &Line::of_partition(partition)));
+    time(out.key("last_update"), now_ms);
+}
+
+pub fn reservations(out: &mut Writer<'_>, all: &[Reservation], now_ms: u64) {
+    let object = Object::of(&[reservation::FIELDS], out.version);
+    out.key("reservations").list(all, |out, reservation| object.write(out, reservation));
+    time(out.key("last_update"), now_ms);
+}
+
+/// No license is that of a server, and none is bound to nodes.
+pub fn licenses(out: &mut Writer<'_>, all: &[LicenseInfo], now_ms: u64) {
+    out.key("licenses").list(all, |out, it| {
+        let mut license = json!({
+            "LicenseName": it.name, "Total": it.total, "Used": it.used, "Free": it.total.saturating_sub(it.used),
+            "Reserved": it.reserved, "Remote": false, "LastConsumed": 0, "LastDeficit": 0, "LastUpdate": 0,
+        });
+        if out.version.0 >= 44 {
+            license["Nodes"] = "".into();
+        }
+        out.tree(&license);
+    });
+    time(out.key("last_update"), now_ms);
+}
+
+/// In the order of the configuration.
+pub fn pings(out: &mut Writer<'_>, all: &[ControllerPing]) {
+    out.key("pings").list(all.iter().enumerate(), |out, (at, it)| {
+        let mut ping =
+            json!({ "hostname": it.name, "responding": it.is_up, "latency": it.latency_us, "primary": at == 0 });
+        if out.version.0 >= 45 {
+            ping["status"] = if it.is_up { "No error" } else { "Unable to contact slurm controller" }.into();
+        } else {
+            ping["pinged"] = if it.is_up { "UP" } else { "DOWN" }.into();
+            ping["mode"] = if at == 0 { "primary".to_owned() } else { format!("backup{at}") }.into();
+        }
+        out.tree(&ping);
+    });
+}
+
+fn time(out: &mut Writer<'_>, ms: u64) {
+    out.optional(Some((ms / 1_000).cast_signed()), false);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::document::tests::read;
+    use super::*;
+
+    #[test]
+    fn each_version_has_each_record_with_its_own_keys() {
+        for version in 41..=45 {
+            let all = read(version, |out| {
+                out.key("live").object(|out| jobs(out, &[Job::default()], 0));
+                out.key("past").object(|out| runs(out, &Run::lines(Job::default(), true, |_| true)));
+                out.key("step").object(|out| steps(out, &[Step::default()], 0));
+                out.key("node").object(|out| nodes(out, vec![Node::default()], 0));
+                out.key("line").object(|out| lines(out, &[Line::of_node(Node::default())], 0));
+                out.key("reservation").object(|out| reservations(out, &[Reservation::default()], 0));
+            });
+            let job = &all["live"]["jobs"][0];
+            assert_eq!(job["job_state"], json!(["PENDING"]));
+            assert_eq!([job["power"].is_object(), job["container_type"].is_string()], [version < 45, version == 45]);
+            assert_eq!(all["past"]["jobs"][0]["sluid"].is_string(), version == 45);
+        }
+    }
+
+    #[test]
+    fn resources_of_the_site_have_ids_from_1001() {
+        let mut job = Job::default();
+        job.info.requested.get_or_insert_default().tres = "cpu=2,gres/gpu=1".into();
+        let all = read(45, |out| runs(out, &Run::lines(job, true, |_| true)));
+        let gpus = json!({ "type": "gres", "name": "gpu", "id": 1001, "count": 1 });
+        assert_eq!(
+            all["jobs"][0]["tres"]["requested"],
+            json!([{ "type": "cpu", "name": "", "id": 1, "count": 2 }, gpus])
+        );
+    }
+}

@@ -1,0 +1,210 @@
+//! Writes values as JSON or YAML, in pieces.
+
+use std::io::{self, Write};
+
+use serde_json::Value as Json;
+
+use super::document::Version;
+
+/// What is collected before it is written, bytes.
+const PIECE_BYTES: usize = 64 * 1024;
+
+/// The form of the text.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Notation {
+    Json,
+    /// JSON in one line.
+    Compact,
+    /// Block style. Scalars and empty collections are written as in JSON, which is valid YAML.
+    Yaml,
+}
+
+/// Takes values in the order of the document. After an error of the output, the rest is dropped.
+pub struct Writer<'a> {
+    pub(super) version: Version,
+    /// The resources that the site tracks, in the order of their ids.
+    pub(super) tres: &'a [String],
+    notation: Notation,
+    out: &'a mut dyn Write,
+    piece: Vec<u8>,
+    result: io::Result<()>,
+    depth: usize,
+    /// The innermost object or list has no member yet.
+    is_empty: bool,
+}
+
+impl<'a> Writer<'a> {
+    pub(super) fn new(out: &'a mut dyn Write, notation: Notation, version: Version, tres: &'a [String]) -> Self {
+        let piece = if notation == Notation::Yaml { b"%YAML 1.1\n---".to_vec() } else { Vec::new() };
+        Self { version, tres, notation, out, piece, result: Ok(()), depth: 0, is_empty: true }
+    }
+
+    pub(super) fn finish(mut self) -> io::Result<()> {
+        self.piece.extend_from_slice(if self.notation == Notation::Yaml { b"\n...\n" } else { b"\n" });
+        self.flush();
+        self.result.and_then(|()| self.out.flush())
+    }
+
+    /// An object. `members` calls [`Writer::key`] for each.
+    pub fn object(&mut self, members: impl FnOnce(&mut Self)) {
+        self.open(b'{');
+        members(self);
+        self.close(*b"{}");
+    }
+
+    /// Begins a member of an object. Its value follows. Keys are words of Muster's own, and are not escaped.
+    pub fn key(&mut self, key: &str) -> &mut Self {
+        self.begin_member();
+        let (before, after): (&[u8], &[u8]) = match self.notation {
+            Notation::Json => (b"\"", b"\": "),
+            Notation::Compact => (b"\"", b"\":"),
+            Notation::Yaml => (b"", b":"),
+        };
+        self.piece.extend_from_slice(before);
+        self.piece.extend_from_slice(key.as_bytes());
+        self.piece.extend_from_slice(after);
+        self
+    }
+
+    /// A list with one value for each of `items`.
+    pub fn list<T>(&mut self, items: impl IntoIterator<Item = T>, mut value: impl FnMut(&mut Self, T)) {
+        self.open(b'[');
+        for item in items {
+            self.begin_member();
+            if self.notation == Notation::Yaml {
+                self.piece.push(b'-');
+            }
+            value(self, item);
+            if self.piece.len() >= PIECE_BYTES && !self.flush() {
+                break;
+            }
+        }
+        self.close(*b"[]");
+    }
+
+    pub fn text(&mut self, text: &str) {
+        if text.is_empty() {
+            return self.scalar(b"\"\"");
+        }
+        self.scalar(b"");
+        // Writing into memory does not fail.
+        let _ = serde_json::to_writer(&mut self.piece, text);
+    }
+
+    pub fn number(&mut self, number: i64) {
+        self.scalar(b"");
+        let _ = serde_json::to_writer(&mut self.piece, &number);
+    }
+
+    pub fn flag(&mut self, flag: bool) {
+        self.scalar(if flag { b"true" } else { b"false" });
+    }
+
+    /// Slurm's number that may be missing or infinite.
+    pub fn optional(&mut self, number: Option<i64>, infinite: bool) {
+        self.object(|out| {
+            out.key("set").flag(number.is_some());
+            out.key("infinite").flag(infinite);
+            out.key("number").number(number.unwrap_or(0));
+        });
+    }
+
+    /// A value that exists as a tree already.
+    pub fn tree(&mut self, tree: &Json) {
+        match tree {
+            Json::Object(members) => self.object(|out| members.iter().for_each(|(key, it)| out.key(key).tree(it))),
+            Json::Array(items) => self.list(items, Self::tree),
+            scalar => self.scalar(scalar.to_string().as_bytes()),
+        }
+    }
+
+    fn scalar(&mut self, text: &[u8]) {
+        if self.notation == Notation::Yaml {
+            self.piece.push(b' ');
+        }
+        self.piece.extend_from_slice(text);
+    }
+
+    fn open(&mut self, bracket: u8) {
+        if self.notation != Notation::Yaml {
+            self.piece.push(bracket);
+        }
+        (self.depth, self.is_empty) = (self.depth + 1, true);
+    }
+
+    fn close(&mut self, brackets: [u8; 2]) {
+        self.depth -= 1;
+        match (self.notation, std::mem::take(&mut self.is_empty)) {
+            (Notation::Yaml, true) => self.scalar(&brackets),
+            (Notation::Yaml, false) => {}
+            (Notation::Json, false) => {
+                self.new_line(self.depth);
+                self.piece.push(brackets[1]);
+            }
+            (Notation::Json | Notation::Compact, _) => self.piece.push(brackets[1]),
+        }
+    }
+
+    fn begin_member(&mut self) {
+        if !std::mem::take(&mut self.is_empty) && self.notation != Notation::Yaml {
+            self.piece.push(b',');
+        }
+        match self.notation {
+            Notation::Json => self.new_line(self.depth),
+            Notation::Yaml => self.new_line(self.depth - 1),
+            Notation::Compact => {}
+        }
+    }
+
+    fn new_line(&mut self, depth: usize) {
+        self.piece.push(b'\n');
+        self.piece.resize(self.piece.len() + 2 * depth, b' ');
+    }
+
+    /// Returns whether the output still works.
+    fn flush(&mut self) -> bool {
+        if self.result.is_ok() {
+            self.result = self.out.write_all(&self.piece);
+        }
+        self.piece.clear();
+        self.result.is_ok()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn written(notation: Notation, tree: &Json) -> String {
+        let mut text = Vec::new();
+        let mut out = Writer::new(&mut text, notation, Version::NEWEST, &[]);
+        out.tree(tree);
+        out.finish().unwrap();
+        String::from_utf8(text).unwrap()
+    }
+
+    #[test]
+    fn json_is_that_of_a_library_also_across_pieces() {
+        let tree =
+            json!({ "jobs": vec![json!({ "a": ["x\n\"y", ""], "b": [], "c": {}, "d": -1.5, "e": null }); 2_000] });
+        assert_eq!(written(Notation::Json, &tree), format!("{tree:#}\n"));
+        assert_eq!(written(Notation::Compact, &tree), format!("{tree}\n"));
+    }
+
+    #[test]
+    fn yaml_has_blocks_and_quoted_texts() {
+        let tree = json!({ "jobs": [{ "a": ["x\n\"y"], "b": [] }], "n": 1 });
+        let text = "%YAML 1.1\n---\njobs:\n  -\n    a:\n      - \"x\\n\\\"y\"\n    b: []\nn: 1\n...\n";
+        assert_eq!(written(Notation::Yaml, &tree), text);
+    }
+
+    #[test]
+    fn a_closed_output_ends_an_endless_list_with_its_error() {
+        let mut full: &mut [u8] = &mut [0; 10];
+        let mut out = Writer::new(&mut full, Notation::Json, Version::NEWEST, &[]);
+        out.list(0.., Writer::number);
+        assert_eq!(out.finish().unwrap_err().kind(), io::ErrorKind::WriteZero);
+    }
+}

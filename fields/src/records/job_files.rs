@@ -1,0 +1,58 @@
+//! The names of a batch job's standard files.
+
+use muster_dialect::pattern::{self, NO_TASK, OUTPUT_OF_ARRAY, OUTPUT_OF_JOB, PatternJob};
+use muster_proto::durable::JobKind;
+
+use super::job::Job;
+use crate::value::{Value, made, text};
+
+#[derive(Clone, Copy)]
+pub(super) enum Stream {
+    In,
+    Out,
+    Err,
+}
+
+impl Job {
+    /// With its patterns, unless `--expand-patterns` is given.
+    pub(super) fn file(&self, stream: Stream) -> Value<'_> {
+        if self.expands_patterns { self.expanded_file(stream) } else { self.file_pattern(stream) }
+    }
+
+    /// A name that the user gave is made absolute.
+    pub(super) fn file_pattern(&self, stream: Stream) -> Value<'_> {
+        match self.given_and_default(stream) {
+            ("", default) => text(default),
+            (given, _) if given.starts_with('/') => text(given),
+            (given, _) => made(format!("{}/{given}", self.spec.exec.work_dir)),
+        }
+    }
+
+    pub(super) fn expanded_file(&self, stream: Stream) -> Value<'static> {
+        let (row, spec) = (&self.row, &self.spec);
+        let name = match self.given_and_default(stream) {
+            ("", "") => return Value::Absent,
+            ("", name) | (name, _) => name,
+        };
+        let array = (row.array_job_id != 0).then(|| (row.array_job_id, row.array_task.unwrap_or(NO_TASK)));
+        let job = PatternJob {
+            job: row.job_id,
+            array,
+            user: &spec.identity.user_name,
+            name: &spec.name,
+            restarts: row.restarts,
+        };
+        made(pattern::show(name, &spec.exec.work_dir, &job, &self.info.batch_host))
+    }
+
+    /// Standard error has no file of its own unless it was given one.
+    fn given_and_default(&self, stream: Stream) -> (&str, &'static str) {
+        let exec = &self.spec.exec;
+        match stream {
+            _ if self.spec.kind() != JobKind::Batch => ("", ""),
+            Stream::In => (&exec.std_in, "/dev/null"),
+            Stream::Out => (&exec.std_out, if self.row.array_job_id == 0 { OUTPUT_OF_JOB } else { OUTPUT_OF_ARRAY }),
+            Stream::Err => (&exec.std_err, ""),
+        }
+    }
+}

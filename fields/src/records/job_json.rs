@@ -1,0 +1,151 @@
+//! The keys in the JSON of a job that no text has.
+
+use muster_dialect::cpu_frequency::{CpuFrequency, Frequency};
+use muster_dialect::state::JobState;
+use muster_dialect::{hostlist, mail};
+use muster_proto::durable::GresBinding;
+use muster_proto::wire::NodeDetail;
+use serde_json::{Value as Json, json};
+
+use super::job::Job;
+use super::job_fields::{Take, mail_user};
+use super::job_values::{is_held, max_nodes, pending_tasks};
+use crate::field::Field;
+use crate::key::Shape::{self, Flag, Number, Optional, Set, Text, Tree, Words};
+use crate::value::{Value, made, number, text, words};
+
+/// Slurm's `thread_spec` of a job that has none.
+const NO_THREAD_SPEC: i64 = 32_766;
+
+const fn key(path: &'static str, shape: Shape, take: Take) -> Field<Job> {
+    Field::new(None, "", "", Some(take)).json(path, shape)
+}
+
+/// About something that Muster does not have.
+const fn empty(path: &'static str, shape: Shape) -> Field<Job> {
+    Field::new(None, "", "", None).json(path, shape)
+}
+
+pub(crate) const FIELDS: &[Field<Job>] = &[
+    key("array_job_id", Set, |j| number(j.row.array_job_id)),
+    key("array_task_id", Optional, |j| j.row.array_task.map_or(Value::Absent, number)),
+    key("array_task_string", Text, pending_tasks),
+    empty("batch_features", Text),
+    key("billable_tres", Optional, |j| if j.is_placed() { number(j.info.billing) } else { Value::Absent }),
+    empty("cpu_frequency_governor", Optional),
+    key("cpu_frequency_maximum", Optional, |j| kilohertz(j, |it| it.max)),
+    key("cpu_frequency_minimum", Optional, |j| kilohertz(j, |it| it.min)),
+    empty("cron", Text),
+    empty("failed_node", Text),
+    key("flags", Words, flags),
+    key("gres_detail", Tree, |j| {
+        Value::Tree(j.info.details.iter().map(|it| it.gres.as_str()).filter(|gres| !gres.is_empty()).collect())
+    }),
+    key("hold", Flag, |j| Value::Flag(is_held(j))),
+    key("job_resources", Tree, |j| if j.is_placed() { Value::Tree(resources(j)) } else { Value::Absent }),
+    empty("job_size_str", Words),
+    key("job_state", Words, |j| made(j.states().join(","))),
+    key("mail_type", Words, |j| words(MAIL_TYPES.map(|(bit, word)| (j.spec.notify.mail_types & bit != 0, word)))),
+    key("mail_user", Text, mail_user),
+    empty("max_cpus", Set),
+    key("max_nodes", Set, |j| number(max_nodes(j))),
+    key("memory_per_node", Optional, |j| j.spec.request.mem_per_node_mib.map_or(Value::Absent, Value::Mib)),
+    empty("memory_update_delay", Number).since(45),
+    empty("memory_update_margin", Number).since(45),
+    empty("power/flags", Words).until(44),
+    empty("priority_by_partition", Words),
+    key("profile", Words, |_| text("NOT_SET")),
+    empty("selinux_context", Text),
+    empty("shared", Words),
+    key("state_description", Text, |j| j.reason_detail().map_or(Value::Absent, Value::Text)),
+    key("state_reason", Text, |j| text(j.reason_word())),
+    key("step_id/job_id", Set, |j| number(j.row.job_id)).since(44),
+    empty("step_id/step_het_component", Optional).since(44),
+    key("step_id/step_id", Text, |_| text("entire")).since(44),
+    key("thread_spec", Number, |_| Value::Number(NO_THREAD_SPEC)),
+    key("time_minimum", Set, |j| number(j.spec.timing.time_min_s / 60)),
+];
+
+const MAIL_TYPES: [(u32, &str); 11] = [
+    (mail::BEGIN, "BEGIN"),
+    (mail::END, "END"),
+    (mail::FAIL, "FAIL"),
+    (mail::REQUEUE, "REQUEUE"),
+    (mail::TIME_LIMIT, "TIME=100%"),
+    (mail::TIME_LIMIT_90, "TIME=90%"),
+    (mail::TIME_LIMIT_80, "TIME=80%"),
+    (mail::TIME_LIMIT_50, "TIME=50%"),
+    (mail::STAGE_OUT, "STAGE_OUT"),
+    (mail::ARRAY_TASKS, "ARRAY_TASKS"),
+    (mail::INVALID_DEPEND, "INVALID_DEPENDENCY"),
+];
+
+/// In Slurm's order.
+fn flags(job: &Job) -> Value<'_> {
+    let (request, defaults) = (&job.spec.request, job.spec.defaults.unwrap_or_default());
+    let options = request.options();
+    words([
+        (job.spec.kill_on_invalid_dependency, "KILL_INVALID_DEPENDENCY"),
+        (options.gres_binding() == GresBinding::Enforced, "GRES_BINDING_ENFORCED"),
+        (options.spread_job, "SPREAD_JOB"),
+        (options.use_min_nodes, "PREFER_MINIMUM_NODE_COUNT"),
+        (request.ntasks_set, "EXACT_TASK_COUNT_REQUESTED"),
+        (request.cpus_per_task_set, "EXACT_CPU_COUNT_REQUESTED"),
+        (options.gres_binding() == GresBinding::Disabled, "GRES_BINDING_DISABLED"),
+        (job.status().base == JobState::Running, "JOB_WAS_RUNNING"),
+        (job.spec.cron, "CRON_JOB"),
+        (job.info.names_memory, "EXACT_MEMORY_REQUESTED"),
+        (defaults.account, "USING_DEFAULT_ACCOUNT"),
+        (defaults.partition, "USING_DEFAULT_PARTITION"),
+        (defaults.qos, "USING_DEFAULT_QOS"),
+        (defaults.wckey, "USING_DEFAULT_WCKEY"),
+        (is_held(job) || !job.info.dependency.is_empty(), "DEPENDENT"),
+        (defaults.partition, "PARTITION_ASSIGNED"),
+        (request.ntasks_set && request.max_nodes == 0, "JOB_IMPLICIT_MAX_NODES"),
+    ])
+}
+
+fn kilohertz(job: &Job, end: fn(CpuFrequency) -> Option<Frequency>) -> Value<'_> {
+    match job.spec.exec.task_options.as_ref().and_then(|it| end(CpuFrequency::parse(&it.cpu_frequency).ok()?)) {
+        Some(Frequency::Khz(kilohertz)) => number(kilohertz),
+        _ => Value::Absent,
+    }
+}
+
+fn resources(job: &Job) -> Json {
+    let (info, mut nodes) = (&job.info, Vec::new());
+    for detail in &info.details {
+        let sockets: Json = (0..detail.sockets).map(|index| socket(detail, index)).collect();
+        for name in hostlist::parse(&detail.nodes).unwrap_or_default() {
+            nodes.push(json!({
+                "index": nodes.len(),
+                "name": name,
+                "cpus": { "count": detail.cpus, "used": detail.used_cpus },
+                "memory": { "allocated": detail.mem_mib, "used": detail.used_mem_mib },
+                "sockets": sockets,
+            }));
+        }
+    }
+    let threads = job.spec.request.threads_per_core;
+    json!({
+        "select_type": [info.select_type],
+        "cpus": info.num_cpus,
+        "threads_per_core": { "set": threads != 0, "infinite": false, "number": threads },
+        "nodes": {
+            "count": info.num_nodes,
+            "list": info.nodes,
+            "select_type": [if info.whole_nodes { "RESERVED" } else { "ONE_ROW" }],
+            "whole": info.whole_nodes,
+            "allocation": nodes,
+        },
+    })
+}
+
+fn socket(detail: &NodeDetail, index: u32) -> Json {
+    let core = |on_socket: u32| {
+        let on_node = index * detail.cores_per_socket + on_socket;
+        let is_own = detail.cores.get(on_node as usize / 8).is_some_and(|byte| byte >> (on_node % 8) & 1 == 1);
+        json!({ "index": on_socket, "status": [if is_own { "ALLOCATED" } else { "UNALLOCATED" }] })
+    };
+    json!({ "index": index, "cores": (0..detail.cores_per_socket).map(core).collect::<Json>() })
+}

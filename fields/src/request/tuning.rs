@@ -1,0 +1,51 @@
+//! Options that tune what this version does not control. They are checked, and some are shown. They never refuse a job.
+
+use muster_dialect::options::Opt;
+use muster_dialect::options::Takes::{No, Required};
+use muster_proto::durable::JobSpec;
+
+use super::field::{ALL, Input, RequestField, option};
+use super::option_error::OptionError;
+
+const FREQUENCIES: [&str; 5] = ["low", "medium", "high", "highm1", "verbose"];
+const PROFILES: [&str; 7] = ["all", "none", "energy", "task", "lustre", "filesystem", "network"];
+
+pub(super) const FIELDS: &[RequestField] = &[
+    option(ALL, Opt::long("gpu-freq", Required).about("[type=]value", "frequency of the GPUs; only shown"))
+        .variables(&["SBATCH_GPU_FREQ", "SALLOC_GPU_FREQ", "SLURM_GPU_FREQ"])
+        .parsed(gpu_frequency),
+    option(
+        ALL,
+        Opt::long("profile", Required).about("types", "data to collect about the job").met("no profiles are collected"),
+    )
+    .variables(&["SBATCH_PROFILE", "SALLOC_PROFILE", "SLURM_PROFILE"])
+    .parsed(profile),
+    option(ALL, Opt::long("segment", Required).about("n", "size of the segments that stay within a block; only shown"))
+        .variables(&["SBATCH_SEGMENT_SIZE", "SALLOC_SEGMENT_SIZE", "SRUN_SEGMENT_SIZE"])
+        .count(|job| &mut job.tuning.get_or_insert_default().segment_size),
+    option(
+        ALL,
+        Opt::long("stepmgr", No)
+            .about("", "manage the steps on the first node of the job")
+            .met("the controllers manage all steps"),
+    )
+    .parsed(|_, _| Ok(())),
+];
+
+/// `high`, `1200` or `memory=low,graphics=high`.
+fn gpu_frequency(job: &mut JobSpec, input: &Input<'_>) -> Result<(), OptionError> {
+    let is_valid = |item: &str| {
+        let value = item.strip_prefix("memory=").or_else(|| item.strip_prefix("graphics=")).unwrap_or(item);
+        FREQUENCIES.contains(&value) || value.parse::<u32>().is_ok()
+    };
+    if !input.text().to_ascii_lowercase().split(',').all(is_valid) {
+        return Err(OptionError::Refused(format!("Invalid --gpu-freq argument: gpu:{}", input.text())));
+    }
+    input.text().clone_into(&mut job.tuning.get_or_insert_default().gpu_frequency);
+    Ok(())
+}
+
+fn profile(_: &mut JobSpec, input: &Input<'_>) -> Result<(), OptionError> {
+    let is_valid = input.text().to_ascii_lowercase().split(',').all(|kind| PROFILES.contains(&kind));
+    is_valid.then_some(()).ok_or_else(|| OptionError::Usage(format!("invalid --profile={} option", input.text())))
+}
