@@ -19,10 +19,8 @@ const OPTIONAL: [&str; 13] = [
     "TresPerTask",
 ];
 /// docs/internals/requests.md has a row for each of these reasons.
-const TWO_NODES: &str = "Slurm shows two nodes";
 const MINCPUS: &str = "`--mincpus` counts";
-const CPUS_OF_GPUS: &str = "`--cpus-per-gpu` with `--gpus-per-task`";
-const REFUSED: [&str; 1] = ["--profile"];
+const STILL_ACCEPTED: [&str; 2] = ["--get-user-env=", "--gpus-per-node"];
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Verdict {
@@ -37,36 +35,27 @@ pub(super) fn compare(options: &str, slurm: &Answer, ours: &Answer) -> Verdict {
     match (slurm, ours) {
         (Ok(slurm), Ok(ours)) => compare_jobs(options, slurm, ours),
         (Err(slurm), Err(ours)) if slurm == ours => Verdict::Same,
-        (Err((_, slurm)), Ok(_)) => Verdict::Different(format!("accepted, Slurm: {slurm}")),
-        (Err(slurm), Err(ours)) => Verdict::Different(format!("{ours:?}, Slurm: {slurm:?}")),
-        (Ok(_), Err((_, ours))) => {
-            let refused =
-                REFUSED.into_iter().find(|name| ours.ends_with(&format!("{name}: not supported by this version")));
-            refused.map_or_else(|| Verdict::Different(ours.clone()), Verdict::Documented)
+        (Err((_, slurm)), Ok(_)) => {
+            let is_cause = |name: &&str| options.contains(name) && (slurm.contains(name) || slurm.starts_with("Try "));
+            let known = STILL_ACCEPTED.into_iter().find(is_cause);
+            known.map_or_else(|| Verdict::Different(format!("accepted, Slurm: {slurm}")), Verdict::Documented)
         }
+        (Err(slurm), Err(ours)) => Verdict::Different(format!("{ours:?}, Slurm: {slurm:?}")),
+        (Ok(_), Err((_, ours))) => Verdict::Different(ours.clone()),
     }
 }
 
 fn compare_jobs(options: &str, slurm: &Fields, ours: &Fields) -> Verdict {
     let left_out = OPTIONAL.into_iter().filter(|name| !slurm.contains_key(*name));
     let (mut verdict, mut different) = (Verdict::Same, Vec::new());
-    let sizes_tasks = ["CpusPerTres", "TresPerTask"].iter().all(|name| slurm.contains_key(*name));
     for name in slurm.keys().map(String::as_str).chain(left_out) {
-        let counts_mincpus = options.contains("--mincpus") && value(ours, "NumCPUs") != value(slurm, "NumCPUs");
         match (name, value(slurm, name), value(ours, name)) {
             (_, slurm, ours) if slurm == ours => {}
-            ("NumNodes", "2", "1") if fits_one_node(slurm) => verdict = Verdict::Documented(TWO_NODES),
-            ("NumCPUs" | "TRES", _, _) if counts_mincpus => verdict = Verdict::Documented(MINCPUS),
-            ("CPUs/Task" | "MinCPUsNode", _, _) if sizes_tasks => verdict = Verdict::Documented(CPUS_OF_GPUS),
+            ("NumCPUs" | "ReqTRES", _, _) if options.contains("--mincpus") => verdict = Verdict::Documented(MINCPUS),
             (_, slurm, ours) => different.push(format!("{name}={ours}, Slurm: {slurm}")),
         }
     }
     if different.is_empty() { verdict } else { Verdict::Different(different.join("; ")) }
-}
-
-fn fits_one_node(job: &Fields) -> bool {
-    let is_small = value(job, "NumCPUs").parse().is_ok_and(|cpus: u32| cpus <= 512);
-    is_small && value(job, "NtasksPerN:B:S:C").starts_with("0:")
 }
 
 fn value<'a>(fields: &'a Fields, name: &str) -> &'a str {
@@ -80,16 +69,16 @@ mod tests {
 
     #[test]
     fn a_documented_difference_hides_no_other() {
-        let job = |text: &str| Ok(fields(text.split(' ').chain(["NtasksPerN:B:S:C=0:0:*:*"])));
-        let verdict = |ours| compare("-n1 -c2", &job("NumNodes=2 NumCPUs=2"), &job(ours));
-        assert_eq!(verdict("NumNodes=2 NumCPUs=2 Contiguous=0"), Verdict::Same);
-        assert_eq!(verdict("NumNodes=1 NumCPUs=2"), Verdict::Documented(TWO_NODES));
-        assert!(matches!(verdict("NumNodes=1 NumCPUs=2 Contiguous=1"), Verdict::Different(_)));
+        let job = |text: &str| Ok(fields(text.split(' ')));
+        let verdict = |ours| compare("--mincpus=2", &job("NumCPUs=1"), &job(ours));
+        assert_eq!(verdict("NumCPUs=1 Contiguous=0"), Verdict::Same);
+        assert_eq!(verdict("NumCPUs=2"), Verdict::Documented(MINCPUS));
+        assert!(matches!(verdict("NumCPUs=2 Contiguous=1"), Verdict::Different(_)));
     }
 
     #[test]
     fn each_reason_is_documented() {
-        for reason in [TWO_NODES, MINCPUS, CPUS_OF_GPUS].into_iter().chain(REFUSED) {
+        for reason in STILL_ACCEPTED.into_iter().chain([MINCPUS]) {
             assert!(include_str!("../../../docs/internals/requests.md").contains(reason), "{reason}");
         }
     }
