@@ -13,7 +13,9 @@ fn run(changes: &str, jobs: &[(&str, &str)]) -> Runs {
     let line =
         |(minute, (user, partition))| format!("{user}|of_{user}|q|{partition}|2026-12-01T10:{minute:02}|3600|4\n");
     let lines: String = jobs.iter().copied().enumerate().map(line).collect();
-    let trace = Trace::read(&format!("User|Account|QOS|Partition|Submit|ElapsedRaw|NCPUS\n{lines}")).unwrap();
+    let trace =
+        Trace::read(&format!("User|Account|QOS|Partition|Submit|ElapsedRaw|NCPUS\n{lines}"), &jiff::tz::TimeZone::UTC)
+            .unwrap();
     let files = ConfigFiles { files: vec![ConfigFile { path: "slurm.conf".into(), text: CONF.into() }] };
     let mut setting = Setting::new(&files, changes).unwrap();
     setting.add_accounts(&trace).unwrap();

@@ -3,6 +3,7 @@
 mod sacct;
 mod swf;
 
+use jiff::tz::TimeZone;
 use thiserror::Error;
 
 /// Length of a trace, seconds: 20 years. Jobs that end later have a wrong time, and are left out.
@@ -53,17 +54,20 @@ pub enum TraceError {
          --format=JobID,User,Account,QOS,Partition,Submit,ElapsedRaw,TimelimitRaw,AllocNodes,AllocCPUS,ReqTRES"
     )]
     Column(&'static str),
+    /// Its number, and what is wrong.
+    #[error("line {0}: {1}")]
+    Line(usize, String),
     /// There is no job in it.
     #[error("no job that has run: neither the output of sacct -P nor a trace in the Standard Workload Format")]
     Empty,
 }
 
 impl Trace {
-    /// Reads either format. `sacct -P` begins with the names of its columns.
-    pub fn read(text: &str) -> Result<Self, TraceError> {
+    /// Reads either format. `sacct -P` begins with the names of its columns, and has times of `zone`.
+    pub fn read(text: &str, zone: &TimeZone) -> Result<Self, TraceError> {
         let text = text.trim_start_matches('\u{feff}');
-        let first = text.lines().find(|line| !line.trim().is_empty()).unwrap_or_default();
-        let (mut jobs, left_out) = if first.contains('|') { sacct::read(text)? } else { swf::read(text) };
+        let has_names = text.trim_start().starts_with(char::is_alphabetic);
+        let (mut jobs, left_out) = if has_names { sacct::read(text, zone)? } else { swf::read(text)? };
         jobs.sort_by_key(|job| job.submit_s);
         let begin_s = jobs.first().ok_or(TraceError::Empty)?.submit_s;
         jobs.iter_mut().for_each(|job| job.submit_s -= begin_s);
@@ -76,4 +80,9 @@ impl Trace {
     pub fn lacks_limits(&self) -> bool {
         self.jobs.iter().any(|job| job.limit_s.is_none())
     }
+}
+
+/// The lines that are not blank, with their numbers.
+fn lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
+    (1..).zip(text.lines()).filter(|(_, line)| !line.trim().is_empty())
 }

@@ -1,11 +1,13 @@
 //! The output of `sacct -P`: the first line names the columns, in any order.
 
+use std::collections::BTreeSet;
+
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 use muster_dialect::{memory, time};
 use muster_model::resources::UNLIMITED;
 
-use super::{TraceError, TraceJob};
+use super::{TraceError, TraceJob, lines};
 
 struct Columns<'a>(Vec<&'a str>);
 
@@ -19,6 +21,23 @@ impl Columns<'_> {
         names.iter().find_map(value)
     }
 
+    /// One field for each column. Delimiters in a text belong to it, if no other column could have them.
+    fn split<'l>(&self, line: &'l str, delimiter: char) -> Result<Vec<&'l str>, String> {
+        let (found, expected) = (line.split(delimiter).count(), self.0.len());
+        let is_text = |at: &usize| FREE_TEXTS.iter().any(|name| self.0[*at].eq_ignore_ascii_case(name));
+        match (0..expected).filter(is_text).collect::<Vec<_>>()[..] {
+            _ if found == expected => Ok(line.split(delimiter).collect()),
+            [at] if found > expected && delimiter != ',' => {
+                let mut fields: Vec<&str> = line.split(delimiter).collect();
+                fields.drain(at..at + found - expected);
+                Ok(fields)
+            }
+            _ => Err(format!(
+                "{found} fields for {expected} columns: a value has a line end, or the delimiter {delimiter:?}"
+            )),
+        }
+    }
+
     fn need(&self, names: &[&'static str]) -> Result<(), TraceError> {
         let has = |name: &&'static str| self.0.iter().any(|column| column.eq_ignore_ascii_case(name));
         if names.iter().any(|name| has(name)) { Ok(()) } else { Err(TraceError::Column(names[0])) }
@@ -27,21 +46,28 @@ impl Columns<'_> {
 
 const CPUS: [&str; 3] = ["AllocCPUS", "NCPUS", "ReqCPUS"];
 const ELAPSED: [&str; 2] = ["ElapsedRaw", "Elapsed"];
+/// Columns that users fill. None of them is read.
+const FREE_TEXTS: [&str; 6] = ["JobName", "Comment", "AdminComment", "Constraints", "WorkDir", "SubmitLine"];
 
-pub(super) fn read(text: &str) -> Result<(Vec<TraceJob>, usize), TraceError> {
-    let mut lines = text.lines().map(str::trim_end).filter(|line| !line.is_empty());
-    let columns = Columns(lines.next().unwrap_or_default().split('|').collect());
+pub(super) fn read(text: &str, zone: &TimeZone) -> Result<(Vec<TraceJob>, usize), TraceError> {
+    let heading = lines(text).next().map_or("", |(_, line)| line.trim());
+    let delimiter = heading.chars().find(|it| !it.is_alphanumeric()).filter(|it| *it != ' ').unwrap_or('|');
+    let columns = Columns(heading.split(delimiter).collect());
     columns.need(&["Submit"])?;
     columns.need(&ELAPSED)?;
     columns.need(&CPUS)?;
-    let (mut jobs, mut left_out) = (Vec::new(), 0);
-    for line in lines {
-        let fields: Vec<&str> = line.split('|').collect();
+    let (mut jobs, mut left_out, mut seen) = (Vec::new(), 0, BTreeSet::new());
+    // Outputs that were joined have the heading again, and the jobs that ran across their border.
+    for (at, line) in lines(text).filter(|(_, line)| line.trim() != heading) {
+        let fields =
+            columns.split(line.trim_end_matches([' ', '\r']), delimiter).map_err(|why| TraceError::Line(at, why))?;
+        let id = columns.get(&fields, &["JobID", "JobIDRaw"]);
         // Steps have a dot in their id.
-        if columns.get(&fields, &["JobID"]).is_some_and(|id| id.contains('.')) {
+        if id.is_some_and(|id| id.contains('.')) {
             continue;
         }
-        match job(&columns, &fields) {
+        match job(&columns, &fields, zone) {
+            Some(_) if id.is_some_and(|id| !seen.insert((id, columns.get(&fields, &["Submit"])))) => {}
             Some(job) => jobs.push(job),
             None => left_out += 1,
         }
@@ -49,11 +75,12 @@ pub(super) fn read(text: &str) -> Result<(Vec<TraceJob>, usize), TraceError> {
     Ok((jobs, left_out))
 }
 
-fn job(columns: &Columns, fields: &[&str]) -> Option<TraceJob> {
+fn job(columns: &Columns, fields: &[&str], zone: &TimeZone) -> Option<TraceJob> {
     let get = |names: &[&str]| columns.get(fields, names);
-    let text = |name: &str| get(&[name]).unwrap_or_default().to_owned();
+    let text = |name: &str| get(&[name]).unwrap_or_default().replace(char::is_control, "?");
+    let seconds_of = |text: &str| seconds_of(text, zone);
     let number = |names: &[&str]| get(names).and_then(|text| text.parse::<u32>().ok());
-    let tres = text("ReqTRES");
+    let tres = get(&["ReqTRES", "AllocTRES"]).unwrap_or_default();
     let of_tres = |name: &str| tres.split(',').find_map(|entry| entry.strip_prefix(name)?.strip_prefix('='));
     // Minutes.
     let limit = |text: &str| match text.parse::<u32>() {
@@ -76,10 +103,10 @@ fn job(columns: &Columns, fields: &[&str]) -> Option<TraceJob> {
     })
 }
 
-/// Only differences matter, so the time zone does not.
-fn seconds_of(text: &str) -> Option<u64> {
-    let at = text.parse::<DateTime>().ok()?.to_zoned(TimeZone::UTC).ok()?;
-    u64::try_from(at.timestamp().as_second()).ok()
+/// A date, or seconds since 1970 as `SLURM_TIME_FORMAT=%s` gives them. Of an hour that comes twice, the first is meant.
+fn seconds_of(text: &str, zone: &TimeZone) -> Option<u64> {
+    let of_date = || zone.to_timestamp(text.parse::<DateTime>().ok()?).ok()?.as_second().try_into().ok();
+    text.parse().ok().or_else(of_date)
 }
 
 /// Seconds, or `[days-]hours:minutes:seconds`, or [`UNLIMITED`].
@@ -95,6 +122,25 @@ mod tests {
     use super::*;
     use crate::Trace;
 
+    fn trace_of(text: &str) -> Result<Trace, TraceError> {
+        Trace::read(text, &TimeZone::posix("CET-1CEST,M3.5.0,M10.5.0/3").unwrap())
+    }
+
+    #[test]
+    fn other_ways_to_save_a_trace_give_the_same_jobs() {
+        let clean = "JobID|JobName|Submit|ElapsedRaw|NCPUS|ReqTRES\n\
+            1|a|2026-03-29T01:55:00|60|8|gres/gpu=2\n2|mesh|2026-03-29T03:05:00|90|4|mem=1G\n";
+        let trace = trace_of(clean).unwrap();
+        assert_eq!(trace.jobs[1].submit_s, 600, "the clocks went forward");
+        let in_seconds = clean.replace("2026-03-29T01:55:00", "1000").replace("2026-03-29T03:05:00", "1600");
+        let replaced = [("ReqTRES", "AllocTRES"), ("mesh", "mesh|v2"), ("|", ";"), ("\n", "\r\n")];
+        for text in replaced.map(|(old, new)| clean.replace(old, new)).into_iter().chain([in_seconds, clean.repeat(2)])
+        {
+            assert_eq!(trace_of(&text).as_ref(), Ok(&trace), "{text}");
+        }
+        assert!(matches!(trace_of(&clean.replace("mesh", "two\nlines")), Err(TraceError::Line(3, _))));
+    }
+
     #[test]
     fn columns_may_come_in_any_order_and_steps_are_left_out() {
         let text = "JobID|User|Submit|Elapsed|Timelimit|NNodes|NCPUS|ReqTRES|Partition|Account\n\
@@ -102,7 +148,7 @@ mod tests {
             12.batch||2026-12-01T10:00:12|00:01:00||1|32||gpu|physics\n\
             13|bob|2026-12-01T10:00:00|00:00:00|UNLIMITED|1|1||cpu|\n\
             14|bob|2026-12-01T10:00:00|100|UNLIMITED|1|1||cpu|\n";
-        let trace = Trace::read(text).unwrap();
+        let trace = trace_of(text).unwrap();
         assert_eq!((trace.jobs.len(), trace.left_out), (2, 1));
         let job = TraceJob {
             submit_s: 10,
@@ -124,8 +170,8 @@ mod tests {
 
     #[test]
     fn what_is_missing_is_named() {
-        assert_eq!(Trace::read("JobID|User\n1|alice\n"), Err(TraceError::Column("Submit")));
-        assert_eq!(Trace::read(""), Err(TraceError::Empty));
-        assert_eq!(Trace::read("JobID|Submit|Elapsed|NCPUS\n"), Err(TraceError::Empty));
+        assert_eq!(trace_of("JobID|User\n1|alice\n"), Err(TraceError::Column("Submit")));
+        assert_eq!(trace_of(""), Err(TraceError::Empty));
+        assert_eq!(trace_of("JobID|Submit|Elapsed|NCPUS\n"), Err(TraceError::Empty));
     }
 }

@@ -1,21 +1,20 @@
 //! The Standard Workload Format of the Parallel Workloads Archive: 18 numbers in each line, and -1 for what is not known.
 
-use super::TraceJob;
+use super::{TraceError, TraceJob, lines};
 
-pub(super) fn read(text: &str) -> (Vec<TraceJob>, usize) {
-    let lines = text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with(';'));
+pub(super) fn read(text: &str) -> Result<(Vec<TraceJob>, usize), TraceError> {
     let (mut jobs, mut left_out) = (Vec::new(), 0);
-    for line in lines {
-        match job(line) {
+    for (at, line) in lines(text).filter(|(_, line)| !line.trim_start().starts_with(';')) {
+        let number = |word: &str| word.parse().map_err(|_| TraceError::Line(at, format!("{word:?} is no number")));
+        match job(&line.split_whitespace().map(number).collect::<Result<Vec<_>, _>>()?) {
             Some(job) => jobs.push(job),
             None => left_out += 1,
         }
     }
-    (jobs, left_out)
+    Ok((jobs, left_out))
 }
 
-fn job(line: &str) -> Option<TraceJob> {
-    let fields: Vec<f64> = line.split_whitespace().map_while(|word| word.parse().ok()).collect();
+fn job(fields: &[f64]) -> Option<TraceJob> {
     // Fields are counted from 1 in the definition of the format.
     let known = |number: usize| fields.get(number - 1).copied().filter(|value| *value > 0.0).map(|value| value as u64);
     let narrow = |value: u64| u32::try_from(value).ok();
@@ -32,13 +31,21 @@ fn job(line: &str) -> Option<TraceJob> {
 
 #[cfg(test)]
 mod tests {
+    use jiff::tz::TimeZone;
+
     use crate::Trace;
+
+    #[test]
+    fn a_word_among_the_numbers_is_named() {
+        let error = Trace::read("; short | long\n1 0 -1 60 x 8\n", &TimeZone::UTC).unwrap_err();
+        assert_eq!(error.to_string(), "line 2: \"x\" is no number");
+    }
 
     #[test]
     fn jobs_are_read_and_those_that_never_ran_are_counted() {
         let text = "; Computer: test\n 1 100 5 60 4 -1 -1 8 600 -1 1 7 3 -1 -1 -1 -1 -1\n2 160 -1 -1 4 -1 -1 4 -1 -1 0\n\
             3 130 -1 30 1 -1 -1 -1 -1 -1 1\n";
-        let trace = Trace::read(text).unwrap();
+        let trace = Trace::read(text, &TimeZone::UTC).unwrap();
         assert_eq!((trace.jobs.len(), trace.left_out, trace.lacks_limits()), (2, 1, true));
         let (first, second) = (&trace.jobs[0], &trace.jobs[1]);
         assert_eq!((first.submit_s, first.run_s, first.cpus, first.limit_s), (0, 60, 8, Some(600)));

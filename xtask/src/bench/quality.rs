@@ -43,7 +43,8 @@ pub(crate) fn run(asked: &Quality) -> Result<()> {
     let mut trace = match made_up {
         Some((_, width)) => made(asked.cpus, *width),
         None => {
-            Trace::read(&std::fs::read_to_string(&asked.trace).with_context(|| asked.trace.display().to_string())?)?
+            let text = std::fs::read_to_string(&asked.trace).with_context(|| asked.trace.display().to_string())?;
+            Trace::read(&text, &muster_channel::time_zone())?
         }
     };
     trace.jobs.retain(|job| job.cpus <= asked.cpus);

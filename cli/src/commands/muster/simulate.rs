@@ -5,7 +5,7 @@ use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::thread;
 use std::time::Duration;
 
-use muster_channel::{OddBytes, read_text};
+use muster_channel::{OddBytes, read_text, time_zone};
 use muster_proto::durable::{ConfigFile, ConfigFiles};
 use muster_simulate::{Progress, Report, Runs, Setting, Trace, page, simulate_all, table};
 
@@ -87,7 +87,8 @@ fn read<'a>(words: &[&'a str]) -> Result<Asked<'a>, String> {
 }
 
 fn answer(asked: &Asked, json: bool) -> Result<String, String> {
-    let trace = Trace::read(&text_of(asked.trace)?).map_err(|error| format!("{}: {error}", asked.trace))?;
+    let trace =
+        Trace::read(&text_of(asked.trace)?, &time_zone()).map_err(|error| format!("{}: {error}", asked.trace))?;
     let site = asked.conf.map_or_else(Site::read_all, Site::read_all_from).map_err(|error| error.to_string())?;
     let settings = asked.changes.iter().map(|changes| setting(&site, &trace, &asked.accounts, changes));
     let settings = settings.collect::<Result<Vec<_>, _>>()?;
