@@ -48,6 +48,13 @@ impl Record {
         self.get(field).parse().unwrap_or_default()
     }
 
+    /// The first field that should have a number or a word such as `Unknown`, and has neither.
+    fn unreadable(&self) -> Option<Field> {
+        use Field::{Eligible, End, GID, NTasks, Priority, Start, Submit, UID};
+        let is_readable = |text: &str| text.parse::<u64>().is_ok() || text.bytes().all(|it| it.is_ascii_alphabetic());
+        [UID, GID, Submit, Eligible, Start, End, Priority, NTasks].into_iter().find(|it| !is_readable(self.get(*it)))
+    }
+
     pub(super) fn is_step(&self) -> bool {
         self.get(Field::JobIDRaw).contains('.')
     }
@@ -68,12 +75,14 @@ pub(super) struct Records<'a> {
     input: &'a mut dyn BufRead,
     /// Empty: the heading was not read yet.
     delimiter: String,
+    /// The heading ended with CR LF, as all lines do that come through a terminal.
+    has_returns: bool,
     count: u64,
 }
 
 impl<'a> Records<'a> {
     pub(super) fn new(input: &'a mut dyn BufRead) -> Self {
-        Self { input, delimiter: String::new(), count: 0 }
+        Self { input, delimiter: String::new(), has_returns: false, count: 0 }
     }
 
     /// `None`: there are no more.
@@ -104,13 +113,21 @@ impl<'a> Records<'a> {
             () if record.get(Field::DBIndex).is_empty() && !record.is_step() => {
                 Err("these are Muster's commands: name Slurm's with --via or --bin".to_owned())
             }
-            () => Ok(Some(record)),
+            () => match record.unreadable() {
+                Some(field) => Err(format!(
+                    "record {} of sacct: {field:?} is {:?}, which is no number",
+                    self.count,
+                    record.get(field)
+                )),
+                None => Ok(Some(record)),
+            },
         }
     }
 
     /// `false`: the input is empty.
     fn read_heading(&mut self) -> Result<bool, String> {
         let heading = self.line(RECORD_BYTES_MAX)?;
+        self.has_returns = heading.ends_with("\r\n");
         let delimiter = heading.strip_prefix(NAMES[0]).and_then(|rest| rest.split_once(NAMES[1]));
         match delimiter.map(|(delimiter, _)| delimiter).filter(|it| !it.is_empty()) {
             Some(delimiter) if heading.split(delimiter).count() == NAMES.len() => self.delimiter = delimiter.to_owned(),
@@ -123,6 +140,9 @@ impl<'a> Records<'a> {
     fn line(&mut self, bytes_max: usize) -> Result<String, String> {
         let mut line = Vec::new();
         (&mut *self.input).take(bytes_max as u64).read_until(b'\n', &mut line).map_err(|why| why.to_string())?;
+        if self.has_returns && line.ends_with(b"\r\n") {
+            line.remove(line.len() - 2);
+        }
         Ok(String::from_utf8_lossy(&line).into_owned())
     }
 }
@@ -136,6 +156,16 @@ mod tests {
         let mut input = text.as_bytes();
         let mut records = Records::new(&mut input);
         std::iter::from_fn(|| records.next().transpose()).map(|it| Ok(it?.get(Field::JobName).to_owned())).collect()
+    }
+
+    #[test]
+    fn a_terminal_changes_no_number_and_a_date_is_none() {
+        let end_of = |end: &str| {
+            let text = format!("{}\r\n1@x@7{}{end}\r\n", NAMES.join("@x@"), "@x@".repeat(NAMES.len() - 2));
+            Records::new(&mut text.as_bytes()).next().map(|record| record.map(|it| it.number::<u64>(Field::End)))
+        };
+        assert_eq!(end_of("1700000000"), Ok(Some(1_700_000_000)));
+        assert!(end_of("2024-03-30T22:40:00").is_err_and(|why| why.contains("End is \"2024")));
     }
 
     #[test]

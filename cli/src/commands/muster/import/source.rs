@@ -72,7 +72,7 @@ impl Source {
             let mut bytes = Vec::new();
             match output.take(TEXT_BYTES_MAX).read_to_end(&mut bytes).map_err(|why| why.to_string())? as u64 {
                 TEXT_BYTES_MAX => Err(format!("{file}: more than {TEXT_BYTES_MAX} bytes")),
-                _ => Ok(String::from_utf8_lossy(&bytes).into_owned()),
+                _ => Ok(String::from_utf8_lossy(&bytes).replace("\r\n", "\n")),
             }
         })
     }
