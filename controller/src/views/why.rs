@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use muster_dialect::state::Reason;
 use muster_dialect::time::TimeLimit;
 use muster_dialect::{errno, hostlist};
 use muster_model::accounting::{Accounting, Group};
@@ -55,9 +56,12 @@ pub(crate) async fn why(
     let why = search.join_next().await.and_then(Result::ok).ok_or_else(Refusal::any_controller)?;
     let mut causes = causes(&why.cause, &accounting);
     if why.cause == Cause::Resources {
+        let named = obstacle(&job);
+        let is_general = named.is_none();
+        causes = named.map_or(causes, |sentence| vec![sentence]);
         let now_ms = member.now_ms();
         let reserved = member.local.read(|cluster| reserved(cluster, &job, now_ms));
-        causes.retain(|_| reserved.sentences.is_empty() || reserved.are_nodes_in_use);
+        causes.retain(|_| !is_general || reserved.sentences.is_empty() || reserved.are_nodes_in_use);
         causes.splice(..0, reserved.sentences);
     }
     Ok(JobWhy {
@@ -68,6 +72,17 @@ pub(crate) async fn why(
         remedies: why.remedies.iter().map(|remedy| remedy_text(remedy, &job)).collect(),
         ..answer
     })
+}
+
+/// What the last cycle has found in the way, if that is more than busy nodes.
+fn obstacle(job: &Job) -> Option<String> {
+    match (job.reason(), job.row.reason_detail.split_once("UnavailableNodes:")) {
+        (Reason::Licenses, _) => Some(format!("The licenses that it needs are in use: {}.", job.request().licenses)),
+        (_, Some((_, nodes))) if !nodes.is_empty() => {
+            Some(format!("It needs nodes that are out of service: {nodes}. See \"sinfo -R\"."))
+        }
+        _ => None,
+    }
 }
 
 /// What a COMPLETING job waits for.
@@ -103,7 +118,7 @@ fn limit_text(it: &Exceeded, accounting: &Accounting) -> String {
         None => format!("{value} jobs"),
     };
     let who = group_name(it.group, accounting);
-    if it.reason == muster_dialect::state::Reason::QosUsageThreshold {
+    if it.reason == Reason::QosUsageThreshold {
         let [present, limit] = [it.present, it.limit].map(|millionths| millionths as f64 / 1e6);
         return format!("{who} has a fair share of {present}, and the QOS needs {limit} ({}).", it.reason);
     }
