@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use muster_channel::Client;
 use muster_dialect::state::JobState;
-use muster_proto::durable::{CancelJobs, JobField, JobKind, JobRow, JobTarget, UpdateJob};
+use muster_proto::durable::{CancelJobs, HoldKind, JobField, JobKind, JobRow, JobTarget, UpdateJob};
 use muster_proto::wire::{ListJobs, TransferLeader, reply, request};
 use tokio::time::sleep;
 
@@ -55,7 +55,9 @@ fn wanted(world: &World, row: &JobRow) -> Option<request::Body> {
         return Some(request::Body::CancelJobs(CancelJobs { targets: vec![target], ..CancelJobs::default() }));
     }
     let mut update = UpdateJob::of(target);
-    if unknown && row.hold != 0 {
+    // A job that a restore has held has run already.
+    let has_run = row.hold() == HoldKind::Admin && world.oracle.seen().restored_ms.is_some();
+    if unknown && row.hold != 0 && !has_run {
         update.set(JobField::Hold, |spec| spec.policy.hold = false);
     }
     // A much later begin time was requested by the user. That of a requeued job was not.
