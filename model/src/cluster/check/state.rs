@@ -75,7 +75,8 @@ impl Cluster {
         for job in self.jobs.iter() {
             let Some(was) = before.jobs.get(job.sluid()).and_then(|was| was.newest_attempt()) else { continue };
             let Some(is) = job.newest_attempt() else { continue };
-            if is.number > was.number && !is_over(was) {
+            // An attempt without nodes only keeps the number of a run that a restore has lost.
+            if is.number > was.number && !is_over(was) && !is.nodes.is_empty() {
                 found.push(Violation::TwoAttempts(format!(
                     "{} of job {} beside {}",
                     is.number,

@@ -107,6 +107,7 @@ impl Cluster {
             let delay_ms = self.requeue_delay_ms();
             self.edit_job_and_spec(sluid, |row, spec| make_pending_again(row, spec, delay_ms));
             self.restart_age(sluid);
+            self.hold_after_later_run(sluid);
         }
         self.on_job_over(sluid);
         self.free_corresponding(sluid);

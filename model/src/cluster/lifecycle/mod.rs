@@ -11,6 +11,7 @@ mod cron;
 pub(crate) mod dependency;
 pub(crate) mod ending;
 mod het;
+pub(crate) mod hold;
 mod mail_events;
 pub(crate) mod node_loss;
 mod periods;

@@ -225,6 +225,22 @@ fn nothing_follows_from_a_lost_result_until_a_person_decides() {
 }
 
 #[test]
+fn a_later_run_counts_although_the_first_one_is_not_over_yet() {
+    let mut scene = Scene::up();
+    scene.raise_level();
+    let sluid = scene.run(batch(), &[(1, 1)]);
+    let target = Some(JobTarget { sluid, ..JobTarget::default() });
+    scene.client(0, Body::RequeueJob(RequeueJob { target, ..RequeueJob::default() }));
+    restore(&mut scene);
+    let (epoch, forgotten) = (scene.cluster.nodes.get(0).unwrap().row.epoch, [(sluid, 2)].into());
+    scene.node(Body::AdoptAttempts(AdoptAttempts { epoch, forgotten, last: true, ..AdoptAttempts::default() }));
+    report(&mut scene, 1, Vec::new());
+    let job = scene.job(sluid);
+    assert_eq!((job.is_held(), job.newest_attempt().map(|it| it.number)), (true, Some(2)));
+    assert_eq!(result(&scene, sluid), Some(Adoption::Held));
+}
+
+#[test]
 fn tasks_that_ran_after_the_snapshot_are_held_and_the_others_are_not() {
     let mut scene = Scene::up();
     scene.raise_level();

@@ -5,12 +5,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use muster_dialect::state::{JobState, Reason};
+use muster_dialect::state::JobState;
 use muster_proto::durable::adoption_row::Outcome;
-use muster_proto::durable::{AdoptAttempts, AdoptionRow, Attempt, EndCause, HoldKind};
+use muster_proto::durable::{AdoptAttempts, AdoptionRow, Attempt, EndCause};
 
 use super::report::row_of_job;
-use crate::cluster::commands::job::hold::hold_as;
 use crate::cluster::level::UPKEEP_LEVEL;
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::tables::cluster::Cluster;
@@ -45,6 +44,7 @@ impl Cluster {
 
     /// Holds a waiting job that a node has run. Its next attempt gets a higher number, or the node would refuse it.
     pub(super) fn hold_after_run(&mut self, sluid: u64, number: u32) {
+        self.note_later_run(sluid, number);
         let is_older = |job: &Job| job.newest_attempt().is_none_or(|newest| newest.number < number);
         let job = self.jobs.get(sluid).filter(|job| job.is_startable() && self.is_restored(job) && is_older(job));
         let Some(job) = job.filter(|_| number < u32::MAX / 2).cloned() else { return };
@@ -59,6 +59,21 @@ impl Cluster {
             self.edit_job(component, |row| {
                 (row.attempts, row.restarts) = (vec![Attempt { number, ..Attempt::default() }], number);
             });
+        }
+    }
+
+    /// An earlier attempt of the job is not over yet. The list of the restore keeps the number until it is.
+    fn note_later_run(&mut self, sluid: u64, number: u32) {
+        let is_behind = |job: &Job| {
+            !job.is_het() && job.live_attempt().is_some_and(|live| live.number < number) && number < u32::MAX / 2
+        };
+        let job =
+            self.jobs.get(sluid).filter(|job| self.has_current_rules() && self.is_restored(job) && is_behind(job));
+        let Some(row) = job.map(|job| AdoptionRow { attempt: number, ..row_of_job(job, Outcome::Held) }) else {
+            return;
+        };
+        if self.adoptions.get(&sluid).map_or(self.has_room_to_adopt(), |noted| noted.attempt < number) {
+            self.adoptions.put(sluid, row, &mut self.changed);
         }
     }
 
@@ -92,13 +107,5 @@ impl Cluster {
             sluids.extend(self.split_tasks(whole.sluid(), &inside));
         }
         sluids
-    }
-
-    pub(super) fn hold_as_run_before(&mut self, sluid: u64) {
-        self.edit_job(sluid, |row| {
-            hold_as(row, HoldKind::Admin);
-            row.reason = u32::from(Reason::JobHeldAdmin.code());
-            "ran after the snapshot, held".clone_into(&mut row.reason_detail);
-        });
     }
 }

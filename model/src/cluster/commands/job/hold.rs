@@ -5,7 +5,7 @@ use muster_proto::durable::{HoldKind, JobField, JobRow, Origin};
 
 use super::update_fields::Changes;
 use crate::cluster::command_result::is_admin;
-use crate::cluster::lifecycle::ending::{clear_plan, held_reason};
+use crate::cluster::lifecycle::hold::hold_as;
 use crate::cluster::tables::cluster::Cluster;
 use crate::policy::Readiness;
 
@@ -55,18 +55,4 @@ fn hold(row: &mut JobRow, kind: HoldKind, by_admin: bool) {
     // An administrator's hold stays one if the user also holds the job.
     let kind = if row.hold() == HoldKind::Admin && !by_admin { HoldKind::Admin } else { kind };
     hold_as(row, kind);
-}
-
-/// A job that runs is held when it is requeued.
-pub(crate) fn hold_as(row: &mut JobRow, kind: HoldKind) {
-    row.set_hold(kind);
-    row.claim = None;
-    (row.priority, row.priority_fixed) = (0, false);
-    if row.state != JobState::Pending.code() {
-        return;
-    }
-    (row.eligible_ms, row.accrue_ms) = (0, 0);
-    row.reason = u32::from(held_reason(kind).code());
-    row.reason_detail.clear();
-    clear_plan(row);
 }

@@ -4,10 +4,10 @@ use muster_dialect::errno;
 use muster_dialect::state::JobState;
 use muster_proto::durable::{EndCause, HoldKind, JobKind, Origin, RequeueJob, Suspension, command::Body};
 
-use super::hold::hold_as;
 use crate::cluster::budget::Budget;
 use crate::cluster::command_result::{CommandResult, Refusal, done, is_admin};
 use crate::cluster::lifecycle::ending::Ending;
+use crate::cluster::lifecycle::hold::hold_as;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
 

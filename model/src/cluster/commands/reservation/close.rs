@@ -6,8 +6,8 @@ use muster_proto::durable::{DeleteReservation, EndCause, HoldKind, Origin, Reser
 
 use crate::cluster::budget::{Budget, RECORDS_AT_ONCE_MAX};
 use crate::cluster::command_result::{CommandResult, done, is_admin};
-use crate::cluster::commands::job::hold::hold_as;
 use crate::cluster::lifecycle::ending::Ending;
+use crate::cluster::lifecycle::hold::hold_as;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 use crate::policy::reservation::has_flag;
