@@ -35,10 +35,13 @@ pub fn read_text(from: impl Read, bytes_max: usize, odd: OddBytes) -> io::Result
         bytes.iter_mut().filter(|byte| **byte == b'\r').for_each(|byte| *byte = b'\n');
     }
     let mut text = String::with_capacity(bytes.len());
+    let mut is_in_comment = false;
     for chunk in bytes.strip_prefix(BYTE_ORDER_MARK).unwrap_or(&bytes).utf8_chunks() {
         text.push_str(chunk.valid());
-        let is_in_comment = || text.rsplit('\n').next().is_some_and(|line| line.contains('#'));
-        if odd == OddBytes::InComments && !chunk.invalid().is_empty() && !is_in_comment() {
+        if let Some(at) = chunk.valid().rfind(['#', '\n']) {
+            is_in_comment = chunk.valid()[at..].starts_with('#');
+        }
+        if odd == OddBytes::InComments && !chunk.invalid().is_empty() && !is_in_comment {
             return invalid(format!("line {} has a byte that is not UTF-8", text.split('\n').count()));
         }
         text.extend(chunk.invalid().iter().copied().map(char::from));
@@ -93,6 +96,7 @@ mod tests {
     #[test]
     fn what_editors_add_changes_nothing() {
         assert_eq!(read(b"\xef\xbb\xbfa=1\n# ge\xe4ndert\n").unwrap(), "a=1\n# geändert\n");
+        assert_eq!(read(b"a=1 # \xe4\xe4 \xe4\n").unwrap(), "a=1 # ää ä\n");
         assert_eq!(read(b"# old\ra=1\r").unwrap(), "# old\na=1\n");
         assert_eq!(read_text(&b"caf\xe9"[..], 100, OddBytes::Anywhere).unwrap(), "café");
     }
