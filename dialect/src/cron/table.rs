@@ -53,7 +53,9 @@ pub fn entries(text: &str) -> Result<Vec<Entry>, LineError> {
             let (schedule, command) = split(line).ok_or_else(|| bad("invalid time, or no command"))?;
             let command = expand(command, &variables).ok_or_else(|| bad("the command is too long"))?;
             let (lines, options) = (first.take().unwrap_or(number)..=number, std::mem::take(&mut options));
-            all.push(Entry { lines, options, schedule: schedule.to_owned(), command });
+            // It is stored, and an older leader knows `@daily` only in lower case.
+            let schedule = if schedule.starts_with('@') { schedule.to_ascii_lowercase() } else { schedule.to_owned() };
+            all.push(Entry { lines, options, schedule, command });
         }
     }
     Ok(all)
@@ -100,6 +102,11 @@ fn expand(command: &str, variables: &BTreeMap<&str, &str>) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_word_for_the_time_is_kept_in_lower_case() {
+        assert_eq!(entries("@DAILY /x\n").unwrap()[0].schedule, "@daily");
+    }
 
     #[test]
     fn options_hold_for_one_entry_and_variables_for_all_later_ones() {
