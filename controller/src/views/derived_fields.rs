@@ -43,6 +43,11 @@ pub(super) fn derived(context: &DisplayContext, job: &Job, tres: &Tres) -> JobIn
     }
 }
 
+/// What it has or had. If it has not started: what it requests.
+pub(super) fn shown_tres(context: &DisplayContext, job: &Job) -> Tres {
+    if job.shown_attempt().is_some() { job.tres(&context.inventory) } else { requested_tres(context, job) }
+}
+
 pub(super) fn requested_tres(context: &DisplayContext, job: &Job) -> Tres {
     expected(job.request(), context.first_partition(job), &context.inventory)
 }

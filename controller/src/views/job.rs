@@ -10,19 +10,18 @@ use muster_proto::wire::{JobInfo, RequestedTres};
 use super::allocation::{self, Nodes};
 use super::context::DisplayContext;
 use super::dependency;
-use super::derived_fields::{default_memory, derived, narrow, requested_tres};
+use super::derived_fields::{default_memory, derived, narrow, requested_tres, shown_tres};
 use super::withheld::job_row;
 
 pub(super) fn info(context: &DisplayContext, job: &Job) -> JobInfo {
-    let (attempt, asked) = (job.shown_attempt(), requested_tres(context, job));
-    let tres = if attempt.is_some() { job.tres(&context.inventory) } else { asked.clone() };
+    let (attempt, tres) = (job.shown_attempt(), shown_tres(context, job));
     let (request, (whole_nodes, user_nodes)) = (job.request(), exclusive(context, job));
     JobInfo {
         row: Some(row(context, job)),
         tres: tres.list(&context.inventory.tracked_tres).to_string(),
         batch_host: batch_host(&context.nodes, job, attempt),
         details: allocation::details(&context.nodes, job),
-        requested: Some(requested(context, &asked)),
+        requested: Some(requested(context, &requested_tres(context, job))),
         billing: tres.billing,
         qos_id: context.accounting.qos.get(&job.spec().policy.qos).map_or(0, |qos| qos.row.qos),
         whole_nodes,

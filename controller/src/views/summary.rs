@@ -5,12 +5,11 @@ use muster_proto::durable::{Attempt, Identity, JobRow, JobSpec, Policy};
 use muster_proto::wire::JobInfo;
 
 use super::context::DisplayContext;
-use super::derived_fields::{derived, requested_tres};
+use super::derived_fields::{derived, shown_tres};
 
 /// One job. Fields that only non-default columns need are left out. The command knows which those are.
 pub(super) fn info(context: &DisplayContext, job: &Job) -> JobInfo {
-    let tres = if job.shown_attempt().is_some() { job.tres(&context.inventory) } else { requested_tres(context, job) };
-    JobInfo { row: Some(row(context, job)), ..derived(context, job, &tres) }
+    JobInfo { row: Some(row(context, job)), ..derived(context, job, &shown_tres(context, job)) }
 }
 
 fn row(context: &DisplayContext, job: &Job) -> JobRow {
