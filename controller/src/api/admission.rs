@@ -92,3 +92,21 @@ fn lower_level(spec: &mut JobSpec) {
 fn check_name(spec: &JobSpec) -> Result<(), Refusal> {
     if spec.name.len() > NAME_BYTES_MAX { Err(Refusal::slurm(errno::ESLURM_PATHNAME_TOO_LONG)) } else { Ok(()) }
 }
+
+#[cfg(test)]
+mod tests {
+    use muster_proto::durable::{PlacementOptions, Tuning};
+
+    use super::*;
+
+    #[test]
+    fn before_the_level_a_pool_gives_its_first_nodes_and_nothing_new_is_stored() {
+        let mut spec =
+            JobSpec { tuning: Some(Tuning { segment_size: 2, ..Tuning::default() }.into()), ..JobSpec::default() };
+        (spec.request.required_nodes, spec.request.min_nodes, spec.request.max_nodes) = ("n[1-4]".into(), 2, 3);
+        spec.request.placement_options = Some(Box::new(PlacementOptions { node_pool: true, ..Default::default() }));
+        lower_level(&mut spec);
+        assert_eq!((spec.request.required_nodes.as_str(), spec.request.max_nodes), ("n[1-2]", 2));
+        assert!(spec.tuning.is_none() && !spec.request.options().node_pool);
+    }
+}
