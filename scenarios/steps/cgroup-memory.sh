@@ -18,6 +18,10 @@ for plugin in $(cgroup_plugins); do
   await 10 "OUT_OF_MEMORY|0:125 OUT_OF_MEMORY|0:125" result "$OUT"
   expect_near 50000000 "$(sacct -nP -j "$OUT.0" -o maxrss --noconvert)" 8000000 MaxRSS
 
+  run as alice timeout 60 srun -n2 --mem=50 --oom-kill-step=1 sh -c "[ \$SLURM_PROCID = 0 ] && exec sleep 1000; exec $(eat 200)"
+  expect 1 $RC "--oom-kill-step ends the other task"
+  expect_part "Out Of Memory" "$ERR"
+
   submit alice --mem=50 -o "$WORK/out" --wrap "$(eat 200); true"
   await 20 "OUT_OF_MEMORY|0:125 OUT_OF_MEMORY|0:125" result $JOB
   expect_part "oom_kill event in StepId=$JOB.batch." "$(cat out)"
