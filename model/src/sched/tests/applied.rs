@@ -287,26 +287,46 @@ fn spec(flags: &str) -> JobSpec {
     }
 }
 
+/// Plans until nothing is left to write. Only backfill may be left for a later cycle.
+fn cycles_that_start(jobs: &[impl AsRef<str>]) -> usize {
+    let mut scene = Scene::up();
+    jobs.iter().for_each(|flags| drop(scene.submit(spec(flags.as_ref()))));
+    let mut cycles = 0;
+    loop {
+        let plan = Standing::of(&scene.cluster).plan(&Limits::default());
+        assert!(cycles == 0 || plan.placements.iter().all(|it| it.backfill), "{:?}", plan.placements);
+        let accepted = plan.placements.len() as u32;
+        let outcome = scene.apply(Channel::Leader, None, Body::CommitPlan(plan));
+        assert_eq!(outcome, Outcome::Planned { accepted, refused: Vec::new() });
+        if accepted == 0 {
+            break;
+        }
+        cycles += 1;
+    }
+    let last = Standing::of(&scene.cluster).plan(&Limits::default());
+    assert_eq!((last.placements, last.waiting_jobs), (Vec::new(), Vec::new()));
+    assert!(scene.cluster.check().is_empty());
+    cycles
+}
+
+/// The second job has its cores, but not beside the first. So it waits for idle nodes, until the fourth takes some cores.
+#[test]
+fn a_plan_for_idle_nodes_can_leave_backfill_to_the_next_cycle() {
+    let jobs = [
+        "-n1 -c1 -t 60 --exclusive=user --user=1",
+        "-n9 -c1 -t 60 --ntasks-per-node=2 --user=0",
+        "-n1 -c1 -t 120 --gres=gpu:1 --user=1",
+        "-n3 -c1 -t 60 --user=0",
+    ];
+    assert_eq!(cycles_that_start(&jobs), 2);
+}
+
 proptest! {
     #![proptest_config(ProptestConfig { cases: 100, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
     fn what_is_planned_is_accepted_and_nothing_is_said_twice(jobs in prop::collection::vec(flags(), 1..14)) {
-        let mut scene = Scene::up();
-        for flags in &jobs {
-            scene.submit(spec(flags));
-        }
-        let first = Standing::of(&scene.cluster).plan(&Limits::default());
-        let placements = first.placements.len() as u32;
-        let outcome = scene.apply(Channel::Leader, None, Body::CommitPlan(first));
-        prop_assert_eq!(outcome, Outcome::Planned { accepted: placements, refused: Vec::new() });
-        // The first plan changes who waits for whom. After the second one nothing is left to write.
-        let second = Standing::of(&scene.cluster).plan(&Limits::default());
-        prop_assert_eq!(&second.placements, &Vec::new());
-        scene.apply(Channel::Leader, None, Body::CommitPlan(second));
-        let third = Standing::of(&scene.cluster).plan(&Limits::default());
-        prop_assert_eq!((third.placements, third.waiting_jobs), (Vec::new(), Vec::new()));
-        prop_assert!(scene.cluster.check().is_empty());
+        cycles_that_start(&jobs);
     }
 
     /// The planner and apply use the same rules, so they agree whatever changed between two plans. A standing that
