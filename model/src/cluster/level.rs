@@ -3,7 +3,7 @@
 use muster_dialect::conf::Config;
 
 /// The newest feature level that this program supports.
-pub const FEATURE_LEVEL_MAX: u32 = 5;
+pub const FEATURE_LEVEL_MAX: u32 = 6;
 /// The level that every cluster has.
 pub const FIRST_LEVEL: u32 = 1;
 /// From this level on, time can count as proof of death, and nodes report their lease.
@@ -15,6 +15,8 @@ pub const POLICY_LEVEL: u32 = 3;
 pub const UPKEEP_LEVEL: u32 = 4;
 /// From this level on, jobs and accounts follow the rules of Slurm 26.05 where those of 22.05 differ.
 pub const DIALECT_LEVEL: u32 = 5;
+/// From this level on, a job in any state remembers a run that a restore has lost.
+pub(super) const LOST_RUN_LEVEL: u32 = 6;
 
 /// The setting of `config` that `level` does not allow, with the level that it needs: "ProofOfDeath needs feature level 2".
 pub fn setting_beyond(config: &Config, level: u32) -> Option<String> {

@@ -8,17 +8,37 @@ use super::ending::{clear_plan, held_reason};
 use crate::cluster::tables::cluster::Cluster;
 
 impl Cluster {
-    /// A job waits again. If a node has told of a later run since a restore, it is held, and keeps the number of that run.
+    /// An attempt is over, and its job waits again. If a node has told of a later run since a restore, the job is held.
+    /// A crontab entry waits for its next time.
     pub(super) fn hold_after_later_run(&mut self, sluid: u64) {
+        for component in self.pass_lost_attempt(sluid) {
+            if self.jobs.get(component).cloned().is_some_and(|job| !self.skip_cron_run(&job)) {
+                self.hold_as_run_before(component);
+            }
+        }
+        self.hold_as_listed(sluid);
+    }
+
+    /// When all components wait, they count on from their lost attempt, whose number a node would refuse. Returns them then.
+    pub(crate) fn pass_lost_attempt(&mut self, sluid: u64) -> Vec<u64> {
+        let job = self.jobs.get(sluid).filter(|job| job.row.lost_attempt > job.row.restarts);
+        let Some(job) = job.filter(|job| self.jobs.components(job).all(|it| it.is_startable())) else {
+            return Vec::new();
+        };
+        let (number, components) = (job.row.lost_attempt, job.components());
+        components.clone().for_each(|component| self.edit_job(component, |row| count_from(row, number)));
+        components.collect()
+    }
+
+    /// Feature level 5 noted the later run in the list of the restore.
+    fn hold_as_listed(&mut self, sluid: u64) {
         let noted = self.adoptions.get(&sluid).filter(|row| self.has_current_rules() && row.outcome() == Outcome::Held);
         let Some((number, job)) = noted.map(|row| row.attempt).zip(self.jobs.get(sluid).cloned()) else { return };
-        if job.newest_attempt().is_some_and(|newest| newest.number < number) {
+        if job.row.lost_attempt == 0 && job.newest_attempt().is_some_and(|newest| newest.number < number) {
             if !job.spec().cron {
                 self.hold_as_run_before(sluid);
             }
-            self.edit_job(sluid, |row| {
-                (row.attempts, row.restarts) = (vec![Attempt { number, ..Attempt::default() }], number);
-            });
+            self.edit_job(sluid, |row| count_from(row, number));
         }
     }
 
@@ -29,6 +49,11 @@ impl Cluster {
             "ran after the snapshot, held".clone_into(&mut row.reason_detail);
         });
     }
+}
+
+/// The next attempt of a waiting job follows this one.
+pub(crate) fn count_from(row: &mut JobRow, number: u32) {
+    (row.attempts, row.restarts, row.lost_attempt) = (vec![Attempt { number, ..Attempt::default() }], number, 0);
 }
 
 /// A job that runs is held when it is requeued.

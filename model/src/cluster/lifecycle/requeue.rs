@@ -22,6 +22,7 @@ impl Cluster {
             make_pending_again(row, spec, delay_ms);
         });
         self.restart_age(sluid);
+        self.pass_lost_attempt(sluid);
         self.events.push(Event::ScheduleAgain);
     }
 }

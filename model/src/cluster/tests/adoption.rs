@@ -229,15 +229,66 @@ fn a_later_run_counts_although_the_first_one_is_not_over_yet() {
     let mut scene = Scene::up();
     scene.raise_level();
     let sluid = scene.run(batch(), &[(1, 1)]);
-    let target = Some(JobTarget { sluid, ..JobTarget::default() });
-    scene.client(0, Body::RequeueJob(RequeueJob { target, ..RequeueJob::default() }));
+    requeue(&mut scene, sluid);
     restore(&mut scene);
-    let (epoch, forgotten) = (scene.cluster.nodes.get(0).unwrap().row.epoch, [(sluid, 2)].into());
-    scene.node(Body::AdoptAttempts(AdoptAttempts { epoch, forgotten, last: true, ..AdoptAttempts::default() }));
+    report_forgotten(&mut scene, sluid, 2);
     report(&mut scene, 1, Vec::new());
     let job = scene.job(sluid);
     assert_eq!((job.is_held(), job.newest_attempt().map(|it| it.number)), (true, Some(2)));
     assert_eq!(result(&scene, sluid), Some(Adoption::Held));
+}
+
+/// Node 0 tells that it has forgotten this attempt.
+fn report_forgotten(scene: &mut Scene, sluid: u64, attempt: u32) {
+    let (epoch, forgotten) = (scene.cluster.nodes.get(0).unwrap().row.epoch, [(sluid, attempt)].into());
+    scene.node(Body::AdoptAttempts(AdoptAttempts { epoch, forgotten, last: true, ..AdoptAttempts::default() }));
+}
+
+fn requeue(scene: &mut Scene, sluid: u64) {
+    let target = Some(JobTarget { sluid, ..JobTarget::default() });
+    scene.client(0, Body::RequeueJob(RequeueJob { target, ..RequeueJob::default() }));
+}
+
+#[test]
+fn a_later_run_of_one_component_holds_all_of_them() {
+    for (told, is_requeued, order) in
+        [(0, true, [0, 1, 2]), (1, true, [2, 0, 1]), (0, false, [0, 2, 1]), (1, false, [1, 0, 2])]
+    {
+        let mut scene = Scene::up();
+        scene.raise_level();
+        let first = scene.submit_het(batch(), vec![batch()]).unwrap();
+        scene.place_het(first, &[(1, 1), (2, 1)]);
+        scene.held(first, 1);
+        scene.held(first + 1, 2);
+        if is_requeued {
+            requeue(&mut scene, first);
+        }
+        restore(&mut scene);
+        for node in order {
+            if node == 0 {
+                report_forgotten(&mut scene, first + told, 2)
+            } else {
+                _ = report(&mut scene, node, Vec::new())
+            }
+        }
+        for job in [first, first + 1].map(|sluid| scene.job(sluid)) {
+            assert_eq!((job.is_held(), job.is_startable(), job.run()), (true, true, 3), "{told} {order:?}");
+        }
+    }
+}
+
+#[test]
+fn a_job_that_was_over_in_the_snapshot_does_not_repeat_the_number_of_a_later_run() {
+    let mut scene = Scene::up();
+    scene.raise_level();
+    let sluid = scene.run(batch(), &[(1, 1)]);
+    scene.exit(sluid, 1, BATCH, 0);
+    scene.released(sluid, 1);
+    restore(&mut scene);
+    report_forgotten(&mut scene, sluid, 2);
+    assert_eq!((scene.long_state(sluid), result(&scene, sluid)), ("COMPLETED", None));
+    requeue(&mut scene, sluid);
+    assert_eq!((scene.job(sluid).is_held(), scene.job(sluid).run()), (false, 3));
 }
 
 #[test]

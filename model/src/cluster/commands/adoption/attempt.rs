@@ -23,6 +23,7 @@ impl Cluster {
         let newest = self.jobs.get(found.sluid).and_then(|job| job.newest_attempt());
         let has_part = newest.is_some_and(|it| it.nodes.iter().any(|part| part.node == node));
         match newest.map(|newest| newest.number) {
+            _ if self.jobs.get(found.sluid).is_some_and(|job| job.row.lost_attempt > found.attempt) => {}
             Some(number) if number > found.attempt || (number == found.attempt && has_part) => {}
             Some(number) if number == found.attempt => self.join_attempt(node, found)?,
             // It was over before the snapshot, and the node has not been told to forget it yet.

@@ -56,6 +56,7 @@ impl Cluster {
         for component in job.components().filter(|_| job.is_het()) {
             self.edit_job(component, |row| (row.het_job_id, row.het_offset, row.het_size) = (0, 0, 0));
             if self.jobs.get(component).is_some_and(|it| it.is_startable()) {
+                self.pass_lost_attempt(component);
                 self.hold_as_run_before(component);
             }
         }

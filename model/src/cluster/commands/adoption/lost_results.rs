@@ -7,11 +7,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use muster_dialect::state::JobState;
 use muster_proto::durable::adoption_row::Outcome;
-use muster_proto::durable::{AdoptAttempts, AdoptionRow, Attempt, EndCause};
+use muster_proto::durable::{AdoptAttempts, AdoptionRow, EndCause};
 
 use super::report::row_of_job;
-use crate::cluster::level::UPKEEP_LEVEL;
+use crate::cluster::level::{LOST_RUN_LEVEL, UPKEEP_LEVEL};
 use crate::cluster::lifecycle::ending::Ending;
+use crate::cluster::lifecycle::hold::count_from;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
 use crate::resources::array;
@@ -44,10 +45,15 @@ impl Cluster {
 
     /// Holds a waiting job that a node has run. Its next attempt gets a higher number, or the node would refuse it.
     pub(super) fn hold_after_run(&mut self, sluid: u64, number: u32) {
-        self.note_later_run(sluid, number);
         let is_older = |job: &Job| job.newest_attempt().is_none_or(|newest| newest.number < number);
-        let job = self.jobs.get(sluid).filter(|job| job.is_startable() && self.is_restored(job) && is_older(job));
+        let job = self.jobs.get(sluid).filter(|job| self.is_restored(job) && is_older(job));
         let Some(job) = job.filter(|_| number < u32::MAX / 2).cloned() else { return };
+        if self.meta.feature_level >= LOST_RUN_LEVEL && !self.jobs.components(&job).all(|it| it.is_startable()) {
+            return self.note_lost_attempt(&job, number);
+        }
+        if !job.is_startable() {
+            return self.note_in_list(&job, number);
+        }
         let is_skipped = self.meta.feature_level >= UPKEEP_LEVEL && self.skip_cron_run(&job);
         if !is_skipped {
             self.note_adoption(AdoptionRow { attempt: number, ..row_of_job(&job, Outcome::Held) });
@@ -56,24 +62,26 @@ impl Cluster {
             if !is_skipped {
                 self.hold_as_run_before(component);
             }
-            self.edit_job(component, |row| {
-                (row.attempts, row.restarts) = (vec![Attempt { number, ..Attempt::default() }], number);
-            });
+            self.edit_job(component, |row| count_from(row, number));
         }
     }
 
-    /// An earlier attempt of the job is not over yet. The list of the restore keeps the number until it is.
-    fn note_later_run(&mut self, sluid: u64, number: u32) {
-        let is_behind = |job: &Job| {
-            !job.is_het() && job.live_attempt().is_some_and(|live| live.number < number) && number < u32::MAX / 2
-        };
-        let job =
-            self.jobs.get(sluid).filter(|job| self.has_current_rules() && self.is_restored(job) && is_behind(job));
-        let Some(row) = job.map(|job| AdoptionRow { attempt: number, ..row_of_job(job, Outcome::Held) }) else {
-            return;
-        };
-        if self.adoptions.get(&sluid).map_or(self.has_room_to_adopt(), |noted| noted.attempt < number) {
-            self.adoptions.put(sluid, row, &mut self.changed);
+    /// The job does not wait. It keeps the number until it does.
+    fn note_lost_attempt(&mut self, job: &Job, number: u32) {
+        for component in job.components() {
+            self.edit_job(component, |row| row.lost_attempt = row.lost_attempt.max(number));
+        }
+        if !job.spec().cron && self.jobs.components(job).any(|it| !it.state().is_finished()) {
+            self.note_adoption(AdoptionRow { attempt: number, ..row_of_job(job, Outcome::Held) });
+        }
+    }
+
+    /// At feature level 5, the list of the restore keeps the number until the earlier attempt is over.
+    fn note_in_list(&mut self, job: &Job, number: u32) {
+        let is_news = self.adoptions.get(&job.sluid()).map_or(self.has_room_to_adopt(), |noted| noted.attempt < number);
+        if self.has_current_rules() && !job.is_het() && job.live_attempt().is_some() && is_news {
+            let row = AdoptionRow { attempt: number, ..row_of_job(job, Outcome::Held) };
+            self.adoptions.put(job.sluid(), row, &mut self.changed);
         }
     }
 
