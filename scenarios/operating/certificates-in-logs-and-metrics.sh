@@ -10,6 +10,7 @@ found_cluster
 must on n1 muster join "$FOR_NODES"
 
 # expiry PAGE SAMPLE
+expect 200 "$(curl -sk --http1.1 -o /dev/null -w '%{http_code}' https://127.0.0.1:6817/healthz)" "a client with HTTP/1.1 alone"
 expiry() { curl -sk "https://127.0.0.1:6817/metrics$1" | awk -v sample="$2" '$1 == sample { printf "%d", $2 }'; }
 # end_of HOST ROLE
 end_of() { date -d "$(openssl x509 -noout -enddate -in "$DIR/hosts/$1/home/pki/$2/cert.pem" | cut -d= -f2)" +%s; }

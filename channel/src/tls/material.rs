@@ -30,6 +30,7 @@ const CERTIFICATES_MAX: usize = 64;
 pub(super) const WELCOMED: &[u8] = b"muster";
 /// Plain HTTP/2, for other programs than Muster's.
 const HTTP2: &[u8] = b"h2";
+const HTTP1: &[u8] = b"http/1.1";
 
 /// The certificates that this process shows and trusts.
 pub struct Tls {
@@ -273,7 +274,7 @@ fn server_config(
     let builder = builder.map_err(|why| wrong(&why))?.with_client_cert_verifier(Arc::new(check));
     let config = builder.with_single_cert(pair.chain.clone(), pair.key.clone_key());
     let mut config = config.map_err(|why| wrong(&format!("with its key: {why}")))?;
-    config.alpn_protocols = vec![WELCOMED.to_vec(), HTTP2.to_vec()];
+    config.alpn_protocols = [WELCOMED, HTTP2, HTTP1].map(<[u8]>::to_vec).into();
     // No session resumption: a resumed session would outlive its certificate.
     config.session_storage = Arc::new(NoServerSessionStorage {});
     config.send_tls13_tickets = 0;
