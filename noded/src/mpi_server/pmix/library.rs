@@ -14,6 +14,8 @@ use super::abi::{
 use crate::mpi_server::report::{Variables, variable};
 
 const NAME: &str = "libpmix.so.2";
+/// Older libraries have the same file name, but other numbers and signatures.
+const MAJOR_MIN: u32 = 4;
 
 /// It is never unloaded, because it has threads. Its functions block if they get no callback.
 pub(in crate::mpi_server) struct Library(ManuallyDrop<unix::Library>);
@@ -26,7 +28,21 @@ impl Library {
             let why = std::error::Error::source(&e).map_or_else(|| e.to_string(), ToString::to_string);
             io::Error::other(format!("cannot load {NAME}: {why}"))
         };
-        Ok(Self(ManuallyDrop::new(loaded.map_err(missing)?)))
+        let library = Self(ManuallyDrop::new(loaded.map_err(missing)?));
+        check_version(&library.version()?).map(|()| library)
+    }
+
+    fn version(&self) -> io::Result<String> {
+        type Version = unsafe extern "C" fn() -> *const c_char;
+        let mut text = String::new();
+        // SAFETY: the type is that of pmix.h. The result is a static C string.
+        unsafe {
+            self.call::<Version>("PMIx_Get_version", |version| {
+                text = CStr::from_ptr(version()).to_string_lossy().into_owned();
+                SUCCESS
+            })
+        }
+        .map(|()| text)
     }
 
     pub(super) fn init(&self, module: &'static Module, infos: &Infos) -> io::Result<()> {
@@ -110,5 +126,28 @@ impl Library {
             SUCCESS | OPERATION_SUCCEEDED => Ok(()),
             status => Err(io::Error::other(format!("{name} failed with status {status}"))),
         }
+    }
+}
+
+/// `text`: `OpenPMIx 4.2.2 (PMIx Standard: 4.1, …)`, or `3.2.3`.
+fn check_version(text: &str) -> io::Result<()> {
+    let major = text.split(|letter: char| !letter.is_ascii_digit()).find_map(|digits| digits.parse::<u32>().ok());
+    match major {
+        Some(major) if major < MAJOR_MIN => {
+            Err(io::Error::other(format!("{NAME} is PMIx {text}, and Muster needs PMIx {MAJOR_MIN} or newer")))
+        }
+        _ => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn libraries_before_version_4_are_refused_by_name() {
+        let why = check_version("3.2.3").unwrap_err().to_string();
+        assert_eq!(why, "libpmix.so.2 is PMIx 3.2.3, and Muster needs PMIx 4 or newer");
+        assert!(check_version("OpenPMIx 4.2.2 (PMIx Standard: 4.1, Stable ABI: 0.0)").is_ok());
     }
 }
