@@ -144,7 +144,7 @@ fn check(line: &GresConf, fields: &Fields, findings: &mut Findings) {
     if line.has_flag("no_gpu_env") && line.variables() != Some(0) {
         findings.error(fields.place("Flags"), "no_gpu_env and other flags for variables are mutually exclusive");
     }
-    if let Some(kind @ ("oneapi" | "nrt" | "full")) = line.auto_detect.as_deref() {
+    if let Some(kind @ ("oneapi" | "nrt")) = line.auto_detect.as_deref() {
         let message = format!("AutoDetect={kind} is not supported by this version: name devices with File=");
         findings.warn(fields.place("AutoDetect"), message);
     }

@@ -97,7 +97,7 @@ impl Configuration {
         changed.into_iter().filter(|(_, changed)| *changed).map(|(name, _)| name).collect()
     }
 
-    fn devices(&self) -> &[GresFound] {
+    pub(super) fn devices(&self) -> &[GresFound] {
         self.devices.get_or_init(|| {
             let processors = processors_of(&self.config, &self.node);
             let core_of = |cpu| processors.iter().find(|it| it.number == cpu).map(|it| it.core);

@@ -13,6 +13,7 @@ Usage: muster-noded [OPTIONS]
   -c                      clean start: forget the journal and the stored configuration (refused while steps live)
   -D                      stay in the foreground, and copy messages to standard error
   -f FILE                 configuration file
+  -G                      print the generic resources that gres.conf and AutoDetect find on this host, and exit
   -L FILE                 log file
   -N NAME                 node name; several nodes may run on one host
   -s                      work in the directory of the log file, else in the spool
@@ -31,6 +32,7 @@ Usage: muster-noded [OPTIONS]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Flags {
     pub(super) print_hardware: bool,
+    pub(super) print_devices: bool,
     pub(super) clean_start: bool,
     pub(super) foreground: bool,
     pub(super) change_directory: bool,
@@ -68,6 +70,7 @@ impl Flags {
                 Short('c') => flags.clean_start = !super::restart::is_restarted(),
                 Short('D') => flags.foreground = true,
                 Short('f') => flags.config = Some(parser.value()?.into()),
+                Short('G') => flags.print_devices = true,
                 Short('L') => flags.log = Some(parser.value()?.into()),
                 Short('N') => flags.node_name = Some(parser.value()?.string()?),
                 Short('s') => flags.change_directory = true,

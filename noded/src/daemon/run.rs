@@ -71,6 +71,11 @@ pub(crate) fn main() -> ExitCode {
 fn run(flags: &Flags) -> Result<()> {
     let path = slurm_conf(flags)?;
     let own = OwnFiles::read(&path, flags)?;
+    if flags.print_devices {
+        tracing_subscriber::fmt().without_time().with_target(false).with_writer(std::io::stderr).init();
+        own.configuration.devices().iter().flat_map(muster_noded::devices::lines).for_each(|line| println!("{line}"));
+        return Ok(());
+    }
     muster_channel::Home::of_host().check_format_for(&path, &own.configuration.config.cluster_name)?;
     let invocation = Invocation::of_this_process().context("cannot find the path of this program")?;
     let platform = Platform::real();

@@ -55,6 +55,7 @@ fn detect(lines: &[&GresConf]) -> Option<Vec<Detected>> {
     let gpus = match kind {
         "nvml" | "nvidia" => nvml::detect(),
         "rsmi" => rsmi::detect(),
+        "full" => nvml::detect().or_else(|nvml| rsmi::detect().map_err(|rsmi| format!("{nvml}; {rsmi}"))),
         _ => return None,
     };
     let gpus = gpus.inspect_err(|why| error!("AutoDetect={kind} finds no GPU: {why}")).unwrap_or_default();

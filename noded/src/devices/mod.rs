@@ -10,9 +10,11 @@
 mod files;
 mod inventory;
 mod nvml;
+mod report;
 mod rsmi;
 mod vendor;
 
 pub use inventory::{find, lines_of};
+pub use report::lines;
 
 pub(crate) use files::files_of_others;

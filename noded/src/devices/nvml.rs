@@ -9,7 +9,7 @@ use tracing::warn;
 use super::vendor::{self, Detected, GPUS_MAX, call};
 
 /// `NVML_NVLINK_MAX_LINKS`
-const NVLINKS: u32 = 18;
+const NVLINKS: u32 = 36;
 /// Maps MIG instances to their device files.
 const MIG_MINORS: &str = "/proc/driver/nvidia-caps/mig-minors";
 /// `CUDA_VISIBLE_DEVICES` alone.

@@ -26,21 +26,30 @@ fn all(library: &Library) -> Result<Vec<Detected>, String> {
     // SAFETY: the type is that of rocm_smi.h.
     unsafe { call!(library, "rsmi_num_monitor_devices", &mut count => &mut u32) }?;
     let count = count.min(GPUS_MAX);
-    (0..count).map(|index| gpu(library, index, count)).collect()
+    let left_out = |why: &String| tracing::warn!("AutoDetect=rsmi: a GPU is left out: {why}");
+    let found: Vec<(u32, Detected)> =
+        (0..count).filter_map(|at| Some((at, gpu(library, at).inspect_err(left_out).ok()?))).collect();
+    let indexes: Vec<u32> = found.iter().map(|(index, _)| *index).collect();
+    let with_links = |(index, mut gpu): (u32, Detected)| {
+        gpu.device.links =
+            indexes.iter().map(|other| (*other != index && are_linked(library, index, *other)).into()).collect();
+        gpu
+    };
+    Ok(found.into_iter().map(with_links).collect())
 }
 
-fn gpu(library: &Library, index: u32, count: u32) -> Result<Detected, String> {
+fn gpu(library: &Library, index: u32) -> Result<Detected, String> {
     let (mut minor, mut pci, mut brand) = (0, 0, [0; 256]);
     // SAFETY: the types are those of rocm_smi.h, and the length is that of the buffer.
     unsafe {
         call!(library, "rsmi_dev_drm_render_minor_get", index => u32, &mut minor => &mut u32)?;
         call!(library, "rsmi_dev_pci_id_get", index => u32, &mut pci => &mut u64)?;
-        call!(library, "rsmi_dev_brand_get", index => u32, brand.as_mut_ptr() => *mut u8, 256 => u32)?;
+        // Without its brand, a GPU has no type.
+        let _ = call!(library, "rsmi_dev_brand_get", index => u32, brand.as_mut_ptr() => *mut u8, 256 => u32);
     }
     let device = Device {
         r#type: vendor::type_of(&vendor::text(&brand)),
         files: vec![format!("/dev/dri/renderD{minor}")],
-        links: (0..count).map(|other| (other != index && are_linked(library, index, other)).into()).collect(),
         variables: VARIABLES,
         ..Device::default()
     };
