@@ -24,9 +24,18 @@ pub(super) struct Bundle {
 impl Bundle {
     pub(super) fn read(directory: &Path) -> Result<Self> {
         let file = File::open(directory.join(CONFIG)).context(CONFIG)?.take(BUNDLE_CONFIG_BYTES_MAX);
-        let config: Value = serde_json::from_reader(BufReader::new(file)).context(CONFIG)?;
+        let mut config: Value = serde_json::from_reader(BufReader::new(file)).context(CONFIG)?;
         ensure!(config["process"].is_object(), "{CONFIG} has no process");
         let root = directory.join(config["root"]["path"].as_str().context("config.json has no root.path")?);
+        // The copy of the configuration stands elsewhere.
+        for mount in config.get_mut("mounts").and_then(Value::as_array_mut).into_iter().flatten() {
+            let is_bind = |word: &Value| word == "bind" || word == "rbind";
+            let binds =
+                is_bind(&mount["type"]) || mount["options"].as_array().is_some_and(|all| all.iter().any(is_bind));
+            if let Some(source) = mount["source"].as_str().filter(|_| binds) {
+                mount["source"] = directory.join(source).to_string_lossy().into();
+            }
+        }
         Ok(Self { config, root })
     }
 
