@@ -26,7 +26,7 @@ jobs-users-accts slurm_user_jobs_cpus_alloc{username="alice"} 3
 jobs-users-accts slurm_account_jobs_gpus_alloc{account="physics"} 1
 jobs-users-accts slurm_account_jobs_pending{account="a\"b"} 5
 nodes slurm_nodes_drained 1
-nodes slurm_node_memory_alloc_bytes{node="n1"} 1048576000
+nodes slurm_node_memory_alloc_bytes{node="n1"} 1000
 nodes muster_cpus{state="allocated"} 3
 nodes muster_cpus{state="down"} 5
 nodes muster_cpus{state="idle"} 8

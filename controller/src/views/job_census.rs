@@ -26,6 +26,8 @@ pub(crate) struct JobCounts {
     pub(crate) completing: u64,
     pub(crate) configuring: u64,
     pub(crate) held: u64,
+    pub(crate) requeued: u64,
+    pub(crate) waking: u64,
     pub(crate) started: u64,
     /// This and the next three: what is allocated.
     pub(crate) cpus: u64,
@@ -121,11 +123,15 @@ impl JobCounts {
         let jobs = job.pending_task_count().max(1);
         let count = |is: bool| if is { jobs } else { 0 };
         let tres = if job.state() == JobState::Running { job.tres(&context.inventory) } else { Tres::default() };
+        let mut parts = job.live_attempt().into_iter().flat_map(|attempt| &attempt.nodes).map(|part| part.node);
+        let sleeps = |index: u32| context.nodes.get(&index).is_some_and(|node| !node.is_awake());
         Self {
             states: JobState::ALL.map(|state| count(state == job.state())),
             completing: count(job.flags() == JobFlags::COMPLETING),
             configuring: count(job.flags() == JobFlags::CONFIGURING),
             held: count(job.state() == JobState::Pending && job.is_held()),
+            requeued: count(job.state() == JobState::Pending && job.newest_attempt().is_some()),
+            waking: count(job.flags() == JobFlags::CONFIGURING && parts.any(sleeps)),
             started: count(job.shown_attempt().is_some()),
             cpus: tres.cpus,
             mem_mib: tres.mem_mib,
@@ -138,6 +144,8 @@ impl JobCounts {
         self.states.iter_mut().zip(other.states).for_each(|(sum, count)| *sum += count);
         self.completing += other.completing;
         self.configuring += other.configuring;
+        self.requeued += other.requeued;
+        self.waking += other.waking;
         self.held += other.held;
         self.started += other.started;
         self.cpus += other.cpus;

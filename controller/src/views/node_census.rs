@@ -25,6 +25,8 @@ pub(crate) struct Amounts {
 pub(crate) struct NodeFigures {
     pub(crate) name: String,
     pub(crate) state: NodeState,
+    /// By `scontrol power up`, and `ResumeProgram` was not called yet.
+    pub(crate) is_asked_to_wake: bool,
     /// It can take new jobs.
     pub(crate) is_usable: bool,
     pub(crate) partitions: Vec<String>,
@@ -49,6 +51,7 @@ fn figures(node: &Node, info: NodeInfo) -> NodeFigures {
     NodeFigures {
         name: node.name().to_owned(),
         state: node_state(&info, &node.row),
+        is_asked_to_wake: node.power().request() == muster_proto::durable::power::Request::Up,
         is_usable: node.is_usable(),
         cpus: Amounts { total: info.cpus.into(), for_jobs: for_jobs.cpus, allocated: info.alloc_cpus.into() },
         mem_mib: Amounts { total: info.real_memory_mib, for_jobs: for_jobs.mem_mib, allocated: info.alloc_mem_mib },

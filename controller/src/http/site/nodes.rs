@@ -34,6 +34,7 @@ const STATES: &[State] = &[
     ("noresp", "no_resp", |it| has(it, NodeFlags::NOT_RESPONDING)),
     ("planned", "planned", |it| has(it, NodeFlags::PLANNED)),
     ("power_down", "power_down", |it| has(it, NodeFlags::POWER_DOWN)),
+    ("power_up", "power_up", |it| it.is_asked_to_wake),
     ("powered_down", "powered_down", |it| has(it, NodeFlags::POWERED_DOWN)),
     ("powering_down", "powering_down", |it| has(it, NodeFlags::POWERING_DOWN)),
     ("powering_up", "powering_up", |it| has(it, NodeFlags::POWERING_UP)),
@@ -49,10 +50,10 @@ const OF_NODE: &[Metric] = &[
     ("slurm_node_cpus_idle", "CPUs that no job has.", |it| Some(left(it.cpus))),
     ("slurm_node_gpus", "GPUs.", |it| Some(it.gpus.total)),
     ("slurm_node_gpus_alloc", "GPUs that jobs have.", |it| Some(it.gpus.allocated)),
-    ("slurm_node_memory_bytes", "RealMemory.", |it| it.mem_mib.total.checked_mul(MIB)),
-    ("slurm_node_memory_alloc_bytes", "Memory that jobs have.", |it| it.mem_mib.allocated.checked_mul(MIB)),
-    ("slurm_node_memory_effective_bytes", "Without MemSpecLimit.", |it| it.mem_mib.for_jobs.checked_mul(MIB)),
-    ("slurm_node_memory_free_bytes", "Free, as its kernel says.", |it| it.free_mem_mib?.checked_mul(MIB)),
+    ("slurm_node_memory_bytes", "RealMemory, MiB.", |it| Some(it.mem_mib.total)),
+    ("slurm_node_memory_alloc_bytes", "Memory that jobs have, MiB.", |it| Some(it.mem_mib.allocated)),
+    ("slurm_node_memory_effective_bytes", "Without MemSpecLimit, MiB.", |it| Some(it.mem_mib.for_jobs)),
+    ("slurm_node_memory_free_bytes", "Free, as its kernel says, MiB.", |it| it.free_mem_mib),
     ("muster_node_certificate_expiry_timestamp_seconds", "Of its own or the CA's.", |it| it.certificates_end_s),
 ];
 
