@@ -26,6 +26,37 @@ pub(super) const MEASURES: &[Measure] = &[
     Measure { name: "500 x true, jobs/s", more_is_better: true, take: five_hundred },
 ];
 
+/// With the jobs of [`fill`].
+pub(super) const LISTINGS: &[Measure] = &[
+    Measure { name: "squeue, 10,000 jobs, ms", more_is_better: false, take: |site| listing(site, "squeue", &[]) },
+    Measure { name: "squeue --json, ms", more_is_better: false, take: |site| listing(site, "squeue", &["--json"]) },
+    Measure {
+        name: "scontrol show job, ms",
+        more_is_better: false,
+        take: |site| listing(site, "scontrol", &["show", "job"]),
+    },
+    Measure { name: "sinfo, ms", more_is_better: false, take: |site| listing(site, "sinfo", &[]) },
+];
+
+/// Submits 10,000 held jobs.
+pub(super) fn fill(site: &Site) -> Result<()> {
+    eprintln!("submitting 10,000 jobs to {}", site.name);
+    submit(site, 8, 1_250, &["--hold"]).map(drop)
+}
+
+/// Milliseconds, median of three. A job changes before each, so that no answer is used twice.
+fn listing(site: &Site, program: &str, arguments: &[&str]) -> Result<f64> {
+    let mut figures = Vec::new();
+    for _ in 0..3 {
+        submit_one(site, &["--hold"])?;
+        let started = Instant::now();
+        let status = site.command(program).args(arguments).stdout(std::process::Stdio::null()).status()?;
+        anyhow::ensure!(status.success(), "{} {program}: {status}", site.name);
+        figures.push(started.elapsed().as_secs_f64() * 1000.0);
+    }
+    Ok(super::median(figures))
+}
+
 fn held(site: &Site, submitters: usize, each: usize) -> Result<f64> {
     let seconds = submit(site, submitters, each, &["--hold"])?;
     site.clear()?;

@@ -82,6 +82,9 @@ pub(crate) fn run(plan: &Plan) -> Result<()> {
     println!("machine: {}", disk::machine());
     println!("disk: {:.0} fsyncs/s (4 KiB appended, fdatasync, below the state directory)", disk::fsyncs(&muster)?);
     compare(commands::MEASURES, &muster, peer.as_ref(), plan.rounds)?;
+    std::iter::once(&muster).chain(&peer).try_for_each(commands::fill)?;
+    compare(commands::LISTINGS, &muster, peer.as_ref(), plan.rounds)?;
+    std::iter::once(&muster).chain(&peer).try_for_each(Site::clear)?;
     pipelined::print(&pipelined::rates(&muster)?);
     failover::report(&muster, plan.kills)
 }

@@ -1,4 +1,4 @@
-//! A cluster for measurements: Muster's demo cluster or Debian's Slurm, each in its own directory.
+//! A cluster for measurements: Muster's demo cluster or Slurm 26.05, each in its own directory.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
@@ -51,7 +51,7 @@ impl Site {
         eprintln!("starting Slurm in {}", directory.display());
         let status = Command::new(&script).arg("start").arg(&directory).stdout(std::io::stderr()).status()?;
         ensure!(status.success(), "deploy/peer start failed");
-        let path = std::env::var("PATH").unwrap_or_default();
+        let path = format!("{}:{}", directory.join("bin").display(), std::env::var("PATH").unwrap_or_default());
         let stop = vec![script, "stop".into(), directory.display().to_string()];
         Ok(Self { name: "slurm", directory, path, stop })
     }
