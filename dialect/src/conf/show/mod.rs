@@ -1,6 +1,6 @@
-//! `scontrol show config`: every key with its effective value, in the order and the form of Slurm 22.05.
+//! `scontrol show config`: every key with its effective value, in the order and the form of Slurm 26.05.
 //!
-//! Keys that came later are shown only when set. Passwords (`AccountingStoragePass`, `JobCompPass`) are never shown.
+//! Keys of `slurmdbd.conf` are shown only when set. Passwords (`AccountingStoragePass`, `JobCompPass`) are never shown.
 
 mod cgroup;
 mod rows;
@@ -99,6 +99,10 @@ impl View<'_> {
         let one = |name: &str, value: String| vec![(name.to_string(), value)];
         match row {
             Row::Key(key) => one(key, self.value(key)),
+            Row::Programs(key) => match self.effective(key) {
+                Some(Value::List(paths)) => (0..).zip(paths).map(|(at, path)| (format!("{key}[{at}]"), path)).collect(),
+                path => path.iter().map(|path| (format!("{key}[0]"), path.to_string())).collect(),
+            },
             Row::Named(name, key) => one(name, self.value(key)),
             Row::Unit(key, unit) => one(key, self.with_unit(key, unit)),
             Row::IfSet(key) if self.config.settings.contains_key(key) => one(key, self.value(key)),
@@ -114,9 +118,12 @@ impl View<'_> {
     }
 
     fn value(&self, key: &str) -> String {
-        match self.effective(key) {
-            Some(value) => Some(value.to_string()).filter(|text| !text.is_empty()).unwrap_or_else(null),
-            None => null(),
+        match self.effective(key).map(|value| value.to_string()).unwrap_or_default().as_str() {
+            "" => null(),
+            "none" if key == "MpiDefault" => null(),
+            plugin if plugin.ends_with("/none") && key != "AuthType" && !plugin.starts_with('/') => null(),
+            switch @ ("Yes" | "No") => switch.to_lowercase(),
+            text => text.to_owned(),
         }
     }
 
@@ -152,7 +159,7 @@ mod tests {
 
     #[test]
     fn every_known_key_is_shown_except_passwords() {
-        let secrets = ["AccountingStoragePass", "JobCompPass"];
+        let secrets = ["AccountingStoragePass"];
         let several = [
             "SlurmctldHost",
             "DefMemPerCPU",

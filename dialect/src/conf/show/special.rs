@@ -1,4 +1,4 @@
-//! Rows of `scontrol show config` that are worked out, each as Slurm 22.05 was seen to show it.
+//! Rows of `scontrol show config` that are worked out.
 
 use super::super::choices::{AccountingStorage, MemoryPer, PriorityType, SelectType};
 use super::super::proof::Proof;
@@ -7,17 +7,12 @@ use super::{View, null};
 use crate::time::TimeLimit;
 
 /// Rows between PrioritySiteFactorPlugin and PriorityType.
-pub(super) const RULES: [&str; 6] = [
-    "PriorityDecayHalfLife",
-    "PriorityCalcPeriod",
-    "PriorityFavorSmall",
-    "PriorityFlags",
-    "PriorityMaxAge",
-    "PriorityUsageResetPeriod",
-];
+pub(super) const RULES: [&str; 5] =
+    ["PriorityDecayHalfLife", "PriorityCalcPeriod", "PriorityFavorSmall", "PriorityFlags", "PriorityMaxAge"];
 
 /// Rows after PriorityType, as Slurm spells them.
-pub(super) const WEIGHTS: [&str; 7] = [
+pub(super) const WEIGHTS: [&str; 8] = [
+    "PriorityUsageResetPeriod",
     "PriorityWeightAge",
     "PriorityWeightAssoc",
     "PriorityWeightFairShare",
@@ -46,8 +41,12 @@ pub(super) fn storage_port(view: &View<'_>) -> String {
     if is_accounting(view) { view.value("AccountingStoragePort") } else { "0".to_string() }
 }
 
-pub(super) fn storage_user(view: &View<'_>) -> String {
-    if is_accounting(view) { "N/A" } else { "root" }.to_string()
+pub(super) fn topology(view: &View<'_>) -> String {
+    match view.config.topology_plugin.as_str() {
+        "topology/none" | "topology/default" => "topology/flat",
+        other => other,
+    }
+    .to_owned()
 }
 
 pub(super) fn storage_tres(view: &View<'_>) -> String {
@@ -108,7 +107,7 @@ pub(super) fn max_dbd_msgs(view: &View<'_>) -> String {
     if let Some(Value::Number(number)) = view.config.settings.get("MaxDBDMsgs") {
         return number.to_string();
     }
-    let nodes = u64::try_from(view.config.nodes.len()).unwrap_or(u64::MAX);
+    let nodes: u64 = max_node_count(view).parse().unwrap_or(0);
     let computed = u64::from(view.config.max_job_count) * 2 + nodes.saturating_mul(4);
     if is_accounting(view) { computed.max(AT_LEAST) } else { 0 }.to_string()
 }
@@ -122,7 +121,7 @@ pub(super) fn max_node_count(view: &View<'_>) -> String {
 
 /// True of every configuration that gives several nodes one host, and of Debian's Slurm always.
 pub(super) fn multiple_slurmd(_: &View<'_>) -> String {
-    "Yes".to_string()
+    "yes".to_string()
 }
 
 pub(super) fn minutes(view: &View<'_>, key: &str) -> String {
