@@ -37,6 +37,7 @@ pub mod pattern;
 pub mod pbs;
 pub mod printable;
 pub mod qos;
+pub mod raw;
 pub mod script;
 pub mod signal;
 pub mod sluid;

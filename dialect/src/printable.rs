@@ -13,9 +13,11 @@ pub fn printable(text: &str) -> Cow<'_, str> {
     if !is_plain && text.contains(is_hidden) { text.replace(is_hidden, "?").into() } else { text.into() }
 }
 
-/// Control characters, and those that break lines or change the direction of writing.
+/// Control characters, bytes that are not UTF-8, and those that break lines or change the direction of writing.
 fn is_hidden(letter: char) -> bool {
-    letter.is_control() || matches!(letter, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+    letter.is_control()
+        || crate::raw::is_byte(letter)
+        || matches!(letter, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
 #[cfg(test)]

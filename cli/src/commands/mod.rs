@@ -22,10 +22,15 @@ mod strigger;
 
 use std::ffi::OsString;
 
+use muster_dialect::raw;
+
 use crate::connect::to_stderr;
 
 /// Runs a command with the words after its name.
 type Verb = fn(&[String]) -> u8;
+
+/// The commands whose paths and arguments may be any bytes.
+const TAKE_BYTES: [&str; 3] = ["salloc", "sbatch", "srun"];
 
 /// Slurm's commands.
 const VERBS: &[(&str, Verb)] = &[
@@ -51,18 +56,14 @@ const VERBS: &[(&str, Verb)] = &[
 
 /// Runs the command that `args` mean; the first is the program's own name. The exit code.
 pub fn run(args: impl IntoIterator<Item = OsString>) -> u8 {
-    let mut words = Vec::new();
-    for word in args {
-        match word.into_string() {
-            Ok(word) => words.push(word),
-            Err(word) => {
-                to_stderr(&format!("muster: error: not UTF-8: {}\n", word.to_string_lossy()));
-                return 1;
-            }
-        }
-    }
+    let words: Vec<String> = args.into_iter().map(raw::text_of).collect();
     let Some((path, rest)) = words.split_first() else { return muster::run(&[]) };
     let name = path.rsplit('/').next().unwrap_or(path);
+    let verb = if name == "muster" { rest.first().map_or(name, String::as_str) } else { name };
+    if let Some(word) = rest.iter().find(|word| !TAKE_BYTES.contains(&verb) && word.contains(raw::is_byte)) {
+        to_stderr(&format!("muster: error: not UTF-8: {}\n", raw::name(word).to_string_lossy()));
+        return 1;
+    }
     match by_name(name, rest) {
         Some(code) => code,
         None => match rest.split_first().and_then(|(name, rest)| by_name(name, rest)) {

@@ -1,5 +1,6 @@
 //! `SLURM_*` variables that follow from options, and so are known before anything is allocated. The node adds the rest.
 
+use muster_dialect::raw;
 use muster_fields::request::tres_per_task;
 
 use super::draft::Draft;
@@ -119,6 +120,6 @@ fn from_file(path: &str) -> Result<Variables, ExportError> {
         Ok(fd) if fd >= 3 => format!("/proc/self/fd/{fd}"),
         _ => path.to_owned(),
     };
-    let bytes = std::fs::read(real).map_err(|_| ExportError::File(path.to_owned()))?;
+    let bytes = std::fs::read(raw::name(&real)).map_err(|_| ExportError::File(path.to_owned()))?;
     Ok(Variables::from_nul_separated(&bytes))
 }

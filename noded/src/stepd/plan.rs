@@ -12,6 +12,7 @@ use muster_dialect::cpus_per_node;
 use muster_dialect::distribution::{tasks_of, turn};
 use muster_dialect::multi_prog::command;
 use muster_dialect::pattern;
+use muster_dialect::raw;
 use muster_dialect::step::StepId;
 use muster_model::cluster::TASKS_ON_NODE_MAX;
 use muster_proto::durable::{RLimit, StepSpec};
@@ -151,7 +152,7 @@ fn step_program(step: &StepSpec, launch: &Launch) -> Result<Program, PlanError> 
     let mut argv = step.exec.args.clone();
     if step.multi_prog {
         // The first word is the name of the file.
-        let text = String::from_utf8_lossy(&step.multi_prog_text).into_owned();
+        let text = raw::text(&step.multi_prog_text).into_owned();
         return Ok(Program::ByTask(text, argv.into_iter().skip(1).collect()));
     }
     let program = argv.first_mut().ok_or(PlanError::Nothing)?;

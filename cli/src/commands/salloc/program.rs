@@ -2,6 +2,7 @@
 
 use std::process::Stdio;
 
+use muster_dialect::raw;
 use tokio::process::{Child, Command};
 
 use crate::connect::{Site, Variables};
@@ -40,12 +41,13 @@ impl Program {
         let (mut command, rest) = if self.own {
             (Command::new(std::env::current_exe()?), &self.words[..])
         } else {
-            (Command::new(&self.words[0]), &self.words[1..])
+            (Command::new(raw::name(&self.words[0])), &self.words[1..])
         };
-        command.args(rest).env_clear().envs(variables.iter());
+        command.args(rest.iter().map(|word| raw::name(word))).env_clear();
+        command.envs(variables.iter().map(|(name, value)| (raw::name(name), raw::name(value))));
         command.stdin(Stdio::inherit()).stdout(Stdio::inherit()).stderr(Stdio::inherit());
         if let Some(directory) = directory {
-            command.current_dir(directory);
+            command.current_dir(raw::name(directory));
         }
         command.spawn()
     }

@@ -6,6 +6,7 @@ mod wait;
 
 use muster_dialect::options::{self, Parsed};
 use muster_dialect::pbs;
+use muster_dialect::raw;
 use muster_dialect::script::directives;
 use muster_fields::request::{OptionError, SBATCH, is_switched_on};
 use muster_proto::durable::JobKind;
@@ -78,7 +79,7 @@ fn drafts(
     variables: &Variables,
     reporter: Reporter,
 ) -> Result<Vec<Draft>, u8> {
-    let text = String::from_utf8_lossy(script);
+    let text = raw::text(script);
     let mut lines = vec![script_options(&script_words(&text, "#SBATCH", origin, reporter)?, reporter)?];
     while let Some([_, rest @ ..]) = lines.last_mut().map(|last| std::mem::take(&mut last.operands)).as_deref() {
         lines.push(script_options(rest, reporter)?);

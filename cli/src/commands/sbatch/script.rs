@@ -3,6 +3,7 @@
 use std::fs::File;
 use std::io::{self, Read};
 
+use muster_dialect::raw;
 use muster_dialect::script;
 use thiserror::Error;
 
@@ -54,7 +55,9 @@ impl Origin<'_> {
         let limit = bytes_max.min(SCRIPT_BYTES_CEILING);
         let text = match self {
             Self::Wrap(command) => wrapped(command),
-            Self::Path(path) => bounded(File::open(path).map_err(|_| ScriptError::Open((*path).to_owned()))?, limit)?,
+            Self::Path(path) => {
+                bounded(File::open(raw::name(path)).map_err(|_| ScriptError::Open((*path).to_owned()))?, limit)?
+            }
             Self::StandardInput => bounded(io::stdin(), limit)?,
         };
         script::check(&text)?;
@@ -74,7 +77,7 @@ impl Origin<'_> {
 
 /// `--wrap` makes a shell script of a command line.
 fn wrapped(command: &str) -> Vec<u8> {
-    format!("#!/bin/sh\n# This script was created by sbatch --wrap.\n\n{command}\n").into_bytes()
+    raw::bytes(&format!("#!/bin/sh\n# This script was created by sbatch --wrap.\n\n{command}\n")).into_owned()
 }
 
 /// Reads one byte more than the limit, to know whether the script is too large. Something unreadable,

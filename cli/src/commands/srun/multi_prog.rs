@@ -3,6 +3,7 @@
 use std::io::Read;
 
 use muster_dialect::multi_prog::{self, MultiProgError};
+use muster_dialect::raw;
 use muster_fields::request::OptionError;
 use muster_proto::durable::StepSpec;
 
@@ -14,8 +15,8 @@ const MULTI_PROG_BYTES_MAX: usize = 64 * 1024;
 /// Without `--ntasks`, the step has at least the tasks that the file names.
 pub(super) fn read(draft: &mut Draft, path: &str) -> Result<(), OptionError> {
     let mut text = Vec::new();
-    let read =
-        std::fs::File::open(path).and_then(|file| file.take(MULTI_PROG_BYTES_MAX as u64 + 1).read_to_end(&mut text));
+    let read = std::fs::File::open(raw::name(path))
+        .and_then(|file| file.take(MULTI_PROG_BYTES_MAX as u64 + 1).read_to_end(&mut text));
     let length = read.map_err(|_| OptionError::Refused(format!("Could not open multi_prog config file {path}")))?;
     if length > MULTI_PROG_BYTES_MAX {
         let why = format!("multi_prog config file {path} is larger than {MULTI_PROG_BYTES_MAX} bytes");

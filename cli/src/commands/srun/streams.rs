@@ -7,6 +7,7 @@ use std::fs::File;
 use std::io;
 
 use muster_dialect::pattern::{Files, PatternJob, PatternPlace, Stdio, expand, files};
+use muster_dialect::raw;
 use muster_dialect::step::StepId;
 use muster_proto::durable::StepSpec;
 use thiserror::Error;
@@ -128,9 +129,9 @@ fn input(text: &str, pty: bool, ntasks: u32) -> Result<(Input, String), StreamsE
         Stdio::All => (Input::Mine(None), String::new()),
         Stdio::None => (Input::Elsewhere, "none".to_owned()),
         Stdio::Task(task) if ntasks == 0 || task < ntasks => (Input::Mine(Some(task)), task.to_string()),
-        Stdio::Task(_) => (Input::File(File::open(text).map_err(StreamsError::Input)?), String::new()),
+        Stdio::Task(_) => (Input::File(File::open(raw::name(text)).map_err(StreamsError::Input)?), String::new()),
         Stdio::File(pattern) if files(&pattern) == Files::One && !pattern.contains('%') => {
-            (Input::File(File::open(&pattern).map_err(StreamsError::Input)?), String::new())
+            (Input::File(File::open(raw::name(&pattern)).map_err(StreamsError::Input)?), String::new())
         }
         Stdio::File(pattern) => (Input::Elsewhere, pattern),
     })
@@ -147,7 +148,8 @@ fn output(text: &str) -> Output {
 }
 
 fn create(path: &str, append: bool) -> io::Result<File> {
-    let file = muster_channel::open_with_directories(path.as_ref(), File::options().append(true).create(true))?;
+    let file =
+        muster_channel::open_with_directories(raw::name(path).as_ref(), File::options().append(true).create(true))?;
     if !append && file.metadata()?.is_file() {
         file.set_len(0)?;
     }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use muster_dialect::raw;
 use thiserror::Error;
 
 /// Largest environment that is sent, bytes. Linux gives a process 128 KiB a string, 2 MiB in all by default.
@@ -88,11 +89,10 @@ fn words(text: &str) -> Vec<String> {
 pub(crate) struct Variables(BTreeMap<String, String>);
 
 impl Variables {
-    /// The environment of this process. Invalid UTF-8 is replaced.
+    /// The environment of this process.
     #[must_use]
     pub(crate) fn of_this_process() -> Self {
-        let lossy = |s: std::ffi::OsString| s.to_string_lossy().into_owned();
-        Self(std::env::vars_os().map(|(name, value)| (lossy(name), lossy(value))).collect())
+        Self(std::env::vars_os().map(|(name, value)| (raw::text_of(name), raw::text_of(value))).collect())
     }
 
     /// From pairs.
@@ -104,7 +104,7 @@ impl Variables {
     /// `NAME=VALUE`, each ended by a NUL byte: the format of `--export-file`, and of the wire.
     #[must_use]
     pub(crate) fn from_nul_separated(bytes: &[u8]) -> Self {
-        let text = String::from_utf8_lossy(bytes);
+        let text = raw::text(bytes);
         let pair = |line: &str| line.split_once('=').map(|(name, value)| (name.to_owned(), value.to_owned()));
         Self(text.split('\0').filter_map(pair).collect())
     }
@@ -157,9 +157,9 @@ impl Variables {
     pub(crate) fn encoded(&self) -> Result<Vec<u8>, ExportError> {
         let mut out = Vec::new();
         for (name, value) in &self.0 {
-            out.extend_from_slice(name.as_bytes());
+            out.extend_from_slice(&raw::bytes(name));
             out.push(b'=');
-            out.extend_from_slice(value.as_bytes());
+            out.extend_from_slice(&raw::bytes(value));
             out.push(0);
         }
         if out.len() > ENVIRONMENT_BYTES_MAX { Err(ExportError::TooLarge) } else { Ok(out) }

@@ -1,5 +1,6 @@
 //! The user, the host and the directory of this process.
 
+use muster_dialect::raw;
 use nix::unistd::{Group, Uid, User};
 use thiserror::Error;
 
@@ -60,7 +61,7 @@ fn directory() -> String {
     let named = std::env::var_os("PWD").map(std::path::PathBuf::from).filter(|path| path.is_absolute());
     let named = named.filter(|path| same(path) == Some(true));
     let path = named.or_else(|| std::env::current_dir().ok());
-    path.map(|path| path.to_string_lossy().into_owned()).unwrap_or_default()
+    path.map(raw::text_of).unwrap_or_default()
 }
 
 fn short_host(name: &str) -> String {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use muster_dialect::cpus_per_node;
+use muster_dialect::raw;
 use muster_dialect::step::StepId;
 use muster_dialect::variables::{self, Layout, Node, Step, Variable};
 use muster_model::agent::{AttemptKey, StepKey};
@@ -72,7 +73,7 @@ pub(crate) fn of_task(env: &mut Environment, local: usize, global: u32, pid: u32
 fn parse(bytes: &[u8]) -> Environment {
     let variables = bytes.split(|byte| *byte == 0).take(VARIABLES_MAX);
     let pairs = variables.filter_map(|variable| {
-        let text = String::from_utf8_lossy(variable);
+        let text = raw::text(variable);
         text.split_once('=').filter(|(key, _)| !key.is_empty()).map(|(key, value)| (key.to_owned(), value.to_owned()))
     });
     pairs.collect()

@@ -7,6 +7,7 @@ use std::io::Write;
 use std::os::fd::AsFd;
 use std::process::{Command, Stdio};
 
+use muster_dialect::raw;
 use nix::errno::Errno;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use nix::sys::signal::{SaFlags, SigAction, SigHandler, SigSet, SigmaskHow, Signal, sigaction, sigprocmask};
@@ -238,7 +239,7 @@ fn set_rlimits(plan: &Plan) {
 /// Enters the working directory. If that fails, it enters /tmp and returns a message for the user.
 fn enter_directory(context: &TaskContext<'_>) -> Result<(), String> {
     let dir = &context.plan.work_dir;
-    chdir(if dir.is_empty() { "/" } else { &dir[..] }).map_err(|errno| {
+    chdir(&*raw::name(if dir.is_empty() { "/" } else { dir })).map_err(|errno| {
         let _ = chdir("/tmp");
         notice::no_directory(dir, errno.desc())
     })
@@ -246,10 +247,11 @@ fn enter_directory(context: &TaskContext<'_>) -> Result<(), String> {
 
 /// Runs a task prolog, and carries out the lines `export NAME=value`, `unset NAME` and `print text` of its output.
 fn run_task_prolog(prolog: &str, env: &mut Environment) -> bool {
-    let mut command = Command::new(prolog);
-    command.env_clear().envs(&*env).env(SCRIPT_CONTEXT, "prolog_task").stdin(Stdio::null()).stderr(Stdio::inherit());
+    let mut command = Command::new(raw::name(prolog));
+    command.env_clear().envs(env.iter().map(|(name, value)| (raw::name(name), raw::name(value))));
+    command.env(SCRIPT_CONTEXT, "prolog_task").stdin(Stdio::null()).stderr(Stdio::inherit());
     let Ok(output) = shortage::retry_blocking(shortage::EXEC_WAIT_MAX, || command.output()) else { return false };
-    for line in String::from_utf8_lossy(&output.stdout).lines().take(PROLOG_LINES_MAX) {
+    for line in raw::text(&output.stdout).lines().take(PROLOG_LINES_MAX) {
         match line.split_once(' ') {
             Some(("export", pair)) => {
                 if let Some((name, value)) = pair.split_once('=') {

@@ -6,6 +6,7 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
+use muster_dialect::raw;
 use nix::errno::Errno;
 use nix::unistd::{AccessFlags, access, execve};
 
@@ -20,7 +21,7 @@ pub(super) fn execute(argv: &[String], env: &Environment) -> i32 {
         notice::print(&notice::no_program(program, Errno::ENOENT.desc()));
         return Errno::ENOENT as i32;
     };
-    let c_string = |text: &str| CString::new(text).ok();
+    let c_string = |text: &str| CString::new(raw::bytes(text)).ok();
     let arguments: Option<Vec<CString>> = argv.iter().map(|word| c_string(word)).collect();
     let variables: Vec<CString> = env.iter().filter_map(|(key, value)| c_string(&format!("{key}={value}"))).collect();
     let (Some(path_c), Some(arguments)) = (c_string(&path), arguments) else {
@@ -44,16 +45,18 @@ fn find(program: &str, env: &Environment) -> Option<String> {
         return Some(program.to_owned());
     }
     let path = env.get("PATH").map_or(PATH_DEFAULT, String::as_str);
-    let mut candidates =
-        path.split(':').chain(["."]).map(|dir| Path::new(if dir.is_empty() { "." } else { dir }).join(program));
+    let mut candidates = path
+        .split(':')
+        .chain(["."])
+        .map(|dir| Path::new(&raw::name(if dir.is_empty() { "." } else { dir })).join(raw::name(program)));
     let is_runnable = |path: &PathBuf| path.is_file() && access(path, AccessFlags::X_OK).is_ok();
-    candidates.find(is_runnable).map(|path| path.to_string_lossy().into_owned())
+    candidates.find(is_runnable).map(raw::text_of)
 }
 
 /// The interpreter of a script that begins with `#!`.
 fn interpreter(program: &str) -> Option<String> {
     let mut head = [0u8; 256];
-    let length = File::open(program).ok()?.read(&mut head).ok()?;
+    let length = File::open(raw::name(program)).ok()?.read(&mut head).ok()?;
     let line = String::from_utf8_lossy(&head[..length]).into_owned();
     let rest = line.strip_prefix("#!")?.lines().next()?.trim().to_owned();
     rest.split_whitespace().next().map(str::to_owned)

@@ -7,6 +7,7 @@ use std::os::fd::AsFd;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
+use muster_dialect::raw;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 
 use crate::containment::own_step::MARKER;
@@ -79,7 +80,7 @@ fn read(child: &mut Child, until: Instant) -> Option<Vec<u8>> {
 /// `NAME=value\0` each. Text that the profile has printed is before the first name.
 fn parse(bytes: &[u8]) -> Vec<(String, String)> {
     let pair = |entry: &[u8]| {
-        let text = String::from_utf8_lossy(entry).into_owned();
+        let text = raw::text(entry);
         let (before, value) = text.split_once('=')?;
         let name = before.rsplit('\n').next().unwrap_or(before);
         let good = !name.is_empty() && !name.starts_with(|c: char| c.is_ascii_digit());

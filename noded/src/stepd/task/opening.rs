@@ -10,6 +10,7 @@ use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
 use muster_dialect::pattern::PATH_BYTES_MAX;
+use muster_dialect::raw;
 use nix::errno::Errno;
 use nix::libc;
 use rustix::fs::{Mode, OFlags};
@@ -106,7 +107,7 @@ fn open(
     name: &str,
     opened: impl FnOnce(&Path) -> io::Result<()>,
 ) -> Result<(), OpenError> {
-    let path = Path::new(dir).join(name);
+    let path = Path::new(&raw::name(dir)).join(raw::name(name));
     opened(&path).map_err(|error| {
         let path = path.to_string_lossy().chars().take(PATH_BYTES_MAX).collect();
         OpenError { what, path, error }
