@@ -1,5 +1,6 @@
 //! Instant → text.
 
+use jiff::fmt::temporal::DateTimePrinter;
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, Zoned};
 
@@ -9,15 +10,21 @@ use super::EpochSeconds;
 const STRFTIME_BYTES_MAX: usize = 255;
 
 fn local(seconds: EpochSeconds, zone: &TimeZone) -> Zoned {
-    let clamped = seconds.clamp(0, Timestamp::MAX.as_second() - 86_400 * 2);
-    Timestamp::from_second(clamped).expect("clamped to the representable range").to_zoned(zone.clone())
+    clamped(seconds).to_zoned(zone.clone())
+}
+
+fn clamped(seconds: EpochSeconds) -> Timestamp {
+    let seconds = seconds.clamp(0, Timestamp::MAX.as_second() - 86_400 * 2);
+    Timestamp::from_second(seconds).expect("clamped to the representable range")
 }
 
 /// `2026-11-21T22:34:45`, local time. The caller chooses what Slurm prints for a missing
 /// time (`Unknown`, `N/A`, `None`).
 #[must_use]
 pub fn iso(seconds: EpochSeconds, zone: &TimeZone) -> String {
-    local(seconds, zone).strftime("%Y-%m-%dT%H:%M:%S").to_string()
+    let (local, mut text) = (zone.to_datetime(clamped(seconds)), String::with_capacity(19));
+    DateTimePrinter::new().print_datetime(&local, &mut text).expect("a String takes any text");
+    text
 }
 
 /// The first second of the hour in which an instant is. Some time zones are half an hour off.

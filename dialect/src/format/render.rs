@@ -87,7 +87,15 @@ fn append<F>(line: &mut String, column: &Column<F>, text: &str, mark: bool) {
         return line.extend(text.chars().take(width - usize::from(mark)).chain(mark.then_some('+')));
     };
     let [before, after] = if column.right { [blanks, 0] } else { [0, blanks] };
-    line.extend(std::iter::repeat_n(' ', before));
+    pad(line, before);
     line.push_str(text);
-    line.extend(std::iter::repeat_n(' ', after));
+    pad(line, after);
+}
+
+fn pad(line: &mut String, mut blanks: usize) {
+    const BLANKS: &str = "                                ";
+    while blanks > 0 {
+        line.push_str(&BLANKS[..blanks.min(BLANKS.len())]);
+        blanks = blanks.saturating_sub(BLANKS.len());
+    }
 }
