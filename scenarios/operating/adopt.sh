@@ -19,6 +19,9 @@ expect "slurm.conf SchedulerParameters=defer / slurmdbd.conf StoragePass" "$(row
 expect "slurm.conf MaxJobCount" "$(rows enforced)"
 [[ $OUT != *secret* ]] || wrong "the password is printed"
 
+run muster config check site/slurm.conf
+expect_match "1 muster: error: not enforced: .*JobSubmitPlugins.*gate.so.*" "$RC $ERR"
+
 run muster adopt site
 expect "1 10000" "$RC $(conf MaxJobCount)"
 must muster adopt site --force
@@ -28,3 +31,12 @@ expect_match "77 2 .*/site/slurm.conf +muster adopt" "$(conf MaxJobCount) $(must
 rm site/{slurmdbd.conf,plugstack.conf}
 sed -i /JobSubmitPlugins/d site/slurm.conf
 must muster adopt site --dry-run
+
+touch site/topology.yaml
+must muster config check site/slurm.conf
+expect_part "warning: not enforced: topology.yaml" "$OUT"
+touch site/job_container.conf
+run muster config check site/slurm.conf
+expect_match "1 .*not enforced: job_container.conf, topology.yaml.*" "$RC $ERR"
+run muster adopt site --dry-run
+expect_match "1 job_container.conf .* / topology.yaml .*" "$RC $(rows 'NOT ENFORCED')"

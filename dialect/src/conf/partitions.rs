@@ -207,7 +207,7 @@ fn partition(
         over_subscribe = OverSubscribe::Exclusive;
     }
     if exclusive == "TOPO" {
-        findings.warn(fields.place("Exclusive"), "Exclusive=TOPO is not supported: NO is used");
+        findings.warn(fields.place("Exclusive"), format!("Exclusive=TOPO {}", super::diagnostics::NOT_ENFORCED));
     }
     let priority = own.priority.or_else(|| fields.number_u32("Priority"));
     let yes = |key: &str| fields.boolean(key).unwrap_or(false);

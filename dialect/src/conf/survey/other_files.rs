@@ -44,8 +44,8 @@ pub fn other_file(name: &str, text: &str, config: &Config) -> Vec<Verdict> {
         "job_submit.lua" => lua("JobSubmitPlugins"),
         "cli_filter.lua" => lua("CliFilterPlugins"),
         "resources.yaml" => whole(Effect::NotEnforced, "hierarchical resources are not counted"),
-        "job_container.conf" | "namespace.yaml" => whole(Effect::Ignored, "jobs get no private /tmp and /dev/shm"),
-        "topology.yaml" => whole(Effect::Ignored, "write the topology into topology.conf"),
+        "job_container.conf" | "namespace.yaml" => whole(Effect::NotEnforced, "jobs get no private /tmp and /dev/shm"),
+        "topology.yaml" => whole(Effect::NotEnforced, "write the topology into topology.conf"),
         _ => whole(Effect::Ignored, "the file is not read"),
     }
 }

@@ -45,7 +45,7 @@ fn root_of(place: &Path) -> String {
     std::path::absolute(&root).unwrap_or(root).to_string_lossy().into_owned()
 }
 
-fn other_files(root: &str, config: &Config) -> Vec<Verdict> {
+pub(super) fn other_files(root: &str, config: &Config) -> Vec<Verdict> {
     let of_file = |name: &str| {
         let is_plugstack = name == "plugstack.conf";
         let moved = config.setting("PlugStackConfig").filter(|_| is_plugstack).map(ToString::to_string);

@@ -4,6 +4,7 @@ mod drift;
 mod edit;
 mod history;
 
+use muster_dialect::conf::survey::{self, Effect};
 use muster_dialect::conf::{self, Statements};
 use muster_proto::wire::Reconfigure;
 
@@ -77,7 +78,18 @@ fn check(path: &str) -> u8 {
     let findings: String = parsed.diagnostics.iter().map(|found| format!("{found}\n")).collect();
     let Some(config) = &parsed.config else { return print(&findings).max(1) };
     let (files, nodes, partitions) = (parsed.files.len(), config.nodes.len(), config.partitions.len());
-    print(&format!("{findings}{path} is valid. Files: {files}, nodes: {nodes}, partitions: {partitions}\n"))
+    let printed =
+        print(&format!("{findings}{path} is valid. Files: {files}, nodes: {nodes}, partitions: {partitions}\n"));
+    let mut verdicts = [survey::of_keys(&parsed), super::adopt::other_files(path, config)].concat();
+    verdicts.retain(|it| it.effect == Effect::NotEnforced);
+    let names: Vec<&str> = verdicts.iter().map(|it| if it.what.is_empty() { &it.file[..] } else { &it.what }).collect();
+    let finding = format!("not enforced: {}. See \"muster adopt --dry-run\"", names.join(", "));
+    match names[..] {
+        [] => printed,
+        // It decides which nodes a job gets, and not what a job may do.
+        ["topology.yaml"] => print(&format!("warning: {finding}\n")).max(printed),
+        _ => told(&finding),
+    }
 }
 
 /// What `apply` would change. As with diff(1), the exit code is 1 if there is a difference.
