@@ -51,6 +51,7 @@ fn main() {
         .boxed(".muster.durable.Request.placement_options")
         .boxed(".muster.durable.StepSpec.sizing")
         .boxed(".muster.durable.JobSpec.tuning")
+        .boxed(".muster.durable.JobSpec.alternatives")
         // In memory the spec is kept outside of the row. Boxed, the empty field takes 8 bytes.
         .boxed(".muster.durable.JobRow.spec")
         .boxed(".muster.durable.JobRow.claim")

@@ -11,6 +11,16 @@ pub fn sluid(uid: u64) -> String {
     std::iter::once('s').chain((0..DIGITS_EACH).rev().map(digit)).collect()
 }
 
+/// The number of such a text, in any case.
+pub fn parse_sluid(text: &str) -> Option<u64> {
+    let digits = text.strip_prefix('s').filter(|digits| digits.len() == DIGITS_EACH as usize)?;
+    let add = |uid: u64, digit: u8| {
+        let value = DIGITS.iter().position(|it| *it == digit.to_ascii_uppercase())?;
+        Some(uid.checked_mul(32)? | value as u64)
+    };
+    digits.bytes().try_fold(0, add).filter(|uid| *uid != 0)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -1,7 +1,6 @@
 //! The value of a field, before it becomes text. JSON needs the number, a column its format, and sorting its order.
 
 use std::borrow::Cow;
-use std::cmp::Ordering;
 
 use muster_dialect::exit_code::ExitCode;
 use muster_dialect::time::TimeLimit;
@@ -95,20 +94,21 @@ pub(crate) fn exit_code(wait_status: u32) -> Value<'static> {
 }
 
 impl Value<'_> {
-    /// Numbers and times by what they are, texts by their letters; what is not known comes last.
-    pub fn compare(&self, other: &Self) -> Ordering {
-        match (self.letters(), other.letters()) {
-            (Some(a), Some(b)) => a.cmp(b),
-            (Some(a), None) => a.cmp(""),
-            (None, Some(b)) => "".cmp(b),
-            (None, None) => self.rank().cmp(&other.rank()),
+    /// Adds bytes that sort as the value does: numbers and times by what they are, texts by their letters. What is not
+    /// known comes after numbers, and before texts. No key is the beginning of another one.
+    pub(crate) fn add_sort_key(&self, key: &mut Vec<u8>) {
+        if let Self::Text(text) = self {
+            key.extend(text.bytes().map(|byte| byte.max(1)));
         }
-    }
-
-    fn letters(&self) -> Option<&str> {
-        match self {
-            Self::Text(text) => Some(text),
-            _ => None,
+        key.push(0);
+        match u64::try_from(self.rank()) {
+            Ok(number) => {
+                let zeros = number.leading_zeros() as usize / 8;
+                key.push(9 - zeros as u8);
+                key.extend_from_slice(&number.to_be_bytes()[zeros..]);
+            }
+            Err(_) if self.rank() > 0 => key.push(u8::MAX),
+            Err(_) => key.extend([0].into_iter().chain((self.rank() as i64).to_be_bytes())),
         }
     }
 
@@ -132,11 +132,22 @@ impl Value<'_> {
 
 #[cfg(test)]
 mod tests {
+    use std::cmp::Ordering;
+
     use super::*;
 
     #[test]
     fn what_is_not_known_is_sorted_last_and_an_empty_text_first() {
-        let order = |a: Value, b: Value| a.compare(&b);
+        let key = |value: Value| {
+            let mut key = Vec::new();
+            value.add_sort_key(&mut key);
+            key
+        };
+        let order = |a: Value, b: Value| key(a).cmp(&key(b));
+        assert!(
+            [i64::MIN, -256, -1, 0, 255, 256, i64::MAX].map(|it| key(Value::Number(it))).is_sorted_by(|a, b| a < b)
+        );
+        assert_eq!(order(text("a"), text("ab")), Ordering::Less);
         assert_eq!(order(time(5), Value::Absent), Ordering::Less);
         assert_eq!(order(Value::Seconds(90), Value::Limit(TimeLimit::Unlimited)), Ordering::Less);
         assert_eq!(order(Value::Absent, text("a")), Ordering::Less);

@@ -65,6 +65,7 @@ fn job_spec(old: old::JobSpec) -> JobSpec {
     JobSpec {
         defaults: None,
         tuning: None,
+        alternatives: None,
         identity: Identity {
             uid: old.uid,
             gid: old.gid,

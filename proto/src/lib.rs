@@ -22,6 +22,7 @@ mod audit;
 mod job_text;
 mod order;
 mod placement;
+mod resume_after;
 mod suspension;
 mod update_job;
 

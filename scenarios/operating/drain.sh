@@ -27,7 +27,7 @@ expect '0 n[1-3]: drained, no job is left' "$? $(tail -1 waited)"
 
 run scontrol update NodeName=ALL State=RESUME
 expect '1: scontrol: error: not changed: n4 (changed: 3 of 4 nodes)
-slurm_update error: Invalid node state specified' "$RC: $ERR"
+slurm_update error: Invalid node state transition' "$RC: $ERR"
 await 10 idle sinfo -h -o %T
 
 must scontrol reboot ASAP nextstate=RESUME reason=kernel n1

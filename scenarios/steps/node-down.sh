@@ -19,4 +19,4 @@ must scontrol update nodename='n[2-3]' state=drain reason=x
 expect "drng drain idle" "$(sinfo -hp debug -t '~down' -o %t | xargs)"
 run scontrol update nodename='n[1-3]' state=resume
 expect "1 scontrol: error: not changed: n1 (changed: 2 of 3 nodes)
-slurm_update error: Invalid node state specified IDLE" "$RC $ERR $(shown node n2 State)"
+slurm_update error: Invalid node state transition IDLE" "$RC $ERR $(shown node n2 State)"

@@ -13,4 +13,4 @@ expect "0 MIXED+REBOOT_REQUESTED" "$? $(st)"
 expect "mix@" "$(sinfo -h -p debug -n n4 -o %t)"
 scontrol cancel_reboot n4
 expect "0 MIXED" "$? $(st)"
-expect "slurm_update error: Invalid node state specified" "$(scontrol cancel_reboot n4 2>&1 | head -1)" "none to cancel"
+expect "slurm_update error: Invalid node state transition" "$(scontrol cancel_reboot n4 2>&1 | head -1)" "none to cancel"

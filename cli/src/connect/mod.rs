@@ -6,6 +6,7 @@ mod client;
 mod clock;
 mod conf_server;
 mod node;
+mod ping;
 mod process;
 mod reach;
 mod records;
@@ -18,6 +19,7 @@ mod tls;
 pub(crate) use blob::{is_large, send_ahead};
 pub(crate) use client::{Client, block_on};
 pub(crate) use clock::{local, now_ms, repeat, time_format, zone};
+pub(crate) use ping::ping_controllers;
 pub(crate) use process::{
     Export, ExportError, Here, Propagate, Variables, captured, group_id, own_group_name, own_name, proper_name,
     user_id, user_name,
@@ -25,5 +27,5 @@ pub(crate) use process::{
 pub(crate) use reach::{Reach, host_name, open};
 pub(crate) use refusal::{ONE_TRY, Refusal, failed, submission_failed, unexpected};
 pub(crate) use site::{Disk, Site};
-pub(crate) use stdio::{Reporter, os_error, to_stderr, to_stdout};
+pub(crate) use stdio::{Reporter, os_error, pieces_to_stdout, to_stderr, to_stdout};
 pub(crate) use tls::wants_own_authority;

@@ -1,11 +1,13 @@
 //! Questions for records, each with the answer of its kind.
 
 use muster_channel::CallError;
+use muster_fields::records::PackedJobs;
 use muster_proto::wire::{
     JobList, ListHistory, ListJobs, ListNodes, ListPartitions, ListPriorities, ListRecords, ListReservations,
     ListShares, ListSteps, NodeList, PartitionInfo, PriorityList, RecordList, ReportUsage, ReservationList, ShareInfo,
     StepList, UsageReport, reply, request,
 };
+use prost::{DecodeError, Message};
 
 use super::{Client, Refusal, unexpected};
 
@@ -15,6 +17,16 @@ impl Client {
             Ok(reply::Body::Jobs(list)) => Ok(list),
             other => Err(refusal(other)),
         }
+    }
+
+    /// For a long listing.
+    pub(crate) async fn packed_jobs(&self, question: ListJobs, cluster: &str) -> Result<PackedJobs, Refusal> {
+        let list = match self.call(request::Body::ListJobs(ListJobs { packed: true, ..question })).await {
+            Ok(reply::Body::PackedJobs(list)) => list,
+            Ok(reply::Body::Jobs(list)) => list.encode_to_vec().into(),
+            other => return Err(refusal(other)),
+        };
+        Ok(PackedJobs::read(list, cluster)?)
     }
 
     /// Jobs with their steps, also those that ended long ago.
@@ -79,6 +91,12 @@ impl Client {
             Ok(reply::Body::Partitions(list)) => Ok(list.partitions),
             other => Err(refusal(other)),
         }
+    }
+}
+
+impl From<DecodeError> for Refusal {
+    fn from(_: DecodeError) -> Self {
+        refusal(Err(unexpected()))
     }
 }
 

@@ -78,6 +78,13 @@ pub(crate) fn to_stdout(text: &str) -> bool {
     stdout.write_all(text.as_bytes()).and_then(|()| stdout.flush()).is_ok()
 }
 
+/// The same for a long text, which is not put together first.
+#[must_use]
+pub(crate) fn pieces_to_stdout(pieces: impl IntoIterator<Item = impl AsRef<[u8]>>) -> bool {
+    let mut stdout = std::io::BufWriter::with_capacity(64 * 1024, std::io::stdout().lock());
+    pieces.into_iter().try_for_each(|piece| stdout.write_all(piece.as_ref())).and_then(|()| stdout.flush()).is_ok()
+}
+
 /// The text of strerror(3), without the number that Rust adds.
 #[must_use]
 pub(crate) fn os_error(error: &std::io::Error) -> String {

@@ -2,6 +2,9 @@
 //!
 //! It has the rules that need the leader: the name service, and sizes. The rules of the state are checked by apply.
 
+use std::net::IpAddr;
+use std::time::Duration;
+
 use muster_dialect::het::COMPONENTS_MAX;
 use muster_dialect::{errno, hostlist};
 use muster_model::cluster::DIALECT_LEVEL;
@@ -14,6 +17,9 @@ use crate::services::users::User;
 
 /// Longest name of a job, bytes. Names are kept in memory on every replica.
 const NAME_BYTES_MAX: usize = 1_024;
+
+/// How long a submit waits for the addresses of a host of `AllocNodes`.
+const LOOKUP_MAX: Duration = Duration::from_secs(5);
 
 /// A new job that has passed the leader's checks.
 pub(super) struct Admitted {
@@ -36,6 +42,10 @@ impl Call<'_> {
         components.iter().chain([&spec]).try_for_each(check_name)?;
         if spec.alloc_host.is_empty() {
             spec.alloc_host = self.caller.host.clone();
+        }
+        components.iter_mut().for_each(|component| component.alloc_host.clone_from(&spec.alloc_host));
+        if !self.is_from_listed_host(&spec.alloc_host).await {
+            components.iter_mut().chain([&mut spec]).for_each(|it| it.alloc_host.clone_from(&self.caller.address));
         }
         if !self.has_dialect_level() {
             components.iter_mut().chain([&mut spec]).for_each(lower_level);
@@ -60,6 +70,16 @@ impl Call<'_> {
 
     pub(super) fn has_dialect_level(&self) -> bool {
         self.member.local.read(|cluster| cluster.meta().feature_level) >= DIALECT_LEVEL
+    }
+
+    /// `false`: `AllocNodes` of a partition names `host`, and the connection does not come from an address of it.
+    async fn is_from_listed_host(&self, host: &str) -> bool {
+        let is_listed = self.member.local.read(|cluster| cluster.partitions.iter().any(|it| it.lists_host(host)));
+        let peer =
+            self.caller.address.parse().ok().filter(|peer: &IpAddr| is_listed && !peer.to_canonical().is_loopback());
+        let Some(peer) = peer else { return true };
+        let found = tokio::time::timeout(LOOKUP_MAX, tokio::net::lookup_host((host, 0))).await;
+        found.into_iter().flatten().flatten().any(|address| address.ip() == peer.to_canonical())
     }
 
     fn check_script(&self, spec: &JobSpec, script: usize, environment: usize) -> Result<(), Refusal> {

@@ -35,7 +35,7 @@ impl Call<'_> {
             self.caller.require_private(self.controller.name())?;
         }
         let text = self.member.local.read(|cluster| cluster.crontabs.get(user).map(|row| row.text.clone()));
-        Ok(Script { text: text.unwrap_or_default().into(), job_id: 0 })
+        Ok(Script { text: text.unwrap_or_default().into(), ..Script::default() })
     }
 
     async fn complete_cron_job(&self, job: &mut CronJob, user: &User) -> Result<(), Refusal> {

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use muster_dialect::errno;
 use muster_proto::durable::Series;
 use muster_proto::wire::{Age, ShareList, reply, request};
+use prost::Message;
 use tokio::time::Instant;
 
 use super::call::{ApiReply, ApiResult, Call, too_many_unread};
@@ -113,9 +114,7 @@ impl Call<'_> {
             Body::ListAudit(request) => self.list_audit(request).await?,
             Body::ShowConfig(_) => Reply::Config(views::config_text(controller, member, caller).await?),
             Body::ConfigVersions(request) => Reply::ConfigVersions(views::config_versions(member, caller, &request)?),
-            Body::ReadScript(request) => {
-                Reply::Script(views::script(controller, member, caller, &request.target.unwrap_or_default())?)
-            }
+            Body::ReadScript(request) => Reply::Script(views::script(controller, member, caller, request)?),
             Body::Stats(request) => Reply::Stats(views::stats(controller, member, caller, &request).await?),
             Body::ListReplicas(_) => Reply::Replicas(views::replicas(controller, member)),
             Body::ListAdoptions(_) => Reply::Adoptions(views::adoptions(member, caller)?),
@@ -177,7 +176,9 @@ impl Listing {
         match &self.body {
             Body::ListJobs(request) => {
                 let (rows, list) = views::jobs(member, visibility, request).await;
-                encode(memory, rows, Reply::Jobs(list)).await
+                let list =
+                    if request.packed { Reply::PackedJobs(list.encode_to_vec().into()) } else { Reply::Jobs(list) };
+                encode(memory, rows, list).await
             }
             Body::ListNodes(request) => {
                 let (rows, list) = views::nodes(controller, member, visibility, request).await?;

@@ -102,6 +102,7 @@ impl Call<'_> {
             Body::ClearTriggers(request) => self.change(Command::ClearTriggers(request)).await,
             Body::SuspendJob(request) => self.change(Command::SuspendJob(request)).await,
             Body::TopJobs(request) => self.change(Command::TopJobs(request)).await,
+            Body::UpdatePowerExclusions(request) => self.change(Command::UpdatePowerExclusions(request)).await,
             Body::SetLogging(request) => self.change(Command::SetLogging(request)).await,
             Body::PutReservation(request) => self.put_reservation(request).await,
             Body::DeleteReservation(request) => self.delete_reservation(request).await,

@@ -7,8 +7,8 @@
 //! ```
 //!
 //! A reader must see everything that was committed before its request. That holds because a request joins a build only before the
-//! build reads the commit index. One build of a query runs at a time. Before the next one there is a pause of several times the build
-//! time, so that clients that poll in large numbers use a small part of one processor. A single client does not notice the pause.
+//! build reads the commit index. One build of a query runs at a time. If several clients wanted it, a pause of several times the
+//! build time follows, so that clients that poll in large numbers use a small part of one processor.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -217,7 +217,9 @@ impl RunningBuild {
         add_one(&self.listings.counters.listings_built);
         let (index, at) = (source.applied_index(), Instant::now());
         let answer = source.build().await;
-        let next_after = Instant::now() + (at.elapsed() * PAUSE_TIMES).min(PAUSE_MAX);
+        // The next build, if it has begun to wait, is a receiver too.
+        let times = if self.build.receiver_count() > 1 { PAUSE_TIMES } else { 0 };
+        let next_after = Instant::now() + (at.elapsed() * times).min(PAUSE_MAX);
         Finished { answer, index, at, next_after }
     }
 }
@@ -325,9 +327,17 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_build_is_followed_by_a_pause_of_several_times_its_duration() {
+    async fn a_single_client_never_waits_for_a_pause() {
         let site = Site::new(State::default());
-        let (_, first) = site.ask(0).await;
+        site.ask(0).await;
+        site.state.committed.fetch_add(1, Ordering::SeqCst);
+        assert_eq!(site.ask(0).await, (Some(1), ROUND + BUILD));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_shared_build_is_followed_by_a_pause_of_several_times_its_duration() {
+        let site = Site::new(State::default());
+        let (_, first) = join_all([site.ask(0), site.ask(0)]).await[0];
         assert_eq!(first, ROUND + BUILD);
         site.state.committed.fetch_add(1, Ordering::SeqCst);
         let (rows, second) = site.ask(0).await;
@@ -360,7 +370,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn nothing_is_built_for_cancelled_requests_and_nothing_stays_behind() {
         let site = Site::new(State::default());
-        site.ask(0).await;
+        join_all([site.ask(0), site.ask(0)]).await;
         site.state.committed.fetch_add(1, Ordering::SeqCst);
         assert!(tokio::time::timeout(ms(10), site.ask(0)).await.is_err(), "it pauses");
         tokio::time::sleep(KEPT * 3).await;

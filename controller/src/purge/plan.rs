@@ -7,7 +7,7 @@ use muster_model::accounting::{Period, Span};
 use muster_model::cluster::tables::audit::AuditSeries;
 use muster_model::cluster::{HistoryFilter, KeyRange, Table};
 use muster_proto::durable::record_row::About;
-use muster_proto::durable::{AuditRow, RecordRow, Series, StepRecord};
+use muster_proto::durable::{AuditRow, BlobRow, RecordRow, Series, StepRecord};
 use muster_proto::wire::ErasedUser;
 use prost::Message;
 
@@ -44,7 +44,7 @@ pub(super) struct Sweep {
 #[derive(Clone, Debug, PartialEq)]
 enum Takes {
     All,
-    /// Steps or records that ended before this time, ms.
+    /// Steps, records or the last job of a script that ended before this time, ms.
     EndedBefore(u64),
     OfUser(ErasedUser),
 }
@@ -61,7 +61,10 @@ impl Plan {
             let limit_s = purge_limit_s(*age, now_ms / 1_000, &zone);
             let ended = Takes::EndedBefore(limit_s * 1_000);
             match records {
-                Records::Jobs => plan.add(HistoryFilter::All.ended_before(limit_s * 1_000), &Takes::All),
+                Records::Jobs => {
+                    plan.add(HistoryFilter::All.ended_before(limit_s * 1_000), &Takes::All);
+                    plan.add([whole(Table::Blobs)], &ended);
+                }
                 Records::Steps => plan.add([whole(Table::StepHistory)], &ended),
                 Records::Usage => {
                     plan.add(first_periods(limit_s, &zone).into_iter().flat_map(periods_before), &Takes::All)
@@ -79,6 +82,7 @@ impl Plan {
     pub(crate) fn of_user(user: &ErasedUser) -> Self {
         let (mut plan, takes) = (Self::default(), Takes::OfUser(user.clone()));
         plan.add(HistoryFilter::User(user.uid).ended_before(u64::MAX), &Takes::All);
+        plan.add([with_prefix(Table::Blobs, &user.uid.to_be_bytes())], &Takes::EndedBefore(u64::MAX));
         // Usage moves from the first table to the second.
         plan.add([Table::UsagePeriods, Table::UsageReports, Table::ImportedReports, Table::Records].map(whole), &takes);
         plan.add(AuditSeries::OF_USERS.map(|series| with_first_byte(Table::Audit, series as u8)), &takes);
@@ -115,6 +119,9 @@ impl Sweep {
                 let progress = StepRecord::decode(value).unwrap_or_default().progress.unwrap_or_default();
                 (1..*limit_ms).contains(&progress.end_ms.max(progress.start_ms))
             }
+            (Takes::EndedBefore(limit_ms), Table::Blobs) => {
+                BlobRow::decode(value).is_ok_and(|row| (1..*limit_ms).contains(&row.kept_ms))
+            }
             (Takes::EndedBefore(limit_ms), _) => (1..*limit_ms).contains(&record().end_ms),
             (Takes::OfUser(user), Table::Audit) => AuditRow::decode(value).is_ok_and(|row| row.uid() == Some(user.uid)),
             (Takes::OfUser(user), Table::Records) => is_about(&record(), &user.name),
@@ -137,6 +144,10 @@ fn is_about(record: &RecordRow, name: &str) -> bool {
 
 fn whole(table: Table) -> KeyRange {
     KeyRange { table, from: Vec::new(), to: vec![u8::MAX] }
+}
+
+fn with_prefix(table: Table, prefix: &[u8]) -> KeyRange {
+    KeyRange { table, from: prefix.to_vec(), to: [prefix, &[u8::MAX; 33]].concat() }
 }
 
 fn with_first_byte(table: Table, byte: u8) -> KeyRange {

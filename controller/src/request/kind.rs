@@ -43,6 +43,7 @@ kinds! {
     WhyJob(Body::WhyJob(_)) = "MUSTER_WHY_JOB" 9036,
     TopJobs(Body::TopJobs(_)) = "REQUEST_TOP_JOB" 5038,
     SetLogging(Body::SetLogging(_)) = "REQUEST_SET_DEBUG_LEVEL" 1010,
+    UpdatePowerExclusions(Body::UpdatePowerExclusions(_)) = "MUSTER_UPDATE_POWER_EXCLUSIONS" 9601,
     ListAudit(Body::ListAudit(_)) = "MUSTER_LIST_AUDIT" 9440,
     ListJobs(Body::ListJobs(_)) = "REQUEST_JOB_INFO" 2003,
     ListNodes(Body::ListNodes(_)) = "REQUEST_NODE_INFO" 2007,

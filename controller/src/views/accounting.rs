@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use muster_model::accounting::Accounting;
+use muster_model::accounting::{Accounting, InUse};
 use muster_proto::durable::{AssociationRow, ChangeAccounting, Origin, Series, record_row::About};
-use muster_proto::wire::{AccountingList, AccountingPlan, AssociationInfo, ListAccounting};
+use muster_proto::wire::{AccountingList, AccountingPlan, AssociationInfo, LimitUse, ListAccounting};
 
 use super::records::of_series;
 use crate::context::ReplicaContext;
@@ -17,11 +17,23 @@ pub(crate) fn accounting(member: &ReplicaContext, caller: &Caller, request: &Lis
     if request.with_deleted {
         add_deleted(member, &accounting, &mut list);
     }
+    if request.with_use {
+        list.uses = in_use(member, &accounting);
+        let visibility = member.visibility(caller, "usage");
+        let is_of_all = |it: &LimitUse| it.account.is_empty() && it.user.is_empty();
+        list.uses.retain(|it| is_of_all(it) || visibility.shows_member(&it.account, &it.user));
+    }
     let [of_accounts, of_users] = ["accounts", "users"].map(|subject| member.visibility(caller, subject));
     list.accounts.retain(|row| of_accounts.shows_member(&row.name, ""));
     list.users.retain(|row| of_users.shows_member("", &row.name));
     list.associations.retain(|it| it.row.as_ref().is_some_and(|row| of_users.shows_member(&row.account, &row.user)));
     list
+}
+
+fn in_use(member: &ReplicaContext, accounting: &Accounting) -> Vec<LimitUse> {
+    let (inventory, usages, loads) = member.local.read(|it| (it.inventory(), it.usages.clone(), it.loads.clone()));
+    let now_s = member.now_ms() / 1_000;
+    InUse { accounting, loads: &loads, usages: &usages, tres: &inventory.tracked_tres, now_s }.list()
 }
 
 /// Adds the last row of each name that is no longer in use.

@@ -97,6 +97,8 @@ fn keys(context: &DisplayContext, partition: &Partition) -> BTreeMap<String, Str
     let count = |limit: Option<u32>| limit.map_or_else(|| "UNLIMITED".to_owned(), |limit| limit.to_string());
     let mut keys = partition.conf.as_ref().map_or_else(BTreeMap::new, of_line);
     let known = [
+        ("AllocNodes", partition.alloc_nodes.clone().unwrap_or_else(|| "ALL".to_owned())),
+        ("Alternate", partition.alternate.clone()),
         ("AllowGroups", list(&partition.allow_groups)),
         ("AllowAccounts", list(&partition.allow_accounts)),
         ("DenyAccounts", partition.deny_accounts.join(",")),
@@ -137,13 +139,7 @@ fn memory(mib: u64) -> String {
 
 /// Keys that `scontrol update` cannot change.
 fn of_line(conf: &PartitionConf) -> BTreeMap<String, String> {
-    let all = || "ALL".to_owned();
     let words = |words: &Option<Vec<String>>| words.as_ref().map(|words| words.join(",")).unwrap_or_default();
-    let pairs = [
-        ("AllocNodes", conf.alloc_nodes.clone().unwrap_or_else(all)),
-        ("Alternate", conf.alternate.clone().unwrap_or_default()),
-        ("NodeSets", conf.node_sets.join(",")),
-        ("SelectTypeParameters", words(&conf.select_type_parameters)),
-    ];
+    let pairs = [("NodeSets", conf.node_sets.join(",")), ("SelectTypeParameters", words(&conf.select_type_parameters))];
     pairs.into_iter().map(|(key, value)| (key.to_owned(), value)).collect()
 }

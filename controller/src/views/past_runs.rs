@@ -54,7 +54,7 @@ pub(super) async fn past_runs(
 /// Filters of one kind that find all runs that the request means.
 fn narrowest<'a>(visibility: &'a Visibility, request: &'a ListHistory) -> Vec<HistoryFilter<'a>> {
     let ListHistory { targets, users, accounts, .. } = request;
-    // The history has no index by sluid. Commands name jobs by id.
+    // The history has no index by sluid.
     let by_id = !targets.is_empty() && targets.iter().all(|target| target.sluid == 0);
     match visibility {
         _ if by_id => targets.iter().map(|target| HistoryFilter::Job(target.job_id)).collect(),

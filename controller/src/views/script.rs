@@ -1,32 +1,63 @@
-//! The batch script of a job, for its owner and for administrators.
+//! The batch script or the environment of a job, for its owner and for administrators.
 
 use muster_dialect::errno;
-use muster_model::cluster::BlobKey;
-use muster_proto::durable::{JobKind, JobTarget};
-use muster_proto::wire::Script;
+use muster_model::cluster::{BlobKey, HistoryFilter, Table, history_key, is_key_of};
+use muster_proto::durable::{JobKind, JobRow, JobSpec, JobTarget};
+use muster_proto::wire::read_script::Stored;
+use muster_proto::wire::{ReadScript, Script};
+use prost::Message;
 
 use crate::context::{ControllerContext, ReplicaContext};
+use crate::purge::Disk;
 use crate::request::{Caller, Refusal};
+
+/// Runs with one job id among which a stored script is looked for. All tasks of an array have the id of one of them.
+const RUNS_MAX: usize = 100_000;
 
 pub(crate) fn script(
     controller: &ControllerContext,
     member: &ReplicaContext,
     caller: &Caller,
-    target: &JobTarget,
+    request: ReadScript,
 ) -> Result<Script, Refusal> {
+    let (stored, target) = (request.stored(), request.target.unwrap_or_default());
     let job = member.local.read(|cluster| cluster.jobs.find(target.sluid, target.job_id, target.array_task).cloned());
-    let job = job.ok_or_else(|| Refusal::slurm(errno::ESLURM_INVALID_JOB_ID))?;
-    if !caller.may_act_for(job.spec().identity.uid) {
+    let past = || if stored == Stored::None { Ok(None) } else { past_spec(member, &target) };
+    let spec = match job.as_ref().filter(|job| stored == Stored::None || !job.is_over()) {
+        Some(job) => job.spec().clone(),
+        None => past()?
+            .or(job.as_ref().map(|job| job.spec().clone()))
+            .ok_or(Refusal::slurm(errno::ESLURM_INVALID_JOB_ID))?,
+    };
+    if !caller.may_act_for(spec.identity.uid) {
         return Err(Refusal::slurm(errno::ESLURM_USER_ID_MISSING));
     }
-    if job.spec().identity.uid != caller.uid {
+    if spec.identity.uid != caller.uid {
         caller.require_private(controller.name())?;
     }
-    let reference = job.spec().script.as_ref().filter(|_| job.kind() == JobKind::Batch);
-    let reference = reference.ok_or_else(|| Refusal::slurm(errno::ESLURM_JOB_SCRIPT_MISSING))?;
-    let key = BlobKey::new(job.spec().identity.uid, &reference.hash);
+    let [script, environment] = member.local.read(|cluster| cluster.kept_blobs(&spec));
+    let reference = match stored {
+        Stored::None => spec.script.clone().filter(|_| spec.kind() == JobKind::Batch),
+        Stored::Script => script,
+        Stored::Environment => environment,
+    };
+    let key = reference.and_then(|reference| BlobKey::new(spec.identity.uid, &reference.hash));
     let text = key.map_or(Ok(None), |key| member.local.replica.blob(&key));
     let text = text.map_err(|why| Refusal::with(errno::ESLURM_INTERNAL, why.to_string()))?;
-    let text = text.ok_or_else(|| Refusal::slurm(errno::ESLURM_JOB_SCRIPT_MISSING))?;
-    Ok(Script { text, job_id: job.row.job_id })
+    let is_stored = stored != Stored::None;
+    let text = text.or(is_stored.then(Default::default)).ok_or(Refusal::slurm(errno::ESLURM_JOB_SCRIPT_MISSING))?;
+    Ok(Script { text, job_id: job.map_or(target.job_id, |job| job.row.job_id), is_stored })
+}
+
+/// Of a run of the job in the history.
+fn past_spec(member: &ReplicaContext, target: &JobTarget) -> Result<Option<JobSpec>, Refusal> {
+    let disk = Disk(member);
+    for range in HistoryFilter::Job(target.job_id).ranges(0, 0) {
+        let keys = disk.rows(range.table, &range.from, &range.to, RUNS_MAX)?;
+        if let Some((key, _)) = keys.iter().find(|(key, _)| is_key_of(key, target.sluid)) {
+            let row = disk.row(Table::History, history_key(key))?.and_then(|row| JobRow::decode(&row[..]).ok());
+            return Ok(row.and_then(|row| row.spec).map(|spec| *spec));
+        }
+    }
+    Ok(None)
 }

@@ -16,6 +16,7 @@ fn row(context: &DisplayContext, job: &Job) -> JobRow {
     let (row, spec, (reason, reason_detail)) = (&job.row, job.spec(), context.reason(job));
     let spec = JobSpec {
         kind: spec.kind,
+        alternatives: spec.alternatives.clone(),
         name: spec.name.clone(),
         identity: Identity {
             uid: spec.identity.uid,

@@ -77,6 +77,9 @@ pub(crate) async fn why(
 /// What the last cycle has found in the way, if that is more than busy nodes.
 fn obstacle(job: &Job) -> Option<String> {
     match (job.reason(), job.row.reason_detail.split_once("UnavailableNodes:")) {
+        _ if job.row.claim.is_some() => Some(
+            "Other jobs were preempted for it. It starts when their grace time is over and they have ended.".to_owned(),
+        ),
         (Reason::Licenses, _) => Some(format!("The licenses that it needs are in use: {}.", job.request().licenses)),
         (_, Some((_, nodes))) if !nodes.is_empty() => {
             Some(format!("It needs nodes that are out of service: {nodes}. See \"sinfo -R\"."))

@@ -130,13 +130,17 @@ async fn the_owner_changes_a_job_that_is_only_on_disk_and_others_cannot() {
 async fn deleted_rows_are_listed_on_request_until_their_name_is_used_again() {
     let controller = with_accounts("").await;
     let root = client(0, &controller);
-    let list =
-        async |with_deleted| match call(&root, request::Body::ListAccounting(ListAccounting { with_deleted })).await {
-            reply::Body::Accounting(list) => {
-                (list.accounts.len(), list.associations.iter().filter(|it| it.deleted).count())
-            }
-            other => panic!("no list: {other:?}"),
-        };
+    let list = async |with_deleted| match call(
+        &root,
+        request::Body::ListAccounting(ListAccounting { with_deleted, with_use: false }),
+    )
+    .await
+    {
+        reply::Body::Accounting(list) => {
+            (list.accounts.len(), list.associations.iter().filter(|it| it.deleted).count())
+        }
+        other => panic!("no list: {other:?}"),
+    };
     let physics = AssociationFilter { accounts: vec!["physics".to_owned()], ..AssociationFilter::default() };
     call(&root, change(Change::DeleteAccounts(physics))).await;
     assert_eq!([list(false).await, list(true).await], [(1, 0), (2, 2)]);

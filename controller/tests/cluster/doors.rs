@@ -250,7 +250,7 @@ async fn a_script_larger_than_a_log_entry_goes_ahead_in_chunks() {
     let request::Body::Submit(submit) = batch("long") else { unreachable!() };
     call(&alice, request::Body::Submit(Submit { script: script.clone().into(), ..submit })).await;
     let target = Some(muster_proto::durable::JobTarget { job_id: 1, ..Default::default() });
-    let read = request::Body::ReadScript(muster_proto::wire::ReadScript { target });
+    let read = request::Body::ReadScript(muster_proto::wire::ReadScript { target, ..Default::default() });
     let reply::Body::Script(read) = call(&alice, read).await else { panic!("no script") };
     assert_eq!(read.text, script);
     controller.stop().await;

@@ -130,7 +130,7 @@ async fn a_script_is_shown_to_its_owner_and_to_root_only() {
     let job_id = submit(&client(ALICE, &controller), "mine").await;
     let read = || {
         let target = Some(JobTarget { job_id, ..JobTarget::default() });
-        request::Body::ReadScript(ReadScript { target })
+        request::Body::ReadScript(ReadScript { target, ..ReadScript::default() })
     };
     for uid in [ALICE, 0] {
         let reply::Body::Script(script) = call(&client(uid, &controller), read()).await else { panic!("no script") };

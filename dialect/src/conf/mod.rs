@@ -59,6 +59,8 @@ mod value;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeMap;
+
 pub use cgroup::CgroupConf;
 pub use choices::{
     AccountingEnforce, AccountingStorage, Consumable, ControlHost, EnforcePartLimits, HealthCheck, License, MemoryPer,
@@ -76,7 +78,7 @@ pub use node_gres::NodeGres;
 pub use nodes::{ConfiguredState, NodeConf};
 pub use oci::OciConf;
 pub use partitions::{Allow, OverSubscribe, PartitionConf, PartitionState};
-pub use power::{PowerConf, PowerTimes};
+pub use power::{POWER_EXCLUSIONS, PowerConf, PowerTimes};
 pub use proof::{HEARTBEAT_MS_MAX, Proof, heartbeat_ms};
 pub use relocate::relocate;
 pub use retention::{PurgeAge, Records, Retention};
@@ -130,14 +132,19 @@ impl Parsed {
 
 /// Reads the configuration whose root file is `root_path`.
 pub fn parse(source: &dyn Source, root_path: &str) -> Parsed {
-    parse_within(Scope::Everything, source, root_path)
+    parse_changed(source, root_path, &BTreeMap::new())
+}
+
+/// The same with other values for some global keys. An empty value means that the key is not set.
+pub fn parse_changed(source: &dyn Source, root_path: &str, keys: &BTreeMap<String, String>) -> Parsed {
+    parse_within(Scope::Everything, source, root_path, keys)
 }
 
 /// The same for a command that asks the cluster about everything else: keys on lines of their own, and includes. Lines that
 /// begin with `NodeName`, `PartitionName` and the like, and the sister files, are neither read nor checked; what they
 /// would give is empty in the [`Config`].
 pub fn parse_globals(source: &dyn Source, root_path: &str) -> Parsed {
-    parse_within(Scope::Globals, source, root_path)
+    parse_within(Scope::Globals, source, root_path, &BTreeMap::new())
 }
 
 /// How much is read.
@@ -147,17 +154,16 @@ enum Scope {
     Globals,
 }
 
-fn parse_within(scope: Scope, source: &dyn Source, root_path: &str) -> Parsed {
+fn parse_within(scope: Scope, source: &dyn Source, root_path: &str, changed: &BTreeMap<String, String>) -> Parsed {
     let mut findings = Findings::default();
     let mut library = Library::new(source, root_path, &keys::is_known);
     let lines = library.read_root(root_path, &mut findings);
-    let config = lines.map(|lines| read_all(scope, &mut library, lines, &mut findings));
+    let config = lines.map(|lines| read_all(scope, &mut library, Lines::sort(lines).with(changed), &mut findings));
     let (config, partial) = if findings.has_errors() { (None, config) } else { (config, None) };
     Parsed { config, partial, diagnostics: findings.into_list(), files: library.into_files() }
 }
 
-fn read_all(scope: Scope, library: &mut Library<'_>, lines: Vec<Vec<Pair>>, findings: &mut Findings) -> Config {
-    let mut lines = Lines::sort(lines);
+fn read_all(scope: Scope, library: &mut Library<'_>, mut lines: Lines, findings: &mut Findings) -> Config {
     if scope == Scope::Globals {
         lines = Lines { globals: lines.globals, ..Lines::default() };
     }
@@ -212,6 +218,19 @@ struct Lines {
 }
 
 impl Lines {
+    fn with(mut self, changed: &BTreeMap<String, String>) -> Self {
+        self.globals.retain(|pair| !changed.keys().any(|key| key.eq_ignore_ascii_case(&pair.key)));
+        let top = Place { file: 0, line: 1, column: 1 };
+        let pair = |(key, value): (&String, &String)| Pair {
+            key: key.clone(),
+            value: value.clone(),
+            key_at: top,
+            value_at: top,
+        };
+        self.globals.extend(changed.iter().filter(|(_, value)| !value.is_empty()).map(pair));
+        self
+    }
+
     fn sort(lines: Vec<Vec<Pair>>) -> Lines {
         let mut sorted = Lines::default();
         for pairs in lines {

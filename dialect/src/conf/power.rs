@@ -10,6 +10,9 @@ use super::hosts;
 use super::value::Value;
 use crate::state::NodeFlags;
 
+/// The keys that `scontrol update` can change.
+pub const POWER_EXCLUSIONS: [&str; 3] = ["SuspendExcNodes", "SuspendExcParts", "SuspendExcStates"];
+
 /// Stands for `INFINITE`, so that it is the highest time.
 const NEVER_S: u32 = u32::MAX;
 

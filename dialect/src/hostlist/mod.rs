@@ -10,5 +10,8 @@ mod fold;
 pub use expand::{HOSTS_MAX, HostlistError, NAME_BYTES_MAX, each, parse};
 pub use fold::{fold, fold_sorted, sort};
 
+/// Numbers of nodes in the list of `--nodes`. Each job keeps them.
+pub const NODE_COUNTS_MAX: usize = 4_096;
+
 #[cfg(test)]
 mod tests;

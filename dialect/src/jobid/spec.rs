@@ -27,7 +27,10 @@ pub enum ArraySel {
 /// A job id with what narrows it. Array and component exclude each other.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct JobSpec {
+    /// 0 if the job is named by its SLUID.
     pub job: u32,
+    /// 0 if it is named by its id.
+    pub sluid: u64,
     pub array: Option<ArraySel>,
     /// `+1`: component of a heterogeneous job.
     pub het: Option<u32>,
@@ -45,11 +48,16 @@ impl JobSpec {
     /// The whole job.
     #[must_use]
     pub fn job(job: u32) -> Self {
-        Self { job, array: None, het: None, step: None }
+        Self { job, sluid: 0, array: None, het: None, step: None }
     }
 
     pub fn parse(text: &str) -> Result<Self, JobIdError> {
         let fail = |position| JobIdError { position };
+        let (name, step) = text.split_once('.').map_or((text, None), |(name, step)| (name, Some(step)));
+        if let Some(sluid) = crate::sluid::parse_sluid(name) {
+            let step = step.map(StepId::parse).transpose().map_err(|_| fail(name.len() + 1))?;
+            return Ok(Self { sluid, step, ..Self::job(0) });
+        }
         let digits = digits(text);
         let mut spec = Self::job(number(&text[..digits]).filter(|job| (1..=JOB_ID_MAX).contains(job)).ok_or(fail(0))?);
         let mut at = digits;
@@ -142,7 +150,10 @@ fn number(text: &str) -> Option<u32> {
 
 impl fmt::Display for JobSpec {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}", self.job)?;
+        match self.sluid {
+            0 => write!(f, "{}", self.job)?,
+            sluid => f.write_str(&crate::sluid::sluid(sluid))?,
+        }
         match &self.array {
             Some(ArraySel::Task(task)) => write!(f, "_{task}")?,
             Some(ArraySel::Tasks(tasks)) => write!(f, "_[{tasks}]")?,

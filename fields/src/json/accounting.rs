@@ -113,7 +113,7 @@ pub fn associations(out: &mut Writer<'_>, lines: &[AccountingLine]) {
             "priority": bound(Some(row.priority).filter(|priority| *priority != 0)),
             "qos": row.qos.as_ref().map_or(&[][..], |qos| &qos.add),
             "default": { "qos": row.default_qos },
-            "comment": "",
+            "comment": row.comment,
             "accounting": [],
         });
         out.tree(&with_limits(association, OF_ASSOCIATION, &row.limits, out.tres));

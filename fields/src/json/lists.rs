@@ -24,15 +24,19 @@ pub struct ControllerPing {
     pub latency_us: u64,
 }
 
-pub fn jobs(out: &mut Writer<'_>, all: &[Job], now_ms: u64) {
-    let object = Object::of(&[JOBS.fields, job_fields::OTHERS, job_json::FIELDS], out.version);
-    out.key("jobs").list(all, |out, job| object.write(out, job));
-    time(out.key("last_backfill"), all.iter().map(|job| job.row.last_sched_ms).max().unwrap_or(0));
+pub fn jobs(out: &mut Writer<'_>, all: impl IntoIterator<Item = Job>, now_ms: u64) {
+    let (object, mut last_sched_ms) =
+        (Object::of(&[JOBS.fields, job_fields::OTHERS, job_json::FIELDS], out.version), 0);
+    out.key("jobs").list(all, |out, job| {
+        last_sched_ms = last_sched_ms.max(job.row.last_sched_ms);
+        object.write(out, &job);
+    });
+    time(out.key("last_backfill"), last_sched_ms);
     time(out.key("last_update"), now_ms);
 }
 
 /// `squeue --only-job-state`. As in Slurm, a task or a component is named by its own job id.
-pub fn job_states(out: &mut Writer<'_>, all: &[Job]) {
+pub fn job_states(out: &mut Writer<'_>, all: impl IntoIterator<Item = Job>) {
     out.key("jobs").list(all, |out, job| {
         let row = &job.row;
         let id = match (row.array_task, row.het_job_id) {
@@ -139,7 +143,7 @@ mod tests {
     fn each_version_has_each_record_with_its_own_keys() {
         for version in 41..=45 {
             let all = read(version, |out| {
-                out.key("live").object(|out| jobs(out, &[Job::default()], 0));
+                out.key("live").object(|out| jobs(out, [Job::default()], 0));
                 out.key("past").object(|out| runs(out, &Run::lines(Job::default(), true, |_| true)));
                 out.key("step").object(|out| steps(out, &[Step::default()], 0));
                 out.key("node").object(|out| nodes(out, vec![Node::default()], 0));

@@ -7,6 +7,8 @@
 //! The rows are those of the listings, so text and JSON show the same values.
 
 mod accounting;
+mod configuration;
+mod database;
 mod document;
 mod lists;
 mod object;
@@ -15,6 +17,8 @@ mod statistics;
 mod writer;
 
 pub use accounting::{accounts, associations, qos, shares, users};
+pub use configuration::configuration;
+pub use database::{clusters, database_configuration, database_pings, database_statistics, tracked_tres, wckeys};
 pub use document::{Document, Origin, VERSIONS, Version};
 pub use lists::{
     ControllerPing, SINFO_FORMAT, job_states, jobs, licenses, lines, nodes, partitions, pings, reservations, runs,

@@ -49,6 +49,7 @@ const ACCOUNTING: &[Field<AccountingLine>] = &[
     cell("classification", 3, "Class", 9),
     cell("clusternodes", 8, "Cluster Nodes", 20),
     field("clusters", 2, "Cluster", 10, |l| text(&l.cluster)),
+    field("comment", 3, "Comment", 20, |l| l.association.as_ref().map_or(Value::Absent, |it| text(&it.row.comment))),
     cell("controlhost", 8, "ControlHost", 15),
     cell("controlport", 8, "ControlPort", 12),
     field("coordinators", 2, "Coord Accounts", 20, |l| text(&l.coordinators)),

@@ -6,6 +6,7 @@ use muster_dialect::hostlist;
 use muster_dialect::state::StateFilter;
 
 use super::job::Job;
+use super::job_values::{requested_licenses, requested_qos};
 
 /// A job is listed if each of these lists is empty or names it.
 #[derive(Debug, Default)]
@@ -28,12 +29,13 @@ impl JobFilter {
     pub fn takes(&self, job: &Job) -> bool {
         let license = |word| str::split(word, [':', '*']).next().unwrap_or(word);
         let on_a_node = || hostlist::parse(&job.info.nodes).unwrap_or_default().iter().any(|n| self.nodes.contains(n));
+        let waited_in = if job.is_pending() { requested_qos(job) } else { &job.spec.policy.qos };
         in_any_case(&self.accounts, &job.spec.policy.account)
             && one_of(&self.names, [job.spec.name.as_str()])
             && one_of(&self.partitions, job.info.effective_partition.split(','))
-            && in_any_case(&self.qos, &job.spec.policy.qos)
+            && waited_in.split(',').any(|name| in_any_case(&self.qos, name))
             && one_of(&self.reservations, job.reservations().split(','))
-            && one_of(&self.licenses, job.spec.request.licenses.split(',').map(license))
+            && one_of(&self.licenses, requested_licenses(job).split([',', '|']).map(license))
             && (self.states.is_empty() || self.states.iter().any(|filter| filter.matches(job.status())))
             && self.not_of_user != Some(job.spec.identity.uid)
             && self

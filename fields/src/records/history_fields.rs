@@ -11,6 +11,7 @@ use muster_proto::wire::RequestedTres;
 use super::history::{Run, RunStep, Take};
 use super::job::{Job, has_begun};
 use super::job_fields::{JOBS, OTHERS};
+use super::job_values::requested_qos;
 use super::measured::{IN, OUT, Statistic};
 use super::step::layout;
 use crate::field::{Field, InHistory, by_name};
@@ -102,7 +103,8 @@ pub static HISTORY: LazyLock<Vec<Field<Run>>> = LazyLock::new(|| {
     };
     let own = OWN.iter().map(|row| Field { ..*row });
     let mut all: Vec<_> = own.chain(JOBS.fields.iter().chain(OTHERS).filter_map(of_job)).collect();
-    all.sort_by_cached_key(|field| field.name.to_ascii_lowercase());
+    // Slurm's order is that of the alphabet, but for one field.
+    all.sort_by_cached_key(|field| field.name.replace("ReqReservation", "ReservationReq").to_ascii_lowercase());
     all
 });
 
@@ -210,7 +212,7 @@ const OWN: &[Field<Run>] = &[
     job("PlannedCPU", 10, |j| seconds(planned_cpu_s(j))),
     job("PlannedCPURAW", 13, |j| number(planned_cpu_s(j))),
     job("QOSRAW", 6, |j| asked(j.info.qos_id)),
-    job("QOSREQ", 10, |j| text(if j.spec.defaults.is_some_and(|it| !it.qos) { &j.spec.policy.qos } else { "" }))
+    job("QOSREQ", 10, |j| text(if j.spec.defaults.is_some_and(|it| !it.qos) { requested_qos(j) } else { "" }))
         .json("qosreq", Text),
     job("Reason", 22, |j| Value::Text(j.run_reason())).json("state/reason", Text),
     both("ReqCPUFreq", 10, |_| text("Unknown"), |_, s| frequency(s)),

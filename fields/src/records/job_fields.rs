@@ -9,7 +9,8 @@ use super::job::Job;
 use super::job_files::Stream;
 use super::job_values::{
     array_task, before_suspension_ms, exclusive, exit_status, gres, het_offset, job_gres, min_cpus, node_range,
-    nodes_or_reason, oversubscribe, per_gpu, per_task, shape, suspend_time_ms, tres_bind,
+    nodes_or_reason, oversubscribe, per_gpu, per_task, requested_licenses, requested_qos, shape, suspend_time_ms,
+    tres_bind,
 };
 use crate::field::{Columns, Field, InHistory};
 use crate::key::Shape::{Bound, Exit, Flag, Number, Optional, Set, Text};
@@ -141,7 +142,7 @@ const JOB: &[Field<Job>] = &[
     letter('A', "JobID", "JOBID", |j| number(j.row.job_id)).usual().json("job_id", Number),
     name("LastSchedEval", "LAST_SCHED_EVAL", |j| time(j.row.last_sched_ms.max(j.row.submit_ms)))
         .json("last_sched_evaluation", Set),
-    letter('W', "Licenses", "LICENSES", |j| text(&j.spec.request.licenses))
+    letter('W', "Licenses", "LICENSES", |j| text(requested_licenses(j)))
         .or("(null)")
         .json("licenses", Text)
         .history("Licenses", 10)
@@ -208,7 +209,7 @@ const JOB: &[Field<Job>] = &[
         .history("Priority", 10)
         .history_json("priority", Set, 0),
     none("Profile", "PROFILE").or("NotSet"),
-    letter('q', "QOS", "QOS", |j| text(&j.spec.policy.qos))
+    letter('q', "QOS", "QOS", |j| text(if j.is_pending() { requested_qos(j) } else { &j.spec.policy.qos }))
         .or("(null)")
         .usual()
         .json("qos", Text)

@@ -9,7 +9,7 @@ use serde_json::{Value as Json, json};
 
 use super::job::Job;
 use super::job_fields::{Take, mail_user};
-use super::job_values::{is_held, max_nodes, pending_tasks};
+use super::job_values::{is_held, max_nodes, node_counts, pending_tasks};
 use crate::field::Field;
 use crate::key::Shape::{self, Flag, Number, Optional, Set, Text, Tree, Words};
 use crate::value::{Value, made, number, text, words};
@@ -43,7 +43,7 @@ pub(crate) const FIELDS: &[Field<Job>] = &[
     }),
     key("hold", Flag, |j| Value::Flag(is_held(j))),
     key("job_resources", Tree, |j| if j.is_placed() { Value::Tree(resources(j)) } else { Value::Absent }),
-    empty("job_size_str", Words),
+    key("job_size_str", Words, node_counts),
     key("job_state", Words, |j| made(j.states().join(","))),
     key("mail_type", Words, |j| words(MAIL_TYPES.map(|(bit, word)| (j.spec.notify.mail_types & bit != 0, word)))),
     key("mail_user", Text, mail_user),

@@ -63,9 +63,31 @@ pub(super) fn max_nodes(job: &Job) -> u32 {
 pub(super) fn node_range(job: &Job) -> Value<'_> {
     let least = job.info.num_nodes.max(job.spec.request.min_nodes);
     match max_nodes(job) {
+        _ if job.is_pending() && !job.spec.request.options().node_counts.is_empty() => node_counts(job),
         0 => number(job.info.num_nodes),
         most => made(format!("{least}-{}", most.max(least))),
     }
+}
+
+/// `1-2,4`
+pub(super) fn node_counts(job: &Job) -> Value<'_> {
+    let runs = job.spec.request.options().node_counts.chunk_by(|one, next| one + 1 == *next);
+    let print = |run: &[u32]| match run {
+        [first, .., last] => format!("{first}-{last}"),
+        one => one.iter().map(u32::to_string).collect(),
+    };
+    made(runs.map(print).collect::<Vec<_>>().join(","))
+}
+
+/// With its alternatives, if it has any.
+pub(super) fn requested_qos(job: &Job) -> &str {
+    job.spec.alternatives.as_ref().map(|it| &it.qos).filter(|list| !list.is_empty()).unwrap_or(&job.spec.policy.qos)
+}
+
+/// The same for licenses.
+pub(super) fn requested_licenses(job: &Job) -> &str {
+    let list = job.spec.alternatives.as_ref().map(|it| &it.licenses);
+    list.filter(|list| !list.is_empty()).unwrap_or(&job.spec.request.licenses)
 }
 
 /// The CPUs that each node must have.

@@ -188,6 +188,9 @@ pub(crate) const NODE_SHOWN: &[Field<Line>] = &[
     node_name("InstanceType", "", |n| text(n.row.instance_type.as_deref().unwrap_or_default()))
         .json("instance_type", Text),
     node_name("LastBusyTime", "", |n| time(n.row.last_busy_ms)).or("Unknown").json("last_busy", Set),
+    node_name("ResumeAfterTime", "", |n| time(n.row.resume_after.map_or(0, |it| it.at_ms())))
+        .or("None")
+        .json("resume_after", Set),
     node_name("NextState", "", |n| match n.row.reboot.unwrap_or_default().next() {
         Next::Unchanged => Value::Absent,
         next => text(next.as_str_name()),

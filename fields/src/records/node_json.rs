@@ -49,7 +49,6 @@ pub(crate) const OF_NODE: &[Field<Line>] = &[
     empty("owner", Text),
     node("power", Tree, |_| Value::Tree(json!({}))).until(44),
     empty("res_cores_per_gpu", Number),
-    empty("resume_after", Set),
     node("specialized_cores", Number, |n| number(n.info.core_spec)),
     empty("specialized_cpus", Text),
     node("specialized_memory", Number, |n| number(n.info.spec_mem_mib)),

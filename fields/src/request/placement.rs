@@ -1,7 +1,10 @@
 //! Where: nodes, features, and how tasks are laid out over them.
 
+use std::collections::BTreeSet;
+
 use muster_dialect::distribution::{Distribution, DistributionError, NodeOrder, arbitrary};
 use muster_dialect::errno;
+use muster_dialect::hostlist::NODE_COUNTS_MAX;
 use muster_dialect::options::Opt;
 use muster_dialect::options::Takes::{No, Optional, Required};
 use muster_dialect::time::parse_seconds;
@@ -47,9 +50,9 @@ pub(super) const FIELDS: &[RequestField] = &[
     option(ALL, Opt::short('w', "nodelist", Required).about("nodes|file", "nodes that must be used"))
         .text(|job| &mut job.request.required_nodes)
         .update(&["ReqNodeL[ist]", "NodeList"], JobField::RequiredNodes),
-    option(ALL, Opt::short('N', "nodes", Required).about("min[-max]", "how many nodes"))
+    option(ALL, Opt::short('N', "nodes", Required).about("min[-max]|list", "how many nodes"))
         .variables(&["SLURM_JOB_NUM_NODES", "SLURM_NNODES"])
-        .parsed(|job, input| nodes(input.text()).map(|range| (job.request.min_nodes, job.request.max_nodes) = range))
+        .parsed(node_counts)
         .update_with(&["NumNodes", "ReqNodes"], update_nodes),
     option(ALL, Opt::short('s', "oversubscribe", No).about("", "share the nodes with other jobs"))
         .parsed(oversubscribe)
@@ -77,6 +80,28 @@ pub(super) const FIELDS: &[RequestField] = &[
         .switches(&["SBATCH_USE_MIN_NODES", "SALLOC_USE_MIN_NODES", "SLURM_USE_MIN_NODES"])
         .flag(|job| &mut job.request.options_mut().use_min_nodes),
 ];
+
+/// `1-4`, or only some counts: `1,2,4`, `2-8:2`.
+fn node_counts(job: &mut JobSpec, input: &Input<'_>) -> Result<(), OptionError> {
+    let (text, request) = (input.text(), &mut job.request);
+    request.placement_options.iter_mut().for_each(|options| options.node_counts.clear());
+    if !text.contains([',', ':']) {
+        return nodes(text).map(|range| (request.min_nodes, request.max_nodes) = range);
+    }
+    let invalid = || OptionError::Usage(format!("\"{text}\" is not a valid node count"));
+    let mut counts = BTreeSet::new();
+    for part in text.split(',') {
+        let (range, step) = part.split_once(':').unwrap_or((part, "1"));
+        let ((least, most), step) = (nodes(range)?, step.parse().ok().filter(|step| *step > 0).ok_or_else(invalid)?);
+        counts.extend((least..=most).step_by(step).filter(|count| *count != 0).take(NODE_COUNTS_MAX + 1));
+        if counts.len() > NODE_COUNTS_MAX {
+            return Err(OptionError::Usage(format!("a list of node counts has at most {NODE_COUNTS_MAX} of them")));
+        }
+    }
+    (request.min_nodes, request.max_nodes) = counts.first().copied().zip(counts.last().copied()).ok_or_else(invalid)?;
+    request.options_mut().node_counts = counts.into_iter().collect();
+    Ok(())
+}
 
 /// `3`, `1-4`, `2k`. One number is both bounds.
 fn nodes(text: &str) -> Result<(u32, u32), OptionError> {

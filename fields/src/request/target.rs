@@ -13,7 +13,7 @@ pub fn target(id: &JobSpec) -> JobTarget {
         Some(ArraySel::Task(task)) => (Some(*task), Vec::new()),
         Some(ArraySel::Tasks(spec)) => (None, ranges(&spec.ids)),
     };
-    JobTarget { job_id: id.job, array_task, tasks, sluid: 0, het_offset: id.het }
+    JobTarget { job_id: id.job, array_task, tasks, sluid: id.sluid, het_offset: id.het }
 }
 
 #[cfg(test)]

@@ -1,7 +1,5 @@
 //! Records to lines: sorted, under their titles.
 
-use std::cmp::Ordering;
-
 use muster_dialect::date;
 use muster_dialect::format::Format;
 
@@ -48,34 +46,42 @@ pub fn order<R: Record>(keys: &str, fields: &'static [Field<R>]) -> Vec<(&'stati
 impl<R: Record> Listing<R> {
     /// Sorts by each key in turn. Equal records keep their order.
     pub fn sort(&self, records: &mut [R]) {
-        // Records are large and values are computed, so each value is taken once and each record is moved once.
-        let column = |field: &Field<R>| records.iter().map(|record| record.value(field.take)).collect::<Vec<_>>();
-        let keys: Vec<_> = self.order.iter().map(|(field, turned)| (column(field), *turned)).collect();
-        let mut order: Vec<usize> = (0..records.len()).collect();
-        order.sort_by(|a, b| {
-            let mut results = keys.iter().map(|(values, turned)| {
-                let result = values[*a].compare(&values[*b]);
-                if *turned { result.reverse() } else { result }
-            });
-            results.find(|result| result.is_ne()).unwrap_or(Ordering::Equal)
+        records.sort_by_cached_key(|record| {
+            let mut key = Vec::new();
+            self.add_sort_key(&mut key, record);
+            key
         });
-        drop(keys);
-        permute(records, order);
+    }
+
+    /// Adds bytes that sort as the record does.
+    pub fn add_sort_key(&self, key: &mut Vec<u8>, record: &R) {
+        for (field, is_turned) in &self.order {
+            let start = key.len();
+            record.value(field.take).add_sort_key(key);
+            if *is_turned {
+                key[start..].iter_mut().for_each(|byte| *byte = !*byte);
+            }
+        }
     }
 
     /// Titles and lines.
     pub fn print(&self, records: &[R], printer: &FieldPrinter) -> String {
-        let mut text = String::new();
-        if self.dated && self.titles != Titles::None {
-            text += &date::asctime((printer.now_ms / 1000) as i64, &printer.zone);
-            text.push('\n');
-        }
-        text += &self.head();
-        for record in records {
-            self.format.add_row(&mut text, |field| printer.field(field, record));
-            text.push('\n');
-        }
+        let mut text = self.top(printer);
+        records.iter().for_each(|record| self.add_line(&mut text, record, printer));
         text
+    }
+
+    /// What comes before the first record.
+    pub fn top(&self, printer: &FieldPrinter) -> String {
+        match self.dated && self.titles != Titles::None {
+            true => date::asctime((printer.now_ms / 1000) as i64, &printer.zone) + "\n" + &self.head(),
+            false => self.head(),
+        }
+    }
+
+    pub fn add_line(&self, text: &mut String, record: &R, printer: &FieldPrinter) {
+        self.format.add_row(text, |field| printer.field(field, record));
+        text.push('\n');
     }
 
     fn head(&self) -> String {
@@ -86,30 +92,5 @@ impl<R: Record> Listing<R> {
             Titles::Underlined => format!("{}\n{}\n", headers(), self.format.dashes()),
             Titles::Names => self.format.header(|field| field.name) + "\n",
         }
-    }
-}
-
-/// Moves the record at `order[i]` to position `i`, one cycle of the permutation after the other.
-fn permute<R>(records: &mut [R], mut order: Vec<usize>) {
-    for start in 0..records.len() {
-        let mut at = start;
-        while order[at] != start {
-            let from = std::mem::replace(&mut order[at], at);
-            records.swap(at, from);
-            at = from;
-        }
-        order[at] = at;
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn records_follow_a_permutation_with_several_cycles() {
-        let mut records = *b"abcdef";
-        permute(&mut records, vec![2, 4, 5, 3, 1, 0]);
-        assert_eq!(&records, b"cefdba");
     }
 }

@@ -23,7 +23,7 @@ State={State} ThreadsPerCore={ThreadsPerCore} TmpDisk={Disk} Weight={Weight} Own
 <NextState={NextState}>
 <Partitions={Partitions} >
 BootTime={BootTime} SlurmdStartTime={SlurmdStartTime}
-LastBusyTime={LastBusyTime} ResumeAfterTime=None SuspendTime={SuspendTime}
+LastBusyTime={LastBusyTime} ResumeAfterTime={ResumeAfterTime} SuspendTime={SuspendTime}
 CfgTRES={CfgTRES}
 AllocTRES={AllocTRES}
 CurrentWatts=0 AveWatts=0

@@ -16,6 +16,7 @@ impl Accounting {
             deleted: false,
         };
         AccountingList {
+            uses: Vec::new(),
             accounts: self.accounts.values().map(|row| (**row).clone()).collect(),
             users: self.users.values().map(|row| (**row).clone()).collect(),
             associations: self.associations.values().map(info).collect(),

@@ -13,6 +13,7 @@ mod age_queue;
 mod fair_share;
 mod fraction;
 mod group;
+mod in_use;
 mod limits;
 mod list;
 mod load;
@@ -28,6 +29,7 @@ pub use fair_share::{FairShare, FairShares, Formula, INFINITE, PARENT, fair_shar
 pub use fraction::ONE;
 pub(crate) use fraction::halved;
 pub use group::{Group, Owner};
+pub use in_use::InUse;
 pub(crate) use limits::merge;
 pub use limits::{Limits, NO_LIMIT, is_of_group};
 pub use load::{JobLoad, Load, Loads};

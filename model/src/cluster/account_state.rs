@@ -1,16 +1,10 @@
 //! What listings need to show priorities and preemption, and to explain why jobs wait.
 
-use muster_dialect::state::Reason;
-
-use crate::accounting::Owner;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
 use crate::config::{Partition, PreemptWords, Preemption};
-use crate::policy::Denial;
-use crate::policy::limit::Demand;
 use crate::policy::preemption::PreemptRules;
 use crate::policy::priority::Priorities;
-use crate::resources::JobClass;
 
 /// See the module.
 #[derive(Clone, Debug, Default)]
@@ -25,18 +19,6 @@ impl Cluster {
     pub fn account_state(&self) -> AccountState {
         let (priorities, preemption) = (self.priorities(), self.preempt_rules().settings);
         AccountState { priorities, preemption, enforces_limits: self.limit_check().enforce.limits }
-    }
-
-    /// The limit of their association or QOS because of which jobs of the class wait. `None`: no limit keeps them.
-    pub fn limit_reason(&self, class: &JobClass) -> Option<Reason> {
-        let check = self.limit_check();
-        let denial = |name: &String| {
-            let demand = Demand::least_granted(class, check.inventory.partitions.get(name)?, check.inventory);
-            check.may_start(&Owner::of(class, name), &demand).err()
-        };
-        // One partition without a denial is enough.
-        let denials: Option<Vec<Denial>> = class.partitions.iter().map(denial).collect();
-        denials.and_then(|denials| denials.first().copied()).map(Denial::reason)
     }
 }
 

@@ -72,6 +72,11 @@ pub(crate) const JOB: &[Bound<JobSpec>] = &[
     bound!("constraint", PATH_BYTES_MAX, EXPRESSION, |job| job.request.features.len()),
     bound!("preferred features", PATH_BYTES_MAX, EXPRESSION, |job| job.request.options().prefer.len()),
     bound!("distribution", NOTE_BYTES_MAX, "-m arbitrary lists the tasks", |job| job.request.distribution.len()),
+    bound!("list of node counts", muster_dialect::hostlist::NODE_COUNTS_MAX, "each job keeps it", |job| job
+        .request
+        .options()
+        .node_counts
+        .len()),
     bound!("licenses", PATH_BYTES_MAX, EXPRESSION, |job| job.request.licenses.len()),
     bound!("reservation list", WORD_BYTES_MAX, EXPRESSION, |job| job.policy.reservation.len()),
     bound!("node list", HOSTS_BYTES_MAX, HOSTS, |job| job.request.required_nodes.len()),

@@ -17,6 +17,9 @@ pub const UPKEEP_LEVEL: u32 = 4;
 pub const DIALECT_LEVEL: u32 = 5;
 /// From this level on, a job in any state remembers a run that a restore has lost.
 pub(super) const LOST_RUN_LEVEL: u32 = 6;
+/// From this level on, jobs may name alternatives, the history keeps scripts, nodes resume by themselves, and
+/// `AllocNodes`, `Alternate` and `MaxTasksPerNode` act.
+pub const CHOICES_LEVEL: u32 = 6;
 
 /// The setting of `config` that `level` does not allow, with the level that it needs: "ProofOfDeath needs feature level 2".
 pub fn setting_beyond(config: &Config, level: u32) -> Option<String> {

@@ -2,7 +2,7 @@
 
 use muster_proto::durable::{AdminLevel, command::Body};
 
-use crate::cluster::level::{FIRST_LEVEL, POLICY_LEVEL, PROOF_LEVEL, UPKEEP_LEVEL};
+use crate::cluster::level::{CHOICES_LEVEL, FIRST_LEVEL, POLICY_LEVEL, PROOF_LEVEL, UPKEEP_LEVEL};
 
 /// The kind of connection from which a command may come.
 pub(super) enum CommandSource {
@@ -50,6 +50,10 @@ pub(super) fn requirements(body: &Body) -> Requirements {
         | Body::FinishOutbox(_) => (CommandSource::Leader, AdminLevel::Operator, FIRST_LEVEL),
         Body::ProveNodeDead(_) => (CommandSource::Leader, AdminLevel::Operator, PROOF_LEVEL),
         Body::EditHistory(_) | Body::SetTimeBack(_) => (CommandSource::Leader, AdminLevel::Operator, UPKEEP_LEVEL),
+        Body::ChooseAlternatives(_) | Body::ResumeNodes(_) => {
+            (CommandSource::Leader, AdminLevel::Operator, CHOICES_LEVEL)
+        }
+        Body::UpdatePowerExclusions(_) => (CommandSource::Client, AdminLevel::Administrator, CHOICES_LEVEL),
         Body::AdvanceUsage(_) | Body::AdvanceReservations(_) => {
             (CommandSource::Leader, AdminLevel::Operator, POLICY_LEVEL)
         }

@@ -12,7 +12,7 @@ mod settings;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use muster_dialect::conf::{Config, Severity, Stored, parse};
+use muster_dialect::conf::{Config, Severity, Stored, parse_changed};
 use muster_proto::durable::{ConfigFiles, PartitionRow};
 
 pub use node_line::NodeLine;
@@ -39,10 +39,19 @@ pub struct InForce {
 impl InForce {
     /// `Err`: the errors, one line each.
     pub fn parse(version: u64, files: &ConfigFiles) -> Result<Self, Vec<String>> {
+        Self::parse_changed(version, files, &BTreeMap::new())
+    }
+
+    /// The same with the values that `scontrol` has given some global keys.
+    pub(crate) fn parse_changed(
+        version: u64,
+        files: &ConfigFiles,
+        keys: &BTreeMap<String, String>,
+    ) -> Result<Self, Vec<String>> {
         let texts: Vec<(String, String)> =
             files.files.iter().map(|file| (file.path.clone(), file.text.clone())).collect();
         let Some((root, _)) = texts.first() else { return Err(vec!["no configuration file".to_owned()]) };
-        let parsed = parse(&Stored(&texts), root);
+        let parsed = parse_changed(&Stored(&texts), root, keys);
         let Some(conf) = parsed.config else {
             let errors = parsed.diagnostics.iter().filter(|finding| finding.severity == Severity::Error);
             return Err(errors.map(ToString::to_string).collect());
@@ -86,7 +95,7 @@ impl InForce {
             if let Some(partition) = all.get_mut(&row.name) {
                 // The override may name nodes that have left the configuration since. They are skipped.
                 for (key, text) in &row.keys {
-                    let _ = partition.lay_over(&BTreeMap::from([(key.clone(), text.clone())]), index_of);
+                    let _ = partition.lay_over(&BTreeMap::from([(key.clone(), text.clone())]), index_of, true);
                 }
             }
         }

@@ -13,14 +13,20 @@ use crate::config::{Partition, PreemptWords};
 
 impl Partition {
     /// Applies `keys` (in any case) to the partition. `Err`: Slurm's error for the first one that is not valid.
+    /// `has_choices_level`: whether `AllocNodes` and `Alternate` may change.
     pub(crate) fn lay_over(
         &mut self,
         keys: &BTreeMap<String, String>,
         all_nodes: &BTreeMap<String, u32>,
+        has_choices_level: bool,
     ) -> Result<(), (SlurmError, String)> {
         for (key, text) in keys {
             let lower = key.to_ascii_lowercase();
-            self.change(&lower, text, all_nodes).map_err(|error| (error, format!("{key}={text}")))?;
+            let changed = match lower.as_str() {
+                "allocnodes" | "alternate" if !has_choices_level => Err(errno::ESLURM_NOT_SUPPORTED),
+                lower => self.change(lower, text, all_nodes),
+            };
+            changed.map_err(|error| (error, format!("{key}={text}")))?;
             self.overrides.insert(lower, text.clone());
         }
         Ok(())
@@ -32,6 +38,8 @@ impl Partition {
             "nodes" => self.nodes = nodes(text, all_nodes)?,
             "nodes+" => self.nodes.extend(nodes(text, all_nodes)?),
             "nodes-" => self.nodes = &self.nodes - &nodes(text, all_nodes)?,
+            "allocnodes" => self.alloc_nodes = hosts(text)?,
+            "alternate" => self.alternate = if text.eq_ignore_ascii_case("NONE") { "" } else { text }.to_owned(),
             "default" => self.default = yes(text),
             "maxtime" => self.max_time_s = time(text)?,
             "defaulttime" => self.default_time_s = time(text)?,
@@ -88,6 +96,11 @@ fn nodes(text: &str, all_nodes: &BTreeMap<String, u32>) -> Result<BTreeSet<u32>,
     }
     let names = hostlist::parse(text).map_err(|_| errno::ESLURM_INVALID_NODE_NAME)?;
     names.iter().map(|name| all_nodes.get(name).copied().ok_or(errno::ESLURM_INVALID_NODE_NAME)).collect()
+}
+
+fn hosts(text: &str) -> Result<Option<String>, SlurmError> {
+    hostlist::parse(text).map_err(|_| errno::ESLURM_INVALID_NODE_NAME)?;
+    Ok(names(text).map(|_| text.to_owned()))
 }
 
 fn time(text: &str) -> Result<Option<u32>, SlurmError> {

@@ -31,6 +31,10 @@ pub struct Partition {
     pub max_nodes: Option<u32>,
     /// `MaxCPUsPerNode`
     pub max_cpus_per_node: Option<u32>,
+    /// `AllocNodes`: the list of the hosts from which jobs may come; `None`: all.
+    pub alloc_nodes: Option<String>,
+    /// `Alternate`: takes new jobs while this one takes none; empty: none.
+    pub alternate: String,
     /// `RootOnly`
     pub root_only: bool,
     /// `DisableRootJobs`
@@ -106,6 +110,8 @@ impl Partition {
             min_nodes: conf.min_nodes,
             max_nodes: conf.max_nodes,
             max_cpus_per_node: conf.max_cpus_per_node,
+            alloc_nodes: conf.alloc_nodes.clone(),
+            alternate: conf.alternate.clone().unwrap_or_default(),
             root_only: conf.root_only,
             disable_root_jobs: conf.disable_root_jobs,
             allow_groups: only(&conf.allow_groups),
@@ -140,6 +146,12 @@ impl Partition {
         list.iter().any(|it| it == name || (self.ignores_case && it.to_lowercase() == name.to_lowercase()))
     }
 
+    /// Whether `AllocNodes` names this host.
+    pub fn lists_host(&self, host: &str) -> bool {
+        let names = self.alloc_nodes.iter().flat_map(|list| muster_dialect::hostlist::parse(list)).flatten();
+        names.into_iter().any(|name| name == host || name.split('.').next() == Some(host))
+    }
+
     /// `OverSubscribe=EXCLUSIVE`
     pub fn gives_whole_nodes(&self) -> bool {
         self.oversubscribe == OverSubscribe::Exclusive
@@ -158,6 +170,8 @@ impl Partition {
             min_nodes: 1,
             max_nodes: None,
             max_cpus_per_node: None,
+            alloc_nodes: None,
+            alternate: String::new(),
             root_only: false,
             disable_root_jobs: false,
             allow_groups: None,

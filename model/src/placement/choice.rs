@@ -35,6 +35,7 @@ pub(crate) fn choose_by(
 pub(crate) fn takes_any_nodes(request: &ResourceRequest, inventory: &Inventory, nodes: u32) -> bool {
     let must_be_close = inventory.topology.as_ref().is_some_and(|it| it.restricts || request.switches != 0);
     request.required.is_empty()
+        && request.node_counts.is_empty()
         && !request.contiguous
         && request.constraint.counts.is_empty()
         && (nodes <= 1 || !(must_be_close || request.constraint.is_about_sets()))

@@ -9,6 +9,7 @@ use muster_proto::durable::GresBinding;
 use crate::placement::capacity::{Capacity, Portion};
 use crate::placement::deal::deal_out;
 use crate::placement::request::ResourceRequest;
+use crate::policy::partition::takes_count;
 
 /// Node counts that are tried for one job.
 const COUNTS_MAX: usize = 64;
@@ -33,7 +34,7 @@ pub(crate) fn choose(request: &ResourceRequest, candidates: &[Candidate]) -> Opt
     let upwards = wanted.saturating_add(1)..=request.max_nodes.min(available);
     let tries = std::iter::once(wanted).chain(downwards).chain(upwards);
     let least = least_nodes(request, candidates);
-    for count in tries.filter(|&count| count >= least).take(COUNTS_MAX) {
+    for count in tries.filter(|&count| count >= least && takes_count(&request.node_counts, count)).take(COUNTS_MAX) {
         let picked = if request.contiguous {
             pick_window(request, candidates, count)
         } else {

@@ -30,6 +30,8 @@ pub(crate) struct ResourceRequest {
     pub(crate) max_nodes: u32,
     /// The preferred number: for a range like `-N2-4` as many as possible up to this, else `min_nodes`.
     pub(crate) want_nodes: u32,
+    /// The only numbers of nodes that it takes, ascending; empty: any.
+    pub(crate) node_counts: Vec<u32>,
     /// At least `min_nodes`.
     pub(crate) tasks: u32,
     /// Whether the user gave the number of tasks.
@@ -111,6 +113,7 @@ impl ResourceRequest {
             min_nodes: nodes.min,
             max_nodes: nodes.max,
             want_nodes: nodes.want,
+            node_counts: options.node_counts.clone(),
             tasks: nodes.tasks,
             tasks_given: request.ntasks_set || request.ntasks_per_node != 0,
             cpus_per_task: request.cpus_per_task.max(1),

@@ -7,7 +7,7 @@ use muster_proto::durable::{Allocation, NodeAllocation, Request};
 use crate::config::Partition;
 use crate::inventory::{Inventory, InventoryPartition};
 use crate::policy::named_nodes::NamedNodes;
-use crate::policy::partition::{node_counts, wanted_cpus};
+use crate::policy::partition::{node_counts, takes_count, wanted_cpus};
 use crate::policy::reserved::Stay;
 use crate::policy::{Conflict, Denial, Occupants, takes_user_nodes, takes_whole_nodes};
 use crate::resources::{BitSet, JobClass, Misfit, NodeFree};
@@ -65,7 +65,8 @@ pub fn accepts(
 fn check_size(request: &Request, rules: &Partition, allocation: &Allocation) -> Result<(), Denial> {
     let cpus: u64 = allocation.nodes.iter().map(|share| u64::from(share.cpus)).sum();
     let enough = request.overcommit || cpus >= wanted_cpus(request);
-    let allowed = node_counts(request, rules).contains(&(allocation.nodes.len() as u32));
+    let nodes = allocation.nodes.len() as u32;
+    let allowed = node_counts(request, rules).contains(&nodes) && takes_count(&request.options().node_counts, nodes);
     if enough && allowed { Ok(()) } else { Err(Denial::AllocationSize) }
 }
 

@@ -124,6 +124,11 @@ pub fn node_counts(request: &Request, rules: &Partition) -> RangeInclusive<u32> 
     least..=most.min(limit.unwrap_or(u32::MAX))
 }
 
+/// Whether a job with the list of `-N 1,2,4` takes so many nodes. Without a list it takes any number.
+pub fn takes_count(listed: &[u32], nodes: u32) -> bool {
+    listed.is_empty() || listed.binary_search(&nodes).is_ok()
+}
+
 /// CPUs that the tasks need, unless they share them (`--overcommit`).
 pub fn wanted_cpus(request: &Request) -> u64 {
     u64::from(request.ntasks.max(1)) * u64::from(request.cpus_per_task.max(1))

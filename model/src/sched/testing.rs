@@ -204,6 +204,8 @@ fn partition(text: &str, index: &BTreeMap<String, u32>) -> Partition {
         max_nodes: number("MaxNodes"),
         max_cpus_per_node: number("MaxCPUsPerNode"),
         ignores_case: true,
+        alloc_nodes: None,
+        alternate: String::new(),
         root_only: false,
         disable_root_jobs: false,
         allow_groups: None,

@@ -46,11 +46,12 @@ known! {
         StepExit StepNode StepProgress StepRecord StepSpec SubmitJob SuspectNode SuspendJob TaskRange UpdateJob UpdateNode
         TaskOptions
         Claim GiveTurns
+        Alternatives ChooseAlternatives ResumeAfter ResumeNodes UpdatePowerExclusions
         Witness WitnessSet
         Timing UpdatePartition Usage WaitingJob WarnSignal WorkRow
     }
     wire {
-        AccountingList AccountingPlan AssociationInfo JobWhy ListAccounting WhyJob
+        AccountingList AccountingPlan AssociationInfo JobWhy LimitUse ListAccounting WhyJob
         AccountPlace ListPriorities ListShares PriorityFactor PriorityInfo PriorityList PriorityWeights ReportUsage
         ShareInfo ShareList UsageReport UsageTotal ListRecords RecordList
         AdoptionList ImportPart ListAdoptions ListSnapshots SnapshotFile SnapshotList

@@ -8,7 +8,10 @@ use muster_proto::durable::{JobRow, JobTarget};
 use muster_proto::wire::{JobList, ListAccounting, ListHistory, reply, request};
 
 use super::filter::was_eligible;
+use muster_proto::wire::read_script::Stored;
+
 use super::query::HistoryQuery;
+use super::stored;
 use crate::connect::{Reach, Refusal, Reporter, to_stdout};
 use crate::listing::Options;
 
@@ -48,6 +51,9 @@ pub(super) async fn run(reach: &Reach, query: &HistoryQuery, options: Options<'_
     }
     // As they were submitted; tasks of an array together.
     jobs.sort_by_key(|job| (job.row.submit_ms, job.order(), job.row.sluid));
+    if query.stored != Stored::None {
+        return stored::print(reach, &jobs, query.stored, options, reporter).await;
+    }
     let asked: Vec<u32> = query.jobs.iter().filter_map(|id| id.step).map(|step| step.0).collect();
     let is_shown = |step| !query.allocations && (asked.is_empty() || asked.contains(&step));
     let lines = jobs.into_iter().flat_map(|job| Run::lines(job, asked.is_empty(), is_shown));

@@ -3,6 +3,7 @@
 mod ask;
 mod filter;
 mod query;
+mod stored;
 
 use muster_dialect::conf::AccountingStorage;
 use muster_dialect::options::tables::SACCT;

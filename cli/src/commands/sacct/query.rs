@@ -9,7 +9,10 @@ use muster_fields::Field;
 use muster_fields::records::{Run, history_columns};
 use muster_fields::text::Listing;
 
+use muster_proto::wire::read_script::Stored;
+
 use super::filter::RunFilter;
+use super::stored;
 use crate::connect::{user_id, zone};
 use crate::listing::{Notation, Options, QueryError, words};
 
@@ -35,6 +38,8 @@ pub(super) struct HistoryQuery {
     /// `-D`: earlier runs of requeued jobs too.
     pub(super) duplicates: bool,
     pub(super) listing: Listing<Run>,
+    /// What is printed in place of the listing.
+    pub(super) stored: Stored,
 }
 
 /// The default formats: without options, with `-b`, and with `-l`.
@@ -63,6 +68,7 @@ impl HistoryQuery {
             list("accounts").into_iter().flat_map(|name| [name.to_lowercase(), name]).collect();
         accounts.dedup();
         Ok(Self {
+            stored: stored::wanted(parsed, !jobs.is_empty())?,
             notation: Notation::read(options.parsed)?,
             users: users(parsed, &list("user"), !jobs.is_empty())?,
             accounts,

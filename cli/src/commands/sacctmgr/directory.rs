@@ -71,6 +71,7 @@ impl Directory {
         let info = |it: Member| AssociationInfo { row: Some(it.row), in_force: Some(it.in_force), deleted: it.deleted };
         let named = |name: &str| name == ROOT;
         Self::new(AccountingList {
+            uses: Vec::new(),
             accounts: self.accounts.values().filter(|row| named(&row.name)).map(|row| (**row).clone()).collect(),
             users: self.users.values().filter(|row| named(&row.name)).map(|row| (**row).clone()).collect(),
             associations: associations.map(info).collect(),

@@ -182,6 +182,9 @@ fn settings(member: &Member) -> String {
     let row = &member.row;
     let mut text = String::new();
     let mut put = |name: &str, value: String| _ = write!(text, ":{name}={value}");
+    if !row.comment.is_empty() {
+        put("Comment", description(&row.comment));
+    }
     if !row.default_qos.is_empty() {
         put("DefaultQOS", format!("'{}'", row.default_qos));
     }
@@ -190,8 +193,9 @@ fn settings(member: &Member) -> String {
     if row.priority != 0 {
         text += &format!(":Priority={}", row.priority);
     }
-    if let Some(qos) = &row.qos {
-        text += &format!(":QOS='{}'", signed(qos));
+    if let Some(mut qos) = row.qos.clone() {
+        qos.add.sort();
+        text += &format!(":QOS='{}'", signed(&qos));
     }
     text
 }

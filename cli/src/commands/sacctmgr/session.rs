@@ -136,7 +136,7 @@ impl Session {
     /// The same, and with `WithDeleted` also those that were deleted.
     pub(super) fn directory_for(&self, conditions: &Conditions) -> Result<Directory, Stop> {
         let with_deleted = conditions.has(Key::WithDeleted);
-        match self.call(request::Body::ListAccounting(ListAccounting { with_deleted }))? {
+        match self.call(request::Body::ListAccounting(ListAccounting { with_deleted, with_use: false }))? {
             Ok(reply::Body::Accounting(list)) => Ok(Directory::new(list)),
             other => Err(Stop::refused(&other.err().unwrap_or_else(unexpected), "")),
         }

@@ -37,6 +37,8 @@ pub(super) fn read(word: &Word, settings: &mut AssociationSettings) -> Result<bo
         settings.shares = Some(fair_share(word)?);
     } else if word.is("priority", 2) {
         settings.priority = Some(number(word, "Priority")?);
+    } else if word.is("comment", 3) {
+        settings.comment = Some(word.value().to_owned());
     } else if word.is("qoslevel", 1) {
         settings.qos = Some(name_changes(word));
     } else if word.is("defaultqos", 8) {
@@ -99,6 +101,7 @@ pub(super) fn shown(settings: &AssociationSettings, parent: Option<&str>) -> Str
     let mut text = settings.shares.map(|number| line("Fairshare", &shares(number))).unwrap_or_default();
     let limit = |(kind, title): &(LimitKind, &str)| Some(line(title, &limits::shown(&settings.limits, *kind)?));
     text.extend(LIMITS.iter().filter_map(limit));
+    text += &settings.comment.as_ref().map(|comment| line("Comment", comment)).unwrap_or_default();
     text += &parent.map(|parent| line("Parent", parent)).unwrap_or_default();
     text += &settings.priority.map(|priority| line("Priority", &priority.to_string())).unwrap_or_default();
     text += &settings.qos.as_ref().map(|qos| line("QOS", &signed(qos))).unwrap_or_default();

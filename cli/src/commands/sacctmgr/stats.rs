@@ -11,6 +11,9 @@ use crate::connect::{local, to_stdout, unexpected};
 
 pub(super) fn list(session: &Session, _words: &[Word]) -> Result<(), Stop> {
     let stats = ask(session, false)?;
+    if let Some(notation) = session.notation {
+        return session.print_data(notation, |out| muster_fields::json::database_statistics(out, &stats));
+    }
     let (stars, at) = ("*".repeat(67), |ms: u64| format!("{} ({})", local(ms), ms / 1_000));
     let mut text = format!("{stars}\nsacctmgr show stats output at {}\n", at(stats.now_ms));
     text += &format!("{:<30}{}\nAll statistics are in microseconds\n{stars}\n", "Data since", at(stats.since_ms));

@@ -4,7 +4,7 @@ use super::session::{Session, Statement};
 use super::stop::Stop;
 use super::word::{Word, is_short_for};
 use super::{account, archive, cluster, coordinator, dump, job, list, load, qos, stats, user};
-use crate::connect::to_stdout;
+use crate::connect::{block_on, to_stdout};
 use crate::request::version;
 
 type Verb = fn(&Session, &[Word]) -> Result<(), Stop>;
@@ -12,7 +12,7 @@ type Modify = fn(&Session, &Statement) -> Result<(), Stop>;
 type Entity = (&'static str, usize, Verb);
 
 /// Verbs with the least letters of their names.
-const VERBS: [(&str, usize, Verb); 16] = [
+const VERBS: [(&str, usize, Verb); 17] = [
     ("add", 2, add),
     ("create", 2, add),
     ("delete", 3, delete),
@@ -24,6 +24,7 @@ const VERBS: [(&str, usize, Verb); 16] = [
     ("load", 2, load::run),
     ("modify", 1, modify),
     ("update", 1, modify),
+    ("ping", 3, ping),
     ("version", 4, version),
     ("archive", 3, archive::run),
     ("clear", 3, stats::clear),
@@ -71,6 +72,7 @@ Commands:
   clear stats                         reset the statistics of requests
   dump CLUSTER [file=FILE]            write accounts and users to a file
   load FILE [clean]                   add and change what the file says; clean: delete everything else first
+  ping                                show which controllers answer
   version                             print the version
   exit, quit, !!                      in scripts: end, and repeat the last command
 
@@ -137,6 +139,22 @@ fn find<'w, F: Copy>(
 
 fn not_built(what: &str) -> Stop {
     Stop::error(format!("sacctmgr: error: {what}: not supported by this version"))
+}
+
+/// The controllers do the work of slurmdbd.
+fn ping(session: &Session, _: &[Word]) -> Result<(), Stop> {
+    let all = block_on(crate::connect::ping_controllers(&session.site, session.reach()?));
+    match session.notation {
+        Some(notation) => session.print_data(notation, |out| muster_fields::json::database_pings(out, &all))?,
+        None => {
+            let line = |(at, it): (usize, &muster_fields::json::ControllerPing)| {
+                let (role, state) = (if at == 0 { "primary" } else { "backup" }, if it.is_up { "UP" } else { "DOWN" });
+                format!("slurmdbd({role}) at {} is {state}\n", it.name)
+            };
+            printed(&all.iter().enumerate().map(line).collect::<String>())?;
+        }
+    }
+    if all.iter().any(|it| it.is_up) { Ok(()) } else { Err(Stop::quiet(1)) }
 }
 
 fn version(_: &Session, words: &[Word]) -> Result<(), Stop> {

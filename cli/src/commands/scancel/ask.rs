@@ -113,6 +113,9 @@ fn is_active(job: &Job) -> bool {
 /// Whether the id means this record, or some of its tasks.
 fn is_meant(job: &Job, id: &JobSpec) -> bool {
     let row = &job.row;
+    if id.sluid != 0 {
+        return row.sluid == id.sluid;
+    }
     let is_array = row.array_job_id != 0 && row.array_job_id == id.job;
     let task_is_meant = match (&id.array, row.array_task) {
         (None | Some(ArraySel::All), _) => true,

@@ -24,7 +24,7 @@ pub(super) fn run(control: &Control, words: &[String]) -> u8 {
         Ok(reach) => reach,
         Err(code) => return code,
     };
-    let question = request::Body::ReadScript(ReadScript { target: Some(target(&job)) });
+    let question = request::Body::ReadScript(ReadScript { target: Some(target(&job)), ..ReadScript::default() });
     match block_on(ask(&reach, question)) {
         Ok(reply::Body::Script(script)) => {
             write(control, id, script.job_id, &script.text, words.get(2).map(String::as_str))

@@ -6,13 +6,13 @@ use std::sync::Arc;
 use muster_dialect::jobid::JobSpec;
 use muster_dialect::{errno, hostlist};
 use muster_fields::json::{self, Writer};
-use muster_fields::records::{Job, Node, Reservation, Step};
+use muster_fields::records::{Node, Reservation, Step};
 use muster_fields::request::target;
 use muster_proto::wire::{ListJobs, ListLicenses, ListSteps, reply, request};
 
 use super::show::in_full;
 use super::update::is_reservation;
-use super::{Control, ask, pids, ping};
+use super::{Control, ask, pids};
 use crate::connect::{Reach, Refusal, Site, block_on, now_ms, unexpected};
 use crate::listing::Notation;
 
@@ -36,6 +36,9 @@ pub(super) fn run(control: &Control, notation: Notation, words: &[String]) -> u8
         ("show", "steps" | "stepid") => block_on(query.steps()),
         ("show", "nodes" | "nodename") => block_on(query.nodes()),
         ("show", "partitions" | "partitionname") => block_on(query.partitions(control)),
+        ("show", "config" | "configuration") => {
+            return super::show::config_as_data(control, &site, &query.reach, notation);
+        }
         ("show", "licenses") => block_on(query.licenses()),
         ("show", entity) if is_reservation(entity) => block_on(query.reservations()),
         _ => {
@@ -49,9 +52,10 @@ pub(super) fn run(control: &Control, notation: Notation, words: &[String]) -> u8
 impl Query<'_> {
     async fn jobs(&self) -> Result<u8, Refusal> {
         let targets = self.job_id()?.iter().map(target).collect();
-        let list = self.reach.client.jobs(ListJobs { targets, ..ListJobs::default() }).await?;
-        let jobs = Job::all(list.jobs, list.now_ms, &self.reach.cluster);
-        Ok(self.print(|out| json::jobs(out, &jobs, list.now_ms)))
+        let question = ListJobs { targets, ..ListJobs::default() };
+        let (packed, mut failure) = (self.reach.client.packed_jobs(question, &self.reach.cluster).await?, None);
+        let code = self.print(|out| json::jobs(out, packed.jobs(0..packed.len(), &mut failure), packed.now_ms));
+        failure.map_or(Ok(code), |why| Err(why.into()))
     }
 
     async fn steps(&self) -> Result<u8, Refusal> {
@@ -91,7 +95,7 @@ impl Query<'_> {
     }
 
     async fn pings(&self, site: &Site) -> u8 {
-        let all = ping::all(site, &self.reach).await;
+        let all = crate::connect::ping_controllers(site, &self.reach).await;
         self.print(|out| json::pings(out, &all))
     }
 

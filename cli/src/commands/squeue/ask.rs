@@ -8,6 +8,7 @@ use muster_fields::request::target;
 use muster_fields::text::{Durations, Listing};
 use muster_proto::wire::{ListJobs, ListSteps};
 
+use super::lines::Lines;
 use super::query::{ListQuery, Records};
 use crate::connect::{Reach, Refusal, Reporter, to_stdout};
 use crate::listing::Options;
@@ -46,28 +47,20 @@ async fn jobs(reach: &Reach, query: &ListQuery, options: Options<'_>, listing: &
         targets: query.jobs.iter().map(target).collect(),
         users: query.users.clone(),
         one_row_a_task: query.one_row_a_task,
-        max_rows: 0,
         brief: (query.notation.is_none() || query.is_only_state) && query.is_brief(),
         without_hidden: query.without_hidden,
+        ..ListJobs::default()
     };
-    let list = reach.client.jobs(question).await?;
+    let packed = reach.client.packed_jobs(question, &reach.cluster).await?;
     // A single unknown id is an error. Among several ids it is ignored.
-    if list.jobs.is_empty() && query.jobs.len() == 1 && query.users.is_empty() {
+    if packed.is_empty() && query.jobs.len() == 1 && query.users.is_empty() {
         return Err(Refusal::of_failure(errno::ESLURM_INVALID_JOB_ID.code, ""));
     }
-    let mut jobs = Job::all(list.jobs, list.now_ms, &reach.cluster);
-    if query.by_partition {
-        jobs = jobs.into_iter().flat_map(Job::by_partition).collect();
+    let lines = Lines { packed, query, listing, expands_patterns: options.parsed.has("expand-patterns") };
+    match query.notation {
+        Some(notation) => lines.print_data(reach, notation),
+        None => lines.print(&options.printer(lines.packed.now_ms, Durations::Short)),
     }
-    jobs.retain(|job| query.filter.takes(job));
-    jobs.iter_mut().for_each(|job| job.expands_patterns = options.parsed.has("expand-patterns"));
-    jobs.sort_by_cached_key(Job::order);
-    listing.sort(&mut jobs);
-    Ok(match query.notation {
-        Some(notation) if query.is_only_state => notation.print(reach, |out| json::job_states(out, &jobs)),
-        Some(notation) => notation.print(reach, |out| json::jobs(out, &jobs, list.now_ms)),
-        None => u8::from(!to_stdout(&listing.print(&jobs, &options.printer(list.now_ms, Durations::Short)))),
-    })
 }
 
 async fn steps(

@@ -1,6 +1,7 @@
 //! `squeue`: jobs and steps that wait, run or have just ended.
 
 mod ask;
+mod lines;
 mod query;
 
 use muster_dialect::options::tables::SQUEUE;

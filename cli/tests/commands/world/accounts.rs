@@ -24,6 +24,7 @@ User - 'carol':DefaultAccount='optics':Coordinator='optics'
 
 pub(crate) fn accounting() -> AccountingList {
     AccountingList {
+        uses: Vec::new(),
         accounts: vec![
             account("lattice", "lattice gauge theory", &["bob"]),
             account("physics", "physics", &[]),

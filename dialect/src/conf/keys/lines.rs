@@ -71,11 +71,11 @@ pub(in crate::conf) const POWER_ACTION: &[Key] =
 
 pub(in crate::conf) const PARTITION: &[Key] = &[
     acted("PartitionName", Text, ""),
-    inert_guard("AllocNodes", Text, ""),
+    acted("AllocNodes", Text, ""),
     acted("AllowAccounts", List, ""),
     acted("AllowGroups", List, ""),
     acted("AllowQos", List, ""),
-    inert("Alternate", Text, ""),
+    acted("Alternate", Text, ""),
     inert("CpuBind", Choice(CPU_BIND), ""),
     acted("Default", Bool, ""),
     acted("DefaultTime", Span, ""),

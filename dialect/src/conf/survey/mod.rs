@@ -41,8 +41,9 @@ pub struct Verdict {
 }
 
 /// Keys that restrict who may run, see or use what. If Muster acts on one, it counts as enforced.
-const RESTRICTIONS: [&str; 27] = [
+const RESTRICTIONS: [&str; 29] = [
     "AccountingStorageEnforce",
+    "AllocNodes",
     "AllowAccounts",
     "AllowGroups",
     "AllowQos",
@@ -63,6 +64,7 @@ const RESTRICTIONS: [&str; 27] = [
     "MaxMemPerNode",
     "MaxNodes",
     "MaxStepCount",
+    "MaxTasksPerNode",
     "MaxTime",
     "MinNodes",
     "PrivateData",
@@ -150,7 +152,7 @@ mod tests {
     #[test]
     fn each_key_gets_the_effect_that_the_tables_give_it() {
         let conf = "ClusterName=c\nSlurmctldHost=a\nJobSubmitPlugins=lua\nMailDomian=x\nCacheGroups=0\nPluginDir=/p\n\
-                    schedulerparameters=bf_window=9,defer\nNodeName=n1\nPartitionName=p Nodes=n1 AllowGroups=g AllocNodes=h\n";
+                    schedulerparameters=bf_window=9,defer\nNodeName=n1\nPartitionName=p Nodes=n1 AllowGroups=g MaxCPUsPerSocket=2\n";
         let files =
             [("/e/slurm.conf".to_owned(), conf.to_owned()), ("/e/cgroup.conf".into(), "ConstrainCores=yes".into())];
         let verdicts = of_keys(&parse(&Stored(&files), "/e/slurm.conf"));
@@ -161,7 +163,7 @@ mod tests {
                 .collect::<Vec<_>>()
         };
         assert_eq!(of(Effect::Error), ["line"]);
-        assert_eq!(of(Effect::NotEnforced), ["AllocNodes", "JobSubmitPlugins"]);
+        assert_eq!(of(Effect::NotEnforced), ["JobSubmitPlugins", "MaxCPUsPerSocket"]);
         assert_eq!(
             of(Effect::Ignored),
             ["ConstrainCores=yes", "PluginDir", "SchedulerParameters=defer", "CacheGroups"]

@@ -157,8 +157,8 @@ fn what_the_scheduler_does_not_know_is_named_and_not_ignored() {
         ("PreemptParameters=suspend_grace_time=5", false),
         ("InactiveLimit=30", false),
         ("AccountingStorageEnforce=nosteps", false),
-        ("MaxTasksPerNode=4", true),
-        ("PartitionName=q Nodes=n1 AllocNodes=login1", true),
+        ("NamespaceType=namespace/tmpfs", true),
+        ("PartitionName=q Nodes=n1 MaxCPUsPerSocket=2", true),
     ] {
         let said = findings(line);
         let (grave, words) = match is_guard {

@@ -59,6 +59,8 @@ impl Cluster {
             Body::PutCrontab(it) => of("crontab").field("uid", it.user).field("entries", it.jobs.len()),
 
             Body::UpdateNode(it) => site::update_node(it),
+            Body::ResumeNodes(_) => site::resumed(self)?,
+            Body::UpdatePowerExclusions(it) => site::power_exclusions(it),
             Body::RebootNodes(it) => of("reboot").field("nodes", &it.names).flag("asap", it.asap).why(&it.reason),
             Body::ConfirmNodeDead(it) => of("confirm-dead").field("node", &it.name).why(&it.why),
             Body::RegisterNode(it) => site::registration(self, it)?,
@@ -90,6 +92,7 @@ impl Cluster {
             Body::CommitPlan(_)
             | Body::ExpireJobs(_)
             | Body::GiveTurns(_)
+            | Body::ChooseAlternatives(_)
             | Body::RepeatCronJobs(_)
             | Body::RecordPrepared(_)
             | Body::RecordRefused(_)

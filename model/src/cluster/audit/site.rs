@@ -3,7 +3,7 @@
 use muster_proto::durable::name_list_change::How;
 use muster_proto::durable::{
     AdvancePower, ApplyConfig, ConfigFile, NameListChange, PutReservation, RegisterNode, ReservationFlag, SetLogging,
-    Trigger, UpdateNode, UpdatePartition,
+    Trigger, UpdateNode, UpdatePartition, UpdatePowerExclusions,
 };
 
 use super::description::{Description, shortened};
@@ -64,8 +64,21 @@ pub(super) fn update_node(command: &UpdateNode) -> Description {
         .optional("active_features", command.active_features.as_ref())
         .optional("address", command.address.as_ref())
         .optional("host_name", command.host_name.as_ref())
+        .optional("resume_after_s", command.resume_after_s)
         .flag("comment", command.comment.is_some())
         .flag("extra", command.extra.is_some())
+}
+
+pub(super) fn resumed(cluster: &Cluster) -> Option<Description> {
+    let names: Vec<&str> = cluster.nodes_to_resume(cluster.now_ms()).map(|node| node.name()).collect();
+    (!names.is_empty()).then(|| Description::of("resume-nodes").field("nodes", muster_dialect::hostlist::fold(&names)))
+}
+
+pub(super) fn power_exclusions(command: &UpdatePowerExclusions) -> Description {
+    Description::of("update-power-exclusions")
+        .field("key", &command.key)
+        .field("change", command.change().as_str_name())
+        .field("value", &command.value)
 }
 
 /// Only the calls of programs have an entry.

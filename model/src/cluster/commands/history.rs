@@ -9,6 +9,7 @@ use prost::Message;
 use crate::accounting::{Period, Span, month_of};
 use crate::cluster::command_result::{CommandResult, Refusal, done};
 use crate::cluster::tables::audit::AuditSeries;
+use crate::cluster::tables::blobs::BlobKey;
 use crate::cluster::tables::changes::{Row, Table};
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::history::run_of_key;
@@ -46,6 +47,9 @@ impl Cluster {
             Some(Table::Records) => {
                 let record = number_at(&row.key, 0).unwrap_or(0);
                 self.records.purge(record, &mut self.changed);
+            }
+            Some(Table::Blobs) => {
+                BlobKey::from_bytes(&row.key).iter().for_each(|key| self.blobs.let_go(key, &mut self.changed));
             }
             Some(Table::UsagePeriods) => _ = self.take_period(&row.key),
             Some(table) if table.is_history() => {

@@ -3,7 +3,7 @@
 //! A job refers to blobs by name, which is looked up among the blobs of the job's user. So users cannot
 //! read the blobs of others, even if they know the hash. The bytes are only on disk, and are verified
 //! against the name ([`muster_proto::blob`]). A blob is deleted with its last reference or, if it never had
-//! one, after [`UNREFERENCED_MS`].
+//! one, after [`UNREFERENCED_MS`]. One that the history names stays while there is room.
 
 use bytes::Bytes;
 use muster_dialect::errno;
@@ -79,6 +79,7 @@ impl Cluster {
     fn touch_blob(&mut self, key: BlobKey, mut row: BlobRow) {
         if row.references == 0 {
             row.touched_ms = self.now_ms();
+            row.kept_ms = if row.kept_ms == 0 { 0 } else { self.now_ms() };
             self.blobs.put(key, row, &mut self.changed);
         }
     }
@@ -187,6 +188,16 @@ impl Cluster {
             self.blobs.append(key, row, (data, chain), self.now_ms(), &mut self.changed);
         }
         Ok(())
+    }
+
+    /// The script and the environment of a job, as far as `AccountingStoreFlags` keeps them.
+    pub fn kept_blobs(&self, spec: &JobSpec) -> [Option<BlobRef>; 2] {
+        let config = self.config().filter(|_| self.has_choices_level() && spec.kind() == JobKind::Batch);
+        let flags = config.and_then(|config| config.conf.setting("AccountingStoreFlags")).map(ToString::to_string);
+        let kept = |(flag, reference): (&str, &Option<BlobRef>)| {
+            reference.as_ref().filter(|_| flags.as_ref().is_some_and(|flags| flags.contains(flag))).cloned()
+        };
+        [("job_script", &spec.script), ("job_env", &spec.exec.environment)].map(kept)
     }
 
     pub(crate) fn add_references(&mut self, spec: &JobSpec) {

@@ -13,7 +13,7 @@ use muster_proto::durable::{Attempt, EndCause, HoldKind, JobRow, JobSpec, NodePh
 
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
-use crate::cluster::tables::history::history_rows;
+use crate::cluster::tables::history::history_rows_naming;
 use crate::cluster::tables::job::{Job, is_ending};
 
 /// Time after which a requeued job may start again, ms, as in Slurm.
@@ -133,7 +133,10 @@ impl Cluster {
         if let Some(state) = state_of_requeued(&row) {
             row.state = state.code();
         }
-        history_rows(row, attempt).into_iter().for_each(|row| self.changed.write_to_disk(row));
+        let kept = self.kept_blobs(job.spec());
+        let (owner, now) = (job.spec().identity.uid, self.now_ms());
+        kept.iter().flatten().for_each(|reference| self.blobs.keep(owner, reference, now, &mut self.changed));
+        history_rows_naming(row, attempt, kept).into_iter().for_each(|row| self.changed.write_to_disk(row));
     }
 
     /// Tells those who wait for the end of a job, if it is over.
@@ -166,11 +169,11 @@ impl Cluster {
         });
         self.counters().cancelled += 1;
         if job.live_attempt().is_none() {
-            self.release_blobs(sluid);
             let cancelled = self.jobs.get(sluid).cloned().unwrap_or(job);
             // The next number, because earlier attempts have history rows of their own.
             let number = cancelled.newest_attempt().map_or(0, |attempt| attempt.number + 1);
             self.write_history(&cancelled, number);
+            self.release_blobs(sluid);
         }
         self.send_mail(sluid, mail::END);
         self.on_job_over(sluid);

@@ -9,9 +9,15 @@ use prost::Message;
 
 use crate::cluster::tables::changed_rows::ChangedRows;
 use crate::cluster::tables::changes::{Row, Table};
+use crate::cluster::tables::past_blobs::PastBlobs;
 
 const OWNER_BYTES: usize = size_of::<u32>();
 const KEY_BYTES: usize = OWNER_BYTES + NAME_BYTES;
+
+/// Size of a script or environment that the history keeps: Slurm's default of `max_script_size`.
+const KEPT_BYTES_MAX: u64 = 4 << 20;
+/// Scripts of the past that are deleted to keep a newer one.
+const DISPLACED_MAX: usize = 8;
 
 /// Key of a blob's row: owner and name. So a name alone gives no access.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -61,6 +67,8 @@ pub struct BlobTable {
     unreferenced: BTreeSet<(u64, BlobKey)>,
     /// Derived, by owner.
     stored: BTreeMap<u32, Stored>,
+    /// Derived: blobs that only the history names. They count for no quota of new jobs.
+    past: PastBlobs,
 }
 
 impl BlobTable {
@@ -120,15 +128,43 @@ impl BlobTable {
         }
     }
 
-    /// Removes a reference. The blob is deleted with the last one.
+    /// Removes a reference. The blob is deleted with the last one, unless the history names it and there is room.
     pub(crate) fn drop_reference(&mut self, owner: u32, reference: &BlobRef, changed: &mut ChangedRows) {
         let Some(key) = BlobKey::new(owner, &reference.hash) else { return };
         let Some(mut row) = self.get(&key).cloned() else { return };
         row.references = row.references.saturating_sub(1);
-        match row.references {
-            0 => self.remove(&key, changed),
-            _ => self.put(key, row, changed),
+        if row.references != 0 || (row.kept_ms != 0 && self.make_room(owner, row.size, changed)) {
+            return self.put(key, row, changed);
         }
+        self.remove(&key, changed);
+    }
+
+    /// The history names this blob of a job.
+    pub(crate) fn keep(&mut self, owner: u32, reference: &BlobRef, now_ms: u64, changed: &mut ChangedRows) {
+        let Some(key) = BlobKey::new(owner, &reference.hash).filter(|_| reference.size <= KEPT_BYTES_MAX) else {
+            return;
+        };
+        if let Some(row) = self.get(&key).cloned() {
+            self.put(key, BlobRow { kept_ms: now_ms.max(1), ..row }, changed);
+        }
+    }
+
+    /// The history needs it no longer.
+    pub(crate) fn let_go(&mut self, key: &BlobKey, changed: &mut ChangedRows) {
+        match self.get(key).cloned().filter(|row| row.kept_ms != 0) {
+            Some(row) if row.references != 0 => self.put(*key, BlobRow { kept_ms: 0, ..row }, changed),
+            Some(_) => self.remove(key, changed),
+            None => {}
+        }
+    }
+
+    /// Deletes the oldest blobs of the past, until there is room for one more. Returns whether there is.
+    fn make_room(&mut self, owner: u32, size: u64, changed: &mut ChangedRows) -> bool {
+        for _ in 0..DISPLACED_MAX {
+            let Some(oldest) = self.past.in_the_way(owner, size) else { return true };
+            self.remove(&oldest, changed);
+        }
+        false
     }
 
     pub(super) fn encode(&self, key: &[u8]) -> Option<Vec<u8>> {
@@ -153,6 +189,10 @@ impl BlobTable {
 
     fn place(&mut self, key: BlobKey, row: BlobRow) {
         self.take(&key);
+        if is_past(&row) {
+            self.past.add(key, &row);
+            return drop(self.rows.insert(key, row));
+        }
         let stored = self.stored.entry(key.owner()).or_default();
         stored.bytes = stored.bytes.saturating_add(row.size);
         if row.references == 0 {
@@ -164,6 +204,10 @@ impl BlobTable {
 
     fn take(&mut self, key: &BlobKey) -> Option<BlobRow> {
         let row = self.rows.remove(key)?;
+        if is_past(&row) {
+            self.past.remove(key, &row);
+            return Some(row);
+        }
         let stored = self.stored.entry(key.owner()).or_default();
         stored.bytes = stored.bytes.saturating_sub(row.size);
         if row.references == 0 {
@@ -191,6 +235,10 @@ impl BlobTable {
         self.iter().for_each(|(key, row)| fresh.place(*key, row.clone()));
         fresh == *self
     }
+}
+
+fn is_past(row: &BlobRow) -> bool {
+    row.references == 0 && row.kept_ms != 0
 }
 
 /// Key of the part that begins at `offset`.

@@ -3,7 +3,7 @@
 use muster_dialect::conf::{AccountingEnforce, FenceConf};
 use std::collections::BTreeMap;
 
-use crate::cluster::level::DIALECT_LEVEL;
+use crate::cluster::level::{CHOICES_LEVEL, DIALECT_LEVEL};
 use crate::cluster::tables::cluster::Cluster;
 use crate::config::NodeLine;
 
@@ -35,6 +35,11 @@ impl Cluster {
     /// See [`DIALECT_LEVEL`].
     pub(crate) fn has_current_rules(&self) -> bool {
         self.meta.feature_level >= DIALECT_LEVEL
+    }
+
+    /// See [`CHOICES_LEVEL`].
+    pub fn has_choices_level(&self) -> bool {
+        self.meta.feature_level >= CHOICES_LEVEL
     }
 
     /// Whether a job runs in this partition, or may start there.

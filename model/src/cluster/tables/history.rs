@@ -9,7 +9,7 @@
 //! `sacct -S -E` needs the runs that ended after the period began, and were submitted before it ended. Runs in the same
 //! class had a similar lifetime and are stored together, so runs that ended long after the period are not read.
 
-use muster_proto::durable::{ArraySpec, Exec, Identity, JobRow, JobSpec, Request};
+use muster_proto::durable::{ArraySpec, BlobRef, Exec, Identity, JobRow, JobSpec, Request};
 use prost::Message;
 
 use crate::cluster::tables::changes::{Row, Table};
@@ -124,16 +124,28 @@ fn remembered(mut spec: JobSpec) -> JobSpec {
         array,
         dependency: None,
         dependency_text: String::new(),
-        script: None,
-        exec: Exec { args: Vec::new(), rlimits: Vec::new(), environment: None, ..spec.exec },
+        exec: Exec { args: Vec::new(), rlimits: Vec::new(), ..spec.exec },
         identity: Identity { groups: Vec::new(), group_names: Vec::new(), ..spec.identity },
         ..spec
     }
 }
 
 /// The rows for a run that is over. `attempt` distinguishes the runs of a job.
-pub fn history_rows(mut job: JobRow, attempt: u32) -> Vec<Row> {
-    job.spec = job.spec.map(|spec| Box::new(remembered(*spec)));
+pub fn history_rows(job: JobRow, attempt: u32) -> Vec<Row> {
+    history_rows_naming(job, attempt, [None, None])
+}
+
+/// The same for a run whose script or environment is kept.
+pub(crate) fn history_rows_naming(
+    mut job: JobRow,
+    attempt: u32,
+    [script, environment]: [Option<BlobRef>; 2],
+) -> Vec<Row> {
+    job.spec = job.spec.map(|spec| {
+        let mut spec = remembered(*spec);
+        (spec.script, spec.exec.environment) = (script, environment);
+        Box::new(spec)
+    });
     let end_ms = job.end_ms;
     let class = lifetime_class(end_ms.saturating_sub(job.submit_ms));
     let key = [&[class][..], &end_ms.to_be_bytes(), &job.sluid.to_be_bytes(), &attempt.to_be_bytes()].concat();

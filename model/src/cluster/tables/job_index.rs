@@ -21,6 +21,8 @@ pub(crate) struct JobIndex {
     pub(crate) startable: BTreeSet<u64>,
     /// Those of `startable` for which the scheduler has named nodes.
     pub(crate) planned: BTreeSet<u64>,
+    /// Those of `startable` that name alternatives.
+    pub(crate) undecided: BTreeSet<u64>,
     pub(crate) active: BTreeSet<u64>,
     /// (end ms, sluid) of records that are over.
     pub(crate) ended: BTreeSet<(u64, u64)>,
@@ -52,6 +54,7 @@ pub(crate) struct IndexKeys {
     user: Option<u32>,
     startable: bool,
     planned: bool,
+    undecided: bool,
     active: bool,
     ended_ms: Option<u64>,
     due_ms: Option<u64>,
@@ -78,6 +81,7 @@ impl IndexKeys {
             user: Some(job.spec().identity.uid),
             startable,
             planned: startable && !row.estimated_nodes.is_empty(),
+            undecided: startable && job.spec().alternatives.is_some(),
             active: live.is_some(),
             ended_ms: job.is_over().then_some(row.end_ms),
             due_ms: due_ms(job),
@@ -147,6 +151,7 @@ impl JobIndex {
         if keys.planned {
             self.planned.insert(sluid);
         }
+        self.undecided.extend(keys.undecided.then_some(sluid));
         if keys.active {
             self.active.insert(sluid);
         }
@@ -188,6 +193,7 @@ impl JobIndex {
             take_out(&mut self.by_user, user, sluid);
         }
         self.startable.remove(&sluid);
+        self.undecided.remove(&sluid);
         self.active.remove(&sluid);
         if let Some(at) = keys.ended_ms {
             self.ended.remove(&(at, sluid));

@@ -158,6 +158,11 @@ impl JobTable {
         self.index.planned.iter().filter_map(|sluid| self.rows.get(sluid))
     }
 
+    /// Those of [`JobTable::startable`] that name alternatives, after the sluid `after`.
+    pub(crate) fn undecided_after(&self, after: u64) -> impl Iterator<Item = &Arc<Job>> {
+        self.index.undecided.range(after.saturating_add(1)..).filter_map(|sluid| self.rows.get(sluid))
+    }
+
     /// The number of records in [`JobTable::startable`].
     pub fn startable_count(&self) -> usize {
         self.index.startable.len()

@@ -162,7 +162,8 @@ impl Cluster {
         let version = self.meta.config_version;
         if version != 0 {
             let row = self.configs.get(&version).ok_or_else(|| meta_row(format!("no configuration {version}")))?;
-            let in_force = InForce::parse(version, &row.files.clone().unwrap_or_default());
+            let files = row.files.clone().unwrap_or_default();
+            let in_force = InForce::parse_changed(version, &files, &self.meta.power_exclusions);
             let (table, key) = (Table::Config, version.bytes());
             let in_force = in_force.map_err(|errors| RowError { table, key, why: errors.join("; ") })?;
             self.in_force = Some(Arc::new(in_force));

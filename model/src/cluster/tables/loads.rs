@@ -3,13 +3,16 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use muster_dialect::state::Reason;
+
 use crate::accounting::{AgeQueue, JobLoad, Loads, Owner, Usages};
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{Job, began_ms};
-use crate::policy::limit::LimitCheck;
+use crate::policy::Denial;
+use crate::policy::limit::{Demand, LimitCheck};
 use crate::policy::partition::UNLIMITED_S;
 use crate::policy::tres::allocated;
-use crate::resources::Tres;
+use crate::resources::{JobClass, Tres};
 
 /// A job, with its owner.
 pub(crate) type Counted = (Owner, JobLoad);
@@ -51,6 +54,18 @@ impl Cluster {
             charged_s: self.meta.usage_ms / 1_000,
             now_s: self.now_ms() / 1_000,
         }
+    }
+
+    /// The limit of their association or QOS because of which jobs of the class wait. `None`: no limit keeps them.
+    pub fn limit_reason(&self, class: &JobClass) -> Option<Reason> {
+        let check = self.limit_check();
+        let denial = |name: &String| {
+            let demand = Demand::least_granted(class, check.inventory.partitions.get(name)?, check.inventory);
+            check.may_start(&Owner::of(class, name), &demand).err()
+        };
+        // One partition without a denial is enough.
+        let denials: Option<Vec<Denial>> = class.partitions.iter().map(denial).collect();
+        denials.and_then(|denials| denials.first().copied()).map(Denial::reason)
     }
 
     /// What the groups have used whose usage is limited.

@@ -39,6 +39,7 @@ mod limit_marks;
 pub(crate) mod load;
 pub(crate) mod loads;
 pub(crate) mod node;
+mod past_blobs;
 mod periods;
 pub(crate) mod specs;
 pub(crate) mod step;

@@ -169,5 +169,6 @@ pub(crate) fn clear_reason(row: &mut NodeRow) {
     row.reason.clear();
     row.reason_uid = 0;
     row.reason_ms = 0;
+    row.resume_after = None;
     row.drain_auto.clear();
 }

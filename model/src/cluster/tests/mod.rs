@@ -7,6 +7,7 @@ mod allocations;
 mod arrays;
 mod audit;
 mod blobs;
+mod choices;
 mod cost;
 mod crontabs;
 mod current_rules;

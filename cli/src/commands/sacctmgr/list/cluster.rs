@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use muster_dialect::hostlist;
-use muster_dialect::tres::sorted_by_name;
-use muster_fields::Value;
+use muster_dialect::tres::{TresList, sorted_by_name};
 use muster_fields::records::AccountingLine;
+use muster_fields::{Value, json};
 use muster_proto::durable::{ClusterEvent, Series, record_row::About};
 use muster_proto::wire::ListRecords;
 
@@ -48,6 +48,11 @@ pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
             cells: cells(session)?,
             ..AccountingLine::default()
         });
+    }
+    if let Some(notation) = session.notation {
+        let all = TresList::parse(&resources(session)?.tres).unwrap_or_default().0;
+        let amounts: Vec<_> = all.iter().map(|(name, amount)| (name.to_string(), amount.cast_signed())).collect();
+        return session.print_data(notation, |out| json::clusters(out, &lines, &amounts));
     }
     let limits = if conditions.has(Key::WithoutLimits) { "" } else { FORMAT_OF_LIMITS };
     let federation = if conditions.has(Key::WithFederation) { FORMAT_OF_FEDERATION } else { "" };

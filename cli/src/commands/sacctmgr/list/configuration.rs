@@ -8,22 +8,27 @@ use super::super::stop::Stop;
 use super::super::word::Word;
 use crate::connect::{block_on, local, to_stdout, unexpected};
 
-const KEYS: [&str; 12] = [
+const KEYS: [&str; 13] = [
     "AccountingStorageBackupHost",
     "AccountingStorageHost",
     "AccountingStorageParameters",
     "AccountingStoragePass",
     "AccountingStoragePort",
     "AccountingStorageType",
-    "AccountingStorageUser",
     "AuthType",
     "MessageTimeout",
     "PrivateData",
+    "SlurmUser",
+    "SLURM_CONF",
     "SLURM_VERSION",
     "TrackWCKey",
 ];
 
 pub(super) fn list(session: &Session, _words: &[Word]) -> Result<(), Stop> {
+    if let Some(notation) = session.notation {
+        return session
+            .print_data(notation, |out| muster_fields::json::database_configuration(out, &session.site.config));
+    }
     let config = match block_on(session.reach()?.client.call(request::Body::ShowConfig(ShowConfig {}))) {
         Ok(reply::Body::Config(config)) => config,
         other => return Err(Stop::refused(&other.err().unwrap_or_else(unexpected), "")),

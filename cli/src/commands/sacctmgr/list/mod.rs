@@ -51,7 +51,8 @@ const LISTS: [(&str, usize, List); 17] = [
     ("wckeys", 1, other::wckeys),
 ];
 /// Those that have JSON.
-const AS_DATA: [&str; 4] = ["accounts", "associations", "qos", "users"];
+const AS_DATA: [&str; 9] =
+    ["accounts", "associations", "clusters", "configuration", "qos", "stats", "tres", "users", "wckeys"];
 
 const NO_ENTITY: &str = "No valid entity in list command\nInput line must include \"Account\", \"Association\", \
     \"Cluster\", \"Configuration\",\n\"Event\", \"Federation\", \"Problem\", \"QOS\", \"Resource\", \"Reservation\",\n\

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use muster_dialect::tres::TresName;
-use muster_fields::Value;
 use muster_fields::records::AccountingLine;
+use muster_fields::{Value, json};
 use muster_proto::durable::{AdminLevel, UserRow};
 
 use super::super::conditions::{Conditions, Key, Known};
@@ -39,7 +39,11 @@ pub(super) fn tres(session: &Session, words: &[Word]) -> Result<(), Stop> {
         let cells = vec![("Type", text(kind)), ("Name", text(name)), ("ID", Value::Number(id))];
         AccountingLine { cells, ..AccountingLine::default() }
     };
-    print(session, &conditions, "type,name%15,id", &tres.filter(is_meant).map(line).collect::<Vec<_>>())
+    let lines: Vec<_> = tres.filter(is_meant).map(line).collect();
+    match session.notation {
+        Some(notation) => session.print_data(notation, |out| json::tracked_tres(out, &lines)),
+        None => print(session, &conditions, "type,name%15,id", &lines),
+    }
 }
 
 pub(super) fn wckeys(session: &Session, words: &[Word]) -> Result<(), Stop> {
@@ -68,7 +72,11 @@ pub(super) fn wckeys(session: &Session, words: &[Word]) -> Result<(), Stop> {
         ],
         ..AccountingLine::default()
     };
-    print(session, &conditions, "wckey,cluster,user", &keys.map(line).collect::<Vec<_>>())
+    let lines: Vec<_> = keys.map(line).collect();
+    match session.notation {
+        Some(notation) => session.print_data(notation, |out| json::wckeys(out, &lines)),
+        None => print(session, &conditions, "wckey,cluster,user", &lines),
+    }
 }
 
 /// Accounts without users, and users without an account or without a uid.

@@ -21,6 +21,10 @@ pub(super) fn different(
         told("Priority", &row.priority.to_string(), &new.to_string());
         changed.priority = Some(new);
     }
+    if let Some(new) = wanted.comment.filter(|new| *new != row.comment) {
+        told("Comment", &row.comment, &new);
+        changed.comment = Some(new);
+    }
     for limit in wanted.limits.into_iter().filter(|limit| own(row, limit) != Some(limit.value)) {
         let old = own(row, &limit).map_or_else(|| "-1".to_owned(), |value| value.to_string());
         told(title(&limit), &old, &limit.value.to_string());

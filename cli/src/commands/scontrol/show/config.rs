@@ -1,10 +1,12 @@
 //! `scontrol show config`: every key with its effective value, of the version in force.
 
 use muster_dialect::conf::{self, Severity, show};
-use muster_proto::wire::{ConfigText, ShowConfig, reply, request};
+use muster_fields::json;
+use muster_proto::wire::{ConfigText, KeyValue, ShowConfig, reply, request};
 
-use super::super::{Control, ask, ping};
+use super::super::{Control, ask};
 use crate::connect::{Reach, Site, block_on, user_id};
+use crate::listing::Notation;
 use crate::request::version;
 
 pub(super) fn run(control: &Control) -> u8 {
@@ -16,13 +18,42 @@ pub(super) fn run(control: &Control) -> u8 {
         Ok(reach) => reach,
         Err(error) => return error.report(control.reporter),
     };
-    match block_on(page(control, &site, &reach)) {
-        Ok(page) => control.print(&page),
+    match block_on(read(control, &site, &reach)) {
+        Ok(InForce { config, runtime, told }) => {
+            let line = |line: &str| match line.split_once("= ").and_then(|(key, _)| Some((key, changed(key, &told)?))) {
+                Some((key, value)) => format!("{key}= {value}\n"),
+                None => line.to_owned(),
+            };
+            control.print(&show::page(&config, &runtime).split_inclusive('\n').map(line).collect::<String>())
+        }
         Err(why) => control.fail(&format!("slurm_load_ctl_conf error: {why}")),
     }
 }
 
-async fn page(control: &Control, site: &Site, reach: &Reach) -> Result<String, String> {
+/// With `--json` or `--yaml`.
+pub(in super::super) fn as_data(control: &Control, site: &Site, reach: &Reach, notation: Notation) -> u8 {
+    match block_on(read(control, site, reach)) {
+        Ok(InForce { config, runtime, told }) => {
+            let value = |(key, own): (String, String)| {
+                let known = told.iter().find(|it| it.key == key && key == "BOOT_TIME").map(|it| it.value.as_str());
+                let value = known.or(changed(&key, &told)).map_or(own, str::to_owned);
+                (key, value)
+            };
+            let rows: Vec<_> = show::show(&config, &runtime).into_iter().map(value).collect();
+            notation.print(reach, |out| json::configuration(out, &config, &rows))
+        }
+        Err(why) => control.fail(&format!("slurm_load_ctl_conf error: {why}")),
+    }
+}
+
+struct InForce {
+    config: conf::Config,
+    runtime: show::Runtime,
+    /// The rows as the controller has them.
+    told: Vec<KeyValue>,
+}
+
+async fn read(control: &Control, site: &Site, reach: &Reach) -> Result<InForce, String> {
     let text = match ask(reach, request::Body::ShowConfig(ShowConfig {})).await {
         Ok(reply::Body::Config(text)) => text,
         Ok(_) => return Err("Unexpected message received".to_owned()),
@@ -47,22 +78,21 @@ async fn page(control: &Control, site: &Site, reach: &Reach) -> Result<String, S
         next_job_id: told("NEXT_JOB_ID").parse().unwrap_or(0),
         slurm_user_uid: user_id(&config.slurm_user).ok(),
         slurmd_user_uid: user_id(&config.slurmd_user).ok(),
-        controllers: ping::all(site, reach).await.into_iter().map(|it| (it.name, it.is_up)).collect(),
+        controllers: crate::connect::ping_controllers(site, reach)
+            .await
+            .into_iter()
+            .map(|it| (it.name, it.is_up))
+            .collect(),
         pmix: false,
     };
-    Ok(show::page(&config, &runtime).split_inclusive('\n').map(|line| as_changed(line, &told)).collect())
+    Ok(InForce { config, runtime, told: keys })
 }
 
-/// The controller knows what `scontrol setdebug` and `setdebugflags` have changed.
-fn as_changed(line: &str, told: &impl Fn(&str) -> String) -> String {
-    match line.split_once("= ") {
-        Some((key, _))
-            if matches!(key.trim_end(), "SlurmctldDebug" | "DebugFlags") && !told(key.trim_end()).is_empty() =>
-        {
-            format!("{key}= {}\n", told(key.trim_end()))
-        }
-        _ => line.to_owned(),
-    }
+/// The controller knows what `scontrol` has changed.
+fn changed<'t>(key: &str, told: &'t [KeyValue]) -> Option<&'t str> {
+    let key = key.trim_end();
+    let may_change = matches!(key, "SlurmctldDebug" | "DebugFlags") || conf::POWER_EXCLUSIONS.contains(&key);
+    told.iter().find(|it| may_change && it.key == key).map(|it| it.value.as_str())
 }
 
 /// Whether this host's files are those in force.

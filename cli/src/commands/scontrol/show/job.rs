@@ -1,13 +1,12 @@
 //! `scontrol show job [ID]`.
 
 use muster_dialect::jobid::JobSpec;
-use muster_fields::records::Job;
 use muster_fields::request::target;
 use muster_fields::text::show_job;
 use muster_proto::wire::ListJobs;
 
 use super::super::Control;
-use crate::connect::block_on;
+use crate::connect::{block_on, pieces_to_stdout};
 
 pub(super) fn run(control: &Control, id: Option<&str>) -> u8 {
     let invalid = "slurm_load_jobs error: Invalid job id specified";
@@ -21,13 +20,15 @@ pub(super) fn run(control: &Control, id: Option<&str>) -> u8 {
         Err(code) => return code,
     };
     let question = ListJobs { targets: target.into_iter().collect(), ..ListJobs::default() };
-    match block_on(reach.client.jobs(question)) {
-        Ok(list) if list.jobs.is_empty() && id.is_some() => control.fail(invalid),
-        Ok(list) if list.jobs.is_empty() => control.print("No jobs in the system\n"),
-        Ok(list) => {
-            let jobs = Job::all(list.jobs, list.now_ms, &reach.cluster);
-            control.print(&jobs.iter().map(|job| show_job(job, &control.form)).collect::<String>())
+    let printed = block_on(reach.client.packed_jobs(question, &reach.cluster)).and_then(|packed| match id {
+        Some(_) if packed.is_empty() => Ok(control.fail(invalid)),
+        None if packed.is_empty() => Ok(control.print("No jobs in the system\n")),
+        _ => {
+            let mut failure = None;
+            let pages = packed.jobs(0..packed.len(), &mut failure).map(|job| show_job(&job, &control.form));
+            let code = u8::from(!pieces_to_stdout(pages));
+            failure.map_or(Ok(code), |why| Err(why.into()))
         }
-        Err(refusal) => control.fail(&format!("slurm_load_jobs error: {}", refusal.text)),
-    }
+    });
+    printed.unwrap_or_else(|refusal| control.fail(&format!("slurm_load_jobs error: {}", refusal.text)))
 }

@@ -1,5 +1,6 @@
 //! `scontrol show ENTITY [ID]`.
 
+mod assoc_mgr;
 mod config;
 mod job;
 mod node;
@@ -10,6 +11,8 @@ mod topology;
 
 use super::update::is_reservation;
 use super::{Control, hosts, is_this_host};
+
+pub(super) use config::as_data as config_as_data;
 
 /// Runs it with the words after `show`.
 pub(super) fn run(control: &Control, words: &[String]) -> u8 {
@@ -37,7 +40,8 @@ pub(super) fn run(control: &Control, words: &[String]) -> u8 {
         // Things that this version does not support, so there are none.
         "frontend" => control.print("No nodes in the system\n"),
         "burstbuffer" | "bbstat" | "dwstat" | "federation" => 0,
-        "assoc_mgr" | "topoconf" => control.fail(&format!("show {entity}: not supported by this version")),
+        "assoc_mgr" | "cache" => assoc_mgr::run(control, &words[1..]),
+        "topoconf" => control.fail(&format!("show {entity}: not supported by this version")),
         _ => control.fail(&format!("invalid entity:{word} for keyword:show")),
     }
 }
@@ -47,6 +51,7 @@ pub(super) fn in_full(word: &str) -> &str {
     // Each with the letters that it needs.
     let entities = [
         ("aliases", 2),
+        ("assoc_mgr", 2),
         ("burstbuffer", 2),
         ("config", 1),
         ("daemons", 1),
@@ -79,7 +84,7 @@ fn aliases(control: &Control, host: Option<&str>) -> u8 {
 fn daemons(control: &Control) -> String {
     let Ok(site) = control.site() else { return String::new() };
     let mut daemons = Vec::new();
-    if site.config.slurmctld_hosts.iter().any(|controller| is_this_host(&controller.name)) {
+    if site.config.slurmctld_hosts.iter().any(|it| is_this_host(&it.name) || is_this_host(&it.addr)) {
         daemons.push("slurmctld");
     }
     if site.config.nodes.iter().any(|node| is_this_host(&node.hostname)) {

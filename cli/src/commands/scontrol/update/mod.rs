@@ -3,6 +3,7 @@
 mod job;
 mod node;
 mod partition;
+mod power_exclusions;
 mod reservation;
 mod resize;
 mod step;
@@ -56,6 +57,9 @@ pub(super) fn run(control: &Control, words: &[String]) -> u8 {
     }
     if has(&["stepid", "step"]) {
         return step::run(control, &pairs);
+    }
+    if pairs.iter().any(|pair| power_exclusions::key_of(pair).is_some()) {
+        return power_exclusions::run(control, &pairs);
     }
     if has(&["frontendname"]) {
         return control.fail("update FrontendName: not supported by this version");

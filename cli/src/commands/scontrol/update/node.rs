@@ -10,8 +10,9 @@ use super::{Pair, unsupported};
 use crate::connect::block_on;
 
 /// The keys and states that may be shortened.
-const KEYS: [&str; 11] = [
+const KEYS: [&str; 12] = [
     "r[eason]",
+    "res[umeafter]",
     "w[eight]",
     "f[eatures]",
     "ava[ilablefeatures]",
@@ -38,6 +39,10 @@ pub(super) fn run(control: &Control, pairs: &[Pair]) -> u8 {
                 state_word = &pair.word;
             }
             "reason" => update.reason = value(),
+            "resumeafter" => match pair.value.parse().ok().or((pair.value == "-1").then_some(u32::MAX)) {
+                Some(after_s) => update.resume_after_s = Some(after_s),
+                None => return control.fail(&format!("scontrol: error: Invalid value {} for ResumeAfter", pair.word)),
+            },
             "weight" => match pair.value.parse() {
                 Ok(weight) => update.weight = Some(weight),
                 Err(_) => return invalid(control, pair),

@@ -9,7 +9,7 @@ use muster_proto::durable::{
 };
 
 use super::draft::Draft;
-use super::settings::{name, text};
+use super::settings::name;
 use crate::accounting::{Group, ROOT};
 use crate::cluster::command_result::Refusal;
 
@@ -36,8 +36,8 @@ impl Draft<'_> {
             }
             let above = if parent == ROOT { &account } else { &parent };
             self.accounting.put_account(AccountRow {
-                description: text(change.description.as_ref().unwrap_or(&account))?,
-                organization: text(change.organization.as_ref().unwrap_or(above))?,
+                description: self.text(change.description.as_ref().unwrap_or(&account))?,
+                organization: self.text(change.organization.as_ref().unwrap_or(above))?,
                 name: account.clone(),
                 coordinators: Vec::new(),
             });
@@ -106,10 +106,10 @@ impl Draft<'_> {
         }
         let mut row = (**known).clone();
         if let Some(description) = &change.description {
-            row.description = text(description)?;
+            row.description = self.text(description)?;
         }
         if let Some(organization) = &change.organization {
-            row.organization = text(organization)?;
+            row.organization = self.text(organization)?;
         }
         self.accounting.put_account(row);
         self.note_name(Kind::Account, account)

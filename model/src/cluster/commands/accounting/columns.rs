@@ -57,7 +57,8 @@ impl RowDescription {
             .number("shares", Some(row.shares))
             .number("priority", Some(row.priority))
             .text("qos", &row.qos.as_ref().map(signed).unwrap_or_default())
-            .text("def_qos", &row.default_qos);
+            .text("def_qos", &row.default_qos)
+            .text("comment", &row.comment);
         let name = format!("id_assoc={}", row.association);
         let named = Self::named("Associations", &name, columns, About::DeletedAssociation(row.clone()));
         Self { condition: name, account: row.account.clone(), user: row.user.clone(), ..named }

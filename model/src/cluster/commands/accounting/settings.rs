@@ -32,6 +32,10 @@ impl Draft<'_> {
         merge(&mut row.limits, &settings.limits);
         row.shares = settings.shares.unwrap_or(row.shares);
         row.priority = settings.priority.unwrap_or(row.priority);
+        if let Some(comment) = &settings.comment {
+            self.text(comment)?;
+            row.comment.clone_from(comment);
+        }
         if let Some(change) = &settings.qos {
             self.check_qos_names(change.add.iter().chain(&change.remove))?;
             change_names(&mut row.qos, change);
@@ -43,12 +47,24 @@ impl Draft<'_> {
         Ok(())
     }
 
-    /// The same for a QOS.
+    /// A description as it is stored.
+    pub(super) fn text(&self, text: &str) -> Result<String, Refusal> {
+        let why = match text.chars().find(|letter| letter.is_control()) {
+            Some(letter) if self.cluster.has_choices_level() => {
+                format!("a text has the control character '{}'", letter.escape_debug())
+            }
+            None if text.len() <= TEXT_BYTES_MAX => return Ok(text.to_lowercase()),
+            _ => format!("a text has more than {TEXT_BYTES_MAX} bytes"),
+        };
+        Err(Refusal::new(errno::SLURM_ERROR, why))
+    }
+
+    /// [`Draft::set_association`] for a QOS.
     pub(super) fn set_qos(&self, row: &mut QosRow, settings: &QosSettings) -> Result<(), Refusal> {
         check_limits(&settings.limits)?;
         merge(&mut row.limits, &settings.limits);
         if let Some(description) = &settings.description {
-            row.description = text(description)?;
+            row.description = self.text(description)?;
         }
         row.priority = settings.priority.unwrap_or(row.priority);
         if let Some(change) = &settings.flags {
@@ -61,7 +77,7 @@ impl Draft<'_> {
             row.preempt = names.into_iter().collect();
         }
         if let Some(mode) = &settings.preempt_mode {
-            row.preempt_mode = text(mode)?;
+            row.preempt_mode = self.text(mode)?;
         }
         row.grace_s = settings.grace_s.unwrap_or(row.grace_s);
         if let Some(exempt_s) = settings.preempt_exempt_s {
@@ -133,14 +149,6 @@ pub(super) fn name(text: &str) -> Result<String, Refusal> {
     let is_bad = |c: char| c.is_whitespace() || c.is_control() || ",:='\"|".contains(c);
     if text.is_empty() || text.len() > NAME_BYTES_MAX || text.contains(is_bad) {
         return Err(Refusal::new(errno::SLURM_ERROR, format!("Invalid name '{}'", text.escape_debug())));
-    }
-    Ok(text.to_lowercase())
-}
-
-/// A description as it is stored.
-pub(super) fn text(text: &str) -> Result<String, Refusal> {
-    if text.len() > TEXT_BYTES_MAX || text.contains(char::is_control) {
-        return Err(Refusal::new(errno::SLURM_ERROR, format!("a text has more than {TEXT_BYTES_MAX} bytes")));
     }
     Ok(text.to_lowercase())
 }

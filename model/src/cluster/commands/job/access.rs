@@ -12,6 +12,9 @@ use crate::placement::feasible::check_names;
 use crate::policy::{Denial, partition};
 use crate::resources::{JobClass, UNLIMITED};
 
+/// Partitions that a job passes by `Alternate`. They may form a circle.
+const ALTERNATES_MAX: usize = 64;
+
 impl Cluster {
     /// Brings node lists into canonical form, which names each node once.
     pub(crate) fn canonicalise(&self, request: &mut Request) -> Result<(), Refusal> {
@@ -45,12 +48,27 @@ impl Cluster {
         Ok(partitions)
     }
 
+    /// A job for a single partition that takes no jobs goes to its `Alternate`, or to the one of that.
+    pub(crate) fn follow_alternates(&self, spec: &mut JobSpec) {
+        let named = self.partitions.get(&spec.policy.partitions);
+        let first = named.or_else(|| self.partitions.default().filter(|_| spec.policy.partitions.is_empty()));
+        let Some(first) = first.filter(|it| self.has_choices_level() && !it.state.accepts_jobs()) else { return };
+        let chain = std::iter::successors(Some(first), |it| self.partitions.get(&it.alternate));
+        if let Some(open) = chain.take(ALTERNATES_MAX).find(|it| it.state.accepts_jobs()) {
+            spec.policy.partitions.clone_from(&open.name);
+        }
+    }
+
     /// Checks access, state and limits of each partition. Sets the job's time limit.
     pub(crate) fn check_partitions(&self, spec: &mut JobSpec, partitions: &[Arc<Partition>]) -> Result<(), Refusal> {
         let class = JobClass::of(spec);
         for rules in partitions {
             partition::admits_user(&class, rules)?;
             partition::takes_new_jobs(rules, spec.timing.immediate)?;
+            if self.has_choices_level() && rules.alloc_nodes.is_some() && !rules.lists_host(&spec.alloc_host) {
+                let why = format!("AllocNodes of the partition {} does not name {}", rules.name, spec.alloc_host);
+                return Err(Refusal::new(errno::ESLURM_ACCESS_DENIED, why));
+            }
         }
         if spec.timing.time_limit_s.is_none() {
             spec.timing.time_limit_s = partitions.first().map(|rules| partition::default_time_limit_s(rules));

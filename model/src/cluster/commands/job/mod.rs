@@ -2,6 +2,7 @@
 
 pub(crate) mod access;
 mod accounting;
+mod alternatives;
 pub(crate) mod cancel;
 mod crontab;
 mod het;

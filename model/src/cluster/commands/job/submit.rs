@@ -27,7 +27,11 @@ impl Cluster {
         spec.defaults = self.has_current_rules().then(|| defaults(&spec));
         self.complete_request(&mut spec)?;
         self.choose_reserved_partition(&mut spec);
+        self.follow_alternates(&mut spec);
         let partitions = self.choose_partitions(&mut spec)?;
+        spec.alternatives = None;
+        self.take_license_list(&mut spec)?;
+        self.take_qos_list(&mut spec, &partitions)?;
         self.complete_accounting(&mut spec, &partitions)?;
         self.check_reservations(&spec)?;
         if let Some((config, first)) = self.config().zip(partitions.first()) {
@@ -90,7 +94,8 @@ impl Cluster {
         let request = &mut spec.request;
         request.min_nodes = request.min_nodes.max(1);
         request.cpus_per_task = request.cpus_per_task.max(1);
-        if request.max_nodes != 0 && request.max_nodes < request.min_nodes {
+        let is_ascending = request.options().node_counts.is_sorted();
+        if (request.max_nodes != 0 && request.max_nodes < request.min_nodes) || !is_ascending {
             return Err(errno::ESLURM_INVALID_NODE_COUNT.into());
         }
         if request.ntasks == 0 {

@@ -8,6 +8,7 @@ use muster_proto::durable::{
     Answer, Defaults, HoldKind, JobField, JobRow, JobSpec, JobTarget, Origin, Timing, UpdateJob, command::Body,
 };
 
+use super::alternatives::forget_lists;
 use super::update_fields::{Changes, Until};
 use crate::cluster::bounds;
 use crate::cluster::budget::Budget;
@@ -59,8 +60,7 @@ impl Cluster {
             }
             // Records of one array usually share their spec: it is checked once.
             if !checked.as_ref().is_some_and(|(checked, _)| Arc::ptr_eq(checked, &job.interned)) {
-                let mut spec = job.spec().clone();
-                changes.apply(&mut spec);
+                let spec = self.changed_spec(&job, changes)?;
                 check_timing(changes, &spec.timing, self.now_ms())?;
                 self.check_changed_request(job.request(), &spec)?;
                 let more = prost::Message::encoded_len(&spec).saturating_sub(prost::Message::encoded_len(job.spec()));
@@ -76,6 +76,13 @@ impl Cluster {
             self.store_work(origin, Body::UpdateJob(command.clone()), from)?;
         }
         Ok(Answer { count: targets.len() as u32, ..done() })
+    }
+
+    fn changed_spec(&self, job: &Job, changes: &Changes<'_>) -> Result<JobSpec, Refusal> {
+        let mut spec = job.spec().clone();
+        changes.apply(&mut spec);
+        forget_lists(&mut spec, changes);
+        self.take_license_list(&mut spec).map(|()| spec)
     }
 
     /// Checks the new values as far as they do not depend on a record, and resolves their names: once for all records.
@@ -174,6 +181,7 @@ impl Cluster {
             return Ok(());
         }
         let partitions = self.choose_partitions(spec)?;
+        self.take_qos_list(spec, &partitions)?;
         self.complete_accounting(spec, &partitions)?;
         self.check_reservations(spec)?;
         self.check_account_limits(spec, job.pending_task_count().max(1), &owner_of(job).groups(&self.accounting))?;
@@ -182,8 +190,7 @@ impl Cluster {
 
     fn carry_out_update(&mut self, origin: &Origin, changes: &Changes<'_>, sluid: u64) -> Result<(), Refusal> {
         let Some(job) = self.jobs.get(sluid).cloned() else { return Ok(()) };
-        let mut spec = job.spec().clone();
-        changes.apply(&mut spec);
+        let mut spec = self.changed_spec(&job, changes)?;
         bounds::check(bounds::JOB, &spec)?;
         self.check_changed_policy(changes, &job, &mut spec)?;
         spec.defaults.iter_mut().for_each(|defaults| forget_defaults(defaults, changes));

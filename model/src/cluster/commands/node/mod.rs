@@ -6,6 +6,7 @@ mod power;
 pub(crate) mod proof;
 mod reboot;
 pub(crate) mod register;
+mod resume;
 mod succession;
 pub(crate) mod update;
 pub(crate) mod witnesses;

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use muster_dialect::state::NodeUpdate;
 use muster_dialect::{errno, hostlist};
 use muster_proto::durable::power::{Request, State};
-use muster_proto::durable::{NodeBase, Origin, PartitionRow, UpdateNode, UpdatePartition};
+use muster_proto::durable::{NodeBase, Origin, PartitionRow, ResumeAfter, UpdateNode, UpdatePartition};
 
 use crate::cluster::command_result::{CommandResult, Refusal, done, require_admin};
 use crate::cluster::lifecycle::reboot::{forget_reboot, is_rebooting};
@@ -28,6 +28,10 @@ impl Cluster {
         let has_reason = command.reason.as_ref().is_some_and(|reason| !reason.is_empty());
         if wish.is_some_and(NodeUpdate::needs_reason) && !has_reason {
             let text = "You must specify a reason when DOWNING or DRAINING a node. Request denied";
+            return Err(Refusal::new(errno::ESLURM_INVALID_NODE_STATE, text));
+        }
+        if command.resume_after_s.is_some() && !matches!(wish, Some(NodeUpdate::Down | NodeUpdate::Drain)) {
+            let text = "You can only specify a resume time when DOWNING or DRAINING a node. Request denied";
             return Err(Refusal::new(errno::ESLURM_INVALID_NODE_STATE, text));
         }
         let addresses = one_for_each("NodeAddr", command.address.as_deref(), indexes.len())?;
@@ -70,7 +74,7 @@ impl Cluster {
     }
 
     /// Checks that the node's current state allows the change.
-    fn check_wish(&self, index: u32, wish: Option<NodeUpdate>) -> Result<(), Refusal> {
+    pub(super) fn check_wish(&self, index: u32, wish: Option<NodeUpdate>) -> Result<(), Refusal> {
         let Some(node) = self.nodes.get(index) else { return Ok(()) };
         let (row, down) = (&node.row, node.row.base() == NodeBase::Down);
         let goes_off = node.power().state() == State::PoweringDown || node.power().request() == Request::Down;
@@ -95,7 +99,11 @@ impl Cluster {
                 row.base() != NodeBase::Future
             }
         };
-        if allowed { Ok(()) } else { Err(errno::ESLURM_INVALID_NODE_STATE.into()) }
+        let error = match self.has_choices_level() {
+            true => errno::ESLURM_INVALID_NODE_STATE_TRANSITION,
+            false => errno::ESLURM_INVALID_NODE_STATE,
+        };
+        if allowed { Ok(()) } else { Err(error.into()) }
     }
 
     /// `names`: its new `NodeAddr` and `NodeHostname`.
@@ -107,6 +115,9 @@ impl Cluster {
                 row.reason_uid = origin.uid;
                 row.reason_ms = now;
                 row.drain_auto.clear();
+            }
+            if let Some(after_s) = command.resume_after_s {
+                row.resume_after = (after_s != u32::MAX).then_some(ResumeAfter { since_ms: now, after_s });
             }
             row.weight = command.weight.or(row.weight);
             for (new, field) in [
@@ -125,7 +136,7 @@ impl Cluster {
         });
     }
 
-    fn grant_wish(&mut self, index: u32, wish: Option<NodeUpdate>) {
+    pub(super) fn grant_wish(&mut self, index: u32, wish: Option<NodeUpdate>) {
         self.edit_node(index, |row| match wish {
             Some(NodeUpdate::Drain) => {
                 (row.drain, row.fail) = (true, false);
@@ -179,7 +190,8 @@ impl Cluster {
             return Err(errno::ESLURM_PARTITION_IN_USE.into());
         }
         let mut changed = known.map_or_else(|| Partition::empty(&command.name, 0), |partition| (*partition).clone());
-        changed.lay_over(&command.keys, self.nodes.indexes()).map_err(|(error, text)| Refusal::new(error, text))?;
+        let known = changed.lay_over(&command.keys, self.nodes.indexes(), self.has_choices_level());
+        known.map_err(|(error, text)| Refusal::new(error, text))?;
         let mut keys = command.keys.clone();
         // What is stored is the result of `Nodes+=` and `Nodes-=`.
         if keys.remove("Nodes+").or(keys.remove("Nodes-")).is_some() {

@@ -4,6 +4,7 @@ pub(crate) mod configure;
 pub(crate) mod generation;
 mod join_tokens;
 mod logging;
+mod power_exclusions;
 pub(crate) mod replicas;
 pub(crate) mod requests;
 mod reset;

@@ -25,7 +25,8 @@ impl Cluster {
             }
         }
         let nodes = nodes.iter().map(|(pairs, names)| format!("NodeName={}{pairs}", hostlist::fold(names)));
-        nodes.chain(self.partitions.changes().filter_map(|row| self.partition_change(row))).collect()
+        let keys = self.meta.power_exclusions.iter().map(|(key, value)| format!("{key}={value}"));
+        keys.chain(nodes).chain(self.partitions.changes().filter_map(|row| self.partition_change(row))).collect()
     }
 
     fn partition_change(&self, row: &PartitionRow) -> Option<String> {
@@ -49,6 +50,7 @@ impl Cluster {
             self.edit_node(index, |row| (row.weight, row.features, row.active_features) = (None, None, None));
         }
         self.reset_logging();
+        self.reset_power_exclusions();
         self.reset_partitions();
         self.trigger_reconfig();
         self.events.push(Event::ScheduleAgain);

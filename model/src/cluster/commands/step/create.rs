@@ -122,8 +122,27 @@ impl Cluster {
         }
         let all = planning.rooms.entry(spec.overlap).or_insert_with(|| self.rooms(job, attempt, spec.overlap));
         let rooms = Self::usable_rooms(all, &spec, &wanted, &excluded)?;
-        let nodes = lay_out(job, &mut spec, &rooms, !wanted.is_empty(), self.inventory().select)?;
+        let select = self.inventory().select;
+        let mut nodes = lay_out(job, &mut spec, &rooms, !wanted.is_empty(), select)?;
+        if self.has_choices_level() && !wanted.is_empty() && !is_arbitrary(&spec.distribution) {
+            // `--nodelist` chooses nodes, and does not order them.
+            let chosen: BTreeSet<u32> = nodes.iter().map(|it| it.node).collect();
+            let rooms: Vec<Room> = all.iter().filter(|it| chosen.contains(&it.allocation.node)).cloned().collect();
+            nodes = lay_out(job, &mut spec, &rooms, true, select).unwrap_or(nodes);
+        }
+        self.check_tasks_per_node(&nodes)?;
         Ok(StepRecord { spec: Some(spec), nodes, user: job.spec().identity.uid, progress: None })
+    }
+
+    /// `MaxTasksPerNode`, if the site has set it.
+    fn check_tasks_per_node(&self, nodes: &[StepNode]) -> Result<(), Refusal> {
+        let conf = self.config().map(|config| &config.conf).filter(|_| self.has_choices_level());
+        match conf.filter(|conf| conf.setting("MaxTasksPerNode").is_some()).map(|conf| conf.max_tasks_per_node) {
+            Some(most) if nodes.iter().any(|node| node.tasks > most) => {
+                Err(Refusal::new(errno::ESLURM_BAD_TASK_COUNT, format!("MaxTasksPerNode is {most}")))
+            }
+            _ => Ok(()),
+        }
     }
 
     fn number_step(&self, job: &Job, asked: u32, planned: u32) -> Result<u32, Refusal> {

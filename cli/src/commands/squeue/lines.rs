@@ -1,0 +1,77 @@
+//! Filters, sorts and prints the jobs of an answer. Only one of them is decoded at a time.
+
+use muster_fields::json;
+use muster_fields::records::{Job, PackedJobs};
+use muster_fields::text::{FieldPrinter, Listing, Sorted};
+
+use super::query::ListQuery;
+use crate::connect::{Reach, Refusal, pieces_to_stdout};
+use crate::listing::Notation;
+
+pub(super) struct Lines<'a> {
+    pub(super) packed: PackedJobs,
+    pub(super) query: &'a ListQuery,
+    pub(super) listing: &'a Listing<Job>,
+    pub(super) expands_patterns: bool,
+}
+
+/// The place of a job in the answer, and of one of its partitions.
+type Place = [u32; 2];
+
+impl Lines<'_> {
+    pub(super) fn print(&self, printer: &FieldPrinter) -> Result<u8, Refusal> {
+        let mut line = String::new();
+        let mut sorted = self.sorted(|job, _, kept| {
+            line.clear();
+            self.listing.add_line(&mut line, job, printer);
+            kept.extend_from_slice(line.as_bytes());
+        })?;
+        let top = self.listing.top(printer);
+        Ok(u8::from(!pieces_to_stdout([top.as_bytes()].into_iter().chain(sorted.in_order()))))
+    }
+
+    /// The JSON of a job is long, so the job is decoded again when it is its turn.
+    pub(super) fn print_data(&self, reach: &Reach, notation: Notation) -> Result<u8, Refusal> {
+        let mut sorted = self.sorted(|_, place, kept| kept.extend(place.map(u32::to_ne_bytes).as_flattened()))?;
+        let jobs = sorted.in_order().filter_map(|kept| {
+            let [at, part] = [kept.first_chunk()?, kept.last_chunk()?].map(|it| u32::from_ne_bytes(*it) as usize);
+            let job = self.job(at).ok()?;
+            if self.query.by_partition { job.by_partition().into_iter().nth(part) } else { Some(job) }
+        });
+        Ok(match self.query.is_only_state {
+            true => notation.print(reach, |out| json::job_states(out, jobs)),
+            false => notation.print(reach, |out| json::jobs(out, jobs, self.packed.now_ms)),
+        })
+    }
+
+    /// `keep` writes what is needed of a job to print it.
+    fn sorted(&self, mut keep: impl FnMut(&Job, Place, &mut Vec<u8>)) -> Result<Sorted, Refusal> {
+        let (mut sorted, mut kept) = (Sorted::default(), Vec::new());
+        let mut add = |job: &Job, place: Place| {
+            if self.query.filter.takes(job) {
+                kept.clear();
+                keep(job, place, &mut kept);
+                sorted.push(|key| self.add_key(key, job), &kept);
+            }
+        };
+        for at in 0..self.packed.len() {
+            let job = self.job(at)?;
+            match self.query.by_partition {
+                true => job.by_partition().iter().zip(0..).for_each(|(job, part)| add(job, [at as u32, part])),
+                false => add(&job, [at as u32, 0]),
+            }
+        }
+        Ok(sorted)
+    }
+
+    fn add_key(&self, key: &mut Vec<u8>, job: &Job) {
+        self.listing.add_sort_key(key, job);
+        key.extend_from_slice(&job.order().to_be_bytes());
+    }
+
+    fn job(&self, at: usize) -> Result<Job, Refusal> {
+        let mut job = self.packed.get(at)?;
+        job.expands_patterns = self.expands_patterns;
+        Ok(job)
+    }
+}
