@@ -43,7 +43,7 @@ run_lines() {
     run muster "${words[@]}"
     [[ ! ${ERR,,} =~ $misunderstood ]] || wrong "muster $line is not understood: $ERR"
     echo "exit muster $line: $RC" >>facts
-    [[ $line != *--json* ]] || jq -r 'paths | map(strings) | select(length > 0) | join(".")' <<<"$OUT" | fact "json muster ${line%% --*}:"
+    [[ $line != *--json* || $line == version* ]] || jq -r 'paths | map(strings) | select(length > 0) | join(".")' <<<"$OUT" | fact "json muster ${line%% --*}:"
   done
 }
 
@@ -70,6 +70,7 @@ printf '%s\n' 'User|Account|Submit|ElapsedRaw|NCPUS' 'alice|physics|2026-12-01T1
 # A line may need what an earlier one has done. Each is a part of a fact, so a new option gets a new line.
 run_lines <<'LINES'
 version
+version --json
 links bin
 dev --dir missing/dir --controllers 3 --nodes 2
 manuals manuals

@@ -3,19 +3,27 @@
 use muster_channel::CallError;
 use muster_dialect::date;
 use muster_dialect::errno::SlurmError;
-use muster_dialect::jobid::JobSpec;
 use muster_dialect::printable::printable;
 use muster_fields::request::target;
 use muster_proto::durable::AuditRow;
 use muster_proto::wire::{ListAudit, reply, request};
 use serde_json::json;
 
+use super::command_line::{Arguments, JSON, Subcommand, valued};
+use super::filter::{jobs, users};
 use super::table::aligned;
 use super::{REPORTER, print, told, with_site};
-use crate::connect::{Reach, Refusal, block_on, local, now_ms, unexpected, user_id, zone};
+use crate::connect::{Reach, Refusal, block_on, local, now_ms, unexpected, zone};
 
-pub(super) const USAGE: &str =
-    "usage: muster audit [--user NAME[,NAME]] [--job ID[,ID]] [--since TIME] [--until TIME] [--limit N|all] [--json]";
+pub(super) const SUBCOMMANDS: &[Subcommand] =
+    &[Subcommand::new("audit", run).about("", "who changed what, when, and from which host").options(&[
+        valued("user", "NAMES", "only what these users did"),
+        valued("job", "IDS", "only what was done to these jobs"),
+        valued("since", "TIME", "as sacct takes it, such as 2026-12-24T18:00 or now-2hours"),
+        valued("until", "TIME", "the end of the period"),
+        valued("limit", "N|all", "only the newest entries: 100 by default, all with --since"),
+        JSON,
+    ])];
 
 /// Entries that are shown without `--limit` and `--since`.
 const LIMIT: usize = 100;
@@ -26,8 +34,9 @@ struct Query {
     limit: usize,
 }
 
-pub(super) fn run(words: &[&str], json: bool) -> u8 {
-    let query = match read(words, now_ms()) {
+fn run(arguments: &Arguments<'_>) -> u8 {
+    let json = arguments.json();
+    let query = match read(arguments, now_ms()) {
         Ok(query) => query,
         Err(why) => return told(&why),
     };
@@ -45,28 +54,16 @@ pub(super) fn run(words: &[&str], json: bool) -> u8 {
     })
 }
 
-fn read(words: &[&str], now_ms: u64) -> Result<Query, String> {
-    let (mut filter, mut limit) = (ListAudit::default(), None);
-    let mut words = words.iter().copied();
-    while let Some(word) = words.next() {
-        let (name, joined) = word.split_once('=').map_or((word, None), |(name, value)| (name, Some(value)));
-        let mut value = || joined.or_else(|| words.next()).ok_or(format!("{name}: a value is missing\n{USAGE}"));
-        match name {
-            "--since" => filter.start_ms = time_ms(name, value()?, now_ms)?,
-            "--until" => filter.end_ms = time_ms(name, value()?, now_ms)?.saturating_add(999),
-            "--job" => {
-                let ids = JobSpec::parse_list(value()?).map_err(|_| "--job: not a job id".to_owned())?;
-                filter.jobs.extend(ids.iter().map(|id| target(id).job_id));
-            }
-            "--user" => {
-                for name in value()?.split(',') {
-                    filter.users.push(user_id(name).map_err(|_| format!("--user: no such user: {name}"))?);
-                }
-            }
-            "--limit" => limit = Some(count(value()?)?),
-            _ => return Err(format!("unknown word {word}\n{USAGE}")),
-        }
+fn read(arguments: &Arguments<'_>, now_ms: u64) -> Result<Query, String> {
+    let mut filter = ListAudit { users: users(arguments)?, ..ListAudit::default() };
+    filter.jobs = jobs(arguments)?.iter().map(|id| target(id).job_id).collect();
+    if let Some(text) = arguments.value("since") {
+        filter.start_ms = time_ms("--since", text, now_ms)?;
     }
+    if let Some(text) = arguments.value("until") {
+        filter.end_ms = time_ms("--until", text, now_ms)?.saturating_add(999);
+    }
+    let limit = arguments.value("limit").map(count).transpose()?;
     Ok(Query { limit: limit.unwrap_or(if filter.start_ms == 0 { LIMIT } else { usize::MAX }), filter })
 }
 
@@ -140,6 +137,10 @@ mod tests {
     use super::*;
 
     const NOW_MS: u64 = 1_800_000_000_000;
+
+    fn read(words: &[&str], now_ms: u64) -> Result<Query, String> {
+        super::read(&Arguments::read(&[&["audit"], words].concat())?, now_ms)
+    }
 
     #[test]
     fn words_say_which_entries_are_shown() {

@@ -9,43 +9,38 @@ use muster_fields::records::{Job, Node};
 use muster_proto::durable::{NodePhase, UpdateNode};
 use muster_proto::wire::{ListJobs, ListNodes, reply, request};
 
+use super::command_line::{Arguments, Subcommand, flag, valued};
 use super::table::aligned;
 use super::{REPORTER, print, told, with_site};
 use crate::connect::{Reach, Refusal, block_on, local, unexpected};
 
-const USAGE: &str = "usage: muster drain NODES|ALL [--why TEXT] [--wait]";
+pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("drain", run)
+    .about("NODES|ALL", "give nodes no new jobs, and show the jobs that they still have")
+    .options(&[
+        valued("why", "TEXT", "the reason of the nodes. Without it, they keep the one that they have"),
+        flag("wait", "return when no job is left"),
+    ])];
+
 /// The reason of nodes that have none, without `--why`.
 const REASON_DEFAULT: &str = "muster drain";
 /// Between two looks at the nodes.
 const PAUSE: Duration = Duration::from_secs(2);
 
-#[derive(Debug, Default, PartialEq, Eq)]
 struct Wish<'a> {
     nodes: &'a str,
     why: Option<&'a str>,
     waits: bool,
 }
 
-pub(super) fn run(words: &[&str]) -> u8 {
-    let Some(wish) = read(words) else { return told(USAGE) };
+fn run(arguments: &Arguments<'_>) -> u8 {
+    let wish = Wish { nodes: arguments.operand(), why: arguments.value("why"), waits: arguments.has("wait") };
+    if wish.nodes.is_empty() || wish.why.is_some_and(|why| why.trim().is_empty()) {
+        return told("the nodes and the reason cannot be empty");
+    }
     with_site(|_, reach| match block_on(drain(reach, &wish)) {
         Ok(code) => code,
         Err(refusal) => refusal.report(REPORTER, &format!("{}: {}", wish.nodes, refusal.text)),
     })
-}
-
-fn read<'a>(words: &[&'a str]) -> Option<Wish<'a>> {
-    let (mut wish, mut words) = (Wish::default(), words.iter().copied());
-    while let Some(word) = words.next() {
-        match word {
-            "--wait" => wish.waits = true,
-            "--why" => wish.why = Some(words.next()?),
-            _ if word.starts_with("--why=") => wish.why = word.strip_prefix("--why="),
-            _ if word.starts_with('-') || !wish.nodes.is_empty() => return None,
-            _ => wish.nodes = word,
-        }
-    }
-    (!wish.nodes.is_empty() && wish.why.is_none_or(|why| !why.trim().is_empty())).then_some(wish)
 }
 
 async fn drain(reach: &Reach, wish: &Wish<'_>) -> Result<u8, Refusal> {
@@ -172,19 +167,4 @@ fn summary(jobs: &[Tenant]) -> String {
         _ => format!("no end is known for {}", count(jobs.iter().filter(|job| job.end_ms.is_err()).count(), "job")),
     };
     format!("{} of {} left; {end}", count(jobs.len(), "job"), count(users.len(), "user"))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn options_stand_anywhere_and_a_reason_is_not_empty() {
-        let wish = Some(Wish { nodes: "n[1-2]", why: Some("disk"), waits: true });
-        assert_eq!(read(&["--wait", "n[1-2]", "--why", "disk"]), wish);
-        assert_eq!(read(&["--why=disk", "n[1-2]", "--wait"]), wish);
-        for wrong in [&[][..], &["n1", "n2"], &["n1", "--why"], &["n1", "--why="], &["n1", "--now"]] {
-            assert_eq!(read(wrong), None);
-        }
-    }
 }

@@ -2,18 +2,24 @@
 
 use muster_proto::wire::{ErasedUser, PurgeHistory};
 
+use super::command_line::{Arguments, Subcommand, flag, valued};
 use super::{REPORTER, print, told, with_site};
 use crate::connect::{Refusal, user_id};
 use crate::request::purge::purge;
 
-pub(super) fn run(words: &[&str]) -> u8 {
-    let is_sure = words.contains(&"--yes");
-    let words: Vec<&str> = words.iter().copied().filter(|word| *word != "--yes").collect();
-    let (name, uid) = match words[..] {
-        [name] if name.parse::<u32>().is_ok() => return told("give the name of the user, and the number with --uid"),
-        [name] if !name.starts_with('-') => (name, user_id(name).ok()),
-        [name, "--uid", uid] | ["--uid", uid, name] if uid.parse::<u32>().is_ok() => (name, uid.parse().ok()),
-        _ => return told("usage: muster erase-user NAME [--uid UID] --yes"),
+pub(super) const SUBCOMMANDS: &[Subcommand] =
+    &[Subcommand::new("erase-user", run).about("NAME", "delete what the history has about a user").options(&[
+        valued("uid", "UID", "the number of a user whom this host no longer knows"),
+        flag("yes", "do it. It cannot be undone"),
+    ])];
+
+fn run(arguments: &Arguments<'_>) -> u8 {
+    let (name, is_sure) = (arguments.operand(), arguments.has("yes"));
+    let uid = match arguments.value("uid").map(str::parse::<u32>) {
+        Some(Ok(uid)) => Some(uid),
+        Some(Err(_)) => return told("--uid takes a number"),
+        None if name.parse::<u32>().is_ok() => return told("give the name of the user, and the number with --uid"),
+        None => user_id(name).ok(),
     };
     let Some(uid) = uid else { return told(&format!("this host knows no user {name}: give --uid")) };
     if !is_sure {

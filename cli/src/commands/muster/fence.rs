@@ -1,8 +1,10 @@
 //! `muster fence`: switch a node off from outside, so that what it ran is known to be dead; and what was done so far.
 
+use muster_dialect::options::Opt;
 use muster_proto::durable::{CancelFence, RequestFence};
 use muster_proto::wire::{ListFences, PlanFence, reply, request};
 
+use super::command_line::{Arguments, JSON, Subcommand, flag, valued};
 use super::fence_text::{as_json, as_text, plan_text};
 use super::{REPORTER, print, told, with_site};
 use crate::connect::{Refusal, block_on};
@@ -10,62 +12,45 @@ use crate::connect::{Refusal, block_on};
 /// Longest reason that is kept, bytes.
 const WHY_BYTES_MAX: usize = 1024;
 
-const USAGE: &str =
-    "usage: muster fence NODE [--why TEXT] [--force] [--dry-run] | cancel NODE [--why TEXT] | list | history";
+const WHY: Opt = valued("why", "TEXT", "the reason, for the history");
 
-/// The arguments of `muster fence`.
-#[derive(Debug, Default, PartialEq, Eq)]
-struct FenceCommand {
-    names: Vec<String>,
-    why: String,
-    force: bool,
-    dry_run: bool,
-}
+pub(super) const SUBCOMMANDS: &[Subcommand] = &[
+    Subcommand::new("fence", |it| with_reason(it, fence))
+        .about("NODE", "switch a DOWN node off by its fence agents")
+        .options(&[
+            WHY,
+            flag("force", "ignore the guard against a storm of fence operations"),
+            flag("dry-run", "say what would be done, and ask the devices for the state of the power"),
+        ]),
+    Subcommand::new("fence cancel", |it| with_reason(it, cancel))
+        .about("NODE", "call a fence operation off")
+        .options(&[WHY]),
+    Subcommand::new("fence list", |it| list(false, it.json()))
+        .about("", "open fence operations, and which nodes keep a lease")
+        .options(&[JSON]),
+    Subcommand::new("fence history", |it| list(true, it.json())).about("", "all fence operations").options(&[JSON]),
+];
 
-pub(super) fn run(words: &[&str], json: bool) -> u8 {
-    let command = match read(words) {
-        Ok(command) => command,
-        Err(why) => return told(&why),
-    };
-    let names: Vec<&str> = command.names.iter().map(String::as_str).collect();
-    match (names.as_slice(), command.dry_run) {
-        (["list" | "history"], _) if words.len() > 1 => told(USAGE),
-        (["cancel", _], _) if command.force => told(USAGE),
-        (["list"], _) => list(false, json),
-        (["history"], _) => list(true, json),
-        (["cancel", name], false) => change(
-            request::Body::CancelFence(CancelFence { name: (*name).to_owned(), why: command.why }),
-            &format!("the fence operation of {name} is called off"),
-            name,
-        ),
-        ([name], true) => plan(name, command.force),
-        ([name], false) => {
-            let name_of = (*name).to_owned();
-            let why = if command.why.is_empty() { "by an operator".to_owned() } else { command.why };
-            let body = RequestFence { name: name_of, why, force: command.force, epoch: 0 };
-            change(request::Body::RequestFence(body), "", name)
-        }
-        _ => told(USAGE),
+fn with_reason(arguments: &Arguments<'_>, work: fn(&Arguments<'_>, &str) -> u8) -> u8 {
+    match arguments.value("why").unwrap_or_default() {
+        why if why.len() > WHY_BYTES_MAX => told(&format!("--why: {WHY_BYTES_MAX} bytes at most")),
+        why => work(arguments, why),
     }
 }
 
-fn read(words: &[&str]) -> Result<FenceCommand, String> {
-    let mut command = FenceCommand::default();
-    let mut words = words.iter();
-    while let Some(word) = words.next() {
-        match *word {
-            "--force" => command.force = true,
-            "--dry-run" => command.dry_run = true,
-            "--why" => command.why = (*words.next().ok_or("--why: TEXT is missing")?).to_owned(),
-            word if word.starts_with("--why=") => command.why = word["--why=".len()..].to_owned(),
-            word if word.starts_with('-') => return Err(format!("unknown option {word}\n{USAGE}")),
-            name => command.names.push(name.to_owned()),
-        }
+fn fence(arguments: &Arguments<'_>, why: &str) -> u8 {
+    let (name, force) = (arguments.operand(), arguments.has("force"));
+    if arguments.has("dry-run") {
+        return plan(name, force);
     }
-    if command.why.len() > WHY_BYTES_MAX {
-        return Err(format!("--why: {WHY_BYTES_MAX} bytes at most"));
-    }
-    Ok(command)
+    let why = if why.is_empty() { "by an operator" } else { why }.to_owned();
+    change(request::Body::RequestFence(RequestFence { name: name.to_owned(), why, force, epoch: 0 }), "", name)
+}
+
+fn cancel(arguments: &Arguments<'_>, why: &str) -> u8 {
+    let name = arguments.operand();
+    let body = request::Body::CancelFence(CancelFence { name: name.to_owned(), why: why.to_owned() });
+    change(body, &format!("the fence operation of {name} is called off"), name)
 }
 
 /// `otherwise`: the message if the cluster sends none.
@@ -108,18 +93,4 @@ fn plan(name: &str, force: bool) -> u8 {
             }
         }
     })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn words_are_read_in_any_order() {
-        let command = read(&["--dry-run", "n1", "--why=it burns", "--force"]).unwrap();
-        let wanted = FenceCommand { names: vec!["n1".into()], why: "it burns".into(), force: true, dry_run: true };
-        assert_eq!(command, wanted);
-        assert!(read(&["n1", "--why"]).is_err());
-        assert!(read(&["n1", "--now"]).unwrap_err().starts_with("unknown option --now"));
-    }
 }

@@ -6,8 +6,9 @@ use muster_channel::ClientOptions;
 use muster_proto::durable::{ConfigFile, ConfigFiles};
 use muster_proto::wire::{InitCluster, ListReplicas, Ping, Pong, reply, request};
 
+use super::command_line::{Arguments, Subcommand, flag, valued};
 use super::joining::founder;
-use super::{REPORTER, print, told};
+use super::{REPORTER, print, told, with_configuration};
 use crate::connect::{Client, ONE_TRY, Reach, Refusal, Site, block_on, host_name};
 
 /// How long a founded cluster may take until a leader serves.
@@ -16,24 +17,19 @@ const LEADER_WITHIN: Duration = Duration::from_secs(30);
 const FOUND_WITHIN: Duration = Duration::from_secs(30);
 const PAUSE: Duration = Duration::from_millis(100);
 
-pub(super) const USAGE: &str = "\
-Usage: muster init [--name NAME] [--prepare]
+pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("init", |it| with_configuration(|site| run(site, it)))
+    .about("", "found the cluster that slurm.conf describes, and print its join lines")
+    .options(&[
+        valued("name", "NAME", "the SlurmctldHost of this host, if that is not found by the host's name"),
+        flag("prepare", "without the unit: only make the authority. Then start muster-controller, and run muster init"),
+    ])
+    .details(
+        "\
+Where muster-controller.service is installed, it first makes the cluster's certificate authority and starts the unit.",
+    )];
 
-Founds the cluster that slurm.conf describes. Where muster-controller.service is installed, it first makes the cluster's
-certificate authority and starts the unit, and then prints the lines with which other hosts join.
-
-  --name NAME   the SlurmctldHost of this host, if that is not found by the host's name
-  --prepare     without the unit: only make the authority. Then start muster-controller, and run muster init
-";
-
-pub(super) fn run(site: &Site, words: &[&str]) -> u8 {
-    let (name, only_prepare) = match words {
-        [] => ("", false),
-        ["--prepare"] => ("", true),
-        ["--name", name] => (*name, false),
-        ["--name", name, "--prepare"] | ["--prepare", "--name", name] => (*name, true),
-        _ => return told(USAGE),
-    };
+fn run(site: &Site, arguments: &Arguments<'_>) -> u8 {
+    let (name, only_prepare) = (arguments.value("name").unwrap_or_default(), arguments.has("prepare"));
     let files = ConfigFiles {
         files: site.files.iter().map(|(path, text)| ConfigFile { path: path.clone(), text: text.clone() }).collect(),
     };

@@ -4,17 +4,19 @@ use std::os::unix::fs::{MetadataExt, symlink};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use super::command_line::{Arguments, Subcommand};
 use super::{print, told};
 use crate::commands::VERBS;
 use crate::connect::os_error;
 
-/// Runs the command with the words after `links`.
-pub(super) fn run(words: &[&str]) -> u8 {
-    let folder = match words {
-        [option, ..] | [_, option] if option.starts_with('-') => Err(format!("no such option: {option}")),
+pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("links", run)
+    .about("[DIR]", "create sbatch, squeue, … as links to this program, by default beside it")];
+
+fn run(arguments: &Arguments<'_>) -> u8 {
+    let folder = match arguments.operands[..] {
         [] => own_program().map(|program| program.parent().map(Path::to_owned).unwrap_or_default()),
         [folder] if !folder.is_empty() => Ok(PathBuf::from(folder)),
-        _ => Err("usage: muster links [DIR]".to_owned()),
+        _ => Err("the name of the folder is empty".to_owned()),
     };
     match folder.and_then(|folder| create(&folder).map(|()| folder)) {
         Ok(folder) => print(&format!("{} has sbatch, squeue and Slurm's other commands\n", folder.display())),

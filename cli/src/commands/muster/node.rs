@@ -4,18 +4,20 @@
 use muster_proto::durable::ConfirmNodeDead;
 use muster_proto::wire::{reply, request};
 
+use super::command_line::{Arguments, Subcommand, valued};
 use super::{REPORTER, print, told, with_site};
 use crate::connect::{Refusal, block_on};
 
 /// Longest reason that is kept, bytes.
 const WHY_BYTES_MAX: usize = 1024;
 
-pub(super) fn confirm_dead(words: &[&str]) -> u8 {
-    let (name, why) = match words {
-        [name, "--why", why] | ["--why", why, name] => (*name, *why),
-        [name, why] if why.starts_with("--why=") => (*name, &why["--why=".len()..]),
-        _ => return told("usage: muster node confirm-dead NODE --why TEXT"),
-    };
+pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("node confirm-dead", confirm_dead)
+    .about("NODE", "give proof that a node is off, so that its jobs may run elsewhere")
+    .options(&[valued("why", "TEXT", "how you know. It is stored with your name")])
+    .required(&["why"])];
+
+fn confirm_dead(arguments: &Arguments<'_>) -> u8 {
+    let (name, why) = (arguments.operand(), arguments.value("why").unwrap_or_default());
     if why.trim().is_empty() || why.len() > WHY_BYTES_MAX {
         return told(&format!("--why: 1 to {WHY_BYTES_MAX} bytes that say how you know"));
     }

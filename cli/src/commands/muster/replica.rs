@@ -7,23 +7,30 @@ use std::time::Duration;
 use muster_proto::wire::change_replica::Change;
 use muster_proto::wire::{ChangeReplica, TransferLeader, reply, request};
 
-use super::{REPORTER, print, told, with_site};
+use super::command_line::{Arguments, JSON, Subcommand};
+use super::{REPORTER, print, replicas, told, with_site};
 use crate::connect::{Reach, Refusal, block_on};
 
 /// Between two looks at a change that is under way.
 const PAUSE: Duration = Duration::from_millis(250);
 
-const USAGE: &str = "usage: muster replica list [--json] | add NAME | remove NAME | replace NAME | transfer [NAME]";
+pub(super) const SUBCOMMANDS: &[Subcommand] = &[
+    Subcommand::new("status", list).about("", "the controllers, and which of them leads").options(&[JSON]),
+    Subcommand::new("replica list", list).about("", "the same as muster status").options(&[JSON]),
+    Subcommand::new("replica add", |it| with_site(|_, reach| block_on(add(reach, it.operand()))))
+        .about("NAME", "wait until the controller NAME of slurm.conf is admitted and votes"),
+    Subcommand::new("replica remove", |it| {
+        with_site(|_, reach| u8::from(block_on(change(reach, it.operand(), Change::Remove)).is_none()))
+    })
+    .about("NAME", "take a controller out. Refused if too few of the others answer"),
+    Subcommand::new("replica replace", |it| with_site(|_, reach| block_on(replace(reach, it.operand()))))
+        .about("NAME", "give the place of a dead controller to a new, empty one"),
+    Subcommand::new("replica transfer", |it| transfer(it.operand()))
+        .about("[NAME]", "hand leadership over, for example before maintenance"),
+];
 
-pub(super) fn run(words: &[&str]) -> u8 {
-    match words {
-        ["add", name] => with_site(|_, reach| block_on(add(reach, name))),
-        ["remove", name] => with_site(|_, reach| u8::from(block_on(change(reach, name, Change::Remove)).is_none())),
-        ["replace", name] => with_site(|_, reach| block_on(replace(reach, name))),
-        ["transfer"] => transfer(""),
-        ["transfer", name] => transfer(name),
-        _ => told(USAGE),
-    }
+fn list(arguments: &Arguments<'_>) -> u8 {
+    with_site(|site, reach| replicas::run(site, reach, arguments.json()))
 }
 
 /// Waits until the controller votes. Prints what it waits for when that changes.

@@ -9,6 +9,7 @@ use muster_channel::{OddBytes, read_text, time_zone};
 use muster_proto::durable::{ConfigFile, ConfigFiles};
 use muster_simulate::{Progress, Report, Runs, Setting, Trace, page, simulate_all, table};
 
+use super::command_line::{Arguments, JSON, Subcommand, valued};
 use super::{print, told};
 use crate::commands::sacctmgr::rehearse;
 use crate::connect::Site;
@@ -16,30 +17,30 @@ use crate::connect::Site;
 /// Largest trace, bytes: about five million jobs.
 const TRACE_BYTES_MAX: usize = 1 << 30;
 
-pub(super) const USAGE: &str = "\
-Usage: muster simulate [--conf FILE] [--sacctmgr COMMAND]... [--with CHANGES]... [--html FILE] [--json] TRACE
+pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("simulate", run)
+    .about("TRACE", "how long the jobs of a trace would wait with another configuration")
+    .options(&[
+        valued("conf", "FILE", "another slurm.conf than the usual one"),
+        valued("with", "CHANGES", "a setting to compare with. May be repeated"),
+        valued("sacctmgr", "COMMAND", "a command for all settings, for example \"load FILE\". May be repeated"),
+        valued("html", "FILE", "write a page with charts, too"),
+        JSON,
+    ])
+    .details(
+        "\
+Runs the jobs through the scheduler in virtual time: with slurm.conf as it is, and with each group of changes. No cluster
+is contacted. TRACE is output of sacct, or a trace in the Standard Workload Format (SWF); - is standard input.
 
-Runs the jobs of TRACE through the scheduler in virtual time, and shows how long they wait: with slurm.conf as it is, and
-with each group of changes. No cluster is contacted.
+CHANGES are lines of slurm.conf, separated by \";\". A line for a node or partition that exists changes only the keys that
+it names. Any other line replaces those with the same key. A change that begins with \"sacctmgr\" is a command for the
+simulated cluster. Accounts, users and QOS that only the trace names get equal shares and no limits.
 
-  TRACE            output of sacct, or a trace in the Standard Workload Format (SWF); -: standard input
-  --conf FILE      another slurm.conf than the usual one
-  --with CHANGES   lines of slurm.conf, separated by \";\". A line for a node or partition that exists changes only the keys
-                   that it names. Any other line replaces those with the same key. A change that begins with
-                   \"sacctmgr\" is a command for the simulated cluster
-  --sacctmgr COMMAND
-                   such a command for all settings, for example \"load FILE\". Accounts, users and QOS that only the trace
-                   names get equal shares and no limits
-  --html FILE      write a page with charts, too
-  --json           print the figures as JSON
+sacct -a -X -P -S now-30days \\
+  --format=JobID,User,Account,QOS,Partition,Submit,Eligible,ElapsedRaw,TimelimitRaw,AllocNodes,AllocCPUS,ReqTRES > jobs
+muster simulate jobs --with \"PriorityWeightFairshare=10000\" --with \"sacctmgr modify account a set GrpJobs=50\" \\
+  --with \"NodeName=new[1-20] CPUs=64 RealMemory=256000; PartitionName=batch Nodes=n[1-100],new[1-20]\"",
+    )];
 
-  sacct -a -X -P -S now-30days \\
-    --format=JobID,User,Account,QOS,Partition,Submit,Eligible,ElapsedRaw,TimelimitRaw,AllocNodes,AllocCPUS,ReqTRES > jobs
-  muster simulate jobs --with \"PriorityWeightFairshare=10000\" --with \"sacctmgr modify account a set GrpJobs=50\" \\
-    --with \"NodeName=new[1-20] CPUs=64 RealMemory=256000; PartitionName=batch Nodes=n[1-100],new[1-20]\"
-";
-
-const HINT: &str = ". Try \"muster simulate --help\"";
 /// Settings that are compared at most.
 const SETTINGS_MAX: usize = 20;
 /// How often the progress is written to a terminal.
@@ -54,36 +55,21 @@ struct Asked<'a> {
     html: Option<&'a str>,
 }
 
-pub(super) fn run(words: &[&str], json: bool) -> u8 {
-    match read(words).and_then(|asked| answer(&asked, json)) {
+fn run(arguments: &Arguments<'_>) -> u8 {
+    match read(arguments).and_then(|asked| answer(&asked, arguments.json())) {
         Ok(text) => print(&text),
         Err(why) => told(&why),
     }
 }
 
-fn read<'a>(words: &[&'a str]) -> Result<Asked<'a>, String> {
-    let (mut trace, mut conf, mut changes, mut html) = (None, None, vec![""], None);
-    let (mut words, mut accounts) = (words.iter().copied(), Vec::new());
-    while let Some(word) = words.next() {
-        let (name, joined) = match word.split_once('=') {
-            Some((name, value)) if name.starts_with("--") => (name, Some(value)),
-            _ => (word, None),
-        };
-        let mut value = || joined.or_else(|| words.next()).ok_or(format!("{name}: a value is missing{HINT}"));
-        match name {
-            "--conf" => conf = Some(value()?),
-            "--with" => changes.push(value()?),
-            "--sacctmgr" => accounts.push(value()?),
-            "--html" => html = Some(value()?),
-            _ if trace.is_none() && (word == "-" || !word.starts_with('-')) => trace = Some(word),
-            _ => return Err(format!("unknown word {word}{HINT}")),
-        }
-    }
+fn read<'a>(arguments: &Arguments<'a>) -> Result<Asked<'a>, String> {
+    let changes: Vec<&str> = std::iter::once("").chain(arguments.values("with")).collect();
     if changes.len() > SETTINGS_MAX {
         return Err(format!("--with: at most {} of them", SETTINGS_MAX - 1));
     }
-    let trace = trace.ok_or(format!("name the file with the jobs{HINT}"))?;
-    Ok(Asked { trace, conf, changes, accounts, html })
+    let (conf, html, accounts) =
+        (arguments.value("conf"), arguments.value("html"), arguments.values("sacctmgr").collect());
+    Ok(Asked { trace: arguments.operand(), conf, changes, accounts, html })
 }
 
 fn answer(asked: &Asked, json: bool) -> Result<String, String> {

@@ -12,23 +12,30 @@ use std::process::Command;
 
 use muster_channel::{CallError, Saving};
 
+use super::command_line::{Subcommand, valued};
 use super::{REPORTER, print, snapshot_lists, told, with_site};
 use crate::connect::{Reach, Refusal, block_on};
 
-const USAGE: &str = "usage: muster snapshot save FILE | list | inspect FILE | restore FILE [OPTIONS of muster-controller] | \
-    adopted | resume --why TEXT";
-
-pub(super) fn run(words: &[&str]) -> u8 {
-    match words {
-        ["save", file] => with_site(|_, reach| block_on(save(reach, Path::new(file)))),
-        ["list"] => with_site(|site, reach| block_on(snapshot_lists::list(site, reach))),
-        ["adopted"] => with_site(|_, reach| block_on(snapshot_lists::adopted(reach))),
-        ["resume", "--why", why] => with_site(|_, reach| block_on(snapshot_lists::resume(reach, why))),
-        ["inspect", file] => controller(&["--inspect", file]),
-        ["restore", file, rest @ ..] => controller(&[&["--restore", file], rest].concat()),
-        _ => told(USAGE),
-    }
-}
+pub(super) const SUBCOMMANDS: &[Subcommand] = &[
+    Subcommand::new("snapshot save", |it| with_site(|_, reach| block_on(save(reach, Path::new(it.operand())))))
+        .about("FILE", "the whole state of the cluster as a file, while it runs"),
+    Subcommand::new("snapshot list", |_| with_site(|site, reach| block_on(snapshot_lists::list(site, reach))))
+        .about("", "the scheduled snapshots of each controller"),
+    Subcommand::new("snapshot inspect", |it| controller(&["--inspect", it.operand()]))
+        .about("FILE", "what such a file holds, and whether it is whole"),
+    Subcommand::new("snapshot restore", |it| controller(&[&["--restore"], &it.operands[..]].concat()))
+        .about("FILE [OPTIONS...]", "continue the cluster from such a file")
+        .details("Run it on the host of a controller whose directory is empty. OPTIONS are those of muster-controller.")
+        .passes_options(),
+    Subcommand::new("snapshot adopted", |_| with_site(|_, reach| block_on(snapshot_lists::adopted(reach))))
+        .about("", "after a restore: the jobs that began after the snapshot, and the nodes that are silent"),
+    Subcommand::new("snapshot resume", |it| {
+        with_site(|_, reach| block_on(snapshot_lists::resume(reach, it.value("why").unwrap_or_default())))
+    })
+    .about("", "after a restore: start older jobs although a silent node may run them")
+    .options(&[valued("why", "TEXT", "how you know that this is safe")])
+    .required(&["why"]),
+];
 
 /// Synced after this many bytes. If everything were written back at once, controllers on the same disk
 /// would have to wait with their logs.

@@ -2,49 +2,44 @@
 //! away.
 
 use muster_channel::{CallError, Watching};
-use muster_dialect::jobid::JobSpec;
 use muster_fields::request::target;
 use muster_proto::wire::watched::Kind;
 use muster_proto::wire::{Watch, Watched};
 
+use super::command_line::{Arguments, JSON, Subcommand, flag, valued};
+use super::filter::{jobs, users};
 use super::watch_text::{Line, lines};
 use super::{REPORTER, told, with_site};
-use crate::connect::{Reach, Refusal, block_on, to_stdout, user_id};
+use crate::connect::{Reach, Refusal, block_on, to_stdout};
 
-pub(super) const USAGE: &str =
-    "usage: muster watch [--since INDEX] [--jobs] [--steps] [--nodes] [--job ID[,ID]] [--user NAME[,NAME]] [--json]";
+pub(super) const SUBCOMMANDS: &[Subcommand] =
+    &[Subcommand::new("watch", run).about("", "what changes, as it changes").options(&[
+        valued("since", "INDEX", "continue after this entry of the log"),
+        flag("jobs", "show jobs, which is the default"),
+        flag("steps", "show steps"),
+        flag("nodes", "show nodes"),
+        valued("job", "IDS", "only these jobs"),
+        valued("user", "NAMES", "only the jobs of these users"),
+        JSON,
+    ])];
 
-pub(super) fn run(words: &[&str], json: bool) -> u8 {
-    match read(words) {
-        Ok(asked) => with_site(|_, reach| block_on(follow(reach, asked, json))),
+fn run(arguments: &Arguments<'_>) -> u8 {
+    match read(arguments) {
+        Ok(asked) => with_site(|_, reach| block_on(follow(reach, asked, arguments.json()))),
         Err(why) => told(&why),
     }
 }
 
-fn read(words: &[&str]) -> Result<Watch, String> {
-    let mut asked = Watch::default();
-    let mut words = words.iter().copied();
-    while let Some(word) = words.next() {
-        let (name, joined) = word.split_once('=').map_or((word, None), |(name, value)| (name, Some(value)));
-        let mut value = || joined.or_else(|| words.next()).ok_or(format!("{name}: a value is missing\n{USAGE}"));
-        match name {
-            "--since" => asked.after_index = value()?.parse().map_err(|_| "--since: not an index".to_owned())?,
-            "--job" => {
-                let ids = JobSpec::parse_list(value()?).map_err(|_| "--job: not a job id".to_owned())?;
-                asked.targets.extend(ids.iter().map(target));
-            }
-            "--user" => {
-                for name in value()?.split(',') {
-                    asked.users.push(user_id(name).map_err(|_| format!("--user: no such user: {name}"))?);
-                }
-            }
-            "--jobs" if joined.is_none() => asked.jobs = true,
-            "--steps" if joined.is_none() => asked.steps = true,
-            "--nodes" if joined.is_none() => asked.nodes = true,
-            _ => return Err(format!("unknown word {word}\n{USAGE}")),
-        }
-    }
-    Ok(asked)
+fn read(arguments: &Arguments<'_>) -> Result<Watch, String> {
+    let since = arguments.value("since").map(str::parse).transpose().map_err(|_| "--since: not an index")?;
+    Ok(Watch {
+        after_index: since.unwrap_or(0),
+        targets: jobs(arguments)?.iter().map(target).collect(),
+        users: users(arguments)?,
+        jobs: arguments.has("jobs"),
+        steps: arguments.has("steps"),
+        nodes: arguments.has("nodes"),
+    })
 }
 
 async fn follow(reach: &Reach, asked: Watch, json: bool) -> u8 {
@@ -86,6 +81,10 @@ fn text(watched: &Watched, json: bool) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn read(words: &[&str]) -> Result<Watch, String> {
+        super::read(&Arguments::read(&[&["watch"], words].concat())?)
+    }
 
     #[test]
     fn words_say_what_is_watched_and_from_where() {

@@ -5,10 +5,15 @@ use muster_fields::request::target;
 use muster_proto::wire::{JobWhy, WhyJob, reply, request};
 use serde_json::json;
 
+use super::command_line::{JSON, Subcommand};
 use super::{REPORTER, print, told, with_site};
 use crate::connect::{Refusal, block_on, local};
 
-pub(super) fn run(word: &str, json: bool) -> u8 {
+pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("why", |it| run(it.operand(), it.json()))
+    .about("JOBID", "why a job does not start, and what would let it start now")
+    .options(&[JSON])];
+
+fn run(word: &str, json: bool) -> u8 {
     let Ok(id) = JobSpec::parse(word) else { return told(&format!("Invalid job id specified: {word}")) };
     let body = request::Body::WhyJob(WhyJob { target: Some(target(&id)) });
     with_site(|_, reach| match block_on(reach.client.call(body)) {

@@ -12,29 +12,37 @@ use muster_dialect::conf::survey::{self, Effect, OTHER_FILES, Verdict};
 use muster_dialect::conf::{self, Config, directory_of};
 use muster_proto::wire::{Ping, Reconfigure, reply, request};
 
+use super::command_line::{Arguments, JSON, Subcommand, flag};
 use super::{REPORTER, print, told};
 use crate::connect::{Disk, Reach, Site, block_on, os_error};
 use crate::request::new_config::apply_files;
 
-/// Runs the command with the words after `adopt`.
-pub(super) fn run(words: &[&str], json: bool) -> u8 {
-    let (options, operands): (Vec<&str>, Vec<&str>) = words.iter().partition(|word| word.starts_with('-'));
-    let ([] | ["--dry-run" | "--force"], [place]) = (&options[..], &operands[..]) else {
-        return told("usage: muster adopt DIR [--dry-run | --force] [--json]");
-    };
-    let root = root_of(Path::new(place));
+pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("adopt", run)
+    .about("DIR", "use the files of a Slurm site, and say what of them is kept, enforced or ignored")
+    .options(&[
+        flag("dry-run", "only say it"),
+        flag("force", "use the files also if Muster lets in what Slurm keeps out"),
+        JSON,
+    ])];
+
+fn run(arguments: &Arguments<'_>) -> u8 {
+    let (json, dry_run, force) = (arguments.json(), arguments.has("dry-run"), arguments.has("force"));
+    if dry_run && force {
+        return told("--dry-run excludes --force");
+    }
+    let root = root_of(Path::new(arguments.operand()));
     let parsed = conf::parse(&Disk, &root);
     let mut verdicts = survey::of_keys(&parsed);
     verdicts.extend(parsed.readable().into_iter().flat_map(|config| other_files(&root, config)));
     verdicts.sort();
     let advice = parsed.readable().map(|config| advice::of(config, &parsed.files)).unwrap_or_default();
     let printed = print(&if json { report::as_json(&verdicts, &advice) } else { report::as_text(&verdicts, &advice) });
-    match (verdicts.first().map(|gravest| gravest.effect), options.first().copied()) {
-        (Some(Effect::Error), _) => told("the files cannot be used: mend the rows marked ERROR"),
-        (Some(Effect::NotEnforced), Some("--dry-run") | None) => told(
+    match verdicts.first().map(|gravest| gravest.effect) {
+        Some(Effect::Error) => told("the files cannot be used: mend the rows marked ERROR"),
+        Some(Effect::NotEnforced) if !force => told(
             "Muster would let in what Slurm keeps out: replace the rows marked NOT ENFORCED, or accept them with --force",
         ),
-        (_, Some("--dry-run")) => printed,
+        _ if dry_run => printed,
         _ => adopt(&root).map_or_else(|why| told(&why), |()| printed),
     }
 }

@@ -6,65 +6,61 @@ mod history;
 
 use muster_dialect::conf::survey::{self, Effect};
 use muster_dialect::conf::{self, Statements};
+use muster_dialect::options::Opt;
 use muster_proto::wire::Reconfigure;
 
-use super::{REPORTER, help_of, print, told, with_site};
+use super::command_line::{Arguments, JSON, Subcommand, flag, valued};
+use super::{REPORTER, print, told, with_site};
 use crate::connect::{Disk, Reach, Refusal, Site, block_on};
 use crate::request::new_config::{apply_files, apply_version, in_force, read_files, texts};
 
-/// The options of the commands that put a version in force.
-#[derive(Default)]
-struct Options {
-    why: Option<String>,
-    force: bool,
+const WHY: Opt = valued("why", "TEXT", "the reason, for the history");
+
+pub(super) const SUBCOMMANDS: &[Subcommand] = &[
+    Subcommand::new("config show", |it| {
+        let version = it.operands.first().copied().filter(|version| *version != "0");
+        with_cluster(async |reach| history::show(reach, version).await)
+    })
+    .about("[VERSION]", "the configuration in force, or an older version"),
+    Subcommand::new("config", list).options(&[JSON]),
+    Subcommand::new("config history", list)
+        .about("", "all versions: who applied them, when, from where and why")
+        .options(&[JSON]),
+    Subcommand::new("config versions", |it| with_cluster(async |reach| history::list_hashes(reach, it.json()).await))
+        .about("", "the same versions with their hashes")
+        .options(&[JSON]),
+    Subcommand::new("config check", |it| check(&file(it)))
+        .about("[FILE]", "errors, and keys without effect, in this host's slurm.conf or in FILE"),
+    Subcommand::new("config diff", |it| with_cluster(async |reach| diff(reach, &file(it)).await))
+        .about("[FILE]", "what apply would change, and what scontrol has changed"),
+    Subcommand::new("config diff", |it| {
+        with_cluster(async |reach| history::diff(reach, it.operands[0], it.operands[1]).await)
+    })
+    .about("VERSION VERSION", "what differs between two versions"),
+    Subcommand::new("config apply", |it| with_cluster(async |reach| apply(reach, it).await))
+        .about("[FILE]", "put the files in force")
+        .options(&[WHY, flag("force", "also if they undo a newer version")]),
+    Subcommand::new("config edit", |it| {
+        let (name, why) = (it.operands.first().copied(), it.value("why").map(str::to_owned));
+        with_cluster(async |reach| edit::run(reach, name, why).await)
+    })
+    .about("[NAME]", "change slurm.conf, or another file of the version in force, in $EDITOR")
+    .options(&[WHY]),
+    Subcommand::new("config rollback", |it| with_cluster(async |reach| rollback(reach, it).await))
+        .about("VERSION", "put the files of an older version in force again")
+        .options(&[WHY]),
+    Subcommand::new("config drift", |it| with_cluster(async |reach| drift::run(reach, it.json()).await))
+        .about("", "hosts whose own files differ, and daemons that need a restart")
+        .options(&[JSON]),
+];
+
+fn list(arguments: &Arguments<'_>) -> u8 {
+    with_cluster(async |reach| history::list(reach, arguments.json()).await)
 }
 
-/// Runs the command with the words after `config`.
-pub(super) fn run(words: &[&str], json: bool) -> u8 {
-    let (words, options) = match split(words) {
-        Ok(split) => split,
-        Err(why) => return told(&why),
-    };
-    let plain = options.why.is_none() && !options.force;
-    let own = Site::path();
-    match (&words[..], plain, options.force, json) {
-        ([] | ["history"], true, _, _) => with_cluster(async |reach| history::list(reach, json).await),
-        (["versions"], true, _, _) => with_cluster(async |reach| history::list_hashes(reach, json).await),
-        (["drift"], true, _, _) => with_cluster(async |reach| drift::run(reach, json).await),
-        (["show"] | ["show", "0"], true, _, false) => with_cluster(async |reach| history::show(reach, None).await),
-        (["show", version], true, _, false) => with_cluster(async |reach| history::show(reach, Some(version)).await),
-        (["check"], true, _, false) => check(&own),
-        (["check", path], true, _, false) => check(path),
-        (["diff"], true, _, false) => with_cluster(async |reach| diff(reach, &own).await),
-        (["diff", path], true, _, false) => with_cluster(async |reach| diff(reach, path).await),
-        (["diff", old, new], true, _, false) => with_cluster(async |reach| history::diff(reach, old, new).await),
-        (["apply"], _, _, false) => with_cluster(async |reach| apply(reach, &own, options).await),
-        (["apply", path], _, _, false) => with_cluster(async |reach| apply(reach, path, options).await),
-        (["rollback", version], _, false, false) => with_cluster(async |reach| rollback(reach, version, options).await),
-        (["edit"], _, false, false) => with_cluster(async |reach| edit::run(reach, None, options.why).await),
-        (["edit", name], _, false, false) => {
-            with_cluster(async |reach| edit::run(reach, Some(name), options.why).await)
-        }
-        _ => {
-            REPORTER.error(&format!("no such command, or not with these options: config {}", words.join(" ")));
-            help_of("config");
-            1
-        }
-    }
-}
-
-fn split<'a>(words: &[&'a str]) -> Result<(Vec<&'a str>, Options), String> {
-    let (mut operands, mut options, mut words) = (Vec::new(), Options::default(), words.iter());
-    while let Some(word) = words.next() {
-        match (*word, word.strip_prefix("--why=")) {
-            (_, Some(why)) => options.why = Some(why.to_owned()),
-            ("--why", _) => options.why = Some((*words.next().ok_or("--why needs a text")?).to_owned()),
-            ("--force", _) => options.force = true,
-            (other, _) if other.starts_with('-') => return Err(format!("no such option: {other}")),
-            (operand, _) => operands.push(operand),
-        }
-    }
-    Ok((operands, options))
+/// The operand, or this host's slurm.conf.
+fn file(arguments: &Arguments<'_>) -> String {
+    arguments.operands.first().map_or_else(Site::path, |path| (*path).to_owned())
 }
 
 /// Runs `work`, which returns the exit code, and prints a refusal.
@@ -115,15 +111,17 @@ fn print_difference(lines: &[String]) -> u8 {
     print(&lines.iter().map(|line| format!("{line}\n")).collect::<String>()).max(u8::from(!lines.is_empty()))
 }
 
-async fn apply(reach: &Reach, path: &str, options: Options) -> Result<u8, Refusal> {
-    let request = Reconfigure { why: options.why.unwrap_or_default(), force: options.force, ..Reconfigure::default() };
-    apply_files(reach, REPORTER, path, request).await.map(|()| 0)
+async fn apply(reach: &Reach, arguments: &Arguments<'_>) -> Result<u8, Refusal> {
+    let why = arguments.value("why").unwrap_or_default().to_owned();
+    let request = Reconfigure { why, force: arguments.has("force"), ..Reconfigure::default() };
+    apply_files(reach, REPORTER, &file(arguments), request).await.map(|()| 0)
 }
 
 /// Puts the files of an old version in force, as a new version.
-async fn rollback(reach: &Reach, version: &str, options: Options) -> Result<u8, Refusal> {
+async fn rollback(reach: &Reach, arguments: &Arguments<'_>) -> Result<u8, Refusal> {
+    let version = arguments.operand();
     let (files, base) = (history::files_of(reach, version).await?, in_force(reach).await?);
-    let why = options.why.map(|why| format!(": {why}")).unwrap_or_default();
+    let why = arguments.value("why").map(|why| format!(": {why}")).unwrap_or_default();
     apply_version(reach, REPORTER, &base, files, format!("rollback to version {version}{why}")).await.map(|()| 0)
 }
 

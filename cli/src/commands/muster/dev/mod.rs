@@ -14,8 +14,9 @@ use tokio::time::timeout;
 
 use self::folder::Folder;
 use self::options::Options;
-pub(super) use self::options::USAGE;
+pub(super) use self::options::SUBCOMMANDS;
 use self::processes::{Processes, Programs};
+use super::command_line::Arguments;
 use super::{REPORTER, print, told};
 use crate::connect::{block_on, os_error};
 
@@ -24,9 +25,8 @@ const START_TIMEOUT: Duration = Duration::from_secs(120);
 /// Time for cancelled jobs to end. Then they are killed.
 const CANCEL_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Runs the command with the words after `dev`.
-pub(super) fn run(words: &[&str]) -> u8 {
-    Options::parse(words).and_then(|options| block_on(run_cluster(&options))).map_or_else(|why| told(&why), |()| 0)
+fn run(arguments: &Arguments<'_>) -> u8 {
+    Options::read(arguments).and_then(|options| block_on(run_cluster(&options))).map_or_else(|why| told(&why), |()| 0)
 }
 
 async fn run_cluster(options: &Options) -> Result<(), String> {

@@ -2,17 +2,20 @@
 
 use std::path::PathBuf;
 
-pub(in super::super) const USAGE: &str = "\
-Usage: muster dev [--dir DIR] [--controllers N] [--nodes N]
+use super::super::command_line::{Arguments, Subcommand, valued};
 
-Runs a private cluster on this machine, and prints the line with which another shell uses it. You are in the account
-\"dev\". Ctrl-C, SIGTERM or SIGHUP ends the cluster and all its jobs. Needs munged, muster-controller and muster-noded.
-
-  --dir DIR         a new or empty folder for configuration, state and logs, which is kept. Default: a temporary
-                    folder, which is removed at the end
-  --controllers N   1, 3 or 5 (1)
-  --nodes N         1 to 64 (2). Each offers 8 CPUs and 16000 MB, whatever this machine has
-";
+pub(in super::super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("dev", super::run)
+    .about("", "run a private cluster on this machine until Ctrl-C")
+    .options(&[
+        valued("dir", "DIR", "a new or empty folder for configuration, state and logs, which is kept"),
+        valued("controllers", "N", "1, 3 or 5 (1)"),
+        valued("nodes", "N", "1 to 64 (2). Each offers 8 CPUs and 16000 MB, whatever this machine has"),
+    ])
+    .details(
+        "\
+Prints the line with which another shell uses the cluster. You are in the account \"dev\". Ctrl-C, SIGTERM or SIGHUP ends
+the cluster and all its jobs. Without --dir, its files are removed then. Needs munged, muster-controller and muster-noded.",
+    )];
 
 /// Each node is a process with a port of its own.
 const NODES_MAX: u16 = 64;
@@ -25,27 +28,18 @@ pub(super) struct Options {
 }
 
 impl Options {
-    pub(super) fn parse(words: &[&str]) -> Result<Self, String> {
-        let mut options = Self { folder: None, controllers: 1, nodes: 2 };
-        let mut words = words.iter().copied();
-        while let Some(word) = words.next() {
-            let (name, joined) = word.split_once('=').map_or((word, None), |(name, value)| (name, Some(value)));
-            let mut value = || {
-                joined.or_else(|| words.next()).filter(|text| !text.is_empty()).ok_or(format!("{name} needs a value"))
-            };
-            match name {
-                "--dir" => options.folder = Some(value()?.into()),
-                "--controllers" => {
-                    let count = value()?.parse().ok().filter(|count| matches!(count, 1 | 3 | 5));
-                    options.controllers = count.ok_or("--controllers is 1, 3 or 5")?;
-                }
-                "--nodes" => {
-                    let count = value()?.parse().ok().filter(|count| (1..=NODES_MAX).contains(count));
-                    options.nodes = count.ok_or(format!("--nodes is a number from 1 to {NODES_MAX}"))?;
-                }
-                _ => return Err(format!("no such option: {word}")),
-            }
+    pub(super) fn read(arguments: &Arguments<'_>) -> Result<Self, String> {
+        let controllers = arguments.value("controllers").unwrap_or("1").parse().ok();
+        let nodes = arguments.value("nodes").unwrap_or("2").parse().ok();
+        if arguments.value("dir") == Some("") {
+            return Err("--dir needs a value".to_owned());
         }
-        Ok(options)
+        Ok(Self {
+            folder: arguments.value("dir").map(PathBuf::from),
+            controllers: controllers.filter(|count| matches!(count, 1 | 3 | 5)).ok_or("--controllers is 1, 3 or 5")?,
+            nodes: nodes
+                .filter(|count| (1..=NODES_MAX).contains(count))
+                .ok_or(format!("--nodes is a number from 1 to {NODES_MAX}"))?,
+        })
     }
 }

@@ -16,30 +16,36 @@ use std::time::Duration;
 use muster_proto::wire::{ListFences, ListNodes, ListReplicas, reply, request};
 
 use self::findings::{Check, Findings, Level};
+use super::command_line::{Arguments, JSON, Subcommand, flag, valued};
 use super::ping::{Answer, ping};
 use super::{print, told, with_site};
 use crate::connect::{Reach, Site, block_on, now_ms};
 
-pub(super) const USAGE: &str = "\
-Usage: muster doctor [--json] [--no-jobs] [--wait SECONDS]
-
-Checks munge, controllers, clocks, disks, names, certificates, versions, nodes, devices and fencing, and runs a test job
-on each node that has room. Exit code 1 if a check fails; warnings do not count.
-
-  --no-jobs        run no test jobs
-  --wait SECONDS   how long all test jobs together may take (60)
-";
+pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("doctor", run)
+    .about("", "check the whole cluster, and run a test job on each node that has room")
+    .options(&[
+        flag("no-jobs", "run no test jobs"),
+        valued("wait", "SECONDS", "how long all test jobs together may take (60)"),
+        JSON,
+    ])
+    .details(
+        "\
+Checks munge, controllers, clocks, disks, names, certificates, versions, nodes, devices and fencing. The exit code is 1
+if a check fails. Warnings do not count.",
+    )];
 
 const WAIT_S: u64 = 60;
 /// A cluster that takes longer to list its nodes counts as having no leader.
 const ANSWER_WITHIN: Duration = Duration::from_secs(10);
 
-pub(super) fn run(words: &[&str], json: bool) -> u8 {
-    let wait_s = match words {
-        [] => Some(WAIT_S),
-        ["--no-jobs"] => None,
-        ["--wait", seconds] if let Ok(seconds @ 1..) = seconds.parse::<u16>() => Some(seconds.into()),
-        _ => return told(USAGE),
+fn run(arguments: &Arguments<'_>) -> u8 {
+    let json = arguments.json();
+    let wait_s = match (arguments.has("no-jobs"), arguments.value("wait").map(str::parse::<u16>)) {
+        (false, None) => Some(WAIT_S),
+        (true, None) => None,
+        (false, Some(Ok(seconds @ 1..))) => Some(seconds.into()),
+        (false, Some(_)) => return told(&format!("--wait takes a number from 1 to {}", u16::MAX)),
+        (true, Some(_)) => return told("--no-jobs excludes --wait"),
     };
     with_site(|site, reach| {
         let findings = block_on(examine(site, reach, wait_s.map(Duration::from_secs)));

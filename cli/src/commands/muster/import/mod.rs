@@ -23,11 +23,12 @@ mod windows;
 use muster_dialect::conf::AccountingStorage;
 use muster_proto::durable::Import;
 
+use super::command_line::Arguments;
 use super::{print, told, with_site};
 use crate::commands::sacctmgr::{OldAccounts, take_over};
 use crate::connect::{Reach, Site, local};
 use options::ImportOptions;
-pub(super) use options::USAGE;
+pub(super) use options::SUBCOMMANDS;
 use query::Query;
 use source::Source;
 use summary::Summary;
@@ -36,8 +37,8 @@ use target::Target;
 /// A repeated import reads so far back before the end of the last one: records may reach slurmdbd late.
 const OVERLAP_S: u64 = 7 * 86_400;
 
-pub(super) fn run(words: &[&str]) -> u8 {
-    let opened = ImportOptions::read(words).and_then(|options| Ok((Source::open(&options)?, options)));
+fn run(arguments: &Arguments<'_>) -> u8 {
+    let opened = ImportOptions::read(arguments).and_then(|options| Ok((Source::open(&options)?, options)));
     let (source, options) = match opened {
         Ok(opened) => opened,
         Err(why) => return told(&why),

@@ -4,25 +4,30 @@ use std::path::PathBuf;
 
 use muster_dialect::date;
 
+use super::super::command_line::{Arguments, Subcommand, flag, valued};
 use crate::connect::{now_ms, zone};
 use crate::request::split_line;
 
-pub(in super::super) const USAGE: &str = "\
-Usage: muster import slurm [--via PREFIX] [--bin DIR] [--since TIME] [--delete] [--dry-run]
-       muster import slurm [--via PREFIX] [--bin DIR] [--since TIME] --export DIR
-       muster import slurm --from DIR [--delete] [--dry-run]
-
-Takes over accounts, users, QOS, limits, usage, the history of jobs, and the next job id of a Slurm site. It only reads
-there. Repeat it until the change-over: nothing counts twice.
-
-  --via PREFIX   put this before Slurm's commands, for example \"ssh root@old\"
-  --bin DIR      the folder of Slurm's commands, where they run
-  --export DIR   write what the commands print into a new folder. This needs no Muster cluster
-  --from DIR     read such a folder
-  --since TIME   only jobs that ended since then; by default all, or those since a week before the last import
-  --delete       delete accounts, associations and QOS that Slurm does not have
-  --dry-run      change nothing, and print the summary
-";
+pub(in super::super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("import slurm", super::run)
+    .about("", "take over accounts, usage and job history of a Slurm site")
+    .options(&[
+        valued("via", "PREFIX", "put this before Slurm's commands, for example \"ssh root@old\""),
+        valued("bin", "DIR", "the folder of Slurm's commands, where they run"),
+        valued("export", "DIR", "write what the commands print into a new folder. This needs no Muster cluster"),
+        valued("from", "DIR", "read such a folder"),
+        valued(
+            "since",
+            "TIME",
+            "only jobs that ended since then: by default all, or since a week before the last import",
+        ),
+        flag("delete", "delete accounts, associations and QOS that Slurm does not have"),
+        flag("dry-run", "change nothing, and print the summary"),
+    ])
+    .details(
+        "\
+Takes over accounts, users, QOS, limits, usage, the history of jobs, and the next job id. It only reads from Slurm.
+Repeat it until the change-over: nothing counts twice. Give --via or --bin, or else --from.",
+    )];
 
 const HINT: &str = ". Try \"muster import --help\"";
 
@@ -39,23 +44,16 @@ pub(super) struct ImportOptions {
 }
 
 impl ImportOptions {
-    pub(super) fn read(words: &[&str]) -> Result<Self, String> {
-        let ["slurm", words @ ..] = words else { return Err(format!("only Slurm can be imported{HINT}")) };
-        let (mut options, mut words) = (Self::default(), words.iter().copied());
-        while let Some(word) = words.next() {
-            let (name, joined) = word.split_once('=').map_or((word, None), |(name, value)| (name, Some(value)));
-            let mut value = || joined.or_else(|| words.next()).ok_or(format!("{name}: a value is missing{HINT}"));
-            match name {
-                "--via" => options.via = split_line(value()?),
-                "--bin" => options.bin = Some(value()?.into()),
-                "--export" => options.export = Some(value()?.into()),
-                "--from" => options.from = Some(value()?.into()),
-                "--since" => options.since_s = Some(time_s(value()?)?),
-                "--delete" if joined.is_none() => options.delete = true,
-                "--dry-run" if joined.is_none() => options.dry_run = true,
-                _ => return Err(format!("unknown word {word}{HINT}")),
-            }
-        }
+    pub(super) fn read(arguments: &Arguments<'_>) -> Result<Self, String> {
+        let options = Self {
+            via: arguments.value("via").map(split_line).unwrap_or_default(),
+            bin: arguments.value("bin").map(PathBuf::from),
+            export: arguments.value("export").map(PathBuf::from),
+            from: arguments.value("from").map(PathBuf::from),
+            since_s: arguments.value("since").map(time_s).transpose()?,
+            delete: arguments.has("delete"),
+            dry_run: arguments.has("dry-run"),
+        };
         options.conflict().map_or(Ok(()), |why| Err(format!("{why}{HINT}")))?;
         Ok(options)
     }

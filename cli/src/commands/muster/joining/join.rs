@@ -2,59 +2,35 @@
 
 use std::path::Path;
 
-use muster_channel::joining::{Enrollment, JoinError, JoinToken};
+use muster_channel::joining::{Enrollment, JoinToken};
 use muster_channel::tls::Role;
 use muster_channel::{Home, SITE_CONF};
 use muster_proto::wire::Enrolled;
 
 use super::super::REPORTER;
+use super::super::command_line::{Arguments, Subcommand, flag, valued};
 use super::store::{News, lock, store};
 use super::unit::{self, Unit};
 use super::{applicant, confirm, report};
 use crate::connect::block_on;
 
-pub(in super::super) const USAGE: &str = "\
-Usage: muster join TOKEN [--name NAME] [--no-start]
+pub(in super::super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("join", |it| report(run(it)))
+    .about("[TOKEN]", "get this host's configuration and certificates, and start its daemon")
+    .options(&[
+        valued("token-file", "FILE", "instead of TOKEN, which other users of this host can see in the list of processes"),
+        valued("name", "NAME", "the NodeName or SlurmctldHost of this host, if that is not found by the host's name"),
+        flag("no-start", "only store the files"),
+    ])
+    .details("TOKEN is what muster init or muster token create printed; - reads it from standard input. The command may be repeated.")];
 
-Gets this host's configuration and certificates from the cluster, and starts its unit. May be repeated.
-
-  TOKEN               as muster init or muster token create printed it; - reads it from standard input
-  --token-file FILE   instead of TOKEN, which other users of this host can see in the list of processes
-  --name NAME         the NodeName or SlurmctldHost of this host, if that is not found by the host's name
-  --no-start          only store the files
-";
-
-#[derive(Default)]
-struct Options<'a> {
-    token: Option<JoinToken>,
-    name: &'a str,
-    no_start: bool,
-}
-
-pub(in super::super) fn run(words: &[&str]) -> u8 {
-    report(parse(words).and_then(|options| {
-        let token = options.token.ok_or_else(|| format!("a token is missing\n{USAGE}"))?;
-        join(&token, options.name, !options.no_start)
-    }))
-}
-
-fn parse<'a>(words: &[&'a str]) -> Result<Options<'a>, String> {
-    let (mut options, mut words) = (Options::default(), words.iter().copied());
-    let text = |why: JoinError| why.to_string();
-    while let Some(word) = words.next() {
-        let mut value = || words.next().ok_or_else(|| format!("{word} needs a value"));
-        match word {
-            "--name" => options.name = value()?,
-            "--no-start" => options.no_start = true,
-            "--token-file" => options.token = Some(JoinToken::read(Path::new(value()?)).map_err(text)?),
-            "-" => options.token = Some(JoinToken::read(Path::new("-")).map_err(text)?),
-            other if other.starts_with('-') => {
-                return Err(format!("no such option: {}", other.split('=').next().unwrap_or(other)));
-            }
-            token => options.token = Some(JoinToken::parse(token).map_err(text)?),
-        }
-    }
-    Ok(options)
+fn run(arguments: &Arguments<'_>) -> Result<String, String> {
+    let token = match (arguments.value("token-file"), arguments.operands.first().copied()) {
+        (Some(path), _) | (None, Some(path @ "-")) => JoinToken::read(Path::new(path)),
+        (None, Some(token)) => JoinToken::parse(token),
+        (None, None) => return Err("a token is missing. Try \"muster join --help\"".to_owned()),
+    };
+    let name = arguments.value("name").unwrap_or_default();
+    join(&token.map_err(|why| why.to_string())?, name, !arguments.has("no-start"))
 }
 
 /// Returns one line for the operator.

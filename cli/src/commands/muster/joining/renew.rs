@@ -2,13 +2,13 @@
 
 use muster_channel::joining::renew_controller;
 
+use super::super::command_line::Subcommand;
 use super::store::{lock, store};
 use super::{applicant, report};
 use crate::connect::{Site, block_on, now_ms};
 
-pub(in super::super) fn run() -> u8 {
-    report(renew())
-}
+pub(in super::super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("renew", |_| report(renew()))
+    .about("", "refresh this host's copy of the configuration, and its certificates")];
 
 fn renew() -> Result<String, String> {
     let applicant = applicant("");

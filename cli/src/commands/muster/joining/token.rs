@@ -10,21 +10,33 @@ use muster_proto::wire::{JoinTokenList, ListJoinTokens, reply, request};
 use serde_json::json;
 
 use super::super::REPORTER;
+use super::super::command_line::{Arguments, JSON, Subcommand, valued};
 use super::super::table::aligned;
 use super::report;
 use crate::connect::{Reach, Site, block_on, local};
 
-pub(in super::super) const USAGE: &str = "\
-Usage: muster token create node|controller [--ttl TIME] [--nodes NAMES]
-       muster token list [--json]
-       muster token revoke ID
-
-  create node         prints a join line for nodes and login hosts, valid for 24 hours. Run it on a controller
-  create controller   the same for controllers, valid for 2 hours. This token gives the key of the authority
-  --ttl TIME          as a job's time limit: 30 (minutes), 12:00:00, 7-0, or UNLIMITED for diskless nodes
-  --nodes NAMES       only these nodes get a certificate with it
-  revoke ID           no further host can join with it. Hosts that have joined stay
-";
+pub(in super::super) const SUBCOMMANDS: &[Subcommand] = &[
+    Subcommand::new("token create", |it| report(run_create(it)))
+        .about("node|controller", "print a line with which other hosts join. Run it on a controller")
+        .options(&[
+            valued(
+                "ttl",
+                "TIME",
+                "as a job's time limit: 30 (minutes), 12:00:00, 7-0, or UNLIMITED for diskless nodes",
+            ),
+            valued("nodes", "NAMES", "only these nodes get a certificate with it"),
+        ])
+        .details(
+            "\
+A token for nodes and login hosts is valid for 24 hours by default, and one for controllers for 2 hours. The latter
+gives the key of the authority.",
+        ),
+    Subcommand::new("token list", |it| report(list(it.json())))
+        .about("", "the tokens for muster join")
+        .options(&[JSON]),
+    Subcommand::new("token revoke", |it| report(revoke(it.operand())))
+        .about("ID", "let no further host join with this token. Hosts that have joined stay"),
+];
 
 const NODE_TTL_S: u64 = 24 * 3600;
 const CONTROLLER_TTL_S: u64 = 2 * 3600;
@@ -42,39 +54,46 @@ impl Wish {
         Self { role, ttl_s: if role == JoinRole::Node { NODE_TTL_S } else { CONTROLLER_TTL_S }, nodes: String::new() }
     }
 
-    fn with(mut self, options: &[&str]) -> Result<Self, String> {
-        for pair in options.chunks(2) {
-            match pair {
-                ["--ttl", time] => {
-                    let seconds = parse_seconds(time).ok().filter(|seconds| *seconds != Some(0));
-                    self.ttl_s = seconds.ok_or_else(|| format!("--ttl {time}: not a time\n{USAGE}"))?.unwrap_or(0);
-                }
-                ["--nodes", names] if !names.is_empty() => self.nodes = (*names).to_owned(),
-                _ => return Err(USAGE.to_owned()),
-            }
+    fn read(arguments: &Arguments<'_>) -> Result<Self, String> {
+        let mut wish = Self::of(match arguments.operand() {
+            "node" => JoinRole::Node,
+            "controller" => JoinRole::Controller,
+            other => return Err(format!("{other}: not node or controller")),
+        });
+        if let Some(time) = arguments.value("ttl") {
+            let seconds = parse_seconds(time).ok().filter(|seconds| *seconds != Some(0));
+            wish.ttl_s = seconds.ok_or_else(|| format!("--ttl {time}: not a time"))?.unwrap_or(0);
         }
-        Ok(self)
+        match arguments.value("nodes") {
+            // An empty list would admit every node.
+            Some("") => Err("--nodes needs a value".to_owned()),
+            nodes => Ok(Self { nodes: nodes.unwrap_or_default().to_owned(), ..wish }),
+        }
     }
 }
 
-pub(in super::super) fn run(words: &[&str], json: bool) -> u8 {
-    let site = || Site::read().map_err(|why| why.to_string());
-    let ask = |body| call(&site()?.reach(REPORTER).map_err(|why| why.to_string())?, body);
-    let make = |role, options| Ok(format!("{}\n", join_line(&create(&site()?, &Wish::of(role).with(options)?)?)));
-    report(match words {
-        ["create", "node", options @ ..] => make(JoinRole::Node, options),
-        ["create", "controller", options @ ..] => make(JoinRole::Controller, options),
-        ["list"] => ask(request::Body::ListJoinTokens(ListJoinTokens {})).and_then(|answer| match answer {
-            reply::Body::JoinTokens(list) => Ok(if json { as_json(&list) } else { as_text(&list) }),
-            _ => Err("the answer is not one to this request".to_owned()),
-        }),
-        ["revoke", id] => {
-            let id = JoinToken::parse(id).map_or_else(|_| (*id).to_owned(), |token| id_of(&hash_of(&token.secret)));
-            let text = format!("token {id} is revoked\n");
-            ask(request::Body::RevokeJoinToken(RevokeJoinToken { id })).map(|_| text)
-        }
-        _ => Err(USAGE.to_owned()),
-    })
+fn run_create(arguments: &Arguments<'_>) -> Result<String, String> {
+    let wish = Wish::read(arguments)?;
+    Ok(format!("{}\n", join_line(&create(&Site::read().map_err(|why| why.to_string())?, &wish)?)))
+}
+
+fn list(json: bool) -> Result<String, String> {
+    match ask(request::Body::ListJoinTokens(ListJoinTokens {}))? {
+        reply::Body::JoinTokens(list) => Ok(if json { as_json(&list) } else { as_text(&list) }),
+        _ => Err("the answer is not one to this request".to_owned()),
+    }
+}
+
+/// `id` may also be the token itself.
+fn revoke(id: &str) -> Result<String, String> {
+    let id = JoinToken::parse(id).map_or_else(|_| id.to_owned(), |token| id_of(&hash_of(&token.secret)));
+    let text = format!("token {id} is revoked\n");
+    ask(request::Body::RevokeJoinToken(RevokeJoinToken { id })).map(|_| text)
+}
+
+fn ask(body: request::Body) -> Result<reply::Body, String> {
+    let site = Site::read().map_err(|why| why.to_string())?;
+    call(&site.reach(REPORTER).map_err(|why| why.to_string())?, body)
 }
 
 /// Makes the secret here, and sends only its hash. The connection shows the controller's certificate, if there is one.

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use muster_dialect::options::{Opt, Support, Table, tables};
 use muster_fields::request::{SALLOC, SBATCH, SRUN};
 
+use super::super::command_line::Subcommand;
 use crate::commands::{sacctmgr, scontrol};
 use crate::request::synopsis;
 
@@ -47,6 +48,7 @@ pub(super) struct Command {
 pub(super) struct Verb {
     pub(super) usage: String,
     pub(super) about: String,
+    pub(super) options: Vec<&'static Opt>,
 }
 
 /// What may follow a verb.
@@ -64,7 +66,9 @@ impl Command {
             summary: "create, inspect and operate a Muster cluster",
             synopsis: "COMMAND".to_owned(),
             options: &[],
-            verbs: verbs(super::super::HELP),
+            verbs: Subcommand::listed()
+                .map(|it| Verb { usage: it.synopsis(), about: it.about.to_owned(), options: it.acting().collect() })
+                .collect(),
         };
         let mut all: Vec<_> = tables::OTHERS.iter().chain([&*SALLOC, &*SBATCH, &*SRUN]).map(Self::of).collect();
         all.sort_by_key(|command| command.name);
@@ -140,7 +144,7 @@ fn verbs(help: &str) -> Vec<Verb> {
             || line.split_at_checked(ABOUT_COLUMN - 2).filter(|(usage, _)| more.is_empty() && usage.ends_with(' '));
         let (usage, about) = line.split_once("  ").or_else(by_column).unwrap_or((line, ""));
         let about = format!("{} {}", about.trim(), more.join(" "));
-        verbs.push(Verb { usage: usage.trim().to_owned(), about: about.trim().to_owned() });
+        verbs.push(Verb { usage: usage.trim().to_owned(), about: about.trim().to_owned(), options: Vec::new() });
     }
     verbs
 }

@@ -11,11 +11,15 @@ use std::path::Path;
 use std::{fs, io};
 
 use self::command::Command;
+use super::command_line::Subcommand;
 use super::told;
 use crate::connect::os_error;
 
+pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("manuals", |it| run(it.operand()))
+    .about("DIR", "write man pages and shell completions, as in /usr/share")];
+
 /// Writes the files in the layout of /usr/share.
-pub(super) fn run(dir: &str) -> u8 {
+fn run(dir: &str) -> u8 {
     for (path, text) in Command::all().iter().flat_map(files) {
         let path = Path::new(dir).join(path);
         if let Err(error) = write(&path, &text) {

@@ -2,7 +2,7 @@
 
 use muster_dialect::options::{Opt, Takes};
 
-use super::command::{Command, spellings};
+use super::command::{Command, Verb, spellings};
 
 const END: &str = "\
 .SH SEE ALSO
@@ -19,9 +19,8 @@ pub(super) fn page(command: &Command) -> String {
     let version = env!("CARGO_PKG_VERSION");
     let mut page = format!(".TH {} 1 \"\" \"Muster {version}\" \"Muster commands\"\n.nh\n.ad l\n", name.to_uppercase());
     page += &format!(".SH NAME\n{name} \\- {summary}\n.SH SYNOPSIS\n.B {name}\n{}\n", text(synopsis));
-    let verbs = command.verbs.iter().map(|verb| format!(".TP\n\\fB{}\\fR\n{}\n", text(&verb.usage), text(&verb.about)));
     page += &section("OPTIONS", command.options().map(option).collect());
-    page += &section("COMMANDS", verbs.collect());
+    page += &section("COMMANDS", command.verbs.iter().map(verb).collect());
     let refused: Vec<String> = command.refused().filter_map(|opt| spellings(opt).pop()).map(|it| text(&it)).collect();
     if !refused.is_empty() {
         page += &section(
@@ -34,6 +33,12 @@ pub(super) fn page(command: &Command) -> String {
 
 fn section(title: &str, body: String) -> String {
     if body.is_empty() { body } else { format!(".SH {title}\n{body}") }
+}
+
+fn verb(verb: &Verb) -> String {
+    let entry = format!(".TP\n\\fB{}\\fR\n{}\n", text(&verb.usage), text(&verb.about));
+    let options: String = verb.options.iter().copied().map(option).collect();
+    if options.is_empty() { entry } else { format!("{entry}.RS\n{options}.RE\n") }
 }
 
 fn option(opt: &Opt) -> String {

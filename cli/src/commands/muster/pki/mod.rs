@@ -23,21 +23,10 @@ use std::path::{Path, PathBuf};
 
 use self::error::PkiError;
 use self::options::Options;
-use super::REPORTER;
+pub(super) use self::options::SUBCOMMANDS;
+use super::command_line::Arguments;
+use super::{REPORTER, with_configuration};
 use crate::connect::Site;
-
-const HELP: &str = "\
-Usage: muster pki COMMAND [--dir DIR]
-
-  init [--days N]                     make the authority of this cluster (10 years)
-  issue all [--days N]                make what controllers and nodes of slurm.conf have not yet (1 year)
-  issue replica|node|client NAMES     the same for these controllers, nodes (n[1-4]) or users
-  renew [--within DAYS] [--days N]    make anew what ends within 30 days, and the authority's certificate with it
-  renew --all [--days N]              make everything anew
-  status [--json]                     what there is, and when it ends; exit code 1 if something ends within 30 days
-
-DIR is that of ca_cert_file in slurm.conf, else pki beside slurm.conf.
-";
 
 /// A site with the directory of its certificates.
 struct Pki<'a> {
@@ -46,34 +35,20 @@ struct Pki<'a> {
     options: Options,
 }
 
-/// Runs the command with the words after "pki".
-pub(super) fn run(site: &Site, words: &[&str], json: bool) -> u8 {
-    match carried_out(site, words, json) {
-        Ok(code) => code,
-        Err(error) => super::told(&error.to_string()),
-    }
+fn run(arguments: &Arguments<'_>) -> u8 {
+    with_configuration(|site| carried_out(site, arguments).unwrap_or_else(|error| super::told(&error.to_string())))
 }
 
-/// True for what needs no configuration.
-pub(super) fn wants_help(words: &[&str]) -> bool {
-    matches!(words, [] | ["--help" | "-h" | "help", ..])
-}
-
-pub(super) fn help() -> u8 {
-    super::print(HELP)
-}
-
-fn carried_out(site: &Site, words: &[&str], json: bool) -> Result<u8, PkiError> {
-    let (words, options) = Options::take(words)?;
+fn carried_out(site: &Site, arguments: &Arguments<'_>) -> Result<u8, PkiError> {
+    let options = Options::read(arguments)?;
     let dir = options.dir.clone().unwrap_or_else(|| default_dir(site));
     let pki = Pki { site, dir, options };
-    match words.as_slice() {
-        ["init"] => pki.init(),
-        ["issue", "all"] => pki.issue_all(),
-        ["issue", role, names @ ..] if !names.is_empty() => pki.issue(role, names),
-        ["renew"] => pki.renew(),
-        ["status"] => pki.status(json),
-        other => Err(PkiError::Usage(format!("no such command: pki {}", other.join(" ")))),
+    match (arguments.subcommand.name, &arguments.operands[..]) {
+        ("pki init", _) => pki.init(),
+        ("pki renew", _) => pki.renew(),
+        ("pki status", _) => pki.status(arguments.json()),
+        (_, [role, names @ ..]) => pki.issue(role, names),
+        (_, []) => pki.issue_all(),
     }
 }
 

@@ -1,10 +1,39 @@
-//! Options that all `muster pki` commands accept.
+//! The command line of `muster pki`.
 
 use std::path::PathBuf;
 
 use muster_channel::tls::WARN_DAYS;
+use muster_dialect::options::Opt;
 
+use super::super::command_line::{Arguments, JSON, Subcommand, flag, valued, without_effect};
+use super::super::help_of;
 use super::error::PkiError;
+use super::run;
+
+const DIR: Opt = valued("dir", "DIR", "by default that of ca_cert_file in slurm.conf, else pki beside slurm.conf");
+const DAYS: Opt = valued("days", "N", "the validity: by default 10 years for the authority, and 1 year for others");
+const WITHIN: Opt = valued("within", "DAYS", "what ends so soon is due (30)");
+const ALL: Opt = flag("all", "everything is due");
+/// The options of the subcommands that make new certificates.
+const MAKING: &[Opt] = &[DIR, DAYS, without_effect(WITHIN), without_effect(ALL), without_effect(JSON)];
+
+pub(in super::super) const SUBCOMMANDS: &[Subcommand] = &[
+    Subcommand::new("pki", |_| help_of("pki")),
+    Subcommand::new("pki help", |_| help_of("pki")),
+    Subcommand::new("pki init", run).about("", "make the certificate authority of this cluster").options(MAKING),
+    Subcommand::new("pki issue all", run)
+        .about("", "make the certificates that controllers and nodes of slurm.conf lack")
+        .options(MAKING),
+    Subcommand::new("pki issue", run)
+        .about("ROLE NAMES...", "make certificates of a role: replica, node (n[1-4]) or client (users)")
+        .options(MAKING),
+    Subcommand::new("pki renew", run)
+        .about("", "make anew what is due, and the authority's certificate with it")
+        .options(&[DIR, DAYS, WITHIN, ALL, without_effect(JSON)]),
+    Subcommand::new("pki status", run)
+        .about("", "the certificates, and when they end. The exit code is 1 if one ends within 30 days")
+        .options(&[DIR, JSON, without_effect(DAYS), without_effect(WITHIN), without_effect(ALL)]),
+];
 
 /// Longest validity, days: 30 years.
 const DAYS_MAX: u64 = 30 * 365;
@@ -20,25 +49,14 @@ pub(super) struct Options {
 }
 
 impl Options {
-    /// The operands, and the options.
-    pub(super) fn take<'a>(words: &[&'a str]) -> Result<(Vec<&'a str>, Self), PkiError> {
-        let (mut plain, mut options) = (Vec::new(), Self::default());
-        let mut words = words.iter().copied();
-        while let Some(word) = words.next() {
-            let mut value = || words.next().ok_or_else(|| PkiError::Usage(format!("{word} wants a value")));
-            match word {
-                "--dir" => {
-                    let dir = std::path::absolute(value()?);
-                    options.dir = Some(dir.map_err(|why| PkiError::Usage(format!("--dir: {why}")))?);
-                }
-                "--days" => options.days = Some(days(word, value()?)?.max(1)),
-                "--within" => options.within = Some(days(word, value()?)?),
-                "--all" => options.all = true,
-                other if other.starts_with('-') => return Err(PkiError::Usage(format!("no such option: {other}"))),
-                other => plain.push(other),
-            }
-        }
-        Ok((plain, options))
+    pub(super) fn read(arguments: &Arguments<'_>) -> Result<Self, PkiError> {
+        let dir = arguments.value("dir").map(std::path::absolute).transpose();
+        Ok(Self {
+            dir: dir.map_err(|why| PkiError::Usage(format!("--dir: {why}")))?,
+            days: arguments.value("days").map(|text| days("--days", text)).transpose()?.map(|days| days.max(1)),
+            within: arguments.value("within").map(|text| days("--within", text)).transpose()?,
+            all: arguments.has("all"),
+        })
     }
 
     pub(super) fn within_days(&self) -> u64 {
@@ -57,10 +75,11 @@ mod tests {
 
     #[test]
     fn options_may_stand_anywhere_and_nonsense_is_refused() {
-        let (words, options) = Options::take(&["issue", "--days", "7", "node", "n1", "--dir", "/x"]).unwrap();
-        assert_eq!((words, options.days, options.dir), (vec!["issue", "node", "n1"], Some(7), Some("/x".into())));
-        for bad in [&["--days"][..], &["--days", "-1"], &["--days", "999999"], &["--what"]] {
-            assert!(Options::take(bad).is_err(), "{bad:?}");
+        let read = |words: &[&str]| Options::read(&Arguments::read(words).unwrap());
+        let options = read(&["pki", "issue", "--days", "7", "node", "n1", "--dir", "/x"]).unwrap();
+        assert_eq!((options.days, options.dir), (Some(7), Some("/x".into())));
+        for bad in ["--days=-1", "--days=999999", "--dir="] {
+            assert!(read(&["pki", "init", bad]).is_err(), "{bad}");
         }
     }
 }

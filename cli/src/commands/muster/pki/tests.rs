@@ -27,8 +27,8 @@ fn site(dir: &Path) -> Site {
 }
 
 fn pki(site: &Site, words: &str) -> Result<u8, String> {
-    let words: Vec<&str> = words.split_whitespace().collect();
-    carried_out(site, &words, false).map_err(|why| why.to_string())
+    let words: Vec<&str> = ["pki"].into_iter().chain(words.split_whitespace()).collect();
+    carried_out(site, &Arguments::read(&words)?).map_err(|why| why.to_string())
 }
 
 fn daemon(site: &Site, role: Role, name: &str) -> Result<Vec<String>, TlsError> {

@@ -10,21 +10,31 @@ mod survey;
 
 use muster_proto::wire::{FinishUpgrade, ListReplicas, request};
 
+use super::command_line::{JSON, Subcommand, flag, valued};
 use super::{told, with_site};
 use crate::connect::block_on;
 
-const USAGE: &str = "usage: muster upgrade check [--json] | nodes [NODES] [--batch N] [--timeout SECONDS] [--force] \
-                     | status [--json] | finish";
-
-pub(super) fn run(words: &[&str], json: bool) -> u8 {
-    match words {
-        ["check"] => with_site(|_, reach| block_on(check::run(reach, json))),
-        ["nodes", rest @ ..] if !json => match nodes::Rollout::read(rest) {
-            Ok(rollout) => with_site(|_, reach| block_on(rollout.run(reach))),
-            Err(why) => told(&why),
-        },
-        ["status"] => with_site(|_, reach| status::ask(reach, request::Body::ListReplicas(ListReplicas {}), json)),
-        ["finish"] => with_site(|_, reach| status::ask(reach, request::Body::FinishUpgrade(FinishUpgrade {}), json)),
-        _ => told(USAGE),
-    }
-}
+pub(super) const SUBCOMMANDS: &[Subcommand] = &[
+    Subcommand::new("upgrade check", |it| with_site(|_, reach| block_on(check::run(reach, it.json()))))
+        .about("", "whether it is safe to upgrade now, which versions run, and the next step")
+        .options(&[JSON]),
+    Subcommand::new("upgrade nodes", |it| match nodes::Rollout::read(it) {
+        Ok(rollout) => with_site(|_, reach| block_on(rollout.run(reach))),
+        Err(why) => told(&why),
+    })
+    .about("[NODES]", "restart node daemons into the installed program. Their jobs continue")
+    .options(&[
+        valued("batch", "N", "how many nodes restart at a time (1)"),
+        valued("timeout", "SECONDS", "how long a node may take to come back (60)"),
+        flag("force", "also restart nodes that run the installed program"),
+    ]),
+    Subcommand::new("upgrade status", |it| {
+        with_site(|_, reach| status::ask(reach, request::Body::ListReplicas(ListReplicas {}), it.json()))
+    })
+    .about("", "versions and feature levels of the controllers")
+    .options(&[JSON]),
+    Subcommand::new("upgrade finish", |_| {
+        with_site(|_, reach| status::ask(reach, request::Body::FinishUpgrade(FinishUpgrade {}), false))
+    })
+    .about("", "enable the new feature level. After this you cannot downgrade"),
+];

@@ -9,8 +9,8 @@ use futures::future::join_all;
 use muster_dialect::hostlist;
 use muster_proto::durable::{NodeBase, NodeRow};
 
+use super::super::command_line::Arguments;
 use super::super::{REPORTER, print, told};
-use super::USAGE;
 use super::survey::{self, NodeProgram, Survey, UPGRADE_REQUESTS_MAX, ordered};
 use crate::connect::Reach;
 
@@ -32,23 +32,20 @@ pub(super) struct Rollout {
 }
 
 impl Rollout {
-    pub(super) fn read(words: &[&str]) -> Result<Self, String> {
-        let mut rollout = Self { names: Vec::new(), batch: 1, timeout: Duration::from_secs(60), force: false };
-        let mut words = words.iter().flat_map(|word| word.splitn(2, '='));
-        while let Some(word) = words.next() {
-            let mut number = |most: usize| {
-                let number = words.next().and_then(|text| text.parse().ok()).filter(|it| (1..=most).contains(it));
-                number.ok_or_else(|| format!("{word} takes a number from 1 to {most}"))
-            };
-            match word {
-                "--batch" => rollout.batch = number(UPGRADE_REQUESTS_MAX)?,
-                "--timeout" => rollout.timeout = Duration::from_secs(number(RESTART_WAIT_S_MAX)? as u64),
-                "--force" => rollout.force = true,
-                _ if word.is_empty() || word.starts_with('-') || !rollout.names.is_empty() => return Err(USAGE.into()),
-                _ => rollout.names = hostlist::parse(word).map_err(|why| format!("{word}: {why}"))?,
-            }
-        }
-        Ok(rollout)
+    pub(super) fn read(arguments: &Arguments<'_>) -> Result<Self, String> {
+        let number = |long: &str, default: usize, most: usize| {
+            let number = arguments.value(long).map_or(Some(default), |text| text.parse().ok());
+            number
+                .filter(|it| (1..=most).contains(it))
+                .ok_or_else(|| format!("--{long} takes a number from 1 to {most}"))
+        };
+        let names = match arguments.operands.first().copied() {
+            None => Vec::new(),
+            Some("") => return Err("the list of nodes is empty".to_owned()),
+            Some(list) => hostlist::parse(list).map_err(|why| format!("{list}: {why}"))?,
+        };
+        let timeout = Duration::from_secs(number("timeout", 60, RESTART_WAIT_S_MAX)? as u64);
+        Ok(Self { names, batch: number("batch", 1, UPGRADE_REQUESTS_MAX)?, timeout, force: arguments.has("force") })
     }
 
     pub(super) async fn run(&self, reach: &Reach) -> u8 {
@@ -159,12 +156,13 @@ mod tests {
 
     #[test]
     fn arguments_are_bounded() {
-        let read = Rollout::read(&["n[1-2]", "--batch=20", "--timeout", "5", "--force"]).unwrap();
+        let rollout = |words: &[&str]| Rollout::read(&Arguments::read(&[&["upgrade", "nodes"], words].concat())?);
+        let read = rollout(&["n[1-2]", "--batch=20", "--timeout", "5", "--force"]).unwrap();
         let names = vec!["n1".to_owned(), "n2".to_owned()];
         assert_eq!(read, Rollout { names, batch: 20, timeout: Duration::from_secs(5), force: true });
         for words in [&["--batch", "0"][..], &["--batch"], &["--batch=999"], &["--fast"], &["n1", "n2"], &["n["], &[""]]
         {
-            assert!(Rollout::read(words).is_err(), "{words:?}");
+            assert!(rollout(words).is_err(), "{words:?}");
         }
     }
 
