@@ -39,6 +39,11 @@ const LAYERS: &[(&str, &str)] = &[
     ),
     ("fields/src", "key, request, value ← field ← records ← json, text"),
     ("cli/src", "connect ← listing, request ← commands"),
+    (
+        "cli/src/commands/sacctmgr",
+        "directory, input, simulated, stop ← parse ← select, texts ← session ← archive, change, stats ← list ← dump ← load ← verb \
+         ← interactive, rehearsal",
+    ),
 ];
 
 /// Known violations that still have to be fixed: a file, and the module that it must not use.

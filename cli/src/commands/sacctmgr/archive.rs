@@ -8,10 +8,9 @@ use muster_proto::archive;
 use muster_proto::durable::{ArchivePart, StoredRow};
 use muster_proto::wire::{PurgeHistory, reply, request};
 
+use super::parse::word::Word;
 use super::session::Session;
-use super::stop::Stop;
-use super::verb::printed;
-use super::word::Word;
+use super::stop::{Stop, printed};
 use crate::connect::unexpected;
 use crate::request::purge::{purge, show_progress};
 

@@ -8,10 +8,11 @@ use muster_proto::durable::{AccountRow, AdminLevel, Limit, LimitKind, QosRow, Us
 
 use super::directory::{Directory, Member, Order, ROOT};
 use super::list::require_level;
+use super::parse::settings::SHARES_OF_PARENT;
+use super::parse::word::Word;
 use super::session::Session;
-use super::settings::{SHARES_OF_PARENT, signed};
 use super::stop::Stop;
-use super::word::Word;
+use super::texts::settings::signed;
 use crate::connect::{os_error, to_stdout};
 
 const COMMENT: &str = "\

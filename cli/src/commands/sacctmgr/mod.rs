@@ -1,35 +1,29 @@
 //! `sacctmgr`: accounts, users, their associations, and QOS.
 //!
 //! ```text
-//! words ─► verb ─► entity ─► changes ─► plan: what they would do ─► shown ─► "Would you like to commit changes?" ─► done
-//!            └────► list ──► directory: everything that the caller may see ─► lines ─► listing
+//! words ─► verb ─► change: parse ─► plan: what it would do ─► texts ─► "Would you like to commit changes?" ─► done
+//!            └────► list: parse ─► directory: everything that the caller may see ─► select ─► lines ─► listing
 //! ```
 //!
 //! Texts, names and abbreviations are those of Slurm. The cluster decides what is allowed.
 
-mod account;
 mod archive;
-mod association;
-mod cluster;
-mod conditions;
-mod coordinator;
+mod change;
 mod directory;
 mod dump;
 mod input;
 mod interactive;
-mod job;
-mod limits;
 mod list;
 mod load;
-mod qos;
+mod parse;
 mod rehearsal;
+mod select;
 mod session;
-mod settings;
+mod simulated;
 mod stats;
 mod stop;
-mod user;
+mod texts;
 mod verb;
-mod word;
 
 pub(crate) use verb::HELP;
 

@@ -5,17 +5,16 @@ use std::cell::{OnceCell, RefCell};
 use muster_channel::CallError;
 use muster_fields::json::Writer;
 use muster_proto::durable::accounting_change::Change;
-use muster_proto::durable::accounting_effect::Kind;
-use muster_proto::durable::{AccountingChange, AccountingEffect, ChangeAccounting};
+use muster_proto::durable::{AccountingChange, ChangeAccounting};
 use muster_proto::wire::{ListAccounting, reply, request};
 use muster_simulate::VirtualCluster;
 
-use super::conditions::{Conditions, Key};
 use super::directory::Directory;
 use super::input::confirms;
-use super::rehearsal;
+use super::parse::conditions::{Conditions, Key};
+use super::simulated;
 use super::stop::Stop;
-use super::word::Word;
+use super::texts::Effects;
 use crate::connect::{Reach, Reporter, Site, block_on, to_stdout, unexpected};
 use crate::listing::Notation;
 
@@ -48,35 +47,11 @@ pub(super) struct Session {
     pub(super) rehearsal: Option<RefCell<VirtualCluster>>,
 }
 
-/// The words of `modify`, before and after `set`.
-#[derive(Debug, Default)]
-pub(super) struct Statement {
-    pub(super) conditions: Vec<Word>,
-    pub(super) settings: Vec<Word>,
-}
-
-impl Statement {
-    /// `where` and `set` may come in any order. Words before both are conditions.
-    pub(super) fn read(words: &[Word]) -> Self {
-        let (mut statement, mut is_setting) = (Self::default(), false);
-        for word in words {
-            match word {
-                word if word.is_flag("where", 5) => is_setting = false,
-                word if word.is_flag("set", 3) => is_setting = true,
-                word if word.is_flag("and", 3) => {}
-                word if is_setting => statement.settings.push(word.clone()),
-                word => statement.conditions.push(word.clone()),
-            }
-        }
-        statement
-    }
-}
-
 /// Changes that the cluster would accept, and what they do.
 pub(super) struct Plan<'a> {
-    pub(super) session: &'a Session,
+    session: &'a Session,
     changes: Vec<Change>,
-    pub(super) effects: Vec<AccountingEffect>,
+    pub(super) effects: Effects,
 }
 
 impl Session {
@@ -99,7 +74,7 @@ impl Session {
     /// The connection.
     pub(super) fn reach(&self) -> Result<&Reach, Stop> {
         if self.rehearsal.is_some() {
-            return Err(Stop::error(rehearsal::NOT_SIMULATED));
+            return Err(Stop::error(simulated::NOT_SIMULATED));
         }
         if let Some(reach) = self.reach.get() {
             return Ok(reach);
@@ -110,7 +85,7 @@ impl Session {
 
     pub(super) fn call(&self, body: request::Body) -> Result<Result<reply::Body, CallError>, Stop> {
         Ok(match &self.rehearsal {
-            Some(cluster) => rehearsal::answer(&mut cluster.borrow_mut(), body),
+            Some(cluster) => simulated::answer(&mut cluster.borrow_mut(), body),
             None => block_on(self.reach()?.client.call(body)),
         })
     }
@@ -145,7 +120,10 @@ impl Session {
     /// Asks what changes would do. `problem`: "adding accounts"; empty for changes and deletions.
     pub(super) fn plan<'a>(&'a self, changes: Vec<Change>, problem: &'a str) -> Result<Plan<'a>, Stop> {
         match self.call(request::Body::PlanAccounting(command(&changes)))? {
-            Ok(reply::Body::AccountingPlan(plan)) => Ok(Plan { session: self, changes, effects: plan.effects }),
+            Ok(reply::Body::AccountingPlan(plan)) => {
+                let effects = Effects { cluster: self.cluster().to_owned(), all: plan.effects };
+                Ok(Plan { session: self, changes, effects })
+            }
             other => Err(Stop::refused(&other.err().unwrap_or_else(unexpected), problem)),
         }
     }
@@ -172,17 +150,12 @@ impl Session {
 
     /// Whether this is the name of the cluster.
     pub(super) fn is_own(&self, cluster: &str) -> bool {
-        cluster.eq_ignore_ascii_case(&self.site.config.cluster_name)
+        cluster.eq_ignore_ascii_case(self.cluster())
     }
 
-    /// There is only one cluster.
-    pub(super) fn check_clusters(&self, names: &[String]) -> Result<(), Stop> {
-        match names.iter().find(|name| !self.is_own(name)) {
-            Some(name) => Err(Stop::error(format!(
-                " This cluster '{name}' doesn't exist.\n        Contact your admin to add it to accounting."
-            ))),
-            None => Ok(()),
-        }
+    /// The name of the cluster.
+    pub(super) fn cluster(&self) -> &str {
+        &self.site.config.cluster_name
     }
 
     /// Whether the user wants this. With `-i`, always.
@@ -192,15 +165,6 @@ impl Session {
 }
 
 impl Plan<'_> {
-    /// Names of what is changed, of one kind.
-    pub(super) fn names(&self, kind: Kind) -> Vec<String> {
-        self.of(kind).map(|effect| effect.name.clone()).collect()
-    }
-
-    pub(super) fn of(&self, kind: Kind) -> impl Iterator<Item = &AccountingEffect> {
-        self.effects.iter().filter(move |effect| effect.kind() == kind)
-    }
-
     /// Shows `text`, asks, and makes the changes.
     pub(super) fn commit(self, text: &str) -> Result<(), Stop> {
         if !self.session.show(text) {
@@ -219,17 +183,4 @@ impl Plan<'_> {
 fn command(changes: &[Change]) -> ChangeAccounting {
     let change = |change: &Change| AccountingChange { change: Some(change.clone()) };
     ChangeAccounting { changes: changes.iter().map(change).collect() }
-}
-
-/// `RawUsage` can only be set to 0.
-pub(super) fn is_reset(word: &Word) -> Result<bool, Stop> {
-    match word.value() {
-        "0" => Ok(true),
-        _ => Err(Stop::error("sacctmgr: error: Raw usage can only be set to 0 (zero)")),
-    }
-}
-
-/// Names, one on a line.
-pub(super) fn lines(names: &[String]) -> String {
-    names.iter().map(|name| format!("  {name}\n")).collect()
 }

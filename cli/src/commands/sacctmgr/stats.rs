@@ -4,9 +4,9 @@ use std::cmp::Reverse;
 
 use muster_proto::wire::{RpcStat, Stats, StatsText, reply, request};
 
+use super::parse::word::Word;
 use super::session::Session;
 use super::stop::Stop;
-use super::word::Word;
 use crate::connect::{local, to_stdout, unexpected};
 
 pub(super) fn list(session: &Session, _words: &[Word]) -> Result<(), Stop> {

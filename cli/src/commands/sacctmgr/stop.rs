@@ -108,3 +108,8 @@ impl From<Refusal> for Stop {
         Self::error(format!(" Error with request: {}", refusal.text))
     }
 }
+
+/// Prints to standard output, and stops if that is closed.
+pub(super) fn printed(text: &str) -> Result<(), Stop> {
+    if to_stdout(text) { Ok(()) } else { Err(Stop::quiet(1)) }
+}

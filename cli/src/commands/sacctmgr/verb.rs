@@ -1,10 +1,12 @@
 //! Which command is meant, and of which entity.
 
-use super::session::{Session, Statement};
-use super::stop::Stop;
-use super::word::{Word, is_short_for};
-use super::{account, archive, cluster, coordinator, dump, job, list, load, qos, stats, user};
-use crate::connect::{block_on, to_stdout};
+use super::change::{account, cluster, coordinator, job, qos, user};
+use super::parse::statement::Statement;
+use super::parse::word::{Word, is_short_for};
+use super::session::Session;
+use super::stop::{Stop, printed};
+use super::{archive, dump, list, load, stats};
+use crate::connect::block_on;
 use crate::request::version;
 
 type Verb = fn(&Session, &[Word]) -> Result<(), Stop>;
@@ -160,8 +162,4 @@ fn ping(session: &Session, _: &[Word]) -> Result<(), Stop> {
 fn version(_: &Session, words: &[Word]) -> Result<(), Stop> {
     printed(&format!("{}\n", version::SLURM))?;
     if words.is_empty() { Ok(()) } else { Err(Stop::error("too many arguments for version keyword")) }
-}
-
-pub(super) fn printed(text: &str) -> Result<(), Stop> {
-    if to_stdout(text) { Ok(()) } else { Err(Stop::quiet(1)) }
 }

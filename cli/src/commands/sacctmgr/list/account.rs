@@ -7,12 +7,12 @@ use muster_fields::json;
 use muster_fields::records::AccountingLine;
 use muster_proto::durable::AccountRow;
 
-use super::super::account::CONDITIONS;
-use super::super::conditions::{Conditions, Key};
-use super::super::directory::Directory;
+use super::super::parse::account::CONDITIONS;
+use super::super::parse::conditions::{Conditions, Key};
+use super::super::parse::word::Word;
+use super::super::select;
 use super::super::session::Session;
 use super::super::stop::Stop;
-use super::super::word::Word;
 use super::{association, confirm_conditions, print};
 
 const FORMAT: &str = "account,description,organization";
@@ -39,7 +39,7 @@ pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
             associations,
         )
     };
-    let lines: Vec<AccountingLine> = matching_accounts(&directory, &conditions).into_iter().flat_map(line).collect();
+    let lines: Vec<AccountingLine> = select::accounts(&directory, &conditions).into_iter().flat_map(line).collect();
     if let Some(notation) = session.notation {
         return session.print_data(notation, |out| json::accounts(out, &lines));
     }
@@ -51,14 +51,4 @@ pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
         format += ",coordinators";
     }
     print(session, &conditions, &format, &lines)
-}
-
-/// By name.
-pub(in super::super) fn matching_accounts(directory: &Directory, conditions: &Conditions) -> Vec<Arc<AccountRow>> {
-    let is_meant = |row: &&Arc<AccountRow>| {
-        conditions.takes(Key::Names, &row.name)
-            && conditions.takes(Key::Descriptions, &row.description)
-            && conditions.takes(Key::Organizations, &row.organization)
-    };
-    directory.accounts.values().filter(is_meant).cloned().collect()
 }

@@ -7,12 +7,13 @@ use muster_fields::json;
 use muster_fields::records::{AccountingLine, AssociationLine};
 use muster_proto::durable::{AssociationRow, NameChanges};
 
-use super::super::conditions::{Conditions, Key, Known};
 use super::super::directory::{Directory, Member, Order, ROOT};
+use super::super::parse::conditions::{Conditions, Key, Known};
+use super::super::parse::word::Word;
+use super::super::select::takes_association;
 use super::super::session::Session;
-use super::super::settings::signed;
 use super::super::stop::Stop;
-use super::super::word::Word;
+use super::super::texts::settings::signed;
 use super::print;
 
 const CONDITIONS: &[Known] = &[
@@ -37,7 +38,7 @@ pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
     }
     let directory = session.directory_for(&conditions)?;
     let mut members = directory.associations(Order::Names);
-    members.retain(|member| is_meant(&directory, member, &conditions));
+    members.retain(|member| takes_association(&directory, member, &conditions));
     let indents = if conditions.has(Key::Tree) { indents(&members) } else { vec![0; members.len()] };
     let lines = members.iter().zip(indents).map(|(member, indent)| AccountingLine {
         cluster: directory.cluster.clone(),
@@ -50,24 +51,6 @@ pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
         return session.print_data(notation, |out| json::associations(out, &lines));
     }
     print(session, &conditions, format, &lines)
-}
-
-/// Whether the conditions on associations take it.
-pub(in super::super) fn is_meant(directory: &Directory, member: &Member, conditions: &Conditions) -> bool {
-    let row = &member.row;
-    let accounts = conditions.of(Key::Accounts);
-    let is_below = || accounts.iter().any(|above| directory.is_within(&row.account, above));
-    let qos = member.in_force.qos.as_ref().map_or(&[][..], |qos| &qos.add);
-    let default = directory.users.get(&row.user).map(|user| &user.default_account);
-    (conditions.takes(Key::Accounts, &row.account) || conditions.has(Key::WithSubAccounts) && is_below())
-        && conditions.takes(Key::Users, &row.user)
-        && conditions.takes(Key::Partitions, &row.partition)
-        && conditions.takes(Key::Clusters, &directory.cluster)
-        && conditions.takes(Key::Parents, &row.parent)
-        && conditions.takes(Key::Ids, &row.association.to_string())
-        && conditions.takes(Key::DefaultQos, &member.in_force.default_qos)
-        && (conditions.of(Key::Qos).is_empty() || conditions.of(Key::Qos).iter().any(|name| qos.contains(name)))
-        && (!conditions.has(Key::OnlyDefaults) || default == Some(&row.account))
 }
 
 /// Levels below the topmost account that is listed. Members of an account are one level below it.
@@ -99,7 +82,7 @@ pub(super) fn grouped(
         return groups;
     }
     let members = directory.associations(Order::Newest);
-    for member in members.iter().filter(|it| is_meant(directory, it, conditions)) {
+    for member in members.iter().filter(|it| takes_association(directory, it, conditions)) {
         groups.entry(of(&member.row).to_owned()).or_default().push(AccountingLine {
             cluster: directory.cluster.clone(),
             association: Some(Arc::new(shown(directory, member, conditions))),

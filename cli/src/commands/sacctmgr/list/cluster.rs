@@ -9,12 +9,12 @@ use muster_fields::{Value, json};
 use muster_proto::durable::{ClusterEvent, Series, record_row::About};
 use muster_proto::wire::ListRecords;
 
-use super::super::cluster::CONDITIONS;
-use super::super::conditions::{Conditions, Key, Known};
 use super::super::directory::ROOT;
+use super::super::parse::cluster::CONDITIONS;
+use super::super::parse::conditions::{Conditions, Key, Known};
+use super::super::parse::word::Word;
 use super::super::session::Session;
 use super::super::stop::Stop;
-use super::super::word::Word;
 use super::{association, print};
 use crate::connect::block_on;
 

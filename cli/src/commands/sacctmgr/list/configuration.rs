@@ -3,9 +3,9 @@
 use muster_dialect::conf::Retention;
 use muster_proto::wire::{ConfigText, ShowConfig, reply, request};
 
+use super::super::parse::word::Word;
 use super::super::session::Session;
 use super::super::stop::Stop;
-use super::super::word::Word;
 use crate::connect::{block_on, local, to_stdout, unexpected};
 
 const KEYS: [&str; 13] = [

@@ -6,10 +6,10 @@ use muster_dialect::time;
 use muster_dialect::tres::sorted_by_name;
 use muster_proto::durable::{ClusterEvent, NodeEvent, RecordRow, Series, record_row::About};
 
-use super::super::conditions::{Conditions, Key, Known};
+use super::super::parse::conditions::{Conditions, Key, Known};
+use super::super::parse::word::{Word, is_short_for};
 use super::super::session::Session;
 use super::super::stop::Stop;
-use super::super::word::{Word, is_short_for};
 use super::print;
 use super::records::{fetch, line, yesterday_ms};
 use crate::connect::{local, user_name};

@@ -16,17 +16,13 @@ use muster_dialect::format::parse_widths;
 use muster_fields::records::{AccountingLine, accounting_columns};
 use muster_fields::text::{Durations, FieldPrinter, Listing, Sizes, Titles};
 
-use super::conditions::{Conditions, Key};
+use super::parse::conditions::{Conditions, Key};
+use super::parse::word::{Word, is_short_for};
 use super::session::{Layout, Session};
 use super::stop::Stop;
-use super::word::{Word, is_short_for};
 use crate::connect::{now_ms, time_format, to_stdout, zone};
 
-pub(super) use account::matching_accounts;
-pub(super) use association::is_meant as is_association_meant;
 pub(super) use other::require_level;
-pub(super) use qos::matching_qos;
-pub(super) use user::matching_users;
 
 type List = fn(&Session, &[Word]) -> Result<(), Stop>;
 

@@ -7,11 +7,11 @@ use muster_fields::records::AccountingLine;
 use muster_fields::{Value, json};
 use muster_proto::durable::{AdminLevel, UserRow};
 
-use super::super::conditions::{Conditions, Key, Known};
 use super::super::directory::Directory;
+use super::super::parse::conditions::{Conditions, Key, Known};
+use super::super::parse::word::Word;
 use super::super::session::Session;
 use super::super::stop::Stop;
-use super::super::word::Word;
 use super::print;
 use crate::connect::{to_stdout, user_id};
 

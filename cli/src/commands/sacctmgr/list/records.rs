@@ -5,7 +5,7 @@ use muster_fields::records::AccountingLine;
 use muster_proto::durable::Series;
 use muster_proto::wire::{ListRecords, RecordList};
 
-use super::super::conditions::{Conditions, Key, time_ms};
+use super::super::parse::conditions::{Conditions, Key, time_ms};
 use super::super::session::Session;
 use super::super::stop::Stop;
 use crate::connect::{block_on, now_ms};

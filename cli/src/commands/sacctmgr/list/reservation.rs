@@ -4,10 +4,10 @@ use muster_fields::records::ReservationRecord;
 use muster_proto::durable::Series;
 use muster_proto::wire::ReportUsage;
 
-use super::super::conditions::{Conditions, Key, Known};
+use super::super::parse::conditions::{Conditions, Key, Known};
+use super::super::parse::word::Word;
 use super::super::session::Session;
 use super::super::stop::Stop;
-use super::super::word::Word;
 use super::print;
 use super::records::{fetch, line, yesterday_ms};
 use crate::connect::{block_on, local};

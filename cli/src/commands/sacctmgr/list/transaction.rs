@@ -2,10 +2,10 @@
 
 use muster_proto::durable::{RecordRow, Series, Transaction, record_row::About};
 
-use super::super::conditions::{Conditions, Key, Known};
+use super::super::parse::conditions::{Conditions, Key, Known};
+use super::super::parse::word::Word;
 use super::super::session::Session;
 use super::super::stop::Stop;
-use super::super::word::Word;
 use super::print;
 use super::records::{fetch, line};
 use crate::connect::local;

@@ -3,15 +3,15 @@
 use std::sync::Arc;
 
 use muster_fields::json;
-use muster_fields::records::{AccountingLine, admin_level};
+use muster_fields::records::AccountingLine;
 use muster_proto::durable::UserRow;
 
-use super::super::conditions::{Conditions, Key};
-use super::super::directory::Directory;
+use super::super::parse::conditions::{Conditions, Key};
+use super::super::parse::user::CONDITIONS;
+use super::super::parse::word::Word;
+use super::super::select;
 use super::super::session::Session;
 use super::super::stop::Stop;
-use super::super::user::CONDITIONS;
-use super::super::word::{Word, is_short_for};
 use super::{association, confirm_conditions, print};
 
 const FORMAT_OF_ASSOCIATIONS: &str = ",cluster,account,partition,share,priority,maxjobs,maxnodes,maxcpus,maxsubmit,maxwall,\
@@ -35,7 +35,7 @@ pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
             associations,
         )
     };
-    let lines: Vec<AccountingLine> = matching_users(&directory, &conditions).into_iter().flat_map(line).collect();
+    let lines: Vec<AccountingLine> = select::users(&directory, &conditions).into_iter().flat_map(line).collect();
     if let Some(notation) = session.notation {
         return session.print_data(notation, |out| json::users(out, &lines, &directory.cluster));
     }
@@ -48,16 +48,4 @@ pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
         format += ",coordinators";
     }
     print(session, &conditions, &format, &lines)
-}
-
-/// By name.
-pub(in super::super) fn matching_users(directory: &Directory, conditions: &Conditions) -> Vec<Arc<UserRow>> {
-    let levels = conditions.of(Key::AdminLevels);
-    let is_meant = |row: &&Arc<UserRow>| {
-        conditions.takes(Key::Names, &row.name)
-            && conditions.takes(Key::DefaultAccounts, &row.default_account)
-            && conditions.takes(Key::DefaultWckeys, &row.default_wckey)
-            && (levels.is_empty() || levels.iter().any(|it| is_short_for(it, admin_level(row.admin_level()), 1)))
-    };
-    directory.users.values().filter(is_meant).cloned().collect()
 }

@@ -1,7 +1,7 @@
 //! The lines of a flat file: `User - 'alice':Fairshare=3:MaxJobs=4`.
 
+use super::super::parse::word::Word;
 use super::super::stop::Stop;
-use super::super::word::Word;
 
 /// What a line is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -10,9 +10,9 @@ use muster_proto::durable::AssociationFilter;
 use muster_proto::durable::accounting_change::Change;
 
 use super::directory::{Directory, ROOT};
+use super::parse::word::Word;
 use super::session::Session;
 use super::stop::Stop;
-use super::word::Word;
 use crate::connect::os_error;
 use plan::LoadPlan;
 pub(crate) use takeover::{OldAccounts, OldRow, take_over};

@@ -13,10 +13,11 @@ use muster_proto::durable::{
 
 use super::super::directory::{Directory, ROOT};
 use super::super::list::table;
+use super::super::parse::user::level;
+use super::super::parse::{cluster, settings};
 use super::super::session::Session;
-use super::super::settings::{self, signed};
 use super::super::stop::Stop;
-use super::super::user::level;
+use super::super::texts::settings::signed;
 use super::difference::different;
 use super::file::{Line, Title};
 use super::qos_line::qos_change;
@@ -69,7 +70,7 @@ impl<'a> LoadPlan<'a> {
             match line.title {
                 Title::Qos => plan.changes.extend(qos_change(known, &line)?),
                 Title::Cluster => {
-                    session.check_clusters(&[cluster.map_or_else(|| line.name.clone(), str::to_owned)])?;
+                    cluster::check(&[cluster.map_or_else(|| line.name.clone(), str::to_owned)], session.cluster())?;
                     has_cluster = true;
                     plan.cluster(&line)?;
                 }

@@ -4,8 +4,9 @@ use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::{AddQos, ModifyQos, QosSettings};
 
 use super::super::directory::Directory;
+use super::super::dump;
+use super::super::parse::qos;
 use super::super::stop::Stop;
-use super::super::{dump, qos};
 use super::file::{Line, lines};
 
 /// `None`: the QOS is as the line says.

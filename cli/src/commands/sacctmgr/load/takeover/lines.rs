@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use muster_proto::durable::AssociationSettings;
 
 use super::super::super::directory::ROOT;
-use super::super::super::settings;
-use super::super::super::word::Word;
+use super::super::super::parse::settings;
+use super::super::super::parse::word::Word;
 use super::super::file::{Line, Title};
 use super::{OldAccounts, OldRow, Takeover, settings_in};
 

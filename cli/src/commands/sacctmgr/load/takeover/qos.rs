@@ -4,8 +4,8 @@ use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::{AddQos, Limit, ModifyQos, NameChanges, QosRow, QosSettings};
 
 use super::super::super::directory::Directory;
-use super::super::super::qos::read;
-use super::super::super::word::Word;
+use super::super::super::parse::qos::read;
+use super::super::super::parse::word::Word;
 use super::removals::removed_limits;
 use super::{OldRow, Takeover, settings_in};
 

@@ -9,8 +9,8 @@ use muster_proto::durable::{
 };
 
 use super::super::super::directory::{Directory, Order, ROOT};
-use super::super::super::settings;
-use super::super::super::word::Word;
+use super::super::super::parse::settings;
+use super::super::super::parse::word::Word;
 use super::super::file::{Line, Title};
 use super::OldAccounts;
 

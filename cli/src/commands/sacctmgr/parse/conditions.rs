@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 
 use muster_dialect::date;
 
-use super::stop::Stop;
+use super::super::stop::Stop;
 use super::word::Word;
 use crate::connect::{now_ms, user_id, zone};
 
 /// What a condition is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Key {
+pub(in super::super) enum Key {
     Names,
     Accounts,
     Users,
@@ -58,7 +58,7 @@ pub(super) enum Key {
 }
 
 /// A condition that an entity has: its name, and the least letters of it.
-pub(super) type Known = (Key, &'static str, usize);
+pub(in super::super) type Known = (Key, &'static str, usize);
 
 const FLAGS: [Known; 13] = [
     (Key::AllClusters, "all_clusters", 5),
@@ -78,11 +78,11 @@ const FLAGS: [Known; 13] = [
 
 /// Values are in lower case, but for partitions, times and formats.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Conditions(BTreeMap<Key, Vec<String>>);
+pub(in super::super) struct Conditions(BTreeMap<Key, Vec<String>>);
 
 impl Conditions {
     /// `bare`: what words without a keyword are.
-    pub(super) fn read(words: &[Word], known: &[Known], bare: Key) -> Result<Self, Stop> {
+    pub(in super::super) fn read(words: &[Word], known: &[Known], bare: Key) -> Result<Self, Stop> {
         let mut conditions = Self::default();
         for word in words {
             let key = known.iter().chain([&(Key::Format, "format", 1)]).find(|(_, name, least)| word.is(name, *least));
@@ -101,7 +101,7 @@ impl Conditions {
         Ok(conditions)
     }
 
-    pub(super) fn add(&mut self, key: Key, values: Vec<String>) {
+    pub(in super::super) fn add(&mut self, key: Key, values: Vec<String>) {
         self.0.entry(key).or_default().extend(values);
     }
 
@@ -110,40 +110,40 @@ impl Conditions {
         self.0.insert(Key::Format, format.split(',').map(|name| name.trim().to_owned()).collect());
     }
 
-    pub(super) fn has(&self, key: Key) -> bool {
+    pub(in super::super) fn has(&self, key: Key) -> bool {
         self.0.contains_key(&key)
     }
 
     /// Whether any of these was given with a value.
-    pub(super) fn names_any(&self, keys: &[Key]) -> bool {
+    pub(in super::super) fn names_any(&self, keys: &[Key]) -> bool {
         keys.iter().any(|key| !self.of(*key).is_empty())
     }
 
-    pub(super) fn of(&self, key: Key) -> &[String] {
+    pub(in super::super) fn of(&self, key: Key) -> &[String] {
         self.0.get(&key).map_or(&[], Vec::as_slice)
     }
 
     /// `Start=` or `End=`, ms.
-    pub(super) fn time_ms(&self, key: Key) -> Result<Option<u64>, Stop> {
+    pub(in super::super) fn time_ms(&self, key: Key) -> Result<Option<u64>, Stop> {
         self.of(key).last().map(|text| time_ms(text, now_ms())).transpose()
     }
 
     /// The uids of `Users=`.
-    pub(super) fn uids(&self) -> Result<Vec<u32>, Stop> {
+    pub(in super::super) fn uids(&self) -> Result<Vec<u32>, Stop> {
         let uid =
             |name: &String| user_id(name).map_err(|_| Stop::error(format!("sacctmgr: error: Invalid user id: {name}")));
         self.of(Key::Users).iter().map(uid).collect()
     }
 
     /// Whether a record with this value is meant. Without the condition, all are.
-    pub(super) fn takes(&self, key: Key, value: &str) -> bool {
+    pub(in super::super) fn takes(&self, key: Key, value: &str) -> bool {
         let values = self.of(key);
         values.is_empty() || values.iter().any(|it| it.eq_ignore_ascii_case(value))
     }
 }
 
 /// A time as seen at `now_ms`.
-pub(super) fn time_ms(text: &str, now_ms: u64) -> Result<u64, Stop> {
+pub(in super::super) fn time_ms(text: &str, now_ms: u64) -> Result<u64, Stop> {
     let seconds = date::parse_past(text, (now_ms / 1_000).cast_signed(), &zone());
     let seconds = seconds.map_err(|_| Stop::error(format!("Invalid time specification (pos=0): {text}")))?;
     Ok(u64::try_from(seconds).unwrap_or(0).saturating_mul(1_000))

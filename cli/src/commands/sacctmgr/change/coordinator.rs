@@ -4,12 +4,14 @@ use muster_proto::durable::Coordinators;
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::accounting_effect::Kind;
 
-use super::directory::{Directory, ROOT};
-use super::session::{Session, lines};
-use super::stop::Stop;
-use super::word::Word;
+use super::super::directory::{Directory, ROOT};
+use super::super::parse::coordinator::read;
+use super::super::parse::word::Word;
+use super::super::session::Session;
+use super::super::stop::Stop;
+use super::super::texts::lines;
 
-pub(super) fn add(session: &Session, words: &[Word]) -> Result<(), Stop> {
+pub(in super::super) fn add(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let change = read(words)?;
     if change.accounts.is_empty() {
         return Err(Stop::error(" You need to specify an account list here."));
@@ -26,7 +28,7 @@ pub(super) fn add(session: &Session, words: &[Word]) -> Result<(), Stop> {
     session.plan(vec![Change::AddCoordinators(change)], "adding coordinator")?.commit(&text)
 }
 
-pub(super) fn delete(session: &Session, words: &[Word]) -> Result<(), Stop> {
+pub(in super::super) fn delete(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let change = read(words)?;
     if change.accounts.is_empty() && change.users.is_empty() {
         return Err(Stop::error(" You need to specify a user list or account list here."));
@@ -42,28 +44,13 @@ pub(super) fn delete(session: &Session, words: &[Word]) -> Result<(), Stop> {
         ),
     };
     let plan = session.plan(vec![Change::DeleteCoordinators(change)], "")?;
-    let removed = plan.of(Kind::Coordinator);
+    let removed = plan.effects.of(Kind::Coordinator);
     let removed: String = removed.map(|it| format!("  U = {:<9} A = {:<10}\n", it.user, it.account)).collect();
     if removed.is_empty() {
         return Err(Stop::told(text + " Nothing removed"));
     }
     text += &format!(" Removed Coordinators (sub accounts not listed)...\n{removed}");
     plan.commit(&text)
-}
-
-/// Words without a keyword are users.
-fn read(words: &[Word]) -> Result<Coordinators, Stop> {
-    let mut change = Coordinators::default();
-    for word in words {
-        if word.is_bare() || word.is("names", 1) || word.is("users", 1) {
-            change.users.extend(word.names());
-        } else if word.is("accounts", 1) || word.is("acct", 4) {
-            change.accounts.extend(word.names());
-        } else {
-            return Err(Stop::unknown_option(&word.text));
-        }
-    }
-    Ok(change)
 }
 
 fn check(directory: &Directory, change: &Coordinators) -> Result<(), Stop> {

@@ -7,10 +7,11 @@ use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::{JobAmendment, ModifyJobs, PastJob, job_amendment::Field};
 use muster_proto::wire::ListHistory;
 
-use super::conditions::{Conditions, Key, Known, time_ms};
-use super::session::{Session, Statement};
-use super::stop::Stop;
-use super::word::Word;
+use super::super::parse::conditions::{Conditions, Key, Known, time_ms};
+use super::super::parse::statement::Statement;
+use super::super::parse::word::Word;
+use super::super::session::Session;
+use super::super::stop::Stop;
 use crate::connect::{block_on, local, now_ms, to_stdout};
 
 const CONDITIONS: &[Known] = &[
@@ -24,7 +25,7 @@ const CONDITIONS: &[Known] = &[
 /// Jobs in one request: the most that the cluster takes from any user.
 const PART_JOBS: usize = 10;
 
-pub(super) fn modify(session: &Session, statement: &Statement) -> Result<(), Stop> {
+pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Result<(), Stop> {
     if let Some(word) = statement.conditions.iter().find(|word| word.is_bare()) {
         return Err(Stop::unknown_condition(&word.text));
     }

@@ -4,7 +4,7 @@ use muster_dialect::hostlist;
 
 /// How a value changes a list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Sign {
+pub(in super::super) enum Sign {
     /// `=`
     Replace,
     /// `+=`
@@ -15,18 +15,18 @@ pub(super) enum Sign {
 
 /// A keyword with its value, or a word alone.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Word {
+pub(in super::super) struct Word {
     /// As it was written.
-    pub(super) text: String,
+    pub(in super::super) text: String,
     /// In lower case.
     key: String,
-    pub(super) sign: Sign,
+    pub(in super::super) sign: Sign,
     /// `None`: there is no `=`.
     value: Option<String>,
 }
 
 impl Word {
-    pub(super) fn parse(text: &str) -> Self {
+    pub(in super::super) fn parse(text: &str) -> Self {
         let (key, value) = match text.split_once('=') {
             Some((key, value)) => (key, Some(unquoted(value))),
             None => (text, None),
@@ -40,38 +40,38 @@ impl Word {
     }
 
     /// Whether it is `name=…`. At least so many letters of the name must be there.
-    pub(super) fn is(&self, name: &str, letters: usize) -> bool {
+    pub(in super::super) fn is(&self, name: &str, letters: usize) -> bool {
         self.value.is_some() && is_short_for(&self.key, name, letters)
     }
 
     /// Whether it is the word `name`, without a value.
-    pub(super) fn is_flag(&self, name: &str, letters: usize) -> bool {
+    pub(in super::super) fn is_flag(&self, name: &str, letters: usize) -> bool {
         self.value.is_none() && is_short_for(&self.key, name, letters)
     }
 
     /// Whether it has no keyword.
-    pub(super) fn is_bare(&self) -> bool {
+    pub(in super::super) fn is_bare(&self) -> bool {
         self.value.is_none()
     }
 
     /// The value; of a bare word, the word itself.
-    pub(super) fn value(&self) -> &str {
+    pub(in super::super) fn value(&self) -> &str {
         self.value.as_deref().unwrap_or(&self.key)
     }
 
     /// The value as a list of names: `a,b[1-3]`. They are in lower case, as accounting keeps them.
-    pub(super) fn names(&self) -> Vec<String> {
+    pub(in super::super) fn names(&self) -> Vec<String> {
         names(self.value())
     }
 
     /// The value as a list of names, as they were written.
-    pub(super) fn exact_names(&self) -> Vec<String> {
+    pub(in super::super) fn exact_names(&self) -> Vec<String> {
         self.value().split(',').map(str::trim).filter(|name| !name.is_empty()).map(str::to_owned).collect()
     }
 }
 
 /// The names of a list, in lower case and in their order.
-pub(super) fn names(list: &str) -> Vec<String> {
+pub(in super::super) fn names(list: &str) -> Vec<String> {
     let list = list.to_lowercase();
     let expanded = if list.contains('[') { hostlist::parse(&list).ok() } else { None };
     let words = || list.split(',').map(|name| unquoted(name.trim())).filter(|name| !name.is_empty()).collect();
@@ -85,7 +85,7 @@ pub(super) fn names(list: &str) -> Vec<String> {
 }
 
 /// Whether `word` is `name`, or its beginning with at least so many letters. In any case.
-pub(super) fn is_short_for(word: &str, name: &str, letters: usize) -> bool {
+pub(in super::super) fn is_short_for(word: &str, name: &str, letters: usize) -> bool {
     word.len() >= letters.max(1) && name.get(..word.len()).is_some_and(|head| head.eq_ignore_ascii_case(word))
 }
 

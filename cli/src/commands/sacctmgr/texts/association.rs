@@ -3,16 +3,16 @@
 use muster_proto::durable::AccountingEffect;
 use muster_proto::durable::accounting_effect::Kind;
 
-use super::session::{Plan, lines};
+use super::{Effects, lines};
 
 /// What `modify account` and `modify user` change: the accounts or users themselves, then associations.
-pub(super) fn modified_text(plan: &Plan<'_>, (what, kind): (&str, Kind), associations: &str) -> String {
-    let cluster = &plan.session.site.config.cluster_name;
-    let (names, mut text) = (plan.names(kind), String::new());
+pub(in super::super) fn modified_text(effects: &Effects, (what, kind): (&str, Kind), associations: &str) -> String {
+    let cluster = &effects.cluster;
+    let (names, mut text) = (effects.names(kind), String::new());
     if !names.is_empty() {
         text += &format!(" Modified {what}...\n{}", lines(&names));
     }
-    let changed: String = plan.of(Kind::Association).map(|effect| modified(cluster, effect)).collect();
+    let changed: String = effects.of(Kind::Association).map(|effect| modified(cluster, effect)).collect();
     if !changed.is_empty() {
         text += &format!(" Modified {associations}...\n{changed}");
     }
@@ -30,13 +30,13 @@ fn modified(cluster: &str, effect: &AccountingEffect) -> String {
 }
 
 /// `  C = pol        A = physics    U = alice    `
-pub(super) fn deleted(cluster: &str, effect: &AccountingEffect) -> String {
+pub(in super::super) fn deleted(cluster: &str, effect: &AccountingEffect) -> String {
     let AccountingEffect { account, user, .. } = effect;
     format!("  C = {cluster:<10} A = {account:<10} U = {user:<9}{}\n", partition(effect))
 }
 
 /// `  C = pol        A = physics              U = alice    `
-pub(super) fn added(cluster: &str, effect: &AccountingEffect) -> String {
+pub(in super::super) fn added(cluster: &str, effect: &AccountingEffect) -> String {
     let AccountingEffect { account, user, .. } = effect;
     let partition = partition(effect);
     format!("  C = {cluster:<10} A = {account:<20} U = {user:<9}{partition}\n")

@@ -1,15 +1,13 @@
-//! Limits: how options name them, how their values are written, and how they are shown.
+//! Limits: how options name them, and how their values are written.
 
-use muster_dialect::time::{self, TimeLimit};
+use muster_dialect::time::TimeLimit;
 use muster_dialect::tres::{TresList, TresName};
-use muster_fields::records::tres_text;
 use muster_proto::durable::{Limit, LimitKind};
 
-use super::settings::invalid;
 use super::word::Word;
 
 /// The value that removes a limit.
-const NO_LIMIT: u64 = u64::MAX;
+pub(in super::super) const NO_LIMIT: u64 = u64::MAX;
 
 /// How the value of an option is written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,7 +22,7 @@ enum Form {
 }
 
 /// An option that sets a limit.
-pub(super) struct LimitOption {
+pub(in super::super) struct LimitOption {
     name: &'static str,
     /// Least letters of the name.
     letters: usize,
@@ -39,7 +37,7 @@ const fn option(name: &'static str, letters: usize, title: &'static str, kind: L
 }
 
 /// Those of accounts, users and the cluster.
-pub(super) const ASSOCIATION_LIMITS: &[LimitOption] = &[
+pub(in super::super) const ASSOCIATION_LIMITS: &[LimitOption] = &[
     option("grpcpumins", 7, "GrpCPUMins", LimitKind::GrpTresMins, Form::Of("cpu")),
     option("grpcpurunmins", 7, "GrpCPURunMins", LimitKind::GrpTresRunMins, Form::Of("cpu")),
     option("grpcpus", 7, "GrpCPUs", LimitKind::GrpTres, Form::Of("cpu")),
@@ -68,7 +66,7 @@ pub(super) const ASSOCIATION_LIMITS: &[LimitOption] = &[
 ];
 
 /// Those of a QOS.
-pub(super) const QOS_LIMITS: &[LimitOption] = &[
+pub(in super::super) const QOS_LIMITS: &[LimitOption] = &[
     option("grpcpumins", 7, "GrpCPUMins", LimitKind::GrpTresMins, Form::Of("cpu")),
     option("grpcpurunmins", 7, "GrpCPURunMins", LimitKind::GrpTresRunMins, Form::Of("cpu")),
     option("grpcpus", 7, "GrpCPUs", LimitKind::GrpTres, Form::Of("cpu")),
@@ -123,12 +121,12 @@ pub(super) const QOS_LIMITS: &[LimitOption] = &[
 ];
 
 impl LimitOption {
-    pub(super) fn is_meant(&self, word: &Word) -> bool {
+    pub(in super::super) fn is_meant(&self, word: &Word) -> bool {
         word.is(self.name, self.letters)
     }
 
     /// The limits that `word` sets or removes, or what is wrong with it.
-    pub(super) fn read(&self, word: &Word) -> Result<Vec<Limit>, String> {
+    pub(in super::super) fn read(&self, word: &Word) -> Result<Vec<Limit>, String> {
         let limit = |tres: &str, value| Limit { kind: self.kind.into(), tres: tres.to_owned(), value };
         let value = word.value();
         match self.form {
@@ -176,55 +174,6 @@ fn tres(item: &str) -> Result<(String, u64), String> {
     Ok((known.to_string(), list.0.values().next().copied().unwrap_or(NO_LIMIT)))
 }
 
-/// The limits of a kind as Slurm shows them before it asks; `None`: they are not changed.
-pub(super) fn shown(limits: &[Limit], kind: LimitKind) -> Option<String> {
-    let own: Vec<&Limit> = limits.iter().filter(|limit| limit.kind() == kind).collect();
-    let first = own.first()?;
-    let is_time = matches!(kind, LimitKind::GrpWall | LimitKind::MaxWallPerJob);
-    Some(match first.value {
-        _ if !first.tres.is_empty() && own.iter().any(|limit| limit.value != NO_LIMIT) => {
-            let set: Vec<Limit> = own.into_iter().filter(|limit| limit.value != NO_LIMIT).cloned().collect();
-            tres_text(&set, kind)
-        }
-        NO_LIMIT => "NONE".to_owned(),
-        minutes if is_time => time::long(minutes.saturating_mul(60)),
-        number => number.to_string(),
-    })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn read(table: &[LimitOption], text: &str) -> Result<String, String> {
-        let word = Word::parse(text);
-        let option = table.iter().find(|option| option.is_meant(&word)).expect("an option");
-        let limits = option.read(&word)?;
-        Ok(format!("{:?} {}", option.kind, shown(&limits, option.kind).unwrap_or_default()))
-    }
-
-    #[test]
-    fn options_may_be_cut_as_in_slurm() {
-        for (text, expected) in [
-            ("maxj=3", "MaxJobs 3"),
-            ("maxtres=cpu=4,mem=2G", "MaxTresPerJob cpu=4,mem=2G"),
-            ("maxwall=0:30", "MaxWallPerJob 00:01:00"),
-            ("grpcpus=5", "GrpTres cpu=5"),
-            ("grpwall=2-0", "GrpWall 2-00:00:00"),
-            ("maxjobs=-1", "MaxJobs NONE"),
-            ("grptres=cpu=-1", "GrpTres NONE"),
-        ] {
-            assert_eq!(read(ASSOCIATION_LIMITS, text).as_deref(), Ok(expected), "{text}");
-        }
-        assert_eq!(read(QOS_LIMITS, "maxjobspa=3").as_deref(), Ok("MaxJobsPerAccount 3"));
-        assert_eq!(read(QOS_LIMITS, "maxtrespu=cpu=3").as_deref(), Ok("MaxTresPerUser cpu=3"));
-    }
-
-    #[test]
-    fn wrong_values_are_named() {
-        let why = |text| read(QOS_LIMITS, text).unwrap_err();
-        assert_eq!(why("maxjobspu=abc"), "sacctmgr: error: Invalid value for MaxJobsPU (abc)");
-        assert!(why("grptres=bogus=3").ends_with("no TRES known by type bogus"));
-        assert_eq!(why("maxwall=abc"), " Bad MaxWall time format: maxwall=abc");
-    }
+pub(in super::super) fn invalid(title: &str, value: &str) -> String {
+    format!("sacctmgr: error: Invalid value for {title} ({value})")
 }

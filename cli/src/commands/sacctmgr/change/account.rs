@@ -1,0 +1,80 @@
+//! `add`, `modify` and `delete account`.
+
+use muster_proto::durable::accounting_change::Change;
+use muster_proto::durable::accounting_effect::Kind;
+use muster_proto::durable::{AssociationFilter, ModifyAccounts};
+
+use super::super::parse::account::CONDITIONS;
+use super::super::parse::conditions::{Conditions, Key};
+use super::super::parse::statement::Statement;
+use super::super::parse::word::Word;
+use super::super::session::Session;
+use super::super::stop::Stop;
+use super::super::texts::account::added_text;
+use super::super::texts::{association, lines};
+use super::super::{parse, select};
+
+const OF_ACCOUNTS: [Key; 6] =
+    [Key::Names, Key::Descriptions, Key::Organizations, Key::Parents, Key::DefaultQos, Key::Qos];
+
+pub(in super::super) fn add(session: &Session, words: &[Word]) -> Result<(), Stop> {
+    let change = parse::account::add(words, session.cluster())?;
+    let plan = session.plan(vec![Change::AddAccounts(change.clone())], "adding accounts")?;
+    match plan.effects.names(Kind::Account) {
+        added if added.is_empty() => {
+            let cluster = &session.site.config.cluster_name;
+            let line = |name| format!(" Already existing account {name} on cluster {cluster}");
+            Err(Stop::told(change.names.iter().map(line).collect::<Vec<_>>().join("\n")))
+        }
+        added => plan.commit(&added_text(&added, &change, &session.site.config.cluster_name)),
+    }
+}
+
+pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Result<(), Stop> {
+    let mut change = parse::account::modify(&statement.settings)?;
+    let is_reset_only = change == ModifyAccounts { reset_usage: true, ..ModifyAccounts::default() };
+    let conditions = Conditions::read(&statement.conditions, CONDITIONS, Key::Names)?;
+    let accounts = named(session, &conditions, " Nothing modified")?;
+    change.filter = Some(AssociationFilter { accounts, ..AssociationFilter::default() });
+    let plan = session.plan(vec![Change::ModifyAccounts(change)], "")?;
+    if plan.effects.all.is_empty() {
+        return Err(Stop::told(" Nothing modified"));
+    }
+    if is_reset_only {
+        return plan.commit_reset();
+    }
+    let text = association::modified_text(&plan.effects, ("accounts", Kind::Account), "account associations");
+    plan.commit(&text)
+}
+
+pub(in super::super) fn delete(session: &Session, words: &[Word]) -> Result<(), Stop> {
+    let conditions = Conditions::read(words, CONDITIONS, Key::Names)?;
+    if !conditions.names_any(&OF_ACCOUNTS) {
+        return Err(Stop::no_conditions());
+    }
+    let accounts = named(session, &conditions, " Nothing deleted")?;
+    let filter = AssociationFilter { accounts: accounts.clone(), ..AssociationFilter::default() };
+    let plan = session.plan(vec![Change::DeleteAccounts(filter)], "")?;
+    // Slurm does not name the accounts below.
+    let mut deleted = plan.effects.names(Kind::Account);
+    deleted.retain(|name| accounts.contains(name));
+    deleted.sort();
+    match deleted.is_empty() {
+        true => Err(Stop::told(" Nothing deleted")),
+        false => plan.commit(&format!(" Deleting accounts...\n{}", lines(&deleted))),
+    }
+}
+
+/// The accounts that match. Without conditions none is named, which means all. `none`: printed if none matches.
+fn named(session: &Session, conditions: &Conditions, none: &str) -> Result<Vec<String>, Stop> {
+    if !conditions.names_any(&OF_ACCOUNTS[1..]) && !conditions.names_any(&[Key::Clusters, Key::Users, Key::Partitions])
+    {
+        return Ok(conditions.of(Key::Names).to_vec());
+    }
+    let directory = session.directory()?;
+    let mut matching = select::accounts(&directory, conditions);
+    matching.retain(|row| {
+        directory.own(&row.name).is_some_and(|own| select::takes_association(&directory, own, conditions))
+    });
+    if matching.is_empty() { Err(Stop::told(none)) } else { Ok(matching.iter().map(|row| row.name.clone()).collect()) }
+}

@@ -1,0 +1,67 @@
+//! `add`, `modify` and `delete qos`.
+
+use muster_proto::durable::accounting_change::Change;
+use muster_proto::durable::accounting_effect::Kind;
+use muster_proto::durable::{AddQos, ModifyQos, QosNames, QosSettings};
+
+use super::super::parse::conditions::{Conditions, Key};
+use super::super::parse::qos::CONDITIONS;
+use super::super::parse::statement::Statement;
+use super::super::parse::word::Word;
+use super::super::session::Session;
+use super::super::stop::Stop;
+use super::super::texts::lines;
+use super::super::texts::qos::shown;
+use super::super::{parse, select};
+
+pub(in super::super) fn add(session: &Session, words: &[Word]) -> Result<(), Stop> {
+    let (names, settings) = parse::qos::add(words)?;
+    let description = settings.description.clone();
+    let change = Change::AddQos(AddQos { names, settings: Some(settings.clone()) });
+    let plan = session.plan(vec![change], "adding QOS")?;
+    let added = plan.effects.names(Kind::Qos);
+    let Some(first) = added.first() else { return Err(Stop::told(" Nothing new added.")) };
+    let description = description.unwrap_or_else(|| first.clone());
+    let text =
+        format!(" Adding QOS(s)\n{} Settings\n  Description    = {description}\n{}", lines(&added), shown(&settings));
+    plan.commit(&text)
+}
+
+pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Result<(), Stop> {
+    let settings = parse::qos::modify(&statement.settings)?;
+    let conditions = Conditions::read(&statement.conditions, CONDITIONS, Key::Names)?;
+    let names = named(session, &conditions)?;
+    let is_reset_only = settings == QosSettings { reset_usage: true, ..QosSettings::default() };
+    let change = Change::ModifyQos(ModifyQos { names, settings: Some(settings) });
+    let plan = session.plan(vec![change], "")?;
+    let modified = plan.effects.names(Kind::Qos);
+    match modified.is_empty() {
+        true => Err(Stop::told(" Nothing modified")),
+        false if is_reset_only => plan.commit_reset(),
+        false => plan.commit(&format!(" Modified qos...\n{}", lines(&modified))),
+    }
+}
+
+pub(in super::super) fn delete(session: &Session, words: &[Word]) -> Result<(), Stop> {
+    let conditions = Conditions::read(words, CONDITIONS, Key::Names)?;
+    if !conditions.names_any(&[Key::Names, Key::Descriptions, Key::Ids, Key::PreemptModes]) {
+        return Err(Stop::no_conditions());
+    }
+    let change = Change::DeleteQos(QosNames { names: named(session, &conditions)? });
+    let plan = session.plan(vec![change], "")?;
+    match plan.effects.names(Kind::Qos) {
+        deleted if deleted.is_empty() => Err(Stop::told(" Nothing deleted")),
+        deleted => plan.commit(&format!(" Deleting QOS(s)...\n{}", lines(&deleted))),
+    }
+}
+
+/// The QOS that match. Without conditions, all.
+fn named(session: &Session, conditions: &Conditions) -> Result<Vec<String>, Stop> {
+    let directory = session.directory()?;
+    let matching = select::qos(&directory, conditions);
+    match matching.is_empty() {
+        true if conditions.names_any(&[Key::Names]) => Ok(conditions.of(Key::Names).to_vec()),
+        true => Err(Stop::told(" Nothing modified")),
+        false => Ok(matching.iter().map(|row| row.name.clone()).collect()),
+    }
+}

@@ -1,0 +1,156 @@
+//! `add`, `modify` and `delete user`.
+
+use muster_proto::durable::accounting_change::Change;
+use muster_proto::durable::accounting_effect::Kind;
+use muster_proto::durable::{AddUsers, AssociationFilter, ModifyUsers, WorkloadKeys};
+
+use super::super::directory::{Directory, ROOT};
+use super::super::parse::conditions::{Conditions, Key};
+use super::super::parse::statement::Statement;
+use super::super::parse::user::CONDITIONS;
+use super::super::parse::word::Word;
+use super::super::session::Session;
+use super::super::stop::Stop;
+use super::super::texts::user::added_text;
+use super::super::texts::{association, lines};
+use super::super::{parse, select};
+use crate::connect::{to_stderr, user_id};
+
+/// Conditions on users that only a listing can answer.
+const OF_USERS: [Key; 3] = [Key::AdminLevels, Key::DefaultAccounts, Key::DefaultWckeys];
+
+pub(in super::super) fn add(session: &Session, words: &[Word]) -> Result<(), Stop> {
+    let mut change = parse::user::add(words, session.cluster())?;
+    let directory = session.directory()?;
+    let is_new = change.names.iter().any(|name| !directory.users.contains_key(name));
+    if is_new && change.accounts.is_empty() && change.wckeys.is_empty() {
+        return Err(Stop::error(" Need name of account to add user to."));
+    }
+    confirm_unknown(session, &directory, &change.names)?;
+    let is_complete = leave_out_unknown(&directory, &mut change);
+    if !is_complete && change.accounts.is_empty() {
+        return Err(if is_new { Stop::error(" No associations or wckeys created.") } else { nothing_new() });
+    }
+    let plan = session.plan(vec![Change::AddUsers(change.clone())], "adding users")?;
+    if plan.effects.all.is_empty() {
+        return Err(nothing_new());
+    }
+    let text = added_text(&plan.effects, &change);
+    plan.commit(&text)?;
+    if is_complete { Ok(()) } else { Err(Stop::quiet(1)) }
+}
+
+fn nothing_new() -> Stop {
+    Stop::told(
+        "Request didn't affect anything\nNothing added.\nMake sure the accounts requested here have been added to the \
+         system/cluster. (sacctmgr add account...)",
+    )
+}
+
+/// Asks about users that this host does not know.
+fn confirm_unknown(session: &Session, directory: &Directory, names: &[String]) -> Result<(), Stop> {
+    let is_unknown = |name: &&String| !directory.users.contains_key(*name) && user_id(name).is_err();
+    for name in names.iter().filter(is_unknown) {
+        let question = format!("There is no uid for user '{name}'\nAre you sure you want to continue?");
+        if !session.is_wanted(&question) {
+            return Err(Stop::quiet(1));
+        }
+    }
+    Ok(())
+}
+
+/// Accounts that do not exist are named, and the others are used. Whether all exist.
+fn leave_out_unknown(directory: &Directory, change: &mut AddUsers) -> bool {
+    // With `PrivateData`, the caller may not see which accounts there are.
+    let is_hidden = !directory.accounts.contains_key(ROOT);
+    let (known, unknown): (Vec<_>, Vec<_>) =
+        change.accounts.drain(..).partition(|name| is_hidden || directory.accounts.contains_key(name));
+    change.accounts = known;
+    if unknown.contains(&change.default_account) {
+        change.default_account.clear();
+    }
+    for name in &unknown {
+        to_stderr(&format!(" This account '{name}' doesn't exist.\n        Contact your admin to add this account.\n"));
+    }
+    unknown.is_empty()
+}
+
+pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Result<(), Stop> {
+    let mut change = parse::user::modify(&statement.settings)?;
+    let is_reset_only = change == ModifyUsers { reset_usage: true, ..ModifyUsers::default() };
+    let conditions = Conditions::read(&statement.conditions, CONDITIONS, Key::Names)?;
+    if change.reset_usage && !conditions.names_any(&[Key::Accounts]) {
+        return Err(Stop::error("sacctmgr: error: An account must be specified"));
+    }
+    change.filter = Some(filter(session, &conditions, " Nothing modified")?);
+    let plan = session.plan(vec![Change::ModifyUsers(change)], "")?;
+    if plan.effects.all.is_empty() {
+        return Err(Stop::told(" Nothing modified"));
+    }
+    if is_reset_only {
+        return plan.commit_reset();
+    }
+    let text = association::modified_text(&plan.effects, ("users", Kind::User), "user associations");
+    plan.commit(&text)
+}
+
+pub(in super::super) fn delete(session: &Session, words: &[Word]) -> Result<(), Stop> {
+    let conditions = Conditions::read(words, CONDITIONS, Key::Names)?;
+    if !conditions.names_any(&[Key::Names, Key::Accounts, Key::Partitions, Key::Wckeys])
+        && !conditions.names_any(&OF_USERS)
+    {
+        return Err(Stop::no_conditions());
+    }
+    let filter = filter(session, &conditions, " Nothing deleted")?;
+    if conditions.names_any(&[Key::Wckeys]) {
+        return delete_wckeys(session, filter.users, conditions.of(Key::Wckeys));
+    }
+    let is_whole = filter.accounts.is_empty() && filter.partitions.is_empty();
+    let plan = session.plan(vec![Change::DeleteUsers(filter)], "")?;
+    let mut users = plan.effects.names(Kind::User);
+    users.sort();
+    if plan.effects.all.is_empty() {
+        return Err(Stop::told(" Nothing deleted"));
+    }
+    if is_whole {
+        return plan.commit(&format!(" Deleting users...\n{}", lines(&users)));
+    }
+    let cluster = &session.site.config.cluster_name;
+    let associations: String = plan.effects.of(Kind::Association).map(|it| association::deleted(cluster, it)).collect();
+    let mut text = format!(" Deleting user associations...\n{associations}");
+    if !users.is_empty() {
+        text += &format!(" Deleting users (No Associations)...\n{}", lines(&users));
+    }
+    plan.commit(&text)
+}
+
+fn delete_wckeys(session: &Session, users: Vec<String>, wckeys: &[String]) -> Result<(), Stop> {
+    let change = Change::DeleteWckeys(WorkloadKeys { users, wckeys: wckeys.to_vec() });
+    let plan = session.plan(vec![change], "")?;
+    let cluster = &session.site.config.cluster_name;
+    let line = |user: &str, key: &str| format!("  C = {cluster:<10} W = {key:<20} U = {user:<9}\n");
+    let deleted: String = plan.effects.of(Kind::Wckey).map(|it| line(&it.user, &it.name)).collect();
+    match deleted.is_empty() {
+        true => Err(Stop::told(" Nothing deleted")),
+        false => plan.commit(&format!(" Deleting user WCKeys...\n{deleted}")),
+    }
+}
+
+/// What the cluster looks for. `none`: printed if no user matches.
+fn filter(session: &Session, conditions: &Conditions, none: &str) -> Result<AssociationFilter, Stop> {
+    if conditions.has(Key::Qos) {
+        return Err(Stop::not_built("QOS= as a condition of a change"));
+    }
+    if !conditions.takes(Key::Clusters, &session.site.config.cluster_name) {
+        return Err(Stop::told(none));
+    }
+    let mut users = conditions.of(Key::Names).to_vec();
+    if conditions.names_any(&OF_USERS) {
+        users = select::users(&session.directory()?, conditions).iter().map(|row| row.name.clone()).collect();
+        if users.is_empty() {
+            return Err(Stop::told(none));
+        }
+    }
+    let of = |key| conditions.of(key).to_vec();
+    Ok(AssociationFilter { users, accounts: of(Key::Accounts), partitions: of(Key::Partitions) })
+}

@@ -1,0 +1,88 @@
+//! The words of `add`, `modify` and `delete user`.
+
+use muster_fields::records::admin_level;
+use muster_proto::durable::{AddUsers, AdminLevel, AssociationSettings, ModifyUsers};
+
+use super::super::stop::Stop;
+use super::cluster;
+use super::conditions::{Key, Known};
+use super::settings::{self, is_reset};
+use super::word::{Word, is_short_for};
+
+pub(in super::super) const CONDITIONS: &[Known] = &[
+    (Key::Names, "names", 1),
+    (Key::Names, "users", 1),
+    (Key::Accounts, "accounts", 2),
+    (Key::Accounts, "acct", 4),
+    (Key::AdminLevels, "adminlevel", 2),
+    (Key::Clusters, "clusters", 1),
+    (Key::DefaultAccounts, "defaultaccount", 8),
+    (Key::DefaultWckeys, "defaultwckey", 8),
+    (Key::Partitions, "partitions", 1),
+    (Key::Wckeys, "wckeys", 1),
+    (Key::Qos, "qoslevel", 1),
+];
+
+pub(in super::super) fn add(words: &[Word], own_cluster: &str) -> Result<AddUsers, Stop> {
+    let (mut change, mut settings) = (AddUsers::default(), AssociationSettings::default());
+    for word in words {
+        if word.is_bare() || word.is("names", 1) || word.is("users", 1) {
+            change.names.extend(word.names());
+        } else if word.is("accounts", 2) || word.is("acct", 4) {
+            change.accounts.extend(word.names());
+        } else if word.is("adminlevel", 2) {
+            change.admin_level = level(word.value()).map(i32::from);
+        } else if word.is("clusters", 1) {
+            cluster::check(&word.names(), own_cluster)?;
+        } else if word.is("defaultaccount", 8) {
+            change.default_account = word.value().to_lowercase();
+        } else if word.is("defaultwckey", 8) {
+            change.default_wckey = Some(word.value().to_lowercase());
+        } else if word.is("partitions", 4) {
+            change.partitions.extend(word.exact_names());
+        } else if word.is("wckeys", 1) {
+            change.wckeys.extend(word.names());
+        } else if !settings::read(word, &mut settings)? {
+            return Err(Stop::unknown_option(&word.text));
+        }
+    }
+    if change.names.is_empty() {
+        return Err(Stop::error(" Need name of user to add."));
+    }
+    if !change.default_account.is_empty() && !change.accounts.contains(&change.default_account) {
+        change.accounts.push(change.default_account.clone());
+    }
+    change.settings = Some(settings).filter(|settings| *settings != AssociationSettings::default());
+    Ok(change)
+}
+
+/// The words after `set`. The change has no filter yet.
+pub(in super::super) fn modify(words: &[Word]) -> Result<ModifyUsers, Stop> {
+    let (mut change, mut settings) = (ModifyUsers::default(), AssociationSettings::default());
+    for word in words {
+        if word.is("adminlevel", 2) {
+            change.admin_level = Some(level(word.value()).ok_or_else(|| Stop::told(" Nothing modified"))?.into());
+        } else if word.is("defaultaccount", 8) {
+            change.default_account = Some(word.value().to_lowercase());
+        } else if word.is("defaultwckey", 8) {
+            change.default_wckey = Some(word.value().to_lowercase());
+        } else if word.is("newname", 1) {
+            change.new_name = Some(word.value().to_lowercase());
+        } else if word.is("rawusage", 7) {
+            change.reset_usage = is_reset(word)?;
+        } else if !settings::read(word, &mut settings)? {
+            return Err(Stop::unknown_option(&word.text));
+        }
+    }
+    change.settings = Some(settings).filter(|settings| *settings != AssociationSettings::default());
+    if change == ModifyUsers::default() {
+        return Err(Stop::nothing_to_set());
+    }
+    Ok(change)
+}
+
+/// `None`: no such level.
+pub(in super::super) fn level(text: &str) -> Option<AdminLevel> {
+    let levels = [AdminLevel::None, AdminLevel::Operator, AdminLevel::Administrator];
+    levels.into_iter().find(|level| is_short_for(text, admin_level(*level), 1))
+}
