@@ -16,7 +16,8 @@ run sacctmgr list bogus
 expect 1 $RC "exit code"
 expect_part "No valid entity in list command" "$ERR"
 run sacctmgr -i modify user nobodyx set fairshare=4
-expect "1: Nothing modified" "$RC:$OUT"
+expect "1: Modified user associations...
+  Nothing modified" "$RC:$OUT"
 run sacctmgr -i modify qos pq1 set grptres=bogus=3
 expect 1 $RC "exit code"
 expect_part "no TRES known by type bogus" "$ERR"

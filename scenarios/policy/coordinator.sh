@@ -23,7 +23,7 @@ run as alice sacctmgr -i add account pd parent=pa
 expect 0 $RC "coordinator's add account: exit code "
 run as alice sacctmgr -i add account pe parent=root
 expect 1 $RC "add account under root: exit code "
-expect_part "Access/permission denied" "$OUT$ERR"
+expect " error: Only admins/operators/coordinators can add accounts" "$OUT$ERR"
 run as alice sacctmgr -i add qos pq1
 expect 1 $RC "coordinator's add qos: exit code "
 expect_part "Problem adding QOS: Access/permission denied" "$OUT$ERR"

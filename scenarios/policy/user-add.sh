@@ -11,6 +11,7 @@ C=$(conf ClusterName)
 run sacctmgr -i add user alice account=pa
 expect "0: Adding User(s)
   alice
+ Settings
  Associations =
   C = $C        A = pa                   U = alice    " "$RC:$OUT"
 run sacctmgr -i add user alice account=pb fairshare=5 maxjobs=3
@@ -23,6 +24,10 @@ run sacctmgr -i add user alice account=pa
 expect "1:Request didn't affect anything" "$RC:$(head -1 <<<"$OUT")"
 run sacctmgr -i add user bob account=nosuch
 expect "1" "$RC" "exit code "
-expect_part "This account 'nosuch' doesn't exist." "$ERR"
+expect "No account nosuch on cluster $C, skipping." "$(head -1 <<<"$OUT")"
+run sacctmgr -i add user alice account=nosuch,root
+expect "0:No account nosuch on cluster $C, skipping.
+  C = $C        A = root                 U = alice    " "$RC:$OUT"
+must sacctmgr -i delete user alice account=root
 run sacctmgr -i add user bob
 expect "1: Need name of account to add user to." "$RC:$ERR"

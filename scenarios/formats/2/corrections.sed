@@ -6,3 +6,6 @@ s/\|gres:gpu:/|gres\/gpu:/
 s/\|[0-9]+(\|None assigned\|)/|0\1/
 # The page of a reservation was that of Slurm 22.05.
 s/(TRES=cpu=8) (Users=.*) Watts=n\/a/\1 AllowedPartitions=(null) QOS=(null) \2/
+# An association without a partition comes before those of the same user with one.
+/^lattice\|bob\|high\|/ { h; d }
+/^lattice\|bob\|\|/ G

@@ -1,6 +1,5 @@
-//! The accounts of the cluster, in the orders in which Slurm lists them.
+//! The accounts of the cluster, in the order in which Slurm lists them.
 
-use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -9,15 +8,6 @@ use muster_proto::wire::{AccountingList, AssociationInfo};
 
 /// The account above all others.
 pub(super) const ROOT: &str = "root";
-
-/// How the members of an account are sorted.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Order {
-    /// Users by name, then accounts by name.
-    Names,
-    /// Users and accounts, the newest first.
-    Newest,
-}
 
 /// Everything that the caller may see.
 pub(super) struct Directory {
@@ -81,32 +71,32 @@ impl Directory {
     }
 
     /// All associations from the root down, each account before what is below it.
-    pub(super) fn associations(&self, order: Order) -> Vec<Member> {
+    pub(super) fn associations(&self) -> Vec<Member> {
         let mut found = Vec::new();
         let is_top = |member: &&Member| {
             member.row.user.is_empty() && !self.of_account.contains_key(&member.row.parent)
                 || !member.row.user.is_empty() && self.own(&member.row.account).is_none()
         };
         let mut tops: Vec<&Member> = self.associations.iter().filter(is_top).collect();
-        sort(&mut tops, order);
-        tops.into_iter().for_each(|top| self.walk(top, order, &mut found));
+        sort(&mut tops);
+        tops.into_iter().for_each(|top| self.walk(top, &mut found));
         found
     }
 
-    fn walk(&self, member: &Member, order: Order, found: &mut Vec<Member>) {
+    fn walk(&self, member: &Member, found: &mut Vec<Member>) {
         found.push(member.clone());
         if member.row.user.is_empty() {
-            self.members(&member.row.account, order).into_iter().for_each(|it| self.walk(it, order, found));
+            self.members(&member.row.account).into_iter().for_each(|it| self.walk(it, found));
         }
     }
 
     /// Users of an account, and accounts directly below it.
-    pub(super) fn members(&self, account: &str, order: Order) -> Vec<&Member> {
+    pub(super) fn members(&self, account: &str) -> Vec<&Member> {
         let at = |map: &BTreeMap<String, Vec<usize>>| map.get(account).cloned().unwrap_or_default();
         let users = at(&self.of_account).into_iter().map(|at| &self.associations[at]);
         let accounts = at(&self.below).into_iter().map(|at| &self.associations[at]);
         let mut members: Vec<&Member> = users.filter(|it| !it.row.user.is_empty()).chain(accounts).collect();
-        sort(&mut members, order);
+        sort(&mut members);
         members
     }
 
@@ -168,15 +158,9 @@ impl From<AssociationInfo> for Member {
     }
 }
 
-fn sort(members: &mut [&Member], order: Order) {
-    let newest = |member: &Member| Reverse(member.row.association);
-    members.sort_by(|one, other| match order {
-        Order::Newest => newest(one).cmp(&newest(other)),
-        Order::Names => {
-            let key = |it: &Member| (it.row.user.is_empty(), it.row.user.clone(), it.row.account.clone(), newest(it));
-            key(one).cmp(&key(other))
-        }
-    });
+/// Users by name and partition, then accounts by name.
+fn sort(members: &mut [&Member]) {
+    members.sort_by_key(|it| (it.row.user.is_empty(), &it.row.user, &it.row.account, &it.row.partition));
 }
 
 #[cfg(test)]
@@ -208,12 +192,9 @@ mod tests {
             ("a", "zoe", ""),
             ("a", "amy", ""),
         ]);
-        let names = |order| {
-            let shown = |it: &Member| format!("{}/{}", it.row.account, it.row.user);
-            site.associations(order).iter().map(shown).collect::<Vec<_>>()
-        };
-        assert_eq!(names(Order::Names), ["root/", "root/root", "a/", "a/amy", "a/zoe", "c/", "b/"]);
-        assert_eq!(names(Order::Newest), ["root/", "a/", "a/amy", "a/zoe", "c/", "b/", "root/root"]);
+        let names: Vec<_> =
+            site.associations().iter().map(|it| format!("{}/{}", it.row.account, it.row.user)).collect();
+        assert_eq!(names, ["root/", "root/root", "a/", "a/amy", "a/zoe", "c/", "b/"]);
         assert!(site.is_within("c", "a") && site.is_within("c", "root") && !site.is_within("b", "a"));
     }
 }

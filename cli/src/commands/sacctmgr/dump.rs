@@ -6,7 +6,7 @@ use muster_dialect::time;
 use muster_fields::records::{admin_level, tres_text};
 use muster_proto::durable::{AccountRow, AdminLevel, Limit, LimitKind, QosRow, UserRow};
 
-use super::directory::{Directory, Member, Order, ROOT};
+use super::directory::{Directory, Member, ROOT};
 use super::list::require_level;
 use super::parse::settings::SHARES_OF_PARENT;
 use super::parse::word::Word;
@@ -139,7 +139,7 @@ fn limits(limits: &[Limit], names: impl IntoIterator<Item = (LimitKind, &'static
 
 /// The lines of what is in an account, then those of each account below it.
 fn put_members(directory: &Directory, account: &str, text: &mut String) {
-    let members = directory.members(account, Order::Names);
+    let members = directory.members(account);
     if members.is_empty() && account != ROOT {
         return;
     }

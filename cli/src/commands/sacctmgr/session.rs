@@ -117,14 +117,14 @@ impl Session {
         }
     }
 
-    /// Asks what changes would do. `problem`: "adding accounts"; empty for changes and deletions.
-    pub(super) fn plan<'a>(&'a self, changes: Vec<Change>, problem: &'a str) -> Result<Plan<'a>, Stop> {
+    /// Asks what changes would do. `denied`: the line for a user who may not add this; empty for changes and deletions.
+    pub(super) fn plan<'a>(&'a self, changes: Vec<Change>, denied: &'a str) -> Result<Plan<'a>, Stop> {
         match self.call(request::Body::PlanAccounting(command(&changes)))? {
             Ok(reply::Body::AccountingPlan(plan)) => {
                 let effects = Effects { cluster: self.cluster().to_owned(), all: plan.effects };
                 Ok(Plan { session: self, changes, effects })
             }
-            other => Err(Stop::refused(&other.err().unwrap_or_else(unexpected), problem)),
+            other => Err(Stop::refused(&other.err().unwrap_or_else(unexpected), denied)),
         }
     }
 

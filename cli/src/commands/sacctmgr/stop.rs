@@ -62,8 +62,8 @@ impl Stop {
         Self::error(format!(" Unknown condition: {word}\n Use keyword 'set' to modify value"))
     }
 
-    /// A request that the cluster refused. `problem`: "adding accounts"; empty for changes and deletions.
-    pub(super) fn refused(error: &CallError, problem: &str) -> Self {
+    /// A request that the cluster refused. `denied`: the line for a user who may not add this; empty for changes and deletions.
+    pub(super) fn refused(error: &CallError, denied: &str) -> Self {
         let CallError::Refused(failure) = error else {
             let refusal = Refusal::of(error, "whether it was done");
             return Self::error(format!(" Error with request: {}", refusal.text));
@@ -71,7 +71,7 @@ impl Stop {
         let refusal = SlurmError::new(failure.error);
         let (message, text) = (failure.message.trim_end_matches('\n'), refusal.text());
         match refusal {
-            errno::ESLURM_ACCESS_DENIED if !problem.is_empty() => Self::error(format!(" Problem {problem}: {text}")),
+            errno::ESLURM_ACCESS_DENIED if !denied.is_empty() => Self::error(denied),
             errno::ESLURM_ACCESS_DENIED => {
                 let why = "Your user doesn't have privilege to perform this action";
                 let why = if message.is_empty() || message == text { why } else { message };
@@ -81,7 +81,7 @@ impl Stop {
             errno::ESLURM_NO_REMOVE_DEFAULT_QOS => Self { code: 0, ..Self::error(format!(" {message}")) },
             errno::ESLURM_INVALID_QOS if message != text => Self::error(format!("sacctmgr: error: {message}")),
             // Defaults that a user does not have.
-            errno::ESLURM_INVALID_ACCOUNT if problem.is_empty() => Self::told(format!(" {message}")),
+            errno::ESLURM_INVALID_ACCOUNT if denied.is_empty() => Self::told(format!(" {message}")),
             _ if refusal.name().is_some() && message == text => Self::error(format!(" Error with request: {text}")),
             _ => Self::error(format!(" {message}")),
         }

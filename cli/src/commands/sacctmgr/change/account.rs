@@ -19,7 +19,10 @@ const OF_ACCOUNTS: [Key; 6] =
 
 pub(in super::super) fn add(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let change = parse::account::add(words, session.cluster())?;
-    let plan = session.plan(vec![Change::AddAccounts(change.clone())], "adding accounts")?;
+    let plan = session.plan(
+        vec![Change::AddAccounts(change.clone())],
+        " error: Only admins/operators/coordinators can add accounts",
+    )?;
     match plan.effects.names(Kind::Account) {
         added if added.is_empty() => {
             let cluster = &session.site.config.cluster_name;
@@ -34,11 +37,14 @@ pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Resu
     let mut change = parse::account::modify(&statement.settings)?;
     let is_reset_only = change == ModifyAccounts { reset_usage: true, ..ModifyAccounts::default() };
     let conditions = Conditions::read(&statement.conditions, CONDITIONS, Key::Names)?;
-    let accounts = named(session, &conditions, " Nothing modified")?;
+    let of_account = change.description.is_some() || change.organization.is_some();
+    let of_associations = change.settings.is_some() || change.parent.is_some() || change.reset_usage;
+    let nothing = association::nothing_modified("account", of_account, of_associations);
+    let accounts = named(session, &conditions, &nothing)?;
     change.filter = Some(AssociationFilter { accounts, ..AssociationFilter::default() });
     let plan = session.plan(vec![Change::ModifyAccounts(change)], "")?;
     if plan.effects.all.is_empty() {
-        return Err(Stop::told(" Nothing modified"));
+        return Err(Stop::told(nothing));
     }
     if is_reset_only {
         return plan.commit_reset();

@@ -12,7 +12,7 @@ use super::super::parse::statement::Statement;
 use super::super::parse::word::Word;
 use super::super::session::Session;
 use super::super::stop::Stop;
-use super::super::texts::{association, settings};
+use super::super::texts::{NOTHING_MODIFIED, association, settings};
 
 pub(in super::super) fn add(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let named: Vec<&Word> = words.iter().filter(|word| word.is_bare() || word.is("names", 1)).collect();
@@ -46,7 +46,7 @@ pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Resu
         return Err(Stop::quiet(1));
     }
     if !conditions.takes(Key::Names, &session.site.config.cluster_name) {
-        return Err(Stop::told(" Nothing modified"));
+        return Err(Stop::told(NOTHING_MODIFIED));
     }
     let filter = Some(AssociationFilter { accounts: vec![ROOT.to_owned()], ..AssociationFilter::default() });
     let change = ModifyAccounts { filter, settings: Some(settings), ..ModifyAccounts::default() };

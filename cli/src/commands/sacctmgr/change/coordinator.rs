@@ -25,7 +25,9 @@ pub(in super::super) fn add(session: &Session, words: &[Word]) -> Result<(), Sto
         lines(&change.users),
         lines(&change.accounts)
     );
-    session.plan(vec![Change::AddCoordinators(change)], "adding coordinator")?.commit(&text)
+    session
+        .plan(vec![Change::AddCoordinators(change)], " Problem adding coordinator: Access/permission denied")?
+        .commit(&text)
 }
 
 pub(in super::super) fn delete(session: &Session, words: &[Word]) -> Result<(), Stop> {

@@ -10,15 +10,15 @@ use super::super::parse::statement::Statement;
 use super::super::parse::word::Word;
 use super::super::session::Session;
 use super::super::stop::Stop;
-use super::super::texts::lines;
 use super::super::texts::qos::shown;
+use super::super::texts::{NOTHING_MODIFIED, lines};
 use super::super::{parse, select};
 
 pub(in super::super) fn add(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let (names, settings) = parse::qos::add(words)?;
     let description = settings.description.clone();
     let change = Change::AddQos(AddQos { names, settings: Some(settings.clone()) });
-    let plan = session.plan(vec![change], "adding QOS")?;
+    let plan = session.plan(vec![change], " Problem adding QOS: Access/permission denied")?;
     let added = plan.effects.names(Kind::Qos);
     let Some(first) = added.first() else { return Err(Stop::told(" Nothing new added.")) };
     let description = description.unwrap_or_else(|| first.clone());
@@ -36,7 +36,7 @@ pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Resu
     let plan = session.plan(vec![change], "")?;
     let modified = plan.effects.names(Kind::Qos);
     match modified.is_empty() {
-        true => Err(Stop::told(" Nothing modified")),
+        true => Err(Stop::told(NOTHING_MODIFIED)),
         false if is_reset_only => plan.commit_reset(),
         false => plan.commit(&format!(" Modified qos...\n{}", lines(&modified))),
     }
@@ -61,7 +61,7 @@ fn named(session: &Session, conditions: &Conditions) -> Result<Vec<String>, Stop
     let matching = select::qos(&directory, conditions);
     match matching.is_empty() {
         true if conditions.names_any(&[Key::Names]) => Ok(conditions.of(Key::Names).to_vec()),
-        true => Err(Stop::told(" Nothing modified")),
+        true => Err(Stop::told(NOTHING_MODIFIED)),
         false => Ok(matching.iter().map(|row| row.name.clone()).collect()),
     }
 }

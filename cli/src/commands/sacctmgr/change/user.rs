@@ -14,10 +14,12 @@ use super::super::stop::Stop;
 use super::super::texts::user::added_text;
 use super::super::texts::{association, lines};
 use super::super::{parse, select};
-use crate::connect::{to_stderr, user_id};
+use crate::connect::user_id;
 
 /// Conditions on users that only a listing can answer.
 const OF_USERS: [Key; 3] = [Key::AdminLevels, Key::DefaultAccounts, Key::DefaultWckeys];
+const ADDING_DENIED: &str = " error: Problem adding user associations: Access/permission denied (Only \
+    admins/operators/coordinators can add accounts)";
 
 pub(in super::super) fn add(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let mut change = parse::user::add(words, session.cluster())?;
@@ -27,24 +29,24 @@ pub(in super::super) fn add(session: &Session, words: &[Word]) -> Result<(), Sto
         return Err(Stop::error(" Need name of account to add user to."));
     }
     confirm_unknown(session, &directory, &change.names)?;
-    let is_complete = leave_out_unknown(&directory, &mut change);
-    if !is_complete && change.accounts.is_empty() {
-        return Err(if is_new { Stop::error(" No associations or wckeys created.") } else { nothing_new() });
+    let skipped = leave_out_unknown(&directory, &mut change);
+    if !skipped.is_empty() && change.accounts.is_empty() {
+        return Err(nothing_new(&skipped));
     }
-    let plan = session.plan(vec![Change::AddUsers(change.clone())], "adding users")?;
+    let plan = session.plan(vec![Change::AddUsers(change.clone())], ADDING_DENIED)?;
     if plan.effects.all.is_empty() {
-        return Err(nothing_new());
+        return Err(nothing_new(if skipped.is_empty() { "Request didn't affect anything\n" } else { &skipped }));
     }
-    let text = added_text(&plan.effects, &change);
-    plan.commit(&text)?;
-    if is_complete { Ok(()) } else { Err(Stop::quiet(1)) }
+    let text = added_text(&plan.effects, &change, &skipped);
+    plan.commit(&text)
 }
 
-fn nothing_new() -> Stop {
-    Stop::told(
-        "Request didn't affect anything\nNothing added.\nMake sure the accounts requested here have been added to the \
-         system/cluster. (sacctmgr add account...)",
-    )
+/// `why` is whole lines.
+fn nothing_new(why: &str) -> Stop {
+    Stop::told(format!(
+        "{why}Nothing added.\nMake sure the accounts requested here have been added to the system/cluster. (sacctmgr add \
+         account...)",
+    ))
 }
 
 /// Asks about users that this host does not know.
@@ -59,8 +61,8 @@ fn confirm_unknown(session: &Session, directory: &Directory, names: &[String]) -
     Ok(())
 }
 
-/// Accounts that do not exist are named, and the others are used. Whether all exist.
-fn leave_out_unknown(directory: &Directory, change: &mut AddUsers) -> bool {
+/// Removes the accounts that do not exist from the change. Returns a line for each of them.
+fn leave_out_unknown(directory: &Directory, change: &mut AddUsers) -> String {
     // With `PrivateData`, the caller may not see which accounts there are.
     let is_hidden = !directory.accounts.contains_key(ROOT);
     let (known, unknown): (Vec<_>, Vec<_>) =
@@ -69,10 +71,8 @@ fn leave_out_unknown(directory: &Directory, change: &mut AddUsers) -> bool {
     if unknown.contains(&change.default_account) {
         change.default_account.clear();
     }
-    for name in &unknown {
-        to_stderr(&format!(" This account '{name}' doesn't exist.\n        Contact your admin to add this account.\n"));
-    }
-    unknown.is_empty()
+    let line = |name: &String| format!("No account {name} on cluster {}, skipping.\n", directory.cluster);
+    unknown.iter().map(line).collect()
 }
 
 pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Result<(), Stop> {
@@ -82,10 +82,13 @@ pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Resu
     if change.reset_usage && !conditions.names_any(&[Key::Accounts]) {
         return Err(Stop::error("sacctmgr: error: An account must be specified"));
     }
-    change.filter = Some(filter(session, &conditions, " Nothing modified")?);
+    let of_associations = change.settings.is_some() || change.reset_usage;
+    let of_user = ModifyUsers { settings: None, reset_usage: false, ..change.clone() } != ModifyUsers::default();
+    let nothing = association::nothing_modified("user", of_user, of_associations);
+    change.filter = Some(filter(session, &conditions, &nothing)?);
     let plan = session.plan(vec![Change::ModifyUsers(change)], "")?;
     if plan.effects.all.is_empty() {
-        return Err(Stop::told(" Nothing modified"));
+        return Err(Stop::told(nothing));
     }
     if is_reset_only {
         return plan.commit_reset();

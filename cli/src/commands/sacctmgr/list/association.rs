@@ -7,7 +7,7 @@ use muster_fields::json;
 use muster_fields::records::{AccountingLine, AssociationLine};
 use muster_proto::durable::{AssociationRow, NameChanges};
 
-use super::super::directory::{Directory, Member, Order, ROOT};
+use super::super::directory::{Directory, Member, ROOT};
 use super::super::parse::conditions::{Conditions, Key, Known};
 use super::super::parse::word::Word;
 use super::super::select::takes_association;
@@ -37,7 +37,7 @@ pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
         return Err(Stop::error(format!("sacctmgr: error: Invalid value for AssocId ({id})")));
     }
     let directory = session.directory_for(&conditions)?;
-    let mut members = directory.associations(Order::Names);
+    let mut members = directory.associations();
     members.retain(|member| takes_association(&directory, member, &conditions));
     let indents = if conditions.has(Key::Tree) { indents(&members) } else { vec![0; members.len()] };
     let lines = members.iter().zip(indents).map(|(member, indent)| AccountingLine {
@@ -71,7 +71,7 @@ fn indents(members: &[Member]) -> Vec<usize> {
     indents
 }
 
-/// Lines with the associations that the conditions take, by `of`: their account or user. The newest are first.
+/// Lines with the associations that the conditions take, by `of`: their account or user.
 pub(super) fn grouped(
     directory: &Directory,
     conditions: &Conditions,
@@ -81,7 +81,7 @@ pub(super) fn grouped(
     if !conditions.has(Key::WithAssociations) {
         return groups;
     }
-    let members = directory.associations(Order::Newest);
+    let members = directory.associations();
     for member in members.iter().filter(|it| takes_association(directory, it, conditions)) {
         groups.entry(of(&member.row).to_owned()).or_default().push(AccountingLine {
             cluster: directory.cluster.clone(),

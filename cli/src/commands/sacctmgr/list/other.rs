@@ -90,7 +90,7 @@ pub(super) fn problems(session: &Session, words: &[Word]) -> Result<(), Stop> {
         let cluster = if user.is_empty() { directory.cluster.clone() } else { "".into() };
         AccountingLine { cluster, cells, ..AccountingLine::default() }
     };
-    let associations = directory.associations(super::super::directory::Order::Names);
+    let associations = directory.associations();
     let has_users = |account: &str| associations.iter().any(|it| it.row.account == account && !it.row.user.is_empty());
     let accounts = directory.accounts.keys().filter(|name| !has_users(name));
     let users = || directory.users.values();

@@ -3,7 +3,7 @@
 use muster_proto::durable::AccountingEffect;
 use muster_proto::durable::accounting_effect::Kind;
 
-use super::{Effects, lines};
+use super::{Effects, NOTHING_MODIFIED, lines};
 
 /// What `modify account` and `modify user` change: the accounts or users themselves, then associations.
 pub(in super::super) fn modified_text(effects: &Effects, (what, kind): (&str, Kind), associations: &str) -> String {
@@ -17,6 +17,13 @@ pub(in super::super) fn modified_text(effects: &Effects, (what, kind): (&str, Ki
         text += &format!(" Modified {associations}...\n{changed}");
     }
     text
+}
+
+/// The same if nothing matches. `entity` is "user" or "account". There is a heading for each kind of setting that was given.
+pub(in super::super) fn nothing_modified(entity: &str, of_entity: bool, of_associations: bool) -> String {
+    let headings = [(of_entity, format!("{entity}s")), (of_associations, format!("{entity} associations"))];
+    let parts = headings.iter().filter(|(is_given, _)| *is_given);
+    parts.map(|(_, what)| format!(" Modified {what}...\n{NOTHING_MODIFIED}")).collect::<Vec<_>>().join("\n")
 }
 
 /// `  C = pol        A = physics of root`, `  C = pol        A = physics              U = alice    `.

@@ -11,6 +11,8 @@ pub(super) mod user;
 use muster_proto::durable::AccountingEffect;
 use muster_proto::durable::accounting_effect::Kind;
 
+pub(super) const NOTHING_MODIFIED: &str = "  Nothing modified";
+
 /// What a change would do.
 pub(super) struct Effects {
     pub(super) cluster: String,

@@ -6,7 +6,8 @@ use muster_proto::durable::{AddUsers, AdminLevel};
 
 use super::{Effects, association, lines, settings};
 
-pub(in super::super) fn added_text(effects: &Effects, change: &AddUsers) -> String {
+/// `skipped`: lines about accounts that do not exist.
+pub(in super::super) fn added_text(effects: &Effects, change: &AddUsers, skipped: &str) -> String {
     let cluster = &effects.cluster;
     let (users, mut text) = (effects.names(Kind::User), String::new());
     if !users.is_empty() {
@@ -17,15 +18,13 @@ pub(in super::super) fn added_text(effects: &Effects, change: &AddUsers) -> Stri
             change.default_wckey.as_ref().map(|it| format!("  Default WCKey   = {it}\n")),
             level.map(|level| format!("  Admin Level     = {}\n", admin_level(level))),
         ];
-        let settings: String = settings.into_iter().flatten().collect();
-        if !settings.is_empty() {
-            text += &format!(" Settings\n{settings}");
-        }
+        text += " Settings\n";
+        text.extend(settings.into_iter().flatten());
     }
     let associations: String = effects.of(Kind::Association).map(|it| association::added(cluster, it)).collect();
-    if !associations.is_empty() {
-        text += &format!(" Associations =\n{associations}");
-    }
+    // Slurm has these lines in the place of the heading.
+    text += if skipped.is_empty() && !associations.is_empty() { " Associations =\n" } else { skipped };
+    text += &associations;
     let wckey = |user: &str, key: &str| format!("  U = {user:<9.9} W = {key:<10.10} C = {cluster:<10.10}\n");
     let wckeys: String = effects.of(Kind::Wckey).map(|it| wckey(&it.user, &it.name)).collect();
     if !wckeys.is_empty() {

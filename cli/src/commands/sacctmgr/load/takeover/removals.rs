@@ -8,7 +8,7 @@ use muster_proto::durable::{
     NameChanges, QosNames, WorkloadKeys,
 };
 
-use super::super::super::directory::{Directory, Order, ROOT};
+use super::super::super::directory::{Directory, ROOT};
 use super::super::super::parse::settings;
 use super::super::super::parse::word::Word;
 use super::super::file::{Line, Title};
@@ -41,7 +41,7 @@ pub(super) fn of_settings(lines: &[Line], known: &Directory) -> Vec<Change> {
 /// Deletes associations of users, then accounts from the bottom up, then QOS.
 pub(super) fn of_rows(old: &OldAccounts, lines: &[Line], known: &Directory) -> Vec<Change> {
     let wanted: BTreeSet<Key> = associations(lines).map(|(key, _)| key).collect();
-    let rows = known.associations(Order::Names).into_iter().rev().map(|member| member.row);
+    let rows = known.associations().into_iter().rev().map(|member| member.row);
     let gone = rows.filter(|row| !wanted.contains(&(row.account.clone(), row.user.clone(), row.partition.clone())));
     let (accounts, users): (Vec<AssociationRow>, Vec<AssociationRow>) = gone.partition(|row| row.user.is_empty());
     let qos = known.qos.values().map(|row| row.name.clone());
