@@ -28,6 +28,7 @@ pub mod het;
 pub mod hook_variables;
 pub mod hostlist;
 pub mod jobid;
+pub mod label;
 pub mod mail;
 pub mod memory;
 pub mod mpi;

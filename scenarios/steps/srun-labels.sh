@@ -10,3 +10,17 @@ expect "0: e" "$(srun -Q -w n1 -n1 -l bash -c 'echo e >&2' 2>&1 >/dev/null)" "st
 srun -Q -w n1 -u bash -c 'printf part; sleep 6; echo' >out &
 eventually 5 eval '[ "$(cat out)" = part ]' || fail "part of a line at once with -u" "$(cat out)"
 wait
+
+# Files that the nodes open.
+srun -Q -w n1 -n2 -l -o task.%t bash -c 'echo a; echo e >&2; printf rest'
+expect "1: a~1: e~1: rest~" "$(tr '\n' '~' <task.1)" "a file for each task"
+srun -Q -N2 -n11 -l -o node.%n -e error.%n bash -c 'seq 20000; echo e >&2'
+expect "220000 11 10: e" "$(cat node.? | grep -cE '^[ 1][0-9]: [0-9]+$') $(cat error.? | wc -l) $(sort error.? | grep '^10')" "shared files"
+srun -Q -w n1 -n1 -l -o left.%t bash -c 'sleep 600 & printf last'
+expect "0: last" "$(cat left.0)" "a process that is left behind holds the pipe"
+expect "0: no child" "$(srun -Q -w n1 -n1 -l -o wait.%t perl -e 'print "no child" if wait == -1'; cat wait.0)"
+srun -Q -w n1 -n1 -l -J trapped -o term.%t bash -c 'trap "echo saved; exit" TERM; echo ready; while :; do sleep 0.1; done' 2>/dev/null &
+await 20 "0: ready" cat term.0
+must scancel -n trapped -s TERM
+wait
+expect "0: saved" "$(grep saved term.0)" "words after a signal"

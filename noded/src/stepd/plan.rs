@@ -10,6 +10,7 @@ use std::path::Path;
 
 use muster_dialect::cpus_per_node;
 use muster_dialect::distribution::{tasks_of, turn};
+use muster_dialect::label::Label;
 use muster_dialect::multi_prog::command;
 use muster_dialect::pattern;
 use muster_dialect::raw;
@@ -45,6 +46,8 @@ pub(crate) struct Plan {
     pub(crate) program: Program,
     pub(crate) tasks: Vec<TaskPlan>,
     pub(crate) names: StreamNames,
+    /// The width of the labels in files that tasks open; `None`: there are no such labels.
+    pub(crate) label_width: Option<usize>,
     /// `JOB 12` or `STEP 12.0`.
     pub(crate) title: String,
 }
@@ -99,6 +102,7 @@ impl Plan {
         let program =
             if is_batch { batch_program(launch, job.exec.args.clone()) } else { step_program(&step, launch)? };
         let own_or = |own: &str, job: &str| if own.is_empty() { job.to_owned() } else { own.to_owned() };
+        let names = StreamNames::of(&job, &step, is_batch, facts.array_task.is_some());
         Ok(Some(Self {
             user: JobUser::of(&job),
             work_dir: if is_batch {
@@ -122,10 +126,17 @@ impl Plan {
             login: environment::wants_login(launch.step, &job),
             program,
             tasks,
-            names: StreamNames::of(&job, &step, is_batch, facts.array_task.is_some()),
+            label_width: (step.label && names.has_output_file()).then(|| label_width(order, &step)),
+            names,
             title: title(launch.step, facts.job_id),
         }))
     }
+}
+
+/// All components of a heterogeneous step have the same.
+fn label_width(order: &LaunchStep, step: &StepSpec) -> usize {
+    let counts = step.het.as_ref().map_or(&order.step_tasks, |all| &all.tasks);
+    Label::width_for(cpus_per_node::parse(counts).unwrap_or_default().iter().sum::<u32>().saturating_sub(1))
 }
 
 /// A terminal's rows or columns.

@@ -17,13 +17,15 @@ use super::plan::Plan;
 use super::state::{Stage, StepState};
 use super::task::child::TaskContext;
 use super::task::enclosure::Enclosure;
+use super::task::labels::Labels;
 use super::task::mpi_access::MpiAccess;
 use super::{cpu_frequency, epilog, mpi, usage};
 use crate::containment::own_step;
 use crate::spool::exit_record;
 use crate::step_protocol::messages::{EXIT_CODE_1, End, KILLED_LATE};
 
-/// If srun accepts nothing for so long after the end of the tasks, the rest of the output is dropped.
+/// If srun accepts nothing for so long after the end of the tasks, the rest of the output is dropped. Labelled files have
+/// this time in all.
 const DRAIN: Duration = Duration::from_secs(10);
 /// For writing the notice into the job's error file, which may be on a file system that hangs.
 const NOTICE_MAX: Duration = Duration::from_secs(5);
@@ -183,12 +185,14 @@ async fn run_tasks(state: &Rc<StepState>, plan: &Plan) -> io::Result<StepExit> {
         Ok(enclosure) => enclosure,
         Err((wait_status, why)) => return Ok(exit(wait_status, &why)),
     };
-    let context = TaskContext {
+    let is_unbuffered = launch.spec().is_some_and(|spec| spec.unbuffered);
+    let mut context = TaskContext {
         plan,
         enclosure,
         node_name: &launch.node_name,
         task_prolog: &launch.task_prolog,
         mpi: MpiAccess::default(),
+        labels: plan.label_width.map(|width| Labels::new(width, is_unbuffered)).transpose()?,
     };
     let _frequencies = cpu_frequency::set(state);
     let ran = start_and_wait(state, &context, &mut children).await;
@@ -201,6 +205,11 @@ async fn run_tasks(state: &Rc<StepState>, plan: &Plan) -> io::Result<StepExit> {
             return Ok(StepExit { drain_reason, void, ..exit(wait_status, &why) });
         }
     };
+    if let Some(labels) = context.labels.take()
+        && !matches!(timeout(DRAIN, labels.finish()).await, Ok(Ok(())))
+    {
+        warn!("{}: the end of the labelled output may not have reached its files", state.title);
+    }
     state.report_oom_kills(plan.tasks.len());
     epilog::remove_containers(state, &context, &mut children).await;
     epilog::run_all(state, &context, &mut children).await;

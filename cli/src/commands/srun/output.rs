@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, Write};
 
+use muster_dialect::label::Label;
+
 use super::streams::OutputFiles;
 
-/// A labelled line is printed at the latest when it is this long, bytes.
-const LINE_BYTES_MAX: usize = 64 * 1024;
 /// An unfinished line without a label is printed when it is this long, bytes, as in Slurm. It may be a progress bar.
 const UNFINISHED_BYTES_MAX: usize = 1_024;
 
@@ -39,16 +39,7 @@ impl Printer {
         }
         let Some(width) = self.label else { return self.write_plain(task, stderr, data) };
         let mut line = self.open.remove(&(task, stderr)).unwrap_or_default();
-        let mut out = Vec::new();
-        for piece in data.split_inclusive(|byte| *byte == b'\n') {
-            line.extend_from_slice(piece);
-            if line.ends_with(b"\n") || line.len() > LINE_BYTES_MAX {
-                labelled(&mut out, width, task, &std::mem::take(&mut line));
-            }
-        }
-        if self.unbuffered && !line.is_empty() {
-            labelled(&mut out, width, task, &std::mem::take(&mut line));
-        }
+        let out = Label { task, width }.lines(&mut line, data, self.unbuffered);
         if !line.is_empty() {
             self.open.insert((task, stderr), line);
         }
@@ -74,7 +65,7 @@ impl Printer {
         let mut out = Vec::new();
         for line in text.lines() {
             match self.label {
-                Some(width) => labelled(&mut out, width, task, line.as_bytes()),
+                Some(width) => Label { task, width }.write(&mut out, line.as_bytes()),
                 None => out.extend_from_slice(format!("{line}\n").as_bytes()),
             }
         }
@@ -87,7 +78,7 @@ impl Printer {
             let Some(mut out) = self.open.remove(&(task, stderr)) else { continue };
             if let Some(width) = self.label {
                 let line = std::mem::take(&mut out);
-                labelled(&mut out, width, task, &line);
+                Label { task, width }.write(&mut out, &line);
             }
             let _closed = self.put(stderr, &out);
         }
@@ -113,15 +104,6 @@ impl Printer {
                 stdout.flush()
             }
         }
-    }
-}
-
-/// `0: text`, numbers right-aligned, always a whole line.
-fn labelled(out: &mut Vec<u8>, width: usize, task: u32, line: &[u8]) {
-    out.extend_from_slice(format!("{task:width$}: ").as_bytes());
-    out.extend_from_slice(line);
-    if !line.ends_with(b"\n") {
-        out.push(b'\n');
     }
 }
 

@@ -164,7 +164,7 @@ impl Tasks {
 
     /// Width of the widest number.
     pub(crate) fn label_width(&self) -> usize {
-        self.0.keys().next_back().map_or(1, |id| id.to_string().len())
+        muster_dialect::label::Label::width_for(self.0.keys().next_back().copied().unwrap_or(0))
     }
 }
 

@@ -48,6 +48,10 @@ impl StreamNames {
             append: step.exec.append,
         }
     }
+
+    pub(crate) fn has_output_file(&self) -> bool {
+        matches!(self.stdout, Stream::File(_)) || matches!(self.stderr, Some(Stream::File(_)))
+    }
 }
 
 impl Stream {

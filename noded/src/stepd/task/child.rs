@@ -16,6 +16,7 @@ use nix::unistd::{ForkResult, Pid, chdir, fork, setpgid, setsid};
 
 use super::enclosure::Enclosure;
 use super::exec::execute;
+use super::labels::Labels;
 use super::mpi_access::MpiAccess;
 use super::start_report::Reporter;
 use super::{login, notice, opening};
@@ -42,6 +43,8 @@ pub(crate) struct TaskContext<'a> {
     pub(crate) node_name: &'a str,
     pub(crate) mpi: MpiAccess,
     pub(crate) task_prolog: &'a str,
+    /// Only if output to files gets labels.
+    pub(crate) labels: Option<Labels>,
 }
 
 /// Starts one task. Through `reporter` it reports when its files are open, or why it cannot run.
@@ -115,7 +118,8 @@ fn become_task(context: &TaskContext<'_>, task: &TaskPlan, streams: &TaskStreams
     let session = if has_terminal(plan, task) { own_terminal(&streams.stdin) } else { Ok(()) };
     let placed = session.and_then(|()| opening::place_made(streams).map_err(errno));
     let pmi = context.mpi.inherit(task.local);
-    opening::close_others(reporter.map(AsFd::as_fd).into_iter().chain(pmi.as_ref().map(AsFd::as_fd)));
+    let labels = context.labels.as_ref().map(Labels::descriptor);
+    opening::close_others([reporter.map(AsFd::as_fd), pmi.as_ref().map(AsFd::as_fd), labels].into_iter().flatten());
     if let Err(e) = context.enclosure.enter(task) {
         return fail(&format!("cannot enter the cgroups of the step: {e}"));
     }
@@ -136,6 +140,9 @@ fn become_task(context: &TaskContext<'_>, task: &TaskPlan, streams: &TaskStreams
     if let Some(reporter) = reporter {
         let handle = if task.local == 0 && streams.has_error_file() { opening::error_handle() } else { None };
         reporter.ready(handle.as_ref());
+    }
+    if let Some(Err(e)) = context.labels.as_ref().map(|labels| labels.interpose(task.global, streams)) {
+        return fail(&format!("cannot label the output: {e}"));
     }
     if let Err(line) = entered {
         // In a step, Slurm prints this twice: once by the supervisor and once by the task.

@@ -4,6 +4,7 @@ pub(crate) mod child;
 pub(crate) mod enclosure;
 pub(crate) mod error_file;
 pub(crate) mod exec;
+pub(crate) mod labels;
 pub(crate) mod login;
 pub(crate) mod mpi_access;
 pub(crate) mod notice;
