@@ -1,6 +1,7 @@
 //! `scontrol`: shows everything, and changes jobs, nodes, partitions and the configuration.
 
 mod batch_script;
+mod completing;
 mod configuration;
 mod data;
 mod hosts;
@@ -13,6 +14,7 @@ mod ping;
 mod power;
 mod reboot;
 mod show;
+mod takeover;
 mod update;
 mod verb;
 mod write_config;

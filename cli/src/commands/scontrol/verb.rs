@@ -24,6 +24,10 @@ const VERBS: &[Verb] = &[
     ("ping", "say which controllers answer", |control, words| {
         alone(control, words, "keyword:ping", || ping::run(control))
     }),
+    ("takeover", "make a backup controller the leader, by default the first", super::takeover::run),
+    ("completing", "list the jobs that nodes have not released yet", |control, words| {
+        alone(control, words, "keyword:completing", || super::completing::run(control))
+    }),
     ("reconfigure", "read the configuration again", |control, _| configuration::reconfigure(control)),
     ("setdebug", "change how much the controllers, or nodes=LIST, log", logging::set_level),
     ("setdebugflags", "add (+FLAG) or remove (-FLAG) DebugFlags, also of nodes=LIST", logging::set_flags),
@@ -42,18 +46,8 @@ const VERBS: &[Verb] = &[
 ];
 
 /// Verbs of Slurm without code.
-const NOT_BUILT: &[&str] = &[
-    "abort",
-    "cluster",
-    "completing",
-    "fsdampeningfactor",
-    "getaddrs",
-    "getent",
-    "schedloglevel",
-    "shutdown",
-    "takeover",
-    "token",
-];
+const NOT_BUILT: &[&str] =
+    &["abort", "cluster", "fsdampeningfactor", "getaddrs", "getent", "schedloglevel", "shutdown", "token"];
 
 /// Runs one command line, without the program's name.
 pub(super) fn run(control: &Control, words: &[String]) -> u8 {
