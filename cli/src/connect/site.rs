@@ -178,6 +178,7 @@ impl Site {
             "'{clusters}' can't be reached now, or it is an invalid entry for --cluster.  Use 'sacctmgr list clusters' to \
              see available clusters."
         ));
+        reporter.fatal("Could not get cluster information");
     }
 
     /// Names of the controllers. A credential is only valid at the controller that it names.

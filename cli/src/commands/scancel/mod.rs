@@ -29,7 +29,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
         Err(code) => return code,
     };
     if let Some(clusters) = query.clusters.as_ref().filter(|clusters| !site.is_meant(clusters)) {
-        reporter.error(&format!("No cluster '{clusters}' known by database."));
+        site.report_unknown_cluster(clusters, reporter);
         return 1;
     }
     match query.one_by_one() {

@@ -45,7 +45,9 @@ pub(super) async fn reservations(reach: &Reach, query: &ListQuery, options: Opti
 async fn listing(reach: &Reach, query: &mut ListQuery, options: Options<'_>) -> Result<u8, Refusal> {
     let partitions: Vec<_> = reach.client.partitions().await?.into_iter().map(Arc::new).collect();
     let NodeList { nodes, now_ms, .. } = reach.client.nodes().await?;
-    let cluster = Arc::from(reach.cluster.as_str());
+    // Slurm's listing knows the name only from `--clusters`.
+    let is_named = options.parsed.has("clusters") || query.notation.is_some();
+    let cluster = Arc::from(if is_named { reach.cluster.as_str() } else { "N/A" });
     let nodes: Vec<_> = nodes.into_iter().map(|info| Arc::new(Node::new(info, &cluster))).collect();
     fit(&mut query.listing.format, &partitions, &nodes);
     let lines = group::lines(&partitions, &nodes, query);

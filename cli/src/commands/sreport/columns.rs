@@ -57,7 +57,7 @@ const OF_USAGE: &[Known] = &[
     ("energy", "Energy", 8, Take::Energy),
     ("login", "Login", 9, Take::Login),
     ("proper", "Proper Name", 15, Take::Proper),
-    ("qos", "QOS", 15, Take::Qos),
+    ("qos", "QOS", 12, Take::Qos),
     ("trescount", "TRES Count", 10, Take::TresCount),
     ("tresname", "TRES Name", 14, Take::TresName),
     ("used", "Used", 8, Take::Time(0)),
@@ -108,7 +108,10 @@ pub(super) fn default_format(kind: ReportKind, with_tres: bool) -> String {
         ReportKind::JobSizes => ("clusters,accounts", ""),
         ReportKind::JobSizesByWckey => ("clusters,wckey", ""),
     };
-    let has_energy = matches!(kind, ReportKind::AccountsByUser | ReportKind::UsersByAccount | ReportKind::TopUsers);
+    let has_energy = matches!(
+        kind,
+        ReportKind::AccountsByUser | ReportKind::UsersByAccount | ReportKind::TopUsers | ReportKind::AccountsByQos
+    );
     let tres = if with_tres && !kind.is_of_sizes() { ",tresname" } else { "" };
     let energy = if has_energy && !with_tres { ",energy" } else { "" };
     format!("{names}{tres},{used}{energy}")

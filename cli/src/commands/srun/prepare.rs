@@ -313,10 +313,12 @@ impl Sizes {
         }
         let by_nodes = min_nodes * request.ntasks_per_node.max(1);
         let tasks = if request.ntasks_set { request.ntasks } else { by_nodes };
+        // `Pack` takes only those nodes of the job that it needs.
+        let is_packed = request.distribution.to_ascii_lowercase().ends_with(",pack")
+            && !draft.is_given("nodes", Source::CommandLine);
         let mut warnings = Vec::new();
         if request.ntasks_set && tasks < min_nodes {
-            // An allocation that is larger than the step is no surprise.
-            if draft.is_given("nodes", Source::CommandLine) {
+            if !is_packed {
                 warnings.push(too_few_tasks(tasks, min_nodes));
             }
             (min_nodes, max_nodes) = (tasks, tasks);
@@ -327,9 +329,7 @@ impl Sizes {
         {
             return Err(OptionError::Refused(format!("Only allocated {nodes} nodes asked for {min_nodes}")));
         }
-        // `Pack` takes only those nodes of the job that it needs.
-        if request.distribution.to_ascii_lowercase().ends_with(",pack") && !draft.is_given("nodes", Source::CommandLine)
-        {
+        if is_packed {
             (min_nodes, max_nodes) = (0, 0);
         }
         Ok(Self { tasks, min_nodes, max_nodes, warnings })

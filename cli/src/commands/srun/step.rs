@@ -123,8 +123,10 @@ async fn run_of(
             (expired(of.job_id, &refusal, reporter), FAILED)
         }
         Err(refusal) => {
-            let line = format!("Unable to create step for job {}: {}", of.job_id, refusal.text);
-            (refusal.report(reporter, &line), FAILED)
+            let text = format!("Unable to create step for job {}: {}", of.job_id, refusal.text);
+            // `report` shows only the text of some errors.
+            let refusal = Refusal { text, ..refusal };
+            (refusal.report(reporter, &refusal.text), FAILED)
         }
     }
 }
