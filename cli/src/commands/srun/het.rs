@@ -2,8 +2,8 @@
 
 use muster_dialect::het::COMPONENTS_MAX;
 use muster_dialect::jobid::{ArraySpec, JobSpec};
-use muster_dialect::options::Parsed;
-use muster_fields::request::OptionError;
+use muster_dialect::options::{Found, Parsed};
+use muster_fields::request::{OptionError, SRUN};
 
 use super::prepare::{self, Inside, StepDraft};
 use super::{job_command, step};
@@ -104,11 +104,25 @@ impl HetRun<'_> {
             let (job, mut line) = (&jobs[*offset], Parsed::clone(line));
             line.options.retain(|found| !["het-group", "jobid"].contains(&found.means()));
             let inside = Inside::Job { id: job.job_id.to_string(), nodes: Some(job.node_count()) };
-            let (draft, step) = self.part(&line, *offset, &inside, parts.len()).map_err(refuse)?;
+            let shares_job = jobs.len() == 1 && parts.len() > 1;
+            if shares_job && !self.has_size(&line) {
+                line.options.extend(SRUN.find("nodes").map(|opt| Found { opt, value: Some("1".to_owned()) }));
+            }
+            let (draft, mut step) = self.part(&line, *offset, &inside, parts.len()).map_err(refuse)?;
+            if shares_job && !line.has("nodes") {
+                // It has not asked for the nodes of the whole job.
+                step.warnings.clear();
+            }
             steps.push((job, if step.is_sized() { step } else { step.sized_by(job) }));
             drafts.push(draft);
         }
         Ok(self.launch(&drafts[0], steps, &mut self.signals()?).await.0)
+    }
+
+    /// Parts that share a job do not inherit its nodes. One without a size has one node.
+    fn has_size(&self, line: &Parsed) -> bool {
+        ["nodes", "ntasks", "nodelist"].into_iter().any(|name| line.has(name))
+            || self.mine.get("SLURM_NTASKS").is_some()
     }
 
     fn in_own_job(&self, lines: &[Parsed]) -> Result<u8, u8> {
