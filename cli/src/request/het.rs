@@ -100,6 +100,16 @@ pub(crate) fn name_each<T>(components: &[T], out: &mut Variables, name: impl Fn(
     }
 }
 
+/// Only `salloc` also sets the older names for each component.
+pub(crate) fn name_as_salloc(components: &[Granted], out: &mut Variables) {
+    for (offset, one) in components.iter().enumerate().filter(|_| components.len() > 1) {
+        let (id, count) = (one.job_id.to_string(), one.node_count().to_string());
+        for (name, value) in [("SLURM_JOBID", &id), ("SLURM_NNODES", &count), ("SLURM_NODELIST", &one.info.nodes)] {
+            out.set(&format!("{name}{}", het::suffix(offset)), value.as_str());
+        }
+    }
+}
+
 /// Variables without a suffix describe the first component. In the result they describe this one.
 pub(crate) fn seen_from(variables: &Variables, offset: usize) -> Variables {
     let (mut seen, first, own) = (variables.clone(), het::suffix(0), het::suffix(offset));

@@ -84,8 +84,12 @@ async fn allocate(
         Err(denied) => return denied.0,
     };
     reporter.info(&format!("Granted job allocation {}", granted.job_id));
+    let all = match het::own_components(&reach.client, &granted, reporter).await {
+        Ok(all) => all,
+        Err(code) => return code,
+    };
     // Wrappers wait for this line. The prologs have ended by now.
-    reporter.info(&format!("Nodes {} are ready for job", granted.info.nodes));
+    all.iter().for_each(|one| reporter.info(&format!("Nodes {} are ready for job", one.info.nodes)));
     if client.bell {
         crate::connect::to_stderr("\u{7}");
     }
@@ -93,10 +97,8 @@ async fn allocate(
         return 0;
     }
     granted.name(&site.config.cluster_name, &mut environment);
-    match het::own_components(&reach.client, &granted, reporter).await {
-        Ok(all) => het::name_each(&all, &mut environment, |one, own| one.name(&site.config.cluster_name, own)),
-        Err(code) => return code,
-    }
+    het::name_each(&all, &mut environment, |one, own| one.name(&site.config.cluster_name, own));
+    het::name_as_salloc(&all, &mut environment);
     let held = Held { client: &reach.client, granted: &granted, reporter, kill: client.kill_command };
     held.run(&program, &environment, chdir.as_deref(), &mut signals).await
 }
