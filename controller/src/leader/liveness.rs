@@ -14,6 +14,7 @@ use muster_proto::durable::{LoseNode, NodeBase, ProveNodeDead, ReturnNode, Suspe
 use tokio::time::Instant;
 
 use super::term::Term;
+use crate::node_sessions::drain_refused;
 use crate::propose::leader_command;
 
 /// `SlurmdTimeout` if the configuration cannot be parsed here.
@@ -75,9 +76,13 @@ fn due(term: &Term, limit: Duration, listened: Duration) -> Vec<command::Body> {
         let (heard, silence) = term.member.heartbeats.silence(node.index())?;
         // The time of its sleep does not count.
         let awake = Duration::from_millis(now_ms.saturating_sub(node.power().awake_ms));
-        judge(node, if node.row.not_responding { silence } else { silence.min(awake) }, listened, limit, heard)
+        let silence = if node.row.not_responding { silence } else { silence.min(awake) };
+        // First, because a node that is lost keeps the reason "Not responding".
+        let is_silent = !limit.is_zero() && silence.min(listened) >= limit / 3;
+        let refusal = is_silent.then(|| term.member.heartbeats.refusal(node.index())).flatten();
+        Some([refusal.and_then(|why| drain_refused(node, &why)), judge(node, silence, listened, limit, heard)])
     });
-    judged.collect()
+    judged.flatten().flatten().collect()
 }
 
 /// Lost nodes that have been silent for long enough to prove that their work has ended. The previous leader may have renewed their

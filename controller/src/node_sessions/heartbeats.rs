@@ -62,6 +62,8 @@ struct Heartbeats {
     nodes: BTreeMap<u32, NodeHeartbeat>,
     /// The last time during which a node is known to have vouched for no other.
     unvouched: BTreeMap<u32, Testimony>,
+    /// Why a machine was refused under the name of a node, if the node has not been heard since.
+    refusals: BTreeMap<u32, String>,
     /// When this leadership began. Earlier heartbeats do not count. `None`: this controller does not lead.
     leading_since: Option<Instant>,
 }
@@ -80,7 +82,19 @@ impl NodeHeartbeats {
     pub(crate) fn frame_received(&self, node: u32) {
         let now = Instant::now();
         let unknown = NodeHeartbeat::unknown(now);
-        self.lock().nodes.entry(node).or_insert(unknown).at = now;
+        let mut all = self.lock();
+        all.nodes.entry(node).or_insert(unknown).at = now;
+        all.refusals.remove(&node);
+    }
+
+    /// A machine was refused under the name of `node`.
+    pub(crate) fn refused(&self, node: u32, why: &str) {
+        self.lock().refusals.insert(node, why.to_owned());
+    }
+
+    /// The last such refusal since `node` was heard.
+    pub(crate) fn refusal(&self, node: u32) -> Option<String> {
+        self.lock().refusals.get(&node).cloned()
     }
 
     /// A heartbeat of `node` arrived.

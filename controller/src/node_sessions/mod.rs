@@ -7,6 +7,7 @@ mod greetings;
 mod heartbeats;
 mod outbound;
 mod pace;
+mod refusal;
 mod sessions;
 
 pub(crate) use config_hash::ConfigHash;
@@ -14,4 +15,5 @@ pub(crate) use greetings::Greetings;
 pub(crate) use heartbeats::NodeHeartbeats;
 pub(crate) use outbound::{Outbound, message};
 pub(crate) use pace::Pace;
+pub(crate) use refusal::drain_refused;
 pub(crate) use sessions::{NodeLink, NodeSessions};

@@ -1,11 +1,12 @@
 //! Records the result of a node's health check.
 
-use muster_model::cluster::{HEALTH_CHECK, Node, REFUSED};
-use muster_proto::durable::{NodeBase, RecordNodeHealth, command};
+use muster_model::cluster::{HEALTH_CHECK, Node};
+use muster_proto::durable::{RecordNodeHealth, command};
 
 use super::answer::RegisteredNode;
 use super::holder::silent_epoch;
 use crate::context::ControllerContext;
+use crate::node_sessions::drain_refused;
 
 /// Proposes the result if the state does not have it yet. A lost proposal is repeated with the next heartbeat.
 pub(super) fn record(registered_node: &RegisteredNode, problem: &str) {
@@ -19,16 +20,16 @@ pub(super) fn record(registered_node: &RegisteredNode, problem: &str) {
     tokio::spawn(async move { member.proposer.propose_as_leader(body).await.ok() });
 }
 
-/// Drains a node that is refused, so that it does not look idle. Its next heartbeat lifts the drain. Any peer can claim a
-/// name, so a node that answers is left alone. So is one that sleeps: no job would wake it again.
+/// Drains a node that is refused. If its previous machine may still answer, the leader's liveness loop decides that later.
 pub(super) async fn record_refusal(controller: &ControllerContext, name: &str, why: &str) {
     let Some(member) = controller.member().filter(|member| member.leads()) else { return };
-    let node = member.local.read(|cluster| cluster.nodes.by_name(name).cloned());
-    let node = node.filter(|node| node.row.base() == NodeBase::Up && !node.row.drain && node.is_awake());
-    let Some((node, epoch)) = node.zip(silent_epoch(&member, name)) else { return };
-    let command = RecordNodeHealth { node: node.index(), epoch, problem: format!("{REFUSED}{why}") };
-    // If it is lost, the node's next try proposes it again.
-    let _ = member.proposer.propose_as_leader(command::Body::RecordNodeHealth(command)).await;
+    let Some(node) = member.local.read(|cluster| cluster.nodes.by_name(name).cloned()) else { return };
+    member.heartbeats.refused(node.index(), why);
+    let is_silent = silent_epoch(&member, name) == Some(node.row.epoch);
+    if let Some(drain) = drain_refused(&node, why).filter(|_| is_silent) {
+        // If it is lost, the node's next try proposes it again.
+        let _ = member.proposer.propose_as_leader(drain).await;
+    }
 }
 
 fn is_new(node: &Node, problem: &str) -> bool {

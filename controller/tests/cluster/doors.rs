@@ -7,8 +7,8 @@ use muster_proto::durable::{ConfigFile, ConfigFiles, UpdateNode};
 use muster_proto::wire::controller_client::ControllerClient;
 use muster_proto::wire::replica_client::ReplicaClient;
 use muster_proto::wire::{
-    Claim, InitCluster, ListJobs, OpenReplica, Ping, RaftFrame, Reconfigure, Reply, Request, Signed, Submit, reply,
-    request, to_node,
+    Claim, InitCluster, ListJobs, ListNodes, OpenReplica, Ping, RaftFrame, Reconfigure, Reply, Request, Signed, Submit,
+    reply, request, to_node,
 };
 use muster_raft_store::MemoryDisk;
 use prost::Message;
@@ -193,6 +193,32 @@ async fn a_node_cannot_claim_anothers_name_and_users_are_no_nodes() {
     machine.machine = vec![99; 32].into();
     let other = FakeNode::open_as(at, crate::stage::SLURM, "node:n1", machine).await.err().unwrap();
     assert!(why(other).1, "another machine under the same name is refused for good");
+    controller.stop().await;
+}
+
+#[tokio::test]
+async fn a_refusal_before_the_previous_machine_counts_as_silent_still_becomes_the_reason_of_the_node() {
+    let controller = one().await;
+    let root = client(0, &controller);
+    let text = conf().replace("AuthType", "SlurmdTimeout=4\nAuthType");
+    let files = Some(ConfigFiles { files: vec![ConfigFile { path: "/e/slurm.conf".into(), text }] });
+    call(&root, request::Body::Reconfigure(Reconfigure { files, ..Reconfigure::default() })).await;
+    drop(FakeNode::open(&controller, "n1").await.unwrap());
+    let mut machine = registration("n1");
+    machine.machine = vec![99; 32].into();
+    assert!(FakeNode::open_as(controller.client_address(), crate::stage::SLURM, "node:n1", machine).await.is_err());
+    let reason = soon(async {
+        loop {
+            let question = request::Body::ListNodes(ListNodes { names: "n1".into() });
+            let reply::Body::Nodes(mut list) = call(&root, question).await else { panic!("no nodes") };
+            match list.nodes.remove(0).row.unwrap().reason {
+                reason if reason.is_empty() => tokio::time::sleep(Duration::from_millis(20)).await,
+                reason => return reason,
+            }
+        }
+    });
+    let reason = reason.await;
+    assert!(reason.starts_with("Refused: n1 is another machine"), "{reason}");
     controller.stop().await;
 }
 
