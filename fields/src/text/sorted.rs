@@ -25,6 +25,13 @@ impl Sorted {
         self.entries.push(Entry { start, key_bytes, rest_bytes: rest.len() as u32 });
     }
 
+    /// As if the records of `later` were pushed now.
+    pub fn append(&mut self, later: Self) {
+        let offset = self.bytes.len();
+        self.bytes.extend_from_slice(&later.bytes);
+        self.entries.extend(later.entries.into_iter().map(|entry| Entry { start: entry.start + offset, ..entry }));
+    }
+
     /// What was pushed, by its key. Equal ones keep their order.
     pub fn in_order(&mut self) -> impl Iterator<Item = &[u8]> {
         let Self { bytes, entries } = self;

@@ -5,6 +5,8 @@
 //! - A line that begins with `+` is only for `--details`. An empty line is left out.
 //! - The line `*` stands for the fields that name their own key.
 
+use std::fmt::Write;
+
 use jiff::tz::TimeZone;
 use muster_dialect::date::TimeFormat;
 use muster_dialect::printable::printable;
@@ -133,6 +135,10 @@ fn add_parts<R: Record>(out: &mut String, parts: &[Part<R>], record: &R, form: &
                     out.truncate(start);
                     return false;
                 }
+                // Most fields are one of these three, which need no text of their own and no check.
+                (Value::Absent, Some(none)) => out.push_str(none),
+                (Value::Number(number), _) => _ = write!(out, "{number}"),
+                (Value::Flag(flag), _) => out.push(if flag { '1' } else { '0' }),
                 (value, none) => out.push_str(&printable(&form.printer.text(value, none.unwrap_or_default()))),
             },
             Part::Choices(choices) => _ = choices.iter().any(|parts| add_parts(out, parts, record, form)),

@@ -1,4 +1,6 @@
-//! Filters, sorts and prints the jobs of an answer. Only one of them is decoded at a time.
+//! Filters, sorts and prints the jobs of an answer. Each thread decodes one of them at a time.
+
+use std::ops::Range;
 
 use muster_fields::json;
 use muster_fields::records::{Job, PackedJobs};
@@ -6,7 +8,7 @@ use muster_fields::text::{FieldPrinter, Listing, Sorted};
 
 use super::query::ListQuery;
 use crate::connect::{Reach, Refusal, pieces_to_stdout};
-use crate::listing::Notation;
+use crate::listing::{Notation, in_parts};
 
 pub(super) struct Lines<'a> {
     pub(super) packed: PackedJobs,
@@ -20,11 +22,10 @@ type Place = [u32; 2];
 
 impl Lines<'_> {
     pub(super) fn print(&self, printer: &FieldPrinter) -> Result<u8, Refusal> {
-        let mut line = String::new();
         let mut sorted = self.sorted(|job, _, kept| {
-            line.clear();
+            let mut line = String::from_utf8(std::mem::take(kept)).unwrap_or_default();
             self.listing.add_line(&mut line, job, printer);
-            kept.extend_from_slice(line.as_bytes());
+            *kept = line.into_bytes();
         })?;
         let top = self.listing.top(printer);
         Ok(u8::from(!pieces_to_stdout([top.as_bytes()].into_iter().chain(sorted.in_order()))))
@@ -44,8 +45,15 @@ impl Lines<'_> {
         })
     }
 
-    /// `keep` writes what is needed of a job to print it.
-    fn sorted(&self, mut keep: impl FnMut(&Job, Place, &mut Vec<u8>)) -> Result<Sorted, Refusal> {
+    /// `keep` writes what is needed of a job to print it into an empty buffer.
+    fn sorted(&self, keep: impl Fn(&Job, Place, &mut Vec<u8>) + Sync) -> Result<Sorted, Refusal> {
+        let mut all = Sorted::default();
+        let work = |part| self.part(part, &keep);
+        in_parts(self.packed.len(), work, |mut parts| (&mut parts).try_for_each(|part| part.map(|it| all.append(it))))?;
+        Ok(all)
+    }
+
+    fn part(&self, places: Range<usize>, keep: impl Fn(&Job, Place, &mut Vec<u8>)) -> Result<Sorted, Refusal> {
         let (mut sorted, mut kept) = (Sorted::default(), Vec::new());
         let mut add = |job: &Job, place: Place| {
             if self.query.filter.takes(job) {
@@ -54,7 +62,7 @@ impl Lines<'_> {
                 sorted.push(|key| self.add_key(key, job), &kept);
             }
         };
-        for at in 0..self.packed.len() {
+        for at in places {
             let job = self.job(at)?;
             match self.query.by_partition {
                 true => job.by_partition().iter().zip(0..).for_each(|(job, part)| add(job, [at as u32, part])),

@@ -1,12 +1,16 @@
 //! `scontrol show job [ID]`.
 
+use std::ops::Range;
+
 use muster_dialect::jobid::JobSpec;
 use muster_fields::request::target;
 use muster_fields::text::show_job;
 use muster_proto::wire::ListJobs;
+use prost::DecodeError;
 
 use super::super::Control;
 use crate::connect::{block_on, pieces_to_stdout};
+use crate::listing::in_parts;
 
 pub(super) fn run(control: &Control, id: Option<&str>) -> u8 {
     let invalid = "slurm_load_jobs error: Invalid job id specified";
@@ -25,9 +29,13 @@ pub(super) fn run(control: &Control, id: Option<&str>) -> u8 {
         None if packed.is_empty() => Ok(control.print("No jobs in the system\n")),
         _ => {
             let mut failure = None;
-            let pages = packed.jobs(0..packed.len(), &mut failure).map(|job| show_job(&job, &control.form));
-            let code = u8::from(!pieces_to_stdout(pages));
-            failure.map_or(Ok(code), |why| Err(why.into()))
+            let pages = |part: Range<usize>| -> Result<String, DecodeError> {
+                part.map(|at| Ok(show_job(&packed.get(at)?, &control.form))).collect()
+            };
+            let is_printed = in_parts(packed.len(), pages, |parts| {
+                pieces_to_stdout(parts.map_while(|part| part.map_err(|why| failure = Some(why)).ok()))
+            });
+            failure.map_or(Ok(u8::from(!is_printed)), |why| Err(why.into()))
         }
     });
     printed.unwrap_or_else(|refusal| control.fail(&format!("slurm_load_jobs error: {}", refusal.text)))
