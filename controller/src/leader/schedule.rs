@@ -28,7 +28,10 @@ pub(super) async fn run(term: Term, mut standing: Standing) {
     let mut wake = Wake::new(term.member.local.replica.events(), timers.look_again);
     let mut estimated = Estimated::default();
     loop {
+        let is_first = estimated.at.is_none();
         let Cycle { took, again } = cycle(&term, &mut estimated, &mut standing).await;
+        // The first plan of a term sorts the whole queue. A pause for that would only prolong the failover.
+        let took = if is_first { Duration::ZERO } else { took };
         let ended = Instant::now();
         if !again {
             wait(&term, &mut wake, &standing, ended, estimated.interval).await;
