@@ -91,7 +91,7 @@ impl Labels {
         let (mut unfinished, mut piece) = (Vec::new(), vec![0; PIECE_BYTES_MAX]);
         let mut copy = |pipe: &mut dyn Read| -> io::Result<usize> {
             let length = pipe.read(&mut piece)?;
-            // As for a task's own file, a failed write loses only these lines.
+            // A failed write loses these lines, and the task is not told. Closing the pipe would end it with SIGPIPE.
             let _lost = file.write_all(&label.lines(&mut unfinished, &piece[..length], self.is_unbuffered));
             Ok(length)
         };
