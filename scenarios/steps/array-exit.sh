@@ -2,11 +2,26 @@
 # sbatch --wait on an array ends when all tasks have, with the highest exit code; sacct has a line a task.
 # sbatch(1) --wait; job_array.html.
 . "$(dirname "$0")/../lib/scenario.sh"
-start_site steps
+start_site steps MinJobAge=2
 
-as alice sbatch --wait --array=1-3 -o /dev/null --wrap 'exit $((SLURM_ARRAY_TASK_ID * 2))' >out
-expect 6 $? "exit code"
-j=$(sed 's/Submitted batch job //' out)
+# Task 2 has the highest code. It and the last task leave the memory of the controllers while task 1 runs.
+cat >x <<'X'
+#!/bin/bash
+case $SLURM_ARRAY_TASK_ID in
+  1) until [ -e go ]; do sleep 0.1; done; exit 2 ;;
+  2) exit 6 ;;
+esac
+X
+{
+  as alice sbatch --wait --parsable --array=1-3 -o /dev/null x >id
+  echo $? >code
+} &
+eventually 15 test -s id || wrong "no id before the end"
+j=$(<id)
+await 30 "${j}_1" squeue -h -t all -o %i
+[ ! -e code ] || wrong "it returned $(<code) while a task ran"
+end_step
+touch go
+await 15 6 cat code
 acct() { sacct -n -X -P -j "$j" --format=jobid,state,exitcode | sort | xargs; }
-eventually 15 eval '[[ "$(acct)" == *_3*FAILED* ]]'
-expect "${j}_1|FAILED|2:0 ${j}_2|FAILED|4:0 ${j}_3|FAILED|6:0" "$(acct)" "sacct"
+expect "${j}_1|FAILED|2:0 ${j}_2|FAILED|6:0 ${j}_3|COMPLETED|0:0" "$(acct)" "sacct"

@@ -1,7 +1,5 @@
 //! The current state of one job or step, for long polls.
 
-use std::sync::Arc;
-
 use muster_dialect::errno;
 use muster_dialect::hostlist;
 use muster_dialect::state::JobState;
@@ -13,7 +11,6 @@ use super::job::info;
 use super::{allocation, step};
 use crate::context::ReplicaContext;
 use crate::request::{Caller, Refusal};
-use crate::state::PART_RECORDS;
 
 /// `reached` means: the job has ended everywhere if `until_ended`, or else it has started or never will.
 pub(crate) fn job_now(member: &ReplicaContext, sluid: u64, job_id: u32, until_ended: bool) -> JobNow {
@@ -26,35 +23,8 @@ pub(crate) fn job_now(member: &ReplicaContext, sluid: u64, job_id: u32, until_en
         return JobNow { sluid, job_id, known: false, ..JobNow::default() };
     };
     let context = DisplayContext::of(member);
-    let reached = match job.row.array_job_id {
-        _ if !until_ended => has_started(&job),
-        // The id of an array means all its tasks.
-        array if array != 0 && sluid == 0 && job_id == array => array_has_ended(member, array),
-        _ => has_ended(&job),
-    };
+    let reached = if until_ended { job.state().is_finished() } else { has_started(&job) };
     JobNow { sluid: job.sluid(), job_id: job.row.job_id, job: Some(info(&context, &job)), reached, nodes, known: true }
-}
-
-/// Checks some records under each lock, until it finds one that has not ended. If a task gets a record of its own
-/// during that time, the new record comes after all that were checked.
-fn array_has_ended(member: &ReplicaContext, array: u32) -> bool {
-    let mut last = 0;
-    loop {
-        let records =
-            |cluster: &Cluster| cluster.jobs.of_array_after(array, last).take(PART_RECORDS).cloned().collect();
-        let part: Vec<Arc<Job>> = member.local.take(records);
-        if !part.iter().all(|job| has_ended(job)) {
-            return false;
-        }
-        match part.last() {
-            Some(job) if part.len() == PART_RECORDS => last = job.sluid(),
-            _ => return true,
-        }
-    }
-}
-
-fn has_ended(job: &Job) -> bool {
-    job.state().is_finished() && job.row.pending_tasks.is_empty()
 }
 
 fn has_started(job: &Job) -> bool {
