@@ -26,6 +26,9 @@ layout() {
   srun "$@" bash -c "$WHERE" 2>"$WORK/.err" | sort -n | paste -sd' '
 }
 
+# without_step_waits FILE...: if a failover takes longer than srun waits at its end, the next srun says that it waits.
+without_step_waits() { grep -hv -e 'step creation temporarily disabled' -e 'Step created for' "$@"; }
+
 # expect_refusal USER TEXT OPTION...: sbatch fails with this text.
 expect_refusal() {
   run batch "$1" "${@:3}"

@@ -8,6 +8,5 @@ out=$(sbatch --hold --mem=100 --mem-per-cpu=50 --wrap true 2>&1) && wrong "taken
 [[ $out == *"mutually exclusive"* ]] || wrong "says: $out"
 id=$(new_job root -n2 --mem=400 -o out --wrap 'srun -n1 --mem-per-cpu=50 echo fine; srun -n1 --mem=50 echo fine')
 eventually 40 is_over "$id" || wrong "did not end"
-# After a change of leader, a step may have to wait.
-[ "$(grep -v -e 'step creation temporarily disabled' -e 'Step created for' out)" = "fine
+[ "$(without_step_waits out)" = "fine
 fine" ] || wrong "$(cat out)"

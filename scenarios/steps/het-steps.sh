@@ -19,8 +19,7 @@ exit 3
 X
 j=$(new_job alice -o out -n1 : -N2 -c2 x)
 await_end "$j" 40
-# After a change of leader, a step may have to wait until the end of the one before it is known.
-expect "" "$(grep -v -e 'step creation temporarily disabled' -e 'Step created for' out)" "messages"
+expect "" "$(without_step_waits out)" "messages"
 expect "0/1:n1:0:$j.0" "$(cat first)"
 expect "0/3:n1:0:$j.1 1/3:n2:1:$j.1 2/3:n3:2:$j.1" "$(cat both)"
 expect "0/2:n2:0:$j.2 1/2:n3:1:$j.2" "$(cat second)"

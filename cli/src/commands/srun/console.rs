@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::join_all;
 use muster_proto::durable::StepExit;
 use muster_proto::wire::{Resize, StepMade, StepPlace, from_tasks};
 use nix::sys::signal::Signal;
@@ -10,7 +11,7 @@ use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until, timeout};
 
-use super::ending::{EndSignal, end_step};
+use super::ending::{EndSignal, end_step, until_end_is_known};
 use super::interrupt::{Action, Interrupt};
 use super::links::Links;
 use super::node::{Control, Event, Role, StepOutcome};
@@ -95,7 +96,7 @@ impl Console {
     }
 
     /// Until every node said that it is over. Exit code and wait status.
-    pub(super) async fn run(mut self, signals: &mut Signals) -> (u8, u32) {
+    pub(super) async fn run(mut self, signals: &mut Signals, job_goes_on: bool) -> (u8, u32) {
         let mut printers = match self.printers() {
             Ok(printers) => printers,
             Err((what, error)) => {
@@ -125,6 +126,12 @@ impl Console {
         if !self.left {
             let farewell = async { while links.join_next().await.is_some() {} };
             let _late = timeout(FAREWELL, farewell).await;
+        }
+        if !self.left && job_goes_on {
+            tokio::select! {
+                _ = join_all(self.parts.iter().map(|made| until_end_is_known(&self.reach.client, made))) => {}
+                _ = signals.deadly() => {}
+            }
         }
         self.result()
     }

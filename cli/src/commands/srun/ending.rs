@@ -1,12 +1,17 @@
-//! How srun itself ends a step, and its messages about that.
+//! What srun asks of the cluster at the end of a step.
+
+use std::time::Duration;
 
 use muster_proto::durable::SignalStep;
-use muster_proto::wire::request;
+use muster_proto::wire::{StepMade, WaitStep, request};
+use tokio::time::timeout;
 
 use crate::connect::Client;
 
 const SIGKILL: u32 = 9;
 const SIGTERM: u32 = 15;
+/// How long srun waits until the cluster knows that a step has ended: longer than a failover.
+const KNOWN_WITHIN_MS: u32 = 5_000;
 
 /// How the tasks are ended.
 #[derive(Clone, Copy)]
@@ -31,4 +36,12 @@ pub(super) async fn ask_for_end(client: Client, sluid: u64, step_id: u32, how: E
     let signal = SignalStep { sluid, step_id, signal, end: true };
     // The step has already ended, or the cluster does not answer. Then the console's time limit applies.
     let _refused = client.call(request::Body::SignalStep(signal)).await;
+}
+
+/// A node tells srun and the cluster of the end of a step at the same time. Until the cluster knows, the next step of a
+/// script would find the resources taken. The wait is limited, so that a script goes on without controllers.
+pub(super) async fn until_end_is_known(client: &Client, made: &StepMade) {
+    let wait = WaitStep { sluid: made.sluid, step_id: made.step_id, patience_ms: KNOWN_WITHIN_MS };
+    let limit = Duration::from_millis(KNOWN_WITHIN_MS.into());
+    let _unknown = timeout(limit, client.call(request::Body::WaitStep(wait))).await;
 }

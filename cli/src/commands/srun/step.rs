@@ -35,6 +35,13 @@ struct JobRef {
     sluid: u64,
 }
 
+impl JobRef {
+    /// Whether this command made the allocation.
+    fn is_ours(self) -> bool {
+        self.sluid != 0
+    }
+}
+
 /// A step of the job around this command. The exit code.
 pub(super) async fn run_inside(
     site: &Site,
@@ -106,7 +113,9 @@ async fn run_of(
                 _ = signals.deadly() => Err(failed()),
             };
             let result = match ready {
-                Ok(()) => Console::new(site, reach, step, client, made.clone(), reporter).run(signals).await,
+                Ok(()) => {
+                    Console::new(site, reach, step, client, made.clone(), reporter).run(signals, !of.is_ours()).await
+                }
                 Err(code) => {
                     for (_, made) in &parts {
                         ask_for_end(reach.client.clone(), made.sluid, made.step_id, EndSignal::AtOnce).await;
@@ -119,7 +128,7 @@ async fn run_of(
             }
             result
         }
-        Err(refusal) if of.sluid == 0 && refusal.error == errno::ESLURM_INVALID_JOB_ID => {
+        Err(refusal) if !of.is_ours() && refusal.error == errno::ESLURM_INVALID_JOB_ID => {
             (expired(of.job_id, &refusal, reporter), FAILED)
         }
         Err(refusal) => {
