@@ -5,7 +5,8 @@
 start_site steps
 
 everything() {
-  scontrol show config | grep -vE '^(Configuration data|BOOT_TIME|HASH_VAL|Slurmctld\()'
+  # The lines with stars say that a controller is down, as one is after a kill.
+  scontrol show config | grep -vE '^(Configuration data|BOOT_TIME|HASH_VAL|Slurmctld\(|\*\*)'
   scontrol show partition
   sinfo -N -o '%N %c %z %m %f %w %G'
 }
