@@ -21,11 +21,12 @@ impl Client {
 
     /// For a long listing.
     pub(crate) async fn packed_jobs(&self, question: ListJobs, cluster: &str) -> Result<PackedJobs, Refusal> {
-        let list = match self.call(request::Body::ListJobs(ListJobs { packed: true, ..question })).await {
-            Ok(reply::Body::PackedJobs(list)) => list,
-            Ok(reply::Body::Jobs(list)) => list.encode_to_vec().into(),
-            other => return Err(refusal(other)),
-        };
+        let list =
+            match self.call(request::Body::ListJobs(ListJobs { packed: true, shares_parts: true, ..question })).await {
+                Ok(reply::Body::PackedJobs(list)) => list,
+                Ok(reply::Body::Jobs(list)) => list.encode_to_vec().into(),
+                other => return Err(refusal(other)),
+            };
         Ok(PackedJobs::read(list, cluster)?)
     }
 

@@ -7,7 +7,7 @@ use muster_model::cluster::Job;
 use muster_model::resources::JobClass;
 
 /// Classes that one listing remembers. Then it begins again.
-const CLASSES_MAX: usize = 16_384;
+pub(super) const CLASSES_MAX: usize = 16_384;
 
 /// By the number of the class. Jobs of the history have no number of their own, so the class is compared too.
 #[derive(Default)]

@@ -4,20 +4,20 @@ use muster_model::cluster::Job;
 use muster_model::inventory::{MemorySetting, Select, Unit};
 use muster_model::policy::{has_user_nodes, takes_user_nodes, takes_whole_nodes};
 use muster_model::resources::Tres;
-use muster_proto::durable::{Attempt, JobKind, JobRow, Request};
+use muster_proto::durable::{Attempt, JobKind, JobRow, JobSpec, Request};
 use muster_proto::wire::{JobInfo, RequestedTres};
 
 use super::allocation::{self, Nodes};
 use super::context::DisplayContext;
 use super::dependency;
 use super::derived_fields::{default_memory, derived, narrow, requested_tres, shown_tres};
-use super::withheld::job_row;
+use super::withheld::job_spec;
 
 pub(super) fn info(context: &DisplayContext, job: &Job) -> JobInfo {
     let (attempt, tres) = (job.shown_attempt(), shown_tres(context, job));
     let (request, (whole_nodes, user_nodes)) = (job.request(), exclusive(context, job));
     JobInfo {
-        row: Some(row(context, job)),
+        row: Some(JobRow { spec: Some(Box::new(spec(context, job))), ..row(context, job) }),
         tres: tres.list(&context.inventory.tracked_tres).to_string(),
         batch_host: batch_host(&context.nodes, job, attempt),
         details: allocation::details(&context.nodes, job),
@@ -65,16 +65,20 @@ fn select_type(select: Select) -> String {
     [unit, if select.memory { "_MEMORY" } else { "" }].concat()
 }
 
-/// The record without older attempts. Default memory is shown as if the user had requested it.
-fn row(context: &DisplayContext, job: &Job) -> JobRow {
-    let newest = job.row.attempts.last().cloned().into_iter().collect();
+/// The record without its spec.
+pub(super) fn row(context: &DisplayContext, job: &Job) -> JobRow {
     let (reason, reason_detail) = context.reason(job);
     let (priority, accrue_ms) = (context.priority(job), context.accrue_ms(job));
-    let mut row = JobRow { attempts: newest, priority, accrue_ms, reason, reason_detail, ..job_row(job) };
-    if let Some(spec) = &mut row.spec {
-        show_default_memory(&mut spec.request, default_memory(context, job));
-    }
+    let mut row = JobRow { priority, accrue_ms, reason, reason_detail, ..job.row.clone() };
+    row.attempts.drain(..row.attempts.len().saturating_sub(1));
     row
+}
+
+/// Default memory is shown as if the user had requested it.
+pub(super) fn spec(context: &DisplayContext, job: &Job) -> JobSpec {
+    let mut spec = job_spec(job);
+    show_default_memory(&mut spec.request, default_memory(context, job));
+    spec
 }
 
 fn show_default_memory(request: &mut Request, default: MemorySetting) {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use either::Either;
 use muster_dialect::jobid::print_ids;
 use muster_model::cluster::Job;
 use muster_model::resources::array;
@@ -9,7 +10,9 @@ use muster_proto::durable::{JobRow, JobTarget};
 use muster_proto::wire::{JobInfo, JobList, ListJobs};
 
 use super::context::DisplayContext;
-use super::{dependency, job, summary, walk};
+use super::derived_fields::narrow;
+use super::job_rows::JobRows;
+use super::walk;
 use crate::context::ReplicaContext;
 use crate::request::Visibility;
 
@@ -17,11 +20,11 @@ use crate::request::Visibility;
 const TASK_ROWS_MAX: usize = 1_000_000;
 
 /// Jobs that have not ended, or ended recently. Returns the rows, and the list without them.
-pub(crate) async fn jobs(
-    member: &ReplicaContext,
+pub(crate) async fn jobs<'a>(
+    member: &'a ReplicaContext,
     visibility: &Visibility,
-    request: &ListJobs,
-) -> (impl Iterator<Item = JobInfo>, JobList) {
+    request: &'a ListJobs,
+) -> (impl Iterator<Item = JobInfo> + use<'a>, JobList) {
     let index = member.local.applied();
     let mut records = walk::records(member, visibility, &request.targets, &request.users).await;
     let context = DisplayContext::of(member);
@@ -36,26 +39,21 @@ pub(crate) async fn jobs(
         });
     }
     let list = JobList { index, now_ms: context.now_ms, ..JobList::default() };
-    let (brief, by_task) = (request.brief, request.one_row_a_task);
+    let by_task = request.one_row_a_task;
     let rows_max = if request.max_rows == 0 { usize::MAX } else { request.max_rows as usize };
     let rows_max = if by_task { rows_max.min(TASK_ROWS_MAX) } else { rows_max };
+    let (mut maker, mut count) = (JobRows::new(member, context, request), 0_u32);
     let rows = records.into_iter().flat_map(move |job| {
-        let mut info = if brief { summary::info(&context, &job) } else { job::info(&context, &job) };
-        if !brief && let Some(open) = dependency::open_text(member, &job) {
-            info.dependency = open;
-        }
-        if !brief && let Some(row) = &mut info.row {
-            row.association = job.association(&context.accounting);
-        }
-        let tasks = match named_tasks(&job, &request.targets) {
-            Some(named) if by_task || named.len() == 1 => named.into_iter().map(Some).collect(),
-            Some(named) => {
-                info.array_pending = format!("[{}]", print_ids(&named, 0));
-                vec![None]
-            }
-            None if by_task && job.is_array() => pending_tasks(&job),
-            None => vec![None],
+        let named = named_tasks(&job, &request.targets);
+        let tasks = match &named {
+            Some(named) => (by_task || named.len() == 1).then(|| named.clone()),
+            None => (by_task && job.is_array()).then(|| pending_tasks(&job)),
         };
+        let mut info = maker.row(job, count);
+        if let Some(named) = named {
+            info.array_pending = format!("[{}]", print_ids(&named, 0));
+        }
+        count = count.saturating_add(tasks.as_ref().map_or(1, |tasks| narrow(tasks.len() as u64)));
         rows_of(info, tasks)
     });
     (rows.take(rows_max), list)
@@ -73,16 +71,16 @@ fn named_tasks(job: &Job, targets: &[JobTarget]) -> Option<Vec<u32>> {
     Some(named.into_iter().collect())
 }
 
-fn pending_tasks(job: &Job) -> Vec<Option<u32>> {
-    array::tasks(&job.row.pending_tasks).take(TASK_ROWS_MAX).map(Some).collect()
+fn pending_tasks(job: &Job) -> Vec<u32> {
+    array::tasks(&job.row.pending_tasks).take(TASK_ROWS_MAX).collect()
 }
 
-/// One row for each task; `None` is the record itself.
-fn rows_of(mut info: JobInfo, tasks: Vec<Option<u32>>) -> impl Iterator<Item = JobInfo> {
-    tasks.into_iter().map(move |task| match task {
-        Some(task) => of_task(&info, task),
-        None => std::mem::take(&mut info),
-    })
+/// One row for each task; `None`: the record itself.
+fn rows_of(info: JobInfo, tasks: Option<Vec<u32>>) -> impl Iterator<Item = JobInfo> {
+    match tasks {
+        Some(tasks) => Either::Left(tasks.into_iter().map(move |task| of_task(&info, task))),
+        None => Either::Right(std::iter::once(info)),
+    }
 }
 
 /// The record of an array as it applies to one pending task, which has no record of its own (`squeue -r`).

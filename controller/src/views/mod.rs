@@ -18,6 +18,7 @@ mod imported;
 mod job;
 mod job_census;
 mod job_list;
+mod job_rows;
 mod node;
 mod node_census;
 mod node_gres;

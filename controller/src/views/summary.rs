@@ -9,12 +9,12 @@ use super::derived_fields::{derived, shown_tres};
 
 /// One job. Fields that only non-default columns need are left out. The command knows which those are.
 pub(super) fn info(context: &DisplayContext, job: &Job) -> JobInfo {
-    JobInfo { row: Some(row(context, job)), ..derived(context, job, &shown_tres(context, job)) }
+    let row = JobRow { spec: Some(Box::new(spec(job.spec()))), ..row(context, job) };
+    JobInfo { row: Some(row), ..derived(context, job, &shown_tres(context, job)) }
 }
 
-fn row(context: &DisplayContext, job: &Job) -> JobRow {
-    let (row, spec, (reason, reason_detail)) = (&job.row, job.spec(), context.reason(job));
-    let spec = JobSpec {
+pub(super) fn spec(spec: &JobSpec) -> JobSpec {
+    JobSpec {
         kind: spec.kind,
         alternatives: spec.alternatives.clone(),
         name: spec.name.clone(),
@@ -30,11 +30,20 @@ fn row(context: &DisplayContext, job: &Job) -> JobRow {
             ..Policy::default()
         },
         ..JobSpec::default()
-    };
+    }
+}
+
+/// Compares what [`spec`] keeps of two jobs of one class. The class has the user, the account and the QOS.
+pub(super) fn differ_only_in_name(one: &JobSpec, other: &JobSpec) -> bool {
+    (one.kind, &one.alternatives, &one.policy.partitions) == (other.kind, &other.alternatives, &other.policy.partitions)
+}
+
+/// The record without its spec.
+pub(super) fn row(context: &DisplayContext, job: &Job) -> JobRow {
+    let (row, (reason, reason_detail)) = (&job.row, context.reason(job));
     JobRow {
         sluid: row.sluid,
         job_id: row.job_id,
-        spec: Some(Box::new(spec)),
         submit_ms: row.submit_ms,
         eligible_ms: row.eligible_ms,
         priority: context.priority(job),

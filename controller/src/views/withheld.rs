@@ -2,15 +2,13 @@
 //! environments and arguments. As in Slurm, the line that was typed stays. Every view takes its records of jobs and steps from here.
 
 use muster_model::cluster::Job;
-use muster_proto::durable::{Exec, JobRow, StepRecord, StepSpec};
+use muster_proto::durable::{Exec, JobSpec, StepRecord, StepSpec};
 
-/// The record of `job`.
-pub(super) fn job_row(job: &Job) -> JobRow {
-    let mut row = job.whole_row();
-    if let Some(spec) = &mut row.spec {
-        (spec.script, spec.exec.environment) = (None, None);
-    }
-    row
+/// The spec of `job`.
+pub(super) fn job_spec(job: &Job) -> JobSpec {
+    let mut spec = job.spec().clone();
+    (spec.script, spec.exec.environment) = (None, None);
+    spec
 }
 
 /// The record of a step.

@@ -20,6 +20,7 @@ mod policy;
 mod replicas;
 mod resume;
 mod session_tokens;
+mod shared_rows;
 mod shares;
 mod stage;
 mod stale;

@@ -50,14 +50,12 @@ impl Job {
     }
 
     /// A pending job once for each partition that it waits in.
-    pub fn by_partition(self) -> Vec<Self> {
-        let names: Vec<String> = self.info.effective_partition.split(',').map(str::to_owned).collect();
-        let of = |name| {
+    pub fn by_partition(&self) -> impl Iterator<Item = Self> {
+        self.info.effective_partition.split(',').map(|name| {
             let mut job = self.clone();
-            job.info.effective_partition = name;
+            name.clone_into(&mut job.info.effective_partition);
             job
-        };
-        names.into_iter().map(of).collect()
+        })
     }
 
     /// `12`, `12_3`, `12_[3-5%2]`, `12+1`.

@@ -35,7 +35,7 @@ pub use job::{Job, has_begun};
 pub use job_fields::JOBS;
 pub use node::{Line, Node, Take, is_hidden, node_state};
 pub use node_fields::NODES;
-pub use packed::PackedJobs;
+pub use packed::{JobReader, PackedJobs};
 pub use priority::{PRIORITIES, Priority};
 pub use reservation::{Reservation, flag_word};
 pub use reserved_time::ReservationRecord;

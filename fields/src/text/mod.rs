@@ -15,5 +15,5 @@ pub use show_job::{show_job, show_step};
 pub use show_limits::{LimitsPage, Section};
 pub use show_node::{show_node, show_partition};
 pub use show_reservation::{reservation_lines, show_reservation};
-pub use sorted::Sorted;
+pub use sorted::{RecordPlace, Sorted};
 pub use template::Form;

@@ -1,47 +1,44 @@
 //! Sorts a long listing without keeping its records.
 
-use std::ops::Range;
+/// The position of each record in an answer, and of one of its partitions.
+pub type RecordPlace = (u32, u16);
 
-/// For each record, its sort key and what is needed to print it.
+/// For each record, its sort key and its place.
 #[derive(Default)]
 pub struct Sorted {
-    bytes: Vec<u8>,
+    keys: Vec<u8>,
     entries: Vec<Entry>,
 }
 
 struct Entry {
-    start: usize,
+    key_start: usize,
     key_bytes: u32,
-    rest_bytes: u32,
+    at: u32,
 }
 
 impl Sorted {
-    /// `add_key` appends the key.
-    pub fn push(&mut self, add_key: impl FnOnce(&mut Vec<u8>), rest: &[u8]) {
-        let start = self.bytes.len();
-        add_key(&mut self.bytes);
-        let key_bytes = (self.bytes.len() - start) as u32;
-        self.bytes.extend_from_slice(rest);
-        self.entries.push(Entry { start, key_bytes, rest_bytes: rest.len() as u32 });
+    /// `add_key` appends the key. Records with equal keys keep the order in which they were pushed.
+    pub fn push(&mut self, (at, part): RecordPlace, add_key: impl FnOnce(&mut Vec<u8>)) {
+        let key_start = self.keys.len();
+        add_key(&mut self.keys);
+        self.keys.extend_from_slice(&part.to_be_bytes());
+        self.entries.push(Entry { key_start, key_bytes: (self.keys.len() - key_start) as u32, at });
     }
 
     /// As if the records of `later` were pushed now.
     pub fn append(&mut self, later: Self) {
-        let offset = self.bytes.len();
-        self.bytes.extend_from_slice(&later.bytes);
-        self.entries.extend(later.entries.into_iter().map(|entry| Entry { start: entry.start + offset, ..entry }));
+        let offset = self.keys.len();
+        self.keys.extend_from_slice(&later.keys);
+        let moved = |entry: Entry| Entry { key_start: entry.key_start + offset, ..entry };
+        self.entries.extend(later.entries.into_iter().map(moved));
     }
 
-    /// What was pushed, by its key. Equal ones keep their order.
-    pub fn in_order(&mut self) -> impl Iterator<Item = &[u8]> {
-        let Self { bytes, entries } = self;
-        entries.sort_by(|a, b| bytes[a.key()].cmp(&bytes[b.key()]));
-        entries.iter().map(|entry| &bytes[entry.key().end..][..entry.rest_bytes as usize])
-    }
-}
-
-impl Entry {
-    fn key(&self) -> Range<usize> {
-        self.start..self.start + self.key_bytes as usize
+    /// The places in the order of their keys.
+    pub fn into_places(self) -> Vec<RecordPlace> {
+        let Self { keys, mut entries } = self;
+        let key = |entry: &Entry| &keys[entry.key_start..][..entry.key_bytes as usize];
+        entries.sort_unstable_by(|a, b| key(a).cmp(key(b)).then(a.at.cmp(&b.at)));
+        let part = |entry: &Entry| key(entry).last_chunk().map_or(0, |part| u16::from_be_bytes(*part));
+        entries.into_iter().map(|entry| (entry.at, part(&entry))).collect()
     }
 }

@@ -54,7 +54,7 @@ impl Query<'_> {
         let targets = self.job_id()?.iter().map(target).collect();
         let question = ListJobs { targets, ..ListJobs::default() };
         let (packed, mut failure) = (self.reach.client.packed_jobs(question, &self.reach.cluster).await?, None);
-        let code = self.print(|out| json::jobs(out, packed.jobs(0..packed.len(), &mut failure), packed.now_ms));
+        let code = self.print(|out| json::jobs(out, packed.jobs(&mut failure), packed.now_ms));
         failure.map_or(Ok(code), |why| Err(why.into()))
     }
 

@@ -1,10 +1,13 @@
-//! Filters, sorts and prints the jobs of an answer. Each thread decodes one of them at a time.
+//! Filters, sorts and prints the jobs of an answer. A job is decoded once for its sort key and again for its line, so that
+//! neither jobs nor lines are kept.
 
+use std::borrow::Cow;
 use std::ops::Range;
 
 use muster_fields::json;
-use muster_fields::records::{Job, PackedJobs};
-use muster_fields::text::{FieldPrinter, Listing, Sorted};
+use muster_fields::records::{Job, JobReader, PackedJobs};
+use muster_fields::text::{FieldPrinter, Listing, RecordPlace, Sorted};
+use prost::DecodeError;
 
 use super::query::ListQuery;
 use crate::connect::{Reach, Refusal, pieces_to_stdout};
@@ -17,56 +20,49 @@ pub(super) struct Lines<'a> {
     pub(super) expands_patterns: bool,
 }
 
-/// The place of a job in the answer, and of one of its partitions.
-type Place = [u32; 2];
-
 impl Lines<'_> {
     pub(super) fn print(&self, printer: &FieldPrinter) -> Result<u8, Refusal> {
-        let mut sorted = self.sorted(|job, _, kept| {
-            let mut line = String::from_utf8(std::mem::take(kept)).unwrap_or_default();
-            self.listing.add_line(&mut line, job, printer);
-            *kept = line.into_bytes();
-        })?;
+        let places = self.sorted()?;
+        let lines = |part: Range<usize>| {
+            let (mut reader, mut text) = (self.reader(), String::new());
+            for place in &places[part] {
+                self.job(&mut reader, *place).inspect(|job| self.listing.add_line(&mut text, job, printer));
+            }
+            text
+        };
         let top = self.listing.top(printer);
-        Ok(u8::from(!pieces_to_stdout([top.as_bytes()].into_iter().chain(sorted.in_order()))))
+        Ok(u8::from(!in_parts(places.len(), lines, |parts| pieces_to_stdout([top].into_iter().chain(parts)))))
     }
 
-    /// The JSON of a job is long, so the job is decoded again when it is its turn.
     pub(super) fn print_data(&self, reach: &Reach, notation: Notation) -> Result<u8, Refusal> {
-        let mut sorted = self.sorted(|_, place, kept| kept.extend(place.map(u32::to_ne_bytes).as_flattened()))?;
-        let jobs = sorted.in_order().filter_map(|kept| {
-            let [at, part] = [kept.first_chunk()?, kept.last_chunk()?].map(|it| u32::from_ne_bytes(*it) as usize);
-            let job = self.job(at).ok()?;
-            if self.query.by_partition { job.by_partition().into_iter().nth(part) } else { Some(job) }
-        });
+        let mut reader = self.reader();
+        let jobs = self.sorted()?.into_iter().filter_map(|place| self.job(&mut reader, place).map(Cow::into_owned));
         Ok(match self.query.is_only_state {
             true => notation.print(reach, |out| json::job_states(out, jobs)),
             false => notation.print(reach, |out| json::jobs(out, jobs, self.packed.now_ms)),
         })
     }
 
-    /// `keep` writes what is needed of a job to print it into an empty buffer.
-    fn sorted(&self, keep: impl Fn(&Job, Place, &mut Vec<u8>) + Sync) -> Result<Sorted, Refusal> {
+    /// The jobs that are listed, in their order.
+    fn sorted(&self) -> Result<Vec<RecordPlace>, DecodeError> {
         let mut all = Sorted::default();
-        let work = |part| self.part(part, &keep);
+        let work = |part| self.keys(part);
         in_parts(self.packed.len(), work, |mut parts| (&mut parts).try_for_each(|part| part.map(|it| all.append(it))))?;
-        Ok(all)
+        Ok(all.into_places())
     }
 
-    fn part(&self, places: Range<usize>, keep: impl Fn(&Job, Place, &mut Vec<u8>)) -> Result<Sorted, Refusal> {
-        let (mut sorted, mut kept) = (Sorted::default(), Vec::new());
-        let mut add = |job: &Job, place: Place| {
+    fn keys(&self, positions: Range<usize>) -> Result<Sorted, DecodeError> {
+        let (mut sorted, mut reader) = (Sorted::default(), self.reader());
+        let mut add = |job: &Job, place: RecordPlace| {
             if self.query.filter.takes(job) {
-                kept.clear();
-                keep(job, place, &mut kept);
-                sorted.push(|key| self.add_key(key, job), &kept);
+                sorted.push(place, |key| self.add_key(key, job));
             }
         };
-        for at in places {
-            let job = self.job(at)?;
+        for at in positions {
+            let job = reader.get(at)?;
             match self.query.by_partition {
-                true => job.by_partition().iter().zip(0..).for_each(|(job, part)| add(job, [at as u32, part])),
-                false => add(&job, [at as u32, 0]),
+                true => job.by_partition().zip(0..).for_each(|(job, part)| add(&job, (at as u32, part))),
+                false => add(job, (at as u32, 0)),
             }
         }
         Ok(sorted)
@@ -77,9 +73,17 @@ impl Lines<'_> {
         key.extend_from_slice(&job.order().to_be_bytes());
     }
 
-    fn job(&self, at: usize) -> Result<Job, Refusal> {
-        let mut job = self.packed.get(at)?;
-        job.expands_patterns = self.expands_patterns;
-        Ok(job)
+    fn reader(&self) -> JobReader<'_> {
+        self.packed.reader(self.expands_patterns)
+    }
+
+    /// It was decoded before, for its key.
+    fn job<'r>(&self, reader: &'r mut JobReader<'_>, (at, part): RecordPlace) -> Option<Cow<'r, Job>> {
+        let job = reader.get(at as usize).ok()?;
+        if self.query.by_partition {
+            job.by_partition().nth(part.into()).map(Cow::Owned)
+        } else {
+            Some(Cow::Borrowed(job))
+        }
     }
 }

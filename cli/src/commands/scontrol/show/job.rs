@@ -30,7 +30,8 @@ pub(super) fn run(control: &Control, id: Option<&str>) -> u8 {
         _ => {
             let mut failure = None;
             let pages = |part: Range<usize>| -> Result<String, DecodeError> {
-                part.map(|at| Ok(show_job(&packed.get(at)?, &control.form))).collect()
+                let mut reader = packed.reader(false);
+                part.map(|at| Ok(show_job(reader.get(at)?, &control.form))).collect()
             };
             let is_printed = in_parts(packed.len(), pages, |parts| {
                 pieces_to_stdout(parts.map_while(|part| part.map_err(|why| failure = Some(why)).ok()))
