@@ -2,6 +2,8 @@
 image:
   repository: ""
   tag: ""
+# For a registry that asks for a login: [{name: SECRET}].
+imagePullSecrets: []
 
 # 1, 3 or 5. The pods of the release NAME are NAME-0, NAME-1 and so on.
 controllers: 3
@@ -15,6 +17,8 @@ files: {}
 # SlurmctldPort, and the port for the other controllers: muster_replica_port, or else SlurmctldPort + 3.
 port: 6817
 replicaPort: 6820
+# "[::]" where pods have IPv6 addresses.
+listenAddress: 0.0.0.0
 
 # The user slurm, as on the nodes. For other numbers, build the image with --build-arg SLURM_UID=N and SLURM_GID=N.
 slurmUser: {uid: 64030, gid: 64030}

@@ -31,6 +31,7 @@ spec:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
                 matchLabels: {{- include "muster.labels" . | nindent 18 }}
+      imagePullSecrets: {{- toYaml .Values.imagePullSecrets | nindent 8 }}
       nodeSelector: {{- toYaml .Values.nodeSelector | nindent 8 }}
       tolerations: {{- toYaml .Values.tolerations | nindent 8 }}
       initContainers:
@@ -55,8 +56,8 @@ spec:
         - name: controller
           {{- include "muster.container" . | nindent 10 }}
           args:
-            - --listen=0.0.0.0:{{ .Values.port }}
-            - --replica-listen=0.0.0.0:{{ .Values.replicaPort }}
+            - --listen={{ .Values.listenAddress }}:{{ .Values.port }}
+            - --replica-listen={{ .Values.listenAddress }}:{{ .Values.replicaPort }}
             # These replace the paths of slurm.conf, which are read-only here. Messages go to standard error.
             - --state-dir=/var/lib/muster/state
             - --pidfile=/tmp/controller.pid
