@@ -7,6 +7,7 @@ use muster_proto::wire::Enrolled;
 use super::error::JoinError;
 use crate::home::{Home, make_folder, replace_file};
 use crate::peers::identity::{Identity, Role};
+use crate::tls::Addresses;
 use crate::tls::{AUTHORITY_DAYS, Authority, Certificate, DAY_S, Key, MEMBER_DAYS};
 
 /// A certificate is renewed when it has fewer days left. So a host may be off for half a year.
@@ -89,7 +90,7 @@ fn ends_soon(certificate: &Certificate, now_s: u64) -> bool {
 ///
 /// # Errors
 /// A file cannot be read or written.
-pub fn renew_controller(home: &Home, now_s: u64) -> Result<bool, JoinError> {
+pub fn renew_controller(home: &Home, addresses: Addresses, now_s: u64) -> Result<bool, JoinError> {
     if !is_due(home, Role::Replica, now_s) {
         return Ok(false);
     }
@@ -101,7 +102,8 @@ pub fn renew_controller(home: &Home, now_s: u64) -> Result<bool, JoinError> {
         authority = authority.renewed(now_s, AUTHORITY_DAYS)?;
         replace_file(&root, authority.certificate(), 0o644, owner)?;
     }
-    let renewed = authority.sign(&identity, &Key::read(&key, &owners)?.public(), now_s, MEMBER_DAYS)?;
+    let renewed =
+        authority.with_addresses(addresses).sign(&identity, &Key::read(&key, &owners)?.public(), now_s, MEMBER_DAYS)?;
     Ok(replace_file(&cert, &renewed, 0o644, owner)?)
 }
 
@@ -110,7 +112,7 @@ pub fn renew_controller(home: &Home, now_s: u64) -> Result<bool, JoinError> {
 ///
 /// # Errors
 /// A file cannot be read or written.
-pub fn rename_controller(home: &Home, name: &str, now_s: u64) -> Result<bool, JoinError> {
+pub fn rename_controller(home: &Home, name: &str, addresses: Addresses, now_s: u64) -> Result<bool, JoinError> {
     let ((cert, key), owners) = (home.pair(Role::Replica), home.owners(Role::Replica));
     let other = Certificate::read(&cert, &owners)?.identity.filter(|other| other.name != name);
     let Some(own) = other.and_then(|other| Identity::new(&other.cluster, Role::Replica, name)) else {
@@ -118,7 +120,7 @@ pub fn rename_controller(home: &Home, name: &str, now_s: u64) -> Result<bool, Jo
     };
     let authority = Authority::read(&own.cluster, &home.authority(Role::Replica), &home.authority_key(), &owners)?;
     let (new, owner) = (Key::generate()?, owners.last().copied());
-    let signed = authority.sign(&own, &new.public(), now_s, MEMBER_DAYS)?;
+    let signed = authority.with_addresses(addresses).sign(&own, &new.public(), now_s, MEMBER_DAYS)?;
     // The certificate is written last, so an interrupted call can be repeated.
     replace_file(&key, &new.pem(), 0o600, owner)?;
     Ok(replace_file(&cert, &signed, 0o644, owner)?)
@@ -148,9 +150,9 @@ mod tests {
         assert!(!home.pair(Role::Node).1.exists(), "a key without a certificate is not kept");
         let tls = Tls::of_home(&home, Role::Replica, &platform).unwrap().unwrap();
         assert!(tls.own_problem().is_some());
-        assert!(renew_controller(&home, now_s).unwrap());
+        assert!(renew_controller(&home, Addresses::new(), now_s).unwrap());
         assert_eq!((tls.own_problem(), tls.ends_s()), (None, Some(now_s + MEMBER_DAYS * DAY_S)));
-        assert!(!renew_controller(&home, now_s).unwrap());
+        assert!(!renew_controller(&home, Addresses::new(), now_s).unwrap());
         let root = Certificate::read(&home.authority(Role::Replica), &home.owners(Role::Replica)).unwrap();
         assert_eq!(root.ends_s, now_s + AUTHORITY_DAYS * DAY_S);
     }

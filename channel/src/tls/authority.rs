@@ -113,7 +113,11 @@ pub struct Authority {
     certificate: String,
     /// When its own certificate ends: nothing that it signs lasts longer.
     ends_s: u64,
+    addresses: Addresses,
 }
+
+/// The address of each controller, by its name.
+pub type Addresses = std::collections::BTreeMap<String, String>;
 
 impl Authority {
     /// A new one with a new key, valid for `days`.
@@ -141,7 +145,13 @@ impl Authority {
 
     fn of(cluster: &str, key: Key, certificate: String, ends_s: u64) -> Self {
         let issuer = Issuer::new(own_params(cluster, &key.0), key.0);
-        Self { issuer, cluster: cluster.to_owned(), certificate, ends_s }
+        Self { issuer, cluster: cluster.to_owned(), certificate, ends_s, addresses: Addresses::new() }
+    }
+
+    /// Certificates of these controllers then hold for their addresses too.
+    #[must_use]
+    pub fn with_addresses(self, addresses: Addresses) -> Self {
+        Self { addresses, ..self }
     }
 
     /// The same key with a new certificate. What it has signed stays valid, also for hosts that have the older one.
@@ -165,6 +175,11 @@ impl Authority {
         if identity.role == Role::Replica {
             // For Prometheus and curl, which check the name of the host.
             params.subject_alt_names.push(SanType::DnsName(identity.name.as_str().try_into()?));
+            match self.addresses.get(&identity.name).filter(|it| **it != identity.name).map(|it| (it, it.parse())) {
+                Some((_, Ok(address))) => params.subject_alt_names.push(SanType::IpAddress(address)),
+                Some((name, Err(_))) => params.subject_alt_names.extend(name.as_str().try_into().map(SanType::DnsName)),
+                None => {}
+            }
         }
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];

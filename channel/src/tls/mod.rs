@@ -28,7 +28,7 @@ mod server_verifier;
 mod site;
 mod validity;
 
-pub use authority::{AUTHORITY_DAYS, Authority, DAY_S, IssueError, Key, MEMBER_DAYS, PublicKey};
+pub use authority::{AUTHORITY_DAYS, Addresses, Authority, DAY_S, IssueError, Key, MEMBER_DAYS, PublicKey};
 pub use certificate::Certificate;
 pub use error::TlsError;
 pub use files::{FileError, Secrecy, read_guarded};

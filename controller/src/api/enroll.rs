@@ -39,7 +39,7 @@ impl Call<'_> {
         };
         let mut enrolled =
             Enrolled { files: Some(config.files.clone()), version: config.version, ..Enrolled::default() };
-        if let Some(authority) = authority {
+        if let Some(authority) = authority.map(|it| it.with_addresses(config.conf.controller_addresses())) {
             enrolled.authority = authority.certificate().to_owned();
             enrolled.node_certificate = self.sign(&authority, Role::Node, &names.node, &request.node_key)?;
             if !names.controller.is_empty() {

@@ -36,7 +36,7 @@ pub(super) fn serve(plan: Plan, pid_file: PidFile, record: Option<StateRecord>, 
     let served = runtime.block_on(async {
         let home = tls.as_ref().and_then(|tls| tls.home().cloned());
         if let Some(tls) = tls {
-            tokio::spawn(tls::renew_loop(tls.clone()));
+            tokio::spawn(tls::renew_loop(tls.clone(), plan.config.controller_addresses()));
             tls.handshakes_on(Handle::current());
             tokio::spawn(tls.watch());
         }

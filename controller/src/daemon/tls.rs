@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use muster_channel::Platform;
 use muster_channel::joining::{rename_controller, renew_controller};
-use muster_channel::tls::{Role, Tls, TlsSite};
+use muster_channel::tls::{Addresses, Role, Tls, TlsSite};
 
 use super::plan::Plan;
 
@@ -22,7 +22,9 @@ pub(super) fn take_own_name(plan: &Plan) -> Result<()> {
     let Some(home) = site(plan, &[]).home().filter(|home| home.authority_key().exists()) else { return Ok(()) };
     let failed = "the snapshot was restored, but this controller has no certificate";
     let _locked = home.lock().context(failed)?;
-    if rename_controller(&home, &plan.name, (Platform::real().wall_ms)() / 1000).context(failed)? {
+    if rename_controller(&home, &plan.name, plan.config.controller_addresses(), (Platform::real().wall_ms)() / 1000)
+        .context(failed)?
+    {
         println!("{}: replaced by a certificate for {}", home.pair(Role::Replica).0.display(), plan.name);
     }
     Ok(())
@@ -39,10 +41,10 @@ fn site<'a>(plan: &'a Plan, owners: &'a [u32]) -> TlsSite<'a> {
 }
 
 /// Renews certificates of the cluster's own authority, as long as the controller runs.
-pub(super) async fn renew_loop(tls: Arc<Tls>) {
+pub(super) async fn renew_loop(tls: Arc<Tls>, addresses: Addresses) {
     let Some(home) = tls.home() else { return };
     loop {
-        match renew_controller(home, (Platform::real().wall_ms)() / 1000) {
+        match renew_controller(home, addresses.clone(), (Platform::real().wall_ms)() / 1000) {
             Ok(true) => tracing::info!("this controller's certificate was renewed"),
             Ok(false) => {}
             Err(why) => tracing::warn!("cannot renew this controller's certificate: {why}"),

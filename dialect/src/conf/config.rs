@@ -232,6 +232,11 @@ impl Config {
         self.setting("AllowSpecResourcesUsage") == Some(&Value::Bool(true))
     }
 
+    /// The address of each `SlurmctldHost` line, by its name.
+    pub fn controller_addresses(&self) -> BTreeMap<String, String> {
+        self.slurmctld_hosts.iter().map(|host| (host.name.clone(), host.addr.clone())).collect()
+    }
+
     /// Whether `DebugFlags` names it.
     pub fn has_debug_flag(&self, name: &str) -> bool {
         match self.effective("DebugFlags") {

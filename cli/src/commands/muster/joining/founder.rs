@@ -44,7 +44,7 @@ pub(in super::super) fn prepare(site: &Site, files: &ConfigFiles, name: &str) ->
     let keys = HostKeys::read_or_make(&home).map_err(|why| why.to_string())?;
     let mut enrolled = Enrolled { files: Some(files.clone()), controller, ..Enrolled::default() };
     if wants_own_authority(site) {
-        add_authority(&mut enrolled, cluster, &keys)?;
+        add_authority(&mut enrolled, site, &keys)?;
     }
     store(&home, &Enrollment { cluster: cluster.clone(), enrolled, keys, void_token: None })?;
     if home.has_authority_of(cluster) {
@@ -76,11 +76,12 @@ fn own_name(site: &Site, name: &str) -> Result<String, String> {
     line.ok_or_else(|| format!("no SlurmctldHost line names {host}: run this on a controller, or say --name NAME"))
 }
 
-fn add_authority(enrolled: &mut Enrolled, cluster: &str, keys: &HostKeys) -> Result<(), String> {
-    let (name, now_s) = (&enrolled.controller, now_ms() / 1000);
+fn add_authority(enrolled: &mut Enrolled, site: &Site, keys: &HostKeys) -> Result<(), String> {
+    let (cluster, name, now_s) = (&site.config.cluster_name, &enrolled.controller, now_ms() / 1000);
     let own = Identity::new(cluster, Role::Replica, name);
     let own = own.ok_or_else(|| format!("{cluster:?} or {name:?} cannot be named in a certificate"))?;
     let authority = Authority::create(cluster, now_s, AUTHORITY_DAYS).map_err(|why| why.to_string())?;
+    let authority = authority.with_addresses(site.config.controller_addresses());
     let signed = authority.sign(&own, &keys.controller.public(), now_s, MEMBER_DAYS);
     enrolled.controller_certificate = signed.map_err(|why| why.to_string())?;
     (enrolled.authority, enrolled.authority_key) = (authority.certificate().to_owned(), authority.key_pem());

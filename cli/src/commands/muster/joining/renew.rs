@@ -17,8 +17,9 @@ fn renew() -> Result<String, String> {
         return Err("this host has not joined a cluster: see \"muster join --help\"".to_owned());
     }
     let _locked = lock(home)?;
+    let addresses = Site::read().map(|site| site.config.controller_addresses()).unwrap_or_default();
     // First, because it needs no cluster, and the cluster may need it.
-    let own = renew_controller(home, now_ms() / 1000).map_err(|why| why.to_string())?;
+    let own = renew_controller(home, addresses, now_ms() / 1000).map_err(|why| why.to_string())?;
     let site = match home.conf_copy() {
         copy if copy.exists() => Site::read_all_from(&copy.to_string_lossy()),
         _ => Site::read(),

@@ -31,7 +31,8 @@ impl Pki<'_> {
 
     pub(super) fn authority(&self) -> Result<Authority, PkiError> {
         let pair = Pair::authority(&self.dir);
-        Ok(Authority::read(&self.site.config.cluster_name, &pair.cert, &pair.key, &owners())?)
+        let authority = Authority::read(&self.site.config.cluster_name, &pair.cert, &pair.key, &owners())?;
+        Ok(authority.with_addresses(self.site.config.controller_addresses()))
     }
 
     /// Makes key and certificate of `identity`.
