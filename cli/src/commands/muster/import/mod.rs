@@ -29,7 +29,7 @@ use crate::commands::sacctmgr::{OldAccounts, take_over};
 use crate::connect::{Reach, Site, local};
 use options::ImportOptions;
 pub(super) use options::SUBCOMMANDS;
-use query::Query;
+use query::{Query, with_comments};
 use source::Source;
 use summary::Summary;
 use target::Target;
@@ -93,7 +93,7 @@ fn old_accounts(source: &Source) -> Result<OldAccounts, String> {
     let table = |query: Query| source.text(query).and_then(|text| query.trusted_rows(&text));
     Ok(OldAccounts {
         qos: table(Query::Qos)?,
-        associations: table(Query::Associations)?,
+        associations: with_comments(table(Query::Associations)?, &table(Query::Comments)?),
         accounts: table(Query::Accounts)?,
         organizations: table(Query::Organizations)?,
         users: table(Query::Users)?,

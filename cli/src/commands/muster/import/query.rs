@@ -1,6 +1,6 @@
 //! What the import asks Slurm, beside the jobs. No word has a meaning for a shell, so `ssh` can pass them on.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::commands::sacctmgr::OldRow;
 
@@ -26,10 +26,12 @@ pub(super) enum Query {
     Usage,
     Events,
     Queue,
+    /// Of associations. Slurm has them since 23.02.
+    Comments,
 }
 
 impl Query {
-    pub(super) const ALL: [Self; 10] = [
+    pub(super) const ALL: [Self; 11] = [
         Self::Config,
         Self::Qos,
         Self::Associations,
@@ -40,6 +42,7 @@ impl Query {
         Self::Usage,
         Self::Events,
         Self::Queue,
+        Self::Comments,
     ];
 
     /// Its file in an exported folder.
@@ -54,6 +57,7 @@ impl Query {
             Self::Config => "scontrol show config".to_owned(),
             Self::Qos => show("qos"),
             Self::Associations => show(&format!("association cluster={cluster} WOPLimits WithRawQOSLevel")),
+            Self::Comments => show(&format!("association cluster={cluster}")),
             Self::Accounts => show("account WithCoord"),
             Self::Organizations => show("account"),
             Self::Users => show(&format!("user cluster={cluster}")),
@@ -70,6 +74,7 @@ impl Query {
         match self {
             Self::Qos => format!("{OF_QOS},{OF_BOTH},Description"),
             Self::Associations => format!("{OF_ASSOCIATIONS},{OF_BOTH}"),
+            Self::Comments => "Account,User,Partition,Comment".to_owned(),
             Self::Accounts => "Account,Coordinators,Description".to_owned(),
             Self::Organizations => "Account,Organization".to_owned(),
             Self::Users => "User,DefaultAccount,AdminLevel,DefaultWCKey".to_owned(),
@@ -83,8 +88,9 @@ impl Query {
     pub(super) fn rows(self, text: &str) -> Vec<OldRow> {
         let format = self.format();
         let count = format.split(',').count();
-        let row =
-            |line: &str| format.split(',').map(str::to_owned).zip(line.splitn(count, '|').map(str::to_owned)).collect();
+        // Muster takes no control character in a text, and the account must not be lost over one.
+        let value = |text: &str| text.replace(char::is_control, " ");
+        let row = |line: &str| format.split(',').map(str::to_owned).zip(line.splitn(count, '|').map(value)).collect();
         text.lines().map(row).filter(|row: &OldRow| row.len() == count).collect()
     }
 
@@ -112,9 +118,28 @@ impl Query {
     }
 }
 
+/// Comments have a query of their own: free text must not be able to imitate the line of an association.
+pub(super) fn with_comments(mut associations: Vec<OldRow>, comments: &[OldRow]) -> Vec<OldRow> {
+    let key = |row: &OldRow| ["Account", "User", "Partition"].map(|field| row[field].clone());
+    let comments: BTreeMap<_, _> = comments.iter().map(|row| (key(row), &row["Comment"])).collect();
+    for row in &mut associations {
+        let comment = comments.get(&key(row)).map(|text| ("Comment".to_owned(), text.to_string()));
+        row.extend(comment);
+    }
+    associations
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_comment_goes_to_its_association() {
+        let comments = Query::Comments.rows("physics|||the lab|ours\nphysics|bob||a\tguest\n");
+        let bare = Query::Comments.rows("physics|bob||\nphysics|||\n");
+        let texts: Vec<String> = with_comments(bare, &comments).iter().map(|row| row["Comment"].clone()).collect();
+        assert_eq!(texts, ["a guest", "the lab|ours"]);
+    }
 
     #[test]
     fn free_text_gives_no_rights() {

@@ -27,6 +27,7 @@ const UNTIL_FILE: &str = "until";
 pub(super) struct Source {
     place: Place,
     cluster: String,
+    has_comments: bool,
     pub(super) next_job_id: u32,
     /// It has the jobs that ended before this time, seconds since the epoch.
     pub(super) until_s: u64,
@@ -46,7 +47,7 @@ impl Source {
                 (Place::Commands { via, bin }, (now_ms() / 1_000).saturating_sub(SETTLE_S))
             }
         };
-        let mut source = Self { place, cluster: String::new(), next_job_id: 0, until_s };
+        let mut source = Self { place, cluster: String::new(), has_comments: false, next_job_id: 0, until_s };
         let config = source.text(Query::Config)?;
         let value = |key: &str| {
             let pairs = config.lines().filter_map(|line| line.split_once('='));
@@ -56,6 +57,11 @@ impl Source {
         let lacks = |key: &str| format!("\"scontrol show config\" of the old site shows no valid {key}");
         source.cluster = value("ClusterName").filter(is_plain).ok_or_else(|| lacks("ClusterName"))?.to_owned();
         source.next_job_id = value("NEXT_JOB_ID").and_then(|id| id.parse().ok()).ok_or_else(|| lacks("NEXT_JOB_ID"))?;
+        let year = value("SLURM_VERSION").and_then(|version| version.split('.').next()?.parse::<u32>().ok());
+        source.has_comments = match &source.place {
+            Place::Commands { .. } => year.is_some_and(|year| year >= 23),
+            Place::Folder(folder) => folder.join(Query::Comments.file()).exists(),
+        };
         Ok(source)
     }
 
@@ -64,6 +70,9 @@ impl Source {
     }
 
     pub(super) fn text(&self, query: Query) -> Result<String, String> {
+        if query == Query::Comments && !self.has_comments {
+            return Ok(String::new());
+        }
         self.read_text(&query.file(), &query.words(&self.cluster))
     }
 
