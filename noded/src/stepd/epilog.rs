@@ -8,6 +8,7 @@ use tokio::signal::unix::Signal as Signals;
 use tokio::time::{Duration, Instant, timeout};
 use tracing::warn;
 
+use super::plan::TaskPlan;
 use super::state::StepState;
 use super::task::child::{self, TaskContext};
 use crate::containment::process;
@@ -31,12 +32,26 @@ pub(super) async fn run_all(state: &Rc<StepState>, context: &TaskContext<'_>, ch
                 until.get_or_insert_with(|| Instant::now() + ALL_AFTER_END_MAX);
             }
             let is_late = until.is_some_and(|until| Instant::now() >= until);
-            let spawn = || child::spawn_epilog(context, program, task);
-            if is_late || state.has_lease_ended.get() || !wait(state, program, spawn(), children).await {
+            if is_late || state.has_lease_ended.get() || !run(state, context, program, task, children).await {
                 return warn!("{}: not all task epilogs were run", state.title);
             }
         }
     }
+}
+
+/// Returns whether the epilog has ended.
+async fn run(
+    state: &Rc<StepState>,
+    context: &TaskContext<'_>,
+    program: &str,
+    task: &TaskPlan,
+    children: &mut Signals,
+) -> bool {
+    let spawned = child::spawn_epilog(context, program, task);
+    state.task_epilog.set(spawned.ok().map(Pid::as_raw));
+    let has_ended = wait(state, program, spawned, children).await;
+    state.task_epilog.set(None);
+    has_ended
 }
 
 /// Lets the runtime remove the container of each task, within the time of an epilog.

@@ -87,6 +87,8 @@ pub(crate) struct StepState {
     pub(crate) is_ended_by_lease: Cell<bool>,
     /// The step is being ended, or more of its processes were killed.
     pub(crate) end_ordered: Notify,
+    /// The task epilog that runs. Its failure is told to the user.
+    pub(crate) task_epilog: Cell<Option<i32>>,
     /// Number of the connection of srun; 0: none.
     pub(crate) owner: Cell<u64>,
     pub(crate) owner_lost: Cell<Option<Instant>>,
@@ -119,6 +121,7 @@ impl StepState {
             is_ended_by_lease: Cell::new(false),
             end_ordered: Notify::new(),
             owner: Cell::new(0),
+            task_epilog: Cell::new(None),
             owner_lost: Cell::new(None),
             owner_changed: Notify::new(),
             input_paused: Cell::new(0),
@@ -135,6 +138,10 @@ impl StepState {
             if self.notice_writer.get() == Some(pid) {
                 self.notice_writer.set(None);
                 self.write_notices();
+            }
+            if status != 0 && self.task_epilog.get() == Some(pid) {
+                let code = if libc::WIFEXITED(status) { libc::WEXITSTATUS(status) } else { libc::WTERMSIG(status) };
+                self.notify_user(&format!("{}TaskEpilog failed status={code}", notice::prefix()));
             }
             if let Some(exited) = self.tasks.on_reaped(pid, status, &used, |local| self.on_task_end(local)) {
                 self.narrate(|| narration::exited(pid, &exited));

@@ -31,6 +31,8 @@ const DRAIN: Duration = Duration::from_secs(10);
 const NOTICE_MAX: Duration = Duration::from_secs(5);
 /// For an srun that runs a prolog or copies the program before it attaches.
 const LATE_ATTACH_MAX: Duration = Duration::from_secs(1_200);
+/// For what outlives a batch script that was ended: an srun still writes the last output of its step into the job's log.
+const LAST_WORDS: Duration = Duration::from_secs(2);
 /// For killing what tasks leave behind. A process that cannot be killed delays the exit no longer than this.
 const CLEANUP: Duration = Duration::from_secs(2);
 /// Between two rounds of SIGKILL at the end of the lease. The next round also kills what was forked during this one.
@@ -214,6 +216,9 @@ async fn run_tasks(state: &Rc<StepState>, plan: &Plan) -> io::Result<StepExit> {
     epilog::remove_containers(state, &context, &mut children).await;
     epilog::run_all(state, &context, &mut children).await;
     let _ = timeout(NOTICE_MAX, until_notice_written(state, &mut children)).await;
+    if state.is_batch && state.is_ending.get() {
+        let _ = timeout(LAST_WORDS, until_none_lives(state, &mut children)).await;
+    }
     // Processes that the tasks leave behind end with the step.
     let _ = timeout(CLEANUP, kill_all(state)).await;
     drain(state, readers).await;
@@ -259,6 +264,12 @@ async fn start_and_wait(
 
 async fn until_notice_written(state: &Rc<StepState>, children: &mut Signal) {
     while state.reap() && state.is_writing_notice() {
+        children.recv().await;
+    }
+}
+
+async fn until_none_lives(state: &Rc<StepState>, children: &mut Signal) {
+    while state.reap() && state.killed_ms() == 0 {
         children.recv().await;
     }
 }
