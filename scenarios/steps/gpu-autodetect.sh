@@ -25,3 +25,9 @@ expect "0,2 cuda=0,2 rocr=" "$(sees -w g1 --gres=gpu:a100:2)" "linked GPUs"
 expect "3,4 cuda=MIG-1,MIG-2 rocr=" "$(sees -w g1 --gres=gpu:a100_3g.20gb:2)" "MIG"
 expect "0,1 cuda= rocr=0,1" "$(sees -w n1 --gres=gpu:2)" "AMD"
 expect "gpu:a100:3(S:0),gpu:a100_3g.20gb:2(S:0)" "$(shown node g1 Gres)"
+
+echo 'NodeName=g1 Name=gpu Flags=env_uuid' >>"$DIR/etc/gres.conf"
+must scontrol reconfigure
+await 10 "*needs a restart for gres.conf*" muster config drift
+LD_LIBRARY_PATH=$WORK restart_node g1
+await 15 "0,2 cuda=GPU-?,GPU-? rocr=" sees -w g1 --gres=gpu:a100:2

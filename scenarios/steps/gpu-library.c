@@ -22,7 +22,10 @@ int nvmlDeviceGetMaxMigDeviceCount(device gpu, unsigned *count) { *count = 7; re
 int nvmlDeviceGetMigDeviceHandleByIndex(device gpu, unsigned at, device *mig) { *mig = 101 + at; return at < 2 ? OK : NOT_FOUND; }
 int nvmlDeviceGetGpuInstanceId(device mig, unsigned *id) { *id = mig - 100; return OK; }
 int nvmlDeviceGetComputeInstanceId(device mig, unsigned *id) { *id = 0; return OK; }
-int nvmlDeviceGetUUID(device mig, char *text, unsigned size) { snprintf(text, size, "MIG-%d", (int)mig - 100); return OK; }
+int nvmlDeviceGetUUID(device any, char *text, unsigned size) {
+  snprintf(text, size, "%s-%d", any > 100 ? "MIG" : "GPU", (int)any % 100);
+  return OK;
+}
 int nvmlDeviceGetName(device any, char *text, unsigned size) {
   snprintf(text, size, "NVIDIA A100-SXM4-40GB%s", any > 100 ? " MIG 3g.20gb" : "");
   return OK;

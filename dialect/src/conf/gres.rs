@@ -39,7 +39,7 @@ pub struct GresConf {
 /// The flags that select each of [`VISIBLE_GPUS`](crate::variables::VISIBLE_GPUS).
 const VARIABLE_FLAGS: [&str; 4] = ["nvidia_gpu_env", "opencl_env", "amd_gpu_env", "intel_gpu_env"];
 /// `CountOnly` always holds, because there are no plug-ins.
-const OTHER_FLAGS: [&str; 5] = ["no_gpu_env", "countonly", "explicit", "one_sharing", "all_sharing"];
+const OTHER_FLAGS: [&str; 6] = ["no_gpu_env", "env_uuid", "countonly", "explicit", "one_sharing", "all_sharing"];
 
 impl GresConf {
     /// `flag` is in lower case.

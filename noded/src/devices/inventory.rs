@@ -24,7 +24,10 @@ pub fn lines_of<'a>(config: &'a Config, node: &str) -> Vec<&'a GresConf> {
 
 /// What this host has of each name in `lines`. `core_of` maps the kernel's number of a processor to its core.
 pub fn find(lines: &[&GresConf], core_of: impl Fn(u32) -> Option<u32>) -> Vec<GresFound> {
-    let mut detected = detect(lines).map(|gpus| {
+    let detected = detect(lines);
+    let wants_uuids = lines.iter().any(|line| line.has_flag("env_uuid"));
+    let uuids: Vec<String> = detected.iter().flatten().filter(|_| wants_uuids).map(|gpu| gpu.uuid.clone()).collect();
+    let mut detected = detected.map(|gpus| {
         let cores = |cpus: Vec<u32>| cpus.into_iter().filter_map(&core_of).collect::<BitSet>().to_bytes().into();
         (0..).zip(gpus).map(|(index, gpu)| Device { index, cores: cores(gpu.cpus), ..gpu.device }).collect()
     });
@@ -37,7 +40,7 @@ pub fn find(lines: &[&GresConf], core_of: impl Fn(u32) -> Option<u32>) -> Vec<Gr
         let counted = lines.iter().filter(|line| first_files(line).is_empty()).map(|line| line.count);
         let count = counted.fold(0, u64::saturating_add);
         let (devices, count) = match detected.take_if(|_| name == GPU) {
-            Some(gpus) => (confirmed(gpus, &lines), 0),
+            Some(gpus) => (with_uuids(confirmed(gpus, &lines), &uuids), 0),
             None if is_part_of_gpu(name) => (shared(&lines, all.iter().find(|found| found.name == GPU)), count),
             None => (listed(&lines), count),
         };
@@ -82,6 +85,14 @@ fn confirmed(gpus: Vec<Device>, lines: &[&GresConf]) -> Vec<Device> {
         }
     };
     gpus.into_iter().filter_map(confirm).collect()
+}
+
+/// `uuids`: of the whole GPUs, by index. A MIG device keeps its own.
+fn with_uuids(mut gpus: Vec<Device>, uuids: &[String]) -> Vec<Device> {
+    for gpu in gpus.iter_mut().filter(|gpu| gpu.uuid.is_empty()) {
+        gpu.uuid = uuids.get(gpu.index as usize).cloned().unwrap_or_default();
+    }
+    gpus
 }
 
 /// Devices are numbered in the order of their files. One that is missing keeps its number.

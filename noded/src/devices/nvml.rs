@@ -43,7 +43,8 @@ pub(super) fn detect() -> Result<Vec<Detected>, String> {
     let complete = |(_, gpu, device): (_, Handle, Device)| {
         let peers: Vec<[u32; 3]> = (0..NVLINKS).filter_map(|link| nvml.peer(gpu, link)).collect();
         let links = addresses.iter().map(|other| peers.iter().filter(|peer| *peer == other).count() as u32).collect();
-        Detected { device: Device { links, variables: VARIABLES, ..device }, cpus: nvml.cpus(gpu) }
+        let uuid = nvml.text("nvmlDeviceGetUUID", gpu).unwrap_or_default();
+        Detected { device: Device { links, variables: VARIABLES, ..device }, cpus: nvml.cpus(gpu), uuid }
     };
     Ok(all.into_iter().map(complete).collect())
 }

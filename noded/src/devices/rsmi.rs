@@ -53,7 +53,7 @@ fn gpu(library: &Library, index: u32) -> Result<Detected, String> {
         variables: VARIABLES,
         ..Device::default()
     };
-    Ok(Detected { device, cpus: cpus(pci) })
+    Ok(Detected { device, cpus: cpus(pci), uuid: String::new() })
 }
 
 fn are_linked(library: &Library, from: u32, to: u32) -> bool {

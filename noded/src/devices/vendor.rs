@@ -13,6 +13,8 @@ pub(super) struct Detected {
     pub(super) device: Device,
     /// The kernel's numbers of the processors near it.
     pub(super) cpus: Vec<u32>,
+    /// For `Flags=env_uuid`. Empty: not known.
+    pub(super) uuid: String,
 }
 
 /// Loads the first of these that is there.
