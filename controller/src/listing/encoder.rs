@@ -38,7 +38,7 @@ pub(crate) async fn encode<R: Message>(
     rows: impl Iterator<Item = R>,
     list: reply::Body,
 ) -> Result<EncodedListing, Refusal> {
-    let mut encoder = Encoder { memory, pieces: Vec::new(), open: BytesMut::new(), bytes: 0, count: 0 };
+    let mut encoder = Encoder { memory, pieces: Vec::new(), open: Vec::new(), bytes: 0, count: 0 };
     for row in rows {
         encoder.push(&row)?;
         if encoder.count.is_multiple_of(ROWS_AT_ONCE) {
@@ -52,7 +52,8 @@ pub(crate) async fn encode<R: Message>(
 struct Encoder {
     memory: ReservedMemory,
     pieces: Vec<Bytes>,
-    open: BytesMut,
+    /// A `Vec` takes single bytes faster than `BytesMut`.
+    open: Vec<u8>,
     bytes: usize,
     count: usize,
 }
@@ -67,7 +68,8 @@ impl Encoder {
     fn close_piece(&mut self) -> Result<(), Refusal> {
         self.memory.take(self.open.len())?;
         self.bytes += self.open.len();
-        self.pieces.push(self.open.split().freeze());
+        self.pieces.push(Bytes::copy_from_slice(&self.open));
+        self.open.clear();
         if self.bytes > REPLY_BYTES_MAX - PIECE_BYTES {
             return Err(Refusal::slurm(errno::ESLURM_RESULT_TOO_LARGE));
         }

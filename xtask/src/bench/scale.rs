@@ -4,8 +4,8 @@
 //! The jobs are real submits of a thousand kinds. They wait for nodes that one job uses, so the scheduler
 //! considers all of them repeatedly.
 
-use std::io::{IsTerminal, Write};
-use std::process::Command;
+use std::io::{IsTerminal, Read, Write};
+use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -156,12 +156,8 @@ async fn start_after_kill(site: &Site, client: &Client, blocker: &Submitted) -> 
 /// Resident memory of each controller, and the parts in RocksDB and on the heap that are not returned.
 fn print_memory(site: &Site, scale: &Scale, when: &str) -> Result<()> {
     for name in CONTROLLERS {
-        let status = std::fs::read_to_string(format!("/proc/{}/status", site.pid(name)?))?;
-        let kib = |field: &str| -> Result<u64> {
-            let line = status.lines().find_map(|line| line.strip_prefix(field)).context("no such field")?;
-            Ok(line.trim().trim_end_matches("kB").trim().parse()?)
-        };
-        let (resident, most) = (kib("VmRSS:")?, kib("VmHWM:")?);
+        let pid = site.pid(name)?;
+        let (resident, most) = (memory_kib(&pid, "VmRSS:")?, memory_kib(&pid, "VmHWM:")?);
         let each = resident * 1024 / scale.jobs.max(1) as u64;
         let figure = format!("{} ({each}), most {}", resident / 1024, most / 1024);
         row(&format!("memory of {name}, {when}, MiB (bytes a job)"), figure);
@@ -221,10 +217,28 @@ async fn while_saving(site: &Site, client: &Client, rate: f64) -> Result<(Latenc
 
 fn print_listing(site: &Site, scale: &Scale) -> Result<()> {
     let begun = Instant::now();
-    let shown = site.run("squeue", &["-h", "-o", "%i"])?.lines().count();
+    let mut squeue = site.command("squeue").arg("-h").stdout(Stdio::piped()).spawn()?;
+    let mut output = squeue.stdout.take().context("squeue has no output")?;
+    let (mut buffer, mut shown, mut peak_kib) = (vec![0; 1 << 20], 0, 0);
+    while let count @ 1.. = output.read(&mut buffer)? {
+        // It has sorted all rows when it writes the first one.
+        if shown == 0 {
+            peak_kib = memory_kib(&squeue.id().to_string(), "VmHWM:")?;
+        }
+        shown += buffer[..count].split(|byte| *byte == b'\n').count() - 1;
+    }
+    ensure!(squeue.wait()?.success(), "squeue failed");
     row("squeue of all of it, s", format!("{:.1}", begun.elapsed().as_secs_f64()));
+    row("its peak of memory, MiB", (peak_kib / 1_024).to_string());
     ensure!(shown >= scale.jobs, "jobs are missing: {shown} were listed");
     Ok(())
+}
+
+/// A figure of /proc/PID/status. 0 if the process has ended, and is not yet reaped.
+fn memory_kib(pid: &str, field: &str) -> Result<u64> {
+    let status = std::fs::read_to_string(format!("/proc/{pid}/status"))?;
+    let value = status.lines().find_map(|line| line.strip_prefix(field)?.split_whitespace().next());
+    Ok(value.map_or(Ok(0), str::parse)?)
 }
 
 /// Milliseconds from SIGTERM at the leader to the next accepted submit.
