@@ -174,6 +174,11 @@ impl Controller {
         found.ok().and_then(|why| why.clone()).unwrap_or_default()
     }
 
+    /// Resolves when `scontrol shutdown` asks for [`Controller::stop`].
+    pub async fn until_shutdown(&self) {
+        self.controller.shutdown.notified().await;
+    }
+
     /// The log entry that is being applied for much too long, if there is one. The process must then end without [`Controller::stop`].
     pub fn stuck(&self) -> Option<String> {
         self.controller.member().and_then(|member| member.local.replica.stuck())

@@ -96,6 +96,11 @@ impl Translation {
         let (mut nodes, mut tasks, mut hosts) = (0_u32, 0_u32, Vec::new());
         for chunk in text.split('+') {
             let first = chunk.split(':').next().unwrap_or_default();
+            // `1+ppn=2`: a chunk without nodes gives the processors of the others.
+            if let Some(each) = number(first, "ppn=").filter(|_| nodes > 0) {
+                tasks = nodes.saturating_mul(each);
+                continue;
+            }
             let count = first.parse::<u32>().inspect_err(|_| hosts.push(first)).unwrap_or(1);
             nodes = nodes.saturating_add(count);
             tasks = tasks.saturating_add(count.saturating_mul(number(chunk, "ppn=").unwrap_or(1)));
@@ -141,6 +146,7 @@ mod tests {
         for (line, options) in [
             ("-N a -V -qshort -j oe -m abe", "--job-name=a --partition=short --mail-type=BEGIN,END,FAIL"),
             ("-l walltime=1:02:03,mem=2gb -W depend=singleton", "--time=1:02:03 --mem=2g --dependency=singleton"),
+            ("-l nodes=1+ppn=2", "--nodes=1 --ntasks=2"),
             ("-l nodes=2:ppn=3:gpus=1+n7", "--gres=gpu:1 --nodes=3 --ntasks=7 --nodelist=n7"),
             ("-l select=2:ncpus=4:mpiprocs=2", "--nodes=2 --mincpus=4 --ntasks-per-node=2 --cpus-per-task=2"),
         ] {

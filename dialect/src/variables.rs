@@ -278,11 +278,11 @@ impl Request<'_> {
     }
 
     fn distribution(&self) -> Vec<Variable> {
-        let Some(name) = self.distribution.split([',', '=']).next().filter(|name| !name.is_empty()) else {
+        let Some(name) = self.distribution.split('=').next().filter(|name| !name.is_empty()) else {
             return Vec::new();
         };
         let size = self.distribution.split_once("plane=").map(|(_, size)| ("SLURM_DIST_PLANESIZE", size.to_owned()));
-        [("SLURM_DISTRIBUTION", name.to_owned())].into_iter().chain(size).collect()
+        [("SLURM_DISTRIBUTION", name.to_ascii_lowercase())].into_iter().chain(size).collect()
     }
 }
 
@@ -385,7 +385,7 @@ mod tests {
             ["SLURM_CPUS_PER_TASK=2", "SLURM_MEM_PER_CPU=0", "SLURM_DISTRIBUTION=plane", "SLURM_DIST_PLANESIZE=4"];
         assert_eq!(lines(request.variables()), expected);
         let packed = Request { distribution: "block,Pack", ..Request::default() };
-        assert_eq!(lines(packed.variables()), ["SLURM_DISTRIBUTION=block"]);
+        assert_eq!(lines(packed.variables()), ["SLURM_DISTRIBUTION=block,pack"]);
     }
 
     #[test]

@@ -15,6 +15,7 @@ pub mod format;
 pub mod golden;
 pub mod import;
 pub mod join_token;
+mod license;
 pub mod measures;
 pub mod mpi;
 

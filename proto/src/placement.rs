@@ -18,6 +18,15 @@ impl Request {
 }
 
 impl StepSpec {
+    /// Its ports: `12000-12002`, `12000`, or nothing.
+    pub fn ports_text(&self) -> String {
+        match self.ports.map(|ports| (ports.first, ports.count)) {
+            None => String::new(),
+            Some((first, 0 | 1)) => first.to_string(),
+            Some((first, count)) => format!("{first}-{}", first.saturating_add(count - 1)),
+        }
+    }
+
     /// All zero if it has none.
     pub fn sizing(&self) -> StepSizing {
         self.sizing.as_deref().copied().unwrap_or_default()

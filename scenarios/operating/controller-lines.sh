@@ -1,5 +1,5 @@
 #!/bin/bash
-# A version is refused if hosts would no longer reach a controller that answers. A user is told who may reconfigure.
+# A version is refused if hosts would no longer reach a controller that answers.
 # docs/operating/configure.md: The lines of the controllers
 . "$(dirname "$0")/../lib/scenario.sh"
 unset SCENARIO_KILL_LEADER
@@ -25,8 +25,3 @@ must muster config apply
 with_c3 'c3(127.0.0.33)'
 must muster config apply --force
 must muster config rollback 1
-
-cp right "$SLURM_CONF"
-run as alice scontrol reconfigure
-expect_match "1 .*only root and SlurmUser may change the configuration.*slurm_reconfigure error:Invalid user id" \
-  "$RC $(one_line <<<"$ERR")"

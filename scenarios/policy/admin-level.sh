@@ -19,3 +19,8 @@ expect_part "You must be a super user to modify a users admin level" "$ERR"
 submit bob --hold
 run as alice scancel $JOB
 expect 0 $RC "Operator's scancel of another's job: exit code "
+run as alice scontrol reconfigure
+expect_match "1 only root and SlurmUser may change the configuration.*slurm_reconfigure error:Invalid user id" \
+  "$RC $(one_line <<<"$ERR")" "an operator is told who may reconfigure"
+run as bob scontrol reconfigure
+expect "1 slurm_reconfigure error:Invalid user id" "$RC $ERR"

@@ -17,6 +17,6 @@ User - 'alice':DefaultAccount='pa':Fairshare=1
 Account - 'pb':Description='pb':Organization='pa':Fairshare=1
 Parent - 'pb'
 User - 'bob':DefaultAccount='pb':Fairshare=3:MaxJobs=4" "$(sed -n "/^Account - 'pa'/,\$p" "$D/c.cfg")"
-expect "QOS - 'normal':Description='normal qos default'
+expect "QOS - 'normal':Description='Normal QOS default'
 Cluster - '$(conf ClusterName)':Fairshare=1:QOS='normal'
 Parent - 'root'" "$(grep -v '^#' "$D/c.cfg" | head -3)"

@@ -16,7 +16,7 @@ expect_error() {
 }
 expect_error "Error creating the reservation: Duplicate reservation name" r1 starttime=now duration=10 users=alice nodes=n3
 expect_error "Error creating the reservation: Requested reservation overlaps with another reservation" r2 starttime=now duration=10 users=alice nodes=n2
-expect_error "Either Users/Groups and/or Accounts must be specified.  No reservation created." r2 starttime=now duration=10 nodes=n3
+expect_error "Either Users/Groups, AllowedPartitions, QOS and/or Accounts must be specified.  No reservation created." r2 starttime=now duration=10 nodes=n3
 expect_error "An end time or duration must be given.  No reservation created." r2 starttime=now users=alice nodes=n3
 expect_error "A start time must be given.  No reservation created." r2 duration=10 users=alice nodes=n3
 expect_error "CoreCnt, Nodes, NodeCnt, BurstBuffer, Licenses or Watts must be specified.  No reservation created." r2 starttime=now duration=10 users=alice

@@ -22,4 +22,4 @@ expect "0.1406250 0.2500000 1.0000000 cpu=0.03,mem=0.00" "$(priority $A '%j %p %
 expect "$B" "$(sprio -h -u bob -o %i | tr -d ' ')"
 expect "$A $B" "$(echo $(sprio -h -o %i))"
 submit alice --hold
-expect "Unable to find jobs matching user/id(s) specified" "$(sprio -j $JOB 2>&1)" "held job"
+expect JOBID "$(sprio -j $JOB -o %i 2>&1 | xargs)" "a held job, while others wait"

@@ -43,3 +43,16 @@ expect 'i-0123 c5.xlarge' "$(shown node n4 InstanceId) $(shown node n4 InstanceT
 TZ=Europe/Berlin submit alice --begin=2035-07-01T12:00
 expect '2035-07-01T19:00:00 2066896800' \
   "$(TZ=Asia/Tokyo shown job "$JOB" EligibleTime) $(SLURM_TIME_FORMAT=%s shown job "$JOB" EligibleTime)"
+
+# Requests that can never be right, and small texts.
+run sbatch -H -N1 --gres=gpu:2 --gpus=4 --wrap true
+expect_part "required nodes (2) doesn't fall between min_nodes (1) and max_nodes (1) boundaries." "$ERR"
+expect block,nopack "$(srun -Q -m block,NoPack printenv SLURM_DISTRIBUTION)"
+run srun --cpu-bind=nonsense true
+expect_part "srun: fatal: Failed to parse --cpu-bind= values." "$ERR"
+j=$(sbatch --parsable -H --wrap true)
+run scontrol update job="$j" SiteFactor=2147483646
+expect "1 scontrol: error: SiteFactor value out of range (+/- 2147483645). Value ignored" "$RC $ERR"
+run scontrol update job="$j" ArrayTaskThrottle=1
+expect_part "only allowed on ArrayJobId" "$ERR"
+expect "JobId=99999 does not exist on node n1." "$(scontrol listpids 99999 n1 2>&1)"

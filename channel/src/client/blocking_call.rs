@@ -185,7 +185,7 @@ impl Incoming {
         if too_large {
             return Ok(false);
         }
-        let mut some = [0; 4096];
+        let mut some = [0; 4 * FRAME_BYTES_MAX];
         loop {
             let left = until.saturating_duration_since(Instant::now());
             if left.is_zero() {

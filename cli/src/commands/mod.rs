@@ -19,6 +19,7 @@ mod srun;
 mod sshare;
 mod sstat;
 mod strigger;
+mod swait;
 
 use std::ffi::OsString;
 
@@ -52,6 +53,7 @@ const VERBS: &[(&str, Verb)] = &[
     ("sshare", sshare::run),
     ("sstat", sstat::run),
     ("strigger", strigger::run),
+    ("swait", swait::run),
 ];
 
 /// Runs the command that `args` mean; the first is the program's own name. The exit code.

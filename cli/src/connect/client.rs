@@ -19,7 +19,7 @@ const NEVER_REACHED: Duration = Duration::from_secs(20);
 
 fn needs_admin_host(body: &request::Body) -> bool {
     use request::Body::{
-        ChangeReplica, CorrectTime, FinishUpgrade, Import, LoadArchive, PurgeHistory, Reconfigure, SetTrigger,
+        ChangeReplica, CorrectTime, FinishUpgrade, Import, LoadArchive, PurgeHistory, Reconfigure, SetTrigger, Shutdown,
     };
     matches!(
         body,
@@ -31,6 +31,7 @@ fn needs_admin_host(body: &request::Body) -> bool {
             | PurgeHistory(_)
             | Reconfigure(_)
             | SetTrigger(_)
+            | Shutdown(_)
     )
 }
 
@@ -103,13 +104,25 @@ impl Client {
     /// See [`CallError`].
     pub(crate) fn call_now(&self, body: request::Body) -> Result<reply::Body, CallError> {
         let mut question = self.inner.question(body);
-        match self.inner.ask_at_once(&mut question)? {
-            Some(answer) => Ok(answer),
-            None => {
-                self.reached.fetch_or(question.may_be_done(), Ordering::Relaxed);
-                block_on(self.ask(question))
-            }
+        self.first_tries(&mut question)?.map_or_else(|| block_on(self.ask(question)), Ok)
+    }
+
+    /// A listing for a command that does nothing else meanwhile: the first tries block the thread.
+    pub(super) async fn list(&self, body: request::Body) -> Result<reply::Body, CallError> {
+        if stale::is_taken(&self.program, &body).is_some() {
+            return self.call(body).await;
         }
+        let mut question = self.inner.question(body);
+        match self.first_tries(&mut question)? {
+            Some(answer) => Ok(answer),
+            None => self.ask(question).await,
+        }
+    }
+
+    fn first_tries(&self, question: &mut Question) -> Result<Option<reply::Body>, CallError> {
+        let answer = self.inner.ask_at_once(question)?;
+        self.reached.fetch_or(answer.is_some() || question.may_be_done(), Ordering::Relaxed);
+        Ok(answer)
     }
 
     async fn ask(&self, question: Question) -> Result<reply::Body, CallError> {

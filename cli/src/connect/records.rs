@@ -21,12 +21,14 @@ impl Client {
 
     /// For a long listing.
     pub(crate) async fn packed_jobs(&self, question: ListJobs, cluster: &str) -> Result<PackedJobs, Refusal> {
-        let list =
-            match self.call(request::Body::ListJobs(ListJobs { packed: true, shares_parts: true, ..question })).await {
-                Ok(reply::Body::PackedJobs(list)) => list,
-                Ok(reply::Body::Jobs(list)) => list.encode_to_vec().into(),
-                other => return Err(refusal(other)),
-            };
+        let is_short = !question.targets.is_empty();
+        let body = request::Body::ListJobs(ListJobs { packed: true, shares_parts: true, ..question });
+        let answer = if is_short { self.list(body).await } else { self.call(body).await };
+        let list = match answer {
+            Ok(reply::Body::PackedJobs(list)) => list,
+            Ok(reply::Body::Jobs(list)) => list.encode_to_vec().into(),
+            other => return Err(refusal(other)),
+        };
         Ok(PackedJobs::read(list, cluster)?)
     }
 
@@ -46,7 +48,7 @@ impl Client {
     }
 
     pub(crate) async fn nodes(&self) -> Result<NodeList, Refusal> {
-        match self.call(request::Body::ListNodes(ListNodes::default())).await {
+        match self.list(request::Body::ListNodes(ListNodes::default())).await {
             Ok(reply::Body::Nodes(list)) => Ok(list),
             other => Err(refusal(other)),
         }
@@ -88,7 +90,7 @@ impl Client {
     }
 
     pub(crate) async fn partitions(&self) -> Result<Vec<PartitionInfo>, Refusal> {
-        match self.call(request::Body::ListPartitions(ListPartitions::default())).await {
+        match self.list(request::Body::ListPartitions(ListPartitions::default())).await {
             Ok(reply::Body::Partitions(list)) => Ok(list.partitions),
             other => Err(refusal(other)),
         }

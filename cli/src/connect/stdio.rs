@@ -61,6 +61,8 @@ impl Reporter {
         for line in text.lines() {
             out.push_str(&format!("{}: {kind}{line}\n", self.program));
         }
+        // Slurm ends each message with a line end, also one that has its own.
+        out.extend(text.ends_with('\n').then_some('\n'));
         to_stderr(&out);
     }
 }

@@ -44,25 +44,20 @@ fn options(table: &Table) -> impl Iterator<Item = &'static Opt> {
     table.options.iter().filter(|opt| opt.means == opt.long)
 }
 
-/// A line for each group of commands that refuse the same options.
+/// A line for each option, or for several that the same commands refuse for one reason.
 fn refused() -> String {
-    let mut commands: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    let mut commands: BTreeMap<(&str, &str), Vec<&str>> = BTreeMap::new();
     for table in &*COMMANDS {
-        for opt in options(table).filter(|opt| opt.support == Support::Refused) {
-            commands.entry(opt.long).or_default().push(table.command);
+        for (opt, why) in options(table).filter_map(|opt| Some((opt, opt.refusal()?))) {
+            commands.entry((opt.long, why)).or_default().push(table.command);
         }
     }
-    let mut groups: BTreeMap<Vec<&str>, BTreeSet<&str>> = BTreeMap::new();
-    for (option, commands) in commands {
-        groups.entry(commands).or_default().insert(option);
+    let mut groups: BTreeMap<(Vec<&str>, &str), BTreeSet<&str>> = BTreeMap::new();
+    for ((option, why), commands) in commands {
+        groups.entry((commands, why)).or_default().insert(option);
     }
-    let mut groups: Vec<_> = groups.into_iter().collect();
-    groups.sort_by_key(|(commands, _)| std::cmp::Reverse(commands.len()));
-    let line = |(commands, options): (Vec<&str>, BTreeSet<&str>)| {
-        let commands = if commands.len() == COMMANDS.len() { "all commands".to_owned() } else { code("", commands) };
-        format!("| {commands} | {} |\n", code("--", options))
-    };
-    "| command | options |\n|---|---|\n".to_owned() + &groups.into_iter().map(line).collect::<String>()
+    let line = |((commands, why), options)| format!("| {} | {} | {why} |\n", code("", commands), code("--", options));
+    "| command | options | why |\n|---|---|---|\n".to_owned() + &groups.into_iter().map(line).collect::<String>()
 }
 
 /// A line for each reason why options change nothing.

@@ -48,6 +48,9 @@ impl Draft {
     fn before_setting(&self, given: GivenOption<'_>) -> Result<Option<String>, OptionError> {
         match (given.name, given.text()) {
             ("gres", "help") => Err(gres_help()),
+            ("gres-flags", flags) if !self.client.is_srun && flags.split(',').any(|it| it == "allow-task-sharing") => {
+                Err(OptionError::Usage("--gres-flags=allow-task-sharing is only used with srun.".into()))
+            }
             ("nodefile", path) => hosts_of(path).map(Some),
             ("nodelist" | "exclude", path) if path.contains('/') => hosts_of(path).map(Some),
             _ => Ok(None),

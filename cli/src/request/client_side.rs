@@ -12,6 +12,8 @@ pub(crate) struct ClientSide {
     pub verbose: u8,
     pub launch: LaunchOptions,
     pub parsable: bool,
+    /// `srun --async`.
+    pub is_async: bool,
     /// `sbatch --wait`.
     pub wait: bool,
     pub test_only: bool,

@@ -26,8 +26,8 @@ pub(crate) fn read(table: &Table, words: &[String]) -> Result<(Parsed, Reporter)
     let verbosity =
         if parsed.has("quiet") { -1 } else { count(&parsed, "verbose").saturating_add(debug_level(table.command)) };
     let reporter = Reporter { program: table.command, verbosity };
-    if let Some(name) = table.refused(&parsed) {
-        reporter.error(&format!("--{name}: not supported by this version"));
+    if let Some((name, why)) = table.refused(&parsed) {
+        reporter.error(&format!("--{name}: not supported by this version: {why}"));
         return Err(1);
     }
     Ok((parsed, reporter))

@@ -1,7 +1,7 @@
 //! Completes the numbers of nodes, tasks and CPUs, as far as that depends on where an option was given.
 
 use muster_fields::request::OptionError;
-use muster_fields::request::{complete, count_required_nodes, count_tasks_by_shape};
+use muster_fields::request::{complete, count_required_nodes, count_tasks_by_shape, gpu_count};
 use muster_proto::durable::JobKind;
 
 use super::draft::{Draft, Source};
@@ -19,6 +19,9 @@ impl Draft {
         self.take_task_hosts()?;
         if self.job.request.core_spec != 0 && !site.config.allows_core_spec() {
             reporter.error("Ignoring -S since it's not allowed by configuration (AllowSpecResourcesUsage = No)");
+        }
+        if !self.client.gpus_per_node.is_empty() && gpu_count(&self.client.gres) != 0 {
+            return Err(OptionError::Fatal("--gpus-per-node and --gres=gpu are mutually exclusive.".into()));
         }
         self.choose_cpus()?;
         // srun warns when it makes its step.

@@ -18,6 +18,7 @@ fn operands(command: &str) -> &'static str {
         "scancel" => "[JOB_ID[_ARRAY_ID][.STEP_ID]...]",
         "sbcast" => "SOURCE DEST",
         "sattach" => "JOB_ID.STEP_ID",
+        "swait" => "[JOB_ID[_ARRAY_ID]]",
         "sacctmgr" | "scontrol" => "[COMMAND]",
         "sreport" => "TYPE REPORT [NAME=VALUE...]",
         _ => "",
@@ -64,9 +65,9 @@ pub(crate) fn usage(table: &Table) -> String {
     out
 }
 
-/// Other spellings of an option are not shown.
+/// Other spellings of an option are not shown, nor is the one that only shells use.
 fn listed(table: &Table) -> impl Iterator<Item = &'static Opt> {
-    table.options.iter().filter(|opt| opt.means == opt.long)
+    table.options.iter().filter(|opt| opt.means == opt.long && opt.long != "autocomplete")
 }
 
 fn brief(opt: &Opt) -> Option<String> {

@@ -41,6 +41,7 @@ pub(crate) use line::split_line;
 pub(crate) use report::report;
 pub(crate) use task_options::forget_binding;
 pub(crate) use transfer::TransferOptions;
+pub(crate) use variables::{MEMORY_VARIABLES, forget_memory};
 
 #[cfg(test)]
 mod tests;

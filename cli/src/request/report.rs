@@ -10,6 +10,10 @@ pub(crate) fn report(error: &OptionError, reporter: Reporter) -> u8 {
     match error {
         OptionError::Help(text) => _ = to_stdout(text),
         OptionError::Fatal(text) => reporter.fatal(text),
+        OptionError::FatalAfter { why, line } => {
+            reporter.error(why);
+            reporter.fatal(line);
+        }
         OptionError::Submission(error) => reporter.error(&submission_failed(reporter.program, &error.text())),
         OptionError::Date { line, .. } => {
             reporter.bare(line);

@@ -23,6 +23,12 @@ pub(super) fn apply(draft: &mut Draft, given: GivenOption<'_>) -> Result<bool, O
         "gpu-bind" => step.gpu_bind = binding(text)?,
         "tres-bind" => step.gpu_bind = tres_binding(text)?,
         "accel-bind" => step.gpu_bind = accel_binding(text)?,
+        "resv-ports" if !draft.client.is_srun => {
+            let text = "Slurmstepd step management must be enabled to use --resv-ports for job allocations";
+            return Err(OptionError::Refused(text.into()));
+        }
+        "resv-ports" => step.port_count = Some(given.value.map_or(Ok(0), |value| number(given.name, value))?),
+        "async" => draft.client.is_async = true,
         "wait" if draft.client.is_srun => step.wait_s = number("wait", text)?,
         "kill-on-bad-exit" => {
             step.kill_on_bad_exit = given.value.map_or(Ok(1), |value| number(given.name, value))? > 0;

@@ -34,13 +34,15 @@ pub(super) fn apply(draft: &mut Draft, given: GivenOption<'_>) -> Result<bool, O
         "mem-bind" if text == "help" => return Err(OptionError::Help(MEMORY_HELP.into())),
         // `verbose` of the environment holds with a type of the command line.
         "cpu-bind" => {
-            CpuBind::parse(text).map_err(|e| OptionError::Refused(e.to_string()))?;
+            let line = "Failed to parse --cpu-bind= values.";
+            CpuBind::parse(text).map_err(|e| OptionError::FatalAfter { why: e.to_string(), line })?;
             append(&mut options.get_or_insert_default().cpu_bind, text);
         }
         "mem-bind" => {
             MemBind::parse(text).map_err(|e| OptionError::Usage(e.to_string()))?;
             append(&mut options.get_or_insert_default().mem_bind, text);
         }
+        "wait-for-children" => options.get_or_insert_default().wait_for_children = true,
         "container" => {
             let path = std::path::absolute(text).map_err(|_| OptionError::Specification("container"))?;
             options.get_or_insert_default().container = path.to_string_lossy().into_owned();

@@ -1,7 +1,7 @@
 //! `SLURM_*` variables that follow from options, and so are known before anything is allocated. The node adds the rest.
 
 use muster_dialect::raw;
-use muster_fields::request::tres_per_task;
+use muster_fields::request::{gpu_count, tres_per_task};
 
 use super::draft::Draft;
 use crate::connect::{ExportError, Here, Variables};
@@ -17,8 +17,13 @@ impl Draft {
             Some(path) => from_file(path)?,
             None => mine.exported(&export),
         };
+        forget_memory(&mut out);
         self.name_options(&mut out);
         self.name_gpus(&mut out);
+        let per_task = gpu_count(&self.job.request.tres_per_task);
+        if self.step.gpu_bind.is_empty() && per_task != 0 {
+            out.set("SLURM_TRES_BIND", format!("gres/gpu:per_task:{per_task}"));
+        }
         out.set("SLURM_SUBMIT_DIR", here.directory.as_str());
         out.set("SLURM_SUBMIT_HOST", here.host.as_str());
         out.set("SLURM_PRIO_PROCESS", here.nice.to_string());
@@ -56,7 +61,10 @@ impl Draft {
             out.set("SLURM_TRES_PER_TASK", per_task);
         }
         if !request.distribution.is_empty() {
-            out.set("SLURM_DISTRIBUTION", request.distribution.split([',', '=']).next().unwrap_or_default());
+            out.set(
+                "SLURM_DISTRIBUTION",
+                request.distribution.split('=').next().unwrap_or_default().to_ascii_lowercase(),
+            );
             if let Some((_, size)) = request.distribution.split_once("plane=") {
                 out.set("SLURM_DIST_PLANESIZE", size);
             }
@@ -106,6 +114,14 @@ impl Draft {
             }
         }
     }
+}
+
+/// The three ways to ask for memory, as a job has them.
+pub(crate) const MEMORY_VARIABLES: [&str; 3] = ["SLURM_MEM_PER_CPU", "SLURM_MEM_PER_GPU", "SLURM_MEM_PER_NODE"];
+
+/// A job that is submitted by a job must not inherit that job's memory: `srun` refuses two kinds of it.
+pub(crate) fn forget_memory(variables: &mut Variables) {
+    MEMORY_VARIABLES.into_iter().for_each(|name| _ = variables.remove(name));
 }
 
 /// `a100:2` of `gres:gpu:a100:2`.

@@ -75,6 +75,7 @@ const LINES: &[(&str, &str)] = &[
     ("squeue --expand-patterns", "squeue * -O stdout:40"),
     ("squeue --noconvert", "squeue * -o %m"),
     ("squeue --notme", "user squeue *"),
+    ("srun --async", "SLURM_JOB_ID=101 srun * -n1 true"),
     ("srun --bcast", "srun * /bin/true"),
     ("srun --gpus-per-socket", "srun * --sockets-per-node=1 true"),
     ("srun --gpus-per-task", "srun * -n1 true"),
@@ -104,6 +105,7 @@ const VALUES: &[(&str, &str)] = &[
     ("exclude", "n3"),
     ("export", "NIL"),
     ("export-file", "slurm.conf"),
+    ("flags", "SchedBackfill"),
     ("Format", "name"),
     ("format", "State"),
     ("gpu-bind", "single:1"),
@@ -117,6 +119,7 @@ const VALUES: &[(&str, &str)] = &[
     ("licenses", "matlab"),
     ("mail-type", "END"),
     ("mem-bind", "local"),
+    ("mem-update", "20@5"),
     ("mpi", "pmix"),
     ("name", "train"),
     ("nodefile", "nodes/n1"),
@@ -151,11 +154,13 @@ const LATER: &[(&str, &str)] = &[
     ("sbcast --size", "on the way to the nodes"),
     ("sbcast --timeout", "on the way to the nodes"),
     ("sbcast --treewidth", "on the way to the nodes"),
+    ("scontrol --uid", "in the credential"),
     ("sinfo --iterate", "after the first listing"),
     ("squeue --iterate", "after the first listing"),
     ("srun --bcast-exclude", "with --bcast and --send-libs"),
     ("srun --disable-status", "at Ctrl-C"),
     ("srun --epilog", "after the step"),
+    ("srun --parsable", "when the step of --async is made"),
     ("srun --quit-on-interrupt", "at Ctrl-C"),
     ("srun --compress", "with --bcast"),
     ("srun --send-libs", "with --bcast"),
@@ -187,7 +192,7 @@ fn each_option_has_an_effect_or_is_refused() {
             wrong.extend(contradiction(opt, &effect).map(|what| format!("{name}: {what}: {effect}")));
             let shown = match opt.support {
                 Support::Met(why) => format!("(as it is: {why})"),
-                Support::Acts | Support::Refused => effect,
+                Support::Acts | Support::Refused(_) => effect,
             };
             text += &format!("{:<32} {shown}\n", written(opt));
         }
@@ -201,9 +206,9 @@ fn each_option_has_an_effect_or_is_refused() {
 fn contradiction(opt: &Opt, effect: &str) -> Option<&'static str> {
     match opt.support {
         Support::Acts if effect.is_empty() => Some("it has no effect"),
-        Support::Refused if effect != "refused" => Some("its table says that it is refused"),
+        Support::Refused(_) if effect != "refused" => Some("its table says that it is refused"),
         Support::Met(_) if !effect.is_empty() => Some("its table says that it changes nothing"),
-        Support::Acts | Support::Refused | Support::Met(_) => None,
+        Support::Acts | Support::Refused(_) | Support::Met(_) => None,
     }
 }
 

@@ -40,6 +40,7 @@ impl Call<'_> {
         self.set_user(&mut spec, &components, user).await?;
         self.check_script(&spec, script.len(), environment.len())?;
         components.iter().chain([&spec]).try_for_each(check_name)?;
+        components.iter().chain([&spec]).try_for_each(|it| self.check_sampling(it))?;
         if spec.alloc_host.is_empty() {
             spec.alloc_host = self.caller.host.clone();
         }
@@ -80,6 +81,19 @@ impl Call<'_> {
         let Some(peer) = peer else { return true };
         let found = tokio::time::timeout(LOOKUP_MAX, tokio::net::lookup_host((host, 0))).await;
         found.into_iter().flatten().flatten().any(|address| address.ip() == peer.to_canonical())
+    }
+
+    /// `--acctg-freq` cannot make samples rarer for a job that has a limit of memory.
+    fn check_sampling(&self, spec: &JobSpec) -> Result<(), Refusal> {
+        let Some(asked_s) = spec.exec.task_options.as_ref().and_then(|options| options.sample_s) else { return Ok(()) };
+        let site_s = self.member.local.read(|cluster| cluster.config().map_or(0, |config| config.conf.task_sample_s));
+        let has_limit = [spec.request.mem_per_node_mib, spec.request.mem_per_cpu_mib]
+            .iter()
+            .any(|mib| mib.is_some_and(|mib| mib > 0));
+        if has_limit && site_s != 0 && !(1..=site_s).contains(&asked_s) {
+            return Err(Refusal::slurm(errno::ESLURMD_INVALID_ACCT_FREQ));
+        }
+        Ok(())
     }
 
     fn check_script(&self, spec: &JobSpec, script: usize, environment: usize) -> Result<(), Refusal> {

@@ -45,6 +45,7 @@ impl Checked {
             }
             Body::FinishUpgrade(_) => of("finish-upgrade"),
             Body::CorrectTime(_) => of("correct-time"),
+            Body::Shutdown(it) if !it.now => of("shutdown"),
             Body::CreateJoinToken(_) => of("create-token"),
             Body::Enroll(it) if !it.secret.is_empty() => of("join").field("name", &it.name),
             Body::Stats(it) if it.reset => of("reset-statistics"),
@@ -52,7 +53,10 @@ impl Checked {
         };
         Some(Self {
             description,
-            is_anonymous: matches!(body, Body::FinishUpgrade(_) | Body::CorrectTime(_) | Body::Stats(_)),
+            is_anonymous: matches!(
+                body,
+                Body::FinishUpgrade(_) | Body::CorrectTime(_) | Body::Shutdown(_) | Body::Stats(_)
+            ),
         })
     }
 }

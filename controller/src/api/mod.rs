@@ -31,6 +31,7 @@ mod reservation;
 mod route;
 mod serve;
 mod server;
+mod shutdown;
 mod snapshot;
 mod step;
 mod submit;

@@ -9,13 +9,19 @@ use muster_proto::wire::Reconfigure;
 use super::call::{ApiResult, Call, done};
 use crate::config;
 use crate::context::{ControllerContext, ReplicaContext};
-use crate::request::Refusal;
+use crate::request::{Refusal, Visibility};
 
 impl Call<'_> {
     /// Puts the files of the request in force. The leader's own files play no part.
     pub(super) async fn reconfigure(&self, mut request: Reconfigure) -> ApiResult {
         if !self.caller.admin {
-            let why = "only root and SlurmUser may change the configuration, whatever the AdminLevel of a user is";
+            let name = self.caller_name().await;
+            let accounting = self.member.local.read(|cluster| cluster.accounting.clone());
+            // Only an operator or administrator expects to be allowed.
+            let why = match Visibility::sees_all(self.caller, &name, &accounting) {
+                true => "only root and SlurmUser may change the configuration, whatever the AdminLevel of a user is",
+                false => "",
+            };
             return Err(Refusal::with(errno::ESLURM_USER_ID_MISSING, why));
         }
         self.require_admin_host()?;

@@ -48,6 +48,8 @@ pub(crate) struct ControllerContext {
     pub(crate) why: Arc<tokio::sync::Mutex<Standing>>,
     /// Held while a replica is removed: one at a time.
     pub(crate) removing: tokio::sync::Mutex<()>,
+    /// `scontrol shutdown` has asked this controller to stop.
+    pub(crate) shutdown: tokio::sync::Notify,
     member: watch::Sender<Option<Arc<ReplicaContext>>>,
     failure: watch::Sender<Option<String>>,
     /// Wall clock at the start.
@@ -91,6 +93,7 @@ impl ControllerContext {
             snapshots: watch::Sender::default(),
             why: Arc::default(),
             removing: tokio::sync::Mutex::default(),
+            shutdown: tokio::sync::Notify::new(),
             member: watch::Sender::new(None),
             failure: watch::Sender::new(None),
         })

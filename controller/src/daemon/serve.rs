@@ -132,6 +132,7 @@ async fn follow_signals(
         tokio::select! {
             why = controller.failed() => return ended(controller, why),
             () = controller.until_member(), if record.is_some() => record.take().map_or((), StateRecord::write),
+            () = controller.until_shutdown() => break,
             _ = terminate.recv() => break,
             _ = interrupt.recv() => break,
             _ = user2.recv() => muster_channel::log::reopen(),

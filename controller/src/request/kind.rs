@@ -98,5 +98,6 @@ kinds! {
     ListReservations(Body::ListReservations(_)) = "REQUEST_RESERVATION_INFO" 2024,
     ListLicenses(Body::ListLicenses(_)) = "REQUEST_LICENSE_INFO" 1021,
     FinishUpgrade(Body::FinishUpgrade(_)) = "MUSTER_FINISH_UPGRADE" 9013,
+    Shutdown(Body::Shutdown(_)) = "REQUEST_SHUTDOWN" 1005,
     CorrectTime(Body::CorrectTime(_)) = "MUSTER_CORRECT_TIME" 9037,
 }

@@ -28,7 +28,8 @@ pub(crate) async fn priorities(
     };
     let view = PriorityView { priorities, now_ms: member.now_ms() };
     let rows = records.into_iter().flat_map(move |job| view.rows(&job));
-    (rows, PriorityList { priorities: Vec::new(), weights })
+    let jobs_wait = member.local.read(|cluster| cluster.jobs.startable().next().is_some());
+    (rows, PriorityList { priorities: Vec::new(), weights, jobs_wait })
 }
 
 fn weights(member: &ReplicaContext, rules: &PriorityRules) -> PriorityWeights {

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use futures::future::try_join_all;
+use muster_dialect::hostlist;
 use muster_model::accounting::Accounting;
 use muster_model::cluster::Cluster;
 use muster_model::inventory::Inventory;
@@ -35,7 +36,7 @@ pub(crate) async fn reservations(
         }
     };
     let is_shown = |it: &&Arc<Reservation>| {
-        classes.as_ref().is_none_or(|own| own.iter().any(|class| it.admits(class, &accounting)))
+        classes.as_ref().is_none_or(|own| own.iter().any(|class| it.is_for(class, &accounting)))
     };
     let mut reservations: Vec<_> = all.iter().filter(is_shown).map(|it| info(it, &inventory, now_ms)).collect();
     reservations.sort_by_key(|it| it.row.as_ref().map_or(0, |row| row.id));
@@ -67,13 +68,22 @@ fn info(reservation: &Reservation, inventory: &Inventory, now_ms: u64) -> Reserv
         cores += reserved;
         cpus += reserved * total.cpus_per_core();
     }
-    let tres = Tres { cpus: cpus.into(), ..Tres::default() };
-    let row =
-        ReservationRow { nodes: Vec::new(), start_ms: window.start, end_ms: window.end, ..reservation.row.clone() };
+    let mut tres = Tres { cpus: cpus.into(), ..Tres::default() };
+    for (kind, count) in reservation.row.nodes.iter().flat_map(|part| reservation.devices_on(part.node)) {
+        *tres.gres.entry(kind).or_default() += u64::from(count);
+    }
+    let names: Vec<&str> = parts.iter().map(|(position, _)| inventory.node(*position).name.as_str()).collect();
+    let row = ReservationRow {
+        nodes: Vec::new(),
+        devices: Vec::new(),
+        start_ms: window.start,
+        end_ms: window.end,
+        ..reservation.row.clone()
+    };
     ReservationInfo {
         row: Some(row),
         node_count: narrow(parts.len() as u64),
-        nodes: inventory.fold(parts.into_iter().map(|(position, _)| position)),
+        nodes: hostlist::fold_sorted(&names),
         core_count: cores,
         tres: tres.list(&inventory.tracked_tres).to_string(),
         active: reservation.is_active(now_ms),
@@ -92,16 +102,24 @@ pub(super) fn active(cluster: &Cluster, now_ms: u64) -> Vec<Arc<Reservation>> {
     cluster.reservations.in_force().iter().filter(|reservation| reservation.is_active(now_ms)).cloned().collect()
 }
 
-/// All configured licenses, by name.
+/// All licenses, by name.
 pub(crate) fn licenses(member: &ReplicaContext) -> LicenseList {
     let now_ms = member.now_ms();
     member.local.read(|cluster| {
         let (inventory, used, active) = (cluster.inventory(), cluster.jobs.licenses_used(), active(cluster, now_ms));
         let of = |licenses: &Licenses, name: &str| licenses.get(name).copied().unwrap_or(0);
+        let deficits = cluster.accounting.license_deficits(used);
         let info = |(name, total): (&String, &u64)| LicenseInfo {
             name: name.clone(),
             total: *total,
             used: of(used, name),
+            remote: cluster
+                .accounting
+                .resources
+                .get(name)
+                .filter(|row| row.allowed.is_some())
+                .map(|row| (**row).clone()),
+            deficit: of(&deficits, name),
             reserved: active.iter().map(|it| of(&unused(it, &Licenses::new()), name)).sum(),
         };
         LicenseList { licenses: inventory.licenses.iter().map(info).collect() }

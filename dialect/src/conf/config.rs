@@ -237,6 +237,14 @@ impl Config {
         self.slurmctld_hosts.iter().map(|host| (host.name.clone(), host.addr.clone())).collect()
     }
 
+    /// `MpiParams=ports=12000-12999`. `None`: there is no valid range.
+    pub fn mpi_ports(&self) -> Option<std::ops::Range<u32>> {
+        let text = self.setting("MpiParams")?.to_string();
+        let (first, last) = text.split(',').find_map(|word| word.strip_prefix("ports="))?.split_once('-')?;
+        let (first, last) = (first.parse::<u16>().ok()?, last.parse::<u16>().ok()?);
+        (0 < first && first <= last).then(|| first.into()..u32::from(last) + 1)
+    }
+
     /// Whether `DebugFlags` names it.
     pub fn has_debug_flag(&self, name: &str) -> bool {
         match self.effective("DebugFlags") {

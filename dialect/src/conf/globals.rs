@@ -224,6 +224,11 @@ impl Globals {
                 }
             }
         }
+        // Slurm lists these two wherever it tracks GPUs. They come last, so that the others keep their numbers.
+        let of_gpus = ["gres/gpumem", "gres/gpuutil"].into_iter().filter_map(TresName::parse);
+        let has_gpus = TresName::parse("gres/gpu").is_some_and(|gpu| tracked.contains(&gpu));
+        let missing: Vec<TresName> = of_gpus.filter(|name| has_gpus && !tracked.contains(name)).collect();
+        tracked.extend(missing);
         tracked
     }
 

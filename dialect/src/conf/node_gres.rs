@@ -16,6 +16,14 @@ pub struct NodeGres {
     pub no_consume: bool,
 }
 
+impl NodeGres {
+    /// `gpu` or `gpu:a100`.
+    #[must_use]
+    pub fn key(&self) -> String {
+        self.kind.as_ref().map_or_else(|| self.name.clone(), |kind| format!("{}:{kind}", self.name))
+    }
+}
+
 impl fmt::Display for NodeGres {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.name)?;

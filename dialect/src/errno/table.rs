@@ -222,6 +222,7 @@ slurm_errors! {
     ESLURM_FILE_UNREADABLE = 2190 "Unable to load file for reading",
     // Launching on nodes.
     ESLURMD_KILL_TASK_FAILED = 4001 "Kill task failed",
+    ESLURMD_INVALID_ACCT_FREQ = 4003 "Invalid accounting frequency requested",
     ESLURMD_INVALID_JOB_CREDENTIAL = 4004 "Invalid job credential",
     ESLURMD_UID_NOT_FOUND = 4005 "User not found on host",
     ESLURMD_CREDENTIAL_EXPIRED = 4007 "Job credential expired",

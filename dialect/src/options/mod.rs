@@ -23,8 +23,8 @@ pub enum Takes {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Support {
     Acts,
-    /// Refused by name: an option is never accepted and ignored.
-    Refused,
+    /// Refused by name: an option is never accepted and ignored. Has the reason.
+    Refused(&'static str),
     /// Accepted without effect, because its request is always fulfilled. Has the reason.
     Met(&'static str),
 }
@@ -68,13 +68,22 @@ impl Opt {
     }
 
     #[must_use]
-    pub const fn refused(self) -> Self {
-        Self { support: Support::Refused, ..self }
+    pub const fn refused(self, why: &'static str) -> Self {
+        Self { support: Support::Refused(why), ..self }
     }
 
     #[must_use]
     pub const fn met(self, why: &'static str) -> Self {
         Self { support: Support::Met(why), ..self }
+    }
+
+    /// Why it is refused; `None`: it is not.
+    #[must_use]
+    pub fn refusal(&self) -> Option<&'static str> {
+        match self.support {
+            Support::Refused(why) => Some(why),
+            Support::Acts | Support::Met(_) => None,
+        }
     }
 }
 
@@ -110,6 +119,7 @@ impl Table {
     pub fn exit_code_of_errors(&self) -> u8 {
         match self.operands() {
             Operands::EndOptions => 255,
+            Operands::Anywhere if self.command == "swait" => 2,
             Operands::Anywhere => 1,
         }
     }
@@ -120,11 +130,10 @@ impl Table {
         self.options.iter().find(|opt| opt.long == long && !long.is_empty())
     }
 
-    /// The first option of a command line that this version refuses.
+    /// The first option of a command line that this version refuses, and the reason.
     #[must_use]
-    pub fn refused(&self, parsed: &Parsed) -> Option<&'static str> {
-        let is_refused = |name: &&str| self.find(name).is_some_and(|opt| opt.support == Support::Refused);
-        parsed.options.iter().map(Found::means).find(is_refused)
+    pub fn refused(&self, parsed: &Parsed) -> Option<(&'static str, &'static str)> {
+        parsed.options.iter().find_map(|found| Some((found.means(), self.find(found.means())?.refusal()?)))
     }
 
     /// Finds an option by its letter. If several spellings share it, returns the option itself.

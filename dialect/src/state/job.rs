@@ -111,12 +111,14 @@ impl JobFlags {
     pub const RESV_DEL_HOLD: JobFlags = JobFlags(0x0020_0000);
     pub const SIGNALING: JobFlags = JobFlags(0x0040_0000);
     pub const STAGE_OUT: JobFlags = JobFlags(0x0080_0000);
+    pub const EXPEDITING: JobFlags = JobFlags(0x0100_0000);
 
     /// In the order in which the first that is set hides the others and the base state.
-    const SHOWN: [(JobFlags, &'static str, &'static str); 12] = [
+    const SHOWN: [(JobFlags, &'static str, &'static str); 13] = [
         (Self::COMPLETING, "COMPLETING", "CG"),
         (Self::STAGE_OUT, "STAGE_OUT", "SO"),
         (Self::CONFIGURING, "CONFIGURING", "CF"),
+        (Self::EXPEDITING, "EXPEDITING", "EX"),
         (Self::RESIZING, "RESIZING", "RS"),
         (Self::REQUEUED, "REQUEUED", "RQ"),
         (Self::REQUEUE_FED, "REQUEUE_FED", "RF"),
@@ -221,8 +223,8 @@ impl StateFilter {
 
 /// The words that squeue lists when `-t` names another.
 pub const SQUEUE_STATES: &str = "PENDING,RUNNING,SUSPENDED,COMPLETED,CANCELLED,FAILED,TIMEOUT,NODE_FAIL,PREEMPTED,\
-    BOOT_FAIL,DEADLINE,OUT_OF_MEMORY,COMPLETING,CONFIGURING,RESIZING,RESV_DEL_HOLD,REQUEUED,REQUEUE_FED,REQUEUE_HOLD,\
-    REVOKED,SIGNALING,SPECIAL_EXIT,STAGE_OUT,STOPPED";
+    BOOT_FAIL,DEADLINE,OUT_OF_MEMORY,COMPLETING,CONFIGURING,EXPEDITING,RESIZING,RESV_DEL_HOLD,REQUEUED,REQUEUE_FED,\
+    REQUEUE_HOLD,REVOKED,SIGNALING,SPECIAL_EXIT,STAGE_OUT,STOPPED";
 
 #[cfg(test)]
 mod tests {

@@ -65,6 +65,10 @@ pub fn configuration(out: &mut Writer<'_>, config: &Config, rows: &[(String, Str
         put(name, &|_| given.and_then(|number| number.parse::<u64>().ok()).unwrap_or(0).into());
     }
     keys.extend(derived(config, &rows).as_object().cloned().unwrap_or_default());
+    // Slurm's text has the defaults of these two, and its JSON has not.
+    for (name, nothing) in [("CpuFreqGovernors", json!([])), ("HealthCheckTimeout", json!(0))] {
+        keys.extend(config.setting(name).is_none().then(|| (name.to_owned(), nothing)));
+    }
     out.key("slurm_conf").tree(&keys.into());
     let boot_s = rows.number("BOOT_TIME").unwrap_or(0) / 1_000;
     out.key("slurm_conf_meta").tree(&json!({

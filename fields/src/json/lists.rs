@@ -13,8 +13,7 @@ use crate::records::{
 };
 
 /// The fields in which the nodes of one entry of `sinfo --json` agree, as `-O` takes them.
-pub const SINFO_FORMAT: &str =
-    "Partition,StateComplete,Features,features_act,Gres,GresUsed,Reason,Reservation,Comment,Extra";
+pub const SINFO_FORMAT: &str = "Partition,StateComplete,Gres,GresUsed,Reason,Reservation";
 
 /// Whether a controller answers.
 #[derive(Clone, Debug)]
@@ -28,7 +27,7 @@ pub fn jobs(out: &mut Writer<'_>, all: impl IntoIterator<Item = Job>, now_ms: u6
     let (object, mut last_sched_ms) =
         (Object::of(&[JOBS.fields, job_fields::OTHERS, job_json::FIELDS], out.version), 0);
     out.key("jobs").list(all, |out, job| {
-        last_sched_ms = last_sched_ms.max(job.row.last_sched_ms);
+        last_sched_ms = last_sched_ms.max(job.row.last_sched_ms).max(job.row.submit_ms);
         object.write(out, &job);
     });
     time(out.key("last_backfill"), last_sched_ms);
@@ -100,12 +99,15 @@ pub fn reservations(out: &mut Writer<'_>, all: &[Reservation], now_ms: u64) {
     time(out.key("last_update"), now_ms);
 }
 
-/// No license is that of a server, and none is bound to nodes.
+/// No license is bound to nodes.
 pub fn licenses(out: &mut Writer<'_>, all: &[LicenseInfo], now_ms: u64) {
     out.key("licenses").list(all, |out, it| {
+        let (consumed, updated_s) =
+            it.remote.as_ref().map_or((0, 0), |row| (row.last_consumed, row.updated_ms / 1_000));
         let mut license = json!({
-            "LicenseName": it.name, "Total": it.total, "Used": it.used, "Free": it.total.saturating_sub(it.used),
-            "Reserved": it.reserved, "Remote": false, "LastConsumed": 0, "LastDeficit": 0, "LastUpdate": 0,
+            "LicenseName": it.name, "Total": it.total, "Used": it.used, "Free": it.free(),
+            "Reserved": it.reserved, "Remote": it.remote.is_some(), "LastConsumed": consumed,
+            "LastDeficit": it.deficit, "LastUpdate": updated_s,
         });
         if out.version.0 >= 44 {
             license["Nodes"] = "".into();

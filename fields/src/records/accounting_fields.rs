@@ -45,6 +45,8 @@ const ACCOUNTING: &[Field<AccountingLine>] = &[
     field("adminlevel", 2, "Admin", 9, |l| {
         l.user.as_ref().map_or(Value::Absent, |it| text(admin_level(it.admin_level())))
     }),
+    cell("allocated", 5, "Allocated", 9),
+    cell("allowed", 5, "Allowed", 8),
     cell("associations", 2, "Assocs", 10),
     cell("classification", 3, "Class", 9),
     cell("clusternodes", 8, "Cluster Nodes", 20),
@@ -92,6 +94,7 @@ const ACCOUNTING: &[Field<AccountingLine>] = &[
     field("grpwall", 4, "GrpWall", 11, |l| wall(l, LimitKind::GrpWall)),
     field("id", 2, "ID", 6, id),
     cell("info", 2, "Info", 20),
+    cell("lastconsumed", 2, "LastConsumed", 12),
     field("lineage", 3, "Lineage", 20, |l| l.association.as_ref().map_or(Value::Absent, |it| text(&it.lineage))),
     cell("lft", 1, "LFT", 6),
     field("limitfactor", 6, "LimitFactor", 11, |l| factor(l, |it| it.limit_factor)),

@@ -11,7 +11,7 @@ use muster_proto::wire::RequestedTres;
 use super::history::{Run, RunStep, Take};
 use super::job::{Job, has_begun};
 use super::job_fields::{JOBS, OTHERS};
-use super::job_values::requested_qos;
+use super::job_values::{failed_node, requested_qos};
 use super::measured::{IN, OUT, Statistic};
 use super::step::layout;
 use crate::field::{Field, InHistory, by_name};
@@ -155,14 +155,13 @@ const OWN: &[Field<Run>] = &[
         .step_json("time/end", Set),
     both("ExitCode", 8, |j| exit_code(j.run_exit_status()), |_, s| exit_code(s.progress.wait_status))
         .both_json("exit_code", Exit),
-    none("FailedNode", 8).titled("FailedNo").json("failed_node", Text),
-    job("Flags", 19, |j| start_flags(j, ["SchedMain", "SchedBackfill", "StartReceived"])),
-    both("JobID", 12, |j| made(j.id()), |run, s| made(format!("{}.{}", run.job.id(), s.id())))
-        .left()
-        .step_json("step/id", Text),
+    job("FailedNode", 8, failed_node).titled("FailedNo").json("failed_node", Text),
+    job("Flags", 19, |j| start_flags(j, START_FLAGS)),
+    both("JobID", 12, |j| made(j.id()), |run, s| made(format!("{}.{}", run.job.id(), s.id()))).left(),
     both("JobIDRaw", 12, |j| number(j.row.job_id), |run, s| made(format!("{}.{}", run.job.row.job_id, s.id())))
         .left()
-        .json("job_id", Number),
+        .json("job_id", Number)
+        .step_json("step/id", Text),
     both(
         "JobName",
         10,
@@ -317,8 +316,16 @@ fn requested(job: &Job) -> RequestedTres {
 
 /// How the job was started. `names`: by the main scheduler, by backfill, and at all.
 pub(super) fn start_flags(job: &Job, names: [&str; 3]) -> Value<'static> {
+    words(has_start_flags(job).into_iter().zip(names))
+}
+
+/// The names of the column `Flags`.
+pub const START_FLAGS: [&str; 3] = ["SchedMain", "SchedBackfill", "StartReceived"];
+
+/// Which of [`START_FLAGS`] a job has.
+pub fn has_start_flags(job: &Job) -> [bool; 3] {
     let has_begun = has_begun(&job.row);
-    words([has_begun && !job.row.backfilled, has_begun && job.row.backfilled, has_begun].into_iter().zip(names))
+    [has_begun && !job.row.backfilled, has_begun && job.row.backfilled, has_begun]
 }
 
 /// A job that asks for no time limit has its partition's only when it starts.

@@ -91,9 +91,15 @@ impl Job {
             (self.info.configuring, JobFlags::CONFIGURING),
             (waits_for_none, JobFlags::RESV_DEL_HOLD),
             (self.row.special_exit && base == JobState::Pending, JobFlags::SPECIAL_EXIT),
+            (self.row.expediting && base == JobState::Pending && !self.row.requeue_pending, JobFlags::EXPEDITING),
         ];
         let flags = flags.into_iter().filter(|(is_so, _)| *is_so).fold(JobFlags::NONE, |all, (_, flag)| all | flag);
         JobStatus::new(base, flags)
+    }
+
+    /// Whether the limit of its array holds it back. Slurm does not count such a task as eligible.
+    pub fn waits_for_tasks(&self) -> bool {
+        self.row.reason == u32::from(Reason::JobArrayTaskLimit.code())
     }
 
     pub(crate) fn is_pending(&self) -> bool {

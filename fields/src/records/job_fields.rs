@@ -115,7 +115,8 @@ const JOB: &[Field<Job>] = &[
         .json("derived_exit_code", Exit)
         .history("DerivedExitCode", 15)
         .history_json("derived_exit_code", Exit, 0),
-    name("EligibleTime", "ELIGIBLE_TIME", |j| time(j.row.eligible_ms)).json("eligible_time", Set),
+    name("EligibleTime", "ELIGIBLE_TIME", |j| time(if j.waits_for_tasks() { 0 } else { j.row.eligible_ms }))
+        .json("eligible_time", Set),
     letter('e', "EndTime", "END_TIME", |j| time(j.end_ms())).usual().json("end_time", Set),
     letter('x', "ExcNodes", "EXC_NODES", |j| text(&j.spec.request.excluded_nodes)).or("").json("excluded_nodes", Text),
     name("Exclusive", "EXCLUSIVE", exclusive).history("Exclusive", 14).history_json("exclusive", Text, 45),

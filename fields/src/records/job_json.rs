@@ -9,7 +9,7 @@ use serde_json::{Value as Json, json};
 
 use super::job::Job;
 use super::job_fields::{Take, mail_user};
-use super::job_values::{is_held, max_nodes, node_counts, pending_tasks};
+use super::job_values::{failed_node, is_held, max_nodes, node_counts, pending_tasks};
 use crate::field::Field;
 use crate::key::Shape::{self, Flag, Number, Optional, Set, Text, Tree, Words};
 use crate::value::{Value, made, number, text, words};
@@ -36,7 +36,7 @@ pub(crate) const FIELDS: &[Field<Job>] = &[
     key("cpu_frequency_maximum", Optional, |j| kilohertz(j, |it| it.max)),
     key("cpu_frequency_minimum", Optional, |j| kilohertz(j, |it| it.min)),
     empty("cron", Text),
-    empty("failed_node", Text),
+    key("failed_node", Text, failed_node),
     key("flags", Words, flags),
     key("gres_detail", Tree, |j| {
         Value::Tree(j.info.details.iter().map(|it| it.gres.as_str()).filter(|gres| !gres.is_empty()).collect())

@@ -157,3 +157,8 @@ pub(super) fn before_suspension_ms(attempt: &Attempt) -> u64 {
         start_ms => suspend_time_ms(attempt).saturating_sub(start_ms + attempt.suspended_ms),
     }
 }
+
+/// The node whose failure ended the newest run.
+pub(super) fn failed_node(job: &Job) -> Value<'_> {
+    job.row.attempts.last().map_or(Value::Absent, |attempt| text(&attempt.failed_node))
+}

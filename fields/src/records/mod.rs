@@ -30,7 +30,7 @@ pub use accounting_fields::{accounting_columns, admin_level, shares};
 pub use cycles::Cycles;
 pub use filter::JobFilter;
 pub use history::{Run, RunStep};
-pub use history_fields::{HISTORY, history_columns};
+pub use history_fields::{HISTORY, START_FLAGS, has_start_flags, history_columns};
 pub use job::{Job, has_begun};
 pub use job_fields::JOBS;
 pub use node::{Line, Node, Take, is_hidden, node_state};

@@ -1,6 +1,6 @@
 //! The fields of reservations.
 
-use muster_proto::durable::{ReservationFlag, ReservationRow};
+use muster_proto::durable::{AccessList, ReservationFlag, ReservationRow};
 use muster_proto::wire::ReservationInfo;
 
 use crate::field::{Field, Record};
@@ -66,12 +66,18 @@ fn names<'a>(names: impl Iterator<Item = &'a String>, excluded: bool) -> Value<'
     made(names.map(|name| format!("{minus}{name}")).collect::<Vec<_>>().join(","))
 }
 
+fn list(list: Option<&AccessList>) -> Value<'static> {
+    list.map_or(Value::Absent, |list| names(list.names.iter(), list.excludes))
+}
+
 const fn field(name: &'static str, take: Take) -> Field<Reservation> {
     Field::new(None, name, "", take).or("(null)")
 }
 
 pub(crate) const FIELDS: &[Field<Reservation>] = &[
     field("Accounts", |r| names(r.row.accounts.iter(), r.row.excludes_accounts)).json("accounts", Text),
+    field("AllowedPartitions", |r| list(r.row.allowed_partitions.as_ref())),
+    field("Comment", |r| text(&r.row.comment)),
     field("CoreCnt", |r| number(r.info.core_count)).json("core_count", Number),
     field("Duration", |r| seconds(r.length_s())),
     field("EndTime", |r| time(r.row.end_ms)).json("end_time", Set),
@@ -83,6 +89,7 @@ pub(crate) const FIELDS: &[Field<Reservation>] = &[
     field("NodeCnt", |r| number(r.info.node_count)).json("node_count", Number),
     field("Nodes", |r| text(&r.info.nodes)).json("node_list", Text),
     field("PartitionName", |r| text(&r.row.partition)).json("partition", Text),
+    field("QOS", |r| list(r.row.qos.as_ref())),
     field("StartTime", |r| time(r.row.start_ms)).json("start_time", Set),
     field("State", |r| text(r.state())),
     field("TRES", |r| text(&r.info.tres)).json("tres", Text),

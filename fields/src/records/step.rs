@@ -102,7 +102,7 @@ const STEP: &[Field<Step>] = &[
     name("StdErr", "STDERR", |s| text(&s.spec.exec.std_err)).or("").json("stderr", Text),
     name("StdIn", "STDIN", |s| text(&s.spec.exec.std_in)).or("").json("stdin", Text),
     name("StdOut", "STDOUT", |s| text(&s.spec.exec.std_out)).or("").json("stdout", Text),
-    letter('i', "StepID", "STEPID", |s| Value::Ranked(s.order(), s.id().into())).json("id", Text),
+    letter('i', "StepID", "STEPID", |s| Value::Ranked(s.order(), s.id().into())),
     letter('j', "StepName", "NAME", |s| match s.spec.name.as_str() {
         "" => Value::Text(StepId(s.spec.step_id).to_string().into()),
         name => text(name),
@@ -136,7 +136,8 @@ pub(crate) const OTHERS: &[Field<Step>] = &[
     name("", "", frequency).json("cpu/frequency/governor", Optional),
     name("", "", frequency).json("cpu/frequency/max", Optional),
     name("", "", frequency).json("cpu/frequency/min", Optional),
-    none("", "").json("reserved_ports", Text),
+    name("ResvPorts", "", |s| made(s.spec.ports_text())).or("(null)").json("reserved_ports", Text),
+    name("", "", |s| made(format!("{}.{}", s.info.job_id, StepId(s.spec.step_id)))).json("id", Text),
     name("", "", |s| made(sluid(s.info.sluid))).json("sluid", Text),
     name("", "", |s| time(s.progress.start_ms)).json("start_time", Set).until(44),
     name("", "", |s| text(&s.spec.exec.std_err)).json("stderr_expanded", Text),

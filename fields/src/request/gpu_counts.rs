@@ -25,8 +25,8 @@ pub(super) fn complete(request: &mut Request) -> Result<(), OptionError> {
     if is_less(job, request.min_nodes.into()) {
         return refuse("Failed to validate job spec, --gpus < -N");
     }
-    if let (Some(nodes @ 1..), 0) = (job.checked_div(node), request.min_nodes) {
-        (request.min_nodes, request.max_nodes) = (narrow(nodes), narrow(nodes));
+    if let Some(nodes @ 1..) = job.checked_div(node) {
+        count_nodes(request, narrow(nodes))?;
     }
     if request.options().ntasks_per_gpu != 0 {
         return count_tasks_of_gpus(request, job.max(node.saturating_mul(request.min_nodes.max(1).into())));
@@ -38,6 +38,19 @@ pub(super) fn complete(request: &mut Request) -> Result<(), OptionError> {
         count_sockets(request, node, socket)?;
     }
     if task != 0 { count_tasks(request, job, node, task) } else { Ok(()) }
+}
+
+/// `nodes` follows from the GPUs of the job and of a node.
+fn count_nodes(request: &mut Request, nodes: u32) -> Result<(), OptionError> {
+    let (least, most) = (request.min_nodes, request.max_nodes.max(request.min_nodes));
+    if least != 0 && !(least..=most).contains(&nodes) {
+        return refuse(&format!(
+            "Failed to validate job spec. Based on --gpu and --gres=gpu/--gpus-per-node required nodes ({nodes}) \
+             doesn't fall between min_nodes ({least}) and max_nodes ({most}) boundaries."
+        ));
+    }
+    (request.min_nodes, request.max_nodes) = (nodes, nodes);
+    Ok(())
 }
 
 /// `--ntasks-per-gpu`: the tasks follow from the GPUs of the job, or the GPUs from the tasks.

@@ -34,6 +34,7 @@ pub(super) const FIELDS: &[RequestField] = &[
         .variables(&["SLURM_NTASKS_PER_GPU"])
         .count(|job| &mut job.request.options_mut().ntasks_per_gpu),
     option(ALL, Opt::long("ntasks-per-tres", Required).about("n", "tasks for each GPU"))
+        .variables(&["SLURM_NTASKS_PER_TRES"])
         .count(|job| &mut job.request.options_mut().ntasks_per_gpu),
     option(ALL, Opt::long("tres-per-task", Required).about("list", "resources for each task"))
         .variables(&["SBATCH_TRES_PER_TASK", "SALLOC_TRES_PER_TASK", "SLURM_TRES_PER_TASK"])

@@ -11,6 +11,7 @@ pub(super) const FIELDS: &[RequestField] = &[
         Opt::long("accel-bind", Required)
             .about("options", "bind each task to the GPUs and network ports near its CPUs"),
     ),
+    option(RUN, Opt::long("async", No).about("", "return when the step is made; its output goes to files")),
     option(RUN, Opt::long("bcast", Optional).about("dest", "copy the program to the nodes before it is run"))
         .variables(&["SLURM_BCAST"]),
     option(
@@ -108,6 +109,7 @@ pub(super) const FIELDS: &[RequestField] = &[
         .switches(&["SLURM_OVERLAP"]),
     option(RUN, Opt::long("pack-group", Required).alias_of("het-group")),
     option(BATCH, Opt::long("parsable", No).about("", "print the job id alone, and the cluster after a semicolon")),
+    option(RUN, Opt::long("parsable", No).about("", "with --async: print the id of the step alone")),
     option(RUN, Opt::short('E', "preserve-env", No).about("", "keep the counts of nodes and tasks of the environment")),
     option(RUN, Opt::long("prolog", Required).about("program", "run this program where srun runs, before the step"))
         .variables(&["SLURM_PROLOG"]),
@@ -116,6 +118,8 @@ pub(super) const FIELDS: &[RequestField] = &[
     option(ALL, Opt::short('Q', "quiet", No).about("", "say less")),
     option(RUN, Opt::long("quit-on-interrupt", No).about("", "one Ctrl-C ends the step")),
     option(RUN, Opt::short('r', "relative", Required).about("n", "begin at this node of the allocation")),
+    option(ALL, Opt::long("resv-ports", Optional).about("n", "reserve ports of MpiParams for the step; for srun only"))
+        .variables(&["SLURM_RESV_PORTS"]),
     option(RUN, Opt::long("send-libs", Optional).about("yes|no", "copy the libraries of the program too"))
         .variables(&["SLURM_SEND_LIBS"]),
     option(RUN, Opt::long("slurmd-debug", Required).about("level", "how much the node logs to standard error")),
@@ -151,6 +155,7 @@ pub(super) const FIELDS: &[RequestField] = &[
         .switches(&["SBATCH_WAIT"]),
     option(RUN, Opt::short('W', "wait", Required).about("seconds", "end the step so long after its first task ended"))
         .variables(&["SLURM_WAIT"]),
+    option(RUN, Opt::long("wait-for-children", No).about("", "a task has ended when all of its processes have")),
     option(RUN, Opt::long("whole", No).about("", "the step gets all of its nodes that the job has")),
     option(BATCH, Opt::long("wrap", Required).about("command", "a command instead of a script")),
 ];

@@ -24,6 +24,9 @@ pub enum OptionError {
     /// As `Refused`, printed as fatal.
     #[error("{0}")]
     Fatal(String),
+    /// An error, and then a fatal line; exit 1.
+    #[error("{why}")]
+    FatalAfter { why: String, line: &'static str },
     /// An error that the cluster would report too. Exit code 1.
     #[error("{0}")]
     Submission(SlurmError),
@@ -48,7 +51,12 @@ impl OptionError {
         match self {
             Self::Help(_) => 0,
             Self::Specification(_) | Self::Date { .. } | Self::Usage(_) => 255,
-            Self::Number { .. } | Self::Refused(_) | Self::Fatal(_) | Self::Submission(_) | Self::NotBuilt(_) => 1,
+            Self::Number { .. }
+            | Self::Refused(_)
+            | Self::Fatal(_)
+            | Self::FatalAfter { .. }
+            | Self::Submission(_)
+            | Self::NotBuilt(_) => 1,
         }
     }
 }

@@ -60,7 +60,7 @@ pub(super) const FIELDS: &[RequestField] = &[
     )
     .variables(&["SBATCH_OPEN_MODE", "SLURM_OPEN_MODE"])
     .parsed(open_mode),
-    option(BATCH, Opt::long("requeue", Optional).about("value", "put the job back into the queue if a node fails"))
+    option(BATCH, Opt::long("requeue", Optional).about("expedite", "put the job back into the queue if a node fails"))
         .switches(&["SBATCH_REQUEUE"])
         .parsed(requeue)
         .update_with(&["Requ[eue]"], update_requeue),
@@ -115,15 +115,16 @@ fn no_kill(job: &mut JobSpec, input: &Input<'_>) -> Result<(), OptionError> {
 }
 
 fn requeue(job: &mut JobSpec, input: &Input<'_>) -> Result<(), OptionError> {
-    job.requeue = match input.text() {
-        "" | "1" => Some(true),
-        other => return Err(OptionError::NotBuilt(format!("requeue={other}"))),
+    (job.requeue, job.expedite) = match input.text().to_ascii_lowercase().as_str() {
+        "" | "1" => (Some(true), false),
+        "expedite" => (Some(true), true),
+        _ => return Err(OptionError::Specification("requeue")),
     };
     Ok(())
 }
 
 fn no_requeue(job: &mut JobSpec, _: &Input<'_>) -> Result<(), OptionError> {
-    job.requeue = Some(false);
+    (job.requeue, job.expedite) = (Some(false), false);
     Ok(())
 }
 

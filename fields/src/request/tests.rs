@@ -69,7 +69,7 @@ fn spellings_of_one_option_are_one() {
 
 #[test]
 fn an_option_is_refused_under_each_of_its_spellings() {
-    let refused = |line: &str| SRUN.refused(&parse(&SRUN, &words(line)).unwrap());
+    let refused = |line: &str| SRUN.refused(&parse(&SRUN, &words(line)).unwrap()).map(|(name, _)| name);
     let found = [refused("-l --bbf=x"), refused("--bb=x"), refused("-l")];
     assert_eq!(found, [Some("bbf"), Some("bb"), None]);
 }

@@ -54,11 +54,12 @@ pub(super) const FIELDS: &[RequestField] = &[
         put(update, JobField::ResetAccrueTime, input.value.is_none().then_some(()), |_, ()| ())
     }),
     RequestField::without_option().update_with(&["SiteF[actor]"], |update, input| {
-        put(update, JobField::SiteFactor, input.text().parse().ok(), |job, n| job.policy.site_factor = n)
+        let factor = input.text().parse().ok().filter(|factor: &i32| i64::from(*factor).abs() <= NICE_MAX);
+        put(update, JobField::SiteFactor, factor, |job, n| job.policy.site_factor = n)
     }),
 ];
 
-/// The bounds of `--nice`.
+/// The bounds of `--nice` and of `SiteFactor`.
 const NICE_MAX: i64 = 2_147_483_645;
 
 /// A limit as messages have it.

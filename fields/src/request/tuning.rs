@@ -2,10 +2,11 @@
 
 use muster_dialect::options::Opt;
 use muster_dialect::options::Takes::{No, Required};
+use muster_dialect::time::TimeLimit;
 use muster_proto::durable::JobSpec;
 
-use super::field::{ALL, Input, RequestField, option};
-use super::option_error::OptionError;
+use super::field::{ALL, Input, RUN, RequestField, option};
+use super::option_error::{OptionError, number};
 
 const FREQUENCIES: [&str; 5] = ["low", "medium", "high", "highm1", "verbose"];
 const PROFILES: [&str; 7] = ["all", "none", "energy", "task", "lustre", "filesystem", "network"];
@@ -14,6 +15,20 @@ pub(super) const FIELDS: &[RequestField] = &[
     option(ALL, Opt::long("gpu-freq", Required).about("[type=]value", "frequency of the GPUs; only shown"))
         .variables(&["SBATCH_GPU_FREQ", "SALLOC_GPU_FREQ", "SLURM_GPU_FREQ"])
         .parsed(gpu_frequency),
+    option(
+        ALL,
+        Opt::long("mem-update", Required)
+            .about("margin@delay", "shrink the memory to what is used")
+            .met("a job keeps the memory that it asked for"),
+    )
+    .parsed(memory_update),
+    option(
+        RUN,
+        Opt::long("msg-timeout", Required)
+            .about("seconds", "how long messages may take")
+            .met("srun repeats a request until it has the answer"),
+    )
+    .parsed(|_, input| number(input.name, input.text()).map(drop)),
     option(
         ALL,
         Opt::long("profile", Required).about("types", "data to collect about the job").met("no profiles are collected"),
@@ -43,6 +58,14 @@ fn gpu_frequency(job: &mut JobSpec, input: &Input<'_>) -> Result<(), OptionError
     }
     input.text().clone_into(&mut job.tuning.get_or_insert_default().gpu_frequency);
     Ok(())
+}
+
+/// `20@5`: a percentage and a time.
+fn memory_update(_: &mut JobSpec, input: &Input<'_>) -> Result<(), OptionError> {
+    let wrong_form = || OptionError::Usage("--mem-update requires MARGIN@DELAY format".into());
+    let (margin, delay) = input.text().split_once('@').ok_or_else(wrong_form)?;
+    let is_valid = margin.parse::<u16>().is_ok() && TimeLimit::parse(delay).is_ok();
+    is_valid.then_some(()).ok_or(OptionError::Specification("mem-update"))
 }
 
 fn profile(_: &mut JobSpec, input: &Input<'_>) -> Result<(), OptionError> {

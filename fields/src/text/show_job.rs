@@ -85,7 +85,7 @@ StepId={StepID} UserId={UserID} StartTime={StartTime:Unknown} TimeLimit={TimeLim
 State={StepState} Partition={Partition} NodeList={Nodes}
 Nodes={NodeCount} CPUs={CPUs} Tasks={NumTasks} Name={Name} Network=(null)
 TRES={TRES}
-ResvPorts=(null)
+ResvPorts={ResvPorts}
 CPUFreqReq=Default< Dist={Dist}>
 SrunHost:Pid={SrunHost}:{SrunPid}";
 

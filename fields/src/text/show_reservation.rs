@@ -12,9 +12,10 @@ const SHOW: &str = "\
 ReservationName={Name} StartTime={StartTime} EndTime={EndTime} Duration={Duration}
 Nodes={Nodes} NodeCnt={NodeCnt} CoreCnt={CoreCnt} Features={Features} PartitionName={PartitionName} Flags={Flags}
 TRES={TRES}
-AllowedPartitions=(null) QOS=(null)
+AllowedPartitions={AllowedPartitions} QOS={QOS}
 Users={Users} Groups={Groups} Accounts={Accounts} Licenses={Licenses} State={State} BurstBuffer=(null)
-MaxStartDelay=(null)";
+MaxStartDelay=(null)
+<Comment={Comment}>";
 
 /// `scontrol show reservation`.
 pub fn show_reservation(reservation: &Reservation, form: &Form) -> String {

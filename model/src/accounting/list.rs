@@ -16,6 +16,7 @@ impl Accounting {
             deleted: false,
         };
         AccountingList {
+            resources: self.resources.values().map(|row| (**row).clone()).collect(),
             uses: Vec::new(),
             accounts: self.accounts.values().map(|row| (**row).clone()).collect(),
             users: self.users.values().map(|row| (**row).clone()).collect(),

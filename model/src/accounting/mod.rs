@@ -21,6 +21,7 @@ mod peaks;
 mod period;
 mod priorities;
 mod reset;
+mod resources;
 mod rows;
 mod usage;
 

@@ -4,7 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use muster_dialect::qos::QosFlag;
-use muster_proto::durable::{AccountRow, AdminLevel, AssociationRow, LimitKind, NameChanges, QosRow, UserRow};
+use muster_proto::durable::{
+    AccountRow, AdminLevel, AssociationRow, LimitKind, NameChanges, QosRow, ResourceRow, UserRow,
+};
 
 use crate::accounting::Group;
 use crate::accounting::limits::Limits;
@@ -54,6 +56,8 @@ pub struct Accounting {
     pub associations: BTreeMap<u32, Arc<Association>>,
     /// By name.
     pub qos: BTreeMap<String, Arc<Qos>>,
+    /// Licenses of servers, by `name@server`.
+    pub resources: BTreeMap<String, Arc<ResourceRow>>,
     /// The QOS of each partition that has one, by partition. From the configuration, never stored.
     pub partition_qos: BTreeMap<String, String>,
     /// By account, sorted. Copies share those that do not change.

@@ -5,7 +5,7 @@
 //! (scripts, environments) is stored separately. The limits are far above normal use.
 
 use muster_dialect::errno;
-use muster_proto::durable::{ChangeAccounting, JobSpec, PutReservation, RegisterNode, Request, StepSpec};
+use muster_proto::durable::{CancelJobs, ChangeAccounting, JobSpec, PutReservation, RegisterNode, Request, StepSpec};
 
 use crate::cluster::command_result::Refusal;
 
@@ -127,9 +127,16 @@ pub(crate) const REGISTRATION: &[Bound<RegisterNode>] = &[
 pub(crate) const RESERVATION: &[Bound<PutReservation>] = &[
     bound!("reservation name", 256, KEY, |it| it.name.len()),
     bound!("reservation's node list", HOSTS_BYTES_MAX, HOSTS, |it| it.nodes.as_ref().map_or(0, String::len)),
+    bound!("reservation's comment", WORD_BYTES_MAX, "written with each change of the reservation", |it| it
+        .comment()
+        .len()),
     bound!("reservation's counts", 65_536, "one for each node", |it| it.node_counts.len().max(it.core_counts.len())),
     bound!("reservation's texts together", JOB_BYTES_MAX, "looked at for each job", prost::Message::encoded_len),
 ];
+
+/// For `scancel`.
+pub(crate) const CANCELLATION: &[Bound<CancelJobs>] =
+    &[bound!("administrator's comment", WORD_BYTES_MAX, "written into each job", |it| it.admin_comment().len())];
 
 /// For `sacctmgr`. `sacctmgr load` sends several commands.
 pub(crate) const ACCOUNTING: &[Bound<ChangeAccounting>] = &[

@@ -3,7 +3,7 @@
 use muster_dialect::conf::Config;
 
 /// The newest feature level that this program supports.
-pub const FEATURE_LEVEL_MAX: u32 = 6;
+pub const FEATURE_LEVEL_MAX: u32 = 7;
 /// The level that every cluster has.
 pub const FIRST_LEVEL: u32 = 1;
 /// From this level on, time can count as proof of death, and nodes report their lease.
@@ -20,6 +20,9 @@ pub(super) const LOST_RUN_LEVEL: u32 = 6;
 /// From this level on, jobs may name alternatives, the history keeps scripts, nodes resume by themselves, and
 /// `AllocNodes`, `Alternate` and `MaxTasksPerNode` act.
 pub const CHOICES_LEVEL: u32 = 6;
+/// From this level on, reservations have devices, steps have ports, licenses may come from a server, and a job
+/// remembers the node that failed.
+pub const RESOURCES_LEVEL: u32 = 7;
 
 /// The setting of `config` that `level` does not allow, with the level that it needs: "ProofOfDeath needs feature level 2".
 pub fn setting_beyond(config: &Config, level: u32) -> Option<String> {

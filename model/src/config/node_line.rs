@@ -1,5 +1,7 @@
 //! A node in the configuration.
 
+use std::collections::BTreeMap;
+
 use muster_dialect::conf::{ConfiguredState, NodeConf, NodeGres, PowerTimes};
 use muster_proto::durable::GresFound;
 
@@ -26,8 +28,10 @@ pub struct NodeLine {
     pub boards: u32,
     /// `Features`, as written.
     pub features: String,
-    /// `Gres`. `total` has those that the node has found.
+    /// `Gres`, with the counts that `scontrol` has lowered. `total` has those that the node has found.
     pub gres: Vec<NodeGres>,
+    /// `Gres` as written.
+    pub written_gres: Vec<NodeGres>,
     /// `Weight`
     pub weight: u32,
     /// `SuspendTime`, `SuspendTimeout` and `ResumeTimeout`.
@@ -43,8 +47,13 @@ pub struct NodeLine {
 }
 
 impl NodeLine {
-    /// Takes in what the node has reported about its devices.
-    pub(crate) fn take_devices(&mut self, found: &[GresFound]) {
+    /// Takes in what the node has reported about its devices, and the `counts` of `scontrol update`.
+    pub(crate) fn take_devices(&mut self, found: &[GresFound], counts: &BTreeMap<String, u64>) {
+        let lowered = |it: &NodeGres| NodeGres {
+            count: counts.get(&it.key()).map_or(it.count, |most| it.count.min(*most)),
+            ..it.clone()
+        };
+        self.gres = self.written_gres.iter().map(lowered).collect();
         self.total.gres = devices::pools(&self.gres, found);
         self.total.wiring = devices::wiring(found);
     }
@@ -72,6 +81,7 @@ impl NodeLine {
             boards: conf.boards,
             features: conf.features.join(","),
             gres: conf.gres.clone(),
+            written_gres: conf.gres.clone(),
             weight: conf.weight,
             power: conf.power,
             state: Some(conf.state),

@@ -10,7 +10,7 @@ use crate::policy::named_nodes::NamedNodes;
 use crate::policy::partition::{node_counts, takes_count, wanted_cpus};
 use crate::policy::reserved::Stay;
 use crate::policy::{Conflict, Denial, Occupants, takes_user_nodes, takes_whole_nodes};
-use crate::resources::{BitSet, JobClass, Misfit, NodeFree};
+use crate::resources::{BitSet, GresKind, JobClass, Misfit, NodeFree, devices_in};
 
 /// The current state of a node.
 #[derive(Clone, Debug)]
@@ -23,6 +23,8 @@ pub struct NodeNow<'a> {
     pub partition_cpus: u32,
     /// Cores that reservations leave to the job; `None`: there are no reservations.
     pub open_cores: Option<u32>,
+    /// Devices that reservations leave to the job, of the kinds that they have there.
+    pub open_devices: Vec<(GresKind, u32)>,
 }
 
 /// The nodes in a plan under construction, or in the newest state.
@@ -54,7 +56,9 @@ pub fn accepts(
         let now = nodes.now(share.node, rules, stay).filter(|_| rules.nodes.contains(&share.node));
         let now = now.ok_or(conflict(Conflict::Unusable))?;
         check_free(share, &now.free, inventory).map_err(conflict)?;
-        if now.open_cores.is_some_and(|open| BitSet::from_bytes(&share.cores).len() > open) {
+        if now.open_cores.is_some_and(|open| BitSet::from_bytes(&share.cores).len() > open)
+            || now.open_devices.iter().any(|(kind, open)| devices_in(share, kind) > *open)
+        {
             return Err(conflict(Conflict::Reserved));
         }
         check_occupants(class, rules, share, &now, whole).map_err(conflict)?;

@@ -1,17 +1,17 @@
 //! Reservations: who may use them, and what other jobs must leave to them.
 //!
-//! A reservation keeps nodes, cores or licenses for its jobs. Jobs outside of it may use them only if their time limits
+//! A reservation keeps nodes, cores, devices or licenses for its jobs. Jobs outside of it may use them only if their time limits
 //! end before it begins. Its own jobs run on its nodes only, unless it has the flag FLEX or ANY_NODES.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
-use muster_proto::durable::{ReservationFlag, ReservationRow};
+use muster_proto::durable::{AccessList, ReservationFlag, ReservationRow, ReservedDevices};
 
 use crate::accounting::Accounting;
-use crate::resources::JobClass;
 use crate::resources::licenses::{Licenses, parse};
+use crate::resources::{GresKind, JobClass};
 
 /// One reservation.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -59,9 +59,34 @@ impl Reservation {
         Some(if self.row.nodes[at].cores == 0 { u32::MAX } else { self.row.nodes[at].cores })
     }
 
-    /// Whether jobs of this class may use it: users or groups, and accounts, must match. An account stands
-    /// for those below it too. Root has no special rights, as in Slurm 22.05.8.
+    /// The devices that it has on a node. It has all others too if it has the whole node.
+    pub fn devices_on(&self, node: u32) -> impl Iterator<Item = (GresKind, u32)> {
+        let all = &self.row.devices;
+        let from = all.partition_point(|it| it.node < node);
+        let counted = |it: &ReservedDevices| (GresKind { name: it.name.clone(), kind: it.r#type.clone() }, it.count);
+        all[from..].iter().take_while(move |it| it.node == node).map(counted)
+    }
+
+    /// How many devices of a kind it has on a node; `u32::MAX`: the whole node.
+    pub fn count_on(&self, node: u32, kind: &GresKind) -> Option<u32> {
+        let whole = self.cores_on(node).filter(|cores| *cores == u32::MAX);
+        whole.or_else(|| self.devices_on(node).find(|(of, _)| of == kind).map(|(_, count)| count))
+    }
+
+    /// Whether jobs of this class may use it: their owner, their QOS and each of their partitions must match.
     pub fn admits(&self, class: &JobClass, accounting: &Accounting) -> bool {
+        self.admits_owner(class, accounting)
+            && lets_in(self.row.qos.as_ref(), &class.qos)
+            && class.partitions.iter().all(|name| lets_in(self.row.allowed_partitions.as_ref(), name))
+    }
+
+    /// Whether it is made for the owner of such jobs. One that names only QOS or partitions is made for nobody.
+    pub fn is_for(&self, class: &JobClass, accounting: &Accounting) -> bool {
+        names_owners(&self.row) && self.admits_owner(class, accounting)
+    }
+
+    /// Users or groups, and accounts, must match. An account stands for those below it too. Root has no special rights.
+    fn admits_owner(&self, class: &JobClass, accounting: &Accounting) -> bool {
         let row = &self.row;
         let is_user = row.users.iter().any(|user| user.uid == class.user);
         let is_member = row.groups.iter().any(|group| class.groups.contains(group));
@@ -77,6 +102,15 @@ impl Reservation {
         let is_maintenance = |it: &Self| it.has(ReservationFlag::Maint);
         other.is_none_or(|other| other.row.id != self.row.id && is_maintenance(self) && !is_maintenance(other))
     }
+}
+
+/// Whether a reservation names users, groups or accounts.
+pub fn names_owners(row: &ReservationRow) -> bool {
+    !(row.users.is_empty() && row.groups.is_empty() && row.accounts.is_empty())
+}
+
+fn lets_in(list: Option<&AccessList>, name: &str) -> bool {
+    list.is_none_or(|list| list.names.iter().any(|it| it == name) != list.excludes)
 }
 
 /// Flags that repeat a reservation.
@@ -146,7 +180,8 @@ impl Reservations {
         fn access(it: &Reservation) -> impl PartialEq {
             let row = &it.row;
             let who = (row.users.clone(), row.excludes_users, row.groups.clone());
-            (row.id, who, row.accounts.clone(), row.excludes_accounts, it.confines(), is_magnetic(it))
+            let lists = (row.qos.clone(), row.allowed_partitions.clone());
+            (row.id, who, lists, row.accounts.clone(), row.excludes_accounts, it.confines(), is_magnetic(it))
         }
         fn is_magnetic(it: &Reservation) -> bool {
             it.has(ReservationFlag::Magnetic)

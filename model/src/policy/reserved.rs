@@ -1,7 +1,8 @@
-//! What a job may take beside reservations: of the cores of a node, and of licenses.
+//! What a job may take beside reservations: of the cores and devices of a node, and of licenses.
 
 use crate::policy::reservation::{Reservation, Reservations};
 use crate::resources::licenses::{FreeLicenses, Licenses};
+use crate::resources::{GresKind, NodeFree};
 
 /// Between a plan and its commit some time passes, ms. By so much a job may reach into a reservation.
 const COMMIT_DELAY_MS: u64 = 30_000;
@@ -35,6 +36,33 @@ impl<'a> Stay<'a> {
 
 /// How many of the `free` cores of a node a job may take. `used`: cores that jobs of a reservation have there.
 pub fn open_cores(all: &Reservations, node: u32, free: u32, stay: &Stay, used: impl Fn(&Reservation) -> u32) -> u32 {
+    open_part(all, node, free, stay, |it| Some((it.cores_on(node)?, used(it))))
+}
+
+/// The same for each kind of devices of which a reservation has some on the node.
+pub fn open_devices(
+    all: &Reservations,
+    node: u32,
+    free: &NodeFree,
+    stay: &Stay,
+    used: impl Fn(&Reservation, &GresKind) -> u32,
+) -> Vec<(GresKind, u32)> {
+    let open = |(kind, _): (GresKind, u32)| {
+        let free = free.gres.get(&kind).map_or(0, |pool| u32::try_from(pool.count).unwrap_or(u32::MAX));
+        let open = open_part(all, node, free, stay, |it| Some((it.count_on(node, &kind)?, used(it, &kind))));
+        (kind, open)
+    };
+    all.iter().flat_map(|it| it.devices_on(node)).map(open).collect()
+}
+
+/// `part`: how many a reservation has on the node, and how many of them its jobs have.
+fn open_part(
+    all: &Reservations,
+    node: u32,
+    free: u32,
+    stay: &Stay,
+    part: impl Fn(&Reservation) -> Option<(u32, u32)>,
+) -> u32 {
     let own = stay.reservation.filter(|own| own.cores_on(node).is_some());
     let confining = stay.reservation.filter(|own| own.confines());
     if confining.is_some_and(|it| own.is_none() || !it.is_active(stay.now_ms)) {
@@ -42,8 +70,8 @@ pub fn open_cores(all: &Reservations, node: u32, free: u32, stay: &Stay, used: i
     }
     let (mut open, mut most) = (free, u32::MAX);
     for other in all.iter() {
-        let Some(cores) = other.cores_on(node) else { continue };
-        let left = if cores == u32::MAX { cores } else { cores.saturating_sub(used(other)) };
+        let Some((reserved, used)) = part(other) else { continue };
+        let left = if reserved == u32::MAX { reserved } else { reserved.saturating_sub(used) };
         if confining.is_some_and(|own| own.row.id == other.row.id) {
             most = left;
         } else if other.keeps_out(own) && stay.meets(other) {

@@ -14,6 +14,6 @@ mod wiring;
 
 pub use bit_set::BitSet;
 pub use job_class::JobClass;
-pub use node::{GpuShares, GresFree, GresKind, Misfit, NodeFree, NodeTotal, gres_kind};
+pub use node::{GpuShares, GresFree, GresKind, Misfit, NodeFree, NodeTotal, devices_in, gres_kind};
 pub use tres::Tres;
 pub use wiring::{DeviceWiring, Wiring};

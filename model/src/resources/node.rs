@@ -239,6 +239,12 @@ pub fn gres_kind(allocation: &GresAllocation) -> GresKind {
     GresKind { name: allocation.name.clone(), kind: allocation.r#type.clone() }
 }
 
+/// How many devices of a kind an allocation has.
+pub fn devices_in(allocation: &NodeAllocation, kind: &GresKind) -> u32 {
+    let same = allocation.gres.iter().filter(|gres| gres.name == kind.name && gres.r#type == kind.kind);
+    u32::try_from(same.map(|gres| gres.count).sum::<u64>()).unwrap_or(u32::MAX)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -6,7 +6,8 @@
 use muster_proto::durable::NodeAllocation;
 
 use crate::inventory::Inventory;
-use crate::resources::{BitSet, GresKind, NodeFree, gres_kind};
+use crate::policy::reservation::Reservation;
+use crate::resources::{BitSet, GresKind, NodeFree, devices_in};
 
 /// Kinds of devices that are counted. For further kinds, starts are planned as if they were free.
 const KINDS_MAX: usize = 6;
@@ -55,6 +56,11 @@ impl Amounts {
         self.with(other, u32::min)
     }
 
+    /// Those of `other` where this has none.
+    pub(super) fn or(self, other: Self) -> Self {
+        self.with(other, |own, other| if own == 0 { other } else { own })
+    }
+
     /// The number of bits of each: equal for amounts that are alike.
     pub(super) fn magnitudes(self) -> [u8; 2 + KINDS_MAX] {
         self.0.map(|amount| (u32::BITS - amount.leading_zeros()) as u8)
@@ -92,11 +98,13 @@ impl Counted {
     }
 
     pub(super) fn taken(&self, allocation: &NodeAllocation) -> Amounts {
-        let count = |kind: &GresKind| {
-            let same = allocation.gres.iter().filter(|gres| gres_kind(gres) == *kind);
-            same.map(|gres| gres.count).sum()
-        };
+        let count = |kind: &GresKind| devices_in(allocation, kind).into();
         self.amounts(BitSet::from_bytes(&allocation.cores).len(), allocation.mem_mib, count)
+    }
+
+    /// What a reservation has of a node of which it has `cores`.
+    pub(super) fn reserved(&self, reservation: &Reservation, node: u32, cores: u32) -> Amounts {
+        self.amounts(cores, 0, |kind| reservation.count_on(node, kind).unwrap_or(0).into())
     }
 
     fn amounts(&self, cores: u32, mem_mib: u64, devices: impl Fn(&GresKind) -> u64) -> Amounts {

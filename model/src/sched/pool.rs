@@ -14,10 +14,10 @@ use crate::inventory::{Inventory, InventoryPartition};
 use crate::policy::allocation::{NodeNow, Nodes};
 use crate::policy::preemption::Party;
 use crate::policy::reservation::{Reservation, Reservations};
-use crate::policy::reserved::{Stay, open_cores};
+use crate::policy::reserved::{Stay, open_cores, open_devices};
 use crate::policy::{Extent, Occupants};
 use crate::resources::licenses::Licenses;
-use crate::resources::{BitSet, NodeFree};
+use crate::resources::{BitSet, GresKind, NodeFree, devices_in};
 use crate::sched::amounts::{Amounts, Counted};
 use crate::sched::availability::{Availability, Planned, Precedence};
 use crate::sched::license_pool::LicensePool;
@@ -188,6 +188,11 @@ impl PoolNode {
         self.parts.iter().filter(|part| part.job.reservation == reservation).map(|part| part.taken.cores()).sum()
     }
 
+    fn devices_in(&self, reservation: u32, kind: &GresKind) -> u32 {
+        let own = self.parts.iter().filter(|part| part.job.reservation == reservation);
+        own.map(|part| devices_in(&part.allocation, kind)).sum()
+    }
+
     pub(super) fn occupants(&self) -> Occupants {
         self.occupants
     }
@@ -317,7 +322,7 @@ impl Pool {
             false => Timeline::default(),
         };
         if self.reserved.contains(position) {
-            let next = divide(node, self.inventory.node(position).index, &line, total, &self.reservations, now);
+            let next = self.divide(position, node, &line);
             due = due.into_iter().chain(next).min();
         } else {
             node.reserved.clear();
@@ -424,30 +429,25 @@ impl Pool {
         self.reservations = all;
         touched.iter().for_each(|position| self.update(position));
     }
-}
 
-/// Sets what is free for the jobs of each reservation, and for others. Returns when that changes next.
-fn divide(
-    node: &mut PoolNode,
-    index: u32,
-    free: &Timeline,
-    total: Amounts,
-    all: &Reservations,
-    now: Time,
-) -> Option<Time> {
-    let now_ms = u64::from(now) * 1_000;
-    let used = node.parts.iter().filter(|part| part.job.reservation != 0);
-    let used = used.map(|part| (part.job.reservation, expected(part.job.end(), now), part.taken.cores())).collect();
-    let reserved = ReservedNode { index, total, free, used, now, now_ms };
-    let here: Vec<&Arc<Reservation>> = all.iter().filter(|it| it.cores_on(index).is_some()).collect();
-    let line = |own| if node.usable { reserved.line(all, own) } else { Timeline::default() };
-    node.common.set(line(None), true);
-    node.reserved.retain(|id, _| here.iter().any(|it| it.row.id == *id));
-    for reservation in &here {
-        let line = line(Some(reservation));
-        node.reserved.entry(reservation.row.id).or_default().set(line, true);
+    /// Sets what is free for the jobs of each reservation, and for others. Returns when that changes next.
+    fn divide(&self, position: u32, node: &mut PoolNode, free: &Timeline) -> Option<Time> {
+        let (index, total) = (self.inventory.node(position).index, self.total(position));
+        let (all, now) = (&*self.reservations, self.now);
+        let now_ms = u64::from(now) * 1_000;
+        let used = node.parts.iter().filter(|part| part.job.reservation != 0);
+        let used = used.map(|part| (part.job.reservation, expected(part.job.end(), now), part.taken)).collect();
+        let reserved = ReservedNode { index, total, free, used, counted: &self.counted, now, now_ms };
+        let here: Vec<&Arc<Reservation>> = all.iter().filter(|it| it.cores_on(index).is_some()).collect();
+        let line = |own| if node.usable { reserved.line(all, own) } else { Timeline::default() };
+        node.common.set(line(None), true);
+        node.reserved.retain(|id, _| here.iter().any(|it| it.row.id == *id));
+        for reservation in &here {
+            let line = line(Some(reservation));
+            node.reserved.entry(reservation.row.id).or_default().set(line, true);
+        }
+        next_change(here.into_iter(), now, true)
     }
-    next_change(here.into_iter(), now, true)
 }
 
 impl Nodes for Pool {
@@ -459,6 +459,9 @@ impl Nodes for Pool {
             occupants: node.occupants,
             partition_cpus: partition.max_cpus_per_node.map_or(0, |_| node.cpus_of(&partition.name)),
             open_cores: (!self.reservations.0.is_empty()).then(|| open(node.free.cores.len())),
+            open_devices: open_devices(&self.reservations, index, &node.free, stay, |it, kind| {
+                node.devices_in(it.row.id, kind)
+            }),
         })
     }
 }

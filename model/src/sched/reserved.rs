@@ -11,7 +11,7 @@ use std::sync::Arc;
 use muster_proto::durable::ReservationFlag;
 
 use crate::policy::reservation::{Reservation, Reservations};
-use crate::sched::amounts::Amounts;
+use crate::sched::amounts::{Amounts, Counted};
 use crate::sched::timeline::{NEVER, Time, Timeline};
 
 /// When a reservation holds, as the jobs of others see it, or its own.
@@ -52,8 +52,9 @@ pub(super) struct ReservedNode<'a> {
     pub(super) total: Amounts,
     /// What is free, if there were no reservations.
     pub(super) free: &'a Timeline,
-    /// Cores that running jobs have within each reservation: its id, the expected end, and the cores.
-    pub(super) used: Vec<(u32, Time, u32)>,
+    /// What running jobs have within each reservation: its id, the expected end, and the amounts.
+    pub(super) used: Vec<(u32, Time, Amounts)>,
+    pub(super) counted: &'a Counted,
     pub(super) now: Time,
     pub(super) now_ms: u64,
 }
@@ -63,15 +64,16 @@ impl ReservedNode<'_> {
     pub(super) fn line(&self, all: &Reservations, own: Option<&Reservation>) -> Timeline {
         let mut line = self.free.clone();
         for other in all.iter().filter(|other| other.keeps_out(own)) {
-            self.each_part(other, Span::outer(other, self.now_ms), |from, until, cores| {
-                let kept = if cores == u32::MAX { self.total } else { Amounts::default().with_cores(cores) };
-                line.take(from, until, kept);
+            self.each_part(other, Span::outer(other, self.now_ms), |from, until, part, used| {
+                line.take(from, until, part.minus(used));
             });
         }
         if let Some(own) = own.filter(|own| own.confines()) {
             let span = Span::inner(own, self.now_ms);
-            self.each_part(own, span, |from, until, cores| {
-                line.change(from, until, |free| free.min(self.total.with_cores(cores)));
+            self.each_part(own, span, |from, until, part, used| {
+                // What is not reserved at all, such as memory, limits nobody.
+                let most = part.or(self.total).minus(used.min(part));
+                line.change(from, until, |free| free.min(most));
             });
             let closed_until = if span.until <= self.now { NEVER } else { span.since_now(self.now).from };
             // Its jobs end with it, so what comes then does not matter to them.
@@ -81,33 +83,30 @@ impl ReservedNode<'_> {
         line
     }
 
-    /// The cores that are reserved and not in use, over time; `u32::MAX`: the whole node.
-    fn each_part(&self, reservation: &Reservation, span: Span, mut each: impl FnMut(Time, Time, u32)) {
+    /// What is reserved, and how much of it the reservation's jobs use, over time. A whole node counts as unused.
+    fn each_part(&self, reservation: &Reservation, span: Span, mut each: impl FnMut(Time, Time, Amounts, Amounts)) {
         let Some(cores) = reservation.cores_on(self.index) else { return };
         let Span { mut from, until } = span.since_now(self.now);
         if until <= self.now {
             return;
         }
         if cores == u32::MAX {
-            return each(from, until, cores);
+            return each(from, until, self.total, Amounts::default());
         }
-        let mut used: Vec<(Time, u32)> = self
-            .used
-            .iter()
-            .filter(|(id, ..)| *id == reservation.row.id)
-            .map(|(_, end, cores)| (*end, *cores))
-            .collect();
-        used.sort_unstable();
-        let mut taken: u32 = used.iter().map(|(_, cores)| cores).sum();
-        for (end, cores_back) in used {
+        let part = self.counted.reserved(reservation, self.index, cores);
+        let own = self.used.iter().filter(|(id, ..)| *id == reservation.row.id);
+        let mut used: Vec<(Time, Amounts)> = own.map(|(_, end, taken)| (*end, *taken)).collect();
+        used.sort_unstable_by_key(|(end, _)| *end);
+        let mut taken = used.iter().fold(Amounts::default(), |sum, (_, more)| sum.plus(*more));
+        for (end, back) in used {
             let end = end.min(until);
             if end > from {
-                each(from, end, cores.saturating_sub(taken));
+                each(from, end, part, taken);
                 from = end;
             }
-            taken -= cores_back;
+            taken = taken.minus(back);
         }
-        each(from, until, cores.saturating_sub(taken));
+        each(from, until, part, taken);
     }
 }
 

@@ -61,7 +61,7 @@ impl World {
         ];
         let config = InForce::parse(1, &ConfigFiles { files }).unwrap();
         let mut lines: Vec<NodeLine> = config.node_lines().collect();
-        lines.iter_mut().for_each(|line| line.take_devices(found));
+        lines.iter_mut().for_each(|line| line.take_devices(found, &BTreeMap::new()));
         let index: BTreeMap<String, u32> = (0..).zip(&lines).map(|(i, line)| (line.name.clone(), i)).collect();
         let nodes = (0..).zip(&lines).map(|(index, line)| {
             let node = InventoryNode { index, name: line.name.clone(), node_type: 0, weight: line.weight };

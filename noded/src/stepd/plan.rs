@@ -27,6 +27,16 @@ use streams::StreamNames;
 use crate::job_user::JobUser;
 use crate::spool::script;
 
+/// When a task ends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum TaskEnd {
+    WithProgram,
+    /// `--wait-for-children`
+    WithLastProcess,
+    /// The same, but at once if the program fails: `--kill-on-bad-exit`.
+    WithLastProcessOrFailure,
+}
+
 /// The step as a whole.
 pub(crate) struct Plan {
     pub(crate) user: JobUser,
@@ -36,6 +46,7 @@ pub(crate) struct Plan {
     pub(crate) pty: Option<(u16, u16)>,
     pub(crate) attached: bool,
     pub(crate) is_batch: bool,
+    pub(crate) task_end: TaskEnd,
     /// The step's own `--task-prolog` and `--task-epilog`.
     pub(crate) task_prolog: String,
     pub(crate) task_epilog: String,
@@ -119,6 +130,11 @@ impl Plan {
             pty: step.pty.then(|| (bounded(step.pty_rows, 24), bounded(step.pty_columns, 80))),
             attached: step.attached && !is_batch,
             is_batch,
+            task_end: match step.exec.task_options.as_ref().is_some_and(|options| options.wait_for_children) {
+                false => TaskEnd::WithProgram,
+                true if step.kill_on_bad_exit => TaskEnd::WithLastProcessOrFailure,
+                true => TaskEnd::WithLastProcess,
+            },
             task_prolog: step.task_prolog.clone(),
             task_epilog: step.task_epilog.clone(),
             environment: environment::of_step(launch, order, &task_ids),

@@ -46,6 +46,7 @@ known! {
         StepExit StepNode StepProgress StepRecord StepSpec SubmitJob SuspectNode SuspendJob TaskRange UpdateJob UpdateNode
         TaskOptions
         Claim GiveTurns
+        AccessList ChangeResources PortRange ReservedDevices ResourceRow WantedDevices
         Alternatives ChooseAlternatives ResumeAfter ResumeNodes UpdatePowerExclusions
         Witness WitnessSet
         Timing UpdatePartition Usage WaitingJob WarnSignal WorkRow
@@ -63,6 +64,7 @@ known! {
         AskWitness
         ErasedUser PurgeHistory PurgePosition Purged
         DaemonProgram UpgradeDaemon
+        Shutdown
         LicenseInfo LicenseList ListLicenses ListReservations ReservationInfo ReservationList ComponentFacts LimitStep
         FromRelay MpiFence MpiFetch MpiMessage MpiWorld OpenLane StartRelay ToLanes ToRelay
         Age AttachStep AttemptFacts AttemptHere FencingToken BroadcastChunk BroadcastDone BroadcastStart

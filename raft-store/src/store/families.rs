@@ -85,6 +85,7 @@ pub(super) fn family_name(table: Table) -> &'static str {
         Table::Users => "users",
         Table::Associations => "associations",
         Table::Qos => "qos",
+        Table::Resources => "resources",
         Table::Usages => "usages",
         Table::UsagePeriods => "usage_periods",
         Table::UsageReports => "usage_reports",

@@ -4,6 +4,7 @@
 export TZ=CET-1CEST,M3.5.0,M10.5.0/3
 
 # The cluster of the scenario has no partition "attic". Slurm lists associations in the order of its database.
+# Slurm 22.05 has no gres/gpumem and gres/gpuutil.
 ask_accounts() {
   local limits=grpjobs,grpsubmit,grptres,grptresmins,grpwall,maxtres,maxtresmins,maxwall
   sacctmgr -nP show association format=account,user,partition,parentname,share,qos,defaultqos,maxjobs,maxsubmit,$limits |
@@ -13,7 +14,8 @@ ask_accounts() {
   sacctmgr -nP show account withcoord format=account,description,organization,coordinators
   sacctmgr -nP show user format=user,defaultaccount,defaultwckey,adminlevel
   sacctmgr -nP show wckey format=user,wckey | grep '|[a-z]' | sort
-  sshare -nPam -o account,user,partition,rawshares,rawusage,grptresraw | grep -v '|attic|' | sed 's/^ *//' | sort
+  sshare -nPam -o account,user,partition,rawshares,rawusage,grptresraw | grep -v '|attic|' |
+    sed -E 's/^ *//; s#,gres/gpu(mem|util)=0##g' | sort
 }
 
 # The fields that Slurm 22.05 fills otherwise than later versions are not asked for: Start of a job that never ran.

@@ -2,9 +2,9 @@
 
 use std::ops::RangeInclusive;
 
-use muster_dialect::state::{JobState, Reason, StateFilter};
+use muster_dialect::state::{JobState, StateFilter};
 use muster_dialect::time::TimeLimit;
-use muster_fields::records::{Job, JobFilter, has_begun};
+use muster_fields::records::{Job, JobFilter, START_FLAGS, has_begun, has_start_flags};
 
 use crate::connect::group_id;
 use crate::listing::{Options, QueryError, words};
@@ -25,6 +25,7 @@ pub(super) struct RunFilter {
     wckeys: Vec<String>,
     constraints: Vec<String>,
     reasons: Vec<String>,
+    flags: Vec<String>,
     nodes: RangeInclusive<u32>,
     cpus: RangeInclusive<u32>,
     time_limits_s: RangeInclusive<u32>,
@@ -46,6 +47,7 @@ impl RunFilter {
             wckeys: lower("wckeys"),
             constraints: list("constraints"),
             reasons: lower("reason"),
+            flags: list("flags").iter().map(|word| flag(word)).collect::<Result<_, _>>()?,
             nodes: range(options, "nnodes")?,
             cpus: range(options, "ncpus")?,
             time_limits_s: time_limits_s(options)?,
@@ -65,17 +67,25 @@ impl RunFilter {
             && is_named(&self.associations, &job.row.association)
             && is_named(&self.wckeys, &job.spec.policy.wckey.to_lowercase())
             && is_named(&self.reasons, &job.run_reason().to_lowercase())
+            && (self.flags.is_empty() || self.has_a_flag(job))
             && self.constraints.iter().all(|name| job.spec.request.features.contains(name))
             && self.nodes.contains(&job.info.num_nodes)
             && self.cpus.contains(&job.info.num_cpus)
             && self.time_limits_s.contains(&job.info.effective_time_limit_s)
     }
+
+    fn has_a_flag(&self, job: &Job) -> bool {
+        START_FLAGS
+            .into_iter()
+            .zip(has_start_flags(job))
+            .any(|(name, has)| has && self.flags.iter().any(|it| it == name))
+    }
 }
 
 /// sacct(1): a question by time lists the jobs that were eligible to run by the end of the period.
 pub(super) fn was_eligible(job: &Job, period_ms: &RangeInclusive<u64>) -> bool {
-    let waits_for_tasks = job.row.reason == u32::from(Reason::JobArrayTaskLimit.code());
-    has_begun(&job.row) || ((1..=job.now_ms.min(*period_ms.end())).contains(&job.row.eligible_ms) && !waits_for_tasks)
+    has_begun(&job.row)
+        || ((1..=job.now_ms.min(*period_ms.end())).contains(&job.row.eligible_ms) && !job.waits_for_tasks())
 }
 
 fn is_named<T: PartialEq>(wanted: &[T], own: &T) -> bool {
@@ -104,6 +114,12 @@ fn state(word: &str) -> Result<RunState, QueryError> {
     }
     let unknown = || QueryError::Fatal(format!("unrecognized job state value '{word}'"));
     StateFilter::parse(word).map(RunState::Of).ok_or_else(unknown)
+}
+
+/// No job has `SchedSubmit`: the scheduler starts them all.
+fn flag(word: &str) -> Result<String, QueryError> {
+    let known = START_FLAGS.into_iter().chain(["SchedSubmit"]).find(|name| name.eq_ignore_ascii_case(word));
+    known.map(str::to_owned).ok_or_else(|| QueryError::Value(format!("str_2_job_flags: Invalid job flag {word}")))
 }
 
 /// `4` or `2-8`.

@@ -7,7 +7,7 @@ mod stored;
 
 use muster_dialect::conf::AccountingStorage;
 use muster_dialect::options::tables::SACCT;
-use muster_dialect::state::SQUEUE_STATES;
+use muster_dialect::state::JobState;
 use muster_fields::records::HISTORY;
 
 use crate::connect::{Site, Variables, block_on, now_ms, to_stdout};
@@ -22,7 +22,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
         Err(code) => return code,
     };
     let options = Options { parsed: &parsed, variables: &Variables::of_this_process() };
-    if let Some(text) = options.help(&HISTORY, SQUEUE_STATES) {
+    if let Some(text) = options.help(&HISTORY, &JobState::ALL.map(JobState::long).join(",")) {
         return u8::from(!to_stdout(&text));
     }
     let query = match HistoryQuery::read(options, now_ms()) {

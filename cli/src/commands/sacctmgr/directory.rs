@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use muster_proto::durable::{AccountRow, AssociationRow, QosRow, UserRow};
+use muster_proto::durable::{AccountRow, AssociationRow, QosRow, ResourceRow, UserRow};
 use muster_proto::wire::{AccountingList, AssociationInfo};
 
 /// The account above all others.
@@ -16,6 +16,8 @@ pub(super) struct Directory {
     pub(super) users: BTreeMap<String, Arc<UserRow>>,
     /// By id, which is the order of their creation.
     pub(super) qos: BTreeMap<u32, Arc<QosRow>>,
+    /// Licenses of servers.
+    pub(super) resources: Vec<ResourceRow>,
     associations: Vec<Member>,
     /// Indexes of `associations`, by account: its own one first.
     of_account: BTreeMap<String, Vec<usize>>,
@@ -41,6 +43,7 @@ impl Directory {
             accounts: list.accounts.into_iter().map(|row| (row.name.clone(), Arc::new(row))).collect(),
             users: list.users.into_iter().map(|row| (row.name.clone(), Arc::new(row))).collect(),
             qos: list.qos.into_iter().map(|row| (row.qos, Arc::new(row))).collect(),
+            resources: list.resources,
             of_account: BTreeMap::new(),
             below: BTreeMap::new(),
             associations,
@@ -61,6 +64,7 @@ impl Directory {
         let info = |it: Member| AssociationInfo { row: Some(it.row), in_force: Some(it.in_force), deleted: it.deleted };
         let named = |name: &str| name == ROOT;
         Self::new(AccountingList {
+            resources: self.resources.clone(),
             uses: Vec::new(),
             accounts: self.accounts.values().filter(|row| named(&row.name)).map(|row| (**row).clone()).collect(),
             users: self.users.values().filter(|row| named(&row.name)).map(|row| (**row).clone()).collect(),

@@ -79,7 +79,13 @@ pub(super) fn run(session: &Session, words: &[Word]) -> Result<(), Stop> {
         }
     };
     let text = text(&directory);
-    text.lines().for_each(|line| session.reporter.info(line));
+    for (at, line) in text.lines().enumerate() {
+        // Slurm prints the lines up to that of the cluster as one message.
+        match at != 0 && ["QOS - ", "Cluster - "].iter().any(|title| line.starts_with(title)) {
+            true if session.reporter.verbosity >= 0 => session.reporter.bare(line),
+            _ => session.reporter.info(line),
+        }
+    }
     let written = std::fs::write(&file, format!("{COMMENT}{text}"));
     written.map_err(|error| Stop::error(format!("Can't open file {file}: {}", os_error(&error))))
 }

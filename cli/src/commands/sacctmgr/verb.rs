@@ -1,6 +1,6 @@
 //! Which command is meant, and of which entity.
 
-use super::change::{account, cluster, coordinator, job, qos, user};
+use super::change::{account, cluster, coordinator, job, qos, resource, user};
 use super::parse::statement::Statement;
 use super::parse::word::{Word, is_short_for};
 use super::session::Session;
@@ -34,29 +34,32 @@ const VERBS: [(&str, usize, Verb); 17] = [
     ("reconfigure", 4, |_, _| Err(not_built("reconfigure"))),
     ("shutdown", 4, |_, _| Err(not_built("shutdown"))),
 ];
-const ADDED: [Entity; 5] = [
+const ADDED: [Entity; 6] = [
     ("accounts", 2, account::add),
     ("clusters", 2, cluster::add),
     ("coordinators", 2, coordinator::add),
     ("qos", 1, qos::add),
+    ("resources", 1, resource::add),
     ("users", 1, user::add),
 ];
-const DELETED: [Entity; 5] = [
+const DELETED: [Entity; 6] = [
     ("accounts", 2, account::delete),
     ("clusters", 2, cluster::delete),
     ("coordinators", 2, coordinator::delete),
     ("qos", 1, qos::delete),
+    ("resources", 1, resource::delete),
     ("users", 1, user::delete),
 ];
-const MODIFIED: [(&str, usize, Modify); 5] = [
+const MODIFIED: [(&str, usize, Modify); 6] = [
     ("jobs", 1, job::modify),
     ("accounts", 2, account::modify),
     ("clusters", 2, cluster::modify),
     ("qos", 1, qos::modify),
+    ("resources", 1, resource::modify),
     ("users", 1, user::modify),
 ];
 /// Entities of Slurm that this version does not have.
-const NOT_BUILT: [(&str, usize); 2] = [("federations", 1), ("resources", 1)];
+const NOT_BUILT: [(&str, usize); 1] = [("federations", 1)];
 
 pub(crate) const HELP: &str = "\
 sacctmgr [OPTION...] [COMMAND]
@@ -64,11 +67,12 @@ sacctmgr [OPTION...] [COMMAND]
 Without a command, commands are read from standard input.
 
 Commands:
-  add ENTITY SPECS                    add an account, user, QOS or coordinator
-  modify ENTITY where SPECS set SPECS change accounts, users, QOS, finished jobs, or the limits of the cluster
-  delete ENTITY where SPECS           delete accounts, users, QOS or coordinators
+  add ENTITY SPECS                    add an account, user, QOS, resource or coordinator
+  modify ENTITY where SPECS set SPECS change accounts, users, QOS, resources, finished jobs, or the limits of the cluster
+  delete ENTITY where SPECS           delete accounts, users, QOS, resources or coordinators
   list ENTITY [SPECS]                 list accounts, associations, the cluster, the configuration, problems, QOS,
-                                      events, reservations, runaway jobs, stats, transactions, TRES, users or wckeys
+                                      events, reservations, resources, runaway jobs, stats, transactions, TRES, users
+                                      or wckeys
   archive dump [SPECS]                purge old records, and write them to a file on the leader's host
   archive load FILE                   put the records of such a file back
   clear stats                         reset the statistics of requests
@@ -79,7 +83,7 @@ Commands:
   exit, quit, !!                      in scripts: end, and repeat the last command
 
 Known to Slurm, and not supported by this version:
-  reconfigure, shutdown; federations, resources
+  reconfigure, shutdown; federations, instances
 ";
 
 /// Runs one command line, without the program's name.

@@ -94,8 +94,9 @@ impl CancelQuery {
             "signal" => self.cancel.signal = signal_number(value.unwrap_or_default())?,
             "batch" => self.cancel.batch_only = true,
             "full" => self.cancel.full = true,
-            // There are no burst buffers to copy back from.
-            "hurry" => return Ok(()),
+            "admin-comment" => self.cancel.admin_comment = value.map(str::to_owned),
+            // There are no burst buffers to copy back from, and a job of a crontab needs no confirmation.
+            "hurry" | "cron" => return Ok(()),
             "interactive" => self.interactive = true,
             "quiet" => self.quiet = true,
             "verbose" => self.verbosity = self.verbosity.saturating_add(1),

@@ -54,7 +54,9 @@ impl Query<'_> {
         let targets = self.job_id()?.iter().map(target).collect();
         let question = ListJobs { targets, ..ListJobs::default() };
         let (packed, mut failure) = (self.reach.client.packed_jobs(question, &self.reach.cluster).await?, None);
-        let code = self.print(|out| json::jobs(out, packed.jobs(&mut failure), packed.now_ms));
+        // Slurm has no time for the answer about one job.
+        let updated_ms = if self.id.is_some() { 0 } else { packed.now_ms };
+        let code = self.print(|out| json::jobs(out, packed.jobs(&mut failure), updated_ms));
         failure.map_or(Ok(code), |why| Err(why.into()))
     }
 
@@ -68,7 +70,8 @@ impl Query<'_> {
 
     async fn nodes(&self) -> Result<u8, Refusal> {
         let names = self.id.map(|list| BTreeSet::from_iter(hostlist::parse(list).unwrap_or_default()));
-        let cluster = Arc::from(self.reach.cluster.as_str());
+        // Slurm names the cluster of a node only in a federation.
+        let cluster = Arc::from("");
         let nodes = self.reach.client.nodes().await?.nodes.into_iter().map(|info| Node::new(info, &cluster));
         let nodes = nodes.filter(|node| names.as_ref().is_none_or(|names| names.contains(&node.row.name)));
         Ok(self.print(|out| json::nodes(out, nodes.collect(), now_ms())))

@@ -1,5 +1,6 @@
 //! `scontrol`: shows everything, and changes jobs, nodes, partitions and the configuration.
 
+mod addresses;
 mod batch_script;
 mod completing;
 mod configuration;
@@ -14,6 +15,7 @@ mod ping;
 mod power;
 mod reboot;
 mod show;
+mod shutdown;
 mod takeover;
 mod update;
 mod verb;
@@ -24,8 +26,11 @@ pub(crate) use verb::help;
 use muster_dialect::options::tables::SCONTROL;
 use muster_fields::records::is_hidden;
 use muster_fields::text::Form;
+use nix::unistd::{Uid, User, setgid, setgroups, setuid};
 
-use crate::connect::{Reach, Refusal, Reporter, Site, now_ms, time_format, to_stderr, to_stdout, unexpected, zone};
+use crate::connect::{
+    Reach, Refusal, Reporter, Site, now_ms, time_format, to_stderr, to_stdout, unexpected, user_id, zone,
+};
 use crate::listing::Notation;
 use crate::request::command_line;
 use muster_proto::wire::{Done, PartitionInfo, reply, request};
@@ -52,6 +57,10 @@ pub(crate) fn run(words: &[String]) -> u8 {
         ..Form::new(now_ms(), zone(), time_format())
     };
     let control = Control { form, hide: parsed.has("hide"), all: parsed.has("all"), reporter };
+    if let Some(Err(text)) = parsed.last("uid").flatten().map(act_as) {
+        reporter.error(&text);
+        return 1;
+    }
     if parsed.has("clusters")
         && let Err(code) = control.site().and_then(|site| site.announce_cluster(&parsed, reporter))
     {
@@ -93,6 +102,17 @@ impl Control {
         }
         1
     }
+}
+
+/// `--uid`: this process becomes the user, so its credentials are that user's.
+fn act_as(user: &str) -> Result<(), String> {
+    let known = user_id(user).ok().and_then(|uid| User::from_uid(uid.into()).ok().flatten());
+    let known = known.ok_or_else(|| format!("--uid=\"{user}\" invalid"))?;
+    if known.uid == Uid::effective() {
+        return Ok(());
+    }
+    let changed = setgroups(&[known.gid]).and_then(|()| setgid(known.gid)).and_then(|()| setuid(known.uid));
+    changed.map_err(|_| "--uid only permitted by root user".to_owned())
 }
 
 /// Whether the name is that of this host, with or without its domain.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use muster_dialect::errno;
 use muster_dialect::jobid::JobSpec;
 use muster_dialect::step::StepId;
 use muster_proto::wire::{ListPids, PidInfo};
@@ -28,6 +29,9 @@ pub(super) fn run(control: &Control, words: &[String]) -> u8 {
     };
     let pids = match block_on(ask(&local, &filter)) {
         Ok(pids) => pids,
+        Err(why) if why == errno::ESLURM_INVALID_JOB_ID.text() => {
+            return control.fail(&format!("JobId={} does not exist on node {}.", filter.job_id, local.node.name));
+        }
         Err(why) => return control.fail(&why),
     };
     let printed = control.print(&(HEADER.to_owned() + &pids.iter().map(line).collect::<String>()));

@@ -15,6 +15,9 @@ pub(super) fn run(control: &Control, words: &[String]) -> u8 {
     if !["UP", "DOWN", "DOWN_ASAP", "DOWN_FORCE"].contains(&state.as_str()) {
         return control.fail(USAGE);
     }
+    if control.site().is_ok_and(|site| !site.config.power.is_on()) {
+        return control.fail("scontrol_power_nodes error:Invalid power action");
+    }
     let mut update = vec![format!("NodeName={nodes}"), format!("State=POWER_{state}")];
     update.extend(pairs.into_iter().cloned());
     update::run(control, &update)

@@ -25,6 +25,8 @@ const VERBS: &[Verb] = &[
         alone(control, words, "keyword:ping", || ping::run(control))
     }),
     ("takeover", "make a backup controller the leader, by default the first", super::takeover::run),
+    ("shutdown", "stop the controllers; jobs and node daemons go on", super::shutdown::run),
+    ("getaddrs", "the addresses of nodes", super::addresses::run),
     ("completing", "list the jobs that nodes have not released yet", |control, words| {
         alone(control, words, "keyword:completing", || super::completing::run(control))
     }),
@@ -46,8 +48,7 @@ const VERBS: &[Verb] = &[
 ];
 
 /// Verbs of Slurm without code.
-const NOT_BUILT: &[&str] =
-    &["abort", "cluster", "fsdampeningfactor", "getaddrs", "getent", "schedloglevel", "shutdown", "token"];
+const NOT_BUILT: &[&str] = &["abort", "cluster", "fsdampeningfactor", "getent", "schedloglevel", "token"];
 
 /// Runs one command line, without the program's name.
 pub(super) fn run(control: &Control, words: &[String]) -> u8 {
@@ -62,12 +63,18 @@ pub(super) fn run(control: &Control, words: &[String]) -> u8 {
     if let Some((.., verb)) = VERBS.iter().find(|(name, ..)| *name == wanted) {
         return verb(control, rest);
     }
+    if wanted == "token" && control.site().is_ok_and(|site| site.config.setting("AuthAltTypes").is_none()) {
+        let why = "Required plugin type not loaded or initialized";
+        return control.fail(&format!("scontrol: error: slurm_fetch_token: error with request: {why}"));
+    }
     if NOT_BUILT.contains(&wanted.as_str()) {
         return control.fail(&format!("{wanted}: not supported by this version"));
     }
     // `list` has always meant `listpids`.
     let wanted = if wanted.len() > 1 && "list".starts_with(&wanted) { "listp".to_owned() } else { wanted };
-    let mut longer = VERBS.iter().filter(|(name, ..)| wanted.len() > 1 && name.starts_with(&wanted));
+    // `shutdown` is never shortened: `sh` is `show`.
+    let is_meant = |name: &str| wanted.len() > 1 && name.starts_with(&wanted) && name != "shutdown";
+    let mut longer = VERBS.iter().filter(|(name, ..)| is_meant(name));
     match (longer.next(), longer.next()) {
         (Some((.., verb)), None) => verb(control, rest),
         _ => control.fail(&format!("invalid keyword: {word}")),

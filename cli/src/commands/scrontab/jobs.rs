@@ -49,7 +49,9 @@ fn job(crontab: &Crontab, entry: &Entry, here: &Here) -> Result<SubmitJob, u8> {
 
 fn parse(words: &[String]) -> Result<Parsed, String> {
     let parsed = options::parse(&SBATCH, words).map_err(|why| why.to_string())?;
-    if let Some(name) = SBATCH.refused(&parsed).or_else(|| REFUSED.iter().copied().find(|name| parsed.has(name))) {
+    if let Some(name) =
+        SBATCH.refused(&parsed).map(|(name, _)| name).or_else(|| REFUSED.iter().copied().find(|name| parsed.has(name)))
+    {
         return Err(format!("--{name}: not supported in a crontab"));
     }
     match parsed.operands.first() {

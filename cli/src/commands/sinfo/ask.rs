@@ -46,8 +46,8 @@ async fn listing(reach: &Reach, query: &mut ListQuery, options: Options<'_>) -> 
     let partitions: Vec<_> = reach.client.partitions().await?.into_iter().map(Arc::new).collect();
     let NodeList { nodes, now_ms, .. } = reach.client.nodes().await?;
     // Slurm's listing knows the name only from `--clusters`.
-    let is_named = options.parsed.has("clusters") || query.notation.is_some();
-    let cluster = Arc::from(if is_named { reach.cluster.as_str() } else { "N/A" });
+    let unnamed = if query.notation.is_some() { "" } else { "N/A" };
+    let cluster = Arc::from(if options.parsed.has("clusters") { reach.cluster.as_str() } else { unnamed });
     let nodes: Vec<_> = nodes.into_iter().map(|info| Arc::new(Node::new(info, &cluster))).collect();
     fit(&mut query.listing.format, &partitions, &nodes);
     let lines = group::lines(&partitions, &nodes, query);

@@ -77,7 +77,7 @@ fn print(list: PriorityList, query: &PriorityQuery, options: Options<'_>, report
         true => vec![Priority::Weights(weights)],
         false => list.priorities.into_iter().filter(|job| query.takes(job)).map(Priority::Job).collect(),
     };
-    if lines.is_empty() && !query.jobs.is_empty() {
+    if lines.is_empty() && !query.jobs.is_empty() && !list.jobs_wait {
         return u8::from(!to_stdout("Unable to find jobs matching user/id(s) specified\n"));
     }
     listing.sort(&mut lines);

@@ -202,7 +202,7 @@ fn states(text: Option<&str>) -> Result<Vec<StateFilter>, QueryError> {
     };
     let invalid = |word: &str| {
         QueryError::Value(format!(
-            "Invalid job state specified: {word}\nValid job states include: {}",
+            "Invalid job state specified: {word}\nValid job states include: {}\n",
             SQUEUE_STATES.to_lowercase()
         ))
     };

@@ -10,7 +10,7 @@ use crate::connect::Client;
 
 const SIGKILL: u32 = 9;
 const SIGTERM: u32 = 15;
-/// How long srun waits until the cluster knows that a step has ended: longer than a failover.
+/// How long srun waits until the cluster knows that a step has ended. Most failovers are shorter.
 const KNOWN_WITHIN_MS: u32 = 5_000;
 
 /// How the tasks are ended.

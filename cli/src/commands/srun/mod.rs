@@ -8,11 +8,13 @@
 //!
 //! The tasks belong to the nodes: a lost connection is made again and resumed, and a change of leader is not noticed.
 
+mod background;
 mod broadcast;
 mod collectives;
 mod console;
 mod ending;
 mod het;
+mod inherited;
 mod interrupt;
 mod launch;
 pub(super) mod links;

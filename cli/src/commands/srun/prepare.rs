@@ -9,6 +9,7 @@ use super::launch::{self, Launch};
 use super::sizing::{self, TaskRule};
 use super::streams::{Streams, StreamsError};
 use super::terminal;
+use super::{background, inherited};
 use crate::connect::{Here, Propagate, Reach, Reporter, Site, Variables, captured, os_error};
 use crate::request::{Draft, Granted, Source, directory, from_environment};
 
@@ -63,13 +64,7 @@ pub(super) fn draft(parsed: &Parsed, variables: &Variables, inside: &Inside) -> 
         let text = format!("plane={size}");
         variables.set("SLURM_DISTRIBUTION", text);
     }
-    // A script that sets one of the older variables means it to replace what its job has.
-    if ["SLURM_CPUS_PER_TASK", "SRUN_CPUS_PER_TASK"].into_iter().any(|name| variables.get(name).is_some())
-        && let Some(list) = variables.get("SLURM_TRES_PER_TASK")
-    {
-        let others = list.split(',').filter(|item| !item.starts_with("cpu")).collect::<Vec<_>>().join(",");
-        variables.set("SLURM_TRES_PER_TASK", others);
-    }
+    inherited::reconcile(parsed, &mut variables)?;
     crate::request::forget_binding(&mut variables);
     from_environment(&mut draft, &SRUN, &variables)?;
     draft.apply_all(&parsed.options, Source::CommandLine)?;
@@ -141,17 +136,24 @@ impl StepDraft {
         }
         sizing::apply(&mut spec, draft, is_inside);
         let launch = Launch::plan(draft, site, &mut spec)?;
+        background::check(draft, &spec, is_inside)?;
+        check_containment(&spec, site)?;
         check_pty(&mut spec);
         let mut sizes = Sizes::of(draft, inside)?;
         spec.ntasks = sizes.tasks;
         spec.min_nodes = sizes.min_nodes;
         spec.max_nodes = sizes.max_nodes;
-        let streams = Streams::of(draft, &spec).map_err(|error| match error {
+        let streams =
+            if draft.client.is_async { Ok(Streams::elsewhere(draft, &spec)) } else { Streams::of(draft, &spec) };
+        let streams = streams.map_err(|error| match error {
             StreamsError::Input(error) => {
                 OptionError::Refused(format!("Could not open stdin file: {}", os_error(&error)))
             }
         })?;
         streams.tell(&mut spec);
+        if draft.client.is_async {
+            background::share_files(&mut spec)?;
+        }
         Ok(Self {
             further: Vec::new(),
             environment: launch.name(&spec, environment(draft, here, &spec, inside, site)),
@@ -278,7 +280,7 @@ fn fill(spec: &mut StepSpec, draft: &Draft, command: &[String], here: &Here, sit
     spec.srun_host.clone_from(&here.host);
     spec.srun_pid = here.pid;
     here.line.clone_into(&mut spec.submit_line);
-    spec.attached = true;
+    spec.attached = !draft.client.is_async;
     if !draft.client.kill_on_bad_exit_given {
         spec.kill_on_bad_exit = site.config.kill_on_bad_exit;
     }
@@ -336,6 +338,15 @@ impl Sizes {
     }
 }
 
+/// Slurm's rule, although the nodes need no cgroups for it.
+fn check_containment(spec: &StepSpec, site: &Site) -> Result<(), OptionError> {
+    let waits = spec.exec.task_options.as_ref().is_some_and(|options| options.wait_for_children);
+    match waits && site.config.proctrack_type != "proctrack/cgroup" {
+        true => Err(OptionError::Fatal("--wait-for-children only compatible with proctrack/cgroup plugin".into())),
+        false => Ok(()),
+    }
+}
+
 /// A terminal is passed through only where there is one.
 fn check_pty(spec: &mut StepSpec) {
     if !spec.pty {
@@ -376,6 +387,7 @@ fn environment(draft: &Draft, here: &Here, spec: &StepSpec, inside: &Inside, sit
     if spec.label {
         out.set("SLURM_LABELIO", "1");
     }
+    out.set("SLURMD_DEBUG", if spec.narrated { "3" } else { "2" });
     out.set("SRUN_DEBUG", (3 + draft.client.verbose).to_string());
     out
 }

@@ -1,6 +1,6 @@
 //! Makes the step, in a job that is there, and runs it.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use futures::future::try_join_all;
 use muster_channel::CallError;
@@ -9,8 +9,8 @@ use muster_proto::wire::{JobNow, MakeStep, StepMade, WaitJob, reply, request, wa
 
 use super::console::Console;
 use super::ending::{EndSignal, ask_for_end};
-use super::multi_prog;
 use super::prepare::{Inside, StepDraft};
+use super::{background, multi_prog};
 use crate::connect::{Client, Reach, Refusal, Reporter, Site, failed, send_ahead, unexpected};
 use crate::request::{ClientSide, Granted, Signals};
 
@@ -25,6 +25,8 @@ const BUSY: [SlurmError; 6] = [
 ];
 const PAUSE_FIRST: Duration = Duration::from_millis(50);
 const PAUSE_MAX: Duration = Duration::from_secs(1);
+/// As in Slurm, a step waits for other steps so long without a message.
+const SILENT_WAIT: Duration = Duration::from_secs(60);
 /// `wait(2)`'s form of exit code 1.
 const FAILED: u32 = 1 << 8;
 
@@ -104,6 +106,7 @@ async fn run_of(
         }
     };
     match made {
+        Ok(made) if client.is_async => (background::announce(&made, client), 0),
         Ok(made) => {
             let launches: Vec<_> = step.parts().map(|part| part.launch.clone()).collect();
             let parts: Vec<_> = launches.iter().zip([&made].into_iter().chain(&made.components)).collect();
@@ -168,11 +171,11 @@ async fn make(client: &Client, step: &mut StepDraft, of: JobRef, reporter: Repor
         wanted.components.push(request_for(client, part, JobRef { sluid: *sluid, ..of }).await?);
     }
     let mut pause = PAUSE_FIRST;
-    let mut told = false;
+    let (mut told, mut has_waited, since) = (false, false, Instant::now());
     loop {
         match client.call(request::Body::MakeStep(wanted.clone())).await {
             Ok(reply::Body::StepMade(made)) => {
-                if told {
+                if has_waited {
                     reporter.info(&format!("Step created for StepId={}.{}", made.job_id, made.step_id));
                 }
                 return Ok(made);
@@ -185,7 +188,10 @@ async fn make(client: &Client, step: &mut StepDraft, of: JobRef, reporter: Repor
                 if !is_early && (step.spec.immediate || !BUSY.contains(&refusal.error)) {
                     return Err(refusal);
                 }
-                if !told && !is_early {
+                has_waited |= !is_early;
+                let is_usual = [errno::ESLURM_NODES_BUSY, errno::ESLURM_PORTS_BUSY].contains(&refusal.error);
+                let is_silent = is_early || (is_usual && reporter.verbosity <= 0 && since.elapsed() < SILENT_WAIT);
+                if !told && !is_silent {
                     let (job, why) = (of.job_id, &refusal.text);
                     if refusal.error == errno::ESLURM_DISABLED {
                         refusal.before.iter().for_each(|line| reporter.info(line));

@@ -75,6 +75,21 @@ impl Streams {
         })
     }
 
+    /// The same for `--async`: the nodes open all files.
+    pub(super) fn elsewhere(draft: &Draft, spec: &StepSpec) -> Self {
+        let exec = &draft.job.exec;
+        let given = |text: &String| (!text.is_empty() && text != "all").then(|| Output::Elsewhere(text.clone()));
+        Self {
+            input: Input::Elsewhere,
+            input_text: if exec.std_in.is_empty() { "none".to_owned() } else { exec.std_in.clone() },
+            output: given(&exec.std_out).unwrap_or_else(|| Output::Elsewhere("slurm-%J.out".to_owned())),
+            error: given(&exec.std_err),
+            append: exec.append,
+            user: user_name(),
+            name: spec.name.clone(),
+        }
+    }
+
     /// Writes the stream into the request for the nodes.
     pub(super) fn tell(&self, spec: &mut StepSpec) {
         let told = |output: &Output| match output {
@@ -147,7 +162,7 @@ fn output(text: &str) -> Output {
     }
 }
 
-fn create(path: &str, append: bool) -> io::Result<File> {
+pub(super) fn create(path: &str, append: bool) -> io::Result<File> {
     let file =
         muster_channel::open_with_directories(raw::name(path).as_ref(), File::options().append(true).create(true))?;
     if !append && file.metadata()?.is_file() {

@@ -4,7 +4,7 @@ use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::accounting_effect::Kind;
 use muster_proto::durable::{
     AccountRow, AccountingEffect, AdminLevel, AssociationRow, ChangeAccounting, Limit, LimitKind, NameChanges, QosRow,
-    UserRow,
+    ResourceRow, UserRow,
 };
 use muster_proto::wire::{AccountingList, AccountingPlan, AssociationInfo};
 
@@ -24,6 +24,14 @@ User - 'carol':DefaultAccount='optics':Coordinator='optics'
 
 pub(crate) fn accounting() -> AccountingList {
     AccountingList {
+        resources: vec![ResourceRow {
+            name: "matlab".into(),
+            server: "flex".into(),
+            id: 1,
+            count: 10,
+            allowed: Some(50),
+            ..ResourceRow::default()
+        }],
         uses: Vec::new(),
         accounts: vec![
             account("lattice", "lattice gauge theory", &["bob"]),

@@ -104,7 +104,7 @@ pub(crate) fn priorities() -> PriorityList {
         PriorityInfo { priority: 51_560, ..bob },
         set,
     ];
-    PriorityList { priorities, weights: Some(weights) }
+    PriorityList { jobs_wait: false, priorities, weights: Some(weights) }
 }
 
 fn job(job_id: u32) -> PriorityInfo {

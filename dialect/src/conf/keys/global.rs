@@ -131,7 +131,7 @@ pub(in crate::conf) const GLOBAL: &[Key] = &[
     acted("MetricsType", Plugin("metrics", &["openmetrics"]), ""),
     acted("MinJobAge", Number(U32), "300"),
     acted("MpiDefault", Text, "none"),
-    inert("MpiParams", Options(words::MPI), ""),
+    acted_words("MpiParams", Options(words::MPI), "", &["ports"]),
     inert_guard("NamespaceType", Plugin("namespace", &["none", "linux", "tmpfs"]), ""),
     inert("NodeFeaturesPlugins", Plugins("node_features", &["helpers", "knl_cray", "knl_generic"]), ""),
     acted("OverTimeLimit", Number(U16), "0"),

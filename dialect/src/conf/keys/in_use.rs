@@ -45,6 +45,7 @@ pub(super) const SLURMCTLD: &[&str] = &[
     "cloud_dns",
     "cloud_reg_addrs",
     "enable_configless",
+    "enable_expedited_requeue",
     "idle_on_node_suspend",
     "muster_admin_hosts",
     "muster_diskless_nodes",

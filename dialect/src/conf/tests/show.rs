@@ -1,6 +1,6 @@
 //! `scontrol show config` against what Slurm printed for the same files.
 //!
-//! `golden.conf` is a small cluster with accounting, as 26.05.5 showed it, without the TRES `gres/gpumem` and `gres/gpuutil`.
+//! `golden.conf` is a small cluster with accounting, as 26.05.5 showed it.
 //! `rich.conf` sets as many keys as one configuration can. Its capture is of 22.05.8, so only its values count.
 
 use super::*;

@@ -15,6 +15,7 @@ mod sreport;
 mod sshare;
 mod sstat;
 mod strigger;
+mod swait;
 
 pub use sacct::SACCT;
 pub use sacctmgr::SACCTMGR;
@@ -31,11 +32,12 @@ pub use sreport::SREPORT;
 pub use sshare::SSHARE;
 pub use sstat::SSTAT;
 pub use strigger::STRIGGER;
+pub use swait::SWAIT;
 
 use super::Table;
 
 /// Every table but those of sbatch, salloc and srun, which `muster_fields` has.
 pub const OTHERS: &[Table] = &[
     SACCT, SACCTMGR, SATTACH, SBCAST, SCANCEL, SCONTROL, SCRONTAB, SDIAG, SINFO, SPRIO, SQUEUE, SREPORT, SSHARE, SSTAT,
-    STRIGGER,
+    STRIGGER, SWAIT,
 ];

@@ -15,7 +15,9 @@ pub const SACCT: Table = Table {
         Opt::short('B', "batch-script", No).about("", "print the script of the job"),
         Opt::short('b', "brief", No).about("", "id, state and exit code"),
         Opt::short('M', "clusters", Required).about("names", "jobs of these clusters"),
-        Opt::short('c', "completion", No).about("", "from the job completion log").refused(),
+        Opt::short('c', "completion", No)
+            .about("", "from the job completion log")
+            .refused("the history is the only record of jobs"),
         Opt::short('C', "constraints", Required).about("list", "only jobs with these constraints"),
         Opt::long("delimiter", Required).about("text", "what stands between fields"),
         Opt::short('D', "duplicates", No).about("", "each run of a job that was requeued"),
@@ -23,8 +25,10 @@ pub const SACCT: Table = Table {
         Opt::long("env-vars", No).about("", "print the environment of the job"),
         Opt::long("expand-patterns", No).about("", "show file names with their patterns filled in"),
         Opt::long("federation", No).about("", "show the whole federation").met("there are no federations"),
-        Opt::short('f', "file", Required).about("file", "file of the completion log").refused(),
-        Opt::short('F', "flags", Required).about("list", "only jobs with these flags").refused(),
+        Opt::short('f', "file", Required)
+            .about("file", "file of the completion log")
+            .refused("the history is the only record of jobs"),
+        Opt::short('F', "flags", Required).about("list", "only jobs with these flags"),
         Opt::short('o', "format", Required).about("fields", "what to show"),
         Opt::short('g', "gid", Required).alias_of("group"),
         Opt::short('g', "group", Required).about("groups", "only jobs of these groups"),
@@ -62,7 +66,9 @@ pub const SACCT: Table = Table {
         Opt::short('W', "wckeys", Required).about("keys", "only jobs with these keys"),
         Opt::long("whole-hetjob", Optional).about("yes|no", "all components of heterogeneous jobs"),
         Opt::long("yaml", Optional).about("version", "print YAML"),
-        Opt::long("autocomplete", Required).about("word", "completions for a shell").refused(),
+        Opt::long("autocomplete", Required)
+            .about("word", "completions for a shell")
+            .refused("`muster manuals` writes completions for shells"),
         Opt::long("cluster", Required).alias_of("clusters"),
         Opt::long("fields", Required).alias_of("format"),
         Opt::long("helpreason", No).about("", "list the reasons there are"),

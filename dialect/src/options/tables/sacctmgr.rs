@@ -7,7 +7,9 @@ pub const SACCTMGR: Table = Table {
     command: "sacctmgr",
     options: &[
         Opt::short('s', "associations", No).about("", "list associations too"),
-        Opt::long("autocomplete", Required).about("text", "complete a word, for shells").refused(),
+        Opt::long("autocomplete", Required)
+            .about("text", "complete a word, for shells")
+            .refused("`muster manuals` writes completions for shells"),
         Opt::short('h', "help", No).about("", "show this text"),
         Opt::short('i', "immediate", No).about("", "make changes without asking"),
         Opt::long("json", Optional).about("version", "print JSON"),

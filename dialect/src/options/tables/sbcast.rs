@@ -10,7 +10,9 @@ pub const SBCAST: Table = Table {
         Opt::long("exclude", Required).about("NONE|paths", "libraries under these directories are not copied"),
         Opt::short('f', "force", No).about("", "replace a file that exists"),
         Opt::short('j', "jobid", Required).about("id[.step]", "job whose nodes get the file"),
-        Opt::short('Z', "no-allocation", No).about("", "send without a job; for administrators only").refused(),
+        Opt::short('Z', "no-allocation", No)
+            .about("", "send without a job; for administrators only")
+            .refused("nothing runs without a job"),
         Opt::short('w', "nodelist", Required).about("nodes", "nodes that get the file"),
         Opt::short('p', "preserve", No).about("", "keep times and mode of the file"),
         Opt::long("send-libs", Optional).about("yes|no", "copy the libraries of the program too"),

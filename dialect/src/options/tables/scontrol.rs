@@ -10,7 +10,9 @@ pub const SCONTROL: Table = Table {
         Opt::short('M', "clusters", Required).about("names", "send the request to these clusters"),
         Opt::short('d', "details", No).about("", "show more of each job"),
         Opt::long("federation", No).about("", "show the whole federation").met("there are no federations"),
-        Opt::short('F', "future", No).about("", "show nodes in state FUTURE too").refused(),
+        Opt::short('F', "future", No)
+            .about("", "show nodes in state FUTURE too")
+            .refused("all nodes are in slurm.conf"),
         Opt::short('h', "help", No).about("", "show this text"),
         Opt::long("hide", No).about("", "leave out what is hidden from you"),
         Opt::long("json", Optional).about("version", "print JSON"),
@@ -18,11 +20,13 @@ pub const SCONTROL: Table = Table {
         Opt::short('o', "oneliner", No).about("", "one line for each record"),
         Opt::short('Q', "quiet", No).about("", "say less"),
         Opt::long("sibling", No).about("", "show the siblings of federated jobs").met("there are no federations"),
-        Opt::short('u', "uid", Required).about("user", "submit as this user; for root only").refused(),
+        Opt::short('u', "uid", Required).about("user", "act as this user; for root only"),
         Opt::short('v', "verbose", No).about("", "say more; may be given again"),
         Opt::short('V', "version", No).about("", "print the version"),
         Opt::long("yaml", Optional).about("version", "print YAML"),
-        Opt::long("autocomplete", Required).about("word", "completions for a shell").refused(),
+        Opt::long("autocomplete", Required)
+            .about("word", "completions for a shell")
+            .refused("`muster manuals` writes completions for shells"),
         Opt::long("usage", No).about("", "show the options in brief"),
     ],
 };

@@ -18,6 +18,8 @@ pub const SDIAG: Table = Table {
         Opt::long("usage", No).about("", "show the options in brief"),
         Opt::short('V', "version", No).about("", "print the version"),
         Opt::long("yaml", Optional).about("version", "print YAML"),
-        Opt::long("autocomplete", Required).about("word", "completions for a shell").refused(),
+        Opt::long("autocomplete", Required)
+            .about("word", "completions for a shell")
+            .refused("`muster manuals` writes completions for shells"),
     ],
 };

@@ -11,7 +11,9 @@ pub const SINFO: Table = Table {
         Opt::short('d', "dead", No).about("", "only nodes that do not respond"),
         Opt::short('e', "exact", No).about("", "do not put nodes together whose sizes differ"),
         Opt::long("federation", No).about("", "show the whole federation").met("there are no federations"),
-        Opt::short('F', "future", No).about("", "show nodes in state FUTURE too").refused(),
+        Opt::short('F', "future", No)
+            .about("", "show nodes in state FUTURE too")
+            .refused("all nodes are in slurm.conf"),
         Opt::short('o', "format", Required).about("format", "what to show, by letters"),
         Opt::short('O', "Format", Required).about("fields", "what to show, by names"),
         Opt::long("help", No).about("", "show this text"),
@@ -35,7 +37,9 @@ pub const SINFO: Table = Table {
         Opt::short('v', "verbose", No).about("", "say more; may be given again"),
         Opt::short('V', "version", No).about("", "print the version"),
         Opt::long("yaml", Optional).about("version", "print YAML"),
-        Opt::long("autocomplete", Required).about("word", "completions for a shell").refused(),
+        Opt::long("autocomplete", Required)
+            .about("word", "completions for a shell")
+            .refused("`muster manuals` writes completions for shells"),
         Opt::long("helpFormat", No).about("", "list the fields there are"),
         Opt::long("helpformat", No).about("", "list the fields there are"),
         Opt::long("helpstate", No).about("", "list the states there are"),

@@ -46,7 +46,9 @@ pub const SQUEUE: Table = Table {
         Opt::short('V', "version", No).about("", "print the version"),
         Opt::long("yaml", Optional).about("version", "print YAML"),
         Opt::long("accounts", Required).alias_of("account"),
-        Opt::long("autocomplete", Required).about("word", "completions for a shell").refused(),
+        Opt::long("autocomplete", Required)
+            .about("word", "completions for a shell")
+            .refused("`muster manuals` writes completions for shells"),
         Opt::long("helpFormat", No).about("", "list the fields there are"),
         Opt::long("helpformat", No).about("", "list the fields there are"),
         Opt::long("helpstate", No).about("", "list the states there are"),

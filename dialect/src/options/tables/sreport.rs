@@ -19,9 +19,11 @@ pub const SREPORT: Table = Table {
         Opt::short('T', "tres", Required).about("names", "usage of these resources, or ALL"),
         Opt::short('v', "verbose", No).about("", "say more; may be given again"),
         Opt::short('V', "version", No).about("", "print the version"),
-        Opt::long("autocomplete", Required).about("word", "completions for a shell").refused(),
+        Opt::long("autocomplete", Required)
+            .about("word", "completions for a shell")
+            .refused("`muster manuals` writes completions for shells"),
         Opt::long("immediate", No).about("", "change without asking").met("reports change nothing"),
-        Opt::long("sort", No).about("", "order of the lines").refused(),
+        Opt::long("sort", No).about("", "order of the lines").refused("Slurm does not document it"),
         Opt::long("usage", No).about("", "show the options in brief"),
     ],
 };

@@ -23,7 +23,9 @@ pub const SSHARE: Table = Table {
         Opt::short('v', "verbose", No).about("", "say more; may be given again"),
         Opt::short('V', "version", No).about("", "print the version"),
         Opt::long("yaml", Optional).about("version", "print YAML"),
-        Opt::long("autocomplete", Required).about("word", "completions for a shell").refused(),
+        Opt::long("autocomplete", Required)
+            .about("word", "completions for a shell")
+            .refused("`muster manuals` writes completions for shells"),
         Opt::short('e', "helpformat", No).about("", "list the fields there are"),
     ],
 };

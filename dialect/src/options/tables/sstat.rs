@@ -20,6 +20,8 @@ pub const SSTAT: Table = Table {
         Opt::long("usage", No).about("", "show the options in brief"),
         Opt::short('v', "verbose", No).about("", "say more"),
         Opt::short('V', "version", No).about("", "show the version"),
-        Opt::long("autocomplete", Required).about("word", "completions for a shell").refused(),
+        Opt::long("autocomplete", Required)
+            .about("word", "completions for a shell")
+            .refused("`muster manuals` writes completions for shells"),
     ],
 };

@@ -10,9 +10,11 @@ pub const STRIGGER: Table = Table {
             .about("", "another controller than the first becomes leader"),
         Opt::short('B', "backup_slurmctld_failure", No).about("", "another controller than the first fails"),
         Opt::short('c', "backup_slurmctld_resumed_operation", No).about("", "such a controller answers again"),
-        Opt::long("burst_buffer", No).about("", "a burst buffer fails").refused(),
+        Opt::long("burst_buffer", No).about("", "a burst buffer fails").refused("there are no burst buffers"),
         Opt::long("clear", No).about("", "remove triggers"),
-        Opt::short('M', "clusters", Required).about("names", "send the request to these clusters").refused(),
+        Opt::short('M', "clusters", Required)
+            .about("names", "send the request to these clusters")
+            .refused("there are no federations"),
         Opt::short('d', "down", No).about("", "a node goes DOWN"),
         Opt::short('D', "drained", No).about("", "a node becomes drained"),
         Opt::long("draining", No).about("", "a node with jobs begins to drain"),
@@ -26,13 +28,21 @@ pub const STRIGGER: Table = Table {
         Opt::short('n', "node", Optional).about("hosts", "events of these nodes, or of all"),
         Opt::short('N', "noheader", No).about("", "no titles"),
         Opt::short('o', "offset", Required).about("seconds", "run so long after the event; negative: before it"),
-        Opt::short('h', "primary_database_failure", No).about("", "the database fails").refused(),
-        Opt::short('H', "primary_database_resumed_operation", No).about("", "the database answers again").refused(),
-        Opt::short('g', "primary_slurmdbd_failure", No).about("", "slurmdbd fails").refused(),
-        Opt::short('G', "primary_slurmdbd_resumed_operation", No).about("", "slurmdbd answers again").refused(),
+        Opt::short('h', "primary_database_failure", No)
+            .about("", "the database fails")
+            .refused("there is no separate database"),
+        Opt::short('H', "primary_database_resumed_operation", No)
+            .about("", "the database answers again")
+            .refused("there is no separate database"),
+        Opt::short('g', "primary_slurmdbd_failure", No)
+            .about("", "slurmdbd fails")
+            .refused("there is no separate database"),
+        Opt::short('G', "primary_slurmdbd_resumed_operation", No)
+            .about("", "slurmdbd answers again")
+            .refused("there is no separate database"),
         Opt::short('e', "primary_slurmctld_acct_buffer_full", No)
             .about("", "the buffer for slurmdbd is full")
-            .refused(),
+            .refused("there is no separate database"),
         Opt::short('a', "primary_slurmctld_failure", No).about("", "the first controller fails"),
         Opt::short('b', "primary_slurmctld_resumed_control", No).about("", "the first controller becomes leader"),
         Opt::short('A', "primary_slurmctld_resumed_operation", No).about("", "the first controller answers again"),
@@ -49,6 +59,6 @@ pub const STRIGGER: Table = Table {
         Opt::long("cluster", Required).alias_of("clusters"),
         Opt::long("help", No).about("", "show this help"),
         Opt::long("usage", No).about("", "show a short help"),
-        Opt::long("front_end", No).about("", "events of front end nodes").refused(),
+        Opt::long("front_end", No).about("", "events of front end nodes").refused("Slurm 26.05 has removed it"),
     ],
 };

@@ -56,6 +56,11 @@ fn add(said: Description, change: &Change) -> Description {
         }
         Change::DeleteWckeys(it) => verb("delete-wckey").list("users", &it.users).list("wckeys", &it.wckeys),
         Change::ModifyJobs(it) => verb("modify-job").field("count", it.jobs.len()),
+        Change::ChangeResources(it) => verb(&format!("{}-resource", it.how().as_str_name().to_lowercase()))
+            .list("names", &it.licenses)
+            .optional("count", it.count)
+            .optional("allowed", it.allowed)
+            .optional("last_consumed", it.last_consumed),
     }
 }
 

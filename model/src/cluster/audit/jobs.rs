@@ -69,6 +69,7 @@ pub(super) fn cancel(command: &CancelJobs) -> Description {
         .field("wckey", &command.wckey)
         .field("nodes", &command.nodes)
         .list("states", &command.states)
+        .flag("admin_comment", command.admin_comment.is_some())
 }
 
 pub(super) fn update(command: &UpdateJob) -> Description {

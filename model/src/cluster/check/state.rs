@@ -160,7 +160,8 @@ impl Cluster {
 
     fn check_licenses(&self, found: &mut Vec<Violation>) {
         let Some(settings) = self.settings() else { return };
-        for (name, used) in self.jobs.licenses_used() {
+        // The count of a server's license may be lowered at any time.
+        for (name, used) in self.jobs.licenses_used().iter().filter(|(name, _)| !name.contains('@')) {
             // A new configuration may have fewer licenses than are in use. Then no more are allocated.
             let total = settings.licenses.get(name).copied().unwrap_or(0);
             if *used > total && self.meta.config_version == 1 {

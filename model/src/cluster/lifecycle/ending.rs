@@ -220,7 +220,7 @@ fn mark_ended(row: &mut JobRow, ending: Ending, now: u64) {
     }
     if ending.hold {
         row.set_hold(HoldKind::Admin);
-        (row.priority, row.priority_fixed) = (0, false);
+        (row.priority, row.priority_fixed, row.expediting) = (0, false, false);
     }
 }
 
@@ -259,12 +259,16 @@ pub(super) fn make_pending_again(row: &mut JobRow, spec: &mut JobSpec, delay_ms:
     row.requeue_pending = false;
     row.restarts += 1;
     row.submit_ms = row.end_ms;
+    // A requeue on request is not expedited: users could ask for it themselves.
+    let is_forced =
+        |it: &Attempt| matches!(it.cause(), EndCause::NodeFail | EndCause::Preempted | EndCause::LaunchFailed);
+    row.expediting = spec.expedite && row.hold() == HoldKind::None && row.attempts.last().is_some_and(is_forced);
     let begin_ms = match row.attempts.last_mut() {
         Some(attempt) if attempt.begin_is_updated => {
             attempt.begin_is_updated = false;
             spec.timing.begin_ms.max(row.end_ms)
         }
-        Some(attempt) if has_lost_a_node(attempt) => row.end_ms,
+        Some(attempt) if row.expediting || has_lost_a_node(attempt) => row.end_ms,
         _ => row.end_ms.saturating_add(delay_ms),
     };
     let at_once = begin_ms == row.end_ms;

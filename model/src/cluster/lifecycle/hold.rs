@@ -60,7 +60,7 @@ pub(crate) fn count_from(row: &mut JobRow, number: u32) {
 pub(crate) fn hold_as(row: &mut JobRow, kind: HoldKind) {
     row.set_hold(kind);
     row.claim = None;
-    (row.priority, row.priority_fixed) = (0, false);
+    (row.priority, row.priority_fixed, row.expediting) = (0, false, false);
     if row.state != JobState::Pending.code() {
         return;
     }

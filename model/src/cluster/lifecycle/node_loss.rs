@@ -42,6 +42,12 @@ impl Cluster {
             let allocated = attempt.allocation.iter().flat_map(|allocation| &allocation.nodes);
             return self.shrink_to(&job, &allocated.map(|share| share.node).filter(|node| *node != index).collect());
         }
+        if let Some(name) = self.nodes.get(index).filter(|_| self.has_resources_level()).map(|it| it.name().to_owned())
+        {
+            self.edit_job(sluid, |row| {
+                row.attempts.last_mut().into_iter().for_each(|it| it.failed_node.clone_from(&name))
+            });
+        }
         let requeue = job.may_requeue();
         self.end_work(sluid, Ending { requeue, ..Ending::of(EndCause::NodeFail) });
     }

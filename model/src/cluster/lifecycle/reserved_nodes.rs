@@ -4,14 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use muster_dialect::errno::{self, SlurmError};
-use muster_proto::durable::{ReservationFlag as Flag, ReservationRow, ReservedNode};
+use muster_proto::durable::{NodeAllocation, ReservationFlag as Flag, ReservationRow, ReservedNode};
 
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::is_ending;
 use crate::cluster::tables::node::Node;
 use crate::placement::features::Features;
 use crate::policy::reservation::{Reservation, has_flag, repetition, window};
-use crate::resources::BitSet;
+use crate::resources::{BitSet, GresKind, devices_in};
 
 /// How far ahead repetitions are compared, ms.
 const AHEAD_MS: u64 = 8 * 24 * HOUR_MS;
@@ -48,6 +48,13 @@ impl Cluster {
                 return Err(errno::ESLURM_NODES_BUSY);
             }
         }
+        for wanted in &row.devices {
+            let kind = GresKind { name: wanted.name.clone(), kind: wanted.r#type.clone() };
+            let node = self.nodes.get(wanted.node);
+            if node.is_some_and(|node| self.devices_left(row, &rivals, node, &kind) < wanted.count) {
+                return Err(errno::ESLURM_NODES_BUSY);
+            }
+        }
         Ok(())
     }
 
@@ -65,26 +72,47 @@ impl Cluster {
     }
 
     /// Cores of a node that neither another reservation has at that time, nor a job that runs into it.
-    fn cores_left(&self, row: &ReservationRow, rivals: &[Arc<Reservation>], node: &Node) -> Result<u32, SlurmError> {
+    pub(crate) fn cores_left(
+        &self,
+        row: &ReservationRow,
+        rivals: &[Arc<Reservation>],
+        node: &Node,
+    ) -> Result<u32, SlurmError> {
         let reserved = rivals.iter().filter_map(|other| other.cores_on(node.index()));
         let total = node.total_for_jobs().cores;
         let left = total.saturating_sub(reserved.fold(0, u32::saturating_add));
         if left == 0 {
             return Err(errno::ESLURM_RESERVATION_OVERLAP);
         }
-        if has_flag(row, Flag::IgnoreJobs) {
-            return Ok(left);
-        }
+        let taken = self.in_the_way(row, node).map(|allocation| BitSet::from_bytes(&allocation.cores).len()).sum();
+        Ok(left.saturating_sub(taken))
+    }
+
+    /// The same for its devices of one kind.
+    pub(crate) fn devices_left(
+        &self,
+        row: &ReservationRow,
+        rivals: &[Arc<Reservation>],
+        node: &Node,
+        kind: &GresKind,
+    ) -> u32 {
+        let total = node.total_for_jobs().gres.get(kind).map_or(0, |pool| pool.count);
+        let reserved = rivals.iter().filter_map(|other| other.count_on(node.index(), kind));
+        let taken = self.in_the_way(row, node).map(|allocation| devices_in(allocation, kind));
+        reserved.chain(taken).fold(u32::try_from(total).unwrap_or(u32::MAX), u32::saturating_sub)
+    }
+
+    /// What the jobs have on a node that would run into the reservation.
+    fn in_the_way<'a>(&'a self, row: &'a ReservationRow, node: &'a Node) -> impl Iterator<Item = &'a NodeAllocation> {
         let start_ms = window(row, self.now_ms()).start.max(self.now_ms());
-        let stays = |sluid: &u64| {
-            let Some(job) = self.jobs.get(*sluid) else { return false };
+        let stays = move |sluid: u64| {
+            let Some(job) = self.jobs.get(sluid) else { return false };
             let ends = job.live_attempt().is_some_and(is_ending);
             let is_own = job.own_reservation() == Some(&row.name);
             !ends && !is_own && job.expected_end_ms().is_none_or(|end_ms| end_ms > start_ms)
         };
-        let taken = node.allocations.iter().filter(|(sluid, _)| stays(sluid));
-        let taken = taken.map(|(_, allocation)| BitSet::from_bytes(&allocation.cores).len()).sum();
-        Ok(left.saturating_sub(taken))
+        let counts = !has_flag(row, Flag::IgnoreJobs);
+        node.allocations.iter().filter(move |(sluid, _)| counts && stays(**sluid)).map(|(_, allocation)| allocation)
     }
 
     /// Whether two reservations want the same time, with their repetitions. MAINT and OVERLAP allow it.
@@ -109,7 +137,7 @@ impl Cluster {
             let node = self.nodes.get(part.node).filter(|node| node.is_usable());
             part.cores != 0 || node.is_some_and(|node| !has_flag(row, Flag::Replace) || node.allocations.is_empty())
         };
-        if fixed || row.deleted || row.nodes.iter().all(serves) {
+        if fixed || row.deleted || !row.devices.is_empty() || row.nodes.iter().all(serves) {
             return None;
         }
         let (_, free) = self.candidates(row).ok()?;

@@ -1,9 +1,9 @@
-//! Stores accounts, users, associations and QOS. In memory they are shared with the scheduler.
+//! Stores accounts, users, associations, QOS and licenses of servers. In memory they are shared with the scheduler.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use muster_proto::durable::{AccountRow, AdminLevel, AssociationRow, QosRow, UsageRow, UserRow};
+use muster_proto::durable::{AccountRow, AdminLevel, AssociationRow, QosRow, ResourceRow, UsageRow, UserRow};
 use prost::Message;
 
 use crate::accounting::{Accounting, Group, NORMAL_QOS, ROOT, Usage};
@@ -25,6 +25,10 @@ impl Cluster {
         touch(Table::Users, &before.users, &after.users, &mut self.changed);
         touch(Table::Associations, &before.associations, &after.associations, &mut self.changed);
         touch(Table::Qos, &before.qos, &after.qos, &mut self.changed);
+        touch(Table::Resources, &before.resources, &after.resources, &mut self.changed);
+        if before.server_licenses() != after.server_licenses() {
+            self.forget_inventory();
+        }
     }
 
     /// Creates what every site has: the account and the user `root`, and the QOS `normal`.
@@ -43,7 +47,8 @@ impl Cluster {
             admin_level: AdminLevel::Administrator.into(),
             ..UserRow::default()
         });
-        let (name, description) = (NORMAL_QOS.to_owned(), "normal qos default".to_owned());
+        let description = if self.has_resources_level() { "Normal QOS default" } else { "normal qos default" };
+        let (name, description) = (NORMAL_QOS.to_owned(), description.to_owned());
         first.put_qos(QosRow { qos: 1, name, description, ..QosRow::default() });
         for (association, user) in [(1, ""), (2, ROOT)] {
             let (account, user, shares) = (ROOT.to_owned(), user.to_owned(), 1);
@@ -59,6 +64,7 @@ impl Cluster {
             Table::Accounts => Some(self.accounting.accounts.get(&name()?)?.encode_to_vec()),
             Table::Users => Some(self.accounting.users.get(&name()?)?.encode_to_vec()),
             Table::Qos => Some(self.accounting.qos.get(&name()?)?.row.encode_to_vec()),
+            Table::Resources => Some(self.accounting.resources.get(&name()?)?.encode_to_vec()),
             _ => Some(self.accounting.associations.get(&u32::parse(key)?)?.row.encode_to_vec()),
         }
     }
@@ -69,6 +75,7 @@ impl Cluster {
             Table::Accounts => AccountRow::decode(value).map(|row| accounting.put_account(row)),
             Table::Users => UserRow::decode(value).map(|row| accounting.put_user(row)),
             Table::Qos => QosRow::decode(value).map(|row| accounting.put_qos(row)),
+            Table::Resources => ResourceRow::decode(value).map(|row| accounting.put_resource(row)),
             _ => AssociationRow::decode(value).map(|row| accounting.put_association(row)),
         };
         loaded.map_err(|error| error.to_string())
@@ -83,7 +90,9 @@ impl Cluster {
         let associations =
             associations.map(move |(key, it)| row(Table::Associations, key.bytes(), it.row.encode_to_vec()));
         let qos = it.qos.iter().map(move |(key, it)| row(Table::Qos, key.bytes(), it.row.encode_to_vec()));
-        accounts.chain(users).chain(associations).chain(qos)
+        let resources =
+            it.resources.iter().map(move |(key, it)| row(Table::Resources, key.bytes(), it.encode_to_vec()));
+        accounts.chain(users).chain(associations).chain(qos).chain(resources)
     }
 }
 

@@ -2,7 +2,7 @@
 
 use thiserror::Error;
 
-use crate::cluster::level::FIRST_LEVEL;
+use crate::cluster::level::{FIRST_LEVEL, RESOURCES_LEVEL};
 
 /// The tables of the replicated state. Their numbers are durable: each key in a snapshot begins with one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -78,11 +78,13 @@ pub enum Table {
     Crontabs = 43,
     /// Key: id: `JoinTokenRow`.
     JoinTokens = 62,
+    /// Key: `name@server`: `ResourceRow`.
+    Resources = 70,
 }
 
 impl Table {
     /// Every table, in the order of a snapshot.
-    pub const ALL: [Table; 35] = [
+    pub const ALL: [Table; 36] = [
         Table::Meta,
         Table::Config,
         Table::Replicas,
@@ -118,6 +120,7 @@ impl Table {
         Table::Triggers,
         Table::Crontabs,
         Table::JoinTokens,
+        Table::Resources,
     ];
 
     /// The table with this number.
@@ -164,6 +167,7 @@ impl Table {
             | Table::Triggers
             | Table::Crontabs
             | Table::JoinTokens => FIRST_LEVEL,
+            Table::Resources => RESOURCES_LEVEL,
         }
     }
 

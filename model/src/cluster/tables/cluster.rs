@@ -200,13 +200,17 @@ impl Cluster {
             let (index, name, weight) = (node.index(), node.name().to_owned(), node.weight());
             (InventoryNode { index, name, node_type: 0, weight }, node.total_for_jobs(), node.active_features())
         });
-        Inventory::new(config, nodes, self.partitions.iter().map(|partition| (**partition).clone()))
+        let mut inventory =
+            Inventory::new(config, nodes, self.partitions.iter().map(|partition| (**partition).clone()));
+        inventory.licenses.extend(self.accounting.server_licenses());
+        inventory
     }
 
-    /// Configured licenses that are not in use. A new configuration may have fewer than are in use.
+    /// Licenses that are not in use. A new configuration may have fewer than are in use.
     pub fn licenses_free(&self) -> FreeLicenses {
-        let mut free = FreeLicenses(self.settings().map(|settings| settings.licenses.clone()).unwrap_or_default());
+        let mut free = FreeLicenses(self.borrow_inventory().licenses.clone());
         free.take(self.jobs.licenses_used());
+        free.take(&self.accounting.license_deficits(self.jobs.licenses_used()));
         free
     }
 

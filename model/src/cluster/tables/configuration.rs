@@ -3,7 +3,7 @@
 use muster_dialect::conf::{AccountingEnforce, FenceConf};
 use std::collections::BTreeMap;
 
-use crate::cluster::level::{CHOICES_LEVEL, DIALECT_LEVEL};
+use crate::cluster::level::{CHOICES_LEVEL, DIALECT_LEVEL, RESOURCES_LEVEL};
 use crate::cluster::tables::cluster::Cluster;
 use crate::config::NodeLine;
 
@@ -40,6 +40,11 @@ impl Cluster {
     /// See [`CHOICES_LEVEL`].
     pub fn has_choices_level(&self) -> bool {
         self.meta.feature_level >= CHOICES_LEVEL
+    }
+
+    /// See [`RESOURCES_LEVEL`].
+    pub fn has_resources_level(&self) -> bool {
+        self.meta.feature_level >= RESOURCES_LEVEL
     }
 
     /// Whether a job runs in this partition, or may start there.

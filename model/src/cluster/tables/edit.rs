@@ -190,9 +190,9 @@ impl Cluster {
         let of_site = |row: &NodeRow| (row.removed, row.weight, row.features.clone(), row.active_features.clone());
         let before = of_site(&node.row);
         let conditions = triggers::conditions(node);
-        let devices = node.found_gres().to_vec();
+        let (devices, counts) = (node.found_gres().to_vec(), node.row.gres_counts.clone());
         change(&mut node.row);
-        let total = (devices != node.found_gres()).then(|| node.line.total.clone());
+        let total = (devices != node.found_gres() || counts != node.row.gres_counts).then(|| node.line.total.clone());
         if total.is_some() {
             node.take_devices();
         }

@@ -24,6 +24,9 @@ use crate::policy::priority::{ClassPriority, OwnPriority, Priorities};
 use crate::policy::tres::{allocated, requested};
 use crate::resources::{Tres, UNLIMITED};
 
+/// The highest priority that Slurm's programs take for a number.
+const EXPEDITED_PRIORITY: u32 = u32::MAX - 2;
+
 /// A direct `srun` creates its step when the job runs, and gives up after ten minutes without an answer. If it has
 /// created none after this time, ms, it is gone.
 pub const STEPLESS_RUN_MS: u64 = 11 * 60 * 1_000;
@@ -239,8 +242,8 @@ impl Job {
     pub fn own_priority(&self, priorities: &Priorities) -> OwnPriority {
         let always = priorities.inventory.priority.as_ref().is_some_and(|rules| rules.accrues_always);
         OwnPriority {
-            stored: self.row.priority,
-            is_fixed: self.row.priority_fixed,
+            stored: if self.row.expediting { EXPEDITED_PRIORITY } else { self.row.priority },
+            is_fixed: self.row.priority_fixed || self.row.expediting,
             nice: self.spec().policy.nice,
             has_claim: self.row.claim.is_some(),
             site: self.spec().policy.site_factor,
@@ -261,6 +264,9 @@ impl Job {
     }
 
     fn stored_priority(&self) -> u32 {
+        if self.row.expediting {
+            return EXPEDITED_PRIORITY;
+        }
         let nice = if self.row.priority_fixed { 0 } else { self.spec().policy.nice };
         u32::try_from((i64::from(self.row.priority) - i64::from(nice)).max(1)).unwrap_or(u32::MAX)
     }

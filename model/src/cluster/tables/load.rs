@@ -72,7 +72,9 @@ impl Cluster {
                 let progress = &self.step_at(StepKey::parse(key)?)?.progress;
                 (*progress != StepProgress::default()).then(|| progress.encode_to_vec())
             }
-            Table::Accounts | Table::Users | Table::Associations | Table::Qos => self.encode_accounting(table, key),
+            Table::Accounts | Table::Users | Table::Associations | Table::Qos | Table::Resources => {
+                self.encode_accounting(table, key)
+            }
             Table::Usages => self.encode_usage(key),
             Table::UsagePeriods => Some(self.periods.0.get(key)?.row().encode_to_vec()),
             Table::BlobBytes
@@ -134,7 +136,7 @@ impl Cluster {
                 let progress = decode::<StepProgress>(value)?;
                 self.past_steps.load(StepKey::parse(key).ok_or("key")?, None, Some(progress));
             }
-            Table::Accounts | Table::Users | Table::Associations | Table::Qos => {
+            Table::Accounts | Table::Users | Table::Associations | Table::Qos | Table::Resources => {
                 self.load_accounting(row.table, value)?;
             }
             Table::Usages => self.load_usage(key, value)?,

@@ -62,13 +62,14 @@ impl Node {
     }
 
     /// What it has reported about its devices.
-    pub(super) fn found_gres(&self) -> &[GresFound] {
+    pub(crate) fn found_gres(&self) -> &[GresFound] {
         self.row.hardware.as_ref().map_or(&[], |hardware| &hardware.gres)
     }
 
     /// Computes its resources again, after a change of its line or of its devices.
     pub(super) fn take_devices(&mut self) {
-        self.line.take_devices(self.row.hardware.as_ref().map_or(&[], |hardware| &hardware.gres));
+        let found = self.row.hardware.as_ref().map_or(&[][..], |hardware| &hardware.gres);
+        self.line.take_devices(found, &self.row.gres_counts);
         self.recount();
     }
 

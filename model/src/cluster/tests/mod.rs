@@ -40,6 +40,7 @@ mod records;
 mod refusals;
 mod requests;
 mod resize;
+mod resources_level;
 mod step_rows;
 mod steps;
 mod submit;

@@ -3,7 +3,7 @@
 use muster_dialect::errno::SlurmError;
 use muster_proto::durable::{
     AdvanceReservations, DeleteReservation, JobSpec, NameListChange, NextOccurrence, PutReservation, RaiseFeatureLevel,
-    ReservationFlag as Flag, UpdatePartition, command::Body, name_list_change::How,
+    ReservationFlag as Flag, UpdatePartition, WantedDevices, command::Body, name_list_change::How,
 };
 
 use crate::cluster::testing::{ALICE, BOB, CONF, Scene, batch, changed};
@@ -476,4 +476,70 @@ fn with_user_delete_its_users_may_delete_it_when_no_job_needs_it() {
     assert!(!deletes(&mut scene, ALICE, "alice"));
     scene.cancel(ALICE, 1);
     assert!(!deletes(&mut scene, BOB, "bob") && deletes(&mut scene, ALICE, "alice"));
+}
+
+fn of_gpus(name: &str, count: u32, per_node: bool) -> PutReservation {
+    let devices = Some(WantedDevices { name: "gpu".into(), r#type: String::new(), count, per_node });
+    PutReservation { nodes: None, devices, ..on(name, "") }
+}
+
+#[test]
+fn reserved_gpus_come_with_their_cores_and_from_nodes_that_have_them() {
+    let mut scene = up();
+    let busy = Err("Requested nodes are busy".to_owned());
+    assert_eq!(scene.put(of_gpus("all", 5, false)), busy);
+    scene.reserve(PutReservation { node_counts: vec![2], ..of_gpus("each", 1, true) });
+    assert_eq!(scene.parts("each"), [(1, 2), (2, 2)]);
+    assert_eq!(scene.put(of_gpus("pair", 2, true)), busy);
+    scene.reserve(PutReservation { nodes: Some("n2".into()), core_counts: vec![1], ..of_gpus("last", 1, false) });
+    assert_eq!(scene.parts("last"), [(2, 1)]);
+    assert_eq!(scene.put(PutReservation { nodes: Some("n2".into()), ..of_gpus("more", 1, false) }), busy);
+    assert!(scene.put(PutReservation { nodes: Some("n3".into()), ..update("last") }).is_err());
+}
+
+#[test]
+fn a_reserved_gpu_is_kept_for_the_jobs_of_its_reservation() {
+    let mut scene = up();
+    scene.reserve(PutReservation { nodes: Some("n1".into()), ..of_gpus("r1", 1, false) });
+    let with_gpus = |user, count: u32, reservation| {
+        changed(job(user, "n1", 5, reservation), |it| it.request.tres_per_node = format!("gres:gpu:{count}"))
+    };
+    let (too_many, other) = (scene.submit(with_gpus(BOB, 2, "")), scene.submit(with_gpus(BOB, 1, "")));
+    // Apply checks what the scheduler would plan without the reservation.
+    let mut without = up();
+    without.submit(with_gpus(BOB, 2, ""));
+    let plan = Standing::of(&without.cluster).plan(&Limits::default());
+    assert_eq!(plan.placements[0].sluid, too_many);
+    let outcome = scene.lead(Body::CommitPlan(plan));
+    assert!(format!("{outcome:?}").contains("reserv"), "{outcome:?}");
+    scene.cancel(BOB, scene.job(too_many).row.job_id);
+    let (second, own) = (scene.submit(with_gpus(BOB, 1, "")), scene.submit(with_gpus(ALICE, 1, "r1")));
+    scene.schedule();
+    assert_eq!([other, second, own].map(|it| scene.place_of(it) == "n1"), [true, false, true]);
+}
+
+#[test]
+fn a_reservation_lets_in_the_jobs_of_its_qos_and_partitions() {
+    let mut scene = Scene::up_with(&format!("{CONF}AccountingStorageType=accounting_storage/slurmdbd\n"));
+    scene.raise_level();
+    let list =
+        |name: &str, excluded| Some(NameListChange { names: vec![name.into()], excluded, ..NameListChange::default() });
+    let open = |name| PutReservation { users: None, ..on(name, "n1") };
+    assert_eq!(
+        scene.put(PutReservation { qos: list("none", false), ..open("r1") }),
+        Err("Invalid qos specification".into())
+    );
+    assert!(scene.put(PutReservation { allowed_partitions: list("none", false), ..open("r1") }).is_err());
+    let for_short = PutReservation { allowed_partitions: list("short", false), ..open("") };
+    assert_eq!(scene.put(flagged(for_short, &[Flag::UserDelete])), Ok("resv_1".into()));
+    let in_partitions = |names: &str| changed(job(BOB, "", 5, "resv_1"), |it| it.policy.partitions = names.into());
+    let denied = "Access denied to requested reservation";
+    assert_eq!(["debug", "short,debug"].map(|names| scene.refusal(in_partitions(names))), [denied, denied]);
+    let delete = Body::DeleteReservation(DeleteReservation { name: "resv_1".into(), groups: Vec::new() });
+    assert!(matches!(scene.client(BOB, delete), Outcome::Rejected(_)), "it is made for no user");
+    let sluid = scene.submit(in_partitions("short"));
+    scene.schedule();
+    assert_eq!(scene.place_of(sluid), "n1");
+    scene.reserve(PutReservation { qos: list("Normal", true), ..update("resv_1") });
+    assert_eq!(scene.refusal(in_partitions("short")), denied);
 }

@@ -103,7 +103,22 @@ fn add_batch(env: &mut Environment, launch: &Launch, job: &JobSpec, facts: &Atte
     }
     set_all(env, job_variables::job(job, facts).terms());
     set_all(env, layout.variables());
+    drop_outdated(env, &job.request);
     set_all(env, requested(&job.request, facts).variables());
+}
+
+/// The request may have changed since sbatch wrote its variables, and srun refuses some that contradict each other.
+fn drop_outdated(env: &mut Environment, request: &Request) {
+    let per_gpu = (request.mem_per_gres_mib == 0).then_some("SLURM_MEM_PER_GPU");
+    ["SLURM_MEM_PER_NODE", "SLURM_MEM_PER_CPU"].into_iter().chain(per_gpu).for_each(|name| _ = env.remove(name));
+    if let Some(list) = env.get_mut("SLURM_TRES_PER_TASK").filter(|_| request.cpus_per_task_set) {
+        let cpus = format!("cpu={}", request.cpus_per_task);
+        *list = list
+            .split(',')
+            .map(|item| if item.starts_with("cpu=") { &cpus } else { item })
+            .collect::<Vec<_>>()
+            .join(",");
+    }
 }
 
 /// The variables for the options of sbatch. Without a memory option, the memory is the default of the site.
@@ -152,6 +167,8 @@ fn add_step(env: &mut Environment, order: &LaunchStep, task_ids: &[u32]) {
     let preserved: Vec<_> = of_job.filter_map(|name| env.remove_entry(name)).collect();
     set_all(env, step.variables());
     set_all(env, layout.variables());
+    env.remove("SLURM_STEP_RESV_PORTS");
+    add(env, "SLURM_STEP_RESV_PORTS", &spec.ports_text());
     add(env, "SLURM_SRUN_COMM_HOST", &spec.srun_host);
     env.extend(preserved);
 }

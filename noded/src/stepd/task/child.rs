@@ -14,6 +14,7 @@ use nix::sys::signal::{SaFlags, SigAction, SigHandler, SigSet, SigmaskHow, Signa
 use nix::sys::stat::{Mode, umask};
 use nix::unistd::{ForkResult, Pid, chdir, fork, setpgid, setsid};
 
+use super::children;
 use super::enclosure::Enclosure;
 use super::exec::execute;
 use super::labels::Labels;
@@ -24,7 +25,7 @@ use crate::containment::unprotect_task;
 use crate::host::shortage;
 use crate::step_protocol::messages::EXIT_CODE_1;
 use crate::stepd::plan::environment::Environment;
-use crate::stepd::plan::{Plan, TaskPlan, environment};
+use crate::stepd::plan::{Plan, TaskEnd, TaskPlan, environment};
 use crate::stepd::stdio::files::{Descriptor, TaskStreams};
 
 /// Slurm's status of a job whose files could not be opened: as if ended by signal 53.
@@ -148,7 +149,11 @@ fn become_task(context: &TaskContext<'_>, task: &TaskPlan, streams: &TaskStreams
         // In a step, Slurm prints this twice: once by the supervisor and once by the task.
         (0..if plan.is_batch { 1 } else { 2 }).for_each(|_| notice::print(&line));
     }
-    run(context, task, &argv)
+    if plan.task_end == TaskEnd::WithProgram {
+        return run(context, task, &argv);
+    }
+    let waited = children::run_and_wait(plan.task_end, || run(context, task, &argv));
+    waited.unwrap_or_else(|errno| fail(&format!("cannot wait for the children of the task: {}", errno.desc())))
 }
 
 /// Opens the files of the task, and chooses its program. The error is a wait status and a text.

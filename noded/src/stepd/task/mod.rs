@@ -1,6 +1,7 @@
 //! A task's process from fork to exec, and its messages to the supervisor and to the user.
 
 pub(crate) mod child;
+mod children;
 pub(crate) mod enclosure;
 pub(crate) mod error_file;
 pub(crate) mod exec;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use muster_dialect::options::{Opt, Support, Table, tables};
+use muster_dialect::options::{Opt, Table, tables};
 use muster_fields::request::{SALLOC, SBATCH, SRUN};
 
 use super::super::command_line::Subcommand;
@@ -32,6 +32,7 @@ const SUMMARIES: &[(&str, &str)] = &[
     ("sshare", "show the fair shares of accounts and users"),
     ("sstat", "show what running steps use"),
     ("strigger", "set, show and clear triggers"),
+    ("swait", "wait until the steps of a job have ended"),
 ];
 
 /// One of Slurm's commands, or `muster`.
@@ -87,11 +88,11 @@ impl Command {
 
     /// The options that work, without their other spellings.
     pub(super) fn options(&self) -> impl Iterator<Item = &'static Opt> {
-        self.options.iter().filter(|opt| opt.means == opt.long && opt.support != Support::Refused)
+        self.options.iter().filter(|opt| opt.means == opt.long && opt.refusal().is_none())
     }
 
     pub(super) fn refused(&self) -> impl Iterator<Item = &'static Opt> {
-        self.options.iter().filter(|opt| opt.support == Support::Refused)
+        self.options.iter().filter(|opt| opt.refusal().is_some())
     }
 
     /// The first words of the verbs.

@@ -5,4 +5,5 @@ pub(super) mod cluster;
 pub(super) mod coordinator;
 pub(super) mod job;
 pub(super) mod qos;
+pub(super) mod resource;
 pub(super) mod user;

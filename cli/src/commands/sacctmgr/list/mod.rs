@@ -9,6 +9,7 @@ mod other;
 mod qos;
 mod records;
 mod reservation;
+mod resource;
 mod transaction;
 mod user;
 
@@ -27,18 +28,19 @@ pub(super) use other::require_level;
 type List = fn(&Session, &[Word]) -> Result<(), Stop>;
 
 /// Entities with the least letters of their names.
-const LISTS: [(&str, usize, List); 17] = [
+const LISTS: [(&str, usize, List); 18] = [
     ("accounts", 2, account::list),
     ("associations", 2, association::list),
     ("clusters", 2, cluster::list),
     ("configuration", 2, configuration::list),
     ("events", 1, event::list),
     ("federations", 1, |_, _| Err(not_built("federations"))),
+    ("instances", 1, |_, _| Err(not_built("instances"))),
     ("problems", 1, other::problems),
     ("qos", 1, qos::list),
     ("runawayjobs", 2, other::runaway_jobs),
     ("reservations", 4, reservation::list),
-    ("resources", 4, |_, _| Err(not_built("resources"))),
+    ("resources", 4, resource::list),
     ("stats", 1, super::stats::list),
     ("transactions", 1, transaction::list),
     ("txn", 2, transaction::list),

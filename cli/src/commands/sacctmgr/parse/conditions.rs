@@ -40,9 +40,12 @@ pub(in super::super) enum Key {
     End,
     Federations,
     Versions,
+    Servers,
+    ServerTypes,
     Format,
     // Words without a value.
     WithAssociations,
+    WithClusters,
     WithCoordinators,
     WithDeleted,
     WithSubAccounts,
@@ -60,11 +63,12 @@ pub(in super::super) enum Key {
 /// A condition that an entity has: its name, and the least letters of it.
 pub(in super::super) type Known = (Key, &'static str, usize);
 
-const FLAGS: [Known; 13] = [
+const FLAGS: [Known; 14] = [
     (Key::AllClusters, "all_clusters", 5),
     (Key::AllTime, "all_time", 5),
     (Key::WithAssociations, "withassociations", 5),
     (Key::WithCoordinators, "withcoordinators", 5),
+    (Key::WithClusters, "withclusters", 6),
     (Key::WithDeleted, "withdeleted", 5),
     (Key::WithFederation, "withfed", 5),
     (Key::WithRawQos, "withrawqoslevel", 5),

@@ -6,6 +6,7 @@ pub(super) mod conditions;
 pub(super) mod coordinator;
 pub(super) mod limits;
 pub(super) mod qos;
+pub(super) mod resource;
 pub(super) mod settings;
 pub(super) mod statement;
 pub(super) mod user;

@@ -5,7 +5,7 @@ use muster_fields::text::show_reservation;
 use muster_proto::wire::{LicenseInfo, ListLicenses, reply, request};
 
 use super::super::{Control, ask};
-use crate::connect::block_on;
+use crate::connect::{block_on, local};
 
 pub(super) fn run(control: &Control, id: Option<&str>) -> u8 {
     let reach = match control.reach() {
@@ -45,7 +45,10 @@ pub(super) fn licenses(control: &Control, id: Option<&str>) -> u8 {
 }
 
 fn show_license(license: &LicenseInfo, one_line: bool) -> String {
-    let LicenseInfo { name, total, used, reserved } = license;
-    let (free, gap) = (total.saturating_sub(*used), if one_line { " " } else { "\n    " });
-    format!("LicenseName={name}{gap}Total={total} Used={used} Free={free} Reserved={reserved} Remote=no\n")
+    let LicenseInfo { name, total, used, reserved, remote, deficit } = license;
+    let (free, gap) = (license.free(), if one_line { " " } else { "\n    " });
+    let remote = remote.as_ref().map_or("no".to_owned(), |row| {
+        format!("yes{gap}LastConsumed={} LastDeficit={deficit} LastUpdate={}", row.last_consumed, local(row.updated_ms))
+    });
+    format!("LicenseName={name}{gap}Total={total} Used={used} Free={free} Reserved={reserved} Remote={remote}\n")
 }

@@ -24,6 +24,9 @@ pub(super) fn run(control: &Control, pairs: &[Pair]) -> u8 {
             Set::Done => {}
             Set::EndTime(ms) => end_ms = Some(ms),
             Set::Invalid if is_time_limit(pair) => return control.fail(INVALID_LIMIT),
+            Set::Invalid if abbreviation::matches("SiteF[actor]", &pair.key) && pair.value.parse::<i64>().is_ok() => {
+                return control.fail("scontrol: error: SiteFactor value out of range (+/- 2147483645). Value ignored");
+            }
             Set::Invalid => return control.fail(&format!("Invalid input: {}\nRequest aborted", pair.word)),
             Set::Unknown => return unsupported(control, pair),
         }
@@ -62,6 +65,12 @@ async fn send(control: &Control, reach: &Reach, mut update: UpdateJob, end_ms: O
     if let Some(end_ms) = end_ms {
         let limit_s = limit_until(&first_job(reach, &target).await?, end_ms).map_err(|error| error.to_string())?;
         update.set(JobField::TimeLimit, |spec| spec.timing.time_limit_s = Some(limit_s));
+    }
+    if update.fields().any(|field| field == JobField::ArrayThrottle)
+        && first_job(reach, &target).await?.row.array_job_id == 0
+    {
+        control.fail("scontrol: error: Update of ArrayTaskThrottle is only allowed on ArrayJobId");
+        return Err(errno::ESLURM_NOT_SUPPORTED.to_string());
     }
     let may_shrink = update.fields().any(|field| matches!(field, JobField::MinNodes | JobField::RequiredNodes));
     change(reach, request::Body::UpdateJob(update)).await.map_err(|refusal| refusal.text)?;

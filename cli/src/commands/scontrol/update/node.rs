@@ -49,7 +49,7 @@ pub(super) fn run(control: &Control, pairs: &[Pair]) -> u8 {
             },
             "features" | "availablefeatures" => update.features = value(),
             "activefeatures" => update.active_features = value(),
-            "gres" => return control.fail("slurm_update error: Invalid generic resource (gres) specification"),
+            "gres" => update.gres = value(),
             "comment" => update.comment = value(),
             "extra" => update.extra = value(),
             "instanceid" => update.instance_id = value(),

@@ -104,6 +104,7 @@ impl<'a> Draft<'a> {
             Some(Change::DeleteCoordinators(change)) => self.change_coordinators(change, false),
             Some(Change::DeleteWckeys(change)) => self.delete_wckeys(change),
             Some(Change::ModifyJobs(change)) => self.modify_jobs(change),
+            Some(Change::ChangeResources(change)) => self.change_resources(change),
         }
     }
 

@@ -11,6 +11,7 @@ mod draft;
 mod heirs;
 mod jobs;
 mod qos;
+mod resources;
 mod settings;
 mod transactions;
 mod users;

@@ -4,15 +4,18 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use muster_dialect::sluid::sluid;
-use muster_proto::durable::{AdminLevel, Series, Transaction, record_row::About};
+use muster_proto::durable::{AdminLevel, ResourceRow, Series, Transaction, record_row::About};
 
 use super::columns::{Columns, RowDescription};
 use super::draft::Draft;
 use super::jobs::column;
+use super::resources;
 use crate::accounting::Group;
 
 /// The part of a change that a transaction keeps, bytes.
 const INFO_BYTES_MAX: usize = 512;
+
+type Resources = BTreeMap<String, Arc<ResourceRow>>;
 
 /// The records of one command.
 struct Transactions {
@@ -34,6 +37,7 @@ impl Draft<'_> {
         all.compare(&before.accounts, &after.accounts, RowDescription::of_account);
         all.compare(&before.users, &after.users, RowDescription::of_user);
         all.compare(&before.associations, &after.associations, RowDescription::of_association);
+        all.compare_resources(&before.resources, &after.resources);
         for row in self.resets.iter().filter_map(|group| self.describe(*group)) {
             all.add_modified(&row, "raw_usage=0".to_owned());
         }
@@ -77,6 +81,23 @@ impl Transactions {
         for row in before.iter().filter(|(key, _)| !after.contains_key(key)).map(|(_, row)| describe(row)) {
             self.add(of_row("Remove", &row, row.condition.clone(), String::new()));
             self.records.push((Series::Deletions, row.deletion));
+        }
+    }
+
+    fn compare_resources(&mut self, before: &Resources, after: &Resources) {
+        for target in before.keys().filter(|key| !after.contains_key(*key)).chain(after.keys()) {
+            let (verb, info) = match [before, after].map(|rows| rows.get(target).map(|row| resources::columns(row))) {
+                [old, new] if old == new => continue,
+                [None, Some(new)] => ("Add", new),
+                [Some(_), Some(new)] => ("Modify", new),
+                [_, None] => ("Remove", String::new()),
+            };
+            self.add(Transaction {
+                action: format!("{verb} Resource"),
+                target: target.clone(),
+                info,
+                ..Transaction::default()
+            });
         }
     }
 

@@ -10,8 +10,9 @@ use muster_proto::durable::{
     Answer, CancelJobs, EndAllocation, EndCause, JobKind, JobTarget, Origin, PendingSignal, SignalStep, command::Body,
 };
 
+use crate::cluster::bounds;
 use crate::cluster::budget::Budget;
-use crate::cluster::command_result::{CommandResult, Refusal, done};
+use crate::cluster::command_result::{CommandResult, Refusal, done, require_admin};
 use crate::cluster::commands::job::selection::Selection;
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::lifecycle::target::SomeOf;
@@ -23,6 +24,10 @@ pub const TARGETS_MAX: usize = 1_000;
 
 impl Cluster {
     pub(crate) fn cancel_jobs(&mut self, origin: &Origin, command: &CancelJobs) -> CommandResult {
+        if command.admin_comment.is_some() {
+            require_admin(origin)?;
+            bounds::check(bounds::CANCELLATION, command)?;
+        }
         if command.targets.is_empty() {
             return self.cancel_matching(origin, command, 0);
         }
@@ -115,6 +120,9 @@ impl Cluster {
         self.check_control(origin, &job)?;
         if job.state().is_finished() {
             return Err(errno::ESLURM_ALREADY_DONE.into());
+        }
+        if let Some(comment) = &command.admin_comment {
+            self.edit_job_and_spec(sluid, |_, spec| spec.admin_comment.clone_from(comment));
         }
         if let Some(step_id) = command.step_id {
             return self.signal_one_step(origin, &job, step_id, command.signal, command.signal == 0);

@@ -26,7 +26,9 @@ impl Cluster {
             }
             (None, Some(priority)) if held => self.release(sluid, priority, true),
             (None, Some(priority)) => {
-                self.edit_job(sluid, |row| (row.priority, row.priority_fixed) = (priority, true));
+                self.edit_job(sluid, |row| {
+                    (row.priority, row.priority_fixed, row.expediting) = (priority, true, false)
+                });
             }
             (Some(false) | None, _) => {}
         }

@@ -30,6 +30,7 @@ impl Cluster {
         self.follow_alternates(&mut spec);
         let partitions = self.choose_partitions(&mut spec)?;
         spec.alternatives = None;
+        self.check_expedite(&spec)?;
         self.take_license_list(&mut spec)?;
         self.take_qos_list(&mut spec, &partitions)?;
         self.complete_accounting(&mut spec, &partitions)?;

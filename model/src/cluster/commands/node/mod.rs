@@ -1,7 +1,8 @@
 //! Nodes: registration, liveness, health, and updates by operators.
 
+pub(crate) mod gres;
 pub(crate) mod health;
-pub(crate) mod liveness;
+mod liveness;
 mod power;
 pub(crate) mod proof;
 mod reboot;

@@ -1,12 +1,13 @@
 //! `UpdateNode`, `UpdatePartition`: changes by `scontrol update`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use muster_dialect::state::NodeUpdate;
 use muster_dialect::{errno, hostlist};
 use muster_proto::durable::power::{Request, State};
 use muster_proto::durable::{NodeBase, Origin, PartitionRow, ResumeAfter, UpdateNode, UpdatePartition};
 
+use super::gres::lowered_counts;
 use crate::cluster::command_result::{CommandResult, Refusal, done, require_admin};
 use crate::cluster::lifecycle::reboot::{forget_reboot, is_rebooting};
 use crate::cluster::tables::changes::Event;
@@ -38,6 +39,7 @@ impl Cluster {
         let host_names = one_for_each("NodeHostname", command.host_name.as_deref(), indexes.len())?;
         let ids = instances("InstanceId", command.instance_id.as_deref(), indexes.len())?;
         let types = instances("InstanceType", command.instance_type.as_deref(), indexes.len())?;
+        let gres_counts = self.gres_counts(&indexes, command)?;
         // As in Slurm, a node that cannot be changed does not keep the others from it.
         let (mut refusal, mut unchanged) = (None, Vec::new());
         for (at, index) in indexes.iter().copied().enumerate() {
@@ -53,6 +55,9 @@ impl Cluster {
                     row.instance_type = types.get(at).cloned().or(row.instance_type.take());
                 });
             }
+            if let Some(counts) = gres_counts.get(at) {
+                self.edit_node(index, |row| row.gres_counts.clone_from(counts));
+            }
             self.grant_wish(index, wish);
         }
         self.events.push(Event::ScheduleAgain);
@@ -62,6 +67,12 @@ impl Cluster {
             refusal.message = format!("not changed: {names} (changed: {changed} of {} nodes)", indexes.len());
         }
         Err(refusal)
+    }
+
+    /// For each node, or for none if the command has no `Gres`.
+    fn gres_counts(&self, indexes: &[u32], command: &UpdateNode) -> Result<Vec<BTreeMap<String, u64>>, Refusal> {
+        let Some(list) = &command.gres else { return Ok(Vec::new()) };
+        indexes.iter().filter_map(|index| self.nodes.get(*index)).map(|node| lowered_counts(node, list)).collect()
     }
 
     /// Active features are a part of the available ones. Unless an operator has set them, they are all of these.

@@ -8,9 +8,9 @@ use crate::config::Partition;
 use crate::policy::allocation::{NodeNow, Nodes};
 use crate::policy::cores::{Newcomer, Tenant};
 use crate::policy::reservation::Reservation;
-use crate::policy::reserved::{Stay, open_cores};
+use crate::policy::reserved::{Stay, open_cores, open_devices};
 use crate::policy::{Extent, Occupants, has_user_nodes};
-use crate::resources::BitSet;
+use crate::resources::{BitSet, GresKind, devices_in};
 
 /// See the module.
 pub(super) struct NodesFor<'a> {
@@ -38,7 +38,7 @@ impl Nodes for NodesFor<'_> {
         let node = self.cluster.nodes.get(node).filter(|node| node.is_usable())?;
         let open = self.newcomer.open_cores(node.allocations.iter().filter_map(|(sluid, it)| self.tenant(*sluid, it)));
         let (mut occupants, mut partition_cpus) = (Occupants::default(), 0);
-        let mut reserved: Vec<(&str, BitSet)> = Vec::new();
+        let mut reserved: Vec<(&str, BitSet, &NodeAllocation)> = Vec::new();
         for (sluid, share) in &node.allocations {
             let Some((job, attempt)) = self.cluster.placed(*sluid) else { continue };
             let Some(allocation) = &attempt.allocation else { continue };
@@ -48,7 +48,7 @@ impl Nodes for NodesFor<'_> {
                 partition_cpus += share.cpus;
             }
             if !allocation.reservation.is_empty() {
-                reserved.push((&allocation.reservation, BitSet::from_bytes(&share.cores)));
+                reserved.push((&allocation.reservation, BitSet::from_bytes(&share.cores), share));
             }
         }
         let (mut free, all) = (node.free_for_jobs(), self.cluster.reservations.in_force());
@@ -56,10 +56,15 @@ impl Nodes for NodesFor<'_> {
             free.to_mut().open(&open, &node.total_for_jobs());
         }
         let used = |of: &Reservation| {
-            let cores = reserved.iter().filter(|(name, _)| *name == of.row.name).flat_map(|(_, cores)| cores.iter());
+            let cores =
+                reserved.iter().filter(|(name, ..)| *name == of.row.name).flat_map(|(_, cores, _)| cores.iter());
             cores.filter(|core| !open.contains(*core)).collect::<BitSet>().len()
         };
         let open_cores = (!all.0.is_empty()).then(|| open_cores(all, node.index(), free.cores.len(), stay, used));
-        Some(NodeNow { free, occupants, partition_cpus, open_cores })
+        let used = |of: &Reservation, kind: &GresKind| {
+            reserved.iter().filter(|(name, ..)| *name == of.row.name).map(|(.., share)| devices_in(share, kind)).sum()
+        };
+        let open_devices = open_devices(all, node.index(), &free, stay, used);
+        Some(NodeNow { free, occupants, partition_cpus, open_cores, open_devices })
     }
 }

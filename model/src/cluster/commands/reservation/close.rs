@@ -38,7 +38,7 @@ impl Cluster {
         let none = reservation.row.accounts.is_empty().then(String::new);
         none.into_iter().chain(own.map(|it| it.row.account.clone())).any(|account| {
             let class = JobClass { user: origin.uid, groups: command.groups.clone(), account, ..JobClass::default() };
-            reservation.admits(&class, &self.accounting)
+            reservation.is_for(&class, &self.accounting)
         })
     }
 

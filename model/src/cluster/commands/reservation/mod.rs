@@ -2,6 +2,7 @@
 
 mod advance;
 mod close;
+mod devices;
 mod names;
 mod nodes;
 mod put;

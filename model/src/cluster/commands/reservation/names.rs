@@ -1,9 +1,12 @@
-//! Who may use a reservation: changes of its lists of users, groups and accounts.
+//! Who may use a reservation: changes of its lists of users, groups, accounts, QOS and partitions.
 
 use muster_dialect::errno;
-use muster_proto::durable::{NameListChange, PutReservation, ReservationRow, ReservationUser, name_list_change::How};
+use muster_proto::durable::{
+    AccessList, NameListChange, PutReservation, ReservationRow, ReservationUser, name_list_change::How,
+};
 
 use crate::cluster::command_result::Refusal;
+use crate::policy::reservation::names_owners;
 
 /// Users, groups and accounts of a reservation.
 pub(super) trait Names {
@@ -33,10 +36,12 @@ impl Names for ReservationRow {
             let names = change.names.clone();
             self.excludes_accounts = changed(&mut self.accounts, self.excludes_accounts, change, names)?;
         }
+        change_list(&mut self.qos, command.qos.as_ref(), str::to_lowercase)?;
+        change_list(&mut self.allowed_partitions, command.allowed_partitions.as_ref(), str::to_owned)?;
         if !self.users.is_empty() && !self.groups.is_empty() {
             return Err(errno::ESLURM_RESERVATION_USER_GROUP.into());
         }
-        let all_may = self.users.is_empty() && self.groups.is_empty() && self.accounts.is_empty();
+        let all_may = !names_owners(self) && self.qos.is_none() && self.allowed_partitions.is_none();
         if all_may { Err(errno::ESLURM_RESERVATION_EMPTY.into()) } else { Ok(()) }
     }
 
@@ -45,6 +50,19 @@ impl Names for ReservationRow {
         let first = users.chain(&self.accounts).chain(&self.groups).next();
         format!("{}_{}", first.map_or("resv", String::as_str), self.id)
     }
+}
+
+/// `spelt`: a name as it is stored.
+fn change_list(
+    list: &mut Option<AccessList>,
+    change: Option<&NameListChange>,
+    spelt: fn(&str) -> String,
+) -> Result<(), Refusal> {
+    let Some(change) = change else { return Ok(()) };
+    let AccessList { mut names, excludes } = list.take().unwrap_or_default();
+    let excludes = changed(&mut names, excludes, change, change.names.iter().map(|name| spelt(name)).collect())?;
+    *list = (!names.is_empty()).then_some(AccessList { names, excludes });
+    Ok(())
 }
 
 /// Changes a list, and returns whether it now has those that are excluded. Names cannot be allowed and excluded in one list.

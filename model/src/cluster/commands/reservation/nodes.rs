@@ -18,7 +18,7 @@ impl Cluster {
         command: &PutReservation,
         before: Option<&ReservationRow>,
     ) -> Result<(), Refusal> {
-        let counts = !command.node_counts.is_empty() || !command.core_counts.is_empty();
+        let counts = !command.node_counts.is_empty() || !command.core_counts.is_empty() || command.devices.is_some();
         row.features = command.features.clone().unwrap_or_else(|| row.features.clone());
         row.partition = command.partition.clone().unwrap_or_else(|| row.partition.clone());
         let partition = self.partitions.get(&row.partition);
@@ -32,10 +32,13 @@ impl Cluster {
                 let times = |it: &ReservationRow| (it.start_ms, it.end_ms, repetition(it));
                 if times(before) == times(row) { Ok(()) } else { Ok(self.check_free(row, &row.nodes)?) }
             }
-            Some(before) if !command.core_counts.is_empty() || before.nodes.iter().any(|node| node.cores != 0) => {
+            Some(before) if asks_for_parts(command) || has_parts(before) => {
                 Err(errno::ESLURM_CORE_RESERVATION_UPDATE.into())
             }
-            _ => self.choose_nodes(row, command, counts || command.nodes.is_some()),
+            _ => match &command.devices {
+                Some(wanted) => self.choose_devices(row, command, wanted),
+                None => self.choose_nodes(row, command, counts || command.nodes.is_some()),
+            },
         }
     }
 
@@ -73,7 +76,7 @@ impl Cluster {
         if row.nodes.is_empty() { Err(errno::ESLURM_INVALID_NODE_COUNT.into()) } else { Ok(()) }
     }
 
-    fn nodes_of(&self, hosts: &str) -> Result<BTreeSet<u32>, Refusal> {
+    pub(super) fn nodes_of(&self, hosts: &str) -> Result<BTreeSet<u32>, Refusal> {
         let inventory = self.inventory();
         let positions = inventory.positions_of(hosts).ok_or(errno::ESLURM_INVALID_NODE_NAME)?;
         Ok(positions.iter().map(|position| inventory.node(*position).index).collect())
@@ -108,12 +111,21 @@ impl Cluster {
     }
 
     /// All cores of a node are the whole node.
-    fn reserved_part(&self, index: u32, cores: u32) -> Result<ReservedNode, Refusal> {
+    pub(super) fn reserved_part(&self, index: u32, cores: u32) -> Result<ReservedNode, Refusal> {
         let total = self.nodes.get(index).map_or(0, |node| node.total_for_jobs().cores);
         match cores {
             cores if cores > total => Err(errno::ESLURM_INVALID_CORE_CNT.into()),
             cores => Ok(ReservedNode { node: index, cores: if cores == total { 0 } else { cores } }),
         }
+    }
+
+    /// Nodes that are not named come from one partition.
+    pub(super) fn give_partition(&self, row: &mut ReservationRow) -> Result<(), Refusal> {
+        if row.partition.is_empty() {
+            let default = self.partitions.default().ok_or(errno::ESLURM_DEFAULT_PARTITION_NOT_SET)?;
+            row.partition.clone_from(&default.name);
+        }
+        Ok(())
     }
 
     /// `NodeCnt`, `CoreCnt`, or all nodes of the partition. `first` are preferred.
@@ -123,13 +135,9 @@ impl Cluster {
         command: &PutReservation,
         first: &BTreeSet<u32>,
     ) -> Result<Vec<ReservedNode>, Refusal> {
-        if row.partition.is_empty() {
-            let default = self.partitions.default().ok_or(errno::ESLURM_DEFAULT_PARTITION_NOT_SET)?;
-            row.partition.clone_from(&default.name);
-        }
+        self.give_partition(row)?;
         let (all, free) = self.candidates(row)?;
-        let cores = command.core_counts.iter().fold(0, |sum: u32, count| sum.saturating_add(*count));
-        let count = command.node_counts.iter().fold(0, |sum: u32, count| sum.saturating_add(*count));
+        let (cores, count) = (sum(&command.core_counts), sum(&command.node_counts));
         let count = match (count, cores) {
             (0, 0) if !first.is_empty() => first.len(),
             (0, 0) => all,
@@ -155,6 +163,18 @@ impl Cluster {
         chosen.sort_unstable();
         chosen.into_iter().map(|node| self.reserved_part(node, each)).collect()
     }
+}
+
+pub(super) fn sum(counts: &[u32]) -> u32 {
+    counts.iter().copied().fold(0, u32::saturating_add)
+}
+
+fn asks_for_parts(command: &PutReservation) -> bool {
+    !command.core_counts.is_empty() || command.devices.is_some()
+}
+
+fn has_parts(row: &ReservationRow) -> bool {
+    !row.devices.is_empty() || row.nodes.iter().any(|node| node.cores != 0)
 }
 
 /// So many cores on as few nodes as possible, in their order.

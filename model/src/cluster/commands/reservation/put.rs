@@ -1,7 +1,9 @@
 //! `PutReservation`: `scontrol create reservation` and `scontrol update reservation`.
 
 use muster_dialect::errno;
-use muster_proto::durable::{Answer, Origin, PutReservation, ReservationFlag as Flag, ReservationRow};
+use muster_proto::durable::{
+    Answer, NameListChange, Origin, PutReservation, ReservationFlag as Flag, ReservationRow, name_list_change::How,
+};
 
 use crate::cluster::bounds;
 use crate::cluster::command_result::{CommandResult, Refusal, done, require_admin};
@@ -35,6 +37,8 @@ impl Cluster {
         if command.users.is_some() || command.accounts.is_some() {
             self.check_holders(&mut row)?;
         }
+        self.check_lists(command)?;
+        row.comment = command.comment.clone().unwrap_or(row.comment);
         self.set_licenses(&mut row, command)?;
         self.set_nodes(&mut row, command, before.as_ref())?;
         check_derived_flags(&row, command)?;
@@ -120,10 +124,22 @@ impl Cluster {
         if is_valid { Ok(()) } else { Err(errno::ESLURM_INVALID_ACCOUNT.into()) }
     }
 
+    /// The QOS and partitions that are added must exist. One that was deleted since can still be removed.
+    fn check_lists(&self, command: &PutReservation) -> Result<(), Refusal> {
+        let added = |change: &Option<NameListChange>| {
+            change.as_ref().filter(|it| it.how() != How::Remove).map(|it| it.names.clone()).unwrap_or_default()
+        };
+        if !added(&command.qos).iter().all(|name| self.accounting.qos.contains_key(&name.to_lowercase())) {
+            return Err(errno::ESLURM_INVALID_QOS.into());
+        }
+        let exist = added(&command.allowed_partitions).iter().all(|name| self.partitions.get(name).is_some());
+        if exist { Ok(()) } else { Err(errno::ESLURM_INVALID_PARTITION_NAME.into()) }
+    }
+
     /// Reservations at the same time cannot have more licenses together than there are.
     fn set_licenses(&self, row: &mut ReservationRow, command: &PutReservation) -> Result<(), Refusal> {
         let text = command.licenses.as_ref().unwrap_or(&row.licenses);
-        let mut total = FreeLicenses(self.settings().map(|settings| settings.licenses.clone()).unwrap_or_default());
+        let mut total = FreeLicenses(self.inventory().licenses.clone());
         self.rivals(row).iter().for_each(|other| total.take(&other.licenses));
         let asked = parse(text).filter(|asked| total.has(asked)).ok_or(errno::ESLURM_INVALID_LICENSES)?;
         let words = asked.iter().map(|(name, count)| format!("{name}:{count}"));
@@ -143,13 +159,13 @@ fn check_derived_flags(row: &ReservationRow, command: &PutReservation) -> Result
     if added && !removed { Ok(()) } else { Err(errno::ESLURM_NOT_SUPPORTED.into()) }
 }
 
-/// Named nodes and single cores are never replaced.
+/// Named nodes, single cores and devices are never replaced.
 fn check_replacement(row: &ReservationRow) -> Result<(), Refusal> {
     match () {
         () if !has_flag(row, Flag::Replace) && !has_flag(row, Flag::ReplaceDown) => Ok(()),
         () if has_flag(row, Flag::SpecNodes) => Err(errno::ESLURM_INVALID_NODE_NAME.into()),
         () if row.nodes.iter().any(|part| part.cores != 0) => Err(errno::ESLURM_INVALID_CPU_COUNT.into()),
-        () if has_flag(row, Flag::StaticAlloc) => Err(errno::ESLURM_NOT_SUPPORTED.into()),
+        () if has_flag(row, Flag::StaticAlloc) || !row.devices.is_empty() => Err(errno::ESLURM_NOT_SUPPORTED.into()),
         () => Ok(()),
     }
 }

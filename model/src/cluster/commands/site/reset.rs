@@ -15,9 +15,16 @@ impl Cluster {
     /// they are no configuration.
     pub fn runtime_changes(&self) -> Vec<String> {
         let mut nodes: BTreeMap<String, Vec<&str>> = BTreeMap::new();
-        for row in self.nodes.iter().map(|node| &node.row).filter(|row| !row.removed) {
+        for (row, line) in self.nodes.iter().map(|node| (&node.row, &node.line)).filter(|(row, _)| !row.removed) {
+            let gres = (!row.gres_counts.is_empty())
+                .then(|| Vec::from_iter(line.gres.iter().map(ToString::to_string)).join(","));
             let weight = row.weight.map(|weight| weight.to_string());
-            let keys = [("Weight", &weight), ("Features", &row.features), ("ActiveFeatures", &row.active_features)];
+            let keys = [
+                ("Weight", &weight),
+                ("Features", &row.features),
+                ("ActiveFeatures", &row.active_features),
+                ("Gres", &gres),
+            ];
             let pairs: String =
                 keys.iter().filter_map(|(key, value)| Some(format!(" {key}={}", value.as_ref()?))).collect();
             if !pairs.is_empty() {
@@ -43,11 +50,18 @@ impl Cluster {
 
     /// The files count again for what `scontrol update` has changed, also if they are the same as before.
     pub(super) fn on_reconfigure(&mut self) {
-        let is_changed =
-            |row: &NodeRow| row.weight.is_some() || row.features.is_some() || row.active_features.is_some();
+        let is_changed = |row: &NodeRow| {
+            row.weight.is_some()
+                || row.features.is_some()
+                || row.active_features.is_some()
+                || !row.gres_counts.is_empty()
+        };
         let nodes: Vec<u32> = self.nodes.iter().filter(|node| is_changed(&node.row)).map(|node| node.index()).collect();
         for index in nodes {
-            self.edit_node(index, |row| (row.weight, row.features, row.active_features) = (None, None, None));
+            self.edit_node(index, |row| {
+                (row.weight, row.features, row.active_features) = (None, None, None);
+                row.gres_counts.clear();
+            });
         }
         self.reset_logging();
         self.reset_power_exclusions();

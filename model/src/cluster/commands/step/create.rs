@@ -130,7 +130,12 @@ impl Cluster {
             let rooms: Vec<Room> = all.iter().filter(|it| chosen.contains(&it.allocation.node)).cloned().collect();
             nodes = lay_out(job, &mut spec, &rooms, true, select).unwrap_or(nodes);
         }
+        if self.has_resources_level() && nodes.len() < wanted.len() {
+            // The list of a job is a pool. That of a step is not.
+            return Err(errno::ESLURM_REQUESTED_NODE_CONFIG_UNAVAILABLE.into());
+        }
         self.check_tasks_per_node(&nodes)?;
+        spec.ports = self.choose_ports(job, &spec, &nodes)?;
         Ok(StepRecord { spec: Some(spec), nodes, user: job.spec().identity.uid, progress: None })
     }
 

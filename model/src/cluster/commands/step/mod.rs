@@ -4,5 +4,6 @@ pub(crate) mod create;
 mod devices;
 mod het;
 pub(crate) mod layout;
+mod ports;
 mod room;
 mod update;

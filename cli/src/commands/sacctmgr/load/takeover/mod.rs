@@ -116,6 +116,7 @@ fn subject(change: &Change) -> String {
         Change::AddCoordinators(it) | Change::DeleteCoordinators(it) => format!("coordinator {}", it.users.join(",")),
         Change::DeleteWckeys(it) => format!("keys of {}", it.users.join(",")),
         Change::ModifyJobs(_) => "jobs".to_owned(),
+        Change::ChangeResources(it) => format!("resource {}", it.licenses.join(",")),
     }
 }
 

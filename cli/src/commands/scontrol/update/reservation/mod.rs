@@ -67,7 +67,9 @@ fn tell(control: &Control, wrong: Wrong, what: &str) -> u8 {
 }
 
 fn check_complete(put: PutReservation, what: &str) -> Result<PutReservation, Wrong> {
-    let has_nodes = put.nodes.is_some() || put.node_counts.iter().chain(&put.core_counts).any(|count| *count != 0);
+    let has_nodes = put.nodes.is_some()
+        || put.devices.is_some()
+        || put.node_counts.iter().chain(&put.core_counts).any(|count| *count != 0);
     let is_partition =
         put.partition.is_some() && (!has_nodes || put.nodes.as_ref().is_some_and(|it| it.eq_ignore_ascii_case("ALL")));
     let names = |change: &Option<NameListChange>| change.as_ref().is_some_and(|change| !change.names.is_empty());
@@ -81,8 +83,8 @@ fn check_complete(put: PutReservation, what: &str) -> Result<PutReservation, Wro
             "CoreCnt, Nodes, NodeCnt, BurstBuffer, Licenses or Watts must be specified."
         }
         () if names(&put.users) && names(&put.groups) => "Users and Groups are mutually exclusive.",
-        () if !names(&put.users) && !names(&put.groups) && !names(&put.accounts) => {
-            "Either Users/Groups and/or Accounts must be specified."
+        () if ![&put.users, &put.groups, &put.accounts, &put.qos, &put.allowed_partitions].into_iter().any(names) => {
+            "Either Users/Groups, AllowedPartitions, QOS and/or Accounts must be specified."
         }
         () => return Ok(put),
     };

@@ -2,17 +2,20 @@
 
 use muster_dialect::date;
 use muster_dialect::time::{TimeLimit, parse_seconds};
+use muster_dialect::tres::TresName;
 use muster_fields::records::flag_word;
-use muster_proto::durable::{NameListChange, PutReservation, ReservationFlag, name_list_change::How};
+use muster_proto::durable::{NameListChange, PutReservation, ReservationFlag, WantedDevices, name_list_change::How};
 
 use crate::connect::{now_ms, zone};
 
 /// PURGE_COMP without a time, seconds.
 const PURGE_AFTER_S: u32 = 300;
 /// Keys with an effect. A key may be shortened: the first one counts that begins so.
-const KEYS: [&str; 15] = [
+const KEYS: [&str; 20] = [
     "accounts",
+    "allowedpartitions",
     "corecnt",
+    "comment",
     "duration",
     "endtime",
     "features",
@@ -22,13 +25,16 @@ const KEYS: [&str; 15] = [
     "nodes",
     "nodecnt",
     "partitionname",
+    "qos",
     "reservationname",
     "skip",
     "starttime",
     "tres",
+    "trespernode",
+    "users",
 ];
 /// Keys of Slurm without an effect here.
-const KEYS_NOT_BUILT: [&str; 6] = ["allowedpartitions", "burstbuffer", "maxstartdelay", "qos", "trespernode", "watts"];
+const KEYS_NOT_BUILT: [&str; 3] = ["burstbuffer", "maxstartdelay", "watts"];
 /// Flags of Slurm without an effect here.
 const FLAGS_NOT_BUILT: [&str; 2] = ["FIRST_CORES", "FORCE_START"];
 
@@ -52,7 +58,7 @@ pub(super) fn read(words: &[String], mut put: PutReservation) -> Result<PutReser
             _ => How::Set,
         };
         let key = key.trim_end_matches(['+', '-']).to_ascii_lowercase().replace("ecount", "ecnt");
-        let known = KEYS.iter().chain(&["users"]).find(|known| !key.is_empty() && known.starts_with(&key));
+        let known = KEYS.iter().find(|known| !key.is_empty() && known.starts_with(&key));
         match known {
             Some(known) => set(&mut put, known, how, value).map_err(|wrong| match wrong {
                 Wrong::Word(_) => Wrong::Word(word.clone()),
@@ -69,13 +75,18 @@ pub(super) fn read(words: &[String], mut put: PutReservation) -> Result<PutReser
 
 fn set(put: &mut PutReservation, key: &str, how: How, value: &str) -> Result<(), Wrong> {
     let invalid = || Wrong::Word(String::new());
-    if how != How::Set && !["accounts", "duration", "flags", "groups", "users"].contains(&key) {
+    if how != How::Set
+        && !["accounts", "allowedpartitions", "duration", "flags", "groups", "qos", "users"].contains(&key)
+    {
         return Err(invalid());
     }
     match key {
         "accounts" => put.accounts = Some(names(value, how)?),
         "groups" => put.groups = Some(names(value, how)?),
         "users" => put.users = Some(names(value, how)?),
+        "qos" => put.qos = Some(names(value, how)?),
+        "allowedpartitions" => put.allowed_partitions = Some(names(value, how)?),
+        "comment" => put.comment = Some(value.to_owned()),
         "corecnt" => put.core_counts = counts(value).ok_or_else(invalid)?,
         "nodecnt" => {
             put.node_counts = counts(value).ok_or_else(|| Wrong::Text(format!("Invalid node count {value}")))?;
@@ -94,6 +105,10 @@ fn set(put: &mut PutReservation, key: &str, how: How, value: &str) -> Result<(),
         "reservationname" => value.clone_into(&mut put.name),
         "skip" => put.skip = true,
         "tres" => set_tres(put, value)?,
+        "trespernode" => {
+            let (name, count) = value.split_once('=').ok_or_else(invalid)?;
+            set_devices(put, name, count, true)?;
+        }
         _ => set_flags(put, how, value)?,
     }
     Ok(())
@@ -136,12 +151,25 @@ fn set_tres(put: &mut PutReservation, value: &str) -> Result<(), Wrong> {
             "cpu" => put.core_counts = counts(&count).ok_or_else(invalid)?,
             "node" => put.node_counts = counts(&count).ok_or_else(invalid)?,
             other if other.starts_with("license/") => licenses.push(format!("{}:{count}", &name["license/".len()..])),
-            _ => return Err(Wrong::Text(format!("TRES type '{name}' not supported with reservations"))),
+            _ => set_devices(put, name, &count, false)?,
         }
     }
     if !licenses.is_empty() {
         put.licenses = Some(licenses.join(","));
     }
+    Ok(())
+}
+
+/// `gres/gpu:a100` and `2`
+fn set_devices(put: &mut PutReservation, tres: &str, count: &str, per_node: bool) -> Result<(), Wrong> {
+    let Some(TresName::Gres { name, kind }) = TresName::parse(tres) else {
+        return Err(Wrong::Text(format!("TRES type '{tres}' not supported with reservations")));
+    };
+    if put.devices.is_some() || count.contains('=') {
+        return Err(Wrong::Text("a reservation has devices of one name, and TRESPerNode has nothing else".to_owned()));
+    }
+    let count = count.parse().map_err(|_| Wrong::Word(String::new()))?;
+    put.devices = Some(WantedDevices { name, r#type: kind.unwrap_or_default(), count, per_node });
     Ok(())
 }
 
@@ -215,6 +243,9 @@ mod tests {
         let short = put("duration-=5 nodecount=2 flags=ign,Maintenance").unwrap();
         assert_eq!((short.longer_s, short.node_counts), (-300, vec![2]));
         assert_eq!(short.add_flags, [ReservationFlag::IgnoreJobs, ReservationFlag::Maint].map(i32::from));
+        let gpus = WantedDevices { name: "gpu".into(), r#type: "a100".into(), count: 2, per_node: true };
+        assert_eq!(put("trespernode=gres/gpu:a100=2").unwrap().devices, Some(gpus));
+        assert_eq!(put("tres=cpu=2,gres/gpu=3").unwrap().devices.map(|it| (it.count, it.per_node)), Some((3, false)));
         assert!(put("users=-alice").unwrap().users.unwrap().excluded);
     }
 
