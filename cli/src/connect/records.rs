@@ -22,7 +22,8 @@ impl Client {
     /// For a long listing.
     pub(crate) async fn packed_jobs(&self, question: ListJobs, cluster: &str) -> Result<PackedJobs, Refusal> {
         let is_short = !question.targets.is_empty();
-        let body = request::Body::ListJobs(ListJobs { packed: true, shares_parts: true, ..question });
+        let body =
+            request::Body::ListJobs(ListJobs { packed: true, shares_parts: true, shares_records: true, ..question });
         let answer = if is_short { self.list(body).await } else { self.call(body).await };
         let list = match answer {
             Ok(reply::Body::PackedJobs(list)) => list,

@@ -32,8 +32,20 @@ pub(crate) struct EncodedListing {
     pub(super) memory: Arc<ReservedMemory>,
 }
 
+/// A row of a listing: a message, or one of several.
+pub(crate) trait ListedRow {
+    /// Appends it as a row of its list.
+    fn add_to(&self, bytes: &mut Vec<u8>);
+}
+
+impl<M: Message> ListedRow for M {
+    fn add_to(&self, bytes: &mut Vec<u8>) {
+        message::encode(ROW_FIELD, self, bytes);
+    }
+}
+
 /// The reply `list`, which has no rows yet, with `rows` in it.
-pub(crate) async fn encode<R: Message>(
+pub(crate) async fn encode<R: ListedRow>(
     memory: ReservedMemory,
     rows: impl Iterator<Item = R>,
     list: reply::Body,
@@ -59,8 +71,8 @@ struct Encoder {
 }
 
 impl Encoder {
-    fn push(&mut self, row: &impl Message) -> Result<(), Refusal> {
-        message::encode(ROW_FIELD, row, &mut self.open);
+    fn push(&mut self, row: &impl ListedRow) -> Result<(), Refusal> {
+        row.add_to(&mut self.open);
         self.count += 1;
         if self.open.len() >= PIECE_BYTES { self.close_piece() } else { Ok(()) }
     }

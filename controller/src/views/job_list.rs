@@ -11,7 +11,7 @@ use muster_proto::wire::{JobInfo, JobList, ListJobs};
 
 use super::context::DisplayContext;
 use super::derived_fields::narrow;
-use super::job_rows::JobRows;
+use super::job_rows::{JobRows, ListedJob};
 use super::walk;
 use crate::context::ReplicaContext;
 use crate::request::Visibility;
@@ -24,7 +24,7 @@ pub(crate) async fn jobs<'a>(
     member: &'a ReplicaContext,
     visibility: &Visibility,
     request: &'a ListJobs,
-) -> (impl Iterator<Item = JobInfo> + use<'a>, JobList) {
+) -> (impl Iterator<Item = ListedJob> + use<'a>, JobList) {
     let index = member.local.applied();
     let mut records = walk::records(member, visibility, &request.targets, &request.users).await;
     let context = DisplayContext::of(member);
@@ -49,12 +49,12 @@ pub(crate) async fn jobs<'a>(
             Some(named) => (by_task || named.len() == 1).then(|| named.clone()),
             None => (by_task && job.is_array()).then(|| pending_tasks(&job)),
         };
-        let mut info = maker.row(job, count);
-        if let Some(named) = named {
+        let mut row = maker.row(job, count);
+        if let (Some(named), ListedJob::Info(info)) = (named, &mut row) {
             info.array_pending = format!("[{}]", print_ids(&named, 0));
         }
         count = count.saturating_add(tasks.as_ref().map_or(1, |tasks| narrow(tasks.len() as u64)));
-        rows_of(info, tasks)
+        rows_of(row, tasks)
     });
     (rows.take(rows_max), list)
 }
@@ -76,10 +76,12 @@ fn pending_tasks(job: &Job) -> Vec<u32> {
 }
 
 /// One row for each task; `None`: the record itself.
-fn rows_of(info: JobInfo, tasks: Option<Vec<u32>>) -> impl Iterator<Item = JobInfo> {
-    match tasks {
-        Some(tasks) => Either::Left(tasks.into_iter().map(move |task| of_task(&info, task))),
-        None => Either::Right(std::iter::once(info)),
+fn rows_of(row: ListedJob, tasks: Option<Vec<u32>>) -> impl Iterator<Item = ListedJob> {
+    match (row, tasks) {
+        (ListedJob::Info(info), Some(tasks)) => {
+            Either::Left(tasks.into_iter().map(move |task| ListedJob::Info(of_task(&info, task).into())))
+        }
+        (row, _) => Either::Right(std::iter::once(row)),
     }
 }
 

@@ -5,14 +5,31 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use muster_dialect::state::JobState;
+use muster_fields::records::similar_job;
 use muster_model::cluster::Job;
 use muster_proto::durable::JobRow;
-use muster_proto::wire::{JobInfo, ListJobs};
+use muster_proto::wire::{JobInfo, ListJobs, SimilarRow};
 
 use super::by_class::CLASSES_MAX;
 use super::context::DisplayContext;
 use super::{dependency, job, summary};
 use crate::context::ReplicaContext;
+use crate::listing::ListedRow;
+
+/// A row of a list of jobs.
+pub(crate) enum ListedJob {
+    Info(Box<JobInfo>),
+    Similar(SimilarRow),
+}
+
+impl ListedRow for ListedJob {
+    fn add_to(&self, bytes: &mut Vec<u8>) {
+        match self {
+            Self::Info(info) => info.add_to(bytes),
+            Self::Similar(row) => row.add_to(bytes),
+        }
+    }
+}
 
 /// The state of one list while its rows are made.
 pub(super) struct JobRows<'a> {
@@ -29,6 +46,15 @@ struct EarlierRows {
     job: Arc<Job>,
     spec_of: u32,
     info_of: u32,
+    /// The last row of the class that has its own record.
+    last: EarlierRecord,
+}
+
+struct EarlierRecord {
+    at: u32,
+    job: Arc<Job>,
+    /// As it is shown, without its spec.
+    row: JobRow,
 }
 
 impl<'a> JobRows<'a> {
@@ -37,31 +63,40 @@ impl<'a> JobRows<'a> {
     }
 
     /// The row of `job`, which gets the position `at` in the list.
-    pub(super) fn row(&mut self, job: Arc<Job>, at: u32) -> JobInfo {
+    pub(super) fn row(&mut self, job: Arc<Job>, at: u32) -> ListedJob {
         if !self.request.shares_parts || !follows_from_class(&job) {
-            return self.whole(&job);
+            return ListedJob::Info(self.whole(&job).into());
         }
-        let class = job.interned().class_number;
-        let Some(earlier) = self.earlier.get(&class) else {
-            let row = self.whole(&job);
+        let (class, mut row) = (job.interned().class_number, self.without_spec(&job));
+        let Some(earlier) = self.earlier.get_mut(&class) else {
+            let info = self.whole(&job);
             if self.earlier.len() == CLASSES_MAX {
                 self.earlier.clear();
             }
-            self.earlier.insert(class, EarlierRows { job, spec_of: at, info_of: at });
-            return row;
+            let last = EarlierRecord { at, job: job.clone(), row };
+            self.earlier.insert(class, EarlierRows { job, spec_of: at, info_of: at, last });
+            return ListedJob::Info(info.into());
         };
-        let mut info =
-            JobInfo { row: Some(self.without_spec(&job)), info_of: Some(earlier.info_of), ..JobInfo::default() };
-        let is_same = std::ptr::eq(job.interned(), earlier.job.interned());
-        if is_same || (self.request.brief && summary::differ_only_in_name(job.spec(), earlier.job.spec())) {
-            info.spec_of = Some(earlier.spec_of);
-            info.name = (!is_same && job.spec().name != earlier.job.spec().name).then(|| job.spec().name.clone());
-            return info;
+        let shares_spec = std::ptr::eq(job.interned(), earlier.job.interned())
+            || (self.request.brief && summary::differ_only_in_name(job.spec(), earlier.job.spec()));
+        if shares_spec
+            && self.request.shares_records
+            && self.request.packed
+            && let Some(mut similar) = similar_job(&mut row, &earlier.last.row, earlier.last.at)
+        {
+            similar.name = other_name(&job, &earlier.last.job);
+            return ListedJob::Similar(SimilarRow { job: Some(similar) });
         }
-        let spec = if self.request.brief { summary::spec(job.spec()) } else { job::spec(&self.context, &job) };
-        info.row.get_or_insert_default().spec = Some(Box::new(spec));
-        self.earlier.insert(class, EarlierRows { job, spec_of: at, info_of: earlier.info_of });
-        info
+        let mut info = JobInfo { row: Some(row.clone()), info_of: Some(earlier.info_of), ..JobInfo::default() };
+        if shares_spec {
+            (info.spec_of, info.name) = (Some(earlier.spec_of), other_name(&job, &earlier.job));
+        } else {
+            let spec = if self.request.brief { summary::spec(job.spec()) } else { job::spec(&self.context, &job) };
+            info.row.get_or_insert_default().spec = Some(Box::new(spec));
+            (earlier.job, earlier.spec_of) = (job.clone(), at);
+        }
+        earlier.last = EarlierRecord { at, job, row };
+        ListedJob::Info(info.into())
     }
 
     fn whole(&self, job: &Job) -> JobInfo {
@@ -80,6 +115,12 @@ impl<'a> JobRows<'a> {
             false => JobRow { association: job.association(&self.context.accounting), ..job::row(&self.context, job) },
         }
     }
+}
+
+/// The name of `job`, unless `earlier` has it too.
+fn other_name(job: &Job, earlier: &Job) -> Option<String> {
+    let is_same = std::ptr::eq(job.interned(), earlier.interned()) || job.spec().name == earlier.spec().name;
+    (!is_same).then(|| job.spec().name.clone())
 }
 
 /// Whether all fields beside the record are the same for the jobs of its class: it waits, has never run, and waits for no other job.

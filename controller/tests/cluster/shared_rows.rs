@@ -29,18 +29,20 @@ async fn shared_rows_are_shorter_and_read_as_the_same_jobs() {
         call(user, request::Body::Submit(submit)).await;
     }
     for (brief, one_row_a_task) in [(false, false), (true, false), (false, true), (true, true)] {
-        let list = async |shares_parts| {
-            let asked = ListJobs { brief, one_row_a_task, shares_parts, packed: true, ..ListJobs::default() };
+        let list = async |shares_parts, shares_records| {
+            let asked =
+                ListJobs { brief, one_row_a_task, shares_parts, shares_records, packed: true, ..ListJobs::default() };
             let reply::Body::PackedJobs(list) = call(&alice, request::Body::ListJobs(asked)).await else {
                 panic!("no jobs")
             };
             let parts = |job: Job| (job.info, job.row, job.spec);
             (list.len(), PackedJobs::read(list, "c").unwrap().jobs(&mut None).map(parts).collect::<Vec<_>>())
         };
-        let ((whole_bytes, whole), (shared_bytes, shared)) = (list(false).await, list(true).await);
+        let ((whole_bytes, whole), (shared_bytes, shared)) = (list(false, false).await, list(true, false).await);
+        let (similar_bytes, similar) = list(true, true).await;
         assert_eq!(whole.len(), if one_row_a_task { 30 } else { 24 });
-        assert_eq!(shared, whole);
-        assert!(shared_bytes < whole_bytes);
+        assert_eq!([&shared, &similar], [&whole, &whole]);
+        assert!(similar_bytes < shared_bytes && shared_bytes < whole_bytes);
     }
     controller.stop().await;
 }

@@ -23,6 +23,7 @@ pub(crate) mod reservation;
 mod reserved_time;
 mod running_step;
 mod share;
+mod similar;
 pub(crate) mod step;
 
 pub use accounting::{AccountingField, AccountingLine, AssociationLine, tres_text};
@@ -41,4 +42,5 @@ pub use reservation::{Reservation, flag_word};
 pub use reserved_time::ReservationRecord;
 pub use running_step::{RUNNING_STEPS, RunningStep, running_step_columns};
 pub use share::{SHARES, Share, share_columns};
+pub use similar::similar_job;
 pub use step::{STEPS, Step};

@@ -3,11 +3,12 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use muster_proto::wire::JobList;
+use muster_proto::wire::{JobList, SimilarJob};
 use prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, skip_field};
 use prost::{DecodeError, Message};
 
 use super::job::Job;
+use super::similar::OwnNumbers;
 
 /// The numbers of `JobList.jobs`, `JobInfo.row` and `JobRow.spec`.
 const JOBS_FIELD: u32 = 1;
@@ -33,9 +34,13 @@ pub struct JobReader<'a> {
     spec_of: Option<usize>,
     /// The name in the spec is that of another row.
     is_renamed: bool,
+    /// The row from which `job` has all but its own numbers, and the numbers of that row.
+    record_of: Option<(usize, OwnNumbers)>,
+    /// The name is that of a similar job, not that of `record_of`.
+    has_similar_name: bool,
 }
 
-/// The fields of `JobInfo` that refer to earlier rows.
+/// The fields of `JobInfo` and `SimilarRow` that refer to earlier rows.
 #[derive(Clone, PartialEq, Message)]
 struct References {
     #[prost(uint32, optional, tag = "700")]
@@ -44,6 +49,8 @@ struct References {
     info_of: Option<u32>,
     #[prost(string, optional, tag = "702")]
     name: Option<String>,
+    #[prost(message, optional, tag = "703")]
+    similar: Option<SimilarJob>,
 }
 
 impl PackedJobs {
@@ -72,7 +79,15 @@ impl PackedJobs {
 
     pub fn reader(&self, expands_patterns: bool) -> JobReader<'_> {
         let job = Job { now_ms: self.now_ms, cluster: self.cluster.clone(), expands_patterns, ..Job::default() };
-        JobReader { packed: self, job, info_of: None, spec_of: None, is_renamed: false }
+        JobReader {
+            packed: self,
+            job,
+            info_of: None,
+            spec_of: None,
+            is_renamed: false,
+            record_of: None,
+            has_similar_name: false,
+        }
     }
 
     /// All jobs. One that cannot be decoded ends the list, and is put into `failure`.
@@ -91,8 +106,36 @@ impl PackedJobs {
 impl JobReader<'_> {
     /// The job at this position of the answer.
     pub fn get(&mut self, at: usize) -> Result<&Job, DecodeError> {
-        let (packed, mut references) = (self.packed, References::default());
-        let row = merge_beside(&mut references, packed.row(at)?, ROW_FIELD)?;
+        let mut references = References::default();
+        let row = merge_beside(&mut references, self.packed.row(at)?, ROW_FIELD)?;
+        match references.similar.take() {
+            Some(similar) => self.read_similar(similar)?,
+            None => _ = self.read_info(at, row, references)?,
+        }
+        Ok(&self.job)
+    }
+
+    fn read_similar(&mut self, similar: SimilarJob) -> Result<(), DecodeError> {
+        let (at, needs_name) = (similar.row as usize, self.has_similar_name && similar.name.is_none());
+        let numbers = match self.record_of {
+            Some((known, numbers)) if known == at && !needs_name => numbers,
+            _ => {
+                let mut references = References::default();
+                let row = merge_beside(&mut references, self.packed.row(at)?, ROW_FIELD)?;
+                self.read_info(at, row, references)?
+            }
+        };
+        numbers.plus(&similar).store(&mut self.job.row);
+        if let Some(name) = similar.name {
+            (self.job.spec.name, self.is_renamed, self.has_similar_name) = (name, true, true);
+        }
+        Ok(())
+    }
+
+    /// `row`: the encoded `JobRow` of the `JobInfo` at this position.
+    fn read_info(&mut self, at: usize, row: &[u8], references: References) -> Result<OwnNumbers, DecodeError> {
+        let packed = self.packed;
+        (self.record_of, self.has_similar_name) = (None, false);
         self.job.row.clear();
         let own_spec = merge_beside(&mut self.job.row, row, SPEC_FIELD)?;
         let info_of = references.info_of.map_or(at, |earlier| earlier as usize);
@@ -111,7 +154,7 @@ impl JobReader<'_> {
         if let Some(name) = references.name {
             self.job.spec.name = name;
         }
-        Ok(&self.job)
+        Ok(self.record_of.insert((at, OwnNumbers::of(&self.job.row))).1)
     }
 }
 
@@ -177,6 +220,23 @@ mod tests {
             let job = reader.get(at).unwrap();
             assert_eq!((job.row.job_id, &*job.spec.name, &*job.info.nodes), expected[at]);
             assert_eq!((job.now_ms, &*job.cluster), (9, "c"));
+        }
+    }
+
+    #[test]
+    fn a_similar_job_has_the_name_of_its_earlier_row_or_its_own_in_any_order_of_reading() {
+        let renamed = JobInfo { spec_of: Some(0), info_of: Some(0), name: Some("b".into()), ..job(20, None, "") };
+        let mut list = packed(vec![job(10, Some("a"), "n1"), renamed]).to_vec();
+        for (row, job_id, name) in [(0, 1, None), (0, -2, Some("c")), (1, 3, None), (1, 4, Some("d"))] {
+            let job = Some(SimilarJob { row, job_id, name: name.map(str::to_owned), ..SimilarJob::default() });
+            prost::encoding::message::encode(JOBS_FIELD, &muster_proto::wire::SimilarRow { job }, &mut list);
+        }
+        let expected = [(10, "a"), (20, "b"), (11, "a"), (8, "c"), (23, "b"), (24, "d")];
+        let packed = PackedJobs::read(list.into(), "c").unwrap();
+        let mut reader = packed.reader(false);
+        for at in (0..6).flat_map(|first| (0..6).flat_map(move |second| [first, second])) {
+            let job = reader.get(at).unwrap();
+            assert_eq!(((job.row.job_id, &*job.spec.name), &*job.info.nodes), (expected[at], "n1"));
         }
     }
 

@@ -77,7 +77,7 @@ known! {
         NodeList NotLeader OpenReplica Order Output PartitionInfo
         PartitionList IssuedToken SessionProof PidInfo PidList Ping PlanFence Pong Problem PutBlob RaftFrame ReadScript
         Reconfigure Registered ReplicaInfo ReplicaList ReplicaOpened Reply RequestedTres Report ReportAck Request Resize
-        RpcStat SaveSnapshot Script SessionRedirect SessionRefused UpdateAttempt ShowConfig SignalTasks Signed
+        RpcStat SaveSnapshot Script SessionRedirect SessionRefused UpdateAttempt ShowConfig SignalTasks Signed SimilarJob SimilarRow
         SnapshotPiece Stats StatsText StepInfo StepList StepMade StepNow StepPlace Submit Submitted
         TargetError TaskExited TaskStarted ToNode ToTasks TransferLeader WaitJob WaitStep Watch Watched
     }
