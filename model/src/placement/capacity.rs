@@ -310,7 +310,7 @@ fn choose_cores(request: &ResourceRequest, offer: FreeNode, count: u32, taken: &
             Order::Limited(of_socket.max(count.div_ceil(total.sockets.max(1))))
         }
         () if request.block_cores => Order::Block,
-        () if request.cpus_per_task > 1 => Order::Tasks(task_cores(request, total)),
+        () if request.cpus_per_task > 1 || request.tasks_per_node != u32::MAX => Order::Lowest,
         () => Order::Cyclic(1),
     };
     let near =

@@ -1,4 +1,4 @@
-//! Which of the free cores of a node a job or step gets. The orders are those that Slurm 22.05 showed.
+//! Which of the free cores of a node a job or step gets. The orders are those that Slurm 26.05 shows.
 
 use muster_dialect::distribution::{Distribution, Inner, NodeOrder};
 
@@ -12,8 +12,8 @@ pub(crate) enum Order {
     Block,
     /// So many from each socket in turn.
     Cyclic(u32),
-    /// Tasks with so many cores fill one socket after the other. The rest is taken from the sockets in turn.
-    Tasks(u32),
+    /// The lowest of the node.
+    Lowest,
     /// One socket after the other, and at most so many of each.
     Limited(u32),
 }
@@ -71,23 +71,19 @@ impl CoreChoice<'_> {
                     *cores = &cores[..cores.len().min((most as usize).saturating_sub(has))];
                 }
             }
-            Order::Cyclic(_) | Order::Tasks(_) => {}
+            Order::Cyclic(_) | Order::Lowest => {}
         }
-        let mut is_first_round = true;
         while left != 0 && !sockets.is_empty() {
             for cores in &mut sockets {
                 let most = cores.len().min(left);
                 let (taken, rest) = cores.split_at(match self.order {
-                    Order::Block | Order::Limited(_) => most,
+                    Order::Block | Order::Lowest | Order::Limited(_) => most,
                     Order::Cyclic(each) => most.min(each.max(1) as usize),
-                    Order::Tasks(each) if is_first_round => most - most % each.max(1) as usize,
-                    Order::Tasks(_) => most.min(1),
                 });
                 taken.iter().for_each(|core| chosen.insert(*core));
                 (*cores, left) = (rest, left - taken.len());
             }
             sockets.retain(|cores| !cores.is_empty());
-            is_first_round = false;
         }
         chosen
     }

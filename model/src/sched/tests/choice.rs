@@ -64,12 +64,12 @@ fn owned<'a>(cases: &[(&'a str, &str)]) -> Vec<(&'a str, String)> {
 fn cores_and_gpus_are_those_of_slurm() {
     let cases = [
         ("-n3", "n1:3:0-1,4"),
-        ("-c6", "n1:1:0-2,4-6"),
+        ("-c6", "n1:1:0-5"),
         ("-n3 -c2", "n1:3:0-5"),
-        ("-n2 -c3", "n1:2:0-2,4-6"),
+        ("-n2 -c3", "n1:2:0-5"),
         ("-n2 --distribution=block:block", "n1:2:0-1"),
         ("-n2 --core-spec=2", "n1:2:0-2,4-6:0-1"),
-        ("-N2-3 --ntasks-per-node=2", "n1:2:0,4 n2:2:0,4 n3:2:0,4"),
+        ("-N2-3 --ntasks-per-node=2", "n1:2:0-1 n2:2:0-1 n3:2:0-1"),
         ("-n6 --spread-job", "n1:3:0-1,4 n2:1:0 n3:1:0 n4:1:0"),
         ("-n10 -N1-4 --use-min-nodes", "n1:8:0-7 n2:2:0,4"),
         ("-n2 --gres=gpu:1", "n1:2:0-1:0"),
