@@ -2,7 +2,7 @@
 
 use muster_dialect::options::{Found, Parsed, Table};
 use muster_dialect::{errno, het};
-use muster_fields::request::OptionError;
+use muster_fields::request::{OptionError, exclude_across};
 use muster_proto::durable::{JobSpec, JobTarget};
 use muster_proto::wire::{JobInfo, ListJobs};
 
@@ -72,8 +72,11 @@ pub(crate) fn into_jobs(
     here: &Here,
     site: &Site,
 ) -> Result<(JobSpec, Vec<JobSpec>), OptionError> {
-    let mut jobs = drafts.map(|(draft, command)| draft.into_job(here, site, command));
-    Ok((jobs.next().transpose()?.unwrap_or_default(), jobs.collect::<Result<_, _>>()?))
+    let mut jobs: Vec<_> =
+        drafts.map(|(draft, command)| draft.into_job(here, site, command)).collect::<Result<_, _>>()?;
+    exclude_across(&mut jobs);
+    let mut jobs = jobs.into_iter();
+    Ok((jobs.next().unwrap_or_default(), jobs.collect()))
 }
 
 /// Sets the variables that follow from the options of each component, if there are several.

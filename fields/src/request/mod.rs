@@ -3,6 +3,7 @@
 //! The rows are in one file for each subject, and `table` joins them.
 
 mod array;
+mod components;
 mod counts;
 mod dependency;
 mod field;
@@ -24,6 +25,7 @@ mod timing;
 mod tuning;
 
 pub use array::{array_spec, ranges};
+pub use components::exclude_across;
 pub use counts::{complete, count_required_nodes, count_tasks_by_shape, too_few_tasks};
 pub use field::{Input, RequestField, is_switched_on};
 pub use gpu_counts::gpus as gpu_count;
