@@ -100,7 +100,8 @@ pub fn associations(out: &mut Writer<'_>, lines: &[AccountingLine]) {
     out.key("associations").list(all, |out, (it, cluster)| {
         let row = &it.row;
         let association = json!({
-            "id": row.association,
+            // As in Slurm.
+            "id": if out.version.0 <= 42 { 0 } else { row.association },
             "account": row.account,
             "user": row.user,
             "partition": row.partition,
@@ -153,6 +154,8 @@ pub fn shares(out: &mut Writer<'_>, all: &[Share]) {
             above.retain(|(depth, _)| *depth < info.depth);
             let parent = if is_user { &info.account } else { above.last().map_or("", |(_, name)| name) };
             out.tree(&share(it, parent, out.tres));
+            let is_infinite = info.level == Some(u64::MAX);
+            out.placeholders.extend(is_infinite.then_some("Dumping (0xffffffffffffffff) as place holder for Infinity"));
             above.extend((!is_user).then_some((info.depth, info.account.as_str())));
         });
         out.key("total_shares").number(0);

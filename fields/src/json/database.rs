@@ -38,7 +38,7 @@ pub fn clusters(out: &mut Writer<'_>, lines: &[AccountingLine], amounts: &[(Stri
         let (name, root) = (&*line.cluster, line.association.as_ref().map_or(0, |it| it.row.association));
         let amount = |name: &str| amounts.iter().find(|(known, _)| known == name).map_or(0, |(_, amount)| *amount);
         let port = cell(line, "ControlPort").as_str().and_then(|port| port.parse::<u16>().ok());
-        out.tree(&json!({
+        let mut cluster = json!({
             "controller": { "host": cell(line, "ControlHost"), "port": port },
             "flags": ["MULTIPLE_SLURMD"],
             "name": name,
@@ -46,7 +46,11 @@ pub fn clusters(out: &mut Writer<'_>, lines: &[AccountingLine], amounts: &[(Stri
             "associations": { "root": { "account": "root", "cluster": name, "partition": "", "user": "", "id": root } },
             "rpc_version": cell(line, "RPC"),
             "tres": tres(out.tres, out.tres.iter().map(|name| (name.as_str(), amount(name)))),
-        }));
+        });
+        if out.version.0 <= 44 {
+            cluster["select_plugin"] = "".into();
+        }
+        out.tree(&cluster);
     });
 }
 

@@ -62,7 +62,9 @@ impl Document {
             members(out);
             out.key("meta").tree(&self.meta());
             out.key("errors").tree(&json!([]));
-            out.key("warnings").tree(&json!([]));
+            let placeholders = std::mem::take(&mut out.placeholders);
+            let warn = |out: &mut Writer<'_>, text: &str| out.tree(&json!({ "description": text, "source": "" }));
+            out.key("warnings").list(placeholders.into_iter().filter(|_| self.version.0 >= 43), warn);
         });
         out.finish()
     }

@@ -49,7 +49,11 @@ pub fn job_states(out: &mut Writer<'_>, all: impl IntoIterator<Item = Job>) {
 
 pub fn steps(out: &mut Writer<'_>, all: &[Step], now_ms: u64) {
     let object = Object::of(&[STEPS.fields, step::OTHERS], out.version);
-    out.key("steps").list(all, |out, step| object.write(out, step));
+    out.key("steps").list(all, |out, step| {
+        object.write(out, step);
+        out.placeholders
+            .extend(step.info.array_task.is_none().then_some("Dumping (0xfffffffe) as place holder for null"));
+    });
     time(out.key("last_update"), now_ms);
 }
 
@@ -157,6 +161,32 @@ mod tests {
             assert_eq!([job["power"].is_object(), job["container_type"].is_string()], [version < 45, version == 45]);
             assert_eq!(all["past"]["jobs"][0]["sluid"].is_string(), version == 45);
         }
+    }
+
+    #[test]
+    fn older_versions_have_their_own_words_and_types() {
+        let mut job = Job::default();
+        (job.row.job_id, job.spec.exec.work_dir, job.spec.exec.std_out) = (7, "/w".into(), "%j.txt".into());
+        (job.info.nodes, job.info.select_type) = ("n1".into(), "CR_CORE_MEMORY".into());
+        job.spec.set_kind(muster_proto::durable::JobKind::Batch);
+        job.spec.request.set_sharing(muster_proto::durable::Sharing::Exclusive);
+        let told = [42, 44, 45].map(|version| {
+            let all = read(version, |out| {
+                out.key("live").object(|out| jobs(out, [job.clone()], 0));
+                out.key("step").object(|out| steps(out, &[Step::default()], 0));
+                partitions(out, vec![PartitionInfo::default()], 0);
+            });
+            let (job, partition) = (&all["live"]["jobs"][0], &all["partitions"][0]);
+            let of_job = [&job["standard_output"], &job["shared"], &job["job_resources"]["select_type"]];
+            let warnings = all["warnings"].as_array().unwrap().len();
+            json!([of_job, partition["cpus"]["task_binding"], partition["maximums"]["shares"], warnings])
+        });
+        let expected = [
+            json!([["/w/7.txt", ["none"], ["CORE"]], 0, 1, 0]),
+            json!([["/w/%j.txt", ["none"], ["CORE"]], 0, 1, 1]),
+            json!([["/w/%j.txt", [], ["CR_CORE_MEMORY"]], [], 0, 1]),
+        ];
+        assert_eq!(told, expected);
     }
 
     #[test]

@@ -66,6 +66,9 @@ pub fn statistics(out: &mut Writer<'_>, stats: &StatsText) {
     for (names, number) in numbers {
         names.iter().for_each(|name| all[name] = number.into());
     }
+    if out.version.0 <= 44 {
+        all["parts_packed"] = 0.into();
+    }
     out.key("statistics").tree(&all);
 }
 

@@ -24,6 +24,8 @@ pub struct Writer<'a> {
     pub(super) version: Version,
     /// The resources that the site tracks, in the order of their ids.
     pub(super) tres: &'a [String],
+    /// The numbers so far that stand for something else.
+    pub(super) placeholders: Vec<&'static str>,
     notation: Notation,
     out: &'a mut dyn Write,
     piece: Vec<u8>,
@@ -36,7 +38,7 @@ pub struct Writer<'a> {
 impl<'a> Writer<'a> {
     pub(super) fn new(out: &'a mut dyn Write, notation: Notation, version: Version, tres: &'a [String]) -> Self {
         let piece = if notation == Notation::Yaml { b"%YAML 1.1\n---".to_vec() } else { Vec::new() };
-        Self { version, tres, notation, out, piece, result: Ok(()), depth: 0, is_empty: true }
+        Self { version, tres, placeholders: Vec::new(), notation, out, piece, result: Ok(()), depth: 0, is_empty: true }
     }
 
     pub(super) fn finish(mut self) -> io::Result<()> {

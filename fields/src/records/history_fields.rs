@@ -67,6 +67,11 @@ impl Field<Run> {
         self
     }
 
+    pub(super) const fn step_until(mut self, version: u8) -> Self {
+        self.take.step_json.as_mut().expect("`step_json` comes first").until = version;
+        self
+    }
+
     /// The same place for a job and for a step.
     const fn both_json(self, path: &'static str, shape: Shape) -> Self {
         self.json(path, shape).step_json(path, shape)

@@ -258,14 +258,17 @@ const JOB: &[Field<Job>] = &[
     name("StdErr", "STDERR", |j| j.file(Stream::Err))
         .or("(null)")
         .json("standard_error", Text)
+        .since(43)
         .history("StdErr", 20)
         .history_json("stderr", Text, 0),
     name("StdIn", "STDIN", |j| j.file(Stream::In))
         .json("standard_input", Text)
+        .since(43)
         .history("StdIn", 20)
         .history_json("stdin", Text, 0),
     name("StdOut", "STDOUT", |j| j.file(Stream::Out))
         .json("standard_output", Text)
+        .since(43)
         .history("StdOut", 20)
         .history_json("stdout", Text, 0),
     letter('V', "SubmitTime", "SUBMIT_TIME", |j| time(j.row.submit_ms)).usual().json("submit_time", Set),

@@ -3,12 +3,13 @@
 use muster_dialect::cpu_frequency::{CpuFrequency, Frequency};
 use muster_dialect::state::JobState;
 use muster_dialect::{hostlist, mail};
-use muster_proto::durable::GresBinding;
+use muster_proto::durable::{GresBinding, Sharing};
 use muster_proto::wire::NodeDetail;
 use serde_json::{Value as Json, json};
 
 use super::job::Job;
 use super::job_fields::{Take, mail_user};
+use super::job_files::Stream;
 use super::job_values::{failed_node, is_held, max_nodes, node_counts, pending_tasks};
 use crate::field::Field;
 use crate::key::Shape::{self, Flag, Number, Optional, Set, Text, Tree, Words};
@@ -37,12 +38,14 @@ pub(crate) const FIELDS: &[Field<Job>] = &[
     key("cpu_frequency_minimum", Optional, |j| kilohertz(j, |it| it.min)),
     empty("cron", Text),
     key("failed_node", Text, failed_node),
-    key("flags", Words, flags),
+    key("flags", Words, |j| flags(j, false)).until(44),
+    key("flags", Words, |j| flags(j, true)).since(45),
     key("gres_detail", Tree, |j| {
         Value::Tree(j.info.details.iter().map(|it| it.gres.as_str()).filter(|gres| !gres.is_empty()).collect())
     }),
     key("hold", Flag, |j| Value::Flag(is_held(j))),
-    key("job_resources", Tree, |j| if j.is_placed() { Value::Tree(resources(j)) } else { Value::Absent }),
+    key("job_resources", Tree, |j| resources(j, j.info.select_type.split('_').nth(1).unwrap_or_default())).until(44),
+    key("job_resources", Tree, |j| resources(j, &j.info.select_type)).since(45),
     key("job_size_str", Words, node_counts),
     key("job_state", Words, |j| made(j.states().join(","))),
     key("mail_type", Words, |j| words(MAIL_TYPES.map(|(bit, word)| (j.spec.notify.mail_types & bit != 0, word)))),
@@ -56,7 +59,11 @@ pub(crate) const FIELDS: &[Field<Job>] = &[
     empty("priority_by_partition", Words),
     key("profile", Words, |_| text("NOT_SET")),
     empty("selinux_context", Text),
-    empty("shared", Words),
+    key("shared", Words, shared).until(44),
+    empty("shared", Words).since(45),
+    key("standard_error", Text, |j| j.expanded_file(Stream::Err)).until(42),
+    key("standard_input", Text, |j| j.expanded_file(Stream::In)).until(42),
+    key("standard_output", Text, |j| j.expanded_file(Stream::Out)).until(42),
     key("state_description", Text, |j| j.reason_detail().map_or(Value::Absent, Value::Text)),
     key("state_reason", Text, |j| text(j.reason_word())),
     key("step_id/job_id", Set, |j| number(j.row.job_id)).since(44),
@@ -81,7 +88,7 @@ const MAIL_TYPES: [(u32, &str); 11] = [
 ];
 
 /// In Slurm's order.
-fn flags(job: &Job) -> Value<'_> {
+fn flags(job: &Job, has_implicit_max: bool) -> Value<'_> {
     let (request, defaults) = (&job.spec.request, job.spec.defaults.unwrap_or_default());
     let options = request.options();
     words([
@@ -101,8 +108,17 @@ fn flags(job: &Job) -> Value<'_> {
         (defaults.wckey, "USING_DEFAULT_WCKEY"),
         (is_held(job) || !job.info.dependency.is_empty(), "DEPENDENT"),
         (defaults.partition, "PARTITION_ASSIGNED"),
-        (request.ntasks_set && request.max_nodes == 0, "JOB_IMPLICIT_MAX_NODES"),
+        (has_implicit_max && request.ntasks_set && request.max_nodes == 0, "JOB_IMPLICIT_MAX_NODES"),
     ])
+}
+
+fn shared(job: &Job) -> Value<'_> {
+    text(match job.spec.request.sharing() {
+        Sharing::Partition => "",
+        Sharing::Shared => "oversubscribe",
+        Sharing::Exclusive => "none",
+        Sharing::User => "user",
+    })
 }
 
 fn kilohertz(job: &Job, end: fn(CpuFrequency) -> Option<Frequency>) -> Value<'_> {
@@ -112,7 +128,10 @@ fn kilohertz(job: &Job, end: fn(CpuFrequency) -> Option<Frequency>) -> Value<'_>
     }
 }
 
-fn resources(job: &Job) -> Json {
+fn resources(job: &Job, select_type: &str) -> Value<'static> {
+    if !job.is_placed() {
+        return Value::Absent;
+    }
     let (info, mut nodes) = (&job.info, Vec::new());
     for detail in &info.details {
         let sockets: Json = (0..detail.sockets).map(|index| socket(detail, index)).collect();
@@ -127,8 +146,8 @@ fn resources(job: &Job) -> Json {
         }
     }
     let threads = job.spec.request.threads_per_core;
-    json!({
-        "select_type": [info.select_type],
+    Value::Tree(json!({
+        "select_type": [select_type],
         "cpus": info.num_cpus,
         "threads_per_core": { "set": threads != 0, "infinite": false, "number": threads },
         "nodes": {
@@ -138,7 +157,7 @@ fn resources(job: &Job) -> Json {
             "whole": info.whole_nodes,
             "allocation": nodes,
         },
-    })
+    }))
 }
 
 fn socket(detail: &NodeDetail, index: u32) -> Json {

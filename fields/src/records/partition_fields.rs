@@ -76,8 +76,10 @@ pub(crate) const FIELDS: &[Field<Line>] = &[
     })
     .json("flags", Words),
     field("", |p| text(if is_forced(p) { "force" } else { "" })).json("maximums/oversubscribe/flags", Words),
-    field("", jobs_on_a_core).json("maximums/oversubscribe/jobs", Number),
-    field("", jobs_on_a_core).json("maximums/shares", Number),
+    field("", |p| jobs_on_a_core(p, 1)).json("maximums/oversubscribe/jobs", Number).until(44),
+    field("", |p| jobs_on_a_core(p, 0)).json("maximums/oversubscribe/jobs", Number).since(45),
+    field("", |p| jobs_on_a_core(p, 1)).json("maximums/shares", Number).until(44),
+    field("", |p| jobs_on_a_core(p, 0)).json("maximums/shares", Number).since(45),
     field("", |p| if is(p, "PreemptMode", "OFF") { text("CLUSTER_GLOBAL") } else { key(p, "PreemptMode") })
         .json("preempt_mode", Words)
         .since(45),
@@ -85,9 +87,12 @@ pub(crate) const FIELDS: &[Field<Line>] = &[
         Value::Absent => text("NONE"),
         words => words,
     })
-    .json("select_type", Words),
+    .json("select_type", Words)
+    .since(45),
+    field("", |p| key(p, "SelectTypeParameters")).json("select_type", Words).until(44),
     empty("cluster", Text),
-    empty("cpus/task_binding", Words),
+    empty("cpus/task_binding", Number).until(44),
+    empty("cpus/task_binding", Words).since(45),
     empty("defaults/job", Text),
     empty("defaults/memory_per_cpu", Number),
     empty("maximums/cpus_per_socket", Bound),
@@ -114,11 +119,11 @@ fn is_forced(partition: &PartitionInfo) -> bool {
     matches!(key(partition, "OverSubscribe"), Value::Text(mode) if mode.starts_with("FORCE"))
 }
 
-/// The 4 of `FORCE:4`.
-fn jobs_on_a_core(partition: &PartitionInfo) -> Value<'_> {
+/// The 4 of `FORCE:4`. `of_no`: the number for `OverSubscribe=NO`.
+fn jobs_on_a_core(partition: &PartitionInfo, of_no: u8) -> Value<'_> {
     match key(partition, "OverSubscribe") {
-        Value::Text(mode) => made(mode.split(':').skip(1).collect()),
-        _ => Value::Absent,
+        Value::Text(mode) if mode != "NO" => made(mode.split(':').skip(1).collect()),
+        _ => number(of_no),
     }
 }
 

@@ -4,7 +4,7 @@ use muster_proto::durable::{AccessList, ReservationFlag, ReservationRow};
 use muster_proto::wire::ReservationInfo;
 
 use crate::field::{Field, Record};
-use crate::key::Shape::{Number, Optional, Set, Text, Words};
+use crate::key::Shape::{Number, Set, Text, Tree, Words};
 use crate::value::{Value, made, number, seconds, text, time};
 use muster_dialect::time::long;
 
@@ -100,5 +100,5 @@ pub(crate) const FIELDS: &[Field<Reservation>] = &[
     field("", |_| Value::Absent).json("burst_buffer", Text),
     field("", |_| Value::Absent).json("core_specializations", Words),
     field("", |_| Value::Absent).json("max_start_delay", Number),
-    field("", |_| Value::Absent).json("watts", Optional).until(44),
+    field("", |_| Value::Tree(serde_json::json!({}))).json("watts", Tree).until(44),
 ];
