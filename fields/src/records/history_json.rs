@@ -26,11 +26,13 @@ pub(crate) const FIELDS: &[Field<Run>] = &[
     }),
     job("array/task", Text, pending_tasks),
     job("array/task_id", Optional, |j| j.row.array_task.map_or(Value::Absent, number)),
-    // As in Slurm, only the id and the cluster name the association.
-    job("association/account", Text, |_| Value::Absent),
+    // As in Slurm, from v0.0.43 only the id and the cluster name the association.
+    job("association/account", Text, |j| text(&j.spec.policy.account)).until(42),
+    job("association/account", Text, |_| Value::Absent).since(43),
     job("association/cluster", Text, |j| text(&j.cluster)),
     job("association/partition", Text, |_| Value::Absent),
-    job("association/user", Text, |_| Value::Absent),
+    job("association/user", Text, |j| text(&j.spec.identity.user_name)).until(42),
+    job("association/user", Text, |_| Value::Absent).since(43),
     job("flags", Words, |j| start_flags(j, ["STARTED_ON_SCHEDULE", "STARTED_ON_BACKFILL", "START_RECEIVED"])),
     job("het/job_id", Number, |j| number(j.row.het_job_id)),
     job("het/job_offset", Optional, het_offset),
