@@ -99,7 +99,9 @@ pub(super) fn is_wanted(request: &ListHistory, job: &Job) -> bool {
     let in_time =
         (row.end_ms == 0 || row.end_ms >= request.start_ms) && (request.end_ms == 0 || row.submit_ms <= request.end_ms);
     let partitions = &request.partitions;
+    let was_never_eligible = row.eligible_ms == 0 && row.attempts.is_empty() && row.restarts == 0;
     in_time
+        && !(request.only_eligible && was_never_eligible)
         && (request.targets.is_empty() || request.targets.iter().any(|target| means(target, row)))
         && (request.users.is_empty() || request.users.contains(&spec.identity.uid))
         && (request.accounts.is_empty() || request.accounts.contains(&spec.policy.account))
@@ -134,6 +136,14 @@ mod tests {
         assert!(is_wanted(&request, &job(1, 50, 100)));
         assert!(!is_wanted(&request, &job(1, 50, 99)));
         assert!(!is_wanted(&request, &job(1, 201, 0)));
+    }
+
+    #[test]
+    fn a_job_that_was_never_eligible_is_left_out_on_request() {
+        let (request, mut job) = (ListHistory { only_eligible: true, ..ListHistory::default() }, job(1, 50, 0));
+        assert!(!is_wanted(&request, &job) && is_wanted(&ListHistory::default(), &job));
+        job.row.eligible_ms = 60;
+        assert!(is_wanted(&request, &job));
     }
 
     #[test]

@@ -27,6 +27,7 @@ pub(super) async fn run(reach: &Reach, query: &HistoryQuery, options: Options<'_
         names: query.names.clone(),
         max_rows: 0,
         duplicates: query.duplicates,
+        only_eligible: query.jobs.is_empty(),
     };
     let list = match list(reach, question, options.parsed.last("whole-hetjob")).await {
         Ok(list) => list,
