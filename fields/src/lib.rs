@@ -13,9 +13,11 @@ mod key;
 mod value;
 
 pub mod json;
+mod note;
 pub mod records;
 pub mod request;
 pub mod text;
 
 pub use field::{Columns, Field, Record};
+pub use note::{Note, Problem};
 pub use value::Value;

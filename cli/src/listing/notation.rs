@@ -48,10 +48,12 @@ impl Notation {
         let document = Document {
             notation: self.notation,
             version: self.version,
-            origin: Origin { user: own_name(), group: own_group_name(), command },
+            origin: Origin { user: own_name(), group: own_group_name(), command, ..Origin::default() },
             cluster: reach.cluster.clone(),
             accounting: reach.has_accounts,
             tres: reach.tracked_tres.iter().map(ToString::to_string).collect(),
+            errors: Vec::new(),
+            warnings: Vec::new(),
         };
         u8::from(document.write(&mut std::io::stdout().lock(), members).is_err())
     }

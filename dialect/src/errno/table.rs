@@ -265,8 +265,12 @@ slurm_errors! {
     ESLURM_FED_JOB_LOCK = 7105 "Job locked by another sibling",
     ESLURM_FED_NO_VALID_CLUSTERS = 7106 "No eligible clusters for federated job",
     ESLURM_MISSING_TIME_LIMIT = 8000 "Time limit specification required, but not provided",
+    ESLURM_PLUGIN_NOT_LOADED = 8004 "Required plugin type not loaded or initialized",
     ESLURM_REST_INVALID_QUERY = 9000 "Query empty or not RFC7320 compliant",
     ESLURM_REST_FAIL_PARSING = 9001 "Failure during parsing",
     ESLURM_REST_EMPTY_RESULT = 9003 "Nothing found with query",
+    ESLURM_DATA_CONV_FAILED = 9202 "Unable to convert Data type",
+    ESLURM_DATA_FLAGS_INVALID = 9207 "Data parser unable to parse invalid flag",
+    ESLURM_DATA_EXPECTED_DICT = 9209 "Data parser expected a dictionary or object",
     ESLURM_CONTAINER_NOT_CONFIGURED = 10000 "Container support is not configured",
 }

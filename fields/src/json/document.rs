@@ -7,6 +7,7 @@ use muster_dialect::SLURM_VERSION;
 use serde_json::{Value as Json, json};
 
 use super::writer::{Notation, Writer};
+use crate::note::{Note, Problem};
 
 /// The last number of a version of Slurm's data parser.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -19,6 +20,11 @@ const OLDEST: Version = Version(41);
 
 impl Version {
     pub const NEWEST: Self = Self(45);
+
+    /// The 44 of v0.0.44.
+    pub fn number(self) -> u8 {
+        self.0
+    }
 
     /// `v0.0.44`, `data_parser/v0.0.44` or `latest`.
     pub fn parse(text: &str) -> Option<Self> {
@@ -39,6 +45,9 @@ pub struct Origin {
     pub user: String,
     pub group: String,
     pub command: Vec<String>,
+    /// This and the next: only in the REST API. The part of the API, such as `slurmctld`.
+    pub service: &'static str,
+    pub address: String,
 }
 
 /// Everything about a document but its records.
@@ -52,6 +61,8 @@ pub struct Document {
     pub accounting: bool,
     /// `AccountingStorageTRES`, with the resources that every site has first.
     pub tres: Vec<String>,
+    pub errors: Vec<Problem>,
+    pub warnings: Vec<Note>,
 }
 
 impl Document {
@@ -61,10 +72,15 @@ impl Document {
         out.object(|out| {
             members(out);
             out.key("meta").tree(&self.meta());
-            out.key("errors").tree(&json!([]));
-            let placeholders = std::mem::take(&mut out.placeholders);
-            let warn = |out: &mut Writer<'_>, text: &str| out.tree(&json!({ "description": text, "source": "" }));
-            out.key("warnings").list(placeholders.into_iter().filter(|_| self.version.0 >= 43), warn);
+            out.key("errors").list(&self.errors, |out, Problem { error, note }| {
+                let (description, source) = (&note.description, &note.source);
+                out.tree(&json!({ "description": description, "error_number": error.code, "error": error.text(), "source": source }));
+            });
+            let placeholders = std::mem::take(&mut out.placeholders).into_iter().filter(|_| self.version.0 >= 43);
+            let warnings = self.warnings.iter().map(|it| (&*it.description, &*it.source));
+            out.key("warnings").list(warnings.chain(placeholders.map(|text| (text, ""))), |out, (description, source)| {
+                out.tree(&json!({ "description": description, "source": source }));
+            });
         });
         out.finish()
     }
@@ -73,9 +89,12 @@ impl Document {
         let version: Json = ["major", "minor", "micro"].into_iter().zip(SLURM_VERSION.split('.')).collect();
         let storage = if self.accounting { "accounting_storage/slurmdbd" } else { "" };
         let parser = format!("data_parser/{}", self.version);
+        let service = |start: &str| {
+            if self.origin.service.is_empty() { String::new() } else { [start, self.origin.service].concat() }
+        };
         json!({
-            "plugin": { "type": "", "name": "", "data_parser": parser, "accounting_storage": storage },
-            "client": { "source": "", "user": self.origin.user, "group": self.origin.group },
+            "plugin": { "type": service("openapi/"), "name": service("Slurm OpenAPI "), "data_parser": parser, "accounting_storage": storage },
+            "client": { "source": self.origin.address, "user": self.origin.user, "group": self.origin.group },
             "command": self.origin.command,
             "slurm": { "version": version, "release": SLURM_VERSION, "cluster": self.cluster },
         })
@@ -96,6 +115,8 @@ pub(super) mod tests {
             cluster: "site".into(),
             accounting: true,
             tres: tres.map(str::to_owned).to_vec(),
+            errors: Vec::new(),
+            warnings: Vec::new(),
         };
         let mut text = Vec::new();
         document.write(&mut text, members).unwrap();

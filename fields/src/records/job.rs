@@ -107,7 +107,7 @@ impl Job {
     }
 
     /// The base state, then the flag that users see in its place.
-    pub(crate) fn states(&self) -> Vec<&'static str> {
+    pub fn states(&self) -> Vec<&'static str> {
         let mut states = vec![self.status().base.long(), self.status().long()];
         states.dedup();
         states

@@ -4,6 +4,7 @@ use jiff::tz::TimeZone;
 use muster_dialect::options::{Opt, Takes};
 use muster_proto::durable::{JobField, JobSpec, UpdateJob};
 
+use super::json_form::JsonForm;
 use super::option_error::{OptionError, count};
 
 /// The commands that have an option are a set of these bits.
@@ -40,6 +41,8 @@ pub struct RequestField {
     /// Keys of `scontrol update`, with the letters that may be left out in brackets.
     pub(super) keys: &'static [&'static str],
     update: Option<Update>,
+    /// Its member in a job's description of the REST API.
+    pub(super) json: Option<(&'static str, JsonForm)>,
 }
 
 /// The type of a value, with its place in the job.
@@ -112,9 +115,18 @@ impl RequestField {
         values.filter(|value| value.is_some() || !needs_value).chain(switches).collect()
     }
 
-    /// A row for what only `scontrol update` sets.
+    /// A row for what only `scontrol update` or the REST API sets.
     pub(super) const fn without_option() -> Self {
-        Self { option: None, commands: 0, variables: &[], switches: &[], setter: None, keys: &[], update: None }
+        Self {
+            option: None,
+            commands: 0,
+            variables: &[],
+            switches: &[],
+            setter: None,
+            keys: &[],
+            update: None,
+            json: None,
+        }
     }
 
     /// Variables with a value of the option. The beginning of a name says which command reads it.
@@ -141,6 +153,10 @@ impl RequestField {
 
     pub(super) const fn parsed(self, set: SetFunction) -> Self {
         Self { setter: Some(Setter::Parsed(set)), ..self }
+    }
+
+    pub(super) const fn json(self, key: &'static str, form: JsonForm) -> Self {
+        Self { json: Some((key, form)), ..self }
     }
 
     /// `scontrol update` takes the value as the option does.

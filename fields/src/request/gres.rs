@@ -6,6 +6,7 @@ use muster_dialect::tres::GresRequest;
 use muster_proto::durable::{GresBinding, JobField, Request, UpdateJob};
 
 use super::field::{ALL, Input, RequestField, option, put};
+use super::json_form::JsonForm;
 use super::option_error::{OptionError, count};
 
 pub(super) const FIELDS: &[RequestField] = &[
@@ -24,6 +25,7 @@ pub(super) const FIELDS: &[RequestField] = &[
         .variables(&["SBATCH_GPUS_PER_TASK", "SALLOC_GPUS_PER_TASK", "SLURM_GPUS_PER_TASK"])
         .parsed(|job, input| set_gpus(&mut job.request.tres_per_task, input)),
     option(ALL, Opt::long("gres", Required).about("name[:type][:n]", "generic resources on each node"))
+        .json("tres_per_node", JsonForm::Tres)
         .variables(&["SBATCH_GRES", "SALLOC_GRES", "SLURM_GRES", "SLURM_STEP_GRES"])
         .parsed(|job, input| set_list(&mut job.request.tres_per_node, input))
         .update_with(&["Gr[es]", "TresPerN[ode]"], update_list),
@@ -34,11 +36,19 @@ pub(super) const FIELDS: &[RequestField] = &[
         .variables(&["SLURM_NTASKS_PER_GPU"])
         .count(|job| &mut job.request.options_mut().ntasks_per_gpu),
     option(ALL, Opt::long("ntasks-per-tres", Required).about("n", "tasks for each GPU"))
+        .json("ntasks_per_tres", JsonForm::Count)
         .variables(&["SLURM_NTASKS_PER_TRES"])
         .count(|job| &mut job.request.options_mut().ntasks_per_gpu),
     option(ALL, Opt::long("tres-per-task", Required).about("list", "resources for each task"))
+        .json("tres_per_task", JsonForm::Tres)
         .variables(&["SBATCH_TRES_PER_TASK", "SALLOC_TRES_PER_TASK", "SLURM_TRES_PER_TASK"])
         .parsed(|job, input| set_per_task(&mut job.request, input)),
+    RequestField::without_option()
+        .json("tres_per_job", JsonForm::Tres)
+        .parsed(|job, input| set_list(&mut job.request.tres_per_job, input)),
+    RequestField::without_option()
+        .json("tres_per_socket", JsonForm::Tres)
+        .parsed(|job, input| set_list(&mut job.request.tres_per_socket, input)),
 ];
 
 /// Refuses lists that are not valid, and names that `GresTypes` does not have. As in Slurm, after all other options.

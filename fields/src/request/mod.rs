@@ -1,4 +1,4 @@
-//! What a job can request. One row has the option, its variables, its keys of `scontrol update`, and its place in the job.
+//! What a job can request. One row has the option, its variables, its keys of `scontrol update` and of JSON, and its place in the job.
 //!
 //! The rows are in one file for each subject, and `table` joins them.
 
@@ -6,10 +6,13 @@ mod array;
 mod components;
 mod counts;
 mod dependency;
+mod description;
 mod field;
 mod gpu_counts;
 mod gres;
+mod json_form;
 mod labels;
+mod member;
 mod of_command;
 mod option_error;
 mod placement;
@@ -27,9 +30,11 @@ mod tuning;
 pub use array::{array_spec, ranges};
 pub use components::exclude_across;
 pub use counts::{complete, count_required_nodes, count_tasks_by_shape, too_few_tasks};
+pub use description::{DescribedJob, described_change};
 pub use field::{Input, RequestField, is_switched_on};
 pub use gpu_counts::gpus as gpu_count;
 pub use gres::tres_per_task;
+pub use member::{Amount, Member, Warnings};
 pub use option_error::{OptionError, number};
 pub use table::{SALLOC, SBATCH, SRUN, by_key, by_option, options_in};
 pub use target::target;

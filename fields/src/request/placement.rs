@@ -11,14 +11,17 @@ use muster_dialect::time::parse_seconds;
 use muster_proto::durable::{JobField, JobSpec, PlacementOptions, Sharing, UpdateJob};
 
 use super::field::{ALL, Input, RequestField, option, put};
+use super::json_form::JsonForm;
 use super::option_error::{OptionError, number};
 
 pub(super) const FIELDS: &[RequestField] = &[
     option(ALL, Opt::short('C', "constraint", Required).about("list", "features that the nodes must have"))
+        .json("constraints", JsonForm::Text)
         .variables(&["SBATCH_CONSTRAINT", "SALLOC_CONSTRAINT", "SLURM_CONSTRAINT"])
         .text(|job| &mut job.request.features)
         .update(&["F[eatures]"], JobField::Features),
     option(ALL, Opt::long("contiguous", No).about("", "the nodes must be neighbours"))
+        .json("contiguous", JsonForm::Flag)
         .flag(|job| &mut job.request.contiguous)
         .update_with(&["Con[tiguous]"], |update, input| {
             put(update, JobField::Contiguous, input.yes_or_no(), |job, on| job.request.contiguous = on)
@@ -27,9 +30,11 @@ pub(super) const FIELDS: &[RequestField] = &[
         ALL,
         Opt::short('m', "distribution", Required).about("type", "how tasks are laid out over nodes, sockets and cores"),
     )
+    .json("distribution", JsonForm::Text)
     .variables(&["SBATCH_DISTRIBUTION", "SLURM_DISTRIBUTION"])
     .parsed(|job, input| distribution(input.text()).map(|text| job.request.distribution = text)),
     option(ALL, Opt::short('x', "exclude", Required).about("nodes", "nodes that must not be used"))
+        .json("excluded_nodes", JsonForm::Words)
         .text(|job| &mut job.request.excluded_nodes)
         .update(&["Exc[NodeList]"], JobField::ExcludedNodes),
     option(
@@ -40,17 +45,21 @@ pub(super) const FIELDS: &[RequestField] = &[
     .variables(&["SBATCH_EXCLUSIVE", "SALLOC_EXCLUSIVE", "SLURM_EXCLUSIVE"])
     .parsed(exclusive),
     option(ALL, Opt::short('L', "licenses", Required).about("name[:n]", "licenses that the job uses"))
+        .json("licenses", JsonForm::Text)
         .text(|job| &mut job.request.licenses)
         .update(&["L[icenses]"], JobField::Licenses),
     option(ALL, Opt::long("network", Required).about("type", "network of the job"))
+        .json("network", JsonForm::Text)
         .variables(&["SBATCH_NETWORK", "SALLOC_NETWORK", "SLURM_NETWORK"])
         .text(|job| &mut job.network),
     option(ALL, Opt::short('F', "nodefile", Required).about("file", "file with the nodes to use"))
         .text(|job| &mut job.request.required_nodes),
     option(ALL, Opt::short('w', "nodelist", Required).about("nodes|file", "nodes that must be used"))
+        .json("required_nodes", JsonForm::Words)
         .text(|job| &mut job.request.required_nodes)
         .update(&["ReqNodeL[ist]", "NodeList"], JobField::RequiredNodes),
     option(ALL, Opt::short('N', "nodes", Required).about("min[-max]|list", "how many nodes"))
+        .json("nodes", JsonForm::Text)
         .variables(&["SLURM_JOB_NUM_NODES", "SLURM_NNODES"])
         .parsed(node_counts)
         .update_with(&["NumNodes", "ReqNodes"], update_nodes),
@@ -58,12 +67,15 @@ pub(super) const FIELDS: &[RequestField] = &[
         .parsed(oversubscribe)
         .update_with(&["Ov[erSubscribe]", "Sh[ared]"], update_sharing),
     option(ALL, Opt::long("prefer", Required).about("list", "features that nodes should have"))
+        .json("prefer", JsonForm::Text)
         .text(|job| &mut job.request.options_mut().prefer)
         .update(&["Pre[fer]"], JobField::Prefer),
     option(ALL, Opt::long("reboot", No).about("", "reboot the nodes first; for administrators only"))
+        .json("reboot", JsonForm::Flag)
         .parsed(reboot)
         .update_with(&["Reb[oot]"], update_reboot),
     option(ALL, Opt::long("reservation", Required).about("names", "use what these reservations set aside"))
+        .json("reservation", JsonForm::Text)
         .variables(&["SBATCH_RESERVATION", "SALLOC_RESERVATION", "SLURM_RESERVATION"])
         .text(|job| &mut job.policy.reservation)
         .update(&["Res[ervationName]", "Reservation"], JobField::Reservation),

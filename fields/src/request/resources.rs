@@ -6,16 +6,20 @@ use muster_dialect::options::Takes::{No, Required};
 use muster_proto::durable::{JobField, JobSpec, Request, UpdateJob};
 
 use super::field::{ALL, Input, RequestField, option, put};
+use super::json_form::JsonForm;
 use super::option_error::{OptionError, count, number};
 
 pub(super) const FIELDS: &[RequestField] = &[
     option(ALL, Opt::short('S', "core-spec", Required).about("n", "cores to set aside for the system"))
+        .json("core_specification", JsonForm::Count)
         .variables(&["SBATCH_CORE_SPEC", "SALLOC_CORE_SPEC", "SLURM_CORE_SPEC"])
         .parsed(|job, input| number(input.name, input.text()).map(|n| job.request.core_spec = n)),
     option(ALL, Opt::long("cores-per-socket", Required).about("n", "only nodes with this many cores a socket"))
+        .json("cores_per_socket", JsonForm::Count)
         .count(|job| &mut job.request.cores_per_socket)
         .update(&["ReqC[ores]"], JobField::Cores),
     option(ALL, Opt::short('c', "cpus-per-task", Required).about("n", "CPUs for each task"))
+        .json("cpus_per_task", JsonForm::Count)
         .variables(&["SLURM_CPUS_PER_TASK", "SRUN_CPUS_PER_TASK"])
         .parsed(cpus_per_task)
         .update_with(&["CPUsPerTa[sk]"], |update, input| {
@@ -28,6 +32,7 @@ pub(super) const FIELDS: &[RequestField] = &[
     )
     .parsed(extra_node_info),
     option(ALL, Opt::long("mem-per-cpu", Required).about("size[KMGT]", "memory for each CPU"))
+        .json("memory_per_cpu", JsonForm::Size)
         .variables(&["SBATCH_MEM_PER_CPU", "SALLOC_MEM_PER_CPU", "SLURM_MEM_PER_CPU"])
         .parsed(|job, input| mib(input).map(|mib| without_memory(job).mem_per_cpu_mib = Some(mib)))
         .update(&["MinMemoryC[PU]"], JobField::Memory),
@@ -35,40 +40,50 @@ pub(super) const FIELDS: &[RequestField] = &[
         .variables(&["SBATCH_MEM_PER_GPU", "SALLOC_MEM_PER_GPU", "SLURM_MEM_PER_GPU"])
         .parsed(|job, input| mib(input).map(|mib| without_memory(job).mem_per_gres_mib = mib)),
     option(ALL, Opt::long("mem", Required).about("size[KMGT]", "memory on each node"))
+        .json("memory_per_node", JsonForm::Size)
         .variables(&["SBATCH_MEM_PER_NODE", "SALLOC_MEM_PER_NODE", "SLURM_MEM_PER_NODE"])
         .parsed(|job, input| mib(input).map(|mib| without_memory(job).mem_per_node_mib = Some(mib)))
         .update(&["MinMemoryN[ode]"], JobField::Memory),
     option(ALL, Opt::long("mincpus", Required).about("n", "CPUs that each node must have"))
+        .json("minimum_cpus_per_node", JsonForm::Count)
         .count(|job| &mut job.request.min_cpus_per_node)
         .update(&["MinC[PUsNode]"], JobField::MinCpusPerNode),
     option(ALL, Opt::short('n', "ntasks", Required).about("n", "how many tasks"))
+        .json("tasks", JsonForm::Count)
         .variables(&["SLURM_NPROCS", "SLURM_NTASKS"])
         .parsed(tasks)
         .update_with(&["NumTasks", "ReqProcs"], |update, input| {
             put(update, JobField::Tasks, input.text().parse().ok(), |job, n| job.request.ntasks = n)
         }),
     option(ALL, Opt::long("ntasks-per-core", Required).about("n", "at most so many tasks on a core"))
+        .json("tasks_per_core", JsonForm::Count)
         .variables(&["SLURM_NTASKS_PER_CORE"])
         .count(|job| &mut job.request.ntasks_per_core),
     option(ALL, Opt::long("ntasks-per-node", Required).about("n", "tasks on each node"))
+        .json("tasks_per_node", JsonForm::Count)
         .variables(&["SLURM_NTASKS_PER_NODE"])
         .count(|job| &mut job.request.ntasks_per_node)
         .update(&["Ta[sksPerNode]"], JobField::TasksPerNode),
     option(ALL, Opt::long("tasks-per-node", Required).alias_of("ntasks-per-node")),
     option(ALL, Opt::long("ntasks-per-socket", Required).about("n", "at most so many tasks on a socket"))
+        .json("tasks_per_socket", JsonForm::Count)
         .variables(&["SLURM_NTASKS_PER_SOCKET"])
         .count(|job| &mut job.request.ntasks_per_socket),
     option(ALL, Opt::short('O', "overcommit", No).about("", "more tasks than CPUs"))
+        .json("overcommit", JsonForm::Flag)
         .switches(&["SBATCH_OVERCOMMIT", "SALLOC_OVERCOMMIT", "SLURM_OVERCOMMIT"])
         .flag(|job| &mut job.request.overcommit),
     option(ALL, Opt::long("sockets-per-node", Required).about("n", "only nodes with this many sockets"))
+        .json("sockets_per_node", JsonForm::Count)
         .count(|job| &mut job.request.sockets_per_node)
         .update(&["ReqS[ockets]"], JobField::Sockets),
     option(ALL, Opt::long("threads-per-core", Required).about("n", "only nodes with this many threads a core"))
+        .json("threads_per_core", JsonForm::Count)
         .variables(&["SBATCH_THREADS_PER_CORE", "SALLOC_THREADS_PER_CORE", "SLURM_THREADS_PER_CORE"])
         .count(|job| &mut job.request.threads_per_core)
         .update(&["ReqT[hreads]"], JobField::Threads),
     option(ALL, Opt::long("tmp", Required).about("size[KMGT]", "temporary disk that each node must have"))
+        .json("temporary_disk_per_node", JsonForm::Size)
         .parsed(|job, input| mib(input).map(|mib| job.request.tmp_disk_mib = mib))
         .update(&["MinTm[pDiskNode]"], JobField::TmpDisk),
     RequestField::without_option().update_with(&["NumCPU[s]"], update_cpus),

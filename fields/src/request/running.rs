@@ -6,15 +6,18 @@ use muster_dialect::options::Takes::{No, Optional, Required};
 use muster_proto::durable::{JobField, JobSpec, UpdateJob};
 
 use super::field::{ALL, BATCH, Input, RUN, RequestField, option, put};
+use super::json_form::JsonForm;
 use super::option_error::OptionError;
 
 pub(super) const FIELDS: &[RequestField] = &[
     option(ALL, Opt::long("acctg-freq", Required).about("type=seconds", "how often usage is sampled, by type of data"))
+        .json("account_gather_frequency", JsonForm::Text)
         .variables(&["SBATCH_ACCTG_FREQ", "SALLOC_ACCTG_FREQ", "SLURM_ACCTG_FREQ"])
         .parsed(|job, input| {
             sample_s(input.text()).map(|seconds| job.exec.task_options.get_or_insert_default().sample_s = seconds)
         }),
     option(ALL, Opt::long("cpu-freq", Required).about("min[-max][:governor]", "frequency of the CPUs"))
+        .json("cpu_frequency", JsonForm::Text)
         .variables(&["SLURM_CPU_FREQ_REQ"])
         .parsed(cpu_frequency),
     option(
@@ -34,14 +37,17 @@ pub(super) const FIELDS: &[RequestField] = &[
             put(update, JobField::WorkDir, Some(input.text()), |job, path| path.clone_into(&mut job.exec.work_dir))
         }),
     option(BATCH | RUN, Opt::short('e', "error", Required).about("file", "where standard error goes"))
+        .json("standard_error", JsonForm::Text)
         .variables(&["SBATCH_ERROR", "SLURM_STDERRMODE", "SRUN_ERROR"])
         .text(|job| &mut job.exec.std_err)
         .update(&["StdErr"], JobField::StdErr),
     option(BATCH | RUN, Opt::short('i', "input", Required).about("file", "where standard input comes from"))
+        .json("standard_input", JsonForm::Text)
         .variables(&["SBATCH_INPUT", "SLURM_STDINMODE", "SRUN_INPUT"])
         .text(|job| &mut job.exec.std_in)
         .update(&["StdIn"], JobField::StdIn),
     option(BATCH | RUN, Opt::short('o', "output", Required).about("file", "where standard output goes"))
+        .json("standard_output", JsonForm::Text)
         .variables(&["SBATCH_OUTPUT", "SLURM_STDOUTMODE", "SRUN_OUTPUT"])
         .text(|job| &mut job.exec.std_out)
         .update(&["StdOut"], JobField::StdOut),
@@ -49,6 +55,7 @@ pub(super) const FIELDS: &[RequestField] = &[
         .variables(&["SBATCH_NO_KILL", "SALLOC_NO_KILL", "SLURM_NO_KILL"])
         .parsed(no_kill),
     option(ALL, Opt::long("oom-kill-step", Optional).about("0|1", "end all tasks on a node when one is out of memory"))
+        .json("oom_kill_step", JsonForm::Number)
         .variables(&["SLURM_OOMKILLSTEP", "SLURM_OOM_KILL_STEP"])
         .parsed(oom_kill_step),
     option(BATCH, Opt::long("no-requeue", No).about("", "never put the job back into the queue"))
@@ -58,6 +65,7 @@ pub(super) const FIELDS: &[RequestField] = &[
         BATCH | RUN,
         Opt::long("open-mode", Required).about("append|truncate", "what happens to output files that exist"),
     )
+    .json("open_mode", JsonForm::Words)
     .variables(&["SBATCH_OPEN_MODE", "SLURM_OPEN_MODE"])
     .parsed(open_mode),
     option(BATCH, Opt::long("requeue", Optional).about("expedite", "put the job back into the queue if a node fails"))

@@ -36,6 +36,11 @@ pub fn by_key(key: &str) -> Option<&'static RequestField> {
     rows().find(|row| row.keys.iter().any(|known| abbreviation::whole(known) == whole))
 }
 
+/// The row of a member of a job's description.
+pub(super) fn by_json_key(key: &str) -> Option<&'static RequestField> {
+    rows().find(|row| row.json.is_some_and(|(known, _)| known == key))
+}
+
 /// The options that the environment gives a command, with their values. A later one wins.
 pub fn options_in<'a>(
     command: &str,

@@ -9,14 +9,17 @@ use muster_proto::durable::{JobField, JobSpec, UpdateJob, WarnSignal};
 
 use super::dependency;
 use super::field::{ALL, Input, RequestField, option, put};
+use super::json_form::JsonForm;
 use super::option_error::OptionError;
 use super::time_limit::LimitChange;
 
 pub(super) const FIELDS: &[RequestField] = &[
     option(ALL, Opt::short('b', "begin", Required).about("time", "do not start before this time"))
+        .json("begin_time", JsonForm::Time)
         .parsed(begin)
         .update_with(&["St[artTime]", "El[igibleTime]"], update_begin),
     option(ALL, Opt::long("deadline", Required).about("time", "remove the job if it cannot end by then"))
+        .json("deadline", JsonForm::Time)
         .parsed(deadline)
         .update(&["Dea[dline]"], JobField::Deadline),
     option(ALL, Opt::long("delay-boot", Required).about("minutes", "how long to wait for nodes that need no reboot"))
@@ -26,14 +29,19 @@ pub(super) const FIELDS: &[RequestField] = &[
         ALL,
         Opt::short('d', "dependency", Required).about("type:jobid[:jobid...]", "wait for what happens to other jobs"),
     )
+    .json("dependency", JsonForm::Text)
     .variables(&["SLURM_DEPENDENCY"])
     .parsed(dependency::set)
     .update_with(&["D[ependency]"], dependency::update),
-    option(ALL, Opt::short('H', "hold", No).about("", "submit the job held")).flag(|job| &mut job.policy.hold),
+    option(ALL, Opt::short('H', "hold", No).about("", "submit the job held"))
+        .json("hold", JsonForm::Flag)
+        .flag(|job| &mut job.policy.hold),
     option(ALL, Opt::long("nice", Optional).about("n", "lower the priority of the job"))
+        .json("nice", JsonForm::Number)
         .parsed(nice)
         .update(&["Ni[ce]"], JobField::Nice),
     option(ALL, Opt::long("priority", Required).about("n", "priority of the job; for administrators only"))
+        .json("priority", JsonForm::Number)
         .parsed(priority)
         .update_with(&["Pr[iority]"], update_priority),
     option(
@@ -44,10 +52,12 @@ pub(super) const FIELDS: &[RequestField] = &[
     .variables(&["SBATCH_SIGNAL", "SALLOC_SIGNAL", "SLURM_SIGNAL"])
     .parsed(warning),
     option(ALL, Opt::short('t', "time", Required).about("limit", "time limit: minutes, h:m:s or d-h:m:s"))
+        .json("time_limit", JsonForm::Minutes)
         .variables(&["SBATCH_TIMELIMIT", "SALLOC_TIMELIMIT", "SLURM_TIMELIMIT"])
         .parsed(|job, input| limit_s(input).map(|seconds| job.timing.time_limit_s = Some(seconds)))
         .update_with(&["TimeL[imit]"], update_limit),
     option(ALL, Opt::long("time-min", Required).about("limit", "shortest time limit that will do"))
+        .json("time_minimum", JsonForm::Minutes)
         .parsed(|job, input| limit_s(input).map(|seconds| job.timing.time_min_s = seconds))
         .update(&["TimeM[in]"], JobField::TimeMin),
     RequestField::without_option().update_with(&["ResetAccrueTime"], |update, input| {

@@ -37,7 +37,7 @@ const LAYERS: &[(&str, &str)] = &[
         "connections, descriptors, files, groups, names, programs, session_tokens, symlinks, time_zone ← credentials, log, peers ← home, network \
          ← platform, server ← client, tls ← joining",
     ),
-    ("fields/src", "key, request, value ← field ← records ← json, text"),
+    ("fields/src", "key, note, value ← request ← field ← records ← json, text"),
     ("cli/src", "connect ← listing, request ← commands"),
     (
         "cli/src/commands/sacctmgr",
