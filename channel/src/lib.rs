@@ -38,15 +38,15 @@ pub mod tls;
 pub use client::{CallError, Client, ClientOptions, Question, Saving, VALIDITY_MS, Watching, dial};
 pub use connections::shares::{Holder, Share, Shares};
 pub use credentials::{
-    CredentialCheck, CredentialError, Credentials, Expect, HealthState, Munge, NoAuth, ResumeKey, Speaker, seal,
-    seal_claim, seal_for, verify,
+    Bearer, CredentialCheck, CredentialError, Credentials, Expect, HealthState, Munge, NoAuth, ResumeKey, Speaker,
+    seal, seal_claim, seal_for, verify,
 };
 pub use descriptors::close_on_exec;
 pub use files::{OddBytes, open_with_directories, read_configuration, read_text, read_text_file};
 pub use groups::{group_id, group_name};
 pub use home::{Home, SITE_CONF, replace_file};
 pub use names::{Names, controller_audience};
-pub use network::{BoxFuture, BoxStream, Listener, Net, Tcp, listen_host};
+pub use network::{BoxFuture, BoxStream, Listener, Net, Tcp, listen_host, listen_unix};
 pub use peers::peer::Peer;
 pub use platform::{FreeMemory, Platform, Random, WallClock};
 pub use programs::programs;

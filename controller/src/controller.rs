@@ -16,7 +16,7 @@ use crate::context::{ControllerContext, ControllerParts};
 use crate::services::health::HealthChecks;
 use crate::services::users::Users;
 use crate::settings::{Settings, advertised_address};
-use crate::{config, join, routes, snapshots};
+use crate::{config, join, rest, routes, snapshots};
 
 /// Why a controller does not start.
 #[derive(Debug, Error)]
@@ -107,10 +107,14 @@ impl Controller {
             }
         };
         let stop = watch::Sender::new(false);
-        let serving = vec![
+        let mut serving = vec![
             serve_port(&Handle::current(), &controller, client, routes::client_routes(controller.clone()), &stop),
             serve_port(&raft, &controller, replica, routes::raft_routes(controller.clone()), &stop),
         ];
+        let rest = rest::routes(controller.clone());
+        for listener in rest::listeners(&controller).await {
+            serving.push(serve_port(&Handle::current(), &controller, listener, rest.clone(), &stop));
+        }
         let is_on_disk = matches!(controller.settings.store, StoreKind::Disk(_));
         let snapshots = is_on_disk.then(|| tokio::spawn(snapshots::run(controller.clone())));
         Ok(Self { controller, stop, serving, joining, health, snapshots })

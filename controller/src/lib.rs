@@ -35,6 +35,7 @@ mod purge;
 mod raft_peers;
 mod raft_server;
 mod request;
+mod rest;
 mod routes;
 mod services;
 mod settings;

@@ -1,7 +1,11 @@
 //! Names of scripts and environments. A name is a chain of hashes over the parts, so that a receiver can check the
 //! bytes after the last part, and no other bytes can get the same name.
 
+use prost::bytes::Bytes;
 use sha2::{Digest, Sha256, Sha512_256};
+
+use crate::durable::BlobRef;
+use crate::wire::PutBlob;
 
 /// Size of each part except the last, bytes.
 pub const PART_BYTES_MAX: usize = 512 * 1024;
@@ -25,6 +29,17 @@ pub fn name(bytes: &[u8]) -> [u8; NAME_BYTES] {
     let mut parts = bytes.chunks(PART_BYTES_MAX);
     let first = link(&[], parts.next().unwrap_or_default());
     parts.fold(first, |chain, part| link(&chain, part))
+}
+
+/// The reference to `whole`, and the requests that store it for the user `uid`.
+pub fn parts(whole: Bytes, uid: u32) -> (BlobRef, Vec<PutBlob>) {
+    let (hash, size) = (Bytes::copy_from_slice(&name(&whole)), whole.len() as u64);
+    let part = |at: usize| {
+        let data = whole.slice(at..whole.len().min(at + PART_BYTES_MAX));
+        PutBlob { hash: hash.clone(), size, offset: at as u64, data, uid }
+    };
+    let parts = (0..whole.len()).step_by(PART_BYTES_MAX).map(part).collect();
+    (BlobRef { hash, size }, parts)
 }
 
 #[cfg(test)]

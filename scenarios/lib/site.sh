@@ -20,6 +20,7 @@ start_site() {
   make_directory
   add_users
   write_site "$@"
+  if declare -F write_site_files >/dev/null; then write_site_files; fi
   ip link set lo up
   start_munged || exit 1
   copy_empty_rows "$1"

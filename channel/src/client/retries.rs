@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use muster_proto::wire::{Age, Failure, Ping, reply, request};
+use muster_proto::wire::{Age, Failure, Ping, Signed, reply, request};
 use tokio::time::{Instant, timeout};
 use tonic::transport::Channel;
 
@@ -101,6 +101,20 @@ impl Client {
     /// A request with an id of its own.
     pub fn question(&self, body: request::Body) -> Question {
         Question { encoded: self.transport.encode(body, |_| ()), started: Instant::now(), unanswered: None }
+    }
+
+    /// The first try of `question`, for a controller in this process. If its outcome is unknown, call [`Client::on_silence`].
+    ///
+    /// # Errors
+    /// No credential can be made.
+    pub async fn first_try(&self, address: &str, question: &Question) -> Result<Signed, CallError> {
+        Ok(Signed { age_ms: Some(0), ..self.transport.sign(address, &question.encoded).await? })
+    }
+
+    /// The first try of `question` may have been carried out.
+    pub fn on_silence(&self, question: &mut Question) {
+        let elapsed_ms = u64::try_from(question.started.elapsed().as_millis()).unwrap_or(u64::MAX);
+        question.on_silence((question.started, self.transport.now().1.saturating_sub(elapsed_ms)));
     }
 
     /// Asks until there is an answer.

@@ -1,5 +1,6 @@
 //! Credentials prove who sent a request: munge's, or none where the configuration says `auth/none`.
 
+mod bearer;
 mod credential;
 mod health;
 mod munge;
@@ -7,6 +8,7 @@ mod munge_socket;
 mod no_auth;
 mod resume_key;
 
+pub use bearer::Bearer;
 pub use credential::{CredentialError, Credentials, Expect, Speaker, seal, seal_claim, seal_for, verify};
 pub use health::{CredentialCheck, HealthState};
 pub use munge::Munge;

@@ -2,6 +2,8 @@
 
 mod net;
 mod tcp;
+mod unix;
 
 pub use net::{BoxFuture, BoxStream, Listener, Net};
 pub use tcp::{Tcp, listen_host};
+pub use unix::listen_unix;

@@ -12,6 +12,7 @@ use tonic::codegen::{Service, http};
 
 use crate::connections::connection::UnderWay;
 use crate::connections::refusal::TOO_MANY_REQUESTS;
+use crate::connections::shares::Holder;
 use crate::peers::peer::Peer;
 
 /// Counts the requests of a service.
@@ -33,17 +34,17 @@ where
     }
 
     fn call(&mut self, request: http::Request<Body>) -> Self::Future {
-        let connection = request.extensions().get::<Peer>().and_then(Peer::connection);
-        let under_way = connection.map(|connection| connection.begin());
+        let connection = request.extensions().get::<Peer>().and_then(Peer::connection).cloned();
+        let under_way = connection.as_ref().map(|connection| connection.begin());
         if matches!(under_way, Some(None)) {
             return ready(Ok(Status::unavailable(TOO_MANY_REQUESTS).into_http())).boxed();
         }
-        // HTTP/1 is only for monitoring, without authentication. Such a connection closes after one response.
-        let closes = request.version() < http::Version::HTTP_2;
+        let is_http_1 = request.version() < http::Version::HTTP_2;
         let answering = self.0.call(request);
         async move {
             let mut response = answering.await?;
-            if closes {
+            // Monitoring is not authenticated. Such a connection closes after one response.
+            if is_http_1 && connection.is_none_or(|connection| matches!(connection.holder(), Holder::Address(_))) {
                 response.headers_mut().insert(http::header::CONNECTION, http::HeaderValue::from_static("close"));
             }
             Ok(response.map(|body| Body::new(AnswerBody { body, _under_way: under_way.flatten() })))

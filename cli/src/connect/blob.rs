@@ -3,7 +3,7 @@
 use muster_channel::CallError;
 use muster_proto::blob::{self, PART_BYTES_MAX};
 use muster_proto::durable::BlobRef;
-use muster_proto::wire::{PutBlob, request};
+use muster_proto::wire::request;
 
 use super::Client;
 
@@ -18,11 +18,8 @@ pub(crate) async fn send_ahead(client: &Client, uid: u32, bytes: &mut Vec<u8>) -
     if !is_large(bytes) {
         return Ok(None);
     }
-    let whole = std::mem::take(bytes);
-    let reference = BlobRef { hash: blob::name(&whole).to_vec().into(), size: whole.len() as u64 };
-    for (part, at) in whole.chunks(PART_BYTES_MAX).zip((0u64..).step_by(PART_BYTES_MAX)) {
-        let BlobRef { hash, size } = reference.clone();
-        let put = PutBlob { hash, size, offset: at, data: part.to_vec().into(), uid };
+    let (reference, parts) = blob::parts(std::mem::take(bytes).into(), uid);
+    for put in parts {
         client.call(request::Body::PutBlob(put)).await?;
     }
     Ok(Some(reference))

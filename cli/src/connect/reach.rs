@@ -4,9 +4,10 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use muster_channel::{ClientOptions, Credentials, Munge, NoAuth, Platform};
+use muster_channel::{Bearer, ClientOptions, Credentials, Munge, NoAuth, Platform};
 use muster_dialect::conf::AccountingStorage;
 use muster_dialect::tres::TresName;
+use muster_proto::wire::WebToken;
 
 use super::Reporter;
 use super::client::Client;
@@ -70,7 +71,16 @@ impl Site {
         })
     }
 
+    /// `SLURM_JWT`, if the cluster takes tokens.
+    pub(crate) fn web_token(&self) -> Option<String> {
+        let token = std::env::var_os("SLURM_JWT").filter(|_| self.config.takes_web_tokens())?;
+        Some(token.to_string_lossy().into_owned())
+    }
+
     fn credentials(&self) -> Result<Arc<dyn Credentials>, SiteError> {
+        if let Some(token) = self.web_token() {
+            return Ok(Arc::new(Bearer::new(&WebToken { token, user: String::new() })));
+        }
         match self.config.auth_type.as_str() {
             "auth/munge" => {
                 let socket = self.config.auth_info.get("socket").map(Path::new);

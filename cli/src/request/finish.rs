@@ -34,6 +34,8 @@ impl Draft {
         let array = array.map(|text| array_spec(text, site.config.max_array_size)).transpose()?;
         let propagate = self.client.propagate.unwrap_or_else(|| configured(site));
         let work_dir = directory(self.client.chdir.as_deref(), &here.directory);
+        // 0 stands for the user of the credential.
+        let (uid, gid) = if site.web_token().is_some() { (0, 0) } else { (here.uid, here.gid) };
         let mut job = self.job;
         if !self.step.gpu_bind.is_empty() {
             job.tuning.get_or_insert_default().gpu_bind = self.step.gpu_bind;
@@ -50,8 +52,8 @@ impl Draft {
             alloc_sid: here.sid,
             submit_line: here.line.clone(),
             identity: Identity {
-                uid: self.client.uid.unwrap_or(here.uid),
-                gid: self.client.gid.unwrap_or(here.gid),
+                uid: self.client.uid.unwrap_or(uid),
+                gid: self.client.gid.unwrap_or(gid),
                 ..job.identity
             },
             exec: Exec { args: command.args, work_dir, umask: umask(here), rlimits: captured(&propagate), ..job.exec },

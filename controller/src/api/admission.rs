@@ -37,6 +37,9 @@ impl Call<'_> {
             return Err(Refusal::slurm(errno::ESLURM_INVALID_HET_JOB_COMP_TOO_LARGE));
         }
         let mut spec = spec.ok_or_else(|| Refusal::slurm(errno::SLURM_UNEXPECTED_MSG_ERROR))?;
+        if components.iter().chain([&spec]).any(|it| !it.admin_comment.is_empty()) {
+            self.caller.require_admin()?;
+        }
         self.set_user(&mut spec, &components, user).await?;
         self.check_script(&spec, script.len(), environment.len())?;
         components.iter().chain([&spec]).try_for_each(check_name)?;
@@ -46,7 +49,9 @@ impl Call<'_> {
         }
         components.iter_mut().for_each(|component| component.alloc_host.clone_from(&spec.alloc_host));
         if !self.is_from_listed_host(&spec.alloc_host).await {
-            components.iter_mut().chain([&mut spec]).for_each(|it| it.alloc_host.clone_from(&self.caller.address));
+            // With a token, the address may be that of a controller that has forwarded the request.
+            let address = if self.caller.has_web_token { "" } else { &self.caller.address };
+            components.iter_mut().chain([&mut spec]).for_each(|it| address.clone_into(&mut it.alloc_host));
         }
         if !self.has_dialect_level() {
             components.iter_mut().chain([&mut spec]).for_each(lower_level);

@@ -41,6 +41,7 @@ mod upgrade;
 mod user;
 mod wait;
 mod watch;
+mod web_token;
 
 pub(crate) use discovery::DiscoveryService;
 pub(crate) use server::ApiServer;

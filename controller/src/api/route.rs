@@ -79,6 +79,7 @@ impl Call<'_> {
             Body::FinishUpgrade(_) => self.finish_upgrade().await,
             Body::CorrectTime(_) => self.correct_time().await,
             Body::Shutdown(request) => self.shut_down(request),
+            Body::CreateWebToken(request) => self.create_web_token(request).await,
             Body::JoinCluster(request) => self.join(request).await,
             Body::Enroll(request) => self.enroll(request).await,
             Body::CreateJoinToken(request) => self.create_join_token(request).await,

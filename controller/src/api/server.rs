@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use muster_channel::Peer;
-use muster_proto::wire::{NotLeader, Reply, Signed, request};
+use muster_proto::wire::{NotLeader, Reply, Signed, reply, request};
 use prost::Message;
 use tokio::time::Instant;
 use tonic::{Response, Status};
@@ -36,6 +36,17 @@ impl ApiServer {
             }
         });
         result.or_else(|refusal| refusal.into_reply().map(Response::new))
+    }
+
+    /// For a front end in this process.
+    pub(crate) async fn call_here(&self, signed: &Signed, peer: &Peer) -> Result<Option<reply::Body>, Refusal> {
+        Ok(match self.answer(signed, peer).await? {
+            ApiReply::Own(body, _) => Some(body),
+            ApiReply::Shared(listing) => {
+                let decoding = self.controller.settings.listing_handle().spawn(async move { listing.decode().body });
+                decoding.await.map_err(|_| Refusal::any_controller())?
+            }
+        })
     }
 
     async fn answer(&self, signed: &Signed, peer: &Peer) -> Result<ApiReply, Refusal> {

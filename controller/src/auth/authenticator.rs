@@ -1,22 +1,25 @@
-//! Checks credentials and session tokens.
+//! Checks credentials, session tokens and web tokens.
 
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use muster_channel::tls::{PeerRefused, Role};
-use muster_channel::{CredentialError, Credentials, Expect, Peer, Speaker, VALIDITY_MS, controller_audience, verify};
+use muster_channel::{
+    Bearer, CredentialError, Credentials, Expect, Peer, Speaker, VALIDITY_MS, WallClock, controller_audience, verify,
+};
 use muster_dialect::errno;
 use muster_proto::durable::RequestKey;
-use muster_proto::wire::{NotLeader, Request, Signed, request};
+use muster_proto::wire::{Claim, NotLeader, Request, Signed, WebToken, request};
 use prost::Message;
 use sha2::{Digest, Sha256};
 use tokio::time::Instant;
 
 use super::administrators::Administrators;
 use super::session_tokens::SessionTokens;
+use super::web_tokens::WebTokens;
 use crate::request::{Caller, Refusal, TokenKey};
 use crate::services::health::Health;
-use crate::services::users::Users;
+use crate::services::users::{User, Users};
 use crate::services::{Counters, add_one};
 
 /// Length of a request id, bytes.
@@ -28,6 +31,8 @@ const NAME_BYTES_MAX: usize = 256;
 pub(crate) struct Authenticator {
     pub(crate) credentials: Arc<dyn Credentials>,
     pub(crate) session_tokens: SessionTokens,
+    pub(crate) web_tokens: WebTokens,
+    pub(crate) wall_ms: WallClock,
     pub(crate) administrators: Administrators,
     pub(crate) users: Arc<dyn Users>,
     pub(crate) health: Arc<Health>,
@@ -45,15 +50,17 @@ impl Authenticator {
     pub(crate) async fn authenticate(&self, signed: &Signed, peer: &Peer) -> Result<(Caller, request::Body), Refusal> {
         let left = |age_ms: u64| Duration::from_millis(VALIDITY_MS.saturating_sub(age_ms));
         let valid_until = signed.age_ms.map(|age_ms| Instant::now() + left(age_ms));
-        let by_token = signed.session.is_some();
-        let mut speaker = match by_token {
-            true => self.session_tokens.check(signed, Instant::now())?,
-            false => self.verify_own(signed).await.map_err(|why| self.refuse(why))?,
+        let web_token = Bearer::token_in(&signed.credential);
+        let by_token = signed.session.is_some() || web_token.is_some();
+        let mut speaker = match &web_token {
+            Some(token) => speaker_for(&self.user_of(token).await.map_err(without_reason)?),
+            None if by_token => self.session_tokens.check(signed, Instant::now())?,
+            None => self.verify_own(signed).await.map_err(|why| self.refuse(why))?,
         };
         self.check_peer(peer, &speaker).await?;
         let request = Request::decode(&signed.request[..]).map_err(|_| self.garbage("not a request"))?;
         if by_token {
-            // The proof covers these bytes, and the id is among them.
+            // A session's proof covers these bytes, and the id is among them. A web token is valid for any request.
             speaker.claim.request_id = request.request_id.clone();
         }
         self.check(&request, &speaker)?;
@@ -74,12 +81,36 @@ impl Authenticator {
             address: peer.address.rsplit_once(':').map_or(&*peer.address, |(host, _)| host).to_owned(),
             local: request.local,
             stale: request.stale,
-            private: peer.is_private(),
-            certificate: peer.certificate(),
+            // A controller that forwards the request does not lend it its own connection and certificate.
+            private: peer.is_private() && web_token.is_none(),
+            certificate: peer.certificate().filter(|_| web_token.is_none()),
+            has_web_token: web_token.is_some(),
             key,
             valid_until,
         };
         Ok((caller, body))
+    }
+
+    /// The user for whom a request with this token is made, if the connection may be that user's.
+    pub(crate) async fn authenticate_token(&self, token: &WebToken, peer: &Peer) -> Result<User, Refusal> {
+        let user = self.user_of(token).await?;
+        self.check_peer(peer, &speaker_for(&user)).await.map(|()| user)
+    }
+
+    async fn user_of(&self, token: &WebToken) -> Result<User, Refusal> {
+        let refused = |why: &str| {
+            add_one(&self.counters.refused_credentials);
+            Refusal::with(errno::SLURM_PROTOCOL_AUTHENTICATION_ERROR, why)
+        };
+        let name = self.web_tokens.user_of(&token.token, (self.wall_ms)() / 1_000).map_err(refused)?;
+        let owner = self.users.by_name(&name).await?.ok_or_else(|| refused("the token's user does not exist"))?;
+        if token.user.is_empty() || token.user == owner.name {
+            return Ok(owner);
+        }
+        if !self.administrators.is_admin(owner.uid) {
+            return Err(refused("only a token of root or SlurmUser can be used for another user"));
+        }
+        self.users.by_name(&token.user).await?.ok_or_else(|| refused("the named user does not exist"))
     }
 
     /// Checks a credential for this controller.
@@ -151,5 +182,19 @@ impl Authenticator {
         add_one(&self.counters.garbage);
         let error = errno::SLURM_UNEXPECTED_MSG_ERROR;
         Refusal::with(error, format!("{}: {why}", error.text()))
+    }
+}
+
+fn speaker_for(user: &User) -> Speaker {
+    Speaker { uid: user.uid, gid: user.gid, claim: Claim { sender: "client".into(), ..Claim::default() } }
+}
+
+/// Commands print only Slurm's text for a bad token.
+fn without_reason(refusal: Refusal) -> Refusal {
+    let error = errno::SLURM_PROTOCOL_AUTHENTICATION_ERROR;
+    if matches!(&refusal, Refusal::Failed(failure) if failure.error == error.code) {
+        Refusal::slurm(error)
+    } else {
+        refusal
     }
 }

@@ -43,7 +43,8 @@ impl AdminHosts {
     /// Refuses all but root and SlurmUser of an admin host.
     pub(crate) fn require(&self, caller: &Caller) -> Result<(), Refusal> {
         caller.require_admin()?;
-        if self.has(caller.certificate.as_ref().map(|(shown, _)| shown)) {
+        // A token says nothing about the host.
+        if !caller.has_web_token && self.has(caller.certificate.as_ref().map(|(shown, _)| shown)) {
             return Ok(());
         }
         let why = format!("run this on the host of a controller, or on one that SlurmctldParameters={KEY} names");

@@ -11,7 +11,7 @@ use muster_proto::wire::SnapshotList;
 use tokio::sync::watch;
 
 use super::replica::ReplicaContext;
-use crate::auth::{Administrators, Authenticator, SessionTokens};
+use crate::auth::{Administrators, Authenticator, SessionTokens, WebTokens};
 use crate::listing::ListingCoalescer;
 use crate::services::Counters;
 use crate::services::health::Health;
@@ -174,6 +174,8 @@ fn authenticator(parts: &ControllerParts, counters: Arc<Counters>, health: Arc<H
     Authenticator {
         credentials: parts.credentials.clone(),
         session_tokens: SessionTokens::default(),
+        web_tokens: WebTokens::of(&parts.local_config),
+        wall_ms: parts.platform.wall_ms.clone(),
         administrators: Administrators::new(own_uid),
         users: parts.users.clone(),
         health,

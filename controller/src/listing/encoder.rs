@@ -112,6 +112,11 @@ impl Encoder {
 }
 
 impl EncodedListing {
+    /// The reply, for a front end in this process.
+    pub(crate) fn decode(&self) -> Reply {
+        Reply::decode(Bytes::from(self.pieces[1..].concat())).expect("it was encoded here")
+    }
+
     /// The same listing, which also says how old it is.
     pub(crate) fn with_age(self, age: Option<Age>) -> Self {
         let Some(age) = age else { return self };

@@ -31,6 +31,8 @@ pub(crate) struct Caller {
     pub(crate) private: bool,
     /// What the certificate of its connection says.
     pub(crate) certificate: Option<(Identity, KeyId)>,
+    /// It was authenticated by a JSON web token.
+    pub(crate) has_web_token: bool,
     /// The credential brought a key: the caller wants a session token.
     pub(crate) token_key: Option<TokenKey>,
     /// Identifies the request. A repeat has the same key.

@@ -99,5 +99,6 @@ kinds! {
     ListLicenses(Body::ListLicenses(_)) = "REQUEST_LICENSE_INFO" 1021,
     FinishUpgrade(Body::FinishUpgrade(_)) = "MUSTER_FINISH_UPGRADE" 9013,
     Shutdown(Body::Shutdown(_)) = "REQUEST_SHUTDOWN" 1005,
+    CreateWebToken(Body::CreateWebToken(_)) = "REQUEST_AUTH_TOKEN" 5039,
     CorrectTime(Body::CorrectTime(_)) = "MUSTER_CORRECT_TIME" 9037,
 }

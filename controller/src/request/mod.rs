@@ -14,5 +14,5 @@ pub(crate) use bounds::{ENVIRONMENT_BYTES_MAX, MULTI_PROG_BYTES_MAX, PROGRAM_BYT
 pub(crate) use caller::{Caller, TokenKey, peer_of};
 pub(crate) use kind::Kind;
 pub(crate) use read_only::only_reads;
-pub(crate) use refusal::Refusal;
+pub(crate) use refusal::{EAGAIN, Refusal};
 pub(crate) use visibility::{Viewer, Visibility};

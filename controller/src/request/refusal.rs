@@ -10,7 +10,7 @@ use muster_raft_store::{ProposeError, ReadIndexError};
 use tonic::Status;
 
 /// Slurm's EAGAIN: "Resource temporarily unavailable".
-const EAGAIN: u32 = 11;
+pub(crate) const EAGAIN: u32 = 11;
 
 /// Why a request is not carried out. Each variant says what the client does next.
 #[derive(Clone, Debug, PartialEq)]

@@ -51,6 +51,7 @@ impl Parts {
             slurmd_debug: globals.text("SlurmdDebug"),
             auth_type: globals.text("AuthType"),
             auth_info: globals.words("AuthInfo"),
+            auth_alt_parameters: globals.words("AuthAltParameters"),
             cred_type: globals.text("CredType"),
             tls_type: globals.text("TLSType"),
             tls_parameters: globals.words("TLSParameters"),

@@ -48,6 +48,8 @@ pub struct Config {
     pub auth_type: String,
     /// The options of `AuthInfo`, by lower-case name.
     pub auth_info: BTreeMap<String, String>,
+    /// `AuthAltParameters`, with the words in lower case.
+    pub auth_alt_parameters: BTreeMap<String, String>,
     pub cred_type: String,
     /// `tls/s2n`, `tls/none`; empty: not set, which means none.
     pub tls_type: String,

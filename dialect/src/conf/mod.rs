@@ -14,6 +14,7 @@
 //! replacement. A key that this version does not use causes a note.
 
 mod admin_hosts;
+mod api;
 mod assemble;
 mod cgroup;
 mod check;

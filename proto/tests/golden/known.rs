@@ -64,7 +64,7 @@ known! {
         AskWitness
         ErasedUser PurgeHistory PurgePosition Purged
         DaemonProgram UpgradeDaemon
-        Shutdown
+        Shutdown CreateWebToken WebToken
         LicenseInfo LicenseList ListLicenses ListReservations ReservationInfo ReservationList ComponentFacts LimitStep
         FromRelay MpiFence MpiFetch MpiMessage MpiWorld OpenLane StartRelay ToLanes ToRelay
         Age AttachStep AttemptFacts AttemptHere FencingToken BroadcastChunk BroadcastDone BroadcastStart

@@ -54,6 +54,10 @@ fn prepare(parsed: &[Parsed], site: &Site, words: &[String], reporter: Reporter)
     let client = draft.client.clone();
     let mut environment = draft.environment(&variables, &here).map_err(|error| told(error.to_string()))?;
     het::name_options(&drafts, &mut environment);
+    // The job would keep the token beyond its end, and srun would refuse to run.
+    if site.web_token().is_some() {
+        environment.remove("SLURM_JWT");
+    }
     let environment = environment.encoded().map_err(|error| told(error.to_string()))?;
     let name = origin.job_name();
     let command = Command {

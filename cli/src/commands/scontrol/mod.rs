@@ -17,6 +17,7 @@ mod reboot;
 mod show;
 mod shutdown;
 mod takeover;
+mod token;
 mod update;
 mod verb;
 mod write_config;

@@ -43,12 +43,13 @@ const VERBS: &[Verb] = &[
     ("reboot", "reboot nodes when they are free", reboot::request),
     ("cancel_reboot", "take back a reboot that has not begun", reboot::cancel),
     ("power", "suspend or resume nodes by power saving", super::power::run),
+    ("token", "print a token for the REST API", super::token::run),
     ("errnumstr", "the text of an error number", hosts::errnumstr),
     ("version", "print the version", version),
 ];
 
 /// Verbs of Slurm without code.
-const NOT_BUILT: &[&str] = &["abort", "cluster", "fsdampeningfactor", "getent", "schedloglevel", "token"];
+const NOT_BUILT: &[&str] = &["abort", "cluster", "fsdampeningfactor", "getent", "schedloglevel"];
 
 /// Runs one command line, without the program's name.
 pub(super) fn run(control: &Control, words: &[String]) -> u8 {
@@ -63,17 +64,13 @@ pub(super) fn run(control: &Control, words: &[String]) -> u8 {
     if let Some((.., verb)) = VERBS.iter().find(|(name, ..)| *name == wanted) {
         return verb(control, rest);
     }
-    if wanted == "token" && control.site().is_ok_and(|site| site.config.setting("AuthAltTypes").is_none()) {
-        let why = "Required plugin type not loaded or initialized";
-        return control.fail(&format!("scontrol: error: slurm_fetch_token: error with request: {why}"));
-    }
     if NOT_BUILT.contains(&wanted.as_str()) {
         return control.fail(&format!("{wanted}: not supported by this version"));
     }
     // `list` has always meant `listpids`.
     let wanted = if wanted.len() > 1 && "list".starts_with(&wanted) { "listp".to_owned() } else { wanted };
-    // `shutdown` is never shortened: `sh` is `show`.
-    let is_meant = |name: &str| wanted.len() > 1 && name.starts_with(&wanted) && name != "shutdown";
+    // `shutdown` and `token` are never shortened: `sh` is `show`, and `to` is `top`.
+    let is_meant = |name: &str| wanted.len() > 1 && name.starts_with(&wanted) && !matches!(name, "shutdown" | "token");
     let mut longer = VERBS.iter().filter(|(name, ..)| is_meant(name));
     match (longer.next(), longer.next()) {
         (Some((.., verb)), None) => verb(control, rest),

@@ -52,6 +52,11 @@ pub(crate) fn run(words: &[String]) -> u8 {
         Ok(site) => site,
         Err(error) => return error.report(reporter),
     };
+    // Nodes take no tokens.
+    if site.web_token().is_some() {
+        reporter.bare("srun: fatal: auth/jwt is not supported for use with srun.");
+        return 1;
+    }
     if het::is_meant(&components) {
         return het::run(&site, components, words, reporter).unwrap_or_else(|code| code);
     }

@@ -51,6 +51,8 @@ pub(super) const SLURMCTLD: &[&str] = &[
     "muster_diskless_nodes",
     "muster_election_ms",
     "muster_replica_port",
+    "muster_rest_port",
+    "muster_rest_socket",
     "muster_snapshot_count",
     "muster_snapshot_dir",
     "muster_snapshot_interval",
@@ -77,4 +79,15 @@ pub(super) const TLS: &[&str] = &[
     "muster_migrate",
     "slurmd_cert_file",
     "slurmd_cert_key_file",
+];
+
+/// AuthAltParameters
+pub(super) const AUTH_ALT: &[&str] = &[
+    "disable_token_creation",
+    "jwks",
+    "jwt_key",
+    "max_token_lifespan",
+    "muster_audience",
+    "muster_issuer",
+    "userclaimfield",
 ];

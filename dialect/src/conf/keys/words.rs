@@ -9,6 +9,9 @@ pub(super) const AUTH_ALT: &[&str] = &[
     "jwks",
     "jwt_key",
     "max_token_lifespan",
+    // Ours: `aud` and `iss` of the tokens of an identity provider.
+    "muster_audience",
+    "muster_issuer",
     "use_jwt_client_ids",
     "use_jwt_client_ids_only",
     "userclaimfield",
@@ -275,6 +278,9 @@ pub(super) const SLURMCTLD: &[&str] = &[
     "muster_election_ms",
     // Ours: where replicas reach each other.
     "muster_replica_port",
+    // Ours: where the controllers serve the REST API.
+    "muster_rest_port",
+    "muster_rest_socket",
     // Ours: scheduled snapshots.
     "muster_snapshot_count",
     "muster_snapshot_dir",

@@ -1,0 +1,109 @@
+//! Reads the keys of JSON web tokens from the files that `AuthAltParameters` names.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::Read;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+
+use jsonwebtoken::DecodingKey;
+use muster_dialect::conf::Config;
+use serde_json::Value as Json;
+
+/// Largest file with keys.
+const FILE_BYTES_MAX: u64 = 1 << 20;
+/// RFC 7518, 3.2: a key for HS256 is at least as long as the hash.
+const SECRET_BYTES_MIN: usize = 32;
+const DEFAULT_SECRET: &str = "jwt_hs256.key";
+/// Bits of a file's mode: all access by others, and their right to write.
+const OTHERS_ALL: u32 = 0o007;
+const OTHERS_WRITE: u32 = 0o002;
+
+/// The keys of one controller. It has no `Debug`, because of the secret.
+#[derive(Default)]
+pub(super) struct TokenKeys {
+    /// For HS256.
+    pub(super) secret: Option<Vec<u8>>,
+    /// For RS256, by `kid`.
+    pub(super) public: BTreeMap<String, DecodingKey>,
+}
+
+impl TokenKeys {
+    /// `Err`: a text for the administrator.
+    pub(super) fn read(config: &Config) -> Result<Self, String> {
+        let named = |word: &str| config.auth_alt_parameters.get(word).map(PathBuf::from);
+        let default = || named("jwks").is_none().then(|| Path::new(&config.state_save_location).join(DEFAULT_SECRET));
+        let public = named("jwks").map(|path| read(&path, OTHERS_WRITE, public_keys)).transpose()?;
+        let secret = named("jwt_key").or_else(default).map(|path| read(&path, OTHERS_ALL, secret)).transpose()?;
+        Ok(Self { secret, public: public.unwrap_or_default() })
+    }
+}
+
+/// `forbidden`: bits that the file's mode must not have.
+fn read<T>(path: &Path, forbidden: u32, parse: fn(Vec<u8>) -> Result<T, String>) -> Result<T, String> {
+    let content = || -> std::io::Result<(u32, Vec<u8>)> {
+        let (file, mut bytes) = (File::open(path)?, Vec::new());
+        let mode = file.metadata()?.mode();
+        file.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes)?;
+        Ok((mode, bytes))
+    };
+    let parsed = match content() {
+        Err(why) => Err(why.to_string()),
+        Ok((mode, _)) if mode & forbidden != 0 => Err(format!("its mode {:o} allows others too much", mode & 0o777)),
+        Ok((_, bytes)) if bytes.len() as u64 > FILE_BYTES_MAX => Err("it is larger than 1 MiB".to_owned()),
+        Ok((_, bytes)) => parse(bytes),
+    };
+    parsed.map_err(|why| format!("{}: {why}", path.display()))
+}
+
+fn secret(bytes: Vec<u8>) -> Result<Vec<u8>, String> {
+    if bytes.len() < SECRET_BYTES_MIN {
+        return Err(format!("a key needs at least {SECRET_BYTES_MIN} bytes"));
+    }
+    Ok(bytes)
+}
+
+/// As in Slurm, keys for other algorithms are skipped.
+fn public_keys(bytes: Vec<u8>) -> Result<BTreeMap<String, DecodingKey>, String> {
+    let text = muster_channel::read_text(&bytes[..], bytes.len(), muster_channel::OddBytes::Anywhere);
+    let set: Json = serde_json::from_str(&text.map_err(|why| why.to_string())?).map_err(|why| why.to_string())?;
+    let is_rs256 = |key: &&Json| key["kty"] == "RSA" && key["alg"].as_str().is_none_or(|name| name == "RS256");
+    let by_id = |key: &Json| {
+        let text = |name: &str| key[name].as_str().ok_or(format!("a key has no {name}"));
+        let public = DecodingKey::from_rsa_components(text("n")?, text("e")?).map_err(|why| why.to_string())?;
+        Ok((text("kid")?.to_owned(), public))
+    };
+    let keys = set["keys"].as_array().into_iter().flatten().filter(is_rs256).map(by_id);
+    let keys = keys.collect::<Result<BTreeMap<_, _>, String>>()?;
+    if keys.is_empty() { Err("it has no key for RS256".to_owned()) } else { Ok(keys) }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+    use std::os::unix::fs::PermissionsExt;
+
+    use super::*;
+
+    #[test]
+    fn a_secret_that_is_short_or_that_others_can_read_is_refused() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("key");
+        let with = |bytes: usize, mode: u32| {
+            fs::write(&path, vec![7; bytes]).unwrap();
+            fs::set_permissions(&path, fs::Permissions::from_mode(mode)).unwrap();
+            read(&path, OTHERS_ALL, secret).map_err(|why| why.split_once(": ").unwrap().1.to_owned())
+        };
+        assert_eq!(with(32, 0o640), Ok(vec![7; 32]));
+        assert_eq!(with(31, 0o600), Err("a key needs at least 32 bytes".to_owned()));
+        assert_eq!(with(32, 0o604), Err("its mode 604 allows others too much".to_owned()));
+    }
+
+    #[test]
+    fn of_a_key_set_only_rs256_counts() {
+        let ids = |text: &str| public_keys(text.into()).map(|keys| Vec::from_iter(keys.into_keys()));
+        let set = r#"{"keys": [{"kty": "EC"}, {"kty": "RSA", "alg": "RSA-OAEP"}, {"kty": "RSA", "kid": "a", "n": "AQAB", "e": "AQAB"}]}"#;
+        assert_eq!(ids(&format!("\u{feff}{set}\r\n")), Ok(vec!["a".to_owned()]));
+        assert_eq!(ids(r#"{"keys": [{"kty": "EC"}]}"#), Err("it has no key for RS256".to_owned()));
+    }
+}

@@ -1,0 +1,151 @@
+//! Makes and checks JSON web tokens (RFC 7519), as Slurm's `auth/jwt` does.
+
+use std::collections::BTreeMap;
+
+use jsonwebtoken::{Algorithm, DecodingKey, EncodingKey, Header, Validation};
+use muster_dialect::conf::Config;
+use serde_json::{Value as Json, json};
+
+use super::token_keys::TokenKeys;
+
+/// Longest token. Identity providers put the user's groups into theirs.
+const TOKEN_BYTES_MAX: usize = 16 * 1024;
+/// The clock of a token's maker may be so far ahead.
+const CLOCK_SKEW_S: f64 = 60.0;
+
+/// The keys and rules for tokens. Without keys, every token is refused.
+#[derive(Default)]
+pub(crate) struct WebTokens {
+    keys: TokenKeys,
+    /// `AuthAltParameters`
+    parameters: BTreeMap<String, String>,
+}
+
+impl WebTokens {
+    /// A key that cannot be read is logged. It does not keep a controller from starting.
+    pub(crate) fn of(config: &Config) -> Self {
+        if !config.takes_web_tokens() {
+            return Self::default();
+        }
+        let keys = TokenKeys::read(config).inspect_err(|why| tracing::error!("no token is accepted: {why}"));
+        Self { keys: keys.unwrap_or_default(), parameters: config.auth_alt_parameters.clone() }
+    }
+
+    /// `None`: this controller has no secret to sign with.
+    pub(crate) fn create(&self, user: &str, now_s: u64, lifespan_s: u32) -> Option<String> {
+        let claims = json!({ "exp": now_s + u64::from(lifespan_s), "iat": now_s, "sun": user });
+        let key = EncodingKey::from_secret(self.keys.secret.as_ref()?);
+        jsonwebtoken::encode(&Header::new(Algorithm::HS256), &claims, &key).ok()
+    }
+
+    /// The longest lifespan that a user may ask for. 0: users get no token. A limit that is no number allows nothing.
+    pub(crate) fn users_lifespan_max_s(&self) -> u32 {
+        match self.parameters.get("max_token_lifespan") {
+            _ if self.parameters.contains_key("disable_token_creation") => 0,
+            Some(seconds) => seconds.parse().unwrap_or(0),
+            None => u32::MAX,
+        }
+    }
+
+    /// The user of a valid token. `Err`: the reason, which contains nothing of the token.
+    pub(super) fn user_of(&self, token: &str, now_s: u64) -> Result<String, &'static str> {
+        let (algorithm, claims) = self.signed_claims(token)?;
+        check_times(&claims, now_s as f64)?;
+        if algorithm == Algorithm::RS256 {
+            self.check_provider(&claims)?;
+        }
+        let names = ["sun", "username"].into_iter().chain(self.parameters.get("userclaimfield").map(String::as_str));
+        names.filter_map(|name| claims[name].as_str()).map(str::to_owned).next().ok_or("the token names no user")
+    }
+
+    /// Each algorithm has its own keys, so a public key is never used as a secret.
+    fn signed_claims(&self, token: &str) -> Result<(Algorithm, Json), &'static str> {
+        if token.len() > TOKEN_BYTES_MAX {
+            return Err("the token is longer than 16 KiB");
+        }
+        let header = jsonwebtoken::decode_header(token).map_err(|_| "this is no signed token")?;
+        let key = match header.alg {
+            Algorithm::HS256 => self.keys.secret.as_deref().map(DecodingKey::from_secret),
+            Algorithm::RS256 => header.kid.and_then(|id| self.keys.public.get(&id).cloned()),
+            _ => return Err("the token's algorithm is neither HS256 nor RS256"),
+        };
+        let key = key.ok_or("this controller has no key for the token")?;
+        // The claims are checked here, with the platform's clock.
+        let mut validation = Validation::new(header.alg);
+        (validation.validate_exp, validation.validate_aud) = (false, false);
+        validation.required_spec_claims.clear();
+        let decoded = jsonwebtoken::decode(token, &key, &validation).map_err(|_| "the token's signature is wrong")?;
+        Ok((header.alg, decoded.claims))
+    }
+
+    /// An identity provider signs tokens for other services with the same keys.
+    fn check_provider(&self, claims: &Json) -> Result<(), &'static str> {
+        let has = |claim: &Json, wanted: &str| {
+            claim == wanted || claim.as_array().is_some_and(|all| all.contains(&wanted.into()))
+        };
+        match (self.parameters.get("muster_audience"), self.parameters.get("muster_issuer")) {
+            (Some(audience), _) if !has(&claims["aud"], audience) => Err("the token is for another audience"),
+            (_, Some(issuer)) if claims["iss"] != **issuer => Err("the token is from another issuer"),
+            _ => Ok(()),
+        }
+    }
+}
+
+fn check_times(claims: &Json, now_s: f64) -> Result<(), &'static str> {
+    let has_begun = claims.get("nbf").is_none_or(|nbf| nbf.as_f64().is_some_and(|nbf| nbf <= now_s + CLOCK_SKEW_S));
+    match claims["exp"].as_f64() {
+        None => Err("the token has no end"),
+        Some(end_s) if end_s <= now_s => Err("the token has expired"),
+        Some(_) if !has_begun => Err("the token is not valid yet"),
+        Some(_) => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const SECRET: &[u8] = &[7; 32];
+
+    fn tokens(parameters: &[(&str, &str)]) -> WebTokens {
+        let parameters = parameters.iter().map(|(word, value)| (word.to_string(), value.to_string())).collect();
+        WebTokens { keys: TokenKeys { secret: Some(SECRET.to_vec()), ..TokenKeys::default() }, parameters }
+    }
+
+    fn signed(algorithm: Algorithm, secret: &[u8], claims: &Json) -> String {
+        jsonwebtoken::encode(&Header::new(algorithm), claims, &EncodingKey::from_secret(secret)).unwrap()
+    }
+
+    #[test]
+    fn a_token_is_valid_for_its_lifespan_and_only_with_its_key() {
+        let token = tokens(&[]).create("ann", 100, 50).unwrap();
+        assert_eq!(tokens(&[]).user_of(&token, 149), Ok("ann".to_owned()));
+        assert_eq!(tokens(&[]).user_of(&token, 150), Err("the token has expired"));
+        assert_eq!(WebTokens::default().user_of(&token, 100), Err("this controller has no key for the token"));
+        assert_eq!(WebTokens::default().create("ann", 100, 50), None);
+        let claims = json!({ "sun": "ann", "exp": 200 });
+        let user = |algorithm, secret| tokens(&[]).user_of(&signed(algorithm, secret, &claims), 100);
+        assert_eq!(user(Algorithm::HS256, &[8; 32]), Err("the token's signature is wrong"));
+        assert_eq!(user(Algorithm::HS512, SECRET), Err("the token's algorithm is neither HS256 nor RS256"));
+    }
+
+    #[test]
+    fn a_claim_of_the_wrong_type_does_not_count_as_missing() {
+        let tokens = tokens(&[("userclaimfield", "login")]);
+        let user = |claims: Json| tokens.user_of(&signed(Algorithm::HS256, SECRET, &claims), 100);
+        assert_eq!(user(json!({ "login": "ann", "exp": 200.5, "nbf": 160 })), Ok("ann".to_owned()));
+        assert_eq!(user(json!({ "sun": "ann", "exp": 900, "nbf": 161 })), Err("the token is not valid yet"));
+        assert_eq!(user(json!({ "sun": "ann", "exp": 200, "nbf": "1" })), Err("the token is not valid yet"));
+        assert_eq!(user(json!({ "sun": "ann", "exp": "200" })), Err("the token has no end"));
+        assert_eq!(user(json!({ "sun": 0, "exp": 200 })), Err("the token names no user"));
+    }
+
+    #[test]
+    fn audience_and_issuer_count_where_they_are_set() {
+        let strict = tokens(&[("muster_audience", "hpc"), ("muster_issuer", "idp")]);
+        assert_eq!(strict.check_provider(&json!({ "aud": ["mail", "hpc"], "iss": "idp" })), Ok(()));
+        assert_eq!(strict.check_provider(&json!({ "iss": "idp" })), Err("the token is for another audience"));
+        assert_eq!(strict.check_provider(&json!({ "aud": "hpc" })), Err("the token is from another issuer"));
+        assert_eq!(tokens(&[]).check_provider(&json!({ "aud": "mail" })), Ok(()));
+    }
+}

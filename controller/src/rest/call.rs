@@ -1,0 +1,124 @@
+//! An authenticated HTTP request, and its way to the cluster.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use muster_channel::{Bearer, CallError, Client, ClientOptions, Peer};
+use muster_dialect::errno::{self, SlurmError};
+use muster_fields::Problem;
+use muster_fields::request::Warnings;
+use muster_proto::wire::{WebToken, reply, request};
+use serde_json::Value as Json;
+
+use crate::api::ApiServer;
+use crate::context::ControllerContext;
+use crate::request::Refusal;
+
+/// How long a request looks for a leader, as in slurmrestd.
+const GIVE_UP: Duration = Duration::from_secs(10);
+
+/// After this time without an answer, another controller is asked.
+const ONE_TRY: Duration = Duration::from_secs(4);
+
+pub(super) struct RestCall {
+    pub(super) controller: Arc<ControllerContext>,
+    pub(super) peer: Peer,
+    pub(super) token: WebToken,
+    /// The user for whom it is made.
+    pub(super) uid: u32,
+    /// The name or id in its path; empty: the path has none.
+    pub(super) name: String,
+    pub(super) query: Vec<(String, String)>,
+    pub(super) body: Json,
+    pub(super) warnings: Warnings,
+}
+
+impl RestCall {
+    /// Asks this controller, and then the leader with the same request id. `failed`: the description of an error.
+    pub(super) async fn ask(&self, body: request::Body, failed: &str) -> Result<reply::Body, Problem> {
+        let client = self.client(ONE_TRY);
+        let mut question = client.question(body);
+        let signed = client.first_try(&self.controller.client_address, &question).await;
+        let signed = signed.map_err(|error| problem_of_call(error, failed))?;
+        let api = ApiServer::new(self.controller.clone());
+        let here = tokio::time::timeout(ONE_TRY, api.call_here(&signed, &self.peer)).await;
+        match here.unwrap_or_else(|late| Err(Refusal::OutcomeUnknown(late.to_string()))) {
+            Ok(body) => return body.ok_or_else(unexpected),
+            Err(Refusal::Redirect(_)) => {}
+            Err(Refusal::OutcomeUnknown(_)) => client.on_silence(&mut question),
+            Err(refusal @ Refusal::Failed(_)) => return Err(problem_of(refusal, failed)),
+        }
+        client.ask(question).await.map_err(|error| problem_of_call(error, failed))
+    }
+
+    /// A client with the caller's token, which asks the leader first.
+    pub(super) fn client(&self, one_try: Duration) -> Client {
+        let controller = &self.controller;
+        let mut controllers = controller.settings.controllers.clone();
+        controllers.push(controller.client_address.clone());
+        if let Some(leader) = controller.other_leader() {
+            controllers.retain(|address| *address != leader.client_address);
+            controllers.insert(0, leader.client_address);
+        }
+        let options = ClientOptions {
+            cluster: controller.cluster().to_owned(),
+            controllers,
+            host: self.peer.address.rsplit_once(':').map_or("", |(host, _)| host).to_owned(),
+            program: "slurmrestd".to_owned(),
+            one_try,
+            give_up: GIVE_UP,
+        };
+        Client::new(controller.platform.clone(), Arc::new(Bearer::new(&self.token)), options)
+    }
+
+    /// The values of a parameter. A list is the parameter repeated, or has commas.
+    pub(super) fn parameters<'a>(&'a self, key: &'a str) -> impl Iterator<Item = &'a str> {
+        self.whole_parameters(key).flat_map(|value| value.split_terminator(','))
+    }
+
+    pub(super) fn whole_parameters<'a>(&'a self, key: &'a str) -> impl Iterator<Item = &'a str> {
+        self.query.iter().filter(move |(name, _)| name.eq_ignore_ascii_case(key)).map(|(_, value)| value.as_str())
+    }
+
+    /// Whether `update_time` lies ahead. Changes have no time, so any earlier one gives the whole list.
+    pub(super) fn is_unchanged(&self) -> Result<bool, Problem> {
+        let Some(text) = self.parameters("update_time").last() else { return Ok(false) };
+        let wrong =
+            |_| Problem::new(errno::ESLURM_DATA_CONV_FAILED, "Expected seconds since the epoch", "#/update_time/");
+        Ok(text.parse::<u64>().map_err(wrong)? > self.now_ms() / 1_000)
+    }
+
+    pub(super) fn now_ms(&self) -> u64 {
+        self.controller.member().map_or_else(|| (self.controller.platform.wall_ms)(), |member| member.now_ms())
+    }
+}
+
+pub(super) fn problem_of(refusal: Refusal, failed: &str) -> Problem {
+    let error = match refusal {
+        Refusal::Failed(failure) => CallError::Refused(failure),
+        Refusal::Redirect(_) => CallError::Unreachable,
+        Refusal::OutcomeUnknown(_) => CallError::Unknown(GIVE_UP),
+    };
+    problem_of_call(error, failed)
+}
+
+/// A reason in Muster's own words is the `source`.
+fn problem_of_call(error: CallError, failed: &str) -> Problem {
+    match error {
+        CallError::Refused(failure) => Problem::new(SlurmError::new(failure.error), failed, failure.message),
+        CallError::Unknown(_) => {
+            Problem::new(errno::SLURMCTLD_COMMUNICATIONS_RECEIVE_ERROR, failed, "the request may have been carried out")
+        }
+        other => Problem::new(errno::SLURMCTLD_COMMUNICATIONS_CONNECTION_ERROR, failed, other.to_string()),
+    }
+}
+
+/// The request does not say what it has to.
+pub(super) fn invalid_query(description: impl Into<String>, source: &str) -> Problem {
+    Problem::new(errno::ESLURM_REST_INVALID_QUERY, description, source)
+}
+
+/// A controller has answered with another kind of reply.
+pub(super) fn unexpected() -> Problem {
+    Problem::new(errno::SLURM_UNEXPECTED_MSG_ERROR, "The controller's answer cannot be read", "")
+}

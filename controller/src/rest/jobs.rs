@@ -1,0 +1,142 @@
+//! Lists, changes and requeues jobs.
+
+use muster_dialect::errno;
+use muster_dialect::jobid::JobSpec;
+use muster_fields::Problem;
+use muster_fields::json::{self, Writer};
+use muster_fields::records::PackedJobs;
+use muster_fields::request::{Member, described_change, target};
+use muster_proto::durable::{JobTarget, RequeueJob};
+use muster_proto::wire::{ListJobs, reply, request};
+use serde_json::{Value as Json, json};
+
+use super::answer::{Answer, invites_repeat};
+use super::call::{RestCall, invalid_query, unexpected};
+
+/// Ids in one request that changes jobs. Each is a request to the cluster.
+pub(super) const IDS_MAX: usize = 1_000;
+
+pub(super) async fn list(call: &mut RestCall) -> Result<Answer, Problem> {
+    if call.is_unchanged()? {
+        call.warnings.add("No job changes since update_time".to_owned(), "#/update_time/");
+        return Ok(Answer::new(|out| json::jobs(out, [], 0)));
+    }
+    Ok(records(packed(call, ListJobs::default(), "Unable to query jobs").await?))
+}
+
+pub(super) async fn one(call: &mut RestCall) -> Result<Answer, Problem> {
+    let failed = format!("Unable to query JobId={}", call.name);
+    let jobs = packed(call, ListJobs { targets: vec![target_of(&call.name)?], ..ListJobs::default() }, &failed).await?;
+    if jobs.is_empty() {
+        return Err(Problem::new(errno::ESLURM_INVALID_JOB_ID, failed, "#/job_id/"));
+    }
+    Ok(records(jobs))
+}
+
+/// Each task of an array has its own entry.
+pub(super) async fn states(call: &mut RestCall) -> Result<Answer, Problem> {
+    let ids: Vec<&str> = call.whole_parameters("job_id").collect();
+    let targets = parse_ids(&ids.join(","))?.iter().map(target).collect();
+    let question = ListJobs { targets, one_row_a_task: true, brief: true, ..ListJobs::default() };
+    let jobs = packed(call, question, "Unable to query job states").await?;
+    Ok(Answer::list(jobs.len(), move |out| {
+        out.key("jobs")
+            .list(jobs.jobs(&mut None), |out, job| out.tree(&json!({ "job_id": job.id(), "state": job.states() })));
+    }))
+}
+
+pub(super) async fn update(call: &mut RestCall) -> Result<Answer, Problem> {
+    let mut update = described_change(&Member::root(&call.body), call.now_ms(), &mut call.warnings)?;
+    if update.fields.is_empty() {
+        return Err(invalid_query("No changes specified", "#/"));
+    }
+    update.target = Some(target_of(&call.name)?);
+    call.ask(request::Body::UpdateJob(update), "Job update requested failed").await?;
+    Ok(Answer::new(no_results))
+}
+
+pub(super) fn no_results(out: &mut Writer<'_>) {
+    out.key("results").tree(&Json::Null);
+}
+
+pub(super) async fn requeue_one(call: &mut RestCall) -> Result<Answer, Problem> {
+    let is_on = |key: &&str| call.parameters(key).any(|value| value == "1" || value.eq_ignore_ascii_case("true"));
+    let flags: Vec<String> =
+        ["Hold", "SpecialExit", "Incomplete"].into_iter().filter(is_on).map(str::to_owned).collect();
+    requeue(call, std::slice::from_ref(&call.name), &flags).await
+}
+
+pub(super) async fn requeue_listed(call: &mut RestCall) -> Result<Answer, Problem> {
+    let (mut ids, mut flags) = (Vec::new(), Vec::new());
+    for member in Member::root(&call.body).members()? {
+        match member.key {
+            "jobs" => ids = member.texts(&mut call.warnings)?,
+            "flags" => flags = member.texts(&mut call.warnings)?,
+            _ => member.ignore(&mut call.warnings),
+        }
+    }
+    if !(1..=IDS_MAX).contains(&ids.len()) {
+        return Err(invalid_query(format!("The field \"jobs\" needs 1 to {IDS_MAX} ids"), "#/jobs/"));
+    }
+    requeue(call, &ids, &flags).await
+}
+
+/// The first job that fails ends it.
+async fn requeue(call: &RestCall, ids: &[String], flags: &[String]) -> Result<Answer, Problem> {
+    let mut asked = RequeueJob::default();
+    for flag in flags {
+        match flag.to_ascii_lowercase().as_str() {
+            "hold" => asked.hold = true,
+            "specialexit" => (asked.hold, asked.special_exit) = (true, true),
+            "incomplete" => asked.incomplete = true,
+            _ => return Err(Problem::new(errno::ESLURM_DATA_FLAGS_INVALID, "Unknown flag", "#/flags/")),
+        }
+    }
+    for (at, (id, target)) in ids.iter().zip(targets_of(ids)?).enumerate() {
+        let body = request::Body::RequeueJob(RequeueJob { target: Some(target), ..asked.clone() });
+        call.ask(body, &format!("Unable to requeue JobId={id}")).await.map_err(|problem| after(at, problem))?;
+    }
+    Ok(Answer::new(|_| {}))
+}
+
+/// The problem of a request that has already dealt with `done` jobs. It must not tell the client that nothing has changed.
+pub(super) fn after(done: usize, problem: Problem) -> Problem {
+    if done == 0 || !invites_repeat(problem.error) {
+        return problem;
+    }
+    let source = format!("only the first {done} ids were carried out: {}", problem.error.text());
+    Problem::new(errno::SLURMCTLD_COMMUNICATIONS_RECEIVE_ERROR, problem.note.description, source)
+}
+
+/// One for each id.
+pub(super) fn targets_of(ids: &[String]) -> Result<Vec<JobTarget>, Problem> {
+    let parsed = parse_ids(&ids.join(","))?;
+    let is_valid = parsed.len() == ids.len() && parsed.iter().all(|id| id.step.is_none());
+    is_valid.then(|| parsed.iter().map(target).collect()).ok_or_else(no_id)
+}
+
+/// As one list, so that its limit of array tasks holds for the whole request.
+fn parse_ids(list: &str) -> Result<Vec<JobSpec>, Problem> {
+    if list.is_empty() { Ok(Vec::new()) } else { JobSpec::parse_list(list).map_err(|_| no_id()) }
+}
+
+/// `12`, `12_3`, `12+1` or a SLUID, but no step.
+fn target_of(id: &str) -> Result<JobTarget, Problem> {
+    JobSpec::parse(id).ok().filter(|id| id.step.is_none()).as_ref().map(target).ok_or_else(no_id)
+}
+
+fn no_id() -> Problem {
+    invalid_query("Rejecting request. Failure parsing parameters", "#/job_id/")
+}
+
+async fn packed(call: &RestCall, question: ListJobs, failed: &str) -> Result<PackedJobs, Problem> {
+    let question = ListJobs { packed: true, shares_parts: true, shares_records: true, ..question };
+    match call.ask(request::Body::ListJobs(question), failed).await? {
+        reply::Body::PackedJobs(list) => PackedJobs::read(list, call.controller.cluster()).map_err(|_| unexpected()),
+        _ => Err(unexpected()),
+    }
+}
+
+fn records(jobs: PackedJobs) -> Answer {
+    Answer::list(jobs.len(), move |out| json::jobs(out, jobs.jobs(&mut None), jobs.now_ms))
+}

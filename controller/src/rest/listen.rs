@@ -1,0 +1,34 @@
+//! The sockets of the REST API.
+
+use std::path::Path;
+
+use muster_channel::{Listener, listen_unix};
+
+use crate::context::ControllerContext;
+
+/// None, unless the site has asked for one. A socket that cannot be opened is logged, and the controller runs without it.
+pub(crate) async fn listeners(controller: &ControllerContext) -> Vec<Box<dyn Listener>> {
+    let (config, mut opened) = (&controller.local_config, Vec::new());
+    if let Some(port) = config.rest_port() {
+        opened.push(listen_tcp(controller, port).await);
+    }
+    if let Some(path) = config.rest_socket() {
+        opened.push(listen_unix(Path::new(path)).await.map_err(|why| format!("{path}: {why}")));
+    }
+    if !opened.is_empty() && !config.takes_web_tokens() {
+        tracing::error!("the REST API refuses every request: it needs AuthAltTypes=auth/jwt");
+    }
+    let logged = |listener: Result<Box<dyn Listener>, String>| {
+        let listener = listener.inspect_err(|why| tracing::error!("the REST API cannot listen: {why}")).ok()?;
+        tracing::info!(address = listener.address().unwrap_or_default(), "serving the REST API");
+        Some(listener)
+    };
+    opened.into_iter().filter_map(logged).collect()
+}
+
+/// On the address of the client port.
+async fn listen_tcp(controller: &ControllerContext, port: Result<u16, String>) -> Result<Box<dyn Listener>, String> {
+    let host = controller.settings.client_listen.rsplit_once(':').map_or("", |(host, _)| host);
+    let address = format!("{host}:{}", port?);
+    controller.platform.net.listen(&address).await.map_err(|why| format!("{address}: {why}"))
+}

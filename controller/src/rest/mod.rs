@@ -1,0 +1,27 @@
+//! The REST API of slurmrestd, on every controller ([ADR 52]).
+//!
+//! ```text
+//! HTTP ─► server: token, body ─► operation ─► call ─┬─► api, in this process ─┬─► answer: JSON or YAML, in pieces
+//!                                                   └─► the leader, by gRPC ──┘
+//! ```
+//!
+//! An operation only translates. It sends the requests that the commands send, with the caller's token, so rights, limits and
+//! the audit are theirs. This folder must never have a rule about jobs or rights.
+//!
+//! [ADR 52]: ../../../docs/adr/0052-rest-is-a-client-of-the-api.md
+
+mod answer;
+mod body;
+mod call;
+mod cancel;
+mod cluster;
+mod hosts;
+mod jobs;
+mod listen;
+mod nodes;
+mod operations;
+mod server;
+mod submit;
+
+pub(crate) use listen::listeners;
+pub(crate) use server::routes;

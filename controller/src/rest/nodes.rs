@@ -1,0 +1,63 @@
+//! Lists and changes nodes.
+
+use std::sync::Arc;
+
+use muster_dialect::errno;
+use muster_fields::records::Node;
+use muster_fields::request::Member;
+use muster_fields::{Problem, json};
+use muster_proto::durable::UpdateNode;
+use muster_proto::wire::{ListNodes, reply, request};
+
+use super::answer::Answer;
+use super::call::{RestCall, invalid_query, unexpected};
+
+/// All, or the one in the path.
+pub(super) async fn list(call: &mut RestCall) -> Result<Answer, Problem> {
+    if call.is_unchanged()? {
+        return Ok(Answer::not_modified());
+    }
+    let asked = call.ask(request::Body::ListNodes(ListNodes::default()), "Failure to query nodes").await?;
+    let (reply::Body::Nodes(list), now_ms) = (asked, call.now_ms()) else { return Err(unexpected()) };
+    // Slurm names the cluster of a node only in a federation.
+    let cluster = Arc::from("");
+    let all = list.nodes.into_iter().map(|info| Node::new(info, &cluster));
+    let all: Vec<Node> = all.filter(|node| call.name.is_empty() || node.row.name == call.name).collect();
+    if all.is_empty() && !call.name.is_empty() {
+        // Clients look for this text.
+        let description = format!("Failure to query node {}", call.name);
+        return Err(Problem::new(errno::ESLURM_INVALID_NODE_NAME, description, "#/node_name/"));
+    }
+    Ok(Answer::list(all.len(), move |out| json::nodes(out, all, now_ms)))
+}
+
+/// The node in the path, or those of `name`.
+pub(super) async fn update(call: &mut RestCall) -> Result<Answer, Problem> {
+    let (mut update, warnings) = (UpdateNode { names: call.name.clone(), ..UpdateNode::default() }, &mut call.warnings);
+    for member in Member::root(&call.body).members()? {
+        let mut text = || member.texts(warnings).map(|texts| texts.join(","));
+        match member.key {
+            "comment" => update.comment = Some(text()?),
+            "extra" => update.extra = Some(text()?),
+            _ if member.is_empty() => {}
+            "name" if call.name.is_empty() => update.names = text()?,
+            "state" => update.state = text()?.to_ascii_uppercase(),
+            "reason" => update.reason = Some(text()?),
+            "features" => update.features = Some(text()?),
+            "features_act" => update.active_features = Some(text()?),
+            "gres" => update.gres = Some(text()?),
+            "address" => update.address = Some(text()?),
+            "hostname" => update.host_name = Some(text()?),
+            "weight" => update.weight = member.count(warnings)?,
+            "resume_after" => update.resume_after_s = member.count(warnings)?,
+            "cpu_bind" | "topology_str" => return Err(member.unsupported()),
+            _ => member.ignore(warnings),
+        }
+    }
+    if update.names.is_empty() {
+        return Err(invalid_query("The field \"name\" is required", "#/"));
+    }
+    let failed = format!("Failure to update node {}", update.names);
+    call.ask(request::Body::UpdateNode(update), &failed).await?;
+    Ok(Answer::new(|_| {}))
+}

@@ -1,0 +1,154 @@
+//! New jobs: with a script, or as an allocation.
+
+use bytes::Bytes;
+use muster_dialect::conf::Config;
+use muster_dialect::errno::{self, SlurmError};
+use muster_dialect::het::COMPONENTS_MAX;
+use muster_fields::Problem;
+use muster_fields::request::{DescribedJob, Member, Warnings, exclude_across};
+use muster_proto::blob::{self, PART_BYTES_MAX};
+use muster_proto::durable::{BlobRef, JobKind, JobSpec};
+use muster_proto::wire::{Submit, Submitted, reply, request};
+use serde_json::Value as Json;
+
+use super::answer::Answer;
+use super::call::{RestCall, invalid_query, problem_of, unexpected};
+use crate::request::Refusal;
+
+const FAILED: &str = "Batch job submission failed";
+/// As in Slurm.
+const DEFAULT_NAME: &str = "allocation";
+
+pub(super) async fn batch(call: &mut RestCall) -> Result<Answer, Problem> {
+    let jobs = described(call).await?;
+    if jobs[0].script.is_empty() {
+        return Err(invalid_query("Populated \"script\" field is required for job submission", "#/job/script/"));
+    }
+    if jobs[0].environment.is_empty() {
+        return Err(refused(errno::ESLURM_ENVIRONMENT_MISSING, "#/job/environment/"));
+    }
+    if !jobs[0].spec.exec.work_dir.starts_with('/') {
+        return Err(refused(errno::ESLURM_MISSING_WORK_DIR, "#/job/current_working_directory/"));
+    }
+    let job = submit(call, jobs, JobKind::Batch).await?;
+    Ok(Answer::new(move |out| {
+        out.key("job_id").number(job.job_id.into());
+        out.key("step_id").text("batch");
+        out.key("job_submit_user_msg").text("");
+    }))
+}
+
+pub(super) async fn allocation(call: &mut RestCall) -> Result<Answer, Problem> {
+    let mut jobs = described(call).await?;
+    if !std::mem::take(&mut jobs[0].script).is_empty() {
+        call.warnings.add("An allocation runs no script".to_owned(), "#/job/script/");
+    }
+    jobs[0].environment.clear();
+    let job = submit(call, jobs, JobKind::Alloc).await?;
+    Ok(Answer::new(move |out| {
+        out.key("job_id").number(job.job_id.into());
+        out.key("job_submit_user_msg").text("");
+    }))
+}
+
+/// The uid of a name or a number. `None`: it is empty.
+pub(super) async fn uid_of(call: &RestCall, user: &str) -> Result<Option<u32>, Problem> {
+    if user.is_empty() || user.parse::<u32>().is_ok() {
+        return Ok(user.parse().ok());
+    }
+    let found =
+        call.controller.users.by_name(user).await.map_err(|why| problem_of(why.into(), "Unable to find the user"))?;
+    found
+        .map(|user| Some(user.uid))
+        .ok_or_else(|| Problem::new(errno::ESLURM_USER_ID_MISSING, "Unknown user", "#/user_id/"))
+}
+
+/// The components of the job: at least one. Their host lists can take long, so a thread of its own reads them.
+async fn described(call: &mut RestCall) -> Result<Vec<DescribedJob>, Problem> {
+    let config = call.controller.member().and_then(|member| member.config());
+    let config = config.ok_or_else(|| problem_of(Refusal::any_controller(), FAILED))?;
+    let (body, now_ms, mut warnings) = (call.body.take(), call.now_ms(), Warnings::default());
+    let reading = tokio::task::spawn_blocking(move || (read(&body, &config.conf, now_ms, &mut warnings), warnings));
+    let jobs;
+    (jobs, call.warnings) = reading.await.map_err(|_| unexpected())?;
+    jobs
+}
+
+fn read(body: &Json, config: &Config, now_ms: u64, warnings: &mut Warnings) -> Result<Vec<DescribedJob>, Problem> {
+    let (mut descriptions, mut script) = (Vec::new(), None);
+    for member in Member::root(body).members()?.into_iter().filter(|member| !member.is_empty()) {
+        match member.key {
+            "job" | "jobs" | "hetjob" if !descriptions.is_empty() => {
+                return Err(invalid_query("Specify only one \"job\" or \"jobs\" field", &member.path));
+            }
+            "job" => descriptions.push(member),
+            "jobs" | "hetjob" => descriptions = member.items()?,
+            "script" => script = Some(member.text(warnings)?),
+            _ => member.ignore(warnings),
+        }
+    }
+    if !(1..=COMPONENTS_MAX as usize).contains(&descriptions.len()) {
+        return Err(invalid_query(format!("Specify \"job\", or up to {COMPONENTS_MAX} components in \"jobs\""), "#/"));
+    }
+    let jobs = descriptions.iter().map(|it| DescribedJob::read(it, config, now_ms, warnings));
+    let mut jobs = jobs.collect::<Result<Vec<_>, _>>()?;
+    script.into_iter().for_each(|script| jobs[0].script = script);
+    let mut specs: Vec<JobSpec> = jobs.iter_mut().map(|job| std::mem::take(&mut job.spec)).collect();
+    exclude_across(&mut specs);
+    jobs.iter_mut().zip(specs).for_each(|(job, spec)| job.spec = spec);
+    Ok(jobs)
+}
+
+async fn submit(call: &mut RestCall, mut jobs: Vec<DescribedJob>, kind: JobKind) -> Result<Submitted, Problem> {
+    let (uid, gid) = owner(call, &jobs[0]).await?;
+    let environment: String = jobs[0].environment.iter().flat_map(|variable| [variable, "\0"]).collect();
+    let (script, script_ref) = send_ahead(call, std::mem::take(&mut jobs[0].script), uid).await?;
+    let (environment, environment_ref) = send_ahead(call, environment, uid).await?;
+    let mut components: Vec<JobSpec> = jobs.into_iter().map(|job| job.spec).collect();
+    components.iter_mut().filter(|it| it.name.is_empty()).for_each(|it| DEFAULT_NAME.clone_into(&mut it.name));
+    let mut spec = components.remove(0);
+    (spec.kind, spec.identity.uid, spec.identity.gid) = (kind.into(), uid, gid);
+    (spec.script, spec.exec.environment) = (script_ref, environment_ref);
+    let submit = Submit { spec: Some(spec), script, environment, components, test_only: false };
+    let reply::Body::Submitted(job) = call.ask(request::Body::Submit(submit), FAILED).await? else {
+        return Err(unexpected());
+    };
+    if !job.message.is_empty() {
+        call.warnings.add(job.message.clone(), "#/job/");
+    }
+    Ok(job)
+}
+
+/// `user_id` and `group_id`. 0 stands for those of the caller, so nobody else can name root's.
+async fn owner(call: &RestCall, job: &DescribedJob) -> Result<(u32, u32), Problem> {
+    let uid = uid_of(call, &job.user).await?;
+    if uid == Some(0) && call.uid != 0 {
+        return Err(refused(errno::ESLURM_USER_ID_MISSING, "#/job/user_id/"));
+    }
+    let gid = match job.group.clone() {
+        group if group.is_empty() => Some(0),
+        group if group.parse::<u32>().is_ok() => group.parse().ok(),
+        group => tokio::task::spawn_blocking(move || muster_channel::group_id(&group))
+            .await
+            .ok()
+            .and_then(Result::ok)
+            .flatten(),
+    };
+    Ok((uid.unwrap_or(0), gid.ok_or_else(|| refused(errno::ESLURM_GROUP_ID_MISSING, "#/job/group_id/"))?))
+}
+
+/// Returns a short text itself. A long one is stored in parts, and its reference is returned.
+async fn send_ahead(call: &RestCall, text: String, uid: u32) -> Result<(Bytes, Option<BlobRef>), Problem> {
+    if text.len() <= PART_BYTES_MAX {
+        return Ok((text.into(), None));
+    }
+    let (reference, parts) = blob::parts(text.into(), uid);
+    for part in parts {
+        call.ask(request::Body::PutBlob(part), FAILED).await?;
+    }
+    Ok((Bytes::new(), Some(reference)))
+}
+
+fn refused(error: SlurmError, source: &str) -> Problem {
+    Problem::new(error, FAILED, source)
+}
