@@ -2,7 +2,9 @@
 # shellcheck shell=bash
 
 need curl jq openssl
-KEY=/run/scenario/etc/jwt.key API=/slurm/v0.0.45 URL=http://127.0.0.1:6830
+# The controllers need these two paths before start_site has set DIR.
+# shellcheck disable=SC2034 # scenarios read JWKS
+KEY=/run/scenario/etc/jwt.key JWKS=/run/scenario/etc/jwks.json API=/slurm/v0.0.45 URL=http://127.0.0.1:6830
 
 # start_rest_site [LINE]...
 start_rest_site() {

@@ -16,9 +16,9 @@ write_site_files() {
   (umask 077 && head -c 32 /dev/urandom >"$KEY")
   openssl genrsa -out provider.pem 2048 2>/dev/null
   modulus=$(openssl rsa -in provider.pem -noout -modulus | cut -d= -f2 | basenc -d --base16 | base64url)
-  echo "{\"keys\": [{\"kty\": \"RSA\", \"kid\": \"one\", \"e\": \"AQAB\", \"n\": \"$modulus\"}]}" >jwks.json
+  echo "{\"keys\": [{\"kty\": \"RSA\", \"kid\": \"one\", \"e\": \"AQAB\", \"n\": \"$modulus\"}]}" >"$JWKS"
 }
-start_rest_site "AuthAltParameters=jwt_key=$KEY,jwks=/run/scenario/work/jwks.json,muster_audience=hpc,max_token_lifespan=900"
+start_rest_site "AuthAltParameters=jwt_key=$KEY,jwks=$JWKS,muster_audience=hpc,max_token_lifespan=900"
 
 must as alice scontrol token
 ALICE=${OUT#SLURM_JWT=}

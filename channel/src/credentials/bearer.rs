@@ -1,4 +1,4 @@
-//! `auth/jwt`: a JSON web token in place of a credential. Whoever has the token can use it, so it is bound to no request.
+//! `auth/jwt`: a JSON web token in place of a credential. A token is valid for any request until it expires.
 
 use bytes::Bytes;
 use muster_proto::wire::WebToken;

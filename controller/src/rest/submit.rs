@@ -119,7 +119,7 @@ async fn submit(call: &mut RestCall, mut jobs: Vec<DescribedJob>, kind: JobKind)
     Ok(job)
 }
 
-/// `user_id` and `group_id`. 0 stands for those of the caller, so nobody else can name root's.
+/// Returns the uid and gid of the job. In a submit, 0 means the caller's own id, so only root may ask for uid 0.
 async fn owner(call: &RestCall, job: &DescribedJob) -> Result<(u32, u32), Problem> {
     let uid = uid_of(call, &job.user).await?;
     if uid == Some(0) && call.uid != 0 {
