@@ -16,7 +16,7 @@ use super::call::{RestCall, invalid_query, problem_of, unexpected};
 use crate::request::Refusal;
 
 const FAILED: &str = "Batch job submission failed";
-/// As in Slurm.
+/// The name of a job whose description has none.
 const DEFAULT_NAME: &str = "allocation";
 
 pub(super) async fn batch(call: &mut RestCall) -> Result<Answer, Problem> {

@@ -59,7 +59,7 @@ fn owned<'a>(cases: &[(&'a str, &str)]) -> Vec<(&'a str, String)> {
     cases.iter().map(|(flags, expected)| (*flags, expected.to_string())).collect()
 }
 
-/// What Slurm 22.05.8 gave the same jobs.
+/// What Slurm 22.05.8 gave the same jobs. The cases with `-c6`, `-c3` and `--ntasks-per-node` are from 26.05.
 #[test]
 fn cores_and_gpus_are_those_of_slurm() {
     let cases = [
