@@ -11,6 +11,8 @@ use muster_channel::Share;
 use muster_dialect::errno::{self, SlurmError};
 use muster_fields::Problem;
 use muster_fields::json::{Document, Notation, Writer};
+use serde::Serialize;
+use serde_json::Value as Json;
 use tokio::runtime::Handle;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
@@ -45,6 +47,13 @@ impl Answer {
 
     pub(super) fn list(records: usize, members: impl FnOnce(&mut Writer<'_>) + Send + 'static) -> Self {
         Self { status: StatusCode::OK, problem: None, records, members: Box::new(members) }
+    }
+
+    /// The members of a struct, for the operations below `/muster`.
+    pub(super) fn own(members: &impl Serialize) -> Self {
+        let Ok(Json::Object(members)) = serde_json::to_value(members) else { unreachable!("an answer is a struct") };
+        let records = members.values().filter_map(Json::as_array).map(Vec::len).sum();
+        Self::list(records, move |out| members.iter().for_each(|(key, value)| out.key(key).tree(value)))
     }
 
     pub(super) fn not_modified() -> Self {

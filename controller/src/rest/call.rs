@@ -6,8 +6,10 @@ use std::time::Duration;
 use muster_channel::{Bearer, CallError, Client, ClientOptions, Peer};
 use muster_dialect::errno::{self, SlurmError};
 use muster_fields::Problem;
+use muster_fields::json::Version;
 use muster_fields::request::Warnings;
 use muster_proto::wire::{WebToken, reply, request};
+use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
 
 use crate::api::ApiServer;
@@ -26,6 +28,8 @@ pub(super) struct RestCall {
     pub(super) token: WebToken,
     /// The user for whom it is made.
     pub(super) uid: u32,
+    pub(super) user: String,
+    pub(super) version: Version,
     /// The name or id in its path; empty: the path has none.
     pub(super) name: String,
     pub(super) query: Vec<(String, String)>,
@@ -80,6 +84,21 @@ impl RestCall {
         self.query.iter().filter(move |(name, _)| name.eq_ignore_ascii_case(key)).map(|(_, value)| value.as_str())
     }
 
+    /// The body of an operation below `/muster`. No body is an empty object.
+    pub(super) fn own_body<T: DeserializeOwned>(&mut self) -> Result<T, Problem> {
+        let body = if self.body.is_null() { serde_json::json!({}) } else { self.body.take() };
+        serde_json::from_value(body).map_err(|why| Problem::new(errno::ESLURM_DATA_CONV_FAILED, why.to_string(), "#/"))
+    }
+
+    /// A parameter that is true or false. Its name alone means true.
+    pub(super) fn flag(&self, key: &str) -> Result<bool, Problem> {
+        match self.whole_parameters(key).last().map(str::to_ascii_lowercase).as_deref() {
+            None | Some("0" | "false" | "no" | "off") => Ok(false),
+            Some("" | "1" | "true" | "yes" | "on") => Ok(true),
+            Some(_) => Err(Problem::new(errno::ESLURM_DATA_CONV_FAILED, "Expected true or false", format!("#/{key}/"))),
+        }
+    }
+
     /// Whether `update_time` lies ahead. Changes have no time, so any earlier one gives the whole list.
     pub(super) fn is_unchanged(&self) -> Result<bool, Problem> {
         let Some(text) = self.parameters("update_time").last() else { return Ok(false) };
@@ -91,6 +110,18 @@ impl RestCall {
     pub(super) fn now_ms(&self) -> u64 {
         self.controller.member().map_or_else(|| (self.controller.platform.wall_ms)(), |member| member.now_ms())
     }
+}
+
+/// The uid of a name or a number. `None`: it is empty.
+pub(super) async fn uid_of(call: &RestCall, user: &str) -> Result<Option<u32>, Problem> {
+    if user.is_empty() || user.parse::<u32>().is_ok() {
+        return Ok(user.parse().ok());
+    }
+    let found =
+        call.controller.users.by_name(user).await.map_err(|why| problem_of(why.into(), "Unable to find the user"))?;
+    found
+        .map(|user| Some(user.uid))
+        .ok_or_else(|| Problem::new(errno::ESLURM_USER_ID_MISSING, "Unknown user", "#/user_id/"))
 }
 
 pub(super) fn problem_of(refusal: Refusal, failed: &str) -> Problem {

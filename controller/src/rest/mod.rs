@@ -13,15 +13,13 @@
 mod answer;
 mod body;
 mod call;
-mod cancel;
-mod cluster;
-mod hosts;
-mod jobs;
 mod listen;
-mod nodes;
+mod muster;
+mod operation;
 mod operations;
 mod server;
-mod submit;
+mod slurm;
+mod slurmdb;
 
 pub(crate) use listen::listeners;
 pub(crate) use server::routes;

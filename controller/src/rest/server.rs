@@ -73,9 +73,20 @@ async fn respond(server: Arc<RestServer>, request: Request) -> Response {
                 Err((status, why)) => return plain(status, why),
             };
             let group = user.groups.iter().find(|group| group.gid == user.gid).map(|group| group.name.clone());
-            (document.origin.user, document.origin.group) = (user.name, group.unwrap_or_default());
+            (document.origin.user, document.origin.group) = (user.name.clone(), group.unwrap_or_default());
             let (controller, warnings) = (server.controller.clone(), Default::default());
-            let mut call = RestCall { controller, peer, token, uid: user.uid, name: found.name, query, body, warnings };
+            let mut call = RestCall {
+                controller,
+                peer,
+                token,
+                uid: user.uid,
+                user: user.name,
+                version: found.version,
+                name: found.name,
+                query,
+                body,
+                warnings,
+            };
             let answer = (found.operation.run)(&mut call).await;
             document.warnings = call.warnings.0;
             match answer {

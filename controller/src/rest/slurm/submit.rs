@@ -11,13 +11,16 @@ use muster_proto::durable::{BlobRef, JobKind, JobSpec};
 use muster_proto::wire::{Submit, Submitted, reply, request};
 use serde_json::Value as Json;
 
-use super::answer::Answer;
-use super::call::{RestCall, invalid_query, problem_of, unexpected};
 use crate::request::Refusal;
+use crate::rest::answer::Answer;
+use crate::rest::call::{RestCall, invalid_query, problem_of, uid_of, unexpected};
+use crate::rest::operation::Parameter;
 
 const FAILED: &str = "Batch job submission failed";
 /// The name of a job whose description has none.
 const DEFAULT_NAME: &str = "allocation";
+
+pub(super) const QUERY: &[Parameter] = &[];
 
 pub(super) async fn batch(call: &mut RestCall) -> Result<Answer, Problem> {
     let jobs = described(call).await?;
@@ -49,18 +52,6 @@ pub(super) async fn allocation(call: &mut RestCall) -> Result<Answer, Problem> {
         out.key("job_id").number(job.job_id.into());
         out.key("job_submit_user_msg").text("");
     }))
-}
-
-/// The uid of a name or a number. `None`: it is empty.
-pub(super) async fn uid_of(call: &RestCall, user: &str) -> Result<Option<u32>, Problem> {
-    if user.is_empty() || user.parse::<u32>().is_ok() {
-        return Ok(user.parse().ok());
-    }
-    let found =
-        call.controller.users.by_name(user).await.map_err(|why| problem_of(why.into(), "Unable to find the user"))?;
-    found
-        .map(|user| Some(user.uid))
-        .ok_or_else(|| Problem::new(errno::ESLURM_USER_ID_MISSING, "Unknown user", "#/user_id/"))
 }
 
 /// The components of the job: at least one. Their host lists can take long, so a thread of its own reads them.

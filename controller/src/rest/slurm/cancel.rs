@@ -9,10 +9,9 @@ use muster_proto::durable::CancelJobs;
 use muster_proto::wire::request;
 use serde_json::{Value as Json, json};
 
-use super::answer::Answer;
-use super::call::{RestCall, invalid_query};
 use super::jobs::{IDS_MAX, after, targets_of};
-use super::submit::uid_of;
+use crate::rest::answer::Answer;
+use crate::rest::call::{RestCall, invalid_query, uid_of};
 
 const FAILED: &str = "Signal request failed";
 const SIGKILL: u32 = 9;

@@ -13,8 +13,8 @@ use muster_proto::wire::request::Body;
 use muster_proto::wire::{ListLicenses, ListPartitions, ListReservations, ListShares, Ping, Stats};
 use tokio::time::Instant;
 
-use super::answer::Answer;
-use super::call::{RestCall, invalid_query, unexpected};
+use crate::rest::answer::Answer;
+use crate::rest::call::{RestCall, invalid_query, unexpected};
 
 /// A controller that takes longer does not respond.
 const PING_MAX: Duration = Duration::from_secs(1);

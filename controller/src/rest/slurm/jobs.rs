@@ -10,8 +10,8 @@ use muster_proto::durable::{JobTarget, RequeueJob};
 use muster_proto::wire::{ListJobs, reply, request};
 use serde_json::{Value as Json, json};
 
-use super::answer::{Answer, invites_repeat};
-use super::call::{RestCall, invalid_query, unexpected};
+use crate::rest::answer::{Answer, invites_repeat};
+use crate::rest::call::{RestCall, invalid_query, unexpected};
 
 /// Ids in one request that changes jobs. Each is a request to the cluster.
 pub(super) const IDS_MAX: usize = 1_000;
@@ -60,9 +60,10 @@ pub(super) fn no_results(out: &mut Writer<'_>) {
 }
 
 pub(super) async fn requeue_one(call: &mut RestCall) -> Result<Answer, Problem> {
-    let is_on = |key: &&str| call.parameters(key).any(|value| value == "1" || value.eq_ignore_ascii_case("true"));
-    let flags: Vec<String> =
-        ["Hold", "SpecialExit", "Incomplete"].into_iter().filter(is_on).map(str::to_owned).collect();
+    let mut flags = Vec::new();
+    for key in ["Hold", "SpecialExit", "Incomplete"] {
+        flags.extend(call.flag(key)?.then(|| key.to_owned()));
+    }
     requeue(call, std::slice::from_ref(&call.name), &flags).await
 }
 

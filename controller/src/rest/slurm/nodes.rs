@@ -9,8 +9,8 @@ use muster_fields::{Problem, json};
 use muster_proto::durable::UpdateNode;
 use muster_proto::wire::{ListNodes, reply, request};
 
-use super::answer::Answer;
-use super::call::{RestCall, invalid_query, unexpected};
+use crate::rest::answer::Answer;
+use crate::rest::call::{RestCall, invalid_query, unexpected};
 
 /// All, or the one in the path.
 pub(super) async fn list(call: &mut RestCall) -> Result<Answer, Problem> {

@@ -5,8 +5,8 @@ use muster_fields::Problem;
 use muster_fields::json::Writer;
 use muster_fields::request::Member;
 
-use super::answer::Answer;
-use super::call::{RestCall, invalid_query};
+use crate::rest::answer::Answer;
+use crate::rest::call::{RestCall, invalid_query};
 
 pub(super) async fn fold(call: &mut RestCall) -> Result<Answer, Problem> {
     let list = hostlist::fold(&names(call, "hostnames")?);

@@ -1,0 +1,3 @@
+//! `/slurmdb`: accounts, and the history of jobs.
+
+pub(super) static OPERATIONS: &[super::operation::Operation] = &[];
