@@ -43,8 +43,8 @@ impl AdminHosts {
     /// Refuses all but root and SlurmUser of an admin host.
     pub(crate) fn require(&self, caller: &Caller) -> Result<(), Refusal> {
         caller.require_admin()?;
-        // A token says nothing about the host.
-        if !caller.has_web_token && self.has(caller.certificate.as_ref().map(|(shown, _)| shown)) {
+        // A caller with a token has no certificate, so it counts only where every host does.
+        if self.has(caller.certificate.as_ref().map(|(shown, _)| shown)) {
             return Ok(());
         }
         let why = format!("run this on the host of a controller, or on one that SlurmctldParameters={KEY} names");
