@@ -7,6 +7,8 @@
 //! pki/ca_cert.pem                  the cluster's authority
 //! pki/node/cert.pem, cert_key.pem  of SlurmdUser
 //! pki/replica/…                    the same of SlurmUser, and the authority with its key
+//! pki/replica/jwt.key              signs JSON web tokens
+//! pki/has_jwt_key                  empty; on every host of a cluster that has such a key
 //! controller.state                 where the state of this host's controller is, once it is a member
 //! controller.root                  the settings that this host's controller acts on as root
 //! ```
@@ -80,6 +82,20 @@ impl Home {
     /// The authority's key. Only controllers have it.
     pub fn authority_key(&self) -> PathBuf {
         self.folder(Role::Replica).join("ca_cert_key.pem")
+    }
+
+    /// The key for JSON web tokens that `muster init` has made. Only controllers have it.
+    pub fn token_key(&self) -> PathBuf {
+        self.folder(Role::Replica).join("jwt.key")
+    }
+
+    /// Whether this host has joined `cluster`, and that has such a key.
+    pub fn has_token_key_of(&self, cluster: &str) -> bool {
+        self.belongs_to(cluster) && self.token_key_marker().exists()
+    }
+
+    pub(crate) fn token_key_marker(&self) -> PathBuf {
+        self.0.join("pki/has_jwt_key")
     }
 
     /// Certificate and key of this host's controller or node.

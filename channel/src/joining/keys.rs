@@ -72,6 +72,12 @@ impl HostKeys {
             changed |= replace_file(&home.authority_key(), &enrolled.authority_key, 0o600, owners.controller)?;
             changed |= replace_file(&home.authority(Role::Replica), &enrolled.authority, 0o644, owners.controller)?;
         }
+        if !enrolled.token_key.is_empty() {
+            changed |= replace_file(&home.token_key(), &enrolled.token_key, 0o600, owners.controller)?;
+        }
+        if enrolled.has_token_key {
+            changed |= replace_file(&home.token_key_marker(), "", 0o644, None)?;
+        }
         Ok(changed)
     }
 }

@@ -71,9 +71,13 @@ impl Site {
         })
     }
 
+    pub(crate) fn takes_web_tokens(&self) -> bool {
+        self.config.takes_web_tokens(muster_channel::Home::of_host().has_token_key_of(&self.config.cluster_name))
+    }
+
     /// `SLURM_JWT`, if the cluster takes tokens.
     pub(crate) fn web_token(&self) -> Option<String> {
-        let token = std::env::var_os("SLURM_JWT").filter(|_| self.config.takes_web_tokens())?;
+        let token = std::env::var_os("SLURM_JWT").filter(|_| self.takes_web_tokens())?;
         Some(token.to_string_lossy().into_owned())
     }
 

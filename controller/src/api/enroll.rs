@@ -46,9 +46,17 @@ impl Call<'_> {
                 let key = &request.controller_key;
                 enrolled.controller_certificate = self.sign(&authority, Role::Replica, &names.controller, key)?;
                 enrolled.authority_key = authority.key_pem();
+                enrolled.token_key = self.token_key()?;
             }
+            enrolled.has_token_key = self.controller.auth.web_tokens.own_key.is_some();
         }
         Ok(reply::Body::Enrolled(Enrolled { node: names.node, controller: names.controller, ..enrolled }))
+    }
+
+    /// Empty if `muster init` has made none.
+    fn token_key(&self) -> Result<String, Refusal> {
+        let Some(path) = &self.controller.auth.web_tokens.own_key else { return Ok(String::new()) };
+        std::fs::read_to_string(path).map_err(|why| refused(format!("{}: {why}", path.display())))
     }
 
     /// Without a token, only a node gets a certificate: for the name and the key that it has shown.

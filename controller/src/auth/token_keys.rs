@@ -29,10 +29,13 @@ pub(super) struct TokenKeys {
 }
 
 impl TokenKeys {
-    /// `Err`: a text for the administrator.
-    pub(super) fn read(config: &Config) -> Result<Self, String> {
-        let named = |word: &str| config.auth_alt_parameters.get(word).map(PathBuf::from);
-        let default = || named("jwks").is_none().then(|| Path::new(&config.state_save_location).join(DEFAULT_SECRET));
+    /// `own_key`: that of `muster init`, which counts if the site has none. `Err`: a text for the administrator.
+    pub(super) fn read(config: &Config, own_key: Option<&Path>) -> Result<Self, String> {
+        let named =
+            |word: &str| config.auth_alt_parameters.get(word).filter(|_| config.has_auth_jwt()).map(PathBuf::from);
+        let of_site = Path::new(&config.state_save_location).join(DEFAULT_SECRET);
+        let own_key = own_key.filter(|_| !(config.has_auth_jwt() && of_site.exists()));
+        let default = || named("jwks").is_none().then(|| own_key.map_or(of_site, Path::to_owned));
         let public = named("jwks").map(|path| read(&path, OTHERS_WRITE, public_keys)).transpose()?;
         let secret = named("jwt_key").or_else(default).map(|path| read(&path, OTHERS_ALL, secret)).transpose()?;
         Ok(Self { secret, public: public.unwrap_or_default() })

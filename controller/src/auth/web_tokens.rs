@@ -16,6 +16,8 @@ const CLOCK_SKEW_S: f64 = 60.0;
 /// The keys and rules for tokens. Without keys, every token is refused.
 #[derive(Default)]
 pub(crate) struct WebTokens {
+    /// The file with the key that `muster init` has made.
+    pub(crate) own_key: Option<std::path::PathBuf>,
     keys: TokenKeys,
     /// `AuthAltParameters`
     parameters: BTreeMap<String, String>,
@@ -23,12 +25,13 @@ pub(crate) struct WebTokens {
 
 impl WebTokens {
     /// A key that cannot be read is logged. It does not keep a controller from starting.
-    pub(crate) fn of(config: &Config) -> Self {
-        if !config.takes_web_tokens() {
-            return Self::default();
+    pub(crate) fn of(config: &Config, own_key: Option<std::path::PathBuf>) -> Self {
+        if !config.takes_web_tokens(own_key.is_some()) {
+            return Self { own_key, ..Self::default() };
         }
-        let keys = TokenKeys::read(config).inspect_err(|why| tracing::error!("no token is accepted: {why}"));
-        Self { keys: keys.unwrap_or_default(), parameters: config.auth_alt_parameters.clone() }
+        let keys = TokenKeys::read(config, own_key.as_deref())
+            .inspect_err(|why| tracing::error!("no token is accepted: {why}"));
+        Self { own_key, keys: keys.unwrap_or_default(), parameters: config.auth_alt_parameters.clone() }
     }
 
     /// `None`: this controller has no secret to sign with.
@@ -109,7 +112,11 @@ mod tests {
 
     fn tokens(parameters: &[(&str, &str)]) -> WebTokens {
         let parameters = parameters.iter().map(|(word, value)| (word.to_string(), value.to_string())).collect();
-        WebTokens { keys: TokenKeys { secret: Some(SECRET.to_vec()), ..TokenKeys::default() }, parameters }
+        WebTokens {
+            own_key: None,
+            keys: TokenKeys { secret: Some(SECRET.to_vec()), ..TokenKeys::default() },
+            parameters,
+        }
     }
 
     fn signed(algorithm: Algorithm, secret: &[u8], claims: &Json) -> String {

@@ -171,10 +171,11 @@ impl ControllerContext {
 fn authenticator(parts: &ControllerParts, counters: Arc<Counters>, health: Arc<Health>) -> Authenticator {
     // auth/none proves no uid: the user that runs this process is then an administrator too.
     let own_uid = (parts.credentials.name() == "auth/none").then_some(parts.settings.own_uid);
+    let own_key = parts.settings.home.as_ref().filter(|home| home.has_token_key_of(&parts.local_config.cluster_name));
     Authenticator {
         credentials: parts.credentials.clone(),
         session_tokens: SessionTokens::default(),
-        web_tokens: WebTokens::of(&parts.local_config),
+        web_tokens: WebTokens::of(&parts.local_config, own_key.map(|home| home.token_key())),
         wall_ms: parts.platform.wall_ms.clone(),
         administrators: Administrators::new(own_uid),
         users: parts.users.clone(),

@@ -9,13 +9,14 @@ use crate::context::ControllerContext;
 /// None, unless the site has asked for one. A socket that cannot be opened is logged, and the controller runs without it.
 pub(crate) async fn listeners(controller: &ControllerContext) -> Vec<Box<dyn Listener>> {
     let (config, mut opened) = (&controller.local_config, Vec::new());
-    if let Some(port) = config.rest_port() {
+    let has_own_key = controller.auth.web_tokens.own_key.is_some();
+    if let Some(port) = config.rest_port(has_own_key) {
         opened.push(listen_tcp(controller, port).await);
     }
     if let Some(path) = config.rest_socket() {
         opened.push(listen_unix(Path::new(path)).await.map_err(|why| format!("{path}: {why}")));
     }
-    if !opened.is_empty() && !config.takes_web_tokens() {
+    if !opened.is_empty() && !config.takes_web_tokens(has_own_key) {
         tracing::error!("the REST API refuses every request: it needs AuthAltTypes=auth/jwt");
     }
     let logged = |listener: Result<Box<dyn Listener>, String>| {

@@ -4,12 +4,22 @@ use super::Config;
 
 const PORT_KEY: &str = "muster_rest_port";
 const SOCKET_KEY: &str = "muster_rest_socket";
+const CERT_KEY: &str = "muster_rest_cert";
+const PRIVATE_KEY: &str = "muster_rest_key";
+const URL_KEY: &str = "muster_rest_url";
+/// The port of a cluster for which `muster init` has made a key.
+const DEFAULT_PORT: u16 = 6830;
 
 impl Config {
-    /// The TCP port of the REST API. `Err`: a text for the administrator.
-    pub fn rest_port(&self) -> Option<Result<u16, String>> {
-        let text = self.slurmctld_parameters.get(PORT_KEY)?;
-        Some(text.parse().map_err(|_| format!("SlurmctldParameters={PORT_KEY}={text} is not a port")))
+    /// The TCP port of the REST API. `has_own_key`: `muster init` has made a key for tokens. `Err`: a text for the administrator.
+    pub fn rest_port(&self, has_own_key: bool) -> Option<Result<u16, String>> {
+        match self.slurmctld_parameters.get(PORT_KEY) {
+            None => has_own_key.then_some(Ok(DEFAULT_PORT)),
+            Some(text) if text.eq_ignore_ascii_case("none") => None,
+            Some(text) => {
+                Some(text.parse().map_err(|_| format!("SlurmctldParameters={PORT_KEY}={text} is not a port")))
+            }
+        }
     }
 
     /// The path of its unix socket.
@@ -17,9 +27,24 @@ impl Config {
         self.slurmctld_parameters.get(SOCKET_KEY).map(String::as_str)
     }
 
+    /// The files with the site's own certificate for that port, and with its key. One file may have both.
+    pub fn rest_certificate(&self) -> Option<(&str, &str)> {
+        let [cert, key] = [CERT_KEY, PRIVATE_KEY].map(|word| self.slurmctld_parameters.get(word));
+        Some((cert.or(key)?, key.or(cert)?))
+    }
+
+    /// The URL at which browsers reach this controller, if the site has said so. It has no slash at its end.
+    pub fn rest_url(&self, controller: &str) -> Option<String> {
+        Some(self.slurmctld_parameters.get(URL_KEY)?.trim_end_matches('/').replace("%n", controller))
+    }
+
+    /// `AuthAltTypes=auth/jwt`
+    pub fn has_auth_jwt(&self) -> bool {
+        self.setting("AuthAltTypes").is_some_and(|types| types.to_string().contains("jwt"))
+    }
+
     /// `AuthAltTypes=auth/jwt` alone is not enough: clusters had that line while it had no effect.
-    pub fn takes_web_tokens(&self) -> bool {
-        let has_jwt = self.setting("AuthAltTypes").is_some_and(|types| types.to_string().contains("jwt"));
-        has_jwt && (self.rest_port().is_some() || self.rest_socket().is_some())
+    pub fn takes_web_tokens(&self, has_own_key: bool) -> bool {
+        (self.has_auth_jwt() || has_own_key) && (self.rest_port(has_own_key).is_some() || self.rest_socket().is_some())
     }
 }

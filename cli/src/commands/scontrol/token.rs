@@ -15,7 +15,7 @@ pub(super) fn run(control: &Control, words: &[String]) -> u8 {
         Err(why) => return control.fail(&format!("scontrol: error: {why}")),
     };
     let fail = |why: &str| control.fail(&format!("scontrol: error: slurm_fetch_token: error with request: {why}"));
-    let reach = match control.site().and_then(|site| Ok((site.config.takes_web_tokens(), control.reach()?))) {
+    let reach = match control.site().and_then(|site| Ok((site.takes_web_tokens(), control.reach()?))) {
         Ok((true, reach)) => reach,
         Ok((false, _)) => return fail(&errno::ESLURM_PLUGIN_NOT_LOADED.text()),
         Err(code) => return code,

@@ -279,8 +279,11 @@ pub(super) const SLURMCTLD: &[&str] = &[
     // Ours: where replicas reach each other.
     "muster_replica_port",
     // Ours: where the controllers serve the REST API.
+    "muster_rest_cert",
+    "muster_rest_key",
     "muster_rest_port",
     "muster_rest_socket",
+    "muster_rest_url",
     // Ours: scheduled snapshots.
     "muster_snapshot_count",
     "muster_snapshot_dir",

@@ -9,6 +9,7 @@ use muster_proto::durable::{ConfigFiles, JoinRole};
 use muster_proto::wire::Enrolled;
 
 use super::super::REPORTER;
+use super::super::init::hex;
 use super::super::ping::{Answer, ping};
 use super::store::{lock, store};
 use super::token::{self, Wish};
@@ -85,6 +86,8 @@ fn add_authority(enrolled: &mut Enrolled, site: &Site, keys: &HostKeys) -> Resul
     let signed = authority.sign(&own, &keys.controller.public(), now_s, MEMBER_DAYS);
     enrolled.controller_certificate = signed.map_err(|why| why.to_string())?;
     (enrolled.authority, enrolled.authority_key) = (authority.certificate().to_owned(), authority.key_pem());
+    let random = site.reach(REPORTER).map_err(|why| why.to_string())?.platform.random.clone();
+    (enrolled.token_key, enrolled.has_token_key) = (hex(&[random.id(), random.id()].concat()), true);
     Ok(())
 }
 
