@@ -15,6 +15,7 @@ mod body;
 mod call;
 mod listen;
 mod muster;
+mod openapi;
 mod operation;
 mod operations;
 mod server;

@@ -12,6 +12,7 @@ mod database;
 mod document;
 mod lists;
 mod object;
+mod schema;
 mod shape;
 mod statistics;
 mod writer;
@@ -24,5 +25,6 @@ pub use lists::{
     ControllerPing, SINFO_FORMAT, job_states, jobs, licenses, lines, nodes, partitions, pings, reservations, runs,
     steps,
 };
+pub use schema::{schema_reference, schemas};
 pub use statistics::statistics;
 pub use writer::{Notation, Writer};

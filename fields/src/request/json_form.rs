@@ -9,7 +9,7 @@ use crate::note::Problem;
 
 /// The type of a member.
 #[derive(Clone, Copy)]
-pub(super) enum JsonForm {
+pub(crate) enum JsonForm {
     Text,
     /// A list, or a text with commas.
     Words,

@@ -6,6 +6,7 @@ use muster_dialect::abbreviation;
 use muster_dialect::options::{Opt, Table};
 
 use super::field::{ALLOC, BATCH, RUN, RequestField};
+use super::json_form::JsonForm;
 use super::{gres, labels, of_command, placement, refused, resources, running, timing, tuning};
 
 const SUBJECTS: [&[RequestField]; 9] = [
@@ -39,6 +40,15 @@ pub fn by_key(key: &str) -> Option<&'static RequestField> {
 /// The row of a member of a job's description.
 pub(super) fn by_json_key(key: &str) -> Option<&'static RequestField> {
     rows().find(|row| row.json.is_some_and(|(known, _)| known == key))
+}
+
+/// The members of a job's description that are rows, each with its type and its meaning.
+pub(crate) fn json_members() -> impl Iterator<Item = (&'static str, JsonForm, String)> {
+    let about = |row: &RequestField| match row.option {
+        Some(option) => format!("As `sbatch --{}`: {}.", option.long, option.about),
+        None => "As the key of `scontrol update job`.".to_owned(),
+    };
+    rows().filter_map(move |row| row.json.map(|(key, form)| (key, form, about(row))))
 }
 
 /// The options that the environment gives a command, with their values. A later one wins.

@@ -1,0 +1,54 @@
+//! The parameters of an operation.
+
+use serde_json::{Value as Json, json};
+
+use crate::rest::operation::{Operation, Parameter};
+
+const SELECTION: [Parameter; 6] = [
+    ("fields", "Only these members of each record. A dot goes into an object: `job_id,time.start`."),
+    (
+        "filter",
+        "Conditions that must all hold, such as `job_state=PENDING|RUNNING`. Operators: `=`, `!=`, `<`, `<=`, `>`, `>=`, \
+         and `~` for a part of a text.",
+    ),
+    ("sort", "The members to sort by. A minus reverses the order: `-priority,job_id`."),
+    ("limit", "At most so many records."),
+    ("offset", "Leave out so many records at the start."),
+    ("count_by", "Count the records by the values of these members, in `page.counts`."),
+];
+const IDEMPOTENCY_KEY: Parameter =
+    ("Idempotency-Key", "A repeat with the same key within 5 minutes changes nothing again, on any controller.");
+const LAST_EVENT_ID: Parameter = ("Last-Event-ID", "Continue after this event, on any controller.");
+
+pub(super) fn of(operation: &Operation, is_stream: bool) -> Json {
+    let in_path = operation.path.split('/').filter_map(|word| word.strip_prefix('{')?.strip_suffix('}'));
+    let in_path =
+        in_path.map(|name| json!({ "in": "path", "name": name, "required": true, "schema": { "type": "string" } }));
+    let in_query = operation.query.iter().map(|parameter| optional("query", *parameter));
+    let shared = (operation.list.iter().flat_map(|_| SELECTION))
+        .chain(is_change(operation).then_some(IDEMPOTENCY_KEY))
+        .chain(is_stream.then_some(LAST_EVENT_ID))
+        .map(|(name, _)| json!({ "$ref": format!("#/components/parameters/{name}") }));
+    in_path.chain(in_query).chain(shared).collect()
+}
+
+/// The parameters that operations refer to, by name.
+pub(super) fn shared() -> Json {
+    let headers = [IDEMPOTENCY_KEY, LAST_EVENT_ID].map(|it| (it.0, optional("header", it)));
+    let mut all: Json = SELECTION.map(|it| (it.0, optional("query", it))).into_iter().chain(headers).collect();
+    all["filter"]["schema"] = json!({ "type": "array", "items": { "type": "string" } });
+    for name in ["limit", "offset"] {
+        all[name]["schema"] = json!({ "type": "integer", "format": "int64", "minimum": 0 });
+    }
+    all
+}
+
+/// slurmrestd has two changes with the method GET.
+fn is_change(operation: &Operation) -> bool {
+    operation.method != "GET" || operation.path.split('/').any(|word| matches!(word, "requeue" | "reconfigure"))
+}
+
+/// As in slurmrestd's document, numbers and lists are texts too.
+fn optional(place: &str, (name, about): Parameter) -> Json {
+    json!({ "in": place, "name": name, "description": about, "schema": { "type": "string" } })
+}
