@@ -12,6 +12,7 @@ mod field;
 mod key;
 mod value;
 
+pub mod accounts;
 pub mod json;
 mod note;
 pub mod records;

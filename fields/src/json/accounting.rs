@@ -6,7 +6,11 @@ use serde_json::{Value as Json, json};
 
 use super::shape::{bound, optional, tres};
 use super::writer::Writer;
+use crate::accounts::texts::settings::signed;
 use crate::records::{AccountingLine, Share, admin_level};
+
+/// The shares that stand for `Fairshare=parent`.
+pub(super) const SHARES_OF_PARENT: u32 = i32::MAX.cast_unsigned();
 
 /// A limit's path in JSON, and whether it is a list of resources.
 type LimitKey = (&'static str, LimitKind, bool);
@@ -66,7 +70,7 @@ pub fn accounts(out: &mut Writer<'_>, lines: &[AccountingLine]) {
             "name": row.name,
             "description": row.description,
             "organization": row.organization,
-            "flags": [],
+            "flags": Vec::from_iter(lines[0].is_deleted().then_some("DELETED")),
             "coordinators": lines[0].coordinators.split_terminator(',').map(coordinator).collect::<Json>(),
             "associations": references(lines),
         }));
@@ -81,13 +85,19 @@ pub fn users(out: &mut Writer<'_>, lines: &[AccountingLine], cluster: &str) {
             let id = row.wckey_ids.get(name).copied().unwrap_or(0);
             json!({ "accounting": [], "cluster": cluster, "id": id, "name": name, "user": row.name, "flags": [] })
         };
-        let coordinated = lines[0].coordinators.split_terminator(',').map(|name| json!({ "name": name }));
+        let mut default = json!({ "account": row.default_account, "wckey": row.default_wckey });
+        if out.version.0 >= 44 {
+            default["qos"] = 0.into();
+        }
+        let is_direct = |name: &str| lines[0].directly_coordinated.iter().any(|it| it == name);
+        let coordinated =
+            lines[0].coordinators.split_terminator(',').map(|name| json!({ "name": name, "direct": is_direct(name) }));
         out.tree(&json!({
             "name": row.name,
             "old_name": "",
             "administrator_level": [admin_level(row.admin_level())],
-            "default": { "account": row.default_account, "wckey": row.default_wckey, "qos": 0 },
-            "flags": ["NONE"],
+            "default": default,
+            "flags": [if lines[0].is_deleted() { "DELETED" } else { "NONE" }],
             "coordinators": coordinated.collect::<Json>(),
             "associations": references(lines),
             "wckeys": row.wckeys.iter().map(wckey).collect::<Json>(),
@@ -110,9 +120,9 @@ pub fn associations(out: &mut Writer<'_>, lines: &[AccountingLine]) {
             "lineage": it.lineage,
             "is_default": it.is_default,
             "flags": Vec::from_iter(it.is_deleted.then_some("DELETED")),
-            "shares_raw": row.shares,
+            "shares_raw": if row.shares == u32::MAX { SHARES_OF_PARENT } else { row.shares },
             "priority": bound(Some(row.priority).filter(|priority| *priority != 0)),
-            "qos": row.qos.as_ref().map_or(&[][..], |qos| &qos.add),
+            "qos": row.qos.as_ref().map(signed).unwrap_or_default().split_terminator(',').collect::<Json>(),
             "default": { "qos": row.default_qos },
             "comment": row.comment,
             "accounting": [],
@@ -123,13 +133,14 @@ pub fn associations(out: &mut Writer<'_>, lines: &[AccountingLine]) {
 
 pub fn qos(out: &mut Writer<'_>, lines: &[AccountingLine]) {
     let fraction = |millionths: u64| millionths as f64 / 1e6;
-    out.key("qos").list(lines.iter().filter_map(|line| line.qos.as_ref()), |out, row| {
+    out.key("qos").list(lines.iter().filter_map(|line| Some((line.qos.as_ref()?, line))), |out, (row, line)| {
+        let deleted = (line.is_deleted() && out.version.0 >= 43).then_some("DELETED");
         let mode = if row.preempt_mode.is_empty() { "DISABLED".to_owned() } else { row.preempt_mode.to_uppercase() };
         let qos = json!({
             "id": row.qos,
             "name": row.name,
             "description": row.description,
-            "flags": row.flags.iter().filter_map(|flag| QosFlag::parse(flag)).map(flag_word).collect::<Json>(),
+            "flags": row.flags.iter().filter_map(|flag| QosFlag::parse(flag)).map(flag_word).chain(deleted).collect::<Json>(),
             "priority": optional(Some(row.priority)),
             "usage_factor": optional(Some(row.usage_factor.map_or(1.0, fraction))),
             "usage_threshold": bound(row.usage_threshold.map(fraction)),

@@ -1,6 +1,7 @@
 //! The members of the documents of `sacctmgr` that are about the database itself. The controllers are that database.
 
 use muster_dialect::conf::Config;
+use muster_dialect::tres::TresList;
 use muster_proto::durable::UserRow;
 use muster_proto::wire::{RpcStat, StatsText};
 use serde_json::{Value as Json, json};
@@ -28,15 +29,23 @@ pub fn database_pings(out: &mut Writer<'_>, all: &[ControllerPing]) {
     out.key("pings").list(all.iter().enumerate(), |out, (at, ping)| {
         let status = if ping.is_up { "No error" } else { "Unable to contact slurm controller (connect failure)" };
         let (hostname, latency) = (&ping.name, ping.latency_us);
-        out.tree(&json!({ "hostname": hostname, "responding": ping.is_up, "latency": latency, "primary": at == 0, "status": status }));
+        let mut ping =
+            json!({ "hostname": hostname, "responding": ping.is_up, "latency": latency, "primary": at == 0 });
+        if out.version.0 >= 45 {
+            ping["status"] = status.into();
+        }
+        out.tree(&ping);
     });
 }
 
 /// `amounts`: the resources of all nodes.
-pub fn clusters(out: &mut Writer<'_>, lines: &[AccountingLine], amounts: &[(String, i64)]) {
+pub fn clusters(out: &mut Writer<'_>, lines: &[AccountingLine], amounts: &str) {
+    let amounts = TresList::parse(amounts).unwrap_or_default().0;
     out.key("clusters").list(lines, |out, line| {
         let (name, root) = (&*line.cluster, line.association.as_ref().map_or(0, |it| it.row.association));
-        let amount = |name: &str| amounts.iter().find(|(known, _)| known == name).map_or(0, |(_, amount)| *amount);
+        let amount = |name: &str| {
+            amounts.iter().find(|(known, _)| known.to_string() == name).map_or(0, |(_, amount)| amount.cast_signed())
+        };
         let port = cell(line, "ControlPort").as_str().and_then(|port| port.parse::<u16>().ok());
         let mut cluster = json!({
             "controller": { "host": cell(line, "ControlHost"), "port": port },
@@ -54,8 +63,8 @@ pub fn clusters(out: &mut Writer<'_>, lines: &[AccountingLine], amounts: &[(Stri
     });
 }
 
-pub fn tracked_tres(out: &mut Writer<'_>, lines: &[AccountingLine]) {
-    out.key("TRES").list(lines, |out, line| {
+pub fn tracked_tres(out: &mut Writer<'_>, key: &str, lines: &[AccountingLine]) {
+    out.key(key).list(lines, |out, line| {
         out.tree(
             &json!({ "type": cell(line, "Type"), "name": cell(line, "Name"), "id": cell(line, "ID"), "count": 0 }),
         );

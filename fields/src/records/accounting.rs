@@ -1,5 +1,6 @@
 //! Lines of `sacctmgr list`: accounts, users, associations, QOS, and records that only some lists have.
 
+use std::borrow::Cow;
 use std::sync::Arc;
 
 use muster_dialect::tres::{TresList, TresName, sorted_by_name};
@@ -18,6 +19,8 @@ pub struct AccountingLine {
     pub qos: Option<Arc<QosRow>>,
     /// Coordinators of the account, or accounts that the user coordinates.
     pub coordinators: Arc<str>,
+    /// The accounts that name the user as their coordinator.
+    pub directly_coordinated: Vec<String>,
     /// Values of other records, by the title of their column.
     pub cells: Vec<(&'static str, Value<'static>)>,
 }
@@ -64,6 +67,13 @@ impl Record for AccountingLine {
 }
 
 impl AccountingLine {
+    /// The cell of an account, a user or a QOS that was deleted.
+    pub const DELETED: (&'static str, Value<'static>) = ("Flags", Value::Text(Cow::Borrowed("Deleted")));
+
+    pub(crate) fn is_deleted(&self) -> bool {
+        self.cells.contains(&Self::DELETED)
+    }
+
     fn limits(&self) -> &[Limit] {
         match (&self.association, &self.qos) {
             (Some(association), _) => &association.row.limits,

@@ -328,7 +328,7 @@ pub(super) fn start_flags(job: &Job, names: [&str; 3]) -> Value<'static> {
 pub const START_FLAGS: [&str; 3] = ["SchedMain", "SchedBackfill", "StartReceived"];
 
 /// Which of [`START_FLAGS`] a job has.
-pub fn has_start_flags(job: &Job) -> [bool; 3] {
+pub(super) fn has_start_flags(job: &Job) -> [bool; 3] {
     let has_begun = has_begun(&job.row);
     [has_begun && !job.row.backfilled, has_begun && job.row.backfilled, has_begun]
 }

@@ -40,7 +40,7 @@ pub(crate) const FIELDS: &[Field<Run>] = &[
     job("kill_request_user", Text, canceller),
     job("required/memory_per_cpu", Optional, |j| j.spec.request.mem_per_cpu_mib.map_or(Value::Absent, Value::Mib)),
     job("required/memory_per_node", Optional, |j| j.spec.request.mem_per_node_mib.map_or(Value::Absent, Value::Mib)),
-    job("script", Text, |_| Value::Absent),
+    job("script", Text, |j| text(&j.stored_script)),
     // Without the user of "CANCELLED by 1000".
     job("state/current", Words, |j| match j.run_state() {
         Value::Text(state) => made(state.split(' ').take(1).collect()),

@@ -25,6 +25,8 @@ pub struct Job {
     pub cluster: Arc<str>,
     /// `--expand-patterns`
     pub expands_patterns: bool,
+    /// What accounting keeps of its script, if that was asked for.
+    pub stored_script: String,
 }
 
 impl Record for Job {
@@ -40,7 +42,15 @@ impl Job {
     pub fn new(mut info: JobInfo, now_ms: u64, cluster: &Arc<str>) -> Self {
         let mut row = info.row.take().unwrap_or_default();
         let spec = row.spec.take().unwrap_or_default();
-        Self { info, row, spec, now_ms, cluster: cluster.clone(), expands_patterns: false }
+        Self {
+            info,
+            row,
+            spec,
+            now_ms,
+            cluster: cluster.clone(),
+            expands_patterns: false,
+            stored_script: String::new(),
+        }
     }
 
     /// The jobs in an answer.

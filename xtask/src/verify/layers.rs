@@ -37,11 +37,11 @@ const LAYERS: &[(&str, &str)] = &[
         "connections, descriptors, files, groups, names, programs, session_tokens, symlinks, time_zone ← credentials, log, peers ← home, network \
          ← platform, server ← client, tls ← joining",
     ),
-    ("fields/src", "key, note, value ← request ← field ← records ← json, text"),
+    ("fields/src", "key, note, value ← request ← field ← records ← accounts ← json, text"),
     ("cli/src", "connect ← listing, request ← commands"),
     (
         "cli/src/commands/sacctmgr",
-        "directory, input, simulated, stop ← parse ← select, texts ← session ← archive, change, stats ← list ← dump ← load ← verb \
+        "input, simulated, stop ← parse ← session ← archive, change, stats ← list ← dump ← load ← verb \
          ← interactive, rehearsal",
     ),
 ];

@@ -1,14 +1,10 @@
 //! The question, and its listing: a line a job, and a line a step.
 
 use muster_fields::json;
-use muster_fields::records::{Job, Run};
-use muster_fields::request::target;
+use muster_fields::records::{Job, RunQuery};
 use muster_fields::text::Durations;
-use muster_proto::durable::{JobRow, JobTarget};
-use muster_proto::wire::{JobList, ListAccounting, ListHistory, reply, request};
-
-use super::filter::was_eligible;
 use muster_proto::wire::read_script::Stored;
+use muster_proto::wire::{JobList, ListAccounting, reply, request};
 
 use super::query::HistoryQuery;
 use super::stored;
@@ -16,29 +12,15 @@ use crate::connect::{Reach, Refusal, Reporter, to_stdout};
 use crate::listing::Options;
 
 pub(super) async fn run(reach: &Reach, query: &HistoryQuery, options: Options<'_>, reporter: Reporter) -> u8 {
-    let question = ListHistory {
-        targets: query.jobs.iter().map(target).collect(),
-        users: query.users.clone(),
-        accounts: query.accounts.clone(),
-        partitions: query.partitions.clone(),
-        start_ms: query.start_ms,
-        end_ms: query.end_ms,
-        states: Vec::new(),
-        names: query.names.clone(),
-        max_rows: 0,
-        duplicates: query.duplicates,
-        only_eligible: query.jobs.is_empty(),
-    };
-    let list = match list(reach, question, options.parsed.last("whole-hetjob")).await {
+    let list = match list(reach, &query.runs).await {
         Ok(list) => list,
         Err(refusal) => return refusal.report(reporter, &refusal.text),
     };
     let mut jobs = Job::all(list.jobs, list.now_ms, &reach.cluster);
-    let period_ms = query.start_ms..=if query.end_ms == 0 { u64::MAX } else { query.end_ms };
-    jobs.retain(|job| query.filter.takes(job, &period_ms) && (!query.jobs.is_empty() || was_eligible(job, &period_ms)));
+    jobs.retain(|job| query.runs.takes(job));
     jobs.iter_mut().for_each(|job| job.expands_patterns = options.parsed.has("expand-patterns"));
     if jobs.is_empty()
-        && let Some(complaint) = unknown_qos(reach, query.filter.qos()).await
+        && let Some(complaint) = unknown_qos(reach, &query.runs.filter.of_job.qos).await
     {
         reporter.error(&complaint);
         reporter.fatal("problem processing qos list");
@@ -47,37 +29,23 @@ pub(super) async fn run(reach: &Reach, query: &HistoryQuery, options: Options<'_
     if options.parsed.has("array") {
         jobs = jobs.into_iter().flat_map(by_task).collect();
     }
-    if query.is_truncated {
-        jobs.iter_mut().for_each(|job| job.truncate(query.start_ms, query.end_ms));
-    }
-    // As they were submitted; tasks of an array together.
-    jobs.sort_by_key(|job| (job.row.submit_ms, job.order(), job.row.sluid));
+    query.runs.arrange(&mut jobs);
     if query.stored != Stored::None {
         return stored::print(reach, &jobs, query.stored, options, reporter).await;
     }
-    let asked: Vec<u32> = query.jobs.iter().filter_map(|id| id.step).map(|step| step.0).collect();
-    let is_shown = |step| !query.allocations && (asked.is_empty() || asked.contains(&step));
-    let lines = jobs.into_iter().flat_map(|job| Run::lines(job, asked.is_empty(), is_shown));
-    let lines: Vec<Run> = lines.collect();
+    let lines = query.runs.lines(jobs);
     match query.notation {
         Some(notation) => notation.print(reach, |out| json::runs(out, &lines)),
         None => u8::from(!to_stdout(&query.listing.print(&lines, &options.printer(list.now_ms, Durations::Long)))),
     }
 }
 
-/// `whole`: the value of `--whole-hetjob`. With `no` an id means only one component, else any component means all.
-async fn list(reach: &Reach, mut question: ListHistory, whole: Option<Option<&str>>) -> Result<JobList, Refusal> {
-    let mut list = reach.client.history(question.clone()).await?;
-    let Some(whole) = whole.filter(|_| !question.targets.is_empty()) else { return Ok(list) };
-    if whole.is_some_and(|value| value.starts_with(['n', 'N'])) {
-        let ids = || question.targets.iter().map(|it| it.job_id.saturating_add(it.het_offset.unwrap_or(0)));
-        let is_named = |row: &JobRow| row.het_job_id == 0 || ids().any(|id| id == row.job_id);
-        list.jobs.retain(|job| job.row.as_ref().is_some_and(is_named));
-        return Ok(list);
+async fn list(reach: &Reach, query: &RunQuery) -> Result<JobList, Refusal> {
+    let list = reach.client.history(query.question()).await?;
+    match query.wider_question(&list) {
+        Some(question) => reach.client.history(question).await,
+        None => Ok(list),
     }
-    let firsts = list.jobs.iter().flat_map(|job| &job.row).map(|row| row.het_job_id).filter(|id| *id != 0);
-    question.targets.extend(firsts.map(|job_id| JobTarget { job_id, ..JobTarget::default() }));
-    reach.client.history(question).await
 }
 
 /// What Slurm says if one of the names is no QOS.

@@ -1,18 +1,16 @@
 //! The query of sacct: options, then `SACCT_FORMAT`.
 
-use muster_dialect::date;
 use muster_dialect::format::{Format, parse_widths};
 use muster_dialect::jobid::JobSpec;
 use muster_dialect::memory::SizeUnit;
 use muster_dialect::options::Parsed;
 use muster_fields::Field;
-use muster_fields::records::{Run, history_columns};
+use muster_fields::records::{Run, RunQuery, history_columns, past_ms};
 use muster_fields::text::Listing;
 
 use muster_proto::wire::read_script::Stored;
 
-use super::filter::RunFilter;
-use super::stored;
+use super::{filter, stored};
 use crate::connect::{user_id, zone};
 use crate::listing::{Notation, Options, QueryError, words};
 
@@ -20,23 +18,7 @@ use crate::listing::{Notation, Options, QueryError, words};
 pub(super) struct HistoryQuery {
     /// `--json` or `--yaml`.
     pub(super) notation: Option<Notation>,
-    pub(super) jobs: Vec<JobSpec>,
-    /// Empty: all users.
-    pub(super) users: Vec<u32>,
-    pub(super) accounts: Vec<String>,
-    pub(super) partitions: Vec<String>,
-    pub(super) names: Vec<String>,
-    /// Filters that the request does not have.
-    pub(super) filter: RunFilter,
-    /// ms; 0: open.
-    pub(super) start_ms: u64,
-    pub(super) end_ms: u64,
-    /// `-T`: times outside of the period are shown as its limits.
-    pub(super) is_truncated: bool,
-    /// `-X`: no steps.
-    pub(super) allocations: bool,
-    /// `-D`: earlier runs of requeued jobs too.
-    pub(super) duplicates: bool,
+    pub(super) runs: RunQuery,
     pub(super) listing: Listing<Run>,
     /// What is printed in place of the listing.
     pub(super) stored: Stored,
@@ -59,29 +41,28 @@ impl HistoryQuery {
         let list = |option| words(&options.joined(option));
         let jobs = Some(options.joined("jobs")).filter(|text| !text.is_empty());
         let jobs = jobs.as_deref().map(ids).transpose()?.unwrap_or_default();
-        let (start_ms, end_ms) = window(parsed, !jobs.is_empty(), !list("state").is_empty(), now_ms)?;
+        let (start_ms, end_ms) = (time_ms(parsed, "starttime", now_ms)?, time_ms(parsed, "endtime", now_ms)?);
         if let Some(unit) = options.text("units", "").filter(|unit| SizeUnit::parse(unit).is_none()) {
             return Err(QueryError::Value(format!("Invalid unit type '{unit}'. Possible options are 'KMGTP'")));
         }
-        // With accounting, names of accounts are in lower case. Without it, they are as the job gave them.
-        let mut accounts: Vec<String> =
-            list("accounts").into_iter().flat_map(|name| [name.to_lowercase(), name]).collect();
-        accounts.dedup();
         Ok(Self {
             stored: stored::wanted(parsed, !jobs.is_empty())?,
             notation: Notation::read(options.parsed)?,
-            users: users(parsed, &list("user"), !jobs.is_empty())?,
-            accounts,
-            partitions: list("partition"),
-            names: list("name"),
-            filter: RunFilter::read(options)?,
-            start_ms,
-            end_ms,
-            is_truncated: parsed.has("truncate"),
-            allocations: parsed.has("allocations"),
-            duplicates: parsed.has("duplicates"),
+            runs: RunQuery {
+                users: users(parsed, &list("user"), !jobs.is_empty())?,
+                accounts: list("accounts"),
+                partitions: list("partition"),
+                names: list("name"),
+                filter: filter::read(options)?,
+                is_truncated: parsed.has("truncate"),
+                allocations: parsed.has("allocations"),
+                duplicates: parsed.has("duplicates"),
+                whole_het_jobs: parsed.last("whole-hetjob").map(|it| !it.is_some_and(|it| it.starts_with(['n', 'N']))),
+                jobs,
+                ..RunQuery::default()
+            }
+            .in_period(start_ms, end_ms, now_ms, &zone()),
             listing: options.table(format(options))?,
-            jobs,
         })
     }
 }
@@ -113,24 +94,7 @@ fn users(parsed: &Parsed, names: &[String], by_id: bool) -> Result<Vec<u32>, Que
     Ok(if everyone { Vec::new() } else { vec![own.as_raw()] })
 }
 
-/// From when to when: today's jobs; with ids all of them; with states those of now.
-fn window(parsed: &Parsed, by_id: bool, by_state: bool, now_ms: u64) -> Result<(u64, u64), QueryError> {
-    let now = i64::try_from(now_ms / 1000).unwrap_or(i64::MAX);
-    let at = |option: &str| {
-        let Some(text) = parsed.last(option).flatten() else { return Ok(None) };
-        let seconds = date::parse_past(text, now, &zone());
-        let seconds = seconds.map_err(|_| QueryError::Bare(format!("Invalid time specification (pos=0): {text}")))?;
-        Ok(Some(u64::try_from(seconds).unwrap_or(0) * 1000))
-    };
-    let (start, end) = (at("starttime")?, at("endtime")?);
-    let midnight =
-        date::parse_past("00:00", now, &zone()).ok().and_then(|s| u64::try_from(s).ok()).map_or(0, |s| s * 1000);
-    let from = match (start, by_id, by_state) {
-        (Some(start), ..) => start,
-        (None, true, _) => 0,
-        (None, _, true) => now_ms,
-        _ => midnight,
-    };
-    // sacct(1), DEFAULT TIME WINDOW: states with a start alone are those of that second.
-    Ok((from, end.or(start.filter(|_| by_state).map(|start| start + 999)).unwrap_or(0)))
+fn time_ms(parsed: &Parsed, option: &str, now_ms: u64) -> Result<Option<u64>, QueryError> {
+    let invalid = |text| QueryError::Bare(format!("Invalid time specification (pos=0): {text}"));
+    parsed.last(option).flatten().map(|text| past_ms(text, now_ms, &zone()).ok_or_else(|| invalid(text))).transpose()
 }

@@ -3,16 +3,16 @@
 use std::fmt::Write;
 
 use muster_dialect::time;
+use muster_fields::accounts::texts::settings::signed;
+use muster_fields::accounts::{Directory, Member, ROOT};
 use muster_fields::records::{admin_level, tres_text};
 use muster_proto::durable::{AccountRow, AdminLevel, Limit, LimitKind, QosRow, UserRow};
 
-use super::directory::{Directory, Member, ROOT};
 use super::list::require_level;
 use super::parse::settings::SHARES_OF_PARENT;
 use super::parse::word::Word;
 use super::session::Session;
 use super::stop::Stop;
-use super::texts::settings::signed;
 use crate::connect::{os_error, to_stdout};
 
 const COMMENT: &str = "\

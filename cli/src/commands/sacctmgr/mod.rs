@@ -9,7 +9,6 @@
 
 mod archive;
 mod change;
-mod directory;
 mod dump;
 mod input;
 mod interactive;
@@ -17,12 +16,10 @@ mod list;
 mod load;
 mod parse;
 mod rehearsal;
-mod select;
 mod session;
 mod simulated;
 mod stats;
 mod stop;
-mod texts;
 mod verb;
 
 pub(crate) use verb::HELP;

@@ -3,18 +3,17 @@
 use std::cell::{OnceCell, RefCell};
 
 use muster_channel::CallError;
+use muster_fields::accounts::texts::Effects;
+use muster_fields::accounts::{Conditions, Directory, Key};
 use muster_fields::json::Writer;
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::{AccountingChange, ChangeAccounting};
 use muster_proto::wire::{ListAccounting, reply, request};
 use muster_simulate::VirtualCluster;
 
-use super::directory::Directory;
 use super::input::confirms;
-use super::parse::conditions::{Conditions, Key};
 use super::simulated;
 use super::stop::Stop;
-use super::texts::Effects;
 use crate::connect::{Reach, Reporter, Site, block_on, to_stdout, unexpected};
 use crate::listing::Notation;
 

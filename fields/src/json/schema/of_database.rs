@@ -99,12 +99,17 @@ pub(super) const COMPONENTS: &[Component] = &[
     written(
         "openapi_clusters_resp",
         "This cluster.",
-        |out| json::clusters(out, &lines(), &[]),
+        |out| json::clusters(out, &lines(), ""),
         "clusters:cluster_rec_list",
     ),
     part("cluster_rec", "A cluster with the resources of its nodes.", "associations/root:assoc_short tres:tres_list"),
     declared("openapi_clusters_removed_resp", "The removed clusters.", "deleted_clusters:string_list"),
-    written("openapi_tres_resp", "The tracked resources.", |out| json::tracked_tres(out, &lines()), "TRES:tres_list"),
+    written(
+        "openapi_tres_resp",
+        "The tracked resources.",
+        |out| json::tracked_tres(out, "TRES", &lines()),
+        "TRES:tres_list",
+    ),
     declared("openapi_instances_resp", "Instances of cloud nodes.", "instances:instance_list"),
     declared(
         "instance",

@@ -1,18 +1,19 @@
 //! `add`, `modify` and `delete account`.
 
+use muster_fields::accounts::texts::account::added_text;
+use muster_fields::accounts::texts::{association, lines};
+use muster_fields::accounts::{Conditions, Key, select};
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::accounting_effect::Kind;
 use muster_proto::durable::{AssociationFilter, ModifyAccounts};
 
+use super::super::parse;
 use super::super::parse::account::CONDITIONS;
-use super::super::parse::conditions::{Conditions, Key};
+use super::super::parse::conditions::read_conditions;
 use super::super::parse::statement::Statement;
 use super::super::parse::word::Word;
 use super::super::session::Session;
 use super::super::stop::Stop;
-use super::super::texts::account::added_text;
-use super::super::texts::{association, lines};
-use super::super::{parse, select};
 
 const OF_ACCOUNTS: [Key; 6] =
     [Key::Names, Key::Descriptions, Key::Organizations, Key::Parents, Key::DefaultQos, Key::Qos];
@@ -36,7 +37,7 @@ pub(in super::super) fn add(session: &Session, words: &[Word]) -> Result<(), Sto
 pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Result<(), Stop> {
     let mut change = parse::account::modify(&statement.settings)?;
     let is_reset_only = change == ModifyAccounts { reset_usage: true, ..ModifyAccounts::default() };
-    let conditions = Conditions::read(&statement.conditions, CONDITIONS, Key::Names)?;
+    let conditions = read_conditions(&statement.conditions, CONDITIONS, Key::Names)?;
     let of_account = change.description.is_some() || change.organization.is_some();
     let of_associations = change.settings.is_some() || change.parent.is_some() || change.reset_usage;
     let nothing = association::nothing_modified("account", of_account, of_associations);
@@ -54,7 +55,7 @@ pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Resu
 }
 
 pub(in super::super) fn delete(session: &Session, words: &[Word]) -> Result<(), Stop> {
-    let conditions = Conditions::read(words, CONDITIONS, Key::Names)?;
+    let conditions = read_conditions(words, CONDITIONS, Key::Names)?;
     if !conditions.names_any(&OF_ACCOUNTS) {
         return Err(Stop::no_conditions());
     }

@@ -1,18 +1,18 @@
 //! `modify cluster` changes the limits that hold for all accounts. There is one cluster, and it stays.
 
+use muster_fields::accounts::texts::{NOTHING_MODIFIED, association, settings};
+use muster_fields::accounts::{Key, ROOT};
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::accounting_effect::Kind;
 use muster_proto::durable::{AssociationFilter, ModifyAccounts};
 
-use super::super::directory::ROOT;
 use super::super::parse;
 use super::super::parse::cluster::CONDITIONS;
-use super::super::parse::conditions::{Conditions, Key};
+use super::super::parse::conditions::read_conditions;
 use super::super::parse::statement::Statement;
 use super::super::parse::word::Word;
 use super::super::session::Session;
 use super::super::stop::Stop;
-use super::super::texts::{NOTHING_MODIFIED, association, settings};
 
 pub(in super::super) fn add(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let named: Vec<&Word> = words.iter().filter(|word| word.is_bare() || word.is("names", 1)).collect();
@@ -27,7 +27,7 @@ pub(in super::super) fn add(session: &Session, words: &[Word]) -> Result<(), Sto
 }
 
 pub(in super::super) fn delete(session: &Session, words: &[Word]) -> Result<(), Stop> {
-    let conditions = Conditions::read(words, CONDITIONS, Key::Names)?;
+    let conditions = read_conditions(words, CONDITIONS, Key::Names)?;
     match conditions.of(Key::Names) {
         [] => Err(Stop::no_conditions()),
         names if names.iter().any(|name| session.is_own(name)) => Err(only_one("delete cluster")),
@@ -41,7 +41,7 @@ fn only_one(what: &str) -> Stop {
 
 pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Result<(), Stop> {
     let settings = parse::cluster::modify(&statement.settings)?;
-    let conditions = Conditions::read(&statement.conditions, CONDITIONS, Key::Names)?;
+    let conditions = read_conditions(&statement.conditions, CONDITIONS, Key::Names)?;
     if !session.show(&format!(" Setting\n  Default Limits:\n{}", settings::shown(&settings, None))) {
         return Err(Stop::quiet(1));
     }

@@ -1,15 +1,15 @@
 //! `add` and `delete coordinator`.
 
+use muster_fields::accounts::texts::lines;
+use muster_fields::accounts::{Directory, ROOT};
 use muster_proto::durable::Coordinators;
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::accounting_effect::Kind;
 
-use super::super::directory::{Directory, ROOT};
 use super::super::parse::coordinator::read;
 use super::super::parse::word::Word;
 use super::super::session::Session;
 use super::super::stop::Stop;
-use super::super::texts::lines;
 
 pub(in super::super) fn add(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let change = read(words)?;

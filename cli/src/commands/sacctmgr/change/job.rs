@@ -1,13 +1,14 @@
 //! `modify job`: comments, the derived exit code and the workload key of jobs that have ended.
 
 use muster_dialect::jobid::JobSpec;
+use muster_fields::accounts::{Conditions, Key};
 use muster_fields::records::Job;
 use muster_fields::request::target;
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::{JobAmendment, ModifyJobs, PastJob, job_amendment::Field};
 use muster_proto::wire::ListHistory;
 
-use super::super::parse::conditions::{Conditions, Key, Known, time_ms};
+use super::super::parse::conditions::{Known, given_ms, read_conditions, time_ms, uids};
 use super::super::parse::statement::Statement;
 use super::super::parse::word::Word;
 use super::super::session::Session;
@@ -29,7 +30,7 @@ pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Resu
     if let Some(word) = statement.conditions.iter().find(|word| word.is_bare()) {
         return Err(Stop::unknown_condition(&word.text));
     }
-    let conditions = Conditions::read(&statement.conditions, CONDITIONS, Key::Ids)?;
+    let conditions = read_conditions(&statement.conditions, CONDITIONS, Key::Ids)?;
     let amendments: Vec<JobAmendment> = statement.settings.iter().map(amendment).collect::<Result<_, _>>()?;
     if amendments.is_empty() {
         return Err(Stop::nothing_to_set());
@@ -81,9 +82,9 @@ fn finished_jobs(session: &Session, conditions: &Conditions) -> Result<Vec<Job>,
     };
     let question = ListHistory {
         targets: ids.iter().map(target).collect(),
-        users: conditions.uids()?,
-        start_ms: conditions.time_ms(Key::Start)?.unwrap_or(default_ms),
-        end_ms: conditions.time_ms(Key::End)?.unwrap_or(0),
+        users: uids(conditions)?,
+        start_ms: given_ms(conditions, Key::Start)?.unwrap_or(default_ms),
+        end_ms: given_ms(conditions, Key::End)?.unwrap_or(0),
         ..ListHistory::default()
     };
     let reach = session.reach()?;

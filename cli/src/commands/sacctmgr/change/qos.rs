@@ -1,18 +1,19 @@
 //! `add`, `modify` and `delete qos`.
 
+use muster_fields::accounts::texts::qos::shown;
+use muster_fields::accounts::texts::{NOTHING_MODIFIED, lines};
+use muster_fields::accounts::{Conditions, Key, select};
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::accounting_effect::Kind;
 use muster_proto::durable::{AddQos, ModifyQos, QosNames, QosSettings};
 
-use super::super::parse::conditions::{Conditions, Key};
+use super::super::parse;
+use super::super::parse::conditions::read_conditions;
 use super::super::parse::qos::CONDITIONS;
 use super::super::parse::statement::Statement;
 use super::super::parse::word::Word;
 use super::super::session::Session;
 use super::super::stop::Stop;
-use super::super::texts::qos::shown;
-use super::super::texts::{NOTHING_MODIFIED, lines};
-use super::super::{parse, select};
 
 pub(in super::super) fn add(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let (names, settings) = parse::qos::add(words)?;
@@ -29,7 +30,7 @@ pub(in super::super) fn add(session: &Session, words: &[Word]) -> Result<(), Sto
 
 pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Result<(), Stop> {
     let settings = parse::qos::modify(&statement.settings)?;
-    let conditions = Conditions::read(&statement.conditions, CONDITIONS, Key::Names)?;
+    let conditions = read_conditions(&statement.conditions, CONDITIONS, Key::Names)?;
     let names = named(session, &conditions)?;
     let is_reset_only = settings == QosSettings { reset_usage: true, ..QosSettings::default() };
     let change = Change::ModifyQos(ModifyQos { names, settings: Some(settings) });
@@ -43,7 +44,7 @@ pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Resu
 }
 
 pub(in super::super) fn delete(session: &Session, words: &[Word]) -> Result<(), Stop> {
-    let conditions = Conditions::read(words, CONDITIONS, Key::Names)?;
+    let conditions = read_conditions(words, CONDITIONS, Key::Names)?;
     if !conditions.names_any(&[Key::Names, Key::Descriptions, Key::Ids, Key::PreemptModes]) {
         return Err(Stop::no_conditions());
     }

@@ -1,17 +1,17 @@
 //! `add`, `modify` and `delete resource`: licenses of servers.
 
+use muster_fields::accounts::texts::NOTHING_MODIFIED;
+use muster_fields::accounts::{Conditions, Key};
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::accounting_effect::Kind;
 use muster_proto::durable::change_resources::How;
 use muster_proto::durable::{ChangeResources, ResourceRow};
 
-use super::super::parse::conditions::{Conditions, Key};
 use super::super::parse::resource::{conditions, is_meant, set};
 use super::super::parse::statement::Statement;
 use super::super::parse::word::Word;
 use super::super::session::Session;
 use super::super::stop::Stop;
-use super::super::texts::NOTHING_MODIFIED;
 
 /// The server of a license that names none.
 const USUAL_SERVER: &str = "slurmdb";

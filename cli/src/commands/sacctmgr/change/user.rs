@@ -1,19 +1,19 @@
 //! `add`, `modify` and `delete user`.
 
+use muster_fields::accounts::texts::user::added_text;
+use muster_fields::accounts::texts::{association, lines};
+use muster_fields::accounts::{Conditions, Directory, Key, ROOT, select};
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::accounting_effect::Kind;
 use muster_proto::durable::{AddUsers, AssociationFilter, ModifyUsers, WorkloadKeys};
 
-use super::super::directory::{Directory, ROOT};
-use super::super::parse::conditions::{Conditions, Key};
+use super::super::parse;
+use super::super::parse::conditions::read_conditions;
 use super::super::parse::statement::Statement;
 use super::super::parse::user::CONDITIONS;
 use super::super::parse::word::Word;
 use super::super::session::Session;
 use super::super::stop::Stop;
-use super::super::texts::user::added_text;
-use super::super::texts::{association, lines};
-use super::super::{parse, select};
 use crate::connect::user_id;
 
 /// Conditions on users that only a listing can answer.
@@ -78,7 +78,7 @@ fn leave_out_unknown(directory: &Directory, change: &mut AddUsers) -> String {
 pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Result<(), Stop> {
     let mut change = parse::user::modify(&statement.settings)?;
     let is_reset_only = change == ModifyUsers { reset_usage: true, ..ModifyUsers::default() };
-    let conditions = Conditions::read(&statement.conditions, CONDITIONS, Key::Names)?;
+    let conditions = read_conditions(&statement.conditions, CONDITIONS, Key::Names)?;
     if change.reset_usage && !conditions.names_any(&[Key::Accounts]) {
         return Err(Stop::error("sacctmgr: error: An account must be specified"));
     }
@@ -98,7 +98,7 @@ pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Resu
 }
 
 pub(in super::super) fn delete(session: &Session, words: &[Word]) -> Result<(), Stop> {
-    let conditions = Conditions::read(words, CONDITIONS, Key::Names)?;
+    let conditions = read_conditions(words, CONDITIONS, Key::Names)?;
     if !conditions.names_any(&[Key::Names, Key::Accounts, Key::Partitions, Key::Wckeys])
         && !conditions.names_any(&OF_USERS)
     {

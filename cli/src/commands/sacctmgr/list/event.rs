@@ -4,9 +4,10 @@ use std::ops::RangeInclusive;
 
 use muster_dialect::time;
 use muster_dialect::tres::sorted_by_name;
+use muster_fields::accounts::{Conditions, Key};
 use muster_proto::durable::{ClusterEvent, NodeEvent, RecordRow, Series, record_row::About};
 
-use super::super::parse::conditions::{Conditions, Key, Known};
+use super::super::parse::conditions::{Known, read_conditions, uids};
 use super::super::parse::word::{Word, is_short_for};
 use super::super::session::Session;
 use super::super::stop::Stop;
@@ -34,7 +35,7 @@ const CLUSTER_REASON: &str = "Cluster Registered TRES";
 type Cells = Vec<(&'static str, String)>;
 
 pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
-    let conditions = Conditions::read(words, CONDITIONS, Key::Types)?;
+    let conditions = read_conditions(words, CONDITIONS, Key::Types)?;
     let (series, filter) = (series(&conditions)?, EventFilter::read(&conditions)?);
     let found = fetch(session, &conditions, &series, if conditions.has(Key::AllTime) { 0 } else { yesterday_ms()? })?;
     let of_row = |row: &RecordRow| Some(line(session, filter.cells(row)?.into_iter().chain(times(row, found.now_ms))));
@@ -71,7 +72,7 @@ impl<'a> EventFilter<'a> {
             conditions.of(key).last().map_or(Ok(default), |text| text.parse().map_err(|_| invalid(name, text)))
         };
         let cpus = number(Key::MinCpus, "MinCPUs", 0)?..=number(Key::MaxCpus, "MaxCPUs", u64::MAX)?;
-        Ok(Self { conditions, uids: conditions.uids()?, cpus })
+        Ok(Self { conditions, uids: uids(conditions)?, cpus })
     }
 
     /// `None`: the event is not listed.

@@ -14,10 +14,10 @@ mod transaction;
 mod user;
 
 use muster_dialect::format::parse_widths;
+use muster_fields::accounts::{Conditions, Key};
 use muster_fields::records::{AccountingLine, accounting_columns};
 use muster_fields::text::{Durations, FieldPrinter, Listing, Sizes, Titles};
 
-use super::parse::conditions::{Conditions, Key};
 use super::parse::word::{Word, is_short_for};
 use super::session::{Layout, Session};
 use super::stop::Stop;

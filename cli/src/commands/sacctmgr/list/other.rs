@@ -1,47 +1,23 @@
 //! `list tres`, `wckeys`, `problems` and `runawayjobs`.
 
-use std::sync::Arc;
-
-use muster_dialect::tres::TresName;
+use muster_fields::accounts::{Directory, Key, lines, site};
 use muster_fields::records::AccountingLine;
 use muster_fields::{Value, json};
-use muster_proto::durable::{AdminLevel, UserRow};
+use muster_proto::durable::AdminLevel;
 
-use super::super::directory::Directory;
-use super::super::parse::conditions::{Conditions, Key, Known};
+use super::super::parse::conditions::{Known, read_conditions};
 use super::super::parse::word::Word;
 use super::super::session::Session;
 use super::super::stop::Stop;
 use super::print;
 use crate::connect::{to_stdout, user_id};
 
-/// Slurm's number of the first resource that a site adds.
-const FIRST_ADDED: i64 = 1_001;
-
 pub(super) fn tres(session: &Session, words: &[Word]) -> Result<(), Stop> {
     const KNOWN: &[Known] = &[(Key::Types, "types", 1), (Key::Names, "names", 1), (Key::Ids, "ids", 1)];
-    let conditions = Conditions::read(words, KNOWN, Key::Qos)?;
-    let built_in = TresName::built_in().count();
-    let tres = session.site.config.accounting_tres.iter().zip(0..).map(|(tres, at)| {
-        let id = if (at as usize) < built_in { at + 1 } else { FIRST_ADDED + at - built_in as i64 };
-        (tres.to_string(), id)
-    });
-    let is_meant = |(tres, id): &(String, i64)| {
-        let (kind, name) = tres.split_once('/').unwrap_or((tres, ""));
-        conditions.takes(Key::Types, kind)
-            && conditions.takes(Key::Names, name)
-            && conditions.takes(Key::Ids, &id.to_string())
-            && conditions.takes(Key::Qos, tres)
-    };
-    let line = |(tres, id): (String, i64)| {
-        let (kind, name) = tres.split_once('/').unwrap_or((&tres, ""));
-        let text = |text: &str| Value::Text(text.to_owned().into());
-        let cells = vec![("Type", text(kind)), ("Name", text(name)), ("ID", Value::Number(id))];
-        AccountingLine { cells, ..AccountingLine::default() }
-    };
-    let lines: Vec<_> = tres.filter(is_meant).map(line).collect();
+    let conditions = read_conditions(words, KNOWN, Key::Qos)?;
+    let lines = site::tres(&session.site.config, &conditions);
     match session.notation {
-        Some(notation) => session.print_data(notation, |out| json::tracked_tres(out, &lines)),
+        Some(notation) => session.print_data(notation, |out| json::tracked_tres(out, "TRES", &lines)),
         None => print(session, &conditions, "type,name%15,id", &lines),
     }
 }
@@ -53,26 +29,10 @@ pub(super) fn wckeys(session: &Session, words: &[Word]) -> Result<(), Stop> {
         (Key::Users, "users", 1),
         (Key::Clusters, "clusters", 1),
     ];
-    let conditions = Conditions::read(words, KNOWN, Key::Names)?;
+    let conditions = read_conditions(words, KNOWN, Key::Names)?;
     let directory = session.directory()?;
     require_operator(session, &directory, "Your user doesn't have privilege to perform this action")?;
-    let keys = directory.users.values().flat_map(|user| user.wckeys.iter().map(move |key| (user, key)));
-    let keys = keys.filter(|(user, key)| {
-        conditions.takes(Key::Names, key)
-            && conditions.takes(Key::Users, &user.name)
-            && conditions.takes(Key::Clusters, &directory.cluster)
-    });
-    let line = |(user, key): (&Arc<UserRow>, &String)| AccountingLine {
-        cluster: directory.cluster.clone(),
-        user: Some(user.clone()),
-        cells: vec![
-            ("ID", user.wckey_ids.get(key).map_or(Value::Absent, |id| Value::Number((*id).into()))),
-            ("WCKey", Value::Text(key.clone().into())),
-            ("WCKeys", Value::Text(key.clone().into())),
-        ],
-        ..AccountingLine::default()
-    };
-    let lines: Vec<_> = keys.map(line).collect();
+    let lines = lines::wckeys(&directory, &conditions);
     match session.notation {
         Some(notation) => session.print_data(notation, |out| json::wckeys(out, &lines)),
         None => print(session, &conditions, "wckey,cluster,user", &lines),
@@ -81,7 +41,7 @@ pub(super) fn wckeys(session: &Session, words: &[Word]) -> Result<(), Stop> {
 
 /// Accounts without users, and users without an account or without a uid.
 pub(super) fn problems(session: &Session, words: &[Word]) -> Result<(), Stop> {
-    let conditions = Conditions::read(words, &[(Key::Clusters, "clusters", 1)], Key::Names)?;
+    let conditions = read_conditions(words, &[(Key::Clusters, "clusters", 1)], Key::Names)?;
     let directory = session.directory()?;
     require_operator(session, &directory, "Access/permission denied")?;
     let line = |account: &str, user: &str, problem: &'static str| {

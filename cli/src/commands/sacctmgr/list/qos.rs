@@ -1,12 +1,11 @@
 //! `list qos`.
 
+use muster_fields::accounts::{Key, lines};
 use muster_fields::json;
-use muster_fields::records::AccountingLine;
 
-use super::super::parse::conditions::{Conditions, Key};
+use super::super::parse::conditions::read_conditions;
 use super::super::parse::qos::CONDITIONS;
 use super::super::parse::word::Word;
-use super::super::select;
 use super::super::session::Session;
 use super::super::stop::Stop;
 use super::print;
@@ -16,10 +15,8 @@ const FORMAT: &str = "name,priority,gracetime,preempt,preemptexempttime,preemptm
     maxjobspu,maxsubmitpu,maxtrespa,maxtresrunminspa,maxtresrunminspu,maxjobspa,maxsubmitpa,mintres";
 
 pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
-    let conditions = Conditions::read(words, CONDITIONS, Key::Names)?;
-    let rows = select::qos(&session.directory_for(&conditions)?, &conditions);
-    let line = |qos| AccountingLine { qos: Some(qos), ..AccountingLine::default() };
-    let lines: Vec<_> = rows.into_iter().map(line).collect();
+    let conditions = read_conditions(words, CONDITIONS, Key::Names)?;
+    let lines = lines::qos(&session.directory_for(&conditions)?, &conditions);
     if let Some(notation) = session.notation {
         return session.print_data(notation, |out| json::qos(out, &lines));
     }

@@ -1,11 +1,12 @@
 //! What the lists of transactions, events and reservations share: their time, and how they ask for it.
 
 use muster_fields::Value;
+use muster_fields::accounts::{Conditions, Key};
 use muster_fields::records::AccountingLine;
 use muster_proto::durable::Series;
 use muster_proto::wire::{ListRecords, RecordList};
 
-use super::super::parse::conditions::{Conditions, Key, time_ms};
+use super::super::parse::conditions::{given_ms, time_ms};
 use super::super::session::Session;
 use super::super::stop::Stop;
 use crate::connect::{block_on, now_ms};
@@ -17,8 +18,8 @@ pub(super) fn fetch(
     series: &[Series],
     default_ms: u64,
 ) -> Result<RecordList, Stop> {
-    let start_ms = conditions.time_ms(Key::Start)?.unwrap_or(default_ms);
-    let end_ms = conditions.time_ms(Key::End)?.map_or(u64::MAX, |end_ms| end_ms.saturating_add(999));
+    let start_ms = given_ms(conditions, Key::Start)?.unwrap_or(default_ms);
+    let end_ms = given_ms(conditions, Key::End)?.map_or(u64::MAX, |end_ms| end_ms.saturating_add(999));
     let mut all = RecordList::default();
     for series in series.iter().filter(|_| conditions.takes(Key::Clusters, &session.site.config.cluster_name)) {
         let list =

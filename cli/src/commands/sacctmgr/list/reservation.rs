@@ -1,10 +1,11 @@
 //! `list reservations`: past, present and future ones.
 
+use muster_fields::accounts::Key;
 use muster_fields::records::ReservationRecord;
 use muster_proto::durable::Series;
 use muster_proto::wire::ReportUsage;
 
-use super::super::parse::conditions::{Conditions, Key, Known};
+use super::super::parse::conditions::{Known, read_conditions};
 use super::super::parse::word::Word;
 use super::super::session::Session;
 use super::super::stop::Stop;
@@ -23,7 +24,7 @@ const CONDITIONS: &[Known] = &[
 const FORMAT: &str = "cluster,name%15,tres%30,start,end,unusedwall";
 
 pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
-    let conditions = Conditions::read(words, CONDITIONS, Key::Names)?;
+    let conditions = read_conditions(words, CONDITIONS, Key::Names)?;
     let found = fetch(session, &conditions, &[Series::Reservations], yesterday_ms()?)?;
     let now_s = found.now_ms / 1_000;
     // From the hour in which the first one began.

@@ -1,8 +1,8 @@
 //! `list resources`: licenses of servers.
 
+use muster_fields::accounts::Key;
 use muster_proto::durable::ResourceRow;
 
-use super::super::parse::conditions::Key;
 use super::super::parse::resource::{conditions, is_meant};
 use super::super::parse::word::Word;
 use super::super::session::Session;

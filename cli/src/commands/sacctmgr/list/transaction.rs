@@ -1,8 +1,9 @@
 //! `list transactions`: who changed what.
 
+use muster_fields::accounts::Key;
 use muster_proto::durable::{RecordRow, Series, Transaction, record_row::About};
 
-use super::super::parse::conditions::{Conditions, Key, Known};
+use super::super::parse::conditions::{Known, read_conditions};
 use super::super::parse::word::Word;
 use super::super::session::Session;
 use super::super::stop::Stop;
@@ -22,7 +23,7 @@ const CONDITIONS: &[Known] = &[
 const FORMAT: &str = "timestamp,action,actor,where,info";
 
 pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
-    let conditions = Conditions::read(words, CONDITIONS, Key::Actions)?;
+    let conditions = read_conditions(words, CONDITIONS, Key::Actions)?;
     let is_action = |action: &str| matches!(action.split_once(' '), Some(("add" | "modify" | "remove", _)));
     if let Some(action) = conditions.of(Key::Actions).iter().find(|action| !is_action(action)) {
         return Err(Stop::error(format!("sacctmgr: error: You gave a bad action '{action}'.")));

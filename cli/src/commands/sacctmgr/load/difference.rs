@@ -1,9 +1,8 @@
 //! What a file says about an association that exists, and that is different there.
 
+use muster_fields::accounts::Member;
 use muster_fields::records::shares;
 use muster_proto::durable::{AssociationRow, AssociationSettings, Limit, LimitKind, NameChanges};
-
-use super::super::directory::Member;
 
 /// Only the settings that differ. `told` gets a line for each of them.
 pub(super) fn different(

@@ -6,10 +6,10 @@ mod plan;
 mod qos_line;
 mod takeover;
 
+use muster_fields::accounts::{Directory, ROOT};
 use muster_proto::durable::AssociationFilter;
 use muster_proto::durable::accounting_change::Change;
 
-use super::directory::{Directory, ROOT};
 use super::parse::word::Word;
 use super::session::Session;
 use super::stop::Stop;

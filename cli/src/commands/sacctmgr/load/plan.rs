@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use muster_fields::Value;
+use muster_fields::accounts::texts::settings::signed;
+use muster_fields::accounts::{Directory, ROOT, parse_level};
 use muster_fields::records::{AccountingLine, AssociationLine, admin_level};
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::{
@@ -11,13 +13,10 @@ use muster_proto::durable::{
     ModifyAccounts, ModifyUsers, UserRow,
 };
 
-use super::super::directory::{Directory, ROOT};
 use super::super::list::table;
-use super::super::parse::user::level;
 use super::super::parse::{cluster, settings};
 use super::super::session::Session;
 use super::super::stop::Stop;
-use super::super::texts::settings::signed;
 use super::difference::different;
 use super::file::{Line, Title};
 use super::qos_line::qos_change;
@@ -190,7 +189,7 @@ impl<'a> LoadPlan<'a> {
             } else if option.is("defaultwckey", 8) {
                 add.default_wckey = Some(option.value().to_lowercase());
             } else if option.is("adminlevel", 2) {
-                add.admin_level = level(option.value()).map(i32::from);
+                add.admin_level = parse_level(option.value()).map(i32::from);
             } else if option.is("coordinator", 2) {
                 coordinated = option.names();
             } else if option.is("partition", 2) && !option.is("priority", 2) {

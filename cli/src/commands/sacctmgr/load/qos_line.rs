@@ -1,9 +1,9 @@
 //! A line of a QOS in the flat file.
 
+use muster_fields::accounts::Directory;
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::{AddQos, ModifyQos, QosSettings};
 
-use super::super::directory::Directory;
 use super::super::dump;
 use super::super::parse::qos;
 use super::super::stop::Stop;

@@ -1,10 +1,11 @@
 //! The words of `add`, `modify` and `delete account`.
 
+use muster_fields::accounts::Key;
 use muster_proto::durable::{AddAccounts, AssociationSettings, ModifyAccounts};
 
 use super::super::stop::Stop;
 use super::cluster;
-use super::conditions::{Key, Known};
+use super::conditions::Known;
 use super::settings::{self, is_reset};
 use super::word::Word;
 

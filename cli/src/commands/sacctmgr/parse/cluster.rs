@@ -1,9 +1,10 @@
 //! The words of `modify cluster`, and the names of clusters in other commands.
 
+use muster_fields::accounts::Key;
 use muster_proto::durable::{AssociationSettings, LimitKind};
 
 use super::super::stop::Stop;
-use super::conditions::{Key, Known};
+use super::conditions::Known;
 use super::settings;
 use super::word::Word;
 

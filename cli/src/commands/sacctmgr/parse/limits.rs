@@ -2,12 +2,10 @@
 
 use muster_dialect::time::TimeLimit;
 use muster_dialect::tres::{TresList, TresName};
+use muster_fields::accounts::NO_LIMIT;
 use muster_proto::durable::{Limit, LimitKind};
 
 use super::word::Word;
-
-/// The value that removes a limit.
-pub(in super::super) const NO_LIMIT: u64 = u64::MAX;
 
 /// How the value of an option is written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -176,4 +174,44 @@ fn tres(item: &str) -> Result<(String, u64), String> {
 
 pub(in super::super) fn invalid(title: &str, value: &str) -> String {
     format!("sacctmgr: error: Invalid value for {title} ({value})")
+}
+
+#[cfg(test)]
+mod tests {
+    use muster_fields::accounts::texts::limits::shown;
+
+    use super::*;
+
+    fn read(table: &[LimitOption], text: &str) -> Result<String, String> {
+        let word = Word::parse(text);
+        let option = table.iter().find(|option| option.is_meant(&word)).expect("an option");
+        let limits = option.read(&word)?;
+        let kind = limits[0].kind();
+        Ok(format!("{kind:?} {}", shown(&limits, kind).unwrap_or_default()))
+    }
+
+    #[test]
+    fn options_may_be_cut_as_in_slurm() {
+        for (text, expected) in [
+            ("maxj=3", "MaxJobs 3"),
+            ("maxtres=cpu=4,mem=2G", "MaxTresPerJob cpu=4,mem=2G"),
+            ("maxwall=0:30", "MaxWallPerJob 00:01:00"),
+            ("grpcpus=5", "GrpTres cpu=5"),
+            ("grpwall=2-0", "GrpWall 2-00:00:00"),
+            ("maxjobs=-1", "MaxJobs NONE"),
+            ("grptres=cpu=-1", "GrpTres NONE"),
+        ] {
+            assert_eq!(read(ASSOCIATION_LIMITS, text).as_deref(), Ok(expected), "{text}");
+        }
+        assert_eq!(read(QOS_LIMITS, "maxjobspa=3").as_deref(), Ok("MaxJobsPerAccount 3"));
+        assert_eq!(read(QOS_LIMITS, "maxtrespu=cpu=3").as_deref(), Ok("MaxTresPerUser cpu=3"));
+    }
+
+    #[test]
+    fn wrong_values_are_named() {
+        let why = |text| read(QOS_LIMITS, text).unwrap_err();
+        assert_eq!(why("maxjobspu=abc"), "sacctmgr: error: Invalid value for MaxJobsPU (abc)");
+        assert!(why("grptres=bogus=3").ends_with("no TRES known by type bogus"));
+        assert_eq!(why("maxwall=abc"), " Bad MaxWall time format: maxwall=abc");
+    }
 }

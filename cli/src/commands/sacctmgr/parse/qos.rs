@@ -2,10 +2,11 @@
 
 use muster_dialect::qos::QosFlag;
 use muster_dialect::time;
+use muster_fields::accounts::{Key, NO_FACTOR, NO_TIME, PREEMPT_MODES};
 use muster_proto::durable::{NameChanges, QosSettings};
 
 use super::super::stop::Stop;
-use super::conditions::{Key, Known};
+use super::conditions::Known;
 use super::limits::{QOS_LIMITS, invalid};
 use super::settings::{is_reset, name_changes};
 use super::word::{Word, is_short_for};
@@ -17,13 +18,8 @@ pub(in super::super) const CONDITIONS: &[Known] = &[
     (Key::PreemptModes, "preemptmode", 8),
 ];
 
-/// `-1` as a factor.
-pub(in super::super) const NO_FACTOR: u64 = u64::MAX;
-/// `-1` as `PreemptExemptTime`.
-pub(in super::super) const NO_TIME: u32 = u32::MAX;
 /// Modes that mean that of the cluster.
 const MODES_OF_CLUSTER: [&str; 3] = ["", "off", "cluster"];
-const MODES: [&str; 6] = ["cancel", "gang", "priority", "requeue", "suspend", "within"];
 
 /// The names of the new QOS, and their settings.
 pub(in super::super) fn add(words: &[Word]) -> Result<(Vec<String>, QosSettings), Stop> {
@@ -116,7 +112,7 @@ fn preempt_mode(word: &Word) -> Result<String, Stop> {
     if MODES_OF_CLUSTER.iter().any(|name| mode == *name) {
         return Ok(String::new());
     }
-    let full = |part: &str| MODES.iter().find(|name| is_short_for(part, name, 1)).copied();
+    let full = |part: &str| PREEMPT_MODES.iter().find(|name| is_short_for(part, name, 1)).copied();
     let mut modes: Vec<&str> = mode
         .split(',')
         .map(full)

@@ -1,9 +1,10 @@
 //! The words of `add`, `modify`, `delete` and `list resource`.
 
+use muster_fields::accounts::{Conditions, Key};
 use muster_proto::durable::{ChangeResources, ResourceRow};
 
 use super::super::stop::Stop;
-use super::conditions::{Conditions, Key, Known};
+use super::conditions::{Known, read_conditions};
 use super::word::{Sign, Word, is_short_for};
 
 const CONDITIONS: &[Known] = &[
@@ -16,7 +17,7 @@ const CONDITIONS: &[Known] = &[
 ];
 
 pub(in super::super) fn conditions(words: &[Word]) -> Result<Conditions, Stop> {
-    Conditions::read(words, CONDITIONS, Key::Names)
+    read_conditions(words, CONDITIONS, Key::Names)
 }
 
 /// Whether the conditions mean this license. `cluster`: the name of this one.

@@ -1,13 +1,13 @@
 //! The words of `add`, `modify` and `delete user`.
 
-use muster_fields::records::admin_level;
-use muster_proto::durable::{AddUsers, AdminLevel, AssociationSettings, ModifyUsers};
+use muster_fields::accounts::{Key, parse_level};
+use muster_proto::durable::{AddUsers, AssociationSettings, ModifyUsers};
 
 use super::super::stop::Stop;
 use super::cluster;
-use super::conditions::{Key, Known};
+use super::conditions::Known;
 use super::settings::{self, is_reset};
-use super::word::{Word, is_short_for};
+use super::word::Word;
 
 pub(in super::super) const CONDITIONS: &[Known] = &[
     (Key::Names, "names", 1),
@@ -31,7 +31,7 @@ pub(in super::super) fn add(words: &[Word], own_cluster: &str) -> Result<AddUser
         } else if word.is("accounts", 2) || word.is("acct", 4) {
             change.accounts.extend(word.names());
         } else if word.is("adminlevel", 2) {
-            change.admin_level = level(word.value()).map(i32::from);
+            change.admin_level = parse_level(word.value()).map(i32::from);
         } else if word.is("clusters", 1) {
             cluster::check(&word.names(), own_cluster)?;
         } else if word.is("defaultaccount", 8) {
@@ -61,7 +61,7 @@ pub(in super::super) fn modify(words: &[Word]) -> Result<ModifyUsers, Stop> {
     let (mut change, mut settings) = (ModifyUsers::default(), AssociationSettings::default());
     for word in words {
         if word.is("adminlevel", 2) {
-            change.admin_level = Some(level(word.value()).ok_or_else(|| Stop::told(" Nothing modified"))?.into());
+            change.admin_level = Some(parse_level(word.value()).ok_or_else(|| Stop::told(" Nothing modified"))?.into());
         } else if word.is("defaultaccount", 8) {
             change.default_account = Some(word.value().to_lowercase());
         } else if word.is("defaultwckey", 8) {
@@ -79,10 +79,4 @@ pub(in super::super) fn modify(words: &[Word]) -> Result<ModifyUsers, Stop> {
         return Err(Stop::nothing_to_set());
     }
     Ok(change)
-}
-
-/// `None`: no such level.
-pub(in super::super) fn level(text: &str) -> Option<AdminLevel> {
-    let levels = [AdminLevel::None, AdminLevel::Operator, AdminLevel::Administrator];
-    levels.into_iter().find(|level| is_short_for(text, admin_level(*level), 1))
 }

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use muster_fields::accounts::ROOT;
 use muster_proto::durable::AssociationSettings;
 
-use super::super::super::directory::ROOT;
 use super::super::super::parse::settings;
 use super::super::super::parse::word::Word;
 use super::super::file::{Line, Title};

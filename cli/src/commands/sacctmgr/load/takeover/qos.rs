@@ -1,9 +1,9 @@
 //! The QOS of another site.
 
+use muster_fields::accounts::Directory;
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::{AddQos, Limit, ModifyQos, NameChanges, QosRow, QosSettings};
 
-use super::super::super::directory::Directory;
 use super::super::super::parse::qos::read;
 use super::super::super::parse::word::Word;
 use super::removals::removed_limits;

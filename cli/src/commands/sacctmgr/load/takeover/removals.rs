@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use muster_fields::accounts::{Directory, ROOT};
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::{
     AssociationFilter, AssociationRow, AssociationSettings, Coordinators, Limit, ModifyAccounts, ModifyUsers,
     NameChanges, QosNames, WorkloadKeys,
 };
 
-use super::super::super::directory::{Directory, ROOT};
 use super::super::super::parse::settings;
 use super::super::super::parse::word::Word;
 use super::super::file::{Line, Title};

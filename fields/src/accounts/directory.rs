@@ -7,17 +7,17 @@ use muster_proto::durable::{AccountRow, AssociationRow, QosRow, ResourceRow, Use
 use muster_proto::wire::{AccountingList, AssociationInfo};
 
 /// The account above all others.
-pub(super) const ROOT: &str = "root";
+pub const ROOT: &str = "root";
 
 /// Everything that the caller may see.
-pub(super) struct Directory {
-    pub(super) cluster: Arc<str>,
-    pub(super) accounts: BTreeMap<String, Arc<AccountRow>>,
-    pub(super) users: BTreeMap<String, Arc<UserRow>>,
+pub struct Directory {
+    pub cluster: Arc<str>,
+    pub accounts: BTreeMap<String, Arc<AccountRow>>,
+    pub users: BTreeMap<String, Arc<UserRow>>,
     /// By id, which is the order of their creation.
-    pub(super) qos: BTreeMap<u32, Arc<QosRow>>,
+    pub qos: BTreeMap<u32, Arc<QosRow>>,
     /// Licenses of servers.
-    pub(super) resources: Vec<ResourceRow>,
+    pub resources: Vec<ResourceRow>,
     associations: Vec<Member>,
     /// Indexes of `associations`, by account: its own one first.
     of_account: BTreeMap<String, Vec<usize>>,
@@ -27,16 +27,16 @@ pub(super) struct Directory {
 
 /// An association.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Member {
+pub struct Member {
     /// Its own settings.
-    pub(super) row: AssociationRow,
+    pub row: AssociationRow,
     /// With what it inherits.
-    pub(super) in_force: AssociationRow,
-    pub(super) deleted: bool,
+    pub in_force: AssociationRow,
+    pub deleted: bool,
 }
 
 impl Directory {
-    pub(super) fn new(list: AccountingList) -> Self {
+    pub fn new(list: AccountingList) -> Self {
         let associations: Vec<Member> = list.associations.into_iter().map(Member::from).collect();
         let mut directory = Self {
             cluster: list.cluster.into(),
@@ -58,7 +58,7 @@ impl Directory {
     }
 
     /// As it is when all users and accounts were deleted.
-    pub(super) fn without_accounts(self) -> Self {
+    pub fn without_accounts(self) -> Self {
         let is_root = |info: &Member| info.row.account == ROOT && matches!(&info.row.user[..], "" | ROOT);
         let associations = self.associations.into_iter().filter(is_root);
         let info = |it: Member| AssociationInfo { row: Some(it.row), in_force: Some(it.in_force), deleted: it.deleted };
@@ -75,7 +75,7 @@ impl Directory {
     }
 
     /// All associations from the root down, each account before what is below it.
-    pub(super) fn associations(&self) -> Vec<Member> {
+    pub fn associations(&self) -> Vec<Member> {
         let mut found = Vec::new();
         let is_top = |member: &&Member| {
             member.row.user.is_empty() && !self.of_account.contains_key(&member.row.parent)
@@ -95,7 +95,7 @@ impl Directory {
     }
 
     /// Users of an account, and accounts directly below it.
-    pub(super) fn members(&self, account: &str) -> Vec<&Member> {
+    pub fn members(&self, account: &str) -> Vec<&Member> {
         let at = |map: &BTreeMap<String, Vec<usize>>| map.get(account).cloned().unwrap_or_default();
         let users = at(&self.of_account).into_iter().map(|at| &self.associations[at]);
         let accounts = at(&self.below).into_iter().map(|at| &self.associations[at]);
@@ -105,18 +105,18 @@ impl Directory {
     }
 
     /// Without `user`: that of the account itself.
-    pub(super) fn association(&self, account: &str, user: &str, partition: &str) -> Option<&Member> {
+    pub fn association(&self, account: &str, user: &str, partition: &str) -> Option<&Member> {
         let mut own = self.of_account.get(account)?.iter().map(|at| &self.associations[*at]);
         own.find(|it| it.row.user == user && it.row.partition == partition)
     }
 
     /// The association of an account itself.
-    pub(super) fn own(&self, account: &str) -> Option<&Member> {
+    pub fn own(&self, account: &str) -> Option<&Member> {
         self.association(account, "", "")
     }
 
     /// The way from the root to an association: `/physics/lattice/0-alice/debug/`.
-    pub(super) fn lineage(&self, row: &AssociationRow) -> String {
+    pub fn lineage(&self, row: &AssociationRow) -> String {
         let above = std::iter::successors(Some(&row.account), |account| Some(&self.own(account)?.row.parent));
         let mut parts: Vec<String> = above.take_while(|account| *account != ROOT).cloned().collect();
         parts.reverse();
@@ -126,7 +126,7 @@ impl Directory {
     }
 
     /// Whether `account` is `above`, or below it.
-    pub(super) fn is_within(&self, account: &str, above: &str) -> bool {
+    pub fn is_within(&self, account: &str, above: &str) -> bool {
         account == above || self.own(account).is_some_and(|own| self.is_within_parent(&own.row.parent, above))
     }
 
@@ -135,8 +135,9 @@ impl Directory {
     }
 
     /// Users that coordinate the account, or one above it. By name.
-    pub(super) fn coordinators(&self, account: &str) -> Vec<String> {
-        let above = self.accounts.values().filter(|row| self.is_within(account, &row.name));
+    pub fn coordinators(&self, account: &str) -> Vec<String> {
+        let above = std::iter::successors(Some(account), |account| Some(&*self.own(account)?.row.parent));
+        let above = above.filter_map(|account| self.accounts.get(account));
         let mut names: Vec<String> = above.flat_map(|row| row.coordinators.iter().cloned()).collect();
         names.sort();
         names.dedup();
@@ -144,14 +145,14 @@ impl Directory {
     }
 
     /// Accounts that the user coordinates, with those below them.
-    pub(super) fn coordinated(&self, user: &str) -> Vec<String> {
+    pub fn coordinated(&self, user: &str) -> Vec<String> {
         let named: Vec<&Arc<AccountRow>> =
             self.accounts.values().filter(|row| row.coordinators.iter().any(|name| name == user)).collect();
         let is_below = |account: &&String| named.iter().any(|row| self.is_within(account, &row.name));
         self.accounts.keys().filter(is_below).cloned().collect()
     }
 
-    pub(super) fn qos_named(&self, name: &str) -> Option<&Arc<QosRow>> {
+    pub fn qos_named(&self, name: &str) -> Option<&Arc<QosRow>> {
         self.qos.values().find(|row| row.name == name)
     }
 }

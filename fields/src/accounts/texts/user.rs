@@ -1,13 +1,13 @@
 //! Users that are added.
 
-use muster_fields::records::admin_level;
 use muster_proto::durable::accounting_effect::Kind;
 use muster_proto::durable::{AddUsers, AdminLevel};
 
 use super::{Effects, association, lines, settings};
+use crate::records::admin_level;
 
 /// `skipped`: lines about accounts that do not exist.
-pub(in super::super) fn added_text(effects: &Effects, change: &AddUsers, skipped: &str) -> String {
+pub fn added_text(effects: &Effects, change: &AddUsers, skipped: &str) -> String {
     let cluster = &effects.cluster;
     let (users, mut text) = (effects.names(Kind::User), String::new());
     if !users.is_empty() {

@@ -4,7 +4,7 @@ use muster_proto::durable::AddAccounts;
 
 use super::{lines, settings};
 
-pub(in super::super) fn added_text(added: &[String], change: &AddAccounts, cluster: &str) -> String {
+pub fn added_text(added: &[String], change: &AddAccounts, cluster: &str) -> String {
     let description = change.description.as_deref().unwrap_or("Account Name");
     let organization = change.organization.as_deref().unwrap_or("Parent/Account Name");
     let association = |name: &String| format!("  C = {cluster:<10} A = {name:<20}\n");

@@ -1,9 +1,9 @@
 //! Shares, limits and QOS of an association.
 
-use muster_fields::records::shares;
 use muster_proto::durable::{AssociationSettings, LimitKind, NameChanges};
 
 use super::limits;
+use crate::records::shares;
 
 /// Limits in the order in which Slurm shows them.
 const LIMITS: [(LimitKind, &str); 14] = [
@@ -24,7 +24,7 @@ const LIMITS: [(LimitKind, &str); 14] = [
 ];
 
 /// The settings as Slurm shows them before it asks.
-pub(in super::super) fn shown(settings: &AssociationSettings, parent: Option<&str>) -> String {
+pub fn shown(settings: &AssociationSettings, parent: Option<&str>) -> String {
     let line = |title: &str, value: &str| format!("  {title:<14}= {value}\n");
     let mut text = settings.shares.map(|number| line("Fairshare", &shares(number))).unwrap_or_default();
     let limit = |(kind, title): &(LimitKind, &str)| Some(line(title, &limits::shown(&settings.limits, *kind)?));
@@ -38,7 +38,7 @@ pub(in super::super) fn shown(settings: &AssociationSettings, parent: Option<&st
 }
 
 /// `normal,fast`, or `+fast,-slow`.
-pub(in super::super) fn signed(changes: &NameChanges) -> String {
+pub fn signed(changes: &NameChanges) -> String {
     let plus = if changes.replace { "" } else { "+" };
     let added = changes.add.iter().map(|name| format!("{plus}{name}"));
     added.chain(changes.remove.iter().map(|name| format!("-{name}"))).collect::<Vec<_>>().join(",")

@@ -3,9 +3,9 @@
 use muster_dialect::time;
 use muster_proto::durable::{LimitKind, QosSettings};
 
-use super::super::parse::qos::{NO_FACTOR, NO_TIME};
 use super::limits;
 use super::settings::signed;
+use crate::accounts::{NO_FACTOR, NO_TIME};
 
 /// Limits in the order in which Slurm shows them.
 const LIMITS: [(LimitKind, &str); 23] = [
@@ -35,7 +35,7 @@ const LIMITS: [(LimitKind, &str); 23] = [
 ];
 
 /// The settings as Slurm shows them before it asks.
-pub(in super::super) fn shown(settings: &QosSettings) -> String {
+pub fn shown(settings: &QosSettings) -> String {
     // Slurm does not align this one.
     let width = |title: &str| if title == "MaxJobsPerUser" { 15 } else { 25 };
     let line = |title: &str, value: &str| format!("  {title:<0$}= {value}\n", width(title));

@@ -6,7 +6,7 @@ use muster_proto::durable::accounting_effect::Kind;
 use super::{Effects, NOTHING_MODIFIED, lines};
 
 /// What `modify account` and `modify user` change: the accounts or users themselves, then associations.
-pub(in super::super) fn modified_text(effects: &Effects, (what, kind): (&str, Kind), associations: &str) -> String {
+pub fn modified_text(effects: &Effects, (what, kind): (&str, Kind), associations: &str) -> String {
     let cluster = &effects.cluster;
     let (names, mut text) = (effects.names(kind), String::new());
     if !names.is_empty() {
@@ -20,7 +20,7 @@ pub(in super::super) fn modified_text(effects: &Effects, (what, kind): (&str, Ki
 }
 
 /// The same if nothing matches. `entity` is "user" or "account". There is a heading for each kind of setting that was given.
-pub(in super::super) fn nothing_modified(entity: &str, of_entity: bool, of_associations: bool) -> String {
+pub fn nothing_modified(entity: &str, of_entity: bool, of_associations: bool) -> String {
     let headings = [(of_entity, format!("{entity}s")), (of_associations, format!("{entity} associations"))];
     let parts = headings.iter().filter(|(is_given, _)| *is_given);
     parts.map(|(_, what)| format!(" Modified {what}...\n{NOTHING_MODIFIED}")).collect::<Vec<_>>().join("\n")
@@ -37,13 +37,13 @@ fn modified(cluster: &str, effect: &AccountingEffect) -> String {
 }
 
 /// `  C = pol        A = physics    U = alice    `
-pub(in super::super) fn deleted(cluster: &str, effect: &AccountingEffect) -> String {
+pub fn deleted(cluster: &str, effect: &AccountingEffect) -> String {
     let AccountingEffect { account, user, .. } = effect;
     format!("  C = {cluster:<10} A = {account:<10} U = {user:<9}{}\n", partition(effect))
 }
 
 /// `  C = pol        A = physics              U = alice    `
-pub(in super::super) fn added(cluster: &str, effect: &AccountingEffect) -> String {
+pub fn added(cluster: &str, effect: &AccountingEffect) -> String {
     let AccountingEffect { account, user, .. } = effect;
     let partition = partition(effect);
     format!("  C = {cluster:<10} A = {account:<20} U = {user:<9}{partition}\n")

@@ -2,15 +2,14 @@
 
 use std::sync::Arc;
 
-use muster_fields::records::admin_level;
 use muster_proto::durable::{AccountRow, QosRow, UserRow};
 
+use super::conditions::{Conditions, Key};
 use super::directory::{Directory, Member};
-use super::parse::conditions::{Conditions, Key};
-use super::parse::word::is_short_for;
+use super::values::parse_level;
 
 /// By name.
-pub(super) fn accounts(directory: &Directory, conditions: &Conditions) -> Vec<Arc<AccountRow>> {
+pub fn accounts(directory: &Directory, conditions: &Conditions) -> Vec<Arc<AccountRow>> {
     let is_meant = |row: &&Arc<AccountRow>| {
         conditions.takes(Key::Names, &row.name)
             && conditions.takes(Key::Descriptions, &row.description)
@@ -20,19 +19,19 @@ pub(super) fn accounts(directory: &Directory, conditions: &Conditions) -> Vec<Ar
 }
 
 /// By name.
-pub(super) fn users(directory: &Directory, conditions: &Conditions) -> Vec<Arc<UserRow>> {
+pub fn users(directory: &Directory, conditions: &Conditions) -> Vec<Arc<UserRow>> {
     let levels = conditions.of(Key::AdminLevels);
     let is_meant = |row: &&Arc<UserRow>| {
         conditions.takes(Key::Names, &row.name)
             && conditions.takes(Key::DefaultAccounts, &row.default_account)
             && conditions.takes(Key::DefaultWckeys, &row.default_wckey)
-            && (levels.is_empty() || levels.iter().any(|it| is_short_for(it, admin_level(row.admin_level()), 1)))
+            && (levels.is_empty() || levels.iter().any(|it| parse_level(it) == Some(row.admin_level())))
     };
     directory.users.values().filter(is_meant).cloned().collect()
 }
 
 /// In the order of their creation.
-pub(super) fn qos(directory: &Directory, conditions: &Conditions) -> Vec<Arc<QosRow>> {
+pub fn qos(directory: &Directory, conditions: &Conditions) -> Vec<Arc<QosRow>> {
     let is_meant = |row: &&Arc<QosRow>| {
         conditions.takes(Key::Names, &row.name)
             && conditions.takes(Key::Descriptions, &row.description)
@@ -43,7 +42,7 @@ pub(super) fn qos(directory: &Directory, conditions: &Conditions) -> Vec<Arc<Qos
 }
 
 /// Whether the conditions on associations take it.
-pub(super) fn takes_association(directory: &Directory, member: &Member, conditions: &Conditions) -> bool {
+pub fn takes_association(directory: &Directory, member: &Member, conditions: &Conditions) -> bool {
     let row = &member.row;
     let accounts = conditions.of(Key::Accounts);
     let is_below = || accounts.iter().any(|above| directory.is_within(&row.account, above));

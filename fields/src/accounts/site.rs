@@ -1,0 +1,96 @@
+//! The lines about the cluster itself, and about the resources that it tracks.
+
+use std::sync::Arc;
+
+use muster_dialect::conf::Config;
+use muster_dialect::tres::{TresName, sorted_by_name};
+use muster_dialect::{address, hostlist};
+use muster_proto::durable::{ClusterEvent, Series, record_row::About};
+use muster_proto::wire::{ListRecords, RecordList};
+
+use super::association_line::shown;
+use super::conditions::{Conditions, Key};
+use super::directory::{Directory, ROOT};
+use crate::records::AccountingLine;
+use crate::value::Value;
+
+/// The request whose answer [`resources`] reads.
+pub const OPEN_EVENTS: ListRecords =
+    ListRecords { series: Series::ClusterEvents as i32, start_ms: u64::MAX, end_ms: u64::MAX };
+/// The version of Slurm's protocol that `SLURM_VERSION` has.
+const RPC: i64 = 11_520;
+/// Slurm's number of the first resource that a site adds.
+const FIRST_ADDED: i64 = 1_001;
+
+/// The cluster's nodes and resources, as in its newest event. Empty if `PrivateData` hides that.
+pub fn resources(mut events: RecordList) -> ClusterEvent {
+    let newest = events.records.pop().and_then(|row| row.about);
+    if let Some(About::ClusterEvent(event)) = newest { event } else { ClusterEvent::default() }
+}
+
+/// The one cluster that there is, if the conditions take it.
+pub fn clusters(
+    directory: &Directory,
+    conditions: &Conditions,
+    config: &Config,
+    resources: &ClusterEvent,
+) -> Vec<AccountingLine> {
+    let mut lines = Vec::new();
+    if conditions.takes(Key::Names, &directory.cluster)
+        && conditions.takes(Key::Versions, &RPC.to_string())
+        && conditions.takes(Key::Federations, "")
+        && conditions.takes(Key::States, "NA")
+    {
+        let root = directory.own(ROOT).map(|own| shown(directory, own, conditions));
+        lines.push(AccountingLine {
+            cluster: directory.cluster.clone(),
+            association: root.map(Arc::new),
+            cells: cells(config, resources),
+            ..AccountingLine::default()
+        });
+    }
+    lines
+}
+
+pub fn tres(config: &Config, conditions: &Conditions) -> Vec<AccountingLine> {
+    let built_in = TresName::built_in().count();
+    let tres = config.accounting_tres.iter().zip(0..).map(|(tres, at)| {
+        let id = if (at as usize) < built_in { at + 1 } else { FIRST_ADDED + at - built_in as i64 };
+        (tres.to_string(), id)
+    });
+    let is_meant = |(tres, id): &(String, i64)| {
+        let (kind, name) = tres.split_once('/').unwrap_or((tres, ""));
+        conditions.takes(Key::Types, kind)
+            && conditions.takes(Key::Names, name)
+            && conditions.takes(Key::Ids, &id.to_string())
+            && conditions.takes(Key::Qos, tres)
+    };
+    let line = |(tres, id): (String, i64)| {
+        let (kind, name) = tres.split_once('/').unwrap_or((&tres, ""));
+        let text = |text: &str| Value::Text(text.to_owned().into());
+        let cells = vec![("Type", text(kind)), ("Name", text(name)), ("ID", Value::Number(id))];
+        AccountingLine { cells, ..AccountingLine::default() }
+    };
+    tres.filter(is_meant).map(line).collect()
+}
+
+fn cells(config: &Config, ClusterEvent { nodes, tres }: &ClusterEvent) -> Vec<(&'static str, Value<'static>)> {
+    let text = |text: String| Value::Text(text.into());
+    let (host, port) = config.slurmctld_hosts.first().map_or_else(Default::default, |first| {
+        let address = address::join(&first.addr, config.slurmctld_ports.0);
+        let (host, port) = address.rsplit_once(':').unwrap_or((&address, ""));
+        (host.to_owned(), port.to_owned())
+    });
+    vec![
+        ("ControlHost", text(host)),
+        ("ControlPort", text(port)),
+        ("RPC", Value::Number(RPC)),
+        ("ID", Value::Number(0)),
+        ("FedState", text("NA".to_owned())),
+        ("FedStateRaw", Value::Number(0)),
+        ("NodeName", text(nodes.clone())),
+        ("NodeCount", Value::Number(hostlist::parse(nodes).unwrap_or_default().len() as i64)),
+        ("Cluster Nodes", text(nodes.clone())),
+        ("TRES", text(sorted_by_name(tres))),
+    ]
+}

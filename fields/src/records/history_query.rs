@@ -1,0 +1,112 @@
+//! Which past jobs `sacct` and the REST API list, and in which order.
+
+use jiff::tz::TimeZone;
+use muster_dialect::date;
+use muster_dialect::jobid::JobSpec;
+use muster_proto::durable::JobTarget;
+use muster_proto::wire::{JobList, ListHistory};
+
+use super::history::Run;
+use super::history_filter::{RunFilter, was_eligible};
+use super::job::Job;
+use crate::request::target;
+
+/// The runs that are wanted. Options are those of sacct.
+#[derive(Default)]
+pub struct RunQuery {
+    pub jobs: Vec<JobSpec>,
+    /// Empty: all users.
+    pub users: Vec<u32>,
+    pub accounts: Vec<String>,
+    pub partitions: Vec<String>,
+    pub names: Vec<String>,
+    /// Filters that the request does not have.
+    pub filter: RunFilter,
+    /// ms; 0: open.
+    pub start_ms: u64,
+    pub end_ms: u64,
+    /// `-T`: times outside of the period are shown as its limits.
+    pub is_truncated: bool,
+    /// `-X`: no steps.
+    pub allocations: bool,
+    /// `-D`: earlier runs of requeued jobs too.
+    pub duplicates: bool,
+    /// `--whole-hetjob`. With `false` an id means only one component; with `true` any component means all.
+    pub whole_het_jobs: Option<bool>,
+}
+
+impl RunQuery {
+    /// Without a start: today's jobs; with ids all of them; with states those of now.
+    pub fn in_period(self, start_ms: Option<u64>, end_ms: Option<u64>, now_ms: u64, zone: &TimeZone) -> Self {
+        let by_state = !self.filter.states.is_empty();
+        // sacct(1), DEFAULT TIME WINDOW: states with a start alone are those of that second.
+        let end_ms = end_ms.or(start_ms.filter(|_| by_state).map(|start| start.saturating_add(999))).unwrap_or(0);
+        let start_ms = match start_ms {
+            Some(start_ms) => start_ms,
+            None if !self.jobs.is_empty() => 0,
+            None if by_state => now_ms,
+            None => past_ms("00:00", now_ms, zone).unwrap_or(0),
+        };
+        Self { start_ms, end_ms, ..self }
+    }
+
+    pub fn question(&self) -> ListHistory {
+        // With accounting, names of accounts are in lower case. Without it, they are as the job gave them.
+        let mut accounts: Vec<String> =
+            self.accounts.iter().flat_map(|name| [name.to_lowercase(), name.clone()]).collect();
+        accounts.dedup();
+        ListHistory {
+            targets: self.jobs.iter().map(target).collect(),
+            users: self.users.clone(),
+            accounts,
+            partitions: self.partitions.clone(),
+            start_ms: self.start_ms,
+            end_ms: self.end_ms,
+            states: Vec::new(),
+            names: self.names.clone(),
+            max_rows: 0,
+            duplicates: self.duplicates,
+            only_eligible: self.jobs.is_empty(),
+        }
+    }
+
+    /// The question for all components of the heterogeneous jobs in the first answer, if they are wanted.
+    pub fn wider_question(&self, first: &JobList) -> Option<ListHistory> {
+        let mut question = (self.whole_het_jobs == Some(true) && !self.jobs.is_empty()).then(|| self.question())?;
+        let firsts = first.jobs.iter().flat_map(|job| &job.row).map(|row| row.het_job_id).filter(|id| *id != 0);
+        question.targets.extend(firsts.map(|job_id| JobTarget { job_id, ..JobTarget::default() }));
+        Some(question)
+    }
+
+    /// Whether a job of the answer is listed.
+    pub fn takes(&self, job: &Job) -> bool {
+        let period_ms = self.start_ms..=if self.end_ms == 0 { u64::MAX } else { self.end_ms };
+        let names_it = |id: &JobSpec| id.job.saturating_add(id.het.unwrap_or(0)) == job.row.job_id;
+        let is_wanted = match self.jobs.is_empty() {
+            true => was_eligible(job, &period_ms),
+            false => self.whole_het_jobs != Some(false) || job.row.het_job_id == 0 || self.jobs.iter().any(names_it),
+        };
+        is_wanted && self.filter.takes(job, &period_ms)
+    }
+
+    /// Cuts the times of the jobs to the period if that is wanted, and sorts the jobs.
+    pub fn arrange(&self, jobs: &mut [Job]) {
+        if self.is_truncated {
+            jobs.iter_mut().for_each(|job| job.truncate(self.start_ms, self.end_ms));
+        }
+        // As they were submitted; tasks of an array together.
+        jobs.sort_by_key(|job| (job.row.submit_ms, job.order(), job.row.sluid));
+    }
+
+    pub fn lines(&self, jobs: Vec<Job>) -> Vec<Run> {
+        let asked: Vec<u32> = self.jobs.iter().filter_map(|id| id.step).map(|step| step.0).collect();
+        let is_shown = |step| !self.allocations && (asked.is_empty() || asked.contains(&step));
+        jobs.into_iter().flat_map(|job| Run::lines(job, asked.is_empty(), is_shown)).collect()
+    }
+}
+
+/// A time in one of sacct's forms, as seen at `now_ms`.
+pub fn past_ms(text: &str, now_ms: u64, zone: &TimeZone) -> Option<u64> {
+    let seconds = date::parse_past(text, (now_ms / 1_000).cast_signed(), zone).ok()?;
+    Some(u64::try_from(seconds).unwrap_or(0).saturating_mul(1_000))
+}
