@@ -1,3 +1,13 @@
-//! `/slurmdb`: accounts, and the history of jobs.
+//! `/slurmdb`: accounts, and the history of jobs. The controllers are the database.
+//!
+//! The rules that select records are those of `sacct` and `sacctmgr`, in `muster_fields`.
 
-pub(super) static OPERATIONS: &[super::operation::Operation] = &[];
+mod database;
+mod filters;
+mod history;
+mod job_filters;
+mod lists;
+mod source;
+mod table;
+
+pub(super) use table::OPERATIONS;

@@ -1,0 +1,82 @@
+//! Lists accounts, users, associations, QOS and workload keys: all, or the one in the path.
+
+use std::sync::Arc;
+
+use muster_fields::accounts::{Conditions, Directory, Key, lines};
+use muster_fields::records::AccountingLine;
+use muster_fields::{Problem, json};
+
+use super::filters::{self, Filter};
+use super::source::{warn_if_empty, with_directory};
+use crate::rest::answer::Answer;
+use crate::rest::call::{RestCall, invalid_query};
+
+pub(super) async fn accounts(call: &mut RestCall) -> Result<Answer, Problem> {
+    let all = found(call, "accounts", &filters::ACCOUNTS, lines::accounts).await?;
+    Ok(Answer::list(all.len(), move |out| json::accounts(out, &all)))
+}
+
+pub(super) async fn users(call: &mut RestCall) -> Result<Answer, Problem> {
+    let (all, cluster) =
+        (found(call, "users", &filters::USERS, user_lines).await?, call.controller.cluster().to_owned());
+    Ok(Answer::list(all.len(), move |out| json::users(out, &all, &cluster)))
+}
+
+pub(super) async fn associations(call: &mut RestCall) -> Result<Answer, Problem> {
+    let all = found(call, "associations", &filters::ASSOCIATIONS, lines::associations).await?;
+    Ok(Answer::list(all.len(), move |out| json::associations(out, &all)))
+}
+
+pub(super) async fn association(call: &mut RestCall) -> Result<Answer, Problem> {
+    let all = found(call, "associations", &filters::ASSOCIATIONS, lines::associations).await?;
+    if all.len() > 1 { Err(ambiguous()) } else { Ok(Answer::new(move |out| json::associations(out, &all))) }
+}
+
+pub(super) async fn qos(call: &mut RestCall) -> Result<Answer, Problem> {
+    let all = found(call, "qos", &filters::QOS, lines::qos).await?;
+    Ok(Answer::list(all.len(), move |out| json::qos(out, &all)))
+}
+
+pub(super) async fn wckeys(call: &mut RestCall) -> Result<Answer, Problem> {
+    let all = found(call, "wckeys", &filters::WCKEYS, lines::wckeys).await?;
+    Ok(Answer::list(all.len(), move |out| json::wckeys(out, &all)))
+}
+
+pub(super) fn ambiguous() -> Problem {
+    invalid_query("More than one association matches", "#/")
+}
+
+/// Users have their workload keys only on request.
+pub(super) fn user_lines(directory: &Directory, conditions: &Conditions) -> Vec<AccountingLine> {
+    let mut all = lines::users(directory, conditions);
+    if !conditions.has(Key::Wckeys) {
+        all.iter_mut().flat_map(|line| &mut line.user).for_each(|user| Arc::make_mut(user).wckeys.clear());
+    }
+    all
+}
+
+async fn found(
+    call: &mut RestCall,
+    subject: &str,
+    filters: &[Filter],
+    lines: fn(&Directory, &Conditions) -> Vec<AccountingLine>,
+) -> Result<Vec<AccountingLine>, Problem> {
+    let conditions = filters::conditions(call, filters)?;
+    let with_deleted = conditions.has(Key::WithDeleted);
+    let mut all = with_directory(call, with_deleted, move |directory| lines(directory, &conditions)).await?;
+    if with_deleted {
+        all = with_directory(call, false, |present| mark_deleted(all, present)).await?;
+    }
+    warn_if_empty(call, subject, &all);
+    Ok(all)
+}
+
+/// The rows of users and QOS do not say whether they were deleted.
+fn mark_deleted(mut all: Vec<AccountingLine>, present: &Directory) -> Vec<AccountingLine> {
+    for line in &mut all {
+        let is_deleted = line.user.as_ref().is_some_and(|row| !present.users.contains_key(&row.name))
+            || line.qos.as_ref().is_some_and(|row| !present.qos.contains_key(&row.qos));
+        line.cells.extend(is_deleted.then_some(AccountingLine::DELETED));
+    }
+    all
+}

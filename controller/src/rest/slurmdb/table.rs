@@ -1,0 +1,113 @@
+//! The operations below `/slurmdb`.
+
+use super::database::{self, empty_list};
+use super::filters::{ACCOUNTS, ASSOCIATIONS, CLUSTERS, NO_EFFECT, QOS, USERS, WCKEYS, described};
+use super::{history, job_filters, lists};
+use crate::rest::operation::{Operation, Parameter, operation};
+
+const INSTANCES: &[Parameter] = &[
+    ("cluster", NO_EFFECT),
+    ("extra", NO_EFFECT),
+    ("format", NO_EFFECT),
+    ("instance_id", NO_EFFECT),
+    ("instance_type", NO_EFFECT),
+    ("node_list", NO_EFFECT),
+    ("time_end", NO_EFFECT),
+    ("time_start", NO_EFFECT),
+];
+
+pub(in crate::rest) static OPERATIONS: &[Operation] = &[
+    operation!(GET "slurmdb/ping/" database::ping, "Ask whether accounting responds")
+        .answer("openapi_slurmdbd_ping_resp")
+        .empty(|out| empty_list(out, "pings")),
+    operation!(GET "slurmdb/diag/" database::statistics, "Read the statistics of requests")
+        .answer("openapi_slurmdbd_stats_resp"),
+    operation!(GET "slurmdb/conf" database::settings, "Read the settings of accounting")
+        .since(45)
+        .answer("openapi_slurmdbd_conf_resp"),
+    operation!(GET "slurmdb/config" database::everything, "Read all accounts, users, associations and QOS")
+        .answer("openapi_slurmdbd_config_resp"),
+    operation!(GET "slurmdb/jobs/" history::list, "List current and past jobs")
+        .query(job_filters::QUERY)
+        .answer("openapi_slurmdbd_jobs_resp")
+        .list("jobs")
+        .empty(|out| empty_list(out, "jobs")),
+    operation!(GET "slurmdb/job/{job_id}" history::one, "Read a current or past job, or all tasks of an array")
+        .answer("openapi_slurmdbd_jobs_resp")
+        .list("jobs")
+        .empty(|out| empty_list(out, "jobs")),
+    operation!(GET "slurmdb/accounts/" lists::accounts, "List the accounts")
+        .query(&described(ACCOUNTS))
+        .answer("openapi_accounts_resp")
+        .list("accounts")
+        .empty(|out| empty_list(out, "accounts")),
+    operation!(GET "slurmdb/account/{account_name}" lists::accounts, "Read an account")
+        .query(&described(ACCOUNTS))
+        .answer("openapi_accounts_resp")
+        .list("accounts")
+        .empty(|out| empty_list(out, "accounts")),
+    operation!(GET "slurmdb/users/" lists::users, "List the users")
+        .query(&described(USERS))
+        .answer("openapi_users_resp")
+        .list("users")
+        .empty(|out| empty_list(out, "users")),
+    operation!(GET "slurmdb/user/{name}" lists::users, "Read a user")
+        .query(&described(USERS))
+        .answer("openapi_users_resp")
+        .list("users")
+        .empty(|out| empty_list(out, "users")),
+    operation!(GET "slurmdb/associations/" lists::associations, "List the associations")
+        .query(&described(ASSOCIATIONS))
+        .answer("openapi_assocs_resp")
+        .list("associations")
+        .empty(|out| empty_list(out, "associations")),
+    operation!(GET "slurmdb/association/" lists::association, "Read the one association that matches")
+        .query(&described(ASSOCIATIONS))
+        .answer("openapi_assocs_resp")
+        .list("associations")
+        .empty(|out| empty_list(out, "associations")),
+    operation!(GET "slurmdb/qos/" lists::qos, "List the QOS")
+        .query(&described(QOS))
+        .answer("openapi_slurmdbd_qos_resp")
+        .list("qos")
+        .empty(|out| empty_list(out, "qos")),
+    operation!(GET "slurmdb/qos/{qos}" lists::qos, "Read a QOS")
+        .query(&described(QOS))
+        .answer("openapi_slurmdbd_qos_resp")
+        .list("qos")
+        .empty(|out| empty_list(out, "qos")),
+    operation!(GET "slurmdb/wckeys/" lists::wckeys, "List the workload keys")
+        .query(&described(WCKEYS))
+        .answer("openapi_wckey_resp")
+        .list("wckeys")
+        .empty(|out| empty_list(out, "wckeys")),
+    operation!(GET "slurmdb/wckey/{id}" lists::wckeys, "List the workload keys of a name")
+        .query(&described(WCKEYS))
+        .answer("openapi_wckey_resp")
+        .list("wckeys")
+        .empty(|out| empty_list(out, "wckeys")),
+    operation!(GET "slurmdb/clusters/" database::clusters, "List the one cluster")
+        .query(&described(CLUSTERS))
+        .answer("openapi_clusters_resp")
+        .list("clusters")
+        .empty(|out| empty_list(out, "clusters")),
+    operation!(GET "slurmdb/cluster/{cluster_name}" database::clusters, "Read the cluster")
+        .query(&described(CLUSTERS))
+        .answer("openapi_clusters_resp")
+        .list("clusters")
+        .empty(|out| empty_list(out, "clusters")),
+    operation!(GET "slurmdb/tres/" database::tres, "List the tracked resources")
+        .answer("openapi_tres_resp")
+        .list("TRES")
+        .empty(|out| empty_list(out, "TRES")),
+    operation!(GET "slurmdb/instances/" database::instances, "List cloud instances. None are recorded")
+        .query(INSTANCES)
+        .answer("openapi_instances_resp")
+        .list("instances")
+        .empty(|out| empty_list(out, "instances")),
+    operation!(GET "slurmdb/instance/" database::instances, "Read a cloud instance. None are recorded")
+        .query(INSTANCES)
+        .answer("openapi_instances_resp")
+        .list("instances")
+        .empty(|out| empty_list(out, "instances")),
+];
