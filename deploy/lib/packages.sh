@@ -4,6 +4,8 @@
 # For the build: a linker, and RocksDB with the requirements of its bindings. At run time: munge and hwloc.
 PACKAGES_BUILD=(gcc libc6-dev librocksdb-dev libclang1-14 libclang-common-14-dev)
 PACKAGES_RUN=(munge libmunge2 libhwloc15)
+# deploy/web.
+PACKAGES_WEB=(nodejs npm)
 # Some tests cut networks and fill disks.
 PACKAGES_TEST=(iproute2 nftables procps strace)
 # The scenario of renewal makes certificates that end soon.
@@ -27,6 +29,8 @@ PACKAGES_TEST+=(jq)
 PACKAGES_TEST+=(pamtester libpam-modules)
 # deploy/first-hour boots hosts from the packages.
 PACKAGES_TEST+=(systemd dbus logrotate binutils)
+# The scenarios of the web page.
+PACKAGES_TEST+=(chromium)
 # Scenarios build and run MPI programs.
 PACKAGES_TEST+=(mpich libmpich-dev openmpi-bin libopenmpi-dev libpmix2 libpmi2-0-dev)
 

@@ -1,0 +1,74 @@
+// Keeps the answer of a GET current, at a cost that a large cluster can bear.
+import { effect, type Signal, useSignal } from "@preact/signals";
+import { useLayoutEffect, useState } from "preact/hooks";
+import { request } from "./connection";
+import { changes, isVisible } from "./events";
+
+/** After an error, `data` is the last answer for the same path. While a new path loads, it is that of the old one. */
+export interface Query<T> {
+  data?: T;
+  error?: unknown;
+  path?: string;
+}
+
+/** Jobs and nodes are polled too: planned starts, priorities and loads change without an event. */
+const REFRESH = {
+  jobs: { counter: changes.jobs, pollMs: 10_000 },
+  nodes: { counter: changes.nodes, pollMs: 10_000 },
+  often: { counter: changes.other, pollMs: 3_000 },
+  seldom: { counter: changes.other, pollMs: 60_000 },
+};
+export type Refresh = keyof typeof REFRESH;
+
+const PAUSE_MS_MIN = 250;
+const PAUSE_MS_MAX = 5_000;
+
+/** Asks nothing while `path` is false. At most one request is under way, however fast the path changes. */
+export function useQuery<T>(path: string | false, refresh: Refresh): Query<T> {
+  const [query, setQuery] = useState<Query<T>>({});
+  const wanted = useSignal(path);
+  useLayoutEffect(() => void (wanted.value = path), [path]);
+  useLayoutEffect(() => {
+    const stop = new AbortController();
+    const publish = (next: Query<T>) =>
+      setQuery((old) => (old.path === next.path ? { data: old.data, ...next } : next));
+    void queryLoop(wanted, refresh, publish, stop.signal);
+    return () => {
+      stop.abort();
+      wanted.value = false;
+    };
+  }, []);
+  return path ? query : {};
+}
+
+async function queryLoop<T>(
+  wanted: Signal<string | false>,
+  refresh: Refresh,
+  publish: (query: Query<T>) => void,
+  stop: AbortSignal,
+) {
+  const { counter, pollMs } = REFRESH[refresh];
+  while (!stop.aborted) {
+    const [path, seen, wasVisible, started] = [wanted.peek(), counter.peek(), isVisible.peek(), performance.now()];
+    if (path && wasVisible) {
+      await request<T>("GET", path, undefined, stop).then(
+        (data) => publish({ path, data }),
+        (error: unknown) => publish({ path, error }),
+      );
+    }
+    const isUrgent = () => wanted.value !== path || isVisible.value !== wasVisible;
+    // An expensive query gets at most a third of the time.
+    await until(isUrgent, Math.min(PAUSE_MS_MAX, Math.max(PAUSE_MS_MIN, 2 * (performance.now() - started))));
+    await until(() => isUrgent() || counter.value !== seen, pollMs);
+  }
+}
+
+/** Waits until a condition on signals holds, but at most `ms`. */
+async function until(holds: () => boolean, ms: number) {
+  let unwatch = () => {};
+  await new Promise<void>((done) => {
+    setTimeout(done, ms);
+    unwatch = effect(() => void (holds() && done()));
+  });
+  unwatch();
+}

@@ -1,0 +1,46 @@
+// Logs in with the link of `muster web`, renews the standby token, and logs out.
+import { ApiError, messageOf, readAnswer } from "./answer";
+import { endSession, request, send, session, type Session } from "./connection";
+import { muster } from "./paths";
+
+const RENEW_MS = 60_000;
+const LOGIN = "#login=";
+
+export const userName = () => session.value?.user ?? "";
+/** Roles only choose what the page offers. The controllers check the rights. */
+export const isAdministrator = () => session.value?.role === "administrator";
+export const isOperator = () => isAdministrator() || session.value?.role === "operator";
+
+export function keepSession() {
+  void logIn();
+  // A link that is pasted into an open tab only changes the fragment.
+  addEventListener("hashchange", () => location.hash.startsWith(LOGIN) && location.reload());
+  setInterval(() => session.peek() && void renew(), RENEW_MS);
+}
+
+export async function logOut() {
+  endSession("Logging out…");
+  await send("", muster("session"), { method: "DELETE" }).then(
+    () => endSession("You are logged out."),
+    () => endSession("The controller did not remove your cookie. To log out, delete this site's cookies."),
+  );
+}
+
+async function logIn() {
+  const code = location.hash.startsWith(LOGIN) && location.hash.slice(LOGIN.length);
+  if (code) location.replace("#/");
+  try {
+    const init = code ? { method: "POST", headers: { Authorization: `Bearer ${code}` } } : {};
+    session.value = await readAnswer<Session>(await send("", muster("session"), init));
+  } catch (error) {
+    const refusal = code ? "This link is not valid, or has expired." : "You are not logged in.";
+    endSession(error instanceof ApiError && error.needsLogin ? refusal : messageOf(error));
+  }
+}
+
+/** The banner shows a failure, and the token outlasts several of them. */
+async function renew() {
+  const renewed = await request<Session>("GET", muster("session")).catch(() => null);
+  const old = session.peek();
+  if (renewed && old) session.value = { ...renewed, controller: old.controller };
+}

@@ -1,0 +1,55 @@
+// A column says how a table shows, sorts and exports one value of its rows.
+import type { ComponentChildren as Children } from "preact";
+import { count, dateOf, time } from "./format";
+
+export type Value = string | number | null | undefined;
+
+export interface Column<T> {
+  title: string;
+  /** Shown in place of the title. */
+  header?: Children;
+  /** For sorting and CSV, and shown unless there is `show`. */
+  value?: (row: T) => Value;
+  show?: (row: T) => Children;
+  /** The field by which the API sorts a PagedTable. */
+  sort?: string;
+  /** In rem. */
+  width?: number;
+  isNumber?: boolean;
+  /** Narrow screens hide it. */
+  isMinor?: boolean;
+}
+
+type More<T> = Partial<Column<T>>;
+type NumberOf<T> = (row: T) => number | null;
+
+export const MINOR = { isMinor: true };
+
+export const text = <T,>(title: string, value: (row: T) => Value, more?: More<T>): Column<T> => ({
+  title,
+  value,
+  ...more,
+});
+
+export function number<T>(title: string, value: NumberOf<T>, format = count, more?: More<T>): Column<T> {
+  return { title, value, show: (row) => format(value(row)), isNumber: true, ...more };
+}
+
+export function date<T>(title: string, unixS: NumberOf<T>, more?: More<T>): Column<T> {
+  return {
+    title,
+    value: (row) => dateOf(unixS(row))?.toISOString(),
+    show: (row) => <time>{time(unixS(row))}</time>,
+    width: 8.5,
+    ...more,
+  };
+}
+
+export function linked<T>(
+  title: string,
+  value: (row: T) => Value,
+  href: (row: T) => string,
+  more?: More<T>,
+): Column<T> {
+  return { title, value, show: (row) => <a href={href(row)}>{value(row)}</a>, ...more };
+}

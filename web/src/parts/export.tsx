@@ -1,0 +1,48 @@
+// Saves tables and texts as files.
+import { messageOf } from "../api/answer";
+import { toast } from "./action";
+import type { Column, Value } from "./column";
+
+const DOWNLOAD_MS_MAX = 60_000;
+/** Tells Excel that the file is UTF-8. */
+const BYTE_ORDER_MARK = "\uFEFF";
+
+export function Export<T>({
+  name,
+  columns,
+  rows,
+}: {
+  name: string;
+  columns: Column<T>[];
+  rows: () => T[] | Promise<T[]>;
+}) {
+  const save = async () =>
+    download(
+      `${name}.csv`,
+      csv(
+        columns.filter((it) => it.value),
+        await rows(),
+      ),
+    );
+  return <button onClick={() => void save().catch((error) => (toast.value = messageOf(error)))}>Export CSV</button>;
+}
+
+export function download(name: string, text: string) {
+  const href = URL.createObjectURL(new Blob([text], { type: "application/octet-stream" }));
+  Object.assign(document.createElement("a"), { href, download: name }).click();
+  setTimeout(() => URL.revokeObjectURL(href), DOWNLOAD_MS_MAX);
+}
+
+function csv<T>(columns: Column<T>[], rows: T[]) {
+  const lines = [columns.map((it) => it.title), ...rows.map((row) => columns.map((it) => it.value?.(row)))];
+  return BYTE_ORDER_MARK + lines.map((values) => `${values.map(cell).join(",")}\r\n`).join("");
+}
+
+/**
+ * A spreadsheet runs a cell that begins with = + - or @, so an apostrophe goes before it. In some locales, a
+ * semicolon, tab or line break begins a cell in spite of the quotes.
+ */
+function cell(value: Value) {
+  if (typeof value !== "string") return value ?? "";
+  return `"${value.replace(/(^|[;\t\r\n])(?=[\s"]*[=+\-@＝＋－＠])/g, "$1'").replaceAll('"', '""')}"`;
+}

@@ -1,0 +1,64 @@
+// The limits that hold for one user, how much of each is used, and the user's fair share.
+import { muster } from "../../api/paths";
+import { useQuery } from "../../api/query";
+import { userName } from "../../api/session";
+import { type Column, MINOR, text } from "../../parts/column";
+import { Card, Heading, Loaded, Meter } from "../../parts/layout";
+import { parameter } from "../../parts/route";
+import { Table } from "../../parts/table";
+import { amount } from "./limit-text";
+import { isOfUser, type Share, shareColumns, useShares } from "./shares";
+
+/** A limit for each job has no `used`. */
+interface Limit extends Record<"account" | "user" | "partition" | "qos" | "tres", string | null> {
+  name: string;
+  limit: number;
+  used: number | null;
+}
+
+function scopeOf({ qos: QOS, account, user, partition }: Limit) {
+  return Object.entries({ QOS, account, user, partition })
+    .flatMap(([kind, name]) => (name ? `${kind} ${name}` : []))
+    .join(", ");
+}
+
+const meter = ({ used, limit }: Limit) =>
+  used === null ? (
+    <small>For each job</small>
+  ) : (
+    <Meter part={used} whole={limit} tone={used < limit ? "blue" : "amber"} />
+  );
+
+const LIMIT_COLUMNS: Column<Limit>[] = [
+  text("Limit", (it) => `${it.name} ${it.tres ?? ""}`),
+  text("Set for", scopeOf),
+  { title: "Used", show: (it) => amount(it.name, it.tres, it.used), isNumber: true },
+  { title: "Allowed", show: (it) => amount(it.name, it.tres, it.limit), isNumber: true },
+  { title: "", show: meter, width: 16, ...MINOR },
+];
+const SHARE_COLUMNS = [
+  text<Share>("Account", (it) => `${it.parent} ${it.partition}`),
+  ...shareColumns((it: Share) => it),
+];
+
+export function Limits() {
+  const user = parameter("user") || userName();
+  const query = useQuery<{ limits: Limit[] }>(muster("limits", { user }), "often");
+  return (
+    <>
+      <Heading title={`Limits of ${user}`} />
+      <Card title="Limits">
+        <Loaded query={query}>
+          {({ limits }) => <Table columns={LIMIT_COLUMNS} rows={limits} empty="No account or QOS sets a limit." />}
+        </Loaded>
+      </Card>
+      <Card title="Fair share" aside="A higher factor gives waiting jobs a higher priority">
+        <Loaded query={useShares(user)}>
+          {({ shares }) => (
+            <Table columns={SHARE_COLUMNS} rows={shares.shares.filter(isOfUser)} empty="This user is in no account." />
+          )}
+        </Loaded>
+      </Card>
+    </>
+  );
+}

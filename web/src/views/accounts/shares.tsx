@@ -1,0 +1,35 @@
+// Fair share, as sshare shows it.
+import { slurm } from "../../api/paths";
+import { useQuery } from "../../api/query";
+import { type Column, MINOR } from "../../parts/column";
+import { count, percent } from "../../parts/format";
+import { Meter } from "../../parts/layout";
+
+/** `id` is that of the association. */
+export interface Share {
+  id: number;
+  name: string;
+  parent: string;
+  partition: string;
+  type: string[];
+  shares: number | null;
+  shares_normalized: number | null;
+  effective_usage: number | null;
+  fairshare: { factor: number | null };
+}
+
+export const useShares = (users?: string) =>
+  useQuery<{ shares: { shares: Share[] } }>(slurm("shares", { users }), "seldom");
+export const isOfUser = (share: Share) => share.type.includes("USER");
+
+export function shareColumns<T>(shareOf: (row: T) => Share | undefined): Column<T>[] {
+  const factor = (it?: Share) =>
+    it && isOfUser(it) && <Meter part={it.fairshare.factor} text={it.fairshare.factor?.toFixed(2)} tone="green" />;
+  const style = { isNumber: true, width: 5 };
+  return [
+    { title: "Shares", show: (row) => count(shareOf(row)?.shares), ...style, ...MINOR },
+    { title: "Entitled", show: (row) => percent(shareOf(row)?.shares_normalized), ...style },
+    { title: "Used", show: (row) => percent(shareOf(row)?.effective_usage), ...style },
+    { title: "Fair-share factor", show: (row) => factor(shareOf(row)), width: 10 },
+  ];
+}

@@ -1,0 +1,92 @@
+// What an operator should look at now, the most urgent first.
+import { muster } from "../../api/paths";
+import { useQuery } from "../../api/query";
+import { isAdministrator } from "../../api/session";
+import { plural } from "../../parts/format";
+import { Badge, Empty, Loaded } from "../../parts/layout";
+import { groupBy } from "../../parts/lists";
+import { link } from "../../parts/route";
+import type { Tone } from "../../parts/theme";
+import { problemsOf, useStatus } from "../cluster/controllers";
+import type { Fencing } from "../cluster/fences";
+import { FAILURES } from "../jobs/job";
+import { conditionOf, CONDITIONS, type Node } from "../nodes/node";
+import { type Census, inState, total } from "./census";
+
+interface Finding {
+  tone: Tone;
+  kind: string;
+  text: string;
+  href: string;
+}
+
+const REASONS_MAX = 3;
+/** A job with one of these reasons waits until somebody acts. */
+const STUCK = /NeverSatisfied|BadConstraints|^Invalid|^Partition(Config|\w+Limit)|HoldMaxRequeue|requeued.held/;
+
+export function Attention({ nodes, census }: { nodes?: Node[]; census?: Census }) {
+  const status = useStatus();
+  const fences = useQuery<Fencing>(isAdministrator() && muster("fences"), "often").data?.fences ?? [];
+  const findings = [
+    ...(status.data ? problemsOf(status.data) : []).map((text): Finding => ({
+      tone: "red",
+      kind: "cluster",
+      text,
+      href: "#/controllers",
+    })),
+    ...fences.map((it): Finding => ({ tone: "red", kind: "fence", text: `${it.node}: ${it.state}`, href: "#/fences" })),
+    ...nodeFindings(nodes ?? []),
+    ...jobFindings(census ?? []),
+  ];
+  return (
+    <Loaded query={status}>
+      {() =>
+        findings.length ? (
+          <div class="pairs">
+            {findings.map(({ tone, kind, text, href }) => (
+              <>
+                <Badge tone={tone} text={kind} />
+                <a href={href}>{text}</a>
+              </>
+            ))}
+          </div>
+        ) : (
+          nodes && census && <Empty>Nothing needs attention.</Empty>
+        )
+      }
+    </Loaded>
+  );
+}
+
+function nodeFindings(nodes: Node[]): Finding[] {
+  const groups = groupBy(nodes, (node) => [conditionOf(node).name]);
+  return CONDITIONS.filter(({ tone }) => tone === "red" || tone === "amber").flatMap(({ name, tone }) => {
+    const all = groups.get(name) ?? [];
+    const finding = (reason: string, members: Node[]) => {
+      const who = members.length === 1 ? members[0]?.name : plural(members.length, "node");
+      return {
+        tone,
+        kind: name,
+        text: `${who}${reason && ": "}${reason}`,
+        href: link("nodes", { by: "table", state: name }),
+      };
+    };
+    const reasons = [...groupBy(all, (node) => [node.reason])];
+    return reasons.length > REASONS_MAX
+      ? finding(plural(reasons.length, "reason"), all)
+      : reasons.map((it) => finding(...it));
+  });
+}
+
+function jobFindings(census: Census): Finding[] {
+  const stuck = groupBy(inState(census, "PENDING"), ({ reason }) => (STUCK.test(reason) ? [reason] : []));
+  const findings = [...stuck].map(([reason, jobs]): Finding => ({
+    tone: "amber",
+    kind: "stuck",
+    text: `${plural(total(jobs), "job")}: ${reason}`,
+    href: link("jobs", { reason }),
+  }));
+  const failed = total(inState(census, ...FAILURES));
+  const href = link("jobs", { state: FAILURES.join("|") });
+  return failed ? [...findings, { tone: "grey", kind: "failed", text: plural(failed, "recent job"), href }] : findings;
+}

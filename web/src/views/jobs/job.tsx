@@ -1,0 +1,80 @@
+// A job as lists show it.
+import { type Column, date, linked, MINOR, number, text } from "../../parts/column";
+import { count, minutes } from "../../parts/format";
+import { Badge } from "../../parts/layout";
+import { link } from "../../parts/route";
+import type { Tone } from "../../parts/theme";
+
+export interface Job {
+  job_id: number;
+  array_job_id: number;
+  array_task_id: number | null;
+  array_task_string: string;
+  name: string;
+  user_name: string;
+  account: string;
+  partition: string;
+  job_state: string[];
+  state_reason: string;
+  nodes: string;
+  cpus: number;
+  tres_req_str: string;
+  priority: number | null;
+  start_time: number | null;
+  end_time: number | null;
+  time_limit: number | null;
+}
+
+export const JOB_FIELDS =
+  "job_id,array_job_id,array_task_id,array_task_string,name,user_name,account,partition," +
+  "job_state,state_reason,nodes,cpus,tres_req_str,priority,start_time,end_time,time_limit";
+
+export const FAILURES = ["FAILED", "TIMEOUT", "NODE_FAIL", "OUT_OF_MEMORY", "BOOT_FAIL", "DEADLINE"];
+export const ACTIVE = ["PENDING", "RUNNING", "SUSPENDED"];
+export const END_OPTIONS: [string, string][] = [
+  ["COMPLETED", "Completed"],
+  [FAILURES.join("|"), "Failed"],
+  ["CANCELLED", "Cancelled"],
+];
+const TONES: Record<string, Tone> = { RUNNING: "blue", PENDING: "amber", COMPLETED: "green", SUSPENDED: "violet" };
+
+export const isIn = (job: Job, ...states: string[]) => job.job_state.some((state) => states.includes(state));
+
+/** The waiting tasks of an array are one record, which has the id of the whole array. */
+export const idOf = (job: Job) =>
+  job.array_task_id === null ? `${job.job_id}` : `${job.array_job_id}_${job.array_task_id}`;
+export const labelOf = (job: Job) => (job.array_task_string ? `${job.job_id}_[${job.array_task_string}]` : idOf(job));
+const gpusOf = (job: Job) => Number(/gres\/gpu[^=]*=(\d+)/.exec(job.tres_req_str)?.[1]) || null;
+
+export function JobState({ states }: { states: string[] }) {
+  const state = states.find((flag) => flag === "COMPLETING" || flag === "CONFIGURING") ?? states[0] ?? "";
+  return <Badge tone={FAILURES.includes(state) ? "red" : (TONES[state] ?? "grey")} text={state} />;
+}
+
+export const COLUMNS = {
+  id: linked<Job>("Job", labelOf, (job) => link(["jobs", idOf(job)]), { sort: "job_id", width: 6.5 }),
+  name: text<Job>("Name", (job) => job.name, { sort: "name" }),
+  state: text<Job>("State", (job) => job.job_state.join("+"), {
+    show: (job) => <JobState states={job.job_state} />,
+    sort: "job_state",
+    width: 7,
+  }),
+  user: text<Job>("User", (job) => job.user_name, { ...MINOR, sort: "user_name", width: 5.5 }),
+  account: text<Job>("Account", (job) => job.account, { ...MINOR, sort: "account", width: 6 }),
+  partition: text<Job>("Partition", (job) => job.partition, { ...MINOR, sort: "partition", width: 5.5 }),
+  cpus: number<Job>("CPUs", (job) => job.cpus, count, { ...MINOR, sort: "cpus", width: 4 }),
+  gpus: number<Job>("GPUs", gpusOf, count, { ...MINOR, width: 3.5 }),
+  priority: number<Job>("Priority", (job) => job.priority, String, { ...MINOR, sort: "priority", width: 6.5 }),
+  limit: number<Job>("Limit", (job) => job.time_limit, minutes, { ...MINOR, sort: "time_limit", width: 5 }),
+  start: date<Job>("Start", (job) => job.start_time, { ...MINOR, sort: "start_time" }),
+  where: text<Job>("Nodes or reason", (job) => (isIn(job, "PENDING") ? `(${job.state_reason})` : job.nodes), MINOR),
+};
+export const BRIEF_COLUMNS: Column<Job>[] = [
+  COLUMNS.id,
+  COLUMNS.name,
+  COLUMNS.state,
+  COLUMNS.user,
+  COLUMNS.cpus,
+  COLUMNS.start,
+  COLUMNS.where,
+];

@@ -1,0 +1,123 @@
+// Reservations, running jobs and planned jobs on one axis of time.
+import { useComputed } from "@preact/signals";
+import { type Parameters, slurm } from "../../api/paths";
+import { type Column, MINOR, text } from "../../parts/column";
+import { filtersOf, Search, Tabs } from "../../parts/filters";
+import { clock, day, now, time } from "../../parts/format";
+import { Card, Heading, Loaded } from "../../parts/layout";
+import { PagedTable } from "../../parts/paged-table";
+import { parameter } from "../../parts/route";
+import { Table } from "../../parts/table";
+import { type Reservation, useReservations } from "../nodes/reservations";
+import { COLUMNS, isIn, type Job, JOB_FIELDS } from "./job";
+import { OwnerTabs } from "./list";
+
+/** UNIX seconds. */
+interface Span {
+  start: number;
+  end: number;
+}
+
+interface Bar extends Span {
+  label: string;
+  style: string;
+}
+
+/** The axis has six parts, and the first is the past. style/views.css draws their lines. */
+const PARTS = 6;
+
+export function Timeline() {
+  const minute = useComputed(() => Math.floor(now.value / 60) * 60).value;
+  const partS = (([2, 48, 144].find((hours) => hours === Number(parameter("hours"))) ?? 12) * 3600) / PARTS;
+  const axis = { start: minute - partS, end: minute + (PARTS - 1) * partS };
+  const filter = [
+    "job_state=RUNNING|PENDING",
+    "start_time>0",
+    ...filtersOf({ user: "user_name=", partition: "partition=" }),
+  ];
+  const path = (page: Parameters) => slurm("jobs", { fields: JOB_FIELDS, filter, ...page });
+  const jobColumns = [
+    COLUMNS.id,
+    { ...COLUMNS.name, ...MINOR, width: 10 },
+    COLUMNS.user,
+    COLUMNS.cpus,
+    barColumn(axis, jobBar),
+  ];
+  const reservationColumns: Column<Reservation>[] = [
+    text("Name", (it) => it.name, { width: 6.5 }),
+    text("Nodes", (it) => it.node_list, { ...MINOR, width: 19.5 }),
+    barColumn(axis, (it) => ({ start: it.start_time, end: it.end_time, label: "Reserved", style: "violet" })),
+  ];
+  return (
+    <div class="stack timeline">
+      <Heading title="Time line">
+        <Search name="partition" label="Partition" />
+        <OwnerTabs />
+        <Tabs
+          name="hours"
+          label="Span"
+          options={[
+            ["2", "2 h"],
+            ["", "12 h"],
+            ["48", "2 days"],
+            ["144", "6 days"],
+          ]}
+        />
+      </Heading>
+      <Card title="Reservations">
+        <Loaded query={useReservations()}>
+          {({ reservations }) => (
+            <Table columns={reservationColumns} rows={reservations} empty="There are no reservations." />
+          )}
+        </Loaded>
+      </Card>
+      <Card title="Running and planned jobs" aside="A bar ends at the job's time limit">
+        <PagedTable
+          path={path}
+          columns={jobColumns}
+          defaultOrder="start_time"
+          empty="No job runs or has a planned start."
+        />
+      </Card>
+    </div>
+  );
+}
+
+function jobBar(job: Job): Bar {
+  const start = job.start_time ?? 0;
+  const end = job.end_time || start + (job.time_limit ?? Infinity) * 60;
+  return isIn(job, "PENDING")
+    ? { start, end, label: "Planned", style: "amber planned" }
+    : { start, end, label: `Running on ${job.nodes}`, style: "blue" };
+}
+
+function barColumn<T>(axis: Span, barOf: (row: T) => Bar): Column<T> {
+  const length = axis.end - axis.start;
+  const share = (seconds: number) => `${(100 * Math.max(0, seconds)) / length}%`;
+  const tick = (at: number) =>
+    at === 1 ? "now" : (length / PARTS < 86400 ? clock : day)(axis.start + (at * length) / PARTS);
+  const value = (row: T) => `${time(barOf(row).start)} to ${time(barOf(row).end)}`;
+  const show = (row: T) => {
+    const { start, end, label, style } = barOf(row);
+    const place = { left: share(start - axis.start), right: share(axis.end - end) };
+    return (
+      <div class="track" title={value(row)}>
+        {start < axis.end ? (
+          <span class={style} style={place}>
+            {label}
+          </span>
+        ) : (
+          <small>{time(start)} →</small>
+        )}
+      </div>
+    );
+  };
+  const header = (
+    <span class="axis">
+      {Array.from({ length: PARTS }, (_, at) => (
+        <span>{tick(at)}</span>
+      ))}
+    </span>
+  );
+  return { title: "Time", header, value, show };
+}

@@ -1,0 +1,70 @@
+// What a job has used of what it requested, and its steps.
+import { muster } from "../../api/paths";
+import { useQuery } from "../../api/query";
+import { type Column, MINOR, number, text } from "../../parts/column";
+import { bytes, count, duration } from "../../parts/format";
+import { Card, Gauge, Loaded } from "../../parts/layout";
+import { Table } from "../../parts/table";
+import { JobState } from "./job";
+
+interface Measures {
+  cpus: number;
+  mem_mib: number;
+  elapsed_s: number;
+  used_cpu_ms: number | null;
+  used_mem_bytes: number | null;
+}
+
+interface Step extends Measures {
+  id: string;
+  name: string;
+  state: string;
+  nodes: string;
+  exit_code: string | null;
+}
+
+interface Usage extends Measures {
+  time_limit_s: number | null;
+  is_complete: boolean;
+  steps: Step[];
+}
+
+const cpuSeconds = ({ used_cpu_ms }: Measures) => used_cpu_ms && used_cpu_ms / 1000;
+const meanCpus = ({ used_cpu_ms, elapsed_s }: Measures) =>
+  elapsed_s ? used_cpu_ms && used_cpu_ms / 1000 / elapsed_s : null;
+
+const COLUMNS: Column<Step>[] = [
+  text("Step", (step) => step.id),
+  text("Name", (step) => step.name),
+  text("State", (step) => step.state, { show: (step) => <JobState states={[step.state]} /> }),
+  text("Nodes", (step) => step.nodes, MINOR),
+  number("CPUs", (step) => step.cpus, count, MINOR),
+  number("Elapsed", (step) => step.elapsed_s, duration),
+  number("CPU time", cpuSeconds, duration, MINOR),
+  number("Peak memory", (step) => step.used_mem_bytes, bytes, MINOR),
+  text("Exit code", (step) => step.exit_code, MINOR),
+];
+
+export function JobUsage({ id }: { id: string }) {
+  return (
+    <Loaded query={useQuery<Usage>(muster(["job", id, "usage"]), "often")}>
+      {(usage) => (
+        <>
+          <div class="tiles">
+            <Gauge title="Time used" part={usage.elapsed_s} whole={usage.time_limit_s ?? Infinity} format={duration} />
+            <Gauge title="CPUs used, on average" part={meanCpus(usage)} whole={usage.cpus} format={count} />
+            <Gauge title="Peak memory" part={usage.used_mem_bytes} whole={usage.mem_mib * 2 ** 20} format={bytes} />
+          </div>
+          {!usage.is_complete && (
+            <p class="note grey">
+              CPUs and memory count only the steps that have ended. For a running step, use sstat.
+            </p>
+          )}
+          <Card title="Steps">
+            <Table columns={COLUMNS} rows={usage.steps} empty="No step has started." />
+          </Card>
+        </>
+      )}
+    </Loaded>
+  );
+}

@@ -1,0 +1,146 @@
+// One node, down to its cores and GPUs and the jobs that have them.
+import { slurm } from "../../api/paths";
+import { useQuery } from "../../api/query";
+import { isAdministrator, isOperator } from "../../api/session";
+import { count, mebibytes, time } from "../../parts/format";
+import { Card, Facts, Heading, Loaded } from "../../parts/layout";
+import { expandRanges } from "../../parts/lists";
+import { link } from "../../parts/route";
+import { Table } from "../../parts/table";
+import { BRIEF_COLUMNS, idOf, type Job, JOB_FIELDS } from "../jobs/job";
+import { FenceAction, NodeActions } from "./actions";
+import { Allocation, gpuCount, type Node, NodeState } from "./node";
+
+interface FullNode extends Node {
+  sockets: number;
+  cores: number;
+  threads: number;
+  cpu_load: number;
+  free_mem: number | null;
+  boot_time: number;
+  active_features: string[];
+  operating_system: string;
+  reservation: string;
+  comment: string;
+  reason_set_by_user: string;
+  reason_changed_at: number;
+}
+
+interface Socket {
+  index: number;
+  cores: { index: number; status: string[] }[];
+}
+
+/** `gres_detail` has the order of `allocation`. */
+interface PlacedJob extends Job {
+  gres_detail: string[];
+  job_resources: { nodes: { allocation: { name: string; sockets: Socket[] }[] } };
+}
+
+export function NodeDetail({ name }: { name: string }) {
+  const query = useQuery<{ nodes: FullNode[] }>(slurm(["node", name]), "nodes");
+  const filter = ["job_state=RUNNING|SUSPENDED", `job_resources.nodes.allocation.name=${name}`];
+  const placed = useQuery<{ jobs: PlacedJob[] }>(
+    slurm("jobs", { filter, fields: `${JOB_FIELDS},gres_detail,job_resources` }),
+    "nodes",
+  );
+  return (
+    <Loaded query={query}>
+      {({ nodes: [node] }) =>
+        node && (
+          <>
+            <Heading title={`Node ${name}`} state={<NodeState node={node} />}>
+              {isOperator() && <NodeActions name={name} />}
+              {isAdministrator() && <FenceAction name={name} />}
+            </Heading>
+            {node.reason && (
+              <p class="note amber">
+                <bdi>{node.reason}</bdi>{" "}
+                <small>
+                  {node.reason_set_by_user} {time(node.reason_changed_at)}
+                </small>
+              </p>
+            )}
+            <div class="tiles">
+              <Allocation nodes={[node]} />
+            </div>
+            <Loaded query={placed}>
+              {({ jobs }) => (
+                <>
+                  <Hardware node={node} jobs={jobs} />
+                  <Card title="Jobs">
+                    <Table columns={BRIEF_COLUMNS} rows={jobs} empty="No job that you may see runs here." />
+                  </Card>
+                </>
+              )}
+            </Loaded>
+            <Card title="Details">
+              <Facts of={factsOf(node)} />
+            </Card>
+          </>
+        )
+      }
+    </Loaded>
+  );
+}
+
+const factsOf = (node: FullNode) => ({
+  Partitions: node.partitions.join(", "),
+  Features: node.active_features.join(", "),
+  GRES: node.gres,
+  "Threads per core": node.threads,
+  Load: node.boot_time && count(node.cpu_load / 100),
+  "Free memory": mebibytes(node.free_mem),
+  Booted: time(node.boot_time),
+  System: node.operating_system,
+  Reservation: node.reservation,
+  Comment: node.comment,
+});
+
+function Hardware({ node, jobs }: { node: FullNode; jobs: PlacedJob[] }) {
+  const shares = jobs.map((job) => {
+    const { allocation } = job.job_resources.nodes;
+    const at = allocation.findIndex(({ name }) => name === node.name);
+    const gpus = [...(job.gres_detail[at] ?? "").matchAll(/(?:^|,)gpu[^,]*\(IDX:([^)]*)/g)].map((match) => match[1]);
+    return { id: idOf(job), sockets: allocation[at]?.sockets ?? [], gpus: expandRanges(gpus.join()) };
+  });
+  const hasCore = ({ cores }: Socket, core: number) =>
+    cores.some((it) => it.index === core && !it.status.includes("UNALLOCATED"));
+  const onCore = (socket: number, core: number) =>
+    shares.filter(({ sockets }) => sockets.some((it) => it.index === socket && hasCore(it, core)));
+  const onGpu = (gpu: number) => shares.filter(({ gpus }) => gpus.includes(`${gpu}`));
+  return (
+    <Card title="Cores and GPUs" aside="With the jobs that you may see">
+      {Array.from({ length: node.sockets }, (_, socket) => (
+        <Units title={`Socket ${socket}`} length={node.cores} jobsOn={(core) => onCore(socket, core)} />
+      ))}
+      {gpuCount(node.gres) > 0 && <Units title="GPUs" length={gpuCount(node.gres)} jobsOn={onGpu} />}
+    </Card>
+  );
+}
+
+function Units({
+  title,
+  length,
+  jobsOn,
+}: {
+  title: string;
+  length: number;
+  jobsOn: (unit: number) => { id: string }[];
+}) {
+  return (
+    <>
+      <small>{title}</small>
+      <ol class="units" aria-label={title}>
+        {Array.from({ length }, (_, unit) => (
+          <li>
+            <small>{unit}</small>
+            {jobsOn(unit).map(({ id }) => (
+              <a href={link(["jobs", id])}>{id}</a>
+            ))}
+          </li>
+        ))}
+      </ol>
+    </>
+  );
+}

@@ -1,0 +1,94 @@
+// A node as the map and lists show it.
+import { slurm } from "../../api/paths";
+import { useQuery } from "../../api/query";
+import { count, mebibytes, sum } from "../../parts/format";
+import { Badge, Gauge } from "../../parts/layout";
+import type { Tone } from "../../parts/theme";
+
+export interface Node {
+  name: string;
+  state: string[];
+  reason: string;
+  partitions: string[];
+  cpus: number;
+  alloc_cpus: number;
+  real_memory: number;
+  alloc_memory: number;
+  gres: string;
+  gres_used: string;
+}
+
+/** A summary of Slurm's state and flags. `mark` is an SVG path in a square of 10, for those who cannot tell colours. */
+export interface Condition {
+  name: string;
+  tone: Tone;
+  flags: string[];
+  mark?: Path2D;
+}
+
+const fields = "name,state,reason,partitions,cpus,alloc_cpus,real_memory,alloc_memory,gres,gres_used";
+const IDLE: Condition = { name: "idle", tone: "green", flags: [] };
+
+/** The first that matches counts. */
+export const CONDITIONS: Condition[] = [
+  { name: "down", tone: "red", flags: ["DOWN", "FAIL", "ERROR", "INVALID_REG"], mark: new Path2D("M3 3l4 4M7 3L3 7") },
+  { name: "drain", tone: "amber", flags: ["DRAIN"], mark: new Path2D("M7.5 2.5l-5 5") },
+  {
+    name: "power saving",
+    tone: "grey",
+    flags: ["POWERED_DOWN", "POWERING_DOWN", "POWERING_UP"],
+    mark: new Path2D("M4.5 5h1"),
+  },
+  { name: "not responding", tone: "red", flags: ["NOT_RESPONDING", "UNKNOWN"], mark: new Path2D("M5 2v4M5 7v1") },
+  { name: "allocated", tone: "blue", flags: ["ALLOCATED"] },
+  { name: "mixed", tone: "blue", flags: ["MIXED", "COMPLETING"] },
+  {
+    name: "reserved",
+    tone: "violet",
+    flags: ["RESERVED", "MAINTENANCE", "FUTURE"],
+    mark: new Path2D("M2 4h6M2 6.5h6"),
+  },
+  IDLE,
+];
+
+export const useNodes = () => useQuery<{ nodes: Node[] }>(slurm("nodes", { fields }), "nodes");
+export const conditionOf = ({ state }: Node) =>
+  CONDITIONS.find((it) => state.some((flag) => it.flags.includes(flag))) ?? IDLE;
+export const NodeState = ({ node }: { node: Node }) => (
+  <Badge tone={conditionOf(node).tone} text={node.state.join(", ")} />
+);
+
+/** Counts the GPUs of "gpu:a100:4(S:0-1),gpu:2,nic:1". */
+export function gpuCount(gres: string) {
+  return gres ? sum([...gres.matchAll(/(?:^|,)gpu:(?:[^:,]+?:)??(\d+)(?=\(|,|$)/g)], (match) => Number(match[1])) : 0;
+}
+
+/** Tiles for what is allocated of these nodes. */
+export function Allocation({ nodes, href }: { nodes: Node[]; href?: string }) {
+  const total = (of: (node: Node) => number) => sum(nodes, of);
+  const gpus = total((it) => gpuCount(it.gres));
+  const gauge = (title: string, part: number, whole: number, format = count) => (
+    <Gauge {...{ title, part, whole, format, href }} />
+  );
+  return (
+    <>
+      {gauge(
+        "CPUs allocated",
+        total((it) => it.alloc_cpus),
+        total((it) => it.cpus),
+      )}
+      {gpus > 0 &&
+        gauge(
+          "GPUs allocated",
+          total((it) => gpuCount(it.gres_used)),
+          gpus,
+        )}
+      {gauge(
+        "Memory allocated",
+        total((it) => it.alloc_memory),
+        total((it) => it.real_memory),
+        mebibytes,
+      )}
+    </>
+  );
+}
