@@ -6,6 +6,7 @@ use std::io::{self, Write};
 use muster_dialect::SLURM_VERSION;
 use serde_json::{Value as Json, json};
 
+use super::selection::Selection;
 use super::writer::{Notation, Writer};
 use crate::note::{Note, Problem};
 
@@ -68,9 +69,30 @@ pub struct Document {
 impl Document {
     /// `members` writes those before `meta`.
     pub fn write(&self, out: &mut dyn Write, members: impl FnOnce(&mut Writer<'_>)) -> io::Result<()> {
+        self.write_selected(out, None, members)
+    }
+
+    /// Only `members`, without `meta` and the like.
+    pub fn write_bare(&self, out: &mut dyn Write, members: impl FnOnce(&mut Writer<'_>)) -> io::Result<()> {
         let mut out = Writer::new(out, self.notation, self.version, &self.tres);
+        out.object(|out| members(out));
+        out.finish()
+    }
+
+    /// With a selection, its list has only the selected records, and `page` follows.
+    pub fn write_selected(
+        &self,
+        out: &mut dyn Write,
+        selection: Option<&Selection>,
+        members: impl FnOnce(&mut Writer<'_>),
+    ) -> io::Result<()> {
+        let mut out = Writer::new(out, self.notation, self.version, &self.tres);
+        out.selection = selection;
         out.object(|out| {
             members(out);
+            if let Some(page) = out.page.take() {
+                out.key("page").tree(&page);
+            }
             out.key("meta").tree(&self.meta());
             out.key("errors").list(&self.errors, |out, Problem { error, note }| {
                 let (description, source) = (&note.description, &note.source);
@@ -107,6 +129,14 @@ pub(super) mod tests {
 
     /// The document as a reader gets it.
     pub(in crate::json) fn read(version: u8, members: impl FnOnce(&mut Writer<'_>)) -> Json {
+        read_selected(version, None, members)
+    }
+
+    pub(in crate::json) fn read_selected(
+        version: u8,
+        selection: Option<&Selection>,
+        members: impl FnOnce(&mut Writer<'_>),
+    ) -> Json {
         let tres = ["cpu", "mem", "energy", "node", "billing", "fs/disk", "vmem", "pages", "gres/gpu"];
         let document = Document {
             notation: Notation::Json,
@@ -119,7 +149,7 @@ pub(super) mod tests {
             warnings: Vec::new(),
         };
         let mut text = Vec::new();
-        document.write(&mut text, members).unwrap();
+        document.write_selected(&mut text, selection, members).unwrap();
         serde_json::from_slice(&text).unwrap()
     }
 

@@ -2,14 +2,16 @@
 
 use std::sync::Arc;
 
-use muster_proto::wire::{LicenseInfo, PartitionInfo};
+use muster_dialect::sluid::sluid;
+use muster_proto::wire::{LicenseInfo, PartitionInfo, Watched};
 use serde_json::json;
 
 use super::object::Object;
+use super::selection::Fields;
 use super::writer::Writer;
 use crate::records::{
-    HISTORY, JOBS, Job, Line, NODES, Node, Reservation, Run, STEPS, Step, history_json, job_fields, job_json,
-    node_fields, node_json, partition_fields, reservation, step,
+    HISTORY, JOBS, Job, Line, NODES, Node, PackedJobs, Reservation, Run, STEPS, Step, history_json, job_fields,
+    job_json, node_fields, node_json, partition_fields, reservation, step,
 };
 
 /// The fields in which the nodes of one entry of `sinfo --json` agree, as `-O` takes them.
@@ -24,12 +26,54 @@ pub struct ControllerPing {
 }
 
 pub fn jobs(out: &mut Writer<'_>, all: impl IntoIterator<Item = Job>, now_ms: u64) {
-    let (object, mut last_sched_ms) =
-        (Object::of(&[JOBS.fields, job_fields::OTHERS, job_json::FIELDS], out.version), 0);
-    out.key("jobs").list(all, |out, job| {
-        last_sched_ms = last_sched_ms.max(job.row.last_sched_ms).max(job.row.submit_ms);
-        object.write(out, &job);
+    let object = job_object(out);
+    job_list(out, all, now_ms, |out, job| write_job(out, &object, &job));
+}
+
+/// The same without a copy of each job. A selection reads only the fields that it names.
+pub fn packed_jobs(out: &mut Writer<'_>, all: &PackedJobs) {
+    let (object, mut reader, mut failure) = (job_object(out), all.reader(false), None);
+    let (positions, fields) = out.pick(all.len(), |out, picker, at| match reader.get(at) {
+        Ok(job) => picker.offer(|path| object.cell(out, job, path), || at),
+        Err(why) => failure = Some(why),
     });
+    failure.into_iter().for_each(|why| out.fail(why));
+    let object = object.only(&fields);
+    job_list(out, positions, all.now_ms, |out, at| {
+        reader.get(at).map(|job| write_job(out, &object, job)).map_err(|why| out.fail(why)).unwrap_or(0)
+    });
+}
+
+/// One event of a stream of changes. `fields`: of jobs, and of nodes.
+pub fn changes(out: &mut Writer<'_>, watched: Watched, cluster: &str, fields: &[Fields; 2]) {
+    let (of_job, of_node) = (job_object(out).only(&fields[0]), node_object(out).only(&fields[1]));
+    out.key("jobs").list(Job::all(watched.jobs, watched.now_ms, cluster), |out, job| of_job.write(out, &job));
+    out.key("nodes").list(watched.nodes, |out, it| of_node.write(out, &Line::of_node(Node::new(it, &Arc::default()))));
+    out.key("gone").list(watched.gone, |out, gone| out.text(&sluid(gone)));
+}
+
+fn job_object(out: &Writer<'_>) -> Object<Job> {
+    Object::of(&[JOBS.fields, job_fields::OTHERS, job_json::FIELDS], out.version)
+}
+
+fn node_object(out: &Writer<'_>) -> Object<Line> {
+    Object::of(&[NODES.fields, node_fields::NODE_SHOWN, node_json::OF_NODE], out.version)
+}
+
+/// Returns when the scheduler last looked at the job.
+fn write_job(out: &mut Writer<'_>, object: &Object<Job>, job: &Job) -> u64 {
+    object.write(out, job);
+    job.row.last_sched_ms.max(job.row.submit_ms)
+}
+
+fn job_list<T>(
+    out: &mut Writer<'_>,
+    all: impl IntoIterator<Item = T>,
+    now_ms: u64,
+    mut write: impl FnMut(&mut Writer<'_>, T) -> u64,
+) {
+    let mut last_sched_ms = 0;
+    out.key("jobs").list(all, |out, job| last_sched_ms = last_sched_ms.max(write(out, job)));
     time(out.key("last_backfill"), last_sched_ms);
     time(out.key("last_update"), now_ms);
 }
@@ -71,8 +115,11 @@ pub fn runs(out: &mut Writer<'_>, lines: &[Run]) {
 }
 
 pub fn nodes(out: &mut Writer<'_>, all: Vec<Node>, now_ms: u64) {
-    let object = Object::of(&[NODES.fields, node_fields::NODE_SHOWN, node_json::OF_NODE], out.version);
-    out.key("nodes").list(all, |out, node| object.write(out, &Line::of_node(node)));
+    let (object, all) = (node_object(out), Vec::from_iter(all.into_iter().map(Line::of_node)));
+    let (positions, fields) =
+        out.pick(all.len(), |out, picker, at| picker.offer(|path| object.cell(out, &all[at], path), || at));
+    let object = object.only(&fields);
+    out.key("nodes").list(positions, |out, at| object.write(out, &all[at]));
     time(out.key("last_update"), now_ms);
 }
 

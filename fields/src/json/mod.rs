@@ -13,6 +13,7 @@ mod document;
 mod lists;
 mod object;
 mod schema;
+mod selection;
 mod shape;
 mod statistics;
 mod writer;
@@ -22,9 +23,10 @@ pub use configuration::configuration;
 pub use database::{clusters, database_configuration, database_pings, database_statistics, tracked_tres, wckeys};
 pub use document::{Document, Origin, VERSIONS, Version};
 pub use lists::{
-    ControllerPing, SINFO_FORMAT, job_states, jobs, licenses, lines, nodes, partitions, pings, reservations, runs,
-    steps,
+    ControllerPing, SINFO_FORMAT, changes, job_states, jobs, licenses, lines, nodes, packed_jobs, partitions, pings,
+    reservations, runs, steps,
 };
 pub use schema::{schema_reference, schemas};
+pub use selection::{Fields, Selection};
 pub use statistics::statistics;
 pub use writer::{Notation, Writer};

@@ -1,6 +1,7 @@
 //! The JSON object of a record, from the rows of its table.
 
 use super::document::Version;
+use super::selection::{Cell, Fields};
 use super::writer::Writer;
 use crate::field::{Field, Record};
 use crate::key::{Key, Shape};
@@ -10,6 +11,8 @@ pub(super) struct Object<R: Record>(Vec<(&'static str, Member<R>)>);
 
 enum Member<R: Record> {
     Value(R::Take, Shape),
+    /// A value of which only some members are chosen.
+    Part(R::Take, Shape, Fields),
     Object(Object<R>),
 }
 
@@ -41,6 +44,28 @@ impl<R: Record> Object<R> {
         }
     }
 
+    /// The object with only the chosen members.
+    pub(super) fn only(self, fields: &Fields) -> Self {
+        let chosen = |(name, member)| match (member, fields.below(name)?) {
+            (Member::Value(take, shape), below) if !below.is_all() => Some((name, Member::Part(take, shape, below))),
+            (Member::Object(inner), below) => Some((name, Member::Object(inner.only(&below)))),
+            (member, _) => Some((name, member)),
+        };
+        Self(self.0.into_iter().filter_map(chosen).collect())
+    }
+
+    /// The value at a path with dots.
+    pub(super) fn cell(&self, out: &Writer<'_>, record: &R, path: &str) -> Cell {
+        let (name, below) = path.split_once('.').unwrap_or((path, ""));
+        match self.0.binary_search_by_key(&name, |(name, _)| name).map(|at| &self.0[at].1) {
+            Ok(Member::Value(take, shape) | Member::Part(take, shape, _)) => {
+                shape.cell(out, &record.value(*take), below)
+            }
+            Ok(Member::Object(inner)) => inner.cell(out, record, below),
+            Err(_) => Cell::Missing,
+        }
+    }
+
     pub(super) fn write(&self, out: &mut Writer<'_>, record: &R) {
         out.object(|out| self.write_members(out, record));
     }
@@ -50,6 +75,10 @@ impl<R: Record> Object<R> {
         for (name, member) in &self.0 {
             match member {
                 Member::Value(take, shape) => shape.write(out.key(name), &record.value(*take)),
+                Member::Part(take, shape, fields) => {
+                    let tree = out.to_tree(|out| shape.write(out, &record.value(*take)));
+                    out.key(name).part(tree, fields);
+                }
                 Member::Object(inner) => inner.write(out.key(name), record),
             }
         }

@@ -5,6 +5,7 @@ use muster_dialect::time::TimeLimit;
 use muster_dialect::{hostlist, signal};
 use serde_json::{Value as Json, json};
 
+use super::selection::Cell;
 use super::writer::Writer;
 use crate::key::Shape;
 use crate::value::Value;
@@ -16,14 +17,12 @@ const FIRST_OWN_TRES: usize = 1_001;
 
 impl Shape {
     pub(super) fn write(self, out: &mut Writer<'_>, value: &Value<'_>) {
-        let text = if let Value::Text(text) | Value::Ranked(_, text) = value { &**text } else { "" };
+        let text = text(value);
         let whole = || number(value).unwrap_or(0);
         match (self, value) {
             (Self::Text, _) => out.text(text),
             (Self::Number, _) => out.number(whole()),
-            (Self::Optional, _) => {
-                out.optional(number(value), matches!(value, Value::Limit(TimeLimit::Unlimited)) || text == "UNLIMITED");
-            }
+            (Self::Optional, _) => out.optional(number(value), is_unlimited(value)),
             (Self::Set, _) => out.optional(Some(whole()), false),
             (Self::Bound, _) => out.optional(number(value), number(value).is_none()),
             (Self::Flag, _) => out.flag(whole() != 0),
@@ -42,6 +41,28 @@ impl Shape {
             (Self::Tree, _) => out.tree(&Json::Null),
         }
     }
+
+    /// The value that a reader of the JSON would find at `path` below it. The usual shapes need no JSON for that.
+    pub(super) fn cell(self, out: &Writer<'_>, value: &Value<'_>, path: &str) -> Cell {
+        let real = || number(value).map(|number| number as f64);
+        match (self, path) {
+            (Self::Text, "") => Cell::Text(text(value).to_owned()),
+            (Self::Words, "") => {
+                Cell::List(text(value).split_terminator(',').map(|it| Cell::Text(it.to_owned())).collect())
+            }
+            (Self::Number | Self::Set, "") => Cell::optional(real().or(Some(0.0)), false),
+            (Self::Optional, "") => Cell::optional(real(), is_unlimited(value)),
+            _ => Cell::at(&out.to_tree(|out| self.write(out, value)), path),
+        }
+    }
+}
+
+fn text<'a>(value: &'a Value<'_>) -> &'a str {
+    if let Value::Text(text) | Value::Ranked(_, text) = value { text } else { "" }
+}
+
+fn is_unlimited(value: &Value<'_>) -> bool {
+    matches!(value, Value::Limit(TimeLimit::Unlimited)) || text(value) == "UNLIMITED"
 }
 
 fn number(value: &Value<'_>) -> Option<i64> {

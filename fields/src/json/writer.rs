@@ -5,6 +5,7 @@ use std::io::{self, Write};
 use serde_json::Value as Json;
 
 use super::document::Version;
+use super::selection::{Cell, Fields, Picker, Selection};
 
 /// What is collected before it is written, bytes.
 const PIECE_BYTES: usize = 64 * 1024;
@@ -26,6 +27,13 @@ pub struct Writer<'a> {
     pub(super) tres: &'a [String],
     /// The numbers so far that stand for something else.
     pub(super) placeholders: Vec<&'static str>,
+    /// Until its list is written. Then `page` describes the result.
+    pub(super) selection: Option<&'a Selection>,
+    pub(super) page: Option<Json>,
+    /// The last key was that of the selection's list.
+    is_at_selected: bool,
+    /// `piece` is one value, which is not for the output.
+    is_capturing: bool,
     notation: Notation,
     out: &'a mut dyn Write,
     piece: Vec<u8>,
@@ -38,7 +46,21 @@ pub struct Writer<'a> {
 impl<'a> Writer<'a> {
     pub(super) fn new(out: &'a mut dyn Write, notation: Notation, version: Version, tres: &'a [String]) -> Self {
         let piece = if notation == Notation::Yaml { b"%YAML 1.1\n---".to_vec() } else { Vec::new() };
-        Self { version, tres, placeholders: Vec::new(), notation, out, piece, result: Ok(()), depth: 0, is_empty: true }
+        Self {
+            version,
+            tres,
+            placeholders: Vec::new(),
+            selection: None,
+            page: None,
+            is_at_selected: false,
+            is_capturing: false,
+            notation,
+            out,
+            piece,
+            result: Ok(()),
+            depth: 0,
+            is_empty: true,
+        }
     }
 
     pub(super) fn finish(mut self) -> io::Result<()> {
@@ -56,6 +78,7 @@ impl<'a> Writer<'a> {
 
     /// Begins a member of an object. Its value follows. Keys are words of Muster's own, and are not escaped.
     pub fn key(&mut self, key: &str) -> &mut Self {
+        self.is_at_selected = self.selection.is_some_and(|selection| selection.list == key);
         self.begin_member();
         let (before, after): (&[u8], &[u8]) = match self.notation {
             Notation::Json => (b"\"", b"\": "),
@@ -68,8 +91,66 @@ impl<'a> Writer<'a> {
         self
     }
 
-    /// A list with one value for each of `items`.
+    /// A list with one value for each of `items`, or for those that the document's selection picks.
     pub fn list<T>(&mut self, items: impl IntoIterator<Item = T>, mut value: impl FnMut(&mut Self, T)) {
+        let Some(selection) = self.selection.take_if(|_| self.is_at_selected) else {
+            return self.whole_list(items, value);
+        };
+        let mut items = items.into_iter();
+        self.selected_list(selection, &mut |out| items.next().map(|item| out.capture(|out| value(out, item))));
+    }
+
+    /// For records without a table of fields. Each is written, and read again as a tree.
+    fn selected_list(&mut self, selection: &Selection, next: &mut dyn FnMut(&mut Self) -> Option<Vec<u8>>) {
+        let mut picker = Picker::new(selection);
+        while let Some(text) = next(self) {
+            let tree = parse(&text);
+            picker.offer(|path| Cell::at(&tree, path), || text);
+        }
+        let (texts, page) = picker.finish();
+        self.page = Some(page);
+        self.whole_list(texts, |out, text| out.part(parse(&text), &selection.fields));
+    }
+
+    /// For records with a table of fields: the positions and the fields to write. `offer` shows the picker each record.
+    pub(super) fn pick(
+        &mut self,
+        count: usize,
+        mut offer: impl FnMut(&Self, &mut Picker<'_, usize>, usize),
+    ) -> (Vec<usize>, Fields) {
+        let Some(selection) = self.selection.take() else { return ((0..count).collect(), Fields::default()) };
+        let mut picker = Picker::new(selection);
+        (0..count).for_each(|at| offer(self, &mut picker, at));
+        let (positions, page) = picker.finish();
+        self.page = Some(page);
+        (positions, selection.fields.clone())
+    }
+
+    /// What `value` writes, as a tree. The document does not get it.
+    pub(super) fn to_tree(&self, value: impl FnOnce(&mut Writer<'_>)) -> Json {
+        parse(&Writer::new(&mut io::sink(), Notation::Compact, self.version, self.tres).capture(|out| value(out)))
+    }
+
+    fn capture(&mut self, value: impl FnOnce(&mut Self)) -> Vec<u8> {
+        let (piece, before) = (std::mem::take(&mut self.piece), (self.notation, self.is_empty));
+        (self.notation, self.is_capturing) = (Notation::Compact, true);
+        value(self);
+        ((self.notation, self.is_empty), self.is_capturing) = (before, false);
+        std::mem::replace(&mut self.piece, piece)
+    }
+
+    /// The chosen members of a tree.
+    pub(super) fn part(&mut self, mut tree: Json, fields: &Fields) {
+        fields.prune(&mut tree);
+        self.tree(&tree);
+    }
+
+    /// Ends the document with an error, because a record cannot be read.
+    pub fn fail(&mut self, why: impl ToString) {
+        self.result = Err(io::Error::new(io::ErrorKind::InvalidData, why.to_string()));
+    }
+
+    fn whole_list<T>(&mut self, items: impl IntoIterator<Item = T>, mut value: impl FnMut(&mut Self, T)) {
         self.open(b'[');
         for item in items {
             self.begin_member();
@@ -77,7 +158,7 @@ impl<'a> Writer<'a> {
                 self.piece.push(b'-');
             }
             value(self, item);
-            if self.piece.len() >= PIECE_BYTES && !self.flush() {
+            if self.piece.len() >= PIECE_BYTES && !self.is_capturing && !self.flush() {
                 break;
             }
         }
@@ -89,6 +170,10 @@ impl<'a> Writer<'a> {
             return self.scalar(b"\"\"");
         }
         self.scalar(b"");
+        if self.notation == Notation::Yaml && text.contains(breaks_yaml) {
+            let escaped = |it: char| if breaks_yaml(it) { format!("\\u{:04x}", u32::from(it)) } else { it.to_string() };
+            return self.piece.extend(Json::from(text).to_string().chars().map(escaped).flat_map(String::into_bytes));
+        }
         // Writing into memory does not fail.
         let _ = serde_json::to_writer(&mut self.piece, text);
     }
@@ -114,10 +199,20 @@ impl<'a> Writer<'a> {
     /// A value that exists as a tree already.
     pub fn tree(&mut self, tree: &Json) {
         match tree {
-            Json::Object(members) => self.object(|out| members.iter().for_each(|(key, it)| out.key(key).tree(it))),
+            Json::Object(members) => self.object(|out| members.iter().for_each(|(key, it)| out.tree_key(key).tree(it))),
             Json::Array(items) => self.list(items, Self::tree),
-            scalar => self.scalar(scalar.to_string().as_bytes()),
+            Json::String(text) => self.text(text),
+            scalar => {
+                self.scalar(b"");
+                let _ = serde_json::to_writer(&mut self.piece, scalar);
+            }
         }
+    }
+
+    /// In YAML, a key such as `200` or `$ref` needs quotes.
+    fn tree_key(&mut self, key: &str) -> &mut Self {
+        let needs_quotes = self.notation == Notation::Yaml && !key.starts_with(|it: char| it.is_ascii_alphabetic());
+        if needs_quotes { self.key(&Json::from(key).to_string()) } else { self.key(key) }
     }
 
     fn scalar(&mut self, text: &[u8]) {
@@ -173,6 +268,15 @@ impl<'a> Writer<'a> {
     }
 }
 
+/// JSON allows these in a text. YAML 1.1 forbids them, or reads them as the end of a line.
+fn breaks_yaml(letter: char) -> bool {
+    matches!(letter, '\u{7f}'..='\u{9f}' | '\u{2028}' | '\u{2029}' | '\u{fffe}' | '\u{ffff}')
+}
+
+fn parse(written: &[u8]) -> Json {
+    serde_json::from_slice(written).expect("a writer writes JSON")
+}
+
 #[cfg(test)]
 mod tests {
     use serde_json::json;
@@ -200,6 +304,12 @@ mod tests {
         let tree = json!({ "jobs": [{ "a": ["x\n\"y"], "b": [] }], "n": 1 });
         let text = "%YAML 1.1\n---\njobs:\n  -\n    a:\n      - \"x\\n\\\"y\"\n    b: []\nn: 1\n...\n";
         assert_eq!(written(Notation::Yaml, &tree), text);
+    }
+
+    #[test]
+    fn yaml_escapes_what_only_json_allows() {
+        let text = "%YAML 1.1\n---\n\"200\": \"é\\u007f\\u0085\"\n...\n";
+        assert_eq!(written(Notation::Yaml, &json!({ "200": "é\u{7f}\u{85}" })), text);
     }
 
     #[test]
