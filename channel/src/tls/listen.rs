@@ -20,11 +20,14 @@ use tokio_rustls::{LazyConfigAcceptor, StartHandshake};
 use super::client_verifier::naming_client;
 use super::first_byte::{PeekedStream, TLS, is_http};
 use super::material::{Tls, WELCOMED};
+use super::web_certificate::WebCertificate;
 use crate::connections::shares::{Holder, Shares};
 use crate::connections::unproven::{Closing, Unproven, source};
 use crate::network::{BoxFuture, BoxStream, Listener};
 use crate::peers::identity::{Identity, key_id};
 use crate::peers::peer::Peer;
+use crate::peers::peer::{Clients, Rules};
+use crate::platform::WallClock;
 
 /// Connections that have not finished their handshake. More wait in the kernel's queue.
 const HANDSHAKES_MAX: usize = 1024;
@@ -42,6 +45,54 @@ const WELCOME: u8 = 1;
 
 type Ready = (BoxStream, Peer);
 
+/// The certificate that a listener shows.
+pub(super) enum Served {
+    Cluster(Arc<Tls>),
+    Web(WebCertificate, WallClock),
+}
+
+/// TLS on `inner` with a site's own certificate. Clients need TLS, and are not asked for a certificate.
+///
+/// # Errors
+/// The socket has no address.
+pub fn listen_for_browsers(
+    inner: Box<dyn Listener>,
+    certificate: WebCertificate,
+    wall_ms: WallClock,
+) -> io::Result<Box<dyn Listener>> {
+    Ok(Box::new(TlsListener::start(inner, Served::Web(certificate, wall_ms))?))
+}
+
+impl Served {
+    fn rules(&self) -> Rules {
+        match self {
+            Self::Cluster(tls) => tls.rules(),
+            Self::Web(..) => Rules { daemons: true, clients: Clients::Tls },
+        }
+    }
+
+    fn server_config(&self) -> Option<Arc<rustls::ServerConfig>> {
+        match self {
+            Self::Cluster(tls) => tls.material().server_config.clone(),
+            Self::Web(certificate, _) => Some(certificate.server_config()),
+        }
+    }
+
+    async fn handshake(&self, work: impl Future<Output = io::Result<Ready>> + Send + 'static) -> io::Result<Ready> {
+        match self {
+            Self::Cluster(tls) => tls.handshake(work).await,
+            Self::Web(..) => work.await,
+        }
+    }
+
+    fn now_ms(&self) -> u64 {
+        match self {
+            Self::Cluster(tls) => (tls.wall_ms)(),
+            Self::Web(_, wall_ms) => wall_ms(),
+        }
+    }
+}
+
 /// Its connections have finished their handshake.
 pub(super) struct TlsListener {
     ready: mpsc::Receiver<Ready>,
@@ -52,7 +103,7 @@ pub(super) struct TlsListener {
 impl TlsListener {
     /// # Errors
     /// The socket has no address.
-    pub(super) fn start(inner: Box<dyn Listener>, tls: Arc<Tls>) -> io::Result<Self> {
+    pub(super) fn start(inner: Box<dyn Listener>, tls: Served) -> io::Result<Self> {
         let address = inner.address()?;
         let (put, ready) = mpsc::channel(READY_MAX);
         let acceptance = Arc::new(Acceptance {
@@ -84,7 +135,7 @@ impl Listener for TlsListener {
 }
 
 struct Acceptance {
-    tls: Arc<Tls>,
+    tls: Served,
     ready: mpsc::Sender<Ready>,
     /// Connections without a complete first message, which clients send at once.
     silent: Unproven,
@@ -149,8 +200,7 @@ impl Acceptance {
     }
 
     async fn handshake(&self, start: StartHandshake<PeekedStream<BoxStream>>, peer: Peer) -> io::Result<Ready> {
-        let material = self.tls.material();
-        let config = material.server_config.clone().ok_or_else(|| io::Error::other("no certificate to show"))?;
+        let config = self.tls.server_config().ok_or_else(|| io::Error::other("no certificate to show"))?;
         let mut stream = naming_client(start.into_stream(config)).await?;
         if stream.get_ref().1.alpn_protocol() == Some(WELCOMED) {
             stream.write_u8(WELCOME).await?;
@@ -163,7 +213,7 @@ impl Acceptance {
 
     fn note(&self, peer: &str, why: &str) {
         let refused = self.refused.fetch_add(1, Ordering::Relaxed) + 1;
-        let now_ms = (self.tls.wall_ms)();
+        let now_ms = self.tls.now_ms();
         if now_ms.abs_diff(self.logged_ms.load(Ordering::Relaxed)) >= LOG_EVERY_MS {
             self.logged_ms.store(now_ms, Ordering::Relaxed);
             tracing::warn!(peer, refused, "a connection was refused: {why}");

@@ -29,8 +29,8 @@ const CERTIFICATES_MAX: usize = 64;
 /// HTTP/2 after one byte, by which the client learns that its certificate was accepted.
 pub(super) const WELCOMED: &[u8] = b"muster";
 /// Plain HTTP/2, for other programs than Muster's.
-const HTTP2: &[u8] = b"h2";
-const HTTP1: &[u8] = b"http/1.1";
+pub(super) const HTTP2: &[u8] = b"h2";
+pub(super) const HTTP1: &[u8] = b"http/1.1";
 
 /// The certificates that this process shows and trusts.
 pub struct Tls {

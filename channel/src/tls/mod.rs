@@ -27,16 +27,19 @@ mod pinned;
 mod server_verifier;
 mod site;
 mod validity;
+mod web_certificate;
 
 pub use authority::{AUTHORITY_DAYS, Addresses, Authority, DAY_S, IssueError, Key, MEMBER_DAYS, PublicKey};
 pub use certificate::Certificate;
 pub use error::TlsError;
 pub use files::{FileError, Secrecy, read_guarded};
+pub use listen::listen_for_browsers;
 pub use material::Tls;
 pub use net::{HandshakeFailed, TlsNet};
 pub use parameters::{Migration, TlsWords};
 pub(crate) use pinned::PinnedNet;
 pub use site::TlsSite;
+pub use web_certificate::WebCertificate;
 
 pub use crate::peers::identity::{ExpectedPeer, Identity, KeyId, Role};
 pub use crate::peers::peer::{Clients, Peer, PeerRefused, Rules};

@@ -9,7 +9,7 @@ use thiserror::Error;
 use tokio::io::AsyncReadExt;
 use tokio_rustls::TlsConnector;
 
-use super::listen::TlsListener;
+use super::listen::{Served, TlsListener};
 use super::material::Tls;
 use crate::network::{BoxFuture, BoxStream, Listener, Net};
 use crate::peers::identity::ExpectedPeer;
@@ -44,7 +44,9 @@ impl Net for TlsNet {
 
     fn listen(&self, address: &str) -> BoxFuture<'static, io::Result<Box<dyn Listener>>> {
         let (listening, tls) = (self.inner.listen(address), self.tls.clone());
-        Box::pin(async move { Ok(Box::new(TlsListener::start(listening.await?, tls)?) as Box<dyn Listener>) })
+        Box::pin(async move {
+            Ok(Box::new(TlsListener::start(listening.await?, Served::Cluster(tls))?) as Box<dyn Listener>)
+        })
     }
 
     fn certificates_end_s(&self) -> Option<u64> {
