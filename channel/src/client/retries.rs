@@ -70,6 +70,13 @@ impl Client {
         self
     }
 
+    /// The same client, which uses and keeps the open connection of `other`.
+    #[must_use]
+    pub fn with_connection_of(mut self, other: &Self) -> Self {
+        self.transport.warm = other.transport.warm.clone();
+        self
+    }
+
     /// The same client with session tokens, for many requests. `reader` is the uid of SlurmUser, from this host's
     /// configuration and name service. It must not come from a controller, because this user can read the keys.
     #[must_use]
@@ -101,6 +108,14 @@ impl Client {
     /// A request with an id of its own.
     pub fn question(&self, body: request::Body) -> Question {
         Question { encoded: self.transport.encode(body, |_| ()), started: Instant::now(), unanswered: None }
+    }
+
+    /// A request whose id the user has chosen. Another one with the same id and hash is a repeat, whatever its body.
+    pub fn keyed_question(&self, body: request::Body, id: [u8; 16], content_hash: [u8; 32]) -> Question {
+        let encoded = self.transport.encode(body, |request| {
+            (request.request_id, request.content_hash) = (id.to_vec().into(), content_hash.to_vec().into());
+        });
+        Question { encoded: Encoded { id, ..encoded }, started: Instant::now(), unanswered: None }
     }
 
     /// The first try of `question`, for a controller in this process. If its outcome is unknown, call [`Client::on_silence`].

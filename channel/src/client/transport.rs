@@ -63,7 +63,7 @@ pub(super) struct Transport {
     pub(super) options: Arc<ClientOptions>,
     pub(super) names: Names,
     /// Address and connection of the last answer: usually the leader's.
-    warm: Arc<Mutex<Option<(String, Channel)>>>,
+    pub(super) warm: Arc<Mutex<Option<(String, Channel)>>>,
 }
 
 impl Transport {
