@@ -83,7 +83,7 @@ impl Draft {
             && source != Source::Environment
             && name != given.name
         {
-            return Err(OptionError::Fatal("--mem, --mem-per-cpu, and --mem-per-gpu are mutually exclusive.".into()));
+            return Err(OptionError::two_kinds_of_memory());
         }
         self.memory = Some((given.source, given.name));
         Ok(())

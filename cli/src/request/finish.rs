@@ -1,5 +1,6 @@
 //! The last step: what a draft becomes when the options are all applied.
 
+pub(crate) use muster_fields::request::directory;
 use muster_fields::request::{OptionError, array_spec};
 use muster_proto::durable::{Exec, Identity, JobKind, JobSpec};
 
@@ -92,15 +93,6 @@ fn configured(site: &Site) -> Propagate {
 fn umask(here: &Here) -> u32 {
     let given = std::env::var("SLURM_UMASK").ok().and_then(|text| u32::from_str_radix(&text, 8).ok());
     given.filter(|mask| *mask <= 0o777).unwrap_or(here.umask)
-}
-
-/// Absolute; relative ones start at the current directory.
-pub(crate) fn directory(chdir: Option<&str>, current: &str) -> String {
-    match chdir {
-        None | Some("") => current.to_owned(),
-        Some(path) if path.starts_with('/') => path.to_owned(),
-        Some(path) => format!("{}/{path}", current.trim_end_matches('/')),
-    }
 }
 
 #[cfg(test)]

@@ -11,6 +11,7 @@ use super::field::{Input, RequestField};
 use super::json_form::{JsonForm, OptionValue};
 use super::member::{Member, Warnings};
 use super::option_error::OptionError;
+use super::script_lines::directory;
 use super::table::{by_json_key, by_option};
 use crate::note::Problem;
 
@@ -60,7 +61,9 @@ struct Reader<'a> {
 }
 
 impl DescribedJob {
+    /// `base`: what the script asks for. A member wins over it, but its directory is found from the described one.
     pub fn read(
+        mut base: JobSpec,
         description: &Member<'_>,
         config: &Config,
         now_ms: u64,
@@ -68,12 +71,18 @@ impl DescribedJob {
     ) -> Result<Self, Problem> {
         let mut reader =
             Reader { job: Self::default(), config, now_ms, warnings, nodes: [None; 2], signal: Default::default() };
+        let chdir = std::mem::take(&mut base.exec.work_dir);
+        reader.job.spec = base;
         reader.job.spec.exec.umask = UMASK;
         description
             .members()?
             .iter()
             .filter(|member| !member.is_empty() || member.value == false)
             .try_for_each(|it| reader.read(it))?;
+        let work_dir = &mut reader.job.spec.exec.work_dir;
+        if !work_dir.is_empty() {
+            *work_dir = directory(Some(&chdir), work_dir);
+        }
         reader.finish(description)
     }
 }
@@ -240,7 +249,7 @@ mod tests {
     fn read(description: &Json) -> Result<(DescribedJob, Vec<String>), (u32, String)> {
         let files = [("c".to_owned(), "ClusterName=c\nSlurmctldHost=a\nGresTypes=gpu\nNodeName=n1\n".to_owned())];
         let (config, mut warnings) = (parse(&Stored(&files), "c").config.unwrap(), Warnings::default());
-        let job = DescribedJob::read(&Member::root(description), &config, NOW_MS, &mut warnings);
+        let job = DescribedJob::read(JobSpec::default(), &Member::root(description), &config, NOW_MS, &mut warnings);
         let job = job.map_err(|problem| (problem.error.code, problem.note.source))?;
         Ok((job, warnings.0.into_iter().map(|note| note.source).collect()))
     }

@@ -45,6 +45,11 @@ impl OptionError {
         Self::Number { option: format!("--{option}"), value: value.to_owned() }
     }
 
+    #[must_use]
+    pub fn two_kinds_of_memory() -> Self {
+        Self::Fatal("--mem, --mem-per-cpu, and --mem-per-gpu are mutually exclusive.".into())
+    }
+
     /// 255 for most, 1 where Slurm gives 1.
     #[must_use]
     pub fn exit_code(&self) -> u8 {

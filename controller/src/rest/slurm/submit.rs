@@ -5,7 +5,7 @@ use muster_dialect::conf::Config;
 use muster_dialect::errno::{self, SlurmError};
 use muster_dialect::het::COMPONENTS_MAX;
 use muster_fields::Problem;
-use muster_fields::request::{DescribedJob, Member, Warnings, exclude_across};
+use muster_fields::request::{DescribedJob, Member, Warnings, exclude_across, job_of_script};
 use muster_proto::blob::{self, PART_BYTES_MAX};
 use muster_proto::durable::{BlobRef, JobKind, JobSpec};
 use muster_proto::wire::{Submit, Submitted, reply, request};
@@ -15,15 +15,17 @@ use crate::request::Refusal;
 use crate::rest::answer::Answer;
 use crate::rest::call::{RestCall, invalid_query, problem_of, uid_of, unexpected};
 use crate::rest::operation::Parameter;
+use crate::services::users::UsersError;
 
 const FAILED: &str = "Batch job submission failed";
 /// The name of a job whose description has none.
 const DEFAULT_NAME: &str = "allocation";
 
-pub(super) const QUERY: &[Parameter] = &[];
+pub(super) const QUERY: &[Parameter] =
+    &[("sbatch_lines", "true: read the #SBATCH lines of the script. A field of the job wins over its line.")];
 
 pub(super) async fn batch(call: &mut RestCall) -> Result<Answer, Problem> {
-    let jobs = described(call).await?;
+    let jobs = described(call, call.flag("sbatch_lines")?).await?;
     if jobs[0].script.is_empty() {
         return Err(invalid_query("Populated \"script\" field is required for job submission", "#/job/script/"));
     }
@@ -42,7 +44,7 @@ pub(super) async fn batch(call: &mut RestCall) -> Result<Answer, Problem> {
 }
 
 pub(super) async fn allocation(call: &mut RestCall) -> Result<Answer, Problem> {
-    let mut jobs = described(call).await?;
+    let mut jobs = described(call, false).await?;
     if !std::mem::take(&mut jobs[0].script).is_empty() {
         call.warnings.add("An allocation runs no script".to_owned(), "#/job/script/");
     }
@@ -55,17 +57,24 @@ pub(super) async fn allocation(call: &mut RestCall) -> Result<Answer, Problem> {
 }
 
 /// The components of the job: at least one. Their host lists can take long, so a thread of its own reads them.
-async fn described(call: &mut RestCall) -> Result<Vec<DescribedJob>, Problem> {
+async fn described(call: &mut RestCall, reads_lines: bool) -> Result<Vec<DescribedJob>, Problem> {
     let config = call.controller.member().and_then(|member| member.config());
     let config = config.ok_or_else(|| problem_of(Refusal::any_controller(), FAILED))?;
     let (body, now_ms, mut warnings) = (call.body.take(), call.now_ms(), Warnings::default());
-    let reading = tokio::task::spawn_blocking(move || (read(&body, &config.conf, now_ms, &mut warnings), warnings));
+    let reading =
+        tokio::task::spawn_blocking(move || (read(&body, reads_lines, &config.conf, now_ms, &mut warnings), warnings));
     let jobs;
     (jobs, call.warnings) = reading.await.map_err(|_| unexpected())?;
     jobs
 }
 
-fn read(body: &Json, config: &Config, now_ms: u64, warnings: &mut Warnings) -> Result<Vec<DescribedJob>, Problem> {
+fn read(
+    body: &Json,
+    reads_lines: bool,
+    config: &Config,
+    now_ms: u64,
+    warnings: &mut Warnings,
+) -> Result<Vec<DescribedJob>, Problem> {
     let (mut descriptions, mut script) = (Vec::new(), None);
     for member in Member::root(body).members()?.into_iter().filter(|member| !member.is_empty()) {
         match member.key {
@@ -81,7 +90,12 @@ fn read(body: &Json, config: &Config, now_ms: u64, warnings: &mut Warnings) -> R
     if !(1..=COMPONENTS_MAX as usize).contains(&descriptions.len()) {
         return Err(invalid_query(format!("Specify \"job\", or up to {COMPONENTS_MAX} components in \"jobs\""), "#/"));
     }
-    let jobs = descriptions.iter().map(|it| DescribedJob::read(it, config, now_ms, warnings));
+    let mut base = match script.as_deref().or(descriptions[0].value["script"].as_str()) {
+        Some(text) if reads_lines => job_of_script(text, config, now_ms, muster_channel::time_zone)?,
+        _ => JobSpec::default(),
+    };
+    let jobs =
+        descriptions.iter().map(|it| DescribedJob::read(std::mem::take(&mut base), it, config, now_ms, warnings));
     let mut jobs = jobs.collect::<Result<Vec<_>, _>>()?;
     script.into_iter().for_each(|script| jobs[0].script = script);
     let mut specs: Vec<JobSpec> = jobs.iter_mut().map(|job| std::mem::take(&mut job.spec)).collect();
@@ -119,11 +133,14 @@ async fn owner(call: &RestCall, job: &DescribedJob) -> Result<(u32, u32), Proble
     let gid = match job.group.clone() {
         group if group.is_empty() => Some(0),
         group if group.parse::<u32>().is_ok() => group.parse().ok(),
-        group => tokio::task::spawn_blocking(move || muster_channel::group_id(&group))
-            .await
-            .ok()
-            .and_then(Result::ok)
-            .flatten(),
+        group => {
+            let found = tokio::task::spawn_blocking(move || muster_channel::group_id(&group))
+                .await
+                .map_err(|_| unexpected())?;
+            found.map_err(|why| {
+                problem_of(UsersError::Unavailable(why.to_string()).into(), "Unable to find the group")
+            })?
+        }
     };
     Ok((uid.unwrap_or(0), gid.ok_or_else(|| refused(errno::ESLURM_GROUP_ID_MISSING, "#/job/group_id/"))?))
 }
