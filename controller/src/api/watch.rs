@@ -75,6 +75,21 @@ impl ApiServer {
         Ok(ReceiverStream::new(messages).map(message as fn(WaitingMessage) -> Message))
     }
 
+    /// For a front end in this process. Its client may know records from other streams and from listings, so it is told of
+    /// each record that is gone. Without `sends_state`, the full state is sent empty.
+    pub(crate) async fn watch_here(
+        &self,
+        signed: &Signed,
+        peer: &Peer,
+        sends_state: bool,
+    ) -> Result<Messages, Refusal> {
+        let (out, messages) = mpsc::channel(MESSAGES_WAITING_MAX);
+        let (stream, mut view) = self.begin(signed, peer).await?;
+        (view.sends_state, view.reports_all_gone) = (sends_state, true);
+        tokio::spawn(stream.run(view, out));
+        Ok(ReceiverStream::new(messages).map(message as fn(WaitingMessage) -> Message))
+    }
+
     async fn begin(&self, signed: &Signed, peer: &Peer) -> Result<(WatchStream, WatchView), Refusal> {
         let started = Instant::now();
         let (caller, mut body) = self.authenticate(signed, peer).await?;
@@ -146,7 +161,6 @@ impl WatchStream {
             let Some(read) = self.member.journal.read(position, CHANGES_MAX) else { return Ok(()) };
             let mut watched = view.changed(&self.controller, &self.member, &read.changes).await;
             let is_due = has_content(&watched) || sent_at.elapsed() >= QUIET_MAX;
-            (position, *index) = (read.next, read.index);
             if is_due {
                 watched.index = read.index;
                 self.charge(view, &watched).await;
@@ -155,6 +169,7 @@ impl WatchStream {
                 }
                 sent_at = Instant::now();
             }
+            (position, *index) = (read.next, read.index);
             if read.changes.len() < CHANGES_MAX {
                 // The index advances even without changes. If nothing happens for long, the quorum is asked, because a controller that
                 // is cut off must not keep its clients.

@@ -19,6 +19,10 @@ use crate::state::Change;
 /// The caller and the filter of one watch.
 pub(crate) struct WatchView {
     pub(crate) caller: Caller,
+    /// Whether the full state has its records.
+    pub(crate) sends_state: bool,
+    /// Whether the end of a record is reported although the record was not sent.
+    pub(crate) reports_all_gone: bool,
     after_index: u64,
     jobs: bool,
     steps: bool,
@@ -44,6 +48,8 @@ impl WatchView {
     pub(crate) fn new(caller: Caller, request: Watch) -> Self {
         Self {
             caller,
+            sends_state: true,
+            reports_all_gone: false,
             after_index: request.after_index,
             jobs: request.jobs || !(request.steps || request.nodes),
             steps: request.steps,
@@ -99,6 +105,9 @@ impl WatchView {
 
     /// At most `max` records after `sluid`, and the last sluid. `None` at the end.
     pub(crate) fn records_after(&mut self, member: &ReplicaContext, sluid: u64, max: usize) -> Option<(Watched, u64)> {
+        if !self.sends_state {
+            return None;
+        }
         let jobs: Vec<_> = member.local.take(|cluster| {
             let jobs = cluster.jobs.after(sluid).take(max);
             jobs.map(|job| (job.sluid(), Some(job.clone()))).collect()
@@ -122,7 +131,7 @@ impl WatchView {
 
     /// All nodes, if the watch shows nodes.
     pub(crate) async fn all_nodes(&self, controller: &ControllerContext, member: &ReplicaContext) -> Option<Watched> {
-        if !self.nodes {
+        if !self.nodes || !self.sends_state {
             return None;
         }
         let mut watched = Watched { now_ms: member.now_ms(), ..Watched::default() };
@@ -143,12 +152,12 @@ impl WatchView {
             match job {
                 Some(job) if all || (self.filter.wants(job) && visibility.shows(job)) => {
                     watched.jobs.push(info(context, job));
-                    if !all {
+                    if !all && !self.reports_all_gone {
                         self.add_sent(*sluid);
                     }
                 }
                 Some(_) => {}
-                None if all || self.sent.remove(sluid) => watched.gone.push(*sluid),
+                None if all || self.reports_all_gone || self.sent.remove(sluid) => watched.gone.push(*sluid),
                 None => {}
             }
         }
