@@ -57,6 +57,8 @@ pub struct Controller {
     health: JoinHandle<()>,
     /// Only for a store on disk.
     snapshots: Option<JoinHandle<()>>,
+    /// Only with the REST API.
+    token_keys: Option<JoinHandle<()>>,
 }
 
 impl Controller {
@@ -112,12 +114,14 @@ impl Controller {
             serve_port(&raft, &controller, replica, routes::raft_routes(controller.clone()), &stop),
         ];
         let rest = rest::routes(controller.clone());
-        for listener in rest::listeners(&controller).await {
+        let listeners = rest::listeners(&controller).await;
+        let token_keys = (!listeners.is_empty()).then(|| tokio::spawn(rest::follow_keys(controller.clone())));
+        for listener in listeners {
             serving.push(serve_port(&Handle::current(), &controller, listener, rest.clone(), &stop));
         }
         let is_on_disk = matches!(controller.settings.store, StoreKind::Disk(_));
         let snapshots = is_on_disk.then(|| tokio::spawn(snapshots::run(controller.clone())));
-        Ok(Self { controller, stop, serving, joining, health, snapshots })
+        Ok(Self { controller, stop, serving, joining, health, snapshots, token_keys })
     }
 
     /// `host:port` of the client port, as others reach it.
@@ -192,7 +196,7 @@ impl Controller {
     pub async fn stop(mut self) {
         self.joining.abort();
         self.health.abort();
-        self.snapshots.iter().for_each(JoinHandle::abort);
+        self.snapshots.iter().chain(&self.token_keys).for_each(JoinHandle::abort);
         if let Some(member) = self.controller.member() {
             // If all controllers stop at once, no other one accepts it.
             if tokio::time::timeout(HAND_OVER, member.hand_over()).await.is_err() {

@@ -42,6 +42,7 @@ mod settings;
 mod snapshots;
 mod state;
 mod views;
+mod web;
 
 pub use config::{parse as parse_config, read as read_config, stored as stored_config};
 pub use controller::{Controller, StartError};

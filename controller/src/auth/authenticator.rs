@@ -16,7 +16,7 @@ use tokio::time::Instant;
 
 use super::administrators::Administrators;
 use super::session_tokens::SessionTokens;
-use super::web_tokens::WebTokens;
+use super::token_files::WebTokens;
 use crate::request::{Caller, Refusal, TokenKey};
 use crate::services::health::Health;
 use crate::services::users::{User, Users};
@@ -65,11 +65,10 @@ impl Authenticator {
         }
         self.check(&request, &speaker)?;
         let Some(body) = request.body else { return Err(self.garbage("a request of an unknown kind")) };
-        let key = RequestKey {
-            id: request.request_id,
-            hash: Sha256::digest(&signed.request).to_vec().into(),
-            valid_until_ms: request.valid_until_ms,
-        };
+        let hash =
+            Sha256::digest(if request.content_hash.is_empty() { &signed.request } else { &request.content_hash });
+        let key =
+            RequestKey { id: request.request_id, hash: hash.to_vec().into(), valid_until_ms: request.valid_until_ms };
         let caller = Caller {
             uid: speaker.uid,
             gid: speaker.gid,
@@ -102,7 +101,7 @@ impl Authenticator {
             add_one(&self.counters.refused_credentials);
             Refusal::with(errno::SLURM_PROTOCOL_AUTHENTICATION_ERROR, why)
         };
-        let name = self.web_tokens.user_of(&token.token, (self.wall_ms)() / 1_000).map_err(refused)?;
+        let name = self.web_tokens.rules().user_of(&token.token, (self.wall_ms)() / 1_000).map_err(refused)?;
         let owner = self.users.by_name(&name).await?.ok_or_else(|| refused("the token's user does not exist"))?;
         if token.user.is_empty() || token.user == owner.name {
             return Ok(owner);

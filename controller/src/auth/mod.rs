@@ -3,10 +3,12 @@
 mod administrators;
 mod authenticator;
 mod session_tokens;
+mod token_files;
 mod token_keys;
 mod web_tokens;
 
 pub(crate) use administrators::Administrators;
 pub(crate) use authenticator::Authenticator;
 pub(crate) use session_tokens::SessionTokens;
-pub(crate) use web_tokens::WebTokens;
+pub(crate) use token_files::WebTokens;
+pub(crate) use web_tokens::Login;

@@ -1,6 +1,7 @@
 //! Makes and checks JSON web tokens (RFC 7519), as Slurm's `auth/jwt` does.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 
 use jsonwebtoken::{Algorithm, DecodingKey, EncodingKey, Header, Validation};
 use muster_dialect::conf::Config;
@@ -13,32 +14,61 @@ const TOKEN_BYTES_MAX: usize = 16 * 1024;
 /// The clock of a token's maker may be so far ahead.
 const CLOCK_SKEW_S: f64 = 60.0;
 
+/// How long a link of `muster web` works.
+const LINK_S: u64 = 120;
+const LOGIN_USER: &str = "muster_login";
+const LOGIN_END: &str = "muster_login_end";
+
+/// A user's login to the web page. It is stored only in its tokens, so every controller knows it.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct Login {
+    pub(crate) user: String,
+    pub(crate) end_s: u64,
+}
+
 /// The keys and rules for tokens. Without keys, every token is refused.
 #[derive(Default)]
-pub(crate) struct WebTokens {
-    /// The file with the key that `muster init` has made.
-    pub(crate) own_key: Option<std::path::PathBuf>,
+pub(crate) struct TokenRules {
     keys: TokenKeys,
     /// `AuthAltParameters`
     parameters: BTreeMap<String, String>,
 }
 
-impl WebTokens {
-    /// A key that cannot be read is logged. It does not keep a controller from starting.
-    pub(crate) fn of(config: &Config, own_key: Option<std::path::PathBuf>) -> Self {
+impl TokenRules {
+    /// `Err`: a text for the administrator.
+    pub(super) fn read(config: &Config, own_key: Option<&Path>) -> Result<Self, String> {
         if !config.takes_web_tokens(own_key.is_some()) {
-            return Self { own_key, ..Self::default() };
+            return Ok(Self::default());
         }
-        let keys = TokenKeys::read(config, own_key.as_deref())
-            .inspect_err(|why| tracing::error!("no token is accepted: {why}"));
-        Self { own_key, keys: keys.unwrap_or_default(), parameters: config.auth_alt_parameters.clone() }
+        Ok(Self { keys: TokenKeys::read(config, own_key)?, parameters: config.auth_alt_parameters.clone() })
     }
 
     /// `None`: this controller has no secret to sign with.
     pub(crate) fn create(&self, user: &str, now_s: u64, lifespan_s: u32) -> Option<String> {
-        let claims = json!({ "exp": now_s + u64::from(lifespan_s), "iat": now_s, "sun": user });
+        self.sign(&json!({ "exp": now_s + u64::from(lifespan_s), "iat": now_s, "sun": user }))
+    }
+
+    /// The code in a link of `muster web`. It has no `sun`, so it is no token for a request.
+    pub(crate) fn login_code(&self, login: &Login, now_s: u64) -> Option<String> {
+        self.sign(&json!({ "exp": login.end_s.min(now_s + LINK_S), LOGIN_USER: login.user, LOGIN_END: login.end_s }))
+    }
+
+    /// A token of a login, which ends at `end_s` or with the login.
+    pub(crate) fn login_token(&self, login: &Login, end_s: u64) -> Option<String> {
+        self.sign(&json!({ "exp": login.end_s.min(end_s), "sun": login.user, LOGIN_END: login.end_s }))
+    }
+
+    /// The login of a valid code or token. An identity provider cannot make one.
+    pub(crate) fn login_of(&self, token: &str, now_s: u64) -> Option<Login> {
+        let (_, claims) = self.signed_claims(token).ok().filter(|(algorithm, _)| *algorithm == Algorithm::HS256)?;
+        check_times(&claims, now_s as f64).ok()?;
+        let user = claims[LOGIN_USER].as_str().or(claims["sun"].as_str())?.to_owned();
+        Some(Login { user, end_s: claims[LOGIN_END].as_u64()? })
+    }
+
+    fn sign(&self, claims: &Json) -> Option<String> {
         let key = EncodingKey::from_secret(self.keys.secret.as_ref()?);
-        jsonwebtoken::encode(&Header::new(Algorithm::HS256), &claims, &key).ok()
+        jsonwebtoken::encode(&Header::new(Algorithm::HS256), claims, &key).ok()
     }
 
     /// The longest lifespan that a user may ask for. 0: users get no token. A limit that is no number allows nothing.
@@ -110,13 +140,9 @@ mod tests {
 
     const SECRET: &[u8] = &[7; 32];
 
-    fn tokens(parameters: &[(&str, &str)]) -> WebTokens {
+    fn tokens(parameters: &[(&str, &str)]) -> TokenRules {
         let parameters = parameters.iter().map(|(word, value)| (word.to_string(), value.to_string())).collect();
-        WebTokens {
-            own_key: None,
-            keys: TokenKeys { secret: Some(SECRET.to_vec()), ..TokenKeys::default() },
-            parameters,
-        }
+        TokenRules { keys: TokenKeys { secret: Some(SECRET.to_vec()), ..TokenKeys::default() }, parameters }
     }
 
     fn signed(algorithm: Algorithm, secret: &[u8], claims: &Json) -> String {
@@ -128,12 +154,24 @@ mod tests {
         let token = tokens(&[]).create("ann", 100, 50).unwrap();
         assert_eq!(tokens(&[]).user_of(&token, 149), Ok("ann".to_owned()));
         assert_eq!(tokens(&[]).user_of(&token, 150), Err("the token has expired"));
-        assert_eq!(WebTokens::default().user_of(&token, 100), Err("this controller has no key for the token"));
-        assert_eq!(WebTokens::default().create("ann", 100, 50), None);
+        assert_eq!(TokenRules::default().user_of(&token, 100), Err("this controller has no key for the token"));
+        assert_eq!(TokenRules::default().create("ann", 100, 50), None);
         let claims = json!({ "sun": "ann", "exp": 200 });
         let user = |algorithm, secret| tokens(&[]).user_of(&signed(algorithm, secret, &claims), 100);
         assert_eq!(user(Algorithm::HS256, &[8; 32]), Err("the token's signature is wrong"));
         assert_eq!(user(Algorithm::HS512, SECRET), Err("the token's algorithm is neither HS256 nor RS256"));
+    }
+
+    #[test]
+    fn a_link_only_logs_in_and_no_token_outlives_its_login() {
+        let (rules, login) = (tokens(&[]), Login { user: "ann".into(), end_s: 1_000 });
+        let code = rules.login_code(&login, 100).unwrap();
+        assert_eq!(rules.user_of(&code, 100), Err("the token names no user"));
+        assert_eq!([rules.login_of(&code, 219).as_ref(), rules.login_of(&code, 220).as_ref()], [Some(&login), None]);
+        let token = rules.login_token(&login, 5_000).unwrap();
+        assert_eq!(rules.user_of(&token, 999), Ok("ann".to_owned()));
+        assert_eq!(rules.user_of(&token, 1_000), Err("the token has expired"));
+        assert_eq!(rules.login_of(&rules.create("ann", 100, 50).unwrap(), 100), None);
     }
 
     #[test]

@@ -8,8 +8,10 @@ mod admin_hosts;
 mod controller;
 mod peers;
 mod replica;
+mod web_addresses;
 
 pub(crate) use admin_hosts::AdminHosts;
 pub(crate) use controller::{ControllerContext, ControllerParts};
 pub(crate) use peers::SILENCE;
 pub(crate) use replica::ReplicaContext;
+pub(crate) use web_addresses::{WebAddress, web_addresses};

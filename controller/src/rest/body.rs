@@ -2,13 +2,12 @@
 
 use std::time::Duration;
 
-use axum::body::{HttpBody, to_bytes};
-use axum::extract::Request;
-use axum::http::{StatusCode, header};
+use axum::body::{Body, HttpBody, to_bytes};
+use axum::http::{HeaderMap, StatusCode, header};
 use muster_channel::{Holder, Share, Shares};
 use serde_json::Value as Json;
 
-use super::answer::MediaType;
+use super::negotiation::MediaType;
 
 /// Largest body: a script of 4 MiB, which is the default of `max_script_size`, an environment, and their escapes.
 const BODY_BYTES_MAX: usize = 8 << 20;
@@ -23,14 +22,18 @@ const RECEIVE_MAX: Duration = Duration::from_secs(60);
 type Rejection = (StatusCode, String);
 
 /// `null` for a request without a body. The share of `room` is to be kept as long as the value.
-pub(super) async fn read(request: Request, room: &Shares, holder: Holder) -> Result<(Json, Option<Share>), Rejection> {
+pub(super) async fn read(
+    headers: &HeaderMap,
+    body: Body,
+    room: &Shares,
+    holder: Holder,
+) -> Result<(Json, Option<Share>), Rejection> {
     let rejected = |status, why: &str| (status, why.to_owned());
     let too_large = || rejected(StatusCode::PAYLOAD_TOO_LARGE, "The body is larger than 8 MiB, or incomplete.");
-    if request.body().is_end_stream() {
+    if body.is_end_stream() {
         return Ok((Json::Null, None));
     }
-    let (head, body) = request.into_parts();
-    let text = |name| head.headers.get(name).and_then(|value| value.to_str().ok());
+    let text = |name| headers.get(name).and_then(|value| value.to_str().ok());
     let media_type = text(header::CONTENT_TYPE).map_or(Some(MediaType::JSON), MediaType::named);
     let stated = text(header::CONTENT_LENGTH).and_then(|bytes| bytes.parse().ok()).unwrap_or(BODY_BYTES_MAX);
     if stated > BODY_BYTES_MAX {

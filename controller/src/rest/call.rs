@@ -3,16 +3,19 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use axum::http::HeaderMap;
 use muster_channel::{Bearer, CallError, Client, ClientOptions, Peer};
 use muster_dialect::errno::{self, SlurmError};
 use muster_fields::Problem;
-use muster_fields::json::Version;
+use muster_fields::json::{Document, Selection, Version};
 use muster_fields::request::Warnings;
-use muster_proto::wire::{WebToken, reply, request};
+use muster_proto::wire::{Watch, WebToken, reply, request};
 use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
 
-use crate::api::ApiServer;
+use super::forwarding::Connections;
+use super::idempotency::IdempotencyKey;
+use crate::api::{ApiServer, Messages};
 use crate::context::ControllerContext;
 use crate::request::Refusal;
 
@@ -22,9 +25,18 @@ const GIVE_UP: Duration = Duration::from_secs(10);
 /// After this time without an answer, another controller is asked.
 const ONE_TRY: Duration = Duration::from_secs(4);
 
+/// The same for this controller, which notices by itself when it has lost the quorum. Slow disks and long listings need the time.
+const OWN_TRY: Duration = Duration::from_secs(60);
+
+/// Between two tries to open a watch.
+const WATCH_PAUSE: Duration = Duration::from_millis(100);
+
 pub(super) struct RestCall {
+    pub(super) connections: Arc<Connections>,
     pub(super) controller: Arc<ControllerContext>,
     pub(super) peer: Peer,
+    /// The host that its requests to the cluster name.
+    pub(super) host: String,
     pub(super) token: WebToken,
     /// The user for whom it is made.
     pub(super) uid: u32,
@@ -33,7 +45,12 @@ pub(super) struct RestCall {
     /// The name or id in its path; empty: the path has none.
     pub(super) name: String,
     pub(super) query: Vec<(String, String)>,
+    pub(super) selection: Option<Selection>,
+    pub(super) headers: HeaderMap,
+    pub(super) key: Option<IdempotencyKey>,
     pub(super) body: Json,
+    /// What the answer will say about itself.
+    pub(super) document: Document,
     pub(super) warnings: Warnings,
 }
 
@@ -41,18 +58,43 @@ impl RestCall {
     /// Asks this controller, and then the leader with the same request id. `failed`: the description of an error.
     pub(super) async fn ask(&self, body: request::Body, failed: &str) -> Result<reply::Body, Problem> {
         let client = self.client(ONE_TRY);
-        let mut question = client.question(body);
+        let mut question = match self.key.as_ref().and_then(|key| Some((key.next_id(&body)?, key.content_hash))) {
+            Some((id, content_hash)) => client.keyed_question(body, id, content_hash),
+            None => client.question(body),
+        };
         let signed = client.first_try(&self.controller.client_address, &question).await;
         let signed = signed.map_err(|error| problem_of_call(error, failed))?;
         let api = ApiServer::new(self.controller.clone());
-        let here = tokio::time::timeout(ONE_TRY, api.call_here(&signed, &self.peer)).await;
+        let here = tokio::time::timeout(OWN_TRY, api.call_here(&signed, &self.peer)).await;
         match here.unwrap_or_else(|late| Err(Refusal::OutcomeUnknown(late.to_string()))) {
             Ok(body) => return body.ok_or_else(unexpected),
             Err(Refusal::Redirect(_)) => {}
             Err(Refusal::OutcomeUnknown(_)) => client.on_silence(&mut question),
             Err(refusal @ Refusal::Failed(_)) => return Err(problem_of(refusal, failed)),
         }
+        // The leader may have changed meanwhile.
+        let client = self.connections.lend(self.uid, self.client(ONE_TRY));
         client.ask(question).await.map_err(|error| problem_of_call(error, failed))
+    }
+
+    /// Opens a watch at this controller. During an election it waits for the next leader.
+    pub(super) async fn watch(&self, watch: Watch, sends_state: bool, failed: &str) -> Result<Messages, Problem> {
+        let (client, began) = (self.client(ONE_TRY), tokio::time::Instant::now());
+        let signed =
+            client.first_try(&self.controller.client_address, &client.question(request::Body::Watch(watch))).await;
+        let signed = signed.map_err(|error| problem_of_call(error, failed))?;
+        loop {
+            match ApiServer::new(self.controller.clone()).watch_here(&signed, &self.peer, sends_state).await {
+                Err(Refusal::Redirect(_) | Refusal::OutcomeUnknown(_)) if began.elapsed() < ONE_TRY => {
+                    tokio::time::sleep(WATCH_PAUSE).await
+                }
+                opened => return opened.map_err(|refusal| problem_of(refusal, failed)),
+            }
+        }
+    }
+
+    pub(super) fn header(&self, name: &str) -> Option<&str> {
+        self.headers.get(name)?.to_str().ok()
     }
 
     /// A client with the caller's token, which asks the leader first.
@@ -67,7 +109,7 @@ impl RestCall {
         let options = ClientOptions {
             cluster: controller.cluster().to_owned(),
             controllers,
-            host: self.peer.address.rsplit_once(':').map_or("", |(host, _)| host).to_owned(),
+            host: self.host.clone(),
             program: "slurmrestd".to_owned(),
             one_try,
             give_up: GIVE_UP,

@@ -1,10 +1,16 @@
-//! The sockets of the REST API.
+//! The sockets of the REST API, and the files that it reads while it runs.
 
 use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
 
-use muster_channel::{Listener, listen_unix};
+use muster_channel::tls::{WebCertificate, listen_for_browsers};
+use muster_channel::{Listener, Net, Tcp, listen_unix};
 
 use crate::context::ControllerContext;
+
+/// Between two readings of the keys for tokens.
+const KEYS_INTERVAL: Duration = Duration::from_secs(1);
 
 /// None, unless the site has asked for one. A socket that cannot be opened is logged, and the controller runs without it.
 pub(crate) async fn listeners(controller: &ControllerContext) -> Vec<Box<dyn Listener>> {
@@ -31,5 +37,21 @@ pub(crate) async fn listeners(controller: &ControllerContext) -> Vec<Box<dyn Lis
 async fn listen_tcp(controller: &ControllerContext, port: Result<u16, String>) -> Result<Box<dyn Listener>, String> {
     let host = controller.settings.client_listen.rsplit_once(':').map_or("", |(host, _)| host);
     let address = format!("{host}:{}", port?);
-    controller.platform.net.listen(&address).await.map_err(|why| format!("{address}: {why}"))
+    let failed = |why: std::io::Error| format!("{address}: {why}");
+    let Some((cert, key)) = controller.local_config.rest_certificate() else {
+        return controller.platform.net.listen(&address).await.map_err(failed);
+    };
+    let certificate = WebCertificate::read(Path::new(cert), Path::new(key)).map_err(|why| why.to_string())?;
+    let plain = Tcp.listen(&address).await.map_err(failed)?;
+    listen_for_browsers(plain, certificate, controller.platform.wall_ms.clone()).map_err(failed)
+}
+
+/// Reads the keys that the configuration in force names, again and again.
+pub(crate) async fn follow_keys(controller: Arc<ControllerContext>) {
+    let member = controller.until_member().await;
+    loop {
+        tokio::time::sleep(KEYS_INTERVAL).await;
+        let (controller, Some(config)) = (controller.clone(), member.config()) else { continue };
+        let _ = tokio::task::spawn_blocking(move || controller.auth.web_tokens.read_files(&config.conf)).await;
+    }
 }

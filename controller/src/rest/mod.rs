@@ -13,14 +13,22 @@
 mod answer;
 mod body;
 mod call;
+mod credential;
+mod events;
+mod forwarding;
+mod idempotency;
 mod listen;
 mod muster;
+mod negotiation;
 mod openapi;
 mod operation;
 mod operations;
+mod origins;
+mod pieces;
 mod server;
+mod session;
 mod slurm;
 mod slurmdb;
 
-pub(crate) use listen::listeners;
+pub(crate) use listen::{follow_keys, listeners};
 pub(crate) use server::routes;

@@ -86,6 +86,11 @@ impl Operation {
         Self { empty, ..self }
     }
 
+    /// Whether it may change the cluster. Two operations of slurmrestd do so with GET.
+    pub(super) fn changes(&self) -> bool {
+        self.method != "GET" || self.path.ends_with("/requeue") || self.path.ends_with("/reconfigure/")
+    }
+
     /// The first word of its path.
     pub(super) fn family(&self) -> &'static str {
         self.path.split('/').next().unwrap_or_default()

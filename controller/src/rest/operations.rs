@@ -1,14 +1,19 @@
 //! Which operation a request means.
 
 use axum::http::Method;
+use muster_fields::Problem;
 use muster_fields::json::{VERSIONS, Version};
 use percent_encoding::percent_decode_str;
 
-use super::operation::Operation;
-use super::{muster, slurm, slurmdb};
+use super::answer::Answer;
+use super::call::RestCall;
+use super::operation::{Operation, operation};
+use super::{events, muster, openapi, session, slurm, slurmdb};
 
 /// The version in the paths below `/muster`.
 pub(super) const OWN_VERSION: &str = "v1";
+
+static DOCUMENT: Operation = operation!(GET "openapi" document, "Read the OpenAPI document");
 
 /// What a request means.
 pub(super) struct Found {
@@ -20,12 +25,17 @@ pub(super) struct Found {
 
 /// The first that matches a request counts.
 pub(super) fn all() -> impl Iterator<Item = &'static Operation> {
-    [slurm::OPERATIONS, slurmdb::OPERATIONS, muster::OPERATIONS].into_iter().flatten()
+    [slurm::OPERATIONS, slurmdb::OPERATIONS, muster::OPERATIONS, session::OPERATIONS, &[events::OPERATION]]
+        .into_iter()
+        .flatten()
 }
 
 /// A slash at the end of `path` makes no difference.
 pub(super) fn find(method: &Method, path: &str) -> Option<Found> {
     let mut words: Vec<&str> = path.strip_prefix('/')?.split_terminator('/').collect();
+    if matches!(words[..], ["openapi" | "openapi.json" | "openapi.yaml"] | ["openapi", "v3"]) && method == Method::GET {
+        return Some(Found { operation: &DOCUMENT, version: Version::NEWEST, name: String::new() });
+    }
     let version = match words[..] {
         ["muster", version, ..] => (version == OWN_VERSION).then_some(Version::NEWEST)?,
         [_, version, ..] => VERSIONS.into_iter().find(|known| known.to_string() == version)?,
@@ -43,6 +53,11 @@ pub(super) fn find(method: &Method, path: &str) -> Option<Found> {
     let operation = all().find(matches)?;
     let name = operation.path.split('/').position(|word| word.starts_with('{')).map_or("", |at| words[at]);
     Some(Found { operation, version, name: percent_decode_str(name).decode_utf8_lossy().into_owned() })
+}
+
+async fn document(_: &mut RestCall) -> Result<Answer, Problem> {
+    let members = || openapi::document().as_object().into_iter().flatten();
+    Ok(Answer::bare(move |out| members().for_each(|(key, value)| out.key(key).tree(value))))
 }
 
 #[cfg(test)]

@@ -3,22 +3,30 @@
 use std::sync::Arc;
 
 use axum::Router;
+use axum::body::Body;
 use axum::extract::{Request, State};
-use axum::http::{HeaderMap, StatusCode, header};
-use axum::response::Response;
+use axum::http::request::Parts;
+use axum::http::{HeaderValue, Method, StatusCode, header};
+use axum::response::{IntoResponse, Response};
 use muster_channel::{Holder, Peer, Share, Shares};
 use muster_fields::Problem;
-use muster_fields::json::{Document, Origin};
+use muster_fields::json::{Document, Origin, Selection};
 use muster_proto::wire::WebToken;
 use tonic::service::Routes;
 
-use super::answer::{Answer, MediaType, plain};
-use super::body;
+use super::answer::{Answer, Content, plain};
 use super::call::{RestCall, problem_of};
+use super::credential::token_of;
+use super::forwarding::Connections;
+use super::idempotency::IdempotencyKey;
+use super::negotiation::{MediaType, accepts_gzip};
+use super::operation::Operation;
 use super::operations::{self, Found};
+use super::{body, events, origins, pieces, session};
 use crate::context::ControllerContext;
 use crate::request::Refusal;
 use crate::services::users::User;
+use crate::web;
 
 /// Requests in progress, from their token until their answer is known, and the part of them that is for administrators.
 const REQUESTS_MAX: usize = 256;
@@ -30,82 +38,134 @@ const BODIES_BYTES_MAX: usize = 64 << 20;
 
 struct RestServer {
     controller: Arc<ControllerContext>,
+    connections: Arc<Connections>,
     requests: Shares,
     bodies: Shares,
     long_answers: Shares,
 }
 
-/// All paths of the API.
+/// How the answer to a request is written.
+struct Output {
+    operation: &'static Operation,
+    document: Document,
+    selection: Option<Selection>,
+    media_type: MediaType,
+    compresses: bool,
+    holder: Holder,
+}
+
+/// All paths of the API and of the web page.
 pub(crate) fn routes(controller: Arc<ControllerContext>) -> Routes {
     let (requests, bodies) = (Shares::new(REQUESTS_MAX, REQUESTS_RESERVED), Shares::new(BODIES_BYTES_MAX, 0));
     let long_answers = Shares::new(LONG_ANSWERS_MAX, LONG_ANSWERS_MAX / 4);
-    Router::new()
-        .fallback(handle)
-        .with_state(Arc::new(RestServer { controller, requests, bodies, long_answers }))
-        .into()
+    let server = RestServer { controller, connections: Arc::default(), requests, bodies, long_answers };
+    Router::new().fallback(handle).with_state(Arc::new(server)).into()
 }
 
-/// The work goes on if the client leaves, and keeps its places until it is done.
 async fn handle(State(server): State<Arc<RestServer>>, request: Request) -> Response {
-    let answer = tokio::spawn(respond(server, request)).await;
-    answer.unwrap_or_else(|_| plain(StatusCode::SERVICE_UNAVAILABLE, "This controller is stopping."))
+    let (head, body) = request.into_parts();
+    let permission = origins::permission(&server.controller, &head.headers);
+    let mut response = match operations::find(&head.method, head.uri.path()) {
+        // The work goes on if the client leaves, and keeps its places until it is done.
+        Some(found) => tokio::spawn(server.respond(found, head, body))
+            .await
+            .unwrap_or_else(|_| plain(StatusCode::SERVICE_UNAVAILABLE, "This controller is stopping.")),
+        None if head.method == Method::OPTIONS && !permission.is_empty() => StatusCode::NO_CONTENT.into_response(),
+        None => web::file(&server.controller, &head, accepts_gzip(&head.headers))
+            .unwrap_or_else(|| plain(StatusCode::NOT_FOUND, "Unable to find requested URL endpoint.")),
+    };
+    let is_busy = response.status() == StatusCode::TOO_MANY_REQUESTS;
+    let headers = response.headers_mut();
+    headers.extend(permission);
+    headers.extend(is_busy.then_some((header::RETRY_AFTER, HeaderValue::from_static("1"))));
+    headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
+    headers.entry(header::CACHE_CONTROL).or_insert(HeaderValue::from_static("no-store"));
+    response
 }
 
-async fn respond(server: Arc<RestServer>, request: Request) -> Response {
-    let Some(found) = operations::find(request.method(), request.uri().path()) else {
-        return plain(StatusCode::NOT_FOUND, "Unable to find requested URL endpoint.");
-    };
-    let Some((token, peer)) = token_of(request.headers()).zip(request.extensions().get::<Peer>().cloned()) else {
-        return plain(StatusCode::UNAUTHORIZED, "Authentication failure");
-    };
-    let Some(media_type) = MediaType::accepted(request.headers()) else {
-        return plain(StatusCode::UNSUPPORTED_MEDIA_TYPE, "Answers are application/json or application/yaml.");
-    };
-    let mut document = server.document(&found, media_type, &peer);
-    let (empty, runtime) = (found.operation.empty, server.controller.settings.listing_handle());
-    let (answer, place) = match server.admit(&token, &peer).await {
-        Err(refusal) => (Err(problem_of(refusal, "Authentication failure")), None),
-        Ok((user, holder, _place)) => {
-            let query =
-                form_urlencoded::parse(request.uri().query().unwrap_or_default().as_bytes()).into_owned().collect();
-            let (body, _room) = match body::read(request, &server.bodies, holder).await {
-                Ok(body) => body,
-                Err((status, why)) => return plain(status, why),
-            };
-            let group = user.groups.iter().find(|group| group.gid == user.gid).map(|group| group.name.clone());
-            (document.origin.user, document.origin.group) = (user.name.clone(), group.unwrap_or_default());
-            let (controller, warnings) = (server.controller.clone(), Default::default());
-            let mut call = RestCall {
-                controller,
-                peer,
-                token,
-                uid: user.uid,
-                user: user.name,
-                version: found.version,
-                name: found.name,
-                query,
-                body,
-                warnings,
-            };
-            let answer = (found.operation.run)(&mut call).await;
-            document.warnings = call.warnings.0;
-            match answer {
-                Ok(answer) if answer.is_long() => match server.long_answers.take(holder, 1) {
-                    Some(place) => (Ok(answer), Some(place)),
-                    None => (
-                        Err(problem_of(Refusal::busy("too many long answers are not read yet"), "Unable to answer")),
-                        None,
-                    ),
-                },
-                answer => (answer, None),
-            }
-        }
-    };
-    let answer = answer.unwrap_or_else(|problem: Problem| Answer::failed(problem, empty));
-    answer.into_response(document, media_type, &runtime, place)
+/// Reads what all operations have in common, and runs this one.
+async fn run(operation: &Operation, head: Parts, call: &mut RestCall) -> Result<Answer, Problem> {
+    if let Some(list) = operation.list {
+        call.selection = Selection::read(list, &call.query)?;
+    }
+    if operation.changes() {
+        call.key = IdempotencyKey::of(&head, &call.body)?;
+    }
+    call.headers = head.headers;
+    (operation.run)(call).await
 }
 
 impl RestServer {
+    async fn respond(self: Arc<Self>, found: Found, head: Parts, body: Body) -> Response {
+        let (operation, token) = (found.operation, token_of(&head.headers, self.controller.cluster()));
+        let Some((token, peer)) = token.zip(head.extensions.get::<Peer>().cloned()) else {
+            return plain(StatusCode::UNAUTHORIZED, "Authentication failure");
+        };
+        if operation.changes() && origins::is_unasked(&head.method, &head.headers) {
+            return plain(StatusCode::FORBIDDEN, "A change from a page of another origin needs X-Requested-With.");
+        }
+        let Some(media_type) = media_type(operation, &head) else {
+            return plain(StatusCode::UNSUPPORTED_MEDIA_TYPE, "Answers are application/json or application/yaml.");
+        };
+        let (document, compresses) = (self.document(&found, media_type, &peer), accepts_gzip(&head.headers));
+        let output = Output { operation, document, selection: None, media_type, compresses, holder: peer.holder() };
+        let token = session::redeem(&self.controller, operation, token);
+        let (user, holder, _place) = match self.admit(&token, &peer).await {
+            Ok(admitted) => admitted,
+            Err(refusal) => return self.write(Err(problem_of(refusal, "Authentication failure")), output),
+        };
+        let (body, _room) = match body::read(&head.headers, body, &self.bodies, holder).await {
+            Ok(body) => body,
+            Err((status, why)) => return plain(status, why),
+        };
+        let mut call = RestCall {
+            connections: self.connections.clone(),
+            controller: self.controller.clone(),
+            host: peer.address.rsplit_once(':').map_or("", |(host, _)| host).to_owned(),
+            peer,
+            token,
+            uid: user.uid,
+            user: user.name,
+            version: found.version,
+            name: found.name,
+            query: form_urlencoded::parse(head.uri.query().unwrap_or_default().as_bytes()).into_owned().collect(),
+            selection: None,
+            headers: Default::default(),
+            key: None,
+            body,
+            document: output.document,
+            warnings: Default::default(),
+        };
+        let answer = run(operation, head, &mut call).await;
+        (call.document.origin.user, call.document.warnings) = (call.user, call.warnings.0);
+        self.write(answer, Output { document: call.document, selection: call.selection, holder, ..output })
+    }
+
+    fn write(&self, answer: Result<Answer, Problem>, output: Output) -> Response {
+        let Answer { status, headers, content } =
+            answer.unwrap_or_else(|problem| Answer::failed(problem, output.operation.empty));
+        let response = match content {
+            Content::Other(body) => return (status, headers, body).into_response(),
+            Content::Text(text) if text.is_long => {
+                let Some(place) = self.long_answers.take(output.holder, 1) else {
+                    let busy = Refusal::busy("too many long answers are not read yet");
+                    return self.write(Err(problem_of(busy, "Unable to answer")), output);
+                };
+                pieces::streamed(&self.controller.settings.listing_handle(), place, output.compresses, move |out| {
+                    text.write(out, output.document, output.selection.as_ref())
+                })
+            }
+            Content::Text(text) => {
+                let mut bytes = Vec::new();
+                if let Err(why) = text.write(&mut bytes, output.document, output.selection.as_ref()) {
+                    return plain(StatusCode::INTERNAL_SERVER_ERROR, why.to_string());
+                }
+                Response::new(bytes.into())
+            }
+        };
+        (status, headers, [(header::CONTENT_TYPE, output.media_type.0)], response).into_response()
+    }
+
     /// No body is read before this.
     async fn admit(&self, token: &WebToken, peer: &Peer) -> Result<(User, Holder, Share), Refusal> {
         let auth = &self.controller.auth;
@@ -133,17 +193,12 @@ impl RestServer {
     }
 }
 
-/// `None`: there is no token, or more than one.
-fn token_of(headers: &HeaderMap) -> Option<WebToken> {
-    let texts = |name: &str| headers.get_all(name).into_iter().map(|value| String::from_utf8_lossy(value.as_bytes()));
-    let bearer = texts(header::AUTHORIZATION.as_str()).filter_map(|value| {
-        let (scheme, token) = value.split_once(' ')?;
-        scheme.eq_ignore_ascii_case("bearer").then(|| token.trim().to_owned())
-    });
-    let tokens: Vec<String> = texts("x-slurm-user-token").map(String::from).chain(bearer).collect();
-    let [token] = tokens.try_into().ok()?;
-    // A proxy may have added its name to one that the client has sent.
-    let mut users = texts("x-slurm-user-name");
-    let user = users.next().unwrap_or_default().into_owned();
-    users.next().is_none().then_some(WebToken { token, user })
+/// `None`: the client accepts no type of the answer.
+fn media_type(operation: &Operation, head: &Parts) -> Option<MediaType> {
+    match head.uri.path() {
+        "/openapi.yaml" => MediaType::named("application/yaml"),
+        // Its events and its errors are JSON.
+        _ if operation.path == events::OPERATION.path => Some(MediaType::JSON),
+        _ => MediaType::accepted(&head.headers),
+    }
 }

@@ -32,6 +32,7 @@ mod table;
 mod upgrade;
 mod watch;
 mod watch_text;
+mod web;
 mod why;
 
 use self::command_line::{Arguments, JSON, Subcommand, help, without_effect};
@@ -53,6 +54,7 @@ const SUBCOMMANDS: &[&[Subcommand]] = &[
     watch::SUBCOMMANDS,
     audit::SUBCOMMANDS,
     why::SUBCOMMANDS,
+    web::SUBCOMMANDS,
     upgrade::SUBCOMMANDS,
     drain::SUBCOMMANDS,
     node::SUBCOMMANDS,

@@ -21,7 +21,13 @@ pub(super) async fn list(call: &mut RestCall) -> Result<Answer, Problem> {
         call.warnings.add("No job changes since update_time".to_owned(), "#/update_time/");
         return Ok(Answer::new(|out| json::jobs(out, [], 0)));
     }
-    Ok(records(packed(call, ListJobs::default(), "Unable to query jobs").await?))
+    // The selection filters by name in any case. A uid only spares it the jobs of all others.
+    let user = call.selection.as_ref().and_then(|selection| selection.required("user_name"));
+    let users = match user {
+        Some(name) => Vec::from_iter(call.controller.users.by_name(name).await.ok().flatten().map(|user| user.uid)),
+        None => Vec::new(),
+    };
+    Ok(records(packed(call, ListJobs { users, ..ListJobs::default() }, "Unable to query jobs").await?))
 }
 
 pub(super) async fn one(call: &mut RestCall) -> Result<Answer, Problem> {
@@ -35,13 +41,16 @@ pub(super) async fn one(call: &mut RestCall) -> Result<Answer, Problem> {
 
 /// Each task of an array has its own entry.
 pub(super) async fn states(call: &mut RestCall) -> Result<Answer, Problem> {
-    let ids: Vec<&str> = call.whole_parameters("job_id").collect();
-    let targets = parse_ids(&ids.join(","))?.iter().map(target).collect();
+    let targets = queried_targets(call)?;
     let question = ListJobs { targets, one_row_a_task: true, brief: true, ..ListJobs::default() };
     let jobs = packed(call, question, "Unable to query job states").await?;
     Ok(Answer::list(jobs.len(), move |out| {
-        out.key("jobs")
-            .list(jobs.jobs(&mut None), |out, job| out.tree(&json!({ "job_id": job.id(), "state": job.states() })));
+        let mut reader = jobs.reader(false);
+        out.key("jobs").list(0..jobs.len(), |out, at| {
+            let state = reader.get(at).map(|job| json!({ "job_id": job.id(), "state": job.states() }));
+            let state = state.map_err(|why| out.fail(why)).unwrap_or_default();
+            out.tree(&state);
+        });
     }))
 }
 
@@ -109,6 +118,12 @@ pub(super) fn after(done: usize, problem: Problem) -> Problem {
     Problem::new(errno::SLURMCTLD_COMMUNICATIONS_RECEIVE_ERROR, problem.note.description, source)
 }
 
+/// The jobs of the parameter `job_id`.
+pub(in crate::rest) fn queried_targets(call: &RestCall) -> Result<Vec<JobTarget>, Problem> {
+    let ids: Vec<&str> = call.whole_parameters("job_id").collect();
+    Ok(parse_ids(&ids.join(","))?.iter().map(target).collect())
+}
+
 /// One for each id.
 pub(super) fn targets_of(ids: &[String]) -> Result<Vec<JobTarget>, Problem> {
     let parsed = parse_ids(&ids.join(","))?;
@@ -139,5 +154,5 @@ async fn packed(call: &RestCall, question: ListJobs, failed: &str) -> Result<Pac
 }
 
 fn records(jobs: PackedJobs) -> Answer {
-    Answer::list(jobs.len(), move |out| json::jobs(out, jobs.jobs(&mut None), jobs.now_ms))
+    Answer::list(jobs.len(), move |out| json::packed_jobs(out, &jobs))
 }

@@ -8,4 +8,5 @@ mod nodes;
 mod submit;
 mod table;
 
+pub(super) use jobs::queried_targets;
 pub(super) use table::OPERATIONS;

@@ -1,0 +1,117 @@
+//! `/muster/v1/events`: a watch as server-sent events. The id of an event is its place in the log, so any controller can resume.
+
+use std::io::{self, Write};
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::body::Body;
+use axum::http::HeaderName;
+use futures::{StreamExt, stream};
+use muster_channel::Peer;
+use muster_fields::Problem;
+use muster_fields::json::{self, Document, Fields};
+use muster_proto::wire::watched::Kind;
+use muster_proto::wire::{Watch, Watched, WebToken};
+
+use super::answer::Answer;
+use super::call::{RestCall, invalid_query, uid_of};
+use super::operation::{Operation, operation};
+use super::pieces::in_background;
+use super::slurm::queried_targets;
+use crate::api::Messages;
+use crate::context::ControllerContext;
+
+/// A comment is sent after so long without an event, so that the client notices a silent controller.
+const QUIET_MAX: Duration = Duration::from_secs(2);
+/// Users in the query. Each is a question to the name service.
+const USERS_MAX: usize = 256;
+
+pub(super) const OPERATION: Operation = operation!(GET "muster/events" open, "Follow the changes of jobs and nodes")
+    .query(&[
+        ("subjects", "jobs, nodes or both. The default is jobs."),
+        ("users", "Only the jobs of these users."),
+        ("job_id", "Only these jobs."),
+        ("job_fields", "Only these fields of jobs."),
+        ("node_fields", "Only these fields of nodes."),
+        ("initial", "false: after a reset, leave out the records that exist already."),
+    ]);
+
+/// What one stream needs to write its events.
+struct EventStream {
+    controller: Arc<ControllerContext>,
+    token: WebToken,
+    peer: Peer,
+    document: Document,
+    fields: [Fields; 2],
+    /// A restored cluster has another log, in which earlier ids mean nothing.
+    generation: u64,
+}
+
+async fn open(call: &mut RestCall) -> Result<Answer, Problem> {
+    let fields = |key| Fields::new(key, call.parameters(key));
+    let events = EventStream {
+        controller: call.controller.clone(),
+        token: call.token.clone(),
+        peer: call.peer.clone(),
+        document: call.document.clone(),
+        fields: [fields("job_fields")?, fields("node_fields")?],
+        generation: call.controller.member().map_or(0, |it| it.local.read(|cluster| cluster.meta().generation)),
+    };
+    let last_id = call.header("last-event-id").and_then(|id| id.strip_prefix(&format!("{}-", events.generation)));
+    let watch = Watch { after_index: last_id.and_then(|index| index.parse().ok()).unwrap_or(0), ..asked(call).await? };
+    let sends_state = call.whole_parameters("initial").next().is_none() || call.flag("initial")?;
+    let messages = call.watch(watch, sends_state, "Unable to follow changes").await?;
+    let texts = stream::unfold((Arc::new(events), messages), |(events, mut messages)| async move {
+        Some((events.clone().next(&mut messages).await?, (events, messages)))
+    });
+    let body = Body::from_stream(stream::iter([Ok(b"retry: 500\n\n".to_vec())]).chain(texts));
+    // Without this header, nginx holds events back.
+    Ok(Answer::stream("text/event-stream", body).header(HeaderName::from_static("x-accel-buffering"), "no"))
+}
+
+async fn asked(call: &RestCall) -> Result<Watch, Problem> {
+    let mut watch = Watch { targets: queried_targets(call)?, ..Watch::default() };
+    for subject in call.parameters("subjects") {
+        match subject {
+            "jobs" => watch.jobs = true,
+            "nodes" => watch.nodes = true,
+            _ => return Err(invalid_query("The subjects are jobs and nodes", "#/subjects/")),
+        }
+    }
+    let users: Vec<&str> = call.parameters("users").collect();
+    if users.len() > USERS_MAX {
+        return Err(invalid_query(format!("Name at most {USERS_MAX} users"), "#/users/"));
+    }
+    for user in users {
+        watch.users.extend(uid_of(call, user).await?);
+    }
+    Ok(watch)
+}
+
+impl EventStream {
+    /// `None`: the client has to connect again, here or elsewhere.
+    async fn next(self: Arc<Self>, messages: &mut Messages) -> Option<io::Result<Vec<u8>>> {
+        let message = tokio::time::timeout(QUIET_MAX, messages.next()).await;
+        self.controller.auth.authenticate_token(&self.token, &self.peer).await.ok()?;
+        let Ok(message) = message else { return Some(Ok(b":\n\n".to_vec())) };
+        let watched = message?.ok().filter(|watched| watched.kind() != Kind::Resume)?;
+        Some(in_background(&self.controller.settings.listing_handle(), move || self.event(watched)).await)
+    }
+
+    /// The parts of the whole state have the index 0, so a client that has only some of them begins again.
+    fn event(&self, watched: Watched) -> io::Result<Vec<u8>> {
+        let mut text = format!("id: {}-{}\n", self.generation, watched.index).into_bytes();
+        match watched.kind() {
+            Kind::StateBegins => writeln!(text, "event: reset\ndata: {{}}")?,
+            Kind::StateEnds => writeln!(text, "event: synced\ndata: {{}}")?,
+            _ if watched.jobs.is_empty() && watched.nodes.is_empty() && watched.gone.is_empty() => {}
+            Kind::State | Kind::Changes | Kind::Resume => {
+                write!(text, "event: change\ndata: ")?;
+                self.document
+                    .write_bare(&mut text, |out| json::changes(out, watched, &self.document.cluster, &self.fields))?;
+            }
+        }
+        text.push(b'\n');
+        Ok(text)
+    }
+}

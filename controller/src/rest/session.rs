@@ -1,0 +1,111 @@
+//! `/muster/v1/session`: the login of the web page ([ADR 53]).
+//!
+//! [ADR 53]: ../../../docs/adr/0053-the-page-fails-over-by-itself.md
+
+use axum::http::header;
+use muster_fields::Problem;
+use muster_proto::durable::AdminLevel;
+use muster_proto::wire::WebToken;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::answer::Answer;
+use super::call::{RestCall, invalid_query, problem_of};
+use super::credential::cookie;
+use super::operation::{Operation, operation};
+use crate::auth::Login;
+use crate::context::{ControllerContext, WebAddress, web_addresses};
+
+/// Lifespan of a standby token.
+const STANDBY_S: u64 = 600;
+
+const LOG_IN: Operation =
+    operation!(POST "muster/session" log_in, "Log in, with the code from `muster web` as the token")
+        .own_answer::<Session>();
+
+pub(super) static OPERATIONS: &[Operation] = &[
+    operation!(GET "muster/session" read, "Read who you are, and where the controllers are").own_answer::<Session>(),
+    LOG_IN,
+    operation!(DELETE "muster/session" log_out, "Remove the cookie of a login"),
+];
+
+#[derive(Serialize, JsonSchema)]
+struct Session {
+    user: String,
+    /// The user's home directory.
+    home: String,
+    /// user, operator or administrator. It says what a page should offer. Each request is checked by itself.
+    role: &'static str,
+    cluster: String,
+    /// The controller that answers.
+    controller: String,
+    controllers: Vec<WebAddress>,
+    /// A token of ten minutes for the other controllers, which do not get the cookie. Only for a login.
+    standby_token: Option<String>,
+    /// The end of the login, in seconds since the epoch.
+    expires: Option<u64>,
+}
+
+/// For the operation that logs in, the code of a link becomes the token of its login.
+pub(super) fn redeem(controller: &ControllerContext, operation: &Operation, token: WebToken) -> WebToken {
+    if (operation.method, operation.path) != (LOG_IN.method, LOG_IN.path) {
+        return token;
+    }
+    let of_login =
+        login_of(controller, &token).and_then(|it| controller.auth.web_tokens.rules().login_token(&it, it.end_s));
+    of_login.map_or(token, |token| WebToken { token, user: String::new() })
+}
+
+async fn read(call: &mut RestCall) -> Result<Answer, Problem> {
+    let (controller, login) = (&call.controller, login_of(&call.controller, &call.token));
+    let user =
+        controller.users.by_name(&call.user).await.map_err(|why| problem_of(why.into(), "Unable to find the user"))?;
+    let standby = |login| controller.auth.web_tokens.rules().login_token(login, now_s(controller) + STANDBY_S);
+    Ok(Answer::own(&Session {
+        user: call.user.clone(),
+        home: user.map(|user| user.home).unwrap_or_default(),
+        role: role(call),
+        cluster: controller.cluster().to_owned(),
+        controller: controller.name().to_owned(),
+        controllers: web_addresses(controller),
+        standby_token: login.as_ref().and_then(standby),
+        expires: login.as_ref().map(|login| login.end_s),
+    }))
+}
+
+async fn log_in(call: &mut RestCall) -> Result<Answer, Problem> {
+    let login = login_of(&call.controller, &call.token);
+    let login =
+        login.ok_or_else(|| invalid_query("A login needs the code in a link of \"muster web\"", "Authorization"))?;
+    let answer = read(call).await?;
+    Ok(with_cookie(call, answer, &call.token.token, login.end_s.saturating_sub(now_s(&call.controller))))
+}
+
+async fn log_out(call: &mut RestCall) -> Result<Answer, Problem> {
+    Ok(with_cookie(call, Answer::new(|_| {}), "", 0))
+}
+
+/// `Origin` says what the browser uses, also behind a proxy.
+fn with_cookie(call: &RestCall, answer: Answer, token: &str, lifespan_s: u64) -> Answer {
+    let is_https = call.header("origin").is_some_and(|origin| origin.starts_with("https:"));
+    answer.header(header::SET_COOKIE, &cookie(call.controller.cluster(), token, lifespan_s, is_https))
+}
+
+fn role(call: &RestCall) -> &'static str {
+    let level = call.controller.member().map(|it| it.local.read(|cluster| cluster.accounting.admin_level(&call.user)));
+    if call.controller.auth.administrators.is_admin(call.uid) || level > Some(AdminLevel::Operator) {
+        "administrator"
+    } else if level == Some(AdminLevel::Operator) {
+        "operator"
+    } else {
+        "user"
+    }
+}
+
+fn login_of(controller: &ControllerContext, token: &WebToken) -> Option<Login> {
+    controller.auth.web_tokens.rules().login_of(&token.token, now_s(controller))
+}
+
+fn now_s(controller: &ControllerContext) -> u64 {
+    (controller.platform.wall_ms)() / 1_000
+}
