@@ -38,7 +38,7 @@ fn build() -> Json {
             "securitySchemes": security_schemes(),
         },
     });
-    let mut schemas = Schemas::new();
+    let mut schemas = Schemas::of(&VERSIONS);
     document["paths"] = paths::all(&mut schemas);
     document["components"]["schemas"] = schemas.used_by(&document["paths"]);
     document

@@ -4,6 +4,8 @@
 mod document;
 mod parameters;
 mod paths;
+mod record_fields;
 mod schemas;
 
 pub(super) use document::document;
+pub(super) use record_fields::has_field;

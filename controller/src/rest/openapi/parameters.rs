@@ -26,7 +26,7 @@ pub(super) fn of(operation: &Operation, is_stream: bool) -> Json {
         in_path.map(|name| json!({ "in": "path", "name": name, "required": true, "schema": { "type": "string" } }));
     let in_query = operation.query.iter().map(|parameter| optional("query", *parameter));
     let shared = (operation.list.iter().flat_map(|_| SELECTION))
-        .chain(is_change(operation).then_some(IDEMPOTENCY_KEY))
+        .chain(operation.changes().then_some(IDEMPOTENCY_KEY))
         .chain(is_stream.then_some(LAST_EVENT_ID))
         .map(|(name, _)| json!({ "$ref": format!("#/components/parameters/{name}") }));
     in_path.chain(in_query).chain(shared).collect()
@@ -41,11 +41,6 @@ pub(super) fn shared() -> Json {
         all[name]["schema"] = json!({ "type": "integer", "format": "int64", "minimum": 0 });
     }
     all
-}
-
-/// slurmrestd has two changes with the method GET.
-fn is_change(operation: &Operation) -> bool {
-    operation.method != "GET" || operation.path.split('/').any(|word| matches!(word, "requeue" | "reconfigure"))
 }
 
 /// As in slurmrestd's document, numbers and lists are texts too.

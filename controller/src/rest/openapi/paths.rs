@@ -5,14 +5,16 @@ use serde_json::{Value as Json, json};
 
 use super::parameters;
 use super::schemas::Schemas;
+use crate::rest::events;
 use crate::rest::operation::Operation;
 use crate::rest::operations::{self, OWN_VERSION};
 
-const STREAM_PATH: &str = "muster/events";
+const STREAM_PATH: &str = events::OPERATION.path;
 /// The statuses whose answer is always plain text.
-const PLAIN: [(&str, &str); 6] = [
+const PLAIN: [(&str, &str); 7] = [
     ("400", "The request cannot be parsed."),
     ("401", "There is no token, or more than one."),
+    ("403", "A change from a page of another origin lacks `X-Requested-With`."),
     ("408", "The body took too long."),
     ("413", "The body is too large."),
     ("415", "`Accept` or `Content-Type` is neither JSON nor YAML."),

@@ -1,6 +1,6 @@
 //! The schemas of bodies and answers: slurmrestd's from `fields/`, and those below `/muster` from their types.
 
-use muster_fields::json::{self, VERSIONS, Version, schema_reference};
+use muster_fields::json::{self, Version, schema_reference};
 use schemars::Schema;
 use schemars::generate::SchemaSettings;
 use schemars::transform::RecursiveTransform;
@@ -10,12 +10,12 @@ use crate::rest::operation::{Form, Operation};
 
 const PREFIX: &str = "#/components/schemas/";
 
-/// The schemas of all versions, by name.
+/// Schemas by name.
 pub(super) struct Schemas(Map<String, Json>);
 
 impl Schemas {
-    pub(super) fn new() -> Self {
-        Self(VERSIONS.into_iter().flat_map(json::schemas).collect())
+    pub(super) fn of(versions: &[Version]) -> Self {
+        Self(versions.iter().copied().flat_map(json::schemas).collect())
     }
 
     /// Returns a reference. `id` is that of the operation.
@@ -36,6 +36,11 @@ impl Schemas {
             members.into_iter().for_each(|(key, member)| schema["properties"][key] = member);
         }
         reference(&name)
+    }
+
+    /// The schema that `schema` refers to, or itself.
+    pub(super) fn resolve<'a>(&'a self, schema: &'a Json) -> &'a Json {
+        schema["$ref"].as_str().and_then(|name| self.0.get(name.trim_start_matches(PREFIX))).unwrap_or(schema)
     }
 
     /// The schemas that `paths` needs. A version has none for an operation that it lacks.
