@@ -15,6 +15,7 @@ mod value;
 pub mod accounts;
 pub mod json;
 mod note;
+pub mod own;
 pub mod records;
 pub mod request;
 pub mod text;

@@ -1,8 +1,9 @@
 //! From files to a new version of the configuration: for `scontrol reconfigure` and `muster config`.
 
 use muster_channel::{CallError, Home};
-use muster_dialect::conf::{self, LOCAL_KEYS, Parsed, SISTERS, Source, Statements, file_name};
+use muster_dialect::conf::{self, LOCAL_KEYS, Parsed, SISTERS, Statements, file_name};
 use muster_dialect::errno;
+use muster_fields::own::{HostFiles, same_files};
 use muster_proto::durable::ConfigFiles;
 use muster_proto::wire::{ConfigText, Done, HostConfig, ListHostConfigs, Reconfigure, ShowConfig, reply, request};
 
@@ -25,31 +26,16 @@ pub(crate) fn texts(version: &ConfigText) -> Vec<(String, String)> {
     version.files.as_ref().map(ConfigFiles::texts).unwrap_or_default()
 }
 
-/// Reads the files whose root is `path`. A sister file that this host lacks is taken from `base`: a login host without
-/// fence.conf must not switch fencing off.
+/// Reads the files whose root is `path`. A sister file that this host lacks is taken from `base`.
 pub(crate) fn read_files(path: &str, base: &ConfigText) -> Parsed {
     let path = std::path::absolute(path).map_or_else(|_| path.to_owned(), |path| path.to_string_lossy().into_owned());
-    conf::parse(&DiskOr(&texts(base)), &path)
+    conf::parse(&HostFiles { own: &Disk, in_force: &texts(base) }, &path)
 }
 
 /// Whether this host has only what `muster join` has stored, or what `SLURM_CONF_SERVER` sends.
 fn is_copy(path: &str) -> bool {
     let (path, has_server) = (std::path::Path::new(path), std::env::var_os("SLURM_CONF_SERVER").is_some());
     path == Home::of_host().conf_copy() || (has_server && !path.exists())
-}
-
-struct DiskOr<'a>(&'a [(String, String)]);
-
-impl Source for DiskOr<'_> {
-    fn read(&self, path: &str) -> Result<String, String> {
-        Disk.read(path)
-    }
-
-    fn read_if_present(&self, path: &str) -> Result<Option<String>, String> {
-        let stored =
-            || self.0.iter().find(|(known, _)| file_name(known) == file_name(path)).map(|(_, text)| text.clone());
-        Ok(Disk.read_if_present(path)?.or_else(stored))
-    }
 }
 
 /// Puts the files of this host whose root is `path` in force, and says what has changed.
@@ -76,11 +62,7 @@ pub(crate) async fn apply_files(
     request.files = Some(files);
     let mut sent = send(reach, request.clone()).await;
     if sent.as_ref().is_err_and(is_stale) {
-        // A tool such as Ansible may have written the same files to the host that the undone version came from.
-        let is_same =
-            |host: &HostConfig| !host.fingerprints.is_empty() && differing(host, &own.fingerprints()).is_empty();
-        let hosts = host_configs(reach).await.0.into_iter().filter(is_same);
-        let same_files = hosts.map(|host| host.source).collect();
+        let same_files = same_files(host_configs(reach).await.0, &own.fingerprints());
         sent = send(reach, Reconfigure { same_files, ..request }).await;
     }
     let done =
@@ -162,13 +144,4 @@ pub(crate) async fn host_configs(reach: &Reach) -> (Vec<HostConfig>, Vec<String>
         _ => silent.push(name.to_owned()),
     });
     (hosts, silent)
-}
-
-/// The names of the host's files that say something else than those with these `fingerprints`.
-pub(crate) fn differing<'a>(
-    host: &'a HostConfig,
-    fingerprints: &std::collections::BTreeMap<String, u64>,
-) -> Vec<&'a str> {
-    let differs = host.fingerprints.iter().filter(|(name, hash)| fingerprints.get(*name) != Some(hash));
-    differs.map(|(name, _)| &name[..]).collect()
 }

@@ -101,11 +101,11 @@ async fn count_elections(controller: Arc<ControllerContext>, member: Arc<Replica
     loop {
         let now = changes.borrow_and_update().clone();
         let leader = now.leader.map(|leader| (now.term, leader.replica));
-        if leader.is_some() && leader != known {
-            add_one(&controller.counters.leader_changes);
-            if leader.is_some_and(|(_, replica)| replica == member.local.identity.replica) {
+        if let Some((term, replica)) = leader.filter(|_| leader != known) {
+            controller.counters.add_leader((controller.platform.wall_ms)(), term, replica);
+            if replica == member.local.identity.replica {
                 add_one(&controller.counters.elections_won);
-            } else if let Some((term, replica)) = leader {
+            } else {
                 let name = member.local.read(|cluster| cluster.replicas.get(&replica).map(|row| row.name.clone()));
                 tracing::info!(term, replica, leader = name, "following a new leader");
             }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use jiff::civil::{Date, date};
 use jiff::tz::TimeZone;
-use jiff::{Timestamp, ToSpan};
+use jiff::{Timestamp, ToSpan, Zoned};
 use muster_dialect::conf::PurgeAge;
 use muster_dialect::cron::Schedule;
 use muster_model::accounting::{Period, Span};
@@ -26,10 +26,7 @@ pub(crate) fn purge_limit_s(age: PurgeAge, now_s: u64, zone: &TimeZone) -> u64 {
     let now = timestamp(now_s).to_zoned(zone.clone());
     let before = |day: Date, span: jiff::Span| day.checked_sub(span).map_or(0, |day| midnight(day, zone));
     match age {
-        PurgeAge::Hours(hours) => {
-            let in_hour_s = u64::from(now.minute().unsigned_abs()) * 60 + u64::from(now.second().unsigned_abs());
-            now_s.saturating_sub(in_hour_s + u64::from(hours) * 3_600)
-        }
+        PurgeAge::Hours(hours) => now_s.saturating_sub(in_hour_s(&now) + u64::from(hours) * 3_600),
         PurgeAge::Days(days) => before(now.date(), i32::from(days).days()),
         PurgeAge::Months(months) => before(now.date().first_of_month(), i32::from(months).months()),
     }
@@ -39,6 +36,15 @@ pub(crate) fn purge_limit_s(age: PurgeAge, now_s: u64, zone: &TimeZone) -> u64 {
 pub(crate) fn first_periods(at_s: u64, zone: &TimeZone) -> [(Span, u64); 3] {
     let day = timestamp(at_s).to_zoned(zone.clone()).date();
     [(Span::Hour, at_s), (Span::Day, day_number(day)), (Span::Month, month(day))]
+}
+
+/// The beginning of the hour or day that has `at_s`, and those of the following ones.
+pub(crate) fn period_starts(at_s: u64, are_days: bool, zone: &TimeZone) -> impl Iterator<Item = u64> {
+    let at = timestamp(at_s).to_zoned(zone.clone());
+    let hour_s = at_s.saturating_sub(in_hour_s(&at));
+    (0..)
+        .zip(at.date().series(1.day()))
+        .map(move |(hours, day)| if are_days { midnight(day, zone) } else { hour_s + hours * 3_600 })
 }
 
 /// The next time of a crontab entry, ms. `None`: the schedule is not valid, or its day never comes.
@@ -82,6 +88,10 @@ fn range(span: Span, from: u64, to: u64) -> (Period, Period) {
 
 fn timestamp(at_s: u64) -> Timestamp {
     i64::try_from(at_s).ok().and_then(|at_s| Timestamp::from_second(at_s).ok()).unwrap_or(Timestamp::MAX)
+}
+
+fn in_hour_s(at: &Zoned) -> u64 {
+    u64::from(at.minute().unsigned_abs()) * 60 + u64::from(at.second().unsigned_abs())
 }
 
 fn midnight(day: Date, zone: &TimeZone) -> u64 {

@@ -1,6 +1,6 @@
 //! Statistics of this process, as `sdiag` and `/metrics` show them: requests by kind and by user, and what was refused.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
@@ -12,6 +12,8 @@ use crate::request::Kind;
 
 /// Users that are counted. Further users are left out.
 const USERS_MAX: usize = 10_000;
+/// Changes of the leader that a controller remembers.
+const LEADERS_MAX: usize = 32;
 
 /// `kinds` and `users` count since the last `sdiag -r`, everything else since this process started.
 #[derive(Debug, Default)]
@@ -45,10 +47,21 @@ pub(crate) struct Counters {
     pub(crate) elections_won: AtomicU64,
     /// How often a new leader was seen.
     pub(crate) leader_changes: AtomicU64,
+    /// The last of these changes, the newest first.
+    leaders: Mutex<VecDeque<NewLeader>>,
     /// Scheduling cycles of this leader.
     pub(crate) scheduling_cycles: Durations,
     /// When the last of them ended, by the wall clock.
     pub(crate) last_cycle_ms: AtomicU64,
+}
+
+/// A leader that this controller has learnt of. Replicas are named by their ids.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct NewLeader {
+    pub(crate) time_ms: u64,
+    pub(crate) term: u64,
+    pub(crate) replica: u64,
+    pub(crate) previous: Option<u64>,
 }
 
 /// Requests of one kind or one user.
@@ -82,6 +95,18 @@ impl Counters {
         if users.len() < USERS_MAX || users.contains_key(&uid) {
             users.entry(uid).or_default().add(took);
         }
+    }
+
+    pub(crate) fn add_leader(&self, time_ms: u64, term: u64, replica: u64) {
+        add_one(&self.leader_changes);
+        let mut leaders = locked(&self.leaders);
+        let previous = leaders.front().map(|it| it.replica);
+        leaders.push_front(NewLeader { time_ms, term, replica, previous });
+        leaders.truncate(LEADERS_MAX);
+    }
+
+    pub(crate) fn leaders(&self) -> VecDeque<NewLeader> {
+        locked(&self.leaders).clone()
     }
 
     pub(crate) fn reset(&self, now_ms: u64) {

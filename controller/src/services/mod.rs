@@ -16,7 +16,9 @@ pub(crate) mod program;
 mod reservations;
 pub(crate) mod users;
 
-pub(crate) use calendar::{first_periods, next_cron_ms, purge_limit_s, spans, utc_offset_s, utc_offsets_s};
+pub(crate) use calendar::{
+    first_periods, next_cron_ms, period_starts, purge_limit_s, spans, utc_offset_s, utc_offsets_s,
+};
 pub(crate) use counters::{Count, Counters, add_one};
 pub(crate) use fair_queue::FairQueue;
 pub(crate) use reservations::next_start_ms;

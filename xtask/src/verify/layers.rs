@@ -37,7 +37,7 @@ const LAYERS: &[(&str, &str)] = &[
         "connections, descriptors, files, groups, names, programs, session_tokens, symlinks, time_zone ← credentials, log, peers ← home, network \
          ← platform, server ← client, tls ← joining",
     ),
-    ("fields/src", "key, note, value ← request ← field ← records ← accounts ← json, text"),
+    ("fields/src", "key, note, value ← request ← field ← records ← accounts ← json, own, text"),
     ("cli/src", "connect ← listing, request ← commands"),
     (
         "cli/src/commands/sacctmgr",

@@ -2,8 +2,8 @@
 
 use muster_channel::CallError;
 use muster_dialect::date;
-use muster_dialect::errno::SlurmError;
 use muster_dialect::printable::printable;
+use muster_fields::own::{AuditEntry, why_refused};
 use muster_fields::request::target;
 use muster_proto::durable::AuditRow;
 use muster_proto::wire::{ListAudit, reply, request};
@@ -45,7 +45,11 @@ fn run(arguments: &Arguments<'_>) -> u8 {
             if is_cut {
                 REPORTER.info(&format!("these are the newest {} entries: --limit all shows the others", rows.len()));
             }
-            print(&if json { rows.iter().map(|row| format!("{}\n", as_json(row))).collect() } else { as_table(&rows) })
+            print(&if json {
+                rows.iter().map(|row| format!("{}\n", json!(AuditEntry::from(row)))).collect()
+            } else {
+                as_table(&rows)
+            })
         }
         Err(error) => {
             let refusal = Refusal::of(&error, "");
@@ -96,10 +100,6 @@ async fn fetch(reach: &Reach, Query { mut filter, limit }: Query) -> Result<(Vec
     }
 }
 
-fn why(row: &AuditRow) -> Option<String> {
-    row.why(|error| SlurmError::new(error).text())
-}
-
 fn as_table(rows: &[AuditRow]) -> String {
     let heading = ["TIME", "USER", "HOST", "ACTION", "JOBS", "OUTCOME", "DETAIL"].map(str::to_owned).to_vec();
     aligned(&std::iter::once(heading).chain(rows.iter().map(cells)).collect::<Vec<_>>())
@@ -107,27 +107,9 @@ fn as_table(rows: &[AuditRow]) -> String {
 
 fn cells(row: &AuditRow) -> Vec<String> {
     let host = row.origin.as_ref().map(|origin| origin.host.replace(char::is_whitespace, "?")).unwrap_or_default();
-    let detail = why(row).map_or_else(|| row.detail.clone(), |why| format!("{} ({why})", row.detail));
+    let detail = why_refused(row).map_or_else(|| row.detail.clone(), |why| format!("{} ({why})", row.detail));
     let cells = [&local(row.time_ms), &row.actor(), &host, &row.action, &row.job_list(), row.outcome(), detail.trim()];
     cells.map(|cell: &str| if cell.is_empty() { "-".to_owned() } else { printable(cell).into_owned() }).to_vec()
-}
-
-fn as_json(row: &AuditRow) -> serde_json::Value {
-    let origin = row.origin.clone().unwrap_or_default();
-    json!({
-        "number": row.number,
-        "time_ms": row.time_ms,
-        "user": row.actor(),
-        "uid": row.uid(),
-        "host": origin.host,
-        "address": origin.address,
-        "action": row.action,
-        "jobs": row.jobs.iter().flat_map(|range| range.first..=range.last).collect::<Vec<_>>(),
-        "detail": row.detail,
-        "outcome": row.outcome(),
-        "error": row.error,
-        "why": why(row),
-    })
 }
 
 #[cfg(test)]

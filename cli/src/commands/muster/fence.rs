@@ -1,16 +1,14 @@
 //! `muster fence`: switch a node off from outside, so that what it ran is known to be dead; and what was done so far.
 
 use muster_dialect::options::Opt;
-use muster_proto::durable::{CancelFence, RequestFence};
+use muster_fields::own::{FENCE_WHY_BYTES_MAX, fence_request};
+use muster_proto::durable::CancelFence;
 use muster_proto::wire::{ListFences, PlanFence, reply, request};
 
 use super::command_line::{Arguments, JSON, Subcommand, flag, valued};
 use super::fence_text::{as_json, as_text, plan_text};
 use super::{REPORTER, print, told, with_site};
 use crate::connect::{Refusal, block_on};
-
-/// Longest reason that is kept, bytes.
-const WHY_BYTES_MAX: usize = 1024;
 
 const WHY: Opt = valued("why", "TEXT", "the reason, for the history");
 
@@ -33,7 +31,7 @@ pub(super) const SUBCOMMANDS: &[Subcommand] = &[
 
 fn with_reason(arguments: &Arguments<'_>, work: fn(&Arguments<'_>, &str) -> u8) -> u8 {
     match arguments.value("why").unwrap_or_default() {
-        why if why.len() > WHY_BYTES_MAX => told(&format!("--why: {WHY_BYTES_MAX} bytes at most")),
+        why if why.len() > FENCE_WHY_BYTES_MAX => told(&format!("--why: {FENCE_WHY_BYTES_MAX} bytes at most")),
         why => work(arguments, why),
     }
 }
@@ -43,8 +41,7 @@ fn fence(arguments: &Arguments<'_>, why: &str) -> u8 {
     if arguments.has("dry-run") {
         return plan(name, force);
     }
-    let why = if why.is_empty() { "by an operator" } else { why }.to_owned();
-    change(request::Body::RequestFence(RequestFence { name: name.to_owned(), why, force, epoch: 0 }), "", name)
+    change(request::Body::RequestFence(fence_request(name, why, force)), "", name)
 }
 
 fn cancel(arguments: &Arguments<'_>, why: &str) -> u8 {

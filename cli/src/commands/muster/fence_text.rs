@@ -1,34 +1,10 @@
 //! How fence operations are shown.
 
-use muster_proto::durable::{FenceRow, FenceState};
+use muster_fields::own::{Fence, Fences};
 use muster_proto::wire::{FenceList, FencePlan};
 use serde_json::json;
 
 use super::table::aligned;
-
-/// The name of an operation's state.
-fn state(row: &FenceRow) -> &'static str {
-    match row.state() {
-        FenceState::Requested if row.word.is_empty() => "requested",
-        FenceState::Requested => "held back",
-        FenceState::Started => "calling",
-        FenceState::Failed => "failing",
-        FenceState::Confirmed if row.ended_ms == 0 => "off, closing",
-        FenceState::Confirmed => "off",
-        FenceState::Superseded if row.ended_ms == 0 => "proven, closing",
-        FenceState::Superseded => "proven otherwise",
-        FenceState::Cancelled if row.ended_ms == 0 => "cancelled, closing",
-        FenceState::Cancelled => "cancelled",
-    }
-}
-
-fn by(row: &FenceRow) -> String {
-    match (row.by_operator, row.by_name.as_str()) {
-        (false, _) => "muster".to_owned(),
-        (true, "") => row.by_uid.to_string(),
-        (true, name) => name.to_owned(),
-    }
-}
 
 pub(super) fn as_text(list: &FenceList) -> String {
     let mut out = match (list.configured, list.auto) {
@@ -68,15 +44,16 @@ pub(super) fn as_text(list: &FenceList) -> String {
     let heading = ["ID", "NODE", "STATE", "LEVEL", "CALLS", "AGE", "BY", "WHY", "LATEST"];
     let mut rows = vec![heading.map(str::to_owned).to_vec()];
     for row in &list.fences {
+        let Fence { state, by, .. } = row.into();
         let age_s = list.now_ms.saturating_sub(row.requested_ms) / 1_000;
         rows.push(vec![
             row.fence.to_string(),
             row.node_name.clone(),
-            state(row).to_owned(),
+            state.to_owned(),
             row.level.to_string(),
             row.call.to_string(),
             format!("{age_s}s"),
-            by(row),
+            by,
             row.why.clone(),
             row.word.clone(),
         ]);
@@ -86,24 +63,8 @@ pub(super) fn as_text(list: &FenceList) -> String {
 }
 
 pub(super) fn as_json(list: &FenceList) -> String {
-    let fences: Vec<_> = list
-        .fences
-        .iter()
-        .map(|row| {
-            json!({
-                "id": row.fence, "node": row.node_name, "state": state(row), "level": row.level, "calls": row.call,
-                "rounds_failed": row.rounds, "requested_ms": row.requested_ms, "started_ms": row.started_ms,
-                "off_ms": row.off_ms, "ended_ms": row.ended_ms, "by": by(row), "forced": row.force, "why": row.why,
-                "latest": row.word, "next_ms": row.next_ms,
-            })
-        })
-        .collect();
-    let proof = if list.proof.is_empty() { "certain" } else { &list.proof };
-    let value = json!({
-        "configured": list.configured, "proof": proof, "auto": list.auto, "started": list.started, "max_fences": list.max_fences,
-        "window_s": list.window_s, "leased": list.leased, "unleased": list.unleased, "now_ms": list.now_ms, "fences": fences,
-        "witnesses": list.witnesses, "lost": list.lost,
-    });
+    let mut value = json!(Fences::from(list));
+    value["witnesses"] = json!(list.witnesses);
     format!("{value:#}\n")
 }
 
@@ -135,6 +96,7 @@ pub(super) fn plan_text(name: &str, plan: &FencePlan) -> String {
 
 #[cfg(test)]
 mod tests {
+    use muster_proto::durable::{FenceRow, FenceState};
     use muster_proto::wire::FencePlanStep;
 
     use super::*;

@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use muster_channel::ClientOptions;
+use muster_fields::own::hex;
 use muster_proto::durable::{ConfigFile, ConfigFiles};
 use muster_proto::wire::{InitCluster, ListReplicas, Ping, Pong, reply, request};
 
@@ -127,8 +128,4 @@ async fn leads(client: &Client) -> bool {
         tokio::time::sleep(PAUSE).await;
     }
     false
-}
-
-pub(super) fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }

@@ -3,35 +3,13 @@
 use std::time::Duration;
 
 use muster_channel::CallError;
-use muster_proto::wire::{Ping, Pong, reply, request};
+pub(super) use muster_fields::own::{Answer, ControllerAnswer};
+use muster_proto::wire::{Ping, reply, request};
 
 use crate::connect::{Reach, Site};
 
 /// An operator waits no longer than this for a leader; then each controller is asked for what it knows itself.
 pub(super) const PATIENCE: Duration = Duration::from_secs(3);
-
-/// The answer of one controller to this host.
-#[derive(Debug, Clone, PartialEq)]
-pub(super) enum Answer {
-    Pong(Pong),
-    /// It answers, but refuses the request with this text.
-    Refused(String),
-    /// It was not contacted, because this host cannot create a credential.
-    NotAsked(String),
-    None,
-}
-
-impl Answer {
-    pub(super) fn pong(&self) -> Option<&Pong> {
-        match self {
-            Self::Pong(pong) => Some(pong),
-            _ => None,
-        }
-    }
-}
-
-/// Name, address, and what it answers this host.
-pub(super) type ControllerAnswer = (String, String, Answer);
 
 pub(super) async fn ping(site: &Site, reach: &Reach) -> Vec<ControllerAnswer> {
     let asked = site.controllers().into_iter().map(|(name, address)| async move {

@@ -1,6 +1,7 @@
 //! `muster why JOBID`: why a job does not start, when it should, and what would let it start now.
 
 use muster_dialect::jobid::JobSpec;
+use muster_fields::own::Why;
 use muster_fields::request::target;
 use muster_proto::wire::{JobWhy, WhyJob, reply, request};
 use serde_json::json;
@@ -17,7 +18,7 @@ fn run(word: &str, json: bool) -> u8 {
     let Ok(id) = JobSpec::parse(word) else { return told(&format!("Invalid job id specified: {word}")) };
     let body = request::Body::WhyJob(WhyJob { target: Some(target(&id)) });
     with_site(|_, reach| match block_on(reach.client.call(body)) {
-        Ok(reply::Body::JobWhy(why)) if json => print(&format!("{:#}\n", as_json(&why))),
+        Ok(reply::Body::JobWhy(why)) if json => print(&format!("{:#}\n", json!(Why::from(why)))),
         Ok(reply::Body::JobWhy(why)) => print(&as_text(&why)),
         Ok(_) => told("unexpected answer"),
         Err(error) => {
@@ -51,18 +52,6 @@ fn as_text(why: &JobWhy) -> String {
     lines.join("\n")
 }
 
-fn as_json(why: &JobWhy) -> serde_json::Value {
-    json!({
-        "job_id": why.job_id,
-        "state": why.state,
-        "causes": why.causes,
-        "jobs_ahead": why.ahead,
-        "start_ms": (why.start_ms != 0).then_some(why.start_ms),
-        "start_is_planned": why.planned,
-        "would_start_now_with": why.remedies,
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -80,6 +69,6 @@ mod tests {
         let text = "Job 12 is PENDING.\nAccount pa may have 2 jobs.\n3 jobs are before it in the queue.\n\
             It would start now with\n  partition debug: scontrol update JobId=12 Partition=debug\n";
         assert_eq!(as_text(&why), text);
-        assert_eq!(as_json(&why)["start_ms"], serde_json::Value::Null);
+        assert_eq!(json!(Why::from(why))["start_ms"], serde_json::Value::Null);
     }
 }

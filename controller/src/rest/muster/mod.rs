@@ -1,3 +1,14 @@
 //! `/muster/v1`: the subjects that Slurm has no operation for.
 
-pub(super) static OPERATIONS: &[super::operation::Operation] = &[];
+mod accounts;
+mod audit;
+mod change;
+mod check;
+mod configuration;
+mod controllers;
+mod jobs;
+mod nodes;
+mod query;
+mod table;
+
+pub(super) use table::OPERATIONS;

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use muster_dialect::address;
-use muster_dialect::conf::ControlHost;
 use muster_fields::Problem;
 use muster_fields::json::{self, ControllerPing};
 use muster_fields::records::{Reservation, Share, is_hidden};
@@ -17,17 +16,25 @@ use crate::rest::answer::Answer;
 use crate::rest::call::{RestCall, invalid_query, unexpected};
 
 /// A controller that takes longer does not respond.
-const PING_MAX: Duration = Duration::from_secs(1);
+pub(in crate::rest) const PING_MAX: Duration = Duration::from_secs(1);
 
 pub(super) async fn ping(call: &mut RestCall) -> Result<Answer, Problem> {
-    let (client, config) = (&call.client(PING_MAX), &call.controller.local_config);
-    let ping = |ControlHost { name, addr, .. }: ControlHost| async move {
+    let client = &call.client(PING_MAX);
+    let ping = |(name, address): (String, String)| async move {
         let sent = Instant::now();
-        let is_up = client.call_one(&address::join(&addr, config.slurmctld_ports.0), Body::Ping(Ping {})).await.is_ok();
+        let is_up = client.call_one(&address, Body::Ping(Ping {})).await.is_ok();
         ControllerPing { name, is_up, latency_us: sent.elapsed().as_micros().try_into().unwrap_or(u64::MAX) }
     };
-    let all = join_all(config.slurmctld_hosts.clone().into_iter().map(ping)).await;
+    let all = join_all(controllers(call).into_iter().map(ping)).await;
     Ok(Answer::new(move |out| json::pings(out, &all)))
+}
+
+/// The name and the address of each controller of the configuration.
+pub(in crate::rest) fn controllers(call: &RestCall) -> Vec<(String, String)> {
+    let (local, in_force) =
+        (&call.controller.local_config, call.controller.member().and_then(|member| member.config()));
+    let hosts = in_force.as_ref().map_or(local, |it| &it.conf).slurmctld_hosts.iter();
+    hosts.map(|host| (host.name.clone(), address::join(&host.addr, local.slurmctld_ports.0))).collect()
 }
 
 pub(super) async fn statistics(call: &mut RestCall) -> Result<Answer, Problem> {

@@ -137,7 +137,7 @@ fn parse_ids(list: &str) -> Result<Vec<JobSpec>, Problem> {
 }
 
 /// `12`, `12_3`, `12+1` or a SLUID, but no step.
-fn target_of(id: &str) -> Result<JobTarget, Problem> {
+pub(in crate::rest) fn target_of(id: &str) -> Result<JobTarget, Problem> {
     JobSpec::parse(id).ok().filter(|id| id.step.is_none()).as_ref().map(target).ok_or_else(no_id)
 }
 

@@ -2,6 +2,7 @@
 
 mod cancel;
 mod cluster;
+mod configuration;
 mod hosts;
 mod jobs;
 mod nodes;
@@ -9,4 +10,7 @@ mod submit;
 mod table;
 
 pub(super) use jobs::queried_targets;
+pub(super) use cluster::{PING_MAX, controllers};
+pub(super) use configuration::{blocking, in_force};
+pub(super) use jobs::target_of;
 pub(super) use table::OPERATIONS;

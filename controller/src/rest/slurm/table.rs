@@ -2,7 +2,7 @@
 
 use muster_fields::json;
 
-use super::{cancel, cluster, hosts, jobs, nodes, submit};
+use super::{cancel, cluster, configuration, hosts, jobs, nodes, submit};
 use crate::rest::operation::{Operation, Parameter, operation};
 
 const UPDATE_TIME: Parameter = ("update_time", "Seconds since the epoch. A time in the future gives no records.");
@@ -13,6 +13,11 @@ pub(in crate::rest) static OPERATIONS: &[Operation] = &[
         .answer("openapi_ping_array_resp")
         .empty(|out| json::pings(out, &[])),
     operation!(GET "slurm/diag/" cluster::statistics, "Read the statistics of sdiag").answer("openapi_diag_resp"),
+    operation!(GET "slurm/conf" configuration::show, "Read the configuration in force")
+        .since(45)
+        .query(&[UPDATE_TIME])
+        .answer("openapi_conf_resp"),
+    operation!(GET "slurm/reconfigure/" configuration::reconfigure, "Put the files of this controller in force"),
     operation!(GET "slurm/licenses/" cluster::licenses, "List the licenses")
         .answer("openapi_licenses_resp")
         .list("licenses")

@@ -3,13 +3,14 @@
 use std::collections::BTreeMap;
 
 use muster_dialect::{conf, hostlist};
+use muster_fields::own::differing;
 use muster_proto::wire::{ConfigVersionInfo, HostConfig};
 use serde_json::json;
 
 use super::super::table::aligned;
 use super::{history, print};
 use crate::connect::{Disk, Reach, Refusal, Site};
-use crate::request::new_config::{differing, host_configs};
+use crate::request::new_config::host_configs;
 
 /// The name of the host where the command is typed.
 const HERE: &str = "(this host)";

@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use muster_dialect::conf::{self, SISTERS, Stored, directory_of, file_name};
+use muster_fields::own::hex;
 
-use super::super::init::hex;
 use super::{REPORTER, refused};
 use crate::connect::{Reach, Refusal, os_error, to_stderr};
 use crate::request::new_config::{apply_version, in_force, is_stale, texts};

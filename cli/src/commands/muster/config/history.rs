@@ -1,11 +1,11 @@
 //! `muster config history`, `versions`, `show`, and `diff` of two versions.
 
 use muster_dialect::conf::Statements;
+use muster_fields::own::{ConfigVersion, hex};
 use muster_proto::durable::ConfigFiles;
 use muster_proto::wire::{ConfigVersionInfo, ConfigVersionList, ConfigVersions, reply, request};
 use serde_json::json;
 
-use super::super::init::hex;
 use super::super::table::aligned;
 use super::{print, print_difference, refused};
 use crate::connect::{Reach, Refusal, local, unexpected};
@@ -80,9 +80,5 @@ fn as_table(versions: &[ConfigVersionInfo]) -> String {
 }
 
 fn as_json(versions: &[ConfigVersionInfo]) -> String {
-    let each = versions.iter().map(|it| {
-        json!({"version": it.version, "applied_ms": it.applied_ms, "by_uid": it.by_uid, "by_user": it.by_user,
-               "host": it.host, "source": it.source, "why": it.why, "hash": hex(&it.hash)})
-    });
-    format!("{:#}\n", serde_json::Value::Array(each.collect()))
+    format!("{:#}\n", json!(versions.iter().cloned().map(ConfigVersion::from).collect::<Vec<_>>()))
 }

@@ -5,11 +5,11 @@ use std::path::Path;
 use muster_channel::Home;
 use muster_channel::joining::{Enrollment, HostKeys};
 use muster_channel::tls::{AUTHORITY_DAYS, Authority, Identity, MEMBER_DAYS, Role};
+use muster_fields::own::hex;
 use muster_proto::durable::{ConfigFiles, JoinRole};
 use muster_proto::wire::Enrolled;
 
 use super::super::REPORTER;
-use super::super::init::hex;
 use super::super::ping::{Answer, ping};
 use super::store::{lock, store};
 use super::token::{self, Wish};

@@ -1,9 +1,8 @@
 //! `scontrol show topology [SWITCH|BLOCK|NODE]`, of the configuration in force.
 
-use std::collections::BTreeSet;
-
 use muster_dialect::conf::{self, Config, Switch, TopologyConf};
 use muster_dialect::hostlist;
+use muster_fields::own::nodes_below;
 use muster_proto::wire::{ShowConfig, reply, request};
 
 use super::super::{Control, ask};
@@ -53,9 +52,8 @@ fn in_force(control: &Control) -> Result<Config, u8> {
 }
 
 fn switch<'a>(topology: &'a TopologyConf, switch: &'a Switch) -> Line<'a> {
-    let Switch { name, level, link_speed, switches, leaves, .. } = switch;
-    let nodes = leaves.iter().flat_map(|leaf| &topology.switches[*leaf].nodes).map(String::as_str);
-    let nodes = Vec::from_iter(nodes.collect::<BTreeSet<_>>());
+    let Switch { name, level, link_speed, switches, .. } = switch;
+    let nodes = nodes_below(topology, switch);
     let below = if switches.is_empty() { String::new() } else { format!(" Switches={}", hostlist::fold(switches)) };
     let list = hostlist::fold_sorted(&nodes);
     Line { name, nodes, text: format!("SwitchName={name} Level={level} LinkSpeed={link_speed} Nodes={list}{below}\n") }

@@ -1,0 +1,124 @@
+//! The status of the controllers, and the hand-over of leadership.
+
+use std::time::Duration;
+
+use futures::future::join_all;
+use muster_channel::{CallError, Client};
+use muster_fields::Problem;
+use muster_fields::own::{self, ControllerAnswer, Status, remarks};
+use muster_proto::wire::reply::Body as Reply;
+use muster_proto::wire::request::Body;
+use muster_proto::wire::{DurationStat, ListReplicas, Ping, ReplicaList, Stats, TransferLeader};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::change::change;
+use crate::rest::answer::Answer;
+use crate::rest::call::{RestCall, unexpected};
+use crate::rest::slurm::{PING_MAX, controllers};
+
+/// After this time without a leader, the status has only what each controller knows itself.
+const LEADER_WAIT_MAX: Duration = Duration::from_secs(3);
+
+/// The controllers, as in `muster status`.
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Controllers {
+    #[serde(flatten)]
+    status: Status,
+    /// Sentences for the operator, such as how many controllers may fail.
+    remarks: Vec<String>,
+    /// For each controller that responds.
+    timings: Vec<Timings>,
+    /// The last 32 that the answering controller has seen since its start, the newest first.
+    leader_changes: Vec<LeaderChange>,
+}
+
+/// The times of one controller since its start.
+#[derive(Serialize, JsonSchema)]
+struct Timings {
+    name: String,
+    /// Syncs of the log to disk.
+    syncs: Durations,
+    /// Groups of log entries that it has applied.
+    applies: Durations,
+}
+
+/// How often something was done, and how long it took.
+#[derive(Serialize, JsonSchema)]
+struct Durations {
+    count: u64,
+    total_us: u64,
+    max_us: u64,
+}
+
+/// A failover or a hand-over.
+#[derive(Serialize, JsonSchema)]
+struct LeaderChange {
+    time_ms: u64,
+    term: u64,
+    leader: String,
+    /// Null: this is the first leader that the answering controller has seen.
+    previous: Option<String>,
+}
+
+/// The next leader.
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub(super) struct HandOver {
+    /// The name of a controller. Without it, the leader chooses.
+    to: String,
+}
+
+pub(super) async fn status(call: &mut RestCall) -> Result<Answer, Problem> {
+    let client = call.client(PING_MAX);
+    let each = join_all(controllers(call).into_iter().map(|(name, address)| ask_one(&client, name, address)));
+    let (list, each) = futures::join!(replicas(call), each);
+    let (list, (pongs, timings)): (_, (Vec<_>, Vec<_>)) = (list?, each.into_iter().unzip());
+    let status = Status::new(call.controller.cluster(), list.as_ref(), &pongs);
+    let mut remarks = remarks(list.as_ref(), &status.replicas);
+    remarks.extend(list.is_none().then(|| "No leader answers: nothing can be changed.".to_owned()));
+    let timings = timings.into_iter().flatten().collect();
+    Ok(Answer::own(&Controllers { status, remarks, timings, leader_changes: leader_changes(call) }))
+}
+
+pub(super) async fn hand_over(call: &mut RestCall) -> Result<Answer, Problem> {
+    let HandOver { to } = call.own_body()?;
+    change(call, Body::TransferLeader(TransferLeader { to }), "Unable to hand over leadership").await
+}
+
+/// `None`: no leader answers.
+async fn replicas(call: &RestCall) -> Result<Option<ReplicaList>, Problem> {
+    let asked = call.ask(Body::ListReplicas(ListReplicas {}), "Unable to query the controllers");
+    match tokio::time::timeout(LEADER_WAIT_MAX, asked).await.ok().transpose()? {
+        Some(Reply::Replicas(list)) => Ok(Some(list)),
+        Some(_) => Err(unexpected()),
+        None => Ok(None),
+    }
+}
+
+async fn ask_one(client: &Client, name: String, address: String) -> (ControllerAnswer, Option<Timings>) {
+    let answer = match client.call_one(&address, Body::Ping(Ping {})).await {
+        Ok(Reply::Pong(pong)) => own::Answer::Pong(pong),
+        Err(CallError::Refused(failure)) => own::Answer::Refused(failure.message),
+        _ => own::Answer::None,
+    };
+    let timings = if answer.pong().is_some() { timings(client, &address).await } else { None };
+    ((name, address, answer), timings)
+}
+
+async fn timings(client: &Client, address: &str) -> Option<Timings> {
+    let Ok(Reply::Stats(stats)) = client.call_one(address, Body::Stats(Stats::default())).await else { return None };
+    let durations = |DurationStat { count, total_us, max_us }| Durations { count, total_us, max_us };
+    Some(Timings { syncs: durations(stats.syncs?), applies: durations(stats.applies?), name: stats.name })
+}
+
+fn leader_changes(call: &RestCall) -> Vec<LeaderChange> {
+    let Some(member) = call.controller.member() else { return Vec::new() };
+    let changes = call.controller.counters.leaders().into_iter().map(|it| LeaderChange {
+        time_ms: it.time_ms,
+        term: it.term,
+        leader: member.name_of(it.replica),
+        previous: it.previous.map(|replica| member.name_of(replica)),
+    });
+    changes.collect()
+}

@@ -1,0 +1,33 @@
+//! The operations below `/muster/v1`.
+
+use muster_fields::own::{JobUsage, Topology, Why};
+
+use super::change::Changed;
+use super::{accounts, audit, check, configuration, controllers, jobs, nodes};
+use crate::rest::operation::{Operation, Parameter, operation};
+
+const UNTIL: Parameter = ("until", "Seconds since the epoch. The default is now.");
+
+pub(in crate::rest) static OPERATIONS: &[Operation] = &[
+operation!(GET "muster/status" controllers::status, "Read the status of the controllers").own_answer::<controllers::Controllers>().list("replicas"),
+operation!(POST "muster/leader" controllers::hand_over, "Hand over leadership").own_body::<controllers::HandOver>().own_answer::<Changed>(),
+operation!(GET "muster/job/{job_id}/why" jobs::why, "Explain why a job waits").own_answer::<Why>(),
+operation!(GET "muster/job/{job_id}/usage" jobs::usage, "Read the steps of a job, and what they have used").own_answer::<JobUsage>().list("steps"),
+operation!(GET "muster/limits" accounts::limits, "List the limits of a user, with their use").query(&[("user", "A name. The default is the caller.")]).own_answer::<accounts::UserLimits>().list("limits"),
+operation!(GET "muster/usage" accounts::usage, "List the usage of accounts by hour or day").query(&[
+("since", "Seconds since the epoch. The default gives 30 periods, and 100 are the limit."), UNTIL,
+("period", "hour, or day, which is the default."), ("tres", "The resource. The default is cpu."), ("accounts", "Only these accounts.")]).own_answer::<accounts::UsageOverTime>().list("accounts"),
+operation!(GET "muster/audit" audit::list, "List who changed what").query(&[
+("users", "Only what these users did."), ("job_id", "Only what was done to these jobs."), ("since", "Seconds since the epoch."), UNTIL,
+("before", "The value of continue_before in the previous page."), ("max_entries", "The size of a page: 100 by default, and never more than 1,000.")]).own_answer::<audit::AuditPage>().list("entries"),
+operation!(GET "muster/fences" nodes::fences, "List the fence operations").query(&[("history", "true: also those that are over.")]).own_answer::<nodes::Fencing>().list("fences"),
+operation!(GET "muster/fence/{node_name}/plan" nodes::plan_fence, "Ask the fence devices of a node for their state").query(&[("force", "true: ignore the guard against a storm of fence operations.")]).own_answer::<nodes::FencePlan>(),
+operation!(POST "muster/fence/{node_name}" nodes::fence, "Switch a DOWN node off").own_body::<nodes::FenceOptions>().own_answer::<Changed>(),
+operation!(DELETE "muster/fence/{node_name}" nodes::cancel_fence, "Cancel a fence operation").query(&[("why", "The reason, for the history.")]).own_answer::<Changed>(),
+operation!(POST "muster/nodes/reboot" nodes::reboot, "Reboot nodes when they are free").own_body::<nodes::Reboot>().own_answer::<Changed>(),
+operation!(GET "muster/topology" configuration::topology, "List the switches or blocks").own_answer::<Topology>().list("groups"),
+operation!(GET "muster/config/versions" configuration::versions, "List the versions of the configuration").own_answer::<configuration::Versions>().list("versions"),
+operation!(GET "muster/config/version/{version}" configuration::files, "Read the files of a version").own_answer::<configuration::Files>().list("files"),
+operation!(GET "muster/config/diff" configuration::difference, "Compare two versions of the configuration").query(&[("from", "The old version. Required."), ("to", "The new version. Required.")]).own_answer::<configuration::Difference>(),
+operation!(POST "muster/config/check" check::check, "Check a configuration, and change nothing").own_body::<check::Draft>().own_answer::<check::Checked>(),
+];

@@ -1,0 +1,94 @@
+//! Shows the configuration in force, and puts the files of this controller in force.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use futures::future::join_all;
+use muster_channel::Home;
+use muster_dialect::conf::{self, Stored, fingerprints};
+use muster_dialect::errno;
+use muster_fields::own::{HostFiles, same_files};
+use muster_fields::{Problem, json};
+use muster_model::config::InForce;
+use muster_proto::durable::ConfigFiles;
+use muster_proto::wire::reply::Body as Reply;
+use muster_proto::wire::request::Body;
+use muster_proto::wire::{ConfigText, HostConfig, ListHostConfigs, Reconfigure, ShowConfig};
+
+use super::cluster::{PING_MAX, controllers};
+use crate::request::Refusal;
+use crate::rest::answer::Answer;
+use crate::rest::call::{RestCall, problem_of, unexpected};
+
+const FAILED: &str = "Unable to reconfigure";
+
+pub(super) async fn show(call: &mut RestCall) -> Result<Answer, Problem> {
+    if call.is_unchanged()? {
+        return Ok(Answer::not_modified());
+    }
+    let (text, config) = in_force(call).await?;
+    let rows: Vec<_> = text.keys.into_iter().map(|row| (row.key, row.value)).collect();
+    Ok(Answer::new(move |out| json::configuration(out, &config.conf, &rows)))
+}
+
+/// Does what `scontrol reconfigure` does on the host of this controller.
+pub(super) async fn reconfigure(call: &mut RestCall) -> Result<Answer, Problem> {
+    let why = format!("by the REST API, from {}", call.peer.address);
+    // The cluster refuses other users, and notes it in the audit. They must not see the errors of the files.
+    let request = match call.controller.auth.administrators.is_admin(call.uid) {
+        true => Reconfigure { why, ..with_own_files(call).await? },
+        false => Reconfigure::default(),
+    };
+    let Reply::Done(done) = call.ask(Body::Reconfigure(request), FAILED).await? else { return Err(unexpected()) };
+    done.message.lines().for_each(|line| call.warnings.add(line.to_owned(), "reconfigure"));
+    Ok(Answer::new(|_| {}))
+}
+
+/// The answer to `scontrol show config`, and this controller's parsed copy, which is at least as new.
+pub(in crate::rest) async fn in_force(call: &RestCall) -> Result<(ConfigText, Arc<InForce>), Problem> {
+    let failed = "Unable to query the configuration";
+    let Reply::Config(text) = call.ask(Body::ShowConfig(ShowConfig {}), failed).await? else {
+        return Err(unexpected());
+    };
+    let config = call.controller.member().and_then(|member| member.config()).filter(|it| it.version >= text.version);
+    Ok((text, config.ok_or_else(|| problem_of(Refusal::busy("this controller is catching up"), failed))?))
+}
+
+/// Reading the files of a large site takes a while, so it gets a thread of its own.
+pub(in crate::rest) async fn blocking<T: Send + 'static>(
+    read: impl FnOnce() -> T + Send + 'static,
+) -> Result<T, Problem> {
+    let done = tokio::task::spawn_blocking(read).await;
+    done.map_err(|why| Problem::new(errno::ESLURM_INTERNAL, "Unable to read the configuration", why.to_string()))
+}
+
+async fn with_own_files(call: &mut RestCall) -> Result<Reconfigure, Problem> {
+    let (base, read_files) = (in_force(call).await?.1, call.controller.settings.read_files.clone());
+    let (request, stored) = (Reconfigure { base_version: base.version, ..Reconfigure::default() }, base.files.texts());
+    let files = blocking(move || with_sisters(&read_files()?, &stored)).await?;
+    let files = files.map_err(|errors| Problem::new(errno::SLURM_ERROR, FAILED, errors))?;
+    if Path::new(files.root()) == Home::of_host().conf_copy() {
+        call.warnings
+            .add("This controller has no files of its own, so the version in force stays".to_owned(), "reconfigure");
+        return Ok(Reconfigure { files: Some(base.files.clone()), ..request });
+    }
+    let same_files = same_files(host_configs(call).await, &fingerprints(files.iter()));
+    Ok(Reconfigure { source: files.root().to_owned(), files: Some(files), same_files, ..request })
+}
+
+fn with_sisters(own: &ConfigFiles, in_force: &[(String, String)]) -> Result<ConfigFiles, String> {
+    let parsed = conf::parse(&HostFiles { own: &Stored(&own.texts()), in_force }, own.root());
+    if parsed.config.is_some() { Ok(parsed.files.into_iter().collect()) } else { Err(parsed.errors().join("\n")) }
+}
+
+/// What the controllers that respond say about their own files.
+async fn host_configs(call: &RestCall) -> Vec<HostConfig> {
+    let client = &call.client(PING_MAX);
+    let ask = |(_, address): (String, String)| async move {
+        match client.call_one(&address, Body::ListHostConfigs(ListHostConfigs { nodes: false })).await {
+            Ok(Reply::HostConfigs(list)) => list.hosts,
+            _ => Vec::new(),
+        }
+    };
+    join_all(controllers(call).into_iter().map(ask)).await.concat()
+}

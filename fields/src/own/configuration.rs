@@ -1,0 +1,63 @@
+//! Versions of the configuration, and the files of a host that become one.
+
+use std::collections::BTreeMap;
+
+use muster_dialect::conf::{Source, file_name};
+use muster_proto::wire::{ConfigVersionInfo, HostConfig};
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::hex;
+
+/// A version of the configuration, without its files.
+#[derive(Serialize, JsonSchema)]
+pub struct ConfigVersion {
+    version: u64,
+    applied_ms: u64,
+    by_uid: u32,
+    by_user: String,
+    host: String,
+    /// The path of slurm.conf on `host`; empty: it was made from another version.
+    source: String,
+    why: String,
+    /// SHA-256 of its files.
+    hash: String,
+}
+
+impl From<ConfigVersionInfo> for ConfigVersion {
+    fn from(info: ConfigVersionInfo) -> Self {
+        let ConfigVersionInfo { version, applied_ms, by_uid, by_user, host, source, why, hash, .. } = info;
+        Self { version, applied_ms, by_uid, by_user, host, source, why, hash: hex(&hash) }
+    }
+}
+
+/// The files of a host. A sister file that it lacks is taken from the version in force: a host without fence.conf must not
+/// switch fencing off.
+pub struct HostFiles<'a> {
+    pub own: &'a dyn Source,
+    pub in_force: &'a [(String, String)],
+}
+
+impl Source for HostFiles<'_> {
+    fn read(&self, path: &str) -> Result<String, String> {
+        self.own.read(path)
+    }
+
+    fn read_if_present(&self, path: &str) -> Result<Option<String>, String> {
+        let stored = self.in_force.iter().find(|(known, _)| file_name(known) == file_name(path));
+        Ok(self.own.read_if_present(path)?.or_else(|| stored.map(|(_, text)| text.clone())))
+    }
+}
+
+/// The places, as HOST:PATH, that have files with these `fingerprints`. A tool such as Ansible may have written the same files
+/// to the host that an undone version came from.
+pub fn same_files(hosts: Vec<HostConfig>, fingerprints: &BTreeMap<String, u64>) -> Vec<String> {
+    let is_same = |host: &HostConfig| !host.fingerprints.is_empty() && differing(host, fingerprints).is_empty();
+    hosts.into_iter().filter(is_same).map(|host| host.source).collect()
+}
+
+/// The names of the host's files that say something else than those with these `fingerprints`.
+pub fn differing<'a>(host: &'a HostConfig, fingerprints: &BTreeMap<String, u64>) -> Vec<&'a str> {
+    let differs = host.fingerprints.iter().filter(|(name, hash)| fingerprints.get(*name) != Some(hash));
+    differs.map(|(name, _)| &name[..]).collect()
+}

@@ -1,0 +1,98 @@
+//! What a job has used of the resources that it requested.
+
+use muster_dialect::exit_code::ExitCode;
+use muster_dialect::hostlist;
+use muster_proto::durable::{StepState, measure::Kind};
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use crate::records::{Job, Run};
+
+/// The newest run of a job. Controllers learn the use of a step when it ends. Null means not known.
+#[derive(Serialize, JsonSchema)]
+pub struct JobUsage {
+    job_id: u32,
+    state: &'static str,
+    /// Allocated, or before the start requested.
+    cpus: u32,
+    /// On all nodes together.
+    mem_mib: u64,
+    /// Null: unlimited.
+    time_limit_s: Option<u32>,
+    elapsed_s: u64,
+    /// `cpus` times `elapsed_s`.
+    allocated_cpu_s: u64,
+    /// The sum of the steps.
+    used_cpu_ms: Option<u64>,
+    /// The largest value of a step.
+    used_mem_bytes: Option<u64>,
+    /// Whether the job and all its steps have ended.
+    is_complete: bool,
+    steps: Vec<StepUsage>,
+}
+
+/// A step that runs or has ended.
+#[derive(Serialize, JsonSchema)]
+struct StepUsage {
+    /// A number, "batch", "extern" or "interactive".
+    id: String,
+    name: String,
+    state: &'static str,
+    /// A host list.
+    nodes: String,
+    cpus: u32,
+    mem_mib: u64,
+    start_ms: Option<u64>,
+    elapsed_s: u64,
+    /// CODE:SIGNAL
+    exit_code: Option<String>,
+    /// User and system time.
+    used_cpu_ms: Option<u64>,
+    /// The sum of the peaks of resident memory of its tasks.
+    used_mem_bytes: Option<u64>,
+}
+
+impl From<Job> for JobUsage {
+    /// `job` comes from the history, which has the steps.
+    fn from(job: Job) -> Self {
+        let steps: Vec<_> = Run::lines(job.clone(), false, |_| true).iter().filter_map(StepUsage::of).collect();
+        let (info, elapsed_s) = (&job.info, job.info.run_ms / 1_000);
+        Self {
+            job_id: job.row.job_id,
+            state: job.status().base.long(),
+            cpus: info.num_cpus,
+            mem_mib: info.mem_mib,
+            time_limit_s: Some(info.effective_time_limit_s).filter(|limit| *limit != u32::MAX),
+            elapsed_s,
+            allocated_cpu_s: elapsed_s.saturating_mul(info.num_cpus.into()),
+            used_cpu_ms: steps.iter().filter_map(|step| step.used_cpu_ms).reduce(u64::saturating_add),
+            used_mem_bytes: steps.iter().filter_map(|step| step.used_mem_bytes).max(),
+            is_complete: job.row.end_ms != 0 && steps.iter().all(|step| step.exit_code.is_some()),
+            steps,
+        }
+    }
+}
+
+impl StepUsage {
+    fn of(run: &Run) -> Option<Self> {
+        let step = run.step.as_ref()?;
+        let (progress, usage) = (&step.progress, &step.usage);
+        let has_ended = progress.state() == StepState::Ended;
+        // A node that has failed reports nothing.
+        let cpu_us = Some(usage.user_us.saturating_add(usage.system_us)).filter(|us| has_ended && *us != 0);
+        let memory = usage.measures.iter().find(|it| has_ended && it.kind() == Kind::ResidentBytes);
+        Some(Self {
+            id: step.id().to_string(),
+            name: if step.spec.name.is_empty() { step.id().to_string() } else { step.spec.name.clone() },
+            state: step.state(),
+            nodes: hostlist::fold(&step.nodes),
+            cpus: step.cpus,
+            mem_mib: step.mem_mib,
+            start_ms: Some(progress.start_ms).filter(|ms| *ms != 0),
+            elapsed_s: run.elapsed_s(step),
+            exit_code: has_ended.then(|| ExitCode::from_wait_status(progress.wait_status.cast_signed()).to_string()),
+            used_cpu_ms: cpu_us.map(|us| us / 1_000),
+            used_mem_bytes: memory.map(|it| it.total),
+        })
+    }
+}

@@ -1,0 +1,307 @@
+//! The replicas as the leader sees them, joined with what each controller answers itself.
+
+use std::collections::BTreeSet;
+
+use muster_proto::wire::{Pong, Problem, ReplicaInfo, ReplicaList};
+use schemars::JsonSchema;
+use serde::Serialize;
+
+/// Within this time, the leader normally hears each follower several times, ms.
+pub const QUIET_MS: u64 = 500;
+
+/// The controllers of a cluster. Without a leader, the id and the numbers are null.
+#[derive(Serialize, JsonSchema)]
+pub struct Status {
+    cluster: String,
+    cluster_id: Option<String>,
+    /// Rises with each restore or forced recovery.
+    generation: Option<u64>,
+    /// Raft's term.
+    term: Option<u64>,
+    commit_index: Option<u64>,
+    feature_level: Option<u32>,
+    /// How far cluster time is ahead of the leader's clock.
+    time_ahead_s: Option<u64>,
+    pub replicas: Vec<Replica>,
+}
+
+/// One controller.
+#[derive(Serialize, JsonSchema)]
+pub struct Replica {
+    pub name: String,
+    /// Such as leader, follower, learner, unreachable or distrusted.
+    pub role: String,
+    pub leader: bool,
+    /// The last entry of the log that it has.
+    pub index: Option<u64>,
+    /// Committed entries that it has not acknowledged yet.
+    pub lag: Option<u64>,
+    pub address: String,
+    pub version: String,
+    /// Time since its last answer to the leader.
+    pub last_contact_ms: u64,
+    /// Whether it has a vote. A majority of the voters is needed, whether they are reachable or not.
+    #[serde(skip)]
+    votes: bool,
+    /// 0: not known.
+    disk_free_bytes: u64,
+    disk_full: bool,
+    /// What keeps it from serving; empty: nothing.
+    problems: String,
+}
+
+/// The answer of one controller to this host.
+#[derive(Debug, Clone, PartialEq)]
+pub enum Answer {
+    Pong(Pong),
+    /// It answers, but refuses the request with this text.
+    Refused(String),
+    /// It was not contacted, because this host cannot create a credential.
+    NotAsked(String),
+    None,
+}
+
+impl Answer {
+    pub fn pong(&self) -> Option<&Pong> {
+        match self {
+            Self::Pong(pong) => Some(pong),
+            _ => None,
+        }
+    }
+}
+
+/// Name, address, and what it answers this host.
+pub type ControllerAnswer = (String, String, Answer);
+
+impl Status {
+    /// `list`: the leader's answer, if there is one.
+    pub fn new(cluster: &str, list: Option<&ReplicaList>, pongs: &[ControllerAnswer]) -> Self {
+        Self {
+            cluster: cluster.to_owned(),
+            cluster_id: list.map(|list| hex(&list.cluster_id)),
+            generation: list.map(|list| list.generation),
+            term: list.map(|list| list.term),
+            commit_index: list.map(|list| list.commit_index),
+            feature_level: list.map(|list| list.feature_level),
+            time_ahead_s: list.map(|list| list.time_ahead_s),
+            replicas: merge(list, pongs),
+        }
+    }
+}
+
+/// An id or a hash as it is shown.
+pub fn hex(bytes: &[u8]) -> String {
+    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
+/// Remarks for operators. Scripts search the lines of the table for role names, so remarks must not contain them.
+pub fn remarks(list: Option<&ReplicaList>, lines: &[Replica]) -> Vec<String> {
+    let mut remarks = Vec::new();
+    let voters = lines.iter().filter(|line| line.votes).count();
+    let answers = |line: &&Replica| line.votes && matches!(line.role.as_str(), "leader" | "follower");
+    let answers = lines.iter().filter(answers).count();
+    if list.is_some() && voters > 0 {
+        let needed = voters / 2 + 1;
+        let more = match answers.checked_sub(needed) {
+            None => "no majority: nothing can be changed".to_owned(),
+            Some(0) => "none more may fail".to_owned(),
+            Some(spare) => format!("{spare} more may fail"),
+        };
+        remarks.push(format!("{answers} of {voters} voters answer: {more}."));
+    }
+    for name in lines.iter().filter(|line| line.role == "distrusted").map(|line| &line.name) {
+        remarks.push(format!(
+            "{name} no longer has what it had synced: its disk loses data. Give it another one: muster replica replace {name}"
+        ));
+    }
+    for line in lines.iter().filter(|line| line.disk_full) {
+        let (name, mib) = (&line.name, line.disk_free_bytes >> 20);
+        remarks.push(format!(
+            "{name}: the disk for its state is full, {mib} MiB are left. Jobs are taken while a majority has room."
+        ));
+    }
+    for line in lines.iter().filter(|line| !line.problems.is_empty()) {
+        remarks.push(format!("{} cannot serve: {}.", line.name, line.problems));
+    }
+    if let Some(ahead_s @ 1..) = list.map(|list| list.time_ahead_s) {
+        remarks.push(format!("Cluster time is {ahead_s} s ahead. If the clocks are right, run: muster clock correct"));
+    }
+    let versions: BTreeSet<&str> = lines.iter().map(|line| line.version.as_str()).filter(|it| !it.is_empty()).collect();
+    if versions.len() > 1 {
+        remarks.push(format!("Versions differ: {}.", versions.into_iter().collect::<Vec<_>>().join(", ")));
+    }
+    remarks
+}
+
+fn merge(list: Option<&ReplicaList>, pongs: &[ControllerAnswer]) -> Vec<Replica> {
+    let mut lines: Vec<Replica> = list.iter().flat_map(|list| &list.replicas).map(of_replica).collect();
+    for (name, address, answer) in pongs {
+        let pong = answer.pong();
+        if let Some(line) = lines.iter_mut().find(|line| line.name == *name) {
+            let foreign = |pong: &Pong| list.is_some_and(|list| is_foreign(pong, list));
+            if pong.is_some_and(foreign) {
+                line.role = "of another cluster".to_owned();
+            }
+            add_own_view(line, answer);
+            continue;
+        }
+        let role = match (pong, list) {
+            (None, _) if matches!(answer, Answer::Refused(_)) => "refuses",
+            (None, _) if matches!(answer, Answer::NotAsked(_)) => "not asked",
+            (None, _) => "unreachable",
+            (Some(pong), _) if pong.cluster_id.is_empty() => "waits to be admitted",
+            (Some(pong), Some(list)) if is_foreign(pong, list) => "of another cluster",
+            // It keeps running until it learns that it was removed. Its vote does not count any more.
+            (Some(_), Some(_)) => "removed",
+            (Some(pong), None) if pong.leader => "leader",
+            (Some(_), None) => "follower",
+        };
+        lines.push(Replica {
+            name: name.clone(),
+            role: role.to_owned(),
+            leader: pong.is_some_and(|pong| pong.leader),
+            index: None,
+            address: address.clone(),
+            version: pong.map(|pong| pong.version.clone()).unwrap_or_default(),
+            lag: None,
+            last_contact_ms: 0,
+            votes: false,
+            disk_free_bytes: 0,
+            disk_full: false,
+            problems: pong.map(|pong| reasons(&pong.problems)).unwrap_or_default(),
+        });
+    }
+    // As slurm.conf has them, others last.
+    let place = |line: &Replica| pongs.iter().position(|(name, ..)| *name == line.name).unwrap_or(pongs.len());
+    lines.sort_by_key(place);
+    lines.into_iter().map(|line| Replica { lag: lag(&line, list), ..line }).collect()
+}
+
+/// A controller of another cluster answers at the address of one of ours.
+fn is_foreign(pong: &Pong, list: &ReplicaList) -> bool {
+    !pong.cluster_id.is_empty() && !list.cluster_id.is_empty() && pong.cluster_id != list.cluster_id
+}
+
+/// Adds the replica's own answer to this host to what the cluster reported about it.
+fn add_own_view(line: &mut Replica, answer: &Answer) {
+    match answer.pong() {
+        // Its store was deleted recently, and the leader still reports the old replica.
+        Some(pong) if pong.cluster_id.is_empty() => line.role = "waits to be admitted".to_owned(),
+        Some(pong) if line.version.is_empty() => line.version = pong.version.clone(),
+        Some(_) => {}
+        // The leader notices it later. A host that cannot reach a healthy replica must not report it as failed.
+        None if matches!(answer, Answer::None) && !line.leader && line.last_contact_ms >= QUIET_MS => {
+            line.role = "unreachable".to_owned()
+        }
+        None => {}
+    }
+}
+
+fn reasons(problems: &[Problem]) -> String {
+    problems.iter().map(|problem| problem.why.as_str()).collect::<Vec<_>>().join("; ")
+}
+
+fn of_replica(info: &ReplicaInfo) -> Replica {
+    Replica {
+        name: info.name.clone(),
+        role: info.role.clone(),
+        leader: info.role == "leader",
+        index: info.matched_index.or((info.applied_index > 0).then_some(info.applied_index)),
+        address: info.address.clone(),
+        version: info.version.clone(),
+        lag: None,
+        last_contact_ms: info.last_contact_ms,
+        votes: info.voter,
+        disk_free_bytes: info.disk_free_bytes,
+        disk_full: info.disk_full,
+        problems: reasons(&info.problems),
+    }
+}
+
+fn lag(line: &Replica, list: Option<&ReplicaList>) -> Option<u64> {
+    Some(list?.commit_index.saturating_sub(line.index?))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Whether the controller belongs to a cluster.
+    fn of_cluster() -> Pong {
+        Pong { cluster_id: vec![1; 16].into(), ..Pong::default() }
+    }
+
+    #[test]
+    fn a_follower_that_neither_the_leader_nor_this_host_hears_is_unreachable() {
+        let follower = |contact_ms| {
+            let info = ReplicaInfo {
+                name: "a".into(),
+                role: "follower".into(),
+                last_contact_ms: contact_ms,
+                ..ReplicaInfo::default()
+            };
+            ReplicaList { replicas: vec![info], ..ReplicaList::default() }
+        };
+        let role = |contact_ms, pong| {
+            merge(Some(&follower(contact_ms)), &[("a".to_owned(), "h:1".to_owned(), pong)])[0].role.clone()
+        };
+        assert_eq!(role(900, Answer::None), "unreachable");
+        assert_eq!(role(20, Answer::None), "follower");
+        assert_eq!(role(900, Answer::Pong(of_cluster())), "follower");
+    }
+
+    #[test]
+    fn a_controller_of_another_cluster_is_called_so() {
+        let info = ReplicaInfo { name: "a".into(), role: "follower".into(), ..ReplicaInfo::default() };
+        let list = ReplicaList { replicas: vec![info], cluster_id: vec![2; 16].into(), ..ReplicaList::default() };
+        let lines = merge(Some(&list), &[("a".to_owned(), "h:1".to_owned(), Answer::Pong(of_cluster()))]);
+        assert_eq!(lines[0].role, "of another cluster");
+    }
+
+    #[test]
+    fn controllers_that_are_no_replicas_are_listed_too() {
+        let leader = ReplicaInfo { name: "a".into(), role: "leader".into(), voter: true, ..ReplicaInfo::default() };
+        let list =
+            ReplicaList { replicas: vec![leader], cluster_id: vec![1; 16].into(), term: 3, ..ReplicaList::default() };
+        let pongs = [
+            ("a".to_owned(), "h:1".to_owned(), Answer::Pong(of_cluster())),
+            ("b".to_owned(), "h:2".to_owned(), Answer::Pong(Pong::default())),
+            ("c".to_owned(), "h:3".to_owned(), Answer::None),
+            ("d".to_owned(), "h:4".to_owned(), Answer::Pong(of_cluster())),
+        ];
+        let lines = merge(Some(&list), &pongs);
+        let told: Vec<_> = lines.iter().map(|line| (line.name.as_str(), line.role.as_str(), line.leader)).collect();
+        assert_eq!(told[..2], [("a", "leader", true), ("b", "waits to be admitted", false)]);
+        assert_eq!(told[2..], [("c", "unreachable", false), ("d", "removed", false)]);
+        assert_eq!(remarks(Some(&list), &lines), ["1 of 1 voters answer: none more may fail."]);
+    }
+
+    #[test]
+    fn a_voter_whose_store_was_emptied_does_not_answer() {
+        let info = |name: &str| ReplicaInfo {
+            name: name.into(),
+            role: "follower".into(),
+            voter: true,
+            ..ReplicaInfo::default()
+        };
+        let list = ReplicaList { replicas: vec![info("a"), info("b"), info("c")], ..ReplicaList::default() };
+        let lines = merge(Some(&list), &[("a".to_owned(), "h:1".to_owned(), Answer::Pong(Pong::default()))]);
+        assert_eq!(remarks(Some(&list), &lines), ["2 of 3 voters answer: none more may fail."]);
+    }
+
+    #[test]
+    fn a_voter_that_lost_what_it_had_synced_is_not_counted_and_the_remark_says_what_to_do() {
+        let info = |name: &str, role: &str| ReplicaInfo {
+            name: name.into(),
+            role: role.into(),
+            voter: true,
+            ..ReplicaInfo::default()
+        };
+        let replicas = vec![info("a", "leader"), info("b", "follower"), info("c", "distrusted")];
+        let list = ReplicaList { replicas, ..ReplicaList::default() };
+        let lines: Vec<Replica> = list.replicas.iter().map(of_replica).collect();
+        let told = remarks(Some(&list), &lines);
+        assert_eq!(told[0], "2 of 3 voters answer: none more may fail.");
+        assert!(told[1].ends_with("muster replica replace c"), "{told:?}");
+    }
+}
