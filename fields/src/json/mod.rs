@@ -10,6 +10,7 @@ mod accounting;
 mod configuration;
 mod database;
 mod document;
+mod layout;
 mod lists;
 mod object;
 mod schema;
@@ -22,6 +23,7 @@ pub use accounting::{accounts, associations, qos, shares, users};
 pub use configuration::configuration;
 pub use database::{clusters, database_configuration, database_pings, database_statistics, tracked_tres, wckeys};
 pub use document::{Document, Origin, VERSIONS, Version};
+pub use layout::resource_layout;
 pub use lists::{
     ControllerPing, SINFO_FORMAT, changes, job_states, jobs, licenses, lines, nodes, packed_jobs, partitions, pings,
     reservations, runs, steps,

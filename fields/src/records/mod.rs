@@ -42,7 +42,7 @@ pub use node::{Line, Node, Take, is_hidden, node_state};
 pub use node_fields::NODES;
 pub use packed::{JobReader, PackedJobs};
 pub use priority::{PRIORITIES, Priority};
-pub use reservation::{Reservation, flag_word};
+pub use reservation::Reservation;
 pub use reserved_time::ReservationRecord;
 pub use running_step::{RUNNING_STEPS, RunningStep, running_step_columns};
 pub use share::{SHARES, Share, share_columns};

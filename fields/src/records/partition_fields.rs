@@ -6,16 +6,8 @@ use muster_proto::wire::PartitionInfo;
 use super::node::{Line, Take, key};
 use crate::field::Field;
 use crate::key::Shape::{self, Bound, Number, Optional, Set, Text, Words};
+use crate::request::partition::FLAGS;
 use crate::value::{Value, limit, made, number, text, words};
-
-/// The keys that are flags in JSON, in Slurm's order.
-const FLAGS: [(&str, &str); 5] = [
-    ("Hidden", "HIDDEN"),
-    ("DisableRootJobs", "NO_ROOT"),
-    ("RootOnly", "ROOT_ONLY"),
-    ("ReqResv", "REQ_RESV"),
-    ("LLN", "LLN"),
-];
 
 const fn field(name: &'static str, take: fn(&PartitionInfo) -> Value<'_>) -> Field<Line> {
     Field::new(None, name, "", Take::Partition(take))

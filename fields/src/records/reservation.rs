@@ -5,6 +5,7 @@ use muster_proto::wire::ReservationInfo;
 
 use crate::field::{Field, Record};
 use crate::key::Shape::{Number, Set, Text, Tree, Words};
+use crate::request::reservation::flag_word;
 use crate::value::{Value, made, number, seconds, text, time};
 use muster_dialect::time::long;
 
@@ -44,20 +45,15 @@ impl Reservation {
     }
 
     /// In the order of their numbers, which is Slurm's.
-    fn flags(&self) -> String {
+    fn flags(&self, with_time: bool) -> String {
         let word = |flag: ReservationFlag| match flag {
-            ReservationFlag::PurgeComp => format!("PURGE_COMP={}", long(self.row.purge_after_s.into())),
+            ReservationFlag::PurgeComp if with_time => format!("PURGE_COMP={}", long(self.row.purge_after_s.into())),
             ReservationFlag::StaticAlloc => "STATIC".to_owned(),
             ReservationFlag::NoHoldJobsAfter => "NO_HOLD_JOBS_AFTER_END".to_owned(),
             flag => flag_word(flag).to_owned(),
         };
         self.row.flags().map(word).collect::<Vec<_>>().join(",")
     }
-}
-
-/// The word that Slurm has for a flag.
-pub fn flag_word(flag: ReservationFlag) -> &'static str {
-    flag.as_str_name().trim_start_matches("RESERVATION_FLAG_")
 }
 
 /// `alice,bob`, or `-alice,-bob` for those that are excluded.
@@ -82,7 +78,8 @@ pub(crate) const FIELDS: &[Field<Reservation>] = &[
     field("Duration", |r| seconds(r.length_s())),
     field("EndTime", |r| time(r.row.end_ms)).json("end_time", Set),
     field("Features", |r| text(&r.row.features)).json("features", Text),
-    field("Flags", |r| made(r.flags())).or("").json("flags", Words),
+    field("Flags", |r| made(r.flags(true))).or(""),
+    field("", |r| made(r.flags(false))).json("flags", Words),
     field("Groups", |r| names(r.row.groups.iter(), false)).json("groups", Text),
     field("Licenses", |r| text(&r.row.licenses)).json("licenses", Text),
     field("Name", |r| text(&r.row.name)).json("name", Text),

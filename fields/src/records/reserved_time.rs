@@ -6,7 +6,7 @@ use muster_dialect::hostlist;
 use muster_proto::durable::{RecordRow, ReservedTime, record_row::About, usage_subject::Kind};
 use muster_proto::wire::UsageTotal;
 
-use super::reservation::flag_word;
+use crate::request::reservation::flag_word;
 
 /// See the module. Times are seconds since the epoch.
 #[derive(Clone, Debug, Default)]

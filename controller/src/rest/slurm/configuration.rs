@@ -24,7 +24,8 @@ const FAILED: &str = "Unable to reconfigure";
 
 pub(super) async fn show(call: &mut RestCall) -> Result<Answer, Problem> {
     if call.is_unchanged()? {
-        return Ok(Answer::not_modified());
+        call.warnings.add("No config changes since update_time".to_owned(), "#/update_time/");
+        return Ok(Answer::new(|_| {}));
     }
     let (text, config) = in_force(call).await?;
     let rows: Vec<_> = text.keys.into_iter().map(|row| (row.key, row.value)).collect();
@@ -72,6 +73,8 @@ async fn with_own_files(call: &mut RestCall) -> Result<Reconfigure, Problem> {
             .add("This controller has no files of its own, so the version in force stays".to_owned(), "reconfigure");
         return Ok(Reconfigure { files: Some(base.files.clone()), ..request });
     }
+    // The cluster knows files by their host and their path.
+    call.host = nix::unistd::gethostname().unwrap_or_default().to_string_lossy().into_owned();
     let same_files = same_files(host_configs(call).await, &fingerprints(files.iter()));
     Ok(Reconfigure { source: files.root().to_owned(), files: Some(files), same_files, ..request })
 }

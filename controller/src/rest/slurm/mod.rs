@@ -6,11 +6,12 @@ mod configuration;
 mod hosts;
 mod jobs;
 mod nodes;
+mod resources;
+mod site;
 mod submit;
 mod table;
 
-pub(super) use jobs::queried_targets;
 pub(super) use cluster::{PING_MAX, controllers};
 pub(super) use configuration::{blocking, in_force};
-pub(super) use jobs::target_of;
+pub(super) use jobs::{queried_targets, target_of};
 pub(super) use table::OPERATIONS;

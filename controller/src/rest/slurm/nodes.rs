@@ -12,22 +12,14 @@ use muster_proto::wire::{ListNodes, reply, request};
 use crate::rest::answer::Answer;
 use crate::rest::call::{RestCall, invalid_query, unexpected};
 
+const NOT_DYNAMIC: &str = "this version has no dynamic nodes: change the NodeName lines of slurm.conf, and reconfigure";
+
 /// All, or the one in the path.
 pub(super) async fn list(call: &mut RestCall) -> Result<Answer, Problem> {
     if call.is_unchanged()? {
         return Ok(Answer::not_modified());
     }
-    let asked = call.ask(request::Body::ListNodes(ListNodes::default()), "Failure to query nodes").await?;
-    let (reply::Body::Nodes(list), now_ms) = (asked, call.now_ms()) else { return Err(unexpected()) };
-    // Slurm names the cluster of a node only in a federation.
-    let cluster = Arc::from("");
-    let all = list.nodes.into_iter().map(|info| Node::new(info, &cluster));
-    let all: Vec<Node> = all.filter(|node| call.name.is_empty() || node.row.name == call.name).collect();
-    if all.is_empty() && !call.name.is_empty() {
-        // Clients look for this text.
-        let description = format!("Failure to query node {}", call.name);
-        return Err(Problem::new(errno::ESLURM_INVALID_NODE_NAME, description, "#/node_name/"));
-    }
+    let (all, now_ms) = (named(call, "query").await?, call.now_ms());
     Ok(Answer::list(all.len(), move |out| json::nodes(out, all, now_ms)))
 }
 
@@ -60,4 +52,31 @@ pub(super) async fn update(call: &mut RestCall) -> Result<Answer, Problem> {
     let failed = format!("Failure to update node {}", update.names);
     call.ask(request::Body::UpdateNode(update), &failed).await?;
     Ok(Answer::new(|_| {}))
+}
+
+/// Slurm's answer on a cluster without room for dynamic nodes.
+pub(super) async fn create(_: &mut RestCall) -> Result<Answer, Problem> {
+    Err(Problem::new(errno::ESLURM_NODE_TABLE_FULL, "Failure to create node", NOT_DYNAMIC))
+}
+
+/// Slurm's answer for a node of slurm.conf.
+pub(super) async fn delete(call: &mut RestCall) -> Result<Answer, Problem> {
+    named(call, "delete").await?;
+    Err(Problem::new(errno::ESLURM_INVALID_NODE_STATE, format!("Failure to delete node {}", call.name), NOT_DYNAMIC))
+}
+
+/// The node in the path, or all if the path has none.
+async fn named(call: &RestCall, verb: &str) -> Result<Vec<Node>, Problem> {
+    // Clients look for this text.
+    let failed = format!("Failure to {verb} node{}{}", if call.name.is_empty() { "s" } else { " " }, call.name);
+    let asked = call.ask(request::Body::ListNodes(ListNodes { names: call.name.clone() }), &failed).await?;
+    let reply::Body::Nodes(list) = asked else { return Err(unexpected()) };
+    // Slurm names the cluster of a node only in a federation.
+    let cluster = Arc::from("");
+    let all = list.nodes.into_iter().map(|info| Node::new(info, &cluster));
+    let all: Vec<Node> = all.filter(|node| call.name.is_empty() || node.row.name == call.name).collect();
+    if all.is_empty() && !call.name.is_empty() {
+        return Err(Problem::new(errno::ESLURM_INVALID_NODE_NAME, failed, "#/node_name/"));
+    }
+    Ok(all)
 }

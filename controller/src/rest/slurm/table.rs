@@ -2,7 +2,7 @@
 
 use muster_fields::json;
 
-use super::{cancel, cluster, configuration, hosts, jobs, nodes, submit};
+use super::{cancel, cluster, configuration, hosts, jobs, nodes, resources, site, submit};
 use crate::rest::operation::{Operation, Parameter, operation};
 
 const UPDATE_TIME: Parameter = ("update_time", "Seconds since the epoch. A time in the future gives no records.");
@@ -37,6 +37,10 @@ pub(in crate::rest) static OPERATIONS: &[Operation] = &[
         .answer("openapi_partition_resp")
         .list("partitions")
         .empty(|out| json::partitions(out, Vec::new(), 0)),
+    operation!(POST "slurm/partitions/" site::put_partitions, "Create or change partitions")
+        .since(45)
+        .body("openapi_partitions_mod_req"),
+    operation!(DELETE "slurm/partition/{partition_name}" site::delete_partition, "Delete a partition").since(45),
     operation!(GET "slurm/reservations/" cluster::reservations, "List the reservations")
         .query(&[UPDATE_TIME])
         .answer("openapi_reservation_resp")
@@ -47,6 +51,17 @@ pub(in crate::rest) static OPERATIONS: &[Operation] = &[
         .answer("openapi_reservation_resp")
         .list("reservations")
         .empty(|out| json::reservations(out, &[], 0)),
+    operation!(POST "slurm/reservation" site::put_reservation, "Create or change a reservation")
+        .since(43)
+        .body("reservation_desc_msg")
+        .answer("openapi_reservation_mod_resp")
+        .empty(site::no_reservations),
+    operation!(POST "slurm/reservations/" site::put_reservations, "Create or change several reservations")
+        .since(43)
+        .body("reservation_mod_req")
+        .answer("openapi_reservation_mod_resp")
+        .empty(site::no_reservations),
+    operation!(DELETE "slurm/reservation/{reservation_name}" site::delete_reservation, "Delete a reservation"),
     operation!(GET "slurm/nodes/" nodes::list, "List the nodes")
         .query(LISTING)
         .answer("openapi_nodes_resp")
@@ -59,6 +74,15 @@ pub(in crate::rest) static OPERATIONS: &[Operation] = &[
         .empty(|out| json::nodes(out, Vec::new(), 0)),
     operation!(POST "slurm/nodes/" nodes::update, "Change several nodes").body("update_node_msg"),
     operation!(POST "slurm/node/{node_name}" nodes::update, "Change a node").body("update_node_msg"),
+    operation!(POST "slurm/new/node/" nodes::create, "Always refused: there are no dynamic nodes")
+        .since(44)
+        .body("openapi_create_node_req"),
+    operation!(DELETE "slurm/node/{node_name}" nodes::delete, "Always refused: there are no dynamic nodes"),
+    operation!(GET "slurm/resources/{job_id}" resources::layout, "Read the resources of a running job on each node")
+        .since(44)
+        .answer("openapi_resource_layout_resp")
+        .list("nodes")
+        .empty(|out| json::resource_layout(out, &[])),
     operation!(GET "slurm/jobs/" jobs::list, "List the jobs")
         .query(LISTING)
         .answer("openapi_job_info_resp")

@@ -2,6 +2,7 @@
 
 use muster_dialect::abbreviation;
 use muster_dialect::state::PartitionState;
+use muster_fields::request::partition::Exclusive;
 use muster_proto::durable::UpdatePartition;
 use muster_proto::wire::request;
 
@@ -101,22 +102,11 @@ fn send(control: &Control, pairs: &[Pair], create: bool) -> u8 {
     ask(control, update).map_or_else(|code| code, |done| done.map_or_else(failed, |()| 0))
 }
 
-/// `Exclusive=` stands for two older keys. The error is the exit code.
+/// The error is the exit code.
 fn set_exclusive(control: &Control, update: &mut UpdatePartition, pair: &Pair) -> Result<(), u8> {
-    let value = pair.value.to_ascii_uppercase();
-    if !["NO", "NODE", "USER"].contains(&value.as_str()) {
-        return Err(unsupported(control, pair));
-    }
-    update.keys.insert("ExclusiveUser".to_owned(), if value == "USER" { "YES" } else { "NO" }.to_owned());
-    if value == "NODE" {
-        update.keys.insert("OverSubscribe".to_owned(), "EXCLUSIVE".to_owned());
-        return Ok(());
-    }
+    let exclusive = Exclusive::parse(&pair.value).ok_or_else(|| unsupported(control, pair))?;
     let all = block_on(control.reach()?.client.partitions()).map_err(|refusal| control.fail(&refusal.text))?;
-    let mode = all.iter().find(|it| it.name == update.name).and_then(|it| it.keys.get("OverSubscribe"));
-    if mode.is_some_and(|mode| mode == "EXCLUSIVE") {
-        update.keys.entry("OverSubscribe".to_owned()).or_insert_with(|| "NO".to_owned());
-    }
+    exclusive.set(update, &all);
     Ok(())
 }
 

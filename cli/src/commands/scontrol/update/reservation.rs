@@ -1,20 +1,19 @@
 //! `scontrol create|update|delete reservation`.
 
-mod words;
-
-use muster_proto::durable::{DeleteReservation, NameListChange, PutReservation, ReservationFlag};
+use muster_dialect::date;
+use muster_fields::request::reservation::{Wrong, check_complete, read};
+use muster_proto::durable::{DeleteReservation, PutReservation};
 use muster_proto::wire::request;
 
-use self::words::{Wrong, read};
 use super::super::{Control, change};
-use crate::connect::{Refusal, block_on};
+use crate::connect::{Refusal, block_on, now_ms, zone};
 
 /// `create reservation …`, `create reservation=NAME …`
 pub(super) fn create(control: &Control, words: &[String]) -> u8 {
     let words = if words.first().is_some_and(|word| !word.contains('=')) { &words[1..] } else { words };
     let put = PutReservation { create: true, ..PutReservation::default() };
     let what = "No reservation created.";
-    match read(words, put).and_then(|put| check_complete(put, what)) {
+    match read(words, put, instant).and_then(check_complete) {
         Ok(put) => match send(control, put) {
             Ok(Ok(name)) => control.print(&format!("Reservation created: {name}\n")),
             Ok(Err(refusal)) => control.fail(&format!("Error creating the reservation: {}", refusal.text)),
@@ -25,7 +24,7 @@ pub(super) fn create(control: &Control, words: &[String]) -> u8 {
 }
 
 pub(super) fn update(control: &Control, words: &[String]) -> u8 {
-    match read(words, PutReservation::default()) {
+    match read(words, PutReservation::default(), instant) {
         Ok(put) => match send(control, put) {
             Ok(Ok(_)) => control.print("Reservation updated.\n"),
             Ok(Err(refusal)) => {
@@ -66,27 +65,8 @@ fn tell(control: &Control, wrong: Wrong, what: &str) -> u8 {
     1
 }
 
-fn check_complete(put: PutReservation, what: &str) -> Result<PutReservation, Wrong> {
-    let has_nodes = put.nodes.is_some()
-        || put.devices.is_some()
-        || put.node_counts.iter().chain(&put.core_counts).any(|count| *count != 0);
-    let is_partition =
-        put.partition.is_some() && (!has_nodes || put.nodes.as_ref().is_some_and(|it| it.eq_ignore_ascii_case("ALL")));
-    let names = |change: &Option<NameListChange>| change.as_ref().is_some_and(|change| !change.names.is_empty());
-    let missing = match () {
-        () if put.start_ms.is_none() => "A start time must be given.",
-        () if put.end_ms.is_none() && put.duration_s.is_none() => "An end time or duration must be given.",
-        () if put.add_flags.contains(&ReservationFlag::PartNodes.into()) && !is_partition => {
-            "PART_NODES flag requires specifying a Partition and ALL nodes."
-        }
-        () if !has_nodes && put.licenses.is_none() && put.partition.is_none() => {
-            "CoreCnt, Nodes, NodeCnt, BurstBuffer, Licenses or Watts must be specified."
-        }
-        () if names(&put.users) && names(&put.groups) => "Users and Groups are mutually exclusive.",
-        () if ![&put.users, &put.groups, &put.accounts, &put.qos, &put.allowed_partitions].into_iter().any(names) => {
-            "Either Users/Groups, AllowedPartitions, QOS and/or Accounts must be specified."
-        }
-        () => return Ok(put),
-    };
-    Err(Wrong::Text(format!("{missing}  {what}")))
+fn instant(value: &str) -> Option<u64> {
+    let now = i64::try_from(now_ms() / 1000).ok()?;
+    let seconds = date::parse(value, now, &zone()).ok()?;
+    u64::try_from(seconds).ok().map(|seconds| seconds * 1000)
 }

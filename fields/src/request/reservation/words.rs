@@ -1,12 +1,8 @@
 //! The words of `scontrol create reservation` and `scontrol update reservation`.
 
-use muster_dialect::date;
 use muster_dialect::time::{TimeLimit, parse_seconds};
 use muster_dialect::tres::TresName;
-use muster_fields::records::flag_word;
 use muster_proto::durable::{NameListChange, PutReservation, ReservationFlag, WantedDevices, name_list_change::How};
-
-use crate::connect::{now_ms, zone};
 
 /// PURGE_COMP without a time, seconds.
 const PURGE_AFTER_S: u32 = 300;
@@ -39,7 +35,7 @@ const KEYS_NOT_BUILT: [&str; 3] = ["burstbuffer", "maxstartdelay", "watts"];
 const FLAGS_NOT_BUILT: [&str; 2] = ["FIRST_CORES", "FORCE_START"];
 
 /// What is wrong with the words of the user.
-pub(super) enum Wrong {
+pub enum Wrong {
     /// `Key=Value`
     Word(String),
     /// A sentence of Slurm's.
@@ -48,8 +44,11 @@ pub(super) enum Wrong {
     NotBuilt(String),
 }
 
+/// Reads a point in time as ms since the epoch.
+type ReadTime = fn(&str) -> Option<u64>;
+
 /// Adds what the words say. A key may be shortened.
-pub(super) fn read(words: &[String], mut put: PutReservation) -> Result<PutReservation, Wrong> {
+pub fn read(words: &[String], mut put: PutReservation, instant: ReadTime) -> Result<PutReservation, Wrong> {
     for word in words {
         let (key, value) = word.split_once('=').unwrap_or((word, ""));
         let how = match key.chars().last() {
@@ -60,7 +59,7 @@ pub(super) fn read(words: &[String], mut put: PutReservation) -> Result<PutReser
         let key = key.trim_end_matches(['+', '-']).to_ascii_lowercase().replace("ecount", "ecnt");
         let known = KEYS.iter().find(|known| !key.is_empty() && known.starts_with(&key));
         match known {
-            Some(known) => set(&mut put, known, how, value).map_err(|wrong| match wrong {
+            Some(known) => set(&mut put, known, how, value, instant).map_err(|wrong| match wrong {
                 Wrong::Word(_) => Wrong::Word(word.clone()),
                 wrong => wrong,
             })?,
@@ -73,7 +72,38 @@ pub(super) fn read(words: &[String], mut put: PutReservation) -> Result<PutReser
     Ok(put)
 }
 
-fn set(put: &mut PutReservation, key: &str, how: How, value: &str) -> Result<(), Wrong> {
+/// Refuses a new reservation that lacks its time, its resources or its users.
+pub fn check_complete(put: PutReservation) -> Result<PutReservation, Wrong> {
+    let has_nodes = put.nodes.is_some()
+        || put.devices.is_some()
+        || put.node_counts.iter().chain(&put.core_counts).any(|count| *count != 0);
+    let is_partition =
+        put.partition.is_some() && (!has_nodes || put.nodes.as_ref().is_some_and(|it| it.eq_ignore_ascii_case("ALL")));
+    let names = |change: &Option<NameListChange>| change.as_ref().is_some_and(|change| !change.names.is_empty());
+    let missing = match () {
+        () if put.start_ms.is_none() => "A start time must be given.",
+        () if put.end_ms.is_none() && put.duration_s.is_none() => "An end time or duration must be given.",
+        () if put.add_flags.contains(&ReservationFlag::PartNodes.into()) && !is_partition => {
+            "PART_NODES flag requires specifying a Partition and ALL nodes."
+        }
+        () if !has_nodes && put.licenses.is_none() && put.partition.is_none() => {
+            "CoreCnt, Nodes, NodeCnt, BurstBuffer, Licenses or Watts must be specified."
+        }
+        () if names(&put.users) && names(&put.groups) => "Users and Groups are mutually exclusive.",
+        () if ![&put.users, &put.groups, &put.accounts, &put.qos, &put.allowed_partitions].into_iter().any(names) => {
+            "Either Users/Groups, AllowedPartitions, QOS and/or Accounts must be specified."
+        }
+        () => return Ok(put),
+    };
+    Err(Wrong::Text(format!("{missing}  No reservation created.")))
+}
+
+/// The word that Slurm has for a flag.
+pub fn flag_word(flag: ReservationFlag) -> &'static str {
+    flag.as_str_name().trim_start_matches("RESERVATION_FLAG_")
+}
+
+pub(super) fn set(put: &mut PutReservation, key: &str, how: How, value: &str, instant: ReadTime) -> Result<(), Wrong> {
     let invalid = || Wrong::Word(String::new());
     if how != How::Set
         && !["accounts", "allowedpartitions", "duration", "flags", "groups", "qos", "users"].contains(&key)
@@ -210,19 +240,13 @@ fn flag(name: &str) -> Result<ReservationFlag, Wrong> {
     found.ok_or_else(|| Wrong::Text(text()))
 }
 
-fn instant(value: &str) -> Option<u64> {
-    let now = i64::try_from(now_ms() / 1000).ok()?;
-    let seconds = date::parse(value, now, &zone()).ok()?;
-    u64::try_from(seconds).ok().map(|seconds| seconds * 1000)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     fn put(words: &str) -> Result<PutReservation, String> {
         let words: Vec<String> = words.split(' ').map(str::to_owned).collect();
-        read(&words, PutReservation::default()).map_err(|wrong| match wrong {
+        read(&words, PutReservation::default(), |_| None).map_err(|wrong| match wrong {
             Wrong::Word(word) | Wrong::Text(word) | Wrong::NotBuilt(word) => word,
         })
     }
