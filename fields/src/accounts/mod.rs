@@ -8,6 +8,7 @@
 
 mod association_line;
 mod conditions;
+mod deletion;
 mod directory;
 pub mod lines;
 pub mod select;
@@ -16,5 +17,6 @@ pub mod texts;
 mod values;
 
 pub use conditions::{Conditions, Key};
+pub use deletion::delete_associations;
 pub use directory::{Directory, Member, ROOT};
 pub use values::{NO_FACTOR, NO_LIMIT, NO_TIME, PREEMPT_MODES, parse_level};

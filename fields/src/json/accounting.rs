@@ -13,9 +13,9 @@ use crate::records::{AccountingLine, Share, admin_level};
 pub(super) const SHARES_OF_PARENT: u32 = i32::MAX.cast_unsigned();
 
 /// A limit's path in JSON, and whether it is a list of resources.
-type LimitKey = (&'static str, LimitKind, bool);
+pub(super) type LimitKey = (&'static str, LimitKind, bool);
 
-const OF_ASSOCIATION: &[LimitKey] = &[
+pub(super) const OF_ASSOCIATION: &[LimitKey] = &[
     ("max/jobs/accruing", LimitKind::MaxJobsAccrue, false),
     ("max/jobs/active", LimitKind::MaxJobs, false),
     ("max/jobs/per/accruing", LimitKind::GrpJobsAccrue, false),
@@ -35,7 +35,7 @@ const OF_ASSOCIATION: &[LimitKey] = &[
     ("min/priority_threshold", LimitKind::MinPrioThreshold, false),
 ];
 
-const OF_QOS: &[LimitKey] = &[
+pub(super) const OF_QOS: &[LimitKey] = &[
     ("limits/max/accruing/per/account", LimitKind::MaxJobsAccruePerAccount, false),
     ("limits/max/accruing/per/user", LimitKind::MaxJobsAccrue, false),
     ("limits/max/active_jobs/accruing", LimitKind::GrpJobsAccrue, false),
@@ -226,7 +226,7 @@ fn with_limits(mut object: Json, keys: &[LimitKey], limits: &[Limit], tracked: &
     object
 }
 
-fn flag_word(flag: QosFlag) -> &'static str {
+pub(super) fn flag_word(flag: QosFlag) -> &'static str {
     match flag {
         QosFlag::DenyOnLimit => "DENY_LIMIT",
         QosFlag::EnforceUsageThreshold => "ENFORCE_USAGE_THRESHOLD",

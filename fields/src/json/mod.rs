@@ -7,6 +7,7 @@
 //! The rows are those of the listings, so text and JSON show the same values.
 
 mod accounting;
+pub mod changes;
 mod configuration;
 mod database;
 mod document;

@@ -127,6 +127,16 @@ pub(super) const fn described<const N: usize>(filters: [Filter; N]) -> [Paramete
     parameters
 }
 
+/// For an operation that has these parameters only because slurmrestd has them.
+pub(super) const fn without_effect<const N: usize>(mut filters: [Filter; N]) -> [Parameter; N] {
+    let mut at = 0;
+    while at < N {
+        filters[at].2 = NO_EFFECT;
+        at += 1;
+    }
+    described(filters)
+}
+
 /// What the query asks for. A name in the path takes the place of the names in the query.
 pub(super) fn conditions(call: &RestCall, filters: &[Filter]) -> Result<Conditions, Problem> {
     let mut conditions = Conditions::default();

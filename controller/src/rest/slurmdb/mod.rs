@@ -2,7 +2,11 @@
 //!
 //! The rules that select records are those of `sacct` and `sacctmgr`, in `muster_fields`.
 
+mod amend;
+mod change;
+mod commit;
 mod database;
+mod delete;
 mod filters;
 mod history;
 mod job_filters;

@@ -25,6 +25,12 @@ impl Effects {
         self.of(kind).map(|effect| effect.name.clone()).collect()
     }
 
+    pub fn deleted_wckeys(&self) -> Vec<String> {
+        self.of(Kind::Wckey)
+            .map(|it| format!("C = {:<10} W = {:<20} U = {:<9}", self.cluster, it.name, it.user))
+            .collect()
+    }
+
     pub fn of(&self, kind: Kind) -> impl Iterator<Item = &AccountingEffect> {
         self.all.iter().filter(move |effect| effect.kind() == kind)
     }

@@ -130,9 +130,7 @@ pub(in super::super) fn delete(session: &Session, words: &[Word]) -> Result<(), 
 fn delete_wckeys(session: &Session, users: Vec<String>, wckeys: &[String]) -> Result<(), Stop> {
     let change = Change::DeleteWckeys(WorkloadKeys { users, wckeys: wckeys.to_vec() });
     let plan = session.plan(vec![change], "")?;
-    let cluster = &session.site.config.cluster_name;
-    let line = |user: &str, key: &str| format!("  C = {cluster:<10} W = {key:<20} U = {user:<9}\n");
-    let deleted: String = plan.effects.of(Kind::Wckey).map(|it| line(&it.user, &it.name)).collect();
+    let deleted = lines(&plan.effects.deleted_wckeys());
     match deleted.is_empty() {
         true => Err(Stop::told(" Nothing deleted")),
         false => plan.commit(&format!(" Deleting user WCKeys...\n{deleted}")),
