@@ -19,12 +19,14 @@ const NEVER_REACHED: Duration = Duration::from_secs(20);
 
 fn needs_admin_host(body: &request::Body) -> bool {
     use request::Body::{
-        ChangeReplica, CorrectTime, FinishUpgrade, Import, LoadArchive, PurgeHistory, Reconfigure, SetTrigger, Shutdown,
+        ChangeReplica, CorrectTime, CreateWebToken, FinishUpgrade, Import, LoadArchive, PurgeHistory, Reconfigure,
+        SetTrigger, Shutdown,
     };
     matches!(
         body,
         ChangeReplica(_)
             | CorrectTime(_)
+            | CreateWebToken(_)
             | FinishUpgrade(_)
             | Import(_)
             | LoadArchive(_)
