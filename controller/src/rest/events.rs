@@ -16,6 +16,7 @@ use muster_proto::wire::{Watch, Watched, WebToken};
 use super::answer::Answer;
 use super::call::{RestCall, invalid_query, uid_of};
 use super::operation::{Operation, operation};
+use super::operations;
 use super::pieces::in_background;
 use super::slurm::queried_targets;
 use crate::api::Messages;
@@ -48,13 +49,12 @@ struct EventStream {
 }
 
 async fn open(call: &mut RestCall) -> Result<Answer, Problem> {
-    let fields = |key| Fields::new(key, call.parameters(key));
     let events = EventStream {
         controller: call.controller.clone(),
         token: call.token.clone(),
         peer: call.peer.clone(),
         document: call.document.clone(),
-        fields: [fields("job_fields")?, fields("node_fields")?],
+        fields: [fields(call, "job_fields", "slurm/jobs/")?, fields(call, "node_fields", "slurm/nodes/")?],
         generation: call.controller.member().map_or(0, |it| it.local.read(|cluster| cluster.meta().generation)),
     };
     let last_id = call.header("last-event-id").and_then(|id| id.strip_prefix(&format!("{}-", events.generation)));
@@ -67,6 +67,13 @@ async fn open(call: &mut RestCall) -> Result<Answer, Problem> {
     let body = Body::from_stream(stream::iter([Ok(b"retry: 500\n\n".to_vec())]).chain(texts));
     // Without this header, nginx holds events back.
     Ok(Answer::stream("text/event-stream", body).header(HeaderName::from_static("x-accel-buffering"), "no"))
+}
+
+/// `list_path`: the operation that lists the same records.
+fn fields(call: &RestCall, key: &str, list_path: &str) -> Result<Fields, Problem> {
+    let list = operations::all().find(|it| it.path == list_path && it.list.is_some()).expect("the table has it");
+    operations::check_fields(list, call.version, call.parameters(key))?;
+    Fields::new(key, call.parameters(key))
 }
 
 async fn asked(call: &RestCall) -> Result<Watch, Problem> {

@@ -6,7 +6,7 @@ use muster_fields::json::{VERSIONS, Version};
 use percent_encoding::percent_decode_str;
 
 use super::answer::Answer;
-use super::call::RestCall;
+use super::call::{RestCall, invalid_query};
 use super::operation::{Operation, operation};
 use super::{events, muster, openapi, session, slurm, slurmdb};
 
@@ -53,6 +53,16 @@ pub(super) fn find(method: &Method, path: &str) -> Option<Found> {
     let operation = all().find(matches)?;
     let name = operation.path.split('/').position(|word| word.starts_with('{')).map_or("", |at| words[at]);
     Some(Found { operation, version, name: percent_decode_str(name).decode_utf8_lossy().into_owned() })
+}
+
+/// Refuses a path that the records in the list of `operation` do not have. A misspelt filter would match nothing.
+pub(super) fn check_fields<'a>(
+    operation: &Operation,
+    version: Version,
+    mut paths: impl Iterator<Item = &'a str>,
+) -> Result<(), Problem> {
+    let unknown = paths.find(|path| !openapi::has_field(operation, version, path));
+    unknown.map_or(Ok(()), |path| Err(invalid_query(format!("These records have no field \"{path}\""), "#/")))
 }
 
 async fn document(_: &mut RestCall) -> Result<Answer, Problem> {

@@ -1,6 +1,7 @@
 //! One HTTP request from its headers to its answer.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use axum::Router;
 use axum::body::Body;
@@ -12,6 +13,7 @@ use muster_channel::{Holder, Peer, Share, Shares};
 use muster_fields::Problem;
 use muster_fields::json::{Document, Origin, Selection};
 use muster_proto::wire::WebToken;
+use tokio::time::Instant;
 use tonic::service::Routes;
 
 use super::answer::{Answer, Content, plain};
@@ -33,6 +35,9 @@ const REQUESTS_MAX: usize = 256;
 const REQUESTS_RESERVED: usize = 32;
 /// Long answers that are being written. Each keeps its records.
 const LONG_ANSWERS_MAX: usize = 32;
+/// How long a list waits for one of these places.
+const PLACE_WAIT_MAX: Duration = Duration::from_secs(10);
+const PLACE_POLL: Duration = Duration::from_millis(10);
 /// The bodies of these requests together, bytes.
 const BODIES_BYTES_MAX: usize = 64 << 20;
 
@@ -52,6 +57,8 @@ struct Output {
     media_type: MediaType,
     compresses: bool,
     holder: Holder,
+    /// Among the long answers.
+    place: Option<Share>,
 }
 
 /// All paths of the API and of the web page.
@@ -87,6 +94,8 @@ async fn handle(State(server): State<Arc<RestServer>>, request: Request) -> Resp
 async fn run(operation: &Operation, head: Parts, call: &mut RestCall) -> Result<Answer, Problem> {
     if let Some(list) = operation.list {
         call.selection = Selection::read(list, &call.query)?;
+        let named = call.selection.iter().flat_map(|it| it.columns().chain(it.fields.paths()));
+        operations::check_fields(operation, call.version, named)?;
     }
     if operation.changes() {
         call.key = IdempotencyKey::of(&head, &call.body)?;
@@ -108,7 +117,8 @@ impl RestServer {
             return plain(StatusCode::UNSUPPORTED_MEDIA_TYPE, "Answers are application/json or application/yaml.");
         };
         let (document, compresses) = (self.document(&found, media_type, &peer), accepts_gzip(&head.headers));
-        let output = Output { operation, document, selection: None, media_type, compresses, holder: peer.holder() };
+        let output =
+            Output { operation, document, selection: None, media_type, compresses, holder: peer.holder(), place: None };
         let token = session::redeem(&self.controller, operation, token);
         let (user, holder, _place) = match self.admit(&token, &peer).await {
             Ok(admitted) => admitted,
@@ -117,6 +127,10 @@ impl RestServer {
         let (body, _room) = match body::read(&head.headers, body, &self.bodies, holder).await {
             Ok(body) => body,
             Err((status, why)) => return plain(status, why),
+        };
+        let place = match self.place_for_list(&found, holder).await {
+            Ok(place) => place,
+            Err(problem) => return self.write(Err(problem), output),
         };
         let mut call = RestCall {
             connections: self.connections.clone(),
@@ -138,18 +152,17 @@ impl RestServer {
         };
         let answer = run(operation, head, &mut call).await;
         (call.document.origin.user, call.document.warnings) = (call.user, call.warnings.0);
-        self.write(answer, Output { document: call.document, selection: call.selection, holder, ..output })
+        self.write(answer, Output { document: call.document, selection: call.selection, holder, place, ..output })
     }
 
-    fn write(&self, answer: Result<Answer, Problem>, output: Output) -> Response {
+    fn write(&self, answer: Result<Answer, Problem>, mut output: Output) -> Response {
         let Answer { status, headers, content } =
             answer.unwrap_or_else(|problem| Answer::failed(problem, output.operation.empty));
         let response = match content {
             Content::Other(body) => return (status, headers, body).into_response(),
             Content::Text(text) if text.is_long => {
-                let Some(place) = self.long_answers.take(output.holder, 1) else {
-                    let busy = Refusal::busy("too many long answers are not read yet");
-                    return self.write(Err(problem_of(busy, "Unable to answer")), output);
+                let Some(place) = output.place.take().or_else(|| self.long_answers.take(output.holder, 1)) else {
+                    return self.write(Err(no_place()), output);
                 };
                 pieces::streamed(&self.controller.settings.listing_handle(), place, output.compresses, move |out| {
                     text.write(out, output.document, output.selection.as_ref())
@@ -164,6 +177,21 @@ impl RestServer {
             }
         };
         (status, headers, [(header::CONTENT_TYPE, output.media_type.0)], response).into_response()
+    }
+
+    /// A whole list waits for its place before it gets its records, because they are what takes memory.
+    async fn place_for_list(&self, found: &Found, holder: Holder) -> Result<Option<Share>, Problem> {
+        if found.operation.list.is_none() || !found.name.is_empty() {
+            return Ok(None);
+        }
+        let began = Instant::now();
+        while began.elapsed() < PLACE_WAIT_MAX {
+            match self.long_answers.take(holder, 1) {
+                None => tokio::time::sleep(PLACE_POLL).await,
+                place => return Ok(place),
+            }
+        }
+        Err(no_place())
     }
 
     /// No body is read before this.
@@ -191,6 +219,10 @@ impl RestServer {
             warnings: Vec::new(),
         }
     }
+}
+
+fn no_place() -> Problem {
+    problem_of(Refusal::busy("too many long answers are not read yet"), "Unable to answer")
 }
 
 /// `None`: the client accepts no type of the answer.
