@@ -48,8 +48,7 @@ done
 
 must as bob env SLURM_JWT="$ALICE" sbatch --parsable --wrap 'srun id -un'
 await 20 alice cat "slurm-$OUT.out"
-run env SLURM_JWT="$(token root)" scontrol reconfigure
-expect_part "run this on the host of a controller" "$ERR"
+must env SLURM_JWT="$(token root)" scontrol reconfigure
 run env SLURM_JWT=bad squeue
 expect "1 slurm_load_jobs error: Protocol authentication error" "$RC $ERR"
 run env SLURM_JWT="$ALICE" scontrol token

@@ -1,0 +1,36 @@
+#!/bin/bash
+# The port shows the site's own certificate, and takes a new one and a new key for tokens without a restart.
+. "$(dirname "$0")/../lib/scenario.sh"
+. "$(dirname "$0")/../lib/rest.sh"
+
+ETC=$(dirname "$KEY")
+# issue NAME: the configured paths are links, as tools for renewal make them.
+issue() {
+  openssl req -x509 -newkey rsa:2048 -nodes -subj "/CN=$1" -addext subjectAltName=IP:127.0.0.1 -keyout "$ETC/$1.key" -out "$ETC/$1.pem" 2>/dev/null
+  ln -sf "$1.key" "$ETC/Web.key" && ln -sf "$1.pem" "$ETC/Web.pem"
+  export CURL_CA_BUNDLE=$ETC/$1.pem
+}
+new_key() { (umask 077 && head -c 32 /dev/urandom >"$KEY.new" && mv "$KEY.new" "$KEY"); }
+write_site_files() { new_key && issue first; }
+start_rest_site "SlurmctldParameters=muster_rest_port=6830,muster_rest_cert=$ETC/Web.pem,muster_rest_key=$ETC/Web.key,muster_rest_url=https://%n.example.org/"
+
+TOKEN=$(token alice)
+api "$TOKEN" GET ping
+expect_error 511 1007 "without TLS"
+URL=https://127.0.0.1:6830
+for version in 1.1 2; do
+  must_api "$TOKEN" GET nodes "" "--http$version" -D headers
+  expect_part "HTTP/$version 200" "$(<headers)"
+done
+must muster web
+expect_match 'https://c[123].example.org/#login=.*' "$OUT"
+
+issue second
+must_api "$TOKEN" GET ping
+echo damaged >"$ETC/second.key"
+must_api "$TOKEN" GET ping
+
+status() { api "$1" GET ping && echo "$STATUS"; }
+new_key
+await 20 511 status "$TOKEN"
+await 20 200 status alice
