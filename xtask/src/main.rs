@@ -21,6 +21,7 @@ usage: cargo xtask COMMAND
     --against FOLDER     beside the muster-controller, muster-noded and muster of another build
     --rounds N           of the measures that are taken in turn (3)
     --kills N            of the leader (20)
+  bench rest [OPTION]...  submits and lists by the REST API, and jobs that start beside them; --against and --rounds as above
   bench steps [OPTION]... srun with binding and cgroups, and the memory on a node; --against and --rounds as above
   bench flood [OPTION]... what clients that poll cost those who work
     --pollers N          that list the queue each second (1000)
@@ -126,6 +127,10 @@ fn bench(mut parser: lexopt::Parser) -> Result<()> {
     }
     if first == "pipelined" {
         return bench::run_pipelined();
+    }
+    if first == "rest" {
+        parser.next()?;
+        return bench::run_rest(&bench_plan(parser)?);
     }
     if first == "steps" {
         let _ = parser.next()?;

@@ -10,7 +10,7 @@ use super::commands::{Measure, srun};
 use super::site::{Site, deploy};
 use super::{Peer, Plan};
 
-const fn less(name: &'static str, take: fn(&Site) -> Result<f64>) -> Measure {
+pub(super) const fn less(name: &'static str, take: fn(&Site) -> Result<f64>) -> Measure {
     Measure { name, more_is_better: false, take }
 }
 
@@ -44,7 +44,7 @@ fn daemon_mb(site: &Site) -> Result<f64> {
     megabytes(&fs::read_to_string(format!("/proc/{pid}/status"))?, "VmRSS:")
 }
 
-fn megabytes(status: &str, key: &str) -> Result<f64> {
+pub(super) fn megabytes(status: &str, key: &str) -> Result<f64> {
     let kib = status.lines().find_map(|line| line.strip_prefix(key)?.split_whitespace().next());
     Ok(kib.with_context(|| key.to_owned())?.parse::<f64>()? * 1024.0 / 1e6)
 }
