@@ -45,8 +45,11 @@ pub(super) fn by_json_key(key: &str) -> Option<&'static RequestField> {
 /// The members of a job's description that are rows, each with its type and its meaning.
 pub(crate) fn json_members() -> impl Iterator<Item = (&'static str, JsonForm, String)> {
     let about = |row: &RequestField| match row.option {
-        Some(option) => format!("As `sbatch --{}`: {}.", option.long, option.about),
-        None => "As the key of `scontrol update job`.".to_owned(),
+        // After a colon, the help lists the forms of a text.
+        Some(option) => {
+            format!("As `sbatch --{}`: {}.", option.long, option.about.split(':').next().unwrap_or_default())
+        }
+        None => "As the member of a job's record.".to_owned(),
     };
     rows().filter_map(move |row| row.json.map(|(key, form)| (key, form, about(row))))
 }

@@ -135,6 +135,17 @@ fn item_type(list: &str) -> Option<&'static str> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::request::{DescribedJob, Member, Warnings};
+
+    #[test]
+    fn the_reader_knows_each_member_of_a_jobs_description() {
+        let (all, config) = (schemas(Version(45)), specimens::config());
+        for key in all["v0.0.45_job_desc_msg"]["properties"].as_object().unwrap().keys() {
+            let mut warnings = Warnings::default();
+            let _ = DescribedJob::read(&Member::root(&json!({ key: "1" })), &config, 0, &mut warnings);
+            assert!(warnings.0.iter().all(|it| !it.description.starts_with("Ignoring")), "{key}");
+        }
+    }
 
     #[test]
     fn each_row_has_a_schema_with_the_members_that_it_names() {
