@@ -6,13 +6,19 @@ use muster_dialect::SLURM_VERSION;
 use muster_fields::json::VERSIONS;
 use serde_json::{Value as Json, json};
 
+use super::paths;
 use super::schemas::Schemas;
-use super::{parameters, paths};
 
 const ABOUT: &str = "The API of slurmrestd, and Muster's own below `/muster`. Every controller answers.\n\n\
     Unless a name or a description says otherwise, times are seconds since the epoch, time limits are minutes, and memory \
     is MiB. A list in a query has commas, or repeats its parameter. `application/x-yaml` and `text/yaml` are other names \
-    of `application/yaml`. Later releases may add members, states and flags.";
+    of `application/yaml`. Later releases may add members, states and flags.\n\n\
+    These errors are plain text. 400: the body cannot be parsed. 401: no token, or more than one. 403: a change from a \
+    page of another origin. 404: no such path. 408, 413: the body is too slow or too large. 415: neither JSON nor YAML. \
+    429: too many large bodies. 503: this controller is stopping.\n\n\
+    These errors have the form of the result, with `errors`. 404: no such job. 422: refused. 429: too many requests; see \
+    `Retry-After`. 502: no leader, and nothing was changed. 504: no answer in time, and a change may have been made. \
+    511: the token is not valid.";
 
 /// It is built for the first request.
 pub(in crate::rest) fn document() -> &'static Json {
@@ -32,11 +38,7 @@ fn build() -> Json {
             { "name": "muster", "description": "The subjects that only Muster has" },
         ],
         "security": [{ "user": [], "token": [] }, { "token": [] }, { "bearerAuth": [] }],
-        "components": {
-            "parameters": parameters::shared(),
-            "responses": paths::shared_responses(),
-            "securitySchemes": security_schemes(),
-        },
+        "components": { "securitySchemes": security_schemes() },
     });
     let mut schemas = Schemas::of(&VERSIONS);
     document["paths"] = paths::all(&mut schemas);

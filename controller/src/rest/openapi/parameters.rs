@@ -25,22 +25,20 @@ pub(super) fn of(operation: &Operation, is_stream: bool) -> Json {
     let in_path =
         in_path.map(|name| json!({ "in": "path", "name": name, "required": true, "schema": { "type": "string" } }));
     let in_query = operation.query.iter().map(|parameter| optional("query", *parameter));
-    let shared = (operation.list.iter().flat_map(|_| SELECTION))
-        .chain(operation.changes().then_some(IDEMPOTENCY_KEY))
-        .chain(is_stream.then_some(LAST_EVENT_ID))
-        .map(|(name, _)| json!({ "$ref": format!("#/components/parameters/{name}") }));
-    in_path.chain(in_query).chain(shared).collect()
+    let of_list = operation.list.iter().flat_map(|_| SELECTION.map(of_selection));
+    let headers = [operation.changes().then_some(IDEMPOTENCY_KEY), is_stream.then_some(LAST_EVENT_ID)];
+    let headers = headers.into_iter().flatten().map(|header| optional("header", header));
+    in_path.chain(in_query).chain(of_list).chain(headers).collect()
 }
 
-/// The parameters that operations refer to, by name.
-pub(super) fn shared() -> Json {
-    let headers = [IDEMPOTENCY_KEY, LAST_EVENT_ID].map(|it| (it.0, optional("header", it)));
-    let mut all: Json = SELECTION.map(|it| (it.0, optional("query", it))).into_iter().chain(headers).collect();
-    all["filter"]["schema"] = json!({ "type": "array", "items": { "type": "string" } });
-    for name in ["limit", "offset"] {
-        all[name]["schema"] = json!({ "type": "integer", "format": "int64", "minimum": 0 });
+fn of_selection(parameter: Parameter) -> Json {
+    let mut described = optional("query", parameter);
+    match parameter.0 {
+        "filter" => described["schema"] = json!({ "type": "array", "items": { "type": "string" } }),
+        "limit" | "offset" => described["schema"] = json!({ "type": "integer", "format": "int64", "minimum": 0 }),
+        _ => {}
     }
-    all
+    described
 }
 
 /// As in slurmrestd's document, numbers and lists are texts too.

@@ -10,18 +10,6 @@ use crate::rest::operation::Operation;
 use crate::rest::operations::{self, OWN_VERSION};
 
 const STREAM_PATH: &str = events::OPERATION.path;
-/// The statuses whose answer is always plain text.
-const PLAIN: [(&str, &str); 7] = [
-    ("400", "The request cannot be parsed."),
-    ("401", "There is no token, or more than one."),
-    ("403", "A change from a page of another origin lacks `X-Requested-With`."),
-    ("408", "The body took too long."),
-    ("413", "The body is too large."),
-    ("415", "`Accept` or `Content-Type` is neither JSON nor YAML."),
-    ("503", "This controller is stopping. Ask another."),
-];
-const FAILED: &str = "404: no such job or path. 422: refused. 429: too many requests; see `Retry-After`. 502: no leader, and \
-    nothing was changed. 504: no answer in time, and a change may have been made. 511: the token is not valid.";
 
 pub(super) fn all(schemas: &mut Schemas) -> Json {
     let mut paths = json!({});
@@ -32,12 +20,6 @@ pub(super) fn all(schemas: &mut Schemas) -> Json {
         }
     }
     paths
-}
-
-/// The answers that operations refer to, by status.
-pub(super) fn shared_responses() -> Json {
-    let plain = |(status, about)| (status, json!({ "description": about, "content": { "text/plain": text() } }));
-    PLAIN.into_iter().map(plain).collect()
 }
 
 /// Each with its word in the path.
@@ -73,8 +55,7 @@ fn describe(operation: &Operation, id: &str, version: Version, schemas: &mut Sch
 }
 
 fn responses(operation: &Operation, schema: &Json) -> Json {
-    let shared = |(status, _)| (status, json!({ "$ref": format!("#/components/responses/{status}") }));
-    let mut all: Json = PLAIN.into_iter().map(shared).collect();
+    let mut all = json!({});
     all["200"] = match operation.path {
         STREAM_PATH => json!({
             "description": "The events `reset`, `change` and `synced`. The data of `change` has `jobs`, `nodes` and `gone`.",
@@ -86,7 +67,7 @@ fn responses(operation: &Operation, schema: &Json) -> Json {
     if changes_accounts || operation.query.iter().any(|(name, _)| *name == "update_time") {
         all["304"] = json!({ "description": "Nothing has changed." });
     }
-    all["default"] = json!({ "description": FAILED, "content": content(schema) });
+    all["default"] = json!({ "description": "An error. The description of the API lists the statuses.", "content": content(schema) });
     all["default"]["content"]["text/plain"] = text();
     all
 }

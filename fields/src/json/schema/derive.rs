@@ -107,6 +107,10 @@ impl Schemas {
             && let Some(part) = components().find(|it| it.name == kind && matches!(it.source, Source::Part))
         {
             self.add_inferred(part, specimen);
+            // A reference cannot be nullable in OpenAPI 3.0, and generators fail on one to a nullable component.
+            if part.is_nullable {
+                return self.all[&format!("{}_{kind}", self.version)].clone();
+            }
         }
         match kind {
             "text" => json!({ "type": "string" }),
