@@ -155,6 +155,12 @@ impl Directory {
     pub fn qos_named(&self, name: &str) -> Option<&Arc<QosRow>> {
         self.qos.values().find(|row| row.name == name)
     }
+
+    /// The name of a QOS that is given by its name or its id.
+    pub fn qos_name(&self, text: &str) -> String {
+        let by_id = text.parse().ok().and_then(|id| self.qos.get(&id));
+        self.qos_named(text).or(by_id).map_or(text, |row| &row.name).to_owned()
+    }
 }
 
 impl From<AssociationInfo> for Member {

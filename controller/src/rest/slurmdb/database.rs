@@ -53,8 +53,9 @@ pub(super) async fn clusters(call: &mut RestCall) -> Result<Answer, Problem> {
     Ok(Answer::new(move |out| json::clusters(out, &all, &amounts)))
 }
 
+/// Muster keeps no records of cloud instances.
 pub(super) async fn instances(call: &mut RestCall) -> Result<Answer, Problem> {
-    call.warnings.add("This version keeps no records of cloud instances".to_owned(), "#/");
+    call.warnings.add("slurmdb_instances_get() found nothing".to_owned(), "_dump_instance_cond");
     Ok(Answer::new(|out| empty_list(out, "instances")))
 }
 

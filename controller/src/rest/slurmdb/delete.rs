@@ -8,7 +8,7 @@ use muster_fields::accounts::{Key, delete_associations};
 use muster_fields::request::Member;
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::accounting_effect::Kind;
-use muster_proto::durable::{AssociationFilter, QosNames, WorkloadKeys};
+use muster_proto::durable::{AccountingEffect, AssociationFilter, QosNames, WorkloadKeys};
 
 use super::commit::{plan_and_commit, texts};
 use super::filters::{self, Effect, Filter, unsupported};
@@ -24,7 +24,7 @@ pub(super) async fn account(call: &mut RestCall) -> Result<Answer, Problem> {
 
 pub(super) async fn user(call: &mut RestCall) -> Result<Answer, Problem> {
     let change = Change::DeleteUsers(AssociationFilter { users: named(call)?, ..AssociationFilter::default() });
-    plan_and_commit(call, vec![change], |_| Ok(Answer::new(|_| {}))).await
+    plan_and_commit(call, vec![change], |effects| Ok(texts("removed_users", effects.names(Kind::User)))).await
 }
 
 pub(super) async fn qos(call: &mut RestCall) -> Result<Answer, Problem> {
@@ -89,6 +89,9 @@ fn check_filters(call: &RestCall, filters: &[Filter]) -> Result<(), Problem> {
 }
 
 fn removed(effects: &Effects) -> Answer {
-    let line = |effect| association::deleted(&effects.cluster, effect).trim_start().replace('\n', "");
+    let line = |effect: &AccountingEffect| match effect.user.is_empty() {
+        true => format!("C = {:<10} A = {}", effects.cluster, effect.account),
+        false => association::deleted(&effects.cluster, effect).trim_start().replace('\n', ""),
+    };
     texts("removed_associations", effects.of(Kind::Association).map(line).collect())
 }

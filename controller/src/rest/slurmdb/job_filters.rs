@@ -7,8 +7,9 @@ use muster_fields::Problem;
 use muster_fields::records::{JobFilter, RunFilter, RunQuery, RunState, past_ms};
 
 use super::filters::{NO_EFFECT, unsupported};
-use super::source::in_background;
-use crate::rest::call::{RestCall, invalid_query, uid_of};
+use super::source::{in_background, with_directory};
+use crate::request::Refusal;
+use crate::rest::call::{RestCall, invalid_query, problem_of, uid_of};
 use crate::rest::operation::Parameter;
 
 /// Users, and groups, in one query. Each is a question to the name service.
@@ -29,7 +30,7 @@ pub(super) const QUERY: &[Parameter] = &[
     ("exit_code", "Only jobs with this wait status: 256 times the exit code, or the signal."),
     ("show_duplicates", "true: also the earlier runs of requeued jobs."),
     ("skip_steps", "true: leave `steps` empty."),
-    ("disable_truncate_usage_time", "true: do not cut the times of jobs to `start_time` and `end_time`."),
+    ("disable_truncate_usage_time", "Has no effect: the times of jobs are never cut to the period."),
     ("whole_hetjob", "true: any component in `step` means all of a heterogeneous job."),
     ("disable_whole_hetjob", "true: an id in `step` means only one component."),
     ("disable_wait_for_result", NO_EFFECT),
@@ -40,7 +41,7 @@ pub(super) const QUERY: &[Parameter] = &[
     ("groups", "Only these groups, by name or number."),
     ("job_name", "Only these names."),
     ("partition", "Only these partitions."),
-    ("qos", "Only these QOS."),
+    ("qos", "Only these QOS, by name or id."),
     ("reason", "Only jobs that ended while they waited for one of these reasons."),
     ("reservation", "Only these reservations."),
     ("reservation_id", "Only these reservation ids."),
@@ -74,8 +75,7 @@ pub(super) async fn read(call: &RestCall) -> Result<RunQuery, Problem> {
         accounts: texts(call, "account"),
         partitions: texts(call, "partition"),
         names: texts(call, "job_name"),
-        filter: RunFilter { groups: gids(call).await?, ..filter(call)? },
-        is_truncated: !call.flag("disable_truncate_usage_time")? && start_ms.or(end_ms).is_some(),
+        filter: RunFilter { groups: gids(call).await?, ..filter(call, qos_names(call).await?)? },
         allocations: call.flag("skip_steps")?,
         duplicates: call.flag("show_duplicates")?,
         whole_het_jobs: call
@@ -84,8 +84,9 @@ pub(super) async fn read(call: &RestCall) -> Result<RunQuery, Problem> {
             .or(call.flag("whole_hetjob")?.then_some(true)),
         ..RunQuery::default()
     };
-    // The last second belongs to the period.
-    Ok(query.in_period(start_ms, end_ms.map(|ms| ms.saturating_add(999)), call.now_ms(), &time_zone()))
+    // The last second belongs to the period. An end of 0 is open.
+    let end_ms = end_ms.filter(|ms| *ms != 0).map(|ms| ms.saturating_add(999));
+    Ok(query.in_period(start_ms, end_ms, call.now_ms(), &time_zone()))
 }
 
 /// Only an empty text gives no ids.
@@ -99,7 +100,7 @@ pub(super) fn ids(list: &str, source: &str) -> Result<Vec<JobSpec>, Problem> {
         .ok_or_else(|| invalid_query("Expected job ids", source))
 }
 
-fn filter(call: &RestCall) -> Result<RunFilter, Problem> {
+fn filter(call: &RestCall, qos: Vec<String>) -> Result<RunFilter, Problem> {
     let lower = |key| call.parameters(key).map(str::to_lowercase).collect();
     let numbers = |key| parsed(call, key, "a number", |word| word.parse().ok());
     let nodes = Some(joined(call, "node")).filter(|list| !list.is_empty()).map(|list| hostlist::parse(&list));
@@ -109,12 +110,7 @@ fn filter(call: &RestCall) -> Result<RunFilter, Problem> {
         flags.extend(call.flag(key)?.then(|| name.to_owned()));
     }
     Ok(RunFilter {
-        of_job: JobFilter {
-            qos: lower("qos"),
-            reservations: texts(call, "reservation"),
-            nodes,
-            ..JobFilter::default()
-        },
+        of_job: JobFilter { qos, reservations: texts(call, "reservation"), nodes, ..JobFilter::default() },
         states: parsed(call, "state", "a job state", RunState::parse)?,
         associations: numbers("association")?,
         wckeys: lower("wckey"),
@@ -135,6 +131,14 @@ fn time_ms(call: &RestCall, key: &str) -> Result<Option<u64>, Problem> {
     Ok(parsed(call, key, "seconds since the epoch, or a time as sacct takes it", time_ms)?.pop())
 }
 
+async fn qos_names(call: &RestCall) -> Result<Vec<String>, Problem> {
+    let given = texts(call, "qos");
+    if given.iter().all(|word| word.parse::<u32>().is_err()) {
+        return Ok(given);
+    }
+    with_directory(call, true, move |directory| given.iter().map(|word| directory.qos_name(word)).collect()).await
+}
+
 async fn uids(call: &RestCall) -> Result<Vec<u32>, Problem> {
     let mut uids = Vec::new();
     for name in names(call, "users")? {
@@ -149,13 +153,20 @@ async fn uids(call: &RestCall) -> Result<Vec<u32>, Problem> {
 }
 
 async fn gids(call: &RestCall) -> Result<Vec<u32>, Problem> {
-    let gid = |name: &String| {
-        let unknown =
-            || Problem::new(errno::ESLURM_GROUP_ID_UNKNOWN, format!("Unable to resolve group: {name}"), "#/groups/");
-        name.parse().ok().or_else(|| muster_channel::group_id(name).ok()?).ok_or_else(unknown)
-    };
     let names = names(call, "groups")?;
-    if names.is_empty() { Ok(Vec::new()) } else { in_background(call, move || names.iter().map(gid).collect()).await? }
+    if names.is_empty() {
+        Ok(Vec::new())
+    } else {
+        in_background(call, move || names.iter().map(|name| gid(name)).collect()).await?
+    }
+}
+
+fn gid(name: &str) -> Result<u32, Problem> {
+    let failed = format!("Unable to resolve group: {name}");
+    match name.parse().map(Some).or_else(|_| muster_channel::group_id(name)) {
+        Ok(gid) => gid.ok_or_else(|| Problem::new(errno::ESLURM_GROUP_ID_UNKNOWN, failed, "#/groups/")),
+        Err(why) => Err(problem_of(Refusal::busy(format!("the name service has failed: {why}")), &failed)),
+    }
 }
 
 fn names(call: &RestCall, key: &str) -> Result<Vec<String>, Problem> {

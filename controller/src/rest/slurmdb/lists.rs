@@ -23,12 +23,12 @@ pub(super) async fn users(call: &mut RestCall) -> Result<Answer, Problem> {
 }
 
 pub(super) async fn associations(call: &mut RestCall) -> Result<Answer, Problem> {
-    let all = found(call, "associations", &filters::ASSOCIATIONS, lines::associations).await?;
+    let all = found_associations(call).await?;
     Ok(Answer::list(all.len(), move |out| json::associations(out, &all)))
 }
 
 pub(super) async fn association(call: &mut RestCall) -> Result<Answer, Problem> {
-    let all = found(call, "associations", &filters::ASSOCIATIONS, lines::associations).await?;
+    let all = found_associations(call).await?;
     if all.len() > 1 { Err(ambiguous()) } else { Ok(Answer::new(move |out| json::associations(out, &all))) }
 }
 
@@ -53,6 +53,15 @@ pub(super) fn user_lines(directory: &Directory, conditions: &Conditions) -> Vec<
         all.iter_mut().flat_map(|line| &mut line.user).for_each(|user| Arc::make_mut(user).wckeys.clear());
     }
     all
+}
+
+/// As in Slurm, `user=` without a name means any user, and so leaves out the accounts themselves.
+async fn found_associations(call: &mut RestCall) -> Result<Vec<AccountingLine>, Problem> {
+    let mut all = found(call, "associations", &filters::ASSOCIATIONS, lines::associations).await?;
+    if call.whole_parameters("user").eq([""]) {
+        all.retain(|line| line.association.as_ref().is_some_and(|it| !it.row.user.is_empty()));
+    }
+    Ok(all)
 }
 
 async fn found(

@@ -7,6 +7,7 @@ use muster_proto::wire::{ListAccounting, reply, request};
 
 use crate::request::Refusal;
 use crate::rest::call::{RestCall, problem_of, unexpected};
+use crate::rest::pieces;
 
 /// Runs `work` on the accounts that the caller may see.
 pub(super) async fn with_directory<T: Send + 'static>(
@@ -25,10 +26,8 @@ pub(super) async fn in_background<T: Send + 'static>(
     call: &RestCall,
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, Problem> {
-    let task = call.controller.settings.listing_handle().spawn(async { tokio::task::spawn_blocking(work).await });
-    task.await
-        .and_then(|result| result)
-        .map_err(|_| problem_of(Refusal::any_controller(), "This controller is stopping"))
+    let result = pieces::in_background(&call.controller.settings.listing_handle(), || Ok(work())).await;
+    result.map_err(|_| problem_of(Refusal::any_controller(), "This controller is stopping"))
 }
 
 /// The configuration in force.

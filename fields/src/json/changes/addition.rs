@@ -68,10 +68,16 @@ pub fn added_users(
             settings: read_association(&builder, body)?.1,
         };
         if let Some(id) = body.number("user/defaultqos", 0_u32)?.filter(|id| *id != 0) {
-            change.settings.get_or_insert_default().default_qos.get_or_insert(builder.qos_name(&id.to_string()));
+            change
+                .settings
+                .get_or_insert_default()
+                .default_qos
+                .get_or_insert(builder.directory.qos_name(&id.to_string()));
         }
         if !change.default_account.is_empty() && !change.accounts.contains(&change.default_account) {
-            change.accounts.push(change.default_account.clone());
+            // As in slurmrestd, and unlike sacctmgr, the default gives no association.
+            change.default_account.clear();
+            body.warnings.add("Ignoring a default that is not among the accounts".to_owned(), "#/user/defaultaccount/");
         }
         let adds_nothing = change.accounts.is_empty() && change.wckeys.is_empty();
         if adds_nothing { Err(body.missing("association_condition/accounts")) } else { Ok(change) }

@@ -10,7 +10,7 @@ use muster_proto::durable::{
 
 use super::builder::{AssociationKey, ChangeBuilder, changed, is_same_set};
 use super::limits::{self, PresentLimits};
-use super::record::Record;
+use super::record::{Record, split_names};
 use crate::json::accounting::{LimitKey, OF_ASSOCIATION, SHARES_OF_PARENT};
 use crate::note::Problem;
 use crate::request::Member;
@@ -79,8 +79,8 @@ pub(super) fn read_settings(
     let new = AssociationRow { shares: 1, ..AssociationRow::default() };
     let [own, listed] = present.unwrap_or([&new; 2]);
     let shares = record.number(paths.shares, 1)?.map(|it| if it == SHARES_OF_PARENT { u32::MAX } else { it });
-    let default_qos = record.text(paths.default_qos)?.map(|name| builder.qos_name(&name.to_lowercase()));
-    let qos = record.names(paths.qos)?.map(|names| qos_changes(builder, &names));
+    let default_qos = record.text(paths.default_qos)?.map(|name| builder.directory.qos_name(&name.to_lowercase()));
+    let qos = record.get(paths.qos, Member::texts)?.and_then(|texts| qos_changes(builder, &texts));
     let settings = AssociationSettings {
         shares: changed(shares, &own.shares),
         priority: changed(changed(record.number("priority", 0)?, &own.priority), &listed.priority),
@@ -147,14 +147,15 @@ fn of_user(
     (change != ModifyUsers::default()).then_some(Change::ModifyUsers(ModifyUsers { filter, ..change }))
 }
 
-/// Names replace the list, unless all have `+` or `-`. Without names, the list is inherited again.
-fn qos_changes(builder: &ChangeBuilder<'_>, names: &[String]) -> NameChanges {
-    let bare = |name: &String| builder.qos_name(name.trim_start_matches(['+', '-']));
-    NameChanges {
+/// Names replace the list, unless all have `+` or `-`. As in Slurm, `[]` changes nothing. `[""]` inherits again.
+fn qos_changes(builder: &ChangeBuilder<'_>, texts: &[String]) -> Option<NameChanges> {
+    let names = split_names(texts);
+    let bare = |name: &String| builder.directory.qos_name(name.trim_start_matches(['+', '-']));
+    (!texts.is_empty()).then(|| NameChanges {
         replace: names.is_empty() || names.iter().any(|name| !name.starts_with(['+', '-'])),
         add: names.iter().filter(|name| !name.starts_with('-')).map(bare).collect(),
         remove: names.iter().filter(|name| name.starts_with('-')).map(bare).collect(),
-    }
+    })
 }
 
 fn has_qos(row: &AssociationRow, wanted: &NameChanges) -> bool {

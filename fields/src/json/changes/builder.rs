@@ -84,12 +84,6 @@ impl<'a> ChangeBuilder<'a> {
             format!("Accounts belong to the one cluster {own}"),
         ))
     }
-
-    /// The name of a QOS that is given by its name or its id.
-    pub(super) fn qos_name(&self, text: &str) -> String {
-        let by_id = text.parse().ok().and_then(|id| self.directory.qos.get(&id));
-        self.directory.qos_named(text).or(by_id).map_or(text, |row| &row.name).to_owned()
-    }
 }
 
 /// `wanted`, unless it is the present value.

@@ -39,7 +39,8 @@ fn read_settings(
     record: &mut Record<'_, '_>,
     row: &QosRow,
 ) -> Result<QosSettings, Problem> {
-    let preempt = record.names("preempt/list")?.map(|names| names.iter().map(|it| builder.qos_name(it)).collect());
+    let preempt =
+        record.names("preempt/list")?.map(|names| names.iter().map(|it| builder.directory.qos_name(it)).collect());
     let mut factor = |path, present: Option<u64>| {
         record.get(path, millionths).map(|wanted| changed(wanted.flatten(), &present.unwrap_or(NO_FACTOR)))
     };

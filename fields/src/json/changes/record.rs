@@ -70,9 +70,7 @@ impl<'a, 'w> Record<'a, 'w> {
 
     /// In lower case, from a list or a text with commas.
     pub(super) fn names(&mut self, path: &str) -> Result<Option<Vec<String>>, Problem> {
-        let split =
-            |texts: Vec<String>| texts.iter().flat_map(|it| it.split_terminator(',')).map(str::to_lowercase).collect();
-        Ok(self.get(path, Member::texts)?.map(split))
+        Ok(self.get(path, Member::texts)?.as_deref().map(split_names))
     }
 
     /// `cleared` stands for infinite and -1.
@@ -125,4 +123,8 @@ impl<'a, 'w> Record<'a, 'w> {
     pub(super) fn problem(&self, path: &str, error: errno::SlurmError, description: impl Into<String>) -> Problem {
         Problem::new(error, description, format!("{}{path}/", self.source))
     }
+}
+
+pub(super) fn split_names(texts: &[String]) -> Vec<String> {
+    texts.iter().flat_map(|text| text.split_terminator(',')).map(str::to_lowercase).collect()
 }
