@@ -4,9 +4,9 @@ import typescript from "typescript-eslint";
 
 const markup = "/^(dangerouslySetInnerHTML|innerHTML|outerHTML|insertAdjacentHTML)$/";
 
-export default defineConfig({ ignores: ["dist"] }, js.configs.recommended, {
-  files: ["**/*.ts", "**/*.tsx"],
-  extends: [typescript.configs.recommendedTypeChecked, typescript.configs.strict],
+export default defineConfig({ ignores: ["dist"] }, js.configs.recommended, typescript.configs.strict, {
+  files: ["src/**/*.{ts,tsx}"],
+  extends: [typescript.configs.recommendedTypeChecked],
   languageOptions: { parserOptions: { projectService: true } },
   rules: {
     "max-len": ["error", 120],

@@ -13,11 +13,13 @@ export function App() {
   if (!session.value) return loginProblem.value === null ? null : <Login />;
   const [path = "", name] = route.value.segments;
   return (
-    <div class="shell" key={`${path}/${name}`}>
-      <Sidebar {...session.value} />
-      <Main path={path} name={name} />
+    <>
+      <div class="shell" key={`${path}/${name}`}>
+        <Sidebar {...session.value} />
+        <Main path={path} name={name} />
+      </div>
       <Overlays />
-    </div>
+    </>
   );
 }
 

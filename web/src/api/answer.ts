@@ -33,6 +33,7 @@ export async function readAnswer<T>(response: Response): Promise<T> {
 export async function readError(response: Response): Promise<ApiError> {
   const answer = (await response.json().catch(() => null)) as { errors?: Problem[] } | null;
   const parts = new Set(answer?.errors?.flatMap((it) => [it.description, it.error, it.source]).filter(Boolean));
+  parts.delete("Unspecified error");
   return new ApiError(response.status, [...parts].join(": ") || `The answer has HTTP status ${response.status}.`);
 }
 

@@ -61,7 +61,7 @@ export async function send(url: string, path: string, init: RequestInit): Promis
   const headers = new Headers(init.headers);
   headers.set("X-Requested-With", "muster");
   if (url) headers.set("Authorization", `Bearer ${session.peek()?.standby_token}`);
-  const response = await fetch(url ? new URL(path, url) : path, { ...init, headers, cache: "no-store" });
+  const response = await fetch(url ? `${url}/${path}` : path, { ...init, headers, cache: "no-store" });
   if (!response.ok) throw await readError(response);
   return response;
 }

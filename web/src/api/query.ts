@@ -3,6 +3,7 @@ import { effect, type Signal, useSignal } from "@preact/signals";
 import { useLayoutEffect, useState } from "preact/hooks";
 import { request } from "./connection";
 import { changes, isVisible } from "./events";
+import { pauseMs } from "./pace";
 
 /** After an error, `data` is the last answer for the same path. While a new path loads, it is that of the old one. */
 export interface Query<T> {
@@ -19,9 +20,6 @@ const REFRESH = {
   seldom: { counter: changes.other, pollMs: 60_000 },
 };
 export type Refresh = keyof typeof REFRESH;
-
-const PAUSE_MS_MIN = 250;
-const PAUSE_MS_MAX = 5_000;
 
 /** Asks nothing while `path` is false. At most one request is under way, however fast the path changes. */
 export function useQuery<T>(path: string | false, refresh: Refresh): Query<T> {
@@ -50,15 +48,15 @@ async function queryLoop<T>(
   const { counter, pollMs } = REFRESH[refresh];
   while (!stop.aborted) {
     const [path, seen, wasVisible, started] = [wanted.peek(), counter.peek(), isVisible.peek(), performance.now()];
-    if (path && wasVisible) {
-      await request<T>("GET", path, undefined, stop).then(
-        (data) => publish({ path, data }),
-        (error: unknown) => publish({ path, error }),
-      );
-    }
     const isUrgent = () => wanted.value !== path || isVisible.value !== wasVisible;
-    // An expensive query gets at most a third of the time.
-    await until(isUrgent, Math.min(PAUSE_MS_MAX, Math.max(PAUSE_MS_MIN, 2 * (performance.now() - started))));
+    if (path && wasVisible) {
+      const result: Query<T> = await request<T>("GET", path, undefined, stop).then(
+        (data) => ({ path, data }),
+        (error: unknown) => ({ path, error }),
+      );
+      publish(result);
+      await until(isUrgent, pauseMs(path, result.data, performance.now() - started));
+    }
     await until(() => isUrgent() || counter.value !== seen, pollMs);
   }
 }

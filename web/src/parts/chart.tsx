@@ -47,6 +47,12 @@ export function Chart({ times, series, height = 150 }: { times: number[]; series
   );
 }
 
+function tick(unixS: number) {
+  if (unixS % 1) return "";
+  if (unixS % 60) return `${clock(unixS)}:${String(unixS % 60).padStart(2, "0")}`;
+  return clock(unixS) === "00:00" ? day(unixS) : clock(unixS);
+}
+
 function options(series: Series[]): Omit<uPlot.Options, "width" | "height"> {
   const axis = { stroke: colour("muted"), font: "11px Inter, system-ui, sans-serif", ticks: { show: false } };
   const line = (tone: Tone, at: number) => ({
@@ -56,7 +62,7 @@ function options(series: Series[]): Omit<uPlot.Options, "width" | "height"> {
     dash: DASHES[at]?.map((px) => px * devicePixelRatio),
     points: { show: false },
   });
-  const tick = (unixS: number) => (unixS % 60 ? "" : clock(unixS) === "00:00" ? day(unixS) : clock(unixS));
+
   return {
     legend: { show: false },
     cursor: { y: false, drag: { x: false } },

@@ -40,7 +40,7 @@ export function date<T>(title: string, unixS: NumberOf<T>, more?: More<T>): Colu
     title,
     value: (row) => dateOf(unixS(row))?.toISOString(),
     show: (row) => <time>{time(unixS(row))}</time>,
-    width: 8.5,
+    width: 7.5,
     ...more,
   };
 }

@@ -61,7 +61,13 @@ export function Grid<T>(props: GridProps<T>) {
   const first = isVirtual ? Math.max(0, Math.min(top, end) - SPARE_ROWS) : 0;
   const shown = Array.from({ length: end - first }, (_, at) => first + at);
   return (
-    <div ref={box} class={isVirtual ? "table virtual" : "table"} tabIndex={0} onScroll={onScroll}>
+    <div
+      ref={box}
+      class={isVirtual ? "table virtual" : "table"}
+      tabIndex={0}
+      onScroll={onScroll}
+      onMouseOver={showCutText}
+    >
       <table aria-rowcount={total + 1} hidden={!total}>
         <thead>
           <tr>
@@ -98,6 +104,11 @@ function Header<T>({ column, order, onOrder }: { column: Column<T> } & GridProps
 function Row<T>({ index, row, columns }: { index: number; row?: T; columns: Column<T>[] }) {
   const cells = () => columns.map((it) => <td class={classOf(it)}>{row ? (it.show ?? it.value)?.(row) : "…"}</td>);
   return <tr aria-rowindex={index + 2}>{useMemo(cells, [row, columns])}</tr>;
+}
+
+function showCutText(event: MouseEvent) {
+  const cell = (event.target as Element).closest("td");
+  if (cell) cell.title = cell.scrollWidth > cell.clientWidth ? cell.textContent : "";
 }
 
 const classOf = <T,>({ isNumber, isMinor }: Column<T>) => `${isNumber ? "number" : ""} ${isMinor ? "minor" : ""}`;

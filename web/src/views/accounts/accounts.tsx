@@ -2,7 +2,7 @@
 import { useState } from "preact/hooks";
 import { slurmdb } from "../../api/paths";
 import { useQuery } from "../../api/query";
-import type { Column } from "../../parts/column";
+import { type Column, MINOR } from "../../parts/column";
 import { matchesSearch, Search } from "../../parts/filters";
 import { Card, Failure, Heading, Loaded } from "../../parts/layout";
 import { groupBy } from "../../parts/lists";
@@ -62,8 +62,8 @@ export function Accounts() {
   const columns: Column<Branch>[] = [
     { title: "Account or user", show: name, width: 14 },
     ...shareColumns((it: Branch) => shareById.get(it.id)),
-    { title: "QOS", show: (it) => it.qos.join(", "), width: 11 },
-    { title: "Limits", show: (it) => limitsOf(it.max, LIMITS) },
+    { title: "QOS", show: (it) => it.qos.join(", "), width: 11, ...MINOR },
+    { title: "Limits", show: (it) => limitsOf(it.max, LIMITS), ...MINOR },
   ];
   return (
     <>

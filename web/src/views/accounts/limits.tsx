@@ -9,10 +9,10 @@ import { Table } from "../../parts/table";
 import { amount } from "./limit-text";
 import { isOfUser, type Share, shareColumns, useShares } from "./shares";
 
-/** A limit for each job has no `used`. */
 interface Limit extends Record<"account" | "user" | "partition" | "qos" | "tres", string | null> {
   name: string;
   limit: number;
+  per_job: boolean;
   used: number | null;
 }
 
@@ -22,11 +22,14 @@ function scopeOf({ qos: QOS, account, user, partition }: Limit) {
     .join(", ");
 }
 
-const meter = ({ used, limit }: Limit) =>
-  used === null ? (
+const fullness = ({ used, limit }: Limit) => (limit ? (used ?? 0) / limit : 1);
+const fullestFirst = (limits: Limit[]) => [...limits].sort((a, b) => fullness(b) - fullness(a));
+
+const meter = ({ used, limit, per_job }: Limit) =>
+  per_job ? (
     <small>For each job</small>
   ) : (
-    <Meter part={used} whole={limit} tone={used < limit ? "blue" : "amber"} />
+    <Meter part={used} whole={limit} tone={(used ?? 0) < limit ? "blue" : "amber"} />
   );
 
 const LIMIT_COLUMNS: Column<Limit>[] = [
@@ -49,7 +52,9 @@ export function Limits() {
       <Heading title={`Limits of ${user}`} />
       <Card title="Limits">
         <Loaded query={query}>
-          {({ limits }) => <Table columns={LIMIT_COLUMNS} rows={limits} empty="No account or QOS sets a limit." />}
+          {({ limits }) => (
+            <Table columns={LIMIT_COLUMNS} rows={fullestFirst(limits)} empty="No account or QOS sets a limit." />
+          )}
         </Loaded>
       </Card>
       <Card title="Fair share" aside="A higher factor gives waiting jobs a higher priority">

@@ -22,6 +22,7 @@ interface Report {
   tres: string;
   tracked_tres: string[];
   starts_s: number[];
+  end_s: number;
   accounts: AccountUsage[];
 }
 
@@ -73,13 +74,15 @@ export function Usage() {
   );
 }
 
-export function UsageChart({ report: { accounts, starts_s }, height }: { report: Report; height?: number }) {
+export function UsageChart({ report: { accounts, starts_s, end_s }, height }: { report: Report; height?: number }) {
   if (!accounts.length) return <Empty>No usage in this period. An hour counts when it is over.</Empty>;
+  // A period that is not over would look like a drop.
+  const times = end_s > now.peek() ? starts_s.slice(0, -1) : starts_s;
   const line = (label: string, members: AccountUsage[]) => ({
     label,
-    values: starts_s.map((_, at) => sum(members, (it) => it.used_s[at] ?? 0) / HOUR_S),
+    values: times.map((_, at) => sum(members, (it) => it.used_s[at] ?? 0) / HOUR_S),
   });
   const series = accounts.slice(0, SERIES_MAX).map((it) => line(it.account, [it]));
   if (accounts.length > SERIES_MAX) series[SERIES_MAX - 1] = line("all others", accounts.slice(SERIES_MAX - 1));
-  return <Chart times={starts_s} series={series} height={height} />;
+  return <Chart times={times} series={series} height={height} />;
 }

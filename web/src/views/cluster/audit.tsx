@@ -27,8 +27,7 @@ const COLUMNS: Column<Entry>[] = [
   text("Action", (it) => it.action),
   text("Jobs", (it) => it.jobs.join(", ")),
   text("Detail", (it) => it.detail),
-  text("Reason", (it) => it.why, MINOR),
-  text("Outcome", (it) => it.outcome),
+  text("Outcome", (it) => (it.why ? `${it.outcome}: ${it.why}` : it.outcome)),
 ];
 
 export function Audit() {

@@ -71,7 +71,7 @@ export function Controllers() {
               <p class="note red">{problem}</p>
             ))}
             {status.remarks.map((remark) => (
-              <p class="note amber">{remark}</p>
+              <p class="note grey">{remark}</p>
             ))}
             <div class="racks">
               {status.replicas.map((replica) => (

@@ -129,7 +129,7 @@ function slurmConf(values: Values) {
       "PriorityType=priority/multifactor",
       "PriorityWeightFairshare=10000",
     ],
-    values.web && ["AuthAltTypes=auth/jwt", "SlurmctldParameters=muster_rest_port=6830"],
+    !values.web && ["SlurmctldParameters=muster_rest_port=none"],
     hasGpus && ["# The nodes also need a gres.conf that names their GPUs.", "GresTypes=gpu"],
     [
       `NodeName=${nodes} ${hardware}${hasGpus ? ` Gres=gpu:${gpus}` : ""}`,

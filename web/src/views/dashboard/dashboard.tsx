@@ -1,5 +1,5 @@
 // The cluster at a glance.
-import { type Paged, slurm } from "../../api/paths";
+import { slurm } from "../../api/paths";
 import { useQuery } from "../../api/query";
 import { userName } from "../../api/session";
 import { count } from "../../parts/format";
@@ -15,7 +15,7 @@ import { countIn, useCensus } from "./census";
 import { Partitions } from "./partitions";
 import { QueueChart, Reasons } from "./queue";
 
-const MAP_AREA_PX = 95_000;
+const MAP_SIZE = { areaPx: 95_000, pitchMin: 5 };
 const OWN_JOBS_MAX = 5;
 
 export function Dashboard() {
@@ -42,7 +42,7 @@ export function Dashboard() {
           <Loaded query={nodeQuery}>
             {({ nodes }) => (
               <>
-                <NodeMap nodes={nodes} pitch={pitchFor(nodes.length, MAP_AREA_PX)} />
+                <NodeMap nodes={nodes} pitch={pitchFor(nodes.length, MAP_SIZE)} />
                 <MapLegend nodes={nodes} />
               </>
             )}
@@ -73,7 +73,7 @@ function OwnJobs({ user }: { user: string }) {
   const path = slurm("jobs", { filter: `user_name=${user}`, fields: JOB_FIELDS, sort: "-job_id", limit: OWN_JOBS_MAX });
   return (
     <Card title="My newest jobs" aside={<a href={link("jobs", { user })}>All my jobs</a>}>
-      <Loaded query={useQuery<{ jobs: Job[] } & Paged>(path, "jobs")}>
+      <Loaded query={useQuery<{ jobs: Job[] }>(path, "jobs")}>
         {({ jobs }) => <Table columns={BRIEF_COLUMNS} rows={jobs} empty="You have no jobs." />}
       </Loaded>
     </Card>

@@ -9,7 +9,6 @@ import { link } from "../../parts/route";
 import { type Census, countIn, inState, total } from "./census";
 
 const SAMPLE_S = 2;
-const SPAN_S_MIN = 60;
 const SPAN_S_MAX = 3600;
 const REASONS_MAX = 6;
 
@@ -20,7 +19,7 @@ export function QueueChart({ census }: { census: Census }) {
   const end = useComputed(() => Math.floor(now.value / SAMPLE_S) * SAMPLE_S).value;
   if (isLive.value) samples.set(end, { Running: countIn(census, "RUNNING"), Pending: countIn(census, "PENDING") });
   for (const time of samples.keys()) if (time < end - SPAN_S_MAX) samples.delete(time);
-  const start = Math.min(end - SPAN_S_MIN, ...samples.keys());
+  const start = Math.min(end - SAMPLE_S, ...samples.keys());
   const times = Array.from({ length: (end - start) / SAMPLE_S + 1 }, (_, at) => start + at * SAMPLE_S);
   const line = (label: "Running" | "Pending") => ({
     label,

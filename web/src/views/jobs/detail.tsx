@@ -71,7 +71,11 @@ function QueuedJob({ id, job, page }: { id: string; job: FullJob } & Paged) {
       <Heading title={`${isArray ? "Array" : "Job"} ${id}`} state={!isArray && <JobState states={job.job_state} />}>
         {(isOperator() || job.user_name === userName()) && <JobActions {...{ id, object, states }} isHeld={job.hold} />}
       </Heading>
-      {isIn(job, "PENDING") ? <Why id={id} reason={job.state_reason} /> : !isArray && <JobUsage id={id} />}
+      {isIn(job, "PENDING") ? (
+        <Why key={job.state_reason} id={id} reason={job.state_reason} />
+      ) : (
+        !isArray && <JobUsage key={job.job_state[0]} id={id} />
+      )}
       <Card title="Details">
         <Facts of={factsOf(job)} />
       </Card>

@@ -14,7 +14,7 @@ interface Submitted {
   warnings: { description: string }[];
 }
 
-const EXAMPLE = "#!/bin/bash -l\n#SBATCH --job-name=hello\n#SBATCH --time=10\n\nsrun hostname\n";
+const EXAMPLE = "#!/bin/bash -l\n#SBATCH --job-name=hello\n#SBATCH --time=10\n\nhostname\n";
 const NUMBERS = {
   time_limit: "Time limit in minutes",
   tasks: "Tasks",
@@ -79,11 +79,12 @@ export function Submit() {
 }
 
 async function submit({ gpus, hold, ...values }: Values) {
+  const { user, home } = session.peek() ?? {};
   const job = {
     ...Object.fromEntries(Object.entries(values).map(([key, value]) => [key, key in NUMBERS ? Number(value) : value])),
     tres_per_node: gpus && `gres/gpu:${gpus}`,
     hold: hold && true,
-    environment: ["PATH=/usr/local/bin:/usr/bin:/bin"],
+    environment: ["PATH=/usr/local/bin:/usr/bin:/bin", `HOME=${home}`, `USER=${user}`, `LOGNAME=${user}`],
   };
   const answer = await request<Submitted>("POST", slurm("job/submit", { sbatch_lines: true }), { job });
   const warnings = answer.warnings.map((it) => it.description);

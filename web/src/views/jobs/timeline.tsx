@@ -2,7 +2,7 @@
 import { useComputed } from "@preact/signals";
 import { type Parameters, slurm } from "../../api/paths";
 import { type Column, MINOR, text } from "../../parts/column";
-import { filtersOf, Search, Tabs } from "../../parts/filters";
+import { filtersOf, Search, Select, Tabs } from "../../parts/filters";
 import { clock, day, now, time } from "../../parts/format";
 import { Card, Heading, Loaded } from "../../parts/layout";
 import { PagedTable } from "../../parts/paged-table";
@@ -33,7 +33,7 @@ export function Timeline() {
   const filter = [
     "job_state=RUNNING|PENDING",
     "start_time>0",
-    ...filtersOf({ user: "user_name=", partition: "partition=" }),
+    ...filtersOf({ state: "job_state=", user: "user_name=", partition: "partition=" }),
   ];
   const path = (page: Parameters) => slurm("jobs", { fields: JOB_FIELDS, filter, ...page });
   const jobColumns = [
@@ -45,13 +45,21 @@ export function Timeline() {
   ];
   const reservationColumns: Column<Reservation>[] = [
     text("Name", (it) => it.name, { width: 6.5 }),
-    text("Nodes", (it) => it.node_list, { ...MINOR, width: 19.5 }),
+    text("Nodes", (it) => it.node_list, { ...MINOR, width: 19 }),
     barColumn(axis, (it) => ({ start: it.start_time, end: it.end_time, label: "Reserved", style: "violet" })),
   ];
   return (
     <div class="stack timeline">
       <Heading title="Time line">
         <Search name="partition" label="Partition" />
+        <Select
+          name="state"
+          label="State"
+          options={[
+            ["", "Running and planned"],
+            ["PENDING", "Only planned"],
+          ]}
+        />
         <OwnerTabs />
         <Tabs
           name="hours"
@@ -88,7 +96,7 @@ function jobBar(job: Job): Bar {
   const end = job.end_time || start + (job.time_limit ?? Infinity) * 60;
   return isIn(job, "PENDING")
     ? { start, end, label: "Planned", style: "amber planned" }
-    : { start, end, label: `Running on ${job.nodes}`, style: "blue" };
+    : { start, end, label: "Running", style: "blue" };
 }
 
 function barColumn<T>(axis: Span, barOf: (row: T) => Bar): Column<T> {

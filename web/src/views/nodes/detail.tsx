@@ -1,7 +1,7 @@
 // One node, down to its cores and GPUs and the jobs that have them.
 import { slurm } from "../../api/paths";
 import { useQuery } from "../../api/query";
-import { isAdministrator, isOperator } from "../../api/session";
+import { isAdministrator } from "../../api/session";
 import { count, mebibytes, time } from "../../parts/format";
 import { Card, Facts, Heading, Loaded } from "../../parts/layout";
 import { expandRanges } from "../../parts/lists";
@@ -50,7 +50,7 @@ export function NodeDetail({ name }: { name: string }) {
         node && (
           <>
             <Heading title={`Node ${name}`} state={<NodeState node={node} />}>
-              {isOperator() && <NodeActions name={name} />}
+              {isAdministrator() && <NodeActions name={name} />}
               {isAdministrator() && <FenceAction name={name} />}
             </Heading>
             {node.reason && (

@@ -2,7 +2,7 @@
 import { useMemo } from "preact/hooks";
 import { muster } from "../../api/paths";
 import { useQuery } from "../../api/query";
-import { isOperator } from "../../api/session";
+import { isAdministrator } from "../../api/session";
 import { type Column, linked, MINOR, number, text } from "../../parts/column";
 import { Export } from "../../parts/export";
 import { matchesSearch, Search, Select, Tabs } from "../../parts/filters";
@@ -19,7 +19,7 @@ interface Topology {
   groups: { name: string; level: number; nodes: string }[];
 }
 
-const MAP_AREA_PX = 300_000;
+const MAP_SIZE = { areaPx: 300_000, pitchMin: 10 };
 const NO_MATCH = "No node matches these filters.";
 const STATES = CONDITIONS.map(({ name }): [string, string] => [name, capitalized(name)]);
 
@@ -50,7 +50,7 @@ export function Nodes() {
   return (
     <>
       <Heading title="Nodes">
-        {isOperator() && <NodeActions />}
+        {isAdministrator() && <NodeActions />}
         <Export name="nodes" columns={COLUMNS} rows={() => nodes} />
       </Heading>
       <div class="row filters">
@@ -91,7 +91,7 @@ function Groups({ nodes, by }: { nodes: Node[]; by: string }) {
     if (by === "switch") return leaves.get(node.name)?.map((it) => it.name) ?? ["Not in the topology"];
     return node.partitions.length ? node.partitions : ["In no partition"];
   });
-  const pitch = pitchFor(nodes.length, MAP_AREA_PX);
+  const pitch = pitchFor(nodes.length, MAP_SIZE);
   return (
     <>
       <MapLegend nodes={nodes} />

@@ -13,13 +13,13 @@ interface MapProps {
   pitch: number;
 }
 
-const PITCH_MIN = 8;
 /** Squares of this size have their names below them. */
-const PITCH_MAX = 56;
+const PITCH_MAX = 50;
 
 /** The pitch with which so many nodes cover about this area. */
-export function pitchFor(nodes: number, areaPx: number) {
-  return Math.max(PITCH_MIN, Math.min(PITCH_MAX, Math.floor(Math.sqrt(areaPx / nodes))));
+export function pitchFor(nodes: number, { areaPx, pitchMin }: { areaPx: number; pitchMin: number }) {
+  const pitch = Math.floor(Math.sqrt(areaPx / nodes));
+  return pitch > sideOf(PITCH_MAX) ? PITCH_MAX : Math.max(pitchMin, pitch);
 }
 
 export function NodeMap({ nodes, pitch }: MapProps) {
@@ -103,13 +103,13 @@ function Squares({ nodes, pitch, columns }: MapProps & { columns: number }) {
     const ratio = Math.min(2, devicePixelRatio);
     const scale = (ratio * side) / 10;
     Object.assign(pen.canvas, { width: width * ratio, height: height * ratio });
-    if (pitch === PITCH_MAX) pen.font = "2.8px Inter, system-ui, sans-serif";
+    if (pitch === PITCH_MAX) pen.font = "3.3px Inter, system-ui, sans-serif";
     nodes.forEach((node, at) => {
       pen.setTransform(scale, 0, 0, scale, (at % columns) * pitch * ratio, Math.floor(at / columns) * pitch * ratio);
       drawSquare(pen, node);
       if (pitch < PITCH_MAX) return;
       pen.fillStyle = colour("muted");
-      pen.fillText(node.name, 0, 13.2, 14);
+      pen.fillText(node.name, 0, 13.6, 15);
     });
   }, [nodes, pitch, columns, theme.value]);
   return <canvas ref={canvas} style={{ width: `${width}px`, height: `${height}px` }} />;
@@ -118,7 +118,9 @@ function Squares({ nodes, pitch, columns }: MapProps & { columns: number }) {
 /** Draws into a square of 10. */
 function drawSquare(pen: CanvasRenderingContext2D, node: Node) {
   const { tone, mark } = conditionOf(node);
-  const level = mark ? 10 : (10 * node.alloc_cpus) / node.cpus;
+  const share = mark ? 1 : node.alloc_cpus / node.cpus;
+  // A mixed node must look neither empty nor full.
+  const level = share > 0 && share < 1 ? 1.5 + 6 * share : 10 * share;
   pen.fillStyle = colour(tone);
   pen.globalAlpha = 0.22;
   pen.fillRect(0, 0, 10, 10 - level);

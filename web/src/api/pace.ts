@@ -1,0 +1,24 @@
+// How long a query pauses before it asks again.
+import { type Paged, slurm } from "./paths";
+import { isAdministrator } from "./session";
+
+const PAUSE_MS_MIN = 250;
+const PAUSE_MS_MAX = 5_000;
+/** Half of a user's default request budget. The other half stays for the user's commands. */
+const ROWS_PER_MS = 50;
+
+/** The length of the queue, as far as answers have shown it. */
+let jobCount = 0;
+
+/** An expensive query gets at most a third of the time. */
+export function pauseMs(path: string, answer: unknown, tookMs: number) {
+  return Math.max(PAUSE_MS_MIN, Math.min(PAUSE_MS_MAX, 2 * tookMs), budgetMs(path, answer as Partial<Paged>));
+}
+
+/** The budget pays for all jobs, whatever the filter, unless that names a user. */
+function budgetMs(path: string, answer?: Partial<Paged>) {
+  if (isAdministrator() || !path.startsWith(`${slurm("jobs")}?`) || path.includes("filter=user_name")) return 0;
+  const total = answer?.page?.total ?? jobCount;
+  jobCount = path.includes("filter=") ? Math.max(jobCount, total) : total;
+  return jobCount / ROWS_PER_MS;
+}
