@@ -22,6 +22,12 @@ licence_files() {
     awk '!/^(rocksdb\/COPYING|snappy\/|liblz4\/)|(^|\/)tests?\// || /^liblz4\/lib\//' | sort
 }
 
+# The libraries of the web page, if it is built. web/build.js puts their licences into the script's first comment.
+web_notices() {
+  [ -e "$ROOT/web/dist/index.html" ] || return 0
+  sed -n '1s/.*//; /^\*\//q; p' "$ROOT"/web/dist/assets/*.js
+}
+
 # write_notices PACKAGE...: prints the file for the programs of these cargo packages. Equal texts stand once.
 write_notices() {
   local name licence authors folder file sum list
@@ -46,4 +52,5 @@ write_notices() {
     done < <(licence_files "$folder")
     [ -n "$(licence_files "$folder")" ] || echo "The crate has no licence file. This file has the standard texts of its licences."
   done <<<"$list"
+  [ "$1" != muster-controller ] || web_notices
 }
