@@ -24,24 +24,20 @@ pub(super) fn of(operation: &Operation, is_stream: bool) -> Json {
     let in_path = operation.path.split('/').filter_map(|word| word.strip_prefix('{')?.strip_suffix('}'));
     let in_path =
         in_path.map(|name| json!({ "in": "path", "name": name, "required": true, "schema": { "type": "string" } }));
-    let in_query = operation.query.iter().map(|parameter| optional("query", *parameter));
-    let of_list = operation.list.iter().flat_map(|_| SELECTION.map(of_selection));
+    let of_list = operation.list.iter().flat_map(|_| &SELECTION);
+    let in_query = operation.query.iter().chain(of_list).map(|parameter| optional("query", *parameter));
     let headers = [operation.changes().then_some(IDEMPOTENCY_KEY), is_stream.then_some(LAST_EVENT_ID)];
     let headers = headers.into_iter().flatten().map(|header| optional("header", header));
-    in_path.chain(in_query).chain(of_list).chain(headers).collect()
+    in_path.chain(in_query).chain(headers).collect()
 }
 
-fn of_selection(parameter: Parameter) -> Json {
-    let mut described = optional("query", parameter);
-    match parameter.0 {
-        "filter" => described["schema"] = json!({ "type": "array", "items": { "type": "string" } }),
-        "limit" | "offset" => described["schema"] = json!({ "type": "integer", "format": "int64", "minimum": 0 }),
-        _ => {}
-    }
-    described
-}
-
-/// As in slurmrestd's document, numbers and lists are texts too.
+/// As in slurmrestd's document, the numbers and lists of an operation's own query are texts too.
 fn optional(place: &str, (name, about): Parameter) -> Json {
-    json!({ "in": place, "name": name, "description": about, "schema": { "type": "string" } })
+    let schema = match name {
+        "filter" => json!({ "type": "array", "items": { "type": "string" } }),
+        "limit" | "offset" => json!({ "type": "integer", "format": "int64", "minimum": 0 }),
+        "Idempotency-Key" => json!({ "type": "string", "minLength": 1 }),
+        _ => json!({ "type": "string" }),
+    };
+    json!({ "in": place, "name": name, "description": about, "schema": schema })
 }
