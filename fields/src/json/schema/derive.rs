@@ -138,6 +138,8 @@ fn item_type(list: &str) -> Option<&'static str> {
 
 #[cfg(test)]
 mod tests {
+    use muster_proto::durable::JobSpec;
+
     use super::*;
     use crate::request::{DescribedJob, Member, Warnings};
 
@@ -146,7 +148,8 @@ mod tests {
         let (all, config) = (schemas(Version(45)), specimens::config());
         for key in all["v0.0.45_job_desc_msg"]["properties"].as_object().unwrap().keys() {
             let mut warnings = Warnings::default();
-            let _ = DescribedJob::read(&Member::root(&json!({ key: "1" })), &config, 0, &mut warnings);
+            let _ =
+                DescribedJob::read(JobSpec::default(), &Member::root(&json!({ key: "1" })), &config, 0, &mut warnings);
             assert!(warnings.0.iter().all(|it| !it.description.starts_with("Ignoring")), "{key}");
         }
     }
