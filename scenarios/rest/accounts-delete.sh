@@ -21,10 +21,11 @@ api "$ROOT_TOKEN" DELETE associations?account=lattice '{"user": "bob"}'
 expect_error 422 9000 "a body"
 api alice DELETE account/lattice
 expect_error 422 2002
-for path in 'associations?user=bob&cluster=other' associations?id=999 {account,user,qos,wckey}/nosuch; do
+for path in 'associations?user=bob&cluster=other' associations?id=999 {account,user,qos}/nosuch; do
   api "$ROOT_TOKEN" DELETE "$path"
   expect 304 "$STATUS" "$path"
 done
+must_api "$ROOT_TOKEN" DELETE wckey/nosuch
 
 must_api "$ROOT_TOKEN" DELETE 'association?account=physics&user=bob&partition=%22%22'
 expect 'physics|| physics|alice| physics|bob|debug lattice|| lattice|bob|' "$(members)"

@@ -21,11 +21,13 @@ expect '||1|cpu=8,node=2|5|+high alice||1||| bob||parent||2| bob|debug|parent|||
 post qos '{qos: [{name: "high", priority: 6}]}'
 expect '6|DenyOnLimit|0.100000|low|requeue' "$(sacctmgr -nP show qos high format=priority,flags,usagefactor,preempt,preemptmode)"
 
+TRANSACTIONS=$(sacctmgr -nP show transactions)
 for list in config accounts users tres 'associations?Exclude+limits+from+parents'; do
   must_api "$ROOT_TOKEN" GET "$list"
   api "$ROOT_TOKEN" POST "${list%%\?*}" "$BODY"
-  expect 304 "$STATUS" "$list, sent back"
+  expect '200 []' "$STATUS $(got .warnings)" "$list, sent back"
 done
+expect "$TRANSACTIONS" "$(sacctmgr -nP show transactions)" "changes"
 
 # refused NUMBER MEMBERS: beside a record that is right.
 refused() {

@@ -62,11 +62,11 @@ pub(super) async fn add_users(call: &mut RestCall) -> Result<Answer, Problem> {
     .await
 }
 
-/// A 304 has no body, so it would hide the warning about a misspelt field.
+/// As in slurmrestd, the status is 200 also if nothing differs.
 async fn lists(call: &mut RestCall, keys: &'static [&str]) -> Result<Answer, Problem> {
     let changes = read(call, |builder, body, warnings| posted_lists(builder, keys, body, warnings)).await?;
-    let is_unchanged = commit(call, changes).await? == 0;
-    Ok(if is_unchanged && call.warnings.0.is_empty() { Answer::not_modified() } else { Answer::new(|_| {}) })
+    commit(call, changes).await?;
+    Ok(Answer::new(|_| {}))
 }
 
 /// Reads the body against the present accounts.

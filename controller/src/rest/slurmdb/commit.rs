@@ -27,13 +27,19 @@ pub(super) async fn plan_and_commit(
     changes: Vec<Change>,
     answer: impl FnOnce(Effects) -> Result<Answer, Problem>,
 ) -> Result<Answer, Problem> {
-    let asked = call.ask(request::Body::PlanAccounting(command(changes.clone())), FAILED).await?;
-    let reply::Body::AccountingPlan(plan) = asked else { return Err(unexpected()) };
-    if plan.effects.is_empty() {
+    let effects = plan(call, changes.clone()).await?;
+    if effects.all.is_empty() {
         return Ok(Answer::not_modified());
     }
-    let answer = answer(Effects { cluster: call.controller.cluster().to_owned(), all: plan.effects })?;
+    let answer = answer(effects)?;
     Ok(if commit(call, changes).await? == 0 { Answer::not_modified() } else { answer })
+}
+
+/// What the changes would do now.
+pub(super) async fn plan(call: &RestCall, changes: Vec<Change>) -> Result<Effects, Problem> {
+    let asked = call.ask(request::Body::PlanAccounting(command(changes)), FAILED).await?;
+    let reply::Body::AccountingPlan(plan) = asked else { return Err(unexpected()) };
+    Ok(Effects { cluster: call.controller.cluster().to_owned(), all: plan.effects })
 }
 
 /// An answer with one list of texts.

@@ -10,7 +10,7 @@ use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::accounting_effect::Kind;
 use muster_proto::durable::{AccountingEffect, AssociationFilter, QosNames, WorkloadKeys};
 
-use super::commit::{plan_and_commit, texts};
+use super::commit::{commit, plan, plan_and_commit, texts};
 use super::filters::{self, Effect, Filter, unsupported};
 use super::lists::ambiguous;
 use super::source::with_directory;
@@ -32,9 +32,12 @@ pub(super) async fn qos(call: &mut RestCall) -> Result<Answer, Problem> {
     plan_and_commit(call, vec![change], |effects| Ok(texts("removed_qos", effects.names(Kind::Qos)))).await
 }
 
+/// As in slurmrestd, the status is 200 also if no user has the key.
 pub(super) async fn wckey(call: &mut RestCall) -> Result<Answer, Problem> {
     let change = Change::DeleteWckeys(WorkloadKeys { users: Vec::new(), wckeys: named(call)? });
-    plan_and_commit(call, vec![change], |effects| Ok(texts("deleted_wckeys", effects.deleted_wckeys()))).await
+    let deleted = plan(call, vec![change.clone()]).await?.deleted_wckeys();
+    commit(call, vec![change]).await?;
+    Ok(texts("deleted_wckeys", deleted))
 }
 
 pub(super) async fn cluster(call: &mut RestCall) -> Result<Answer, Problem> {
