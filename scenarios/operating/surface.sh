@@ -54,6 +54,7 @@ in_source '"\K(muster_[a-z_]+|Muster[A-Z]\w+|\w+(?=", // Muster.s own))' dialect
 in_source '^ *key\("\K\w+' dialect/src/conf/fence.rs | fact "configuration fence.conf"
 in_source '"\KMUSTER_[A-Z_]+(?="(?! \d))' {channel,cli,controller,noded}/src | grep -vx MUSTER_RENEW | fact variable
 in_source '"\KMUSTER_[A-Z_]+' controller/src/request/kind.rs | fact request
+in_source 'operation!\(\K\w+ "[^"]+' controller/src/rest | tr -d '"' | grep -F / | fact operation
 # Some metrics are on the pages only with TLS, with other controllers, or after some time.
 in_source '"\Kmuster_[a-z_]+' controller/src/http | fact metric
 
@@ -91,6 +92,7 @@ upgrade status --json
 upgrade nodes n9 --batch 2 --timeout 60 --force
 upgrade finish
 clock correct
+web
 token create node --ttl 30 --nodes n1
 token create controller
 token list --json

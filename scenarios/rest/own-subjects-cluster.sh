@@ -1,6 +1,6 @@
 #!/bin/bash
 # The status names the leaders, and is there without one. A user cannot hand over leadership, fence or reboot.
-# docs/operating/rest.md
+# docs/reference/rest.md
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/rest.sh"
 write_site_files() {

@@ -1,6 +1,6 @@
 #!/bin/bash
 # reconfigure has the safeguards of scontrol. Root reads and compares versions. A checked text can include no file of the host.
-# docs/operating/rest.md
+# docs/reference/rest.md
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/rest.sh"
 start_rest_site AccountingStoragePass=hidden KillWait=4

@@ -1,6 +1,6 @@
 #!/bin/bash
 # A user reads why a job waits, what it uses, the limits and the audit. PrivateData hides them from others.
-# docs/operating/rest.md
+# docs/reference/rest.md
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/rest.sh"
 start_rest_site AccountingStorageType=accounting_storage/slurmdbd AccountingStorageEnforce=limits PrivateData=jobs,usage

@@ -1,6 +1,6 @@
 #!/bin/bash
 # The usage of accounts by day and by hour adds up to that of sreport, also across a change of the clocks.
-# docs/operating/rest.md
+# docs/reference/rest.md
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/rest.sh"
 export TZ=CET-1CEST,M3.5.0,M10.5.0/3
