@@ -86,9 +86,10 @@ fn add_user(env: &mut Environment, job: &JobSpec, has_login: bool) {
         ("HOME", &job.identity.home),
         ("SHELL", &job.identity.shell),
     ];
-    user.into_iter().for_each(|(key, value)| add(env, key, value));
-    // A login sets these itself.
-    if !has_login {
+    // As in Slurm, only a login adds these four. It sets the other two itself.
+    if has_login {
+        user.into_iter().for_each(|(key, value)| add(env, key, value));
+    } else {
         add(env, "PATH", PATH_DEFAULT);
         add(env, "TMPDIR", "/tmp");
     }

@@ -79,10 +79,7 @@ fn shown(step: u32, order: LaunchStep) -> Vec<String> {
 }
 
 const OF_THE_JOB: &[&str] = &[
-    "HOME=/home/alice",
-    "LOGNAME=alice",
     "PATH=/usr/local/bin:/usr/bin:/bin",
-    "SHELL=/bin/bash",
     "SLURMD_NODENAME=n1",
     "SLURM_ARRAY_JOB_ID=10",
     "SLURM_ARRAY_TASK_COUNT=3",
@@ -120,7 +117,6 @@ const OF_THE_JOB: &[&str] = &[
     "SLURM_TOPOLOGY_ADDR=n1",
     "SLURM_TOPOLOGY_ADDR_PATTERN=node",
     "TMPDIR=/tmp",
-    "USER=alice",
 ];
 
 const OF_EACH_STEP: &[&str] = &[
