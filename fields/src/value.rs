@@ -5,6 +5,7 @@ use std::borrow::Cow;
 use muster_dialect::exit_code::ExitCode;
 use muster_dialect::time::TimeLimit;
 use muster_dialect::tres::sorted_by_name;
+use muster_proto::wire::JobInfo;
 
 /// A field's value.
 #[derive(Debug, Clone, PartialEq)]
@@ -37,6 +38,17 @@ pub enum Value<'a> {
     Tres(Vec<(String, Value<'static>)>),
     /// What only JSON has a form for.
     Tree(serde_json::Value),
+    /// Only for JSON too.
+    Allocation(Allocation<'a>),
+}
+
+/// The nodes and cores of a job. As a tree, those of a wide job would take a gigabyte.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Allocation<'a> {
+    pub(crate) info: &'a JobInfo,
+    pub(crate) select_type: &'a str,
+    /// 0: the job has not said.
+    pub(crate) threads_per_core: u32,
 }
 
 /// A text; an empty one counts as no value.
@@ -114,7 +126,7 @@ impl Value<'_> {
 
     fn rank(&self) -> i128 {
         match self {
-            Self::Absent | Self::Text(_) | Self::Tres(_) | Self::Tree(_) => i128::MAX,
+            Self::Absent | Self::Text(_) | Self::Tres(_) | Self::Tree(_) | Self::Allocation(_) => i128::MAX,
             Self::Number(number) | Self::Seconds(number) => i128::from(*number),
             Self::Flag(flag) => i128::from(*flag),
             Self::Share(share) => i128::from(*share),

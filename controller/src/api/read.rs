@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use muster_dialect::errno;
 use muster_proto::durable::Series;
-use muster_proto::wire::{Age, ShareList, reply, request};
+use muster_proto::wire::{Age, JobList, ShareList, reply, request};
 use prost::Message;
 use tokio::time::Instant;
 
@@ -156,6 +156,10 @@ fn subject(body: &request::Body) -> Option<&'static str> {
     }
 }
 
+fn jobs_reply(list: JobList, is_packed: bool) -> reply::Body {
+    if is_packed { reply::Body::PackedJobs(list.encode_to_vec().into()) } else { reply::Body::Jobs(list) }
+}
+
 fn config_version(member: &ReplicaContext) -> u64 {
     member.config().map_or(0, |config| config.version)
 }
@@ -176,9 +180,7 @@ impl Listing {
         match &self.body {
             Body::ListJobs(request) => {
                 let (rows, list) = views::jobs(member, visibility, request).await;
-                let list =
-                    if request.packed { Reply::PackedJobs(list.encode_to_vec().into()) } else { Reply::Jobs(list) };
-                encode(memory, rows, list).await
+                encode(memory, rows, jobs_reply(list, request.packed)).await
             }
             Body::ListNodes(request) => {
                 let (rows, list) = views::nodes(controller, member, visibility, request).await?;
@@ -186,7 +188,7 @@ impl Listing {
             }
             Body::ListHistory(request) => {
                 let (rows, list) = views::history(member, visibility, request, &mut memory).await?;
-                encode(memory, rows, Reply::Jobs(list)).await
+                encode(memory, rows, jobs_reply(list, request.packed)).await
             }
             Body::ListSteps(request) => {
                 let (rows, list) = views::steps(member, visibility, request).await;

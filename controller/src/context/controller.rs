@@ -131,6 +131,12 @@ impl ControllerContext {
         self.member.borrow().clone()
     }
 
+    /// Reads the configuration in force, or that of this host while it is no member.
+    pub(crate) fn with_config<T>(&self, read: impl FnOnce(&Config) -> T) -> T {
+        let in_force = self.member().and_then(|member| member.config());
+        read(in_force.as_ref().map_or(&self.local_config, |config| &config.conf))
+    }
+
     /// Resolves when this controller is a member.
     pub(crate) async fn until_member(&self) -> Arc<ReplicaContext> {
         let mut changes = self.member.subscribe();

@@ -1,7 +1,7 @@
 //! Where browsers reach the controllers.
 
 use muster_dialect::address;
-use muster_dialect::conf::ControlHost;
+use muster_dialect::conf::{Config, ControlHost};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -18,16 +18,15 @@ pub(crate) struct WebAddress {
 
 /// One for each controller of the configuration in force. All are taken to listen as this one does.
 pub(crate) fn web_addresses(controller: &ControllerContext) -> Vec<WebAddress> {
-    let (local, in_force) = (&controller.local_config, controller.member().and_then(|member| member.config()));
-    let config = in_force.as_ref().map_or(local, |config| &config.conf);
+    let local = &controller.local_config;
     let scheme = if controller.uses_tls() || local.rest_certificate().is_some() { "https" } else { "http" };
     let port = local.rest_port(controller.auth.web_tokens.own_key.is_some()).and_then(Result::ok);
-    let of_host = |host: &ControlHost| {
+    let of_host = |config: &Config, host: &ControlHost| {
         let url =
             config.rest_url(&host.name).or_else(|| Some(format!("{scheme}://{}", address::join(&host.addr, port?))));
         Some(WebAddress { name: host.name.clone(), url: url? })
     };
-    config.slurmctld_hosts.iter().filter_map(of_host).collect()
+    controller.with_config(|config| config.slurmctld_hosts.iter().filter_map(|host| of_host(config, host)).collect())
 }
 
 impl WebAddress {

@@ -14,7 +14,7 @@ use serde_json::Value as Json;
 use crate::request::EAGAIN;
 
 /// An answer with more records is written by a thread with a low priority.
-const SHORT_RECORDS_MAX: usize = 16;
+pub(super) const SHORT_RECORDS_MAX: usize = 16;
 
 type Members = Box<dyn FnOnce(&mut Writer<'_>) + Send>;
 

@@ -8,13 +8,16 @@ use muster_channel::{Bearer, CallError, Client, ClientOptions, Peer};
 use muster_dialect::errno::{self, SlurmError};
 use muster_fields::Problem;
 use muster_fields::json::{Document, Selection, Version};
+use muster_fields::records::PackedJobs;
 use muster_fields::request::Warnings;
 use muster_proto::wire::{Watch, WebToken, reply, request};
+use prost::Message;
 use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
 
 use super::forwarding::Connections;
 use super::idempotency::IdempotencyKey;
+use super::pieces;
 use crate::api::{ApiServer, Messages};
 use crate::context::ControllerContext;
 use crate::request::Refusal;
@@ -75,6 +78,25 @@ impl RestCall {
         // The leader may have changed meanwhile.
         let client = self.connections.lend(self.uid, self.client(ONE_TRY));
         client.ask(question).await.map_err(|error| problem_of_call(error, failed))
+    }
+
+    /// For a request with `packed`. An older controller may not know that field.
+    pub(super) async fn ask_for_jobs(&self, body: request::Body, failed: &str) -> Result<PackedJobs, Problem> {
+        let list = match self.ask(body, failed).await? {
+            reply::Body::PackedJobs(list) => list,
+            reply::Body::Jobs(list) => list.encode_to_vec().into(),
+            _ => return Err(unexpected()),
+        };
+        PackedJobs::read(list, self.controller.cluster()).map_err(|_| unexpected())
+    }
+
+    /// Runs long work on a thread with the low priority of listings.
+    pub(super) async fn in_background<T: Send + 'static>(
+        &self,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> Result<T, Problem> {
+        let result = pieces::in_background(&self.controller.settings.listing_handle(), || Ok(work())).await;
+        result.map_err(|_| problem_of(Refusal::any_controller(), "This controller is stopping"))
     }
 
     /// Opens a watch at this controller. During an election it waits for the next leader.
@@ -152,18 +174,6 @@ impl RestCall {
     pub(super) fn now_ms(&self) -> u64 {
         self.controller.member().map_or_else(|| (self.controller.platform.wall_ms)(), |member| member.now_ms())
     }
-}
-
-/// The uid of a name or a number. `None`: it is empty.
-pub(super) async fn uid_of(call: &RestCall, user: &str) -> Result<Option<u32>, Problem> {
-    if user.is_empty() || user.parse::<u32>().is_ok() {
-        return Ok(user.parse().ok());
-    }
-    let found =
-        call.controller.users.by_name(user).await.map_err(|why| problem_of(why.into(), "Unable to find the user"))?;
-    found
-        .map(|user| Some(user.uid))
-        .ok_or_else(|| Problem::new(errno::ESLURM_USER_ID_MISSING, "Unknown user", "#/user_id/"))
 }
 
 pub(super) fn problem_of(refusal: Refusal, failed: &str) -> Problem {

@@ -14,7 +14,8 @@ use muster_proto::wire::watched::Kind;
 use muster_proto::wire::{Watch, Watched, WebToken};
 
 use super::answer::Answer;
-use super::call::{RestCall, invalid_query, uid_of};
+use super::call::{RestCall, invalid_query};
+use super::identities::queried_uids;
 use super::operation::{Operation, operation};
 use super::operations;
 use super::pieces::in_background;
@@ -24,8 +25,6 @@ use crate::context::ControllerContext;
 
 /// A comment is sent after so long without an event, so that the client notices a silent controller.
 const QUIET_MAX: Duration = Duration::from_secs(2);
-/// Users in the query. Each is a question to the name service.
-const USERS_MAX: usize = 256;
 
 pub(super) const OPERATION: Operation = operation!(GET "muster/events" open, "Follow the changes of jobs and nodes")
     .query(&[
@@ -77,20 +76,13 @@ fn fields(call: &RestCall, key: &str, list_path: &str) -> Result<Fields, Problem
 }
 
 async fn asked(call: &RestCall) -> Result<Watch, Problem> {
-    let mut watch = Watch { targets: queried_targets(call)?, ..Watch::default() };
+    let mut watch = Watch { targets: queried_targets(call)?, users: queried_uids(call).await?, ..Watch::default() };
     for subject in call.parameters("subjects") {
         match subject {
             "jobs" => watch.jobs = true,
             "nodes" => watch.nodes = true,
             _ => return Err(invalid_query("The subjects are jobs and nodes", "#/subjects/")),
         }
-    }
-    let users: Vec<&str> = call.parameters("users").collect();
-    if users.len() > USERS_MAX {
-        return Err(invalid_query(format!("Name at most {USERS_MAX} users"), "#/users/"));
-    }
-    for user in users {
-        watch.users.extend(uid_of(call, user).await?);
     }
     Ok(watch)
 }

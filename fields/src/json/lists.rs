@@ -10,8 +10,8 @@ use super::object::Object;
 use super::selection::Fields;
 use super::writer::Writer;
 use crate::records::{
-    HISTORY, JOBS, Job, Line, NODES, Node, PackedJobs, Reservation, Run, STEPS, Step, history_json, job_fields,
-    job_json, node_fields, node_json, partition_fields, reservation, step,
+    JOBS, Job, Line, NODES, Node, PackedJobs, Reservation, STEPS, Step, job_fields, job_json, node_fields, node_json,
+    partition_fields, reservation, step,
 };
 
 /// The fields in which the nodes of one entry of `sinfo --json` agree, as `-O` takes them.
@@ -101,19 +101,6 @@ pub fn steps(out: &mut Writer<'_>, all: &[Step], now_ms: u64) {
     time(out.key("last_update"), now_ms);
 }
 
-/// The jobs of `sacct` that have lines, each with its steps.
-pub fn runs(out: &mut Writer<'_>, lines: &[Run]) {
-    let rows = || HISTORY.iter().chain(history_json::FIELDS);
-    let of_job = Object::of_keys(rows().filter_map(|row| Some((row.json?, row.take))), out.version);
-    let of_step = Object::of_keys(rows().filter_map(|row| Some((row.take.step_json?, row.take))), out.version);
-    out.key("jobs").list(lines.chunk_by(|a, b| Arc::ptr_eq(&a.job, &b.job)), |out, lines| {
-        out.object(|out| {
-            of_job.write_members(out, &Run { job: lines[0].job.clone(), step: None });
-            out.key("steps").list(lines.iter().filter(|it| it.step.is_some()), |out, it| of_step.write(out, it));
-        });
-    });
-}
-
 pub fn nodes(out: &mut Writer<'_>, all: Vec<Node>, now_ms: u64) {
     let (object, all) = (node_object(out), Vec::from_iter(all.into_iter().map(Line::of_node)));
     let (positions, fields) =
@@ -191,6 +178,8 @@ fn time(out: &mut Writer<'_>, ms: u64) {
 mod tests {
     use super::super::document::tests::read;
     use super::*;
+    use crate::json::runs;
+    use crate::records::Run;
 
     #[test]
     fn each_version_has_each_record_with_its_own_keys() {

@@ -7,10 +7,12 @@
 //! The rows are those of the listings, so text and JSON show the same values.
 
 mod accounting;
+mod allocation;
 pub mod changes;
 mod configuration;
 mod database;
 mod document;
+mod history;
 mod layout;
 mod lists;
 mod object;
@@ -24,10 +26,11 @@ pub use accounting::{accounts, associations, qos, shares, users};
 pub use configuration::configuration;
 pub use database::{clusters, database_configuration, database_pings, database_statistics, tracked_tres, wckeys};
 pub use document::{Document, Origin, VERSIONS, Version};
+pub use history::{packed_runs, runs};
 pub use layout::resource_layout;
 pub use lists::{
     ControllerPing, SINFO_FORMAT, changes, job_states, jobs, licenses, lines, nodes, packed_jobs, partitions, pings,
-    reservations, runs, steps,
+    reservations, steps,
 };
 pub use schema::{schema_reference, schemas};
 pub use selection::{Fields, Selection};

@@ -76,7 +76,7 @@ impl<R: Record> Object<R> {
             match member {
                 Member::Value(take, shape) => shape.write(out.key(name), &record.value(*take)),
                 Member::Part(take, shape, fields) => {
-                    let tree = out.to_tree(|out| shape.write(out, &record.value(*take)));
+                    let tree = shape.to_tree(out, &record.value(*take), fields);
                     out.key(name).part(tree, fields);
                 }
                 Member::Object(inner) => inner.write(out.key(name), record),

@@ -5,7 +5,8 @@ use muster_dialect::time::TimeLimit;
 use muster_dialect::{hostlist, signal};
 use serde_json::{Value as Json, json};
 
-use super::selection::Cell;
+use super::allocation;
+use super::selection::{Cell, Fields};
 use super::writer::Writer;
 use crate::key::Shape;
 use crate::value::Value;
@@ -38,6 +39,7 @@ impl Shape {
                 out.key("microseconds").number(whole() % 1_000_000);
             }),
             (Self::Tree, Value::Tree(tree)) => out.tree(tree),
+            (Self::Tree, Value::Allocation(it)) => allocation::write(out, it, &Fields::default()),
             (Self::Tree, _) => out.tree(&Json::Null),
         }
     }
@@ -52,8 +54,16 @@ impl Shape {
             }
             (Self::Number | Self::Set, "") => Cell::optional(real().or(Some(0.0)), false),
             (Self::Optional, "") => Cell::optional(real(), is_unlimited(value)),
-            _ => Cell::at(&out.to_tree(|out| self.write(out, value)), path),
+            _ => Cell::at(&self.to_tree(out, value, &Fields::only(path)), path),
         }
+    }
+
+    /// The value as a tree that has at least the `wanted` members.
+    pub(super) fn to_tree(self, out: &Writer<'_>, value: &Value<'_>, wanted: &Fields) -> Json {
+        out.to_tree(|out| match value {
+            Value::Allocation(it) => allocation::write(out, it, wanted),
+            _ => self.write(out, value),
+        })
     }
 }
 
@@ -67,9 +77,12 @@ fn is_unlimited(value: &Value<'_>) -> bool {
 
 fn number(value: &Value<'_>) -> Option<i64> {
     match value {
-        Value::Absent | Value::Fraction(..) | Value::Tres(_) | Value::Tree(_) | Value::Limit(TimeLimit::Unlimited) => {
-            None
-        }
+        Value::Absent
+        | Value::Fraction(..)
+        | Value::Tres(_)
+        | Value::Tree(_)
+        | Value::Allocation(_)
+        | Value::Limit(TimeLimit::Unlimited) => None,
         Value::Text(text) => text.parse().ok(),
         Value::Number(number) | Value::Seconds(number) => Some(*number),
         Value::Flag(flag) => Some((*flag).into()),

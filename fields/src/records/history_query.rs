@@ -4,7 +4,7 @@ use jiff::tz::TimeZone;
 use muster_dialect::date;
 use muster_dialect::jobid::JobSpec;
 use muster_proto::durable::JobTarget;
-use muster_proto::wire::{JobList, ListHistory};
+use muster_proto::wire::ListHistory;
 
 use super::history::Run;
 use super::history_filter::{RunFilter, was_eligible};
@@ -67,13 +67,14 @@ impl RunQuery {
             max_rows: 0,
             duplicates: self.duplicates,
             only_eligible: self.jobs.is_empty(),
+            packed: false,
         }
     }
 
     /// The question for all components of the heterogeneous jobs in the first answer, if they are wanted.
-    pub fn wider_question(&self, first: &JobList) -> Option<ListHistory> {
+    pub fn wider_question(&self, het_job_ids: impl Iterator<Item = u32>) -> Option<ListHistory> {
         let mut question = (self.whole_het_jobs == Some(true) && !self.jobs.is_empty()).then(|| self.question())?;
-        let firsts = first.jobs.iter().flat_map(|job| &job.row).map(|row| row.het_job_id).filter(|id| *id != 0);
+        let firsts = het_job_ids.filter(|id| *id != 0);
         question.targets.extend(firsts.map(|job_id| JobTarget { job_id, ..JobTarget::default() }));
         Some(question)
     }
@@ -91,11 +92,14 @@ impl RunQuery {
 
     /// Cuts the times of the jobs to the period if that is wanted, and sorts the jobs.
     pub fn arrange(&self, jobs: &mut [Job]) {
+        jobs.iter_mut().for_each(|job| self.truncate(job));
+        jobs.sort_by_key(place);
+    }
+
+    pub(super) fn truncate(&self, job: &mut Job) {
         if self.is_truncated {
-            jobs.iter_mut().for_each(|job| job.truncate(self.start_ms, self.end_ms));
+            job.truncate(self.start_ms, self.end_ms);
         }
-        // As they were submitted; tasks of an array together.
-        jobs.sort_by_key(|job| (job.row.submit_ms, job.order(), job.row.sluid));
     }
 
     pub fn lines(&self, jobs: Vec<Job>) -> Vec<Run> {
@@ -103,6 +107,11 @@ impl RunQuery {
         let is_shown = |step| !self.allocations && (asked.is_empty() || asked.contains(&step));
         jobs.into_iter().flat_map(|job| Run::lines(job, asked.is_empty(), is_shown)).collect()
     }
+}
+
+/// As they were submitted; tasks of an array together.
+pub(super) fn place(job: &Job) -> (u64, u64, u64) {
+    (job.row.submit_ms, job.order(), job.row.sluid)
 }
 
 /// A time in one of sacct's forms, as seen at `now_ms`.

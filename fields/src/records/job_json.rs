@@ -1,11 +1,9 @@
 //! The keys in the JSON of a job that no text has.
 
 use muster_dialect::cpu_frequency::{CpuFrequency, Frequency};
+use muster_dialect::mail;
 use muster_dialect::state::JobState;
-use muster_dialect::{hostlist, mail};
 use muster_proto::durable::{GresBinding, Sharing};
-use muster_proto::wire::NodeDetail;
-use serde_json::{Value as Json, json};
 
 use super::job::Job;
 use super::job_fields::{Take, mail_user};
@@ -13,7 +11,7 @@ use super::job_files::Stream;
 use super::job_values::{failed_node, is_held, max_nodes, node_counts, pending_tasks};
 use crate::field::Field;
 use crate::key::Shape::{self, Flag, Number, Optional, Set, Text, Tree, Words};
-use crate::value::{Value, made, number, text, words};
+use crate::value::{Allocation, Value, made, number, text, words};
 
 /// Slurm's `thread_spec` of a job that has none.
 const NO_THREAD_SPEC: i64 = 32_766;
@@ -128,43 +126,7 @@ fn kilohertz(job: &Job, end: fn(CpuFrequency) -> Option<Frequency>) -> Value<'_>
     }
 }
 
-fn resources(job: &Job, select_type: &str) -> Value<'static> {
-    if !job.is_placed() {
-        return Value::Absent;
-    }
-    let (info, mut nodes) = (&job.info, Vec::new());
-    for detail in &info.details {
-        let sockets: Json = (0..detail.sockets).map(|index| socket(detail, index)).collect();
-        for name in hostlist::parse(&detail.nodes).unwrap_or_default() {
-            nodes.push(json!({
-                "index": nodes.len(),
-                "name": name,
-                "cpus": { "count": detail.cpus, "used": detail.used_cpus },
-                "memory": { "allocated": detail.mem_mib, "used": detail.used_mem_mib },
-                "sockets": sockets,
-            }));
-        }
-    }
-    let threads = job.spec.request.threads_per_core;
-    Value::Tree(json!({
-        "select_type": [select_type],
-        "cpus": info.num_cpus,
-        "threads_per_core": { "set": threads != 0, "infinite": false, "number": threads },
-        "nodes": {
-            "count": info.num_nodes,
-            "list": info.nodes,
-            "select_type": [if info.whole_nodes { "RESERVED" } else { "ONE_ROW" }],
-            "whole": info.whole_nodes,
-            "allocation": nodes,
-        },
-    }))
-}
-
-fn socket(detail: &NodeDetail, index: u32) -> Json {
-    let core = |on_socket: u32| {
-        let on_node = index * detail.cores_per_socket + on_socket;
-        let is_own = detail.cores.get(on_node as usize / 8).is_some_and(|byte| byte >> (on_node % 8) & 1 == 1);
-        json!({ "index": on_socket, "status": [if is_own { "ALLOCATED" } else { "UNALLOCATED" }] })
-    };
-    json!({ "index": index, "cores": (0..detail.cores_per_socket).map(core).collect::<Json>() })
+fn resources<'a>(job: &'a Job, select_type: &'a str) -> Value<'a> {
+    let allocation = Allocation { info: &job.info, select_type, threads_per_core: job.spec.request.threads_per_core };
+    if job.is_placed() { Value::Allocation(allocation) } else { Value::Absent }
 }

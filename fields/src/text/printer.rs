@@ -52,7 +52,7 @@ impl FieldPrinter {
     /// `absent`: the text for a missing value.
     pub fn text<'a>(&self, value: Value<'a>, absent: &'a str) -> Cow<'a, str> {
         Cow::Owned(match value {
-            Value::Absent | Value::Tree(_) => return absent.into(),
+            Value::Absent | Value::Tree(_) | Value::Allocation(_) => return absent.into(),
             Value::Text(text) | Value::Ranked(_, text) => return text,
             Value::Number(number) => number.to_string(),
             Value::Flag(flag) => u8::from(flag).to_string(),

@@ -42,7 +42,7 @@ pub(super) async fn run(reach: &Reach, query: &HistoryQuery, options: Options<'_
 
 async fn list(reach: &Reach, query: &RunQuery) -> Result<JobList, Refusal> {
     let list = reach.client.history(query.question()).await?;
-    match query.wider_question(&list) {
+    match query.wider_question(list.jobs.iter().flat_map(|job| &job.row).map(|row| row.het_job_id)) {
         Some(question) => reach.client.history(question).await,
         None => Ok(list),
     }

@@ -13,9 +13,9 @@ use muster_proto::wire::{ListAccounting, ListPartitions, ReportUsage, UsageRepor
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::query::{number, wrong};
 use crate::rest::answer::Answer;
 use crate::rest::call::{RestCall, unexpected};
+use crate::rest::query::{number, wrong};
 use crate::services::period_starts;
 
 /// Hours or days in an answer without `since`.

@@ -8,14 +8,13 @@ use muster_proto::wire::request::Body;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::query::{number, parse, wrong};
 use crate::rest::answer::Answer;
-use crate::rest::call::{RestCall, uid_of, unexpected};
+use crate::rest::call::{RestCall, unexpected};
+use crate::rest::identities::queried_uids;
+use crate::rest::query::{number, parse};
 
 /// Entries of a page without `max_entries`.
 const ENTRIES: u32 = 100;
-/// Users in one query of the audit. The name service is asked for each.
-const USERS_MAX: usize = 100;
 /// Job ids in one page of the audit. The page ends with the entry that exceeds this.
 const JOB_IDS_MAX: u64 = 100_000;
 
@@ -44,16 +43,9 @@ pub(super) async fn list(call: &mut RestCall) -> Result<Answer, Problem> {
 }
 
 async fn question(call: &RestCall) -> Result<ListAudit, Problem> {
-    let (names, mut users) = (Vec::from_iter(call.parameters("users")), Vec::new());
-    if names.len() > USERS_MAX {
-        return Err(wrong("users", format!("Expected at most {USERS_MAX} users")));
-    }
-    for name in names {
-        users.extend(uid_of(call, name).await?);
-    }
     let time_ms = |key| number::<u32>(call, key).map(|seconds| seconds.map(|seconds| u64::from(seconds) * 1_000));
     Ok(ListAudit {
-        users,
+        users: queried_uids(call).await?,
         jobs: call.parameters("job_id").map(|id| parse(id, "job_id")).collect::<Result<_, _>>()?,
         start_ms: time_ms("since")?.unwrap_or(0),
         end_ms: time_ms("until")?.map_or(0, |ms| ms + 999),

@@ -8,10 +8,9 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::Mutex;
 
 use super::configuration::{self, ConfigFile};
-use super::query::wrong;
 use crate::rest::answer::Answer;
 use crate::rest::call::RestCall;
-use crate::rest::slurm::blocking;
+use crate::rest::query::wrong;
 
 /// The files of a configuration that is checked by REST, together.
 const FILES_BYTES_MAX: usize = 256 << 10;
@@ -65,7 +64,7 @@ pub(super) async fn check(call: &mut RestCall) -> Result<Answer, Problem> {
         return Err(wrong("text", format!("Expected at most {FILES_BYTES_MAX} bytes in all files")));
     }
     let _turn = TURN.lock().await;
-    Ok(Answer::own(&blocking(move || parse(&files)).await??))
+    Ok(Answer::own(&call.in_background(move || parse(&files)).await??))
 }
 
 fn parse(files: &[(String, String)]) -> Result<Checked, Problem> {

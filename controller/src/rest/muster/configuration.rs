@@ -11,10 +11,10 @@ use muster_proto::wire::{ConfigVersionList, ConfigVersions};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::query::parse;
 use crate::rest::answer::Answer;
 use crate::rest::call::{RestCall, unexpected};
-use crate::rest::slurm::{blocking, in_force};
+use crate::rest::query::parse;
+use crate::rest::slurm::in_force;
 
 /// The versions that the cluster keeps.
 #[derive(Serialize, JsonSchema)]
@@ -62,7 +62,7 @@ pub(super) async fn files(call: &mut RestCall) -> Result<Answer, Problem> {
 pub(super) async fn difference(call: &mut RestCall) -> Result<Answer, Problem> {
     let [from, to] = ["from", "to"].map(|key| parse(call.whole_parameters(key).last().unwrap_or_default(), key));
     let (old, new) = (texts(call, from?).await?, texts(call, to?).await?);
-    let lines = blocking(move || Statements::of(&old).diff(&Statements::of(&new))).await?;
+    let lines = call.in_background(move || Statements::of(&old).diff(&Statements::of(&new))).await?;
     Ok(Answer::own(&Difference { lines }))
 }
 

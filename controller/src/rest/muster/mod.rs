@@ -8,7 +8,6 @@ mod configuration;
 mod controllers;
 mod jobs;
 mod nodes;
-mod query;
 mod table;
 
 pub(super) use table::OPERATIONS;

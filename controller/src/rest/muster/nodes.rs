@@ -10,9 +10,9 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::change::change;
-use super::query::wrong;
 use crate::rest::answer::Answer;
 use crate::rest::call::{RestCall, unexpected};
+use crate::rest::query::wrong;
 
 /// Fence operations and leases, as in `muster fence list`.
 #[derive(Serialize, JsonSchema)]

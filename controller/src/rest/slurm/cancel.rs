@@ -11,7 +11,8 @@ use serde_json::{Value as Json, json};
 
 use super::jobs::{IDS_MAX, after, targets_of};
 use crate::rest::answer::Answer;
-use crate::rest::call::{RestCall, invalid_query, uid_of};
+use crate::rest::call::{RestCall, invalid_query};
+use crate::rest::identities::uid_of;
 
 const FAILED: &str = "Signal request failed";
 const SIGKILL: u32 = 9;

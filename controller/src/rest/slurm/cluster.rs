@@ -31,10 +31,9 @@ pub(super) async fn ping(call: &mut RestCall) -> Result<Answer, Problem> {
 
 /// The name and the address of each controller of the configuration.
 pub(in crate::rest) fn controllers(call: &RestCall) -> Vec<(String, String)> {
-    let (local, in_force) =
-        (&call.controller.local_config, call.controller.member().and_then(|member| member.config()));
-    let hosts = in_force.as_ref().map_or(local, |it| &it.conf).slurmctld_hosts.iter();
-    hosts.map(|host| (host.name.clone(), address::join(&host.addr, local.slurmctld_ports.0))).collect()
+    let (hosts, port) =
+        (call.controller.with_config(|it| it.slurmctld_hosts.clone()), call.controller.local_config.slurmctld_ports.0);
+    hosts.into_iter().map(|host| (host.name, address::join(&host.addr, port))).collect()
 }
 
 pub(super) async fn statistics(call: &mut RestCall) -> Result<Answer, Problem> {

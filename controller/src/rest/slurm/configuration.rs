@@ -55,18 +55,10 @@ pub(in crate::rest) async fn in_force(call: &RestCall) -> Result<(ConfigText, Ar
     Ok((text, config.ok_or_else(|| problem_of(Refusal::busy("this controller is catching up"), failed))?))
 }
 
-/// Reading the files of a large site takes a while, so it gets a thread of its own.
-pub(in crate::rest) async fn blocking<T: Send + 'static>(
-    read: impl FnOnce() -> T + Send + 'static,
-) -> Result<T, Problem> {
-    let done = tokio::task::spawn_blocking(read).await;
-    done.map_err(|why| Problem::new(errno::ESLURM_INTERNAL, "Unable to read the configuration", why.to_string()))
-}
-
 async fn with_own_files(call: &mut RestCall) -> Result<Reconfigure, Problem> {
     let (base, read_files) = (in_force(call).await?.1, call.controller.settings.read_files.clone());
     let (request, stored) = (Reconfigure { base_version: base.version, ..Reconfigure::default() }, base.files.texts());
-    let files = blocking(move || with_sisters(&read_files()?, &stored)).await?;
+    let files = call.in_background(move || with_sisters(&read_files()?, &stored)).await?;
     let files = files.map_err(|errors| Problem::new(errno::SLURM_ERROR, FAILED, errors))?;
     if Path::new(files.root()) == Home::of_host().conf_copy() {
         call.warnings

@@ -4,13 +4,13 @@ use muster_dialect::errno;
 use muster_dialect::jobid::JobSpec;
 use muster_fields::Problem;
 use muster_fields::json::{self, Writer};
-use muster_fields::records::PackedJobs;
+use muster_fields::records::{Job, PackedJobs};
 use muster_fields::request::{Member, described_change, target};
 use muster_proto::durable::{JobTarget, RequeueJob};
-use muster_proto::wire::{ListJobs, reply, request};
+use muster_proto::wire::{ListJobs, request};
 use serde_json::{Value as Json, json};
 
-use crate::rest::answer::{Answer, invites_repeat};
+use crate::rest::answer::{Answer, SHORT_RECORDS_MAX, invites_repeat};
 use crate::rest::call::{RestCall, invalid_query, unexpected};
 
 /// Ids in one request that changes jobs. Each is a request to the cluster.
@@ -124,6 +124,21 @@ pub(in crate::rest) fn queried_targets(call: &RestCall) -> Result<Vec<JobTarget>
     Ok(parse_ids(&ids.join(","))?.iter().map(target).collect())
 }
 
+/// The newest record of the job in the path. The id of an array or a heterogeneous job means the record that has this id itself.
+pub(in crate::rest) async fn named_job(
+    call: &RestCall,
+    question: fn(Vec<JobTarget>) -> request::Body,
+) -> Result<Job, Problem> {
+    let (target, failed) = (target_of(&call.name)?, format!("Unable to query JobId={}", call.name));
+    let jobs = call.ask_for_jobs(question(vec![target.clone()]), &failed).await?;
+    let newest = call.in_background(move || {
+        let mut failure = None;
+        let newest = jobs.jobs(&mut failure).max_by_key(|job| (job.row.job_id == target.job_id, job.row.submit_ms));
+        failure.map_or(Ok(newest), |_| Err(unexpected()))
+    });
+    newest.await??.ok_or_else(|| Problem::new(errno::ESLURM_INVALID_JOB_ID, failed, "#/job_id/"))
+}
+
 /// One for each id.
 pub(super) fn targets_of(ids: &[String]) -> Result<Vec<JobTarget>, Problem> {
     let parsed = parse_ids(&ids.join(","))?;
@@ -147,12 +162,11 @@ fn no_id() -> Problem {
 
 async fn packed(call: &RestCall, question: ListJobs, failed: &str) -> Result<PackedJobs, Problem> {
     let question = ListJobs { packed: true, shares_parts: true, shares_records: true, ..question };
-    match call.ask(request::Body::ListJobs(question), failed).await? {
-        reply::Body::PackedJobs(list) => PackedJobs::read(list, call.controller.cluster()).map_err(|_| unexpected()),
-        _ => Err(unexpected()),
-    }
+    call.ask_for_jobs(request::Body::ListJobs(question), failed).await
 }
 
 fn records(jobs: PackedJobs) -> Answer {
-    Answer::list(jobs.len(), move |out| json::packed_jobs(out, &jobs))
+    // Each node of a job is as long as a record.
+    let nodes: usize = jobs.jobs(&mut None).take(SHORT_RECORDS_MAX).map(|job| job.info.num_nodes as usize).sum();
+    Answer::list(jobs.len().max(nodes), move |out| json::packed_jobs(out, &jobs))
 }

@@ -13,9 +13,9 @@ use serde_json::Value as Json;
 
 use crate::request::Refusal;
 use crate::rest::answer::Answer;
-use crate::rest::call::{RestCall, invalid_query, problem_of, uid_of, unexpected};
+use crate::rest::call::{RestCall, invalid_query, problem_of, unexpected};
+use crate::rest::identities::{gid_of, uid_of};
 use crate::rest::operation::Parameter;
-use crate::services::users::UsersError;
 
 const FAILED: &str = "Batch job submission failed";
 /// The name of a job whose description has none.
@@ -130,18 +130,7 @@ async fn owner(call: &RestCall, job: &DescribedJob) -> Result<(u32, u32), Proble
     if uid == Some(0) && call.uid != 0 {
         return Err(refused(errno::ESLURM_USER_ID_MISSING, "#/job/user_id/"));
     }
-    let gid = match job.group.clone() {
-        group if group.is_empty() => Some(0),
-        group if group.parse::<u32>().is_ok() => group.parse().ok(),
-        group => {
-            let found = tokio::task::spawn_blocking(move || muster_channel::group_id(&group))
-                .await
-                .map_err(|_| unexpected())?;
-            found.map_err(|why| {
-                problem_of(UsersError::Unavailable(why.to_string()).into(), "Unable to find the group")
-            })?
-        }
-    };
+    let gid = if job.group.is_empty() { Some(0) } else { gid_of(call, &job.group).await? };
     Ok((uid.unwrap_or(0), gid.ok_or_else(|| refused(errno::ESLURM_GROUP_ID_MISSING, "#/job/group_id/"))?))
 }
 

@@ -1,7 +1,5 @@
 //! Changes the records of finished jobs, as `sacctmgr modify job` does.
 
-use std::sync::Arc;
-
 use jiff::Timestamp;
 use muster_fields::Problem;
 use muster_fields::json::changes::{amended_jobs, amendments};
@@ -31,16 +29,16 @@ async fn amend(call: &RestCall, ids: &str, source: &str, amendments: Vec<JobAmen
     if ids.is_empty() || ids.iter().any(|id| id.step.is_some()) {
         return Err(invalid_query("Expected ids of jobs, without steps", source));
     }
-    let found = history::jobs(call, Arc::new(RunQuery { jobs: ids, ..RunQuery::default() })).await?;
-    if found.is_empty() {
+    let found = history::runs(call, RunQuery { jobs: ids, ..RunQuery::default() }).await?;
+    if found.line_count == 0 {
         return Ok(Answer::not_modified());
     }
-    let jobs = found.iter().map(|job| PastJob { sluid: job.row.sluid, uid: job.spec.identity.uid }).collect();
+    let jobs = found.jobs().map(|job| PastJob { sluid: job.row.sluid, uid: job.spec.identity.uid }).collect();
     commit(call, vec![Change::ModifyJobs(ModifyJobs { jobs, amendments })]).await?;
     let zone = muster_channel::time_zone();
-    let result = |job: &Job| {
+    let result = |job: Job| {
         let submitted = Timestamp::from_second((job.row.submit_ms / 1_000).cast_signed()).unwrap_or_default();
         format!("{} submitted at {}", job.row.job_id, zone.to_datetime(submitted))
     };
-    Ok(texts("results", found.iter().map(result).collect()))
+    Ok(texts("results", found.jobs().map(result).collect()))
 }

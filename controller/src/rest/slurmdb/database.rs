@@ -49,7 +49,7 @@ pub(super) async fn clusters(call: &mut RestCall) -> Result<Answer, Problem> {
     let resources = resources(call).await?;
     let amounts = resources.tres.clone();
     let all = with_directory(call, false, move |it| site::clusters(it, &conditions, &config, &resources)).await?;
-    warn_if_empty(call, "clusters", &all);
+    warn_if_empty(call, "clusters", all.len());
     Ok(Answer::new(move |out| json::clusters(out, &all, &amounts)))
 }
 

@@ -1,16 +1,14 @@
 //! Lists current and past jobs, as `sacct` does.
 
-use std::sync::Arc;
-
 use muster_dialect::errno;
-use muster_fields::records::{Job, RunQuery};
+use muster_fields::records::{PackedJobs, PackedRuns, RunQuery};
 use muster_fields::{Problem, json};
 use muster_proto::durable::JobTarget;
 use muster_proto::wire::read_script::Stored;
-use muster_proto::wire::{JobList, ListHistory, ReadScript, reply, request};
+use muster_proto::wire::{ListHistory, ReadScript, reply, request};
 
 use super::job_filters;
-use super::source::{in_background, warn_if_empty};
+use super::source::warn_if_empty;
 use crate::rest::answer::Answer;
 use crate::rest::call::{RestCall, invalid_query, unexpected};
 
@@ -18,52 +16,52 @@ use crate::rest::call::{RestCall, invalid_query, unexpected};
 const SCRIPTS_MAX: usize = 16;
 
 pub(super) async fn list(call: &mut RestCall) -> Result<Answer, Problem> {
-    let query = Arc::new(job_filters::read(call).await?);
+    let query = job_filters::read(call).await?;
     let is_own = |name: &str| name == "all" || name.eq_ignore_ascii_case(call.controller.cluster());
-    let is_here = call.parameters("cluster").next().is_none() || call.parameters("cluster").any(is_own);
-    let mut jobs = if is_here { jobs(call, query.clone()).await? } else { Vec::new() };
-    if call.flag("show_batch_script")? {
-        add_scripts(call, &mut jobs).await?;
+    if call.parameters("cluster").next().is_some() && !call.parameters("cluster").any(is_own) {
+        warn_if_empty(call, "jobs", 0);
+        return Ok(Answer::new(|out| json::runs(out, &[])));
     }
-    Ok(records(call, query, jobs))
+    let mut found = runs(call, query).await?;
+    if call.flag("show_batch_script")? {
+        add_scripts(call, &mut found).await?;
+    }
+    Ok(records(call, found))
 }
 
 pub(super) async fn one(call: &mut RestCall) -> Result<Answer, Problem> {
-    let query = Arc::new(RunQuery { jobs: job_filters::ids(&call.name, "#/job_id/")?, ..RunQuery::default() });
-    let jobs = jobs(call, query.clone()).await?;
-    Ok(records(call, query, jobs))
+    let found =
+        runs(call, RunQuery { jobs: job_filters::ids(&call.name, "#/job_id/")?, ..RunQuery::default() }).await?;
+    Ok(records(call, found))
 }
 
-/// The jobs that the query takes, in the order of their submission.
-pub(super) async fn jobs(call: &RestCall, query: Arc<RunQuery>) -> Result<Vec<Job>, Problem> {
-    let (mut list, cluster) = (ask(call, query.question()).await?, call.controller.cluster().to_owned());
-    if let Some(question) = query.wider_question(&list) {
-        list = ask(call, question).await?;
+pub(super) async fn runs(call: &RestCall, query: RunQuery) -> Result<PackedRuns, Problem> {
+    let mut jobs = ask(call, query.question()).await?;
+    // A job that cannot be decoded is in the second answer too, and is reported there.
+    let wider = query.wider_question(jobs.jobs(&mut None).map(|job| job.row.het_job_id));
+    if let Some(question) = wider {
+        jobs = ask(call, question).await?;
     }
-    in_background(call, move || {
-        let mut jobs = Job::all(list.jobs, list.now_ms, &cluster);
-        jobs.retain(|job| query.takes(job));
-        query.arrange(&mut jobs);
-        jobs
-    })
-    .await
+    call.in_background(move || PackedRuns::select(query, jobs)).await?.map_err(|_| unexpected())
 }
 
-async fn ask(call: &RestCall, question: ListHistory) -> Result<JobList, Problem> {
-    let asked = call.ask(request::Body::ListHistory(question), "Unable to query jobs").await?;
-    if let reply::Body::Jobs(list) = asked { Ok(list) } else { Err(unexpected()) }
+async fn ask(call: &RestCall, question: ListHistory) -> Result<PackedJobs, Problem> {
+    call.ask_for_jobs(request::Body::ListHistory(ListHistory { packed: true, ..question }), "Unable to query jobs")
+        .await
 }
 
 /// As in sacct, a script that the caller may not read is left out.
-async fn add_scripts(call: &RestCall, jobs: &mut [Job]) -> Result<(), Problem> {
-    if jobs.len() > SCRIPTS_MAX {
+async fn add_scripts(call: &RestCall, runs: &mut PackedRuns) -> Result<(), Problem> {
+    if runs.jobs().len() > SCRIPTS_MAX {
         return Err(invalid_query(format!("More than {SCRIPTS_MAX} jobs match"), "#/show_batch_script/"));
     }
-    for job in jobs {
+    for job in Vec::from_iter(runs.jobs()) {
         let target = Some(JobTarget { sluid: job.row.sluid, job_id: job.row.job_id, ..JobTarget::default() });
         let question = request::Body::ReadScript(ReadScript { target, stored: Stored::Script.into() });
         match call.ask(question, "Unable to query the script").await {
-            Ok(reply::Body::Script(script)) => job.stored_script = String::from_utf8_lossy(&script.text).into_owned(),
+            Ok(reply::Body::Script(script)) => {
+                _ = runs.scripts.insert(job.row.sluid, String::from_utf8_lossy(&script.text).into_owned())
+            }
             Err(problem) if problem.error == errno::ESLURM_USER_ID_MISSING => {}
             other => return Err(other.err().unwrap_or_else(unexpected)),
         }
@@ -71,9 +69,9 @@ async fn add_scripts(call: &RestCall, jobs: &mut [Job]) -> Result<(), Problem> {
     Ok(())
 }
 
-fn records(call: &mut RestCall, query: Arc<RunQuery>, jobs: Vec<Job>) -> Answer {
-    warn_if_empty(call, "jobs", &jobs);
+fn records(call: &mut RestCall, runs: PackedRuns) -> Answer {
+    warn_if_empty(call, "jobs", runs.line_count);
     // A page of a script is about as long as a record.
-    let records = jobs.iter().map(|job| 1 + job.info.steps.len() + job.stored_script.len() / 4_096).sum();
-    Answer::list(records, move |out| json::runs(out, &query.lines(jobs)))
+    let pages: usize = runs.scripts.values().map(|script| script.len() / 4_096).sum();
+    Answer::list(runs.line_count + pages, move |out| json::packed_runs(out, &runs))
 }

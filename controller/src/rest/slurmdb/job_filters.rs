@@ -1,19 +1,18 @@
 //! The query parameters that select past jobs.
 
 use muster_channel::time_zone;
+use muster_dialect::hostlist;
 use muster_dialect::jobid::JobSpec;
-use muster_dialect::{errno, hostlist};
 use muster_fields::Problem;
 use muster_fields::records::{JobFilter, RunFilter, RunQuery, RunState, past_ms};
 
 use super::filters::{NO_EFFECT, unsupported};
-use super::source::{in_background, with_directory};
-use crate::request::Refusal;
-use crate::rest::call::{RestCall, invalid_query, problem_of, uid_of};
+use super::source::with_directory;
+use crate::rest::call::{RestCall, invalid_query};
+use crate::rest::identities::{queried_gids, queried_uids};
 use crate::rest::operation::Parameter;
+use crate::rest::query::wrong;
 
-/// Users, and groups, in one query. Each is a question to the name service.
-const NAMES_MAX: usize = 1_000;
 const UNSUPPORTED: &str = "Not supported by this version.";
 
 pub(super) const QUERY: &[Parameter] = &[
@@ -71,11 +70,11 @@ pub(super) async fn read(call: &RestCall) -> Result<RunQuery, Problem> {
     let (start_ms, end_ms) = (time_ms(call, "start_time")?, time_ms(call, "end_time")?);
     let query = RunQuery {
         jobs: ids(&joined(call, "step"), "#/step/")?,
-        users: uids(call).await?,
+        users: queried_uids(call).await?,
         accounts: texts(call, "account"),
         partitions: texts(call, "partition"),
         names: texts(call, "job_name"),
-        filter: RunFilter { groups: gids(call).await?, ..filter(call, qos_names(call).await?)? },
+        filter: RunFilter { groups: queried_gids(call).await?, ..filter(call, qos_names(call).await?)? },
         allocations: call.flag("skip_steps")?,
         duplicates: call.flag("show_duplicates")?,
         whole_het_jobs: call
@@ -104,7 +103,7 @@ fn filter(call: &RestCall, qos: Vec<String>) -> Result<RunFilter, Problem> {
     let lower = |key| call.parameters(key).map(str::to_lowercase).collect();
     let numbers = |key| parsed(call, key, "a number", |word| word.parse().ok());
     let nodes = Some(joined(call, "node")).filter(|list| !list.is_empty()).map(|list| hostlist::parse(&list));
-    let nodes = nodes.transpose().map_err(|_| wrong("node", "a host list"))?.unwrap_or_default();
+    let nodes = nodes.transpose().map_err(|_| wrong("node", "Expected a host list"))?.unwrap_or_default();
     let mut flags = Vec::new();
     for (key, name) in START_FLAGS {
         flags.extend(call.flag(key)?.then(|| name.to_owned()));
@@ -139,41 +138,6 @@ async fn qos_names(call: &RestCall) -> Result<Vec<String>, Problem> {
     with_directory(call, true, move |directory| given.iter().map(|word| directory.qos_name(word)).collect()).await
 }
 
-async fn uids(call: &RestCall) -> Result<Vec<u32>, Problem> {
-    let mut uids = Vec::new();
-    for name in names(call, "users")? {
-        uids.extend(uid_of(call, &name).await.map_err(|problem| match problem.error {
-            errno::ESLURM_USER_ID_MISSING => {
-                Problem::new(errno::ESLURM_USER_ID_UNKNOWN, format!("Unable to resolve user: {name}"), "#/users/")
-            }
-            _ => problem,
-        })?);
-    }
-    Ok(uids)
-}
-
-async fn gids(call: &RestCall) -> Result<Vec<u32>, Problem> {
-    let names = names(call, "groups")?;
-    if names.is_empty() {
-        Ok(Vec::new())
-    } else {
-        in_background(call, move || names.iter().map(|name| gid(name)).collect()).await?
-    }
-}
-
-fn gid(name: &str) -> Result<u32, Problem> {
-    let failed = format!("Unable to resolve group: {name}");
-    match name.parse().map(Some).or_else(|_| muster_channel::group_id(name)) {
-        Ok(gid) => gid.ok_or_else(|| Problem::new(errno::ESLURM_GROUP_ID_UNKNOWN, failed, "#/groups/")),
-        Err(why) => Err(problem_of(Refusal::busy(format!("the name service has failed: {why}")), &failed)),
-    }
-}
-
-fn names(call: &RestCall, key: &str) -> Result<Vec<String>, Problem> {
-    let names = Some(texts(call, key)).filter(|names| names.len() <= NAMES_MAX);
-    names.ok_or_else(|| wrong(key, &format!("at most {NAMES_MAX} names")))
-}
-
 fn texts(call: &RestCall, key: &str) -> Vec<String> {
     call.parameters(key).map(str::to_owned).collect()
 }
@@ -183,9 +147,5 @@ fn joined(call: &RestCall, key: &str) -> String {
 }
 
 fn parsed<T>(call: &RestCall, key: &str, expected: &str, parse: impl Fn(&str) -> Option<T>) -> Result<Vec<T>, Problem> {
-    call.parameters(key).map(|word| parse(word).ok_or_else(|| wrong(key, expected))).collect()
-}
-
-fn wrong(key: &str, expected: &str) -> Problem {
-    Problem::new(errno::ESLURM_DATA_CONV_FAILED, format!("Expected {expected}"), format!("#/{key}/"))
+    call.parameters(key).map(|word| parse(word).ok_or_else(|| wrong(key, format!("Expected {expected}")))).collect()
 }

@@ -76,7 +76,7 @@ async fn found(
     if with_deleted {
         all = with_directory(call, false, |present| mark_deleted(all, present)).await?;
     }
-    warn_if_empty(call, subject, &all);
+    warn_if_empty(call, subject, all.len());
     Ok(all)
 }
 

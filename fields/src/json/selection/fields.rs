@@ -23,6 +23,10 @@ impl Fields {
         Ok(Self(paths))
     }
 
+    pub(in crate::json) fn only(path: &str) -> Self {
+        Self(vec![path.to_owned()])
+    }
+
     pub fn paths(&self) -> impl Iterator<Item = &str> {
         self.0.iter().map(String::as_str)
     }

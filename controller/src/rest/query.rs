@@ -5,7 +5,7 @@ use std::str::FromStr;
 use muster_dialect::errno;
 use muster_fields::Problem;
 
-use crate::rest::call::RestCall;
+use super::call::RestCall;
 
 /// The last value of a parameter.
 pub(super) fn number<T: FromStr>(call: &RestCall, key: &str) -> Result<Option<T>, Problem> {

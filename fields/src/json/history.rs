@@ -1,0 +1,61 @@
+//! The jobs of `sacct`, each with its steps.
+
+use std::sync::Arc;
+
+use super::object::Object;
+use super::selection::{Cell, Fields};
+use super::writer::Writer;
+use crate::records::{HISTORY, PackedRuns, Run, history_json};
+
+/// The objects of a job and of its steps. `None`: the steps are left out.
+struct Objects(Object<Run>, Option<Object<Run>>);
+
+/// The jobs that have lines.
+pub fn runs(out: &mut Writer<'_>, lines: &[Run]) {
+    let objects = Objects::of(out, &Fields::default());
+    out.key("jobs").list(lines.chunk_by(|a, b| Arc::ptr_eq(&a.job, &b.job)), |out, lines| objects.write(out, lines));
+}
+
+/// The same with one decoded job at a time.
+pub fn packed_runs(out: &mut Writer<'_>, all: &PackedRuns) {
+    let objects = Objects::of(out, &Fields::default());
+    let (positions, fields) = out.pick(all.jobs().len(), |out, picker, at| {
+        let lines = all.lines(at);
+        picker.offer(|path| objects.cell(out, &lines, path), || at);
+    });
+    let objects = Objects::of(out, &fields);
+    out.key("jobs").list(positions, |out, at| objects.write(out, &all.lines(at)));
+}
+
+impl Objects {
+    fn of(out: &Writer<'_>, fields: &Fields) -> Self {
+        let rows = || HISTORY.iter().chain(history_json::FIELDS);
+        let of_job = Object::of_keys(rows().filter_map(|row| Some((row.json?, row.take))), out.version);
+        let of_step = Object::of_keys(rows().filter_map(|row| Some((row.take.step_json?, row.take))), out.version);
+        Self(of_job.only(fields), fields.below("steps").map(|below| of_step.only(&below)))
+    }
+
+    fn write(&self, out: &mut Writer<'_>, lines: &[Run]) {
+        out.object(|out| {
+            self.0.write_members(out, &own_line(lines));
+            if let Some(of_step) = &self.1 {
+                out.key("steps").list(steps(lines), |out, it| of_step.write(out, it));
+            }
+        });
+    }
+
+    fn cell(&self, out: &Writer<'_>, lines: &[Run], path: &str) -> Cell {
+        match self.1.as_ref().zip(path.strip_prefix("steps.")) {
+            Some((of_step, below)) => Cell::List(steps(lines).map(|it| of_step.cell(out, it, below)).collect()),
+            None => self.0.cell(out, &own_line(lines), path),
+        }
+    }
+}
+
+fn own_line(lines: &[Run]) -> Run {
+    Run { job: lines[0].job.clone(), step: None }
+}
+
+fn steps(lines: &[Run]) -> impl Iterator<Item = &Run> {
+    lines.iter().filter(|it| it.step.is_some())
+}
