@@ -19,7 +19,9 @@ pub(crate) struct WebAddress {
 /// One for each controller of the configuration in force. All are taken to listen as this one does.
 pub(crate) fn web_addresses(controller: &ControllerContext) -> Vec<WebAddress> {
     let local = &controller.local_config;
-    let scheme = if controller.uses_tls() || local.rest_certificate().is_some() { "https" } else { "http" };
+    // Browsers do not know the cluster's authority, so they use its TLS only where commands must.
+    let is_plain = !controller.uses_tls() || local.tls_parameters.get("muster_clients").is_some_and(|it| it == "plain");
+    let scheme = if is_plain && local.rest_certificate().is_none() { "http" } else { "https" };
     let port = local.rest_port(controller.auth.web_tokens.own_key.is_some()).and_then(Result::ok);
     let of_host = |config: &Config, host: &ControlHost| {
         let url =
