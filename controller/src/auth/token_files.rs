@@ -1,4 +1,4 @@
-//! Keeps the rules for tokens current: the configuration changes, and identity providers replace their keys.
+//! Keeps the rules for tokens current, because sites and identity providers replace their keys.
 
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

@@ -46,12 +46,11 @@ async fn listen_tcp(controller: &ControllerContext, port: Result<u16, String>) -
     listen_for_browsers(plain, certificate, controller.platform.wall_ms.clone()).map_err(failed)
 }
 
-/// Reads the keys that the configuration in force names, again and again.
+/// Reads the files of the keys again and again.
 pub(crate) async fn follow_keys(controller: Arc<ControllerContext>) {
-    let member = controller.until_member().await;
     loop {
         tokio::time::sleep(KEYS_INTERVAL).await;
-        let (controller, Some(config)) = (controller.clone(), member.config()) else { continue };
-        let _ = tokio::task::spawn_blocking(move || controller.auth.web_tokens.read_files(&config.conf)).await;
+        let it = controller.clone();
+        let _ = tokio::task::spawn_blocking(move || it.auth.web_tokens.read_files(&it.local_config)).await;
     }
 }
