@@ -40,6 +40,7 @@ refused 9202 'qos: [{name: "low", usage_factor: 1e300}]'
 refused 9000 'qos: [{priority: 1}]'
 refused 9000 'qos: [{name: "low"}, {name: "LOW"}]'
 refused 9000 'users: [{name: "bob", coordinators: [{name: "nosuch"}]}]'
+refused 9000 'users: [{name: ("a" * 257)}]'
 refused 2036 'tres: [{type: "license", name: "nosuch"}]'
 expect '' "$(sacctmgr -nP show account new)"
 api bob POST users '{"users": [{"name": "bob", "administrator_level": ["Operator"]}]}'

@@ -33,6 +33,12 @@ follow $OTHER "subjects=nodes&initial=false" -H 'Last-Event-ID: 99-1' >nodes &
 await 20 "reset synced*" kinds nodes
 must scontrol update nodename=n2 state=drain reason=disk
 await 20 '*{"name":"n2","reason":"disk"}*' cat nodes
+NODES=$!
+echo WaitTime=9 >>"$SLURM_CONF"
+must scontrol reconfigure
+wait $NODES
+follow $OTHER subjects=nodes -H "Last-Event-ID: $(sed -n 's/^id: //p' nodes | tail -1)" >reconfigured &
+await 20 "reset change synced*" kinds reconfigured
 
 API=/muster/v1
 for query in subjects=racks users=nosuch job_id=x job_fields=nosuch; do

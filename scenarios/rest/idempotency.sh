@@ -2,7 +2,7 @@
 # A change with an Idempotency-Key is made once, whichever controller gets its repeats.
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/rest.sh"
-start_rest_site
+start_rest_site MinJobAge=300
 
 BODY_OF_JOB=$(job $'#SBATCH --begin=now+1hour\ntrue')
 # submit_at CONTROLLER USER KEY

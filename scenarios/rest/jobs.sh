@@ -51,3 +51,5 @@ await 20 large cat "slurm-$(got .job_id).out"
 head -c 9000000 /dev/zero >huge
 api alice POST job/submit "" --data-binary @huge
 expect 413 "$STATUS"
+api alice POST job/submit "$(job true 'excluded_nodes: ["a[1-40000]"]' | jq '{jobs: [.job, .job]}')"
+expect_error 422 9000 "components that name too many nodes"

@@ -2,7 +2,7 @@
 # The link of `muster web` gives a cookie, which pages of other origins cannot use, and a token for the other controllers.
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/rest.sh"
-start_rest_site
+start_rest_site MinJobAge=300
 
 must as alice muster web
 URL=${OUT%%/#*} CODE=${OUT#*#login=} SESSION=/muster/v1/session PAGE=(-b jar -H 'X-Requested-With: muster')

@@ -27,7 +27,7 @@ while read -r method path members; do
   api "$ALICE" "$method" "$path" "$members"
   expect_match '422 20(02|10)' "$STATUS $(got '.errors[0].error_number')" "$method $path"
 done <<'END'
-POST leader
+POST leader {"to": "c1"}
 GET fences
 GET fence/n4/plan
 POST fence/n4

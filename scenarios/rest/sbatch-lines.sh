@@ -2,7 +2,7 @@
 # With sbatch_lines, a script asks for the same job as with sbatch. Without it, the lines are comments.
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/rest.sh"
-start_rest_site
+start_rest_site MinJobAge=300
 
 LINES='#SBATCH -H -J "two words" -N2 -n4 --mem=100 -t 1:30:00 --array=1-3%2
 #SBATCH --chdir=below -o out-%a --no-requeue --mail-type=END --hint=nomultithread --export=ALL

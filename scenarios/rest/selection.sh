@@ -2,7 +2,7 @@
 # Lists take filters, an order, pages and a choice of fields. Long ones are compressed on request, also over HTTP/2.
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/rest.sh"
-start_rest_site
+start_rest_site MinJobAge=300
 
 for number in $(seq 20); do as alice sbatch -H -J "a$number" -t "$number" --wrap true >/dev/null; done
 must as bob sbatch -H -J 'b,1' --wrap true

@@ -43,8 +43,7 @@ struct EventStream {
     peer: Peer,
     document: Document,
     fields: [Fields; 2],
-    /// A restored cluster has another log, in which earlier ids mean nothing.
-    generation: u64,
+    epoch: String,
 }
 
 async fn open(call: &mut RestCall) -> Result<Answer, Problem> {
@@ -54,9 +53,9 @@ async fn open(call: &mut RestCall) -> Result<Answer, Problem> {
         peer: call.peer.clone(),
         document: call.document.clone(),
         fields: [fields(call, "job_fields", "slurm/jobs/")?, fields(call, "node_fields", "slurm/nodes/")?],
-        generation: call.controller.member().map_or(0, |it| it.local.read(|cluster| cluster.meta().generation)),
+        epoch: epoch(&call.controller),
     };
-    let last_id = call.header("last-event-id").and_then(|id| id.strip_prefix(&format!("{}-", events.generation)));
+    let last_id = call.header("last-event-id").and_then(|id| id.strip_prefix(&format!("{}-", events.epoch)));
     let watch = Watch { after_index: last_id.and_then(|index| index.parse().ok()).unwrap_or(0), ..asked(call).await? };
     let sends_state = call.whole_parameters("initial").next().is_none() || call.flag("initial")?;
     let messages = call.watch(watch, sends_state, "Unable to follow changes").await?;
@@ -66,6 +65,13 @@ async fn open(call: &mut RestCall) -> Result<Answer, Problem> {
     let body = Body::from_stream(stream::iter([Ok(b"retry: 500\n\n".to_vec())]).chain(texts));
     // Without this header, nginx holds events back.
     Ok(Answer::stream("text/event-stream", body).header(HeaderName::from_static("x-accel-buffering"), "no"))
+}
+
+/// The first part of an id. When it changes, clients begin again: a restored cluster has another log, and a new configuration
+/// may remove nodes or hide jobs.
+fn epoch(controller: &ControllerContext) -> String {
+    let Some(member) = controller.member() else { return String::new() };
+    format!("{}.{}", member.local.read(|cluster| cluster.meta().generation), member.config().map_or(0, |it| it.version))
 }
 
 /// `list_path`: the operation that lists the same records.
@@ -92,6 +98,9 @@ impl EventStream {
     async fn next(self: Arc<Self>, messages: &mut Messages) -> Option<io::Result<Vec<u8>>> {
         let message = tokio::time::timeout(QUIET_MAX, messages.next()).await;
         self.controller.auth.authenticate_token(&self.token, &self.peer).await.ok()?;
+        if epoch(&self.controller) != self.epoch {
+            return None;
+        }
         let Ok(message) = message else { return Some(Ok(b":\n\n".to_vec())) };
         let watched = message?.ok().filter(|watched| watched.kind() != Kind::Resume)?;
         Some(in_background(&self.controller.settings.listing_handle(), move || self.event(watched)).await)
@@ -99,7 +108,7 @@ impl EventStream {
 
     /// The parts of the whole state have the index 0, so a client that has only some of them begins again.
     fn event(&self, watched: Watched) -> io::Result<Vec<u8>> {
-        let mut text = format!("id: {}-{}\n", self.generation, watched.index).into_bytes();
+        let mut text = format!("id: {}-{}\n", self.epoch, watched.index).into_bytes();
         match watched.kind() {
             Kind::StateBegins => writeln!(text, "event: reset\ndata: {{}}")?,
             Kind::StateEnds => writeln!(text, "event: synced\ndata: {{}}")?,

@@ -55,6 +55,8 @@ fn offers(headers: &HeaderMap, name: HeaderName) -> impl DoubleEndedIterator<Ite
 
 #[cfg(test)]
 mod tests {
+    use axum::http::HeaderValue;
+
     use super::*;
 
     #[test]

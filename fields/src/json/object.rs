@@ -75,10 +75,7 @@ impl<R: Record> Object<R> {
         for (name, member) in &self.0 {
             match member {
                 Member::Value(take, shape) => shape.write(out.key(name), &record.value(*take)),
-                Member::Part(take, shape, fields) => {
-                    let tree = shape.to_tree(out, &record.value(*take), fields);
-                    out.key(name).part(tree, fields);
-                }
+                Member::Part(take, shape, fields) => shape.write_part(out.key(name), &record.value(*take), fields),
                 Member::Object(inner) => inner.write(out.key(name), record),
             }
         }

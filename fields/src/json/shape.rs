@@ -39,7 +39,7 @@ impl Shape {
                 out.key("microseconds").number(whole() % 1_000_000);
             }),
             (Self::Tree, Value::Tree(tree)) => out.tree(tree),
-            (Self::Tree, Value::Allocation(it)) => allocation::write(out, it, &Fields::default()),
+            (Self::Tree, Value::Allocation(it)) => allocation::write(out, it, &Fields::default(), true),
             (Self::Tree, _) => out.tree(&Json::Null),
         }
     }
@@ -54,16 +54,22 @@ impl Shape {
             }
             (Self::Number | Self::Set, "") => Cell::optional(real().or(Some(0.0)), false),
             (Self::Optional, "") => Cell::optional(real(), is_unlimited(value)),
-            _ => Cell::at(&self.to_tree(out, value, &Fields::only(path)), path),
+            _ => {
+                let tree = out.to_tree(|out| match value {
+                    Value::Allocation(it) => allocation::write(out, it, &Fields::only(path), false),
+                    _ => self.write(out, value),
+                });
+                Cell::at(&tree, path)
+            }
         }
     }
 
-    /// The value as a tree that has at least the `wanted` members.
-    pub(super) fn to_tree(self, out: &Writer<'_>, value: &Value<'_>, wanted: &Fields) -> Json {
-        out.to_tree(|out| match value {
-            Value::Allocation(it) => allocation::write(out, it, wanted),
-            _ => self.write(out, value),
-        })
+    /// Only the `wanted` members of the value.
+    pub(super) fn write_part(self, out: &mut Writer<'_>, value: &Value<'_>, wanted: &Fields) {
+        match value {
+            Value::Allocation(it) => allocation::write(out, it, wanted, true),
+            _ => out.part(out.to_tree(|out| self.write(out, value)), wanted),
+        }
     }
 }
 

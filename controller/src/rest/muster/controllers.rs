@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize};
 use super::change::change;
 use crate::rest::answer::Answer;
 use crate::rest::call::{RestCall, unexpected};
+use crate::rest::query::wrong;
 use crate::rest::slurm::{PING_MAX, controllers};
 
 /// After this time without a leader, the status has only what each controller knows itself.
@@ -62,10 +63,10 @@ struct LeaderChange {
 }
 
 /// The next leader.
-#[derive(Default, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
 pub(super) struct HandOver {
-    /// The name of a controller. Without it, the leader chooses.
+    /// The name of a controller. It is required, so that a repeat does not move leadership again.
     to: String,
 }
 
@@ -83,6 +84,9 @@ pub(super) async fn status(call: &mut RestCall) -> Result<Answer, Problem> {
 
 pub(super) async fn hand_over(call: &mut RestCall) -> Result<Answer, Problem> {
     let HandOver { to } = call.own_body()?;
+    if to.is_empty() {
+        return Err(wrong("to", "Expected the name of a controller"));
+    }
     change(call, Body::TransferLeader(TransferLeader { to }), "Unable to hand over leadership").await
 }
 

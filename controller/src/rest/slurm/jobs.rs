@@ -14,7 +14,7 @@ use crate::rest::answer::{Answer, SHORT_RECORDS_MAX, invites_repeat};
 use crate::rest::call::{RestCall, invalid_query, unexpected};
 
 /// Ids in one request that changes jobs. Each is a request to the cluster.
-pub(super) const IDS_MAX: usize = 1_000;
+pub(in crate::rest) const IDS_MAX: usize = 1_000;
 
 pub(super) async fn list(call: &mut RestCall) -> Result<Answer, Problem> {
     if call.is_unchanged()? {

@@ -4,6 +4,7 @@ use bytes::Bytes;
 use muster_dialect::conf::Config;
 use muster_dialect::errno::{self, SlurmError};
 use muster_dialect::het::COMPONENTS_MAX;
+use muster_dialect::hostlist;
 use muster_fields::Problem;
 use muster_fields::request::{DescribedJob, Member, Warnings, exclude_across, job_of_script};
 use muster_proto::blob::{self, PART_BYTES_MAX};
@@ -18,6 +19,8 @@ use crate::rest::identities::{gid_of, uid_of};
 use crate::rest::operation::Parameter;
 
 const FAILED: &str = "Batch job submission failed";
+/// Required and excluded nodes of all components together. Each component gets a copy of these names.
+const NAMED_NODES_MAX: usize = 65_536;
 /// The name of a job whose description has none.
 const DEFAULT_NAME: &str = "allocation";
 
@@ -99,9 +102,19 @@ fn read(
     let mut jobs = jobs.collect::<Result<Vec<_>, _>>()?;
     script.into_iter().for_each(|script| jobs[0].script = script);
     let mut specs: Vec<JobSpec> = jobs.iter_mut().map(|job| std::mem::take(&mut job.spec)).collect();
+    if specs.len() > 1 && names_too_many_nodes(&specs) {
+        return Err(invalid_query(format!("The components name more than {NAMED_NODES_MAX} nodes"), "#/jobs/"));
+    }
     exclude_across(&mut specs);
     jobs.iter_mut().zip(specs).for_each(|(job, spec)| job.spec = spec);
     Ok(jobs)
+}
+
+fn names_too_many_nodes(components: &[JobSpec]) -> bool {
+    let mut lists = components.iter().flat_map(|it| [&it.request.required_nodes, &it.request.excluded_nodes]);
+    lists
+        .try_fold(NAMED_NODES_MAX, |left, list| left.checked_sub(hostlist::parse(list).map_or(0, |it| it.len())))
+        .is_none()
 }
 
 async fn submit(call: &mut RestCall, mut jobs: Vec<DescribedJob>, kind: JobKind) -> Result<Submitted, Problem> {

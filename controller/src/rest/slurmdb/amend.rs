@@ -12,6 +12,7 @@ use super::commit::{commit, texts};
 use super::{history, job_filters};
 use crate::rest::answer::Answer;
 use crate::rest::call::{RestCall, invalid_query};
+use crate::rest::slurm::IDS_MAX;
 
 pub(super) async fn one(call: &mut RestCall) -> Result<Answer, Problem> {
     let amendments = amendments(&Member::root(&call.body), &mut call.warnings)?;
@@ -32,6 +33,9 @@ async fn amend(call: &RestCall, ids: &str, source: &str, amendments: Vec<JobAmen
     let found = history::runs(call, RunQuery { jobs: ids, ..RunQuery::default() }).await?;
     if found.line_count == 0 {
         return Ok(Answer::not_modified());
+    }
+    if found.jobs().len() > IDS_MAX {
+        return Err(invalid_query(format!("More than {IDS_MAX} jobs match"), source));
     }
     let jobs = found.jobs().map(|job| PastJob { sluid: job.row.sluid, uid: job.spec.identity.uid }).collect();
     commit(call, vec![Change::ModifyJobs(ModifyJobs { jobs, amendments })]).await?;

@@ -10,7 +10,7 @@ use muster_proto::durable::{
 
 use super::builder::{AssociationKey, ChangeBuilder, changed, is_same_set};
 use super::limits::{self, PresentLimits};
-use super::record::{Record, split_names};
+use super::record::{Record, name_lists, split_names};
 use crate::json::accounting::{LimitKey, OF_ASSOCIATION, SHARES_OF_PARENT};
 use crate::note::Problem;
 use crate::request::Member;
@@ -80,7 +80,7 @@ pub(super) fn read_settings(
     let [own, listed] = present.unwrap_or([&new; 2]);
     let shares = record.number(paths.shares, 1)?.map(|it| if it == SHARES_OF_PARENT { u32::MAX } else { it });
     let default_qos = record.text(paths.default_qos)?.map(|name| builder.directory.qos_name(&name.to_lowercase()));
-    let qos = record.get(paths.qos, Member::texts)?.and_then(|texts| qos_changes(builder, &texts));
+    let qos = record.get(paths.qos, name_lists)?.and_then(|texts| qos_changes(builder, &texts));
     let settings = AssociationSettings {
         shares: changed(shares, &own.shares),
         priority: changed(changed(record.number("priority", 0)?, &own.priority), &listed.priority),

@@ -7,6 +7,11 @@ use muster_dialect::errno;
 use crate::note::Problem;
 use crate::request::{Amount, Member, Warnings};
 
+/// The name of a posted record. It is copied for each item of the record's lists.
+const NAME_BYTES_MAX: usize = 256;
+/// Names in one member of a posted record.
+const NAMES_MAX: usize = 100_000;
+
 /// The fields that are not taken yet, by paths such as `default/qos`.
 pub(super) struct Record<'a, 'w> {
     fields: BTreeMap<String, Member<'a>>,
@@ -65,12 +70,16 @@ impl<'a, 'w> Record<'a, 'w> {
     }
 
     pub(super) fn required_name(&mut self, path: &str) -> Result<String, Problem> {
-        self.name(path)?.ok_or_else(|| self.missing(path))
+        let name = self.name(path)?.ok_or_else(|| self.missing(path))?;
+        let too_long = || {
+            self.problem(path, errno::ESLURM_REST_INVALID_QUERY, format!("A name has at most {NAME_BYTES_MAX} bytes"))
+        };
+        (name.len() <= NAME_BYTES_MAX).then_some(name).ok_or_else(too_long)
     }
 
     /// In lower case, from a list or a text with commas.
     pub(super) fn names(&mut self, path: &str) -> Result<Option<Vec<String>>, Problem> {
-        Ok(self.get(path, Member::texts)?.as_deref().map(split_names))
+        Ok(self.get(path, name_lists)?.as_deref().map(split_names))
     }
 
     /// `cleared` stands for infinite and -1.
@@ -123,6 +132,15 @@ impl<'a, 'w> Record<'a, 'w> {
     pub(super) fn problem(&self, path: &str, error: errno::SlurmError, description: impl Into<String>) -> Problem {
         Problem::new(error, description, format!("{}{path}/", self.source))
     }
+}
+
+/// Texts whose names have commas between them.
+pub(super) fn name_lists(member: &Member<'_>, warnings: &mut Warnings) -> Result<Vec<String>, Problem> {
+    let texts = member.texts(warnings)?;
+    let is_short = texts.iter().flat_map(|text| text.split(',')).nth(NAMES_MAX).is_none();
+    is_short
+        .then_some(texts)
+        .ok_or_else(|| member.problem(errno::ESLURM_REST_INVALID_QUERY, format!("Expected at most {NAMES_MAX} names")))
 }
 
 pub(super) fn split_names(texts: &[String]) -> Vec<String> {

@@ -4,6 +4,9 @@ use std::cmp::Ordering;
 
 use serde_json::Value as Json;
 
+/// So much of a text counts for `sort` and `count_by`, which keep it for many records.
+const KEY_BYTES_MAX: usize = 256;
+
 /// The order of the variants is that of sorting: a missing value comes last.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::json) enum Cell {
@@ -37,6 +40,17 @@ impl Cell {
             Json::String(text) => Self::Text(text.clone()),
             Json::Bool(flag) => Self::Flag(*flag),
             Json::Null => Self::Missing,
+        }
+    }
+
+    /// For sorting and counting. A list becomes a text.
+    pub(super) fn into_key(self) -> Self {
+        match self {
+            Self::List(_) => Self::Text(self.text()).into_key(),
+            Self::Text(text) if text.len() > KEY_BYTES_MAX => {
+                Self::Text(text[..text.floor_char_boundary(KEY_BYTES_MAX)].to_owned())
+            }
+            other => other,
         }
     }
 

@@ -4,7 +4,7 @@
 //! query ─► Selection ─► Picker: sees the cells of each record, and keeps those of the page ─► Fields: what is written of them
 //! ```
 //!
-//! A field is named by its path in the record's JSON, such as `time.start`. This module knows no kind of record.
+//! A field is named by its path in the record's JSON, such as `time.start`.
 
 mod cell;
 mod fields;

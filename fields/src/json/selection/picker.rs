@@ -35,12 +35,12 @@ impl<'a, T> Picker<'a, T> {
         }
         self.total += 1;
         if !count_by.is_empty() {
-            let group: Vec<Cell> = count_by.iter().map(|path| cell(path)).collect();
+            let group: Vec<Cell> = count_by.iter().map(|path| cell(path).into_key()).collect();
             let has_room = self.counts.len() < GROUPS_MAX || self.counts.contains_key(&group);
             *self.counts.entry(if has_room { group } else { Vec::new() }).or_default() += 1;
         }
         if *limit > 0 && (!sort.is_empty() || self.total <= offset + limit) {
-            self.kept.push((sort.iter().map(|(path, _)| cell(path)).collect(), record()));
+            self.kept.push((sort.iter().map(|(path, _)| cell(path).into_key()).collect(), record()));
         }
         if self.kept.len() > 2 * (offset + limit) + SLACK {
             self.keep_first();

@@ -6,10 +6,13 @@ use muster_dialect::errno;
 
 use super::cell::Cell;
 use super::fields::Fields;
+use crate::json::allocation::SOCKETS_PATH;
 use crate::note::Problem;
 
 /// Filters, keys of the order and keys of counts together. Each is evaluated for every record.
 const COLUMNS_MAX: usize = 16;
+/// Keys of the order. They are kept for each record of the page, and of those before it.
+const SORT_KEYS_MAX: usize = 4;
 /// Values in one filter.
 const ALTERNATIVES_MAX: usize = 256;
 
@@ -81,6 +84,12 @@ impl Selection {
                 "filter",
                 &format!("filter, sort and count_by have at most {COLUMNS_MAX} fields together"),
             ));
+        }
+        if selection.sort.len() > SORT_KEYS_MAX {
+            return Err(invalid("sort", &format!("Sort by at most {SORT_KEYS_MAX} fields")));
+        }
+        if selection.columns().any(|path| path.starts_with(SOCKETS_PATH)) {
+            return Err(invalid("filter", "The sockets and cores of jobs cannot be filtered, sorted or counted"));
         }
         Ok(Some(selection))
     }

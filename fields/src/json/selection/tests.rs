@@ -1,5 +1,5 @@
 use muster_proto::durable::{JobRow, JobSpec};
-use muster_proto::wire::{JobInfo, JobList};
+use muster_proto::wire::{JobInfo, JobList, NodeDetail};
 use prost::Message;
 use serde_json::{Value as Json, json};
 
@@ -25,7 +25,9 @@ fn jobs(count: u32) -> PackedJobs {
         let spec = Some(Box::new(JobSpec { name: format!("Run{}", job_id % 4), ..JobSpec::default() }));
         let row = Some(JobRow { job_id, spec, state: job_id % 2, ..JobRow::default() });
         let effective_time_limit_s = if job_id.is_multiple_of(3) { u32::MAX } else { 60 * job_id };
-        JobInfo { row, effective_time_limit_s, ..JobInfo::default() }
+        let details =
+            vec![NodeDetail { nodes: format!("n{job_id}"), sockets: 1, cores_per_socket: 2, ..NodeDetail::default() }];
+        JobInfo { row, nodes: format!("n{job_id}"), details, effective_time_limit_s, ..JobInfo::default() }
     };
     let list = JobList { jobs: (1..=count).map(job).collect(), ..JobList::default() };
     PackedJobs::read(list.encode_to_vec().into(), "c").unwrap()
@@ -60,7 +62,16 @@ fn counts_are_of_all_records_that_match() {
 
 #[test]
 fn a_table_and_a_tree_give_the_same_for_every_field() {
-    let (packed, deeper) = (jobs(4), ["exit_code.return_code", "time_limit.set", "step_id.job_id"]);
+    let (packed, deeper) = (
+        jobs(4),
+        [
+            "exit_code.return_code",
+            "time_limit.set",
+            "step_id.job_id",
+            "job_resources.nodes",
+            "job_resources.nodes.allocation.cpus.used",
+        ],
+    );
     let trees = selected("", |out| packed_jobs(out, &packed))[0].as_array().unwrap().clone();
     for path in trees[0].as_object().unwrap().keys().map(String::as_str).chain(deeper) {
         let query = format!("fields=job_id,{path}&sort=-{path}&count_by={path}");
@@ -72,12 +83,13 @@ fn a_table_and_a_tree_give_the_same_for_every_field() {
 #[test]
 fn a_query_that_is_malformed_or_too_large_is_refused() {
     let large = [
-        format!("sort={}", "a,".repeat(17)),
+        format!("count_by={}", "a,".repeat(17)),
         format!("fields={}", "a,".repeat(257)),
         format!("filter=a={}", "|".repeat(256)),
     ];
-    for query in
-        ["limit=-1", "offset=x", "filter=name", "filter=a!b"].into_iter().chain(large.iter().map(String::as_str))
+    for query in ["limit=-1", "offset=x", "sort=a,a,a,a,a", "filter=name", "filter=a!b"]
+        .into_iter()
+        .chain(large.iter().map(String::as_str))
     {
         assert!(selection(query).is_err(), "{query}");
     }
