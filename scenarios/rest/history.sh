@@ -39,3 +39,9 @@ api "$ROOT_TOKEN" POST jobs '{"job_id_list": [], "job_rec": {"comment": {"job": 
 expect_error 422 9000 "no ids"
 must_api "$ROOT_TOKEN" POST jobs "{\"job_id_list\": [\"$A\", \"$B\"], \"job_rec\": {\"extra\": \"e\"}}"
 expect $'Bad input|2:0|e\n|0:0|e' "$(sacct -nXP -j "$A,$B" -o comment,derivedexitcode,extra)"
+
+submit alice
+await_state "$JOB" RUNNING
+finds "$JOB" 'filter=state.current=RUNNING&filter=time.end%3E0'
+finds "$JOB" 'filter=time.end=0&disable_truncate_usage_time=true'
+finds "$A" 'filter=steps.exit_code.return_code=3'

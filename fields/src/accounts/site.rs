@@ -21,6 +21,8 @@ pub const OPEN_EVENTS: ListRecords =
 const RPC: i64 = 11_520;
 /// Slurm's number of the first resource that a site adds.
 const FIRST_ADDED: i64 = 1_001;
+/// The entry of Slurm's database that stands before these. It is no resource.
+pub(crate) const TRES_MARKER: &str = "dynamic_offset";
 
 /// The cluster's nodes and resources, as in its newest event. Empty if `PrivateData` hides that.
 pub fn resources(mut events: RecordList) -> ClusterEvent {
@@ -65,13 +67,21 @@ pub fn tres(config: &Config, conditions: &Conditions) -> Vec<AccountingLine> {
             && conditions.takes(Key::Ids, &id.to_string())
             && conditions.takes(Key::Qos, tres)
     };
-    let line = |(tres, id): (String, i64)| {
+    tres.filter(is_meant).map(tres_line).collect()
+}
+
+/// All resources as slurmrestd lists them.
+pub fn tres_with_marker(config: &Config) -> Vec<AccountingLine> {
+    let mut lines = tres(config, &Conditions::default());
+    lines.insert(TresName::built_in().count().min(lines.len()), tres_line((TRES_MARKER.to_owned(), FIRST_ADDED - 1)));
+    lines
+}
+
+fn tres_line((tres, id): (String, i64)) -> AccountingLine {
         let (kind, name) = tres.split_once('/').unwrap_or((&tres, ""));
         let text = |text: &str| Value::Text(text.to_owned().into());
         let cells = vec![("Type", text(kind)), ("Name", text(name)), ("ID", Value::Number(id))];
         AccountingLine { cells, ..AccountingLine::default() }
-    };
-    tres.filter(is_meant).map(line).collect()
 }
 
 fn cells(config: &Config, ClusterEvent { nodes, tres }: &ClusterEvent) -> Vec<(&'static str, Value<'static>)> {

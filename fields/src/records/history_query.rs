@@ -27,6 +27,8 @@ pub struct RunQuery {
     pub end_ms: u64,
     /// `-T`: times outside of the period are shown as its limits.
     pub is_truncated: bool,
+    /// Jobs and steps that still run have the present time as their end.
+    pub ends_now: bool,
     /// `-X`: no steps.
     pub allocations: bool,
     /// `-D`: earlier runs of requeued jobs too.
@@ -99,6 +101,11 @@ impl RunQuery {
     pub(super) fn truncate(&self, job: &mut Job) {
         if self.is_truncated {
             job.truncate(self.start_ms, self.end_ms);
+        }
+        if self.ends_now && job.row.end_ms == 0 && job.run_start_ms() != 0 {
+            let steps = job.info.steps.iter_mut().filter_map(|info| info.step.as_mut()?.progress.as_mut());
+            steps.filter(|step| step.start_ms != 0 && step.end_ms == 0).for_each(|step| step.end_ms = job.now_ms);
+            job.row.end_ms = job.now_ms;
         }
     }
 

@@ -40,7 +40,7 @@ pub(super) async fn settings(call: &mut RestCall) -> Result<Answer, Problem> {
 }
 
 pub(super) async fn tres(call: &mut RestCall) -> Result<Answer, Problem> {
-    let all = site::tres(&config(call), &Conditions::default());
+    let all = site::tres_with_marker(&config(call));
     Ok(Answer::new(move |out| json::tracked_tres(out, "TRES", &all)))
 }
 
@@ -62,17 +62,18 @@ pub(super) async fn instances(call: &mut RestCall) -> Result<Answer, Problem> {
 /// All lists, from one state of the accounts.
 pub(super) async fn everything(call: &mut RestCall) -> Result<Answer, Problem> {
     let (mut all, config, resources) = (Conditions::default(), config(call), resources(call).await?);
-    all.add(Key::WithAssociations, Vec::new());
     all.add(Key::WithCoordinators, Vec::new());
     let has_instances = call.version.number() <= 44;
     with_directory(call, false, move |directory| {
         let clusters = site::clusters(directory, &all, &config, &resources);
-        let [accounts, users, qos, wckeys, associations] =
-            [lines::accounts, lists::user_lines, lines::qos, lines::wckeys, lines::associations]
+        let accounts = lines::accounts(directory, &all);
+        all.add(Key::WithAssociations, Vec::new());
+        let [users, qos, wckeys, associations] =
+            [lists::user_lines, lines::qos, lines::wckeys, lines::associations]
                 .map(|of| of(directory, &all));
         Answer::list(users.len() + qos.len() + associations.len(), move |out| {
             json::clusters(out, &clusters, &resources.tres);
-            json::tracked_tres(out, "tres", &site::tres(&config, &all));
+            json::tracked_tres(out, "tres", &site::tres_with_marker(&config));
             json::accounts(out, &accounts);
             json::users(out, &users, &config.cluster_name);
             json::qos(out, &qos);

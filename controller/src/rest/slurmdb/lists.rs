@@ -71,6 +71,7 @@ async fn found(
     lines: fn(&Directory, &Conditions) -> Vec<AccountingLine>,
 ) -> Result<Vec<AccountingLine>, Problem> {
     let conditions = filters::conditions(call, filters)?;
+    filters::warn_of_flags(call, filters);
     let with_deleted = conditions.has(Key::WithDeleted);
     let mut all = with_directory(call, with_deleted, move |directory| lines(directory, &conditions)).await?;
     if with_deleted {

@@ -6,6 +6,7 @@ use muster_proto::durable::accounting_change::Change;
 use super::builder::ChangeBuilder;
 use super::record::Record;
 use super::{account, association, limits, qos, user};
+use crate::accounts::site::TRES_MARKER;
 use crate::note::Problem;
 use crate::request::{Member, Warnings};
 
@@ -52,6 +53,10 @@ fn check_cluster(builder: &ChangeBuilder<'_>, record: &mut Record<'_, '_>) -> Re
 
 fn check_tres(builder: &ChangeBuilder<'_>, record: &mut Record<'_, '_>) -> Result<(), Problem> {
     record.skip(&["count"]);
+    if record.has("type", TRES_MARKER) {
+        record.skip(&["type", "name", "id"]);
+        return Ok(());
+    }
     if builder.tres.contains(&limits::tres_name(record, &builder.tres)?) {
         return Ok(());
     }

@@ -60,6 +60,10 @@ impl<'a, 'w> Record<'a, 'w> {
         })
     }
 
+    pub(super) fn has(&self, key: &str, text: &str) -> bool {
+        self.fields.get(key).is_some_and(|field| field.value == text)
+    }
+
     pub(super) fn text(&mut self, path: &str) -> Result<Option<String>, Problem> {
         self.get(path, Member::text)
     }
