@@ -15,6 +15,7 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 
 use super::clocks::Clocks;
+use super::gathering::Gathering;
 use super::inbox::Inbox;
 use super::queue::{Answer, COMMAND_BYTES_MAX, WaitingCommand};
 use super::room::{ORDINARY_WAITING_MAX, Place, Room};
@@ -32,6 +33,7 @@ pub(crate) struct Proposer {
     ordinary: mpsc::Sender<WaitingCommand>,
     reserved: mpsc::Sender<WaitingCommand>,
     room: Room,
+    gathering: Gathering,
     waiting: Arc<AtomicUsize>,
     stamper: Arc<Mutex<Stamper>>,
     clocks: Clocks,
@@ -64,6 +66,7 @@ impl Proposer {
             ordinary,
             reserved,
             room: Room::default(),
+            gathering: Gathering::default(),
             waiting: waiting.clone(),
             stamper: stamper.clone(),
             clocks: clocks.clone(),
@@ -80,13 +83,20 @@ impl Proposer {
     }
 
     /// Proposes a client's command, and waits for the outcome. Refuses it at once if too many wait already.
-    pub(crate) async fn propose(&self, command: Command, valid_until: Option<Instant>) -> Answer {
+    /// `is_of_program`: it may be held for a few milliseconds, to share its entry with others.
+    pub(crate) async fn propose(&self, command: Command, valid_until: Option<Instant>, is_of_program: bool) -> Answer {
         let bytes = check_size(&command)?;
         let too_many = || ProposeError::Unavailable("too many changes wait already, of yours or of all users".into());
         let place = self.room.ordinary(bytes, holder(&command)).ok_or_else(too_many)?;
         let (answer, pending) = oneshot::channel();
-        self.ordinary.try_send(WaitingCommand { command, answer, place, valid_until }).map_err(|_| too_many())?;
-        self.waiting.fetch_add(1, Ordering::Relaxed);
+        let permit = self.ordinary.clone().try_reserve_owned().map_err(|_| too_many())?;
+        let (command, others) =
+            (WaitingCommand { command, answer, place, valid_until }, self.waiting.fetch_add(1, Ordering::Relaxed));
+        if is_of_program {
+            self.gathering.send(permit, command, others);
+        } else {
+            permit.send(command);
+        }
         PendingOutcome(pending).outcome().await
     }
 

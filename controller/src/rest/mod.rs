@@ -25,6 +25,7 @@ mod openapi;
 mod operation;
 mod operations;
 mod origins;
+mod pace;
 mod pieces;
 mod query;
 mod server;

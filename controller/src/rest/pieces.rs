@@ -15,6 +15,8 @@ use tokio::runtime::Handle;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 
+use super::pace::Paced;
+
 /// Pieces that wait for the client.
 const PIECES_WAITING_MAX: usize = 4;
 /// An answer whose client reads no piece for so long is given up.
@@ -37,13 +39,13 @@ pub(super) fn streamed(
     write: impl FnOnce(&mut dyn Write) -> io::Result<()> + Send + 'static,
 ) -> Response {
     let (sender, receiver) = mpsc::channel(PIECES_WAITING_MAX);
-    let mut pieces = Pieces { sender: Some(sender), runtime: Handle::current(), _place: place };
+    let pieces = Pieces { sender: Some(sender), runtime: Handle::current(), _place: place };
     let written = in_background(runtime, move || {
         if !compresses {
-            return write(&mut pieces);
+            return write(&mut Paced::new(pieces));
         }
         let mut gzip = GzEncoder::new(BufWriter::new(pieces), Compression::fast());
-        write(&mut gzip).and_then(|()| gzip.finish()?.flush())
+        write(&mut Paced::new(&mut gzip)).and_then(|()| gzip.finish()?.flush())
     });
     let failure = stream::once(written).filter_map(async |result| result.err().map(Err));
     let mut response = Response::new(Body::from_stream(ReceiverStream::new(receiver).map(Ok).chain(failure)));

@@ -78,10 +78,10 @@ pub fn tres_with_marker(config: &Config) -> Vec<AccountingLine> {
 }
 
 fn tres_line((tres, id): (String, i64)) -> AccountingLine {
-        let (kind, name) = tres.split_once('/').unwrap_or((&tres, ""));
-        let text = |text: &str| Value::Text(text.to_owned().into());
-        let cells = vec![("Type", text(kind)), ("Name", text(name)), ("ID", Value::Number(id))];
-        AccountingLine { cells, ..AccountingLine::default() }
+    let (kind, name) = tres.split_once('/').unwrap_or((&tres, ""));
+    let text = |text: &str| Value::Text(text.to_owned().into());
+    let cells = vec![("Type", text(kind)), ("Name", text(name)), ("ID", Value::Number(id))];
+    AccountingLine { cells, ..AccountingLine::default() }
 }
 
 fn cells(config: &Config, ClusterEvent { nodes, tres }: &ClusterEvent) -> Vec<(&'static str, Value<'static>)> {

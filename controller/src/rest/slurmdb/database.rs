@@ -69,8 +69,7 @@ pub(super) async fn everything(call: &mut RestCall) -> Result<Answer, Problem> {
         let accounts = lines::accounts(directory, &all);
         all.add(Key::WithAssociations, Vec::new());
         let [users, qos, wckeys, associations] =
-            [lists::user_lines, lines::qos, lines::wckeys, lines::associations]
-                .map(|of| of(directory, &all));
+            [lists::user_lines, lines::qos, lines::wckeys, lines::associations].map(|of| of(directory, &all));
         Answer::list(users.len() + qos.len() + associations.len(), move |out| {
             json::clusters(out, &clusters, &resources.tres);
             json::tracked_tres(out, "tres", &site::tres_with_marker(&config));

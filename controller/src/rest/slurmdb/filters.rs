@@ -159,7 +159,9 @@ pub(super) fn conditions(call: &RestCall, filters: &[Filter]) -> Result<Conditio
 pub(super) fn warn_of_flags(call: &mut RestCall, filters: &[Filter]) {
     for (name, ..) in filters.iter().filter(|(name, ..)| name.starts_with("with_")) {
         let Some(value) = call.whole_parameters(name).last().filter(|value| !value.is_empty()) else { continue };
-        let text = format!("Expected OpenAPI type=boolean (Slurm type=boolean) but got OpenAPI type=string (Slurm type=string): {value:?}");
+        let text = format!(
+            "Expected OpenAPI type=boolean (Slurm type=boolean) but got OpenAPI type=string (Slurm type=string): {value:?}"
+        );
         call.warnings.add(text, &format!("#/{name}/"));
     }
 }

@@ -29,7 +29,10 @@ pub(super) const QUERY: &[Parameter] = &[
     ("exit_code", "Only jobs with this wait status: 256 times the exit code, or the signal."),
     ("show_duplicates", "true: also the earlier runs of requeued jobs."),
     ("skip_steps", "true: leave `steps` empty."),
-    ("disable_truncate_usage_time", "true: a running job has no end. Otherwise it ends now, unless a time or `step` is given."),
+    (
+        "disable_truncate_usage_time",
+        "true: a running job has no end. Otherwise it ends now, unless a time or `step` is given.",
+    ),
     ("whole_hetjob", "true: any component in `step` means all of a heterogeneous job."),
     ("disable_whole_hetjob", "true: an id in `step` means only one component."),
     ("disable_wait_for_result", NO_EFFECT),
@@ -75,7 +78,9 @@ pub(super) async fn read(call: &RestCall) -> Result<RunQuery, Problem> {
         partitions: texts(call, "partition"),
         names: texts(call, "job_name"),
         filter: RunFilter { groups: queried_gids(call).await?, ..filter(call, qos_names(call).await?)? },
-        ends_now: !call.flag("disable_truncate_usage_time")? && start_ms.or(end_ms).is_none() && joined(call, "step").is_empty(),
+        ends_now: !call.flag("disable_truncate_usage_time")?
+            && start_ms.or(end_ms).is_none()
+            && joined(call, "step").is_empty(),
         allocations: call.flag("skip_steps")?,
         duplicates: call.flag("show_duplicates")?,
         whole_het_jobs: call

@@ -1,0 +1,56 @@
+//! Holds the commands of busy programs for a moment, so that they share a log entry. An entry costs the controllers as much
+//! as ten commands in it. Clients that each wait for their answer would otherwise fill entries with two or three.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use tokio::sync::mpsc::OwnedPermit;
+use tokio::time::Instant;
+
+use super::queue::WaitingCommand;
+
+/// Longest hold: about the time in which a client gets its answer and asks again.
+const HOLD_MAX: Duration = Duration::from_millis(4);
+/// Commands are held once one has found so many others waiting, and until none has for `CROWDED_FOR`.
+const CROWD: usize = 3;
+const CROWDED_FOR: Duration = Duration::from_millis(20);
+
+/// Cheap to clone.
+#[derive(Clone, Default)]
+pub(super) struct Gathering(Arc<Mutex<Held>>);
+
+#[derive(Default)]
+struct Held {
+    /// Each with its place in the queue.
+    commands: Vec<(OwnedPermit<WaitingCommand>, WaitingCommand)>,
+    crowded_until: Option<Instant>,
+}
+
+impl Gathering {
+    /// `others`: the commands that wait or are being committed.
+    pub(super) fn send(&self, permit: OwnedPermit<WaitingCommand>, command: WaitingCommand, others: usize) {
+        let (mut held, now) = (self.held(), Instant::now());
+        if others >= CROWD {
+            held.crowded_until = Some(now + CROWDED_FOR);
+        }
+        if held.crowded_until.is_none_or(|until| until < now) {
+            permit.send(command);
+            return;
+        }
+        if held.commands.is_empty() {
+            tokio::spawn(self.clone().release());
+        }
+        held.commands.push((permit, command));
+    }
+
+    async fn release(self) {
+        tokio::time::sleep(HOLD_MAX).await;
+        for (permit, command) in std::mem::take(&mut self.held().commands) {
+            permit.send(command);
+        }
+    }
+
+    fn held(&self) -> MutexGuard<'_, Held> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
