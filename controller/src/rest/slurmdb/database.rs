@@ -62,14 +62,14 @@ pub(super) async fn instances(call: &mut RestCall) -> Result<Answer, Problem> {
 /// All lists, from one state of the accounts.
 pub(super) async fn everything(call: &mut RestCall) -> Result<Answer, Problem> {
     let (mut all, config, resources) = (Conditions::default(), config(call), resources(call).await?);
+    all.add(Key::WithAssociations, Vec::new());
     all.add(Key::WithCoordinators, Vec::new());
     let has_instances = call.version.number() <= 44;
     with_directory(call, false, move |directory| {
         let clusters = site::clusters(directory, &all, &config, &resources);
-        let accounts = lines::accounts(directory, &all);
-        all.add(Key::WithAssociations, Vec::new());
-        let [users, qos, wckeys, associations] =
-            [lists::user_lines, lines::qos, lines::wckeys, lines::associations].map(|of| of(directory, &all));
+        let [accounts, users, qos, wckeys, associations] =
+            [lines::accounts, lists::user_lines, lines::qos, lines::wckeys, lines::associations]
+                .map(|of| of(directory, &all));
         Answer::list(users.len() + qos.len() + associations.len(), move |out| {
             json::clusters(out, &clusters, &resources.tres);
             json::tracked_tres(out, "tres", &site::tres_with_marker(&config));
