@@ -56,3 +56,8 @@ expect "1 " "$RC $OUT" "a token for a token"
 run env SLURM_JWT="$ALICE" srun true
 expect "1 srun: fatal: auth/jwt is not supported for use with srun." "$RC $ERR"
 expect 0 "$({ cat "$DIR"/log/*.out && muster audit; } | grep -cF "${ALICE##*.}")" "lines with the token"
+
+sed -i s/muster_audience=hpc/muster_audience=portal/ "$SLURM_CONF"
+must scontrol reconfigure
+status() { api "$1" GET ping && echo "$STATUS"; }
+await 20 200 status "$(signed RS256 "{\"sun\":\"bob\",\"exp\":$END,\"aud\":\"portal\"}" -sign provider.pem)"

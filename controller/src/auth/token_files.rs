@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use muster_dialect::conf::Config;
+use tokio::sync::Notify;
 
 use super::web_tokens::TokenRules;
 
@@ -11,6 +12,8 @@ use super::web_tokens::TokenRules;
 pub(crate) struct WebTokens {
     /// The file with the key that `muster init` has made.
     pub(crate) own_key: Option<PathBuf>,
+    /// Another configuration is in force.
+    pub(crate) reconfigured: Notify,
     current: Mutex<Reading>,
 }
 
@@ -23,7 +26,7 @@ struct Reading {
 
 impl WebTokens {
     pub(crate) fn of(config: &Config, own_key: Option<PathBuf>) -> Self {
-        let tokens = Self { own_key, current: Mutex::default() };
+        let tokens = Self { own_key, reconfigured: Notify::new(), current: Mutex::default() };
         tokens.read_files(config);
         tokens
     }

@@ -46,11 +46,12 @@ async fn listen_tcp(controller: &ControllerContext, port: Result<u16, String>) -
     listen_for_browsers(plain, certificate, controller.platform.wall_ms.clone()).map_err(failed)
 }
 
-/// Reads the files of the keys again and again.
+/// Reads the keys that the configuration in force names, again and again.
 pub(crate) async fn follow_keys(controller: Arc<ControllerContext>) {
     loop {
-        tokio::time::sleep(KEYS_INTERVAL).await;
+        let _ = tokio::time::timeout(KEYS_INTERVAL, controller.auth.web_tokens.reconfigured.notified()).await;
         let it = controller.clone();
-        let _ = tokio::task::spawn_blocking(move || it.auth.web_tokens.read_files(&it.local_config)).await;
+        let _ =
+            tokio::task::spawn_blocking(move || it.with_config(|config| it.auth.web_tokens.read_files(config))).await;
     }
 }
