@@ -1,5 +1,7 @@
 //! Lists, changes and requeues jobs.
 
+use std::time::Duration;
+
 use muster_dialect::errno;
 use muster_dialect::jobid::JobSpec;
 use muster_fields::Problem;
@@ -9,12 +11,16 @@ use muster_fields::request::{Member, described_change, target};
 use muster_proto::durable::{JobTarget, RequeueJob};
 use muster_proto::wire::{ListJobs, request};
 use serde_json::{Value as Json, json};
+use tokio::time::Instant;
 
 use crate::rest::answer::{Answer, SHORT_RECORDS_MAX, invites_repeat};
 use crate::rest::call::{RestCall, invalid_query, unexpected};
 
 /// Ids in one request that changes jobs. Each is a request to the cluster.
 pub(in crate::rest) const IDS_MAX: usize = 1_000;
+/// Reading one job waits so long for the end of CONFIGURING. Every job has that state for a moment, and clients of slurmrestd
+/// expect it only while nodes boot.
+const START_WAIT_MAX: Duration = Duration::from_secs(1);
 
 pub(super) async fn list(call: &mut RestCall) -> Result<Answer, Problem> {
     if call.is_unchanged()? {
@@ -32,11 +38,22 @@ pub(super) async fn list(call: &mut RestCall) -> Result<Answer, Problem> {
 
 pub(super) async fn one(call: &mut RestCall) -> Result<Answer, Problem> {
     let failed = format!("Unable to query JobId={}", call.name);
-    let jobs = packed(call, ListJobs { targets: vec![target_of(&call.name)?], ..ListJobs::default() }, &failed).await?;
+    let (question, began) = (ListJobs { targets: vec![target_of(&call.name)?], ..ListJobs::default() }, Instant::now());
+    let mut jobs = packed(call, question.clone(), &failed).await?;
+    while began.elapsed() < START_WAIT_MAX && is_starting(&jobs) {
+        tokio::time::sleep(START_WAIT_MAX / 20).await;
+        jobs = packed(call, question.clone(), &failed).await?;
+    }
     if jobs.is_empty() {
         return Err(Problem::new(errno::ESLURM_INVALID_JOB_ID, failed, "#/job_id/"));
     }
     Ok(records(jobs))
+}
+
+fn is_starting(jobs: &PackedJobs) -> bool {
+    let age = |job: &Job| Some(Duration::from_millis(jobs.now_ms.saturating_sub(job.row.attempts.last()?.placed_ms)));
+    jobs.len() == 1
+        && jobs.reader(false).get(0).is_ok_and(|job| job.info.configuring && age(job) < Some(START_WAIT_MAX))
 }
 
 /// Each task of an array has its own entry.
