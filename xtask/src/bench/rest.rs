@@ -113,7 +113,7 @@ fn starts_ms(site: &Site, load: Vec<Command>) -> Result<Vec<f64>> {
     times
 }
 
-/// Client `number` makes a request `times` on one connection.
+/// Client `number` makes a request `times` on one connection. curl counts in the fragment, which it does not send.
 fn curl(site: &Site, number: usize, path: &str, times: usize) -> Result<Command> {
     let url = fs::read_to_string(site.directory.join("run/rest.url")).or_else(|_| {
         let config = caller::config(site)?;
@@ -121,7 +121,7 @@ fn curl(site: &Site, number: usize, path: &str, times: usize) -> Result<Command>
         anyhow::Ok(format!("http://{}:{port}", config.slurmctld_hosts[number % config.slurmctld_hosts.len()].addr))
     })?;
     let header = site.run("scontrol", &["token"])?.trim().replace("SLURM_JWT=", "X-SLURM-USER-TOKEN: ");
-    let url = format!("{}/slurm/v0.0.45/{path}?n=[1-{times}]", url.trim());
+    let url = format!("{}/slurm/v0.0.45/{path}#[1-{times}]", url.trim());
     Ok(at_lowest_priority(&["curl", "-fsS", "--fail-early", "--noproxy", "*", "-H", &header, &url]))
 }
 
