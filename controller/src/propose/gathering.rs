@@ -54,3 +54,31 @@ impl Gathering {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn commands_are_held_only_in_a_crowd_and_leave_together() {
+        let (gathering, (sender, mut queue)) = (Gathering::default(), tokio::sync::mpsc::channel(8));
+        let send = |others| {
+            let (command, place) = Default::default();
+            let waiting =
+                WaitingCommand { command, answer: tokio::sync::oneshot::channel().0, place, valid_until: None };
+            gathering.send(sender.clone().try_reserve_owned().unwrap(), waiting, others);
+        };
+        send(CROWD - 1);
+        assert!(queue.try_recv().is_ok());
+
+        let began = Instant::now();
+        send(CROWD);
+        tokio::time::sleep(HOLD_MAX / 2).await;
+        send(0);
+        assert_eq!((queue.recv_many(&mut Vec::new(), 8).await, began.elapsed()), (2, HOLD_MAX));
+
+        tokio::time::sleep(CROWDED_FOR).await;
+        send(0);
+        assert!(queue.try_recv().is_ok());
+    }
+}
