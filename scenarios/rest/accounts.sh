@@ -20,6 +20,10 @@ post associations '{associations: [{account: "physics", user: "bob", max: {jobs:
 expect '||1|cpu=8,node=2|5|+high alice||1||| bob||parent||2| bob|debug|parent|||' "$(own_settings)"
 post qos '{qos: [{name: "high", priority: 6}]}'
 expect '6|DenyOnLimit|0.100000|low|requeue' "$(sacctmgr -nP show qos high format=priority,flags,usagefactor,preempt,preemptmode)"
+must_api alice GET user/alice
+expect '["",""]' "$(got '.users[0].default | [.account, .wckey]')"
+must_api alice GET 'user/alice?with_assocs=true&with_wckeys=true'
+expect '["physics","lattice"]' "$(got '.users[0].default | [.account, .wckey]')"
 
 TRANSACTIONS=$(sacctmgr -nP show transactions)
 for list in config accounts users tres 'associations?Exclude+limits+from+parents'; do

@@ -18,7 +18,7 @@ pub(super) async fn accounts(call: &mut RestCall) -> Result<Answer, Problem> {
 
 pub(super) async fn users(call: &mut RestCall) -> Result<Answer, Problem> {
     let (all, cluster) =
-        (found(call, "users", &filters::USERS, user_lines).await?, call.controller.cluster().to_owned());
+        (found(call, "users", &filters::USERS, listed_users).await?, call.controller.cluster().to_owned());
     Ok(Answer::list(all.len(), move |out| json::users(out, &all, &cluster)))
 }
 
@@ -51,6 +51,20 @@ pub(super) fn user_lines(directory: &Directory, conditions: &Conditions) -> Vec<
     let mut all = lines::users(directory, conditions);
     if !conditions.has(Key::Wckeys) {
         all.iter_mut().flat_map(|line| &mut line.user).for_each(|user| Arc::make_mut(user).wckeys.clear());
+    }
+    all
+}
+
+/// As in Slurm, a user's default account comes with the associations, and the default workload key with the keys.
+fn listed_users(directory: &Directory, conditions: &Conditions) -> Vec<AccountingLine> {
+    let mut all = user_lines(directory, conditions);
+    for user in all.iter_mut().flat_map(|line| &mut line.user).map(Arc::make_mut) {
+        if !conditions.has(Key::WithAssociations) {
+            user.default_account.clear();
+        }
+        if !conditions.has(Key::Wckeys) {
+            user.default_wckey.clear();
+        }
     }
     all
 }
