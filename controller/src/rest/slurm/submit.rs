@@ -21,6 +21,8 @@ use crate::rest::operation::Parameter;
 const FAILED: &str = "Batch job submission failed";
 /// Required and excluded nodes of all components together. Each component gets a copy of these names.
 const NAMED_NODES_MAX: usize = 65_536;
+/// Reading a longer body may cost more than handing it to another thread.
+const QUICK_BYTES_MAX: usize = 16 * 1024;
 /// The name of a job whose description has none.
 const DEFAULT_NAME: &str = "allocation";
 
@@ -59,16 +61,31 @@ pub(super) async fn allocation(call: &mut RestCall) -> Result<Answer, Problem> {
     }))
 }
 
-/// The components of the job: at least one. Their host lists can take long, so a thread of its own reads them.
+/// The components of the job: at least one. If reading them can take long, a thread of its own does it.
 async fn described(call: &mut RestCall, reads_lines: bool) -> Result<Vec<DescribedJob>, Problem> {
     let config = call.controller.member().and_then(|member| member.config());
     let config = config.ok_or_else(|| problem_of(Refusal::any_controller(), FAILED))?;
     let (body, now_ms, mut warnings) = (call.body.take(), call.now_ms(), Warnings::default());
+    if !reads_lines && call.header("content-length").is_some_and(|bytes| is_quick(&body, bytes)) {
+        return read(&body, false, &config.conf, now_ms, &mut call.warnings);
+    }
     let reading =
         tokio::task::spawn_blocking(move || (read(&body, reads_lines, &config.conf, now_ms, &mut warnings), warnings));
     let jobs;
     (jobs, call.warnings) = reading.await.map_err(|_| unexpected())?;
     jobs
+}
+
+/// One short description without a range, such as that of a host list or an array.
+fn is_quick(body: &Json, bytes: &str) -> bool {
+    let has_range = |(key, value): (&String, &Json)| key == "array" || (key != "script" && has_bracket(value));
+    bytes.parse().is_ok_and(|bytes: usize| bytes <= QUICK_BYTES_MAX)
+        && body["job"].as_object().is_some_and(|job| !job.iter().any(has_range))
+}
+
+fn has_bracket(value: &Json) -> bool {
+    value.as_str().is_some_and(|text| text.contains('['))
+        || value.as_array().is_some_and(|all| all.iter().any(has_bracket))
 }
 
 fn read(
