@@ -17,6 +17,8 @@ files: {}
 # SlurmctldPort, and the port for the other controllers: muster_replica_port, or else SlurmctldPort + 3.
 port: 6817
 replicaPort: 6820
+# muster_rest_port: the REST API and the web page. 0: the Services do not offer it.
+restPort: 0
 # "[::]" where pods have IPv6 addresses.
 listenAddress: 0.0.0.0
 

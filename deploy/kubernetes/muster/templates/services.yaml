@@ -19,4 +19,7 @@ spec:
   ports:
     - {name: api, port: {{ $.Values.port }}}
     - {name: raft, port: {{ $.Values.replicaPort }}}
+    {{- with $.Values.restPort }}
+    - {name: rest, port: {{ . }}}
+    {{- end }}
 {{- end }}
