@@ -5,15 +5,18 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tokio::sync::mpsc::OwnedPermit;
+use tokio::task::AbortHandle;
 use tokio::time::Instant;
 
 use super::queue::WaitingCommand;
 
-/// Longest hold: about the time in which a client gets its answer and asks again.
-const HOLD_MAX: Duration = Duration::from_millis(4);
+/// Longest hold: the time in which a command is committed, and its client asks again.
+const HOLD_MAX: Duration = Duration::from_millis(10);
+/// More commands in an entry save little.
+const HELD_MAX: usize = 16;
 /// Commands are held once one has found so many others waiting, and until none has for `CROWDED_FOR`.
 const CROWD: usize = 3;
-const CROWDED_FOR: Duration = Duration::from_millis(20);
+const CROWDED_FOR: Duration = Duration::from_millis(40);
 
 /// Cheap to clone.
 #[derive(Clone, Default)]
@@ -24,6 +27,10 @@ struct Held {
     /// Each with its place in the queue.
     commands: Vec<(OwnedPermit<WaitingCommand>, WaitingCommand)>,
     crowded_until: Option<Instant>,
+    /// The most commands that were in progress at once during this hold, and during the one before. So many clients are busy.
+    peak: usize,
+    last_peak: usize,
+    timer: Option<AbortHandle>,
 }
 
 impl Gathering {
@@ -37,21 +44,32 @@ impl Gathering {
             permit.send(command);
             return;
         }
-        if held.commands.is_empty() {
-            tokio::spawn(self.clone().release());
-        }
         held.commands.push((permit, command));
+        held.peak = held.peak.max(others + 1);
+        if held.commands.len() >= held.peak.max(held.last_peak).min(HELD_MAX) {
+            held.release();
+        } else if held.timer.is_none() {
+            held.timer = Some(tokio::spawn(self.clone().release_later()).abort_handle());
+        }
     }
 
-    async fn release(self) {
+    async fn release_later(self) {
         tokio::time::sleep(HOLD_MAX).await;
-        for (permit, command) in std::mem::take(&mut self.held().commands) {
-            permit.send(command);
-        }
+        self.held().release();
     }
 
     fn held(&self) -> MutexGuard<'_, Held> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Held {
+    fn release(&mut self) {
+        self.timer.take().inspect(AbortHandle::abort);
+        self.last_peak = std::mem::take(&mut self.peak);
+        for (permit, command) in self.commands.drain(..) {
+            permit.send(command);
+        }
     }
 }
 
@@ -60,7 +78,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn commands_are_held_only_in_a_crowd_and_leave_together() {
+    async fn commands_are_held_only_in_a_crowd_and_leave_when_all_its_clients_are_back() {
         let (gathering, (sender, mut queue)) = (Gathering::default(), tokio::sync::mpsc::channel(8));
         let send = |others| {
             let (command, place) = Default::default();
@@ -77,7 +95,12 @@ mod tests {
         send(0);
         assert_eq!((queue.recv_many(&mut Vec::new(), 8).await, began.elapsed()), (2, HOLD_MAX));
 
-        tokio::time::sleep(CROWDED_FOR).await;
+        (0..CROWD).for_each(send);
+        assert!(queue.is_empty());
+        send(CROWD);
+        assert_eq!((queue.recv_many(&mut Vec::new(), 8).await, began.elapsed()), (CROWD + 1, HOLD_MAX));
+
+        tokio::time::sleep(CROWDED_FOR * 2).await;
         send(0);
         assert!(queue.try_recv().is_ok());
     }
