@@ -15,7 +15,7 @@ const U64: u64 = u64::MAX >> 1;
 #[rustfmt::skip]
 pub(in crate::conf) const GLOBAL: &[Key] = &[
     inert("AccountingStorageBackupHost", Text, ""),
-    acted_words("AccountingStorageEnforce", Flags(words::ENFORCE), "none", &["associations", "limits", "none", "qos", "safe", "wckeys"]),
+    acted("AccountingStorageEnforce", Flags(words::ENFORCE), "none"),
     inert("AccountingStorageExternalHost", List, ""),
     inert("AccountingStorageHost", Text, "localhost"),
     inert("AccountingStorageParameters", List, ""),
@@ -180,7 +180,7 @@ pub(in crate::conf) const GLOBAL: &[Key] = &[
     acted("PurgeTXNAfter", Text, ""),
     acted("PurgeUsageAfter", Text, ""),
     acted("RebootProgram", Text, ""),
-    acted_words("ReconfigFlags", Flags(words::RECONFIG_FLAGS), "", &["KeepNodeStateFuture", "KeepPartInfo", "KeepPartState"]),
+    acted("ReconfigFlags", Flags(words::RECONFIG_FLAGS), ""),
     acted("RequeueExit", List, ""),
     acted("RequeueExitHold", List, ""),
     acted("ResumeFailProgram", Text, ""),
@@ -218,7 +218,7 @@ pub(in crate::conf) const GLOBAL: &[Key] = &[
     acted("SlurmdSpoolDir", Text, "/var/spool/slurmd"),
     inert("SlurmdSyslogDebug", Level, ""),
     acted("SlurmdTimeout", Number(U16), "300"),
-    inert("SlurmdUser", Text, "root"),
+    acted("SlurmdUser", Text, "root"),
     inert("SlurmSchedLogFile", Text, ""),
     inert("SlurmSchedLogLevel", Number(U16), "0"),
     acted("SlurmUser", Text, "root"),

@@ -156,7 +156,6 @@ fn what_the_scheduler_does_not_know_is_named_and_not_ignored() {
     for (line, is_guard) in [
         ("PreemptParameters=suspend_grace_time=5", false),
         ("InactiveLimit=30", false),
-        ("AccountingStorageEnforce=nosteps", false),
         ("NamespaceType=namespace/tmpfs", true),
         ("PartitionName=q Nodes=n1 MaxCPUsPerSocket=2", true),
     ] {
@@ -166,6 +165,9 @@ fn what_the_scheduler_does_not_know_is_named_and_not_ignored() {
             false => ("note", "does not act on it"),
         };
         assert!(said.iter().any(|it| it.contains(grave) && it.ends_with(words)), "{line}: {said:?}");
+    }
+    for line in ["AccountingStorageEnforce=nojobs", "ReconfigFlags=KeepPowerSaveSettings", "SlurmdUser=slurm"] {
+        assert!(!findings(line).concat().contains("does not act"), "{line}");
     }
     assert_eq!(findings("PreemptParameters=reorder_count=2,youngest_first"), Vec::<String>::new());
     assert_eq!(findings("PartitionName=q Nodes=n1 OverSubscribe=EXCLUSIVE"), Vec::<String>::new());
