@@ -1,0 +1,48 @@
+#!/bin/bash
+# The examples of the user's guides run as they are written, for an ordinary user, and do what the guides say.
+# docs/using/
+# shellcheck disable=SC2016 # patterns and scripts are quoted on purpose
+. "$(dirname "$0")/../lib/scenario.sh"
+need mpicc.openmpi python3
+# The nodes have what the examples ask for.
+write_site_files() {
+  sed -i 's/RealMemory=.*/RealMemory=16000 Gres=gpu:a100:2 Features=fast/' "$DIR/etc/plain.conf"
+  sed -i 's/Name=gpu/& Type=a100/' "$DIR/etc/gres.conf"
+}
+start_site plain TaskPlugin=task/affinity
+
+# follow PAGE: runs its blocks of sh in one shell, which stops at the first failure.
+follow() {
+  sed -n '/^```sh$/,/^```$/{/^```/!p}' "$SCENARIOS/../docs/using/$1.md" >"$1.examples"
+  must as alice bash -eu -o pipefail "$1.examples"
+}
+
+follow first-jobs
+expect_match 'Submitted batch job 1.*job 2 runs on n[1-4].*2\.batch +COMPLETED +0:0.*' "$OUT"
+expect "$(seq -f 'input %g' 10)" "$(sort -V all.out)" "the array"
+# The lines after a prompt are typed, so the shell of salloc reads those that follow it.
+sed -n 's/^\$ //p' "$SCENARIOS/../docs/using/first-jobs.md" >typed
+must as alice env SHELL=/bin/bash sh -c 'bash -e <typed'
+expect "$HOSTNAME / $HOSTNAME" "$(one_line <<<"$OUT")" salloc
+
+follow resources
+expect '0 / 0 / 0,1 / 1' "$(grep -xE '[01,]+' <<<"$OUT" | sort | one_line)" GPUs
+expect 2 "$(grep -c ' mask 0x' <<<"$ERR")" binding
+
+# The programs that the reader brings.
+mpicc.openmpi -o hello-mpi "$SCENARIOS/steps/mpi.c" || wrong "mpicc.openmpi fails"
+export OMPI_MCA_btl=self,tcp OMPI_MCA_btl_tcp_if_include=lo
+echo 'import os; print("train {RANK}/{WORLD_SIZE} {LOCAL_RANK}".format(**os.environ))' >train.py
+# It ends only if the other one runs at the same time.
+printf '%s\n' '#!/bin/sh' 'touch "$1"; until [ -e a ] && [ -e b ]; do sleep 0.1; done; echo "solved $1"' >solve
+chmod +x solve
+follow parallel-jobs
+printed() { grep -hE "^($1)" ./*.out | sort | one_line; }
+expect '0/4 sum 6 / 1/4 sum 6 / 2/4 sum 6 / 3/4 sum 6' "$(printed './. sum')"
+expect 'train 0/4 0 / train 1/4 1 / train 2/4 0 / train 3/4 1' "$(printed train)"
+expect 'solved a / solved a / solved b / solved b' "$(printed solved)"
+expect 'client / client / server' "$(printed 'client|server')"
+
+follow waiting
+expect_match '.*begin time.*\(BeginTime\).*nightly.sh' "$OUT"
+await 15 '' squeue -h
