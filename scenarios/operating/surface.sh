@@ -1,7 +1,9 @@
 #!/bin/bash
 # Scripts keep working: surface.txt lists Muster's own commands, options, exit codes, JSON keys, metrics, routes,
 # configuration words and variables. No line may disappear. MUSTER_RENEW=1 adds the new ones, and removes none.
+# docs/reference/ has each metric, configuration word and variable.
 . "$(dirname "$0")/../lib/scenario.sh"
+. "$(dirname "$0")/../lib/reference.sh"
 need curl jq
 # One controller that is never killed: exit codes must not depend on elections.
 unset SCENARIO_KILL_LEADER VISUAL
@@ -51,7 +53,7 @@ daemon_options muster-controller controller/src/daemon/flags.rs
 daemon_options muster-noded noded/src/daemon/flags.rs
 daemon_options "muster-noded pam" noded/src/daemon/pam.rs
 in_source '"\K(muster_[a-z_]+|Muster[A-Z]\w+|\w+(?=", // Muster.s own))' dialect/src/conf | fact configuration
-in_source '^ *key\("\K\w+' dialect/src/conf/fence.rs | fact "configuration fence.conf"
+in_source '^ *key\("\K\w+' dialect/src/conf/fence_keys.rs | fact "configuration fence.conf"
 in_source '"\KMUSTER_[A-Z_]+(?="(?! \d))' {channel,cli,controller,noded}/src | grep -vx MUSTER_RENEW | fact variable
 in_source '"\KMUSTER_[A-Z_]+' controller/src/request/kind.rs | fact request
 in_source 'operation!\(\K\w+ "[^"]+' controller/src/rest | tr -d '"' | grep -F / | fact operation
@@ -59,7 +61,7 @@ in_source 'operation!\(\K\w+ "[^"]+' controller/src/rest | tr -d '"' | grep -F /
 in_source '"\Kmuster_[a-z_]+' controller/src/http | fact metric
 
 # The events of a job that waits, and of one with a step that ends and is forgotten.
-submit alice --hold
+submit alice --hold -A physics
 muster watch --json --jobs --steps --nodes >events &
 await 15 '*state_ends*' cat events
 must as alice srun true
@@ -110,6 +112,7 @@ pki status --json --dir pki
 snapshot save state
 snapshot inspect state
 snapshot restore missing
+snapshot restore missing --config host --name c1
 snapshot list
 snapshot adopted
 snapshot resume --why test
@@ -158,10 +161,15 @@ done < <(offered)
 await 30 '*"gone"*"mark"*' cat events
 jq -rR 'fromjson? | .event + "." + keys[]' events | fact "json muster watch:"
 
+# A node's free memory comes with a heartbeat.
+await 15 '*memory_free_bytes{*' curl -s http://127.0.0.1:6817/metrics/nodes
 for route in $(in_source '\.route\("/\K[a-z]+(?=")' controller/src/http) \
   $(in_source 'const PAGES.*= \K.*' controller/src/http | grep -oP '[a-z-]+' | sed 's|^|metrics/|'); do
-  if curl -sf "http://127.0.0.1:6817/$route" >>pages; then echo "route /$route" >>facts; fi
+  curl -sf "http://127.0.0.1:6817/$route" >answer || continue
+  echo "route /$route" >>facts
+  [[ $route != metrics* ]] || tee -a pages <answer | metrics_table "/$route" >>tables
 done
+expect_reference metrics.md "$(<tables)"
 # Types other than gauges, and labels. The values of three labels are fixed words.
 sed -nE 's/^# TYPE (muster_.* (counter|histogram))$/\1/p' pages | fact metric
 sed -nE '/^muster_.*\{/ { s/\} .*/}/; s/\b(role|why|need)="([a-z_]*)"/\1=\2/; s/="[^"]*"//g; p }' pages | fact metric
@@ -170,3 +178,7 @@ sort -u facts >present
 [ -z "${MUSTER_RENEW:-}" ] || sort -u -o "$GOLDEN" "$GOLDEN" present
 expect '' "$(comm -23 "$GOLDEN" present)" "what scripts may use, and is gone"
 expect '' "$(comm -13 "$GOLDEN" present)" "what is new (MUSTER_RENEW=1 adds it to surface.txt)"
+
+while read -r word; do
+  sed '/^## slurm.conf/q' "$REFERENCE/configuration.md" | grep -qw "$word" || wrong "docs/reference/configuration.md does not explain $word"
+done < <(awk '/^(configuration|variable) / { print $NF }' present)

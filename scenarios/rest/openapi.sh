@@ -1,12 +1,16 @@
 #!/bin/bash
 # The OpenAPI document is true of the answers in all versions, and describes each of their members.
+# docs/reference/rest-operations.md lists its operations.
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/rest.sh"
 . "$(dirname "$0")/../lib/populated.sh"
+. "$(dirname "$0")/../lib/reference.sh"
 need python3
 start_populated_site MinJobAge=300
 until_true 60 "the controllers" do_all_vote || exit 1
 must_api root GET ping
+http GET /openapi.json -H "X-SLURM-USER-TOKEN: $(token root)"
+expect_reference rest-operations.md "$(operation_tables <<<"$BODY")"
 
 DB=/slurmdb/v0.0.45
 python3 "$SCENARIOS/lib/check-answers" "$URL" "$(token root)" "$PATH_NAMES" >differences 2>&1 <<END

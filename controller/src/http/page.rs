@@ -47,13 +47,16 @@ impl Figures {
             &[("version", env!("CARGO_PKG_VERSION").to_owned(), 1.0)],
         )?;
         page.gauge("muster_uptime_seconds", "Since this controller started.", seconds_of_ms(self.uptime_ms))?;
-        let (name, help) = ("muster_certificate_expiry_timestamp_seconds", "Of its own or the CA's; only with TLS.");
+        let (name, help) = (
+            "muster_certificate_expiry_timestamp_seconds",
+            "When its certificate or the CA's expires, whichever is first; only with TLS.",
+        );
         page.gauge_if_known(name, help, self.certificates_end_s.map(|end_s| end_s as f64))?;
         let (name, help) = ("muster_saved_snapshot_age_seconds", "Since it saved a snapshot; only with a schedule.");
         page.gauge_if_known(name, help, self.snapshot_age_ms.map(seconds_of_ms))?;
         page.gauge("muster_failed", "1: it cannot go on, and is ending.", f64::from(u8::from(self.failed)))?;
         let problems = self.problems.map(|(need, lacking)| ("need", need.to_owned(), lacking as f64));
-        let help = "1: it lacks this, and cannot serve.";
+        let help = "1: it cannot serve for lack of authentication, certificates, name_service, disk, memory or clock.";
         page.labelled("muster_health_problem", help, MetricType::Gauge, &problems)?;
         let member = f64::from(u8::from(self.member.is_some()));
         page.gauge("muster_member", "1: it is a replica of the cluster; 0: it waits to be admitted.", member)?;
@@ -67,7 +70,7 @@ impl Figures {
         let help = "Requests answered by a listing built for another.";
         page.counter("muster_listings_shared", help, self.listings_shared)?;
         page.gauge("muster_watches", "Open watch streams.", self.watches as f64)?;
-        let help = "Memory of answers that are being built or not read yet.";
+        let help = "Memory of answers that are being built or not read yet. The limit is 1 GiB.";
         page.gauge("muster_answer_bytes", help, self.answer_bytes as f64)?;
         page.counter("muster_elections_won", "How often this controller was elected.", self.elections_won)?;
         page.counter("muster_leader_changes", "How often it heard of another leader.", self.leader_changes)?;
@@ -85,7 +88,7 @@ impl Figures {
         page.labelled("muster_rpcs", "Requests by kind.", counter, &kinds(|count| count.count as f64))?;
         let counter = MetricType::Counter;
         let took = kinds(|count| seconds(count.total_us));
-        page.labelled("muster_rpc_seconds", "Time spent on them, waiting for commits included.", counter, &took)?;
+        page.labelled("muster_rpc_seconds", "Time spent on requests, waiting for commits included.", counter, &took)?;
         if let Some((users, others)) = &self.users {
             let mut rows: Vec<_> =
                 users.iter().map(|user| ("uid", user.number.to_string(), user.count as f64)).collect();
@@ -96,10 +99,12 @@ impl Figures {
         }
         let refused: Vec<_> =
             self.refused.iter().map(|(why, count)| ("why", (*why).to_owned(), *count as f64)).collect();
-        page.labelled("muster_refused", "What was refused, by reason.", MetricType::Counter, &refused)?;
-        page.counter("muster_stale_reports", "Reports of nodes about what is over.", self.stale_reports)?;
+        let help = "Refusals: credential, garbage (invalid message), busy (too many at once), budget (the user's limit), \
+                    replica_frame (from another cluster or generation).";
+        page.labelled("muster_refused", help, MetricType::Counter, &refused)?;
+        page.counter("muster_stale_reports", "Late reports of nodes.", self.stale_reports)?;
         page.counter("muster_resumed_sessions", "Sessions of nodes that needed no log entry.", self.resumed_sessions)?;
-        page.counter("muster_slow_watches", "Watches told to resume.", self.slow_watches)
+        page.counter("muster_slow_watches", "Watches closed because the client did not read.", self.slow_watches)
     }
 }
 
@@ -116,31 +121,28 @@ fn of_raft(member: &MemberFigures, page: &mut Page) -> Result<(), Error> {
     let flag = |on: bool| f64::from(u8::from(on));
     page.gauge("muster_raft_leads", "1: it leads, and a quorum answered within the lease.", flag(member.leads))?;
     page.gauge("muster_raft_leader_known", "1: it knows of a leader.", flag(member.knows_leader))?;
-    page.gauge("muster_raft_term", "The newest that it knows.", raft.term as f64)?;
-    page.gauge("muster_raft_last_index", "Of its log.", raft.last_index as f64)?;
+    page.gauge("muster_raft_term", "The newest term that it knows.", raft.term as f64)?;
+    page.gauge("muster_raft_last_index", "The last entry of its log.", raft.last_index as f64)?;
     page.gauge("muster_raft_commit_index", "Known to be committed.", raft.committed_index as f64)?;
     page.gauge("muster_raft_applied_index", "Applied to the state.", raft.applied_index as f64)?;
     let lag = raft.committed_index.saturating_sub(raft.applied_index);
     page.gauge("muster_raft_apply_lag_entries", "Committed, and not applied yet.", lag as f64)?;
-    if let Some(ms) = raft.quorum_acked_ms_ago {
-        page.gauge("muster_raft_quorum_silence_seconds", "Since a quorum answered the leader.", seconds_of_ms(ms))?;
-    }
+    let silence = raft.quorum_acked_ms_ago.map(seconds_of_ms);
+    page.gauge_if_known("muster_raft_quorum_silence_seconds", "Since a quorum answered the leader.", silence)?;
     let lag = |(name, index): &(String, u64)| ("replica", name.clone(), raft.last_index.saturating_sub(*index) as f64);
     let lags: Vec<_> = member.matched.iter().map(lag).collect();
-    let help = "Entries that another replica has yet to acknowledge, as the leader knows.";
+    let help = "Entries that another controller has yet to acknowledge to the leader. Label: replica.";
     page.labelled("muster_raft_replica_lag_entries", help, MetricType::Gauge, &lags)?;
     let silence = |(name, ms): &(String, u64)| ("replica", name.clone(), seconds_of_ms(*ms));
     let silences: Vec<_> = member.silent_ms.iter().map(silence).collect();
-    let help = "Since another replica answered the leader.";
+    let help = "Since another controller answered the leader. Label: replica.";
     page.labelled("muster_raft_replica_silence_seconds", help, MetricType::Gauge, &silences)?;
     let distrusted: Vec<_> = member.distrusted.iter().map(|(name, is)| ("replica", name.clone(), *is as f64)).collect();
-    let help =
-        "1: it no longer has what it had acknowledged, so its disk loses data, and this leader does not count it.";
+    let help = "1: another controller lost data that it had acknowledged, so the leader ignores it. Label: replica.";
     page.labelled("muster_raft_replica_distrusted", help, MetricType::Gauge, &distrusted)?;
     let refusals: Vec<_> =
         member.refusals.iter().map(|(name, count)| ("replica", name.clone(), *count as f64)).collect();
-    let help =
-        "Connections that another replica refused or closed at once, or that this one refused: certificates, cluster.";
+    let help = "Refused connections between controllers: wrong certificate, cluster or generation. Label: replica.";
     page.labelled("muster_raft_replica_refusals", help, MetricType::Counter, &refusals)
 }
 
@@ -149,13 +151,13 @@ fn of_store(member: &MemberFigures, page: &mut Page) -> Result<(), Error> {
     page.histogram("muster_log_fsync_seconds", "Syncs of the log.", &raft.sync_times)?;
     page.histogram("muster_apply_seconds", "Applying a group of entries, its rows stored.", &raft.apply_times)?;
     page.histogram("muster_state_read_seconds", "Readers holding the state: applying waits as long.", &member.reads)?;
-    page.gauge("muster_state_read_seconds_max", "The longest of them.", seconds(member.reads.max_us))?;
+    page.gauge("muster_state_read_seconds_max", "The longest read of the state.", seconds(member.reads.max_us))?;
     let help = "The longest of a listing, which takes the state in parts.";
     page.gauge("muster_listing_read_seconds_max", help, seconds(member.listings.max_us))?;
     let help = "The most records that a listing took while it held the state.";
     page.gauge("muster_state_read_records_max", help, member.records_held_max as f64)?;
     page.gauge("muster_time_ahead_seconds", "Of cluster time over this host's clock.", member.time_ahead_s as f64)?;
-    page.gauge("muster_snapshot_index", "Rows are flushed up to here.", raft.snapshot_index as f64)?;
+    page.gauge("muster_snapshot_index", "A restart applies the entries after this.", raft.snapshot_index as f64)?;
     page.gauge("muster_purged_index", "The log begins after this.", raft.purged_index as f64)?;
     let kept = raft.last_index.saturating_sub(raft.purged_index);
     page.gauge("muster_log_entries", "Entries in the log.", kept as f64)?;
@@ -165,14 +167,14 @@ fn of_store(member: &MemberFigures, page: &mut Page) -> Result<(), Error> {
             "Of the state's disk, less what has yet to be written.",
             room.free_bytes as f64,
         )?;
-        let help =
-            "With less than this free, on as many controllers that the others are no majority, submits are refused.";
+        let help = "Submits are refused unless a majority of the controllers has this much free.";
         page.gauge("muster_disk_low_bytes", help, room.low_bytes as f64)?;
     }
-    match raft.flushed_ms_ago {
-        Some(ms) => page.gauge("muster_snapshot_age_seconds", "Since rows were flushed.", seconds_of_ms(ms)),
-        None => Ok(()),
-    }
+    page.gauge_if_known(
+        "muster_snapshot_age_seconds",
+        "Since rows were flushed.",
+        raft.flushed_ms_ago.map(seconds_of_ms),
+    )
 }
 
 fn of_leases(leases: &LeaseFigures, page: &mut Page) -> Result<(), Error> {
@@ -181,13 +183,8 @@ fn of_leases(leases: &LeaseFigures, page: &mut Page) -> Result<(), Error> {
     page.gauge("muster_nodes_without_lease", help, leases.nodes.missing as f64)?;
     let help = "Lost nodes whose work counts as over once their lease has ended.";
     page.gauge("muster_lease_losses_waiting", help, leases.waiting as f64)?;
-    match leases.oldest_ms {
-        Some(ms) => {
-            let help = "How long the most silent of them has been silent, as the leader knows.";
-            page.gauge("muster_lease_wait_seconds_max", help, seconds_of_ms(ms))
-        }
-        None => Ok(()),
-    }
+    let help = "The longest silence of a lost node whose jobs wait for the end of its lease.";
+    page.gauge_if_known("muster_lease_wait_seconds_max", help, leases.oldest_ms.map(seconds_of_ms))
 }
 
 fn of_cluster(member: &MemberFigures, page: &mut Page) -> Result<(), Error> {
@@ -195,24 +192,25 @@ fn of_cluster(member: &MemberFigures, page: &mut Page) -> Result<(), Error> {
     page.gauge("muster_node_sessions", "Nodes connected to this leader.", member.node_sessions as f64)?;
     let help = "Orders that connected nodes did not obey since their daemons started: of an older leader, or for another epoch.";
     page.gauge("muster_node_refused_orders", help, member.refused_orders as f64)?;
-    page.gauge("muster_orders_waiting", "Frames on their way to nodes.", member.frames_waiting as f64)?;
+    page.gauge("muster_orders_waiting", "Orders on their way to nodes.", member.frames_waiting as f64)?;
     page.gauge("muster_job_waits", "Jobs that clients wait for here.", member.job_waits as f64)?;
-    page.gauge("muster_generation", "Of the cluster.", member.generation as f64)?;
-    page.gauge("muster_feature_level", "Of the cluster.", f64::from(member.feature_level))?;
-    page.gauge("muster_config_version", "In force.", member.config_version as f64)?;
+    page.gauge("muster_generation", "Rises with each restore or forced recovery.", member.generation as f64)?;
+    page.gauge("muster_feature_level", "The feature level in force.", f64::from(member.feature_level))?;
+    page.gauge("muster_config_version", "The version of the configuration in force.", member.config_version as f64)?;
     let records = [
         ("kind", "pending".to_owned(), member.pending as f64),
         ("kind", "active".to_owned(), member.active as f64),
         ("kind", "all".to_owned(), member.jobs as f64),
     ];
-    page.labelled("muster_job_records", "Job records in memory; a pending array is one.", MetricType::Gauge, &records)?;
+    let help = "Job records in memory: pending (an array is one), active, all.";
+    page.labelled("muster_job_records", help, MetricType::Gauge, &records)?;
     let counters = &member.counters;
-    page.counter("muster_jobs_submitted", "Since the cluster was founded.", counters.submitted)?;
-    page.counter("muster_jobs_started", "Since the cluster was founded.", counters.started)?;
-    page.counter("muster_jobs_completed", "Since the cluster was founded.", counters.completed)?;
-    page.counter("muster_jobs_cancelled", "Since the cluster was founded.", counters.cancelled)?;
-    page.counter("muster_jobs_failed", "Since the cluster was founded.", counters.failed)?;
-    page.counter("muster_jobs_backfilled", "Since the cluster was founded.", counters.backfilled)?;
+    page.counter("muster_jobs_submitted", "In the whole cluster, since sdiag -r.", counters.submitted)?;
+    page.counter("muster_jobs_started", "In the whole cluster, since sdiag -r.", counters.started)?;
+    page.counter("muster_jobs_completed", "In the whole cluster, since sdiag -r.", counters.completed)?;
+    page.counter("muster_jobs_cancelled", "In the whole cluster, since sdiag -r.", counters.cancelled)?;
+    page.counter("muster_jobs_failed", "In the whole cluster, since sdiag -r.", counters.failed)?;
+    page.counter("muster_jobs_backfilled", "Since the cluster was created.", counters.backfilled)?;
     page.counter("muster_fences_confirmed", "Nodes that were seen switched off.", counters.fences_confirmed)?;
     page.counter("muster_fence_calls_failed", "Calls of fence agents that failed.", counters.fence_calls_failed)?;
     let held_back = "Fences that waited for MaxFences or for a quorum of controllers.";

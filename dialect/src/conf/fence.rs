@@ -14,20 +14,13 @@
 use std::collections::BTreeMap;
 
 use super::diagnostics::Findings;
+use super::fence_keys::{GLOBAL, NODE};
 use super::fields::Fields;
 use super::hosts;
-use super::keys::{Key, Support};
 use super::lexer::Pair;
 use super::nodes::Nodes;
 use super::proof::{self, Proof};
-use super::value::Kind::{self, Bool, Choice, Count, Text};
 
-/// Levels that one node may have.
-pub const FENCE_LEVELS_MAX: u32 = 9;
-/// Longest call of one agent, seconds.
-const TIMEOUT_S_MAX: u64 = 600;
-/// Longest of the other times, seconds: a week.
-const TIME_S_MAX: u64 = 7 * 24 * 3_600;
 /// Shortest lease with a watchdog, whose time-out is a tenth of it, seconds.
 const WATCHED_LEASE_S_MIN: u32 = 60;
 /// Devices of one node on one level.
@@ -130,33 +123,6 @@ impl FenceConf {
         self.of_node.get(node).into_iter().flatten().filter_map(|place| self.devices.get(*place))
     }
 }
-
-const fn key(name: &'static str, kind: Kind, default: &'static str) -> Key {
-    Key { name, kind, default, support: Support::Acted }
-}
-
-const GLOBAL: &[Key] = &[
-    key("FenceAuto", Bool, "yes"),
-    key("FenceDelay", Count(TIME_S_MAX), "0"),
-    key("MaxFences", Count(1_000_000), "3"),
-    key("FenceWindow", Count(TIME_S_MAX), "600"),
-    key("FenceRetry", Count(TIME_S_MAX), "60"),
-    key("FenceRetryMax", Count(TIME_S_MAX), "3600"),
-    key("AgentDir", Text, "/usr/sbin"),
-    key("ProofOfDeath", Choice(&proof::NAMES), ""),
-    key("LeaseSec", Count(TIME_S_MAX), ""),
-    key("WatchdogDevice", Text, ""),
-];
-
-const NODE: &[Key] = &[
-    key("NodeName", Text, ""),
-    key("Level", Count(FENCE_LEVELS_MAX as u64), "1"),
-    key("Agent", Text, ""),
-    key("Parameters", Text, ""),
-    key("PasswordFile", Text, ""),
-    key("Timeout", Count(TIMEOUT_S_MAX), "20"),
-    key("Action", Choice(&["off", "reboot"]), "off"),
-];
 
 /// Reads all lines of fence.conf. Nodes that slurm.conf does not know give a warning. `slurmd_timeout_s`: of slurm.conf.
 pub(super) fn read(lines: &[Vec<Pair>], known: &Nodes, slurmd_timeout_s: u32, findings: &mut Findings) -> FenceConf {

@@ -65,7 +65,7 @@ const fn key(name: &'static str, kind: Kind, support: Support) -> Key {
 
 const AUTO_DETECT: &[&str] = &["off", "nvml", "nvidia", "rsmi", "oneapi", "nrt", "full"];
 
-const GRES: &[Key] = &[
+pub(super) const GRES: &[Key] = &[
     key("NodeName", Text, Support::Acted),
     key("Name", Text, Support::Acted),
     key("Type", Text, Support::Acted),

@@ -24,6 +24,7 @@ mod controllers;
 mod cpus;
 mod diagnostics;
 mod fence;
+mod fence_keys;
 mod fields;
 mod fingerprint;
 mod globals;
@@ -69,7 +70,8 @@ pub use choices::{
 };
 pub use config::Config;
 pub use diagnostics::{Diagnostic, Severity};
-pub use fence::{FENCE_LEVELS_MAX, FenceConf, FenceDevice};
+pub use fence::{FenceConf, FenceDevice};
+pub use fence_keys::{FENCE_KEYS, FENCE_LEVELS_MAX, FenceKey};
 pub use fingerprint::{MAIN_FILE, fingerprints};
 pub use gres::GresConf;
 pub use host_files::{LOCAL_KEYS, local_files, on_host};

@@ -48,7 +48,7 @@ const fn kept(name: &'static str, fate: Fate, instead: &'static str) -> Obsolete
     Obsolete { name, fate, instead }
 }
 
-const OBSOLETE: &[Obsolete] = &[
+pub(super) const OBSOLETE: &[Obsolete] = &[
     kept("ControlMachine", Fate::FirstController, "read as the first SlurmctldHost"),
     kept("ControlAddr", Fate::FirstAddress, "read as the address of the first SlurmctldHost"),
     kept("BackupController", Fate::SecondController, "read as the second SlurmctldHost"),

@@ -26,7 +26,7 @@ const fn key(name: &'static str, kind: Kind, support: Support) -> Key {
     Key { name, kind, default: "", support }
 }
 
-const OCI: &[Key] = &[
+pub(super) const OCI: &[Key] = &[
     key("ContainerPath", Text, Support::Acted),
     key("CreateEnvFile", Choice(&["disabled", "false", "newline", "null", "true"]), Support::Acted),
     key("DebugFlags", List, Support::Inert),

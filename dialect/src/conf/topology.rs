@@ -43,7 +43,7 @@ const fn key(name: &'static str, kind: Kind, support: Support) -> Key {
     Key { name, kind, default: "", support }
 }
 
-const TOPOLOGY: &[Key] = &[
+pub(super) const TOPOLOGY: &[Key] = &[
     key("SwitchName", Text, Support::Acted),
     key("Switches", Text, Support::Acted),
     key("Nodes", Text, Support::Acted),

@@ -7,7 +7,7 @@ use crate::mpi::MpiType;
 /// Key, value, how grave it is, and what holds instead.
 type Row = (&'static str, &'static str, Severity, &'static str);
 
-const UNSUPPORTED: &[Row] = &[
+pub(super) const UNSUPPORTED: &[Row] = &[
     // Another method of authentication instead would be a security hole, so this is an error.
     ("AuthType", "auth/slurm", Severity::Error, "use auth/munge"),
     ("CredType", "cred/slurm", Severity::Warning, "credentials are signed by the controllers themselves"),

@@ -54,7 +54,9 @@ const OF_NODE: &[Metric] = &[
     ("slurm_node_memory_alloc_bytes", "Memory that jobs have, MiB.", |it| Some(it.mem_mib.allocated)),
     ("slurm_node_memory_effective_bytes", "Without MemSpecLimit, MiB.", |it| Some(it.mem_mib.for_jobs)),
     ("slurm_node_memory_free_bytes", "Free, as its kernel says, MiB.", |it| it.free_mem_mib),
-    ("muster_node_certificate_expiry_timestamp_seconds", "Of its own or the CA's.", |it| it.certificates_end_s),
+    ("muster_node_certificate_expiry_timestamp_seconds", "Of its own or the CA's; only with TLS. Label: node.", |it| {
+        it.certificates_end_s
+    }),
 ];
 
 const OF_PARTITION: &[Metric] = &[
@@ -99,7 +101,12 @@ pub(super) fn of_all(text: &mut Text, nodes: &[NodeFigures]) {
         let sum = |part: &dyn Fn(&NodeFigures) -> u64| nodes.iter().map(part).sum::<u64>().saturating_mul(unit);
         let unused = |is_usable: bool| sum(&|it| if it.is_usable == is_usable { left(of(it)) } else { 0 });
         let rows = [("allocated", sum(&|it| of(it).allocated)), ("idle", unused(true)), ("down", unused(false))];
-        text.gauges(name, "Allocated, idle, or on a node that takes no jobs.", "state", rows.into_iter());
+        text.gauges(
+            name,
+            "In state allocated, idle, or down: unallocated on a node that accepts no jobs.",
+            "state",
+            rows.into_iter(),
+        );
     }
     text.family("muster_node_state", "gauge", "1 for the state of each node, as sinfo's %T without its suffix.");
     for node in nodes {

@@ -4,6 +4,7 @@ mod faults;
 mod fence;
 mod includes;
 mod random;
+mod reference;
 mod show;
 
 use super::*;

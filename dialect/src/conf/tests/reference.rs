@@ -1,0 +1,71 @@
+//! The tables of keys in docs/reference/configuration.md. `MUSTER_RENEW=1 cargo test -p muster-dialect reference` writes them.
+
+use crate::conf::{FENCE_KEYS, FenceKey, Key, Severity, Support};
+use crate::conf::{cgroup, gres, keys, obsolete, oci, topology, unsupported};
+
+const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/configuration.md");
+const MARK: &str = "<!-- the rest is written by a test of dialect/ -->\n";
+
+#[test]
+fn the_page_has_each_key_and_its_effect() {
+    let known = std::fs::read_to_string(PAGE).unwrap();
+    let (start, _) = known.split_once(MARK).expect("the page has the mark");
+    let page = [start, MARK, &fence_conf(), &slurm_conf(), &other_files()].concat();
+    if std::env::var_os("MUSTER_RENEW").is_some() {
+        return std::fs::write(PAGE, page).unwrap();
+    }
+    assert!(page == known, "MUSTER_RENEW=1 renews docs/reference/configuration.md");
+}
+
+fn fence_conf() -> String {
+    let row = |(key, meaning): &FenceKey| [code(key.name), code(key.default), (*meaning).to_owned()];
+    let head = ["key", "default", "meaning"];
+    FENCE_KEYS.map(|(title, rows)| table(&format!("### {title}"), head, rows.iter().map(row))).concat()
+}
+
+fn slurm_conf() -> String {
+    let lines = keys::LINES.map(|(name, keys)| key_table(&format!("### {name} lines"), keys));
+    let unsupported = unsupported::UNSUPPORTED.iter().map(|(key, value, severity, instead)| {
+        let finding = if *severity == Severity::Error { "error" } else { "warning" };
+        [code(&format!("{key}={value}")), format!("{finding}: {instead}")]
+    });
+    let obsolete = obsolete::OBSOLETE.iter().map(|key| [code(key.name), key.instead.to_owned()]);
+    key_table("## slurm.conf", keys::GLOBAL)
+        + &lines.concat()
+        + &table("### Values that are not supported", ["value", "result"], unsupported)
+        + &table("### Obsolete keys", ["key", "is"], obsolete)
+}
+
+fn other_files() -> String {
+    let files = [("cgroup", cgroup::CGROUP), ("gres", gres::GRES), ("oci", oci::OCI), ("topology", topology::TOPOLOGY)];
+    files.map(|(name, keys)| key_table(&format!("## {name}.conf"), keys)).concat()
+}
+
+/// Only some tables know the defaults of their keys.
+fn key_table(heading: &str, keys: &[Key]) -> String {
+    if keys.iter().all(|key| key.default.is_empty()) {
+        return table(heading, ["key", "acts"], keys.iter().map(|key| [code(key.name), effect(key)]));
+    }
+    table(heading, ["key", "default", "acts"], keys.iter().map(|key| [code(key.name), code(key.default), effect(key)]))
+}
+
+fn effect(key: &Key) -> String {
+    let is_supported = |word: &&str| !unsupported::UNSUPPORTED.iter().any(|row| (row.0, row.1) == (key.name, *word));
+    match key.support {
+        Support::Acted => "yes".to_owned(),
+        Support::ActedWords(words) => {
+            format!("only {}", words.iter().copied().filter(is_supported).map(code).collect::<Vec<_>>().join(", "))
+        }
+        Support::Inert => "no".to_owned(),
+        Support::InertGuard => "**not enforced**".to_owned(),
+    }
+}
+
+fn table<const N: usize>(heading: &str, head: [&str; N], rows: impl Iterator<Item = [String; N]>) -> String {
+    let rows: String = rows.map(|cells| format!("| {} |\n", cells.join(" | "))).collect();
+    format!("\n{heading}\n\n| {} |\n|{}\n{rows}", head.join(" | "), "---|".repeat(N))
+}
+
+fn code(text: &str) -> String {
+    if text.is_empty() { String::new() } else { format!("`{text}`") }
+}
