@@ -21,11 +21,13 @@ fill_trees() {
   for folder in "$ROOT"/docs/ "$ROOT"/docs/*/; do
     put muster "usr/share/doc/muster/${folder#"$ROOT"/}" "$folder"*.md
   done
+  put muster usr/share/doc/muster/docs "$ROOT/docs/web.png"
   put muster usr/share/muster/examples "$here"/examples/*
   put muster usr/share/muster/monitoring "$ROOT"/deploy/monitoring/*
   install -D -m 644 "$here/logrotate" "$WORK/muster/etc/logrotate.d/muster"
   install -D -m 644 "$here/needrestart.conf" "$WORK/muster/etc/needrestart/conf.d/muster.conf"
   put_manuals muster muster
+  put muster usr/share/man/man5 "$MANUALS/man/man5/fence.conf.5"
   put_daemon muster-controller "$programs/muster-controller"
   put_program muster-controller usr/sbin "$programs/muster-migrate"
   put muster-controller usr/share/man/man8 "$MANUALS/man/man8/muster-migrate.8"
@@ -105,6 +107,7 @@ $(sed -e 1d -e 's/\\/\\e/g; s/-/\\-/g; s/^/\\\&/' <<<"$help")
 OPTIONS="..." in this file adds options to the command line of $name.service.
 .SH SEE ALSO
 .BR muster (1),
+.BR fence.conf (5),
 .IR /usr/share/doc/muster/docs/operating/install.md ,
 .I /usr/share/doc/muster/docs/operating/$3
 PAGE

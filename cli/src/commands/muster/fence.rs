@@ -15,6 +15,7 @@ const WHY: Opt = valued("why", "TEXT", "the reason, for the history");
 pub(super) const SUBCOMMANDS: &[Subcommand] = &[
     Subcommand::new("fence", |it| with_reason(it, fence))
         .about("NODE", "switch a DOWN node off by its fence agents")
+        .exit_codes("with --dry-run, 1 if the node has no device, or one of them fails")
         .options(&[
             WHY,
             flag("force", "ignore the guard against a storm of fence operations"),

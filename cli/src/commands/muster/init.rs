@@ -19,7 +19,7 @@ const FOUND_WITHIN: Duration = Duration::from_secs(30);
 const PAUSE: Duration = Duration::from_millis(100);
 
 pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("init", |it| with_configuration(|site| run(site, it)))
-    .about("", "found the cluster that slurm.conf describes, and print its join lines")
+    .about("", "create the cluster that slurm.conf describes, and print its join lines")
     .options(&[
         valued("name", "NAME", "the SlurmctldHost of this host, if that is not found by the host's name"),
         flag("prepare", "without the unit: only make the authority. Then start muster-controller, and run muster init"),

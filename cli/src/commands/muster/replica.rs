@@ -15,7 +15,10 @@ use crate::connect::{Reach, Refusal, block_on};
 const PAUSE: Duration = Duration::from_millis(250);
 
 pub(super) const SUBCOMMANDS: &[Subcommand] = &[
-    Subcommand::new("status", list).about("", "the controllers, and which of them leads").options(&[JSON]),
+    Subcommand::new("status", list)
+        .about("", "the controllers, and which of them leads")
+        .exit_codes("1 if no leader answers")
+        .options(&[JSON]),
     Subcommand::new("replica list", list).about("", "the same as muster status").options(&[JSON]),
     Subcommand::new("replica add", |it| with_site(|_, reach| block_on(add(reach, it.operand()))))
         .about("NAME", "wait until the controller NAME of slurm.conf is admitted and votes"),

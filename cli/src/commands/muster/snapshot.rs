@@ -20,12 +20,19 @@ pub(super) const SUBCOMMANDS: &[Subcommand] = &[
     Subcommand::new("snapshot save", |it| with_site(|_, reach| block_on(save(reach, Path::new(it.operand())))))
         .about("FILE", "the whole state of the cluster as a file, while it runs"),
     Subcommand::new("snapshot list", |_| with_site(|site, reach| block_on(snapshot_lists::list(site, reach))))
-        .about("", "the scheduled snapshots of each controller"),
+        .about("", "the scheduled snapshots of each controller")
+        .exit_codes("1 if a controller has a problem or no schedule, or does not answer"),
     Subcommand::new("snapshot inspect", |it| controller(&["--inspect", it.operand()]))
         .about("FILE", "what such a file holds, and whether it is whole"),
     Subcommand::new("snapshot restore", |it| controller(&[&["--restore"], &it.operands[..]].concat()))
         .about("FILE [OPTIONS...]", "continue the cluster from such a file")
-        .details("Run it on the host of a controller whose directory is empty. OPTIONS are those of muster-controller.")
+        .details(
+            "\
+Run it on the host of a controller whose directory is empty. OPTIONS are those of muster-controller, such as:
+  --config host|snapshot  whose files come into force. Needed if the host's have nodes that the snapshot lacks
+  --name NAME             the SlurmctldHost of this host, if that is not found by the host's name
+  -f FILE                 another slurm.conf than the usual one",
+        )
         .passes_options(),
     Subcommand::new("snapshot adopted", |_| with_site(|_, reach| block_on(snapshot_lists::adopted(reach))))
         .about("", "after a restore: the jobs that began after the snapshot, and the nodes that are silent"),

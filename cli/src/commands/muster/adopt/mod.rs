@@ -19,6 +19,7 @@ use crate::request::new_config::apply_files;
 
 pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("adopt", run)
     .about("DIR", "use the files of a Slurm site, and say what of them is kept, enforced or ignored")
+    .exit_codes("1 if a row is ERROR, or is NOT ENFORCED without --force")
     .options(&[
         flag("dry-run", "only say it"),
         flag("force", "use the files also if Muster lets in what Slurm keeps out"),

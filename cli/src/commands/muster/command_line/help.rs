@@ -33,6 +33,9 @@ fn of_subcommand(subcommand: &Subcommand) -> String {
     if !idle.is_empty() {
         text += &format!("    {:OPTION_WIDTH$}  {}\n", "without effect:", idle.join(", "));
     }
+    if !subcommand.exit_codes.is_empty() {
+        text += &format!("    {:OPTION_WIDTH$}  {}\n", "exit code:", subcommand.exit_codes);
+    }
     if !subcommand.details.is_empty() {
         text.push('\n');
         text.extend(subcommand.details.lines().map(|line| format!("  {line}").trim_end().to_owned() + "\n"));

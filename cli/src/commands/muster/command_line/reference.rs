@@ -1,8 +1,13 @@
-//! docs/reference/muster.md is the help of all subcommands. `MUSTER_RENEW=1 cargo test -p muster-cli reference` writes it.
+//! docs/reference/muster.md is the help of all subcommands, and the keys of their JSON.
+//! `MUSTER_RENEW=1 cargo test -p muster-cli reference` writes it.
+
+use std::collections::BTreeMap;
 
 use super::{Subcommand, help};
 
 const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/muster.md");
+/// Has the keys that the subcommands print on a cluster. `surface.sh` keeps it true.
+const SURFACE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../scenarios/operating/surface.txt");
 
 const INTRODUCTION: &str = "\
 # The muster command
@@ -13,6 +18,15 @@ const INTRODUCTION: &str = "\
 
 An option takes its value as `--name VALUE` or `--name=VALUE`, and cannot be shortened. Options may stand anywhere after
 the first word. Words after `--` are not options.
+
+The exit code is 0 after success, and 1 after a wrong command line, a refusal or another failure. A command that also reports
+a finding by its exit code says so below.
+
+`--json` prints one object. `config history`, `config versions` and `pki status` print a list of objects. `audit` and `watch`
+print one object on each line, and the keys of `watch` depend on its [`event`](../operating/monitor.md#watch-changes). In the
+tables, *in* names that event, or the key of a list of objects. A key that ends in `_ms` or `_s` has milliseconds or seconds,
+since 1970 if it is a point in time. The [OpenAPI document](rest-operations.md) explains the keys of `status`, `why`, `audit`,
+`fence` and `config history`.
 ";
 
 #[test]
@@ -20,10 +34,37 @@ fn the_page_has_the_help_of_each_subcommand() {
     let mut groups: Vec<&str> = Subcommand::listed().map(Subcommand::group).collect();
     groups.sort_unstable();
     groups.dedup();
-    let section = |group: &str| format!("\n## {group}\n\n```text\n{}```\n", help::of_group(group).unwrap());
+    let surface = std::fs::read_to_string(SURFACE).unwrap();
+    let section = |group: &str| {
+        format!("\n## {group}\n\n```text\n{}```\n{}", help::of_group(group).unwrap(), json_tables(group, &surface))
+    };
     let page = INTRODUCTION.to_owned() + &groups.into_iter().map(section).collect::<String>();
     if std::env::var_os("MUSTER_RENEW").is_some() {
         return std::fs::write(PAGE, page).unwrap();
     }
     assert!(std::fs::read_to_string(PAGE).unwrap() == page, "MUSTER_RENEW=1 renews docs/reference/muster.md");
+}
+
+/// Subcommands with the same keys share a table.
+fn json_tables(group: &str, surface: &str) -> String {
+    let mut tables: BTreeMap<String, Vec<String>> = BTreeMap::new();
+    for it in Subcommand::listed().filter(|it| it.group() == group && it.acting().any(|opt| opt.long == "json")) {
+        tables.entry(json_rows(it.name, surface)).or_default().push(format!("`{} --json`", it.name));
+    }
+    tables
+        .iter()
+        .map(|(rows, names)| format!("\n| in | keys of {} |\n|---|---|\n{rows}", names.join(" and ")))
+        .collect()
+}
+
+/// A row for each object, from lines such as `json muster adopt site: settings.file`.
+fn json_rows(name: &str, surface: &str) -> String {
+    let start = format!("json muster {name}");
+    let mut objects: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    for (_, path) in surface.lines().filter_map(|line| line.strip_prefix(&start)?.split_once(": ")) {
+        let (object, key) = path.rsplit_once('.').unwrap_or(("", path));
+        objects.entry(object).or_default().push(key);
+    }
+    assert!(!objects.is_empty(), "surface.sh does not run muster {name} --json");
+    objects.iter().map(|(object, keys)| format!("| {object} | `{}` |\n", keys.join("`, `"))).collect()
 }

@@ -17,6 +17,8 @@ pub(in super::super) struct Subcommand {
     pub(in super::super) about: &'static str,
     /// Paragraphs for the help of the group.
     pub(in super::super) details: &'static str,
+    /// Exit codes that report a finding. Every subcommand also exits with 1 if it fails.
+    pub(in super::super) exit_codes: &'static str,
     pub(in super::super) options: &'static [Opt],
     /// The options that must be given.
     pub(super) required: &'static [&'static str],
@@ -28,7 +30,17 @@ pub(in super::super) struct Subcommand {
 
 impl Subcommand {
     pub(in super::super) const fn new(name: &'static str, run: fn(&Arguments<'_>) -> u8) -> Self {
-        Self { name, operands: "", about: "", details: "", options: &[], required: &[], passes_options: false, run }
+        Self {
+            name,
+            operands: "",
+            about: "",
+            details: "",
+            exit_codes: "",
+            options: &[],
+            required: &[],
+            passes_options: false,
+            run,
+        }
     }
 
     pub(in super::super) const fn about(self, operands: &'static str, about: &'static str) -> Self {
@@ -37,6 +49,10 @@ impl Subcommand {
 
     pub(in super::super) const fn details(self, details: &'static str) -> Self {
         Self { details, ..self }
+    }
+
+    pub(in super::super) const fn exit_codes(self, exit_codes: &'static str) -> Self {
+        Self { exit_codes, ..self }
     }
 
     pub(in super::super) const fn options(self, options: &'static [Opt]) -> Self {

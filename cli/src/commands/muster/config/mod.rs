@@ -30,13 +30,16 @@ pub(super) const SUBCOMMANDS: &[Subcommand] = &[
         .about("", "the same versions with their hashes")
         .options(&[JSON]),
     Subcommand::new("config check", |it| check(&file(it)))
-        .about("[FILE]", "errors, and keys without effect, in this host's slurm.conf or in FILE"),
+        .about("[FILE]", "errors, and keys without effect, in this host's slurm.conf or in FILE")
+        .exit_codes("1 if there is an error, or a restriction that is not enforced"),
     Subcommand::new("config diff", |it| with_cluster(async |reach| diff(reach, &file(it)).await))
-        .about("[FILE]", "what apply would change, and what scontrol has changed"),
+        .about("[FILE]", "what apply would change, and what scontrol has changed")
+        .exit_codes("1 if there is a difference, 2 if the files have errors"),
     Subcommand::new("config diff", |it| {
         with_cluster(async |reach| history::diff(reach, it.operands[0], it.operands[1]).await)
     })
-    .about("VERSION VERSION", "what differs between two versions"),
+    .about("VERSION VERSION", "what differs between two versions")
+    .exit_codes("1 if there is a difference"),
     Subcommand::new("config apply", |it| with_cluster(async |reach| apply(reach, it).await))
         .about("[FILE]", "put the files in force")
         .options(&[WHY, flag("force", "also if they undo a newer version")]),
@@ -51,6 +54,7 @@ pub(super) const SUBCOMMANDS: &[Subcommand] = &[
         .options(&[WHY]),
     Subcommand::new("config drift", |it| with_cluster(async |reach| drift::run(reach, it.json()).await))
         .about("", "hosts whose own files differ, and daemons that need a restart")
+        .exit_codes("1 if there are some")
         .options(&[JSON]),
 ];
 

@@ -23,16 +23,13 @@ use crate::connect::{Reach, Site, block_on, now_ms};
 
 pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("doctor", run)
     .about("", "check the whole cluster, and run a test job on each node that has room")
+    .exit_codes("1 if a check fails. Warnings do not count")
     .options(&[
         flag("no-jobs", "run no test jobs"),
         valued("wait", "SECONDS", "how long all test jobs together may take (60)"),
         JSON,
     ])
-    .details(
-        "\
-Checks munge, controllers, clocks, disks, names, certificates, versions, nodes, devices and fencing. The exit code is 1
-if a check fails. Warnings do not count.",
-    )];
+    .details("Checks munge, controllers, clocks, disks, names, certificates, versions, nodes, devices and fencing.")];
 
 const WAIT_S: u64 = 60;
 /// A cluster that takes longer to list its nodes counts as having no leader.

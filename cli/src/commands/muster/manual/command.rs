@@ -67,9 +67,7 @@ impl Command {
             summary: "create, inspect and operate a Muster cluster",
             synopsis: "COMMAND".to_owned(),
             options: &[],
-            verbs: Subcommand::listed()
-                .map(|it| Verb { usage: it.synopsis(), about: it.about.to_owned(), options: it.acting().collect() })
-                .collect(),
+            verbs: Subcommand::listed().map(Verb::of).collect(),
         };
         let mut all: Vec<_> = tables::OTHERS.iter().chain([&*SALLOC, &*SBATCH, &*SRUN]).map(Self::of).collect();
         all.sort_by_key(|command| command.name);
@@ -108,6 +106,16 @@ impl Command {
             following.options.extend(names.filter_map(|name| name.strip_prefix("--")));
         }
         tree
+    }
+}
+
+impl Verb {
+    fn of(subcommand: &Subcommand) -> Self {
+        let about = match subcommand.exit_codes {
+            "" => subcommand.about.to_owned(),
+            codes => format!("{}. Exit code: {codes}", subcommand.about),
+        };
+        Self { usage: subcommand.synopsis(), about, options: subcommand.acting().collect() }
     }
 }
 

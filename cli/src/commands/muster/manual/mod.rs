@@ -3,6 +3,7 @@
 
 mod bash;
 mod command;
+mod fence_conf;
 mod fish;
 mod roff;
 mod zsh;
@@ -20,7 +21,8 @@ pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("manuals", |it| 
 
 /// Writes the files in the layout of /usr/share.
 fn run(dir: &str) -> u8 {
-    for (path, text) in Command::all().iter().flat_map(files) {
+    let fence_conf = ("man/man5/fence.conf.5".to_owned(), fence_conf::page());
+    for (path, text) in Command::all().iter().flat_map(files).chain([fence_conf]) {
         let path = Path::new(dir).join(path);
         if let Err(error) = write(&path, &text) {
             return told(&format!("{}: {}", path.display(), os_error(&error)));

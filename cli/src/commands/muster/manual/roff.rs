@@ -16,9 +16,8 @@ there lists the differences from Slurm.
 
 pub(super) fn page(command: &Command) -> String {
     let Command { name, summary, synopsis, .. } = command;
-    let version = env!("CARGO_PKG_VERSION");
-    let mut page = format!(".TH {} 1 \"\" \"Muster {version}\" \"Muster commands\"\n.nh\n.ad l\n", name.to_uppercase());
-    page += &format!(".SH NAME\n{name} \\- {summary}\n.SH SYNOPSIS\n.B {name}\n{}\n", text(synopsis));
+    let mut page = head(name, 1, "commands", summary);
+    page += &format!(".SH SYNOPSIS\n.B {name}\n{}\n", text(synopsis));
     page += &section("OPTIONS", command.options().map(option).collect());
     page += &section("COMMANDS", command.verbs.iter().map(verb).collect());
     let refused: Vec<String> = command.refused().filter_map(|opt| spellings(opt).pop()).map(|it| text(&it)).collect();
@@ -31,7 +30,15 @@ pub(super) fn page(command: &Command) -> String {
     page + END
 }
 
-fn section(title: &str, body: String) -> String {
+/// The title and the section NAME. `number` and `subject` name the part of the manual.
+pub(super) fn head(name: &str, number: u8, subject: &str, summary: &str) -> String {
+    let (title, version) = (name.to_uppercase(), env!("CARGO_PKG_VERSION"));
+    format!(
+        ".TH {title} {number} \"\" \"Muster {version}\" \"Muster {subject}\"\n.nh\n.ad l\n.SH NAME\n{name} \\- {summary}\n"
+    )
+}
+
+pub(super) fn section(title: &str, body: String) -> String {
     if body.is_empty() { body } else { format!(".SH {title}\n{body}") }
 }
 
@@ -52,7 +59,7 @@ fn option(opt: &Opt) -> String {
 }
 
 /// Text that roff prints as it is.
-fn text(plain: &str) -> String {
+pub(super) fn text(plain: &str) -> String {
     let escaped = plain.replace('\\', "\\e").replace('-', "\\-").replace('\'', "\\(aq").replace('…', "...");
     if escaped.starts_with('.') { format!("\\&{escaped}") } else { escaped }
 }

@@ -31,7 +31,8 @@ pub(in super::super) const SUBCOMMANDS: &[Subcommand] = &[
         .about("", "make anew what is due, and the authority's certificate with it")
         .options(&[DIR, DAYS, WITHIN, ALL, without_effect(JSON)]),
     Subcommand::new("pki status", run)
-        .about("", "the certificates, and when they end. The exit code is 1 if one ends within 30 days")
+        .about("", "the certificates, and when they end")
+        .exit_codes("1 if one ends within 30 days")
         .options(&[DIR, JSON, without_effect(DAYS), without_effect(WITHIN), without_effect(ALL)]),
 ];
 

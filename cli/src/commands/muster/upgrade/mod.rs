@@ -17,6 +17,7 @@ use crate::connect::block_on;
 pub(super) const SUBCOMMANDS: &[Subcommand] = &[
     Subcommand::new("upgrade check", |it| with_site(|_, reach| block_on(check::run(reach, it.json()))))
         .about("", "whether it is safe to upgrade now, which versions run, and the next step")
+        .exit_codes("1 if it is not safe")
         .options(&[JSON]),
     Subcommand::new("upgrade nodes", |it| match nodes::Rollout::read(it) {
         Ok(rollout) => with_site(|_, reach| block_on(rollout.run(reach))),
