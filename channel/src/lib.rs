@@ -35,7 +35,7 @@ pub mod joining;
 pub mod log;
 pub mod tls;
 
-pub use client::{CallError, Client, ClientOptions, Question, Saving, VALIDITY_MS, Watching, dial};
+pub use client::{CallError, Client, ClientOptions, NodeCaller, Question, Saving, VALIDITY_MS, Watching, dial};
 pub use connections::shares::{Holder, Share, Shares};
 pub use credentials::{
     Bearer, CredentialCheck, CredentialError, Credentials, Expect, HealthState, Munge, NoAuth, ResumeKey, Speaker,

@@ -9,6 +9,7 @@
 mod blocking_call;
 mod dial;
 mod first_tries;
+mod node;
 mod outcome;
 mod race;
 mod retries;
@@ -18,6 +19,7 @@ mod transport;
 mod watch;
 
 pub use dial::dial;
+pub use node::NodeCaller;
 pub use outcome::CallError;
 pub use retries::{Client, Question};
 pub use snapshot::Saving;

@@ -5,7 +5,6 @@ mod blob;
 mod client;
 mod clock;
 mod conf_server;
-mod node;
 mod ping;
 mod process;
 mod reach;

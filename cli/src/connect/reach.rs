@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use muster_channel::{Bearer, ClientOptions, Credentials, Munge, NoAuth, Platform};
+use muster_channel::{NodeCaller, Bearer, ClientOptions, Credentials, Munge, NoAuth, Platform};
 use muster_dialect::conf::AccountingStorage;
 use muster_dialect::tres::TresName;
 use muster_proto::wire::WebToken;
@@ -25,6 +25,12 @@ pub(crate) struct Reach {
     /// This and the next: by this host's configuration.
     pub has_accounts: bool,
     pub tracked_tres: Vec<TresName>,
+}
+
+impl Reach {
+    pub(crate) fn nodes(&self) -> NodeCaller<'_> {
+        NodeCaller { platform: &self.platform, credentials: &self.credentials, cluster: &self.cluster }
+    }
 }
 
 impl Site {

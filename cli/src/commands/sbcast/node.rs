@@ -57,9 +57,9 @@ pub(super) struct Copy<'a> {
 impl Copy<'_> {
     /// Sends the file piece by piece, and hears what became of it.
     pub(super) async fn carry_out(&self) -> Result<(), CopyError> {
-        let signed = self.reach.sign_for_node(&self.place.node, self.start).await?;
+        let signed = self.reach.nodes().sign(&self.place.node, self.start).await?;
         let (pieces, waiting) = mpsc::channel(PIECES_WAITING_MAX);
-        let mut client = self.reach.node(&self.place.node, &self.place.address);
+        let mut client = self.reach.nodes().client(&self.place.node, &self.place.address);
         let request = self.request.clone();
         let reader = tokio::task::spawn_blocking(move || read(&request, signed, &pieces));
         let timeout = match self.request.timeout_s {

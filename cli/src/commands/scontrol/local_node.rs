@@ -46,7 +46,7 @@ pub(super) fn pidinfo(control: &Control, words: &[String]) -> u8 {
     };
     answer(control, async |local| {
         let unknown = "Failed to locate job for requested pid";
-        let list = local.reach.list_pids(&local.node.name, &local.address(), &ListPids::default()).await?;
+        let list = local.reach.nodes().list_pids(&local.node.name, &local.address(), &ListPids::default()).await?;
         let job_id = list.pids.iter().find(|process| process.pid == pid).ok_or(unknown)?.job_id;
         let question = ListJobs { targets: vec![JobTarget { job_id, ..JobTarget::default() }], ..ListJobs::default() };
         let list = local.reach.client.jobs(question).await.map_err(|refusal| refusal.text)?;
@@ -61,7 +61,7 @@ pub(super) fn pidinfo(control: &Control, words: &[String]) -> u8 {
 
 pub(super) fn show_daemon(control: &Control) -> u8 {
     answer(control, async |local| {
-        Ok(page(control, local, local.reach.describe(&local.node.name, &local.address()).await?))
+        Ok(page(control, local, local.reach.nodes().describe(&local.node.name, &local.address()).await?))
     })
 }
 

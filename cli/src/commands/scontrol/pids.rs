@@ -89,7 +89,7 @@ fn filter(text: &str) -> Option<ListPids> {
 }
 
 async fn ask(local: &LocalNode, filter: &ListPids) -> Result<Vec<PidInfo>, String> {
-    let answer = local.reach.list_pids(&local.node.name, &local.address(), filter).await?;
+    let answer = local.reach.nodes().list_pids(&local.node.name, &local.address(), filter).await?;
     answer.failure.map_or(Ok(answer.pids), |failure| Err(failure.message))
 }
 

@@ -210,7 +210,7 @@ impl Link {
         if out.send(attach).await.is_err() {
             return Ok(LinkEnd::Broken);
         }
-        let mut client = self.reach.node(&self.place.node, &self.place.address);
+        let mut client = self.reach.nodes().client(&self.place.node, &self.place.address);
         let frames = client.attach(ReceiverStream::new(waiting)).await?.into_inner();
         self.exchange(frames.boxed(), out).await
     }
@@ -299,7 +299,7 @@ impl Link {
             observe: self.role == Role::Observer,
             mpi: self.role == Role::Mpi,
         };
-        let signed = self.reach.sign_for_node(&self.place.node, &attach).await?;
+        let signed = self.reach.nodes().sign(&self.place.node, &attach).await?;
         Ok(ToTasks { body: Some(to_tasks::Body::Attach(signed)) })
     }
 

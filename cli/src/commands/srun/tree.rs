@@ -60,8 +60,8 @@ async fn relay(
     mut outgoing: Outgoing,
     mut incoming: Vec<Option<mpsc::Sender<FromTasks>>>,
 ) -> Option<()> {
-    let mut client = reach.node(&group[0].node, &group[0].address);
-    let mut first = vec![to_relay::Body::Start(reach.sign_for_node(&group[0].node, &start).await.ok()?)];
+    let mut client = reach.nodes().client(&group[0].node, &group[0].address);
+    let mut first = vec![to_relay::Body::Start(reach.nodes().sign(&group[0].node, &start).await.ok()?)];
     first.extend((0..).zip(group).map(|(lane, place)| to_relay::Body::Open(OpenLane { lane, place: Some(place) })));
     let later = stream::poll_fn(move |context| outgoing.poll(context)).flat_map(stream::iter);
     let messages = stream::iter(first).chain(later).map(|body| ToRelay { body: Some(body) });

@@ -91,7 +91,7 @@ impl Survey {
     /// `None`: the step has ended there.
     async fn ask(&self, place: &StepPlace, filter: &ListPids) -> Result<Option<PidList>, String> {
         self.reporter.verbose(&format!("asking {} about job {}", place.node, filter.job_id));
-        let list = self.reach.list_pids(&place.node, &place.address, filter).await?;
+        let list = self.reach.nodes().list_pids(&place.node, &place.address, filter).await?;
         match list.failure.as_ref().map(|failure| failure.error) {
             None => Ok(Some(list)),
             Some(code) if code == errno::ESLURM_ACCESS_DENIED.code => Err(errno::ESLURM_USER_ID_MISSING.text()),

@@ -86,7 +86,7 @@ impl Rollout {
     async fn restart(&self, reach: &Reach, batch: &[&NodeProgram]) -> Vec<String> {
         let ask = |node: &&NodeProgram| {
             let (name, address) = (node.row.name.clone(), node.row.address.clone());
-            async move { reach.upgrade_daemon(&name, &address, true).await }
+            async move { reach.nodes().upgrade_daemon(&name, &address, true).await }
         };
         let (mut failures, mut waiting) = (Vec::new(), Vec::new());
         for (node, answer) in batch.iter().zip(join_all(batch.iter().map(ask)).await) {

@@ -82,7 +82,7 @@ pub(super) async fn rows(reach: &Reach) -> Result<Vec<NodeRow>, String> {
 }
 
 pub(super) async fn program(reach: &Reach, row: &NodeRow) -> Result<DaemonProgram, String> {
-    reach.upgrade_daemon(&row.name, &row.address, false).await
+    reach.nodes().upgrade_daemon(&row.name, &row.address, false).await
 }
 
 /// The numbers of a version, by which versions are compared. A suffix such as `-rc1` does not count.
