@@ -18,6 +18,10 @@ for number in 1 2 3; do
   URL=https://127.0.0.$number:6830 must_api "$TOKEN" POST job/submit "$(job true 'hold: true')"
 done
 expect "alice alice alice" "$(on n1 env SLURM_JWT="$TOKEN" squeue -h -o %u | xargs)"
+must on n1 sbatch --parsable --wrap 'sleep 600'
+is_measured() { URL=https://127.0.0.1:6830 API=/muster/v1 api "$ROOT" GET "job/$1/usage?live" && got '.used_mem_bytes > 0'; }
+ROOT=$(on c1 scontrol token | cut -d= -f2)
+await 30 true is_measured "$OUT"
 api "$TOKEN" GET ping
 expect_error 511 1007 "without TLS"
 must on c1 muster web

@@ -19,7 +19,7 @@ expect "$(muster why --json "$JOB" | jq -c '[.state, .causes]')" "$(got '[.state
 must_api "$ALICE" GET "job/$RUNS/usage"
 expect '[2,200,600,false,["batch",null,"null"],["0","3:0","number"]]' \
   "$(got '[.cpus, .mem_mib, .time_limit_s, .is_complete, (.steps[] | [.id, .exit_code, (.used_cpu_ms | type)])]')"
-for path in "job/$JOB/why" "job/$RUNS/usage"; do
+for path in "job/$JOB/why" "job/$RUNS/usage"{,?live}; do
   api "$BOB" GET "$path"
   expect_error 404 2017
 done
@@ -42,3 +42,19 @@ must_api "$ROOT" GET "audit?users=alice&max_entries=1&before=$(got .continue_bef
 expect "[$JOB]" "$(got '.entries[].jobs')"
 must_api "$BOB" GET audit
 expect '[]' "$(got .entries)"
+
+# The nodes measure a running step, with the rights and the result of sstat.
+add_user carol physics adminlevel=operator
+submit alice -t10 -w n1,n2 -o "$WORK/busy" --wrap 'srun sh -c "seq 30000000 >/dev/null; echo busy; exec sleep 600"'
+await 60 2 grep -sc busy "$WORK/busy"
+live() { api "$1" GET "job/$JOB/usage?live=true" && got "$2"; }
+STEP='.steps[1] | [.used_cpu_ms > 0, .used_mem_bytes > 0, .unmeasured_nodes] | join(",")'
+for number in 1 2 3; do URL=http://127.0.0.$number:6830 await 20 true,true, live "$ALICE" "$STEP"; done
+expect_part "mem=$(live "$ROOT" '.steps[1].used_mem_bytes')," "$(sstat -nP --noconvert -j "$JOB.0" -o tresusageintot)"
+must_api carol GET "job/$JOB/usage"
+expect 'false,false,n[1-2]' "$(got "$STEP")"
+api carol GET "job/$JOB/usage?live=true"
+expect_error 422 2002
+kill -9 "$(<"$DIR/run/n1.pid")"
+await 20 true,true,n1 live "$ALICE" "$STEP"
+expect '[null,"n1"]' "$(live "$ALICE" '.steps[0] | [.used_cpu_ms, .unmeasured_nodes]')"

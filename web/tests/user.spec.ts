@@ -44,6 +44,20 @@ test("the form overrides #SBATCH lines, and the job shows its steps and usage", 
   await expect(row(page, "hello")).toContainText("Completed");
 });
 
+test("the owner sees what a running step uses, and which node does not answer", async ({ page }) => {
+  const job = sh("batch alice -w n1,n2 --wrap 'srun sleep 600'");
+  await logIn(page, "alice", `jobs/${job}`);
+  await expect(row(page, "sleep")).toContainText(/Running.*[KM]iB/);
+  await expect(page.getByText("Not measured")).toHaveCount(0);
+  sh("kill -STOP $(<$DIR/run/n2.pid)");
+  await expect(page.getByText("Not measured: n2")).toBeVisible();
+  sh("kill -CONT $(<$DIR/run/n2.pid)");
+  await page.goto("about:blank");
+  await logIn(page, "bob", `jobs/${job}`);
+  await expect(page.getByText("count only the steps that have ended")).toBeVisible();
+  await expect(row(page, "sleep")).not.toContainText("iB");
+});
+
 test("a waiting job says when it starts, and can be held, released and requeued", async ({ page }) => {
   const first = sh("batch bob -N4 --exclusive -t 60");
   sh(`await_state ${first} RUNNING`);

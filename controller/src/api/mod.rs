@@ -23,6 +23,7 @@ mod import;
 mod init;
 mod join;
 mod join_tokens;
+mod measure;
 mod purge;
 mod read;
 mod reconfigure;

@@ -19,6 +19,8 @@ use crate::views;
 
 /// How often a listing is built again if the configuration changes during the build.
 const BUILDS_MAX: usize = 3;
+/// To select a page from so many jobs takes less work than to write one of them as JSON.
+const SELECTED_JOBS_A_ROW: usize = 10;
 
 impl Call<'_> {
     pub(super) async fn read(&self, mut body: request::Body) -> Result<ApiReply, Refusal> {
@@ -89,7 +91,8 @@ impl Call<'_> {
             match answer? {
                 Some(answer) => {
                     if !self.caller.admin {
-                        self.controller.limits.charge_rows(self.caller.uid, answer.rows, Instant::now());
+                        let rows = charged_rows(&body, answer.rows, self.caller.page_rows);
+                        self.controller.limits.charge_rows(self.caller.uid, rows, Instant::now());
                     }
                     return Ok(answer.with_age(age));
                 }
@@ -154,6 +157,12 @@ fn subject(body: &request::Body) -> Option<&'static str> {
         }),
         _ => None,
     }
+}
+
+/// A page of the queue costs less than all of it. Other listings may have read their rows from disk.
+fn charged_rows(body: &request::Body, rows: usize, page_rows: Option<usize>) -> usize {
+    let page_rows = page_rows.filter(|_| matches!(body, request::Body::ListJobs(_)));
+    page_rows.map_or(rows, |sent| sent.clamp(rows / SELECTED_JOBS_A_ROW, rows))
 }
 
 fn jobs_reply(list: JobList, is_packed: bool) -> reply::Body {
@@ -234,5 +243,18 @@ impl ListingSource for Listing {
             return Ok(None);
         }
         listing.map(Some)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_page_of_the_queue_costs_less_than_its_listing() {
+        let pages = [None, Some(0), Some(300), Some(usize::MAX)];
+        let costs = |body| pages.map(|page_rows| charged_rows(&body, 1_000, page_rows));
+        assert_eq!(costs(request::Body::ListJobs(Default::default())), [1_000, 100, 300, 1_000]);
+        assert_eq!(costs(request::Body::ListHistory(Default::default())), [1_000; 4]);
     }
 }

@@ -38,9 +38,15 @@ impl ApiServer {
         result.or_else(|refusal| refusal.into_reply().map(Response::new))
     }
 
-    /// For a front end in this process.
-    pub(crate) async fn call_here(&self, signed: &Signed, peer: &Peer) -> Result<Option<reply::Body>, Refusal> {
-        Ok(match self.answer(signed, peer).await? {
+    /// For a front end in this process. `page_rows`: see [`Caller::page_rows`].
+    pub(crate) async fn call_here(
+        &self,
+        signed: &Signed,
+        peer: &Peer,
+        page_rows: Option<usize>,
+    ) -> Result<Option<reply::Body>, Refusal> {
+        let (caller, request) = self.identify(signed, peer).await?;
+        Ok(match self.serve(Caller { page_rows, ..caller }, request).await? {
             ApiReply::Own(body, _) => Some(body),
             ApiReply::Shared(listing) => {
                 let decoding = self.controller.settings.listing_handle().spawn(async move { listing.decode().body });

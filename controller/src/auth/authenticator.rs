@@ -84,6 +84,7 @@ impl Authenticator {
             private: peer.is_private() && web_token.is_none(),
             certificate: peer.certificate().filter(|_| web_token.is_none()),
             has_web_token: web_token.is_some(),
+            page_rows: None,
             key,
             valid_until,
         };

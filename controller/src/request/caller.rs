@@ -33,6 +33,8 @@ pub(crate) struct Caller {
     pub(crate) certificate: Option<(Identity, KeyId)>,
     /// It was authenticated by a JSON web token.
     pub(crate) has_web_token: bool,
+    /// A front end in this process sends at most so many rows of a listing to the caller.
+    pub(crate) page_rows: Option<usize>,
     /// The credential brought a key: the caller wants a session token.
     pub(crate) token_key: Option<TokenKey>,
     /// Identifies the request. A repeat has the same key.

@@ -10,7 +10,7 @@ use muster_fields::Problem;
 use muster_fields::json::{Document, Selection, Version};
 use muster_fields::records::PackedJobs;
 use muster_fields::request::Warnings;
-use muster_proto::wire::{Watch, WebToken, reply, request};
+use muster_proto::wire::{Signed, Watch, WebToken, reply, request};
 use prost::Message;
 use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
@@ -68,7 +68,8 @@ impl RestCall {
         let signed = client.first_try(&self.controller.client_address, &question).await;
         let signed = signed.map_err(|error| problem_of_call(error, failed))?;
         let api = ApiServer::new(self.controller.clone());
-        let here = tokio::time::timeout(OWN_TRY, api.call_here(&signed, &self.peer)).await;
+        let page_rows = self.selection.as_ref().map(|selection| selection.limit);
+        let here = tokio::time::timeout(OWN_TRY, api.call_here(&signed, &self.peer, page_rows)).await;
         match here.unwrap_or_else(|late| Err(Refusal::OutcomeUnknown(late.to_string()))) {
             Ok(body) => return body.ok_or_else(unexpected),
             Err(Refusal::Redirect(_)) => {}
@@ -101,10 +102,7 @@ impl RestCall {
 
     /// Opens a watch at this controller. During an election it waits for the next leader.
     pub(super) async fn watch(&self, watch: Watch, sends_state: bool, failed: &str) -> Result<Messages, Problem> {
-        let (client, began) = (self.client(ONE_TRY), tokio::time::Instant::now());
-        let signed =
-            client.first_try(&self.controller.client_address, &client.question(request::Body::Watch(watch))).await;
-        let signed = signed.map_err(|error| problem_of_call(error, failed))?;
+        let (signed, began) = (self.sign(request::Body::Watch(watch), failed).await?, tokio::time::Instant::now());
         loop {
             match ApiServer::new(self.controller.clone()).watch_here(&signed, &self.peer, sends_state).await {
                 Err(Refusal::Redirect(_) | Refusal::OutcomeUnknown(_)) if began.elapsed() < ONE_TRY => {
@@ -113,6 +111,13 @@ impl RestCall {
                 opened => return opened.map_err(|refusal| problem_of(refusal, failed)),
             }
         }
+    }
+
+    /// A request with the caller's token, for this controller only.
+    pub(super) async fn sign(&self, body: request::Body, failed: &str) -> Result<Signed, Problem> {
+        let client = self.client(ONE_TRY);
+        let signed = client.first_try(&self.controller.client_address, &client.question(body)).await;
+        signed.map_err(|error| problem_of_call(error, failed))
     }
 
     pub(super) fn header(&self, name: &str) -> Option<&str> {

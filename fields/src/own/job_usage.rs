@@ -1,14 +1,17 @@
 //! What a job has used of the resources that it requested.
 
+use std::collections::BTreeMap;
+
 use muster_dialect::exit_code::ExitCode;
 use muster_dialect::hostlist;
-use muster_proto::durable::{StepState, measure::Kind};
+use muster_proto::durable::{Measure, StepState, measure::Kind};
+use muster_proto::measures::add_measure;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::records::{Job, Run};
 
-/// The newest run of a job. Controllers learn the use of a step when it ends. Null means not known.
+/// The newest run of a job. The use of a running step is known only with the parameter `live`. Null means not known.
 #[derive(Serialize, JsonSchema)]
 pub struct JobUsage {
     job_id: u32,
@@ -50,12 +53,26 @@ struct StepUsage {
     used_cpu_ms: Option<u64>,
     /// The sum of the peaks of resident memory of its tasks.
     used_mem_bytes: Option<u64>,
+    /// A host list: the nodes of a running step whose use is not included. They were not asked, did not answer in time, or do not run the step now.
+    unmeasured_nodes: String,
 }
 
-impl From<Job> for JobUsage {
+/// What the tasks of a running step have used on one node.
+pub struct NodeMeasures {
+    pub step_id: u32,
+    pub node: String,
+    pub measures: Vec<Measure>,
+}
+
+/// By step and node.
+type LiveMeasures<'a> = BTreeMap<(u32, &'a str), &'a [Measure]>;
+
+impl JobUsage {
     /// `job` comes from the history, which has the steps.
-    fn from(job: Job) -> Self {
-        let steps: Vec<_> = Run::lines(job.clone(), false, |_| true).iter().filter_map(StepUsage::of).collect();
+    pub fn of(job: &Job, live: &[NodeMeasures]) -> Self {
+        let live = live.iter().map(|it| ((it.step_id, &*it.node), &*it.measures)).collect();
+        let steps: Vec<_> =
+            Run::lines(job.clone(), false, |_| true).iter().filter_map(|run| StepUsage::of(run, &live)).collect();
         let (info, elapsed_s) = (&job.info, job.info.run_ms / 1_000);
         Self {
             job_id: job.row.job_id,
@@ -74,13 +91,19 @@ impl From<Job> for JobUsage {
 }
 
 impl StepUsage {
-    fn of(run: &Run) -> Option<Self> {
+    fn of(run: &Run, live: &LiveMeasures<'_>) -> Option<Self> {
         let step = run.step.as_ref()?;
         let (progress, usage) = (&step.progress, &step.usage);
         let has_ended = progress.state() == StepState::Ended;
         // A node that has failed reports nothing.
         let cpu_us = Some(usage.user_us.saturating_add(usage.system_us)).filter(|us| has_ended && *us != 0);
         let memory = usage.measures.iter().find(|it| has_ended && it.kind() == Kind::ResidentBytes);
+        let of_node = |node| live.get(&(step.id().0, String::as_str(node))).copied();
+        let unmeasured: Vec<_> =
+            step.nodes.iter().filter(|node| !has_ended && of_node(node).is_none()).cloned().collect();
+        let mut sums = Vec::new();
+        step.nodes.iter().filter_map(of_node).flatten().for_each(|measure| add_measure(&mut sums, measure));
+        let so_far = |kind| sums.iter().find(|it| it.kind() == kind).map(|it| it.total);
         Some(Self {
             id: step.id().to_string(),
             name: if step.spec.name.is_empty() { step.id().to_string() } else { step.spec.name.clone() },
@@ -91,8 +114,9 @@ impl StepUsage {
             start_ms: Some(progress.start_ms).filter(|ms| *ms != 0),
             elapsed_s: run.elapsed_s(step),
             exit_code: has_ended.then(|| ExitCode::from_wait_status(progress.wait_status.cast_signed()).to_string()),
-            used_cpu_ms: cpu_us.map(|us| us / 1_000),
-            used_mem_bytes: memory.map(|it| it.total),
+            used_cpu_ms: cpu_us.map(|us| us / 1_000).or(so_far(Kind::CpuMs)),
+            used_mem_bytes: memory.map(|it| it.total).or(so_far(Kind::ResidentBytes)),
+            unmeasured_nodes: hostlist::fold(&unmeasured),
         })
     }
 }

@@ -14,7 +14,7 @@ mod why;
 pub use audit::{AuditEntry, why_refused};
 pub use configuration::{ConfigVersion, HostFiles, differing, same_files};
 pub use fence::{FENCE_WHY_BYTES_MAX, Fence, Fences, fence_request};
-pub use job_usage::JobUsage;
+pub use job_usage::{JobUsage, NodeMeasures};
 pub use limits::{LimitSources, UserLimit};
 pub use status::{Answer, ControllerAnswer, QUIET_MS, Replica, Status, hex, remarks};
 pub use topology::{Topology, nodes_below};

@@ -4,8 +4,8 @@ import { isAdministrator } from "./session";
 
 const PAUSE_MS_MIN = 250;
 const PAUSE_MS_MAX = 5_000;
-/** Half of a user's default request budget. The other half stays for the user's commands. */
-const ROWS_PER_MS = 50;
+/** Half of a user's default request budget, for queries with a limit. The other half stays for the user's commands. */
+const ROWS_PER_MS = 500;
 
 /** The length of the queue, as far as answers have shown it. */
 let jobCount = 0;

@@ -12,7 +12,7 @@ pub(in crate::rest) static OPERATIONS: &[Operation] = &[
 operation!(GET "muster/status" controllers::status, "Read the status of the controllers").own_answer::<controllers::Controllers>().list("replicas"),
 operation!(POST "muster/leader" controllers::hand_over, "Hand over leadership").own_body::<controllers::HandOver>().own_answer::<Changed>(),
 operation!(GET "muster/job/{job_id}/why" jobs::why, "Explain why a job waits").own_answer::<Why>(),
-operation!(GET "muster/job/{job_id}/usage" jobs::usage, "Read the steps of a job, and what they have used").own_answer::<JobUsage>().list("steps"),
+operation!(GET "muster/job/{job_id}/usage" jobs::usage, "Read the steps of a job, and what they have used").query(&[("live", "true: ask the nodes about the running steps. Only for the job's owner, root and SlurmUser.")]).own_answer::<JobUsage>().list("steps"),
 operation!(GET "muster/limits" accounts::limits, "List the limits of a user, with their use").query(&[("user", "A name. The default is the caller.")]).own_answer::<accounts::UserLimits>().list("limits"),
 operation!(GET "muster/usage" accounts::usage, "List the usage of accounts by hour or day").query(&[
 ("since", "Seconds since the epoch. The default gives 30 periods, and 100 are the limit."), UNTIL,

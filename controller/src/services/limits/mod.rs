@@ -23,6 +23,7 @@
 //! | requests being carried out: changes; reads | 2,048 places each, of 16 KiB; 1/8 reserved | a share | `requests.rs` |
 //! | long polls (`sbatch --wait`, `srun`) | 16,384; 1/8 reserved | a share | `requests.rs` |
 //! | watches | 4,096; 1/8 reserved | a share | `requests.rs` |
+//! | jobs that are being measured | 16; 1/8 reserved | a share | `requests.rs` |
 //! | pages for monitoring | one build of each page at a time, shared by all readers; a tenth of the time | | `http/coalescing.rs` |
 //! | requests and rows per second | `rl_*` in `SlurmctldParameters` | a bucket | `rate_limits.rs` |
 //! | memory of answers | 1 GiB; 1/4 reserved | a share | `answers.rs` |

@@ -22,6 +22,8 @@ const PLACE_BYTES: usize = 16 * 1024;
 const WAITS_MAX: usize = 16_384;
 /// Open watch streams.
 const WATCHES_MAX: usize = 4_096;
+/// Jobs whose nodes are being asked for measures.
+const MEASUREMENTS_MAX: usize = 16;
 /// Credentials of read requests that are checked at once. munged has two threads, and changes should not wait for reads.
 const READ_CREDENTIALS_AT_ONCE_MAX: usize = 2;
 
@@ -33,6 +35,7 @@ pub(crate) struct Limits {
     reads: Shares,
     waits: Shares,
     watches: Shares,
+    measurements: Shares,
     budgets: Mutex<Budgets>,
     /// Read requests whose credential is being checked.
     read_credentials: Semaphore,
@@ -47,6 +50,7 @@ impl Limits {
             reads: with_reserve(READS_AT_ONCE_MAX),
             waits: with_reserve(WAITS_MAX),
             watches: with_reserve(WATCHES_MAX),
+            measurements: with_reserve(MEASUREMENTS_MAX),
             budgets: Mutex::new(Budgets::new(RateLimits::of(config))),
             read_credentials: Semaphore::new(READ_CREDENTIALS_AT_ONCE_MAX),
         }
@@ -71,6 +75,11 @@ impl Limits {
     /// A place for a watch.
     pub(crate) fn watch(&self, holder: Holder) -> Option<Share> {
         self.watches.take(holder, 1)
+    }
+
+    /// A place to ask the nodes of a job for measures.
+    pub(crate) fn measure(&self, holder: Holder) -> Option<Share> {
+        self.measurements.take(holder, 1)
     }
 
     /// Charges one request to the budget of `uid`.

@@ -39,7 +39,7 @@ pub struct Selection {
     pub(super) sort: Vec<(String, bool)>,
     pub(super) count_by: Vec<String>,
     pub(super) offset: usize,
-    pub(super) limit: usize,
+    pub limit: usize,
 }
 
 #[derive(Clone, Debug)]

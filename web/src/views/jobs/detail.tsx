@@ -2,7 +2,7 @@
 import { ApiError } from "../../api/answer";
 import { muster, type Paged, type Parameters, slurm } from "../../api/paths";
 import { useQuery } from "../../api/query";
-import { isOperator, userName } from "../../api/session";
+import { isAdministrator, isOperator, userName } from "../../api/session";
 import { count, duration, minutes, now, time } from "../../parts/format";
 import { Card, Facts, Heading, Loaded } from "../../parts/layout";
 import { PagedTable } from "../../parts/paged-table";
@@ -65,6 +65,7 @@ function QueuedJob({ id, job, page }: { id: string; job: FullJob } & Paged) {
   const isArray = id === `${job.array_job_id}`;
   const states = page.counts.flatMap(({ values }) => values.join().split(","));
   const object = `${isArray ? "whole array" : "job"} ${id}`;
+  const isLive = isIn(job, ...ACTIVE) && (isAdministrator() || job.user_name === userName());
   const parent = job.array_job_id || job.het_job_id;
   return (
     <>
@@ -74,7 +75,7 @@ function QueuedJob({ id, job, page }: { id: string; job: FullJob } & Paged) {
       {isIn(job, "PENDING") ? (
         <Why key={job.state_reason} id={id} reason={job.state_reason} />
       ) : (
-        !isArray && <JobUsage key={job.job_state[0]} id={id} />
+        !isArray && <JobUsage key={job.job_state[0]} id={id} isLive={isLive} />
       )}
       <Card title="Details">
         <Facts of={factsOf(job)} />

@@ -21,6 +21,7 @@ interface Step extends Measures {
   state: string;
   nodes: string;
   exit_code: string | null;
+  unmeasured_nodes?: string;
 }
 
 interface Usage extends Measures {
@@ -45,9 +46,12 @@ const COLUMNS: Column<Step>[] = [
   text("Exit code", (step) => step.exit_code, MINOR),
 ];
 
-export function JobUsage({ id }: { id: string }) {
+/** `isLive`: the nodes are asked too. Until they answer, or if that is refused, the controller's own record shows. */
+export function JobUsage({ id, isLive = false }: { id: string; isLive?: boolean }) {
+  const live = useQuery<Usage>(isLive && muster(["job", id, "usage"], { live: true }), "often");
+  const recorded = useQuery<Usage>(!live.data && muster(["job", id, "usage"]), "often");
   return (
-    <Loaded query={useQuery<Usage>(muster(["job", id, "usage"]), "often")}>
+    <Loaded query={live.data ? live : recorded}>
       {(usage) => (
         <>
           <div class="tiles">
@@ -55,9 +59,11 @@ export function JobUsage({ id }: { id: string }) {
             <Gauge title="CPUs used, on average" part={meanCpus(usage)} whole={usage.cpus} format={count} />
             <Gauge title="Peak memory" part={usage.used_mem_bytes} whole={usage.mem_mib * 2 ** 20} format={bytes} />
           </div>
-          {!usage.is_complete && (
+          {live.data && <Unmeasured steps={usage.steps} />}
+          {!usage.is_complete && !live.data && (!isLive || !!live.error) && (
             <p class="note grey">
-              CPUs and memory count only the steps that have ended. For a running step, use sstat.
+              CPUs and memory count only the steps that have ended. The job's owner, root and SlurmUser also see running
+              steps.
             </p>
           )}
           <Card title="Steps">
@@ -67,4 +73,11 @@ export function JobUsage({ id }: { id: string }) {
       )}
     </Loaded>
   );
+}
+
+function Unmeasured({ steps }: { steps: Step[] }) {
+  const lists = new Set(steps.flatMap((step) => step.unmeasured_nodes || []));
+  return lists.size ? (
+    <p class="note amber">CPUs and memory are incomplete. Not measured: {[...lists].join(", ")}</p>
+  ) : null;
 }

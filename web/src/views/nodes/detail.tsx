@@ -37,11 +37,14 @@ interface PlacedJob extends Job {
   job_resources: { nodes: { allocation: { name: string; sockets: Socket[] }[] } };
 }
 
+/** A query without a limit takes the request budget of the whole queue. */
+const JOBS_MAX = 5_000;
+
 export function NodeDetail({ name }: { name: string }) {
   const query = useQuery<{ nodes: FullNode[] }>(slurm(["node", name]), "nodes");
   const filter = ["job_state=RUNNING|SUSPENDED", `job_resources.nodes.allocation.name=${name}`];
   const placed = useQuery<{ jobs: PlacedJob[] }>(
-    slurm("jobs", { filter, fields: `${JOB_FIELDS},gres_detail,job_resources` }),
+    slurm("jobs", { filter, fields: `${JOB_FIELDS},gres_detail,job_resources`, limit: JOBS_MAX }),
     "nodes",
   );
   return (
