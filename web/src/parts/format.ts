@@ -15,8 +15,12 @@ setInterval(() => (now.value = Date.now() / 1000), 1000);
 
 export const count = (value: Maybe) => (value == null ? NONE : NUMBER.format(value));
 export const plural = (value: number, noun: string) => `${count(value)} ${noun}${value === 1 ? "" : "s"}`;
-export const percent = (part: Maybe, whole = 1) =>
-  part == null || !whole ? NONE : `${Math.round((100 * part) / whole)}%`;
+/** Only nothing is 0%: among a thousand accounts, each has a small share. */
+export function percent(part: Maybe, whole = 1) {
+  if (part == null || !whole) return NONE;
+  const share = (100 * part) / whole;
+  return share > 0 && share < 0.1 ? "<0.1%" : `${Number(share.toFixed(share < 1 ? 1 : 0))}%`;
+}
 export const sum = <T>(items: T[], value: (item: T) => number) => items.reduce((total, it) => total + value(it), 0);
 export const capitalized = (word: string) =>
   word.charAt(0).toUpperCase() + word.slice(1).toLowerCase().replaceAll("_", " ");

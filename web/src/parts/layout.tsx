@@ -50,6 +50,12 @@ export function Loaded<T>({ query: { data, error }, children }: { query: Query<T
   );
 }
 
+const PLAIN_TEXT_CHARS_MAX = 200;
+
+/** A long text, such as the host list of a large job, scrolls in a box of a few lines. */
+export const bounded = (value: Children) =>
+  typeof value === "string" && value.length > PLAIN_TEXT_CHARS_MAX ? <span class="long">{value}</span> : value;
+
 /** Facts without a value are left out. */
 export function Facts({ of }: { of: Record<string, Children> }) {
   const known = Object.entries(of).filter(([, value]) => value && value !== NONE);
@@ -58,7 +64,7 @@ export function Facts({ of }: { of: Record<string, Children> }) {
       {known.map(([name, value]) => (
         <div>
           <dt>{name}</dt>
-          <dd>{value}</dd>
+          <dd>{bounded(value)}</dd>
         </div>
       ))}
     </dl>
@@ -84,7 +90,7 @@ export function Meter({
   return (
     <span class={`meter ${tone}`}>
       <span>
-        <i style={{ width: percent(Math.min(part, whole), whole) }} />
+        <i style={{ width: `${100 * Math.min(1, part / whole)}%` }} />
       </span>
       <small>{text ?? percent(part, whole)}</small>
     </span>

@@ -2,7 +2,7 @@
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { Column, Value } from "./column";
 import { count } from "./format";
-import { Empty } from "./layout";
+import { bounded, Empty } from "./layout";
 
 /** As in style/table.css. */
 const ROW_PX = 36;
@@ -102,7 +102,8 @@ function Header<T>({ column, order, onOrder }: { column: Column<T> } & GridProps
 
 /** Without `row`, its page is still on the way. */
 function Row<T>({ index, row, columns }: { index: number; row?: T; columns: Column<T>[] }) {
-  const cells = () => columns.map((it) => <td class={classOf(it)}>{row ? (it.show ?? it.value)?.(row) : "…"}</td>);
+  const cells = () =>
+    columns.map((it) => <td class={classOf(it)}>{row ? bounded((it.show ?? it.value)?.(row)) : "…"}</td>);
   return <tr aria-rowindex={index + 2}>{useMemo(cells, [row, columns])}</tr>;
 }
 

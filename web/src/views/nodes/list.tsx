@@ -91,14 +91,17 @@ function Groups({ nodes, by }: { nodes: Node[]; by: string }) {
     if (by === "switch") return leaves.get(node.name)?.map((it) => it.name) ?? ["Not in the topology"];
     return node.partitions.length ? node.partitions : ["In no partition"];
   });
-  const pitch = pitchFor(nodes.length, MAP_SIZE);
+  // Switches have squares of one size, so that they can be compared. Other groups share the area equally.
+  const pitch = (members: Node[]) => pitchFor(by === "switch" ? nodes.length : members.length * groups.size, MAP_SIZE);
+  // The few nodes in a rare state must not be below thousands of others.
+  const ordered = by === "state" ? [...groups].sort(([, a], [, b]) => a.length - b.length) : [...groups];
   return (
     <>
       <MapLegend nodes={nodes} />
       <div class={by === "switch" ? "racks" : "stack"}>
-        {[...groups].map(([name, members]) => (
+        {ordered.map(([name, members]) => (
           <Card key={name} title={name} aside={plural(members.length, "node")}>
-            <NodeMap nodes={members} pitch={pitch} />
+            <NodeMap nodes={members} pitch={pitch(members)} />
           </Card>
         ))}
       </div>
