@@ -30,6 +30,9 @@ function Login() {
       <Heading title="Log in" />
       <p>{loginProblem} Run this on a login node, and open the link that it prints:</p>
       <pre>muster web</pre>
+      <p class="row muted">
+        If your site has single sign-on: <button onClick={() => location.reload()}>Reload</button>
+      </p>
     </main>
   );
 }
@@ -43,7 +46,7 @@ function Sidebar({ cluster, user, role, standby_token }: Session) {
           {cluster}
         </a>
         <span class={`badge ${isLive.value ? "green" : "amber"}`}>
-          {isLive.value ? `Live · ${controllerName()}` : "Connecting"}
+          {isLive.value ? ["Live", controllerName()].filter(Boolean).join(" · ") : "Connecting"}
         </span>
         <button class="end" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
           Menu
@@ -103,11 +106,12 @@ const NotFound = () => <Heading title="No such view" />;
 function OutageBanner() {
   if (!outage.value) return null;
   const { controller, isOver } = outage.value;
+  const who = controller ? `Controller ${controller}` : "The cluster";
   return (
     <p class={`note banner row ${isOver ? "blue" : "amber"}`} role="alert">
       {isOver
-        ? `Controller ${controller} did not answer. The page continues with ${controllerName()}.`
-        : `Controller ${controller} does not answer. Reconnecting. What you see may be out of date.`}
+        ? `${who} did not answer. The page continues${controller && ` with ${controllerName()}`}.`
+        : `${who} does not answer. Reconnecting. What you see may be out of date.`}
       {isOver && (
         <button class="end" onClick={() => (outage.value = null)}>
           Dismiss

@@ -33,7 +33,9 @@ export const connection = signal<Connection>({ name: "", url: "", requests: new 
 export const outage = signal<{ controller: string; isOver: boolean } | null>(null);
 
 export const sleep = (ms: number) => new Promise((done) => setTimeout(done, ms));
-export const controllerName = () => connection.value.name || (session.value?.controller ?? "");
+/** Empty behind a proxy that adds tokens: it may choose another controller for each request. */
+export const controllerName = () =>
+  session.value?.standby_token ? connection.value.name || session.value.controller : "";
 
 /** Repeats the request until a controller answers it. A change has the same Idempotency-Key each time. */
 export async function request<T>(method: string, path: string, body?: object, cancel?: AbortSignal): Promise<T> {
@@ -61,7 +63,14 @@ export async function send(url: string, path: string, init: RequestInit): Promis
   const headers = new Headers(init.headers);
   headers.set("X-Requested-With", "muster");
   if (url) headers.set("Authorization", `Bearer ${session.peek()?.standby_token}`);
-  const response = await fetch(url ? `${url}/${path}` : path, { ...init, headers, cache: "no-store" });
+  const response = await fetch(url ? `${url}/${path}` : path, {
+    ...init,
+    headers,
+    cache: "no-store",
+    redirect: "manual",
+  });
+  // The API never redirects. A proxy for single sign-on does, to its form.
+  if (response.type === "opaqueredirect") throw new ApiError(401, "The proxy asks for a login.");
   if (!response.ok) throw await readError(response);
   return response;
 }

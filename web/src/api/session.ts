@@ -33,8 +33,9 @@ async function logIn() {
     const init = code ? { method: "POST", headers: { Authorization: `Bearer ${code}` } } : {};
     session.value = await readAnswer<Session>(await send("", muster("session"), init));
   } catch (error) {
-    const refusal = code ? "This link is not valid, or has expired." : "You are not logged in.";
-    endSession(error instanceof ApiError && error.needsLogin ? refusal : messageOf(error));
+    if (!(error instanceof ApiError && error.needsLogin)) endSession(messageOf(error));
+    else if (code) endSession("This link is not valid, or has expired.");
+    else endSession(error.status === 401 ? "You are not logged in." : "The cluster does not accept your token.");
   }
 }
 
