@@ -3,7 +3,7 @@
 use muster_dialect::conf::Config;
 
 /// The newest feature level that this program supports.
-pub const FEATURE_LEVEL_MAX: u32 = 7;
+pub const FEATURE_LEVEL_MAX: u32 = 8;
 /// The level that every cluster has.
 pub const FIRST_LEVEL: u32 = 1;
 /// From this level on, time can count as proof of death, and nodes report their lease.
@@ -23,6 +23,8 @@ pub const CHOICES_LEVEL: u32 = 6;
 /// From this level on, reservations have devices, steps have ports, licenses may come from a server, and a job
 /// remembers the node that failed.
 pub const RESOURCES_LEVEL: u32 = 7;
+/// From this level on, nodes can be created and deleted without a change of the files.
+pub const EXTENSIONS_LEVEL: u32 = 8;
 
 /// The setting of `config` that `level` does not allow, with the level that it needs: "ProofOfDeath needs feature level 2".
 pub fn setting_beyond(config: &Config, level: u32) -> Option<String> {
