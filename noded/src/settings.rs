@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use muster_channel::{Names, WallClock};
+use muster_dialect::conf::NodeKeys;
 use muster_model::agent::AgentOptions;
 use muster_proto::durable::{ConfigFiles, Hardware};
 use muster_proto::wire::HostConfig;
@@ -27,6 +28,8 @@ pub struct Settings {
     pub cluster: String,
     /// `NodeName`.
     pub node_name: String,
+    /// `-Z`: the line with which the cluster creates this node. Empty: it must exist.
+    pub dynamic_keys: NodeKeys,
     /// `host:port` of every controller.
     pub controllers: Vec<String>,
     /// Names of the controllers, as far as they are known.

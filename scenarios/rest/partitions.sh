@@ -1,5 +1,5 @@
 #!/bin/bash
-# POST creates or changes partitions in the shape of the answer. Nodes are neither created nor deleted.
+# POST creates or changes partitions in the shape of the answer. Without MaxNodeCount, no node is created.
 # slurmrestd(8)
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/rest.sh"

@@ -50,12 +50,7 @@ impl NodeCaller<'_> {
     }
 
     /// The installed program of a node. With `restart`, its daemon restarts into it.
-    pub async fn upgrade_daemon(
-        self,
-        name: &str,
-        address: &str,
-        restart: bool,
-    ) -> Result<DaemonProgram, String> {
+    pub async fn upgrade_daemon(self, name: &str, address: &str, restart: bool) -> Result<DaemonProgram, String> {
         let signed = self.sign(name, &UpgradeDaemon { restart }).await.map_err(|why| why.to_string())?;
         answer(name, self.client(name, address).upgrade(signed)).await
     }

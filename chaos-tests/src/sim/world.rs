@@ -221,6 +221,7 @@ impl World {
             agent: AgentOptions { kill_wait_s: 1, prolog: true, epilog: !name.ends_with('1') },
             admins: vec![0, SLURM_UID],
             config_store: Arc::new(machine.config.clone()),
+            dynamic_keys: Default::default(),
             checks_health: true,
             boot_clock_ms: clock::since_boot(booted_ms),
         };

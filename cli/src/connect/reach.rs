@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use muster_channel::{NodeCaller, Bearer, ClientOptions, Credentials, Munge, NoAuth, Platform};
+use muster_channel::{Bearer, ClientOptions, Credentials, Munge, NoAuth, NodeCaller, Platform};
 use muster_dialect::conf::AccountingStorage;
 use muster_dialect::tres::TresName;
 use muster_proto::wire::WebToken;

@@ -43,8 +43,16 @@ impl Call<'_> {
 
     /// Apply knows operators and coordinators by name. If the name service fails, a request that may need these rights waits.
     async fn name_for_rights(&self, body: &command::Body) -> Result<String, Refusal> {
-        use command::Body::{ChangeAccounting, PutReservation, UpdateNode, UpdatePartition};
-        let needs_rights = matches!(body, ChangeAccounting(_) | PutReservation(_) | UpdateNode(_) | UpdatePartition(_));
+        use command::Body::{ChangeAccounting, CreateNodes, DeleteNodes, PutReservation, UpdateNode, UpdatePartition};
+        let needs_rights = matches!(
+            body,
+            ChangeAccounting(_)
+                | CreateNodes(_)
+                | DeleteNodes(_)
+                | PutReservation(_)
+                | UpdateNode(_)
+                | UpdatePartition(_)
+        );
         match self.controller.users.by_uid(self.caller.uid).await {
             Err(why) if needs_rights && !self.caller.admin => Err(why.into()),
             user => Ok(user.ok().flatten().map(|user| user.name).unwrap_or_default()),

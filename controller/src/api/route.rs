@@ -92,6 +92,8 @@ impl Call<'_> {
             Body::EndAllocation(request) => self.change(Command::EndAllocation(request)).await,
             Body::SignalStep(request) => self.change(Command::SignalStep(request)).await,
             Body::UpdateStep(request) => self.change(Command::UpdateStep(request)).await,
+            Body::CreateNodes(request) => self.change(Command::CreateNodes(request)).await,
+            Body::DeleteNodes(request) => self.change(Command::DeleteNodes(request)).await,
             Body::UpdateNode(request) => self.change(Command::UpdateNode(request)).await,
             Body::UpdatePartition(request) => self.change(Command::UpdatePartition(request)).await,
             Body::ConfirmNodeDead(request) => self.change(Command::ConfirmNodeDead(request)).await,

@@ -159,6 +159,10 @@ impl WatchStream {
         loop {
             changes.mark_unchanged();
             let Some(read) = self.member.journal.read(position, CHANGES_MAX) else { return Ok(()) };
+            if view.loses_node(&self.member, &read.changes) {
+                position = self.full_state(view, out, index).await?;
+                continue;
+            }
             let mut watched = view.changed(&self.controller, &self.member, &read.changes).await;
             let is_due = has_content(&watched) || sent_at.elapsed() >= QUIET_MAX;
             if is_due {

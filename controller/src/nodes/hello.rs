@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use muster_channel::{CredentialError, Peer};
-use muster_model::cluster::{Outcome, UPKEEP_LEVEL};
+use muster_model::cluster::{EXTENSIONS_LEVEL, Outcome, UPKEEP_LEVEL};
 use muster_proto::durable::{Channel, Command, Origin, RegisterNode, command};
 use muster_proto::wire::to_node::Body as NodeMessage;
 use muster_proto::wire::{CredentialNeeded, FromNode, Hello, Registered, SessionRefused, Signed, from_node};
@@ -76,7 +76,11 @@ pub(super) async fn register(
         let key = peer.certificate().filter(|_| controller.settings.home.is_some()).map(|(_, key)| key.to_vec());
         registration.node_key = key.unwrap_or_default().into();
         registration.silent_epoch = silent_epoch(&member, &registration.name);
-        if member.local.read(|cluster| cluster.meta().feature_level) < UPKEEP_LEVEL {
+        let level = member.local.read(|cluster| cluster.meta().feature_level);
+        if level < EXTENSIONS_LEVEL && !registration.dynamic_keys.is_empty() {
+            return Err(refused(&format!("-Z needs feature level {EXTENSIONS_LEVEL}"), true));
+        }
+        if level < UPKEEP_LEVEL {
             registration.resume_key.clear();
             registration.takes_any_lease = false;
         }

@@ -43,6 +43,8 @@ kinds! {
     WhyJob(Body::WhyJob(_)) = "MUSTER_WHY_JOB" 9036,
     TopJobs(Body::TopJobs(_)) = "REQUEST_TOP_JOB" 5038,
     SetLogging(Body::SetLogging(_)) = "REQUEST_SET_DEBUG_LEVEL" 1010,
+    CreateNodes(Body::CreateNodes(_)) = "REQUEST_CREATE_NODE" 9810,
+    DeleteNodes(Body::DeleteNodes(_)) = "REQUEST_DELETE_NODE" 9811,
     UpdatePowerExclusions(Body::UpdatePowerExclusions(_)) = "MUSTER_UPDATE_POWER_EXCLUSIONS" 9601,
     ListAudit(Body::ListAudit(_)) = "MUSTER_LIST_AUDIT" 9440,
     ListJobs(Body::ListJobs(_)) = "REQUEST_JOB_INFO" 2003,

@@ -129,6 +129,13 @@ impl WatchView {
         Some((watched, last))
     }
 
+    /// No message says that a node is gone, so its watchers need the whole state again.
+    pub(crate) fn loses_node(&self, member: &ReplicaContext, changes: &[Change]) -> bool {
+        let is_deleted =
+            |index| member.local.read(|cluster| cluster.nodes.get(index).is_some_and(|it| it.is_deleted()));
+        self.nodes && changes.iter().any(|change| matches!(*change, Change::Node(index) if is_deleted(index)))
+    }
+
     /// All nodes, if the watch shows nodes.
     pub(crate) async fn all_nodes(&self, controller: &ControllerContext, member: &ReplicaContext) -> Option<Watched> {
         if !self.nodes || !self.sends_state {

@@ -41,7 +41,7 @@ impl Places {
 
 /// Reports what does not fit together, and settles what can be settled.
 pub(super) fn check(config: &mut Config, places: &Places, findings: &mut Findings) {
-    if config.nodes.is_empty() {
+    if config.nodes.is_empty() && config.room_for_nodes() == 0 {
         findings.warn(places.top, "no NodeName line: the cluster has no nodes");
     }
     if config.partitions.is_empty() {

@@ -128,7 +128,7 @@ impl FenceConf {
 pub(super) fn read(lines: &[Vec<Pair>], known: &Nodes, slurmd_timeout_s: u32, findings: &mut Findings) -> FenceConf {
     let is_device = |pairs: &&Vec<Pair>| pairs.iter().any(|pair| pair.key.eq_ignore_ascii_case("NodeName"));
     let global: Vec<Pair> = lines.iter().filter(|pairs| !is_device(pairs)).flatten().cloned().collect();
-    let implied = Proof::implied(lines.iter().any(|pairs| is_device(&pairs)), known.list.len(), slurmd_timeout_s);
+    let implied = Proof::implied(lines.iter().any(|pairs| is_device(&pairs)), known.in_files, slurmd_timeout_s);
     let mut conf = read_global(&global, implied, slurmd_timeout_s, findings);
     for pairs in lines.iter().filter(is_device) {
         let fields = Fields::read("fence.conf", pairs, NODE, findings);

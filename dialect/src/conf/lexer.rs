@@ -22,6 +22,14 @@ pub(super) struct Pair {
     pub(super) value_at: Place,
 }
 
+impl Pair {
+    /// Findings about it point to the top of the root file.
+    pub(super) fn outside_files((key, value): (&String, &String)) -> Self {
+        let top = Place { file: 0, line: 1, column: 1 };
+        Self { key: key.clone(), value: value.clone(), key_at: top, value_at: top }
+    }
+}
+
 /// The content of a logical line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Line {

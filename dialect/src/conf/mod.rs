@@ -23,6 +23,7 @@ mod config;
 mod controllers;
 mod cpus;
 mod diagnostics;
+mod dynamic;
 mod fence;
 mod fence_keys;
 mod fields;
@@ -70,6 +71,7 @@ pub use choices::{
 };
 pub use config::Config;
 pub use diagnostics::{Diagnostic, Severity};
+pub use dynamic::{NodeKeys, node_keys};
 pub use fence::{FenceConf, FenceDevice};
 pub use fence_keys::{FENCE_KEYS, FENCE_LEVELS_MAX, FenceKey};
 pub use fingerprint::{MAIN_FILE, fingerprints};
@@ -135,19 +137,25 @@ impl Parsed {
 
 /// Reads the configuration whose root file is `root_path`.
 pub fn parse(source: &dyn Source, root_path: &str) -> Parsed {
-    parse_changed(source, root_path, &BTreeMap::new())
+    parse_changed(source, root_path, &BTreeMap::new(), &[])
 }
 
 /// The same with other values for some global keys. An empty value means that the key is not set.
-pub fn parse_changed(source: &dyn Source, root_path: &str, keys: &BTreeMap<String, String>) -> Parsed {
-    parse_within(Scope::Everything, source, root_path, keys)
+/// The `dynamic` nodes follow those of the files.
+pub fn parse_changed(
+    source: &dyn Source,
+    root_path: &str,
+    keys: &BTreeMap<String, String>,
+    dynamic: &[&NodeKeys],
+) -> Parsed {
+    parse_within(Scope::Everything, source, root_path, keys, dynamic)
 }
 
 /// The same for a command that asks the cluster about everything else: keys on lines of their own, and includes. Lines that
 /// begin with `NodeName`, `PartitionName` and the like, and the sister files, are neither read nor checked; what they
 /// would give is empty in the [`Config`].
 pub fn parse_globals(source: &dyn Source, root_path: &str) -> Parsed {
-    parse_within(Scope::Globals, source, root_path, &BTreeMap::new())
+    parse_within(Scope::Globals, source, root_path, &BTreeMap::new(), &[])
 }
 
 /// How much is read.
@@ -157,11 +165,18 @@ enum Scope {
     Globals,
 }
 
-fn parse_within(scope: Scope, source: &dyn Source, root_path: &str, changed: &BTreeMap<String, String>) -> Parsed {
+fn parse_within(
+    scope: Scope,
+    source: &dyn Source,
+    root_path: &str,
+    changed: &BTreeMap<String, String>,
+    dynamic: &[&NodeKeys],
+) -> Parsed {
     let mut findings = Findings::default();
     let mut library = Library::new(source, root_path, &keys::is_known);
     let lines = library.read_root(root_path, &mut findings);
-    let config = lines.map(|lines| read_all(scope, &mut library, Lines::sort(lines).with(changed), &mut findings));
+    let config =
+        lines.map(|lines| read_all(scope, &mut library, Lines::sort(lines).with(changed, dynamic), &mut findings));
     let (config, partial) = if findings.has_errors() { (None, config) } else { (config, None) };
     Parsed { config, partial, diagnostics: findings.into_list(), files: library.into_files() }
 }
@@ -182,6 +197,7 @@ fn read_all(scope: Scope, library: &mut Library<'_>, mut lines: Lines, findings:
     let mut nodes = Nodes::default();
     lines.nodes.iter().for_each(|pairs| nodes.read(pairs, &around, findings));
     lines.down.iter().for_each(|pairs| nodes.read_down(pairs, findings));
+    nodes.read_dynamic(&lines.dynamic, &around, findings);
     let mut node_sets = Vec::new();
     for pairs in &lines.node_sets {
         node_sets.extend(node_sets::read(pairs, &nodes, &node_sets, findings));
@@ -214,6 +230,7 @@ struct Lines {
     globals: Vec<Pair>,
     nodes: Vec<Vec<Pair>>,
     down: Vec<Vec<Pair>>,
+    dynamic: Vec<Vec<Pair>>,
     node_sets: Vec<Vec<Pair>>,
     partitions: Vec<Vec<Pair>>,
     frontends: Vec<Vec<Pair>>,
@@ -221,16 +238,10 @@ struct Lines {
 }
 
 impl Lines {
-    fn with(mut self, changed: &BTreeMap<String, String>) -> Self {
+    fn with(mut self, changed: &BTreeMap<String, String>, dynamic: &[&NodeKeys]) -> Self {
         self.globals.retain(|pair| !changed.keys().any(|key| key.eq_ignore_ascii_case(&pair.key)));
-        let top = Place { file: 0, line: 1, column: 1 };
-        let pair = |(key, value): (&String, &String)| Pair {
-            key: key.clone(),
-            value: value.clone(),
-            key_at: top,
-            value_at: top,
-        };
-        self.globals.extend(changed.iter().filter(|(_, value)| !value.is_empty()).map(pair));
+        self.dynamic = dynamic.iter().map(|line| line.iter().map(Pair::outside_files).collect()).collect();
+        self.globals.extend(changed.iter().filter(|(_, value)| !value.is_empty()).map(Pair::outside_files));
         self
     }
 

@@ -62,6 +62,8 @@ pub struct NodeConf {
 pub(super) struct Nodes {
     pub(super) list: Vec<NodeConf>,
     pub(super) index: BTreeMap<String, u32>,
+    /// How many of `list` are not dynamic.
+    pub(super) in_files: usize,
     defaults: Fields,
     names: usize,
     crowded: bool,
@@ -119,6 +121,12 @@ impl Nodes {
             let names = hostlist::fold(&duplicates);
             findings.error(at, format!("Duplicated NodeName {names} in the config file"));
         }
+    }
+
+    /// Reads the lines of dynamic nodes, after those of the files.
+    pub(super) fn read_dynamic(&mut self, lines: &[Vec<Pair>], around: &Surroundings<'_>, findings: &mut Findings) {
+        (self.in_files, self.defaults) = (self.list.len(), Fields::default());
+        lines.iter().for_each(|pairs| self.read(pairs, around, findings));
     }
 
     fn read_default(&mut self, fields: Fields, findings: &mut Findings) {

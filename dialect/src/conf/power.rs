@@ -111,11 +111,12 @@ fn exclude_state(conf: &mut PowerConf, word: &str, at: Place, findings: &mut Fin
         "DOWN" => return conf.excludes_down = true,
         "CLOUD" => NodeFlags::CLOUD,
         "DRAIN" => NodeFlags::DRAIN,
+        "DYNAMIC_NORM" => NodeFlags::DYNAMIC_NORM,
         "FAIL" => NodeFlags::FAIL,
         "MAINT" | "MAINTENANCE" => NodeFlags::MAINTENANCE,
         "NOT_RESPONDING" => NodeFlags::NOT_RESPONDING,
         "RESERVED" => NodeFlags::RESERVED,
-        "DYNAMIC_FUTURE" | "DYNAMIC_NORM" | "INVALID_REG" | "PERFCTRS" | "PLANNED" => {
+        "DYNAMIC_FUTURE" | "INVALID_REG" | "PERFCTRS" | "PLANNED" => {
             return findings.note(at, format!("SuspendExcStates={word} has no effect: no node is in this state"));
         }
         _ => return findings.error(at, format!("SuspendExcStates has an unknown state: {word}")),

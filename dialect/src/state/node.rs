@@ -65,12 +65,14 @@ impl NodeFlags {
     pub const REBOOT_ISSUED: NodeFlags = NodeFlags(1 << 12);
     pub const REBOOT_REQUESTED: NodeFlags = NodeFlags(1 << 13);
     pub const RESERVED: NodeFlags = NodeFlags(1 << 14);
+    pub const DYNAMIC_NORM: NodeFlags = NodeFlags(1 << 15);
 
     /// In the order of scontrol's `State=`.
-    const NAMES: [(NodeFlags, &'static str); 15] = [
+    const NAMES: [(NodeFlags, &'static str); 16] = [
         (Self::CLOUD, "CLOUD"),
         (Self::COMPLETING, "COMPLETING"),
         (Self::DRAIN, "DRAIN"),
+        (Self::DYNAMIC_NORM, "DYNAMIC_NORM"),
         (Self::FAIL, "FAIL"),
         (Self::INVALID_REG, "INVALID_REG"),
         (Self::MAINTENANCE, "MAINTENANCE"),
@@ -256,6 +258,7 @@ impl NodeState {
             "no_respond" | "not_responding" => self.has(NodeFlags::NOT_RESPONDING),
             "reserved" | "resv" => self.has(NodeFlags::RESERVED),
             "cloud" => self.has(NodeFlags::CLOUD),
+            "dynamic_norm" => self.has(NodeFlags::DYNAMIC_NORM),
             "completing" | "comp" => self.has(NodeFlags::COMPLETING),
             "powering_down" => self.has(NodeFlags::POWERING_DOWN),
             "powered_down" => self.has(NodeFlags::POWERED_DOWN),
@@ -269,7 +272,7 @@ impl NodeState {
             "reboot" | "boot" => self.has(NodeFlags::REBOOT_REQUESTED) || self.has(NodeFlags::REBOOT_ISSUED),
             "reboot_requested" => self.has(NodeFlags::REBOOT_REQUESTED),
             "reboot^" | "reboot_issued" => self.has(NodeFlags::REBOOT_ISSUED),
-            "perfctrs" | "npc" | "?" | "blocked" | "power_up" | "external" | "dynamic_future" | "dynamic_norm" => false,
+            "perfctrs" | "npc" | "?" | "blocked" | "power_up" | "external" | "dynamic_future" => false,
             _ => return None,
         })
     }

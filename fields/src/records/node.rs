@@ -55,6 +55,7 @@ pub fn node_state(info: &NodeInfo, row: &NodeRow) -> NodeState {
         (row.not_responding, NodeFlags::NOT_RESPONDING),
         (row.fail, NodeFlags::FAIL),
         (info.cloud, NodeFlags::CLOUD),
+        (!row.dynamic_keys.is_empty(), NodeFlags::DYNAMIC_NORM),
         (!matches!(power.request(), Request::None | Request::Up), NodeFlags::POWER_DOWN),
         (power.state() == State::PoweringDown, NodeFlags::POWERING_DOWN),
         (power.state() == State::PoweredDown, NodeFlags::POWERED_DOWN),

@@ -191,6 +191,8 @@ impl Cluster {
             Body::ChangeAccounting(command) => outcome_of(self.change_accounting(origin, command)),
             Body::ChooseAlternatives(command) => outcome_of(self.choose_alternatives(&command.sluids)),
             Body::ResumeNodes(_) => outcome_of(self.resume_due_nodes()),
+            Body::CreateNodes(command) => outcome_of(self.create_nodes(origin, command)),
+            Body::DeleteNodes(command) => outcome_of(self.delete_nodes(origin, command)),
             Body::UpdatePowerExclusions(command) => outcome_of(self.update_power_exclusions(origin, command)),
             Body::TopJobs(command) => outcome_of(self.top_jobs(origin, command)),
             Body::AdvanceUsage(command) => outcome_of(self.advance_usage(command)),

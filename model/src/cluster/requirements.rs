@@ -2,7 +2,7 @@
 
 use muster_proto::durable::{AdminLevel, command::Body};
 
-use crate::cluster::level::{CHOICES_LEVEL, FIRST_LEVEL, POLICY_LEVEL, PROOF_LEVEL, UPKEEP_LEVEL};
+use crate::cluster::level::{CHOICES_LEVEL, EXTENSIONS_LEVEL, FIRST_LEVEL, POLICY_LEVEL, PROOF_LEVEL, UPKEEP_LEVEL};
 
 /// The kind of connection from which a command may come.
 pub(super) enum CommandSource {
@@ -54,6 +54,9 @@ pub(super) fn requirements(body: &Body) -> Requirements {
             (CommandSource::Leader, AdminLevel::Operator, CHOICES_LEVEL)
         }
         Body::UpdatePowerExclusions(_) => (CommandSource::Client, AdminLevel::Administrator, CHOICES_LEVEL),
+        Body::CreateNodes(_) | Body::DeleteNodes(_) => {
+            (CommandSource::Client, AdminLevel::Administrator, EXTENSIONS_LEVEL)
+        }
         Body::AdvanceUsage(_) | Body::AdvanceReservations(_) => {
             (CommandSource::Leader, AdminLevel::Operator, POLICY_LEVEL)
         }

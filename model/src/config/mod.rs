@@ -12,7 +12,7 @@ mod settings;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use muster_dialect::conf::{Config, Severity, Stored, parse_changed};
+use muster_dialect::conf::{Config, NodeKeys, Severity, Stored, parse_changed};
 use muster_proto::durable::{ConfigFiles, PartitionRow};
 
 pub use node_line::NodeLine;
@@ -39,19 +39,20 @@ pub struct InForce {
 impl InForce {
     /// `Err`: the errors, one line each.
     pub fn parse(version: u64, files: &ConfigFiles) -> Result<Self, Vec<String>> {
-        Self::parse_changed(version, files, &BTreeMap::new())
+        Self::parse_changed(version, files, &BTreeMap::new(), &[])
     }
 
-    /// The same with the values that `scontrol` has given some global keys.
+    /// The same with the values that `scontrol` has given some global keys, and with dynamic nodes.
     pub(crate) fn parse_changed(
         version: u64,
         files: &ConfigFiles,
         keys: &BTreeMap<String, String>,
+        dynamic: &[&NodeKeys],
     ) -> Result<Self, Vec<String>> {
         let texts: Vec<(String, String)> =
             files.files.iter().map(|file| (file.path.clone(), file.text.clone())).collect();
         let Some((root, _)) = texts.first() else { return Err(vec!["no configuration file".to_owned()]) };
-        let parsed = parse_changed(&Stored(&texts), root, keys);
+        let parsed = parse_changed(&Stored(&texts), root, keys, dynamic);
         let Some(conf) = parsed.config else {
             let errors = parsed.diagnostics.iter().filter(|finding| finding.severity == Severity::Error);
             return Err(errors.map(ToString::to_string).collect());
@@ -66,7 +67,7 @@ impl InForce {
         Ok(Self { version, files: files.clone(), settings, conf })
     }
 
-    /// Nodes, in the order of the files.
+    /// Nodes, in the order of the files. Dynamic ones follow.
     pub fn node_lines(&self) -> impl Iterator<Item = NodeLine> + '_ {
         self.conf.nodes.iter().map(NodeLine::of)
     }

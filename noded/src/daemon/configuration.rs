@@ -16,6 +16,7 @@ use muster_noded::{Hooks, JournalStore, Settings, devices, host};
 use muster_proto::durable::{ConfigFiles, GresFound, Hardware};
 use tracing::warn;
 
+use super::dynamic;
 use super::flags::Flags;
 
 /// How long srun has to attach to a step, and to come back to it, milliseconds.
@@ -47,9 +48,14 @@ impl Configuration {
         let program = std::env::current_exe().context("cannot find the path of this program")?;
         let errors = || anyhow!("{}", own.errors().join("\n"));
         let config = own.readable().ok_or_else(errors)?.clone();
-        let node = match find_node(&config, flags.node_name.as_deref()) {
+        let found = if flags.dynamic {
+            dynamic::node(&config, flags)
+        } else {
+            find_node(&config, flags.node_name.as_deref()).cloned()
+        };
+        let node = match found {
             Err(_) if own.config.is_none() => return Err(errors()),
-            found => found?.clone(),
+            found => found?,
         };
         Ok(Self::of(config, node, warnings(own), path, flags, program))
     }
@@ -62,8 +68,11 @@ impl Configuration {
         if config.cluster_name != self.config.cluster_name {
             bail!("it belongs to cluster {}", config.cluster_name);
         }
-        let node =
-            config.node(&self.node.name).ok_or_else(|| anyhow!("it has no NodeName={}", self.node.name))?.clone();
+        let node = config
+            .node(&self.node.name)
+            .or(flags.dynamic.then_some(&self.node))
+            .ok_or_else(|| anyhow!("it has no NodeName={}", self.node.name))?
+            .clone();
         let newer = Self::of(config, node, warnings, &self.path, flags, self.program.clone());
         // The copy of the version is in the spool, so no version can move the spool.
         Ok(Self { version, spool: self.spool.clone(), devices: self.devices.clone(), ..newer })
@@ -134,8 +143,10 @@ impl Configuration {
     }
 
     pub(super) fn listen(&self, flags: &Flags) -> String {
-        // The name of a cloud node need not resolve, and its machine may have any address.
+        // The name of a cloud or dynamic node need not resolve, and its machine may have any address.
         let is_unknown = self.node.state == conf::ConfiguredState::Cloud && self.node.addr == self.node.name;
+        let is_dynamic = self.config.node(&self.node.name).is_none();
+        let is_unknown = is_unknown || (is_dynamic && !flags.node_keys.contains_key("NodeAddr"));
         let host = if is_unknown { "0.0.0.0" } else { muster_channel::listen_host(&self.node.addr) };
         flags.listen.clone().unwrap_or_else(|| address::join(host, self.node.port))
     }
@@ -175,6 +186,7 @@ impl Configuration {
         Ok(Settings {
             cluster: config.cluster_name.clone(),
             node_name: self.node.name.clone(),
+            dynamic_keys: dynamic::line(flags),
             controllers: self.controllers(flags),
             names: Names::of(self.named_controllers()),
             listen: self.listen(flags),

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use lexopt::Arg::{Long, Short};
 use lexopt::ValueExt;
+use muster_dialect::conf::{NodeKeys, node_keys};
 
 const HELP: &str = "\
 Usage: muster-noded [OPTIONS]
@@ -19,6 +20,8 @@ Usage: muster-noded [OPTIONS]
   -s                      work in the directory of the log file, else in the spool
   -v                      log more; may be repeated
   -V, --version           version, and exit
+  -Z                      register as a dynamic node, which needs no line in slurm.conf
+      --conf SETTINGS     with -Z: keys of a NodeName line, such as 'Features=a Gres=gpu:2'
       --conf-server LIST  HOST[:PORT],... of controllers: fetch the configuration from there (or SLURM_CONF_SERVER)
       --token-file FILE   fetch configuration and certificate with this token of muster token create
       --listen HOST:PORT  address for srun and sbcast (default: address and port of the NodeName line)
@@ -41,6 +44,8 @@ pub(super) struct Flags {
     pub(super) token_file: Option<PathBuf>,
     pub(super) log: Option<PathBuf>,
     pub(super) node_name: Option<String>,
+    pub(super) dynamic: bool,
+    pub(super) node_keys: NodeKeys,
     pub(super) verbose: u8,
     pub(super) listen: Option<String>,
     pub(super) spool: Option<PathBuf>,
@@ -75,6 +80,10 @@ impl Flags {
                 Short('N') => flags.node_name = Some(parser.value()?.string()?),
                 Short('s') => flags.change_directory = true,
                 Short('v') => flags.verbose = flags.verbose.saturating_add(1),
+                Short('Z') => flags.dynamic = true,
+                Long("conf") => {
+                    flags.node_keys = node_keys(&parser.value()?.string()?).map_err(|why| format!("--conf: {why}"))?
+                }
                 Long("conf-server") => flags.conf_server = Some(parser.value()?.string()?),
                 Long("token-file") => flags.token_file = Some(parser.value()?.into()),
                 Long("listen") => flags.listen = Some(parser.value()?.string()?),
@@ -99,6 +108,12 @@ impl Flags {
         let sources = [flags.config.is_some(), flags.conf_server.is_some(), flags.token_file.is_some()];
         if sources.into_iter().filter(|is_given| *is_given).count() > 1 {
             return Err("only one of -f, --conf-server and --token-file can be given".into());
+        }
+        if !flags.dynamic && !flags.node_keys.is_empty() {
+            return Err("--conf needs -Z".into());
+        }
+        if flags.node_keys.contains_key("NodeName") {
+            return Err("--conf cannot have NodeName: use -N".into());
         }
         Ok(Command::Run(flags))
     }

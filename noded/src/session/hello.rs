@@ -64,6 +64,7 @@ impl Introduction {
         let stored_config = self.config_copy.version();
         let registration = RegisterNode {
             name: settings.node_name.clone(),
+            dynamic_keys: settings.dynamic_keys.clone(),
             machine: settings.machine.clone().into(),
             boot_id: settings.boot_id.clone(),
             spool_id: settings.spool_id.clone().into(),

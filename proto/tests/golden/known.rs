@@ -47,7 +47,7 @@ known! {
         TaskOptions
         Claim GiveTurns
         AccessList ChangeResources PortRange ReservedDevices ResourceRow WantedDevices
-        Alternatives ChooseAlternatives ResumeAfter ResumeNodes UpdatePowerExclusions
+        Alternatives ChooseAlternatives ResumeAfter ResumeNodes UpdatePowerExclusions CreateNodes DeleteNodes
         Witness WitnessSet
         Timing UpdatePartition Usage WaitingJob WarnSignal WorkRow
     }

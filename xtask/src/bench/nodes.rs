@@ -212,6 +212,7 @@ fn settings(config: &Config, platform: &Platform, number: usize) -> Settings {
         // 0: their slurm.conf is not compared with that of the controllers.
         config_follower: None,
         config_store: Arc::new(MemoryJournal::default()),
+        dynamic_keys: Default::default(),
         checks_health: false,
         boot_clock_ms: Arc::new(move || boot.elapsed().as_millis() as u64),
     }

@@ -1,25 +1,23 @@
-//! Lists and changes nodes.
+//! Lists, changes, creates and deletes nodes.
 
 use std::sync::Arc;
 
-use muster_dialect::errno;
+use muster_dialect::{conf, errno};
 use muster_fields::records::Node;
 use muster_fields::request::Member;
 use muster_fields::{Problem, json};
-use muster_proto::durable::UpdateNode;
+use muster_proto::durable::{CreateNodes, DeleteNodes, UpdateNode};
 use muster_proto::wire::{ListNodes, reply, request};
 
 use crate::rest::answer::Answer;
 use crate::rest::call::{RestCall, invalid_query, unexpected};
-
-const NOT_DYNAMIC: &str = "this version has no dynamic nodes: change the NodeName lines of slurm.conf, and reconfigure";
 
 /// All, or the one in the path.
 pub(super) async fn list(call: &mut RestCall) -> Result<Answer, Problem> {
     if call.is_unchanged()? {
         return Ok(Answer::not_modified());
     }
-    let (all, now_ms) = (named(call, "query").await?, call.now_ms());
+    let (all, now_ms) = (named(call).await?, call.now_ms());
     Ok(Answer::list(all.len(), move |out| json::nodes(out, all, now_ms)))
 }
 
@@ -54,21 +52,32 @@ pub(super) async fn update(call: &mut RestCall) -> Result<Answer, Problem> {
     Ok(Answer::new(|_| {}))
 }
 
-/// Slurm's answer on a cluster without room for dynamic nodes.
-pub(super) async fn create(_: &mut RestCall) -> Result<Answer, Problem> {
-    Err(Problem::new(errno::ESLURM_NODE_TABLE_FULL, "Failure to create node", NOT_DYNAMIC))
+/// The nodes of one line of slurm.conf.
+pub(super) async fn create(call: &mut RestCall) -> Result<Answer, Problem> {
+    let mut line = None;
+    for member in Member::root(&call.body).members()? {
+        match member.key {
+            "node_conf" => line = Some(member.text(&mut call.warnings)?),
+            _ => member.ignore(&mut call.warnings),
+        }
+    }
+    let line = line.ok_or_else(|| invalid_query("The field \"node_conf\" is required", "#/"))?;
+    let keys = conf::node_keys(&line).map_err(|why| invalid_query(why, "#/node_conf/"))?;
+    call.ask(request::Body::CreateNodes(CreateNodes { keys }), "Failure to create node").await?;
+    Ok(Answer::new(|_| {}))
 }
 
-/// Slurm's answer for a node of slurm.conf.
+/// The dynamic node in the path.
 pub(super) async fn delete(call: &mut RestCall) -> Result<Answer, Problem> {
-    named(call, "delete").await?;
-    Err(Problem::new(errno::ESLURM_INVALID_NODE_STATE, format!("Failure to delete node {}", call.name), NOT_DYNAMIC))
+    let failed = format!("Failure to delete node {}", call.name);
+    call.ask(request::Body::DeleteNodes(DeleteNodes { names: call.name.clone() }), &failed).await?;
+    Ok(Answer::new(|_| {}))
 }
 
 /// The node in the path, or all if the path has none.
-async fn named(call: &RestCall, verb: &str) -> Result<Vec<Node>, Problem> {
+async fn named(call: &RestCall) -> Result<Vec<Node>, Problem> {
     // Clients look for this text.
-    let failed = format!("Failure to {verb} node{}{}", if call.name.is_empty() { "s" } else { " " }, call.name);
+    let failed = format!("Failure to query node{}{}", if call.name.is_empty() { "s" } else { " " }, call.name);
     let asked = call.ask(request::Body::ListNodes(ListNodes { names: call.name.clone() }), &failed).await?;
     let reply::Body::Nodes(list) = asked else { return Err(unexpected()) };
     // Slurm names the cluster of a node only in a federation.

@@ -74,10 +74,8 @@ pub(in crate::rest) static OPERATIONS: &[Operation] = &[
         .empty(|out| json::nodes(out, Vec::new(), 0)),
     operation!(POST "slurm/nodes/" nodes::update, "Change several nodes").body("update_node_msg"),
     operation!(POST "slurm/node/{node_name}" nodes::update, "Change a node").body("update_node_msg"),
-    operation!(POST "slurm/new/node/" nodes::create, "Always refused: there are no dynamic nodes")
-        .since(44)
-        .body("openapi_create_node_req"),
-    operation!(DELETE "slurm/node/{node_name}" nodes::delete, "Always refused: there are no dynamic nodes"),
+    operation!(POST "slurm/new/node/" nodes::create, "Create dynamic nodes").since(44).body("openapi_create_node_req"),
+    operation!(DELETE "slurm/node/{node_name}" nodes::delete, "Delete a dynamic node"),
     operation!(GET "slurm/resources/{job_id}" resources::layout, "Read the resources of a running job on each node")
         .since(44)
         .answer("openapi_resource_layout_resp")

@@ -120,7 +120,7 @@ pub(in crate::conf) const GLOBAL: &[Key] = &[
     acted("MaxJobId", Number(U32), "67043328"),
     acted("MaxMemPerCPU", Number(U64), ""),
     acted("MaxMemPerNode", Number(U64), ""),
-    inert("MaxNodeCount", Number(U32), ""),
+    acted("MaxNodeCount", Number(U32), ""),
     acted("MaxStepCount", Number(U32), "40000"),
     acted("MaxTasksPerNode", Number(U16), "512"),
     inert("MCSParameters", Text, ""),

@@ -12,7 +12,7 @@ pub const SCONTROL: Table = Table {
         Opt::long("federation", No).about("", "show the whole federation").met("there are no federations"),
         Opt::short('F', "future", No)
             .about("", "show nodes in state FUTURE too")
-            .refused("all nodes are in slurm.conf"),
+            .refused("such nodes are always shown"),
         Opt::short('h', "help", No).about("", "show this text"),
         Opt::long("hide", No).about("", "leave out what is hidden from you"),
         Opt::long("json", Optional).about("version", "print JSON"),

@@ -13,7 +13,7 @@ pub const SINFO: Table = Table {
         Opt::long("federation", No).about("", "show the whole federation").met("there are no federations"),
         Opt::short('F', "future", No)
             .about("", "show nodes in state FUTURE too")
-            .refused("all nodes are in slurm.conf"),
+            .refused("such nodes are always shown"),
         Opt::short('o', "format", Required).about("format", "what to show, by letters"),
         Opt::short('O', "Format", Required).about("fields", "what to show, by names"),
         Opt::long("help", No).about("", "show this text"),

@@ -59,6 +59,8 @@ impl Cluster {
             Body::PutCrontab(it) => of("crontab").field("uid", it.user).field("entries", it.jobs.len()),
 
             Body::UpdateNode(it) => site::update_node(it),
+            Body::CreateNodes(it) => of("create-nodes").keys(&it.keys),
+            Body::DeleteNodes(it) => of("delete-nodes").field("nodes", &it.names),
             Body::ResumeNodes(_) => site::resumed(self)?,
             Body::UpdatePowerExclusions(it) => site::power_exclusions(it),
             Body::RebootNodes(it) => of("reboot").field("nodes", &it.names).flag("asap", it.asap).why(&it.reason),

@@ -1,5 +1,7 @@
 //! Descriptions of commands about nodes, partitions, reservations and the configuration.
 
+use std::collections::BTreeMap;
+
 use muster_proto::durable::name_list_change::How;
 use muster_proto::durable::{
     AdvancePower, ApplyConfig, ConfigFile, NameListChange, PutReservation, RegisterNode, ReservationFlag, SetLogging,
@@ -10,6 +12,10 @@ use super::description::{Description, shortened};
 use crate::cluster::tables::cluster::Cluster;
 
 impl Description {
+    pub(super) fn keys(self, keys: &BTreeMap<String, String>) -> Self {
+        keys.iter().fold(self, |said, (key, value)| said.optional(&shortened(key.escape_debug()), Some(value)))
+    }
+
     pub(super) fn node(self, cluster: &Cluster, index: u32) -> Self {
         self.optional("node", cluster.nodes.get(index).map(|node| node.name()))
     }
@@ -96,7 +102,11 @@ pub(super) fn power(cluster: &Cluster, command: &AdvancePower) -> Option<Descrip
 
 /// A node registers with each new leader. Only a new boot, spool or version has an entry.
 pub(super) fn registration(cluster: &Cluster, command: &RegisterNode) -> Option<Description> {
-    let row = &cluster.nodes.by_name(&command.name)?.row;
+    let node = cluster.nodes.by_name(&command.name);
+    if node.is_none_or(|node| node.row.removed) && !command.dynamic_keys.is_empty() {
+        return Some(Description::of("create-nodes").keys(&command.dynamic_keys).field("boot", &command.boot_id));
+    }
+    let row = &node?.row;
     let is_new = row.boot_id != command.boot_id || row.spool_id != command.spool_id || row.version != command.version;
     let said = Description::of("register-node").field("node", &command.name).field("boot", &command.boot_id);
     is_new.then(|| said.field("version", &command.version))
@@ -108,8 +118,7 @@ pub(super) fn partition(command: &UpdatePartition) -> Description {
         (_, true) => "delete-partition",
         _ => "update-partition",
     };
-    let said = Description::of(action).field("name", &command.name);
-    command.keys.iter().fold(said, |said, (key, value)| said.optional(&shortened(key.escape_debug()), Some(value)))
+    Description::of(action).field("name", &command.name).keys(&command.keys)
 }
 
 pub(super) fn reservation(command: &PutReservation) -> Description {

@@ -109,6 +109,7 @@ impl Cluster {
         (conf.excludes_down && row.base() == NodeBase::Down)
             || (excludes(NodeFlags::CLOUD) && node.is_cloud())
             || (excludes(NodeFlags::DRAIN) && row.drain)
+            || (excludes(NodeFlags::DYNAMIC_NORM) && node.is_dynamic())
             || (excludes(NodeFlags::FAIL) && row.fail)
             || (excludes(NodeFlags::NOT_RESPONDING) && row.not_responding)
             || (excludes(NodeFlags::RESERVED) && reserved().next().is_some())
@@ -116,7 +117,7 @@ impl Cluster {
     }
 
     /// The witnesses of silent nodes that have jobs. The proof that these jobs have ended needs them awake.
-    fn needed_witnesses(&self) -> impl Iterator<Item = u32> {
+    pub(crate) fn needed_witnesses(&self) -> impl Iterator<Item = u32> {
         let silent = self.nodes.iter().filter(|node| node.row.not_responding && !node.allocations.is_empty());
         silent.flat_map(|node| &node.row.witness_sets).flat_map(|set| &set.witnesses).map(|witness| witness.node)
     }

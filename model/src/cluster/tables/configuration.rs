@@ -19,7 +19,10 @@ impl Cluster {
         // A node that has left the configuration loses its old line: a replica that starts
         // later does not know it either.
         let left = |name: &str| NodeLine { name: name.to_owned(), ..NodeLine::default() };
-        self.nodes.give_lines(|name| lines.remove(name).unwrap_or_else(|| left(name)));
+        self.nodes.give_lines(|node| {
+            let line = if node.is_deleted() { None } else { lines.remove(node.name()) };
+            line.unwrap_or_else(|| left(node.name()))
+        });
     }
 
     /// Combines the configured partitions with the changes of `scontrol`.

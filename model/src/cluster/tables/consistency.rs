@@ -47,6 +47,13 @@ impl Cluster {
             }
         }
         for node in self.nodes.iter() {
+            let has_name = self.nodes.names.get(node.name()) == Some(&node.index());
+            let is_in_use = !node.row.removed || !node.allocations.is_empty() || node.row.epoch != 0;
+            let is_in_force = !node.row.removed && node.row.dynamic_keys.get("NodeName") == Some(&node.row.name);
+            if has_name == node.is_deleted() || (node.is_deleted() && is_in_use) || (node.is_dynamic() && !is_in_force)
+            {
+                found.push(format!("name of node {}", node.index()));
+            }
             if !node.allocations.keys().eq(taken.remove(&node.index()).unwrap_or_default().iter()) {
                 found.push(format!("shares of {}", node.name()));
             }

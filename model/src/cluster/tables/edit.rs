@@ -183,6 +183,17 @@ impl Cluster {
         self.note_node_change(index);
     }
 
+    /// Frees a node's name. The row keeps what the history and the next node of this name need. No trigger fires.
+    pub(crate) fn delete_node(&mut self, index: u32) {
+        let deleted_ms = self.now_ms();
+        let Some(shared) = self.nodes.rows.get_mut(&index) else { return };
+        let row = &mut Arc::make_mut(shared).row;
+        let NodeRow { node, name, key, start_ms, event, .. } = std::mem::take(row);
+        self.nodes.names.remove(&name);
+        *row = NodeRow { node, name, key, start_ms, event, deleted_ms, removed: true, ..NodeRow::default() };
+        self.note_node_change(index);
+    }
+
     /// Changes a node's record, if it exists.
     pub(crate) fn edit_node(&mut self, index: u32, change: impl FnOnce(&mut NodeRow)) {
         let Some(shared) = self.nodes.rows.get_mut(&index) else { return };

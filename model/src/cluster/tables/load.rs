@@ -119,7 +119,9 @@ impl Cluster {
             Table::Reservations => self.reservations.load(key, value)?,
             Table::Nodes => {
                 let row = decode::<NodeRow>(value)?;
-                self.nodes.names.insert(row.name.clone(), row.node);
+                if row.deleted_ms == 0 {
+                    self.nodes.names.insert(row.name.clone(), row.node);
+                }
                 let node =
                     Node { line: NodeLine::default(), free: Default::default(), allocations: Default::default(), row };
                 self.nodes.rows.insert(u32::parse(key).ok_or("key")?, Arc::new(node));
@@ -165,7 +167,12 @@ impl Cluster {
         if version != 0 {
             let row = self.configs.get(&version).ok_or_else(|| meta_row(format!("no configuration {version}")))?;
             let files = row.files.clone().unwrap_or_default();
-            let in_force = InForce::parse_changed(version, &files, &self.meta.power_exclusions);
+            let in_force = InForce::parse_changed(
+                version,
+                &files,
+                &self.meta.power_exclusions,
+                &self.nodes.dynamic_lines(|_| true),
+            );
             let (table, key) = (Table::Config, version.bytes());
             let in_force = in_force.map_err(|errors| RowError { table, key, why: errors.join("; ") })?;
             self.in_force = Some(Arc::new(in_force));

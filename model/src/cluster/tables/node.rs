@@ -121,6 +121,16 @@ impl Node {
         self.line.state == Some(ConfiguredState::Cloud)
     }
 
+    /// Whether its line is in its row, and in no file.
+    pub fn is_dynamic(&self) -> bool {
+        !self.row.dynamic_keys.is_empty()
+    }
+
+    /// Whether it has given up its name, which another node may have now.
+    pub fn is_deleted(&self) -> bool {
+        self.row.deleted_ms != 0
+    }
+
     /// Among nodes of one weight, jobs get those with a lower rank: awake ones, then those that boot anyway.
     pub(crate) fn sleep_rank(&self) -> u8 {
         match self.power().state() {

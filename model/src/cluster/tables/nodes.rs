@@ -1,8 +1,10 @@
-//! All nodes that were ever configured. Those that have left the configuration are marked.
+//! All nodes that were ever configured. Those that have left the configuration are marked. A deleted one is
+//! found only by its index.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use muster_dialect::conf::NodeKeys;
 use muster_dialect::errno::{ESLURM_INVALID_NODE_NAME, SlurmError};
 use muster_dialect::hostlist;
 
@@ -46,6 +48,11 @@ impl NodeTable {
         self.rows.range(index..).map(|(_, node)| node)
     }
 
+    /// The lines of some dynamic nodes, by index.
+    pub(crate) fn dynamic_lines(&self, is_wanted: impl Fn(&Node) -> bool) -> Vec<&NodeKeys> {
+        self.iter().filter(|node| node.is_dynamic() && is_wanted(node)).map(|node| &node.row.dynamic_keys).collect()
+    }
+
     /// SLUIDs of the jobs that have resources on a node.
     pub(crate) fn jobs_on(&self, index: u32) -> Vec<u64> {
         self.get(index).map_or_else(Vec::new, |node| node.allocations.keys().copied().collect())
@@ -56,16 +63,16 @@ impl NodeTable {
         &self.names
     }
 
-    /// The number of nodes, including removed ones.
+    /// The number of nodes, including removed ones, without deleted ones.
     pub fn count(&self) -> usize {
         self.names.len()
     }
 
     /// Gives each node its line of the configuration in force.
-    pub(super) fn give_lines(&mut self, mut line_of: impl FnMut(&str) -> NodeLine) {
+    pub(super) fn give_lines(&mut self, mut line_of: impl FnMut(&Node) -> NodeLine) {
         for shared in self.rows.values_mut() {
             let node = Arc::make_mut(shared);
-            node.line = line_of(&node.row.name);
+            node.line = line_of(node);
             node.take_devices();
         }
     }

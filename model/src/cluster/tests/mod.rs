@@ -12,6 +12,7 @@ mod cost;
 mod crontabs;
 mod current_rules;
 mod dependencies;
+mod dynamic_nodes;
 mod edges;
 mod fair_share_reference;
 mod fences;

@@ -292,6 +292,7 @@ impl Place {
             agent: AgentOptions { kill_wait_s: 30, prolog: true, epilog: !self.hooks.epilog.is_empty() },
             config_store: Arc::new(FileJournal::open(&spool.config()).unwrap()),
             admins: vec![0],
+            dynamic_keys: Default::default(),
             checks_health: true,
             boot_clock_ms: host::boot_clock(),
         };

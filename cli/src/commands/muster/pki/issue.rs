@@ -46,7 +46,7 @@ impl Pki<'_> {
         let config = &self.site.config;
         let known = match role {
             Role::Replica => config.slurmctld_hosts.iter().any(|host| host.name == name),
-            Role::Node => config.node(name).is_some(),
+            Role::Node => config.node(name).is_some() || config.room_for_nodes() > 0,
             Role::Client => User::from_name(name).is_ok_and(|user| user.is_some()),
         };
         if !known && role != Role::Client {

@@ -1,5 +1,6 @@
 //! `scontrol update`, `create` and `delete`. The first `Key=Value` word selects the kind of record.
 
+mod dynamic_nodes;
 mod job;
 mod node;
 mod partition;
@@ -78,7 +79,7 @@ fn names_reservation(words: &[String]) -> bool {
     keys().any(|key| is_reservation(&key)) && !keys().any(|key| matches!(key.as_str(), "jobid" | "job"))
 }
 
-/// `create partition=NAME …`, `create reservation …`
+/// `create partition=NAME …`, `create reservation …`, `create nodename=NAMES …`
 pub(super) fn create(control: &Control, words: &[String]) -> u8 {
     if words.is_empty() {
         return control.fail("too few arguments for create keyword");
@@ -88,12 +89,13 @@ pub(super) fn create(control: &Control, words: &[String]) -> u8 {
     }
     match pairs(words) {
         Ok(pairs) if pairs.iter().any(|pair| pair.key.starts_with("partition")) => partition::create(control, &pairs),
-        Ok(_) => control.fail("create: only partitions and reservations are supported by this version"),
+        Ok(pairs) if pairs.iter().any(|pair| pair.key == "nodename") => dynamic_nodes::create(control, words),
+        Ok(_) => control.fail("create: only nodes, partitions and reservations are supported by this version"),
         Err(word) => control.fail(&format!("Invalid input: {word}\nRequest aborted")),
     }
 }
 
-/// `delete partition=NAME`, `delete reservation=NAME`
+/// `delete partition=NAME`, `delete reservation=NAME`, `delete nodename=NAMES`
 pub(super) fn delete(control: &Control, words: &[String]) -> u8 {
     if words.is_empty() {
         return control.fail("too few arguments for delete keyword");
@@ -102,7 +104,8 @@ pub(super) fn delete(control: &Control, words: &[String]) -> u8 {
         Ok(pairs) => match pairs.first() {
             Some(pair) if pair.key.starts_with("partition") => partition::delete(control, pair),
             Some(pair) if is_reservation(&pair.key) => reservation::delete(control, &pair.word, &pair.value),
-            _ => control.fail("delete: only partitions and reservations are supported by this version"),
+            Some(pair) if matches!(pair.key.as_str(), "node" | "nodename") => dynamic_nodes::delete(control, &pairs),
+            _ => control.fail("delete: only nodes, partitions and reservations are supported by this version"),
         },
         Err(word) => control.fail(&format!("Invalid input: {word}\nRequest aborted")),
     }

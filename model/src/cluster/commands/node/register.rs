@@ -39,6 +39,7 @@ const KILL_FAILED: &str = "Kill task failed";
 impl Cluster {
     /// Returns the node's index in `count`, and its epoch in `version`.
     pub(crate) fn register_node(&mut self, command: &RegisterNode) -> CommandResult {
+        self.create_registering_node(command)?;
         let node = self.nodes.by_name(&command.name).cloned();
         // A node that has left the configuration may still have resources to release.
         let node = node.filter(|node| !node.row.removed || !node.allocations.is_empty()).ok_or_else(|| {
@@ -75,6 +76,7 @@ impl Cluster {
             Kinship::Continues => {}
         }
         self.note_registration(index, command);
+        self.note_dynamic_address(&node, command);
         self.note_witnesses(index, command.witnesses.as_ref());
         if command.takes_any_lease {
             let lease_ms = self.nodes.get(index).map_or(0, |node| self.lease_wanted_of_ms(node));
@@ -240,11 +242,16 @@ impl Cluster {
     }
 }
 
+pub(super) fn check_form(command: &RegisterNode) -> Result<(), Refusal> {
+    if command.machine.len() != 32 || command.spool_id.len() != 16 || command.boot_id.is_empty() {
+        return Err(Refusal::new(errno::ESLURM_ACCESS_DENIED, "a registration names machine, boot and spool"));
+    }
+    Ok(())
+}
+
 fn check_identity(node: &Node, command: &RegisterNode) -> Result<(), Refusal> {
     let refuse = |why: String| Err(Refusal::new(errno::ESLURM_ACCESS_DENIED, why));
-    if command.machine.len() != 32 || command.spool_id.len() != 16 || command.boot_id.is_empty() {
-        return refuse("a registration names machine, boot and spool".to_owned());
-    }
+    check_form(command)?;
     if let Some(why) = succession::obstacle(node, command) {
         return refuse(why);
     }

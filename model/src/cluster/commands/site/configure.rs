@@ -82,6 +82,7 @@ impl Cluster {
         if in_force.settings.cluster_name != self.meta.cluster_name {
             return Err(Refusal::new(errno::ESLURM_INVALID_CLUSTER_NAME, "ClusterName does not change"));
         }
+        let in_force = self.carry_dynamic_nodes(in_force)?;
         self.put_in_force(in_force, origin, command);
         self.on_reconfigure();
         Ok(Answer { version: current + 1, ..done() })
@@ -135,14 +136,7 @@ impl Cluster {
         self.meta.config_version = version;
         let counted = self.settings().is_some_and(|settings| settings.accounting);
         let counts = in_force.settings.accounting;
-        self.in_force = Some(Arc::new(in_force));
-        self.make_configured_nodes();
-        self.give_nodes_their_lines();
-        self.rebuild_partitions();
-        self.check_devices();
-        self.power_off_new_cloud_nodes();
-        self.follow_partitions();
-        self.record_cluster_event();
+        self.take_nodes_of(in_force);
         if counts != counted {
             (self.loads, self.age_queue) = self.loads_anew();
         }
@@ -153,22 +147,37 @@ impl Cluster {
         self.events.push(Event::ScheduleAgain);
     }
 
+    /// Makes nodes, partitions and reservations follow `in_force`.
+    pub(crate) fn take_nodes_of(&mut self, in_force: InForce) {
+        self.in_force = Some(Arc::new(in_force));
+        self.make_configured_nodes();
+        self.give_nodes_their_lines();
+        self.rebuild_partitions();
+        self.check_devices();
+        self.power_off_new_cloud_nodes();
+        self.follow_partitions();
+        self.record_cluster_event();
+    }
+
     /// Creates rows for new nodes, in the order of the files. Marks nodes that have left the
     /// configuration or returned to it.
     fn make_configured_nodes(&mut self) {
         let in_order: Vec<NodeLine> = self.in_force.iter().flat_map(|in_force| in_force.node_lines()).collect();
+        // The key of a name's last node keeps its older certificates revoked.
+        let deleted = self.nodes.iter().filter(|node| node.is_deleted() && !node.row.key.is_empty());
+        let mut keys: BTreeMap<_, _> = deleted.map(|node| (node.row.name.clone(), node.row.key.clone())).collect();
         for line in in_order {
             if self.nodes.by_name(&line.name).is_some() {
                 continue;
             }
             let index = self.meta.next_node;
             self.meta.next_node += 1;
-            let row = self.first_row(index, &line);
+            let row = NodeRow { key: keys.remove(&line.name).unwrap_or_default(), ..self.first_row(index, &line) };
             self.insert_node(Node { row, line, free: NodeFree::default(), allocations: BTreeMap::new() });
         }
         let lines = self.node_lines();
         let removed = |name: &str| !lines.contains_key(name);
-        let changed = self.nodes.iter().filter(|node| node.row.removed != removed(node.name()));
+        let changed = self.nodes.iter().filter(|node| !node.is_deleted() && node.row.removed != removed(node.name()));
         let changed: Vec<u32> = changed.map(|node| node.index()).collect();
         for index in changed {
             self.edit_node(index, |row| row.removed = !row.removed);

@@ -24,7 +24,7 @@ impl Cluster {
     fn nodes_to_log(&self, names: &str) -> Result<Vec<u32>, Refusal> {
         let unknown = |name: &str| Refusal::new(errno::ESLURM_INVALID_NODE_NAME, format!("no node is named {name}"));
         if names.eq_ignore_ascii_case("ALL") {
-            return Ok(self.nodes.iter().map(|node| node.index()).collect());
+            return Ok(self.nodes.iter().filter(|node| !node.is_deleted()).map(|node| node.index()).collect());
         }
         let names = hostlist::parse(names).map_err(|_| errno::ESLURM_INVALID_NODE_NAME)?;
         names.iter().map(|name| Ok(self.nodes.by_name(name).ok_or_else(|| unknown(name))?.index())).collect()

@@ -47,7 +47,7 @@ impl Cluster {
 
     fn set_power_exclusions(&mut self, keys: BTreeMap<String, String>) -> Result<(), Refusal> {
         let config = self.config().ok_or(errno::ESLURM_DISABLED)?;
-        let changed = InForce::parse_changed(config.version, &config.files, &keys);
+        let changed = InForce::parse_changed(config.version, &config.files, &keys, &self.nodes.dynamic_lines(|_| true));
         let changed = changed.map_err(|errors| Refusal::new(errno::ESLURM_INVALID_NODE_NAME, errors.join("\n")))?;
         (self.in_force, self.meta.power_exclusions) = (Some(Arc::new(changed)), keys);
         self.give_nodes_their_lines();

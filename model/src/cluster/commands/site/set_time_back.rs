@@ -84,7 +84,7 @@ impl Cluster {
     }
 
     fn shift_site(&mut self, shift: Shift) {
-        for index in self.nodes.iter().map(|node| node.index()).collect::<Vec<_>>() {
+        for index in self.nodes.iter().filter(|node| !node.is_deleted()).map(|node| node.index()).collect::<Vec<_>>() {
             self.edit_node(index, |row| shift_node(row, shift));
         }
         for fence in self.fences.iter().map(|row| row.fence).collect::<Vec<_>>() {

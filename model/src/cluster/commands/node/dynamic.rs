@@ -1,0 +1,177 @@
+//! `CreateNodes`, `DeleteNodes`, and the registration of a new name: nodes that are in no file (docs/adr/0054).
+//!
+//! Each change first reads the files with the new set of lines. So a replica that starts later can read them too.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use muster_dialect::conf::{ConfiguredState, NodeConf, NodeKeys};
+use muster_dialect::errno::{self, SlurmError};
+use muster_proto::durable::{CreateNodes, DeleteNodes, Origin, RegisterNode, ReservationFlag, ReservationRow};
+
+use super::register::check_form;
+use crate::cluster::bounds;
+use crate::cluster::command_result::{CommandResult, Refusal, done, require_admin};
+use crate::cluster::tables::changes::Event;
+use crate::cluster::tables::cluster::Cluster;
+use crate::cluster::tables::node::Node;
+use crate::config::InForce;
+use crate::policy::reservation::has_flag;
+
+impl Cluster {
+    pub(crate) fn create_nodes(&mut self, origin: &Origin, command: &CreateNodes) -> CommandResult {
+        require_admin(origin)?;
+        let new = self.nodes_of_line(&command.keys)?;
+        if !new.iter().all(|(node, _)| matches!(node.state, ConfiguredState::Cloud | ConfiguredState::Future)) {
+            return Err(Refusal::new(errno::ESLURM_INVALID_NODE_STATE, "a new node needs State=CLOUD or State=FUTURE"));
+        }
+        let first = self.meta.next_node;
+        self.add_nodes(new)?;
+        // As in Slurm, also without power saving.
+        let awake = self.nodes.from(first).filter(|node| node.is_cloud() && node.is_awake());
+        Vec::from_iter(awake.map(|node| node.index())).into_iter().for_each(|index| self.power_off(index));
+        Ok(done())
+    }
+
+    pub(crate) fn delete_nodes(&mut self, origin: &Origin, command: &DeleteNodes) -> CommandResult {
+        require_admin(origin)?;
+        let indexes = BTreeSet::from_iter(self.nodes.named(&command.names)?);
+        if indexes.is_empty() {
+            return Err(errno::ESLURM_INVALID_NODE_NAME.into());
+        }
+        let witnesses: BTreeSet<u32> = self.needed_witnesses().collect();
+        for node in indexes.iter().filter_map(|index| self.nodes.get(*index)) {
+            if !node.is_dynamic() {
+                return refuse(errno::ESLURM_INVALID_NODE_STATE, node, "is not a dynamic node");
+            }
+            self.check_unused(node)?;
+            if node.is_reachable() && witnesses.contains(&node.index()) {
+                return refuse(errno::ESLURM_NODES_BUSY, node, "is a witness of a silent node that has jobs");
+            }
+        }
+        let in_force = self.in_force_with(&self.nodes.dynamic_lines(|node| !indexes.contains(&node.index())))?;
+        indexes.into_iter().for_each(|index| self.delete_node(index));
+        self.change_nodes(in_force);
+        Ok(done())
+    }
+
+    /// Creates the node of a daemon with `-Z`, unless it exists. After that, nothing refuses the registration.
+    pub(super) fn create_registering_node(&mut self, command: &RegisterNode) -> Result<(), Refusal> {
+        let exists = self.nodes.by_name(&command.name).is_some_and(|it| !it.row.removed || !it.allocations.is_empty());
+        if exists || command.dynamic_keys.is_empty() {
+            return Ok(());
+        }
+        bounds::check(bounds::REGISTRATION, command)?;
+        check_form(command)?;
+        let new = self.nodes_of_line(&command.dynamic_keys)?;
+        if !matches!(&new[..], [(node, _)] if node.name == command.name) {
+            return Err(Refusal::new(errno::ESLURM_ACCESS_DENIED, "a daemon creates only its own node"));
+        }
+        if let Some(former) = self.nodes.iter().filter(|node| node.name() == command.name).last() {
+            check_return(former, command)?;
+        }
+        self.add_nodes(new)
+    }
+
+    /// The name of a dynamic node need not resolve. Without `NodeAddr`, a new daemon is reached where it connects from.
+    pub(super) fn note_dynamic_address(&mut self, before: &Node, command: &RegisterNode) {
+        let has_no_address =
+            before.is_dynamic() && !before.is_cloud() && !before.row.dynamic_keys.contains_key("NodeAddr");
+        if has_no_address && before.row.start_ms != command.start_ms {
+            self.edit_node(before.index(), |row| row.node_addr.clone_from(&command.peer_host));
+        }
+    }
+
+    /// Adds the dynamic nodes to a `new` version. Those that it names become nodes of the files, and keep their jobs.
+    pub(crate) fn carry_dynamic_nodes(&mut self, mut new: InForce) -> Result<InForce, Refusal> {
+        let named = self.nodes.iter().filter(|node| node.is_dynamic() && new.conf.node(node.name()).is_some());
+        let named: BTreeSet<u32> = named.map(|node| node.index()).collect();
+        let lines = self.nodes.dynamic_lines(|node| !named.contains(&node.index()));
+        if !lines.is_empty() {
+            new = InForce::parse_changed(new.version, &new.files, &BTreeMap::new(), &lines).map_err(misfit)?;
+        }
+        for index in named {
+            self.edit_node(index, |row| (row.dynamic_keys, row.node_addr) = Default::default());
+        }
+        Ok(new)
+    }
+
+    fn nodes_of_line(&self, line: &NodeKeys) -> Result<Vec<(NodeConf, NodeKeys)>, Refusal> {
+        let config = self.config().ok_or(errno::ESLURM_DISABLED)?;
+        config.conf.dynamic_nodes(line).map_err(|why| Refusal::new(errno::ESLURM_INVALID_NODE_NAME, why))
+    }
+
+    fn add_nodes(&mut self, new: Vec<(NodeConf, NodeKeys)>) -> Result<(), Refusal> {
+        let replaced = self.removed_namesakes(&new)?;
+        let room = self.config().map_or(0, |config| config.conf.room_for_nodes());
+        if new.len() as u64 > room {
+            return Err(Refusal::new(errno::ESLURM_NODE_TABLE_FULL, format!("MaxNodeCount allows {room} more nodes")));
+        }
+        let mut lines = self.nodes.dynamic_lines(|_| true);
+        lines.extend(new.iter().map(|(_, line)| line));
+        let in_force = self.in_force_with(&lines)?;
+        replaced.into_iter().for_each(|index| self.delete_node(index));
+        let first = self.meta.next_node;
+        self.change_nodes(in_force);
+        for (index, (_, line)) in (first..).zip(new) {
+            self.edit_node(index, |row| row.dynamic_keys = line);
+        }
+        Ok(())
+    }
+
+    /// The nodes with these names. They must have left the files.
+    fn removed_namesakes(&self, new: &[(NodeConf, NodeKeys)]) -> Result<Vec<u32>, Refusal> {
+        let namesakes = new.iter().filter_map(|(node, _)| self.nodes.by_name(&node.name));
+        let index = |node: &Node| match node.row.removed {
+            true => self.check_unused(node).map(|()| node.index()),
+            false => refuse(errno::ESLURM_NODE_ALREADY_EXISTS, node, "exists"),
+        };
+        namesakes.map(|node| index(node)).collect()
+    }
+
+    /// A lost node keeps its allocations until there is proof, so deleting it never ends the wait for that.
+    fn check_unused(&self, node: &Node) -> Result<(), Refusal> {
+        let reserves = |row: &&ReservationRow| {
+            !row.deleted
+                && !has_flag(row, ReservationFlag::PartNodes)
+                && row.nodes.iter().any(|it| it.node == node.index())
+        };
+        let busy = |why: &str| refuse(errno::ESLURM_NODES_BUSY, node, why);
+        match self.reservations.rows().find(reserves) {
+            _ if !node.allocations.is_empty() => busy("has jobs that are not known to have ended"),
+            _ if node.row.unreported => busy("has not reported its jobs since the restore"),
+            _ if self.fences.open_on(node.index()).is_some() => busy("is being fenced"),
+            Some(row) => busy(&format!("is in reservation {}", row.name)),
+            None => Ok(()),
+        }
+    }
+
+    fn in_force_with(&self, lines: &[&NodeKeys]) -> Result<InForce, Refusal> {
+        let config = self.config().ok_or(errno::ESLURM_DISABLED)?;
+        InForce::parse_changed(config.version, &config.files, &self.meta.power_exclusions, lines).map_err(misfit)
+    }
+
+    fn change_nodes(&mut self, in_force: InForce) {
+        self.take_nodes_of(in_force);
+        self.events.push(Event::ScheduleAgain);
+    }
+}
+
+/// A daemon that still runs must not undo a deletion, and a revoked certificate stays revoked.
+fn check_return(former: &Node, command: &RegisterNode) -> Result<(), Refusal> {
+    if former.row.start_ms == command.start_ms {
+        return refuse(errno::ESLURM_INVALID_NODE_NAME, former, "was deleted: restart its daemon to create it again");
+    }
+    if !former.row.key.is_empty() && !command.node_key.is_empty() && former.row.key != command.node_key {
+        return refuse(errno::ESLURM_ACCESS_DENIED, former, "has joined with another key since");
+    }
+    Ok(())
+}
+
+fn refuse<T>(error: SlurmError, node: &Node, why: &str) -> Result<T, Refusal> {
+    Err(Refusal::new(error, format!("{} {why}", node.name())))
+}
+
+fn misfit(errors: Vec<String>) -> Refusal {
+    let why = format!("the configuration and the dynamic nodes would not fit together:\n{}", errors.join("\n"));
+    Refusal::new(errno::ESLURM_INVALID_NODE_NAME, why)
+}

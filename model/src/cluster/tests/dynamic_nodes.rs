@@ -1,0 +1,141 @@
+//! Nodes that are in no file. Here they are n3 and n4.
+
+use muster_dialect::conf::node_keys;
+use muster_dialect::errno::{self, SlurmError};
+use muster_proto::durable::{ApplyConfig, ConfirmNodeDead, CreateNodes, DeleteNodes, RegisterNode, command::Body};
+use proptest::prelude::*;
+
+use crate::cluster::testing::*;
+use crate::cluster::tests::moves::{moves, play};
+use crate::cluster::*;
+
+const HARDWARE: &str = "CoresPerSocket=4 RealMemory=4000";
+
+fn conf(lines: &str) -> String {
+    let globals = CONF.split("NodeName").next().unwrap();
+    format!("{globals}MaxNodeCount=6\nNodeName=n[1-2] {HARDWARE}\nPartitionName=debug Nodes=ALL Default=YES\n{lines}")
+}
+
+fn scene() -> Scene {
+    let mut scene = Scene::up_with(&conf(""));
+    scene.raise_level();
+    assert_eq!([2, 3].map(|index| join(&mut scene, index, 1)), [Ok(2), Ok(3)]);
+    scene
+}
+
+fn result(outcome: Outcome) -> Result<u32, SlurmError> {
+    match outcome {
+        Outcome::Done(answer) => Ok(answer.count),
+        Outcome::Rejected(answer) => Err(SlurmError::new(answer.error)),
+        other => panic!("{other:?}"),
+    }
+}
+
+/// Returns the index that the node gets.
+fn join(scene: &mut Scene, number: u32, start_ms: u64) -> Result<u32, SlurmError> {
+    join_with(scene, RegisterNode { start_ms, ..registration(number, "boot-1", 1, vec![]) })
+}
+
+fn join_with(scene: &mut Scene, command: RegisterNode) -> Result<u32, SlurmError> {
+    let dynamic_keys = node_keys(&format!("NodeName={} {HARDWARE}", command.name)).unwrap();
+    result(scene.node(Body::RegisterNode(RegisterNode { dynamic_keys, ..command })))
+}
+
+fn create(scene: &mut Scene, line: &str) -> Result<u32, SlurmError> {
+    result(scene.client(0, Body::CreateNodes(CreateNodes { keys: node_keys(line).unwrap() })))
+}
+
+fn delete(scene: &mut Scene, names: &str) -> Result<u32, SlurmError> {
+    result(scene.client(0, Body::DeleteNodes(DeleteNodes { names: names.to_owned() })))
+}
+
+fn configure(scene: &mut Scene, lines: &str) -> Result<u32, SlurmError> {
+    result(scene.client(0, Body::ApplyConfig(ApplyConfig { files: Some(files(&conf(lines))), ..Default::default() })))
+}
+
+fn members(cluster: &Cluster) -> Vec<u32> {
+    cluster.partitions.get("debug").unwrap().nodes.iter().copied().collect()
+}
+
+#[test]
+fn a_lost_node_is_deleted_only_after_proof() {
+    let mut scene = scene();
+    scene.run(batch(), &[(2, 1)]);
+    scene.lose(2);
+    assert_eq!(delete(&mut scene, "n[3-4]"), Err(errno::ESLURM_NODES_BUSY));
+    scene.client(0, Body::ConfirmNodeDead(ConfirmNodeDead { name: "n3".to_owned(), why: "off".to_owned() }));
+    assert_eq!(delete(&mut scene, "n[3-4]"), Ok(0));
+    assert_eq!(members(&scene.cluster), [0, 1]);
+}
+
+#[test]
+fn a_name_returns_as_a_new_node_with_a_new_daemon_and_its_newest_key() {
+    let mut scene = scene();
+    scene.cluster.edit_node(2, |row| row.key = vec![2; 32].into());
+    delete(&mut scene, "n3").unwrap();
+    assert_eq!(join(&mut scene, 2, 1), Err(errno::ESLURM_INVALID_NODE_NAME));
+    let with_key = |key| RegisterNode { node_key: vec![key; 32].into(), ..registration(2, "boot-1", 1, vec![]) };
+    assert_eq!(join_with(&mut scene, with_key(1)), Err(errno::ESLURM_ACCESS_DENIED));
+    assert_eq!(join_with(&mut scene, with_key(2)), Ok(4));
+    assert_eq!(scene.cluster.nodes.by_name("n3").unwrap().row.key[..], [2; 32]);
+    assert_eq!(members(&scene.reloaded()), [0, 1, 3, 4]);
+}
+
+#[test]
+fn a_refusal_creates_no_node() {
+    let mut scene = scene();
+    let before = scene.cluster.nodes.clone();
+    for (line, error) in [
+        ("d[1-3]", errno::ESLURM_NODE_TABLE_FULL),
+        ("n[4-5]", errno::ESLURM_NODE_ALREADY_EXISTS),
+        ("d1 State=DOWN", errno::ESLURM_INVALID_NODE_STATE),
+    ] {
+        assert_eq!(create(&mut scene, &format!("State=FUTURE NodeName={line}")), Err(error), "{line}");
+    }
+    for line in ["d1,d1", "d1,default", "-d", "../d", "d[1-5000]", "d1 CPUs=0", "d1 Prolog=/x", "d1 Topology=a:b"] {
+        assert_eq!(
+            create(&mut scene, &format!("State=FUTURE NodeName={line}")),
+            Err(errno::ESLURM_INVALID_NODE_NAME),
+            "{line}"
+        );
+    }
+    assert_eq!(join_with(&mut scene, registration(4, "", 1, vec![])), Err(errno::ESLURM_ACCESS_DENIED));
+    assert_eq!(scene.cluster.nodes, before);
+}
+
+#[test]
+fn the_files_take_over_a_node_with_its_job() {
+    let mut scene = scene();
+    let sluid = scene.run(batch(), &[(2, 1)]);
+    let line = format!("NodeName=n3 {HARDWARE} Weight=9\n");
+    assert_eq!(configure(&mut scene, &format!("{line}NodeSet=n4 Feature=a")), Err(errno::ESLURM_INVALID_NODE_NAME));
+    assert!(scene.cluster.nodes.get(2).unwrap().is_dynamic());
+    configure(&mut scene, &line).unwrap();
+    assert_eq!((scene.cluster.nodes.get(2).unwrap().weight(), scene.long_state(sluid)), (9, "RUNNING"));
+    assert_eq!(delete(&mut scene, "n3"), Err(errno::ESLURM_INVALID_NODE_STATE));
+    assert_eq!(members(&scene.cluster), [0, 1, 2, 3]);
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 32, failure_persistence: None, ..ProptestConfig::default() })]
+
+    #[test]
+    fn invariants_hold_while_nodes_come_and_go(steps in proptest::collection::vec((moves(), 0..40u8, 2..6u32), 1..120)) {
+        let mut scene = scene();
+        for (start_ms, (a_move, change, number)) in (2..).zip(steps) {
+            play(&mut scene, &a_move);
+            let name = format!("n{}", number + 1);
+            let _ = match change {
+                0 | 1 => join(&mut scene, number, start_ms),
+                2..=4 => delete(&mut scene, &name),
+                5 => create(&mut scene, &format!("NodeName={name} {HARDWARE} State=CLOUD")),
+                6 => configure(&mut scene, &format!("NodeName=n{} {HARDWARE}", 5 + number % 2)),
+                _ => continue,
+            };
+        }
+        let (digest, reloaded) = (scene.cluster.digest(), scene.reloaded());
+        prop_assert_eq!((scene.replayed().digest(), reloaded.digest()), (digest, digest));
+        prop_assert_eq!(members(&reloaded), members(&scene.cluster));
+        prop_assert!(reloaded.nodes == scene.cluster.nodes);
+    }
+}

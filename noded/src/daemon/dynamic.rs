@@ -1,0 +1,41 @@
+//! `-Z`: the line of a node that is in no file.
+
+use anyhow::{Result, anyhow};
+use muster_dialect::conf::{Config, NodeConf, NodeKeys};
+use muster_noded::host;
+
+use super::configuration::short_host_name;
+use super::flags::Flags;
+
+/// If `--conf` has one of these, the others follow from it as in slurm.conf.
+const PROCESSOR_KEYS: [&str; 7] =
+    ["CPUs", "Procs", "Boards", "Sockets", "SocketsPerBoard", "CoresPerSocket", "ThreadsPerCore"];
+
+/// `--conf`, completed by what this host has. Empty without `-Z`.
+pub(super) fn line(flags: &Flags) -> NodeKeys {
+    if !flags.dynamic {
+        return NodeKeys::new();
+    }
+    let found = host::discover("/tmp");
+    let mut line = vec![
+        ("NodeName", flags.node_name.clone().unwrap_or_else(short_host_name)),
+        ("NodeHostname", short_host_name()),
+        ("RealMemory", found.real_memory_mib.to_string()),
+    ];
+    if !PROCESSOR_KEYS.iter().any(|key| flags.node_keys.contains_key(*key)) {
+        let counts = [
+            ("Sockets", found.sockets),
+            ("CoresPerSocket", found.cores_per_socket),
+            ("ThreadsPerCore", found.threads_per_core),
+        ];
+        line.extend(counts.map(|(key, count)| (key, count.to_string())));
+    }
+    line.into_iter().map(|(key, value)| (key.to_owned(), value)).chain(flags.node_keys.clone()).collect()
+}
+
+/// This node. A line of the files with its name counts instead of `--conf`.
+pub(super) fn node(config: &Config, flags: &Flags) -> Result<NodeConf> {
+    let nodes = config.dynamic_nodes(&line(flags)).map_err(|why| anyhow!("-Z: {why}"))?;
+    let [(node, _)] = &nodes[..] else { return Err(anyhow!("-N takes one name")) };
+    Ok(config.node(&node.name).unwrap_or(node).clone())
+}
