@@ -1,4 +1,4 @@
-//! Lists the files of `web/dist` for `src/web.rs`. Without them, the controller is built without the web page.
+//! Exports the symbols of `exports.map`, and lists the files of `web/dist` for `src/web.rs`. Without them, the controller is built without the web page.
 
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
@@ -8,6 +8,9 @@ const PAGE: &str = "../web/dist";
 fn main() -> io::Result<()> {
     // The repository has this folder. For a path that does not exist, cargo would run the script in every build.
     println!("cargo::rerun-if-changed={PAGE}");
+    println!("cargo::rerun-if-changed=exports.map");
+    println!("cargo::rustc-link-arg-bins=-rdynamic");
+    println!("cargo::rustc-link-arg-bins=-Wl,--version-script={}", fs::canonicalize("exports.map")?.display());
     let mut rows = Vec::new();
     if Path::new(PAGE).join("index.html").exists() {
         add_rows("", &mut rows)?;

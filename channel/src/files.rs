@@ -62,6 +62,10 @@ pub fn read_text_file(path: impl AsRef<Path>, odd: OddBytes) -> io::Result<Strin
 /// # Errors
 /// As [`read_text`].
 pub fn read_configuration(path: impl AsRef<Path>) -> io::Result<String> {
+    // Lua has other comments, and no such lines.
+    if path.as_ref().extension().is_some_and(|it| it == "lua") {
+        return read_text_file(path, OddBytes::Anywhere);
+    }
     let text = read_text_file(path, OddBytes::InComments)?;
     let line = |line: &str| {
         let content = line.trim_end();

@@ -48,6 +48,12 @@ pub fn read(path: &Path) -> Parsed {
     conf::parse(&Disk, &path.to_string_lossy())
 }
 
+/// The files of a version that users and nodes get.
+pub(crate) fn public(files: &ConfigFiles) -> ConfigFiles {
+    let is_public = |(path, _): &(String, String)| !conf::extensions::is_private(path, files.root());
+    files.texts().into_iter().filter(is_public).collect()
+}
+
 /// The copy of the version in force, in the directory of the store. A controller needs it before it can open its store.
 const COPY: &str = "config";
 /// A copy is read up to this size, bytes. A version fits into one message.

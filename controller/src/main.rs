@@ -8,6 +8,9 @@ use std::process::ExitCode;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
+    if std::env::args_os().next().is_some_and(|name| name == muster_controller::LUA_WORKER) {
+        return muster_controller::run_lua_worker().map_or(ExitCode::FAILURE, |()| ExitCode::SUCCESS);
+    }
     match daemon::run() {
         Ok(()) => ExitCode::SUCCESS,
         Err(why) => {

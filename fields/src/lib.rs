@@ -18,6 +18,7 @@ mod note;
 pub mod own;
 pub mod records;
 pub mod request;
+pub mod script;
 pub mod text;
 
 pub use field::{Columns, Field, Record};

@@ -33,6 +33,7 @@ mod recovery;
 mod registers;
 mod run;
 mod script;
+mod scripts;
 mod seats;
 mod site;
 mod states;

@@ -45,6 +45,10 @@ impl Programs for SimPrograms {
             Ok(())
         })
     }
+
+    fn interpreter(&self) -> std::io::Result<Box<dyn muster_controller::Interpreter>> {
+        Ok(Box::new(super::scripts::SimInterpreter { random: self.random.clone() }))
+    }
 }
 
 impl Storm {

@@ -1,7 +1,7 @@
 //! From files to a new version of the configuration: for `scontrol reconfigure` and `muster config`.
 
 use muster_channel::{CallError, Home};
-use muster_dialect::conf::{self, LOCAL_KEYS, Parsed, SISTERS, Statements, file_name};
+use muster_dialect::conf::{self, LOCAL_KEYS, Parsed, Statements, file_name};
 use muster_dialect::errno;
 use muster_fields::own::{HostFiles, same_files};
 use muster_proto::durable::ConfigFiles;
@@ -69,7 +69,9 @@ pub(crate) async fn apply_files(
         sent.map_err(
             |refusal| if is_stale(&refusal) { Refusal { text: STALE_ADVICE.to_owned(), ..refusal } } else { refusal },
         )?;
-    let is_kept = |path: &&String| SISTERS.contains(&file_name(path)) && !std::path::Path::new(path).exists();
+    let is_kept = |path: &&String| {
+        conf::extensions::optional_files().any(|name| name == file_name(path)) && !std::path::Path::new(path).exists()
+    };
     for path in own.files.iter().map(|(path, _)| path).filter(is_kept) {
         reporter.info(&format!(
             "{path} does not exist, so that of version {} stays; an empty file replaces it",

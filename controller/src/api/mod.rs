@@ -17,6 +17,7 @@ mod crontab;
 mod discovery;
 mod disk_space;
 mod enroll;
+mod extensions;
 mod fence;
 mod host_configs;
 mod import;

@@ -38,10 +38,12 @@ impl Call<'_> {
         }
         check_users(&files, self.controller, self.member).await?;
         let base_version = self.check_base(&files, &request).await?;
+        let may_drop = request.force || request.source.is_empty();
+        let notes = notes + &super::extensions::check(self.controller, &files, may_drop).await?;
         let (why, source) = (request.why, request.source);
         let body = command::Body::ApplyConfig(ApplyConfig { files: Some(files), base_version, why, source });
         let answer = self.propose(body).await?;
-        let message = if answer.message.is_empty() { notes } else { answer.message };
+        let message = if answer.message.is_empty() { notes.trim_start().to_owned() } else { answer.message };
         Ok(done(message, answer.count, answer.version))
     }
 

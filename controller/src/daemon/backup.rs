@@ -5,7 +5,7 @@ use std::io::BufReader;
 use std::path::Path;
 
 use anyhow::{Context, Result};
-use muster_dialect::conf::{SISTERS, file_name};
+use muster_dialect::conf::{SISTERS, extensions, file_name};
 use muster_dialect::hostlist;
 use muster_model::cluster::{Cluster, setting_beyond};
 use muster_proto::durable::ConfigFiles;
@@ -85,7 +85,8 @@ fn check_files(cluster: &Cluster, plan: &Plan) -> Result<(), String> {
     let has = |files: &ConfigFiles, name: &str| files.iter().any(|(path, _)| file_name(path) == name);
     let is_lacking = |name: &&str| cluster.config().is_some_and(|old| has(&old.files, name)) && !has(&plan.files, name);
     let path = plan.conf_path.display();
-    if let Some(name) = SISTERS.into_iter().find(is_lacking) {
+    let used = extensions::ALL.iter().filter(|it| plan.config.uses(it)).map(|it| it.name);
+    if let Some(name) = SISTERS.into_iter().chain(used).find(is_lacking) {
         return Err(format!("it has a {name}, and there is none beside {path}: put one there. It may be empty"));
     }
     if let Some(setting) = setting_beyond(&plan.config, cluster.meta().feature_level) {

@@ -229,6 +229,7 @@ fn facts_of_all(cluster: &Cluster, job: &Job, attempt: &Attempt) -> AttemptFacts
     AttemptFacts {
         job_id: row.job_id,
         sluid: row.sluid,
+        feature_level: cluster.meta().feature_level,
         whole_nodes: attempt.allocation.as_ref().is_some_and(|it| it.whole_nodes),
         user_nodes: attempt
             .allocation

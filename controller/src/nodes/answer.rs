@@ -42,7 +42,8 @@ pub(super) fn welcome(
             node: node.index(),
             epoch: node.row.epoch,
             config_version: config.version,
-            config: (!is_in_force(&held, &member.local.identity, config.version)).then(|| config.files.clone()),
+            config: (!is_in_force(&held, &member.local.identity, config.version))
+                .then(|| crate::config::public(&config.files)),
             heartbeat_ms,
             cluster: controller.cluster().to_owned(),
             lease_ms: node.row.lease_ms,

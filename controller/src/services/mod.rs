@@ -8,12 +8,14 @@ mod counters;
 mod fair_queue;
 pub(crate) mod fence_agents;
 pub(crate) mod health;
+pub(crate) mod interpreter;
 pub(crate) mod limits;
 pub(crate) mod mail;
 pub(crate) mod mail_text;
 pub mod priority;
 pub(crate) mod program;
 mod reservations;
+pub(crate) mod script;
 pub(crate) mod users;
 
 pub(crate) use calendar::{

@@ -10,6 +10,8 @@ use nix::unistd::Pid;
 use tokio::process::{Child, Command};
 use tokio::time::timeout;
 
+use super::interpreter::{Interpreter, WorkerProcess};
+
 /// `PATH` of the site's programs.
 pub(super) const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 /// Longest value of a variable, bytes. The kernel refuses 128 KiB with the name.
@@ -32,6 +34,9 @@ pub struct ProgramCall<'a> {
 pub trait Programs: Send + Sync + 'static {
     /// The program ends when the future is dropped. The error is for the log.
     fn run<'a>(&'a self, call: ProgramCall<'a>) -> BoxFuture<'a, Result<(), String>>;
+
+    /// Starts a worker for a Lua script.
+    fn interpreter(&self) -> std::io::Result<Box<dyn Interpreter>>;
 }
 
 /// Runs them as processes.
@@ -41,6 +46,10 @@ pub struct Processes;
 impl Programs for Processes {
     fn run<'a>(&'a self, call: ProgramCall<'a>) -> BoxFuture<'a, Result<(), String>> {
         Box::pin(run(call.program, call.arguments, call.variables, call.limit))
+    }
+
+    fn interpreter(&self) -> std::io::Result<Box<dyn Interpreter>> {
+        Ok(Box::new(WorkerProcess::start()?))
     }
 }
 

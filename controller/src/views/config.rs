@@ -39,7 +39,7 @@ pub(crate) async fn config_text(
     let logging = member.local.read(|cluster| cluster.meta().logging.clone()).unwrap_or_default();
     let keys = show(conf, &runtime).into_iter().map(|(key, value)| as_changed(key, value, &logging)).collect();
     // The files are for nodes and clients without configuration files ("configless").
-    let files = Some(in_force.files.clone());
+    let files = Some(if caller.admin { in_force.files.clone() } else { crate::config::public(&in_force.files) });
     let runtime_changes = if caller.admin { member.local.read(Cluster::runtime_changes) } else { Vec::new() };
     Ok(ConfigText { keys, files, version: in_force.version, now_ms: member.now_ms(), runtime_changes })
 }

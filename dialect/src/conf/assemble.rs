@@ -133,6 +133,7 @@ impl Parts {
             gres: self.gres,
             cgroup: self.cgroup,
             oci: None,
+            extensions: Vec::new(),
             topology: self.topology,
             fence: self.fence,
         }

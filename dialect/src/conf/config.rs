@@ -165,6 +165,7 @@ pub struct Config {
     pub cgroup: CgroupConf,
     /// `None`: jobs cannot have containers.
     pub oci: Option<OciConf>,
+    pub extensions: Vec<super::extensions::ExtensionFile>,
     pub topology: TopologyConf,
     pub fence: FenceConf,
 

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use super::source::{SISTERS, file_name};
+use super::extensions::optional_files;
+use super::source::file_name;
 
 /// The name under which the root file and all includes are hashed.
 pub const MAIN_FILE: &str = "slurm.conf";
@@ -12,7 +13,7 @@ pub const MAIN_FILE: &str = "slurm.conf";
 pub fn fingerprints<'a>(files: impl IntoIterator<Item = (&'a str, &'a str)>) -> BTreeMap<String, u64> {
     let mut all = BTreeMap::new();
     for (path, text) in files {
-        let name = Some(file_name(path)).filter(|name| SISTERS.contains(name)).unwrap_or(MAIN_FILE);
+        let name = optional_files().find(|name| *name == file_name(path)).unwrap_or(MAIN_FILE);
         let lines = text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
         let lines = lines.filter(|line| super::relocate::included(line).is_none());
         let bytes = lines.flat_map(|line| line.bytes().chain([b'\n']));

@@ -27,7 +27,8 @@ pub fn on_host(version: &[(String, String)], own: &Parsed) -> Parsed {
     let moved = |(path, text): &(String, String)| (format!("{}{}", directory_of(root), file_name(path)), text.clone());
     let local = own.files.iter().filter(is_local).map(moved);
     // The first file of a path counts. The host's other files come last, for the includes of a local one.
-    let includes = own.files.iter().filter(|(path, _)| !super::SISTERS.contains(&file_name(path)));
+    let includes =
+        own.files.iter().filter(|(path, _)| super::extensions::optional_files().all(|name| name != file_name(path)));
     let files: Vec<_> = local.chain(version.iter().chain(includes).cloned()).collect();
     let mut parsed = parse(&Stored(&files), root);
     if let (Some(config), Some(own)) = (&mut parsed.config, own.readable()) {

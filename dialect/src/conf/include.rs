@@ -1,6 +1,7 @@
 //! Reads the root file and what it includes, in order, within stated bounds.
 
 use super::diagnostics::{Findings, Place};
+use super::extensions::{Extension, ExtensionFile};
 use super::lexer::{self, Line, Pair};
 use super::source::{Source, directory_of};
 
@@ -57,6 +58,20 @@ impl<'a> Library<'a> {
                 Vec::new()
             }
         }
+    }
+
+    /// A file that cannot be read is only a warning: most hosts do not need it.
+    pub(super) fn read_extension(
+        &mut self,
+        extension: &'static Extension,
+        findings: &mut Findings,
+    ) -> Option<ExtensionFile> {
+        let path = format!("{}{}", self.directory, extension.name);
+        let at = Place { file: findings.open(&path), line: 0, column: 0 };
+        let read =
+            self.source.read_if_present(&path).inspect_err(|why| findings.warn(at, format!("cannot read: {why}")));
+        let text = read.ok().flatten()?;
+        self.keep(&path, &text, at, findings).then_some(ExtensionFile { extension, path, text })
     }
 
     /// Every file that was read, once each, in the order of first reading.

@@ -24,6 +24,7 @@ mod controllers;
 mod cpus;
 mod diagnostics;
 mod dynamic;
+pub mod extensions;
 mod fence;
 mod fence_keys;
 mod fields;
@@ -219,6 +220,8 @@ fn read_all(scope: Scope, library: &mut Library<'_>, mut lines: Lines, findings:
     config.oci = oci::read(&sister("oci.conf", findings), findings);
     check::check(&mut config, &places, findings);
     if scope == Scope::Everything {
+        let used = extensions::ALL.iter().filter(|it| config.uses(it));
+        config.extensions = used.filter_map(|it| library.read_extension(it, findings)).collect();
         power::settle(&mut config, |key| places.of_setting(key), findings);
     }
     config

@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::diagnostics::Findings;
+use super::extensions;
 use super::include::Library;
 use super::keys;
 use super::lexer::Pair;
@@ -24,7 +25,7 @@ pub(super) struct Setting {
     pub(super) file: &'static str,
     /// What its line is about: `PartitionName=debug`. Empty for a global key.
     pub(super) subject: String,
-    /// In lower case. Empty: the setting says that the line exists.
+    /// In lower case. Empty: the setting says that the line exists. Without a subject too: the lines of an extension.
     pub(super) key: String,
 }
 
@@ -46,6 +47,11 @@ impl Statements {
         for sister in SISTERS {
             library.read_sister(sister, &mut findings).into_iter().for_each(|pairs| all.add(sister, pairs));
         }
+        for (path, text) in files {
+            let Some(extension) = extensions::of_path(path, root) else { continue };
+            let whole = Setting { file: extension.name, subject: String::new(), key: String::new() };
+            all.0.insert(whole, Written { key: String::new(), values: text.lines().map(str::to_owned).collect() });
+        }
         all
     }
 
@@ -54,8 +60,13 @@ impl Statements {
         let changed: Vec<&Setting> = self.changed(newer).collect();
         let is_one_line =
             |a: &&Setting, b: &&Setting| (a.file, &a.subject) == (b.file, &b.subject) && !a.subject.is_empty();
-        let both = |line: &[&Setting]| [self.line('-', line), newer.line('+', line)];
-        changed.chunk_by(is_one_line).flat_map(both).flatten().collect()
+        let both = |line: &[&Setting]| match line {
+            [whole] if whole.subject.is_empty() && whole.key.is_empty() => {
+                changed_lines(whole.file, self.value(whole).unwrap_or_default(), newer.value(whole).unwrap_or_default())
+            }
+            _ => [self.line('-', line), newer.line('+', line)].into_iter().flatten().collect(),
+        };
+        changed.chunk_by(is_one_line).flat_map(both).collect()
     }
 
     /// Whether a global key of slurm.conf differs in `newer`.
@@ -97,6 +108,19 @@ impl Statements {
             self.0.entry(setting).or_insert(Written { key: pair.key, values: Vec::new() }).values.push(pair.value);
         }
     }
+}
+
+/// The lines of a file that differ, each with its number.
+fn changed_lines(file: &str, old: &[String], new: &[String]) -> Vec<String> {
+    let mut lines = Vec::new();
+    for operation in similar::capture_diff_slices(similar::Algorithm::Myers, old, new) {
+        let (tag, removed, added) = operation.as_tag_tuple();
+        if tag != similar::DiffTag::Equal {
+            lines.extend(removed.map(|at| format!("- {file}:{}: {}", at + 1, old[at])));
+            lines.extend(added.map(|at| format!("+ {file}:{}: {}", at + 1, new[at])));
+        }
+    }
+    lines
 }
 
 fn pair(key: &str, value: &str) -> String {

@@ -58,6 +58,11 @@ impl SlurmError {
         ROWS.iter().find(|row| row.name == name).map(|row| Self::new(row.code))
     }
 
+    /// All of Slurm's own codes, with their names.
+    pub fn all() -> impl Iterator<Item = (&'static str, u32)> {
+        ROWS.iter().map(|row| (row.name, row.code))
+    }
+
     fn row(self) -> Option<&'static Row> {
         ROWS.binary_search_by_key(&self.code, |row| row.code).ok().map(|i| &ROWS[i])
     }

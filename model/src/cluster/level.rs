@@ -23,7 +23,7 @@ pub const CHOICES_LEVEL: u32 = 6;
 /// From this level on, reservations have devices, steps have ports, licenses may come from a server, and a job
 /// remembers the node that failed.
 pub const RESOURCES_LEVEL: u32 = 7;
-/// From this level on, nodes can be created and deleted without a change of the files.
+/// From this level on, nodes can be created and deleted without a change of the files, and a site's scripts and plug-ins act.
 pub const EXTENSIONS_LEVEL: u32 = 8;
 
 /// The setting of `config` that `level` does not allow, with the level that it needs: "ProofOfDeath needs feature level 2".

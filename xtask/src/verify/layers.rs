@@ -24,7 +24,7 @@ const LAYERS: &[(&str, &str)] = &[
     ),
     (
         "controller/src",
-        "config, node_sessions, raft_peers, request, state ← services ← propose ← auth, listing, settings \
+        "config ← node_sessions, raft_peers, request, state ← services ← propose ← auth, listing, settings \
          ← context ← purge ← leader, logging, nodes, raft_server, snapshots, views ← http, join, web ← api ← rest, routes ← controller ← daemon",
     ),
     (
@@ -37,7 +37,7 @@ const LAYERS: &[(&str, &str)] = &[
         "connections, descriptors, files, groups, names, programs, session_tokens, symlinks, time_zone ← credentials, log, peers ← home, network \
          ← platform, server ← client, tls ← joining",
     ),
-    ("fields/src", "key, note, value ← request ← field ← records ← accounts ← json, own, text"),
+    ("fields/src", "key, note, value ← request ← field ← records ← accounts ← json, own, script, text"),
     ("cli/src", "connect ← listing, request ← commands"),
     (
         "cli/src/commands/sacctmgr",

@@ -50,6 +50,7 @@ pub(super) const SLURMCTLD: &[&str] = &[
     "muster_admin_hosts",
     "muster_diskless_nodes",
     "muster_election_ms",
+    "muster_lua_seconds",
     "muster_replica_port",
     "muster_rest_cert",
     "muster_rest_key",

@@ -277,6 +277,7 @@ pub(super) const SLURMCTLD: &[&str] = &[
     // Ours: the shortest election time-out.
     "muster_election_ms",
     // Ours: where replicas reach each other.
+    "muster_lua_seconds",
     "muster_replica_port",
     // Ours: where the controllers serve the REST API.
     "muster_rest_cert",

@@ -76,7 +76,9 @@ const RESTRICTIONS: [&str; 29] = [
 /// The verdicts on all keys in slurm.conf, its includes and its sister files, sorted, each once.
 pub fn of_keys(parsed: &Parsed) -> Vec<Verdict> {
     let mut verdicts: Vec<Verdict> = parsed.diagnostics.iter().map(of_finding).collect();
-    for (path, text) in &parsed.files {
+    for (path, text) in
+        parsed.files.iter().filter(|(path, _)| super::extensions::of_path(path, &parsed.files[0].0).is_none())
+    {
         for line in lexer::lex(text, 0, &keys::is_known, &mut Findings::default()) {
             let Line::Pairs(pairs) = line else { continue };
             verdicts.extend(pairs.iter().filter_map(|pair| of_pair(pair, &pairs, path, &parsed.diagnostics)));

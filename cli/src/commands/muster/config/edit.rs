@@ -6,7 +6,7 @@ use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use muster_dialect::conf::{self, SISTERS, Stored, directory_of, file_name};
+use muster_dialect::conf::{self, Stored, directory_of, file_name};
 use muster_fields::own::hex;
 
 use super::{REPORTER, refused};
@@ -51,7 +51,7 @@ fn find(files: &mut Files, name: Option<&str>) -> Result<usize, Refusal> {
         (0..files.len()).filter(|at| [&files[*at].0[..], file_name(&files[*at].0)].contains(&name)).collect();
     match meant[..] {
         [index] => Ok(index),
-        [] if SISTERS.contains(&name) => {
+        [] if conf::extensions::optional_files().any(|known| known == name) => {
             files.push((format!("{}{name}", directory_of(&root)), String::new()));
             Ok(files.len() - 1)
         }

@@ -1,0 +1,50 @@
+//! Checks the extensions of a configuration before it is proposed. Apply does not read them.
+
+use muster_dialect::conf::Config;
+use muster_dialect::conf::extensions::{self, ExtensionFile};
+use muster_dialect::errno;
+use muster_model::cluster::EXTENSIONS_LEVEL;
+use muster_proto::durable::ConfigFiles;
+
+use crate::config;
+use crate::context::ControllerContext;
+use crate::request::Refusal;
+use crate::services::script::Worker;
+
+/// Returns warnings for the operator, each after a line break. `may_drop`: the files may lack one that is in force and still used.
+pub(super) async fn check(
+    controller: &ControllerContext,
+    files: &ConfigFiles,
+    may_drop: bool,
+) -> Result<String, Refusal> {
+    let Some(new) = config::parse(files).config else { return Ok(String::new()) };
+    let in_force = controller.member().and_then(|member| member.config());
+    let level = controller.member().map(|member| member.local.read(|cluster| cluster.meta().feature_level));
+    let (mut warnings, refused) = (String::new(), |why| Refusal::with(errno::SLURM_ERROR, why));
+    for extension in extensions::ALL.iter().filter(|it| new.uses(it)) {
+        let (name, old) = (extension.name, in_force.as_ref().and_then(|it| it.conf.extension(extension)));
+        match new.extension(extension) {
+            Some(file) if old.is_some_and(|old| old.text == file.text) => {}
+            Some(file) => check_file(controller, file, &new).await.map_err(refused)?,
+            None if old.is_some() && !may_drop => {
+                return Err(refused(format!(
+                    "{name} is in force, and these files lack it: it cannot be read, or this host's commands are older"
+                )));
+            }
+            None if name.ends_with(".lua") => warnings += &format!("\nwarning: {name} is missing, so it is not run"),
+            None => {}
+        }
+        if in_force.is_some() && level < Some(EXTENSIONS_LEVEL) {
+            warnings +=
+                &format!("\nwarning: {name} needs feature level {EXTENSIONS_LEVEL}: run \"muster upgrade status\"");
+        }
+    }
+    Ok(warnings)
+}
+
+async fn check_file(controller: &ControllerContext, file: &ExtensionFile, config: &Config) -> Result<(), String> {
+    if !file.extension.functions.is_empty() {
+        Worker::start(&*controller.settings.programs, file, config).await?;
+    }
+    Ok(())
+}

@@ -1,0 +1,93 @@
+//! The files of a site's extensions, such as `job_submit.lua`.
+//!
+//! A version of the configuration has such a file if a setting uses it. It is only kept here, and never makes the version
+//! invalid: older controllers must accept the same versions. The leader checks it before it proposes a version.
+
+use super::Config;
+use super::source::{SISTERS, directory_of, file_name};
+
+/// A file beside slurm.conf.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Extension {
+    pub name: &'static str,
+    /// It is used if one of these keys names `plugin`.
+    pub keys: &'static [&'static str],
+    pub plugin: &'static str,
+    /// What a script of the controllers must define. Empty for all other files.
+    pub functions: &'static [&'static str],
+}
+
+pub const JOB_SUBMIT: Extension = Extension {
+    name: "job_submit.lua",
+    keys: &["JobSubmitPlugins"],
+    plugin: "lua",
+    functions: &["slurm_job_submit", "slurm_job_modify"],
+};
+
+pub const ALL: &[Extension] = &[JOB_SUBMIT];
+
+/// The text of an extension in one version.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ExtensionFile {
+    pub extension: &'static Extension,
+    pub path: String,
+    pub text: String,
+}
+
+impl Config {
+    /// The plug-ins that a key names, in its order and without their kind: `lua` for `job_submit/lua`.
+    pub fn plugins(&self, key: &str) -> Vec<String> {
+        let list = self.setting(key).map(ToString::to_string).unwrap_or_default();
+        list.split_terminator(',').map(|plugin| file_name(plugin.trim()).to_ascii_lowercase()).collect()
+    }
+
+    pub fn uses(&self, extension: &Extension) -> bool {
+        extension.keys.iter().any(|key| self.plugins(key).iter().any(|plugin| plugin == extension.plugin))
+    }
+
+    /// `None`: no setting uses it, or this version lacks the file.
+    pub fn extension(&self, extension: &Extension) -> Option<&ExtensionFile> {
+        self.extensions.iter().find(|file| file.extension.name == extension.name)
+    }
+}
+
+/// The names of all files that a version may have beside slurm.conf and its includes.
+pub fn optional_files() -> impl Iterator<Item = &'static str> {
+    SISTERS.into_iter().chain(ALL.iter().map(|it| it.name))
+}
+
+/// The extension that the file at `path` is, in a version whose slurm.conf is `root`.
+pub fn of_path(path: &str, root: &str) -> Option<&'static Extension> {
+    ALL.iter().find(|it| path.strip_prefix(directory_of(root)) == Some(it.name))
+}
+
+/// Scripts of the controllers may hold secrets. Users and nodes do not get them.
+pub fn is_private(path: &str, root: &str) -> bool {
+    of_path(path, root).is_some_and(|it| !it.functions.is_empty())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::{Statements, Stored, parse};
+    use super::*;
+
+    fn version(line: &str, script: &str) -> Vec<(String, String)> {
+        let root = format!("ClusterName=c\nSlurmctldHost=a\n{line}\n");
+        let files = [("/e/slurm.conf".to_owned(), root), ("/e/job_submit.lua".to_owned(), script.to_owned())];
+        parse(&Stored(&files), "/e/slurm.conf").files
+    }
+
+    #[test]
+    fn a_version_has_a_script_only_if_a_setting_uses_it() {
+        assert_eq!(version("JobSubmitPlugins=throttle", "x").len(), 1);
+        let files = version("JobSubmitPlugins=throttle,job_submit/lua", "no = = lua");
+        let config = parse(&Stored(&files), "/e/slurm.conf").config.unwrap();
+        assert_eq!(config.extension(&JOB_SUBMIT).unwrap().text, "no = = lua");
+    }
+
+    #[test]
+    fn a_difference_has_the_changed_lines_of_a_script() {
+        let [old, new] = ["a\nb\nc\n", "a\r\nc\r\nd"].map(|it| Statements::of(&version("JobSubmitPlugins=lua", it)));
+        assert_eq!(old.diff(&new), ["- job_submit.lua:2: b", "+ job_submit.lua:3: d"]);
+    }
+}

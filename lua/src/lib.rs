@@ -1,0 +1,13 @@
+//! Runs a site's Lua scripts: Lua 5.4 with its whole library, the table `slurm`, and what scripts for Lua 5.1 need.
+//!
+//! There is no sandbox, so a script can block or end its process. A daemon must run it only in a [`worker`].
+//! This crate knows no job: records come as values, and the [`Host`] answers all other questions.
+
+mod constants;
+mod host;
+mod script;
+mod values;
+pub mod worker;
+
+pub use host::{Host, Level, Question};
+pub use script::{Script, Source, check_syntax};
