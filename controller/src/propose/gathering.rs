@@ -14,6 +14,8 @@ use super::queue::WaitingCommand;
 const HOLD_MAX: Duration = Duration::from_millis(10);
 /// More commands in an entry save little.
 const HELD_MAX: usize = 16;
+/// One of so many holds waits for further clients.
+const COUNT_EVERY: u32 = 8;
 /// Commands are held once one has found so many others waiting, and until none has for `CROWDED_FOR`.
 const CROWD: usize = 3;
 const CROWDED_FOR: Duration = Duration::from_millis(40);
@@ -27,9 +29,9 @@ struct Held {
     /// Each with its place in the queue.
     commands: Vec<(OwnedPermit<WaitingCommand>, WaitingCommand)>,
     crowded_until: Option<Instant>,
-    /// The most commands that were in progress at once during this hold, and during the one before. So many clients are busy.
-    peak: usize,
-    last_peak: usize,
+    /// How many clients are busy: the most commands in progress at once, since the last hold that took its whole time.
+    clients: usize,
+    holds: u32,
     timer: Option<AbortHandle>,
 }
 
@@ -45,8 +47,9 @@ impl Gathering {
             return;
         }
         held.commands.push((permit, command));
-        held.peak = held.peak.max(others + 1);
-        if held.commands.len() >= held.peak.max(held.last_peak).min(HELD_MAX) {
+        held.clients = held.clients.max(others + 1);
+        let expected = if held.holds.is_multiple_of(COUNT_EVERY) { HELD_MAX } else { held.clients.min(HELD_MAX) };
+        if held.commands.len() >= expected {
             held.release();
         } else if held.timer.is_none() {
             held.timer = Some(tokio::spawn(self.clone().release_later()).abort_handle());
@@ -55,7 +58,9 @@ impl Gathering {
 
     async fn release_later(self) {
         tokio::time::sleep(HOLD_MAX).await;
-        self.held().release();
+        let mut held = self.held();
+        held.clients = held.commands.len();
+        held.release();
     }
 
     fn held(&self) -> MutexGuard<'_, Held> {
@@ -66,7 +71,7 @@ impl Gathering {
 impl Held {
     fn release(&mut self) {
         self.timer.take().inspect(AbortHandle::abort);
-        self.last_peak = std::mem::take(&mut self.peak);
+        self.holds = self.holds.wrapping_add(1);
         for (permit, command) in self.commands.drain(..) {
             permit.send(command);
         }
@@ -95,10 +100,10 @@ mod tests {
         send(0);
         assert_eq!((queue.recv_many(&mut Vec::new(), 8).await, began.elapsed()), (2, HOLD_MAX));
 
-        (0..CROWD).for_each(send);
+        send(0);
         assert!(queue.is_empty());
-        send(CROWD);
-        assert_eq!((queue.recv_many(&mut Vec::new(), 8).await, began.elapsed()), (CROWD + 1, HOLD_MAX));
+        send(1);
+        assert_eq!((queue.recv_many(&mut Vec::new(), 8).await, began.elapsed()), (2, HOLD_MAX));
 
         tokio::time::sleep(CROWDED_FOR * 2).await;
         send(0);
