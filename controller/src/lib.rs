@@ -23,6 +23,7 @@ mod auth;
 mod config;
 mod context;
 mod controller;
+mod filters;
 mod http;
 mod join;
 mod leader;

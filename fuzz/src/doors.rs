@@ -57,7 +57,13 @@ fn command(body: request::Body) -> Option<Body> {
             let mut spec = asked.spec?;
             spec.identity.uid = MALLORY;
             let (script, environment) = (asked.script, asked.environment);
-            Body::SubmitJob(SubmitJob { spec: Some(spec), script, environment, components: asked.components })
+            Body::SubmitJob(SubmitJob {
+                spec: Some(spec),
+                script,
+                environment,
+                components: asked.components,
+                filtered: None,
+            })
         }
         Asked::MakeStep(asked) => {
             Body::CreateStep(CreateStep { sluid: asked.sluid, spec: asked.spec, ..CreateStep::default() })

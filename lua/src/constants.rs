@@ -3,7 +3,7 @@
 use mlua::Table;
 use muster_dialect::errno::SlurmError;
 use muster_dialect::mail;
-use muster_fields::script::{INFINITE, MEM_PER_CPU, NICE_OFFSET, NO_VAL, NO_VAL16, NO_VAL64};
+use muster_fields::script::{BIT_FLAGS, INFINITE, MEM_PER_CPU, NICE_OFFSET, NO_VAL, NO_VAL16, NO_VAL64};
 
 const INTEGERS: &[(&str, i64)] = &[
     ("SUCCESS", 0),
@@ -46,5 +46,6 @@ const FLOATS: [(&str, f64); 3] = [("NO_VAL64", NO_VAL64), ("INFINITE64", NO_VAL6
 pub(crate) fn add_to(slurm: &Table) -> mlua::Result<()> {
     INTEGERS.iter().try_for_each(|(name, number)| slurm.set(*name, *number))?;
     SlurmError::all().chain(MAIL_TYPES).try_for_each(|(name, number)| slurm.set(name, number))?;
+    BIT_FLAGS.into_iter().try_for_each(|(name, bit)| slurm.set(name, 1_i64 << bit))?;
     FLOATS.into_iter().try_for_each(|(name, number)| slurm.set(name, number))
 }

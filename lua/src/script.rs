@@ -11,7 +11,7 @@ use crate::constants;
 use crate::host::{Host, Level, Question};
 use crate::values::{REMOTE, checked, from_lua, host, to_lua};
 
-/// Memory of a script's own values. `slurm.jobs` takes about 3 KiB for each job.
+/// Memory of a script's own values.
 const MEMORY_BYTES_MAX: usize = 1 << 30;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

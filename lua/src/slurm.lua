@@ -35,11 +35,28 @@ slurm.to_json = native.to_json
 -- JSON is YAML.
 slurm.to_yaml = native.to_json
 
+-- Scripts read few fields of many jobs. So the first read of a field fetches it for all of them.
+local function jobs(ids)
+  local all, places, columns, record = {}, {}, {}, {}
+  function record.__index(job, key)
+    columns[key] = columns[key] or checked(native.read('jobs', tostring(key))) or {}
+    return columns[key][places[job]]
+  end
+  for place, id in ipairs(ids) do
+    all[id] = setmetatable({}, record)
+    places[all[id]] = place
+  end
+  return all
+end
+
 -- `jobs` and `reservations` are fetched once in a call.
 local fetched = {}
 setmetatable(slurm, {
   __index = function(_, key)
-    if fetched[key] == nil then fetched[key] = checked(native.read('slurm', tostring(key))) end
+    if fetched[key] == nil then
+      local value = checked(native.read('slurm', tostring(key)))
+      fetched[key] = key == 'jobs' and jobs(value or {}) or value
+    end
     return fetched[key]
   end,
 })

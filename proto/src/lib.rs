@@ -25,6 +25,7 @@ mod order;
 mod placement;
 mod resume_after;
 mod suspension;
+mod task_range;
 mod update_job;
 
 /// Stored messages: log commands, and the rows that they change.

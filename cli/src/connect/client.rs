@@ -20,13 +20,14 @@ const NEVER_REACHED: Duration = Duration::from_secs(20);
 fn needs_admin_host(body: &request::Body) -> bool {
     use request::Body::{
         ChangeReplica, CorrectTime, CreateWebToken, FinishUpgrade, Import, LoadArchive, PurgeHistory, Reconfigure,
-        SetTrigger, Shutdown,
+        SetTrigger, Shutdown, TestFilter,
     };
     matches!(
         body,
         ChangeReplica(_)
             | CorrectTime(_)
             | CreateWebToken(_)
+            | TestFilter(_)
             | FinishUpgrade(_)
             | Import(_)
             | LoadArchive(_)

@@ -18,10 +18,19 @@ pub(crate) const ONE_TRY: std::time::Duration = std::time::Duration::from_secs(2
 pub(crate) struct Refusal {
     /// Slurm's number; [`errno::SLURM_ERROR`]: there is none.
     pub error: SlurmError,
+    pub filter: FilterNote,
     /// Lines that come before the main one ("invalid partition specified: x").
     pub before: Vec<String>,
     /// The main line's text.
     pub text: String,
+}
+
+/// What the site's submit filters have to do with a refusal.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct FilterNote {
+    /// Their lines for the user.
+    pub message: String,
+    pub has_refused: bool,
 }
 
 impl Refusal {
@@ -29,18 +38,26 @@ impl Refusal {
     #[must_use]
     pub(crate) fn of(error: &CallError, subject: &str) -> Self {
         match error {
-            CallError::Refused(failure) => Self::of_failure(failure.error, &failure.message),
+            CallError::Refused(failure) => Self {
+                filter: FilterNote {
+                    message: failure.filter_message.trim_end().to_owned(),
+                    has_refused: failure.is_of_filter,
+                },
+                ..Self::of_failure(failure.error, &failure.message)
+            },
             CallError::Unreachable => {
                 let error = errno::SLURMCTLD_COMMUNICATIONS_CONNECTION_ERROR;
-                Self { error, before: Vec::new(), text: error.text() }
+                Self { error, filter: FilterNote::default(), before: Vec::new(), text: error.text() }
             }
             CallError::Unknown(waited) => Self {
                 error: errno::SLURM_ERROR,
+                filter: FilterNote::default(),
                 before: Vec::new(),
                 text: format!("no answer for {}; {subject} is unknown", minutes(waited.as_secs())),
             },
             CallError::Credential(why) => Self {
                 error: errno::ESLURM_AUTH_CRED_INVALID,
+                filter: FilterNote::default(),
                 before: vec![why.to_string()],
                 text: errno::ESLURM_AUTH_CRED_INVALID.text(),
             },
@@ -54,17 +71,17 @@ impl Refusal {
         let known = error.name().is_some();
         let message = message.trim_end();
         if !known && !message.is_empty() {
-            return Self { error, before: Vec::new(), text: message.to_owned() };
+            return Self { error, filter: FilterNote::default(), before: Vec::new(), text: message.to_owned() };
         }
         let text = error.text();
         let before = message.lines().filter(|line| *line != text).map(str::to_owned).collect();
-        Self { error, before, text }
+        Self { error, filter: FilterNote::default(), before, text }
     }
 
     /// A partition that does not exist is named.
     #[must_use]
     pub(crate) fn about_partition(mut self, partitions: &str) -> Self {
-        if self.error == errno::ESLURM_INVALID_PARTITION_NAME && self.before.is_empty() {
+        if self.error == errno::ESLURM_INVALID_PARTITION_NAME && self.before.is_empty() && !self.filter.has_refused {
             self.before.push(format!("invalid partition specified: {partitions}"));
         }
         self
@@ -73,8 +90,9 @@ impl Refusal {
     /// Tells the user; `line` is the last. The exit code.
     #[must_use]
     pub(crate) fn report(&self, reporter: Reporter, line: &str) -> u8 {
+        reporter.error(&self.filter.message);
         // Slurm prints only this text.
-        if self.error == errno::ESLURM_INVALID_GRES {
+        if self.error == errno::ESLURM_INVALID_GRES && !self.filter.has_refused {
             reporter.error(&self.text);
             return failed();
         }

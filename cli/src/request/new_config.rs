@@ -55,7 +55,7 @@ pub(crate) async fn apply_files(
     let own = read_files(path, &base);
     if own.config.is_none() {
         let text = "the files have errors, and nothing has changed".to_owned();
-        return Err(Refusal { error: errno::SLURM_ERROR, before: own.errors(), text });
+        return Err(Refusal { error: errno::SLURM_ERROR, filter: Default::default(), before: own.errors(), text });
     }
     let files: ConfigFiles = own.files.iter().cloned().collect();
     (request.source, request.base_version) = (files.root().to_owned(), base.version);

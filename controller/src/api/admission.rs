@@ -1,6 +1,6 @@
 //! The one place where a job enters or changes: submits, their components, `--test-only`, crontabs and updates.
 //!
-//! It has the rules that need the leader: the name service, and sizes. The rules of the state are checked by apply.
+//! It has the rules that need the leader: the name service, sizes, and the site's filters. The rules of the state are checked by apply.
 
 use std::net::IpAddr;
 use std::time::Duration;
@@ -10,8 +10,9 @@ use muster_dialect::{errno, hostlist};
 use muster_model::cluster::DIALECT_LEVEL;
 use muster_proto::durable::{JobKind, JobSpec, SubmitJob, UpdateJob, command};
 
-use super::call::{ApiResult, Call};
+use super::call::{ApiResult, Call, done};
 use super::disk_space::Purpose;
+use crate::filters::with_message;
 use crate::request::{ENVIRONMENT_BYTES_MAX, Refusal};
 use crate::services::users::User;
 
@@ -21,18 +22,22 @@ const NAME_BYTES_MAX: usize = 1_024;
 /// How long a submit waits for the addresses of a host of `AllocNodes`.
 const LOOKUP_MAX: Duration = Duration::from_secs(5);
 
-/// A new job that has passed the leader's checks.
-pub(super) struct Admitted {
-    pub(super) spec: JobSpec,
-    pub(super) components: Vec<JobSpec>,
-    script: bytes::Bytes,
-    environment: bytes::Bytes,
-}
-
 impl Call<'_> {
-    /// Checks a new job of `user`, and completes it with what only the leader knows. Nothing is stored.
-    pub(super) async fn admit(&self, job: SubmitJob, user: &User) -> Result<Admitted, Refusal> {
-        let SubmitJob { spec, script, environment, mut components } = job;
+    /// Checks a new job of `user`, and passes it through the site's filters. Nothing is stored. `number`: of the job within its request.
+    pub(super) async fn admit(&self, job: SubmitJob, user: &User, number: usize) -> Result<SubmitJob, Refusal> {
+        let mut job = Box::pin(self.filter_job(self.complete(job, user).await?, number)).await?;
+        if let (Some(filtered), Some(spec)) = (&job.filtered, &mut job.spec) {
+            let sizes = self.check_sizes(spec, &job.components, job.script.len(), job.environment.len());
+            sizes.map_err(|refusal| with_message(refusal, &filtered.message))?;
+            // Its partitions may allow other groups now.
+            self.set_user(spec, &job.components, user).await?;
+        }
+        Ok(job)
+    }
+
+    /// Checks a new job of `user`, and completes it with what only the leader knows.
+    pub(super) async fn complete(&self, job: SubmitJob, user: &User) -> Result<SubmitJob, Refusal> {
+        let SubmitJob { spec, script, environment, mut components, filtered: _ } = job;
         if components.len() >= COMPONENTS_MAX as usize {
             return Err(Refusal::slurm(errno::ESLURM_INVALID_HET_JOB_COMP_TOO_LARGE));
         }
@@ -41,9 +46,7 @@ impl Call<'_> {
             self.caller.require_admin()?;
         }
         self.set_user(&mut spec, &components, user).await?;
-        self.check_script(&spec, script.len(), environment.len())?;
-        components.iter().chain([&spec]).try_for_each(check_name)?;
-        components.iter().chain([&spec]).try_for_each(|it| self.check_sampling(it))?;
+        self.check_sizes(&spec, &components, script.len(), environment.len())?;
         if spec.alloc_host.is_empty() {
             spec.alloc_host = self.caller.host.clone();
         }
@@ -56,22 +59,28 @@ impl Call<'_> {
         if !self.has_dialect_level() {
             components.iter_mut().chain([&mut spec]).for_each(lower_level);
         }
-        Ok(Admitted { spec, components, script, environment })
+        Ok(SubmitJob { spec: Some(spec), components, script, environment, filtered: None })
     }
 
     /// Stores script and environment if they are large. Returns the job as a command has it.
-    pub(super) async fn store(&self, job: Admitted) -> Result<SubmitJob, Refusal> {
-        let Admitted { mut spec, components, script, environment } = job;
+    pub(super) async fn store(&self, job: SubmitJob) -> Result<SubmitJob, Refusal> {
+        let SubmitJob { spec, components, script, environment, filtered } = job;
+        let mut spec = spec.unwrap_or_default();
         let (script, script_ref) = self.store_blob(spec.identity.uid, script, Purpose::NewWork).await?;
         let (environment, environment_ref) = self.store_blob(spec.identity.uid, environment, Purpose::NewWork).await?;
         spec.script = script_ref.or(spec.script);
         spec.exec.environment = environment_ref.or(spec.exec.environment);
-        Ok(SubmitJob { spec: Some(spec), script, environment, components })
+        Ok(SubmitJob { spec: Some(spec), script, environment, components, filtered })
     }
 
     pub(super) async fn update_job(&self, update: UpdateJob) -> ApiResult {
+        if let Some(first) = self.first_answer().await? {
+            return Ok(done(first.message, first.count, first.version));
+        }
+        let update = Box::pin(self.filter_update(UpdateJob { filtered: None, ..update })).await?;
         update.spec.iter().try_for_each(check_name)?;
-        self.change(command::Body::UpdateJob(update)).await
+        let message = update.filtered.clone().unwrap_or_default().message;
+        self.change(command::Body::UpdateJob(update)).await.map_err(|refusal| with_message(refusal, &message))
     }
 
     pub(super) fn has_dialect_level(&self) -> bool {
@@ -86,6 +95,18 @@ impl Call<'_> {
         let Some(peer) = peer else { return true };
         let found = tokio::time::timeout(LOOKUP_MAX, tokio::net::lookup_host((host, 0))).await;
         found.into_iter().flatten().flatten().any(|address| address.ip() == peer.to_canonical())
+    }
+
+    fn check_sizes(
+        &self,
+        spec: &JobSpec,
+        components: &[JobSpec],
+        script: usize,
+        environment: usize,
+    ) -> Result<(), Refusal> {
+        self.check_script(spec, script, environment)?;
+        components.iter().chain([spec]).try_for_each(check_name)?;
+        components.iter().chain([spec]).try_for_each(|it| self.check_sampling(it))
     }
 
     /// `--acctg-freq` cannot make samples rarer for a job that has a limit of memory.

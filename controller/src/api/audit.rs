@@ -29,6 +29,8 @@ impl Checked {
         let of = Description::of;
         let description = match body {
             Body::Submit(it) if !it.test_only => of("submit"),
+            Body::UpdateJob(it) => of("update-job").optional("job", it.target.as_ref().map(|it| it.job_id)),
+            Body::TestFilter(_) => of("test-filter").without_reason(),
             Body::MakeStep(_) => of("create-step"),
             Body::PutCrontab(it) => of("crontab").field("uid", it.user),
             Body::SetTrigger(_) => of("set-trigger").without_reason(),
@@ -55,7 +57,11 @@ impl Checked {
             description,
             is_anonymous: matches!(
                 body,
-                Body::FinishUpgrade(_) | Body::CorrectTime(_) | Body::Shutdown(_) | Body::Stats(_)
+                Body::FinishUpgrade(_)
+                    | Body::CorrectTime(_)
+                    | Body::Shutdown(_)
+                    | Body::Stats(_)
+                    | Body::TestFilter(_)
             ),
         })
     }

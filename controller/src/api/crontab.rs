@@ -5,9 +5,11 @@ use muster_dialect::errno;
 use muster_proto::durable::{CronJob, PutCrontab, command};
 use muster_proto::wire::Script;
 
-use super::call::{ApiResult, Call};
+use super::call::{ApiResult, Call, done};
+use crate::filters::with_message;
 use crate::request::Refusal;
 use crate::services::next_cron_ms;
+use crate::services::script::shortened;
 use crate::services::users::User;
 
 impl Call<'_> {
@@ -19,13 +21,22 @@ impl Call<'_> {
         if request.jobs.len() > ENTRIES_MAX {
             return Err(Refusal::slurm(errno::ESLURM_PATHNAME_TOO_LONG));
         }
+        if let Some(first) = self.first_answer().await? {
+            return Ok(done(first.message, first.count, first.version));
+        }
         // The crontab of a user who no longer exists can still be removed.
         let user = self.controller.users.by_uid(request.user).await?;
-        for job in &mut request.jobs {
+        for (number, job) in request.jobs.iter_mut().enumerate() {
             let user = user.as_ref().ok_or_else(|| Refusal::slurm(errno::ESLURM_USER_ID_MISSING))?;
-            self.complete_cron_job(job, user).await?;
+            self.complete_cron_job(job, user, number).await?;
         }
-        self.change(command::Body::PutCrontab(request)).await
+        let lines = request.jobs.iter().filter_map(|it| Some(it.job.as_ref()?.filtered.as_ref()?.message.as_str()));
+        let message = shortened(lines.collect());
+        let answer = self
+            .propose(command::Body::PutCrontab(request))
+            .await
+            .map_err(|refusal| with_message(refusal, &message))?;
+        Ok(done(message, answer.count, answer.version))
     }
 
     /// A crontab is as private as a script.
@@ -38,13 +49,14 @@ impl Call<'_> {
         Ok(Script { text: text.unwrap_or_default().into(), ..Script::default() })
     }
 
-    async fn complete_cron_job(&self, job: &mut CronJob, user: &User) -> Result<(), Refusal> {
+    async fn complete_cron_job(&self, job: &mut CronJob, user: &User, number: usize) -> Result<(), Refusal> {
         let (entry, asked) = (job.entry.get_or_insert_default(), job.job.take().unwrap_or_default());
-        let mut admitted = self.admit(asked, user).await?;
-        admitted.spec.timing.begin_ms = next_cron_ms(&entry.schedule, self.member.now_ms()).ok_or_else(|| {
-            let line = u64::from(entry.last_line) + 1;
-            Refusal::with(errno::ESLURM_INVALID_TIME_VALUE, format!("the time of line {line} never comes"))
-        })?;
+        let mut admitted = self.admit(asked, user, number).await?;
+        admitted.spec.get_or_insert_default().timing.begin_ms = next_cron_ms(&entry.schedule, self.member.now_ms())
+            .ok_or_else(|| {
+                let line = u64::from(entry.last_line) + 1;
+                Refusal::with(errno::ESLURM_INVALID_TIME_VALUE, format!("the time of line {line} never comes"))
+            })?;
         job.job = Some(self.store(admitted).await?);
         Ok(())
     }

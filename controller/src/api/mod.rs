@@ -19,6 +19,8 @@ mod disk_space;
 mod enroll;
 mod extensions;
 mod fence;
+mod filter;
+mod filter_test;
 mod host_configs;
 mod import;
 mod init;

@@ -80,6 +80,7 @@ impl Call<'_> {
             Body::CorrectTime(_) => self.correct_time().await,
             Body::Shutdown(request) => self.shut_down(request),
             Body::CreateWebToken(request) => self.create_web_token(request).await,
+            Body::TestFilter(request) => Box::pin(self.test_filter(request)).await,
             Body::JoinCluster(request) => self.join(request).await,
             Body::Enroll(request) => self.enroll(request).await,
             Body::CreateJoinToken(request) => self.create_join_token(request).await,

@@ -1,23 +1,34 @@
 //! A new job.
 
 use muster_dialect::hostlist;
-use muster_proto::durable::{JobSpec, SubmitJob, command};
+use muster_proto::durable::{Answer, JobSpec, SubmitJob, command};
 use muster_proto::wire::{Submit, Submitted, reply};
 
 use super::call::{ApiResult, Call};
+use crate::filters::with_message;
+use crate::request::Refusal;
 use crate::views;
 
 impl Call<'_> {
     pub(super) async fn submit(&self, request: Submit) -> ApiResult {
         self.require_leader()?;
+        if let Some(first) = self.first_answer().await? {
+            return self.submitted(first);
+        }
         let Submit { spec, script, environment, test_only, components } = request;
         let user = self.user_of(spec.as_ref().unwrap_or(&JobSpec::default())).await?;
-        let job = self.admit(SubmitJob { spec, script, environment, components }, &user).await?;
+        let job = self.admit(SubmitJob { spec, script, environment, components, filtered: None }, &user, 0).await?;
+        let message = job.filtered.clone().unwrap_or_default().message;
+        let told = |refusal| with_message(refusal, &message);
         if test_only {
-            return self.test_only(job.spec, job.components).await;
+            let estimate = self.test_only(job.spec.unwrap_or_default(), job.components).await.map_err(told)?;
+            return Ok(reply::Body::Submitted(Submitted { message, ..estimate }));
         }
         let job = self.store(job).await?;
-        let answer = self.propose(command::Body::SubmitJob(job)).await?;
+        self.submitted(self.propose(command::Body::SubmitJob(job)).await.map_err(told)?)
+    }
+
+    fn submitted(&self, answer: Answer) -> ApiResult {
         let partition = self.member.local.read(|cluster| {
             cluster.jobs.get(answer.sluid).map(|job| job.spec().policy.partitions.clone()).unwrap_or_default()
         });
@@ -32,7 +43,7 @@ impl Call<'_> {
 
     /// When and where the job would start. Nothing is created. The search takes as long as a listing, so it needs the
     /// place of one.
-    async fn test_only(&self, spec: JobSpec, components: Vec<JobSpec>) -> ApiResult {
+    async fn test_only(&self, spec: JobSpec, components: Vec<JobSpec>) -> Result<Submitted, Refusal> {
         self.member.local.replica.read_index().await?;
         let _place = self.controller.listings.place(self.caller.holder()).await?;
         let runtime = self.controller.settings.listing_handle();
@@ -46,6 +57,6 @@ impl Call<'_> {
             all.estimated_start_ms = all.estimated_start_ms.max(one.estimated_start_ms);
             all.estimated_cpus = all.estimated_cpus.saturating_add(one.estimated_cpus);
         }
-        Ok(reply::Body::Submitted(all))
+        Ok(all)
     }
 }

@@ -12,6 +12,8 @@ use crate::node_sessions::{ConfigHash, Greetings, NodeHeartbeats, NodeSessions, 
 use crate::propose::Proposer;
 use crate::raft_peers::{PeerAddress, PeerHealth, PeerTransport};
 use crate::request::{Caller, Visibility};
+use crate::services::filter_memory::FilterMemory;
+use crate::services::worker_pool::WorkerPool;
 use crate::state::{ChangeJournal, Freshness, JobWaiters, LocalReplica};
 
 /// While a request waits for a leader, it checks so often whether the old one is back.
@@ -31,6 +33,8 @@ pub(crate) struct ReplicaContext {
     pub(crate) config_hash: ConfigHash,
     pub(crate) transport: Arc<PeerTransport>,
     pub(crate) peer_health: PeerHealth,
+    pub(crate) filter_workers: WorkerPool,
+    pub(crate) filter_memory: FilterMemory,
     tasks: Mutex<Vec<AbortHandle>>,
 }
 
@@ -49,6 +53,8 @@ impl ReplicaContext {
             config_hash: ConfigHash::default(),
             transport,
             peer_health: PeerHealth::default(),
+            filter_workers: WorkerPool::default(),
+            filter_memory: FilterMemory::default(),
             tasks: Mutex::default(),
         }
     }

@@ -193,7 +193,9 @@ pub(super) fn problem_of(refusal: Refusal, failed: &str) -> Problem {
 /// A reason in Muster's own words is the `source`.
 fn problem_of_call(error: CallError, failed: &str) -> Problem {
     match error {
-        CallError::Refused(failure) => Problem::new(SlurmError::new(failure.error), failed, failure.message),
+        CallError::Refused(failure) => {
+            Problem::new(SlurmError::new(failure.error), failed, failure.filter_message + &failure.message)
+        }
         CallError::Unknown(_) => {
             Problem::new(errno::SLURMCTLD_COMMUNICATIONS_RECEIVE_ERROR, failed, "the request may have been carried out")
         }

@@ -7,6 +7,7 @@ mod calendar;
 mod counters;
 mod fair_queue;
 pub(crate) mod fence_agents;
+pub(crate) mod filter_memory;
 pub(crate) mod health;
 pub(crate) mod interpreter;
 pub(crate) mod limits;
@@ -17,6 +18,7 @@ pub(crate) mod program;
 mod reservations;
 pub(crate) mod script;
 pub(crate) mod users;
+pub(crate) mod worker_pool;
 
 pub(crate) use calendar::{
     first_periods, next_cron_ms, period_starts, purge_limit_s, spans, utc_offset_s, utc_offsets_s,

@@ -122,7 +122,7 @@ fn from_yaml(text: &str) -> Result<ScriptValue, String> {
     Ok((&json).into())
 }
 
-fn shortened(mut text: String) -> String {
+pub(crate) fn shortened(mut text: String) -> String {
     text.truncate(text.floor_char_boundary(TEXT_BYTES_MAX));
     text
 }

@@ -57,7 +57,7 @@ fn possible_jobs(groups: Vec<String>, accounting: &Accounting, viewer: &Viewer) 
     if classes.is_empty() { vec![class(String::new())] } else { classes }
 }
 
-fn info(reservation: &Reservation, inventory: &Inventory, now_ms: u64) -> ReservationInfo {
+pub(crate) fn info(reservation: &Reservation, inventory: &Inventory, now_ms: u64) -> ReservationInfo {
     let window = reservation.window(now_ms);
     let parts = reservation.row.nodes.iter().filter_map(|part| Some((inventory.position_of(part.node)?, part.cores)));
     let parts: Vec<(u32, u32)> = parts.collect();

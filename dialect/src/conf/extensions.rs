@@ -3,8 +3,8 @@
 //! A version of the configuration has such a file if a setting uses it. It is only kept here, and never makes the version
 //! invalid: older controllers must accept the same versions. The leader checks it before it proposes a version.
 
-use super::Config;
 use super::source::{SISTERS, directory_of, file_name};
+use super::{Config, Value};
 
 /// A file beside slurm.conf.
 #[derive(Debug, PartialEq, Eq)]
@@ -37,8 +37,7 @@ pub struct ExtensionFile {
 impl Config {
     /// The plug-ins that a key names, in its order and without their kind: `lua` for `job_submit/lua`.
     pub fn plugins(&self, key: &str) -> Vec<String> {
-        let list = self.setting(key).map(ToString::to_string).unwrap_or_default();
-        list.split_terminator(',').map(|plugin| file_name(plugin.trim()).to_ascii_lowercase()).collect()
+        self.setting(key).map(plugin_names).unwrap_or_default()
     }
 
     pub fn uses(&self, extension: &Extension) -> bool {
@@ -49,6 +48,10 @@ impl Config {
     pub fn extension(&self, extension: &Extension) -> Option<&ExtensionFile> {
         self.extensions.iter().find(|file| file.extension.name == extension.name)
     }
+}
+
+pub(super) fn plugin_names(value: &Value) -> Vec<String> {
+    value.to_string().split_terminator(',').map(|plugin| file_name(plugin.trim()).to_ascii_lowercase()).collect()
 }
 
 /// The names of all files that a version may have beside slurm.conf and its includes.

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::diagnostics::{Findings, NOT_ACTED_ON, NOT_ENFORCED, Place};
+use super::extensions::plugin_names;
 use super::keys::{self, Key, Support};
 use super::lexer::Pair;
 use super::obsolete;
@@ -52,7 +53,8 @@ impl Fields {
             match remark {
                 // Sites have their own plug-ins, and those of older versions.
                 Remark::Error(why)
-                    if key.support == Support::Inert && matches!(key.kind, Kind::Plugin(..) | Kind::Plugins(..)) =>
+                    if (key.support == Support::Inert || key.name == "JobCompType")
+                        && matches!(key.kind, Kind::Plugin(..) | Kind::Plugins(..)) =>
                 {
                     findings.warn(pair.value_at, why)
                 }
@@ -175,9 +177,12 @@ fn note_if_inert(key: &Key, value: &Value, at: Place, findings: &mut Findings) {
 
 /// One note for all words of a list that have no effect.
 fn note_inert_words(key: &Key, acted: &[&str], value: &Value, at: Place, findings: &mut Findings) {
-    let Value::List(words) = value else { return };
+    let (known, words) = match (key.kind, value) {
+        (Kind::Flags(known) | Kind::Options(known), Value::List(words)) => (known, words.clone()),
+        (Kind::Plugin(_, known) | Kind::Plugins(_, known), _) if !is_none_plugin(value) => (known, plugin_names(value)),
+        _ => return,
+    };
     // An unknown word has a warning already.
-    let (Kind::Flags(known) | Kind::Options(known)) = key.kind else { return };
     let is_inert = |word: &&str| keys::has_word(known, word) && !keys::has_word(acted, word);
     let inert: Vec<&str> = words.iter().map(String::as_str).filter(is_inert).collect();
     if !inert.is_empty() {

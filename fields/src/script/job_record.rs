@@ -31,54 +31,61 @@ static COLUMNS: LazyLock<Vec<(&str, &Field<Job>, ScriptValue)>> = LazyLock::new(
     rows(TEXTS, ScriptValue::Nil).chain(rows(NUMBERS, Integer(0))).collect()
 });
 
+type Take = fn(&Job) -> ScriptValue;
+
+const OTHERS: &[(&str, Take)] = &[
+    ("argv", |j| ScriptValue::list(0, j.spec.exec.args.iter().map(|word| word.as_str().into()))),
+    ("array_job_id", |j| j.row.array_job_id.into()),
+    ("array_task_cnt", |j| {
+        j.row
+            .pending_tasks
+            .iter()
+            .map(|it| (it.last - it.first) / it.step.max(1) + 1)
+            .reduce(u32::saturating_add)
+            .into()
+    }),
+    ("array_task_id", |j| j.row.array_task.map_or(Integer(NO_VAL), Into::into)),
+    ("derived_ec", |j| j.row.derived_exit.into()),
+    ("direct_set_prio", |j| u32::from(j.row.priority_fixed).into()),
+    ("exit_code", |j| j.row.exit_status.into()),
+    ("extra", |j| ScriptValue::text(&j.spec.extra)),
+    ("gres_req", requested_tres),
+    ("job_state", |j| j.status().code().into()),
+    ("max_cpus", |_| Integer(NO_VAL)),
+    ("max_nodes", |j| j.spec.request.max_nodes.into()),
+    ("min_mem_per_cpu", |j| j.spec.request.mem_per_cpu_mib.into()),
+    ("min_mem_per_node", |j| j.spec.request.mem_per_node_mib.into()),
+    ("min_nodes", |j| j.spec.request.min_nodes.into()),
+    ("nice", |j| Integer(NICE_OFFSET + i64::from(j.spec.policy.nice))),
+    ("pn_min_memory", |j| memory(&j.spec.request)),
+    ("script", |j| ScriptValue::text(&j.stored_script)),
+    ("site_factor", |j| Integer(j.spec.policy.site_factor.into())),
+    ("std_err", |j| ScriptValue::text(&j.spec.exec.std_err)),
+    ("time_limit", |j| ScriptValue::minutes(j.info.effective_time_limit_s)),
+    ("time_min", |j| ScriptValue::minutes(j.spec.timing.time_min_s)),
+    ("total_cpus", |j| if j.is_placed() { j.info.num_cpus } else { 0 }.into()),
+    ("total_nodes", |j| if j.is_placed() { j.info.num_nodes } else { 0 }.into()),
+    ("tres_fmt_alloc_str", |j| j.is_placed().then_some(j.info.tres.as_str()).into()),
+    ("tres_fmt_req_str", requested_tres),
+    ("wait4switch", |j| j.spec.request.options().switch_wait_s.into()),
+];
+
 /// It has `script` only if the job has its `stored_script`.
 pub fn job_record(job: &Job) -> ScriptValue {
-    let columns = COLUMNS.iter().map(|(name, column, absent)| match ScriptValue::of_column(&job.value(column.take)) {
-        ScriptValue::Nil => (*name, absent.clone()),
-        value => (*name, value),
-    });
-    ScriptValue::record(columns.chain(requested(job)).chain(progress(job)))
+    let names = COLUMNS.iter().map(|(name, ..)| *name).chain(OTHERS.iter().map(|(name, _)| *name));
+    ScriptValue::record(names.map(|name| (name, job_field(job, name).unwrap_or_default())))
 }
 
-fn requested(job: &Job) -> Vec<(&'static str, ScriptValue)> {
-    let (spec, request) = (&job.spec, &job.spec.request);
-    let tres = job.info.requested.as_ref().map_or("", |it| &it.tres);
-    vec![
-        ("argv", ScriptValue::list(0, spec.exec.args.iter().map(|word| word.as_str().into()))),
-        ("extra", ScriptValue::text(&spec.extra)),
-        ("gres_req", ScriptValue::text(tres)),
-        ("max_cpus", Integer(NO_VAL)),
-        ("max_nodes", request.max_nodes.into()),
-        ("min_mem_per_cpu", request.mem_per_cpu_mib.into()),
-        ("min_mem_per_node", request.mem_per_node_mib.into()),
-        ("min_nodes", request.min_nodes.into()),
-        ("nice", Integer(NICE_OFFSET + i64::from(spec.policy.nice))),
-        ("pn_min_memory", memory(request)),
-        ("script", ScriptValue::text(&job.stored_script)),
-        ("site_factor", Integer(spec.policy.site_factor.into())),
-        ("std_err", ScriptValue::text(&spec.exec.std_err)),
-        ("time_limit", ScriptValue::minutes(job.info.effective_time_limit_s)),
-        ("time_min", ScriptValue::minutes(spec.timing.time_min_s)),
-        ("tres_fmt_req_str", ScriptValue::text(tres)),
-        ("wait4switch", request.options().switch_wait_s.into()),
-    ]
+/// `None`: there is no such field.
+pub fn job_field(job: &Job, name: &str) -> Option<ScriptValue> {
+    let Some((_, column, absent)) = COLUMNS.iter().find(|(known, ..)| *known == name) else {
+        return OTHERS.iter().find(|(known, _)| *known == name).map(|(_, take)| take(job));
+    };
+    Some(ScriptValue::of_column(&job.value(column.take)).or(absent))
 }
 
-fn progress(job: &Job) -> Vec<(&'static str, ScriptValue)> {
-    let (row, placed) = (&job.row, u32::from(job.is_placed()));
-    let tasks: u32 = row.pending_tasks.iter().map(|it| (it.last - it.first) / it.step.max(1) + 1).sum();
-    vec![
-        ("array_job_id", row.array_job_id.into()),
-        ("array_task_cnt", Some(tasks).filter(|count| *count != 0).into()),
-        ("array_task_id", row.array_task.map_or(Integer(NO_VAL), Into::into)),
-        ("derived_ec", row.derived_exit.into()),
-        ("direct_set_prio", u32::from(row.priority_fixed).into()),
-        ("exit_code", row.exit_status.into()),
-        ("job_state", job.status().code().into()),
-        ("total_cpus", (placed * job.info.num_cpus).into()),
-        ("total_nodes", (placed * job.info.num_nodes).into()),
-        ("tres_fmt_alloc_str", job.is_placed().then_some(job.info.tres.as_str()).into()),
-    ]
+fn requested_tres(job: &Job) -> ScriptValue {
+    job.info.requested.as_ref().map(|it| it.tres.as_str()).into()
 }
 
 /// `pn_min_memory`

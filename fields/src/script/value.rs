@@ -72,6 +72,10 @@ impl ScriptValue {
         }
     }
 
+    pub(super) fn or(self, instead_of_nil: &Self) -> Self {
+        if self == Self::Nil { instead_of_nil.clone() } else { self }
+    }
+
     /// The value of a column.
     pub(super) fn of_column(value: &Value<'_>) -> Self {
         match value {

@@ -81,6 +81,12 @@ impl Cluster {
         is_admin(origin) || self.has_rights(origin, &Body::PutReservation(PutReservation::default()))
     }
 
+    /// Whether the user may change this job. `None`: there is no such job.
+    pub fn may_update(&self, origin: &Origin, target: &muster_proto::durable::JobTarget) -> Option<bool> {
+        let job = self.first_of_target(target)?;
+        Some(self.may_control(origin, job) || self.has_rights(origin, &Body::UpdateJob(Default::default())))
+    }
+
     /// An account administrator may do everything, an operator everything except what concerns the site itself.
     fn has_rights(&self, origin: &Origin, body: &Body) -> bool {
         if origin.user_name.is_empty() || !self.settings().is_some_and(|settings| settings.accounting) {

@@ -414,7 +414,7 @@ pub(crate) fn submission(mut spec: JobSpec) -> SubmitJob {
         spec.script = Some(reference(&script));
         spec.exec.environment = Some(reference(&environment));
     }
-    SubmitJob { spec: Some(spec), script, environment, components: Vec::new() }
+    SubmitJob { spec: Some(spec), script, environment, ..SubmitJob::default() }
 }
 
 pub(crate) fn reference(bytes: &[u8]) -> BlobRef {

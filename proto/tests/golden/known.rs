@@ -47,7 +47,7 @@ known! {
         TaskOptions
         Claim GiveTurns
         AccessList ChangeResources PortRange ReservedDevices ResourceRow WantedDevices
-        Alternatives ChooseAlternatives ResumeAfter ResumeNodes UpdatePowerExclusions CreateNodes DeleteNodes
+        Alternatives ChooseAlternatives ResumeAfter ResumeNodes UpdatePowerExclusions CreateNodes DeleteNodes Filtered
         Witness WitnessSet
         Timing UpdatePartition Usage WaitingJob WarnSignal WorkRow
     }
@@ -64,7 +64,7 @@ known! {
         AskWitness
         ErasedUser PurgeHistory PurgePosition Purged
         DaemonProgram UpgradeDaemon
-        Shutdown CreateWebToken WebToken
+        Shutdown TestFilter CreateWebToken WebToken
         LicenseInfo LicenseList ListLicenses ListReservations ReservationInfo ReservationList ComponentFacts LimitStep
         FromRelay MpiFence MpiFetch MpiMessage MpiWorld OpenLane StartRelay ToLanes ToRelay
         Age AttachStep AttemptFacts AttemptHere FencingToken BroadcastChunk BroadcastDone BroadcastStart

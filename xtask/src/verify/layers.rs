@@ -25,7 +25,7 @@ const LAYERS: &[(&str, &str)] = &[
     (
         "controller/src",
         "config ← node_sessions, raft_peers, request, state ← services ← propose ← auth, listing, settings \
-         ← context ← purge ← leader, logging, nodes, raft_server, snapshots, views ← http, join, web ← api ← rest, routes ← controller ← daemon",
+         ← context ← purge ← leader, logging, nodes, raft_server, snapshots, views ← filters, http, join, web ← api ← rest, routes ← controller ← daemon",
     ),
     (
         "noded/src",

@@ -28,6 +28,7 @@ mod replicas;
 mod simulate;
 mod snapshot;
 mod snapshot_lists;
+mod submit_filter;
 mod table;
 mod upgrade;
 mod watch;
@@ -65,6 +66,7 @@ const SUBCOMMANDS: &[&[Subcommand]] = &[
     pki::SUBCOMMANDS,
     simulate::SUBCOMMANDS,
     config::SUBCOMMANDS,
+    submit_filter::SUBCOMMANDS,
     dev::SUBCOMMANDS,
     links::SUBCOMMANDS,
     manual::SUBCOMMANDS,

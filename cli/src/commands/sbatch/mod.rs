@@ -35,6 +35,15 @@ pub(crate) fn run(words: &[String]) -> u8 {
     }
 }
 
+/// The job that sbatch would submit with these words. Without a script, it runs `true`. Prints errors.
+pub(crate) fn example(site: &Site, words: &[String]) -> Result<Submission, u8> {
+    let (parsed, reporter) = het::read(&SBATCH, words)?;
+    if parsed.iter().all(|it| it.operands.is_empty() && !it.has("wrap")) {
+        return example(site, &[&["--wrap=true".to_owned()], words].concat());
+    }
+    prepare(&parsed, site, words, reporter)
+}
+
 /// Creates the request from the command line, the script and the environment. Prints errors.
 fn prepare(parsed: &[Parsed], site: &Site, words: &[String], reporter: Reporter) -> Result<Submission, u8> {
     let told = |text: String| {

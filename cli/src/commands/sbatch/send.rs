@@ -28,6 +28,7 @@ impl Submission {
         let partitions = self.job.policy.partitions.clone();
         match self.submit(client) {
             Ok(submitted) if wishes.test_only => {
+                warn(&submitted, reporter);
                 reporter.bare(&format!("{}: {}", reporter.program, would_start(&submitted)));
                 0
             }
@@ -42,6 +43,16 @@ impl Submission {
         }
     }
 
+    pub(crate) fn into_request(self) -> Submit {
+        Submit {
+            spec: Some(self.job),
+            components: self.components,
+            script: self.script.into(),
+            environment: self.environment.into(),
+            test_only: self.client.test_only,
+        }
+    }
+
     fn submit(mut self, client: &Client) -> Result<Submitted, CallError> {
         if is_large(&self.script) || is_large(&self.environment) {
             block_on(async {
@@ -50,14 +61,7 @@ impl Submission {
                 Ok::<_, CallError>(())
             })?;
         }
-        let submit = Submit {
-            spec: Some(self.job),
-            components: self.components,
-            script: self.script.into(),
-            environment: self.environment.into(),
-            test_only: self.client.test_only,
-        };
-        match client.call_now(request::Body::Submit(submit))? {
+        match client.call_now(request::Body::Submit(self.into_request()))? {
             reply::Body::Submitted(submitted) => Ok(submitted),
             _ => Err(refusal::unexpected()),
         }
@@ -89,13 +93,14 @@ pub(crate) fn would_start(submitted: &Submitted) -> String {
 /// Lines that the cluster wants the user to read.
 pub(crate) fn warn(submitted: &Submitted, reporter: Reporter) {
     if !submitted.message.is_empty() {
-        reporter.info(&submitted.message);
+        reporter.info(submitted.message.trim_end());
     }
 }
 
 fn report(error: &CallError, test_only: bool, partitions: &str, reporter: Reporter) -> u8 {
     let refusal = Refusal::of(error, "whether the job was submitted").about_partition(partitions);
     if test_only {
+        reporter.error(&refusal.filter.message);
         refusal.before.iter().for_each(|line| reporter.error(line));
         reporter.bare(&format!("allocation failure: {}", refusal.text));
         return refusal::failed();

@@ -16,6 +16,16 @@ use crate::connect::{Reach, Refusal, block_on};
 /// How long one wait lasts before it is asked again, ms.
 const PATIENCE_MS: u32 = 20_000;
 
+impl Control {
+    /// As in Slurm, the lines of submit filters are printed as errors, also if the change succeeds.
+    pub(super) async fn change_job(&self, reach: &crate::connect::Reach, body: request::Body) -> Result<(), Refusal> {
+        let is_update = matches!(body, request::Body::UpdateJob(_));
+        let done = change(reach, body).await.inspect_err(|refusal| self.reporter.error(&refusal.filter.message))?;
+        self.reporter.error(if is_update { done.message.trim_end() } else { "" });
+        Ok(())
+    }
+}
+
 pub(super) fn hold(control: &Control, ids: &[String], by_user: bool) -> u8 {
     let body = move |target| {
         let field = if by_user { JobField::UserHold } else { JobField::Hold };
@@ -151,7 +161,7 @@ fn each(
             }
         };
         for id in &ids {
-            if let Err(refusal) = block_on(change(&reach, body(target(id)))) {
+            if let Err(refusal) = block_on(control.change_job(&reach, body(target(id)))) {
                 code = told(control, &id.job.to_string(), &refusal.text, then);
             }
         }

@@ -69,7 +69,10 @@ impl Crontab {
 
     fn install(&self, text: &str) -> Result<(), u8> {
         let put = PutCrontab { user: self.user, text: text.to_owned(), jobs: jobs::of(self, text)? };
-        self.call(request::Body::PutCrontab(put)).map(drop)
+        if let reply::Body::Done(done) = self.call(request::Body::PutCrontab(put))? {
+            self.reporter.info(done.message.trim_end());
+        }
+        Ok(())
     }
 
     fn call(&self, body: request::Body) -> Result<reply::Body, u8> {

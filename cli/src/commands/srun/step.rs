@@ -150,6 +150,7 @@ fn refused(error: &CallError) -> Refusal {
 async fn request_for(client: &Client, step: &mut StepDraft, of: JobRef) -> Result<MakeStep, Refusal> {
     let mut environment = step.environment.encoded().map_err(|error| Refusal {
         error: errno::SLURM_ERROR,
+        filter: Default::default(),
         before: Vec::new(),
         text: error.to_string(),
     })?;

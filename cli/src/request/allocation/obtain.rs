@@ -54,7 +54,7 @@ pub(crate) async fn obtain(
         }
     };
     if !submitted.message.is_empty() {
-        reporter.info(&submitted.message);
+        reporter.info(submitted.message.trim_end());
     }
     let immediate = wishes.immediate_s.map(|s| if s == 0 { NOW_OR_NEVER } else { Duration::from_secs(u64::from(s)) });
     let is_now_or_never = wishes.immediate_s.is_some_and(|seconds| seconds <= 1);

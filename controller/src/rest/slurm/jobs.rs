@@ -9,7 +9,7 @@ use muster_fields::json::{self, Writer};
 use muster_fields::records::{Job, PackedJobs};
 use muster_fields::request::{Member, described_change, target};
 use muster_proto::durable::{JobTarget, RequeueJob};
-use muster_proto::wire::{ListJobs, request};
+use muster_proto::wire::{ListJobs, reply, request};
 use serde_json::{Value as Json, json};
 use tokio::time::Instant;
 
@@ -77,7 +77,9 @@ pub(super) async fn update(call: &mut RestCall) -> Result<Answer, Problem> {
         return Err(invalid_query("No changes specified", "#/"));
     }
     update.target = Some(target_of(&call.name)?);
-    call.ask(request::Body::UpdateJob(update), "Job update requested failed").await?;
+    if let reply::Body::Done(done) = call.ask(request::Body::UpdateJob(update), "Job update requested failed").await? {
+        done.message.lines().for_each(|line| call.warnings.add(line.to_owned(), "#/"));
+    }
     Ok(Answer::new(no_results))
 }
 

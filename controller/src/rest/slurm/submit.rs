@@ -44,7 +44,7 @@ pub(super) async fn batch(call: &mut RestCall) -> Result<Answer, Problem> {
     Ok(Answer::new(move |out| {
         out.key("job_id").number(job.job_id.into());
         out.key("step_id").text("batch");
-        out.key("job_submit_user_msg").text("");
+        out.key("job_submit_user_msg").text(&job.message);
     }))
 }
 
@@ -57,7 +57,7 @@ pub(super) async fn allocation(call: &mut RestCall) -> Result<Answer, Problem> {
     let job = submit(call, jobs, JobKind::Alloc).await?;
     Ok(Answer::new(move |out| {
         out.key("job_id").number(job.job_id.into());
-        out.key("job_submit_user_msg").text("");
+        out.key("job_submit_user_msg").text(&job.message);
     }))
 }
 
@@ -148,10 +148,12 @@ async fn submit(call: &mut RestCall, mut jobs: Vec<DescribedJob>, kind: JobKind)
     let reply::Body::Submitted(job) = call.ask(request::Body::Submit(submit), FAILED).await? else {
         return Err(unexpected());
     };
-    if !job.message.is_empty() {
-        call.warnings.add(job.message.clone(), "#/job/");
+    // The lines of submit filters end with a line break. A warning of apply follows them.
+    let (of_filters, warning) = job.message.rsplit_once('\n').unwrap_or(("", &job.message));
+    if !warning.is_empty() {
+        call.warnings.add(warning.to_owned(), "#/job/");
     }
-    Ok(job)
+    Ok(Submitted { message: of_filters.to_owned(), ..job })
 }
 
 /// Returns the uid and gid of the job. In a submit, 0 means the caller's own id, so only root may ask for uid 0.

@@ -104,7 +104,7 @@ pub(in crate::conf) const GLOBAL: &[Key] = &[
     inert_guard("JobContainerType", Plugin("job_container", &["none", "cncu", "tmpfs"]), "job_container/none"),
     acted("JobFileAppend", Number(U16), "0"),
     acted("JobRequeue", Number(U16), "1"),
-    inert_guard("JobSubmitPlugins", Plugins("job_submit", &["all_partitions", "defaults", "logging", "lua", "partition", "pbs", "require_timelimit", "throttle"]), ""),
+    acted_words("JobSubmitPlugins", Plugins("job_submit", &["all_partitions", "defaults", "logging", "lua", "partition", "pbs", "require_timelimit", "throttle"]), "", &["all_partitions", "defaults", "logging", "lua", "partition", "require_timelimit", "throttle"]),
     acted("KillOnBadExit", Number(U16), "0"),
     acted("KillWait", Number(U16), "30"),
     acted_words("LaunchParameters", Options(words::LAUNCH), "", &["test_exec", "use_interactive_step"]),

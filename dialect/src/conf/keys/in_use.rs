@@ -15,6 +15,7 @@ pub(super) const SCHEDULER: &[&str] = &[
     "disable_hetjob_steps",
     "enable_hetjob_steps",
     "enable_user_top",
+    "jobs_per_user_per_hour",
     "max_script_size",
     "max_switch_wait",
     "nohold_on_prolog_fail",

@@ -216,6 +216,7 @@ pub(super) const SCHEDULER: &[&str] = &[
     "extra_constraints",
     "ignore_constraint_validation",
     "ignore_prefer_validation",
+    "jobs_per_user_per_hour",
     "max_array_tasks",
     "max_rpc_cnt",
     "max_sched_time",

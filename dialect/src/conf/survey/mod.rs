@@ -41,7 +41,7 @@ pub struct Verdict {
 }
 
 /// Keys that restrict who may run, see or use what. If Muster acts on one, it counts as enforced.
-const RESTRICTIONS: [&str; 29] = [
+const RESTRICTIONS: &[&str] = &[
     "AccountingStorageEnforce",
     "AllocNodes",
     "AllowAccounts",
@@ -57,6 +57,7 @@ const RESTRICTIONS: [&str; 29] = [
     "EnforcePartLimits",
     "ExclusiveUser",
     "Licenses",
+    "JobSubmitPlugins",
     "MaxArraySize",
     "MaxCPUsPerNode",
     "MaxJobCount",
@@ -153,7 +154,7 @@ mod tests {
 
     #[test]
     fn each_key_gets_the_effect_that_the_tables_give_it() {
-        let conf = "ClusterName=c\nSlurmctldHost=a\nJobSubmitPlugins=lua\nMailDomian=x\nCacheGroups=0\nPluginDir=/p\n\
+        let conf = "ClusterName=c\nSlurmctldHost=a\nUsePAM=yes\nMailDomian=x\nCacheGroups=0\nPluginDir=/p\n\
                     schedulerparameters=bf_window=9,defer\nNodeName=n1\nPartitionName=p Nodes=n1 AllowGroups=g MaxCPUsPerSocket=2\n";
         let files =
             [("/e/slurm.conf".to_owned(), conf.to_owned()), ("/e/cgroup.conf".into(), "ConstrainCores=yes".into())];
@@ -165,7 +166,7 @@ mod tests {
                 .collect::<Vec<_>>()
         };
         assert_eq!(of(Effect::Error), ["line"]);
-        assert_eq!(of(Effect::NotEnforced), ["JobSubmitPlugins", "MaxCPUsPerSocket"]);
+        assert_eq!(of(Effect::NotEnforced), ["MaxCPUsPerSocket", "UsePAM"]);
         assert_eq!(
             of(Effect::Ignored),
             ["ConstrainCores=yes", "PluginDir", "SchedulerParameters=defer", "CacheGroups"]

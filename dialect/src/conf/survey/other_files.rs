@@ -38,10 +38,15 @@ pub fn other_file(name: &str, text: &str, config: &Config) -> Vec<Verdict> {
         true => whole(Effect::NotEnforced, "the script is not run, so it refuses and changes no job"),
         false => whole(Effect::Ignored, "slurm.conf does not use it"),
     };
+    if let Some(extension) = super::super::extensions::ALL.iter().find(|it| it.name == name) {
+        return match config.uses(extension) {
+            true => whole(Effect::Enforced, "the script is part of the configuration"),
+            false => whole(Effect::Ignored, "slurm.conf does not use it"),
+        };
+    }
     match name {
         "slurmdbd.conf" => pairs(text).map(|pair| verdict(of_slurmdbd(&pair, config))).collect(),
         "plugstack.conf" => text.lines().filter_map(of_plugin).map(verdict).collect(),
-        "job_submit.lua" => lua("JobSubmitPlugins"),
         "cli_filter.lua" => lua("CliFilterPlugins"),
         "resources.yaml" => whole(Effect::NotEnforced, "hierarchical resources are not counted"),
         "job_container.conf" | "namespace.yaml" => whole(Effect::NotEnforced, "jobs get no private /tmp and /dev/shm"),

@@ -202,8 +202,8 @@ fn partitions_are_checked_against_each_other() {
 
 #[test]
 fn rules_that_are_not_enforced_and_values_without_counterpart_warn() {
-    let message = "4:1: warning: JobSubmitPlugins is accepted, but this version does not enforce it";
-    assert_eq!(one("JobSubmitPlugins=lua"), message);
+    let message = "4:1: warning: UsePAM is accepted, but this version does not enforce it";
+    assert_eq!(one("UsePAM=yes"), message);
     assert!(
         one("AuthType=auth/slurm")
             .contains("error: AuthType=auth/slurm is not supported by this version: use auth/munge")

@@ -43,8 +43,8 @@ impl Cluster {
             Body::RecordAudit(it) => of(&it.action).flag(&it.detail, true),
             Body::SetLogging(it) => site::logging(it),
 
-            Body::SubmitJob(it) => jobs::submit(it.spec.as_ref()?),
-            Body::UpdateJob(it) => jobs::update(it).targets(self, &it.target),
+            Body::SubmitJob(it) => jobs::submit(it.spec.as_ref()?).filtered(it.filtered.as_ref()),
+            Body::UpdateJob(it) => jobs::update(it).filtered(it.filtered.as_ref()).targets(self, &it.target),
             Body::CancelJobs(it) => jobs::cancel(it).targets(self, &it.targets),
             Body::RequeueJob(it) => of("requeue").flag("hold", it.hold).targets(self, &it.target),
             Body::SuspendJob(it) => of(if it.resume { "resume" } else { "suspend" }).targets(self, &it.target),
@@ -56,7 +56,10 @@ impl Cluster {
                 of("update-step").step(it.step_id).field("time_limit_s", it.time_limit_s).job(self, it.sluid)
             }
             Body::SignalStep(it) => of("signal-step").step(it.step_id).field("signal", it.signal).job(self, it.sluid),
-            Body::PutCrontab(it) => of("crontab").field("uid", it.user).field("entries", it.jobs.len()),
+            Body::PutCrontab(it) => of("crontab")
+                .field("uid", it.user)
+                .field("entries", it.jobs.len())
+                .filtered(it.jobs.iter().find_map(|it| it.job.as_ref()?.filtered.as_ref())),
 
             Body::UpdateNode(it) => site::update_node(it),
             Body::CreateNodes(it) => of("create-nodes").keys(&it.keys),

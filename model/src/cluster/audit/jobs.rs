@@ -2,7 +2,7 @@
 
 use muster_dialect::step::StepId;
 use muster_dialect::time::TimeLimit;
-use muster_proto::durable::{CancelJobs, JobField, JobSpec, JobTarget, TaskRange, UpdateJob};
+use muster_proto::durable::{CancelJobs, Filtered, JobField, JobSpec, JobTarget, TaskRange, UpdateJob};
 
 use super::description::Description;
 use crate::cluster::tables::cluster::Cluster;
@@ -23,6 +23,10 @@ impl Description {
         self
     }
 
+    pub(super) fn filtered(self, filtered: Option<&Filtered>) -> Self {
+        self.field("filter", filtered.map_or("", |it| &it.changes))
+    }
+
     pub(super) fn step(self, step_id: u32) -> Self {
         self.field("step", StepId(step_id))
     }
@@ -37,12 +41,7 @@ fn part(target: &JobTarget) -> Option<String> {
 }
 
 fn tasks(ranges: &[TaskRange]) -> String {
-    let text = |range: &TaskRange| match range.step {
-        _ if range.first == range.last => range.first.to_string(),
-        0 | 1 => format!("{}-{}", range.first, range.last),
-        step => format!("{}-{}:{step}", range.first, range.last),
-    };
-    ranges.iter().take(NAMED_MAX).map(text).collect::<Vec<_>>().join(",")
+    ranges.iter().take(NAMED_MAX).map(TaskRange::to_string).collect::<Vec<_>>().join(",")
 }
 
 pub(super) fn submit(spec: &JobSpec) -> Description {

@@ -102,6 +102,12 @@ impl RequestTable {
         id.try_into().is_ok_and(|id| self.rows.contains_key(&RequestId { principal, id }))
     }
 
+    /// The first answer to this very request.
+    pub fn answer_to(&self, principal: u32, key: &RequestKey) -> Option<Answer> {
+        let known = self.get(&RequestId { principal, id: key.id[..].try_into().ok()? })?;
+        known.is_of(key).then(|| known.answer())
+    }
+
     pub(crate) fn len(&self) -> usize {
         self.rows.len()
     }

@@ -131,5 +131,5 @@ async fn rollback(reach: &Reach, arguments: &Arguments<'_>) -> Result<u8, Refusa
 
 /// A failure on this host.
 fn refused(text: String) -> Refusal {
-    Refusal { error: muster_dialect::errno::SLURM_ERROR, before: Vec::new(), text }
+    Refusal { error: muster_dialect::errno::SLURM_ERROR, filter: Default::default(), before: Vec::new(), text }
 }

@@ -8,8 +8,8 @@ use muster_fields::request::{Input, by_key, target};
 use muster_proto::durable::{JobField, JobTarget, UpdateJob};
 use muster_proto::wire::{ListJobs, request};
 
+use super::super::Control;
 use super::super::jobs::ids_by_name;
-use super::super::{Control, change};
 use super::resize::write_scripts;
 use super::{INVALID_LIMIT, Pair, unsupported};
 use crate::connect::{Reach, block_on, now_ms, user_id, zone};
@@ -73,7 +73,7 @@ async fn send(control: &Control, reach: &Reach, mut update: UpdateJob, end_ms: O
         return Err(errno::ESLURM_NOT_SUPPORTED.to_string());
     }
     let may_shrink = update.fields().any(|field| matches!(field, JobField::MinNodes | JobField::RequiredNodes));
-    change(reach, request::Body::UpdateJob(update)).await.map_err(|refusal| refusal.text)?;
+    control.change_job(reach, request::Body::UpdateJob(update)).await.map_err(|refusal| refusal.text)?;
     if may_shrink && let Ok(job) = first_job(reach, &target).await {
         write_scripts(control, &job)?;
     }

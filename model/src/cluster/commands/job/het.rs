@@ -7,6 +7,7 @@ use muster_dialect::errno;
 use muster_dialect::het::COMPONENTS_MAX;
 use muster_proto::durable::{Answer, JobSpec, Origin, SubmitJob};
 
+use super::filtered::filter_message;
 use crate::cluster::command_result::{CommandResult, Refusal, done};
 use crate::cluster::tables::cluster::Cluster;
 use crate::policy::named_nodes::NamedNodes;
@@ -30,7 +31,7 @@ impl Cluster {
             self.counters().submitted = submitted;
             return Err(refusal);
         }
-        Ok(Answer { sluid, job_id, ..done() })
+        Ok(Answer { sluid, job_id, message: filter_message(command.filtered.as_ref()), ..done() })
     }
 
     /// The first of `count` free job ids. The next jobs get them.
@@ -56,7 +57,11 @@ impl Cluster {
         let first = command.spec.as_ref().ok_or(errno::ESLURM_NOT_SUPPORTED)?;
         let mut sluids = vec![self.submit_job(origin, command)?.sluid];
         for spec in &command.components {
-            let further = SubmitJob { spec: Some(component(first, spec)), ..SubmitJob::default() };
+            let further = SubmitJob {
+                spec: Some(component(first, spec)),
+                filtered: command.filtered.clone(),
+                ..SubmitJob::default()
+            };
             sluids.push(self.submit_job(origin, &further)?.sluid);
         }
         for (offset, sluid) in (0..).zip(&sluids) {

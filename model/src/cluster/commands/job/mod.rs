@@ -5,6 +5,7 @@ mod accounting;
 mod alternatives;
 pub(crate) mod cancel;
 mod crontab;
+pub(crate) mod filtered;
 mod het;
 pub(crate) mod hold;
 mod notify;

@@ -6,6 +6,7 @@ use muster_dialect::errno;
 use muster_dialect::state::JobState;
 use muster_proto::durable::{Answer, Defaults, HoldKind, JobKind, JobRow, JobSpec, Origin, SubmitJob};
 
+use super::filtered::{filter_message, is_privileged};
 use crate::cluster::bounds;
 use crate::cluster::command_result::{CommandResult, Refusal, done, is_admin};
 use crate::cluster::lifecycle::mail::address_warning;
@@ -21,7 +22,8 @@ use crate::resources::array;
 impl Cluster {
     pub(crate) fn submit_job(&mut self, origin: &Origin, command: &SubmitJob) -> CommandResult {
         let mut spec = command.spec.clone().unwrap_or_default();
-        self.check_submitter(origin, &spec)?;
+        let is_privileged = is_privileged(origin, command.filtered.as_ref());
+        self.check_submitter(origin, &spec, is_privileged)?;
         bounds::shorten(&mut spec);
         bounds::check(bounds::JOB, &spec)?;
         spec.defaults = self.has_current_rules().then(|| defaults(&spec));
@@ -51,9 +53,9 @@ impl Cluster {
         self.check_blobs(command, &spec)?;
         self.resolve_dependency(&mut spec)?;
         self.check_dependency_room(&spec)?;
-        let job = self.first_record(origin, spec, pending_tasks);
+        let job = self.first_record(is_privileged, spec, pending_tasks);
         self.keep_blobs(command, job.spec())?;
-        let message = address_warning(&job.spec().notify);
+        let message = filter_message(command.filtered.as_ref()) + &address_warning(&job.spec().notify);
         let answer = Answer { sluid: job.sluid(), job_id: job.row.job_id, message, ..done() };
         self.counters().submitted += 1;
         let startable_now = job.row.eligible_ms != 0 && job.row.eligible_ms <= self.now_ms();
@@ -67,17 +69,17 @@ impl Cluster {
         Ok(answer)
     }
 
-    fn check_submitter(&self, origin: &Origin, spec: &JobSpec) -> Result<(), Refusal> {
+    fn check_submitter(&self, origin: &Origin, spec: &JobSpec, is_privileged: bool) -> Result<(), Refusal> {
         if spec.identity.uid != origin.uid && !is_admin(origin) {
             return Err(errno::ESLURM_USER_ID_MISSING.into());
         }
         if spec.kind() == JobKind::Unspecified {
             return Err(errno::ESLURM_NOT_SUPPORTED.into());
         }
-        if spec.policy.nice < 0 && !is_admin(origin) {
+        if spec.policy.nice < 0 && !is_privileged {
             return Err(errno::ESLURM_INVALID_NICE.into());
         }
-        if (spec.policy.site_factor != 0 || spec.reboot != 0) && !is_admin(origin) {
+        if (spec.policy.site_factor != 0 || spec.reboot != 0) && !is_privileged {
             return Err(errno::ESLURM_ACCESS_DENIED.into());
         }
         if spec.reboot != 0 {
@@ -189,12 +191,12 @@ impl Cluster {
 
     fn first_record(
         &mut self,
-        origin: &Origin,
+        is_privileged: bool,
         mut spec: JobSpec,
         pending_tasks: Vec<muster_proto::durable::TaskRange>,
     ) -> Job {
         let now = self.now_ms();
-        let asked = spec.policy.priority.filter(|_| is_admin(origin));
+        let asked = spec.policy.priority.filter(|_| is_privileged);
         let held = spec.policy.hold || spec.policy.priority == Some(0);
         spec.policy.hold = held;
         let (sluid, job_id) = (self.mint_sluid(), self.mint_job_id());

@@ -9,6 +9,7 @@ use muster_proto::durable::{
 };
 
 use super::alternatives::forget_lists;
+use super::filtered::{filter_message, is_privileged};
 use super::update_fields::{Changes, Until};
 use crate::cluster::bounds;
 use crate::cluster::budget::Budget;
@@ -27,7 +28,8 @@ const PERSONAL: [JobField; 5] =
 
 impl Cluster {
     pub(crate) fn update_job(&mut self, origin: &Origin, command: &UpdateJob) -> CommandResult {
-        self.update_some(origin, command, 0)
+        let answer = self.update_some(origin, command, 0)?;
+        Ok(Answer { message: filter_message(command.filtered.as_ref()) + &answer.message, ..answer })
     }
 
     /// Changes as many records as the budget allows, after the record `after`.
@@ -54,6 +56,9 @@ impl Cluster {
             if names_nodes && job.is_het() && (targets.len() > 1 || rest.is_some()) {
                 let why = "components cannot share nodes: set ReqNodeList for one component";
                 return Err(Refusal::new(errno::ESLURM_NOT_SUPPORTED, why));
+            }
+            if changes.are_for_admins() && !is_privileged(origin, command.filtered.as_ref()) {
+                return Err(errno::ESLURM_ACCESS_DENIED.into());
             }
             if !is_admin(origin) {
                 self.check_rights(origin, changes, &job)?;
@@ -153,8 +158,7 @@ impl Cluster {
         let raises = changes.priority().filter(|priority| *priority != 0);
         let releases = changes.hold() == Some(false) || raises.is_some();
         let coordinates_new = || self.accounting.is_coordinator(&origin.user_name, &new.policy.account.to_lowercase());
-        if changes.are_for_admins()
-            || old.identity.uid != origin.uid && changes.has(JobField::Account) && !coordinates_new()
+        if old.identity.uid != origin.uid && changes.has(JobField::Account) && !coordinates_new()
             || old.identity.uid != origin.uid && PERSONAL.into_iter().any(|field| changes.has(field))
             || changes.has(JobField::TimeLimit) && limit(new) > limit(old)
             || changes.has(JobField::Nice) && new.policy.nice < old.policy.nice

@@ -199,7 +199,7 @@ mod tests {
         let fields: Vec<i32> = RULES.iter().map(|rule| rule.field.into()).collect();
         let known: Vec<i32> = (1..1_000).filter(|number| JobField::try_from(*number).is_ok()).collect();
         assert_eq!(fields.len(), known.len());
-        let mut command = UpdateJob { cpus: 0, fields, spec: Some(JobSpec::default()), target: None };
+        let mut command = UpdateJob { cpus: 0, fields, spec: Some(JobSpec::default()), target: None, filtered: None };
         assert!(
             Changes::of(&command)
                 .is_ok_and(|changes| known.iter().all(|field| changes.has((*field).try_into().unwrap())))

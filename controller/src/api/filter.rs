@@ -1,0 +1,109 @@
+//! Has the site's submit filters judge a request once, however often it is repeated.
+
+use std::sync::atomic::Ordering;
+
+use futures::FutureExt;
+use muster_dialect::{errno, raw};
+use muster_fields::records::Job;
+use muster_fields::script::JobDescription;
+use muster_model::cluster::Outcome;
+use muster_proto::durable::{Answer, JobTarget, SubmitJob, UpdateJob};
+use muster_proto::wire::ListJobs;
+
+use super::call::Call;
+use super::change::answer_of;
+use crate::filters::{Chain, Subject, job_records, stored};
+use crate::request::Refusal;
+use crate::services::filter_memory::Verdict;
+
+/// Records of an array among which a change looks for one that has not ended.
+const RECORDS_MAX: u32 = 1_000;
+
+impl Call<'_> {
+    /// `number`: of the job within its request.
+    pub(super) async fn filter_job(&self, job: SubmitJob, number: usize) -> Result<SubmitJob, Refusal> {
+        self.member.filter_memory.add_submission(self.caller.uid, &job);
+        let Some(chain) = self.filters().await? else { return Ok(job) };
+        let config = chain.config.clone();
+        let verdict = self.verdict(chain, Subject::of_job(self.caller.uid, &job), number).await?;
+        verdict.into_job(job, &config.conf.gres_types)
+    }
+
+    pub(super) async fn filter_update(&self, update: UpdateJob) -> Result<UpdateJob, Refusal> {
+        let Some(chain) = self.filters().await? else { return Ok(update) };
+        let record = self.changed_record(&chain, update.target.clone().unwrap_or_default()).await?;
+        let subject = Subject {
+            sender_uid: self.caller.uid,
+            owner: record.spec.identity.clone(),
+            host: self.caller.host.clone(),
+            parts: vec![JobDescription::of_update(update.clone(), record.info.effective_time_limit_s)],
+            files: Default::default(),
+            record: Some(record),
+        };
+        self.verdict(chain, subject, 0).await?.into_update(&update)
+    }
+
+    /// `None`: there are none.
+    async fn filters(&self) -> Result<Option<Chain>, Refusal> {
+        if Chain::in_force(self.controller, self.member).is_none() {
+            return Ok(None);
+        }
+        self.require_leader()?;
+        // A new leader may not have applied the last requests and scripts yet.
+        let (current, term) = (&self.member.filter_memory.current_term, self.member.local.leadership().term);
+        if current.load(Ordering::Relaxed) != term {
+            self.member.local.replica.read_index().await?;
+            current.store(term, Ordering::Relaxed);
+        }
+        Ok(Chain::in_force(self.controller, self.member))
+    }
+
+    /// The answer that apply has given to this request, if there are filters. They must not judge it again.
+    pub(super) async fn first_answer(&self) -> Result<Option<Answer>, Refusal> {
+        let has_filters = self.filters().await?.is_some();
+        let known = || self.member.local.read(|cluster| cluster.requests.answer_to(self.caller.uid, &self.caller.key));
+        let first = has_filters.then(known).flatten().inspect(|_| self.proposed.store(true, Ordering::Relaxed));
+        first.map(|answer| answer_of(Outcome::Repeated(answer))).transpose()
+    }
+
+    /// A call that has begun goes on if its client leaves, because the client may come back for the result.
+    async fn verdict(&self, chain: Chain, subject: Subject, number: usize) -> Result<Verdict, Refusal> {
+        let memory = &self.member.filter_memory;
+        let key = (self.caller.uid, self.caller.key.id.clone(), self.caller.key.hash.clone(), number);
+        if let Some(known) = memory.verdict(&key) {
+            return known.await.ok_or_else(Refusal::any_controller);
+        }
+        let (mut slot, share) = self.member.filter_workers.take(self.caller.uid).await;
+        let judging = async move {
+            let _share = share;
+            chain.judge(subject, &mut slot).await
+        };
+        let pending = memory.verdict_or(key, || tokio::spawn(judging).map(Result::ok).boxed().shared());
+        let verdict = pending.await.ok_or_else(Refusal::any_controller)?;
+        for warning in verdict.warnings.iter().filter(|it| memory.is_new_warning(it)) {
+            tracing::warn!("job_submit.lua: {warning}");
+        }
+        Ok(verdict)
+    }
+
+    /// The record that stands for all that a change means. As in Slurm, the filters see no change by a stranger.
+    async fn changed_record(&self, chain: &Chain, target: JobTarget) -> Result<Job, Refusal> {
+        let (origin, unknown) =
+            (self.caller.origin(&self.caller_name().await), Refusal::slurm(errno::ESLURM_INVALID_JOB_ID));
+        self.member.local.replica.read_index().await?;
+        if !self.member.local.read(|cluster| cluster.may_update(&origin, &target)).ok_or(unknown.clone())? {
+            return Err(Refusal::slurm(errno::ESLURM_USER_ID_MISSING));
+        }
+        let task = target.array_task;
+        let question = ListJobs { targets: vec![target], max_rows: RECORDS_MAX, ..ListJobs::default() };
+        let all = job_records(chain, question).await.ok_or_else(Refusal::any_controller)?;
+        let mut job = all.into_iter().min_by_key(|job| job.row.state).ok_or(unknown)?;
+        if task.is_some() {
+            (job.row.array_task, job.row.pending_tasks) = (task, Vec::new());
+        }
+        // The script of a job that has ended may be gone.
+        let script = stored(self.member, job.spec.identity.uid, job.spec.script.as_ref()).unwrap_or_default();
+        job.stored_script = raw::text(&script).into_owned();
+        Ok(job)
+    }
+}

@@ -1,0 +1,167 @@
+//! The state of the cluster as a submit filter sees it.
+
+use std::sync::Arc;
+
+use muster_dialect::conf::OverSubscribe;
+use muster_dialect::hostlist;
+use muster_dialect::state::PartitionState;
+use muster_fields::records::Job;
+use muster_fields::script::ScriptValue::{self, Integer};
+use muster_fields::script::{INFINITE, NO_VAL};
+use muster_model::config::Partition;
+use muster_model::policy::partition::admits_groups;
+use muster_proto::durable::{Identity, Policy};
+use muster_proto::wire::{ListJobs, ReservationInfo};
+
+use super::chain::Chain;
+use crate::context::ReplicaContext;
+use crate::request::Visibility;
+use crate::views::{self, ListedJob};
+
+/// The name of a partition's table begins with this.
+pub(super) const PARTITION: &str = "part_list.";
+/// In `max_oversubscribe`.
+const SHARED_FORCE: u32 = 1 << 15;
+
+type Fields = Vec<(&'static str, ScriptValue)>;
+
+pub(super) fn remote(name: String, fields: Fields) -> ScriptValue {
+    ScriptValue::Remote { name, known: fields.into_iter().map(|(name, value)| (name.to_owned(), value)).collect() }
+}
+
+/// In the order of the configuration.
+pub(super) fn all_partitions(member: &ReplicaContext) -> Vec<Arc<Partition>> {
+    let mut all: Vec<_> = member.local.read(|cluster| cluster.partitions.iter().cloned().collect());
+    all.sort_by_key(|it| it.order);
+    all
+}
+
+/// As in Slurm, accounts and QOS are not looked at.
+pub(super) fn is_open_to(partition: &Partition, user: &Identity) -> bool {
+    if user.uid == 0 {
+        !partition.disable_root_jobs
+    } else {
+        !partition.root_only && admits_groups(&user.group_names, partition)
+    }
+}
+
+/// `part_list`
+pub(super) fn partitions(member: &ReplicaContext, user: &Identity) -> ScriptValue {
+    let inventory = member.local.read(|cluster| cluster.inventory());
+    let open = inventory.partitions.iter().filter(|(_, it)| is_open_to(&it.rules, user));
+    ScriptValue::record(
+        open.map(|(name, it)| (name.as_str(), remote(format!("{PARTITION}{name}"), partition(&it.rules, it.cpus)))),
+    )
+}
+
+/// It takes long in a large cluster, so a script has to ask for it.
+pub(super) fn nodes_of_partition(member: &ReplicaContext, name: &str) -> ScriptValue {
+    let names: Vec<String> = member.local.read(|cluster| {
+        let indexes = cluster.partitions.get(name).into_iter().flat_map(|it| &it.nodes);
+        indexes.filter_map(|index| Some(cluster.nodes.get(*index)?.name().to_owned())).collect()
+    });
+    ScriptValue::text(&hostlist::fold_sorted(&names))
+}
+
+fn partition(it: &Partition, cpus: u64) -> Fields {
+    let list = |names: &[String]| ScriptValue::text(&names.join(","));
+    let allowed = |names: &Option<Vec<String>>| list(names.as_deref().unwrap_or_default());
+    let most = |count: Option<u32>| count.map_or(Integer(INFINITE), Into::into);
+    let sharers = match it.oversubscribe {
+        OverSubscribe::Exclusive => 0,
+        OverSubscribe::No => 1,
+        OverSubscribe::Yes(count) => count.into(),
+        OverSubscribe::Force(count) => SHARED_FORCE | u32::from(count),
+    };
+    let starts_jobs = matches!(it.state, PartitionState::Up | PartitionState::Drain);
+    vec![
+        ("allow_accounts", allowed(&it.allow_accounts)),
+        ("allow_alloc_nodes", it.alloc_nodes.as_deref().into()),
+        ("allow_groups", allowed(&it.allow_groups)),
+        ("allow_qos", allowed(&it.allow_qos)),
+        ("alternate", ScriptValue::text(&it.alternate)),
+        ("def_mem_per_cpu", (it.def_mem_per_cpu_mib != 0).then_some(it.def_mem_per_cpu_mib).into()),
+        ("def_mem_per_node", (it.def_mem_per_cpu_mib == 0).then_some(it.def_mem_per_node_mib).into()),
+        ("default_time", it.default_time_s.map_or(Integer(NO_VAL), ScriptValue::minutes)),
+        ("deny_accounts", list(&it.deny_accounts)),
+        ("deny_qos", list(&it.deny_qos)),
+        ("flag_default", u32::from(it.default).into()),
+        ("flags", u32::from(it.default).into()),
+        ("max_cpus_per_node", most(it.max_cpus_per_node)),
+        ("max_cpus_per_socket", most(None)),
+        ("max_mem_per_cpu", (it.max_mem_per_cpu_mib != 0).then_some(it.max_mem_per_cpu_mib).into()),
+        ("max_mem_per_node", (it.max_mem_per_cpu_mib == 0).then_some(it.max_mem_per_node_mib).into()),
+        ("max_nodes", most(it.max_nodes)),
+        ("max_nodes_orig", most(it.max_nodes)),
+        ("max_oversubscribe", sharers.into()),
+        ("max_share", sharers.into()),
+        ("max_time", ScriptValue::minutes(it.max_time_s.unwrap_or(u32::MAX))),
+        ("min_nodes", it.min_nodes.into()),
+        ("min_nodes_orig", it.min_nodes.into()),
+        ("name", it.name.as_str().into()),
+        ("priority_job_factor", it.priority_job_factor.into()),
+        ("priority_tier", it.priority_tier.into()),
+        ("qos", ScriptValue::text(&it.qos)),
+        ("state_up", (u32::from(it.state.accepts_jobs()) + 2 * u32::from(starts_jobs)).into()),
+        ("total_cpus", cpus.into()),
+        ("total_nodes", (it.nodes.len() as u64).into()),
+    ]
+}
+
+/// The fields of `job_desc` that come from the accounts.
+pub(super) fn of_accounts(member: &ReplicaContext, user: &Identity, policy: &Policy) -> Fields {
+    let accounting = member.local.read(|cluster| cluster.accounting.clone());
+    let default = accounting.users.get(&user.user_name).map_or("", |it| &it.default_account);
+    let account = if policy.account.is_empty() { default } else { &policy.account }.to_lowercase();
+    let association = accounting.association_of(&user.user_name, &account, &policy.partitions);
+    let allowed = association.into_iter().flat_map(|it| accounting.allowed_qos(it));
+    let mut qos: Vec<&str> = allowed.map(|it| it.row.name.as_str()).collect();
+    qos.sort_unstable();
+    vec![
+        ("assoc_comment", ScriptValue::text(association.map_or("", |it| &it.row.comment))),
+        ("assoc_qos", ScriptValue::text(&qos.join(","))),
+        ("default_account", ScriptValue::text(default)),
+        ("default_qos", association.and_then(|it| accounting.default_qos(it)).into()),
+    ]
+}
+
+/// `slurm.reservations`
+pub(super) fn reservations(member: &ReplicaContext) -> ScriptValue {
+    let (all, inventory) = member.local.read(|cluster| (cluster.reservations.in_force().clone(), cluster.inventory()));
+    ScriptValue::record(
+        all.iter()
+            .map(|it| (it.row.name.as_str(), reservation(views::reservation_info(it, &inventory, member.now_ms())))),
+    )
+}
+
+fn reservation(ReservationInfo { row, nodes, node_count, .. }: ReservationInfo) -> ScriptValue {
+    let row = row.unwrap_or_default();
+    let list = |names: Vec<&String>, excludes: bool| {
+        let signed = names.into_iter().map(|name| if excludes { format!("-{name}") } else { name.clone() });
+        ScriptValue::text(&Vec::from_iter(signed).join(","))
+    };
+    ScriptValue::record([
+        ("accounts", list(row.accounts.iter().collect(), row.excludes_accounts)),
+        ("comment", ScriptValue::text(&row.comment)),
+        ("duration", (row.length_ms / 60_000).into()),
+        ("end_time", (row.end_ms / 1_000).into()),
+        ("features", ScriptValue::text(&row.features)),
+        ("licenses", ScriptValue::text(&row.licenses)),
+        ("node_cnt", node_count.into()),
+        ("node_list", ScriptValue::text(&nodes)),
+        ("partition", ScriptValue::text(&row.partition)),
+        ("start_time", (row.start_ms / 1_000).into()),
+        ("users", list(row.users.iter().map(|it| &it.name).collect(), row.excludes_users)),
+    ])
+}
+
+/// Made on the thread of listings. `None`: this controller is stopping.
+pub(crate) async fn job_records(chain: &Chain, question: ListJobs) -> Option<Vec<Job>> {
+    let (member, config) = (chain.member.clone(), chain.config.clone());
+    let listing = chain.controller.settings.listing_handle().spawn(async move {
+        let (rows, list) = views::jobs(&member, &Visibility::All, &question).await;
+        let whole = rows.filter_map(|row| if let ListedJob::Info(info) = row { Some(*info) } else { None });
+        Job::all(whole.collect(), list.now_ms, &config.conf.cluster_name)
+    });
+    listing.await.ok()
+}

@@ -1,0 +1,350 @@
+//! The fields of `job_desc`. Values with a syntax are written by the row of their option.
+
+use jiff::tz::TimeZone;
+use muster_dialect::tres::GresRequest;
+use muster_proto::durable::{GresBinding, JobField, JobKind, JobSpec, Sharing, TaskRange};
+
+use super::job_record::memory;
+use super::value::ScriptValue::{self, Flag, Float, Integer, Nil};
+use super::value::{INFINITE, MEM_PER_CPU, NICE_OFFSET, NO_VAL, NO_VAL16, NO_VAL64};
+use crate::request::{Input, array_spec, by_option, tres_per_task};
+
+/// The bits of `bitflags`. Only the first five act.
+pub const BIT_FLAGS: [(&str, u8); 13] = [
+    ("KILL_INV_DEP", 0),
+    ("GRES_ENFORCE_BIND", 4),
+    ("GRES_DISABLE_BIND", 19),
+    ("SPREAD_JOB", 8),
+    ("USE_MIN_NODES", 9),
+    ("NO_KILL_INV_DEP", 1),
+    ("GRES_ONE_TASK_PER_SHARING", 38),
+    ("GRES_MULT_TASKS_PER_SHARING", 39),
+    ("GRES_ALLOW_TASK_SHARING", 40),
+    ("STEPMGR_ENABLED", 41),
+    ("SPREAD_SEGMENTS", 43),
+    ("CONSOLIDATE_SEGMENTS", 44),
+    ("EXPEDITED_REQUEUE", 45),
+];
+/// By Slurm's numbers.
+const SHARINGS: [Sharing; 3] = [Sharing::Exclusive, Sharing::Shared, Sharing::User];
+/// The largest `MaxArraySize`. Apply checks that of the site.
+const ARRAY_SIZE_MAX: u32 = 4_000_001;
+
+pub(super) struct DescriptionField {
+    pub(super) name: &'static str,
+    /// What a script reads if `get` gives nil, or if a change lacks the field.
+    pub(super) unset: ScriptValue,
+    pub(super) get: fn(&JobSpec) -> ScriptValue,
+    pub(super) set: Setter,
+    /// `Unspecified`: a change of a job cannot have it.
+    pub(super) field: JobField,
+}
+
+/// A setter returns `None` for an invalid value.
+pub(super) enum Setter {
+    ReadOnly,
+    Text(fn(&mut JobSpec, &str) -> Option<()>),
+    /// It gets `None` for "not set".
+    Number(fn(&mut JobSpec, Option<u64>) -> Option<()>),
+}
+
+macro_rules! row {
+    ($name:literal, $unset:expr, $field:ident, $get:expr, $set:expr) => {
+        DescriptionField { name: $name, unset: $unset, get: $get, set: $set, field: JobField::$field }
+    };
+}
+
+macro_rules! text {
+    ($name:literal, $field:ident, $($place:ident).+) => {
+        text!($name, $field, |j| ScriptValue::text(&j.$($place).+), |j, it| put(&mut j.$($place).+, it))
+    };
+    ($name:literal, $field:ident, $get:expr, $set:expr) => { row!($name, Nil, $field, $get, Setter::Text($set)) };
+}
+
+/// In the short form, the job has 0 for "not set".
+macro_rules! number {
+    ($name:literal, $unset:expr, $field:ident, $($place:ident).+) => {
+        number!($name, $unset, $field, |j| count(j.$($place).+), |j, n| put(&mut j.$($place).+, n.unwrap_or(0)))
+    };
+    ($name:literal, $unset:expr, $field:ident, $get:expr, $set:expr) => { row!($name, Integer($unset), $field, $get, Setter::Number($set)) };
+}
+
+macro_rules! devices {
+    ($name:literal, $field:ident, $place:ident) => {
+        text!($name, $field, |j| ScriptValue::text(&j.request.$place.replace("gres:", "gres/")), |j, it| put(
+            &mut j.request.$place,
+            devices(it)?
+        ))
+    };
+}
+
+/// Without `get`, Muster has no such setting.
+macro_rules! read_only {
+    ($name:literal, $unset:expr) => {
+        read_only!($name, $unset, |_| Nil)
+    };
+    ($name:literal, $unset:expr, $get:expr) => {
+        row!($name, $unset, Unspecified, $get, Setter::ReadOnly)
+    };
+}
+
+#[rustfmt::skip]
+pub(super) static FIELDS: &[DescriptionField] = &[
+    text!("account", Account, policy.account),
+    text!("admin_comment", AdminComment, admin_comment),
+    text!("comment", Comment, comment),
+    text!("exc_nodes", ExcludedNodes, request.excluded_nodes),
+    text!("extra", Extra, extra),
+    text!("features", Features, request.features),
+    text!("licenses", Licenses, request.licenses),
+    text!("mail_user", MailUser, notify.mail_user),
+    text!("mcs_label", Unspecified, mcs_label),
+    text!("name", Name, name),
+    text!("partition", Partitions, policy.partitions),
+    text!("qos", Qos, policy.qos),
+    text!("req_nodes", RequiredNodes, request.required_nodes),
+    text!("reservation", Reservation, policy.reservation),
+    text!("wckey", Wckey, policy.wckey),
+    text!("work_dir", WorkDir, exec.work_dir),
+    text!("std_err", StdErr, |j| path(j, &j.exec.std_err), |j, it| put(&mut j.exec.std_err, it)),
+    text!("std_out", StdOut, |j| path(j, &j.exec.std_out), |j, it| put(&mut j.exec.std_out, it)),
+    text!("std_in", StdIn, |j| path(j, &j.exec.std_in).or(&is_batch(j).then_some("/dev/null").into()), |j, it| put(&mut j.exec.std_in, it)),
+    text!("prefer", Prefer, |j| ScriptValue::text(&j.request.options().prefer), |j, it| by_row(j, "prefer", it)),
+    text!("dependency", Dependency, |j| ScriptValue::text(&j.dependency_text), set_dependency),
+    text!("array_inx", Unspecified, array, set_array),
+    text!("acctg_freq", Unspecified, |j| labelled("task=", j.exec.task_options.as_ref().and_then(|it| it.sample_s)), |j, it| by_row(j, "acctg-freq", it)),
+    text!("container", Unspecified, |j| j.exec.task_options.as_ref().map_or(Nil, |it| ScriptValue::text(&it.container)),
+        |j, it| put(&mut j.exec.task_options.get_or_insert_default().container, it)),
+
+    devices!("gres", Gres, tres_per_node),
+    devices!("tres_per_node", Gres, tres_per_node),
+    devices!("tres_per_job", Unspecified, tres_per_job),
+    devices!("tres_per_socket", Unspecified, tres_per_socket),
+    text!("tres_per_task", Unspecified, per_task, set_per_task),
+    text!("cpus_per_tres", Unspecified, |j| labelled("gres/gpu:", count(j.request.options().cpus_per_gpu).as_text()),
+        |j, it| put(&mut j.request.options_mut().cpus_per_gpu, per_gpu(it)?)),
+    text!("mem_per_tres", Unspecified, |j| labelled("gres/gpu:", count(j.request.mem_per_gres_mib).as_text()), set_memory_per_gpu),
+
+    number!("min_nodes", NO_VAL, MinNodes, request.min_nodes),
+    number!("max_nodes", NO_VAL, MaxNodes, request.max_nodes),
+    number!("ntasks_per_node", NO_VAL16, TasksPerNode, request.ntasks_per_node),
+    number!("ntasks_per_socket", NO_VAL16, Unspecified, request.ntasks_per_socket),
+    number!("sockets_per_node", NO_VAL16, Sockets, request.sockets_per_node),
+    number!("cores_per_socket", NO_VAL16, Cores, request.cores_per_socket),
+    number!("threads_per_core", NO_VAL16, Threads, request.threads_per_core),
+    number!("pn_min_tmp_disk", NO_VAL, TmpDisk, request.tmp_disk_mib),
+    number!("delay_boot", NO_VAL, Unspecified, timing.delay_boot_s),
+    number!("mail_type", 0, MailTypes, notify.mail_types),
+    number!("num_tasks", NO_VAL, Tasks, |j| count(j.request.ntasks), set_tasks),
+    number!("cpus_per_task", NO_VAL16, CpusPerTask, |j| count(j.request.cpus_per_task), set_cpus_per_task),
+    number!("min_cpus", NO_VAL, Cpus, |j| cpus(j).into(), set_cpus),
+    number!("pn_min_cpus", NO_VAL16, MinCpusPerNode, |j| count(j.request.min_cpus_per_node.max(j.request.cpus_per_task)),
+        |j, n| put(&mut j.request.min_cpus_per_node, n.unwrap_or(0))),
+    number!("ntasks_per_gpu", NO_VAL16, Unspecified, |j| count(j.request.options().ntasks_per_gpu), set_tasks_per_gpu),
+    number!("ntasks_per_tres", NO_VAL16, Unspecified, |j| count(j.request.options().ntasks_per_gpu), set_tasks_per_gpu),
+    number!("req_switch", NO_VAL, Unspecified, |j| count(j.request.options().switches), set_switches),
+    number!("wait4switch", NO_VAL, Unspecified, |j| count(j.request.options().switch_wait_s % u32::MAX),
+        |j, n| put(&mut j.request.options_mut().switch_wait_s, n.unwrap_or(u32::MAX.into()))),
+    number!("segment_size", 0, Unspecified, |j| j.tuning.as_ref().map(|it| it.segment_size).into(),
+        |j, n| put(&mut j.tuning.get_or_insert_default().segment_size, n.unwrap_or(0))),
+    number!("shared", NO_VAL16, Sharing, sharing, set_sharing),
+    number!("oversubscribe", NO_VAL16, Sharing, sharing, set_sharing),
+    number!("contiguous", NO_VAL16, Contiguous, |j| u32::from(j.request.contiguous).into(), |j, n| put(&mut j.request.contiguous, n > Some(0))),
+    number!("immediate", 0, Unspecified, |j| u32::from(j.timing.immediate).into(), |j, n| put(&mut j.timing.immediate, n > Some(0))),
+    number!("requeue", NO_VAL16, Requeue, |j| j.requeue.map(u32::from).into(), |j, n| put(&mut j.requeue, n.map(|n| n != 0))),
+    number!("reboot", NO_VAL16, Reboot, |j| count(j.reboot), |j, n| if n > Some(0) { by_row(j, "reboot", "") } else { put(&mut j.reboot, 0_u32) }),
+    number!("bitflags", 0, Unspecified, bit_flags, set_bit_flags),
+
+    number!("time_limit", NO_VAL, TimeLimit, |j| j.timing.time_limit_s.map_or(Nil, ScriptValue::minutes), |j, n| put(&mut j.timing.time_limit_s, n.map(limit_s))),
+    number!("time_min", NO_VAL, TimeMin, |j| count(j.timing.time_min_s.div_ceil(60)), |j, n| put(&mut j.timing.time_min_s, n.filter(|n| *n != 0).map_or(0, limit_s))),
+    number!("begin_time", 0, Begin, |j| (j.timing.begin_ms / 1_000).into(), |j, n| put(&mut j.timing.begin_ms, n.unwrap_or(0).checked_mul(1_000)?)),
+    number!("priority", NO_VAL, Priority, |j| if j.policy.hold { Integer(0) } else { j.policy.priority.into() }, set_priority),
+    number!("nice", NO_VAL, Nice, |j| if j.policy.nice == 0 && is_new(j) { Nil } else { Integer(NICE_OFFSET + i64::from(j.policy.nice)) },
+        |j, n| put(&mut j.policy.nice, n.map_or(0, |n| i128::from(n) - i128::from(NICE_OFFSET)))),
+    number!("site_factor", NO_VAL, SiteFactor, |j| if j.policy.site_factor == 0 && is_new(j) { Nil } else { Integer(j.policy.site_factor.into()) },
+        |j, n| put(&mut j.policy.site_factor, n.unwrap_or(0).cast_signed())),
+
+    row!("pn_min_memory", Float(NO_VAL64), Memory, |j| memory(&j.request), Setter::Number(set_any_memory)),
+    row!("min_mem_per_node", Nil, Memory, |j| j.request.mem_per_node_mib.into(), Setter::Number(|j, n| set_memory(j, "mem", n))),
+    row!("min_mem_per_cpu", Nil, Memory, |j| j.request.mem_per_cpu_mib.into(), Setter::Number(|j, n| set_memory(j, "mem-per-cpu", n))),
+    row!("core_spec", Nil, Unspecified, |j| count(j.request.core_spec), Setter::Number(|j, n| put(&mut j.request.core_spec, n.unwrap_or(0)))),
+
+    read_only!("argc", Integer(0), |j| (arguments(j).count() as u64).into()),
+    read_only!("argv", Nil, |j| arguments(j).next().map_or(Nil, |_| ScriptValue::list(0, arguments(j).map(|it| it.as_str().into())))),
+    read_only!("cron_job", Flag(false), |j| Flag(j.cron)),
+    read_only!("network", Nil, |j| ScriptValue::text(&j.network)),
+    read_only!("ntasks_per_core", Integer(NO_VAL16), |j| count(j.request.ntasks_per_core)),
+    read_only!("tres_bind", Nil, |j| labelled("gres/gpu:", j.tuning.as_ref().map(|it| &it.gpu_bind).filter(|it| !it.is_empty()))),
+    read_only!("tres_freq", Nil, |j| labelled("gpu:", j.tuning.as_ref().map(|it| &it.gpu_frequency).filter(|it| !it.is_empty()))),
+    read_only!("batch_features", Nil), read_only!("burst_buffer", Nil), read_only!("clusters", Nil),
+    read_only!("selinux_context", Nil), read_only!("spank_job_env", Nil), read_only!("thread_spec", Nil),
+    read_only!("boards_per_node", Integer(0)), read_only!("end_time", Integer(0)), read_only!("ntasks_per_board", Integer(0)),
+    read_only!("sockets_per_board", Integer(0)), read_only!("spank_job_env_size", Integer(0)), read_only!("max_cpus", Integer(NO_VAL)),
+    read_only!("cpu_freq_gov", Integer(NO_VAL)), read_only!("cpu_freq_max", Integer(NO_VAL)), read_only!("cpu_freq_min", Integer(NO_VAL)),
+];
+
+fn put<T>(place: &mut T, value: impl TryInto<T>) -> Option<()> {
+    value.try_into().ok().map(|value| *place = value)
+}
+
+fn by_row(job: &mut JobSpec, option: &'static str, text: &str) -> Option<()> {
+    by_option(option)?.set(job, &Input { name: option, value: Some(text), now_ms: 0, zone: || TimeZone::UTC }).ok()
+}
+
+fn count(number: impl Into<u64>) -> ScriptValue {
+    Some(number.into()).filter(|number| *number != 0).into()
+}
+
+fn labelled(label: &str, value: Option<impl std::fmt::Display>) -> ScriptValue {
+    value.map(|value| format!("{label}{value}")).as_deref().into()
+}
+
+/// `false`: these are the values of a change.
+fn is_new(job: &JobSpec) -> bool {
+    job.kind() != JobKind::Unspecified
+}
+
+fn is_batch(job: &JobSpec) -> bool {
+    job.kind() == JobKind::Batch
+}
+
+fn path(job: &JobSpec, file: &str) -> ScriptValue {
+    let is_relative = is_batch(job) && !file.is_empty() && !file.starts_with('/');
+    if is_relative { format!("{}/{file}", job.exec.work_dir).as_str().into() } else { ScriptValue::text(file) }
+}
+
+fn arguments(job: &JobSpec) -> impl Iterator<Item = &String> {
+    Some(&job.command)
+        .filter(|it| !it.is_empty() && (is_batch(job) || job.exec.args.is_empty()))
+        .into_iter()
+        .chain(&job.exec.args)
+}
+
+fn set_dependency(job: &mut JobSpec, text: &str) -> Option<()> {
+    (job.dependency, job.dependency_text) = Default::default();
+    if text.is_empty() { Some(()) } else { by_row(job, "dependency", text) }
+}
+
+fn array(job: &JobSpec) -> ScriptValue {
+    let Some(array) = &job.array else { return Nil };
+    let limit = if array.max_running == 0 { String::new() } else { format!("%{}", array.max_running) };
+    (Vec::from_iter(array.ranges.iter().map(TaskRange::to_string)).join(",") + &limit).as_str().into()
+}
+
+fn set_array(job: &mut JobSpec, text: &str) -> Option<()> {
+    put(&mut job.array, if text.is_empty() { None } else { Some(array_spec(text, ARRAY_SIZE_MAX).ok()?) })
+}
+
+/// A list as it is stored.
+fn devices(text: &str) -> Option<String> {
+    let mut job = JobSpec::default();
+    by_row(&mut job, "gres", if text.is_empty() { "none" } else { text }).map(|()| job.request.tres_per_node)
+}
+
+fn per_gpu(text: &str) -> Option<u64> {
+    Some(GresRequest::gpus(&GresRequest::parse_list(&devices(text)?).ok()?))
+}
+
+fn per_task(job: &JobSpec) -> ScriptValue {
+    let request = &job.request;
+    ScriptValue::text(&tres_per_task(
+        request.cpus_per_task_set.then_some(request.cpus_per_task),
+        &request.tres_per_task,
+    ))
+}
+
+fn set_per_task(job: &mut JobSpec, text: &str) -> Option<()> {
+    job.request.tres_per_task.clear();
+    if text.is_empty() { Some(()) } else { by_row(job, "tres-per-task", text) }
+}
+
+fn set_tasks(job: &mut JobSpec, tasks: Option<u64>) -> Option<()> {
+    job.request.ntasks_set = tasks > Some(0);
+    put(&mut job.request.ntasks, tasks.unwrap_or(0))
+}
+
+fn set_cpus_per_task(job: &mut JobSpec, cpus: Option<u64>) -> Option<()> {
+    job.request.cpus_per_task_set = cpus > Some(0);
+    put(&mut job.request.cpus_per_task, cpus.unwrap_or(0))
+}
+
+fn set_tasks_per_gpu(job: &mut JobSpec, tasks: Option<u64>) -> Option<()> {
+    put(&mut job.request.options_mut().ntasks_per_gpu, tasks.unwrap_or(0))
+}
+
+fn cpus(job: &JobSpec) -> u32 {
+    let request = &job.request;
+    let by_nodes = request.min_nodes.max(1).saturating_mul(request.ntasks_per_node.max(1));
+    let tasks = if request.ntasks == 0 { by_nodes } else { request.ntasks };
+    tasks.saturating_mul(request.cpus_per_task.max(1))
+}
+
+/// A job has no such number. If its tasks need fewer CPUs, each of its nodes has to give more.
+fn set_cpus(job: &mut JobSpec, wanted: Option<u64>) -> Option<()> {
+    let Some(wanted) = wanted.filter(|wanted| *wanted > cpus(job).into()) else { return Some(()) };
+    put(&mut job.request.min_cpus_per_node, wanted.div_ceil(job.request.min_nodes.max(1).into()))
+}
+
+fn set_switches(job: &mut JobSpec, switches: Option<u64>) -> Option<()> {
+    let options = job.request.options_mut();
+    if options.switch_wait_s == 0 {
+        options.switch_wait_s = u32::MAX;
+    }
+    put(&mut options.switches, switches.unwrap_or(0))
+}
+
+fn sharing(job: &JobSpec) -> ScriptValue {
+    SHARINGS.iter().position(|it| *it == job.request.sharing()).map(|at| at as u64).into()
+}
+
+fn set_sharing(job: &mut JobSpec, number: Option<u64>) -> Option<()> {
+    number.map_or(Some(&Sharing::Partition), |at| SHARINGS.get(at as usize)).map(|it| job.request.set_sharing(*it))
+}
+
+fn bit_flags(job: &JobSpec) -> ScriptValue {
+    let options = job.request.options();
+    let [enforced, disabled] = [GresBinding::Enforced, GresBinding::Disabled].map(|it| options.gres_binding() == it);
+    let flags = [job.kill_on_invalid_dependency, enforced, disabled, options.spread_job, options.use_min_nodes];
+    Integer(flags.into_iter().zip(BIT_FLAGS).map(|(is_set, (_, bit))| i64::from(is_set) << bit).sum())
+}
+
+fn set_bit_flags(job: &mut JobSpec, bits: Option<u64>) -> Option<()> {
+    let [kills, enforced, disabled, spreads, least, ..] = BIT_FLAGS.map(|(_, bit)| bits.unwrap_or(0) >> bit & 1 == 1);
+    let options = job.request.options_mut();
+    (options.spread_job, options.use_min_nodes) = (spreads, least);
+    options.set_gres_binding(match (enforced, disabled) {
+        (true, _) => GresBinding::Enforced,
+        (_, true) => GresBinding::Disabled,
+        _ => GresBinding::Preferred,
+    });
+    put(&mut job.kill_on_invalid_dependency, kills)
+}
+
+/// As in `--time`, 0 is no limit.
+fn limit_s(minutes: u64) -> u32 {
+    u32::try_from(minutes.saturating_mul(60)).ok().filter(|seconds| *seconds != 0).unwrap_or(u32::MAX)
+}
+
+fn set_priority(job: &mut JobSpec, priority: Option<u64>) -> Option<()> {
+    job.policy.hold = priority == Some(0);
+    put(&mut job.policy.priority, priority.filter(|it| *it != INFINITE as u64).map(u32::try_from).transpose().ok()?)
+}
+
+fn set_memory(job: &mut JobSpec, option: &'static str, mib: Option<u64>) -> Option<()> {
+    (job.request.mem_per_node_mib, job.request.mem_per_cpu_mib) = (None, None);
+    mib.map_or(Some(()), |mib| by_row(job, option, &mib.to_string()))
+}
+
+fn set_memory_per_gpu(job: &mut JobSpec, text: &str) -> Option<()> {
+    job.request.mem_per_gres_mib = 0;
+    Some(per_gpu(text)?).filter(|mib| *mib != 0).map_or(Some(()), |mib| set_memory(job, "mem-per-gpu", Some(mib)))
+}
+
+/// A float this large has steps of 2,048. So 0 for each CPU is a rounded value, and must not become all memory of a node.
+fn set_any_memory(job: &mut JobSpec, value: Option<u64>) -> Option<()> {
+    match value.and_then(|value| value.checked_sub(MEM_PER_CPU as u64)) {
+        Some(0) => None,
+        Some(mib) => set_memory(job, "mem-per-cpu", Some(mib)),
+        None => set_memory(job, "mem", value),
+    }
+}
