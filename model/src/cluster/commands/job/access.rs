@@ -6,6 +6,7 @@ use muster_dialect::errno;
 use muster_proto::durable::{JobSpec, Request};
 
 use crate::cluster::command_result::Refusal;
+use crate::cluster::level::EXTENSIONS_LEVEL;
 use crate::cluster::tables::cluster::Cluster;
 use crate::config::{EnforceLimits, Partition};
 use crate::placement::feasible::check_names;
@@ -72,8 +73,14 @@ impl Cluster {
     /// Checks access, state and limits of each partition. Sets the job's time limit.
     pub(crate) fn check_partitions(&self, spec: &mut JobSpec, partitions: &[Arc<Partition>]) -> Result<(), Refusal> {
         let class = JobClass::of(spec);
+        // One partition that admits the user is enough. The job never starts in the others.
+        let is_admitted = self.meta.feature_level >= EXTENSIONS_LEVEL
+            && self.settings().is_some_and(|settings| settings.enforce_part_limits != EnforceLimits::All)
+            && partitions.iter().any(|rules| partition::admits_user(&class, rules).is_ok());
         for rules in partitions {
-            partition::admits_user(&class, rules)?;
+            if !is_admitted {
+                partition::admits_user(&class, rules)?;
+            }
             partition::takes_new_jobs(rules, spec.timing.immediate)?;
             if self.has_choices_level() && rules.alloc_nodes.is_some() && !rules.lists_host(&spec.alloc_host) {
                 let why = format!("AllocNodes of the partition {} does not name {}", rules.name, spec.alloc_host);
