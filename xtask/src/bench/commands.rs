@@ -57,7 +57,7 @@ fn listing(site: &Site, program: &str, arguments: &[&str]) -> Result<f64> {
     Ok(super::median(figures))
 }
 
-fn held(site: &Site, submitters: usize, each: usize) -> Result<f64> {
+pub(super) fn held(site: &Site, submitters: usize, each: usize) -> Result<f64> {
     let seconds = submit(site, submitters, each, &["--hold"])?;
     site.clear()?;
     Ok((submitters * each) as f64 / seconds)

@@ -12,6 +12,7 @@ mod cost;
 mod disk;
 mod distance;
 mod failover;
+mod filter;
 mod flood;
 mod history;
 mod http;
@@ -30,6 +31,7 @@ mod users;
 
 pub(crate) use bad_days::run as run_failover;
 pub(crate) use distance::run as run_relay;
+pub(crate) use filter::run as run_filter;
 pub(crate) use flood::{Flood, run as run_flood};
 pub(crate) use history::run as run_history;
 pub(crate) use nodes::{Nodes, run as run_nodes};
