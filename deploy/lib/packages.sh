@@ -25,6 +25,8 @@ PACKAGES_TEST+=(curl)
 PACKAGES_TEST+=(git shellcheck python3 pyflakes3)
 # The scenario of the public surface reads JSON.
 PACKAGES_TEST+=(jq)
+# A C module for the scripts of a site.
+PACKAGES_TEST+=(lua-filesystem)
 # The scenarios of logins.
 PACKAGES_TEST+=(pamtester libpam-modules)
 # deploy/first-hour boots hosts from the packages.

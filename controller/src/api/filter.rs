@@ -66,8 +66,21 @@ impl Call<'_> {
         first.map(|answer| answer_of(Outcome::Repeated(answer))).transpose()
     }
 
-    /// A call that has begun goes on if its client leaves, because the client may come back for the result.
     async fn verdict(&self, chain: Chain, subject: Subject, number: usize) -> Result<Verdict, Refusal> {
+        let verdict = self.judged_once(chain, subject, number).await?;
+        if verdict.refusal.is_some() {
+            // Another controller may lead by now, and its filters may have taken an earlier try.
+            let term = self.member.filter_memory.current_term.load(Ordering::Relaxed);
+            self.member.local.replica.read_index().await?;
+            if !self.member.local.leads_in(term) || self.first_answer().await?.is_some() {
+                return Err(self.redirect());
+            }
+        }
+        Ok(verdict)
+    }
+
+    /// A call that has begun goes on if its client leaves, because the client may come back for the result.
+    async fn judged_once(&self, chain: Chain, subject: Subject, number: usize) -> Result<Verdict, Refusal> {
         let memory = &self.member.filter_memory;
         let key = (self.caller.uid, self.caller.key.id.clone(), self.caller.key.hash.clone(), number);
         if let Some(known) = memory.verdict(&key) {

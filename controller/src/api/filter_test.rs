@@ -31,13 +31,14 @@ impl Call<'_> {
             self.member.config().ok_or_else(Refusal::any_controller)?,
         );
         let worker = Worker::start(&*self.controller.settings.programs, &file, &config.conf).await;
-        let mut slot = Some((config.version, worker.map_err(|why| Refusal::with(errno::SLURM_ERROR, why))?));
+        let worker = worker.map_err(|why| Refusal::with(errno::SLURM_ERROR, why))?;
         let jobs = match request.job {
             Some(job) => vec![self.example(job).await?],
             None => self.member.filter_memory.submissions(request.last as usize),
         };
         let (controller, member) = (self.controller.clone(), self.member.clone());
         let chain = Chain { controller, member, config, plugins: vec!["lua".to_owned()], candidate: Some(file) };
+        let mut slot = Some((chain.edition(), worker));
         let (mut report, mut counts, began) = (String::new(), BTreeMap::<_, u32>::new(), Instant::now());
         for (uid, job) in &jobs {
             let subject = Subject::of_job(*uid, job);

@@ -10,6 +10,7 @@ use super::call::{ApiResult, Call, done};
 use crate::config;
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::request::{Refusal, Visibility};
+use crate::services::add_one;
 
 impl Call<'_> {
     /// Puts the files of the request in force. The leader's own files play no part.
@@ -43,6 +44,7 @@ impl Call<'_> {
         let (why, source) = (request.why, request.source);
         let body = command::Body::ApplyConfig(ApplyConfig { files: Some(files), base_version, why, source });
         let answer = self.propose(body).await?;
+        add_one(&self.member.filter_workers.reloads);
         let message = if answer.message.is_empty() { notes.trim_start().to_owned() } else { answer.message };
         Ok(done(message, answer.count, answer.version))
     }

@@ -1,6 +1,7 @@
 //! Passes one request through the plug-ins, in the order of `JobSubmitPlugins`. The first refusal ends it.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use muster_dialect::conf::extensions::{ExtensionFile, JOB_SUBMIT};
 use muster_dialect::errno::{self, SlurmError};
@@ -60,6 +61,11 @@ impl Chain {
         Some(Self { controller: controller.clone(), member: member.clone(), config, plugins, candidate: None })
     }
 
+    /// A worker of another edition is replaced.
+    pub(crate) fn edition(&self) -> [u64; 2] {
+        [self.config.version, self.member.filter_workers.reloads.load(Ordering::Relaxed)]
+    }
+
     pub(crate) async fn judge(&self, mut subject: Subject, slot: &mut WorkerSlot) -> Verdict {
         let mut verdict = Verdict { parts: std::mem::take(&mut subject.parts), ..Verdict::default() };
         for at in 0..verdict.parts.len() {
@@ -105,13 +111,13 @@ impl Chain {
         call: &mut FilterCall<'_>,
         slot: &mut WorkerSlot,
     ) -> Result<Returned, String> {
-        let InForce { version, conf, .. } = &*self.config;
-        let worker = match slot.take().filter(|(loaded, worker)| loaded == version && worker.is_alive()) {
+        let (edition, conf) = (self.edition(), &self.config.conf);
+        let worker = match slot.take().filter(|(loaded, worker)| *loaded == edition && worker.is_alive()) {
             Some((_, worker)) => worker,
             None => Worker::start(&*self.controller.settings.programs, file, conf).await?,
         };
         let function = JOB_SUBMIT.functions[usize::from(call.subject.record.is_some())];
-        slot.insert((*version, worker)).1.call(function, call.arguments(), call, time_limit(conf)).await
+        slot.insert((edition, worker)).1.call(function, call.arguments(), call, time_limit(conf)).await
     }
 }
 

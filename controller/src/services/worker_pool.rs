@@ -2,6 +2,7 @@
 //! while it keeps up. The others serve while a call is stuck.
 
 use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use tokio::sync::{Mutex, OwnedMutexGuard, OwnedSemaphorePermit, Semaphore};
@@ -17,10 +18,12 @@ const USER_CLASSES: usize = 251;
 /// How long a call waits for the first worker alone.
 const FIRST_WAIT_MAX: Duration = Duration::from_secs(1);
 
-/// A worker, and the version of the configuration whose script it has.
-pub(crate) type WorkerSlot = Option<(u64, Worker)>;
+/// A worker, with the version of the configuration and the number of reloads at its start.
+pub(crate) type WorkerSlot = Option<([u64; 2], Worker)>;
 
 pub(crate) struct WorkerPool {
+    /// A reconfiguration loads the script again even if it is the same: its modules may have changed.
+    pub(crate) reloads: AtomicU64,
     slots: [Arc<Mutex<WorkerSlot>>; WORKERS_MAX],
     users: Vec<Arc<Semaphore>>,
 }
@@ -28,7 +31,7 @@ pub(crate) struct WorkerPool {
 impl Default for WorkerPool {
     fn default() -> Self {
         let users = (0..USER_CLASSES).map(|_| Arc::new(Semaphore::new(WORKERS_OF_USER_MAX))).collect();
-        Self { slots: Default::default(), users }
+        Self { reloads: AtomicU64::new(0), slots: Default::default(), users }
     }
 }
 

@@ -105,7 +105,6 @@ async fn crontab(world: &World) {
     let user = patient(world, FIRST_UID, "crontab");
     let entry = Some(CronEntry { schedule: "* * * * *".to_owned(), ..CronEntry::default() });
     let job = Some(SubmitJob {
-        filtered: None,
         spec: Some(JobSpec { cron: true, ..job("cron") }),
         script: script_of(500),
         ..SubmitJob::default()

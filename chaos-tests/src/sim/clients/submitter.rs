@@ -61,7 +61,7 @@ pub(super) async fn submit(world: &World, client: &Client, job: &str, asked: Ask
     let told = match client.call(request::Body::Submit(asked)).await {
         Ok(reply::Body::Submitted(Submitted { job_id, sluid, .. })) => Told::Accepted { job_id, sluid },
         Ok(other) => panic!("a submit was answered by {other:?}"),
-        Err(CallError::Refused(failure)) if !failure.retry => {
+        Err(CallError::Refused(failure)) if !failure.retry && !failure.is_of_filter => {
             world.oracle.seen().turned_away.push((job.to_owned(), failure.message));
             Told::Refused
         }
