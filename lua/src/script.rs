@@ -33,7 +33,16 @@ pub struct Script {
 
 impl Script {
     pub fn load(source: &Source, host: Rc<dyn Host>) -> Result<Self, String> {
-        let script = Self::prepare(source, host).map_err(message)?;
+        Self::load_after("", source, host)
+    }
+
+    /// Its host also answers for the object `json`, with the keys `options` and `environment`.
+    pub fn load_cli_filter(source: &Source, host: Rc<dyn Host>) -> Result<Self, String> {
+        Self::load_after(include_str!("cli_filter.lua"), source, host)
+    }
+
+    fn load_after(prelude: &'static str, source: &Source, host: Rc<dyn Host>) -> Result<Self, String> {
+        let script = Self::prepare(prelude, source, host).map_err(message)?;
         script.run(compile(&script.lua, &source.path, &source.text)?, Vec::new())?;
         match source.functions.iter().find(|name| script.function(name).is_err()) {
             Some(name) => Err(format!("{}: the function {name} is missing", source.path)),
@@ -62,7 +71,7 @@ impl Script {
         }
     }
 
-    fn prepare(source: &Source, host: Rc<dyn Host>) -> mlua::Result<Self> {
+    fn prepare(prelude: &'static str, source: &Source, host: Rc<dyn Host>) -> mlua::Result<Self> {
         // SAFETY: this allows C modules and `debug`. The script is the site's, and is trusted with this process.
         let lua = unsafe { Lua::unsafe_new() };
         lua.set_memory_limit(MEMORY_BYTES_MAX)?;
@@ -73,6 +82,7 @@ impl Script {
         let own = |text: &'static str| lua.load(text).set_name("=muster");
         own(include_str!("leniency.lua")).call::<()>((source.text.as_str(), std::env::consts::ARCH))?;
         let (remote, protected): (Function, Function) = own(include_str!("slurm.lua")).call(native(&lua)?)?;
+        own(prelude).call::<()>(native(&lua)?)?;
         lua.set_named_registry_value(REMOTE, remote)?;
         Ok(Self { lua, protected })
     }

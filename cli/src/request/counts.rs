@@ -27,16 +27,19 @@ impl Draft {
         // srun warns when it makes its step.
         let warning = complete(&mut self.job.request, &site.config.gres_types)?;
         warning.iter().filter(|_| !self.client.is_srun).for_each(|warning| reporter.info(warning));
-        if !self.client.is_srun && ["nodes", "extra-node-info"].iter().any(|name| self.is_given(name, Source::Script)) {
+        if !self.client.is_srun && ["nodes", "extra-node-info"].iter().any(|name| self.is_given(name, Source::Default))
+        {
             count_tasks_by_shape(&mut self.job.request);
         }
         count_required_nodes(&mut self.job.request)?.iter().for_each(|warning| reporter.info(warning));
         Ok(())
     }
 
-    /// Of `--cpus-per-task` and `--cpus-per-gpu`, one on the command line wins.
+    /// Of `--cpus-per-task` and `--cpus-per-gpu`, a filter's wins, then one on the command line. A default loses.
     pub(crate) fn choose_cpus(&mut self) -> Result<(), OptionError> {
-        let given = ["cpus-per-task", "cpus-per-gpu"].map(|name| self.is_given(name, Source::CommandLine));
+        let given_in = |source| ["cpus-per-task", "cpus-per-gpu"].map(|name| self.is_given(name, source));
+        let ranks = [Source::Filter, Source::CommandLine, Source::Script].map(given_in);
+        let given = ranks.into_iter().find(|given| given.contains(&true)).unwrap_or_default();
         let request = &mut self.job.request;
         match given {
             _ if !request.cpus_per_task_set || request.options().cpus_per_gpu == 0 => {}

@@ -10,11 +10,15 @@ use super::client_side::ClientSide;
 /// Where an option was given. Later ones are stronger.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Source {
+    /// A default of `CliFilterPlugins`.
+    Default,
     Script,
     /// `#PBS` lines. They win over `#SBATCH` lines, as in Slurm.
     Pbs,
     Environment,
     CommandLine,
+    /// `slurm_cli_pre_submit`.
+    Filter,
 }
 
 /// The request as it grows.
@@ -80,7 +84,7 @@ impl Draft {
     pub(super) fn choose_memory(&mut self, given: &GivenOption<'_>) -> Result<(), OptionError> {
         if let Some((source, name)) = self.memory
             && source == given.source
-            && source != Source::Environment
+            && matches!(source, Source::Script | Source::Pbs | Source::CommandLine)
             && name != given.name
         {
             return Err(OptionError::two_kinds_of_memory());

@@ -19,7 +19,7 @@ pub(super) fn apply(draft: &mut Draft, given: GivenOption<'_>) -> Result<bool, O
 pub(super) fn forget_beside(draft: &mut Draft, option: &str) {
     if BEFORE_HINT.contains(&option)
         && draft.client.hint.take().is_some()
-        && !draft.is_given("threads-per-core", Source::Script)
+        && !draft.is_given("threads-per-core", Source::Default)
     {
         draft.job.request.threads_per_core = 0;
     }

@@ -14,6 +14,7 @@ pub(crate) mod command_line;
 mod counts;
 mod defined;
 mod draft;
+pub(crate) mod filter;
 mod finish;
 mod help;
 pub(crate) mod het;

@@ -17,7 +17,7 @@ impl Draft {
     /// The list is missing or too short.
     pub(crate) fn take_task_hosts(&mut self) -> Result<(), OptionError> {
         // In the environment of srun, the options are those of the job.
-        let own = if self.client.is_srun { Source::CommandLine } else { Source::Script };
+        let own = if self.client.is_srun { Source::CommandLine } else { Source::Default };
         let (has_tasks, has_distribution) = (self.is_given("ntasks", own), self.is_given("distribution", own));
         let Some(mut hosts) = self.task_hosts(has_distribution)? else { return Ok(()) };
         let request = &mut self.job.request;

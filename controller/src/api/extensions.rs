@@ -31,6 +31,9 @@ pub(super) async fn check(
                     "{name} is in force, and these files lack it: it cannot be read, or this host's commands are older"
                 )));
             }
+            None if *extension == extensions::CLI_FILTER => {
+                warnings += &format!("\nwarning: {name} is missing: hosts with their own slurm.conf need it to submit");
+            }
             None if name.ends_with(".lua") => warnings += &format!("\nwarning: {name} is missing, so it is not run"),
             None => {}
         }
@@ -45,6 +48,8 @@ pub(super) async fn check(
 async fn check_file(controller: &ControllerContext, file: &ExtensionFile, config: &Config) -> Result<(), String> {
     if !file.extension.functions.is_empty() {
         Worker::start(&*controller.settings.programs, file, config).await?;
+    } else if *file.extension == extensions::CLI_FILTER {
+        muster_lua::check_syntax(&file.path, &file.text)?;
     }
     Ok(())
 }

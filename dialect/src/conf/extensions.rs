@@ -24,7 +24,10 @@ pub const JOB_SUBMIT: Extension = Extension {
     functions: &["slurm_job_submit", "slurm_job_modify"],
 };
 
-pub const ALL: &[Extension] = &[JOB_SUBMIT];
+pub const CLI_FILTER: Extension =
+    Extension { name: "cli_filter.lua", keys: &["CliFilterPlugins"], plugin: "lua", functions: &[] };
+
+pub const ALL: &[Extension] = &[JOB_SUBMIT, CLI_FILTER];
 
 /// The text of an extension in one version.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,7 +43,17 @@ impl Config {
         self.setting(key).map(plugin_names).unwrap_or_default()
     }
 
+    /// A script on each host that replaces [`CLI_FILTER`].
+    pub fn cli_filter_path(&self) -> Option<String> {
+        let list = self.setting("CliFilterParameters")?.to_string();
+        let mut pairs = list.split(',').filter_map(|item| item.split_once('='));
+        pairs.find(|(key, _)| key.eq_ignore_ascii_case("cli_filter_lua_path")).map(|(_, path)| path.to_owned())
+    }
+
     pub fn uses(&self, extension: &Extension) -> bool {
+        if *extension == CLI_FILTER && self.cli_filter_path().is_some() {
+            return false;
+        }
         extension.keys.iter().any(|key| self.plugins(key).iter().any(|plugin| plugin == extension.plugin))
     }
 

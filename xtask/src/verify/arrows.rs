@@ -30,7 +30,10 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ),
     ("muster-migrate", &["muster-dialect", "muster-model", "muster-proto", "muster-raft-store"]),
     ("muster-simulate", &["muster-dialect", "muster-model", "muster-proto"]),
-    ("muster-cli", &["muster-channel", "muster-dialect", "muster-fields", "muster-proto", "muster-simulate"]),
+    (
+        "muster-cli",
+        &["muster-channel", "muster-dialect", "muster-fields", "muster-lua", "muster-proto", "muster-simulate"],
+    ),
     ("muster-fuzz", &["muster-dialect", "muster-fields", "muster-model", "muster-proto"]),
     ("xtask", &["muster-channel", "muster-dialect", "muster-model", "muster-noded", "muster-proto", "muster-simulate"]),
 ];

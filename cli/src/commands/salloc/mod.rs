@@ -8,7 +8,7 @@ use muster_fields::request::SALLOC;
 use muster_proto::durable::JobKind;
 
 use crate::connect::{Here, Reach, Reporter, Site, Variables, block_on, now_ms};
-use crate::request::{Command, Draft, Signals, Source, from_environment, het, obtain, report};
+use crate::request::{Command, Draft, Signals, Source, filter, from_environment, het, obtain, report};
 use hold::Held;
 use program::Program;
 
@@ -23,12 +23,17 @@ pub(crate) fn run(words: &[String]) -> u8 {
         Err(error) => return error.report(reporter),
     };
     let mine = Variables::of_this_process();
+    if let Err(code) = filter::load(&site, &SALLOC, reporter) {
+        return code;
+    }
     het::propagate(&mut components, &[]);
     let mut drafts = Vec::new();
     for parsed in &components {
         let mut draft = Draft::new(now_ms());
-        let applied = from_environment(&mut draft, &SALLOC, &mine)
-            .and_then(|()| draft.apply_all(&parsed.options, Source::CommandLine));
+        let applied = filter::setup_defaults(&mut draft)
+            .and_then(|()| from_environment(&mut draft, &SALLOC, &mine))
+            .and_then(|()| draft.apply_all(&parsed.options, Source::CommandLine))
+            .and_then(|()| filter::pre_submit(&mut draft, &parsed.operands));
         if let Err(bad) = applied {
             return report(&bad, reporter);
         }
@@ -91,6 +96,7 @@ async fn allocate(
     };
     // Wrappers wait for this line. The prologs have ended by now.
     all.iter().for_each(|one| reporter.info(&format!("Nodes {} are ready for job", one.info.nodes)));
+    filter::post_submit(granted.job_id, None);
     if client.bell {
         crate::connect::to_stderr("\u{7}");
     }

@@ -12,7 +12,7 @@ use muster_fields::request::{OptionError, SBATCH, is_switched_on};
 use muster_proto::durable::JobKind;
 
 use crate::connect::{Here, Reporter, Site, Variables, now_ms, refusal};
-use crate::request::{Command, Draft, Source, from_environment, het, report};
+use crate::request::{Command, Draft, Source, filter, from_environment, het, report};
 use script::{Origin, SCRIPT_BYTES_DEFAULT, origin};
 pub(crate) use send::Submission;
 
@@ -50,6 +50,7 @@ fn prepare(parsed: &[Parsed], site: &Site, words: &[String], reporter: Reporter)
         reporter.error(&text);
         1
     };
+    filter::load(site, &SBATCH, reporter)?;
     let wrap = parsed.iter().find_map(|component| component.last("wrap")).flatten();
     let operands = parsed.last().map_or(&[][..], |last| &last.operands);
     let origin = origin(wrap, operands).map_err(|error| told(error.to_string()))?;
@@ -97,18 +98,24 @@ fn drafts(
     while let Some([_, rest @ ..]) = lines.last_mut().map(|last| std::mem::take(&mut last.operands)).as_deref() {
         lines.push(script_options(rest, reporter)?);
     }
+    let argv = parsed.last().map_or(&[][..], |last| &last.operands);
     let (mut parsed, count) = (parsed.to_vec(), parsed.len().max(lines.len()));
     parsed.resize(count, Parsed::default());
     lines.resize(count, Parsed::default());
     het::propagate(&mut parsed, &lines);
     het::propagate(&mut lines, &[]);
-    parsed.iter().zip(&lines).map(|(parsed, lines)| draft(parsed, lines, &text, origin, variables, reporter)).collect()
+    parsed
+        .iter()
+        .zip(&lines)
+        .map(|(parsed, lines)| draft(parsed, lines, argv, &text, origin, variables, reporter))
+        .collect()
 }
 
 /// `#SBATCH` lines, `#PBS` lines, the environment, then the command line: a later one wins.
 fn draft(
     parsed: &Parsed,
     lines: &Parsed,
+    argv: &[String],
     text: &str,
     origin: &Origin<'_>,
     variables: &Variables,
@@ -116,6 +123,7 @@ fn draft(
 ) -> Result<Draft, u8> {
     let mut draft = Draft::new(now_ms());
     let refuse = |bad: OptionError| report(&bad, reporter);
+    filter::setup_defaults(&mut draft).map_err(refuse)?;
     draft.apply_all(&lines.options, Source::Script).map_err(refuse)?;
     if !(parsed.has("ignore-pbs")
         || lines.has("ignore-pbs")
@@ -127,6 +135,7 @@ fn draft(
     }
     from_environment(&mut draft, &SBATCH, variables).map_err(refuse)?;
     draft.apply_all(&parsed.options, Source::CommandLine).map_err(refuse)?;
+    filter::pre_submit(&mut draft, argv).map_err(refuse)?;
     draft.report_options(reporter);
     Ok(draft)
 }

@@ -8,7 +8,7 @@ use super::wait;
 use crate::connect::{
     Client, Refusal, Reporter, block_on, is_large, local, refusal, send_ahead, submission_failed, to_stdout,
 };
-use crate::request::ClientSide;
+use crate::request::{ClientSide, filter};
 
 /// A job, ready to be sent.
 #[derive(Debug)]
@@ -34,6 +34,7 @@ impl Submission {
             }
             Ok(submitted) => {
                 warn(&submitted, reporter);
+                filter::post_submit(submitted.job_id, None);
                 if !wishes.quiet && !to_stdout(&announcement(&submitted, &wishes, cluster)) {
                     return refusal::failed();
                 }

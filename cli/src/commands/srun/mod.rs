@@ -36,7 +36,7 @@ use muster_fields::request::SRUN;
 use muster_proto::durable::JobKind;
 
 use crate::connect::{Here, Reach, Reporter, Site, Variables, block_on};
-use crate::request::{ClientSide, Command, Draft, Granted, Signals, give_back, obtain, report};
+use crate::request::{ClientSide, Command, Draft, Granted, Signals, filter, give_back, obtain, report};
 use prepare::{Inside, StepDraft};
 
 /// Runs the command with the words after its name.
@@ -56,6 +56,9 @@ pub(crate) fn run(words: &[String]) -> u8 {
     if site.web_token().is_some() {
         reporter.bare("srun: fatal: auth/jwt is not supported for use with srun.");
         return 1;
+    }
+    if let Err(code) = filter::load(&site, &SRUN, reporter) {
+        return code;
     }
     if het::is_meant(&components) {
         return het::run(&site, components, words, reporter).unwrap_or_else(|code| code);

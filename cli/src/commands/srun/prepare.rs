@@ -11,7 +11,7 @@ use super::streams::{Streams, StreamsError};
 use super::terminal;
 use super::{background, inherited};
 use crate::connect::{Here, Propagate, Reach, Reporter, Site, Variables, captured, os_error};
-use crate::request::{Draft, Granted, Source, directory, from_environment};
+use crate::request::{Draft, Granted, Source, directory, filter, from_environment};
 
 /// The step's id is the cluster's to give.
 const STEP_ID_NEXT: u32 = u32::MAX;
@@ -59,6 +59,8 @@ pub(super) fn draft(parsed: &Parsed, variables: &Variables, inside: &Inside) -> 
         for of_the_job in ["SLURM_JOB_NAME", "SLURM_GPUS", "SLURM_GPUS_PER_NODE", "SLURM_GRES", "SLURM_EXCLUSIVE"] {
             variables.remove(of_the_job);
         }
+    } else {
+        filter::setup_defaults(&mut draft)?;
     }
     if let (Some("plane"), Some(size)) = (variables.get("SLURM_DISTRIBUTION"), variables.get("SLURM_DIST_PLANESIZE")) {
         let text = format!("plane={size}");
@@ -68,6 +70,7 @@ pub(super) fn draft(parsed: &Parsed, variables: &Variables, inside: &Inside) -> 
     crate::request::forget_binding(&mut variables);
     from_environment(&mut draft, &SRUN, &variables)?;
     draft.apply_all(&parsed.options, Source::CommandLine)?;
+    filter::pre_submit(&mut draft, &parsed.operands)?;
     draft.take_task_hosts()?;
     if ["cpus-per-task", "cpus-per-gpu"].into_iter().any(|name| draft.is_given(name, Source::CommandLine)) {
         draft.choose_cpus()?;

@@ -12,7 +12,7 @@ use super::ending::{EndSignal, ask_for_end};
 use super::prepare::{Inside, StepDraft};
 use super::{background, multi_prog};
 use crate::connect::{Client, Reach, Refusal, Reporter, Site, failed, send_ahead, unexpected};
-use crate::request::{ClientSide, Granted, Signals};
+use crate::request::{ClientSide, Granted, Signals, filter};
 
 /// Refusals of a step that may be possible later.
 const BUSY: [SlurmError; 6] = [
@@ -105,6 +105,9 @@ async fn run_of(
             return (failed(), FAILED);
         }
     };
+    if let Ok(made) = &made {
+        filter::post_submit(made.job_id, Some(made.step_id));
+    }
     match made {
         Ok(made) if client.is_async => (background::announce(&made, client), 0),
         Ok(made) => {

@@ -12,7 +12,7 @@ use tokio::time::Instant;
 use super::Granted;
 use super::prolog::report_failed_prolog;
 use crate::connect::{Client, Refusal, Reporter, refusal, submission_failed, unexpected};
-use crate::request::{ClientSide, Signals};
+use crate::request::{ClientSide, Signals, filter};
 
 /// A job that starts within this time is not spoken of as waiting.
 const AT_ONCE_MS: u32 = 400;
@@ -135,6 +135,7 @@ impl Waiting<'_> {
         }
         if self.reporter.program == "salloc" {
             self.reporter.info(&format!("Pending job allocation {id}"));
+            filter::post_submit(id, None);
         }
         self.reporter.info(&format!("job {id} queued and waiting for resources"));
     }

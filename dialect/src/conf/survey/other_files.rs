@@ -34,10 +34,6 @@ pub fn other_file(name: &str, text: &str, config: &Config) -> Vec<Verdict> {
         what,
     };
     let whole = |effect, remark| vec![verdict((effect, remark, String::new()))];
-    let lua = |key| match config.setting(key).is_some_and(|plugins| plugins.to_string().contains("lua")) {
-        true => whole(Effect::NotEnforced, "the script is not run, so it refuses and changes no job"),
-        false => whole(Effect::Ignored, "slurm.conf does not use it"),
-    };
     if let Some(extension) = super::super::extensions::ALL.iter().find(|it| it.name == name) {
         return match config.uses(extension) {
             true => whole(Effect::Enforced, "the script is part of the configuration"),
@@ -47,7 +43,6 @@ pub fn other_file(name: &str, text: &str, config: &Config) -> Vec<Verdict> {
     match name {
         "slurmdbd.conf" => pairs(text).map(|pair| verdict(of_slurmdbd(&pair, config))).collect(),
         "plugstack.conf" => text.lines().filter_map(of_plugin).map(verdict).collect(),
-        "cli_filter.lua" => lua("CliFilterPlugins"),
         "resources.yaml" => whole(Effect::NotEnforced, "hierarchical resources are not counted"),
         "job_container.conf" | "namespace.yaml" => whole(Effect::NotEnforced, "jobs get no private /tmp and /dev/shm"),
         "topology.yaml" => whole(Effect::NotEnforced, "write the topology into topology.conf"),
