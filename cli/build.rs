@@ -5,11 +5,16 @@
 //! - The unwinder comes from libgcc_eh.a, not from libgcc_s.so.1: a library less to find, map and initialise. Rust's
 //!   standard library asks the linker for `gcc_s`; the script written here answers first.
 //! - Functions of the C library are bound when first called (`-z lazy`): most never are.
+//! - Only the symbols of `exports.map` are exported.
 
 use std::path::Path;
 
 fn main() {
     println!("cargo:rerun-if-changed=build.rs");
+    println!("cargo:rerun-if-changed=exports.map");
+    let exports = std::fs::canonicalize("exports.map").expect("the repository has it");
+    println!("cargo:rustc-link-arg-bins=-rdynamic");
+    println!("cargo:rustc-link-arg-bins=-Wl,--version-script={}", exports.display());
     let of = |name: &str| std::env::var(name).unwrap_or_default();
     if of("CARGO_CFG_TARGET_OS") != "linux" || of("CARGO_CFG_TARGET_ENV") != "gnu" {
         return;

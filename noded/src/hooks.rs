@@ -1,5 +1,8 @@
 //! Programs of the site that run on this node as the daemon's user: prolog, epilog, health check and reboot.
 
+mod plugin_host;
+mod plugins;
+
 use std::io;
 use std::path::Path;
 use std::process::Stdio;
@@ -10,6 +13,7 @@ use muster_dialect::conf::HealthCheck;
 use muster_dialect::hook_variables;
 use muster_dialect::variables::{Node, gpus};
 use muster_proto::wire::PrepareAttempt;
+use muster_spank::Callback;
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 use tokio::process::{Child, Command};
@@ -18,14 +22,19 @@ use tracing::{info, warn};
 use crate::containment::{daemon_children, unprotect};
 use crate::host::shortage;
 use crate::job_variables;
+pub use plugin_host::host_plugins;
+pub use plugins::NodePlugins;
 
 const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 /// Longest `NAME=value` with its closing NUL that the kernel passes to a program, bytes (`MAX_ARG_STRLEN`).
 const VARIABLE_BYTES_MAX: usize = 128 * 1024;
-/// The same after the kernel refused all variables together, bytes. Some 20 of these fit into the 128 KiB that it always takes.
+/// The same after the kernel refused all variables together, bytes. Some 20 of these and those of plug-ins fit
+/// into the 128 KiB that it always takes.
 const SHORT_BYTES_MAX: usize = 1024;
+/// Before each variable whose name comes from the job. So its user cannot set `LD_PRELOAD` or `PATH`.
+const CONTROL_PREFIX: &str = "SPANK_";
 
-type Variables = Vec<(&'static str, String)>;
+type Variables = Vec<(String, String)>;
 
 /// The site's programs, as configured.
 #[derive(Clone, Debug, Default)]
@@ -48,6 +57,8 @@ pub struct Hooks {
     pub task_prolog: Option<String>,
     /// `TaskEpilog`.
     pub task_epilog: Option<String>,
+    /// They run before `prolog` and before `epilog`.
+    pub plugins: NodePlugins,
 }
 
 /// Which of the two runs.
@@ -87,8 +98,8 @@ impl HookContext<'_> {
     pub(crate) async fn check_health(&self) {
         let HealthCheck { program: Some(program), timeout_s, .. } = &self.hooks.health_check else { return };
         let node = Node { name: self.node_name, slurm_conf: self.slurm_conf, ..Node::default() };
-        let variables = node.identity().into_iter().chain([("PATH", PATH.to_owned())]).collect();
-        let ended = match start(Path::new(program), &variables) {
+        let variables = node.identity().into_iter().chain([("PATH", PATH.to_owned())]).map(owned).collect();
+        let ended = match start(quiet(Path::new(program)), &variables) {
             Ok(child) => wait(child, Some(Duration::from_secs((*timeout_s).max(1).into()))).await,
             Err(why) => Err(why.to_string()),
         };
@@ -100,17 +111,24 @@ impl HookContext<'_> {
     /// Runs the programs line by line, and those of one pattern by name. Stops at the first that fails, and returns the node's
     /// drain reason.
     pub(crate) async fn run(&self, hook: Hook, prepare: &PrepareAttempt) -> Result<(), String> {
-        let (patterns, timeout_s, name) = match hook {
-            Hook::Prolog => (&self.hooks.prolog, self.hooks.prolog_timeout_s, "Prolog"),
-            Hook::Epilog => (&self.hooks.epilog, self.hooks.epilog_timeout_s, "Epilog"),
+        let (patterns, timeout_s, name, callback) = match hook {
+            Hook::Prolog => (&self.hooks.prolog, self.hooks.prolog_timeout_s, "Prolog", Callback::JobProlog),
+            Hook::Epilog => (&self.hooks.epilog, self.hooks.epilog_timeout_s, "Epilog", Callback::JobEpilog),
         };
         let limit = timeout_s.map(|seconds| Duration::from_secs(u64::from(seconds)));
         let variables = self.variables(hook, prepare);
+        let failed = |what: &str, why: String| {
+            warn!("{name} {what}: {why}");
+            format!("{name} error")
+        };
+        let plugins = &self.hooks.plugins;
+        if job_variables::has_plugins(prepare.facts.as_ref(), &plugins.plugstack) {
+            run(|| plugins.start(callback, &variables), limit).await.map_err(|why| failed("of SPANK plug-ins", why))?;
+        }
         for program in patterns.iter().flat_map(|pattern| programs(pattern)) {
-            if let Err(why) = run(&program, &variables, limit).await {
-                warn!("{name} {}: {why}", program.display());
-                return Err(format!("{name} error"));
-            }
+            let ran = run(|| start(quiet(&program), &variables), limit).await;
+            ran.map_err(|why| failed(&program.to_string_lossy(), why))?;
+            info!("{} succeeded", program.display());
         }
         Ok(())
     }
@@ -130,13 +148,21 @@ impl HookContext<'_> {
         let job = job_variables::job(&spec, &facts);
         out.extend([job.for_hooks(), job.run(), job.terms()].concat());
         out.extend(gpus(gpu_indices));
-        out
+        let control = job_variables::of_plugins(exec).into_iter();
+        out.into_iter()
+            .map(owned)
+            .chain(control.map(|(name, value)| (format!("{CONTROL_PREFIX}{name}"), value)))
+            .collect()
     }
 }
 
-async fn run(program: &Path, variables: &Variables, limit: Option<Duration>) -> Result<(), String> {
-    let child = shortage::retry(shortage::NO_END, || start(program, variables)).await.map_err(|e| e.to_string())?;
-    wait(child, limit).await.inspect(|()| info!("{} succeeded", program.display()))
+fn owned((name, value): (&str, String)) -> (String, String) {
+    (name.to_owned(), value)
+}
+
+async fn run(start: impl FnMut() -> io::Result<Child>, limit: Option<Duration>) -> Result<(), String> {
+    let child = shortage::retry(shortage::NO_END, start).await.map_err(|e| e.to_string())?;
+    wait(child, limit).await
 }
 
 async fn wait(mut child: Child, limit: Option<Duration>) -> Result<(), String> {
@@ -162,19 +188,23 @@ async fn wait(mut child: Child, limit: Option<Duration>) -> Result<(), String> {
 }
 
 /// Starts the program. Texts of the job that are too long for the kernel are replaced by empty ones: they must not prevent it.
-fn start(program: &Path, variables: &Variables) -> io::Result<Child> {
-    match spawn(program, &shortened(variables, VARIABLE_BYTES_MAX)) {
+fn start(mut command: Command, variables: &Variables) -> io::Result<Child> {
+    match spawn(&mut command, &shortened(variables, VARIABLE_BYTES_MAX)) {
         Err(e) if e.kind() == io::ErrorKind::ArgumentListTooLong => {
-            spawn(program, &shortened(variables, SHORT_BYTES_MAX))
+            spawn(&mut command, &shortened(variables, SHORT_BYTES_MAX))
         }
         spawned => spawned,
     }
 }
 
-fn spawn(program: &Path, variables: &Variables) -> io::Result<Child> {
+fn quiet(program: &Path) -> Command {
     let mut command = Command::new(program);
-    command.env_clear().envs(variables.iter().map(|(name, value)| (name, value))).current_dir("/");
     command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).process_group(0).kill_on_drop(true);
+    command
+}
+
+fn spawn(command: &mut Command, variables: &Variables) -> io::Result<Child> {
+    command.env_clear().envs(variables.iter().map(|(name, value)| (name, value))).current_dir("/");
     let child = daemon_children::start(|| command.spawn(), |child| child.id().map(|pid| pid as i32))?;
     unprotect(child.id());
     Ok(child)
@@ -182,13 +212,13 @@ fn spawn(program: &Path, variables: &Variables) -> io::Result<Child> {
 
 /// Empties every value that is longer than `bytes_max` or has a NUL byte. All names stay, for programs under `set -u`.
 fn shortened(variables: &Variables, bytes_max: usize) -> Variables {
-    let shorten = |(name, value): &(&'static str, String)| {
+    let shorten = |(name, value): &(String, String)| {
         let bytes = name.len() + value.len() + 2;
         if bytes <= bytes_max && !value.contains('\0') {
-            return (*name, value.clone());
+            return (name.clone(), value.clone());
         }
         warn!("prolog or epilog gets an empty {name}: it has {bytes} bytes of at most {bytes_max}, or a NUL byte");
-        (*name, String::new())
+        (name.clone(), String::new())
     };
     variables.iter().map(shorten).collect()
 }
@@ -206,13 +236,14 @@ mod tests {
 
     #[test]
     fn texts_that_the_kernel_refuses_are_emptied() {
-        let env = vec![
+        let env = [
             ("SLURM_JOB_ID", "7".to_owned()),
             ("SLURM_JOB_COMMENT", "a".repeat(VARIABLE_BYTES_MAX - "SLURM_JOB_COMMENT=".len())),
             ("SLURM_JOB_NAME", "a\0b".to_owned()),
             ("SLURM_JOB_ACCOUNT", "a=b\nc".to_owned()),
         ];
-        let given: Vec<String> = shortened(&env, VARIABLE_BYTES_MAX).into_iter().map(|(_, value)| value).collect();
+        let given: Vec<String> =
+            shortened(&env.map(owned).to_vec(), VARIABLE_BYTES_MAX).into_iter().map(|(_, value)| value).collect();
         assert_eq!(given, ["7", "", "", "a=b\nc"]);
     }
 
@@ -220,8 +251,8 @@ mod tests {
     async fn many_long_texts_do_not_prevent_a_program_from_starting() {
         let long = "a".repeat(VARIABLE_BYTES_MAX - 100);
         // More than any stack limit lets through: a quarter of it, and 6 MiB at most.
-        let names = (0..64).map(|number| &*Box::leak(format!("TEXT_{number}").into_boxed_str()));
+        let names = (0..64).map(|number| format!("TEXT_{number}"));
         let env: Variables = names.map(|name| (name, long.clone())).collect();
-        assert!(start(Path::new("/bin/true"), &env).unwrap().wait().await.unwrap().success());
+        assert!(start(quiet(Path::new("/bin/true")), &env).unwrap().wait().await.unwrap().success());
     }
 }

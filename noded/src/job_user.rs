@@ -2,7 +2,7 @@
 
 use muster_proto::durable::JobSpec;
 use nix::errno::Errno;
-use nix::unistd::{Gid, Uid, setgid, setgroups, setuid};
+use nix::unistd::{Gid, Uid, getgroups, setegid, seteuid, setgid, setgroups, setuid};
 use rustix::thread::{CapabilitySet, CapabilitySets, set_capabilities};
 
 /// Ids as the leader resolved them.
@@ -36,7 +36,22 @@ impl JobUser {
         if self.uid == 0 { Ok(()) } else { drop_capabilities() }
     }
 
-    fn gids(&self) -> Vec<Gid> {
+    /// Runs `work` with the user's effective ids and groups. The real ids stay, so the user cannot signal this process.
+    pub(crate) fn as_effective<T>(&self, work: impl FnOnce() -> T) -> std::io::Result<T> {
+        let (uid, gid, groups) = (Uid::effective(), Gid::effective(), getgroups()?);
+        if !uid.is_root() {
+            return Ok(work());
+        }
+        let taken =
+            setgroups(&self.gids()).and_then(|()| setegid(self.gid.into())).and_then(|()| seteuid(self.uid.into()));
+        let result = taken.map(|()| work());
+        seteuid(uid)?;
+        setegid(gid)?;
+        setgroups(&groups)?;
+        Ok(result?)
+    }
+
+    pub(crate) fn gids(&self) -> Vec<Gid> {
         let others = self.groups.iter().filter(|gid| **gid != self.gid);
         std::iter::once(&self.gid).chain(others).map(|gid| Gid::from_raw(*gid)).collect()
     }

@@ -35,7 +35,7 @@ pub mod step_protocol;
 pub mod supervisors;
 
 pub use broadcast::copy_as_user;
-pub use hooks::Hooks;
+pub use hooks::{Hooks, NodePlugins, host_plugins};
 pub use host::Load;
 pub use job_user::JobUser;
 pub use journal::JournalStore;

@@ -26,6 +26,7 @@ use std::ffi::OsString;
 use muster_dialect::raw;
 
 use crate::connect::to_stderr;
+use crate::request::plugins;
 
 /// Runs a command with the words after its name.
 type Verb = fn(&[String]) -> u8;
@@ -76,5 +77,5 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> u8 {
 }
 
 fn by_name(name: &str, words: &[String]) -> Option<u8> {
-    VERBS.iter().find(|(verb, _)| *verb == name).map(|(_, verb)| verb(words))
+    VERBS.iter().find(|(verb, _)| *verb == name).map(|(_, verb)| verb(words)).inspect(|_| plugins::finish())
 }

@@ -25,6 +25,6 @@ pub(crate) use process::{
 };
 pub(crate) use reach::{Reach, host_name, open};
 pub(crate) use refusal::{ONE_TRY, Refusal, failed, submission_failed, unexpected};
-pub(crate) use site::{Disk, Site};
+pub(crate) use site::{Disk, Site, SiteError};
 pub(crate) use stdio::{Reporter, os_error, pieces_to_stdout, to_stderr, to_stdout};
 pub(crate) use tls::wants_own_authority;

@@ -27,6 +27,9 @@ impl Draft {
     /// # Errors
     /// Its value is wrong, or it is not built.
     pub(crate) fn apply(&mut self, name: &'static str, value: Option<&str>, source: Source) -> Result<(), OptionError> {
+        if self.apply_plugin_option(name, value) {
+            return Ok(());
+        }
         let given = GivenOption { name, value, source };
         self.note(&given);
         if let Some(field) = by_option(name).filter(|field| field.is_of_job()) {

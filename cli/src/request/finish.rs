@@ -31,6 +31,7 @@ impl Draft {
             return Err(OptionError::Refused("Incompatible begin and deadline time specification".into()));
         }
         self.complete_counts(site, command.kind)?;
+        self.add_job_control();
         let array = self.client.array.as_deref().filter(|text| !text.is_empty());
         let array = array.map(|text| array_spec(text, site.config.max_array_size)).transpose()?;
         let propagate = self.client.propagate.unwrap_or_else(|| configured(site));

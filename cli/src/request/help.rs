@@ -2,6 +2,8 @@
 
 use muster_dialect::options::{Opt, Table, Takes};
 
+use super::plugins;
+
 /// Column of the explanations.
 const TEXT_COLUMN: usize = 30;
 /// Longest line, where words allow it.
@@ -36,7 +38,13 @@ pub(crate) fn help(table: &Table) -> String {
     let of = |names: &'static [&str]| listed(table).filter(move |opt| names.contains(&opt.long));
     let own = listed(table).filter(|opt| !["help", "usage", "version"].contains(&opt.long));
     out.push_str("\n\nOptions:\n");
-    own.for_each(|opt| line(opt, &mut out));
+    own.filter(|opt| plugins::options().all(|added| added != *opt)).for_each(|opt| line(opt, &mut out));
+    if plugins::options().next().is_some() {
+        out.push_str("\nOptions provided by plugins:\n");
+        // Slurm shows an optional value without brackets here.
+        let takes = |opt: &Opt| if opt.value.is_empty() { Takes::No } else { Takes::Required };
+        plugins::options().for_each(|opt| line(&Opt { takes: takes(opt), ..*opt }, &mut out));
+    }
     out.push_str("\nHelp options:\n");
     of(&["help", "usage"]).for_each(|opt| line(opt, &mut out));
     out.push_str("\nOther options:\n");

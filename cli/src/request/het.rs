@@ -7,10 +7,25 @@ use muster_proto::durable::{JobSpec, JobTarget};
 use muster_proto::wire::{JobInfo, ListJobs};
 
 use super::allocation::{Granted, give_back};
-use super::command_line;
 use super::draft::Draft;
 use super::finish::Command;
-use crate::connect::{Client, Here, Refusal, Reporter, Site, Variables};
+use super::{command_line, plugins};
+use crate::connect::{Client, Here, Refusal, Reporter, Site, SiteError, Variables};
+
+/// How sbatch, salloc and srun begin. The configuration comes first, because plug-ins add options. Without it, `--help`
+/// still works, so its error is left to the caller.
+pub(crate) fn begin(table: &Table, words: &[String]) -> Result<(Vec<Parsed>, Reporter, Result<Site, SiteError>), u8> {
+    let site = Site::read();
+    let (mut components, reporter) = read(&plugins::load(table, site.as_ref().ok())?, words)?;
+    if table.command == "srun" {
+        plugins::inherit(&mut components);
+    }
+    // sbatch has more options in its script.
+    if table.command != "sbatch" {
+        plugins::give_options(&components, reporter)?;
+    }
+    Ok((components, reporter, site))
+}
 
 /// As [`command_line::read`], for each component. A `:` counts before the script or command. For srun it counts
 /// anywhere, because each component has a command.

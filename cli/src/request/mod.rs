@@ -23,6 +23,7 @@ mod input;
 mod launch;
 mod line;
 pub(crate) mod new_config;
+pub(crate) mod plugins;
 pub(crate) mod purge;
 mod report;
 mod step_options;

@@ -70,6 +70,7 @@ impl Draft {
             }
         }
         self.name_task_options(out);
+        self.name_plugin_options(out);
         if request.distribution == "arbitrary" && !request.required_nodes.is_empty() {
             out.set(super::task_hosts::OF_JOB, request.required_nodes.as_str());
         }

@@ -190,6 +190,7 @@ fn facts(cluster: &Cluster, shared: &mut SharedFacts, job: &Job, attempt: &Attem
         switches: switches.unwrap_or_default().to_owned(),
         node_cpus: share.task_cpus(),
         node_mem_mib: share.mem_mib,
+        node_cores: share.cores.clone(),
         node_position,
         ..of_all
     }

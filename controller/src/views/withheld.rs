@@ -8,6 +8,8 @@ use muster_proto::durable::{Exec, JobSpec, StepRecord, StepSpec};
 pub(super) fn job_spec(job: &Job) -> JobSpec {
     let mut spec = job.spec().clone();
     (spec.script, spec.exec.environment) = (None, None);
+    // Plug-ins may pass secrets to their prologs.
+    spec.exec.task_options.iter_mut().for_each(|options| options.spank_variables.clear());
     spec
 }
 

@@ -47,7 +47,7 @@ pub use commands::fence::operation::FENCES_KEPT_MAX;
 pub use commands::history::history_version;
 pub use commands::job::cancel::TARGETS_MAX;
 pub use commands::job::filtered::{job_needs_privilege, update_needs_privilege};
-pub use commands::node::health::{HEALTH_CHECK, REFUSED};
+pub use commands::node::health::{HEALTH_CHECK, PLUGIN_FAILED, REFUSED};
 pub use commands::node::proof::{Leases, Provable, Unvouched};
 pub use commands::plan::commit::{PLACEMENTS_MAX, PREEMPTS_MAX, WAITING_JOBS_MAX};
 pub use commands::plan::preempt::VICTIMS_MAX;

@@ -14,7 +14,7 @@ use tracing::{error, warn};
 use super::process;
 use super::process::Process;
 use super::search::Search;
-use crate::spool::paths;
+use crate::spool::{paths, step_directory};
 
 const ROUND: Duration = Duration::from_millis(20);
 /// Rounds of killing before the daemon starts without success. The leader drains the node in any case.
@@ -47,7 +47,12 @@ pub(crate) async fn end_all(spool: &Path) {
 
 /// Kills the supervisor that works in `dir` and its descendants. Its guard ends what is not found here.
 pub(crate) fn kill(dir: &Path) {
-    for supervisor in supervisors(&Search::default(), dir) {
+    let mut found = supervisors(&Search::default(), dir);
+    // A plug-in may have changed its working directory.
+    if found.is_empty() {
+        found.extend(guard(dir).into_iter().flat_map(|pid| Search::default().children(pid)).filter_map(process::read));
+    }
+    for supervisor in found {
         let members = process::descendants(supervisor.pid);
         error!("{} does not answer: killing it and {} processes below it", supervisor.describe(), members.len());
         members.iter().chain([&supervisor]).for_each(|process| process.signal(Signal::SIGKILL as i32));
@@ -58,6 +63,13 @@ pub(crate) fn kill(dir: &Path) {
 pub(super) fn is_supervised(process: &Process, steps: &Path) -> bool {
     let parent = |process: &Process| process::read(process.parent);
     iter::successors(parent(process), parent).any(|ancestor| is_supervisor(&Search::default(), &ancestor, steps))
+}
+
+/// The pid of the guard of the step in `dir`, unless another process has it by now.
+fn guard(dir: &Path) -> Option<i32> {
+    let pid = step_directory::session(dir).ok()??;
+    let line = fs::read(process::directory(pid).join("cmdline")).ok()?;
+    (line.split(|byte| *byte == 0).nth(2)? == dir.as_os_str().as_encoded_bytes()).then_some(pid)
 }
 
 fn supervisors(search: &Search, dir: &Path) -> Vec<Process> {

@@ -12,8 +12,9 @@ use muster_noded::containment::{ConfinementRules, processors_of};
 use muster_noded::journal::{FileJournal, MemoryJournal};
 use muster_noded::spool::Spool;
 use muster_noded::supervisors::StepSettings;
-use muster_noded::{Hooks, JournalStore, Settings, devices, host};
+use muster_noded::{Hooks, JournalStore, NodePlugins, Settings, devices, host};
 use muster_proto::durable::{ConfigFiles, GresFound, Hardware};
+use muster_spank::Plugstack;
 use tracing::warn;
 
 use super::dynamic;
@@ -117,11 +118,16 @@ impl Configuration {
     /// Settings of the agent.
     pub(super) fn agent_options(&self) -> AgentOptions {
         let config = &self.config;
+        let has_plugins = !self.plugins().plugstack.is_empty();
         AgentOptions {
             kill_wait_s: config.kill_wait_s,
-            prolog: !config.scripts.prolog.is_empty(),
-            epilog: !config.scripts.epilog.is_empty(),
+            prolog: has_plugins || !config.scripts.prolog.is_empty(),
+            epilog: has_plugins || !config.scripts.epilog.is_empty(),
         }
+    }
+
+    pub(super) fn plugins(&self) -> NodePlugins {
+        NodePlugins { program: self.program.clone(), plugstack: Plugstack::of(&self.config, &self.path) }
     }
 
     /// As `AuthType` says.
@@ -219,6 +225,7 @@ impl Configuration {
             epilog_timeout_s: scripts.epilog_timeout_s,
             task_prolog: scripts.task_prolog.clone(),
             task_epilog: scripts.task_epilog.clone(),
+            plugins: self.plugins(),
         };
         let lease_s = self.config.fence.lease_s;
         let device = self.config.fence.watchdog.clone().filter(|_| lease_s != 0);

@@ -4,7 +4,8 @@
 //! over a version. [`muster_dialect::conf::on_host`] says which of their parts stay local.
 
 use std::path::Path;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use anyhow::{Result, bail};
 use muster_channel::Home;
@@ -12,14 +13,18 @@ use muster_dialect::conf::{MAIN_FILE, Parsed, local_files};
 use muster_model::agent::AgentOptions;
 use muster_noded::spool::Spool;
 use muster_noded::supervisors::Supervisors;
-use muster_noded::{ConfigFollower, stored_config};
+use muster_noded::{ConfigFollower, NodePlugins, stored_config};
 use muster_proto::durable::ConfigFiles;
 use muster_proto::wire::HostConfig;
+use tokio::sync::{Notify, watch};
 use tracing::{error, info, warn};
 
 use super::configuration::{Configuration, config_store, host_name, read_own_files};
 use super::flags::Flags;
 use super::log;
+
+/// Between two looks at plugstack.conf.
+const PLUGSTACK_PAUSE: Duration = Duration::from_secs(1);
 
 /// This host's own files, as the daemon has found them at its start.
 pub(super) struct OwnFiles {
@@ -80,17 +85,36 @@ pub(super) struct Follower {
     flags: Flags,
     supervisors: Supervisors,
     progress: Mutex<Progress>,
+    /// For [`NodePlugins::daemon_loop`].
+    pub(super) plugins: watch::Sender<Option<NodePlugins>>,
 }
 
 impl Follower {
     pub(super) fn new(started: Configuration, progress: Progress, flags: Flags, supervisors: Supervisors) -> Self {
-        Self { started, flags, supervisors, progress: Mutex::new(progress) }
+        let plugins = watch::Sender::new(Some(started.plugins()));
+        Self { started, flags, supervisors, plugins, progress: Mutex::new(progress) }
     }
 
     /// SIGHUP: takes the local parts of the host's own files again. The version stays.
     pub(super) fn read_again(&self) -> Option<AgentOptions> {
         let (version, files) = self.progress().handed_over.clone()?;
         self.apply(version, &files)
+    }
+
+    /// Tells when the list of plug-ins changes. It is not a part of the version, so `scontrol reconfigure` does not.
+    pub(super) async fn plugstack_loop(self: Arc<Self>, changed: Arc<Notify>) {
+        let mut known: Option<Vec<muster_spank::Entry>> = None;
+        loop {
+            let Some(NodePlugins { plugstack, .. }) = self.plugins.borrow().clone() else { return };
+            let read = tokio::task::spawn_blocking(move || plugstack.entries(&mut drop)).await;
+            if let Ok(Ok(entries)) = read {
+                if known.is_some_and(|known| known != entries) {
+                    changed.notify_one();
+                }
+                known = Some(entries);
+            }
+            tokio::time::sleep(PLUGSTACK_PAUSE).await;
+        }
     }
 
     fn progress(&self) -> MutexGuard<'_, Progress> {
@@ -112,6 +136,7 @@ impl ConfigFollower for Follower {
         newer.warnings.iter().chain(&errors(&own, &newer)).for_each(|line| warn!("{line}"));
         log::reconfigure(&newer.config);
         self.supervisors.reconfigure(newer.step_settings());
+        self.plugins.send_replace(Some(newer.plugins()));
         (progress.version, progress.needs_restart) = (version, self.started.needs_restart(&newer, &self.flags));
         info!("reconfigured; version {version} applies to jobs and steps that start from now on");
         if !progress.needs_restart.is_empty() {

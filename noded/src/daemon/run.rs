@@ -13,7 +13,7 @@ use muster_noded::containment::protect_daemon;
 use muster_noded::journal::FileJournal;
 use muster_noded::spool::Spool;
 use muster_noded::supervisors::{Supervisors, reap_inherited};
-use muster_noded::{JournalStore, Noded, Steps};
+use muster_noded::{JournalStore, NodePlugins, Noded, Steps};
 use nix::unistd::{ForkResult, chdir, fork, setsid};
 use tokio::signal::unix::{SignalKind, signal};
 use tracing::{error, info, warn};
@@ -126,6 +126,7 @@ async fn serve(
     // The devices were found above, and the copy keeps them.
     let follower = Arc::new(Follower::new(configuration.clone(), progress, flags.clone(), supervisors.clone()));
     settings.config_follower = Some(follower.clone());
+    let plugins = tokio::spawn(NodePlugins::daemon_loop(follower.plugins.subscribe()));
     info!("{} as node {} of cluster {}", version(), settings.node_name, settings.cluster);
     let controllers = settings.controllers.join(", ");
     let steps: Arc<dyn Steps> = Arc::new(supervisors.clone());
@@ -144,6 +145,8 @@ async fn serve(
     info!("listening on {}, controllers {controllers}", noded.address);
     sd_notify("READY=1");
     let restart = noded.restart.clone();
+    let plugstack_changed = Arc::new(tokio::sync::Notify::new());
+    tokio::spawn(follower.clone().plugstack_loop(plugstack_changed.clone()));
     let stop = loop {
         tokio::select! {
             _ = terminate.recv() => break Stop::Signal,
@@ -153,6 +156,7 @@ async fn serve(
                 let ended = ended.with_context(|| format!("{}: {JOURNAL_FAILED}", spool.journal().display()));
                 return ended.map(|()| Stop::Signal).inspect_err(|why| error!("{why:#}"));
             }
+            () = plugstack_changed.notified() => follower.read_again().into_iter().for_each(|it| noded.reconfigure(it)),
             _ = reopen.recv() => muster_channel::log::reopen(),
             _ = hangup.recv() => {
                 muster_channel::log::reopen();
@@ -166,7 +170,10 @@ async fn serve(
     if let Stop::Signal = stop {
         sd_notify("STOPPING=1");
     }
-    noded.stop().await.map(|()| stop).context("the node's journal")
+    let stopped = noded.stop().await;
+    follower.plugins.send_replace(None);
+    let _ = plugins.await;
+    stopped.map(|()| stop).context("the node's journal")
 }
 
 /// `-c`. Refused while the spool has steps, because only the journal knows their jobs.

@@ -33,6 +33,8 @@ fn launch() -> Launch {
         lease_until_ms: 16,
         sample_s: 20,
         confinement: Some(Box::default()),
+        plugstack: "/k".into(),
+        plugin_directories: "/d".into(),
     }
 }
 

@@ -3,7 +3,7 @@
 //! These formats are durable, and two versions exchange them while the node daemon is upgraded under running steps: only add
 //! fields. `golden.tsv` holds the bytes.
 
-use muster_proto::durable::{Exec, GresFound, Measure, StepExit, StepSpec, TaskOptions};
+use muster_proto::durable::{Exec, GresFound, JobSpec, Measure, StepExit, StepSpec, TaskOptions};
 use muster_proto::wire::{AttachStep, FromTasks, LaunchStep, PidInfo, PrepareAttempt, ToTasks};
 
 use super::confinement::{Cgroups, Confinement};
@@ -74,6 +74,12 @@ pub struct Launch {
     /// That of the extern step has only cgroups, for logins.
     #[prost(message, optional, boxed, tag = "200")]
     pub confinement: Option<Box<Confinement>>,
+    /// `PlugStackConfig`, absolute.
+    #[prost(string, tag = "8200")]
+    pub plugstack: String,
+    /// `PluginDir`.
+    #[prost(string, tag = "8201")]
+    pub plugin_directories: String,
 }
 
 impl Launch {
@@ -109,8 +115,13 @@ impl Launch {
 
     /// The user of the job.
     pub fn user(&self) -> Option<u32> {
+        self.job().map(|job| job.identity.uid)
+    }
+
+    /// What the job was submitted with.
+    pub fn job(&self) -> Option<&JobSpec> {
         let of_order = self.order.as_ref().and_then(|order| order.job.as_ref());
-        of_order.or_else(|| self.prepare.as_ref()?.spec.as_ref()).map(|job| job.identity.uid)
+        of_order.or_else(|| self.prepare.as_ref()?.spec.as_ref())
     }
 }
 

@@ -4,7 +4,10 @@ use std::io;
 use std::path::Path;
 use std::rc::Rc;
 
+use muster_dialect::errno::{ESLURMD_EXECVE_FAILED, SLURM_ERROR};
+use muster_model::cluster::PLUGIN_FAILED;
 use muster_proto::wire::LaunchStep;
+use muster_spank::{Callback, Failure};
 use tokio::task::JoinSet;
 
 use super::plan::{Plan, Program, TaskPlan};
@@ -13,6 +16,7 @@ use super::stdio::files::{Files, PipeEnds};
 use super::stdio::{output, terminal};
 use super::task::child::{self, TaskContext};
 use super::task::error_file::ErrorFile;
+use super::task::plugins::{PluginError, take_messages};
 use super::task::start_report::{self, Report};
 use super::tasks::Task;
 use super::{mpi, narration};
@@ -35,6 +39,32 @@ impl StartFailure {
         Self { wait_status, why: why.to_string(), drain_reason: String::new(), void: false }
     }
 
+    /// Only a batch step drains its node, and not after a plug-in has got the user's options.
+    fn of_plugin(state: &StepState, plan: &Plan, error: &PluginError) -> Self {
+        let mut messages = take_messages();
+        // A batch step has no output file yet. The node daemon logs its error.
+        let cause = messages.pop_if(|_| plan.is_batch).map(|line| line + "\n").unwrap_or_default();
+        messages.iter().for_each(|line| state.notify_user(line));
+        let (is_of_node, slurms_text) = match error {
+            PluginError::Plugin(Failure::Callback { callback: Callback::Init, blames_job, .. }) => {
+                (!blames_job, SLURM_ERROR)
+            }
+            PluginError::Plugin(Failure::Callback { callback: Callback::UserInit, .. }) => {
+                (false, ESLURMD_EXECVE_FAILED)
+            }
+            PluginError::Plugin(Failure::Load { .. } | Failure::Unreadable { .. }) => (true, SLURM_ERROR),
+            PluginError::Plugin(Failure::Callback { .. } | Failure::Option { .. }) | PluginError::System(_) => {
+                (false, SLURM_ERROR)
+            }
+        };
+        let (first, text) = (plan.tasks.first().map_or(0, |task| task.global), slurms_text.text());
+        let drain_reason = if is_of_node && plan.is_batch { PLUGIN_FAILED.to_owned() } else { String::new() };
+        Self {
+            drain_reason,
+            ..Self::of_job(EXIT_CODE_1, format!("{cause}{error}\ntask {first} launch failed: {text}\n{text}"))
+        }
+    }
+
     fn of_node(what: &str, e: &io::Error) -> Self {
         let (drain_reason, void) = (launch_error::drain_reason(e), shortage::is_shortage(e));
         Self { wait_status: EXIT_CODE_1, why: format!("{what}: {e}"), drain_reason, void }
@@ -50,6 +80,12 @@ pub(super) async fn start_tasks(state: &Rc<StepState>, context: &TaskContext<'_>
     if let Some(cgroups) = state.launch.cgroups() {
         cgroups.create(context.plan.tasks.len()).map_err(|e| StartFailure::of_node("cannot make cgroups", &e))?;
     }
+    let started = state.plugins.start(&state.launch, Some(context.plan));
+    // Plug-ins may have taken long.
+    if state.is_past_lease() {
+        return Err(StartFailure { void: true, ..StartFailure::of_job(EXIT_CODE_1, "the node's lease has ended") });
+    }
+    started.map_err(|e| StartFailure::of_plugin(state, context.plan, &e))?;
     mpi::start(state, context).await.map_err(|why| StartFailure::of_job(EXIT_CODE_1, why))?;
     state.narrate(|| format!("starting {} tasks", context.plan.tasks.len()));
     let mut files = Files::new(&state.launch, order, context.plan);
@@ -91,6 +127,7 @@ async fn start_task(
     // A task that cannot fail before exec sends no report, and the next one need not wait for it.
     let sends_report = streams.have_named_file() || matches!(plan.program, Program::ByTask(..));
     let (reporter, reports) = sends_report.then(start_report::pair).transpose().map_err(of_job)?.unzip();
+    state.plugins.before_fork().map_err(of_job)?;
     let forked = shortage::retry(shortage::START_WAIT_MAX, || match state.is_ending.get() {
         true => Ok(None),
         false => Ok(Some(child::spawn(context, task, &streams, reporter.as_ref())?)),
@@ -114,6 +151,7 @@ async fn start_task(
         status: None,
         used: Default::default(),
     });
+    state.plugins.after_fork(task.local, pid.as_raw()).map_err(|e| StartFailure::of_plugin(state, plan, &e))?;
     match reports {
         None => {}
         Some(reports) => match reports.next().await {

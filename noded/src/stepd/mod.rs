@@ -14,7 +14,7 @@
 //! waits for them without a limit or a way to end them.
 //!
 //! The supervisor never decides whether to run a step. Its own process never uses a file or
-//! directory that the user named.
+//! directory that the user named. Only SPANK plug-ins may break these rules: see `task/plugins`.
 
 mod connection;
 mod cpu_frequency;

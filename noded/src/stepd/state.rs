@@ -20,6 +20,7 @@ use super::stdio::input::Inputs;
 use super::stdio::outbox::Outbox;
 use super::task::error_file::ErrorFile;
 use super::task::notice::{self, Cancellation};
+use super::task::plugins::Plugins;
 use super::tasks::Tasks;
 use crate::containment::killing::kill;
 use crate::containment::logins::Logins;
@@ -63,6 +64,7 @@ pub(crate) struct StepState {
     pub(crate) stage: watch::Sender<Stage>,
     pub(crate) tasks: Tasks,
     pub(crate) inputs: Inputs,
+    pub(crate) plugins: Plugins,
     /// Only the extern step has any.
     logins: Logins,
     /// Only a step with `--mpi` has it.
@@ -109,6 +111,7 @@ impl StepState {
             stage: watch::channel(Stage::Waiting).0,
             tasks: Tasks::default(),
             inputs: Inputs::default(),
+            plugins: Plugins::default(),
             logins: Logins::default(),
             error_file: RefCell::default(),
             notice_writer: Cell::new(None),
@@ -143,6 +146,7 @@ impl StepState {
                 let code = if libc::WIFEXITED(status) { libc::WEXITSTATUS(status) } else { libc::WTERMSIG(status) };
                 self.notify_user(&format!("{}TaskEpilog failed status={code}", notice::prefix()));
             }
+            self.plugins.on_reaped(pid, status).iter().for_each(|line| self.notify_user(line));
             if let Some(exited) = self.tasks.on_reaped(pid, status, &used, |local| self.on_task_end(local)) {
                 self.narrate(|| narration::exited(pid, &exited));
                 self.outbox.push(exited);

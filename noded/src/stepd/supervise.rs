@@ -44,6 +44,9 @@ const OWN_KILL_WAIT_S: u32 = 30;
 pub(super) async fn run(state: &Rc<StepState>, plan: Option<&Plan>) -> io::Result<()> {
     let record = match plan {
         None => {
+            if let Err(e) = state.plugins.start(&state.launch, None) {
+                warn!("{}: {e}", state.title);
+            }
             state.stage.send_replace(Stage::Started);
             wait_for_end(state).await;
             if !state.logins().is_empty() {
@@ -53,6 +56,8 @@ pub(super) async fn run(state: &Rc<StepState>, plan: Option<&Plan>) -> io::Resul
         }
         Some(plan) => run_tasks(state, plan).await?,
     };
+    // Before the record: the node daemon kills a supervisor that hangs only while there is none.
+    state.plugins.finish();
     let void = record.void || state.is_ended_by_lease.get();
     let record =
         StepExit { empty: !state.reap(), void, killed_ms: state.killed_ms(), usage: usage::so_far(state), ..record };
@@ -194,6 +199,7 @@ async fn run_tasks(state: &Rc<StepState>, plan: &Plan) -> io::Result<StepExit> {
         node_name: &launch.node_name,
         task_prolog: &launch.task_prolog,
         mpi: MpiAccess::default(),
+        plugins: &state.plugins,
         labels: plan.label_width.map(|width| Labels::new(width, is_unbuffered)).transpose()?,
     };
     let _frequencies = cpu_frequency::set(state);

@@ -178,6 +178,8 @@ impl Context {
             gres: settings.gres.clone(),
             task_prolog: settings.hooks.task_prolog.clone().unwrap_or_default(),
             task_epilog: settings.hooks.task_epilog.clone().unwrap_or_default(),
+            plugstack: settings.hooks.plugins.plugstack.path.clone(),
+            plugin_directories: settings.hooks.plugins.plugstack.directories.clone(),
             attach_wait_ms: settings.attach_wait_ms,
             resume_wait_ms: settings.resume_wait_ms,
             sample_s: settings.sample_s,

@@ -47,6 +47,9 @@ pub(super) async fn watch(context: &Context, step: StepKey, launch: Option<Launc
         }
     };
     info!("the step ended with status {:#x}", exit.wait_status);
+    if exit.error.contains("spank: ") {
+        warn!("{}", exit.error.escape_debug());
+    }
     context.leases.on_exit(step, &exit);
     let is_empty = exit.empty;
     // A process that writes a file for the job belongs to the job.

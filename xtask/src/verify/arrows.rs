@@ -12,10 +12,11 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("muster-proto", &[]),
     ("muster-fields", &["muster-dialect", "muster-proto"]),
     ("muster-lua", &["muster-dialect", "muster-fields"]),
+    ("muster-spank", &["muster-dialect"]),
     ("muster-channel", &["muster-proto"]),
     ("muster-model", &["muster-dialect", "muster-proto"]),
     ("muster-raft-store", &["muster-model", "muster-proto"]),
-    ("muster-noded", &["muster-channel", "muster-dialect", "muster-model", "muster-proto"]),
+    ("muster-noded", &["muster-channel", "muster-dialect", "muster-model", "muster-proto", "muster-spank"]),
     (
         "muster-controller",
         &[
@@ -32,7 +33,15 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("muster-simulate", &["muster-dialect", "muster-model", "muster-proto"]),
     (
         "muster-cli",
-        &["muster-channel", "muster-dialect", "muster-fields", "muster-lua", "muster-proto", "muster-simulate"],
+        &[
+            "muster-channel",
+            "muster-dialect",
+            "muster-fields",
+            "muster-lua",
+            "muster-proto",
+            "muster-simulate",
+            "muster-spank",
+        ],
     ),
     ("muster-fuzz", &["muster-dialect", "muster-fields", "muster-model", "muster-proto"]),
     ("xtask", &["muster-channel", "muster-dialect", "muster-model", "muster-noded", "muster-proto", "muster-simulate"]),

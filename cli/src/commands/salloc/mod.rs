@@ -14,11 +14,11 @@ use program::Program;
 
 /// Runs the command with the words after its name.
 pub(crate) fn run(words: &[String]) -> u8 {
-    let (mut components, reporter) = match het::read(&SALLOC, words) {
+    let (mut components, reporter, site) = match het::begin(&SALLOC, words) {
         Ok(read) => read,
         Err(code) => return code,
     };
-    let site = match Site::read() {
+    let site = match site {
         Ok(site) => site,
         Err(error) => return error.report(reporter),
     };

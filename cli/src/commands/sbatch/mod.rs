@@ -12,17 +12,17 @@ use muster_fields::request::{OptionError, SBATCH, is_switched_on};
 use muster_proto::durable::JobKind;
 
 use crate::connect::{Here, Reporter, Site, Variables, now_ms, refusal};
-use crate::request::{Command, Draft, Source, filter, from_environment, het, report};
+use crate::request::{Command, Draft, Source, filter, from_environment, het, plugins, report};
 use script::{Origin, SCRIPT_BYTES_DEFAULT, origin};
 pub(crate) use send::Submission;
 
 /// Runs the command with the words after its name.
 pub(crate) fn run(words: &[String]) -> u8 {
-    let (parsed, reporter) = match het::read(&SBATCH, words) {
+    let (parsed, reporter, site) = match het::begin(&SBATCH, words) {
         Ok(read) => read,
         Err(code) => return code,
     };
-    let site = match Site::read() {
+    let site = match site {
         Ok(site) => site,
         Err(error) => return error.report(reporter),
     };
@@ -58,6 +58,7 @@ fn prepare(parsed: &[Parsed], site: &Site, words: &[String], reporter: Reporter)
     let script = origin.read(bytes_max).map_err(|error| told(error.to_string()))?;
     let variables = Variables::of_this_process();
     let drafts = drafts(parsed, &script, &origin, &variables, reporter)?;
+    let variables = if plugins::are_loaded() { Variables::of_this_process() } else { variables };
     // The last component has options such as --parsable of all others.
     let (draft, wishes) = (&drafts[0], drafts[drafts.len() - 1].client.clone());
     let here = Here::look(&[vec!["sbatch".to_owned()], words.to_vec()].concat());
@@ -99,6 +100,7 @@ fn drafts(
         lines.push(script_options(rest, reporter)?);
     }
     let argv = parsed.last().map_or(&[][..], |last| &last.operands);
+    plugins::give_options(parsed.iter().chain(&lines), reporter)?;
     let (mut parsed, count) = (parsed.to_vec(), parsed.len().max(lines.len()));
     parsed.resize(count, Parsed::default());
     lines.resize(count, Parsed::default());
@@ -155,7 +157,7 @@ fn script_words(text: &str, prefix: &str, origin: &Origin<'_>, reporter: Reporte
 
 /// Reads the words of all lines as one command line. Those of further components are left as operands.
 fn script_options(words: &[String], reporter: Reporter) -> Result<Parsed, u8> {
-    let parsed = options::parse(&SBATCH, words).map_err(|error| {
+    let parsed = options::parse(&plugins::extended(&SBATCH), words).map_err(|error| {
         reporter.bare(&error.to_string());
         SBATCH.exit_code_of_errors()
     })?;

@@ -15,7 +15,7 @@ use super::broadcast::Broadcast;
 use super::tasks::exit_code;
 use super::{mpi, multi_prog};
 use crate::connect::{Reach, Reporter, Site, Variables, failed, os_error, user_name};
-use crate::request::{Draft, Source};
+use crate::request::{Draft, Source, plugins};
 
 /// The exit code of a step that was killed, as Slurm does it after a failed prolog.
 const KILLED: u8 = 137;
@@ -68,7 +68,7 @@ impl Launch {
         };
         let prolog = script(&options.prolog, &config.scripts.srun_prolog);
         let epilog = script(&options.epilog, &config.scripts.srun_epilog);
-        spec.attaches_late = broadcast.is_some() || prolog.is_some();
+        spec.attaches_late = broadcast.is_some() || prolog.is_some() || plugins::are_loaded();
         (spec.preserve_env, spec.narrated) = (options.preserve_env, options.narrated);
         spec.exact &= !options.whole;
         let tree_width = options.tree_width.unwrap_or(config.tree_width);
@@ -96,6 +96,7 @@ impl Launch {
 
     /// The step exists, and its tasks wait for srun to attach. The error is the exit code.
     pub(super) async fn before(&self, reach: &Reach, step: &StepMade, reporter: Reporter) -> Result<(), u8> {
+        plugins::before_tasks(step, &self.command)?;
         if let Some(broadcast) = &self.broadcast
             && let errors @ [_, ..] = &broadcast.carry_out(reach, step).await[..]
         {

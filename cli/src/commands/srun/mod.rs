@@ -41,14 +41,14 @@ use prepare::{Inside, StepDraft};
 
 /// Runs the command with the words after its name.
 pub(crate) fn run(words: &[String]) -> u8 {
-    let (mut components, reporter) = match crate::request::het::read(&SRUN, words) {
+    let (mut components, reporter, site) = match crate::request::het::begin(&SRUN, words) {
         Ok(read) => read,
         Err(code) => return code,
     };
     if components[0].last("mpi") == Some(Some("list")) {
         return mpi::list();
     }
-    let site = match Site::read() {
+    let site = match site {
         Ok(site) => site,
         Err(error) => return error.report(reporter),
     };

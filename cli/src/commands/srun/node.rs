@@ -298,6 +298,7 @@ impl Link {
             resume_after: self.seen,
             observe: self.role == Role::Observer,
             mpi: self.role == Role::Mpi,
+            variables: crate::request::plugins::late_variables(),
         };
         let signed = self.reach.nodes().sign(&self.place.node, &attach).await?;
         Ok(ToTasks { body: Some(to_tasks::Body::Attach(signed)) })

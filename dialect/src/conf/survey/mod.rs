@@ -154,7 +154,7 @@ mod tests {
 
     #[test]
     fn each_key_gets_the_effect_that_the_tables_give_it() {
-        let conf = "ClusterName=c\nSlurmctldHost=a\nUsePAM=yes\nMailDomian=x\nCacheGroups=0\nPluginDir=/p\n\
+        let conf = "ClusterName=c\nSlurmctldHost=a\nUsePAM=yes\nMailDomian=x\nCacheGroups=0\n\
                     schedulerparameters=bf_window=9,defer\nNodeName=n1\nPartitionName=p Nodes=n1 AllowGroups=g MaxCPUsPerSocket=2\n";
         let files =
             [("/e/slurm.conf".to_owned(), conf.to_owned()), ("/e/cgroup.conf".into(), "ConstrainCores=yes".into())];
@@ -167,10 +167,7 @@ mod tests {
         };
         assert_eq!(of(Effect::Error), ["line"]);
         assert_eq!(of(Effect::NotEnforced), ["MaxCPUsPerSocket", "UsePAM"]);
-        assert_eq!(
-            of(Effect::Ignored),
-            ["ConstrainCores=yes", "PluginDir", "SchedulerParameters=defer", "CacheGroups"]
-        );
+        assert_eq!(of(Effect::Ignored), ["ConstrainCores=yes", "SchedulerParameters=defer", "CacheGroups"]);
         assert_eq!(of(Effect::Enforced), ["AllowGroups"]);
         let kept =
             ["ClusterName", "NodeName", "Nodes", "PartitionName", "SchedulerParameters=bf_window=9", "SlurmctldHost"];

@@ -7,7 +7,7 @@ use super::super::retention::Retention;
 use super::{Effect, Verdict};
 
 /// Their names, in the directory of slurm.conf.
-pub const OTHER_FILES: [&str; 15] = [
+pub const OTHER_FILES: [&str; 14] = [
     "acct_gather.conf",
     "burst_buffer.conf",
     "burst_buffer.lua",
@@ -18,7 +18,6 @@ pub const OTHER_FILES: [&str; 15] = [
     "knl_generic.conf",
     "mpi.conf",
     "namespace.yaml",
-    "plugstack.conf",
     "resources.yaml",
     "scrun.lua",
     "slurmdbd.conf",
@@ -42,7 +41,6 @@ pub fn other_file(name: &str, text: &str, config: &Config) -> Vec<Verdict> {
     }
     match name {
         "slurmdbd.conf" => pairs(text).map(|pair| verdict(of_slurmdbd(&pair, config))).collect(),
-        "plugstack.conf" => text.lines().filter_map(of_plugin).map(verdict).collect(),
         "resources.yaml" => whole(Effect::NotEnforced, "hierarchical resources are not counted"),
         "job_container.conf" | "namespace.yaml" => whole(Effect::NotEnforced, "jobs get no private /tmp and /dev/shm"),
         "topology.yaml" => whole(Effect::NotEnforced, "write the topology into topology.conf"),
@@ -71,15 +69,4 @@ fn of_slurmdbd(pair: &Pair, config: &Config) -> (Effect, &'static str, String) {
         _ => (Effect::Ignored, "there is no slurmdbd and no database"),
     };
     (effect, remark, pair.key.clone())
-}
-
-/// A `required` plug-in can refuse a job.
-fn of_plugin(line: &str) -> Option<(Effect, &'static str, String)> {
-    let mut words = line.split_whitespace();
-    let effect = match words.next()? {
-        "required" => Effect::NotEnforced,
-        "optional" => Effect::Ignored,
-        _ => return None,
-    };
-    Some((effect, "SPANK plug-ins are not loaded", words.next()?.to_owned()))
 }

@@ -19,6 +19,7 @@ use super::enclosure::Enclosure;
 use super::exec::execute;
 use super::labels::Labels;
 use super::mpi_access::MpiAccess;
+use super::plugins::Plugins;
 use super::start_report::Reporter;
 use super::{login, notice, opening};
 use crate::containment::unprotect_task;
@@ -43,6 +44,7 @@ pub(crate) struct TaskContext<'a> {
     pub(crate) enclosure: Enclosure<'a>,
     pub(crate) node_name: &'a str,
     pub(crate) mpi: MpiAccess,
+    pub(crate) plugins: &'a Plugins,
     pub(crate) task_prolog: &'a str,
     /// Only if output to files gets labels.
     pub(crate) labels: Option<Labels>,
@@ -83,7 +85,7 @@ pub(crate) fn spawn_after(
         }
         umask(Mode::from_bits_truncate(context.plan.umask));
         let _ = enter_directory(context);
-        let mut env = context.plan.environment.clone();
+        let mut env = context.plugins.environment(context.plan);
         environment::of_task(&mut env, task.local, task.global, std::process::id());
         context.plan.gpus.bind(&mut env, task.local, context.enclosure.cores(task));
         work(&env)
@@ -120,11 +122,13 @@ fn become_task(context: &TaskContext<'_>, task: &TaskPlan, streams: &TaskStreams
     let placed = session.and_then(|()| opening::place_made(streams).map_err(errno));
     let pmi = context.mpi.inherit(task.local);
     let labels = context.labels.as_ref().map(Labels::descriptor);
-    opening::close_others([reporter.map(AsFd::as_fd), pmi.as_ref().map(AsFd::as_fd), labels].into_iter().flatten());
+    let kept = [reporter.map(AsFd::as_fd), pmi.as_ref().map(AsFd::as_fd), labels];
+    opening::close_others(kept.into_iter().flatten().chain(context.plugins.kept_descriptors()));
     if let Err(e) = context.enclosure.enter(task) {
         return fail(&format!("cannot enter the cgroups of the step: {e}"));
     }
     set_rlimits(plan);
+    let privileged = context.plugins.init_privileged(task);
     if let Err(errno) = placed.and_then(|()| plan.user.take_identity()) {
         notice::print(&format!("{}cannot become uid {}: {}", notice::prefix(), plan.user.uid, errno.desc()));
         return LAUNCH_FAILED;
@@ -144,6 +148,10 @@ fn become_task(context: &TaskContext<'_>, task: &TaskPlan, streams: &TaskStreams
     }
     if let Some(Err(e)) = context.labels.as_ref().map(|labels| labels.interpose(task.global, streams)) {
         return fail(&format!("cannot label the output: {e}"));
+    }
+    context.plugins.on_files_open();
+    if let Err(why) = privileged {
+        return fail(&why);
     }
     if let Err(line) = entered {
         // In a step, Slurm prints this twice: once by the supervisor and once by the task.
@@ -165,7 +173,7 @@ fn prepare<'a>(plan: &'a Plan, task: &TaskPlan, streams: &TaskStreams) -> Result
 /// The last steps before the program itself. The user controls all of them.
 fn run(context: &TaskContext<'_>, task: &TaskPlan, argv: &[String]) -> i32 {
     let plan = context.plan;
-    let mut env = plan.environment.clone();
+    let mut env = context.plugins.environment(plan);
     if plan.login && !login::fill(&mut env) {
         notice::print(&format!("{}cannot get the login environment", notice::prefix()));
     }
@@ -184,6 +192,10 @@ fn run(context: &TaskContext<'_>, task: &TaskPlan, argv: &[String]) -> i32 {
         return fail(&why);
     }
     context.mpi.name(task.local, &mut env);
+    let argv = &match context.plugins.init_task(argv, &mut env) {
+        Ok(argv) => argv,
+        Err(why) => return fail(&why),
+    };
     for prolog in [context.task_prolog, &plan.task_prolog] {
         if !prolog.is_empty() && !run_task_prolog(prolog, &mut env) {
             notice::print(&format!("{}TaskProlog failed status=1", notice::prefix()));

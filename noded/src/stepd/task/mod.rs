@@ -10,4 +10,5 @@ pub(crate) mod login;
 pub(crate) mod mpi_access;
 pub(crate) mod notice;
 pub(crate) mod opening;
+pub(crate) mod plugins;
 pub(crate) mod start_report;

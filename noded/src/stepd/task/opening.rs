@@ -77,7 +77,7 @@ pub(crate) fn close_others<'a>(kept: impl IntoIterator<Item = BorrowedFd<'a>>) {
 }
 
 /// The numbers that may be in use. If none is free for reading the list, all are.
-fn open_descriptors() -> BTreeSet<u32> {
+pub(super) fn open_descriptors() -> BTreeSet<u32> {
     match fs::read_dir("/proc/self/fd") {
         Ok(entries) => entries.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok()).collect(),
         Err(_) => (0..getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX).min(NR_OPEN) as u32).collect(),

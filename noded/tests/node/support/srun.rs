@@ -41,7 +41,7 @@ pub fn me() -> u32 {
 pub async fn attach(node: &Node, uid: u32, step_id: u32, resume_after: u64, observe: bool) -> Srun {
     let channel = dial(&Platform::real(), &node.noded.address, PATIENCE);
     let (up, frames) = mpsc::channel(16);
-    let attach = AttachStep { sluid: 100, attempt: 1, step_id, resume_after, observe, mpi: false };
+    let attach = AttachStep { sluid: 100, attempt: 1, step_id, resume_after, observe, ..AttachStep::default() };
     let signed = sealed(node, uid, attach.encode_to_vec()).await;
     up.send(ToTasks { body: Some(to_tasks::Body::Attach(signed)) }).await.unwrap();
     let down = NodeClient::new(channel).attach(ReceiverStream::new(frames)).await.unwrap().into_inner();

@@ -7,10 +7,11 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::Path;
 
-use muster_channel::{Home, programs};
+use muster_channel::Home;
 use muster_dialect::conf::survey::{self, Effect, OTHER_FILES, Verdict};
 use muster_dialect::conf::{self, Config, directory_of};
 use muster_proto::wire::{Ping, Reconfigure, reply, request};
+use muster_spank::{Entry, Plugstack};
 
 use super::command_line::{Arguments, JSON, Subcommand, flag};
 use super::{REPORTER, print, told};
@@ -56,11 +57,8 @@ fn root_of(place: &Path) -> String {
 
 pub(super) fn other_files(root: &str, config: &Config) -> Vec<Verdict> {
     let of_file = |name: &str| {
-        let is_plugstack = name == "plugstack.conf";
-        let moved = config.setting("PlugStackConfig").filter(|_| is_plugstack).map(ToString::to_string);
-        let path = Path::new(directory_of(root)).join(moved.as_deref().unwrap_or(name));
+        let path = Path::new(directory_of(root)).join(name);
         match fs::read(&path).map(|bytes| String::from_utf8_lossy(&bytes).into_owned()) {
-            Ok(text) if is_plugstack => survey::other_file(name, &with_includes(&text, &path), config),
             Ok(text) => survey::other_file(name, &text, config),
             Err(why) if why.kind() == ErrorKind::NotFound => Vec::new(),
             Err(why) => {
@@ -69,16 +67,21 @@ pub(super) fn other_files(root: &str, config: &Config) -> Vec<Verdict> {
             }
         }
     };
-    OTHER_FILES.into_iter().flat_map(of_file).collect()
+    OTHER_FILES.into_iter().flat_map(of_file).chain(plugins(root, config)).collect()
 }
 
-/// plugstack.conf, followed by the files that it includes. Packages write `include DIR/*.conf`.
-fn with_includes(text: &str, path: &Path) -> String {
-    let patterns = text.lines().filter_map(|line| line.trim().strip_prefix("include")).map(str::trim);
-    let included = patterns.flat_map(|pattern| programs(&path.with_file_name(pattern).to_string_lossy()));
-    included
-        .filter_map(|path| muster_channel::read_configuration(path).ok())
-        .fold(text.to_owned(), |all, more| all + "\n" + &more)
+/// A `required` plug-in can refuse a job. None is loaded here.
+fn plugins(root: &str, config: &Config) -> Vec<Verdict> {
+    let plugstack = Plugstack::of(config, root.as_ref());
+    let verdict = |effect, remark, what| Verdict { effect, file: "plugstack.conf".to_owned(), remark, what };
+    let of_entry = |entry: Entry| {
+        let remark = if plugstack.find(&entry).is_some() { "" } else { "this host lacks its file: see PluginDir" };
+        verdict(if entry.is_required { Effect::Enforced } else { Effect::Kept }, remark.to_owned(), entry.path)
+    };
+    match plugstack.entries(&mut drop) {
+        Ok(entries) => entries.into_iter().map(of_entry).collect(),
+        Err(why) => vec![verdict(Effect::Error, why.to_string(), String::new())],
+    }
 }
 
 /// Applies the files to their cluster if it exists. Otherwise makes them the ones that `muster init` reads.

@@ -119,7 +119,7 @@ impl Cluster {
             self.drain_by_itself(report.node, "Prolog error");
         }
         if let Some(job) = unlaunched {
-            self.end_unlaunched(&job, 0);
+            self.end_unlaunched(&job, 0, true);
         }
         if report.tombstone {
             self.set_phase(report.sluid, report.node, NodePhase::Released, &report.why);
@@ -129,11 +129,11 @@ impl Cluster {
 
     /// The node could not start the job. The job is requeued if it may be, and held, so that it
     /// does not drain the next node too.
-    pub(crate) fn end_unlaunched(&mut self, job: &Job, wait_status: u32) {
+    pub(crate) fn end_unlaunched(&mut self, job: &Job, wait_status: u32, may_hold: bool) {
         let again = job.may_requeue();
         let no_hold =
             self.config().is_some_and(|it| it.conf.scheduler_parameters.contains_key("nohold_on_prolog_fail"));
-        let hold = again && !no_hold;
+        let hold = again && may_hold && !no_hold;
         let ending = Ending { wait_status, requeue: again, hold, ..Ending::of(EndCause::LaunchFailed) };
         self.end_work(job.sluid(), ending);
         if hold {

@@ -6,6 +6,8 @@ use muster_proto::durable::{EndCause, RecordSignalled, RecordStepExit, RecordSte
 use muster_proto::measures::add_usage;
 
 use crate::cluster::command_result::{ReportResult, done, stale};
+use crate::cluster::commands::node::health::PLUGIN_FAILED;
+use crate::cluster::level::EXTENSIONS_LEVEL;
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
@@ -96,7 +98,8 @@ impl Cluster {
             return;
         }
         if !report.exit.drain_reason.is_empty() {
-            return self.end_unlaunched(&job, status);
+            let is_plugin = self.meta.feature_level >= EXTENSIONS_LEVEL && report.exit.drain_reason == PLUGIN_FAILED;
+            return self.end_unlaunched(&job, status, !is_plugin);
         }
         let cause = match () {
             () if report.exit.timed_out => EndCause::Timeout,

@@ -1,0 +1,52 @@
+#!/bin/bash
+# SPANK plug-ins are called in Slurm's order and as Slurm's user. They add options and variables. A failure names the
+# plug-in and its callback.
+# spank(8)
+. "$(dirname "$0")/../lib/scenario.sh"
+. "$(dirname "$0")/../lib/spank.sh"
+start_site plain 'Prolog=/run/scenario/etc/prolog*'
+printf '#!/bin/sh\necho "$SPANK_PATH $PATH" >%s\n' "$RECORDS/prolog" | install /dev/stdin "$DIR/etc/prolog"
+
+run as alice srun -Q -w n1 --colour=red sh -c 'echo $OF_SRUN $OF_STEP $WRAPPED; exit 3'
+expect "3 red red yes" "$RC $OUT"
+expect_part "task 0 has status 0x300" "$ERR"
+expect "init(user) init_post_opt(user) local_user_init(user) exit(user)" "$(traced local)"
+expect "init init_post_opt user_init(effective) task_init_privileged task_init(user) task_exit exit" "$(traced remote)"
+await 15 "job_prolog job_epilog" traced job_script
+await 15 "*the job was red*" cat "$DIR/log/n1.out"
+expect_match "/nowhere /usr/.*" "$(<"$RECORDS/prolog")"
+
+printf '#!/bin/sh\n#SBATCH --colour=blue -o out\necho $OF_STEP\nsrun printenv OF_SRUN\n' >job
+await_state "$(new_job alice job)" COMPLETED
+expect "blue / blue" "$(without_step_waits out | one_line)"
+expect "init(user) init_post_opt(user) exit(user)" "$(traced allocator)"
+expect "red green" "$(srun -Ql --colour=red printenv OF_STEP : --colour=green printenv OF_STEP | sort | cut -c4- | xargs)"
+expect_part $'by plugins:\n      --colour=NAME           paint the job\n' "$(salloc --help)"
+run srun --colour=none true
+expect "255 srun: error: Invalid --colour argument: none" "$RC $ERR"
+
+for place in local:{init,local_user_init} remote:{init,user_init,task_init_privileged,task_post_fork,task_init}; do
+  plug required "$place" fail
+  run as alice srun -Q echo ran
+  expect "1 " "$RC $OUT" "$place"
+  expect_part "error: spank: required plugin trace.so: ${place#*:}() failed with rc=-1" "$ERR"
+done
+plug optional remote:task_init fail
+expect ran "$(srun -Q echo ran 2>&1)"
+await 15 idle sinfo -h -o %T
+
+plug required remote:init fail
+submit alice -w n1
+await 15 "drained batch job complete failure" sinfo -hn n1 -o '%T %E'
+await 15 "PENDING [1-9]*" queued "$JOB" '%T %Q'
+plug required job_script:job_prolog crash
+submit alice -w n2
+await 15 "drained Prolog error" sinfo -hn n2 -o '%T %E'
+await 15 "init*slurmd_exit*init*" traced slurmd
+
+build_plugin linked -Dspank_setenv=slurm_load_job
+plugstack "optional missing.so" "required $BIN/linked.so"
+run batch alice
+expect "1 sbatch: error: spank: $BIN/linked.so: it needs slurm_load_job of libslurm
+sbatch: error: spank: $DIR/etc/plugstack.conf:2: Failed to load plugin $BIN/linked.so. Aborting.
+sbatch: error: Plug-in initialization failed" "$RC $ERR"
