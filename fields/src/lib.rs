@@ -13,6 +13,7 @@ mod key;
 mod value;
 
 pub mod accounts;
+pub mod completion;
 pub mod json;
 mod note;
 pub mod own;

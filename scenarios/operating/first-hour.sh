@@ -41,11 +41,15 @@ expect "configuration version 2: renewed; certificates: unchanged" "$OUT"
 expect KillWait=9 "$(grep KillWait "$DIR/hosts/login/home/conf/plain.conf")"
 
 await 30 "*ok       jobs          n\[1-4\]: a test job has run*failed: 0, warnings: 0" on login muster doctor
+nagios() { on login muster doctor --nagios --no-jobs "$@" 2>/dev/null | paste -sd/ | tr '\n' ' ' && echo "${PIPESTATUS[0]}"; }
+await 30 'MUSTER OK: all checks pass ? failed=0;;0;0 warnings=0;0;;0 time=*s;;;0 0' nagios
+expect_match 'MUSTER UNKNOWN: [^/]* 3' "$(nagios --wait 1)"
 submit alice -w n1 --exclusive
 await_state "$JOB" RUNNING
 power_off n4
 await 30 "*[*]" sinfo -hn n4 -o %T
 await 30 "*FAILED   nodes         n4: does not answer*n1: not tried, because it is busy*" on login muster doctor
+await 30 'MUSTER CRITICAL: *nodes n4: does not answer* failed=[1-9]* 2' nagios
 run on login muster doctor --no-jobs
 expect 1 "$RC" "$OUT"
 

@@ -87,6 +87,7 @@ replica replace c9
 replica transfer c9
 doctor --json --no-jobs
 doctor --wait 300
+doctor --nagios --json
 why 1 --json
 watch --json --since 1 --jobs --steps --nodes --job 1 --user nosuch
 upgrade check --json

@@ -1,5 +1,7 @@
-//! What a site relies on besides its jobs: prologs, epilogs and triggers run, reservations keep others out, and the
-//! components of a heterogeneous job start together.
+//! What a site relies on besides its jobs: prologs, epilogs and triggers run, reservations keep others out, the
+//! components of a heterogeneous job start together, and the completion feed loses no record.
+
+use muster_dialect::sluid::sluid;
 
 use super::{FinalJob, FinalState};
 use crate::oracle::site::{EPILOG, PROLOG, SECOND, TRIGGER};
@@ -12,15 +14,24 @@ pub(super) fn check(seen: &Seen, states: &[FinalState]) -> Vec<String> {
         let wrong = [
             (seen.site.has_programs && !had_prolog(seen, run, job), "without its prolog"),
             (seen.site.has_programs && !was_called(seen, EPILOG, job.job_id, run.began_ms..u64::MAX), "without epilog"),
+            (lacks_record(seen, run.sluid, Some(run.attempt)), "without a record in the feed"),
             (is_in_reservation(seen, run, job), "in the reservation of another user"),
             (lacks_component(state, run, job), "without its other component"),
         ];
         let (name, attempt) = (&job.name, run.attempt);
         found.extend(wrong.iter().filter(|it| it.0).map(|(_, how)| format!("attempt {attempt} of {name} ran {how}")));
     }
+    let lost = state.jobs.values().filter(|job| job.finished && lacks_record(seen, job.sluid, None));
+    found.extend(lost.map(|job| format!("{} ended without a record in the feed", job.name)));
     let silent = seen.site.triggers.iter().filter(|job_id| !was_called(seen, TRIGGER, **job_id, 0..u64::MAX));
     found.extend(silent.map(|job_id| format!("the trigger for the end of job {job_id} was not called")));
     found
+}
+
+/// `attempt`: `None` for any.
+fn lacks_record(seen: &Seen, job: u64, attempt: Option<u32>) -> bool {
+    let (job, mut ids) = (sluid(job), seen.site.records.iter().filter_map(|id| id.rsplit_once('-')));
+    seen.site.has_programs && !ids.any(|(of, run)| of.ends_with(&job) && attempt.is_none_or(|it| run.parse() == Ok(it)))
 }
 
 fn was_called(seen: &Seen, program: &str, job_id: u32, time: std::ops::Range<u64>) -> bool {
@@ -56,7 +67,9 @@ mod tests {
         let mut seen = Seen { runs: vec![run(10, 1, "n1", 5, Some(9))], ..accepted("a", 1, 10) };
         (seen.site.has_programs, seen.site.triggers) = (true, vec![1]);
         seen.site.reserved.push(Reserved { node: "n1".into(), from_ms: 0, until_ms: 6 });
-        assert_eq!(check(&seen, &states).len(), 5);
+        seen.site.records = vec![format!("c-{}-2", sluid(10)), format!("c-{}-1", sluid(11))];
+        assert_eq!(check(&seen, &states).len(), 6);
+        seen.site.records.push(format!("c-{}-1", sluid(10)));
         let call = |(program, ended_ms): (&str, u64)| Call { program: program.into(), job_id: Some(1), ended_ms };
         seen.site.calls = [(PROLOG, 4), (EPILOG, 10), (TRIGGER, 11)].map(call).into();
         seen.site.reserved[0].until_ms = 5;

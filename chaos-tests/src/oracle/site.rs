@@ -10,6 +10,8 @@ pub const TRIGGER: &str = "/sim/trigger";
 pub const SUSPEND: &str = "/sim/suspend";
 /// `ResumeProgram`.
 pub const RESUME: &str = "/sim/resume";
+/// `JobCompLoc`.
+pub const FEED: &str = "/sim/feed";
 /// Follows the name of a heterogeneous job in that of its second component.
 pub const SECOND: &str = "+1";
 
@@ -42,6 +44,8 @@ pub struct SiteSeen {
     pub has_programs: bool,
     /// In the order of their ends.
     pub calls: Vec<Call>,
+    /// Ids of the records that the receiver of the completion feed has accepted.
+    pub records: Vec<String>,
     /// Ids of the jobs with an acknowledged trigger for their end.
     pub triggers: Vec<u32>,
     /// In order.

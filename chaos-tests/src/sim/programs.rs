@@ -10,10 +10,12 @@ use turmoil::Sim;
 use super::clock::now_ms;
 use super::storm::Storm;
 use super::world::World;
-use crate::oracle::site::{Call, RESUME, SUSPEND};
+use crate::oracle::site::{Call, FEED, RESUME, SUSPEND};
 
 /// Longest run of a program, virtual ms.
 const RUN_MS_MAX: u64 = 150;
+/// The receiver of the completion feed refuses one of so many records.
+const FEED_FAILS_EVERY: u64 = 8;
 
 /// Nodes that power saving switches on (`true`) or off.
 pub(crate) type Switches = Arc<Mutex<Vec<(String, bool)>>>;
@@ -29,6 +31,15 @@ impl SimPrograms {
     pub(crate) fn new(world: &World, random: Random) -> Self {
         Self { oracle: world.oracle.clone(), switches: world.switches.clone(), random }
     }
+
+    fn receive(&self, call: ProgramCall<'_>) -> Result<(), String> {
+        if self.random.below(FEED_FAILS_EVERY) == 0 {
+            return Err("the receiver is down".to_owned());
+        }
+        let id = call.variables.iter().find(|(name, _)| name == "SLURM_JOBCOMP_ID");
+        self.oracle.seen().site.records.extend(id.map(|(_, id)| id.clone()));
+        Ok(())
+    }
 }
 
 impl Programs for SimPrograms {
@@ -36,6 +47,9 @@ impl Programs for SimPrograms {
         Box::pin(async move {
             tokio::time::sleep(Duration::from_millis(self.random.below(RUN_MS_MAX))).await;
             let (program, argument) = (call.program.display().to_string(), call.arguments.last());
+            if program == FEED {
+                return self.receive(call);
+            }
             if let Some(node) = argument.filter(|_| program == SUSPEND || program == RESUME) {
                 self.switches.lock().expect("no holder of this lock panics").push((node.clone(), program == RESUME));
             }

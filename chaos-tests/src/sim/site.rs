@@ -2,7 +2,7 @@
 
 use super::changes::Changes;
 use super::stories::Story;
-use crate::oracle::site::{EPILOG, PROLOG, RESUME, SUSPEND};
+use crate::oracle::site::{EPILOG, FEED, PROLOG, RESUME, SUSPEND};
 use muster_channel::Names;
 use muster_controller::{Group, User, UserTable};
 use muster_proto::durable::{ConfigFile, ConfigFiles, Hardware};
@@ -178,6 +178,7 @@ impl Shape {
     fn site_conf(&self) -> String {
         format!(
             "PrologSlurmctld={PROLOG}\nEpilogSlurmctld={EPILOG}\nSuspendProgram={SUSPEND}\nResumeProgram={RESUME}\n\
+             JobCompType=jobcomp/script\nJobCompLoc={FEED}\n\
              SuspendTime=1\nSuspendTimeout=2\nResumeTimeout=10\nSuspendExcNodes=n[1-{}]\n\
              AccountingStorageType=accounting_storage/slurmdbd\n",
             self.nodes - 1

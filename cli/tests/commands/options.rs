@@ -143,6 +143,8 @@ const VALUES: &[(&str, &str)] = &[
 
 /// Options whose effect is not visible here.
 const LATER: &[(&str, &str)] = &[
+    ("sacct --completion", "with the file of jobcomp/filetxt"),
+    ("sacct --file", "with the file of jobcomp/filetxt"),
     ("sacct --whole-hetjob", "for heterogeneous jobs"),
     ("salloc --gpu-bind", "for srun in the allocation"),
     ("salloc --kill-command", "when the allocation ends before the command"),

@@ -9,6 +9,7 @@ use muster_proto::durable::ConfigFiles;
 use crate::config;
 use crate::context::ControllerContext;
 use crate::request::Refusal;
+use crate::services::feed;
 use crate::services::script::Worker;
 
 /// Returns warnings for the operator, each after a line break. `may_drop`: the files may lack one that is in force and still used.
@@ -21,6 +22,13 @@ pub(super) async fn check(
     let in_force = controller.member().and_then(|member| member.config());
     let level = controller.member().map(|member| member.local.read(|cluster| cluster.meta().feature_level));
     let (mut warnings, refused) = (String::new(), |why| Refusal::with(errno::SLURM_ERROR, why));
+    if let Some(feed) = new.feed().filter(|feed| in_force.as_ref().and_then(|it| it.conf.feed()).as_ref() != Some(feed))
+    {
+        feed::check(&feed).map_err(refused)?;
+        if in_force.is_some() && level < Some(EXTENSIONS_LEVEL) {
+            warnings += &format!("\nwarning: JobCompType needs feature level {EXTENSIONS_LEVEL}");
+        }
+    }
     for extension in extensions::ALL.iter().filter(|it| new.uses(it)) {
         let (name, old) = (extension.name, in_force.as_ref().and_then(|it| it.conf.extension(extension)));
         match new.extension(extension) {

@@ -188,6 +188,13 @@ fn of_leases(leases: &LeaseFigures, page: &mut Page) -> Result<(), Error> {
 }
 
 fn of_cluster(member: &MemberFigures, page: &mut Page) -> Result<(), Error> {
+    let backlog = member.feed.added.saturating_sub(member.feed.removed);
+    page.gauge("muster_feed_backlog", "Records of jobs that wait for the receiver of JobCompType.", backlog as f64)?;
+    page.counter(
+        "muster_feed_dropped",
+        "Records of jobs that the receiver of JobCompType will never get.",
+        member.feed.dropped,
+    )?;
     page.gauge("muster_proposals_waiting", "Commands that wait for their commit.", member.proposals_waiting as f64)?;
     page.gauge("muster_node_sessions", "Nodes connected to this leader.", member.node_sessions as f64)?;
     let help = "Orders that connected nodes did not obey since their daemons started: of an older leader, or for another epoch.";

@@ -12,7 +12,7 @@ use super::hand_config;
 use super::hand_over_backoff::HandOverBackoff;
 use super::term::Term;
 use super::{
-    calls, crontabs, dispatch, fence, give_way, liveness, membership, old_history, outbox, retention, schedule,
+    calls, crontabs, dispatch, feed, fence, give_way, liveness, membership, old_history, outbox, retention, schedule,
     standby, summon, time, timers, work,
 };
 use crate::context::{ControllerContext, ReplicaContext};
@@ -95,6 +95,7 @@ fn start(term: &Term, standing: Standing) -> JoinSet<()> {
     duties.spawn(retention::run(term.clone()));
     duties.spawn(old_history::run(term.clone()));
     duties.spawn(outbox::run(term.clone()));
+    duties.spawn(feed::run(term.clone()));
     duties.spawn(timers::run(term.clone()));
     duties.spawn(crontabs::run(term.clone()));
     duties.spawn(calls::run(term.clone()));

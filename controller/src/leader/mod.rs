@@ -10,6 +10,7 @@ mod calls;
 mod crontabs;
 mod dispatch;
 mod duties;
+mod feed;
 mod fence;
 mod fence_call;
 mod give_way;

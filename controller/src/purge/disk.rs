@@ -1,10 +1,11 @@
 //! The rows on the leader's disk, for commands that depend on what apply cannot read.
 
+use std::ops::Range;
 use std::time::Duration;
 
 use muster_dialect::errno;
 use muster_model::cluster::{Outcome, Table, history_version};
-use muster_proto::durable::{EditHistory, MetaRow, command::Body};
+use muster_proto::durable::{MetaRow, command::Body};
 use muster_raft_store::{KeyAndValue, ReadError};
 use prost::Message;
 
@@ -14,6 +15,8 @@ use crate::request::Refusal;
 /// Rows reach the disk a moment after they were applied.
 const STORED_WITHIN: Duration = Duration::from_secs(10);
 const LOOK_AGAIN: Duration = Duration::from_millis(2);
+/// Records of the completion feed in one command.
+const FEED_ROWS_MAX: usize = 256;
 
 /// See the module.
 #[derive(Clone, Copy)]
@@ -23,12 +26,13 @@ impl Disk<'_> {
     /// The meta row on disk, as soon as the disk has what is applied now.
     pub(crate) async fn caught_up(self) -> Result<MetaRow, Refusal> {
         let time_of = |meta: &MetaRow| (meta.time_corrections.map(|it| it.count), meta.cluster_ms);
-        let progress = |meta: &MetaRow| (history_version(meta), time_of(meta));
+        let version_of = |meta: &MetaRow| history_version(meta) + meta.feed.map_or(0, |it| it.tried + it.removed);
+        let progress = |meta: &MetaRow| (version_of(meta), time_of(meta));
         let (version, time) = self.0.local.read(|cluster| progress(cluster.meta()));
         let began = tokio::time::Instant::now();
         while began.elapsed() < STORED_WITHIN {
             let meta = MetaRow::decode(&self.row(Table::Meta, &[])?.unwrap_or_default()[..]).unwrap_or_default();
-            if history_version(&meta) >= version && time_of(&meta) >= time {
+            if version_of(&meta) >= version && time_of(&meta) >= time {
                 return Ok(meta);
             }
             tokio::time::sleep(LOOK_AGAIN).await;
@@ -50,9 +54,18 @@ impl Disk<'_> {
         self.rows(table, prefix, &[prefix, &[u8::MAX; 32]].concat(), limit)
     }
 
+    /// The first records of the completion feed in this range, with their positions.
+    pub(crate) fn feed(self, at: Range<u64>) -> Result<Vec<(u64, Vec<u8>)>, Refusal> {
+        if at.is_empty() {
+            return Ok(Vec::new());
+        }
+        let rows = self.rows(Table::Feed, &at.start.to_be_bytes(), &at.end.to_be_bytes(), FEED_ROWS_MAX)?;
+        Ok(rows.into_iter().filter_map(|(key, value)| Some((feed_position(&key)?, value))).collect())
+    }
+
     /// Returns the rows that were loaded. If the history has changed since it was read, the request can be repeated.
-    pub(super) async fn edit(self, edit: EditHistory) -> Result<u32, Refusal> {
-        match self.0.proposer.propose_as_leader(Body::EditHistory(edit)).await? {
+    pub(crate) async fn commit(self, edit: Body) -> Result<u32, Refusal> {
+        match self.0.proposer.propose_as_leader(edit).await? {
             Outcome::Done(answer) => Ok(answer.count),
             Outcome::Rejected(answer) if answer.error != errno::ESLURM_TRANSITION_STATE_NO_UPDATE.code => {
                 Err(Refusal::rejected(answer))
@@ -60,6 +73,10 @@ impl Disk<'_> {
             _ => Err(Refusal::busy("the history has changed meanwhile")),
         }
     }
+}
+
+pub(super) fn feed_position(key: &[u8]) -> Option<u64> {
+    key.try_into().ok().map(u64::from_be_bytes)
 }
 
 fn failed(why: ReadError) -> Refusal {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use muster_dialect::errno;
 use muster_model::cluster::{Table, history_version};
-use muster_proto::durable::{ArchivePart, EditHistory};
+use muster_proto::durable::{ArchivePart, EditHistory, command::Body};
 
 use super::disk::Disk;
 use crate::context::ReplicaContext;
@@ -36,5 +36,6 @@ pub(crate) async fn load(member: &ReplicaContext, part: ArchivePart) -> Result<u
     if loaded.is_empty() {
         return Ok(0);
     }
-    disk.edit(EditHistory { version: history_version(&meta), loaded, ..EditHistory::default() }).await
+    disk.commit(Body::EditHistory(EditHistory { version: history_version(&meta), loaded, ..EditHistory::default() }))
+        .await
 }

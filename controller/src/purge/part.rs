@@ -4,12 +4,12 @@ use muster_model::cluster::tables::amendments;
 use muster_model::cluster::{
     HistoryFilter, Row, Table, history_key, history_version, index_keys, is_key_of, run_of_key,
 };
-use muster_proto::durable::{AuditRow, EditHistory, JobRow, PastJob, StoredRow};
+use muster_proto::durable::{AdvanceFeed, AuditRow, EditHistory, JobRow, MetaRow, PastJob, StoredRow, command::Body};
 use muster_proto::wire::{PurgePosition, Purged};
 use prost::Message;
 
 use super::archive;
-use super::disk::Disk;
+use super::disk::{Disk, feed_position};
 use super::plan::{Plan, Sweep};
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::request::Refusal;
@@ -28,7 +28,7 @@ pub(crate) async fn purge_part(
 ) -> Result<Purged, Refusal> {
     let Some(sweep) = plan.sweeps.get(position.sweep as usize) else { return Ok(Purged::default()) };
     let mut part = Part { disk: Disk(member), rows: Vec::new() };
-    let version = history_version(&part.disk.caught_up().await?);
+    let meta = part.disk.caught_up().await?;
     let next = match part.fill(sweep, sweep.range.from.as_slice().max(&position.key[..])).await? {
         Some(key) => PurgePosition { key: key.into(), ..position },
         None => PurgePosition { sweep: position.sweep + 1, key: Default::default() },
@@ -38,7 +38,7 @@ pub(crate) async fn purge_part(
         let archived = part.rows.iter().filter(|row| plan.archives(row.table, &row.key)).map(stored).collect();
         purged.archive = archive::append(controller, member, &plan.directory, archived).await?;
         purged.records = part.rows.iter().filter(|row| row.table != Table::HistoryIndex).count() as u32;
-        part.disk.edit(EditHistory { version, ..edit_of(&part.rows) }).await?;
+        part.disk.commit(deletion(&meta, sweep.range.table, &part.rows)).await?;
     }
     Ok(purged)
 }
@@ -138,6 +138,15 @@ fn stored(row: &Row) -> StoredRow {
 
 fn without_value(row: &Row) -> StoredRow {
     StoredRow { table: row.table as u32, key: row.key.clone().into(), ..StoredRow::default() }
+}
+
+/// `meta` was read before the rows, which a sweep over `table` has found.
+fn deletion(meta: &MetaRow, table: Table, rows: &[Row]) -> Body {
+    if table != Table::Feed {
+        return Body::EditHistory(EditHistory { version: history_version(meta), ..edit_of(rows) });
+    }
+    let dropped = rows.iter().filter_map(|row| feed_position(&row.key)).collect();
+    Body::AdvanceFeed(AdvanceFeed { removed: meta.feed.unwrap_or_default().removed, dropped, ..AdvanceFeed::default() })
 }
 
 fn edit_of(rows: &[Row]) -> EditHistory {

@@ -7,7 +7,7 @@ use muster_model::accounting::{Period, Span};
 use muster_model::cluster::tables::audit::AuditSeries;
 use muster_model::cluster::{HistoryFilter, KeyRange, Table};
 use muster_proto::durable::record_row::About;
-use muster_proto::durable::{AuditRow, BlobRow, RecordRow, Series, StepRecord};
+use muster_proto::durable::{AuditRow, BlobRow, JobRow, RecordRow, Series, StepRecord};
 use muster_proto::wire::ErasedUser;
 use prost::Message;
 
@@ -86,6 +86,7 @@ impl Plan {
         // Usage moves from the first table to the second.
         plan.add([Table::UsagePeriods, Table::UsageReports, Table::ImportedReports, Table::Records].map(whole), &takes);
         plan.add(AuditSeries::OF_USERS.map(|series| with_first_byte(Table::Audit, series as u8)), &takes);
+        plan.add([whole(Table::Feed)], &takes);
         plan
     }
 
@@ -124,6 +125,9 @@ impl Sweep {
             }
             (Takes::EndedBefore(limit_ms), _) => (1..*limit_ms).contains(&record().end_ms),
             (Takes::OfUser(user), Table::Audit) => AuditRow::decode(value).is_ok_and(|row| row.uid() == Some(user.uid)),
+            (Takes::OfUser(user), Table::Feed) => {
+                JobRow::decode(value).is_ok_and(|row| row.spec.is_some_and(|spec| spec.identity.uid == user.uid))
+            }
             (Takes::OfUser(user), Table::Records) => is_about(&record(), &user.name),
             (Takes::OfUser(user), Table::ImportedReports) => {
                 is_usage_of(&key[..key.len().saturating_sub(IMPORT_BYTES)], &user.name)

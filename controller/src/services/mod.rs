@@ -6,6 +6,7 @@
 mod calendar;
 mod counters;
 mod fair_queue;
+pub(crate) mod feed;
 pub(crate) mod fence_agents;
 pub(crate) mod filter_memory;
 pub(crate) mod health;

@@ -27,7 +27,10 @@ pub const JOB_SUBMIT: Extension = Extension {
 pub const CLI_FILTER: Extension =
     Extension { name: "cli_filter.lua", keys: &["CliFilterPlugins"], plugin: "lua", functions: &[] };
 
-pub const ALL: &[Extension] = &[JOB_SUBMIT, CLI_FILTER];
+pub const JOB_COMPLETION: Extension =
+    Extension { name: "jobcomp.lua", keys: &["JobCompType"], plugin: "lua", functions: &["slurm_jobcomp_log_record"] };
+
+pub const ALL: &[Extension] = &[JOB_SUBMIT, CLI_FILTER, JOB_COMPLETION];
 
 /// The text of an extension in one version.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -25,6 +25,7 @@ mod cpus;
 mod diagnostics;
 mod dynamic;
 pub mod extensions;
+mod feed;
 mod fence;
 mod fence_keys;
 mod fields;
@@ -73,6 +74,7 @@ pub use choices::{
 pub use config::Config;
 pub use diagnostics::{Diagnostic, Severity};
 pub use dynamic::{NodeKeys, node_keys};
+pub use feed::Feed;
 pub use fence::{FenceConf, FenceDevice};
 pub use fence_keys::{FENCE_KEYS, FENCE_LEVELS_MAX, FenceKey};
 pub use fingerprint::{MAIN_FILE, fingerprints};

@@ -18,7 +18,7 @@ mod lists;
 mod object;
 mod schema;
 mod selection;
-mod shape;
+pub(crate) mod shape;
 mod statistics;
 mod writer;
 

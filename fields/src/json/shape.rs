@@ -124,7 +124,7 @@ fn count(amount: &Value<'_>) -> i64 {
 }
 
 /// Amounts of resources, by id. One that is not in `tracked` has the id 0.
-pub(super) fn tres<'a>(tracked: &[String], amounts: impl Iterator<Item = (&'a str, i64)>) -> Json {
+pub(crate) fn tres<'a>(tracked: &[String], amounts: impl Iterator<Item = (&'a str, i64)>) -> Json {
     let id = |name: &str| match tracked.iter().position(|known| known == name) {
         Some(at) if at < BUILT_IN_TRES => at + 1,
         Some(at) => at - BUILT_IN_TRES + FIRST_OWN_TRES,

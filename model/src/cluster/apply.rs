@@ -144,6 +144,7 @@ impl Cluster {
             Body::EndAdoption(command) => outcome_of(self.end_adoption(origin, command)),
             Body::Import(command) => outcome_of(self.import(origin, command)),
             Body::EditHistory(command) => outcome_of(self.edit_history(command)),
+            Body::AdvanceFeed(command) => outcome_of(self.advance_feed(command)),
             Body::SetTimeBack(command) => outcome_of(self.set_time_back(command)),
             Body::SkipEntry(_) => outcome_of(self.skip_entry()),
             Body::RecordAudit(command) => recorded_outcome(command),

@@ -49,6 +49,7 @@ pub(super) fn requirements(body: &Body) -> Requirements {
         | Body::ResetStatistics(_)
         | Body::FinishOutbox(_) => (CommandSource::Leader, AdminLevel::Operator, FIRST_LEVEL),
         Body::ProveNodeDead(_) => (CommandSource::Leader, AdminLevel::Operator, PROOF_LEVEL),
+        Body::AdvanceFeed(_) => (CommandSource::Leader, AdminLevel::Operator, EXTENSIONS_LEVEL),
         Body::EditHistory(_) | Body::SetTimeBack(_) => (CommandSource::Leader, AdminLevel::Operator, UPKEEP_LEVEL),
         Body::ChooseAlternatives(_) | Body::ResumeNodes(_) => {
             (CommandSource::Leader, AdminLevel::Operator, CHOICES_LEVEL)

@@ -43,6 +43,8 @@ pub struct Settings {
     pub enforce_part_limits: EnforceLimits,
     /// `AccountingStorageType=slurmdbd`
     pub accounting: bool,
+    /// `JobCompType` names a plug-in that acts.
+    pub has_feed: bool,
     /// `AccountingStorageEnforce`, if accounting is on.
     pub enforce_accounting: AccountingEnforce,
     /// `PriorityType=priority/multifactor`
@@ -98,6 +100,7 @@ impl Settings {
             kill_wait_s: config.kill_wait_s,
             enforce_part_limits: config.enforce_part_limits,
             accounting,
+            has_feed: config.feed().is_some(),
             enforce_accounting: if accounting { config.accounting_enforce } else { AccountingEnforce::default() },
             multifactor: config.priority.priority_type == PriorityType::Multifactor,
             contain: config.scripts.prolog_flags.contain,

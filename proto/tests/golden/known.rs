@@ -32,7 +32,7 @@ known! {
         AdoptAttempts Adoption AdoptionRow ArrayTask EndAdoption NodeAttempt NodeStep
         Import ImportedNodeTime ImportedResources ImportedRun ImportedUsage NodeSpan
         JobNotice
-        ArchivePart EditHistory SetTimeBack StoredRow TimeCorrections
+        AdvanceFeed FeedCounts ArchivePart EditHistory SetTimeBack StoredRow TimeCorrections
         AuditRow Logging QueueTimes RecordAudit SetLogging
         ReservedNode SharePeak HetStep UpdateStep AskedSize Defaults Tuning
         AdmitReplica Allocation Answer ApplyConfig ArraySpec Attempt AttemptNode Batch BeginFenceCall

@@ -94,5 +94,6 @@ pub(super) fn family_name(table: Table) -> &'static str {
         Table::Records => "records",
         Table::JobAmendments => "job_amendments",
         Table::Audit => "audit",
+        Table::Feed => "feed",
     }
 }

@@ -25,7 +25,7 @@ const LAYERS: &[(&str, &str)] = &[
     (
         "controller/src",
         "config ← node_sessions, raft_peers, request, state ← services ← propose ← auth, listing, settings \
-         ← context ← purge ← leader, logging, nodes, raft_server, snapshots, views ← filters, http, join, web ← api ← rest, routes ← controller ← daemon",
+         ← context ← purge ← views ← leader, logging, nodes, raft_server, snapshots ← filters, http, join, web ← api ← rest, routes ← controller ← daemon",
     ),
     (
         "noded/src",
@@ -37,7 +37,7 @@ const LAYERS: &[(&str, &str)] = &[
         "connections, descriptors, files, groups, names, programs, session_tokens, symlinks, time_zone ← credentials, log, peers ← home, network \
          ← platform, server ← client, tls ← joining",
     ),
-    ("fields/src", "key, note, value ← request ← field ← records ← accounts ← json, own, script, text"),
+    ("fields/src", "key, note, value ← request ← field ← records ← accounts ← json, own, script, text ← completion"),
     ("cli/src", "connect ← listing, request ← commands"),
     (
         "cli/src/commands/sacctmgr",

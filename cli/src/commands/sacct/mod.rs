@@ -1,6 +1,7 @@
 //! `sacct`: what became of jobs and their steps.
 
 mod ask;
+mod completion;
 mod filter;
 mod query;
 mod stored;
@@ -36,6 +37,12 @@ pub(crate) fn run(words: &[String]) -> u8 {
     if let Some(clusters) = parsed.last("clusters").flatten().filter(|clusters| !site.is_meant(clusters)) {
         reporter.error(&format!("No cluster '{clusters}' known by database."));
         return 1;
+    }
+    if completion::is_wanted(&parsed) {
+        return completion::run(&site, &query, options).unwrap_or_else(|why| {
+            reporter.bare(&why);
+            1
+        });
     }
     if site.config.accounting_storage == AccountingStorage::None
         && site.config.setting("AccountingStorageType").is_some()

@@ -10,7 +10,7 @@ use muster_fields::text::Listing;
 
 use muster_proto::wire::read_script::Stored;
 
-use super::{filter, stored};
+use super::{completion, filter, stored};
 use crate::connect::{user_id, zone};
 use crate::listing::{Notation, Options, QueryError, words};
 
@@ -70,10 +70,12 @@ impl HistoryQuery {
 fn format(options: Options<'_>) -> Format<&'static Field<Run>> {
     let parsed = options.parsed;
     let given = options.joined("format");
+    let [usual, brief, long] =
+        if completion::is_wanted(parsed) { completion::FORMATS } else { [FORMAT, FORMAT_BRIEF, FORMAT_LONG] };
     let text = match given.as_str() {
-        "" if parsed.has("long") => FORMAT_LONG,
-        "" if parsed.has("brief") => FORMAT_BRIEF,
-        "" => options.variables.get("SACCT_FORMAT").unwrap_or(FORMAT),
+        "" if parsed.has("long") => long,
+        "" if parsed.has("brief") => brief,
+        "" => options.variables.get("SACCT_FORMAT").unwrap_or(usual),
         given => given,
     };
     parse_widths(text, history_columns)

@@ -7,7 +7,7 @@ use super::super::retention::Retention;
 use super::{Effect, Verdict};
 
 /// Their names, in the directory of slurm.conf.
-pub const OTHER_FILES: [&str; 14] = [
+pub const OTHER_FILES: [&str; 15] = [
     "acct_gather.conf",
     "burst_buffer.conf",
     "burst_buffer.lua",
@@ -15,6 +15,7 @@ pub const OTHER_FILES: [&str; 14] = [
     "helpers.conf",
     "job_container.conf",
     "job_submit.lua",
+    "jobcomp.lua",
     "knl_generic.conf",
     "mpi.conf",
     "namespace.yaml",

@@ -134,10 +134,7 @@ fn node_lists_of_other_length_are_refused() {
 
 #[test]
 fn keys_that_nothing_follows_from_give_a_note_unless_they_ask_for_nothing() {
-    assert_eq!(
-        one("JobCompType=jobcomp/filetxt"),
-        "4:1: note: JobCompType is accepted, but this version does not act on it"
-    );
+    assert_eq!(one("JobCompHost=db"), "4:1: note: JobCompHost is accepted, but this version does not act on it");
     assert_eq!(findings("JobCompType=jobcomp/none\nSwitchType=switch/none\nTreeWidth=50"), Vec::<String>::new());
 }
 

@@ -15,9 +15,7 @@ pub const SACCT: Table = Table {
         Opt::short('B', "batch-script", No).about("", "print the script of the job"),
         Opt::short('b', "brief", No).about("", "id, state and exit code"),
         Opt::short('M', "clusters", Required).about("names", "jobs of these clusters"),
-        Opt::short('c', "completion", No)
-            .about("", "from the job completion log")
-            .refused("the history is the only record of jobs"),
+        Opt::short('c', "completion", No).about("", "from the job completion log"),
         Opt::short('C', "constraints", Required).about("list", "only jobs with these constraints"),
         Opt::long("delimiter", Required).about("text", "what stands between fields"),
         Opt::short('D', "duplicates", No).about("", "each run of a job that was requeued"),
@@ -25,9 +23,7 @@ pub const SACCT: Table = Table {
         Opt::long("env-vars", No).about("", "print the environment of the job"),
         Opt::long("expand-patterns", No).about("", "show file names with their patterns filled in"),
         Opt::long("federation", No).about("", "show the whole federation").met("there are no federations"),
-        Opt::short('f', "file", Required)
-            .about("file", "file of the completion log")
-            .refused("the history is the only record of jobs"),
+        Opt::short('f', "file", Required).about("file", "file of the completion log"),
         Opt::short('F', "flags", Required).about("list", "only jobs with these flags"),
         Opt::short('o', "format", Required).about("fields", "what to show"),
         Opt::short('g', "gid", Required).alias_of("group"),

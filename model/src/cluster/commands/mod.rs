@@ -2,6 +2,7 @@
 
 pub(crate) mod accounting;
 mod adoption;
+mod feed;
 pub(crate) mod fence;
 pub(crate) mod history;
 mod import;

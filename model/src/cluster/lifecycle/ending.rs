@@ -124,14 +124,17 @@ impl Cluster {
 
     /// Writes the history of an attempt, or of a job that was cancelled while it waited.
     fn write_history(&mut self, job: &Job, attempt: u32) {
-        if self.enforced().no_jobs {
-            return;
-        }
         let mut row = JobRow { association: job.association(&self.accounting), ..job.whole_row() };
         // The final priority is stored, because its class may have another priority later.
         (row.priority, row.priority_fixed) = (job.priority(&self.priorities(), self.now_ms()), true);
         if let Some(state) = state_of_requeued(&row) {
             row.state = state.code();
+        }
+        if self.has_feed() {
+            self.add_to_feed(row.clone());
+        }
+        if self.enforced().no_jobs {
+            return;
         }
         let kept = self.kept_blobs(job.spec());
         let (owner, now) = (job.spec().identity.uid, self.now_ms());

@@ -2,7 +2,7 @@
 
 use thiserror::Error;
 
-use crate::cluster::level::{FIRST_LEVEL, RESOURCES_LEVEL};
+use crate::cluster::level::{EXTENSIONS_LEVEL, FIRST_LEVEL, RESOURCES_LEVEL};
 
 /// The tables of the replicated state. Their numbers are durable: each key in a snapshot begins with one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -80,11 +80,13 @@ pub enum Table {
     JoinTokens = 62,
     /// Key: `name@server`: `ResourceRow`.
     Resources = 70,
+    /// Key: position in the feed, 8 bytes: the `JobRow` of a run that waits for its delivery. Only on disk.
+    Feed = 83,
 }
 
 impl Table {
     /// Every table, in the order of a snapshot.
-    pub const ALL: [Table; 36] = [
+    pub const ALL: [Table; 37] = [
         Table::Meta,
         Table::Config,
         Table::Replicas,
@@ -121,6 +123,7 @@ impl Table {
         Table::Crontabs,
         Table::JoinTokens,
         Table::Resources,
+        Table::Feed,
     ];
 
     /// The table with this number.
@@ -168,12 +171,13 @@ impl Table {
             | Table::Crontabs
             | Table::JoinTokens => FIRST_LEVEL,
             Table::Resources => RESOURCES_LEVEL,
+            Table::Feed => EXTENSIONS_LEVEL,
         }
     }
 
     /// Whether the rows of this table are also in memory, and loaded at start.
     pub fn in_memory(self) -> bool {
-        !matches!(self, Table::BlobBytes | Table::Audit) && !self.is_history()
+        !matches!(self, Table::BlobBytes | Table::Audit | Table::Feed) && !self.is_history()
     }
 
     /// Whether rows of this table are never changed. Only `EditHistory` deletes them.

@@ -113,7 +113,7 @@ pub(crate) const NOTE_BYTES_MAX: usize = 1_024;
 
 /// The parts of a request that `sacct` shows. Arguments, node lists and similar fields could fill the controllers'
 /// disks, as a user may submit and cancel thousands of jobs an hour.
-fn remembered(mut spec: JobSpec) -> JobSpec {
+pub(super) fn remembered(mut spec: JobSpec) -> JobSpec {
     for note in [&mut spec.comment, &mut spec.admin_comment, &mut spec.extra] {
         note.truncate(note.floor_char_boundary(NOTE_BYTES_MAX));
     }

@@ -79,6 +79,7 @@ impl Cluster {
             Table::UsagePeriods => Some(self.periods.0.get(key)?.row().encode_to_vec()),
             Table::BlobBytes
             | Table::Audit
+            | Table::Feed
             | Table::History
             | Table::StepHistory
             | Table::HistoryIndex
@@ -143,7 +144,7 @@ impl Cluster {
             }
             Table::Usages => self.load_usage(key, value)?,
             Table::Records => self.records.load(key, value)?,
-            Table::BlobBytes | Table::Audit => {}
+            Table::BlobBytes | Table::Audit | Table::Feed => {}
             Table::UsagePeriods => _ = self.periods.0.insert(key.clone(), Usage::of(&decode(value)?)),
             Table::History
             | Table::StepHistory

@@ -31,6 +31,7 @@ pub(crate) mod dependencies;
 pub(crate) mod dependents;
 pub(crate) mod edit;
 mod events;
+mod feed;
 mod het;
 pub(crate) mod history;
 pub(crate) mod ids;

@@ -15,6 +15,7 @@ mod dependencies;
 mod dynamic_nodes;
 mod edges;
 mod fair_share_reference;
+mod feed;
 mod fences;
 mod het;
 mod history;

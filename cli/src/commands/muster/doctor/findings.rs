@@ -1,9 +1,13 @@
 //! What the checks have found. Hosts with the same finding share one line.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use muster_dialect::hostlist;
 use serde_json::json;
+
+/// The findings in the line of `muster doctor --nagios`. Version 2 of NRPE cuts the whole line at 1 KiB.
+const SUMMARY_BYTES_MAX: usize = 800;
 
 /// In the order of the output.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -69,6 +73,23 @@ impl Findings {
             }
         }
         format!("{text}failed: {}, warnings: {}\n", self.count(Level::Failed), self.count(Level::Warning))
+    }
+
+    /// The exit code and the line of a plug-in of Nagios. Its performance data follow the only `|`.
+    pub(super) fn as_check(&self, took: Duration) -> (u8, String) {
+        let (failed, warnings) = (self.count(Level::Failed), self.count(Level::Warning));
+        let (code, state) = match (failed, warnings) {
+            (0, 0) => (0, "OK"),
+            (0, _) => (1, "WARNING"),
+            _ => (2, "CRITICAL"),
+        };
+        let of_level = |level| self.0.iter().filter(move |(it, _)| it.level == level);
+        let problems = of_level(Level::Failed).chain(of_level(Level::Warning));
+        let problems = problems.map(|(it, hosts)| format!("{} {}: {}", word(&it.check), folded(hosts), it.what));
+        let mut summary = if code == 0 { "all checks pass".to_owned() } else { Vec::from_iter(problems).join(", ") };
+        summary.truncate(summary.floor_char_boundary(SUMMARY_BYTES_MAX));
+        let data = format!("failed={failed};;0;0 warnings={warnings};0;;0 time={:.3}s;;;0", took.as_secs_f64());
+        (code, format!("MUSTER {state}: {} | {data}\n", summary.replace('|', "/")))
     }
 
     pub(super) fn as_json(&self) -> String {

@@ -11,7 +11,7 @@ mod test_jobs;
 
 pub(super) use self::nodes::sleeps;
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use muster_proto::wire::{ListFences, ListNodes, ListReplicas, reply, request};
 
@@ -23,10 +23,11 @@ use crate::connect::{Reach, Site, block_on, now_ms};
 
 pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("doctor", run)
     .about("", "check the whole cluster, and run a test job on each node that has room")
-    .exit_codes("1 if a check fails. Warnings do not count")
+    .exit_codes("1 if a check fails. Warnings do not count. With --nagios: 1 warning, 2 critical, 3 unknown")
     .options(&[
         flag("no-jobs", "run no test jobs"),
         valued("wait", "SECONDS", "how long all test jobs together may take (60)"),
+        flag("nagios", "print one line with performance data, as a check of Nagios or Zabbix"),
         JSON,
     ])
     .details("Checks munge, controllers, clocks, disks, names, certificates, versions, nodes, devices and fencing.")];
@@ -36,7 +37,32 @@ const WAIT_S: u64 = 60;
 const ANSWER_WITHIN: Duration = Duration::from_secs(10);
 
 fn run(arguments: &Arguments<'_>) -> u8 {
-    let json = arguments.json();
+    if arguments.has("nagios") {
+        return as_check(arguments);
+    }
+    with_findings(arguments, |findings| {
+        let code = print(&if arguments.json() { findings.as_json() } else { findings.as_text() });
+        code.max(u8::from(findings.has_failed()))
+    })
+}
+
+/// If the cluster could not be examined, the result is unknown.
+fn as_check(arguments: &Arguments<'_>) -> u8 {
+    let mut result = (3, "MUSTER UNKNOWN: the checks did not run; standard error says why\n".to_owned());
+    if arguments.json() {
+        told("--nagios excludes --json");
+    } else {
+        let began = Instant::now();
+        with_findings(arguments, |findings| {
+            result = findings.as_check(began.elapsed());
+            0
+        });
+    }
+    print(&result.1);
+    result.0
+}
+
+fn with_findings(arguments: &Arguments<'_>, report: impl FnOnce(Findings) -> u8) -> u8 {
     let wait_s = match (arguments.has("no-jobs"), arguments.value("wait").map(str::parse::<u16>)) {
         (false, None) => Some(WAIT_S),
         (true, None) => None,
@@ -44,11 +70,7 @@ fn run(arguments: &Arguments<'_>) -> u8 {
         (false, Some(_)) => return told(&format!("--wait takes a number from 1 to {}", u16::MAX)),
         (true, Some(_)) => return told("--no-jobs excludes --wait"),
     };
-    with_site(|site, reach| {
-        let findings = block_on(examine(site, reach, wait_s.map(Duration::from_secs)));
-        let code = print(&if json { findings.as_json() } else { findings.as_text() });
-        code.max(u8::from(findings.has_failed()))
-    })
+    with_site(|site, reach| report(block_on(examine(site, reach, wait_s.map(Duration::from_secs)))))
 }
 
 async fn examine(site: &Site, reach: &Reach, wait: Option<Duration>) -> Findings {

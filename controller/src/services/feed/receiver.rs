@@ -1,0 +1,97 @@
+//! Hands one record to the receiver that `JobCompType` names.
+
+use std::fs::OpenOptions;
+use std::io::{self, Write};
+use std::os::unix::fs::OpenOptionsExt;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use muster_dialect::conf::Feed;
+use muster_dialect::conf::extensions::JOB_COMPLETION;
+use muster_dialect::raw;
+use muster_fields::completion::Completion;
+use muster_fields::script::{ScriptValue, job_record};
+use muster_model::config::InForce;
+use nix::fcntl::OFlag;
+
+use super::elasticsearch::Elasticsearch;
+use crate::services::program::{ProgramCall, Programs};
+use crate::services::script::{NoObjects, Worker};
+
+/// A program, a script or a server has this long for one record of the completion feed.
+const DELIVERY_MAX: Duration = Duration::from_secs(60);
+
+/// Whether `JobCompLoc` has the form that its plug-in needs.
+pub(crate) fn check(feed: &Feed) -> Result<(), String> {
+    match feed {
+        Feed::File(path) | Feed::Program(path) if !path.starts_with('/') => {
+            Err("JobCompLoc must be an absolute path".to_owned())
+        }
+        Feed::Elasticsearch(url) => Elasticsearch::parse(url).map(drop),
+        Feed::File(_) | Feed::Program(_) | Feed::Lua => Ok(()),
+    }
+}
+
+/// The receiver of one version of the configuration.
+pub(crate) struct Receiver {
+    pub(crate) config: Arc<InForce>,
+    feed: Feed,
+    worker: Option<Worker>,
+    server: Option<Elasticsearch>,
+}
+
+impl Receiver {
+    pub(crate) fn of(config: Arc<InForce>) -> Option<Self> {
+        Some(Self { feed: config.conf.feed()?, config, worker: None, server: None })
+    }
+
+    /// The error is for the log.
+    pub(crate) async fn deliver(&mut self, programs: &dyn Programs, record: &Completion) -> Result<(), String> {
+        check(&self.feed)?;
+        match self.feed.clone() {
+            Feed::File(path) => {
+                let line = record.line(&muster_channel::time_zone());
+                let write = move || append(&path, &line).map_err(|why| format!("{path}: {why}"));
+                tokio::task::spawn_blocking(write).await.map_err(|why| why.to_string())?
+            }
+            Feed::Program(path) => {
+                let (program, mut variables) = (Path::new(&path), record.variables());
+                variables.push(("SLURM_CONF".to_owned(), self.config.files.root().to_owned()));
+                programs.run(ProgramCall { program, arguments: &[], variables: &variables, limit: DELIVERY_MAX }).await
+            }
+            Feed::Lua => self.call_script(programs, record).await,
+            Feed::Elasticsearch(url) => {
+                let server = self.server.get_or_insert(Elasticsearch::parse(&url)?);
+                let posted = tokio::time::timeout(DELIVERY_MAX, server.post(record)).await;
+                posted.map_err(|_| "the server does not answer")?.map_err(|why| format!("{why:#}"))
+            }
+        }
+    }
+
+    async fn call_script(&mut self, programs: &dyn Programs, record: &Completion) -> Result<(), String> {
+        let conf = &self.config.conf;
+        let worker = match self.worker.take().filter(Worker::is_alive) {
+            Some(worker) => worker,
+            None => {
+                Worker::start(programs, conf.extension(&JOB_COMPLETION).ok_or("jobcomp.lua is missing")?, conf).await?
+            }
+        };
+        let (worker, arguments) =
+            (self.worker.insert(worker), vec![job_record(&record.job), record.id().as_str().into()]);
+        let returned = worker.call(JOB_COMPLETION.functions[0], arguments, &mut NoObjects, DELIVERY_MAX).await?;
+        match returned.values.first().and_then(ScriptValue::number) {
+            Some(code) if code != 0.0 => Err(format!("jobcomp.lua has returned {code}")),
+            _ => Ok(()),
+        }
+    }
+}
+
+/// Opens the file each time, so that it can be rotated. A full disk leaves no part of a line.
+fn append(path: &str, line: &str) -> io::Result<()> {
+    let mut file =
+        OpenOptions::new().append(true).create(true).mode(0o644).custom_flags(OFlag::O_NONBLOCK.bits()).open(path)?;
+    let before = file.metadata()?;
+    file.write_all(&raw::bytes(line)).inspect_err(|_| _ = file.set_len(before.len()))?;
+    if before.is_file() { file.sync_data() } else { Ok(()) }
+}
