@@ -1,5 +1,6 @@
 //! Nodes: registration, liveness, health, and updates by operators.
 
+mod configured;
 mod dynamic;
 pub(crate) mod gres;
 pub(crate) mod health;

@@ -1,11 +1,7 @@
 //! `FoundCluster`, `ApplyConfig`, `RaiseFeatureLevel`: creation of the cluster, and its configuration.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
-
-use muster_dialect::conf::ConfiguredState;
 use muster_dialect::errno;
-use muster_proto::durable::{Answer, ApplyConfig, ConfigFiles, ConfigRow, FoundCluster, NodeBase, NodeRow, Origin};
+use muster_proto::durable::{Answer, ApplyConfig, ConfigFiles, ConfigRow, FoundCluster, Origin};
 
 use crate::accounting::UsageReset;
 use crate::cluster::command_result::{CommandResult, Refusal, done, require_admin};
@@ -13,9 +9,7 @@ use crate::cluster::level::{DIALECT_LEVEL, POLICY_LEVEL, UPKEEP_LEVEL, setting_b
 use crate::cluster::outcome::Outcome;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
-use crate::cluster::tables::node::Node;
-use crate::config::{InForce, NodeLine};
-use crate::resources::NodeFree;
+use crate::config::InForce;
 
 /// Configuration versions that are kept.
 pub(crate) const CONFIG_VERSIONS_MAX: usize = 64;
@@ -145,64 +139,6 @@ impl Cluster {
         }
         self.events.push(Event::ConfigChanged { version });
         self.events.push(Event::ScheduleAgain);
-    }
-
-    /// Makes nodes, partitions and reservations follow `in_force`.
-    pub(crate) fn take_nodes_of(&mut self, in_force: InForce) {
-        self.in_force = Some(Arc::new(in_force));
-        self.make_configured_nodes();
-        self.give_nodes_their_lines();
-        self.rebuild_partitions();
-        self.check_devices();
-        self.power_off_new_cloud_nodes();
-        self.follow_partitions();
-        self.record_cluster_event();
-    }
-
-    /// Creates rows for new nodes, in the order of the files. Marks nodes that have left the
-    /// configuration or returned to it.
-    fn make_configured_nodes(&mut self) {
-        let in_order: Vec<NodeLine> = self.in_force.iter().flat_map(|in_force| in_force.node_lines()).collect();
-        // The key of a name's last node keeps its older certificates revoked.
-        let deleted = self.nodes.iter().filter(|node| node.is_deleted() && !node.row.key.is_empty());
-        let mut keys: BTreeMap<_, _> = deleted.map(|node| (node.row.name.clone(), node.row.key.clone())).collect();
-        for line in in_order {
-            if self.nodes.by_name(&line.name).is_some() {
-                continue;
-            }
-            let index = self.meta.next_node;
-            self.meta.next_node += 1;
-            let row = NodeRow { key: keys.remove(&line.name).unwrap_or_default(), ..self.first_row(index, &line) };
-            self.insert_node(Node { row, line, free: NodeFree::default(), allocations: BTreeMap::new() });
-        }
-        let lines = self.node_lines();
-        let removed = |name: &str| !lines.contains_key(name);
-        let changed = self.nodes.iter().filter(|node| !node.is_deleted() && node.row.removed != removed(node.name()));
-        let changed: Vec<u32> = changed.map(|node| node.index()).collect();
-        for index in changed {
-            self.edit_node(index, |row| row.removed = !row.removed);
-        }
-    }
-
-    fn first_row(&self, index: u32, line: &NodeLine) -> NodeRow {
-        let state = line.state.unwrap_or(ConfiguredState::Unknown);
-        let base = match state {
-            ConfiguredState::Down => NodeBase::Down,
-            ConfiguredState::Future => NodeBase::Future,
-            ConfiguredState::Unknown | ConfiguredState::Cloud | ConfiguredState::Drain | ConfiguredState::Fail => {
-                NodeBase::Unknown
-            }
-        };
-        NodeRow {
-            node: index,
-            name: line.name.clone(),
-            base: base.into(),
-            drain: state == ConfiguredState::Drain,
-            fail: state == ConfiguredState::Fail,
-            reason: line.reason.clone(),
-            reason_ms: if line.reason.is_empty() { 0 } else { self.now_ms() },
-            ..NodeRow::default()
-        }
     }
 }
 
