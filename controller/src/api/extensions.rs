@@ -45,7 +45,7 @@ pub(super) async fn check(
             None if name.ends_with(".lua") => warnings += &format!("\nwarning: {name} is missing, so it is not run"),
             None => {}
         }
-        if in_force.is_some() && level < Some(EXTENSIONS_LEVEL) {
+        if in_force.is_some() && level < Some(EXTENSIONS_LEVEL) && !extension.functions.is_empty() {
             warnings +=
                 &format!("\nwarning: {name} needs feature level {EXTENSIONS_LEVEL}: run \"muster upgrade status\"");
         }

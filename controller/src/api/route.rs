@@ -23,7 +23,7 @@ pub(super) async fn route(
     let result = match body {
         Body::Ping(_) => Ok(pong(controller)),
         Body::GetSessionToken(_) => issue_token(controller, caller),
-        Body::InitCluster(request) => init::found(controller, caller, request).await,
+        Body::InitCluster(request) => Box::pin(init::found(controller, caller, request)).await,
         body => {
             let member = controller.member().ok_or_else(|| not_a_member(controller))?;
             let call = Call { controller, member: &member, caller, proposed: false.into() };
@@ -65,10 +65,10 @@ impl Call<'_> {
         use command::Body as Command;
         use request::Body;
         let result = match body {
-            Body::Submit(request) => self.submit(request).await,
+            Body::Submit(request) => Box::pin(self.submit(request)).await,
             Body::MakeStep(request) => self.make_step(request).await,
             Body::PutBlob(request) => self.put_blob(request).await,
-            Body::Reconfigure(request) => self.reconfigure(request).await,
+            Body::Reconfigure(request) => Box::pin(self.reconfigure(request)).await,
             Body::TransferLeader(request) => self.transfer(&request.to).await,
             Body::ChangeReplica(request) => self.change_replica(request).await,
             Body::Import(request) => self.import(request).await,
@@ -87,7 +87,7 @@ impl Call<'_> {
             Body::RevokeJoinToken(request) => self.change(Command::RevokeJoinToken(request)).await,
             Body::ListJoinTokens(_) => self.list_join_tokens().await,
 
-            Body::UpdateJob(request) => self.update_job(request).await,
+            Body::UpdateJob(request) => Box::pin(self.update_job(request)).await,
             Body::CancelJobs(request) => self.change(Command::CancelJobs(request)).await,
             Body::RequeueJob(request) => self.change(Command::RequeueJob(request)).await,
             Body::EndAllocation(request) => self.change(Command::EndAllocation(request)).await,
@@ -102,7 +102,7 @@ impl Call<'_> {
             Body::CancelFence(request) => self.change(Command::CancelFence(request)).await,
             Body::PlanFence(request) => self.plan_fence(&request).await,
             Body::RebootNodes(request) => self.change(Command::RebootNodes(request)).await,
-            Body::PutCrontab(request) => self.put_crontab(request).await,
+            Body::PutCrontab(request) => Box::pin(self.put_crontab(request)).await,
             Body::SetTrigger(request) => self.set_trigger(request).await,
             Body::ClearTriggers(request) => self.change(Command::ClearTriggers(request)).await,
             Body::SuspendJob(request) => self.change(Command::SuspendJob(request)).await,

@@ -46,7 +46,7 @@ impl ApiServer {
         page_rows: Option<usize>,
     ) -> Result<Option<reply::Body>, Refusal> {
         let (caller, request) = self.identify(signed, peer).await?;
-        Ok(match self.serve(Caller { page_rows, ..caller }, request).await? {
+        Ok(match Box::pin(self.serve(Caller { page_rows, ..caller }, request)).await? {
             ApiReply::Own(body, _) => Some(body),
             ApiReply::Shared(listing) => {
                 let decoding = self.controller.settings.listing_handle().spawn(async move { listing.decode().body });
