@@ -16,7 +16,7 @@ const USAGE: &str = "usage: sim [SIZE] [--calm] [--again N] [--brief] SEED | sim
   --witnesses: at least six nodes, which extend each other's leases.
   --bad-day: slow disks, distance, wrong clocks and a dead leader, which last; not together with --changes.
   --accounts: with accounts, limits and preemption; not together with --changes.
-  --site: programs, a feed, power saving, reservations, triggers, a crontab, heterogeneous jobs, an import; no other kind.
+  --site: programs, a filter, a feed, power saving, reservations, triggers, a crontab, heterogeneous jobs, an import; no other kind.
   --gangs: jobs share cores, and take turns.
   --crowd: no jobs; thousands of --nodes register, and return after the leader's death. With --bad-day they restart then.
   --restore: all controllers lose their disks, and an older snapshot is restored; no other kind.

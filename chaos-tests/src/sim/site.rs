@@ -178,7 +178,7 @@ impl Shape {
     fn site_conf(&self) -> String {
         format!(
             "PrologSlurmctld={PROLOG}\nEpilogSlurmctld={EPILOG}\nSuspendProgram={SUSPEND}\nResumeProgram={RESUME}\n\
-             JobCompType=jobcomp/script\nJobCompLoc={FEED}\n\
+             JobCompType=jobcomp/script\nJobCompLoc={FEED}\nJobSubmitPlugins=lua\nSlurmctldParameters=muster_lua_seconds=1\n\
              SuspendTime=1\nSuspendTimeout=2\nResumeTimeout=10\nSuspendExcNodes=n[1-{}]\n\
              AccountingStorageType=accounting_storage/slurmdbd\n",
             self.nodes - 1
@@ -219,6 +219,7 @@ impl Shape {
         if self.fencing || leases {
             files.push(ConfigFile { path: "fence.conf".into(), text: words + &fences });
         }
+        files.extend(self.site.then(|| ConfigFile { path: "job_submit.lua".into(), text: String::new() }));
         ConfigFiles { files }
     }
 }
