@@ -2,6 +2,7 @@
 # SPANK plug-ins are called in Slurm's order and as Slurm's user. They add options and variables. A failure names the
 # plug-in and its callback.
 # spank(8)
+# shellcheck disable=SC2016 # the job expands them
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/spank.sh"
 start_site plain 'Prolog=/run/scenario/etc/prolog*'
@@ -24,6 +25,11 @@ expect "red green" "$(srun -Ql --colour=red printenv OF_STEP : --colour=green pr
 expect_part $'by plugins:\n      --colour=NAME           paint the job\n' "$(salloc --help)"
 run srun --colour=none true
 expect "255 srun: error: Invalid --colour argument: none" "$RC $ERR"
+
+echo 'function slurm_cli_setup_defaults() end function slurm_cli_post_submit() end
+function slurm_cli_pre_submit(options) print(options.spank.trace.colour) return 1 end' >"$DIR/etc/cli_filter.lua"
+cat "$SLURM_CONF" - <<<CliFilterPlugins=lua >"$DIR/etc/filtered.conf"
+expect red "$(SLURM_CONF=$DIR/etc/filtered.conf srun --colour=red true 2>/dev/null)" "what cli_filter.lua sees"
 
 for place in local:{init,local_user_init} remote:{init,user_init,task_init_privileged,task_post_fork,task_init}; do
   plug required "$place" fail

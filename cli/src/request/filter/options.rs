@@ -106,5 +106,6 @@ fn spank_table() -> ScriptValue {
 
 /// Plug-in, name and value of each SPANK option that was given.
 fn spank_options() -> Vec<(String, String, String)> {
-    Vec::new()
+    let given = crate::request::plugins::given_options().into_iter();
+    given.map(|it| (it.plugin, it.option, it.value.unwrap_or_else(|| "set".into()))).collect()
 }
