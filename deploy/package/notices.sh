@@ -28,6 +28,15 @@ web_notices() {
   sed -n '1s/.*//; /^\*\//q; p' "$ROOT"/web/dist/assets/*.js
 }
 
+# Lua is compiled from a crate that only the build uses. Its notice is at the end of its header.
+lua_notice() {
+  local manifest
+  manifest=$(cd "$ROOT" && cargo metadata --locked --format-version 1 --filter-platform "$(rustc --print host-tuple)" |
+    jq -r '.packages[] | select(.name == "lua-src") | .manifest_path')
+  printf '\n%s\n' "======== Lua 5.4" "Licence: MIT"
+  sed -n '/^\* Copyright (C)/,/^\*\*/{/^\*\*/d; s/^\* \?//p}' "${manifest%/*}"/lua-5.4.*/lua.h
+}
+
 # write_notices PACKAGE...: prints the file for the programs of these cargo packages. Equal texts stand once.
 write_notices() {
   local name licence authors folder file sum list
@@ -52,5 +61,6 @@ write_notices() {
     done < <(licence_files "$folder")
     [ -n "$(licence_files "$folder")" ] || echo "The crate has no licence file. This file has the standard texts of its licences."
   done <<<"$list"
+  [[ $list != *mlua-sys* ]] || lua_notice
   [ "$1" != muster-controller ] || web_notices
 }
