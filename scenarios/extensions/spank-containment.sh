@@ -3,6 +3,7 @@
 # while a plug-in blocks the supervisor. No plug-in blocks the node daemon.
 # It takes a minute.
 # docs/adr/0056-spank-runs-in-the-supervisor.md
+# shellcheck disable=SC2016 # the job expands them
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/spank.sh"
 start_site confined KillWait=1 SlurmdTimeout=10 ReturnToService=2

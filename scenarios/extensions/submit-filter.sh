@@ -55,8 +55,8 @@ must as alice srun -Q true
 must as alice sbatch -H -n1 : -n2 --wrap true
 expect "sbatch: 0: hello alice / sbatch: 1: hello alice" "$(one_line <<<"$ERR")"
 must as alice sbatch --test-only --wrap true
-echo '@yearly true' >crontab
-must as alice scrontab crontab
+echo '@yearly true' >yearly
+must as alice scrontab yearly
 must_api alice POST job/submit "$(job true 'hold: true')"
 expect "hello alice []" "$(got .job_submit_user_msg) $(got .warnings)"
 expect "$NO false false,0 true false,1 true false,$NO true false,$NO true true,$NO true false" "$(cut -d' ' -f8- "$RECORDS/notes" | paste -sd,)"

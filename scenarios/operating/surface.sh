@@ -87,7 +87,9 @@ replica replace c9
 replica transfer c9
 doctor --json --no-jobs
 doctor --wait 300
-doctor --nagios --json
+doctor --nagios
+filter test missing -- --uid alice
+filter test missing --last 1
 why 1 --json
 watch --json --since 1 --jobs --steps --nodes --job 1 --user nosuch
 upgrade check --json

@@ -53,7 +53,7 @@ pub(in crate::conf) const GLOBAL: &[Key] = &[
     inert("CertgenType", Plugin("certgen", &["script"]), ""),
     inert("CertmgrParameters", List, ""),
     inert("CertmgrType", Plugin("certmgr", &["script"]), ""),
-    acted_words("CliFilterParameters", List, "", &["cli_filter_lua_path"]),
+    acted("CliFilterParameters", List, ""),
     acted_words("CliFilterPlugins", Plugins("cli_filter", &["none", "lua", "syslog", "user_defaults"]), "", &["none", "lua", "syslog", "user_defaults"]),
     acted("ClusterName", Text, ""),
     inert("CommunicationParameters", Options(words::COMMUNICATION), ""),

@@ -130,7 +130,9 @@ mod tests {
     fn words_that_are_acted_on_are_words_of_their_keys() {
         for key in GLOBAL {
             let Support::ActedWords(acted) = key.support else { continue };
-            let (Kind::Flags(known) | Kind::Options(known)) = key.kind else {
+            let (Kind::Flags(known) | Kind::Options(known) | Kind::Plugin(_, known) | Kind::Plugins(_, known)) =
+                key.kind
+            else {
                 panic!("{} is no list of words", key.name)
             };
             assert!(acted.iter().all(|word| known.contains(word)), "{}", key.name);
