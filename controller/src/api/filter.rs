@@ -45,11 +45,8 @@ impl Call<'_> {
 
     /// `None`: there are none.
     async fn filters(&self) -> Result<Option<Chain>, Refusal> {
-        if Chain::in_force(self.controller, self.member).is_none() {
-            return Ok(None);
-        }
         self.require_leader()?;
-        // A new leader may not have applied the last requests and scripts yet.
+        // A new leader may not have applied the last requests yet, nor the configuration that names a filter.
         let (current, term) = (&self.member.filter_memory.current_term, self.member.local.leadership().term);
         if current.load(Ordering::Relaxed) != term {
             self.member.local.replica.read_index().await?;
