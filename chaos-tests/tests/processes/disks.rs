@@ -90,11 +90,19 @@ fn rows_damaged_under_a_running_controller_end_it_when_they_are_read_and_the_oth
     let c3_has_job = |site: &Site| ask_c3(site, &["show", "job", id]).contains("JobState=PENDING");
     let script_of_c3 = |site: &Site| ask_c3(site, &["write", "batch_script", id, "-"]);
     eventually("it has applied the submit", || c3_has_job(&site));
-    // A stop flushes the rows into files, from which they are read after the restart.
-    site.stop("c3");
-    site.start_controller("c3");
-    eventually("it serves again", || c3_has_job(&site));
-    let damaged = spoil_rows(&site.path("state/proc/c3"));
+    // A stop flushes the rows into files. Rows that come from the log after the start would be read from memory.
+    let store = site.path("state/proc/c3");
+    eventually("it has started with the script in a file", || {
+        site.stop("c3");
+        let is_flushed = fs::metadata(largest_rows(&store)).expect("it is ours").len() > 16_000;
+        site.start_controller("c3");
+        eventually("it serves again", || c3_has_job(&site));
+        is_flushed
+    });
+    let damaged = largest_rows(&store);
+    // In place, so that the process with the open file sees it.
+    let file = fs::File::options().write(true).open(&damaged).expect("it is ours");
+    file.write_all_at(&[0xa5; 64], 16).expect("it is ours");
 
     eventually("it reads the script, and ends", || {
         let answer = script_of_c3(&site);
@@ -118,17 +126,14 @@ fn noise(bytes: u64) -> String {
     (0..bytes).map(|at| char::from(b'a' + (at.wrapping_mul(at ^ 0x9e37_79b9) >> 7) as u8 % 26)).collect()
 }
 
-/// Changes bytes in the largest file of the rows, in place, so that a process with the open file sees it.
-fn spoil_rows(store: &Path) -> PathBuf {
+/// The largest file of the rows.
+fn largest_rows(store: &Path) -> PathBuf {
     let entries = |path: &Path| fs::read_dir(path).expect("it is ours").map(|entry| entry.expect("readable").path());
     let is_rows = |path: &PathBuf| path.file_name().is_some_and(|name| name.to_string_lossy().starts_with("rows-"));
     let files = entries(store).filter(is_rows).flat_map(|rows| entries(&rows).collect::<Vec<_>>());
     let rows = files.filter(|path| path.extension().is_some_and(|ending| ending == "sst"));
     let largest = rows.max_by_key(|path| fs::metadata(path).map_or(0, |metadata| metadata.len()));
-    let path = largest.expect("rows were flushed");
-    let file = fs::File::options().write(true).open(&path).expect("it is ours");
-    file.write_all_at(&[0xa5; 64], 16).expect("it is ours");
-    path
+    largest.expect("rows were flushed")
 }
 
 /// Changes bytes in the middle of the newest log file.
