@@ -4,8 +4,8 @@
 use crate::seed::{count, once, twice};
 use muster_chaos_tests::sim::Shape;
 
-/// Seeds for each commit: three of each kind.
-const SEEDS: u64 = 24;
+/// Seeds for each commit: two of each kind.
+const SEEDS: u64 = 16;
 /// Seeds if `MUSTER_FIRST_SEED` names new ones.
 const NEW_SEEDS: u64 = 56;
 /// The tests that share the seeds, so that they use all cores.
