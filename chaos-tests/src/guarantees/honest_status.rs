@@ -1,4 +1,4 @@
-//! The status is green only if a submit would succeed.
+//! The status is green only if a submit would succeed. A site's filter may still refuse it.
 
 use crate::oracle::{Seen, Status, Told};
 
@@ -8,6 +8,7 @@ const PROMPT_MS_MAX: u64 = 500;
 pub(super) fn check(seen: &Seen) -> Vec<String> {
     let is_green = |status: &Status| status.is_green && status.told_ms - status.asked_ms <= PROMPT_MS_MAX;
     let failed = seen.submits.iter().filter(|(_, submit)| !matches!(submit.told, Told::Accepted { .. }));
+    let failed = failed.filter(|(name, _)| !seen.refused_by_filter.contains(name));
     let unnoticed = failed.filter(|(_, submit)| {
         let before = seen.statuses.iter().rposition(|status| status.told_ms <= submit.asked_ms);
         let after = seen.statuses.iter().position(|status| status.asked_ms >= submit.told_ms);

@@ -140,6 +140,8 @@ pub struct Seen {
     pub leaderless: Vec<(u64, u64)>,
     /// Valid requests that were finally refused: name and reason.
     pub turned_away: Vec<(String, String)>,
+    /// The jobs that a submit filter has refused.
+    pub refused_by_filter: Vec<String>,
     /// Actions of an administrator, and whether they succeeded in the end.
     pub deeds: Vec<(String, bool)>,
     /// Invalid requests: name, and the outcome if they were not refused.

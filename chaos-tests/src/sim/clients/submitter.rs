@@ -61,7 +61,11 @@ pub(super) async fn submit(world: &World, client: &Client, job: &str, asked: Ask
     let told = match client.call(request::Body::Submit(asked)).await {
         Ok(reply::Body::Submitted(Submitted { job_id, sluid, .. })) => Told::Accepted { job_id, sluid },
         Ok(other) => panic!("a submit was answered by {other:?}"),
-        Err(CallError::Refused(failure)) if !failure.retry && !failure.is_of_filter => {
+        Err(CallError::Refused(failure)) if failure.is_of_filter => {
+            world.oracle.seen().refused_by_filter.push(job.to_owned());
+            Told::Refused
+        }
+        Err(CallError::Refused(failure)) if !failure.retry => {
             world.oracle.seen().turned_away.push((job.to_owned(), failure.message));
             Told::Refused
         }
