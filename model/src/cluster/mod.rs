@@ -58,7 +58,7 @@ pub use duties::due::DUE_MAX;
 pub use duties::fences::FenceDuty;
 pub use level::{
     CHOICES_LEVEL, DIALECT_LEVEL, EXTENSIONS_LEVEL, FEATURE_LEVEL_MAX, FIRST_LEVEL, POLICY_LEVEL, PROOF_LEVEL,
-    RESOURCES_LEVEL, UPKEEP_LEVEL, setting_beyond,
+    RESOURCES_LEVEL, SURROUNDINGS_LEVEL, UPKEEP_LEVEL, setting_beyond,
 };
 pub use lifecycle::blobs::BLOB_BYTES_MAX;
 pub use lifecycle::ending::REQUEUE_DELAY_MS;
