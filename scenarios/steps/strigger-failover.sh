@@ -1,6 +1,7 @@
 #!/bin/bash
 # Triggers outlive the leader, and report its failure. A permanent one stays.
 # strigger(1) --flags=PERM, --primary_slurmctld_failure, --backup_slurmctld_failure, --offset.
+export SCENARIO_CONTROLLERS="c1 c2 c3"
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain
 
