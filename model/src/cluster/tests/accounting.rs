@@ -107,8 +107,10 @@ fn the_default_account_of_a_user_stays() {
     let delete = |name: &str| {
         Change::DeleteAccounts(AssociationFilter { accounts: texts(name), ..AssociationFilter::default() })
     };
-    let refused = change(&mut scene, 0, [delete("lattice")]).unwrap_err();
-    assert!(refused.starts_with("7009") && refused.contains("U = alice"), "{refused}");
+    for account in ["lattice", "physics"] {
+        let refused = change(&mut scene, 0, [delete(account)]).unwrap_err();
+        assert!(refused.starts_with("7009") && refused.contains("U = alice") && !refused.contains("bob"), "{refused}");
+    }
     let of_alice = AssociationFilter { accounts: texts("lattice"), users: texts("alice"), ..Default::default() };
     let refused = change(&mut scene, 0, [Change::DeleteUsers(of_alice)]).unwrap_err();
     assert!(refused.contains("You must change the default account"), "{refused}");

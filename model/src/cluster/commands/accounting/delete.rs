@@ -12,6 +12,7 @@ use super::settings::LINES_SHOWN;
 use crate::accounting::{Owner, ROOT};
 use crate::cluster::budget::Budget;
 use crate::cluster::command_result::Refusal;
+use crate::cluster::level::SURROUNDINGS_LEVEL;
 use crate::cluster::tables::job::Job;
 use crate::cluster::tables::loads::owner_of;
 
@@ -26,7 +27,11 @@ impl Draft<'_> {
             let why = "You are not allowed to remove the root account.\n Use remove cluster instead.";
             return Err(Refusal::new(errno::SLURM_ERROR, why));
         }
-        self.check_default_accounts(&named)?;
+        self.check_default_accounts(&named, &BTreeSet::new())?;
+        if self.cluster.meta.feature_level >= SURROUNDINGS_LEVEL {
+            let all = self.with_accounts_below(&named);
+            self.check_default_accounts(&all, &all)?;
+        }
         let mut next: Vec<String> = named.into_iter().rev().collect();
         while let Some(account) = next.pop() {
             next.extend(self.accounting.accounts_below(&account).map(str::to_owned));
@@ -39,20 +44,29 @@ impl Draft<'_> {
         Ok(())
     }
 
-    /// Refuses to take away the default account of a user who has other accounts too.
-    fn check_default_accounts(&self, accounts: &[String]) -> Result<(), Refusal> {
-        let members = accounts.iter().flat_map(|account| self.accounting.members(account)).map(|it| &it.row);
-        let has_others = |row: &AssociationRow| {
-            let mut all = self.accounting.associations.values();
-            all.any(|it| it.row.user == row.user && it.row.account != row.account)
-        };
-        let is_default = |row: &&AssociationRow| {
-            let user = self.accounting.users.get(&row.user);
-            user.is_some_and(|user| user.default_account == row.account) && has_others(row)
-        };
+    fn with_accounts_below(&self, accounts: &[String]) -> BTreeSet<String> {
+        let (mut all, mut next) = (BTreeSet::new(), Vec::from_iter(accounts.iter().map(String::as_str)));
+        while let Some(account) = next.pop() {
+            if all.insert(account.to_owned()) {
+                next.extend(self.accounting.accounts_below(account));
+            }
+        }
+        all
+    }
+
+    /// Refuses to take away the default account of a user who has other accounts too, apart from those in `ignored`.
+    fn check_default_accounts<'a>(
+        &self,
+        accounts: impl IntoIterator<Item = &'a String>,
+        ignored: &BTreeSet<String>,
+    ) -> Result<(), Refusal> {
+        let members = accounts.into_iter().flat_map(|account| self.accounting.members(account)).map(|it| &it.row);
+        let all = self.accounting.associations.values().map(|it| &it.row);
+        let others = all.filter(|row| !self.is_default(row) && !ignored.contains(&row.account));
+        let have_others: BTreeSet<&String> = others.map(|row| &row.user).collect();
         let advice = "Please either remove the accounts listed above from list and resubmit,\n or change these users' \
                       default accounts to remove the account(s).";
-        self.refuse_defaults(members.filter(is_default), advice)
+        self.refuse_defaults(members.filter(|row| self.is_default(row) && have_others.contains(&row.user)), advice)
     }
 
     /// The same for associations that are deleted by their users.
@@ -60,16 +74,18 @@ impl Draft<'_> {
         let ids: BTreeSet<u32> = rows.iter().map(|row| row.association).collect();
         let staying =
             self.accounting.associations.values().map(|it| &it.row).filter(|it| !ids.contains(&it.association));
-        let is_default = |row: &AssociationRow| {
-            self.accounting.users.get(&row.user).is_some_and(|it| it.default_account == row.account)
-        };
         // For each user who stays: whether the default account stays too.
         let mut keeps_default: BTreeMap<&str, bool> = BTreeMap::new();
-        staying.for_each(|row| *keeps_default.entry(&row.user).or_default() |= is_default(row));
-        let lost = rows.iter().filter(|row| is_default(row) && keeps_default.get(row.user.as_str()) == Some(&false));
+        staying.for_each(|row| *keeps_default.entry(&row.user).or_default() |= self.is_default(row));
+        let lost =
+            rows.iter().filter(|row| self.is_default(row) && keeps_default.get(row.user.as_str()) == Some(&false));
         let advice = "You must change the default account of these users or remove the users completely from the affected \
                       clusters to allow these changes.";
         self.refuse_defaults(lost.filter(|_| self.cluster.has_current_rules()), advice)
+    }
+
+    fn is_default(&self, row: &AssociationRow) -> bool {
+        self.accounting.users.get(&row.user).is_some_and(|user| user.default_account == row.account)
     }
 
     fn refuse_defaults<'a>(&self, rows: impl Iterator<Item = &'a AssociationRow>, advice: &str) -> Result<(), Refusal> {
