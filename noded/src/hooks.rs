@@ -9,7 +9,7 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use muster_channel::programs;
-use muster_dialect::conf::HealthCheck;
+use muster_dialect::conf::{HealthCheck, JobContainer, NamespaceScript};
 use muster_dialect::hook_variables;
 use muster_dialect::variables::{Node, gpus};
 use muster_proto::wire::PrepareAttempt;
@@ -59,6 +59,8 @@ pub struct Hooks {
     pub task_epilog: Option<String>,
     /// They run before `prolog` and before `epilog`.
     pub plugins: NodePlugins,
+    /// The namespace that each job gets after `prolog`, or the error in this host's job_container.conf.
+    pub job_container: Option<Result<JobContainer, String>>,
 }
 
 /// Which of the two runs.
@@ -131,6 +133,22 @@ impl HookContext<'_> {
             info!("{} succeeded", program.display());
         }
         Ok(())
+    }
+
+    /// Runs a script of job_container.conf, with the variables of the hook `like` and `more`.
+    pub(crate) async fn run_for_namespace(
+        &self,
+        script: &NamespaceScript,
+        like: Hook,
+        prepare: &PrepareAttempt,
+        more: Vec<(&str, String)>,
+    ) -> Result<(), String> {
+        let mut variables = self.variables(like, prepare);
+        variables.retain(|(name, _)| name != "SLURM_SCRIPT_CONTEXT");
+        variables.extend(more.into_iter().map(owned));
+        let limit = Duration::from_secs(script.wait_s.into());
+        let ran = run(|| start(quiet(Path::new(&script.path)), &variables), Some(limit)).await;
+        ran.map_err(|why| format!("{}: {why}", script.key))
     }
 
     fn variables(&self, hook: Hook, prepare: &PrepareAttempt) -> Variables {

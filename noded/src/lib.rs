@@ -21,6 +21,7 @@ mod hooks;
 mod job_user;
 mod job_variables;
 mod mpi_server;
+mod namespace;
 mod node_agent;
 mod session;
 mod settings;

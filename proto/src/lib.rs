@@ -24,6 +24,7 @@ mod job_text;
 mod order;
 mod placement;
 mod resume_after;
+mod selinux;
 mod suspension;
 mod task_range;
 mod update_job;

@@ -34,8 +34,8 @@ must muster adopt site --dry-run
 touch site/topology.yaml
 must muster config check site/slurm.conf
 expect_part "warning: not enforced: topology.yaml" "$OUT"
-touch site/job_container.conf
+touch site/namespace.yaml
 run muster config check site/slurm.conf
-expect_match "1 .*not enforced: job_container.conf, topology.yaml.*" "$RC $ERR"
+expect_match "1 .*not enforced: namespace.yaml, topology.yaml.*" "$RC $ERR"
 run muster adopt site --dry-run
-expect_match "1 job_container.conf .* / topology.yaml .*" "$RC $(rows 'NOT ENFORCED')"
+expect_match "1 namespace.yaml .* / topology.yaml .*" "$RC $(rows 'NOT ENFORCED')"

@@ -42,6 +42,11 @@ impl Draft {
         if !self.step.gpu_bind.is_empty() {
             job.tuning.get_or_insert_default().gpu_bind = self.step.gpu_bind;
         }
+        if job.exec.task_options.as_ref().is_none_or(|options| options.requested_context.is_empty())
+            && let Some(context) = own_selinux_context()
+        {
+            job.exec.task_options.get_or_insert_default().requested_context = context;
+        }
         if job.name.is_empty() {
             job.name = command.name;
         }
@@ -94,6 +99,13 @@ fn configured(site: &Site) -> Propagate {
 fn umask(here: &Here) -> u32 {
     let given = std::env::var("SLURM_UMASK").ok().and_then(|text| u32::from_str_radix(&text, 8).ok());
     given.filter(|mask| *mask <= 0o777).unwrap_or(here.umask)
+}
+
+/// The default of `--context`.
+fn own_selinux_context() -> Option<String> {
+    std::fs::metadata("/sys/fs/selinux/enforce").ok()?;
+    let context = std::fs::read_to_string("/proc/self/attr/current").ok()?;
+    context.contains(':').then(|| context.trim_end_matches(['\0', '\n']).to_owned())
 }
 
 #[cfg(test)]

@@ -79,7 +79,8 @@ impl Draft {
         let given = *self.job.exec.task_options.clone().unwrap_or_default();
         append(&mut cpu_bind, &given.cpu_bind);
         let (threads_per_core, tasks_per_socket) = (request.threads_per_core, request.ntasks_per_socket);
-        let options = TaskOptions { cpu_bind, threads_per_core, tasks_per_socket, ..given };
+        let options =
+            TaskOptions { cpu_bind, threads_per_core, tasks_per_socket, requested_context: String::new(), ..given };
         (options != TaskOptions::default()).then(|| Box::new(options))
     }
 

@@ -8,7 +8,7 @@ use std::time::Duration;
 use muster_dialect::het::COMPONENTS_MAX;
 use muster_dialect::{errno, hostlist};
 use muster_model::cluster::DIALECT_LEVEL;
-use muster_proto::durable::{JobKind, JobSpec, SubmitJob, UpdateJob, command};
+use muster_proto::durable::{JobKind, JobSpec, SubmitJob, TaskOptions, UpdateJob, command};
 
 use super::call::{ApiResult, Call, done};
 use super::disk_space::Purpose;
@@ -32,6 +32,8 @@ impl Call<'_> {
             // Its partitions may allow other groups now.
             self.set_user(spec, &job.components, user).await?;
         }
+        // Commands send it unasked, so it must not need a feature level.
+        task_options(job.spec.iter_mut().chain(&mut job.components)).for_each(|it| it.requested_context.clear());
         Ok(job)
     }
 
@@ -56,6 +58,8 @@ impl Call<'_> {
             let address = if self.caller.has_web_token { "" } else { &self.caller.address };
             components.iter_mut().chain([&mut spec]).for_each(|it| address.clone_into(&mut it.alloc_host));
         }
+        // Only a filter may choose it.
+        task_options(components.iter_mut().chain([&mut spec])).for_each(|it| it.selinux_context.clear());
         if !self.has_dialect_level() {
             components.iter_mut().chain([&mut spec]).for_each(lower_level);
         }
@@ -147,6 +151,10 @@ fn lower_level(spec: &mut JobSpec) {
         pool.truncate(request.min_nodes.max(1) as usize);
         (request.required_nodes, request.max_nodes) = (hostlist::fold(&pool), request.min_nodes);
     }
+}
+
+fn task_options<'a>(jobs: impl Iterator<Item = &'a mut JobSpec>) -> impl Iterator<Item = &'a mut TaskOptions> {
+    jobs.filter_map(|job| job.exec.task_options.as_deref_mut())
 }
 
 fn check_name(spec: &JobSpec) -> Result<(), Refusal> {

@@ -1,9 +1,9 @@
 //! Checks the extensions of a configuration before it is proposed. Apply does not read them.
 
-use muster_dialect::conf::Config;
 use muster_dialect::conf::extensions::{self, ExtensionFile};
+use muster_dialect::conf::{Config, JobContainerFile};
 use muster_dialect::errno;
-use muster_model::cluster::EXTENSIONS_LEVEL;
+use muster_model::cluster::{EXTENSIONS_LEVEL, SURROUNDINGS_LEVEL};
 use muster_proto::durable::ConfigFiles;
 
 use crate::config;
@@ -50,6 +50,9 @@ pub(super) async fn check(
                 &format!("\nwarning: {name} needs feature level {EXTENSIONS_LEVEL}: run \"muster upgrade status\"");
         }
     }
+    if in_force.is_some() && level < Some(SURROUNDINGS_LEVEL) && new.uses(&extensions::JOB_CONTAINER) {
+        warnings += &format!("\nwarning: a private /tmp needs feature level {SURROUNDINGS_LEVEL}");
+    }
     Ok(warnings)
 }
 
@@ -58,6 +61,8 @@ async fn check_file(controller: &ControllerContext, file: &ExtensionFile, config
         Worker::start(&*controller.settings.programs, file, config).await?;
     } else if *file.extension == extensions::CLI_FILTER {
         muster_lua::check_syntax(&file.path, &file.text)?;
+    } else if *file.extension == extensions::JOB_CONTAINER {
+        JobContainerFile::parse(&file.text)?;
     }
     Ok(())
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use muster_channel::NODE_MESSAGE_BYTES_MAX;
 use muster_model::cluster::dispatch::{NodeOrder, wanted};
-use muster_model::cluster::{BLOB_BYTES_MAX, BlobKey, Cluster, Event};
+use muster_model::cluster::{BLOB_BYTES_MAX, BlobKey, Cluster, Event, SURROUNDINGS_LEVEL};
 use muster_proto::durable::{RecordRefused, RecordStepExit, StepExit, command};
 use muster_proto::wire::{Order, order};
 use prost::Message;
@@ -189,7 +189,7 @@ fn is_due(sent: Option<&SentOrder>, now: Instant) -> bool {
     sent.is_none_or(|sent| sent.again_at.is_some_and(|at| at <= now))
 }
 
-/// Returns whether there was room for the order. `Err`: it is too large for any node; what to record instead.
+/// Returns whether there was room for the order. `Err`: the node cannot take it; what to record instead.
 #[expect(clippy::result_large_err, reason = "rare, and proposed at once")]
 fn send(term: &Term, link: &NodeLink, node: u32, draft: Draft) -> Result<bool, command::Body> {
     let Draft { sluid, attempt, mut body, script, environment, program } = draft;
@@ -217,7 +217,11 @@ fn send(term: &Term, link: &NodeLink, node: u32, draft: Draft) -> Result<bool, c
     let fencing_token = Some(term.member.local.fencing_token(term.number));
     let order = Order { fencing_token, epoch: link.epoch, node, sluid, attempt, body: Some(body) };
     if order.encoded_len() > NODE_MESSAGE_BYTES_MAX - FRAMING_BYTES {
-        return Err(too_large(term, order));
+        let why = format!("its order has {} bytes, and {NODE_MESSAGE_BYTES_MAX} is the limit", order.encoded_len());
+        return Err(unlaunched(term, order, why));
+    }
+    if link.feature_level < SURROUNDINGS_LEVEL && needs_security_label(term, &order) {
+        return Err(unlaunched(term, order, "the node's daemon is too old for SELinux and AppArmor".to_owned()));
     }
     tracing::debug!(
         target: "flag::Agent",
@@ -228,10 +232,20 @@ fn send(term: &Term, link: &NodeLink, node: u32, draft: Draft) -> Result<bool, c
     Ok(has_config && link.order(order))
 }
 
-/// Ends the step or attempt whose order is too large.
-fn too_large(term: &Term, order: Order) -> command::Body {
+/// An older node would run such tasks unconfined.
+fn needs_security_label(term: &Term, order: &Order) -> bool {
+    let job = match &order.body {
+        Some(order::Body::PrepareAttempt(prepare)) => &prepare.spec,
+        Some(order::Body::LaunchStep(launch)) => &launch.job,
+        _ => return false,
+    };
+    job.iter().any(|job| !job.selinux_context().is_empty())
+        || term.member.config().is_some_and(|config| config.conf.apparmor_profile().is_some())
+}
+
+/// Ends the step or attempt whose order cannot be sent.
+fn unlaunched(term: &Term, order: Order, why: String) -> command::Body {
     let Order { epoch, node, sluid, attempt, .. } = order;
-    let why = format!("its order has {} bytes, and {NODE_MESSAGE_BYTES_MAX} is the limit", order.encoded_len());
     tracing::error!(job = %term.job_text(sluid), node = term.node_name(node), why, "a step or job cannot be launched");
     match order.body {
         Some(order::Body::LaunchStep(launch)) => {

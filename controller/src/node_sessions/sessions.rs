@@ -19,6 +19,8 @@ pub(crate) struct NodeLink {
     /// A later session has a higher number.
     pub(crate) number: u64,
     pub(crate) epoch: u64,
+    /// The newest that the node's program supports; 0: older than level 9.
+    pub(crate) feature_level: u32,
     /// The interval of heartbeats that the node was told.
     heartbeat_ms: u32,
     /// The newest version of the configuration that the node has, or that is on its way to it.
@@ -90,6 +92,7 @@ impl NodeSessions {
         epoch: u64,
         heartbeat_ms: u32,
         config_version: u64,
+        feature_level: u32,
         outbound: Outbound,
     ) -> (u64, watch::Receiver<bool>) {
         let ended = Arc::new(watch::Sender::new(false));
@@ -99,7 +102,8 @@ impl NodeSessions {
         let number = open.last_number;
         open.newcomers.insert(node);
         let (config_version, host_config) = (Arc::new(Mutex::new(config_version)), Arc::default());
-        let link = NodeLink { number, epoch, heartbeat_ms, config_version, host_config, outbound, ended };
+        let link =
+            NodeLink { number, epoch, feature_level, heartbeat_ms, config_version, host_config, outbound, ended };
         if let Some(older) = open.links.insert(node, link) {
             older.ended.send_replace(true);
         }
@@ -173,8 +177,8 @@ mod tests {
     async fn a_shorter_interval_ends_only_the_sessions_that_do_not_have_it() {
         let sessions = NodeSessions::default();
         let (outbound, _frames) = Outbound::open();
-        let (_, old) = sessions.open(1, 1, 5_000, 1, outbound.clone());
-        let (_, new) = sessions.open(2, 1, 500, 1, outbound);
+        let (_, old) = sessions.open(1, 1, 5_000, 1, 0, outbound.clone());
+        let (_, new) = sessions.open(2, 1, 500, 1, 0, outbound);
         sessions.end_slower_than(500);
         assert_eq!((*old.borrow(), *new.borrow(), sessions.nodes()), (true, false, vec![2]));
     }
@@ -183,8 +187,8 @@ mod tests {
     async fn a_newer_session_ends_the_older_one_and_is_not_closed_with_it() {
         let sessions = NodeSessions::default();
         let (outbound, _frames) = Outbound::open();
-        let (first, first_end) = sessions.open(3, 1, 500, 1, outbound.clone());
-        let (second, second_end) = sessions.open(3, 1, 500, 1, outbound);
+        let (first, first_end) = sessions.open(3, 1, 500, 1, 0, outbound.clone());
+        let (second, second_end) = sessions.open(3, 1, 500, 1, 0, outbound);
         assert!(*first_end.borrow() && !*second_end.borrow());
         sessions.close(3, first);
         assert_eq!(sessions.link(3).unwrap().number, second);

@@ -20,6 +20,7 @@ pub(super) struct RegisteredNode {
     pub(super) node: u32,
     pub(super) epoch: u64,
     pub(super) name: String,
+    pub(super) feature_level: u32,
     /// The term in which it was registered. The session ends with it.
     pub(super) term: u64,
 }
@@ -55,7 +56,14 @@ pub(super) fn welcome(
         })
     })?;
     compare_configurations(member, &name, hello.conf_hash);
-    let node = RegisteredNode { node: registered.node, epoch: registered.epoch, member: member.clone(), name, term };
+    let node = RegisteredNode {
+        node: registered.node,
+        epoch: registered.epoch,
+        member: member.clone(),
+        name,
+        feature_level: hello.feature_level,
+        term,
+    };
     Some((node, registered))
 }
 

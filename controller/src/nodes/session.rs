@@ -57,8 +57,14 @@ async fn run(controller: Arc<ControllerContext>, peer: Peer, mut up: Streaming<F
         return;
     }
     member.heartbeats.frame_received(node);
-    let (number, end) =
-        member.sessions.open(node, registered_node.epoch, heartbeat_ms, config_version, outbound.clone());
+    let (number, end) = member.sessions.open(
+        node,
+        registered_node.epoch,
+        heartbeat_ms,
+        config_version,
+        registered_node.feature_level,
+        outbound.clone(),
+    );
     tracing::info!(node = registered_node.name, epoch = registered_node.epoch, "a node opened its session");
     let (waiting, renewals) = (FuturesOrdered::new(), Renewals::default());
     let last_message = Session {

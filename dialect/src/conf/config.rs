@@ -230,6 +230,11 @@ impl Config {
         self.slurmd_parameters.contains_key("config_overrides")
     }
 
+    /// The profile under which all tasks run.
+    pub fn apparmor_profile(&self) -> Option<&String> {
+        self.launch_parameters.get("muster_apparmor_profile")
+    }
+
     /// `AllowSpecResourcesUsage`: jobs may have `--core-spec`.
     pub fn allows_core_spec(&self) -> bool {
         self.setting("AllowSpecResourcesUsage") == Some(&Value::Bool(true))

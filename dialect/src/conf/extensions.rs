@@ -30,7 +30,14 @@ pub const CLI_FILTER: Extension =
 pub const JOB_COMPLETION: Extension =
     Extension { name: "jobcomp.lua", keys: &["JobCompType"], plugin: "lua", functions: &["slurm_jobcomp_log_record"] };
 
-pub const ALL: &[Extension] = &[JOB_SUBMIT, CLI_FILTER, JOB_COMPLETION];
+pub const JOB_CONTAINER: Extension = Extension {
+    name: "job_container.conf",
+    keys: &["NamespaceType", "JobContainerType"],
+    plugin: "tmpfs",
+    functions: &[],
+};
+
+pub const ALL: &[Extension] = &[JOB_SUBMIT, CLI_FILTER, JOB_COMPLETION, JOB_CONTAINER];
 
 /// The text of an extension in one version.
 #[derive(Clone, Debug, PartialEq, Eq)]

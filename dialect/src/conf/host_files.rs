@@ -49,7 +49,7 @@ fn is_local_file(name: &str, text: &str, version: &[(String, String)]) -> bool {
     let names_nodes = |line: &str| line.split('#').next().is_some_and(|it| it.to_lowercase().contains("nodename"));
     match name {
         "gres.conf" => is_absent || !text.lines().any(names_nodes),
-        "cgroup.conf" | "oci.conf" => is_absent,
+        "cgroup.conf" | "job_container.conf" | "oci.conf" => is_absent,
         _ => false,
     }
 }

@@ -36,6 +36,7 @@ mod host_files;
 mod hosts;
 mod implied;
 mod include;
+mod job_container;
 mod keys;
 mod lexer;
 pub mod logging;
@@ -81,6 +82,7 @@ pub use fingerprint::{MAIN_FILE, fingerprints};
 pub use gres::GresConf;
 pub use host_files::{LOCAL_KEYS, local_files, on_host};
 pub use hosts::NODES_MAX;
+pub use job_container::{JobContainer, JobContainerFile, NamespaceScript};
 pub use keys::{Key, Support, global_keys, partition_key};
 pub use node_gres::NodeGres;
 pub use nodes::{ConfiguredState, NodeConf};
@@ -224,6 +226,7 @@ fn read_all(scope: Scope, library: &mut Library<'_>, mut lines: Lines, findings:
     if scope == Scope::Everything {
         let used = extensions::ALL.iter().filter(|it| config.uses(it));
         config.extensions = used.filter_map(|it| library.read_extension(it, findings)).collect();
+        job_container::report(&config, |key| places.of_setting(key), findings);
         power::settle(&mut config, |key| places.of_setting(key), findings);
     }
     config

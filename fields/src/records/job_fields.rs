@@ -355,6 +355,7 @@ pub(crate) const OTHERS: &[Field<Job>] = &[
         .shown("NtasksPerTRES"),
     name("NumNodes-range", "", node_range),
     name("OOMKillStep", "", |j| asked(j.spec.exec.task_options.as_ref().is_some_and(|it| it.oom_kill_step).into())),
+    name("SELinuxContext", "", |j| text(j.spec.selinux_context())),
     name("PreemptEligibleTime", "", |j| time(j.info.preempt_eligible_ms)).json("preemptable_time", Set),
     // For programs that split at blanks.
     name("Reason-word", "", |j| made(j.reason().replace(' ', "_"))),

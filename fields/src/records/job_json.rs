@@ -56,7 +56,7 @@ pub(crate) const FIELDS: &[Field<Job>] = &[
     empty("power/flags", Words).until(44),
     empty("priority_by_partition", Words),
     key("profile", Words, |_| text("NOT_SET")),
-    empty("selinux_context", Text),
+    key("selinux_context", Text, |j| text(j.spec.selinux_context())),
     key("shared", Words, shared).until(44),
     empty("shared", Words).since(45),
     key("standard_error", Text, |j| j.expanded_file(Stream::Err)).until(42),

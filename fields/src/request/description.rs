@@ -19,7 +19,7 @@ use crate::note::Problem;
 const UNSUPPORTED: &str = "allocation_node_list allocation_node_port batch_features burst_buffer cluster_constraint clusters \
     container container_id container_type cpu_binding cpu_binding_flags cpus_per_tres crontab delay_boot distribution_plane_size \
     end_time hetjob_group immediate job_id maximum_cpus memory_binding memory_binding_type memory_per_tres minimum_boards_per_node \
-    minimum_cpus minimum_sockets_per_board required_switches reserve_ports rlimits selinux_context site_factor spank_environment \
+    minimum_cpus minimum_sockets_per_board required_switches reserve_ports rlimits site_factor spank_environment \
     step_id tasks_per_board thread_specification tres_bind wait_for_switch x11 x11_magic_cookie x11_target_host x11_target_port";
 /// Members that only tune, and have no effect.
 const WITHOUT_EFFECT: [&str; 5] =

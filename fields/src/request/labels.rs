@@ -19,6 +19,9 @@ pub(super) const FIELDS: &[RequestField] = &[
         .json("comment", JsonForm::Text)
         .text(|job| &mut job.comment)
         .update(&["Com[ment]"], JobField::Comment),
+    option(ALL, Opt::long("context", Required).about("context", "ask the site's filter for this SELinux context"))
+        .json("selinux_context", JsonForm::Text)
+        .text(|job| &mut job.exec.task_options.get_or_insert_default().requested_context),
     option(ALL, Opt::long("extra", Required).about("text", "text that node filters may use"))
         .json("extra", JsonForm::Text)
         .text(|job| &mut job.extra)

@@ -54,12 +54,6 @@ pub(super) const FIELDS: &[RequestField] = &[
     )
     .variables(&["SBATCH_CONTAINER_TYPE", "SALLOC_CONTAINER_TYPE", "SRUN_CONTAINER_TYPE"]),
     option(
-        ALL,
-        Opt::long("context", Required)
-            .about("label", "label for command-line filters or SELinux")
-            .refused("jobs get no SELinux labels"),
-    ),
-    option(
         RUN,
         Opt::long("debugger-test", No)
             .about("", "act as under a debugger")

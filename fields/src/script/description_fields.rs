@@ -115,6 +115,7 @@ pub(super) static FIELDS: &[DescriptionField] = &[
     text!("acctg_freq", Unspecified, |j| labelled("task=", j.exec.task_options.as_ref().and_then(|it| it.sample_s)), |j, it| by_row(j, "acctg-freq", it)),
     text!("container", Unspecified, |j| j.exec.task_options.as_ref().map_or(Nil, |it| ScriptValue::text(&it.container)),
         |j, it| put(&mut j.exec.task_options.get_or_insert_default().container, it)),
+    text!("selinux_context", Unspecified, |j| ScriptValue::text(j.selinux_context()), set_context),
 
     devices!("gres", Gres, tres_per_node),
     devices!("tres_per_node", Gres, tres_per_node),
@@ -174,10 +175,11 @@ pub(super) static FIELDS: &[DescriptionField] = &[
     read_only!("cron_job", Flag(false), |j| Flag(j.cron)),
     read_only!("network", Nil, |j| ScriptValue::text(&j.network)),
     read_only!("ntasks_per_core", Integer(NO_VAL16), |j| count(j.request.ntasks_per_core)),
+    read_only!("req_context", Nil, |j| j.exec.task_options.as_ref().map_or(Nil, |it| ScriptValue::text(&it.requested_context))),
     read_only!("tres_bind", Nil, |j| labelled("gres/gpu:", j.tuning.as_ref().map(|it| &it.gpu_bind).filter(|it| !it.is_empty()))),
     read_only!("tres_freq", Nil, |j| labelled("gpu:", j.tuning.as_ref().map(|it| &it.gpu_frequency).filter(|it| !it.is_empty()))),
     read_only!("batch_features", Nil), read_only!("burst_buffer", Nil), read_only!("clusters", Nil),
-    read_only!("selinux_context", Nil), read_only!("spank_job_env", Nil), read_only!("thread_spec", Nil),
+    read_only!("spank_job_env", Nil), read_only!("thread_spec", Nil),
     read_only!("boards_per_node", Integer(0)), read_only!("end_time", Integer(0)), read_only!("ntasks_per_board", Integer(0)),
     read_only!("sockets_per_board", Integer(0)), read_only!("spank_job_env_size", Integer(0)), read_only!("max_cpus", Integer(NO_VAL)),
     read_only!("cpu_freq_gov", Integer(NO_VAL)), read_only!("cpu_freq_max", Integer(NO_VAL)), read_only!("cpu_freq_min", Integer(NO_VAL)),
@@ -218,6 +220,11 @@ fn arguments(job: &JobSpec) -> impl Iterator<Item = &String> {
         .filter(|it| !it.is_empty() && (is_batch(job) || job.exec.args.is_empty()))
         .into_iter()
         .chain(&job.exec.args)
+}
+
+/// The node checks it. A value that was refused here would leave the job without any context.
+fn set_context(job: &mut JobSpec, text: &str) -> Option<()> {
+    put(&mut job.exec.task_options.get_or_insert_default().selinux_context, text)
 }
 
 fn set_dependency(job: &mut JobSpec, text: &str) -> Option<()> {

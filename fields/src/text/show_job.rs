@@ -61,7 +61,8 @@ WorkDir={WorkDir}
 <OOMKillStep={OOMKillStep}>
 *
 <MailUser={MailUser} MailType={MailType}>
-<ContainerType=(null) Container={Container} ContainerID=(null)>";
+<ContainerType=(null) Container={Container} ContainerID=(null)>
+<SELinuxContext={SELinuxContext}>";
 
 /// `scontrol show job`.
 pub fn show_job(job: &Job, form: &Form) -> String {

@@ -18,7 +18,7 @@ const EXISTS: u8 = 17;
 /// Runs the process. An error is written to standard error, and its number is the exit code.
 ///
 /// `arguments`: uid, gid, groups (comma list or `-`), mode (octal), size, force (0/1), times (modified,accessed in ms, or `-`), path,
-/// whether its directory is made (0/1).
+/// whether its directory is made (0/1), the handle of the job's namespace (may be empty).
 #[must_use]
 pub fn copy_as_user(arguments: &[OsString]) -> ExitCode {
     match copy(arguments) {
@@ -48,6 +48,7 @@ fn copy(arguments: &[OsString]) -> io::Result<()> {
     let mode = u32::from_str_radix(text(3), 8).map_err(|_| invalid())? & 0o777;
     let (size, force) = (number(4)?, text(5) == "1");
     let path = Path::new(arguments.get(7).ok_or_else(invalid)?);
+    crate::namespace::enter(text(9))?;
     user.take_identity()?;
     if let Some(directory) = path.parent().filter(|_| text(8) == "1") {
         make_own_directory(directory, &user)?;

@@ -39,11 +39,12 @@ impl Writers {
         &self,
         program: &Path,
         user: &JobUser,
+        namespace: &str,
         start: BroadcastStart,
         data: mpsc::Receiver<Bytes>,
     ) -> BroadcastDone {
         let attempt = AttemptKey { sluid: start.sluid, attempt: start.attempt };
-        let child = match self.start(attempt, &mut command(program, user, &start)) {
+        let child = match self.start(attempt, command(program, user, &start).arg(namespace)) {
             Ok(child) => child,
             Err(e) if e.raw_os_error() == Some(Errno::EAGAIN as i32) => {
                 let message = "too many files are being written for this job on this node: try again";

@@ -29,6 +29,7 @@ pub(crate) mod own_step;
 pub(crate) mod process;
 pub(crate) mod remains;
 pub(crate) mod search;
+pub(crate) mod security_label;
 
 pub use oom::protect_daemon;
 pub(crate) use oom::{protect_supervisor, unprotect, unprotect_task};

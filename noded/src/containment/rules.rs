@@ -10,6 +10,7 @@ use super::cgroup::scopes::Scopes;
 use super::cgroup::service;
 use super::cgroup_rules::CgroupRules;
 use super::processors;
+use super::security_label::SecurityLabel;
 use crate::host::topology;
 use crate::step_protocol::confinement::{Affinity, Confinement, Processor, Runtime};
 use crate::step_protocol::messages::Launch;
@@ -25,6 +26,7 @@ pub struct ConfinementRules {
     runtime: Option<Runtime>,
     over_memory_kill: bool,
     cpu_governors: Vec<String>,
+    apparmor_profile: Option<String>,
     supervisor_variable: Option<(OsString, OsString)>,
     scopes: Scopes,
     /// What the site asks for and this host cannot do.
@@ -52,6 +54,7 @@ impl ConfinementRules {
             runtime: config.oci.clone().map(|oci| runtime(oci, &config.tmp_fs)),
             over_memory_kill: config.over_memory_kill,
             cpu_governors: config.cpu_governors.clone(),
+            apparmor_profile: config.apparmor_profile().cloned(),
             supervisor_variable,
         }
     }
@@ -65,6 +68,7 @@ impl ConfinementRules {
     /// again if it is missing.
     pub(crate) fn check(&self) -> Result<(), String> {
         self.problem.clone().map_or(Ok(()), Err)?;
+        self.apparmor_profile.iter().try_for_each(|profile| SecurityLabel::AppArmor(profile).check())?;
         self.scopes.restore().map_err(|e| format!("cannot confine jobs: {e}"))
     }
 
@@ -79,6 +83,7 @@ impl ConfinementRules {
             runtime: self.runtime.clone(),
             sampled_limit_bytes: limit_mib.saturating_mul(1 << 20),
             cpu_governors: self.cpu_governors.clone(),
+            apparmor_profile: self.apparmor_profile.clone(),
         };
         let sample_s = self.sample_s(launch.sample_s, launch.task_options().sample_s);
         Launch { confinement: Some(Box::new(confinement)), sample_s, ..launch }

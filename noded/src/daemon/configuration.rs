@@ -119,10 +119,11 @@ impl Configuration {
     pub(super) fn agent_options(&self) -> AgentOptions {
         let config = &self.config;
         let has_plugins = !self.plugins().plugstack.is_empty();
+        let has_namespaces = config.job_container(&self.node) != Ok(None);
         AgentOptions {
             kill_wait_s: config.kill_wait_s,
-            prolog: has_plugins || !config.scripts.prolog.is_empty(),
-            epilog: has_plugins || !config.scripts.epilog.is_empty(),
+            prolog: has_plugins || has_namespaces || !config.scripts.prolog.is_empty(),
+            epilog: has_plugins || has_namespaces || !config.scripts.epilog.is_empty(),
         }
     }
 
@@ -226,6 +227,7 @@ impl Configuration {
             task_prolog: scripts.task_prolog.clone(),
             task_epilog: scripts.task_epilog.clone(),
             plugins: self.plugins(),
+            job_container: self.config.job_container(&self.node).transpose(),
         };
         let lease_s = self.config.fence.lease_s;
         let device = self.config.fence.watchdog.clone().filter(|_| lease_s != 0);

@@ -87,8 +87,13 @@ fn decide(kind: &str, name: &str, service: &str) -> Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     match runtime.block_on(admit_login(&spool, user.uid.as_raw(), pid)) {
         Err(LoginRefused::NoJob) if !has_extern_steps => bail!("logins need PrologFlags=Contain in slurm.conf"),
-        admitted => Ok(admitted?),
+        Err(why) => return Err(why.into()),
+        Ok(false) => {
+            println!("This login does not see the private /tmp of your job: the site has not set up pam_namespace.")
+        }
+        Ok(true) => {}
     }
+    Ok(())
 }
 
 /// Whether this PAM file, or one that it includes, makes pam_env read `~/.pam_environment`.

@@ -89,6 +89,7 @@ impl Introduction {
             newest: Some(newest),
             conf_hash: settings.config_follower.as_ref().map_or(0, |follower| follower.conf_hash()),
             stored_config,
+            feature_level: muster_model::cluster::FEATURE_LEVEL_MAX,
         }
     }
 

@@ -19,6 +19,9 @@ pub struct Confinement {
     /// `CpuFreqGovernors`.
     #[prost(string, repeated, tag = "5")]
     pub cpu_governors: Vec<String>,
+    /// `muster_apparmor_profile`.
+    #[prost(string, optional, tag = "910")]
+    pub apparmor_profile: Option<String>,
 }
 
 /// The cgroups of a step, and their limits.

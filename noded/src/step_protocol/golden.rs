@@ -35,6 +35,8 @@ fn launch() -> Launch {
         confinement: Some(Box::default()),
         plugstack: "/k".into(),
         plugin_directories: "/d".into(),
+        namespace: "/n".into(),
+        supervises_in_namespace: true,
     }
 }
 
@@ -71,6 +73,7 @@ fn confinement() -> Vec<Sample> {
             runtime,
             sampled_limit_bytes: 4,
             cpu_governors: vec!["g".into()],
+            apparmor_profile: Some("p".into()),
         }),
         Sample::of(&Cgroups {
             hierarchies,

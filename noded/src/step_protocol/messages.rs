@@ -80,6 +80,12 @@ pub struct Launch {
     /// `PluginDir`.
     #[prost(string, tag = "8201")]
     pub plugin_directories: String,
+    /// The path by which children enter the job's mount namespace. Empty: it has none, or the supervisor is in it.
+    #[prost(string, tag = "910")]
+    pub namespace: String,
+    /// `EntireStepInNS`.
+    #[prost(bool, tag = "911")]
+    pub supervises_in_namespace: bool,
 }
 
 impl Launch {

@@ -13,7 +13,6 @@ use tokio::net::unix::pipe;
 use tokio::time::timeout;
 use tracing::warn;
 
-use super::plan::Plan;
 use super::state::StepState;
 use super::stdio::exchange::Exchange;
 use super::task::child::{TaskContext, fork_child};
@@ -50,7 +49,7 @@ pub(super) async fn finish(state: &StepState, context: &TaskContext<'_>) {
     let Some(exchange) = &state.exchange else { return };
     let _ = timeout(SERVER_END_MAX, exchange.close()).await;
     if let Some(directory) = context.mpi.directory.take() {
-        let _ = timeout(SERVER_END_MAX, remove_as_user(context.plan, &directory)).await;
+        let _ = timeout(SERVER_END_MAX, remove_as_user(context, &directory)).await;
     }
 }
 
@@ -95,11 +94,14 @@ fn interface(name: &str, context: &TaskContext<'_>) -> io::Result<(Interface, Ve
     }
 }
 
-async fn remove_as_user(plan: &Plan, directory: &Path) -> io::Result<()> {
+async fn remove_as_user(context: &TaskContext<'_>, directory: &Path) -> io::Result<()> {
     let (ended, alive) = io::pipe()?;
     fork_child(true, move || {
         close_others([alive.as_fd()]);
-        i32::from(plan.user.take_identity().is_err() || std::fs::remove_dir_all(directory).is_err())
+        let is_inside = crate::namespace::enter(context.enclosure.namespace).is_ok();
+        i32::from(
+            !is_inside || context.plan.user.take_identity().is_err() || std::fs::remove_dir_all(directory).is_err(),
+        )
     })?;
     read_to_end(ended, 1).await.map(drop)
 }

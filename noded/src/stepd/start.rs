@@ -73,7 +73,10 @@ struct Inheritance {
     listener: OwnedFd,
 }
 
-fn prepare(dir: &Path, launch: Launch, lease: Option<Lease>) -> io::Result<Inheritance> {
+fn prepare(dir: &Path, mut launch: Launch, lease: Option<Lease>) -> io::Result<Inheritance> {
+    if launch.supervises_in_namespace && launch.order.is_some() {
+        crate::namespace::enter(&std::mem::take(&mut launch.namespace))?;
+    }
     chdir(dir)?;
     lease.iter().try_for_each(|lease| lease.page.keep_from_children())?;
     own_step::create()?;

@@ -17,6 +17,7 @@ use super::watchdog::{WatchdogProblem, WatchdogSettings};
 use crate::broadcast::Writers;
 use crate::containment::ConfinementRules;
 use crate::hooks::Hooks;
+use crate::namespace::JobDirectory;
 use crate::spool::room::Shares;
 use crate::spool::{Spool, paths, step_directory};
 use crate::step_protocol::messages::Launch;
@@ -62,6 +63,8 @@ pub(super) struct Context {
     pub(super) names: JobNames,
     pub(super) leases: Leases,
     pub(super) watchdog: WatchdogProblem,
+    /// The sweep holds it alone: it would take a namespace that is being made for a stale one.
+    pub(super) namespace_sweep: tokio::sync::RwLock<()>,
     settings: RwLock<Arc<StepSettings>>,
     /// The spool's id, for the marker of its processes.
     mark: String,
@@ -80,6 +83,7 @@ impl Context {
             names: JobNames::default(),
             leases: Leases::default(),
             watchdog: WatchdogProblem::default(),
+            namespace_sweep: Default::default(),
             settings: RwLock::new(Arc::new(settings)),
             mark: spool.id.iter().map(|byte| format!("{byte:02x}")).collect(),
             news: OnceLock::new(),
@@ -180,6 +184,8 @@ impl Context {
             task_epilog: settings.hooks.task_epilog.clone().unwrap_or_default(),
             plugstack: settings.hooks.plugins.plugstack.path.clone(),
             plugin_directories: settings.hooks.plugins.plugstack.directories.clone(),
+            namespace: JobDirectory::of(&self.spool, step.attempt).handle(),
+            supervises_in_namespace: matches!(&settings.hooks.job_container, Some(Ok(conf)) if conf.entire_step),
             attach_wait_ms: settings.attach_wait_ms,
             resume_wait_ms: settings.resume_wait_ms,
             sample_s: settings.sample_s,

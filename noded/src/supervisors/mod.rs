@@ -6,6 +6,7 @@ mod cleanup;
 mod context;
 mod job_names;
 mod leases;
+mod namespaces;
 mod registry;
 mod spawn;
 mod steps;

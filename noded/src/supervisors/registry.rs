@@ -15,12 +15,14 @@ use tokio::sync::mpsc;
 use tracing::{Instrument, Span, debug, error, info, warn};
 
 use super::context::{Context, StepSettings};
+use super::namespaces::{self, JobNamespace};
 use super::steps::{Ending, News, Steps};
 use super::{cleanup, watch};
 use crate::containment::{daemon_children, orphaned_steps};
 use crate::hooks::{Hook, HookContext};
 use crate::host::{self, Load, shortage};
 use crate::job_user::JobUser;
+use crate::namespace::JobDirectory;
 use crate::spool::{Spool, exit_record, lease_file, room, step_directory, step_socket};
 use crate::step_protocol::messages::{End, Launch, Signal, ToStep, to_step};
 
@@ -98,7 +100,15 @@ impl Supervisors {
             }
             let settings = context.settings();
             let (node_name, slurm_conf) = (&settings.node_name[..], &settings.slurm_conf[..]);
-            let failure = HookContext { hooks: &settings.hooks, node_name, slurm_conf }.run(hook, &prepare).await.err();
+            let site = &HookContext { hooks: &settings.hooks, node_name, slurm_conf };
+            let namespace = JobNamespace { context: &context, site, attempt, prepare: &prepare };
+            if hook == Hook::Epilog {
+                namespace.end().await;
+            }
+            let failure = match site.run(hook, &prepare).await {
+                Ok(()) if hook == Hook::Prolog => namespace.create().await.err(),
+                ran => ran.err(),
+            };
             context
                 .report(match hook {
                     Hook::Prolog => Input::PrologEnded { attempt, failure },
@@ -143,6 +153,7 @@ impl Steps for Supervisors {
             if self.context.is_new_spool {
                 orphaned_steps::end_all(&self.context.spool).await;
             }
+            tokio::spawn(namespaces::sweep(self.context.clone()));
             found
         })
     }
@@ -237,6 +248,8 @@ impl Steps for Supervisors {
         Self::spawn(context.names.of_attempt(attempt), async move {
             // A supervisor that still keeps output for srun loses its files, not its connection.
             context.steps_of(attempt).await.for_each(|step| context.remove_files(step));
+            // No epilog has run if the site turned namespaces off while the job ran.
+            namespaces::remove(&context, attempt).await;
             context.names.forget(attempt);
         });
     }
@@ -274,7 +287,9 @@ impl Steps for Supervisors {
     ) -> BoxFuture<'_, BroadcastDone> {
         Box::pin(async move {
             let settings = self.context.settings();
-            self.context.writers.write(&settings.program, &user, start, data).await
+            let attempt = AttemptKey { sluid: start.sluid, attempt: start.attempt };
+            let namespace = JobDirectory::of(&self.context.spool, attempt).handle();
+            self.context.writers.write(&settings.program, &user, &namespace, start, data).await
         })
     }
 

@@ -29,7 +29,7 @@ const LAYERS: &[(&str, &str)] = &[
     ),
     (
         "noded/src",
-        "devices, host, job_user, job_variables, journal, mpi_server, step_protocol ← settings, spool ← containment ← broadcast, hooks \
+        "devices, host, job_user, job_variables, journal, mpi_server, namespace, step_protocol ← settings, spool ← containment ← broadcast, hooks \
          ← supervisors ← api, session ← node_agent, stepd ← daemon",
     ),
     (

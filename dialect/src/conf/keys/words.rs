@@ -136,6 +136,7 @@ pub(super) const LAUNCH: &[&str] = &[
     "lustre_no_flush",
     "mem_sort",
     "mpir_use_nodeaddr",
+    "muster_apparmor_profile",
     "slurmstepd_memlock",
     "slurmstepd_memlock_all",
     "srun_exclusive_allocation",

@@ -2,6 +2,8 @@
 
 use super::super::config::Config;
 use super::super::diagnostics::Findings;
+use super::super::extensions::JOB_CONTAINER;
+use super::super::job_container::JobContainerFile;
 use super::super::lexer::{self, Line, Pair};
 use super::super::retention::Retention;
 use super::{Effect, Verdict};
@@ -34,6 +36,12 @@ pub fn other_file(name: &str, text: &str, config: &Config) -> Vec<Verdict> {
         what,
     };
     let whole = |effect, remark| vec![verdict((effect, remark, String::new()))];
+    if name == JOB_CONTAINER.name && config.uses(&JOB_CONTAINER) {
+        return match JobContainerFile::parse(text) {
+            Ok(_) => whole(Effect::Enforced, "jobs get private directories"),
+            Err(why) => vec![verdict((Effect::NotEnforced, &why, String::new()))],
+        };
+    }
     if let Some(extension) = super::super::extensions::ALL.iter().find(|it| it.name == name) {
         return match config.uses(extension) {
             true => whole(Effect::Enforced, "the script is part of the configuration"),
@@ -43,7 +51,7 @@ pub fn other_file(name: &str, text: &str, config: &Config) -> Vec<Verdict> {
     match name {
         "slurmdbd.conf" => pairs(text).map(|pair| verdict(of_slurmdbd(&pair, config))).collect(),
         "resources.yaml" => whole(Effect::NotEnforced, "hierarchical resources are not counted"),
-        "job_container.conf" | "namespace.yaml" => whole(Effect::NotEnforced, "jobs get no private /tmp and /dev/shm"),
+        "namespace.yaml" => whole(Effect::NotEnforced, "use namespace/tmpfs and job_container.conf"),
         "topology.yaml" => whole(Effect::NotEnforced, "write the topology into topology.conf"),
         _ => whole(Effect::Ignored, "the file is not read"),
     }

@@ -154,6 +154,7 @@ fn what_the_scheduler_does_not_know_is_named_and_not_ignored() {
         ("PreemptParameters=suspend_grace_time=5", false),
         ("InactiveLimit=30", false),
         ("NamespaceType=namespace/tmpfs", true),
+        ("NamespaceType=namespace/linux", true),
         ("PartitionName=q Nodes=n1 MaxCPUsPerSocket=2", true),
     ] {
         let said = findings(line);

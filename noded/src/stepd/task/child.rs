@@ -80,7 +80,8 @@ pub(crate) fn spawn_after(
         opening::close_others(None);
         let entered = context.enclosure.enter(task);
         set_rlimits(context.plan);
-        if entered.is_err() || context.plan.user.take_identity().is_err() {
+        if entered.is_err() || context.plan.user.take_identity().is_err() || context.enclosure.label_programs().is_err()
+        {
             return LAUNCH_FAILED;
         }
         umask(Mode::from_bits_truncate(context.plan.umask));
@@ -125,7 +126,7 @@ fn become_task(context: &TaskContext<'_>, task: &TaskPlan, streams: &TaskStreams
     let kept = [reporter.map(AsFd::as_fd), pmi.as_ref().map(AsFd::as_fd), labels];
     opening::close_others(kept.into_iter().flatten().chain(context.plugins.kept_descriptors()));
     if let Err(e) = context.enclosure.enter(task) {
-        return fail(&format!("cannot enter the cgroups of the step: {e}"));
+        return fail(&e.to_string());
     }
     set_rlimits(plan);
     let privileged = context.plugins.init_privileged(task);
@@ -150,7 +151,7 @@ fn become_task(context: &TaskContext<'_>, task: &TaskPlan, streams: &TaskStreams
         return fail(&format!("cannot label the output: {e}"));
     }
     context.plugins.on_files_open();
-    if let Err(why) = privileged {
+    if let Err(why) = privileged.and_then(|()| context.enclosure.label_programs()) {
         return fail(&why);
     }
     if let Err(line) = entered {

@@ -10,6 +10,7 @@ use super::affinity::Binding;
 use super::container::Container;
 use super::cpu_binding::CpuBinding;
 use super::dealing::Demand;
+use crate::containment::security_label::SecurityLabel;
 use crate::step_protocol::confinement::{Affinity, Cgroups};
 use crate::step_protocol::messages::{EXIT_CODE_1, Launch};
 use crate::stepd::plan::TaskPlan;
@@ -21,6 +22,8 @@ const BIND_FAILED: u32 = (ESLURMD_CPU_BIND_ERROR.code & 0xff) << 8;
 pub(crate) struct Enclosure<'a> {
     cgroups: Option<&'a Cgroups>,
     binding: Option<Binding>,
+    pub(crate) namespace: &'a str,
+    labels: [Option<SecurityLabel<'a>>; 2],
     pub(crate) container: Option<Container<'a>>,
 }
 
@@ -36,12 +39,22 @@ impl<'a> Enclosure<'a> {
             (bundle, Some(runtime)) => Some(Container::new(launch, runtime, bundle)),
             (_, None) => return Err((EXIT_CODE_1, ESLURM_CONTAINER_NOT_CONFIGURED.text())),
         };
-        Ok(Self { cgroups: launch.cgroups(), binding, container })
+        let context = launch.job().map(|job| job.selinux_context()).filter(|context| !context.is_empty());
+        let profile = confinement.and_then(|it| it.apparmor_profile.as_deref());
+        let labels = [context.map(SecurityLabel::SeLinux), profile.map(SecurityLabel::AppArmor)];
+        Ok(Self { cgroups: launch.cgroups(), binding, namespace: &launch.namespace, labels, container })
     }
 
-    /// Puts this process into the cgroups of a task. To be called after the fork, before it becomes the user.
+    /// Puts this process into the cgroups and the namespace of a task. To be called after the fork, before it becomes the user.
     pub(crate) fn enter(&self, task: &TaskPlan) -> std::io::Result<()> {
-        self.cgroups.map_or(Ok(()), |cgroups| cgroups.enter(task.local))
+        let entered = self.cgroups.map_or(Ok(()), |cgroups| cgroups.enter(task.local));
+        entered.map_err(|e| std::io::Error::other(format!("cannot enter the cgroups of the step: {e}")))?;
+        crate::namespace::enter(self.namespace)
+    }
+
+    /// Gives the step's security labels to all programs that this process starts. The error is a line for the user.
+    pub(crate) fn label_programs(&self) -> Result<(), String> {
+        self.labels.into_iter().flatten().try_for_each(SecurityLabel::set_for_exec)
     }
 
     /// The cores that a task is bound to; `None`: tasks are not bound.

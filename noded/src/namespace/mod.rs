@@ -1,0 +1,13 @@
+//! The mount namespace of a job, with its own `/tmp` and `/dev/shm` (docs/adr/0059).
+//!
+//! No process holds it, and no daemon remembers it: all is in the files of [`JobDirectory`].
+//! Root never uses a path that leads through a directory of the user.
+
+mod directory;
+mod login;
+mod mounts;
+mod removal;
+
+pub(crate) use directory::{JobDirectory, remove_unlinked};
+pub(crate) use login::share_with_login;
+pub(crate) use mounts::enter;

@@ -1,0 +1,108 @@
+//! When the namespaces of jobs are made and removed: after the prolog, before the epilog, and when the daemon starts.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use anyhow::{Error, Result, bail};
+use muster_dialect::conf::{JobContainer, NamespaceScript};
+use muster_model::agent::AttemptKey;
+use muster_model::cluster::SURROUNDINGS_LEVEL;
+use muster_proto::wire::PrepareAttempt;
+use tokio::task::spawn_blocking;
+use tracing::warn;
+
+use super::context::Context;
+use crate::hooks::{Hook, HookContext};
+use crate::namespace::{JobDirectory, remove_unlinked};
+
+pub(super) struct JobNamespace<'a> {
+    pub(super) context: &'a Context,
+    pub(super) site: &'a HookContext<'a>,
+    pub(super) attempt: AttemptKey,
+    pub(super) prepare: &'a PrepareAttempt,
+}
+
+impl JobNamespace<'_> {
+    /// An error counts as one of the prolog.
+    pub(super) async fn create(&self) -> Result<(), String> {
+        // A prolog that was interrupted runs again.
+        remove(self.context, self.attempt).await;
+        let Err(why) = self.try_create().await else { return Ok(()) };
+        remove(self.context, self.attempt).await;
+        Err(format!("Job namespace: {why:#}")).inspect_err(|reason| warn!("{reason}"))
+    }
+
+    pub(super) async fn end(&self) {
+        if let Some(Ok(conf)) = &self.site.hooks.job_container
+            && !self.directory().is_stale()
+            && let Err(why) = self.run(conf.clone_epilog.as_ref(), Hook::Epilog).await
+        {
+            warn!("{why:#}");
+        }
+        remove(self.context, self.attempt).await;
+    }
+
+    async fn try_create(&self) -> Result<()> {
+        let facts = self.prepare.facts.as_ref().filter(|facts| facts.feature_level >= SURROUNDINGS_LEVEL);
+        let (Some(conf), Some(facts), Some(job)) = (&self.site.hooks.job_container, facts, &self.prepare.spec) else {
+            return Ok(());
+        };
+        let conf = conf.clone().map_err(Error::msg)?;
+        check_visible(&conf, &self.context.spool)?;
+        check_visible(&conf, Path::new(self.site.slurm_conf))?;
+        let (job_id, uid, node) = (facts.job_id, job.identity.uid, self.site.node_name.to_owned());
+        let _no_sweep = self.context.namespace_sweep.read().await;
+        let (directory, copy) = (self.directory(), conf.clone());
+        spawn_blocking(move || directory.create(&copy, job_id, &node)).await??;
+        self.run(conf.init_script.as_ref(), Hook::Prolog).await?;
+        let (directory, copy) = (self.directory(), conf.clone());
+        spawn_blocking(move || directory.mount(&copy, uid)).await??;
+        self.run(conf.clone_script.as_ref(), Hook::Prolog).await
+    }
+
+    async fn run(&self, script: Option<&NamespaceScript>, like: Hook) -> Result<()> {
+        let (Some(script), directory) = (script, self.directory()) else { return Ok(()) };
+        let mut variables = vec![("SLURM_JOB_MOUNTPOINT_SRC", directory.path()?.to_string_lossy().into_owned())];
+        variables.extend((!directory.is_stale()).then(|| ("SLURM_NS", directory.handle())));
+        self.site.run_for_namespace(script, like, self.prepare, variables).await.map_err(Error::msg)
+    }
+
+    fn directory(&self) -> JobDirectory {
+        JobDirectory::of(&self.context.spool, self.attempt)
+    }
+}
+
+/// Removes the namespace and its files, if the attempt has any.
+pub(super) async fn remove(context: &Context, attempt: AttemptKey) {
+    let directory = JobDirectory::of(&context.spool, attempt);
+    if directory.exists() {
+        let _no_sweep = context.namespace_sweep.read().await;
+        let _ = spawn_blocking(move || directory.remove()).await;
+    }
+}
+
+/// Removes what a reboot or a crash has left.
+pub(super) async fn sweep(context: Arc<Context>) {
+    let (spool, settings) = (context.spool.clone(), context.settings());
+    if settings.hooks.job_container.is_none() && JobDirectory::all(&spool).next().is_none() {
+        return;
+    }
+    let _alone = context.namespace_sweep.write().await;
+    let swept = spawn_blocking(move || {
+        JobDirectory::all(&spool).filter(JobDirectory::is_stale).for_each(|directory| directory.remove());
+        if let Some(Ok(conf)) = &settings.hooks.job_container {
+            remove_unlinked(Path::new(&conf.base_path), &settings.node_name);
+        }
+    });
+    let _ = swept.await;
+}
+
+/// Jobs need `path`. And with `EntireStepInNS`, root would find the user's files in its place.
+fn check_visible(conf: &JobContainer, path: &Path) -> Result<()> {
+    let hides =
+        |dir: &&String| path.starts_with(dir) || std::fs::canonicalize(dir).is_ok_and(|dir| path.starts_with(dir));
+    match conf.dirs.iter().find(hides) {
+        Some(dir) => bail!("a private {dir} would hide {}", path.display()),
+        None => Ok(()),
+    }
+}
