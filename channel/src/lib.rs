@@ -34,6 +34,7 @@ mod time_zone;
 pub mod joining;
 pub mod log;
 pub mod tls;
+pub mod x11;
 
 pub use client::{CallError, Client, ClientOptions, NodeCaller, Question, Saving, VALIDITY_MS, Watching, dial};
 pub use connections::shares::{Holder, Share, Shares};

@@ -17,6 +17,8 @@ PACKAGES_FENCE=(iproute2 openipmi ipmitool fence-agents)
 PACKAGES_TEST+=("${PACKAGES_FENCE[@]}" snmp snmpd openssl python3-requests)
 # The scenario of a spool that hangs.
 PACKAGES_TEST+=(bindfs)
+# The scenario of X11.
+PACKAGES_TEST+=(xauth)
 # The scenario of containers.
 PACKAGES_TEST+=(runc busybox-static)
 # Scenarios read the pages of metrics. They also need promtool: see need_promtool.

@@ -3,6 +3,7 @@
 use muster_fields::request::{OptionError, number};
 
 use super::draft::{Draft, GivenOption};
+use super::x11::X11Nodes;
 use crate::connect::{Export, Propagate, group_id, user_id};
 
 /// Takes the option if it is one of these.
@@ -48,6 +49,7 @@ pub(super) fn apply(draft: &mut Draft, given: GivenOption<'_>) -> Result<bool, O
         "jobid" => client.jobid = Some(number(given.name, text)?),
         "no-shell" => client.no_shell = true,
         "kill-command" => client.kill_command = Some(kill_signal(given.value)?),
+        "x11" => client.x11 = Some(X11Nodes::parse(given.value)?),
         "bell" => client.bell = true,
         "no-bell" => client.bell = false,
         "disable-status" => client.disable_status = true,

@@ -1,6 +1,7 @@
 //! Options that the command carries out itself: output, waiting, environment, and the program that it runs.
 
 use super::launch::LaunchOptions;
+use super::x11::X11Nodes;
 use crate::connect::{Export, Propagate};
 
 /// Wishes that stay on this side of the wire.
@@ -47,6 +48,7 @@ pub(crate) struct ClientSide {
     /// `salloc --kill-command[=signal]`.
     pub kill_command: Option<u8>,
     pub bell: bool,
+    pub x11: Option<X11Nodes>,
     pub disable_status: bool,
     pub quit_on_interrupt: bool,
     pub open_mode_given: bool,

@@ -32,6 +32,7 @@ mod task_options;
 mod transfer;
 mod variables;
 pub(crate) mod version;
+mod x11;
 
 pub(crate) use allocation::{Granted, Signals, ended, give_back, obtain};
 pub(crate) use client_side::ClientSide;
@@ -44,6 +45,7 @@ pub(crate) use report::report;
 pub(crate) use task_options::forget_binding;
 pub(crate) use transfer::TransferOptions;
 pub(crate) use variables::{MEMORY_VARIABLES, forget_memory};
+pub(crate) use x11::X11Forwarding;
 
 #[cfg(test)]
 mod tests;

@@ -118,6 +118,7 @@ impl Parts {
             snapshots: SnapshotSchedule::read(globals, findings),
             slurmd_parameters: globals.words("SlurmdParameters"),
             launch_parameters: globals.words("LaunchParameters"),
+            x11_parameters: globals.words("X11Parameters"),
             interactive_step_options: globals.text("InteractiveStepOptions"),
             propagate_rlimits: globals.propagate_rlimits(),
             accounting_storage: globals.accounting_storage(findings),

@@ -143,6 +143,7 @@ pub struct Config {
     pub slurmctld_parameters: BTreeMap<String, String>,
     pub slurmd_parameters: BTreeMap<String, String>,
     pub launch_parameters: BTreeMap<String, String>,
+    pub x11_parameters: BTreeMap<String, String>,
     pub interactive_step_options: String,
     /// `PropagateResourceLimits`: ALL, NONE or names of limits. `PropagateResourceLimitsExcept` is already applied.
     pub propagate_rlimits: Vec<String>,

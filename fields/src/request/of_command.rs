@@ -158,4 +158,5 @@ pub(super) const FIELDS: &[RequestField] = &[
     option(RUN, Opt::long("wait-for-children", No).about("", "a task has ended when all of its processes have")),
     option(RUN, Opt::long("whole", No).about("", "the step gets all of its nodes that the job has")),
     option(BATCH, Opt::long("wrap", Required).about("command", "a command instead of a script")),
+    option(ALLOC | RUN, Opt::long("x11", Optional).about("all|first|last", "forward X11 from these nodes of the job")),
 ];

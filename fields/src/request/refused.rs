@@ -106,8 +106,4 @@ pub(super) const FIELDS: &[RequestField] = &[
             .refused("only whole cores are set aside, with --core-spec"),
     )
     .variables(&["SBATCH_THREAD_SPEC", "SALLOC_THREAD_SPEC", "SLURM_THREAD_SPEC"]),
-    option(
-        ALLOC | RUN,
-        Opt::long("x11", Optional).about("all|first|last", "forward X11").refused("X11 is not forwarded"),
-    ),
 ];

@@ -24,6 +24,7 @@ pub struct ConfinementRules {
     cgroups: Option<CgroupRules>,
     affinity: Option<Affinity>,
     runtime: Option<Runtime>,
+    xauthority_directory: Option<String>,
     over_memory_kill: bool,
     cpu_governors: Vec<String>,
     apparmor_profile: Option<String>,
@@ -52,6 +53,7 @@ impl ConfinementRules {
             cgroups: cgroups.unwrap_or_default(),
             affinity: binds.then(|| affinity(config, node, processors)),
             runtime: config.oci.clone().map(|oci| runtime(oci, &config.tmp_fs)),
+            xauthority_directory: config.scripts.prolog_flags.x11.then(|| xauthority_directory(config, node)),
             over_memory_kill: config.over_memory_kill,
             cpu_governors: config.cpu_governors.clone(),
             apparmor_profile: config.apparmor_profile().cloned(),
@@ -81,6 +83,7 @@ impl ConfinementRules {
             cgroups: self.cgroups.as_ref().map(|rules| rules.of_step(&launch, order.facts.as_ref(), &place)),
             affinity: self.affinity.clone(),
             runtime: self.runtime.clone(),
+            xauthority_directory: None,
             sampled_limit_bytes: limit_mib.saturating_mul(1 << 20),
             cpu_governors: self.cpu_governors.clone(),
             apparmor_profile: self.apparmor_profile.clone(),
@@ -91,12 +94,14 @@ impl ConfinementRules {
 
     /// Completes the launch file of an extern step. Logins get all that the job has on this node.
     pub(crate) fn apply_to_extern(&self, launch: Launch) -> Launch {
-        let Some((rules, prepare)) = self.cgroups.as_ref().zip(launch.prepare.as_ref()) else { return launch };
+        let Some(prepare) = &launch.prepare else { return launch };
         let NodeAllocation { cores, gres, .. } = prepare.allocation.clone().unwrap_or_default();
         let mem_mib = prepare.facts.as_ref().map_or(0, |facts| facts.node_mem_mib);
         let place = StepNode { cores, mem_mib, gres, ..StepNode::default() };
-        let cgroups = Some(rules.of_step(&launch, prepare.facts.as_ref(), &place));
-        Launch { confinement: Some(Box::new(Confinement { cgroups, ..Confinement::default() })), ..launch }
+        let cgroups = self.cgroups.as_ref().map(|rules| rules.of_step(&launch, prepare.facts.as_ref(), &place));
+        let xauthority_directory = self.xauthority_directory.clone();
+        let confinement = Confinement { cgroups, xauthority_directory, ..Confinement::default() };
+        Launch { confinement: Some(Box::new(confinement)), ..launch }
     }
 
     /// Where samples enforce the memory limit, a user cannot make them rarer.
@@ -125,6 +130,13 @@ fn affinity(config: &Config, node: &NodeConf, processors: Vec<Processor>) -> Aff
         default_bind: words.filter(|word| parameters.contains_key(*word)).collect::<Vec<_>>().join(","),
         fallback_bind: parameters.get("autobind").cloned().unwrap_or_default(),
         fills_sockets: config.select_parameters.core_default_dist_block,
+    }
+}
+
+fn xauthority_directory(config: &Config, node: &NodeConf) -> String {
+    match config.x11_parameters.contains_key("home_xauthority") {
+        true => String::new(),
+        false => config.tmp_fs.replace("%n", &node.name).replace("%h", &node.hostname),
     }
 }
 

@@ -12,6 +12,8 @@ pub(crate) const EXIT: &str = "exit";
 pub(crate) const EXIT_NEXT: &str = "exit.new";
 pub(crate) const LOG: &str = "log";
 pub(crate) const LEASE: &str = "lease";
+/// In the directory of an extern step: the variables of the job's X11 display, each as `NAME=value\0`.
+pub(crate) const X11: &str = "x11";
 
 /// The directory of all steps.
 pub(crate) fn steps(spool: &Path) -> PathBuf {

@@ -13,6 +13,9 @@ pub struct Confinement {
     /// Absent: the site has no containers.
     #[prost(message, optional, tag = "3")]
     pub runtime: Option<Runtime>,
+    /// Where the extern step writes its X11 authority file. Empty: it uses `~/.Xauthority`. Absent: X11 is off.
+    #[prost(string, optional, tag = "920")]
+    pub xauthority_directory: Option<String>,
     /// The step is killed if a sample finds more resident memory (`OverMemoryKill`); 0: never.
     #[prost(uint64, tag = "4")]
     pub sampled_limit_bytes: u64,

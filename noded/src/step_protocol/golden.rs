@@ -71,6 +71,7 @@ fn confinement() -> Vec<Sample> {
             cgroups,
             affinity,
             runtime,
+            xauthority_directory: Some("x".into()),
             sampled_limit_bytes: 4,
             cpu_governors: vec!["g".into()],
             apparmor_profile: Some("p".into()),

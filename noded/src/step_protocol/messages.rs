@@ -71,7 +71,7 @@ pub struct Launch {
     /// Seconds between two samples of running tasks; 0: no samples.
     #[prost(uint32, tag = "20")]
     pub sample_s: u32,
-    /// That of the extern step has only cgroups, for logins.
+    /// That of the extern step has only cgroups, for logins, and the setting for X11.
     #[prost(message, optional, boxed, tag = "200")]
     pub confinement: Option<Box<Confinement>>,
     /// `PlugStackConfig`, absolute.

@@ -10,9 +10,9 @@ use tokio::net::{UnixListener, UnixStream};
 use tokio::task::yield_now;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::observer;
 use super::state::{Stage, StepState};
 use super::stdio::frames::{attached, read_tasks, write_tasks};
+use super::{observer, x11};
 use crate::step_protocol::messages::{FromStep, Pids, ToStep, from_step, to_step};
 use crate::step_protocol::{read_frame, write_frame};
 
@@ -53,6 +53,10 @@ async fn serve(state: Rc<StepState>, stream: UnixStream, number: u64) {
     let Ok(Ok(Some(first))) = first else { return };
     match first.body {
         Some(to_step::Body::Watch(_)) => watch(&state, reader, writer).await,
+        // These have their own limit, and must leave room for the node daemon.
+        Some(to_step::Body::Attach(attach)) if attach.x11 => {
+            tokio::task::spawn_local(x11::serve(state, reader, writer, attach.x11_cookie));
+        }
         Some(to_step::Body::Attach(attach)) if attach.observe => observer::serve(&state, reader, writer).await,
         Some(to_step::Body::Attach(attach)) if attach.mpi => {
             if let Some(exchange) = &state.exchange {

@@ -34,5 +34,6 @@ mod supervise;
 mod task;
 mod tasks;
 mod usage;
+mod x11;
 
 pub use start::main;

@@ -106,7 +106,7 @@ async fn remove_as_user(context: &TaskContext<'_>, directory: &Path) -> io::Resu
     read_to_end(ended, 1).await.map(drop)
 }
 
-async fn read_to_end(pipe: io::PipeReader, bytes_max: u64) -> io::Result<Vec<u8>> {
+pub(super) async fn read_to_end(pipe: io::PipeReader, bytes_max: u64) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     pipe::Receiver::from_owned_fd(pipe.into())?.take(bytes_max).read_to_end(&mut bytes).await?;
     Ok(bytes)

@@ -22,6 +22,7 @@ use super::task::error_file::ErrorFile;
 use super::task::notice::{self, Cancellation};
 use super::task::plugins::Plugins;
 use super::tasks::Tasks;
+use super::x11::Display;
 use crate::containment::killing::kill;
 use crate::containment::logins::Logins;
 use crate::containment::own_step;
@@ -67,6 +68,8 @@ pub(crate) struct StepState {
     pub(crate) plugins: Plugins,
     /// Only the extern step has any.
     logins: Logins,
+    /// Only the extern step opens it.
+    pub(crate) display: Display,
     /// Only a step with `--mpi` has it.
     pub(crate) exchange: Option<Rc<Exchange>>,
     /// Standard error of the first task, if that is a file.
@@ -113,6 +116,7 @@ impl StepState {
             inputs: Inputs::default(),
             plugins: Plugins::default(),
             logins: Logins::default(),
+            display: Display::default(),
             error_file: RefCell::default(),
             notice_writer: Cell::new(None),
             waiting_notices: RefCell::default(),
@@ -195,10 +199,11 @@ impl StepState {
         self.notice_writer.get().is_some()
     }
 
-    /// Everything of the step that lives, except the writer of a notice.
+    /// Everything of the step that lives, except the writers of a notice and of the X11 authority file.
     fn members(&self) -> impl Iterator<Item = Process> {
-        let writer = self.notice_writer.get();
-        own_step::members().into_iter().filter(move |process| Some(process.pid) != writer).chain(self.logins())
+        let (writer, group) = (self.notice_writer.get(), self.display.writer_group.get());
+        let is_member = move |process: &Process| Some(process.pid) != writer && Some(process.group) != group;
+        own_step::members().into_iter().filter(is_member).chain(self.logins())
     }
 
     pub(crate) fn pids(&self) -> Vec<PidInfo> {

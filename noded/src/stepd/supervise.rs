@@ -52,6 +52,7 @@ pub(super) async fn run(state: &Rc<StepState>, plan: Option<&Plan>) -> io::Resul
             if !state.logins().is_empty() {
                 let _ = timeout(CLEANUP, kill_all(state)).await;
             }
+            state.display.close(state).await;
             exit(0, "")
         }
         Some(plan) => run_tasks(state, plan).await?,

@@ -34,7 +34,7 @@ const LAYERS: &[(&str, &str)] = &[
     ),
     (
         "channel/src",
-        "connections, descriptors, files, groups, names, programs, session_tokens, symlinks, time_zone ← credentials, log, peers ← home, network \
+        "connections, descriptors, files, groups, names, programs, session_tokens, symlinks, time_zone, x11 ← credentials, log, peers ← home, network \
          ← platform, server ← client, tls ← joining",
     ),
     ("fields/src", "key, note, value ← request ← field ← records ← accounts ← json, own, script, text ← completion"),

@@ -8,7 +8,7 @@ use muster_fields::request::SALLOC;
 use muster_proto::durable::JobKind;
 
 use crate::connect::{Here, Reach, Reporter, Site, Variables, block_on, now_ms};
-use crate::request::{Command, Draft, Signals, Source, filter, from_environment, het, obtain, report};
+use crate::request::{Command, Draft, Signals, Source, X11Forwarding, filter, from_environment, het, obtain, report};
 use hold::Held;
 use program::Program;
 
@@ -77,6 +77,10 @@ async fn allocate(
     let command =
         Command { kind: JobKind::Alloc, name: name.to_owned(), args: operands.to_vec(), script: String::new() };
     let chdir = client.chdir.clone();
+    let x11 = match X11Forwarding::plan(&drafts, site) {
+        Ok(x11) => x11,
+        Err(bad) => return report(&bad, reporter),
+    };
     let (job, further) = match het::into_jobs(drafts.into_iter().map(|draft| (draft, command.clone())), &here, site) {
         Ok(jobs) => jobs,
         Err(bad) => return report(&bad, reporter),
@@ -94,6 +98,9 @@ async fn allocate(
         Ok(all) => all,
         Err(code) => return code,
     };
+    if let Err(code) = x11.start(reach, &all, reporter).await {
+        return code;
+    }
     // Wrappers wait for this line. The prologs have ended by now.
     all.iter().for_each(|one| reporter.info(&format!("Nodes {} are ready for job", one.info.nodes)));
     filter::post_submit(granted.job_id, None);

@@ -9,7 +9,7 @@ use super::prepare::{self, Inside, StepDraft};
 use super::{job_command, step};
 use crate::commands::sbatch::Submission;
 use crate::connect::{Here, Reach, Reporter, Site, Variables, block_on};
-use crate::request::{Draft, Granted, Signals, give_back, het, obtain, report};
+use crate::request::{Draft, Granted, Signals, X11Forwarding, give_back, het, obtain, report};
 
 /// Options that srun carries out once for the whole step. Those of the first component count.
 const OF_WHOLE_STEP: [&str; 7] =
@@ -142,11 +142,13 @@ impl HetRun<'_> {
                 Submission { job, components, script: Vec::new(), environment: Vec::new(), client: wishes };
             return Ok(submission.carry_out(client, cluster, reporter));
         }
+        let x11 = X11Forwarding::plan(&drafts, self.site).map_err(refuse)?;
         block_on(async {
             let mut signals = self.signals()?;
             let first =
                 obtain(client, job, components, &wishes, &mut signals, reporter).await.map_err(|denied| denied.0)?;
             let jobs = het::own_components(client, &first, reporter).await?;
+            x11.start(&self.reach, &jobs, reporter).await?;
             for step in &mut steps {
                 het::name_options(&drafts, &mut step.environment);
                 het::name_each(&jobs, &mut step.environment, |job, own| job.name(cluster, own));

@@ -36,7 +36,7 @@ use muster_fields::request::SRUN;
 use muster_proto::durable::JobKind;
 
 use crate::connect::{Here, Reach, Reporter, Site, Variables, block_on};
-use crate::request::{ClientSide, Command, Draft, Granted, Signals, filter, give_back, obtain, report};
+use crate::request::{ClientSide, Command, Draft, Granted, Signals, X11Forwarding, filter, give_back, obtain, report};
 use prepare::{Inside, StepDraft};
 
 /// Runs the command with the words after its name.
@@ -71,6 +71,11 @@ pub(crate) fn run(words: &[String]) -> u8 {
         Err(bad) => return report(&bad, reporter),
     };
     draft.report_options(reporter);
+    if draft.client.x11.is_some() && inside != Inside::Nothing {
+        reporter.error(
+            "Ignoring --x11 option for a job step within an existing job. Set x11 options at job allocation time.",
+        );
+    }
     if parsed.operands.is_empty() {
         reporter.fatal("No command given to execute.");
         return 1;
@@ -138,8 +143,12 @@ async fn own_allocation(
     reporter: Reporter,
 ) -> Result<Granted, u8> {
     let client: ClientSide = draft.client.clone();
+    let x11 = X11Forwarding::plan(std::slice::from_ref(&draft), site).map_err(|bad| report(&bad, reporter))?;
     let job = draft.into_job(here, site, job_command(command)).map_err(|bad| report(&bad, reporter))?;
-    obtain(&reach.client, job, Vec::new(), &client, signals, reporter).await.map_err(|denied| denied.0)
+    let granted =
+        obtain(&reach.client, job, Vec::new(), &client, signals, reporter).await.map_err(|denied| denied.0)?;
+    x11.start(reach, std::slice::from_ref(&granted), reporter).await?;
+    Ok(granted)
 }
 
 fn job_command(command: &[String]) -> Command {

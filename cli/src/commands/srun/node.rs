@@ -299,6 +299,7 @@ impl Link {
             observe: self.role == Role::Observer,
             mpi: self.role == Role::Mpi,
             variables: crate::request::plugins::late_variables(),
+            ..AttachStep::default()
         };
         let signed = self.reach.nodes().sign(&self.place.node, &attach).await?;
         Ok(ToTasks { body: Some(to_tasks::Body::Attach(signed)) })

@@ -99,6 +99,7 @@ fn given(draft: &Draft, name: &str, value: Option<&str>) -> Option<String> {
         ("immediate" | "kill-on-bad-exit" | "quiet", None) => "1".to_owned(),
         ("nice", None) => "100".to_owned(),
         ("propagate", None) => "ALL".to_owned(),
+        ("x11", None) => "all".to_owned(),
         ("pty", None) => String::new(),
         (_, None) => "set".to_owned(),
     })

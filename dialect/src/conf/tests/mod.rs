@@ -38,7 +38,6 @@ fn modern() -> Config {
             "/etc/slurm/slurm.conf:8:1: note: AuthInfo=ttl=300 is accepted, but this version does not act on it",
             "/etc/slurm/slurm.conf:15:1: note: SchedulerParameters=defer is accepted, but this version does not act on it",
             "/etc/slurm/slurm.conf:18:23: note: accounting is on and needs no slurmdbd: the controllers keep accounts and usage",
-            "/etc/slurm/slurm.conf:20:1: note: PrologFlags=X11 is accepted, but this version does not act on it",
             "/etc/slurm/slurm.conf:33:15: note: partition empty has no nodes",
             "/etc/slurm/cgroup.conf:3:1: warning: CgroupAutomount is obsolete: ignored, controllers are never mounted by Muster",
         ]

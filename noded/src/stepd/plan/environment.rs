@@ -13,6 +13,7 @@ use muster_proto::wire::{AttemptFacts, LaunchStep};
 use super::gpus::StepGpus;
 use crate::containment::own_step::{MARKER, marker};
 use crate::job_variables;
+use crate::spool::paths;
 use crate::step_protocol::messages::Launch;
 
 /// Largest environment that is passed on, variables.
@@ -37,6 +38,7 @@ pub(crate) fn of_step(launch: &Launch, order: &LaunchStep, task_ids: &[u32]) -> 
     set(&mut env, MARKER, marker(&launch.mark, StepKey { attempt, step: launch.step }));
     set_all(&mut env, job_variables::job(&job, &facts).for_tasks());
     set_all(&mut env, node.variables());
+    env.extend(x11_variables(launch, attempt));
     set_all(&mut env, variables::topology(&facts.switches, &launch.node_name));
     StepGpus::of(launch, order).name_all(&mut env);
     add_all(&mut env, variables::submission(&job.exec.work_dir, &job.alloc_host));
@@ -77,6 +79,12 @@ fn parse(bytes: &[u8]) -> Environment {
         text.split_once('=').filter(|(key, _)| !key.is_empty()).map(|(key, value)| (key.to_owned(), value.to_owned()))
     });
     pairs.collect()
+}
+
+/// Empty unless the job has a display on this node.
+fn x11_variables(launch: &Launch, attempt: AttemptKey) -> Environment {
+    let directory = paths::step(launch.spool.as_ref(), StepKey { attempt, step: StepId::EXTERN.0 });
+    parse(&std::fs::read(directory.join(paths::X11)).unwrap_or_default())
 }
 
 fn add_user(env: &mut Environment, job: &JobSpec, has_login: bool) {
