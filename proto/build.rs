@@ -58,6 +58,7 @@ fn main() {
         .boxed(".muster.durable.JobRow.imported")
         .boxed(".muster.durable.StepProgress.imported")
         .boxed(".muster.durable.StepSpec.het")
+        .boxed(".muster.durable.NodeRow.feature_state")
         .boxed(".muster.durable.Attempt.asked_size")
         // The queue of each session has room for 32 messages from the start.
         .boxed(".muster.wire.ToNode.body.order")

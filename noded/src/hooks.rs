@@ -1,5 +1,6 @@
-//! Programs of the site that run on this node as the daemon's user: prolog, epilog, health check and reboot.
+//! Programs of the site that run on this node as the daemon's user: prolog, epilog, health check, reboot and feature helpers.
 
+mod features;
 mod plugin_host;
 mod plugins;
 
@@ -9,7 +10,7 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use muster_channel::programs;
-use muster_dialect::conf::{HealthCheck, JobContainer, NamespaceScript};
+use muster_dialect::conf::{FeatureHelpers, HealthCheck, JobContainer, NamespaceScript};
 use muster_dialect::hook_variables;
 use muster_dialect::variables::{Node, gpus};
 use muster_proto::wire::PrepareAttempt;
@@ -41,6 +42,8 @@ type Variables = Vec<(String, String)>;
 pub struct Hooks {
     /// `RebootProgram`: a command line for the shell.
     pub reboot: Option<String>,
+    /// helpers.conf.
+    pub features: FeatureHelpers,
     /// `HealthCheckProgram`, and when it runs.
     pub health_check: HealthCheck,
     /// The configured CPUs of this node. With all of them allocated, its state is `ALLOC`.
@@ -78,14 +81,18 @@ pub(crate) struct HookContext<'a> {
 }
 
 impl HookContext<'_> {
-    /// Runs `RebootProgram`. It is not killed when this daemon ends.
-    pub(crate) async fn reboot(&self) {
+    /// Runs `RebootProgram`, with `features` as its last argument unless that is empty. It is not killed when this daemon ends.
+    pub(crate) async fn reboot(&self, features: &str) {
         let Some(line) = &self.hooks.reboot else {
             return warn!("cannot reboot: this node's slurm.conf has no RebootProgram");
         };
         let node = Node { name: self.node_name, slurm_conf: self.slurm_conf, ..Node::default() };
         let mut command = Command::new("/bin/sh");
-        command.args(["-c", line]).env_clear().env("PATH", PATH).envs(node.identity()).current_dir("/");
+        match features {
+            "" => command.args(["-c", line]),
+            _ => command.args(["-c", &format!("{line} \"$1\""), "sh", features]),
+        };
+        command.env_clear().env("PATH", PATH).envs(node.identity()).current_dir("/");
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).process_group(0);
         let ended = match daemon_children::start(|| command.spawn(), |child| child.id().map(|pid| pid as i32)) {
             Ok(child) => wait(child, None).await,
@@ -99,15 +106,18 @@ impl HookContext<'_> {
     /// Runs `HealthCheckProgram`. As in Slurm, its exit status has no effect: it drains the node by itself.
     pub(crate) async fn check_health(&self) {
         let HealthCheck { program: Some(program), timeout_s, .. } = &self.hooks.health_check else { return };
-        let node = Node { name: self.node_name, slurm_conf: self.slurm_conf, ..Node::default() };
-        let variables = node.identity().into_iter().chain([("PATH", PATH.to_owned())]).map(owned).collect();
-        let ended = match start(quiet(Path::new(program)), &variables) {
+        let ended = match start(quiet(Path::new(program)), &self.node_variables()) {
             Ok(child) => wait(child, Some(Duration::from_secs((*timeout_s).max(1).into()))).await,
             Err(why) => Err(why.to_string()),
         };
         if let Err(why) = ended {
             warn!("HealthCheckProgram {program}: {why}");
         }
+    }
+
+    fn node_variables(&self) -> Variables {
+        let node = Node { name: self.node_name, slurm_conf: self.slurm_conf, ..Node::default() };
+        node.identity().into_iter().chain([("PATH", PATH.to_owned())]).map(owned).collect()
     }
 
     /// Runs the programs line by line, and those of one pattern by name. Stops at the first that fails, and returns the node's

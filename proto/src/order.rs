@@ -14,6 +14,7 @@ impl Order {
             Some(Body::EndAttempt(_)) => "EndAttempt",
             Some(Body::UpdateAttempt(_)) => "UpdateAttempt",
             Some(Body::RebootNode(_)) => "RebootNode",
+            Some(Body::RunHelpers(_)) => "RunHelpers",
             Some(Body::Forget(_)) => "Forget",
             None => "unknown",
         }

@@ -1,7 +1,7 @@
-//! Checks the extensions of a configuration before it is proposed. Apply does not read them.
+//! Checks the extensions of a configuration before it is proposed. Apply refuses none of them.
 
 use muster_dialect::conf::extensions::{self, ExtensionFile};
-use muster_dialect::conf::{Config, JobContainerFile};
+use muster_dialect::conf::{Config, FeatureHelpers, JobContainerFile};
 use muster_dialect::errno;
 use muster_model::cluster::{EXTENSIONS_LEVEL, SURROUNDINGS_LEVEL};
 use muster_proto::durable::ConfigFiles;
@@ -43,6 +43,9 @@ pub(super) async fn check(
                 warnings += &format!("\nwarning: {name} is missing: hosts with their own slurm.conf need it to submit");
             }
             None if name.ends_with(".lua") => warnings += &format!("\nwarning: {name} is missing, so it is not run"),
+            None if *extension == extensions::FEATURE_HELPERS => {
+                warnings += &format!("\nwarning: {name} is missing, so no feature can change")
+            }
             None => {}
         }
         if in_force.is_some() && level < Some(EXTENSIONS_LEVEL) && !extension.functions.is_empty() {
@@ -52,6 +55,9 @@ pub(super) async fn check(
     }
     if in_force.is_some() && level < Some(SURROUNDINGS_LEVEL) && new.uses(&extensions::JOB_CONTAINER) {
         warnings += &format!("\nwarning: a private /tmp needs feature level {SURROUNDINGS_LEVEL}");
+    }
+    if in_force.is_some() && level < Some(SURROUNDINGS_LEVEL) && new.uses(&extensions::FEATURE_HELPERS) {
+        warnings += &format!("\nwarning: NodeFeaturesPlugins needs feature level {SURROUNDINGS_LEVEL}");
     }
     Ok(warnings)
 }
@@ -63,6 +69,8 @@ async fn check_file(controller: &ControllerContext, file: &ExtensionFile, config
         muster_lua::check_syntax(&file.path, &file.text)?;
     } else if *file.extension == extensions::JOB_CONTAINER {
         JobContainerFile::parse(&file.text)?;
+    } else if *file.extension == extensions::FEATURE_HELPERS {
+        FeatureHelpers::parse(file)?;
     }
     Ok(())
 }

@@ -103,7 +103,8 @@ const LIMIT: u8 = 5;
 
 fn key(wanted: &NodeOrder) -> Key {
     match *wanted {
-        NodeOrder::Reboot { issued_ms } => (0, 0, 0, issued_ms, 0),
+        NodeOrder::Reboot { issued_ms, .. } => (0, 0, 0, issued_ms, 0),
+        NodeOrder::RunHelpers { call, .. } => (0, 0, 1, call, 0),
         NodeOrder::PrepareAttempt { sluid, attempt } => (sluid, attempt, 0, 0, 0),
         NodeOrder::LaunchStep { sluid, attempt, step } => (sluid, attempt, 1, u64::from(step), 0),
         NodeOrder::Signal { sluid, attempt, step, signal_id, .. } => (sluid, attempt, 2, u64::from(step), signal_id),

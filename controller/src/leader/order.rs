@@ -13,8 +13,8 @@ use muster_model::cluster::{BlobKey, Cluster, Job, began_ms};
 use muster_model::resources::{BitSet, UNLIMITED, array, gres_kind};
 use muster_proto::durable::{Attempt, BlobRef, JobSpec, NodeAllocation, StepNode, StepSpec};
 use muster_proto::wire::{
-    AttemptFacts, ComponentFacts, EndAttempt, EndStep, LaunchStep, LimitStep, PrepareAttempt, RebootNode, SignalTasks,
-    UpdateAttempt, order,
+    AttemptFacts, ComponentFacts, EndAttempt, EndStep, LaunchStep, LimitStep, PrepareAttempt, RebootNode, RunHelpers,
+    SignalTasks, UpdateAttempt, order,
 };
 
 /// An order whose blobs have not been read yet.
@@ -43,7 +43,13 @@ pub(super) struct SharedFacts {
 pub(super) fn draft(cluster: &Cluster, shared: &mut SharedFacts, node: u32, wanted: &NodeOrder) -> Option<Draft> {
     let kill_wait_s = cluster.config().map_or(0, |config| config.settings.kill_wait_s);
     match *wanted {
-        NodeOrder::Reboot { issued_ms } => Some(plain(0, 0, order::Body::RebootNode(RebootNode { issued_ms }))),
+        NodeOrder::Reboot { issued_ms, ref features } => {
+            let features = features.clone().unwrap_or_default();
+            Some(plain(0, 0, order::Body::RebootNode(RebootNode { issued_ms, features })))
+        }
+        NodeOrder::RunHelpers { call, ref activate } => {
+            Some(plain(0, 0, order::Body::RunHelpers(RunHelpers { call, activate: activate.clone() })))
+        }
         NodeOrder::PrepareAttempt { sluid, attempt } => {
             let (job, placed) = attempt_of(cluster, sluid, attempt)?;
             let prepared = prepare(cluster, shared, job, placed, node)?;

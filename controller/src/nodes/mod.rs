@@ -13,6 +13,7 @@
 mod adoption;
 mod answer;
 mod belonging;
+mod features;
 mod health;
 mod hello;
 mod holder;

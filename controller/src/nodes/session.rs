@@ -17,7 +17,7 @@ use tonic::{Status, Streaming};
 use super::answer::{RegisteredNode, any_controller};
 use super::hello::register;
 use super::renewal::Renewals;
-use super::{adoption, health, inventory, report};
+use super::{adoption, features, health, inventory, report};
 use crate::context::ControllerContext;
 use crate::node_sessions::{Outbound, message};
 use crate::services::add_one;
@@ -149,6 +149,10 @@ impl Session {
             from_node::Body::Report(report) => self.on_report(report).await,
             from_node::Body::Heartbeat(heartbeat) => self.on_heartbeat(heartbeat).await,
             from_node::Body::Inventory(inventory) => self.on_inventory(&inventory).await,
+            from_node::Body::Features(report) => {
+                features::record(&self.registered_node, report);
+                Some(())
+            }
             from_node::Body::Adopt(report) => adoption::record(&self.registered_node, report).await,
             from_node::Body::HostConfig(answer) => member.sessions.link(*node).map(|link| link.on_host_config(answer)),
             from_node::Body::Hello(_) | from_node::Body::Resume(_) | from_node::Body::ResumeProof(_) => None,

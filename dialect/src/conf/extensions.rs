@@ -37,7 +37,10 @@ pub const JOB_CONTAINER: Extension = Extension {
     functions: &[],
 };
 
-pub const ALL: &[Extension] = &[JOB_SUBMIT, CLI_FILTER, JOB_COMPLETION, JOB_CONTAINER];
+pub const FEATURE_HELPERS: Extension =
+    Extension { name: "helpers.conf", keys: &["NodeFeaturesPlugins"], plugin: "helpers", functions: &[] };
+
+pub const ALL: &[Extension] = &[JOB_SUBMIT, CLI_FILTER, JOB_COMPLETION, JOB_CONTAINER, FEATURE_HELPERS];
 
 /// The text of an extension in one version.
 #[derive(Clone, Debug, PartialEq, Eq)]

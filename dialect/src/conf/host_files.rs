@@ -43,13 +43,13 @@ pub fn local_files(version: &[(String, String)], own: &Parsed) -> Vec<String> {
     named.filter(|(name, text)| is_local_file(name, text, version)).map(|(name, _)| name.to_owned()).collect()
 }
 
-/// Many sites have these files only on their nodes. A gres.conf without `NodeName` describes the host that has it.
+/// Many sites have these files only on their nodes. A gres.conf or helpers.conf without `NodeName` describes its host.
 fn is_local_file(name: &str, text: &str, version: &[(String, String)]) -> bool {
     let is_absent = !version.iter().any(|(path, _)| file_name(path) == name);
     let names_nodes = |line: &str| line.split('#').next().is_some_and(|it| it.to_lowercase().contains("nodename"));
     match name {
-        "gres.conf" => is_absent || !text.lines().any(names_nodes),
         "cgroup.conf" | "job_container.conf" | "oci.conf" => is_absent,
+        "gres.conf" | "helpers.conf" => is_absent || !text.lines().any(names_nodes),
         _ => false,
     }
 }

@@ -120,7 +120,11 @@ pub enum Action {
     Reboot {
         /// Identifies the reboot.
         issued_ms: u64,
+        /// The program's argument; empty: none.
+        features: String,
     },
+    /// Run the programs of helpers.conf, and tell the leader the result.
+    RunHelpers(wire::RunHelpers),
     /// Log that an order was refused.
     Refuse {
         /// Why.

@@ -70,8 +70,15 @@ impl Agent {
             order::Body::UpdateAttempt(limit) => self.on_update(key, &limit, now, out),
             order::Body::LimitStep(limit) => self.on_step_limit(key, limit, out),
             order::Body::Forget(_) => self.on_forget(key, out),
+            order::Body::RunHelpers(order) => {
+                if !order.activate.is_empty() && self.attempts.values().any(|row| row.phase() < Phase::Released) {
+                    return Err("features cannot change while a job is here");
+                }
+                out.push(Action::RunHelpers(order));
+                Ok(())
+            }
             order::Body::RebootNode(reboot) => {
-                out.push(Action::Reboot { issued_ms: reboot.issued_ms });
+                out.push(Action::Reboot { issued_ms: reboot.issued_ms, features: reboot.features });
                 Ok(())
             }
         }

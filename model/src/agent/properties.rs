@@ -132,7 +132,7 @@ impl Host {
                     }
                 }
                 Action::Signal { .. } | Action::Suspend { .. } | Action::EndStep { .. } | Action::Kill { .. } => {}
-                Action::AskWitnesses { .. } => {}
+                Action::AskWitnesses { .. } | Action::RunHelpers(_) => {}
                 Action::Clean { .. } | Action::Notify { .. } | Action::Reboot { .. } | Action::Refuse { .. } => {}
                 Action::KeepLease { .. } | Action::LeaseOver { .. } | Action::RegisterAgain => {}
             }

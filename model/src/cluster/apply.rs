@@ -179,6 +179,7 @@ impl Cluster {
             Body::SuspectNode(command) => outcome_of(self.suspect_node(command)),
             Body::LoseNode(command) => outcome_of(self.lose_node(command)),
             Body::ReturnNode(command) => outcome_of(self.return_node(command)),
+            Body::RecordFeatures(command) => outcome_of(self.record_features(command)),
             Body::RecordNodeHealth(command) => outcome_of(self.record_node_health(command)),
             Body::ConfirmNodeDead(command) => outcome_of(self.confirm_node_dead(origin, command)),
             Body::ProveNodeDead(command) => outcome_of(self.prove_node_dead(command)),

@@ -2,7 +2,9 @@
 
 use muster_proto::durable::{AdminLevel, command::Body};
 
-use crate::cluster::level::{CHOICES_LEVEL, EXTENSIONS_LEVEL, FIRST_LEVEL, POLICY_LEVEL, PROOF_LEVEL, UPKEEP_LEVEL};
+use crate::cluster::level::{
+    CHOICES_LEVEL, EXTENSIONS_LEVEL, FIRST_LEVEL, POLICY_LEVEL, PROOF_LEVEL, SURROUNDINGS_LEVEL, UPKEEP_LEVEL,
+};
 
 /// The kind of connection from which a command may come.
 pub(super) enum CommandSource {
@@ -48,6 +50,7 @@ pub(super) fn requirements(body: &Body) -> Requirements {
         | Body::AdvancePower(_)
         | Body::ResetStatistics(_)
         | Body::FinishOutbox(_) => (CommandSource::Leader, AdminLevel::Operator, FIRST_LEVEL),
+        Body::RecordFeatures(_) => (CommandSource::Leader, AdminLevel::Operator, SURROUNDINGS_LEVEL),
         Body::ProveNodeDead(_) => (CommandSource::Leader, AdminLevel::Operator, PROOF_LEVEL),
         Body::AdvanceFeed(_) => (CommandSource::Leader, AdminLevel::Operator, EXTENSIONS_LEVEL),
         Body::EditHistory(_) | Body::SetTimeBack(_) => (CommandSource::Leader, AdminLevel::Operator, UPKEEP_LEVEL),

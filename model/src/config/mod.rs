@@ -12,7 +12,7 @@ mod settings;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use muster_dialect::conf::{Config, NodeKeys, Severity, Stored, parse_changed};
+use muster_dialect::conf::{Config, FeatureHelpers, NodeKeys, Severity, Stored, parse_changed};
 use muster_proto::durable::{ConfigFiles, PartitionRow};
 
 pub use node_line::NodeLine;
@@ -34,6 +34,8 @@ pub struct InForce {
     pub conf: Config,
     /// The settings that the model uses.
     pub settings: Settings,
+    /// helpers.conf, whatever the feature level is.
+    pub(crate) helpers: Option<FeatureHelpers>,
 }
 
 impl InForce {
@@ -64,7 +66,7 @@ impl InForce {
                 "SchedulerParameters: max_script_size={asked} is above the limit of {SCRIPT_BYTES_MAX}"
             )]);
         }
-        Ok(Self { version, files: files.clone(), settings, conf })
+        Ok(Self { version, files: files.clone(), settings, helpers: conf.feature_helpers(), conf })
     }
 
     /// Nodes, in the order of the files. Dynamic ones follow.

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use muster_dialect::conf::{AccountingEnforce, Config, Consumable, SelectType};
+use muster_dialect::conf::{AccountingEnforce, Config, Consumable, FeatureHelpers, SelectType};
 use muster_dialect::hostlist;
 use muster_dialect::tres::{GPU, TresName};
 
@@ -172,21 +172,26 @@ pub struct Inventory {
     pub sums_gres: bool,
     /// `None`: all nodes are equally close.
     pub topology: Option<Topology>,
+    /// `None`: no feature can change.
+    pub helpers: Option<FeatureHelpers>,
     /// Positions by node name.
     pub positions: BTreeMap<String, u32>,
     resolved: ResolvedLists,
 }
 
 impl Inventory {
-    /// `nodes` are in the order of their index, each with its resources and active features.
-    pub fn new<'a>(
+    /// `nodes` are in the order of their index, each with its resources, and its active and inactive features.
+    pub fn new(
         config: &InForce,
-        nodes: impl Iterator<Item = (InventoryNode, NodeTotal, &'a str)>,
+        nodes: impl Iterator<Item = (InventoryNode, NodeTotal, impl AsRef<str>, Vec<String>)>,
         partitions: impl Iterator<Item = Partition>,
     ) -> Self {
         let mut node_types = NodeTypes::default();
         let nodes: Vec<InventoryNode> = nodes
-            .map(|(node, total, features)| InventoryNode { node_type: node_types.of(&total, features), ..node })
+            .map(|(node, total, active, inactive)| InventoryNode {
+                node_type: node_types.of(&total, active.as_ref(), inactive),
+                ..node
+            })
             .collect();
         let settings = &config.settings;
         let mut inventory = Self {
@@ -205,6 +210,7 @@ impl Inventory {
             max_tres: config.conf.priority.flags.iter().any(|flag| flag.starts_with("MAX_TRES")),
             sums_gres: config.conf.priority.flags.iter().any(|flag| flag == "MAX_TRES_GRES"),
             topology: None,
+            helpers: None,
             resolved: ResolvedLists::default(),
         };
         inventory.topology = Topology::of(&config.conf, &inventory.positions);
@@ -256,6 +262,11 @@ impl Inventory {
             max_memory: max_memory.or(self.max_memory),
             rules,
         }
+    }
+
+    /// Whether jobs of this user may have inactive features activated.
+    pub(crate) fn may_change_features(&self, uid: u32, user_name: &str) -> bool {
+        self.helpers.as_ref().is_some_and(|helpers| helpers.allows(uid, user_name))
     }
 
     /// For jobs that request no memory.

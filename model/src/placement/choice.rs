@@ -78,9 +78,17 @@ impl Choice<'_> {
 
     fn by_alternative(&self, candidates: &[Candidate]) -> Option<Portions> {
         match &self.request.constraint.alternatives[..] {
+            [] if self.request.constraint.sets.len() > 1 => self.by_feature_set(candidates),
             [] => self.by_topology(candidates),
             alternatives => alternatives.iter().find_map(|it| self.by_topology(&self.with(it, candidates))),
         }
+    }
+
+    fn by_feature_set(&self, candidates: &[Candidate]) -> Option<Portions> {
+        self.request.constraint.sets.iter().find_map(|set| {
+            let gets = |(position, _): &Candidate| self.request.gets_features(set, self.inventory.node_type(*position));
+            self.by_topology(&candidates.iter().copied().filter(gets).collect::<Vec<_>>())
+        })
     }
 
     fn by_topology(&self, candidates: &[Candidate]) -> Option<Portions> {

@@ -1,5 +1,7 @@
 //! `--constraint`: what each node of a job must have, and what its nodes must have together. Source: sbatch(1).
 
+use crate::inventory::Inventory;
+use crate::placement::feature_sets::{self, FeatureSets};
 use crate::placement::features::Features;
 
 /// Counts, or alternatives in square brackets, in one constraint. Each costs a search for nodes.
@@ -14,12 +16,22 @@ pub(crate) struct Constraint {
     pub(crate) alternatives: Vec<Features>,
     /// `[a*1&b*2]`: so many nodes match each, at least. A node counts once.
     pub(crate) counts: Vec<(Features, u32)>,
+    /// If it names a feature of helpers.conf: all nodes have one of these sets. The other fields are empty then.
+    pub(crate) sets: FeatureSets,
 }
 
 impl Constraint {
+    /// `None`: it is not valid with the changeable features of this cluster.
+    pub(crate) fn of(text: &str, inventory: &Inventory) -> Option<Self> {
+        let plain = Self::parse(text)?;
+        let helpers = inventory.helpers.as_ref().filter(|it| plain.names().any(|name| it.changeable.contains(name)));
+        let Some(helpers) = helpers else { return Some(plain) };
+        Some(Self { each: Features::Any, sets: feature_sets::of(&Features::parse(text).ok()?, helpers)?, ..plain })
+    }
+
     /// `None`: the syntax is not valid.
     pub(crate) fn parse(text: &str) -> Option<Self> {
-        let mut found = Self { each: Features::Any, alternatives: Vec::new(), counts: Vec::new() };
+        let mut found = Self { each: Features::Any, alternatives: Vec::new(), counts: Vec::new(), sets: Vec::new() };
         if !text.contains(['[', '*']) {
             return Some(Self { each: Features::parse(text).ok()?, ..found });
         }
@@ -48,7 +60,7 @@ impl Constraint {
 
     /// Whether it matters which nodes are taken together.
     pub(crate) fn is_about_sets(&self) -> bool {
-        self.alternatives.len() > 1 || !self.counts.is_empty()
+        self.alternatives.len() > 1 || self.sets.len() > 1 || !self.counts.is_empty()
     }
 
     /// The sum of the counts.
@@ -59,7 +71,8 @@ impl Constraint {
     /// All features that it names.
     pub(crate) fn names(&self) -> impl Iterator<Item = &str> {
         let counted = self.counts.iter().map(|(features, _)| features);
-        std::iter::once(&self.each).chain(&self.alternatives).chain(counted).flat_map(Features::names)
+        let plain = std::iter::once(&self.each).chain(&self.alternatives).chain(counted).flat_map(Features::names);
+        plain.chain(self.sets.iter().flatten().map(String::as_str))
     }
 }
 

@@ -4,7 +4,7 @@
 //! `EnforcePartLimits` is set. Also ignores the current state of nodes and partitions.
 
 use muster_dialect::tres::{GPU, is_part_of_gpu};
-use muster_proto::durable::{JobSpec, Request};
+use muster_proto::durable::{Identity, JobSpec, Request};
 
 use crate::inventory::{Inventory, InventoryPartition};
 use crate::placement::capacity::Capacity;
@@ -26,7 +26,7 @@ const FEATURE_NAMES_MAX: usize = 128;
 /// `Ok` if the job could run in one of its partitions with all nodes idle and up.
 pub fn feasible(inventory: &Inventory, spec: &JobSpec) -> Result<(), Denial> {
     let class = JobClass::of(spec);
-    check_names(inventory, &class.request)?;
+    check_names(inventory, &class.request, &spec.identity)?;
     let mut first_error = None;
     for name in &class.partitions {
         let partition = inventory.partitions.get(name).ok_or(Denial::Partition)?;
@@ -40,17 +40,25 @@ pub fn feasible(inventory: &Inventory, spec: &JobSpec) -> Result<(), Denial> {
 
 /// Checks that everything named in the request exists. Also used for updates, for which the
 /// scheduler finds out whether they fit.
-pub(crate) fn check_names(inventory: &Inventory, request: &Request) -> Result<(), Denial> {
+pub(crate) fn check_names(inventory: &Inventory, request: &Request, user: &Identity) -> Result<(), Denial> {
     let required = inventory.positions_of(&request.required_nodes).ok_or(Denial::NodeName)?;
     let excluded = inventory.positions_of(&request.excluded_nodes).ok_or(Denial::NodeName)?;
     if excluded.iter().any(|position| required.binary_search(position).is_ok()) {
         return Err(Denial::NodeName);
     }
-    let known = |name: &str| inventory.node_types.iter().any(|node_type| node_type.features.iter().any(|f| f == name));
+    let may_change = inventory.may_change_features(user.uid, &user.user_name);
+    let known = |name: &str| {
+        let has = |features: &[String]| features.iter().any(|it| it == name);
+        inventory.node_types.iter().any(|it| has(&it.features) || (may_change && has(&it.inactive)))
+    };
     let are_valid = |names: Vec<&str>| names.len() <= FEATURE_NAMES_MAX && names.into_iter().all(known);
     Constraint::parse(&request.features).filter(|it| are_valid(it.names().collect())).ok_or(Denial::Feature)?;
     let prefer = Features::parse(&request.options().prefer).ok();
     prefer.filter(|it| are_valid(it.names())).ok_or(Denial::PreferredFeature)?;
+    if inventory.helpers.is_some() {
+        Constraint::of(&request.features, inventory).ok_or(Denial::Feature)?;
+        Constraint::of(&request.options().prefer, inventory).ok_or(Denial::PreferredFeature)?;
+    }
     // A job has whole GPUs or one kind of their parts.
     let mut gpu_name = None;
     let asked = [&request.tres_per_node, &request.tres_per_job, &request.tres_per_task, &request.tres_per_socket];
@@ -81,7 +89,7 @@ fn feasible_in(inventory: &Inventory, class: &JobClass, partition: &InventoryPar
     if !has_wide_node(inventory, task, partition) {
         return Err(Denial::NodeCpus);
     }
-    let mut request = ResourceRequest::of(&class.request, partition, inventory).map_err(|_| Denial::NodeConfig)?;
+    let mut request = ResourceRequest::of_class(class, partition, inventory).map_err(|_| Denial::NodeConfig)?;
     // The job waits only for a while for few switches.
     request.switches = 0;
     if !request.required.iter().all(|position| partition.positions.contains(position)) {

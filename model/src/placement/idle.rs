@@ -16,8 +16,9 @@ pub(crate) fn has_shape(request: &ResourceRequest, total: &NodeTotal) -> bool {
 /// How much of a job an idle node of each type can take; `None`: nothing.
 pub(crate) fn type_capacities(request: &ResourceRequest, inventory: &Inventory) -> Vec<Option<Capacity>> {
     let fit_of = |node_type: &NodeType| {
-        let total = &node_type.total;
+        let (total, sets) = (&node_type.total, &request.constraint.sets);
         let serves = request.constraint.admits(&node_type.features)
+            && (sets.is_empty() || sets.iter().any(|set| request.gets_features(set, node_type)))
             && has_shape(request, total)
             && total.tmp_disk_mib >= request.tmp_disk_mib;
         let offer =

@@ -1,6 +1,7 @@
 //! Whether a job fits on certain nodes, and which resources it would get there.
 
 pub mod feasible;
+mod feature_sets;
 pub mod features;
 pub mod request;
 

@@ -10,16 +10,17 @@ use muster_dialect::tres::GresRequest;
 use muster_proto::durable::{GresBinding, Request};
 
 use crate::config::Partition;
-use crate::inventory::{Inventory, InventoryPartition};
+use crate::inventory::{Inventory, InventoryPartition, NodeType};
 use crate::placement::constraint::Constraint;
+use crate::placement::feature_sets::{self, FeatureSets};
 use crate::placement::features::Features;
 use crate::placement::{cores, gres};
 use crate::policy::memory::{Memory, memory};
 use crate::policy::named_nodes::NamedNodes;
 use crate::policy::partition::node_counts;
 use crate::policy::{Denial, takes_user_nodes, takes_whole_nodes};
-use crate::resources::licenses;
 use crate::resources::licenses::Licenses;
+use crate::resources::{JobClass, licenses};
 
 /// See the module.
 #[derive(Clone, Debug)]
@@ -67,6 +68,10 @@ pub(crate) struct ResourceRequest {
     pub(crate) mem_per_gres_mib: u64,
     pub(crate) constraint: Constraint,
     pub(crate) prefer: Option<Features>,
+    /// Sets of features that are tried before those of `constraint`.
+    pub(crate) preferred_sets: FeatureSets,
+    /// `AllowUserBoot` has the user.
+    pub(crate) may_change_features: bool,
     /// Node positions, ascending.
     pub(crate) required: Arc<[u32]>,
     /// Node positions, ascending.
@@ -83,6 +88,26 @@ pub(crate) struct ResourceRequest {
 }
 
 impl ResourceRequest {
+    /// The request of a class, with the rights of its user.
+    pub(crate) fn of_class(
+        class: &JobClass,
+        partition: &InventoryPartition,
+        inventory: &Inventory,
+    ) -> Result<Self, Denial> {
+        let may_change_features = inventory.may_change_features(class.user, &class.user_name);
+        Ok(Self { may_change_features, ..Self::of(&class.request, partition, inventory)? })
+    }
+
+    /// Whether the job can have this set of features on a node of this type.
+    pub(crate) fn gets_features(&self, set: &[String], node_type: &NodeType) -> bool {
+        if self.may_change_features { node_type.offers(set) } else { node_type.has_active(set) }
+    }
+
+    /// Whether a node of this type has to change its features for the job.
+    pub(crate) fn changes_features_of(&self, node_type: &NodeType) -> bool {
+        !self.constraint.sets.is_empty() && !self.constraint.sets.iter().any(|set| node_type.has_active(set))
+    }
+
     pub(crate) fn of(request: &Request, partition: &InventoryPartition, inventory: &Inventory) -> Result<Self, Denial> {
         let rules = &partition.rules;
         let NamedNodes { required, excluded } = NamedNodes::of(request, inventory).ok_or(Denial::NodeName)?;
@@ -93,7 +118,8 @@ impl ResourceRequest {
             return Err(Denial::Gres);
         }
         let devices = per_job.first().map_or(0, |gres| u32::try_from(gres.count).unwrap_or(u32::MAX));
-        let (options, constraint) = (request.options(), Constraint::parse(&request.features).ok_or(Denial::Feature)?);
+        let (options, constraint) =
+            (request.options(), Constraint::of(&request.features, inventory).ok_or(Denial::Feature)?);
         let named = constraint.least_nodes().max(required.len() as u32);
         let mut nodes = Nodes::of(request, named, rules, devices).ok_or(Denial::NodesNotInPartition)?;
         let mut per_node = gres::parse(&request.tres_per_node).map_err(|_| Denial::Gres)?;
@@ -109,6 +135,9 @@ impl ResourceRequest {
         per_node.extend(per_socket.into_iter().map(|g| GresRequest { count: g.count.saturating_mul(sockets), ..g }));
         let by_gpus =
             u32::try_from(GresRequest::gpus(&per_node)).unwrap_or(u32::MAX).saturating_mul(options.ntasks_per_gpu);
+        let prefer = Features::parse(&options.prefer).ok().filter(|prefer| *prefer != Features::Any);
+        let preferred_sets =
+            || feature_sets::preferred(prefer.as_ref()?, &constraint.sets, inventory.helpers.as_ref()?);
         Ok(Self {
             min_nodes: nodes.min,
             max_nodes: nodes.max,
@@ -141,8 +170,10 @@ impl ResourceRequest {
             tmp_disk_mib: request.tmp_disk_mib,
             memory: memory(request, partition.default_memory, inventory),
             mem_per_gres_mib: request.mem_per_gres_mib,
+            preferred_sets: preferred_sets().unwrap_or_default(),
+            may_change_features: false,
             constraint,
-            prefer: Features::parse(&options.prefer).ok().filter(|prefer| *prefer != Features::Any),
+            prefer,
             required,
             excluded,
             whole: takes_whole_nodes(request, rules, inventory.select),

@@ -62,6 +62,9 @@ pub fn accepts(
             return Err(conflict(Conflict::Reserved));
         }
         check_occupants(class, rules, share, &now, whole).map_err(conflict)?;
+        if !allocation.features.is_empty() {
+            check_features(class, inventory, &allocation.features, share, &now).map_err(conflict)?;
+        }
     }
     Ok(())
 }
@@ -96,6 +99,23 @@ fn check_free(share: &NodeAllocation, free: &NodeFree, inventory: &Inventory) ->
         Misfit::Memory => Conflict::Memory,
         Misfit::Gres => Conflict::Gres,
     })
+}
+
+/// Features never change under another job.
+fn check_features(
+    class: &JobClass,
+    inventory: &Inventory,
+    features: &[String],
+    share: &NodeAllocation,
+    now: &NodeNow,
+) -> Result<(), Conflict> {
+    let node_type = inventory.node_type(inventory.position_of(share.node).ok_or(Conflict::Unusable)?);
+    let may_change = now.occupants.is_empty() && inventory.may_change_features(class.user, &class.user_name);
+    if node_type.has_active(features) || (may_change && node_type.offers(features)) {
+        Ok(())
+    } else {
+        Err(Conflict::Feature)
+    }
 }
 
 fn check_occupants(

@@ -144,6 +144,9 @@ pub enum Conflict {
     /// A job has the node exclusively, or this one needs it exclusively.
     #[error("other jobs are there")]
     Shared,
+    /// A feature is not active, and the job cannot have it activated.
+    #[error("a feature is not active")]
+    Feature,
     /// `--exclusive=user`
     #[error("another user's jobs are there")]
     OtherUser,

@@ -86,6 +86,11 @@ impl Occupants {
         self.extent = self.extent.max(extent);
     }
 
+    /// Whether the node has no job, not even a suspended one.
+    pub fn is_empty(&self) -> bool {
+        self.users == Users::Nobody
+    }
+
     /// Whether the other users on the node allow a job of `user`.
     pub fn admit_user(&self, user: u32, user_exclusive: bool) -> bool {
         let alone = matches!(self.users, Users::Nobody) || self.users == Users::One(user);

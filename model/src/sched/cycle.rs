@@ -413,7 +413,8 @@ impl Cycle<'_> {
             core_mates: core_mates(&class.request, &partition.rules),
             user: prepared.class.user,
             user_exclusive: prepared.request.user_exclusive,
-            whole_nodes: allocation.whole_nodes,
+            // After the commit, a node that changes its features is not usable.
+            whole_nodes: allocation.whole_nodes || self.pool.changes_features(&allocation),
             end_ms: ends_within(own.as_deref(), self.now_ms, u64::from(prepared.time_limit_s) * 1_000),
             reservation: prepared.scope.reservation,
             licenses: prepared.request.licenses.clone(),

@@ -34,6 +34,7 @@ mod contender;
 mod contest;
 mod cycle;
 mod demand;
+mod feature_change;
 mod follow;
 mod het;
 mod known;

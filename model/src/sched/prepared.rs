@@ -39,7 +39,7 @@ impl Prepared {
         partition: &InventoryPartition,
     ) -> Result<Self, Denial> {
         let inventory = &pool.inventory;
-        let request = ResourceRequest::of(&class.request, partition, inventory)?;
+        let request = ResourceRequest::of_class(class, partition, inventory)?;
         let only = !request.required.is_empty() && request.required.len() as u32 >= request.max_nodes;
         let is_here = |position: &u32| partition.rules.nodes.contains(&inventory.node(*position).index);
         Ok(Self {
@@ -115,6 +115,7 @@ impl Prepared {
             own.devices() != Amounts::default() && pool.inventory.node_types[node_type].total.shares_gpus();
         Some(match () {
             () if self.request.user_exclusive => total,
+            () if self.request.changes_features_of(&pool.inventory.node_types[node_type]) => total,
             () if needs_all_devices => own.plus(total.devices()).min(total),
             () => own,
         })

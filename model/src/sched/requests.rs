@@ -17,9 +17,9 @@ use crate::sched::queue::Scope;
 /// Requests that the scheduler remembers. Then it begins again.
 const REQUESTS_MAX: usize = 4_096;
 
-/// By encoded request and scope, with the least that it takes of a node. Valid for one inventory.
+/// By encoded request, scope and `AllowUserBoot`, with the least that it takes of a node. Valid for one inventory.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Requests(BTreeMap<(Vec<u8>, Scope), (Prepared, Amounts)>);
+pub(super) struct Requests(BTreeMap<(Vec<u8>, Scope, bool), (Prepared, Amounts)>);
 
 impl Requests {
     /// The same as [`Prepared::new`] and [`Demand::of`].
@@ -30,7 +30,8 @@ impl Requests {
         scope: &Scope,
         partition: &InventoryPartition,
     ) -> Result<(Prepared, Demand), Denial> {
-        let key = (class.request.encode_to_vec(), scope.clone());
+        let may_change = pool.inventory.may_change_features(class.user, &class.user_name);
+        let key = (class.request.encode_to_vec(), scope.clone(), may_change);
         if let Some((known, each)) = self.0.get(&key) {
             let prepared = known.for_class(class, partition);
             let demand = Demand::taking(*each, &prepared).ok_or(Denial::NodeConfig)?;

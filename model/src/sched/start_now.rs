@@ -56,11 +56,22 @@ impl Pool {
         if !enough(serve) {
             return Found::TooFew(*demand);
         }
-        self.allocate(prepared, candidates, until).map_or(Found::None, Found::Nodes)
+        let found = self.allocate(prepared, candidates, until, |at| self.rank(at)).map_or(Found::None, Found::Nodes);
+        if self.inventory.helpers.is_none() { found } else { self.find_with_features(prepared, open, found) }
     }
 
-    fn allocate(&self, prepared: &Prepared, mut candidates: Vec<Candidate>, until: Time) -> Option<Allocation> {
-        let rank = |position: u32| (self.inventory.node(position).weight, self.nodes[position as usize].sleep_rank);
+    /// Jobs get the nodes with the lowest rank.
+    pub(super) fn rank(&self, position: u32) -> (u32, u8) {
+        (self.inventory.node(position).weight, self.nodes[position as usize].sleep_rank)
+    }
+
+    pub(super) fn allocate(
+        &self,
+        prepared: &Prepared,
+        mut candidates: Vec<Candidate>,
+        until: Time,
+        rank: impl Fn(u32) -> (u32, u8),
+    ) -> Option<Allocation> {
         if prepared.least_loaded {
             let idle = |position: u32| self.nodes[position as usize].free.cores.len();
             candidates.sort_by_key(|(position, _)| (rank(*position), Reverse(idle(*position)), *position));
@@ -80,11 +91,12 @@ impl Pool {
             whole_nodes: prepared.request.whole,
             reservation,
             user_nodes: prepared.request.user_exclusive,
+            features: Vec::new(),
         })
     }
 
     /// How much of the job the node takes now.
-    fn capacity(&self, prepared: &Prepared, position: u32, until: Time) -> Option<Capacity> {
+    pub(super) fn capacity(&self, prepared: &Prepared, position: u32, until: Time) -> Option<Capacity> {
         let (node, alone) = (&self.nodes[position as usize], prepared.request.user_exclusive);
         let admits = node.occupants().admit_user(prepared.class.user, alone) && node.occupants().admit_beside(false);
         if !admits || (alone && prepared.availability(self, position).is_planned_before(until)) {

@@ -65,7 +65,7 @@ impl World {
         let index: BTreeMap<String, u32> = (0..).zip(&lines).map(|(i, line)| (line.name.clone(), i)).collect();
         let nodes = (0..).zip(&lines).map(|(index, line)| {
             let node = InventoryNode { index, name: line.name.clone(), node_type: 0, weight: line.weight };
-            (node, line.total.clone(), line.features.as_str())
+            (node, line.total.clone(), line.features.as_str(), Vec::new())
         });
         let all = std::iter::once("debug Nodes=ALL").chain(partitions.iter().copied());
         let partitions: Vec<Partition> = all.map(|text| partition(text, &index)).collect();

@@ -6,7 +6,7 @@ use std::sync::{Arc, OnceLock};
 use anyhow::{Context, Result, anyhow, bail};
 use muster_channel::{Credentials, Munge, Names, NoAuth};
 use muster_dialect::address;
-use muster_dialect::conf::{self, Config, NodeConf, Parsed, Severity};
+use muster_dialect::conf::{self, Config, FeatureHelpers, NodeConf, Parsed, Severity};
 use muster_model::agent::AgentOptions;
 use muster_noded::containment::{ConfinementRules, processors_of};
 use muster_noded::journal::{FileJournal, MemoryJournal};
@@ -214,10 +214,17 @@ impl Configuration {
         })
     }
 
+    /// The leader has not checked a file of this host. With errors in it, the node has no helpers.
+    fn feature_helpers(&self) -> FeatureHelpers {
+        let parsed = self.config.extension(&conf::extensions::FEATURE_HELPERS).map(FeatureHelpers::parse);
+        parsed.and_then(|it| it.inspect_err(|why| warn!("{why}")).ok()).unwrap_or_default()
+    }
+
     pub(super) fn step_settings(&self) -> StepSettings {
         let scripts = &self.config.scripts;
         let hooks = Hooks {
             reboot: self.config.reboot_program.clone(),
+            features: self.feature_helpers(),
             health_check: self.config.health_check.clone(),
             node_cpus: self.node.cpus,
             prolog: scripts.prolog.clone(),

@@ -7,6 +7,7 @@ use std::time::Duration;
 use muster_channel::{Net, log};
 use muster_dialect::conf::logging::level_number;
 use muster_model::agent::{Action, Agent, Input, StepKey};
+use muster_proto::durable::RecordFeatures;
 use muster_proto::wire::{FromNode, Heartbeat, Inventory, Order, Registered, ToNode, from_node, to_node};
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
@@ -30,6 +31,7 @@ const HEARTBEAT_MS_MIN: u32 = 10;
 pub(super) struct Inbox {
     pub(super) news: mpsc::Receiver<Input>,
     pub(super) session: mpsc::Receiver<SessionEvent>,
+    pub(super) features: mpsc::Receiver<RecordFeatures>,
 }
 
 pub(super) struct AgentLoop {
@@ -99,6 +101,7 @@ impl AgentLoop {
                 biased;
                 _ = stopped.wait_for(|stop| *stop) => return Ok(()),
                 Some(input) = inbox.news.recv() => self.on(input)?,
+                Some(report) = inbox.features.recv() => self.send(from_node::Body::Features(report)),
                 event = inbox.session.recv() => match event {
                     None => return Ok(()),
                     Some(event) => {

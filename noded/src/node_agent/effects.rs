@@ -9,8 +9,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use muster_model::agent::{Action, Record, record};
-use muster_proto::wire::Report;
+use muster_proto::wire::{Report, RunHelpers};
 use prost::Message;
+use tokio::sync::watch;
 use tracing::{error, info, warn};
 
 use crate::journal::JournalStore;
@@ -24,6 +25,7 @@ pub(super) struct Effects {
     steps: Arc<dyn Steps>,
     journal: Arc<dyn JournalStore>,
     witnesses: Witnesses,
+    helper_orders: watch::Sender<RunHelpers>,
     journal_bytes: usize,
     compact_at: usize,
     /// Records were written and not synced yet.
@@ -44,12 +46,14 @@ impl Effects {
         steps: Arc<dyn Steps>,
         journal: Arc<dyn JournalStore>,
         witnesses: Witnesses,
+        helper_orders: watch::Sender<RunHelpers>,
         records: &[Vec<u8>],
     ) -> Self {
         Self {
             steps,
             journal,
             witnesses,
+            helper_orders,
             journal_bytes: bytes_of(records),
             compact_at: COMPACT_BYTES,
             is_unsynced: false,
@@ -151,9 +155,10 @@ impl Effects {
             Action::VerifyEmpty { attempt } => self.steps.verify_empty(attempt),
             Action::RunEpilog { attempt, prepare } => self.steps.epilog(attempt, *prepare),
             Action::Clean { attempt } => self.steps.clean(attempt),
-            Action::Reboot { issued_ms } => {
+            Action::RunHelpers(order) => drop(self.helper_orders.send_replace(order)),
+            Action::Reboot { issued_ms, features } => {
                 if std::mem::replace(&mut self.reboot_ms, issued_ms) != issued_ms {
-                    self.steps.reboot();
+                    self.steps.reboot(features);
                 }
             }
             Action::KeepLease { until_ms } => self.steps.keep_lease(until_ms),

@@ -8,6 +8,7 @@
 
 mod agent_loop;
 mod effects;
+mod feature_calls;
 mod health;
 mod health_program;
 mod noded;

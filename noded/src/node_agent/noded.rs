@@ -14,8 +14,8 @@ use tracing::error;
 
 use super::agent_loop::{AgentLoop, Inbox};
 use super::effects::Effects;
-use super::health;
 use super::health_program::HealthProgram;
+use super::{feature_calls, health};
 use crate::api::NodeApi;
 use crate::journal::JournalStore;
 use crate::session::{ConfigCopy, Introduction, LeaderSession, Witnesses};
@@ -137,8 +137,9 @@ impl Noded {
             session.session_loop().await;
         });
 
-        let effects = Effects::new(steps.clone(), journal, witnesses, &loaded.records);
-        let inbox = Inbox { news: news_inbox, session: session_inbox };
+        let (helper_orders, features) = feature_calls::start(steps.clone());
+        let effects = Effects::new(steps.clone(), journal, witnesses, helper_orders, &loaded.records);
+        let inbox = Inbox { news: news_inbox, session: session_inbox, features };
         let agent_loop = AgentLoop::new(settings, agent.clone(), steps, effects, turns, problem, net, is_drained);
         let running = tokio::spawn(agent_loop.run(actions, ended, inbox, stopped));
         Ok(Self { address, restart, agent, stop, running })

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use muster_channel::{BoxFuture, BoxStream};
 use muster_dialect::conf::HealthCheck;
 use muster_model::agent::{AttemptKey, FoundStep, Input, StepKey, SupervisorState};
-use muster_proto::durable::Measure;
+use muster_proto::durable::{Measure, RecordFeatures};
 use muster_proto::wire::{BroadcastDone, BroadcastStart, LaunchStep, PidInfo, PrepareAttempt};
 use tokio::sync::mpsc;
 use tracing::{Instrument, Span, debug, error, info, warn};
@@ -210,12 +210,20 @@ impl Steps for Supervisors {
         self.run_hook(Hook::Prolog, attempt, prepare);
     }
 
-    fn reboot(&self) {
+    fn reboot(&self, features: String) {
         let settings = self.context.settings();
         tokio::spawn(async move {
             let (node_name, slurm_conf) = (&settings.node_name[..], &settings.slurm_conf[..]);
-            HookContext { hooks: &settings.hooks, node_name, slurm_conf }.reboot().await;
+            HookContext { hooks: &settings.hooks, node_name, slurm_conf }.reboot(&features).await;
         });
+    }
+
+    fn run_helpers(&self, activate: Vec<String>) -> BoxFuture<'_, RecordFeatures> {
+        let settings = self.context.settings();
+        Box::pin(async move {
+            let (node_name, slurm_conf) = (&settings.node_name[..], &settings.slurm_conf[..]);
+            HookContext { hooks: &settings.hooks, node_name, slurm_conf }.run_helpers(&activate).await
+        })
     }
 
     fn health_check(&self) -> Option<(HealthCheck, u32)> {

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use muster_channel::{BoxFuture, BoxStream};
 use muster_dialect::conf::HealthCheck;
 use muster_model::agent::{AttemptKey, FoundStep, Input, StepKey};
-use muster_proto::durable::{EndCause, Measure};
+use muster_proto::durable::{EndCause, Measure, RecordFeatures};
 use muster_proto::wire::{BroadcastDone, BroadcastStart, LaunchStep, PidInfo, PrepareAttempt};
 use tokio::sync::mpsc;
 
@@ -60,7 +60,11 @@ pub trait Steps: Send + Sync + 'static {
     /// Runs the epilog. Result: `EpilogEnded`.
     fn epilog(&self, attempt: AttemptKey, prepare: PrepareAttempt);
     /// Runs `RebootProgram`. Simulated nodes have none.
-    fn reboot(&self) {}
+    fn reboot(&self, _features: String) {}
+    /// Has the programs of helpers.conf activate these features, and report all. Simulated nodes have none.
+    fn run_helpers(&self, _activate: Vec<String>) -> BoxFuture<'_, RecordFeatures> {
+        Box::pin(async { RecordFeatures::default() })
+    }
     /// When `HealthCheckProgram` runs, and the configured CPUs of the node. `None` for simulated nodes.
     fn health_check(&self) -> Option<(HealthCheck, u32)> {
         None

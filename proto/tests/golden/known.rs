@@ -40,6 +40,7 @@ known! {
         ConfigRow ConfirmNodeDead ContinueWork Counters CreateStep Dependency DependencyTerm EndAllocation
         EndFenceCall Exec ExpireJobs FenceRow FinishOutbox FoundCluster GresAllocation Hardware KnownAttempt
         Identity JobRow JobSpec JobTarget LoseNode MetaRow NodeRow NodeAllocation Notify NotifyJob Origin OutboxRow PartitionRow
+        FeatureState RecordFeatures
         PendingSignal Placement ProveNodeDead RecordNodeHealth Policy PurgeJobs PurgeRequests PutBlobChunk RLimit RaiseFeatureLevel RecordPrepared
         RecordRefused RecordReleased RecordSignalled RecordStepExit RecordStepStarted RegisterNode ReplicaRow
         Request RequestFence RequestKey RequestRow RequeueJob RetireReplica ReturnNode CloseFence SignalStep SkipEntry
@@ -58,7 +59,7 @@ known! {
         AdoptionList ImportPart ListAdoptions ListSnapshots SnapshotFile SnapshotList
         AskHostConfig HostConfig HostConfigList ListHostConfigs NewConfig
         Summoned Summons
-        DaemonStatus ListTriggers TriggerList ReadCrontab RebootNode
+        DaemonStatus ListTriggers TriggerList ReadCrontab RebootNode RunHelpers
         AuditList ListAudit
         ClusterDescription DescribeCluster Enroll Enrolled JoinTokenList ListJoinTokens
         AskWitness

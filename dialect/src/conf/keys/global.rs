@@ -133,7 +133,7 @@ pub(in crate::conf) const GLOBAL: &[Key] = &[
     acted("MpiDefault", Text, "none"),
     acted_words("MpiParams", Options(words::MPI), "", &["ports"]),
     acted("NamespaceType", Plugin("namespace", &["none", "linux", "tmpfs"]), ""),
-    inert("NodeFeaturesPlugins", Plugins("node_features", &["helpers", "knl_cray", "knl_generic"]), ""),
+    acted_words("NodeFeaturesPlugins", Plugins("node_features", &["helpers", "knl_cray", "knl_generic"]), "", &["helpers"]),
     acted("OverTimeLimit", Number(U16), "0"),
     acted("PluginDir", Text, "/usr/lib/slurm"),
     acted("PlugStackConfig", Text, ""),

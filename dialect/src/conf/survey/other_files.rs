@@ -44,7 +44,7 @@ pub fn other_file(name: &str, text: &str, config: &Config) -> Vec<Verdict> {
     }
     if let Some(extension) = super::super::extensions::ALL.iter().find(|it| it.name == name) {
         return match config.uses(extension) {
-            true => whole(Effect::Enforced, "the script is part of the configuration"),
+            true => whole(Effect::Enforced, "the file is part of the configuration"),
             false => whole(Effect::Ignored, "slurm.conf does not use it"),
         };
     }

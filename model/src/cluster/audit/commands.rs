@@ -109,6 +109,7 @@ impl Cluster {
             Body::PurgeJobs(_)
             | Body::PurgeRequests(_)
             | Body::EditHistory(_)
+            | Body::RecordFeatures(_)
             | Body::AdvanceFeed(_)
             | Body::SetTimeBack(_)
             | Body::SuspectNode(_)

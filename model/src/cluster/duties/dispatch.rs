@@ -4,9 +4,12 @@
 //! repeated one starts nothing. A report of the node, such as `RecordPrepared`, removes the order from the list.
 
 use muster_dialect::step::StepId;
-use muster_proto::durable::{Attempt, AttemptNode, ControllerProlog, EndCause, JobKind, NodePhase, StepNode, StepSpec};
+use muster_proto::durable::{
+    Attempt, AttemptNode, ControllerProlog, EndCause, JobKind, NodePhase, StepNode, StepSpec, feature_state::Stage,
+};
 
-use crate::cluster::lifecycle::reboot::awaits_reboot;
+use crate::cluster::lifecycle::feature_change::awaits_features;
+use crate::cluster::lifecycle::reboot::{awaits_reboot, reboot_features};
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{Job, allocations, is_ending, is_suspended};
 use crate::cluster::tables::step::{Step, batch_step, has};
@@ -19,6 +22,15 @@ pub enum NodeOrder {
     Reboot {
         /// Identifies the reboot.
         issued_ms: u64,
+        /// The program's argument.
+        features: Option<String>,
+    },
+    /// Run the programs of helpers.conf.
+    RunHelpers {
+        /// Identifies the call.
+        call: u64,
+        /// Empty: they only report.
+        activate: Vec<String>,
     },
     /// Prepare the node for an attempt.
     PrepareAttempt {
@@ -116,7 +128,15 @@ pub fn wanted(cluster: &Cluster, node: u32) -> Vec<NodeOrder> {
             orders_of(cluster, job, attempt, part, &mut list);
         }
     }
-    list.extend(cluster.ordered_reboot(found).map(|issued_ms| NodeOrder::Reboot { issued_ms }));
+    list.extend(
+        cluster
+            .ordered_reboot(found)
+            .map(|issued_ms| NodeOrder::Reboot { issued_ms, features: reboot_features(found) }),
+    );
+    list.extend(found.helper_call().map(|state| {
+        let activate = if state.stage() == Stage::Activate { state.wanted.clone() } else { Vec::new() };
+        NodeOrder::RunHelpers { call: state.call, activate }
+    }));
     // Jobs stop before others start or resume on their cores.
     list.sort_by_key(|order| !matches!(order, NodeOrder::UpdateAttempt { suspended: true, .. }));
     list
@@ -139,6 +159,7 @@ fn orders_of(cluster: &Cluster, job: &Job, attempt: &Attempt, part: &AttemptNode
     match part.phase() {
         NodePhase::Placed if attempt.prolog() != ControllerProlog::Passed => {}
         NodePhase::Placed if awaits_reboot(job, attempt, part) => {}
+        NodePhase::Placed if cluster.nodes.get(part.node).is_some_and(|node| awaits_features(node, attempt)) => {}
         // It waits for its first turn.
         NodePhase::Placed if is_suspended(attempt) => {}
         NodePhase::Placed => list.push(NodeOrder::PrepareAttempt { sluid, attempt: number }),

@@ -87,6 +87,7 @@ impl Cluster {
         let now = self.now_ms();
         if self.nodes.get(index).is_some_and(|node| node.allocations.is_empty()) {
             self.edit_node(index, |row| row.last_busy_ms = now);
+            self.drop_feature_request(index);
             self.issue_reboot(index);
             if self.nodes.get(index).is_some_and(|node| node.row.drain) {
                 self.trigger_node(index, TriggerEvent::Drained);

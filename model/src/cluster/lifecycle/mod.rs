@@ -10,6 +10,7 @@ mod controller_hooks;
 mod cron;
 pub(crate) mod dependency;
 pub(crate) mod ending;
+pub(crate) mod feature_change;
 mod het;
 pub(crate) mod hold;
 mod mail_events;

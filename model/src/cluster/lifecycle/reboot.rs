@@ -6,11 +6,12 @@
 //! ```
 //!
 //! A job with `--reboot` requests the same by being placed. The node gets no order for the job before its new boot, so
-//! the job continues under the new epoch.
+//! the job continues under the new epoch. So does a job whose features need a reboot.
 
 use muster_dialect::errno;
 use muster_proto::durable::{
-    AdvanceReboots, Attempt, AttemptNode, CallRow, NodeBase, NodePhase, NodeRow, Reboot, call_row::Kind, reboot::Next,
+    AdvanceReboots, Attempt, AttemptNode, CallRow, NodeBase, NodePhase, NodeRow, Reboot, call_row::Kind,
+    feature_state::Stage, reboot::Next,
 };
 
 use crate::cluster::command_result::{CommandResult, Refusal, done};
@@ -50,6 +51,11 @@ pub(crate) fn complete_reboot(row: &mut NodeRow) {
     forget_reboot(row);
 }
 
+/// The argument of `RebootProgram`, if the node reboots to change its features.
+pub(crate) fn reboot_features(node: &Node) -> Option<String> {
+    node.row.feature_state.as_ref().filter(|state| state.stage() == Stage::Reboot).map(|state| state.wanted.join(","))
+}
+
 /// Whether this part of a job waits for its node to reboot.
 pub(crate) fn awaits_reboot(job: &Job, attempt: &Attempt, part: &AttemptNode) -> bool {
     job.spec().reboot != 0 && part.phase() == NodePhase::Placed && !part.rebooted && !is_ending(attempt)
@@ -71,6 +77,9 @@ impl Cluster {
     }
 
     fn job_awaits_reboot(&self, sluid: u64, index: u32) -> bool {
+        if let Some(node) = self.nodes.get(index).filter(|node| node.feature_stage() == Stage::Reboot) {
+            return self.jobs_needing_features(node).iter().any(|(waiting, _)| *waiting == sluid);
+        }
         self.placed(sluid).filter(|(job, _)| job.spec().reboot != 0).is_some_and(|(job, attempt)| {
             attempt.nodes.iter().any(|part| part.node == index && awaits_reboot(job, attempt, part))
         })
@@ -78,12 +87,17 @@ impl Cluster {
 
     /// Whether the command would change something at `now_ms`.
     pub fn are_reboots_due(&self, command: &AdvanceReboots, now_ms: u64) -> bool {
-        self.nodes.iter().any(|node| self.may_reboot(node) || is_reboot_late(node, command, now_ms))
+        self.nodes.iter().any(|node| {
+            self.may_reboot(node)
+                || self.is_reboot_late(node, command, now_ms)
+                || self.are_features_overdue(node, command, now_ms)
+        })
     }
 
     pub(crate) fn advance_reboots(&mut self, command: &AdvanceReboots) -> CommandResult {
         let nodes = self.nodes.iter().filter(|node| node.row.reboot.is_some() || self.may_reboot(node));
-        let nodes: Vec<_> = nodes.map(|node| (node.index(), is_reboot_late(node, command, self.now_ms()))).collect();
+        let nodes: Vec<_> =
+            nodes.map(|node| (node.index(), self.is_reboot_late(node, command, self.now_ms()))).collect();
         for (index, is_late) in nodes {
             if is_late {
                 self.edit_node(index, |row| {
@@ -94,14 +108,20 @@ impl Cluster {
             }
             self.issue_reboot(index);
         }
+        self.give_up_features(command);
         Ok(done())
     }
 
     /// Begins the requested reboot of a node, if it is free.
-    pub(super) fn issue_reboot(&mut self, index: u32) {
+    pub(crate) fn issue_reboot(&mut self, index: u32) {
         let Some(node) = self.nodes.get(index).filter(|node| self.may_reboot(node)) else { return };
         if let Some(program) = self.controllers_reboot_program() {
-            let command = program.split_whitespace().chain([node.name()]).map(str::to_owned).collect();
+            let command = program
+                .split_whitespace()
+                .chain([node.name()])
+                .map(str::to_owned)
+                .chain(reboot_features(node))
+                .collect();
             self.add_call(CallRow { kind: Kind::Command.into(), command, ..CallRow::default() });
         }
         let now = self.now_ms();
@@ -127,13 +147,15 @@ impl Cluster {
         (node.row.reboot.is_some() || !node.allocations.is_empty())
             && !is_rebooting(&node.row)
             && node.is_awake()
+            && (!node.is_changing_features() || node.feature_stage() == Stage::Reboot)
             && node.allocations.keys().all(|sluid| self.job_awaits_reboot(*sluid, node.index()))
             && (node.is_reachable() || self.controllers_reboot_program().is_some())
     }
-}
 
-fn is_reboot_late(node: &Node, command: &AdvanceReboots, now_ms: u64) -> bool {
-    let limit_ms = u64::from(node.line.power.resume_timeout_s()) * 1_000;
-    let issued = node.row.reboot.filter(|reboot| reboot.issued_ms != 0);
-    issued.is_some_and(|reboot| reboot.issued_ms.max(command.led_since_ms) + limit_ms <= now_ms)
+    fn is_reboot_late(&self, node: &Node, command: &AdvanceReboots, now_ms: u64) -> bool {
+        let resume_ms = u64::from(node.line.power.resume_timeout_s()) * 1_000;
+        let limit_ms = if node.is_changing_features() { self.boot_time_ms() } else { resume_ms };
+        let issued = node.row.reboot.filter(|reboot| reboot.issued_ms != 0);
+        issued.is_some_and(|reboot| reboot.issued_ms.max(command.led_since_ms) + limit_ms <= now_ms)
+    }
 }

@@ -198,10 +198,16 @@ impl Cluster {
         let Some(config) = self.config() else { return Inventory::default() };
         let nodes = self.nodes.iter().filter(|node| !node.row.removed).map(|node| {
             let (index, name, weight) = (node.index(), node.name().to_owned(), node.weight());
-            (InventoryNode { index, name, node_type: 0, weight }, node.total_for_jobs(), node.active_features())
+            (
+                InventoryNode { index, name, node_type: 0, weight },
+                node.total_for_jobs(),
+                node.active_features(),
+                self.inactive_features(node),
+            )
         });
         let mut inventory =
             Inventory::new(config, nodes, self.partitions.iter().map(|partition| (**partition).clone()));
+        inventory.helpers = self.feature_helpers().cloned();
         inventory.licenses.extend(self.accounting.server_licenses());
         inventory
     }

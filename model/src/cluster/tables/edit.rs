@@ -198,7 +198,13 @@ impl Cluster {
     pub(crate) fn edit_node(&mut self, index: u32, change: impl FnOnce(&mut NodeRow)) {
         let Some(shared) = self.nodes.rows.get_mut(&index) else { return };
         let node = Arc::make_mut(shared);
-        let of_site = |row: &NodeRow| (row.removed, row.weight, row.features.clone(), row.active_features.clone());
+        let of_site = |row: &NodeRow| {
+            let lists = row
+                .feature_state
+                .as_ref()
+                .map(|it| [&it.changeable, &it.available, &it.rebootless, &it.active].map(Vec::clone));
+            (row.removed, row.weight, row.features.clone(), row.active_features.clone(), lists)
+        };
         let before = of_site(&node.row);
         let conditions = triggers::conditions(node);
         let (devices, counts) = (node.found_gres().to_vec(), node.row.gres_counts.clone());

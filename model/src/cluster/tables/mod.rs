@@ -40,6 +40,7 @@ mod limit_marks;
 pub(crate) mod load;
 pub(crate) mod loads;
 pub(crate) mod node;
+mod node_features;
 mod past_blobs;
 mod periods;
 pub(crate) mod specs;

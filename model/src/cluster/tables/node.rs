@@ -87,6 +87,7 @@ impl Node {
             && row.base() == NodeBase::Up
             && !(row.drain || row.fail || row.maint || row.not_responding || row.removed || row.fencing)
             && self.power().state() != State::PoweringDown
+            && !self.is_changing_features()
     }
 
     /// Whether orders can reach it: it has registered, responds, and is awake.
@@ -143,16 +144,6 @@ impl Node {
     /// Scheduling weight.
     pub fn weight(&self) -> u32 {
         self.row.weight.unwrap_or(self.line.weight)
-    }
-
-    /// Features that it has, comma separated.
-    pub fn features(&self) -> &str {
-        self.row.features.as_deref().unwrap_or(&self.line.features)
-    }
-
-    /// Features that are active, comma separated.
-    pub fn active_features(&self) -> &str {
-        self.row.active_features.as_deref().unwrap_or_else(|| self.features())
     }
 
     /// Allocated CPUs. Those that several jobs have count once.

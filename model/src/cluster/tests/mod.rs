@@ -27,6 +27,7 @@ mod lifecycle;
 mod limits;
 mod limits_reference;
 pub(crate) mod moves;
+mod node_features;
 mod nodes;
 mod one_run;
 mod operators;

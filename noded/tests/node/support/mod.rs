@@ -129,7 +129,7 @@ impl NodeSessions for Door {
                     from_node::Body::Adopt(_) => panic!("this leader did not ask for attempts"),
                     from_node::Body::Inventory(inventory) => drop(door.inventories.send(inventory)),
                     from_node::Body::Resume(_) | from_node::Body::ResumeProof(_) => panic!("it may not resume"),
-                    from_node::Body::HostConfig(_) => {}
+                    from_node::Body::HostConfig(_) | from_node::Body::Features(_) => {}
                 }
             }
         });

@@ -106,7 +106,7 @@ impl Cluster {
         if after.max_nodes != 0 && after.max_nodes < after.min_nodes {
             return Err(Denial::NodeCount.into());
         }
-        check_names(&self.inventory(), after)?;
+        check_names(&self.inventory(), after, &spec.identity)?;
         self.check_limits(&JobClass::of(spec))
     }
 

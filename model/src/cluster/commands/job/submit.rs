@@ -135,7 +135,7 @@ impl Cluster {
     /// Whether the job could run if all nodes were idle and up. As in Slurm, a held job need not: it can be changed.
     fn check_feasible(&self, spec: &JobSpec) -> Result<(), Refusal> {
         if spec.policy.hold {
-            return Ok(check_names(&self.inventory(), &spec.request)?);
+            return Ok(check_names(&self.inventory(), &spec.request, &spec.identity)?);
         }
         feasible(&self.inventory(), spec)?;
         Ok(self.check_reserved_nodes(spec)?)

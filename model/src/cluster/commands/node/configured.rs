@@ -19,6 +19,7 @@ impl Cluster {
         self.give_nodes_their_lines();
         self.rebuild_partitions();
         self.check_devices();
+        self.follow_feature_helpers(false);
         self.power_off_new_cloud_nodes();
         self.follow_partitions();
         self.record_cluster_event();

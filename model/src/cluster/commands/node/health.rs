@@ -12,7 +12,7 @@ pub const REFUSED: &str = "Refused: ";
 /// The reason after the init of a SPANK plug-in has failed. As in Slurm, the job is not held.
 pub const PLUGIN_FAILED: &str = "batch job complete failure";
 /// Longest problem text, characters: enough for a path and a system error.
-const PROBLEM_CHARS_MAX: usize = 200;
+pub(super) const PROBLEM_CHARS_MAX: usize = 200;
 
 impl Cluster {
     /// If the node is already drained, its reason stays: it gets no new jobs anyway, and

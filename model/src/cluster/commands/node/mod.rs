@@ -2,6 +2,7 @@
 
 mod configured;
 mod dynamic;
+mod features;
 pub(crate) mod gres;
 pub(crate) mod health;
 mod liveness;

@@ -87,6 +87,9 @@ impl Cluster {
         if on_request {
             self.edit_node(index, complete_reboot);
         }
+        if rebooted || wakes || node.row.unreported || node.row.start_ms != command.start_ms {
+            self.query_features(index, rebooted);
+        }
         let is_news = node.row.start_ms != command.start_ms || node.row.hardware != command.hardware;
         self.check_hardware(index, command.hardware.as_ref(), is_news);
         if (wakes || on_request) && !node.row.drain && self.nodes.get(index).is_some_and(|node| node.row.drain) {

@@ -78,7 +78,9 @@ impl Cluster {
     /// Active features are a part of the available ones. Unless an operator has set them, they are all of these.
     fn check_features(&self, index: u32, command: &UpdateNode) -> Result<(), Refusal> {
         let Some(node) = self.nodes.get(index) else { return Ok(()) };
-        let available: BTreeSet<&str> = command.features.as_deref().unwrap_or(node.features()).split(',').collect();
+        let mut available: BTreeSet<&str> =
+            command.features.as_deref().unwrap_or(node.written_features()).split(',').collect();
+        available.extend(node.row.feature_state.iter().flat_map(|it| &it.available).map(String::as_str));
         let active = command.active_features.as_deref().or(node.row.active_features.as_deref()).unwrap_or_default();
         let fits = active.split_terminator(',').all(|feature| available.contains(feature));
         if fits { Ok(()) } else { Err(errno::ESLURM_ACTIVE_FEATURE_NOT_SUBSET.into()) }
@@ -145,6 +147,7 @@ impl Cluster {
                 new.into_iter().for_each(|new| field.clone_from(new));
             }
         });
+        self.update_changeable_features(index, command);
     }
 
     pub(super) fn grant_wish(&mut self, index: u32, wish: Option<NodeUpdate>) {

@@ -159,6 +159,7 @@ impl Cluster {
             row.backfilled = placement.backfill;
             row.eligible_ms = if row.eligible_ms == 0 { now } else { row.eligible_ms };
         });
+        self.request_features(sluid);
         self.place_batch_step(sluid);
         self.call_prolog(sluid);
         self.count_queue_time(sluid);

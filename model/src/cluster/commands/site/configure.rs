@@ -107,6 +107,10 @@ impl Cluster {
             self.rebuild_partitions();
             self.events.push(Event::ScheduleAgain);
         }
+        if self.feature_helpers().is_some() {
+            self.forget_inventory();
+            self.follow_feature_helpers(false);
+        }
         Outcome::Done(Answer { version: u64::from(level), ..done() })
     }
 

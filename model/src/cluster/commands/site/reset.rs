@@ -63,6 +63,7 @@ impl Cluster {
                 row.gres_counts.clear();
             });
         }
+        self.follow_feature_helpers(true);
         self.reset_logging();
         self.reset_power_exclusions();
         self.reset_partitions();

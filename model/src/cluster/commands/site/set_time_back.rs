@@ -126,6 +126,7 @@ impl Cluster {
 fn shift_node(row: &mut NodeRow, shift: Shift) {
     let power = row.power.iter_mut().flat_map(|it| [&mut it.suspended_ms, &mut it.resumed_ms, &mut it.awake_ms]);
     shift.apply(power);
+    shift.apply(row.feature_state.iter_mut().map(|it| &mut it.since_ms));
     shift.apply(row.resume_after.iter_mut().map(|it| &mut it.since_ms));
     [&mut row.reason_ms, &mut row.last_busy_ms, &mut row.registered_ms].into_iter().for_each(|ms| shift.apply([ms]));
 }
