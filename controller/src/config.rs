@@ -50,8 +50,7 @@ pub fn read(path: &Path) -> Parsed {
 
 /// The files of a version that users and nodes get.
 pub(crate) fn public(files: &ConfigFiles) -> ConfigFiles {
-    let is_public = |(path, _): &(String, String)| !conf::extensions::is_private(path, files.root());
-    files.texts().into_iter().filter(is_public).collect()
+    conf::public_files(&files.texts()).into_iter().collect()
 }
 
 /// The copy of the version in force, in the directory of the store. A controller needs it before it can open its store.

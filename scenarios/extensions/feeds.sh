@@ -88,7 +88,14 @@ await 30 '*not delivered*invalid peer certificate*backlog=1*' cat "$DIR"/log/c?.
 cp server.pem "$SSL_CERT_FILE"
 await 60 '0 1' backlog_and_dropped
 expect "/slurm/_create/plain-SLUID-1 Basic $(printf me:top@secret | base64) c\" 1=1,2=100,4=1,5=1" "$(received posts)"
-expect '' "$(grep 40secret "$DIR"/log/c?.out)"
+expect_match '.*HASH_VAL *= Match.*JobCompLoc *= https://me:\*\*\*@127.*' "$(as alice scontrol show config)"
+shown_to_user() { as alice sh -c 'scontrol --json show config; muster config show; muster config show 8; muster audit' 2>&1; }
+expect '' "$(grep -rls 40secret "$DIR"/log/[cn]?.* "$DIR/spool"; shown_to_user | grep 40secret)" "who else has the password"
+expect_part 40secret "$(muster config show)"
+sed -i 's/top%40secret/***/' "$SLURM_CONF"
+must muster config drift
+run scontrol reconfigure
+expect_part 'JobCompLoc has *** in place of its password' "$ERR"
 
 feed script /bin/false
 end_job d

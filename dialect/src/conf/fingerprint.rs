@@ -9,11 +9,12 @@ use super::source::file_name;
 pub const MAIN_FILE: &str = "slurm.conf";
 
 /// One hash for slurm.conf with its includes, in the order in which they were read, and one for each sister file, by
-/// name. Comments, empty lines and the location of the files do not count.
+/// name. Comments, empty lines, the location of the files and the password that copies lack do not count.
 pub fn fingerprints<'a>(files: impl IntoIterator<Item = (&'a str, &'a str)>) -> BTreeMap<String, u64> {
     let mut all = BTreeMap::new();
     for (path, text) in files {
         let name = optional_files().find(|name| *name == file_name(path)).unwrap_or(MAIN_FILE);
+        let text = super::secrets::public_text(text);
         let lines = text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
         let lines = lines.filter(|line| super::relocate::included(line).is_none());
         let bytes = lines.flat_map(|line| line.bytes().chain([b'\n']));

@@ -8,6 +8,7 @@ use futures::FutureExt;
 use hyper::{Request, StatusCode, Uri, header};
 use hyper_util::rt::TokioIo;
 use muster_channel::BoxFuture;
+use muster_dialect::conf::HIDDEN_PASSWORD;
 use muster_fields::completion::Completion;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use rustls::{ClientConfig, RootCertStore};
@@ -30,6 +31,11 @@ pub(super) struct Elasticsearch {
 
 impl Elasticsearch {
     pub(super) fn parse(url: &str) -> Result<Self, String> {
+        if url.contains(&format!(":{HIDDEN_PASSWORD}@")) {
+            return Err(format!(
+                "JobCompLoc has {HIDDEN_PASSWORD} in place of its password: \"muster config show\" has it"
+            ));
+        }
         let url = if url.contains("://") { url.parse() } else { format!("http://{url}").parse() };
         let server = url.ok().map(|url| Self { url, tls: None }).filter(Self::is_valid);
         server.ok_or_else(|| "JobCompLoc must be a URL such as http://host:9200/slurm/_doc".to_owned())

@@ -123,6 +123,7 @@ impl View<'_> {
             "none" if key == "MpiDefault" => null(),
             plugin if plugin.ends_with("/none") && key != "AuthType" && !plugin.starts_with('/') => null(),
             switch @ ("Yes" | "No") => switch.to_lowercase(),
+            url if key == "JobCompLoc" => super::secrets::public_url(url),
             text => text.to_owned(),
         }
     }

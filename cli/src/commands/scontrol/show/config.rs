@@ -97,7 +97,8 @@ fn changed<'t>(key: &str, told: &'t [KeyValue]) -> Option<&'t str> {
 
 /// Whether this host's files are those in force.
 fn hash(site: &Site, files: &[(String, String)]) -> String {
-    let texts = |files: &[(String, String)]| files.iter().map(|(_, text)| text.clone()).collect::<Vec<_>>();
+    let texts =
+        |files: &[(String, String)]| Vec::from_iter(conf::public_files(files).into_iter().map(|(_, text)| text));
     let same = texts(&site.files) == texts(files);
     if same { "Match" } else { "Different Ours and the cluster's configuration differ" }.to_owned()
 }
