@@ -1,9 +1,10 @@
 #!/bin/bash
 # Without TLS, nodes fetch their configuration with --conf-server. A diskless one needs the site's option, and does not
-# look idle while it is refused.
+# look idle while it is refused. They get plugstack.conf too.
 # slurmd(8): --conf-server; docs/operating/install.md
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$SCENARIOS/lib/hosts.sh"
+need cc
 install_hosts TLSType=tls/none
 found_cluster
 expect "" "$(find "$DIR/hosts" -name '*.pem')" "certificates"
@@ -20,6 +21,11 @@ must boot n1
 await 20 idle sinfo -hn n1 -o %T
 must on login env SLURM_CONF_SERVER=127.0.0.3:6817 srun -w n1 printenv SLURMD_NODENAME
 expect n1 "$OUT"
+
+must cc -shared -fPIC -o "$DIR/trace.so" "$SCENARIOS/lib/spank.c"
+echo "required $DIR/trace.so /dev/null" >"${SLURM_CONF%/*}/plugstack.conf"
+must on c1 scontrol reconfigure
+await 20 'red*' on login env SLURM_CONF_SERVER=127.0.0.3:6817 srun -Q -w n1 --colour=red printenv OF_STEP
 
 # With a job that is still completing, it would be "draining" below.
 await 20 idle sinfo -hn n1 -o %T

@@ -21,6 +21,8 @@ pub struct Plugstack {
     pub path: String,
     /// `PluginDir`, separated by colons.
     pub directories: String,
+    /// The text at `path`, for a command that has fetched its configuration and has no file.
+    pub fetched: Option<String>,
 }
 
 /// The line of one plug-in.
@@ -40,12 +42,16 @@ impl Plugstack {
             config.setting(key).map(ToString::to_string).filter(|it| !it.is_empty()).unwrap_or_else(|| default.into())
         };
         let path = slurm_conf.with_file_name(setting("PlugStackConfig", "plugstack.conf"));
-        Self { path: path.to_string_lossy().into_owned(), directories: setting("PluginDir", DIRECTORIES) }
+        Self {
+            path: path.to_string_lossy().into_owned(),
+            directories: setting("PluginDir", DIRECTORIES),
+            fetched: None,
+        }
     }
 
     /// A file that does not exist has none. One that cannot be read is an error, because it may require a plug-in.
     pub fn entries(&self, on_bad_line: &mut dyn FnMut(String)) -> Result<Vec<Entry>, Failure> {
-        entries(Path::new(&self.path), 0, on_bad_line)
+        entries(Path::new(&self.path), self.fetched.clone(), 0, on_bad_line)
     }
 
     pub fn is_empty(&self) -> bool {
@@ -59,13 +65,18 @@ impl Plugstack {
     }
 }
 
-fn entries(path: &Path, depth: usize, on_bad_line: &mut dyn FnMut(String)) -> Result<Vec<Entry>, Failure> {
+fn entries(
+    path: &Path,
+    text: Option<String>,
+    depth: usize,
+    on_bad_line: &mut dyn FnMut(String),
+) -> Result<Vec<Entry>, Failure> {
     let unreadable = |why: String| Failure::Unreadable { path: path.display().to_string(), why };
     if depth > DEPTH_MAX {
         return Err(unreadable(format!("more than {DEPTH_MAX} levels of include")));
     }
-    let mut found = Vec::new();
-    for (number, line) in (1..).zip(read(path).map_err(unreadable)?.lines()) {
+    let (text, mut found) = (text.map_or_else(|| read(path), Ok).map_err(unreadable)?, Vec::new());
+    for (number, line) in (1..).zip(text.trim_start_matches('\u{feff}').lines()) {
         let place = format!("{}:{number}", path.display());
         let words: Vec<_> = line.split('#').next().unwrap_or_default().split_whitespace().map(str::to_owned).collect();
         let Some((keyword, rest)) = words.split_first() else { continue };
@@ -76,7 +87,7 @@ fn entries(path: &Path, depth: usize, on_bad_line: &mut dyn FnMut(String)) -> Re
             }
             ("include", [pattern]) => {
                 for included in matching(&path.with_file_name(pattern)).map_err(unreadable)? {
-                    found.extend(entries(&included, depth + 1, on_bad_line)?);
+                    found.extend(entries(&included, None, depth + 1, on_bad_line)?);
                 }
             }
             _ => on_bad_line(format!("spank: {place}: Invalid line. Ignoring.")),
@@ -90,7 +101,7 @@ fn read(path: &Path) -> Result<String, String> {
     match File::open(path).and_then(|file| file.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes)) {
         Err(e) if e.kind() != ErrorKind::NotFound => Err(e.to_string()),
         Ok(size) if size as u64 > FILE_BYTES_MAX => Err(format!("it has more than {FILE_BYTES_MAX} bytes")),
-        _ => Ok(String::from_utf8_lossy(&bytes).trim_start_matches('\u{feff}').to_owned()),
+        _ => Ok(String::from_utf8_lossy(&bytes).into_owned()),
     }
 }
 
@@ -110,7 +121,7 @@ mod tests {
     fn read_all(files: &[(&str, &str)]) -> Result<(Vec<String>, usize), Failure> {
         let (dir, mut bad) = (tempfile::tempdir().unwrap(), 0);
         files.iter().for_each(|(name, text)| std::fs::write(dir.path().join(name), text).unwrap());
-        let found = entries(&dir.path().join(files[0].0), 0, &mut |_| bad += 1)?;
+        let found = entries(&dir.path().join(files[0].0), None, 0, &mut |_| bad += 1)?;
         Ok((found.iter().map(|it| format!("{} {} {:?}", it.is_required, it.path, it.arguments)).collect(), bad))
     }
 

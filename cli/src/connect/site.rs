@@ -51,7 +51,7 @@ impl SiteError {
 #[derive(Clone, Debug)]
 pub(crate) struct Site {
     pub config: Config,
-    /// Path and text: slurm.conf first, includes and, where all was read, sister files after it.
+    /// Path and text: slurm.conf first, includes and, where all was read or fetched, sister files after it.
     pub files: Vec<(String, String)>,
 }
 
@@ -108,7 +108,7 @@ impl Site {
         Some(super::conf_server::fetch()?.map_err(|why| unreadable(why.to_string())).and_then(|files| {
             let parsed = parse(&conf::Stored(&files), files.first().map_or("", |(path, _)| path));
             let config = parsed.config.ok_or_else(|| unreadable("its configuration is too new".to_owned()))?;
-            Ok(Self { config, files: parsed.files })
+            Ok(Self { config, files })
         }))
     }
 

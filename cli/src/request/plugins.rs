@@ -3,6 +3,7 @@
 use std::sync::atomic::{AtomicI8, Ordering};
 use std::sync::{Mutex, OnceLock, PoisonError};
 
+use muster_dialect::conf::extensions::{PLUGSTACK, of_path};
 use muster_dialect::options::{Found, Opt, Parsed, Table};
 use muster_proto::wire::StepMade;
 use muster_spank::{Callback, Context, Failure, GivenOption, Job, Level, PluginOption, Plugstack, Stack, Step, host};
@@ -29,7 +30,11 @@ pub(crate) fn load(table: &Table, site: Option<&Site>) -> Result<Table, u8> {
     let Some(site) = site else { return Ok(*table) };
     COMMAND.get_or_init(|| table.command);
     let context = if table.command == "srun" { Context::Local } else { Context::Allocator };
-    let plugstack = Plugstack::of(&site.config, Site::path().as_ref());
+    let mut plugstack = Plugstack::of(&site.config, Site::path().as_ref());
+    if let Some((path, text)) = site.files.iter().find(|(path, _)| of_path(path, &site.files[0].0) == Some(&PLUGSTACK))
+    {
+        (plugstack.path, plugstack.fetched) = (path.clone(), Some(text.clone()));
+    }
     if let Some(stack) = Stack::load(&plugstack, context, log).map_err(report)? {
         stack.call(Callback::Init).map_err(report)?;
         let new = stack.options().into_iter().filter(|it| table.find(&it.name).is_none());

@@ -24,6 +24,9 @@ pub const JOB_SUBMIT: Extension = Extension {
     functions: &["slurm_job_submit", "slurm_job_modify"],
 };
 
+/// For hosts that fetch their configuration. It is used unless `PlugStackConfig` names another file.
+pub const PLUGSTACK: Extension = Extension { name: "plugstack.conf", keys: &[], plugin: "", functions: &[] };
+
 pub const CLI_FILTER: Extension =
     Extension { name: "cli_filter.lua", keys: &["CliFilterPlugins"], plugin: "lua", functions: &[] };
 
@@ -40,7 +43,7 @@ pub const JOB_CONTAINER: Extension = Extension {
 pub const FEATURE_HELPERS: Extension =
     Extension { name: "helpers.conf", keys: &["NodeFeaturesPlugins"], plugin: "helpers", functions: &[] };
 
-pub const ALL: &[Extension] = &[JOB_SUBMIT, CLI_FILTER, JOB_COMPLETION, JOB_CONTAINER, FEATURE_HELPERS];
+pub const ALL: &[Extension] = &[JOB_SUBMIT, CLI_FILTER, JOB_COMPLETION, JOB_CONTAINER, FEATURE_HELPERS, PLUGSTACK];
 
 /// The text of an extension in one version.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -66,6 +69,9 @@ impl Config {
     pub fn uses(&self, extension: &Extension) -> bool {
         if *extension == CLI_FILTER && self.cli_filter_path().is_some() {
             return false;
+        }
+        if *extension == PLUGSTACK {
+            return self.setting("PlugStackConfig").is_none_or(|it| ["", PLUGSTACK.name].contains(&&*it.to_string()));
         }
         extension.keys.iter().any(|key| self.plugins(key).iter().any(|plugin| plugin == extension.plugin))
     }

@@ -50,6 +50,7 @@ fn is_local_file(name: &str, text: &str, version: &[(String, String)]) -> bool {
     match name {
         "cgroup.conf" | "job_container.conf" | "oci.conf" => is_absent,
         "gres.conf" | "helpers.conf" => is_absent || !text.lines().any(names_nodes),
+        "plugstack.conf" => true,
         _ => false,
     }
 }

@@ -1,5 +1,7 @@
 //! Moves the files of a configuration into one directory, for hosts that have no files of their own.
 
+use super::extensions::{PLUGSTACK, of_path};
+
 /// The files of a version with relative paths: `slurm.conf` first, then the others. Files from outside the directory of
 /// slurm.conf go below `included/`, and the `Include` lines that name them are changed. No path leaves the directory.
 pub fn relocate<'a>(files: impl IntoIterator<Item = (&'a str, &'a str)>, cluster: &str) -> Vec<(String, String)> {
@@ -11,14 +13,20 @@ pub fn relocate<'a>(files: impl IntoIterator<Item = (&'a str, &'a str)>, cluster
         Some(relative) if is_plain(relative) => relative.to_owned(),
         _ => format!("{INCLUDED}{at}.conf"),
     };
-    let moved = |line: &str| {
+    let moved = |file: &str, line: &str| {
         let written = included(line)?.replace("%c", cluster);
         let path = if written.starts_with('/') { written.clone() } else { format!("{directory}{written}") };
+        if of_path(file, root) == Some(&PLUGSTACK) {
+            // Packages install these files on each host, so they are not copied.
+            return Some(format!("include {path}\n"));
+        }
         let new = place(files.iter().position(|(known, _)| *known == path)?, &path);
         (new != written).then(|| format!("Include {new}\n"))
     };
-    let rewritten = |text: &str| text.split_inclusive('\n').map(|line| moved(line).unwrap_or(line.into())).collect();
-    files.iter().enumerate().map(|(at, (path, text))| (place(at, path), rewritten(text))).collect()
+    let rewritten = |file: &str, text: &str| {
+        text.split_inclusive('\n').map(|line| moved(file, line).unwrap_or(line.into())).collect()
+    };
+    files.iter().enumerate().map(|(at, (path, text))| (place(at, path), rewritten(path, text))).collect()
 }
 
 const ROOT: &str = "slurm.conf";
@@ -42,6 +50,13 @@ mod tests {
 
     fn pairs(files: &[(String, String)]) -> impl Iterator<Item = (&str, &str)> {
         files.iter().map(|(path, text)| (&path[..], &text[..]))
+    }
+
+    #[test]
+    fn a_copy_of_plugstack_conf_includes_the_same_files() {
+        let copy =
+            relocate([("/e/slurm.conf", ""), ("/e/plugstack.conf", "include d/*\ninclude /p/*\noptional a")], "c");
+        assert_eq!(copy[1].1, "include /e/d/*\ninclude /p/*\noptional a");
     }
 
     #[test]

@@ -101,7 +101,7 @@ impl Follower {
         self.apply(version, &files)
     }
 
-    /// Tells when the list of plug-ins changes. It is not a part of the version, so `scontrol reconfigure` does not.
+    /// Tells when the list of plug-ins changes. This host's own files may change without a new version.
     pub(super) async fn plugstack_loop(self: Arc<Self>, changed: Arc<Notify>) {
         let mut known: Option<Vec<muster_spank::Entry>> = None;
         loop {

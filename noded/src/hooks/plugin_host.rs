@@ -11,7 +11,7 @@ use super::CONTROL_PREFIX;
 /// Takes the words after `spank`. After `init` it stays until its standard input ends.
 pub fn host_plugins(words: [String; 3]) -> ExitCode {
     let [callback, path, directories] = words;
-    let plugstack = Plugstack { path, directories };
+    let plugstack = Plugstack { path, directories, fetched: None };
     let ran = match [Callback::JobProlog, Callback::JobEpilog].into_iter().find(|it| it.name() == callback) {
         Some(callback) => for_job(&plugstack, callback),
         None => for_daemon(&plugstack),

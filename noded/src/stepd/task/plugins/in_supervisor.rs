@@ -39,7 +39,8 @@ pub(crate) struct Plugins {
 impl Plugins {
     /// Loads them, and calls all callbacks before the first task. The extern step has no `plan`.
     pub(crate) fn start(&self, launch: &Launch, plan: Option<&Plan>) -> Result<(), PluginError> {
-        let plugstack = Plugstack { path: launch.plugstack.clone(), directories: launch.plugin_directories.clone() };
+        let plugstack =
+            Plugstack { path: launch.plugstack.clone(), directories: launch.plugin_directories.clone(), fetched: None };
         if !job_variables::has_plugins(launch.facts(), &plugstack) {
             return Ok(());
         }
