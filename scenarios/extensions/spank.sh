@@ -8,8 +8,9 @@
 start_site plain 'Prolog=/run/scenario/etc/prolog*'
 printf '#!/bin/sh\necho "$SPANK_PATH $PATH" >%s\n' "$RECORDS/prolog" | install /dev/stdin "$DIR/etc/prolog"
 
-run as alice srun -Q -w n1 --colour=red sh -c 'echo $OF_SRUN $OF_STEP $WRAPPED; exit 3'
+TELL_OWNER=1 run as alice srun -Q -w n1 --colour=red sh -c 'echo $OF_SRUN $OF_STEP $WRAPPED; exit 3'
 expect "3 red red yes" "$RC $OUT"
+expect_part "the job is of $(id -u alice):$(id -g alice)" "$ERR"
 expect_part "task 0 has status 0x300" "$ERR"
 expect "init(user) init_post_opt(user) local_user_init(user) exit(user)" "$(traced local)"
 expect "init init_post_opt user_init(effective) task_init_privileged task_init(user) task_exit exit" "$(traced remote)"
@@ -55,4 +56,13 @@ plugstack "optional missing.so" "required $BIN/linked.so"
 run batch alice
 expect "1 sbatch: error: spank: $BIN/linked.so: it needs slurm_load_job of libslurm
 sbatch: error: spank: $DIR/etc/plugstack.conf:2: Failed to load plugin $BIN/linked.so. Aborting.
-sbatch: error: Plug-in initialization failed" "$RC $ERR"
+sbatch: error: Failed to initialize plugin stack" "$RC $ERR"
+
+# So it is if a libslurm is installed. A plug-in that takes only SPANK's functions from there gets Muster's.
+cc -shared -fPIC -xc -o "$BIN/libslurm.so" - <<<'void slurm_load_job(void) {} void spank_option_register(void) {}'
+LINKED=(-L"$BIN" "-Wl,--no-as-needed,-rpath,$BIN" -lslurm)
+build_plugin linked -Dspank_setenv=slurm_load_job "${LINKED[@]}"
+expect_part "linked.so: it needs slurm_load_job of libslurm" "$(sbatch --help 2>&1)"
+build_plugin harmless "${LINKED[@]}"
+plugstack "required $BIN/harmless.so /dev/null"
+expect_part --colour "$(sbatch --help)"

@@ -23,7 +23,7 @@ int spank_job_control_setenv(void *, const char *, const char *, int);
 int spank_prepend_task_argv(void *, int, const char **);
 void slurm_spank_log(const char *, ...);
 
-enum { GLOBAL_ID = 12, EXIT_STATUS = 13 };
+enum { UID = 0, GID = 1, GLOBAL_ID = 12, EXIT_STATUS = 13 };
 static const char *contexts[] = {"", "local", "remote", "allocator", "slurmd", "job_script"};
 
 static int check(int number, const char *value, int is_remote) { return !strcmp(value, "none"); }
@@ -31,13 +31,16 @@ static struct spank_option colour = {"colour", "NAME", "paint the job", 1, 0, ch
 
 static void paint(const char *name, void *handle) {
     char *value;
-    int task = -1, status = -1;
+    int task = -1, status = -1, uid = -1, gid = -1;
     if (!strcmp(name, "init")) spank_option_register(handle, &colour);
     if (!strcmp(name, "init_post_opt")) spank_job_control_setenv(handle, "PATH", "/nowhere", 1);
     if (spank_option_getopt(handle, &colour, &value)) return;
+    spank_get_item(handle, UID, &uid);
+    spank_get_item(handle, GID, &gid);
     spank_get_item(handle, GLOBAL_ID, &task);
     spank_get_item(handle, EXIT_STATUS, &status);
     if (!strcmp(name, "local_user_init")) setenv("OF_SRUN", value, 1);
+    if (!strcmp(name, "local_user_init") && getenv("TELL_OWNER")) slurm_spank_log("the job is of %d:%d", uid, gid);
     if (!strcmp(name, "user_init")) spank_setenv(handle, "OF_STEP", value, 1);
     if (!strcmp(name, "task_init")) spank_prepend_task_argv(handle, 2, (const char *[]){"env", "WRAPPED=yes"});
     if (status > 0) slurm_spank_log("task %d has status %#x", task, status);

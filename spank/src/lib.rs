@@ -9,6 +9,7 @@ mod abi;
 mod exports;
 mod host;
 mod items;
+mod libslurm;
 mod options;
 mod plugstack;
 mod stack;

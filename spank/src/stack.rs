@@ -10,6 +10,7 @@ use muster_dialect::errno::ESPANK_JOB_FAILURE;
 
 use crate::abi::{Callback, Context, Level, RawOption, c_list, text};
 use crate::host::host;
+use crate::libslurm;
 use crate::options::PluginOption;
 use crate::plugstack::{Entry, Plugstack};
 
@@ -124,12 +125,16 @@ impl Plugin {
 
 /// Returns its name too. Its version does not matter, because the numbers of the interface do not change.
 fn open(path: &Path) -> Result<(String, Library), String> {
+    let needs = |symbol: &str| format!("it needs {symbol} of libslurm");
+    if let Some(symbol) = libslurm::linked_symbol(path) {
+        return Err(needs(&symbol));
+    }
     let bound = |when| {
         // SAFETY: the administrator has configured this code to run here.
         unsafe { Library::open(Some(path), when) }.map_err(|e| e.source().unwrap_or(&e).to_string())
     };
     let library = bound(RTLD_NOW).or_else(|why| match why.split_once("undefined symbol: ") {
-        Some((_, symbol)) if symbol.starts_with("slurm") => Err(format!("it needs {symbol} of libslurm")),
+        Some((_, symbol)) if symbol.starts_with("slurm") => Err(needs(symbol)),
         // As in Slurm, it works until it calls what is missing.
         Some(_) => bound(RTLD_LAZY),
         None => Err(why),

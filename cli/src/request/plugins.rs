@@ -163,11 +163,21 @@ fn find(name: &str) -> Option<&'static PluginOption> {
 
 fn report(failure: Failure) -> u8 {
     log(Level::Error, &failure.to_string());
+    let is_srun = COMMAND.get() == Some(&"srun");
     let summary = match failure {
         Failure::Option { .. } => return 255,
-        Failure::Callback { callback: Callback::InitPostOpt, .. } => "Plugin stack post-option processing failed.",
+        Failure::Callback { callback: Callback::InitPostOpt, .. } if is_srun => {
+            "Plugin stack post-option processing failed."
+        }
+        Failure::Callback { callback: Callback::InitPostOpt, .. } => "Plugin stack post-option processing failed",
         Failure::Callback { callback: Callback::LocalUserInit, .. } => "Failure in local plugin stack",
-        Failure::Callback { .. } | Failure::Load { .. } | Failure::Unreadable { .. } => "Plug-in initialization failed",
+        Failure::Callback { .. } | Failure::Load { .. } | Failure::Unreadable { .. } => {
+            if is_srun {
+                "Plug-in initialization failed"
+            } else {
+                "Failed to initialize plugin stack"
+            }
+        }
     };
     log(Level::Error, summary);
     1
