@@ -1,5 +1,7 @@
 -- What scripts for Lua 5.1 and for a distribution's Lua expect. `source` is the text of the script.
 local source, architecture = ...
+-- A script may use these names for its own globals.
+local debug, math, table, tonumber, type = debug, math, table, tonumber, type
 local format, execute, plain_tostring, unpack = string.format, os.execute, tostring, table.unpack
 
 package.path = package.path .. ';/usr/share/lua/5.4/?.lua;/usr/share/lua/5.4/?/init.lua'
@@ -9,6 +11,11 @@ end
 
 _G.unpack, _G.loadstring, string.gfind, math.mod = unpack, load, string.gmatch, math.fmod
 function table.getn(list) return #list end
+function table.maxn(list)
+  local most = 0
+  for key in pairs(list) do most = math.max(most, math.type(key) and key or 0) end
+  return most
+end
 function math.pow(base, exponent) return base ^ exponent end
 function math.log10(number) return math.log(number, 10) end
 
@@ -22,7 +29,7 @@ function string.format(form, ...)
     at = at + (letter == '%' and 0 or 1)
     if letter == 's' then
       values[at] = whole(values[at])
-    elseif math.type(values[at]) == 'float' and letter:find('[diuxXoc]') then
+    elseif letter:find('[diuxXoc]') and math.type(tonumber(values[at])) == 'float' then
       values[at] = math.tointeger((math.modf(values[at]))) or math.maxinteger
     end
   end

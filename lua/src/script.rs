@@ -171,6 +171,8 @@ mod tests {
             ("return {setfenv(loadstring('return x'), {x = 5})(), getfenv() == _G}", "[5,true]"),
             ("return {slurm.time_str2mins('1-02:03:04'), slurm.ESLURM_INVALID_QOS}", "[1564,2066]"),
             ("return slurm.from_json(slurm.to_json({a = {1, 'x'}}))", r#"{"a":[1,"x"]}"#),
+            ("return {table.maxn({[7] = 1, a = 2}), ('%d'):format('1.5')}", r#"[7,"1"]"#),
+            ("table, debug = 1, 2 return ('%s'):format(getfenv().table)", r#""1""#),
             ("return job.qos", "null"),
         ] {
             assert_eq!(result(body), wanted, "{body}");

@@ -39,13 +39,18 @@ expect 1directoryalice "$(job_values Comment)"
 await 10 '*job_desc.partiton cannot be written*slurm.ESLURM_TYPO does not exist*' cat "$DIR"/log/c?.*
 
 # Others are served meanwhile, and the worker ends with its controller.
-sbatch -J loop --wrap true &>/dev/null &
-LOOPING=$!
-await 20 '[0-9]*' cat "$RECORDS/notes"
-submit bob -H
-kill "$LOOPING"
-kill_leader
-await 20 '' grep -s '^State:.[RS]' "/proc/$(noted)/status"
+for signal in KILL TERM; do
+  sbatch -J loop --wrap true &>/dev/null &
+  LOOPING=$!
+  await 20 '[0-9]*' cat "$RECORDS/notes"
+  submit bob -H
+  kill "$LOOPING"
+  until_true 60 "a leader" find_leader || exit 1
+  kill -"$signal" "$(<"$DIR/run/$LEADER.pid")"
+  until_true 60 "the end of $LEADER" is_gone "$LEADER" || exit 1
+  start_controller "$LEADER"
+  await 20 '' grep -s '^State:.[RS]' "/proc/$(noted)/status"
+done
 
 must muster filter test "$SCENARIOS/../deploy/package/examples/job_submit.lua" -- --uid=alice -J big --mem=0 -t5 -p debug
 expect "big of alice: changed /   shared: (not set) -> 0 /   message: --mem=0 takes all memory of a node, so the job gets whole nodes / jobs: 1, changed: 1" \
@@ -68,6 +73,7 @@ printf '\xef\xbb\xbf-- ge\xe4ndert\r\nfunction slurm_job_submit() while true do 
 run scontrol reconfigure
 expect_part "the function slurm_job_modify is missing" "$ERR"
 echo 'function slurm_job_modify() end' >>"$SCRIPT"
+touch -d 2001-01-01 "$SCRIPT"
 must scontrol reconfigure
 sed -i s/muster_lua_seconds=600/muster_lua_seconds=1/ "$SLURM_CONF"
 must scontrol reconfigure

@@ -13,12 +13,13 @@ add_user alice physics
 submit_filter <<'END'
 function slurm_job_submit(j, parts, uid)
   note(uid, j.default_account, j.partition, j.time_limit, j.num_tasks, j.gres, j.min_mem_per_node, j.het_job_offset, j.script ~= nil, j.cron_job)
-  slurm.log_user('hello %s', j.user_name)
+  slurm.log_user('hello %s\n', j.user_name)
   if j.name == 'change' then
     j.partition, j.gres, j.time_limit, j.min_mem_per_cpu, j.nice = 'high', 'gpu:2', '7', 50.9, slurm.NICE_OFFSET - 10
     j.comment = table.concat({ j.tres_per_node, tostring(j.min_mem_per_node), parts.main.nodes, tostring(parts.staff), slurm.jobs['1'].name }, ';')
     j.environment.MINE, j.script = j.environment.MINE .. '!', j.script .. 'echo appended\n'
   end
+  if j.dependency and not slurm.jobs[j.dependency:match('%d+')] then return slurm.ERROR end
   return tonumber(j.name)
 end
 function slurm_job_modify(change, job, parts, uid)
@@ -50,6 +51,8 @@ expect_refusal alice "Operation not permitted" -J 1
 expect_refusal alice "Invalid partition name specified" -p nowhere
 expect "sbatch: error: hello alice" "$(head -1 <<<"$ERR")"
 
+# slurm.jobs has the newest job at once.
+submit alice -H -d "afterany:$(new_job alice -H --wrap true)"
 noted >/dev/null
 must as alice srun -Q true
 must as alice sbatch -H -n1 : -n2 --wrap true

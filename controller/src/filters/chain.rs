@@ -75,7 +75,9 @@ impl Chain {
                 let (error, message) =
                     if plugin == "lua" { self.run_script(&mut call, slot).await } else { call.run_built_in(plugin) };
                 let part = if verdict.parts.len() > 1 { format!("{at}: ") } else { String::new() };
-                verdict.message.extend(message.lines().flat_map(|line| [&part, line, "\n"]));
+                verdict
+                    .message
+                    .extend(message.lines().filter(|line| !line.is_empty()).flat_map(|line| [&part, line, "\n"]));
                 verdict.message = shortened(verdict.message);
                 if error != errno::SLURM_SUCCESS {
                     return Verdict { refusal: Some(failure(error)), parts: Vec::new(), ..verdict };

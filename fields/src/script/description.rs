@@ -1,6 +1,6 @@
 //! `job_desc`: a new job or a change of one, before any default. Submit filters read and write it.
 
-use muster_proto::durable::{JobField, JobSpec, UpdateJob};
+use muster_proto::durable::{JobField, JobKind, JobSpec, UpdateJob};
 
 use super::description_fields::{DescriptionField, FIELDS, Setter};
 use super::value::ScriptValue::{self, Integer};
@@ -14,6 +14,8 @@ pub struct JobDescription {
     update: Option<UpdateJob>,
     /// The time limit that a change by `+=` or `-=` leads to.
     changed_limit_s: Option<u32>,
+    /// Input, output and error of srun. They belong to its step, so filters neither see nor change them.
+    step_files: Option<[String; 3]>,
     pub changes: Vec<FieldChange>,
 }
 
@@ -34,8 +36,10 @@ pub enum WriteError {
 }
 
 impl JobDescription {
-    pub fn of_job(spec: JobSpec) -> Self {
-        Self { spec, update: None, changed_limit_s: None, changes: Vec::new() }
+    pub fn of_job(mut spec: JobSpec) -> Self {
+        let (is_srun, exec) = (spec.kind() == JobKind::Run, &mut spec.exec);
+        let step_files = is_srun.then(|| [&mut exec.std_in, &mut exec.std_out, &mut exec.std_err].map(std::mem::take));
+        Self { spec, update: None, changed_limit_s: None, step_files, changes: Vec::new() }
     }
 
     /// `limit_s`: the present time limit of the job.
@@ -104,6 +108,9 @@ impl JobDescription {
         if has_changed(&["req_nodes"]) {
             count_required_nodes(request)?;
         }
+        if let Some(files) = self.step_files {
+            [self.spec.exec.std_in, self.spec.exec.std_out, self.spec.exec.std_err] = files;
+        }
         Ok(self.spec)
     }
 
@@ -155,9 +162,7 @@ impl JobDescription {
 
 #[cfg(test)]
 mod tests {
-    use muster_proto::durable::JobKind;
-
-    use super::super::MEM_PER_CPU;
+    use super::super::{MEM_PER_CPU, NO_VAL16};
     use super::ScriptValue::Float;
     use super::*;
 
@@ -187,10 +192,30 @@ mod tests {
     }
 
     #[test]
+    fn memory_that_is_not_set_does_not_become_all_of_a_node() {
+        let mut job = new_job();
+        job.write("pn_min_memory", &Integer(300)).unwrap();
+        job.write("pn_min_memory", &Float(NO_VAL64)).unwrap();
+        assert_eq!(job.spec, new_job().spec);
+    }
+
+    #[test]
+    fn a_job_of_srun_has_its_spank_options_and_no_files() {
+        let mut spec = new_job().spec;
+        spec.exec.std_out = "out".to_owned();
+        spec.exec.task_options.get_or_insert_default().spank_variables.push("A=b".to_owned());
+        let job = JobDescription::of_job(spec.clone());
+        let seen = ["std_out", "spank_job_env", "spank_job_env_size"].map(|name| read(&job, name));
+        assert_eq!(seen, [ScriptValue::Nil, ScriptValue::list(0, ["A=b".into()]), Integer(1)]);
+        assert_eq!(job.into_job(&[]).unwrap(), spec);
+    }
+
+    #[test]
     fn a_bad_value_changes_nothing() {
         let mut job = new_job();
         for (name, value) in [
             ("qos", ScriptValue::Nil),
+            ("work_dir", "".into()),
             ("num_tasks", Integer(-1)),
             ("time_limit", "soon".into()),
             ("min_nodes", Float(f64::NAN)),
@@ -211,6 +236,7 @@ mod tests {
         let mut change = JobDescription::of_update(update, 600);
         let seen = ["time_limit", "priority", "features", "qos", "min_cpus"].map(|name| read(&change, name));
         assert_eq!(seen, [Integer(9), Integer(INFINITE), "".into(), ScriptValue::Nil, Integer(NO_VAL)]);
+        assert_eq!(read(&change, "mail_type"), Integer(NO_VAL16));
         change.write("priority", &Integer(NO_VAL)).unwrap();
         change.write("time_limit", &Float(5.9)).unwrap();
         assert_eq!(change.spec.timing.time_limit_s, Some(300));

@@ -105,7 +105,7 @@ pub(super) static FIELDS: &[DescriptionField] = &[
     text!("req_nodes", RequiredNodes, request.required_nodes),
     text!("reservation", Reservation, policy.reservation),
     text!("wckey", Wckey, policy.wckey),
-    text!("work_dir", WorkDir, exec.work_dir),
+    text!("work_dir", WorkDir, |j| ScriptValue::text(&j.exec.work_dir), |j, it| put(&mut j.exec.work_dir, Some(it).filter(|it| !it.is_empty())?)),
     text!("std_err", StdErr, |j| path(j, &j.exec.std_err), |j, it| put(&mut j.exec.std_err, it)),
     text!("std_out", StdOut, |j| path(j, &j.exec.std_out), |j, it| put(&mut j.exec.std_out, it)),
     text!("std_in", StdIn, |j| path(j, &j.exec.std_in).or(&is_batch(j).then_some("/dev/null").into()), |j, it| put(&mut j.exec.std_in, it)),
@@ -135,7 +135,7 @@ pub(super) static FIELDS: &[DescriptionField] = &[
     number!("threads_per_core", NO_VAL16, Threads, request.threads_per_core),
     number!("pn_min_tmp_disk", NO_VAL, TmpDisk, request.tmp_disk_mib),
     number!("delay_boot", NO_VAL, Unspecified, timing.delay_boot_s),
-    number!("mail_type", 0, MailTypes, notify.mail_types),
+    number!("mail_type", NO_VAL16, MailTypes, |j| j.notify.mail_types.into(), |j, n| put(&mut j.notify.mail_types, n.unwrap_or(0))),
     number!("num_tasks", NO_VAL, Tasks, |j| count(j.request.ntasks), set_tasks),
     number!("cpus_per_task", NO_VAL16, CpusPerTask, |j| count(j.request.cpus_per_task), set_cpus_per_task),
     number!("min_cpus", NO_VAL, Cpus, |j| cpus(j).into(), set_cpus),
@@ -171,7 +171,9 @@ pub(super) static FIELDS: &[DescriptionField] = &[
     row!("core_spec", Nil, Unspecified, |j| count(j.request.core_spec), Setter::Number(|j, n| put(&mut j.request.core_spec, n.unwrap_or(0)))),
 
     read_only!("argc", Integer(0), |j| (arguments(j).count() as u64).into()),
-    read_only!("argv", Nil, |j| arguments(j).next().map_or(Nil, |_| ScriptValue::list(0, arguments(j).map(|it| it.as_str().into())))),
+    read_only!("argv", Nil, |j| list(arguments(j))),
+    read_only!("spank_job_env", Nil, |j| list(spank_variables(j))),
+    read_only!("spank_job_env_size", Integer(0), |j| (spank_variables(j).len() as u64).into()),
     read_only!("cron_job", Flag(false), |j| Flag(j.cron)),
     read_only!("network", Nil, |j| ScriptValue::text(&j.network)),
     read_only!("ntasks_per_core", Integer(NO_VAL16), |j| count(j.request.ntasks_per_core)),
@@ -179,9 +181,9 @@ pub(super) static FIELDS: &[DescriptionField] = &[
     read_only!("tres_bind", Nil, |j| labelled("gres/gpu:", j.tuning.as_ref().map(|it| &it.gpu_bind).filter(|it| !it.is_empty()))),
     read_only!("tres_freq", Nil, |j| labelled("gpu:", j.tuning.as_ref().map(|it| &it.gpu_frequency).filter(|it| !it.is_empty()))),
     read_only!("batch_features", Nil), read_only!("burst_buffer", Nil), read_only!("clusters", Nil),
-    read_only!("spank_job_env", Nil), read_only!("thread_spec", Nil),
+    read_only!("thread_spec", Nil),
     read_only!("boards_per_node", Integer(0)), read_only!("end_time", Integer(0)), read_only!("ntasks_per_board", Integer(0)),
-    read_only!("sockets_per_board", Integer(0)), read_only!("spank_job_env_size", Integer(0)), read_only!("max_cpus", Integer(NO_VAL)),
+    read_only!("sockets_per_board", Integer(0)), read_only!("max_cpus", Integer(NO_VAL)),
     read_only!("cpu_freq_gov", Integer(NO_VAL)), read_only!("cpu_freq_max", Integer(NO_VAL)), read_only!("cpu_freq_min", Integer(NO_VAL)),
 ];
 
@@ -210,12 +212,22 @@ fn is_batch(job: &JobSpec) -> bool {
     job.kind() == JobKind::Batch
 }
 
-fn path(job: &JobSpec, file: &str) -> ScriptValue {
+pub(super) fn path(job: &JobSpec, file: &str) -> ScriptValue {
     let is_relative = is_batch(job) && !file.is_empty() && !file.starts_with('/');
     if is_relative { format!("{}/{file}", job.exec.work_dir).as_str().into() } else { ScriptValue::text(file) }
 }
 
-fn arguments(job: &JobSpec) -> impl Iterator<Item = &String> {
+pub(super) fn spank_variables(job: &JobSpec) -> &[String] {
+    job.exec.task_options.as_ref().map_or(&[], |it| &it.spank_variables)
+}
+
+/// It counts from 0, and is nil without items.
+pub(super) fn list<'a>(items: impl IntoIterator<Item = &'a String>) -> ScriptValue {
+    let items = Vec::from_iter(items.into_iter().map(|it| it.as_str().into()));
+    if items.is_empty() { Nil } else { ScriptValue::list(0, items) }
+}
+
+pub(super) fn arguments(job: &JobSpec) -> impl Iterator<Item = &String> {
     Some(&job.command)
         .filter(|it| !it.is_empty() && (is_batch(job) || job.exec.args.is_empty()))
         .into_iter()

@@ -4,6 +4,7 @@ use std::sync::LazyLock;
 
 use muster_proto::durable::Request;
 
+use super::description_fields::{arguments, list, path, spank_variables};
 use super::value::ScriptValue::{self, Float, Integer};
 use super::value::{MEM_PER_CPU, NICE_OFFSET, NO_VAL, NO_VAL64};
 use crate::field::{Field, Record, by_name};
@@ -34,7 +35,7 @@ static COLUMNS: LazyLock<Vec<(&str, &Field<Job>, ScriptValue)>> = LazyLock::new(
 type Take = fn(&Job) -> ScriptValue;
 
 const OTHERS: &[(&str, Take)] = &[
-    ("argv", |j| ScriptValue::list(0, j.spec.exec.args.iter().map(|word| word.as_str().into()))),
+    ("argv", |j| ScriptValue::list(1, arguments(&j.spec).map(|word| word.as_str().into()))),
     ("array_job_id", |j| j.row.array_job_id.into()),
     ("array_task_cnt", |j| {
         j.row
@@ -45,6 +46,7 @@ const OTHERS: &[(&str, Take)] = &[
             .into()
     }),
     ("array_task_id", |j| j.row.array_task.map_or(Integer(NO_VAL), Into::into)),
+    ("best_switch", |_| Integer(1)),
     ("derived_ec", |j| j.row.derived_exit.into()),
     ("direct_set_prio", |j| u32::from(j.row.priority_fixed).into()),
     ("exit_code", |j| j.row.exit_status.into()),
@@ -58,9 +60,12 @@ const OTHERS: &[(&str, Take)] = &[
     ("min_nodes", |j| j.spec.request.min_nodes.into()),
     ("nice", |j| Integer(NICE_OFFSET + i64::from(j.spec.policy.nice))),
     ("pn_min_memory", |j| memory(&j.spec.request)),
+    ("resizing", |_| Integer(0)),
     ("script", |j| ScriptValue::text(&j.stored_script)),
     ("site_factor", |j| Integer(j.spec.policy.site_factor.into())),
-    ("std_err", |j| ScriptValue::text(&j.spec.exec.std_err)),
+    ("spank_job_env", |j| list(spank_variables(&j.spec))),
+    ("spank_job_env_size", |j| (spank_variables(&j.spec).len() as u64).into()),
+    ("std_err", |j| path(&j.spec, &j.spec.exec.std_err)),
     ("time_limit", |j| ScriptValue::minutes(j.info.effective_time_limit_s)),
     ("time_min", |j| ScriptValue::minutes(j.spec.timing.time_min_s)),
     ("total_cpus", |j| if j.is_placed() { j.info.num_cpus } else { 0 }.into()),
@@ -68,6 +73,7 @@ const OTHERS: &[(&str, Take)] = &[
     ("tres_fmt_alloc_str", |j| j.is_placed().then_some(j.info.tres.as_str()).into()),
     ("tres_fmt_req_str", requested_tres),
     ("wait4switch", |j| j.spec.request.options().switch_wait_s.into()),
+    ("wait4switch_start", |_| Integer(0)),
 ];
 
 /// It has `script` only if the job has its `stored_script`.
@@ -97,6 +103,14 @@ pub(super) fn memory(request: &Request) -> ScriptValue {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn arguments_count_from_1_and_begin_with_the_script() {
+        let mut job = Job::default();
+        job.spec.set_kind(muster_proto::durable::JobKind::Batch);
+        (job.spec.command, job.spec.exec.args) = ("/s".to_owned(), vec!["a".to_owned()]);
+        assert_eq!(job_field(&job, "argv"), Some(ScriptValue::list(1, ["/s".into(), "a".into()])));
+    }
 
     #[test]
     fn a_text_without_a_value_is_missing_and_a_number_is_zero() {
