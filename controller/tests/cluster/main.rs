@@ -6,6 +6,7 @@
 mod accounting;
 mod doors;
 mod fence;
+mod filters;
 mod full_disk;
 mod health;
 mod history;
