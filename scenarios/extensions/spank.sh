@@ -38,6 +38,9 @@ for place in local:{init,local_user_init} remote:{init,user_init,task_init_privi
   expect "1 " "$RC $OUT" "$place"
   expect_part "error: spank: required plugin trace.so: ${place#*:}() failed with rc=-1" "$ERR"
 done
+plug required remote:user_init fail
+await_state "$(new_job alice -o refused --wrap 'echo ran')" FAILED
+expect_match '[^/]*error: spank: required plugin trace.so: user_init.. failed with rc=-1' "$(one_line <refused)"
 plug optional remote:task_init fail
 expect ran "$(srun -Q echo ran 2>&1)"
 await 15 idle sinfo -h -o %T

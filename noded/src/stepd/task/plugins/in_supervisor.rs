@@ -34,6 +34,8 @@ pub(crate) struct Plugins {
     pub(super) descriptors: RefCell<BTreeSet<u32>>,
     /// The newest task waits for a byte, which is sent after task_post_fork.
     pub(super) gate: RefCell<Option<(PipeReader, PipeWriter)>>,
+    /// Why a batch script must not run. Its task only writes this to the output file, which it opens as the user.
+    pub(super) refusal: RefCell<Option<String>>,
 }
 
 impl Plugins {
@@ -46,7 +48,7 @@ impl Plugins {
         }
         describe(launch, plan);
         self.add_late_variables(&mut host().environment);
-        self.watched(|| {
+        let started = self.watched(|| {
             let Some(stack) = Stack::load(&plugstack, Context::Remote, log)? else { return Ok(()) };
             stack.call(Callback::Init)?;
             self.stack.set(Some(stack));
@@ -55,7 +57,14 @@ impl Plugins {
             // The user sees these only after a failure.
             take_messages().iter().for_each(|line| tracing::info!("{line}"));
             plan.map_or(Ok(()), |plan| Ok(plan.user.as_effective(|| stack.call(Callback::UserInit))??))
-        })
+        });
+        match started {
+            Err(PluginError::Plugin(failure)) if self.stack.get().is_some() && plan.is_some_and(|it| it.is_batch) => {
+                self.refusal.replace(Some(failure.to_string()));
+                Ok(())
+            }
+            other => other,
+        }
     }
 
     pub(crate) fn before_fork(&self) -> io::Result<()> {
@@ -67,6 +76,9 @@ impl Plugins {
         let Some((stack, (_reader, mut gate))) = self.stack.get().zip(self.gate.take()) else { return Ok(()) };
         // The task has inherited them, and prints them.
         take_messages();
+        if self.refusal.borrow().is_some() {
+            return Ok(());
+        }
         select_task(local, pid.cast_unsigned(), None);
         self.watched(|| stack.call(Callback::TaskPostFork))?;
         Ok(gate.write_all(&[0])?)

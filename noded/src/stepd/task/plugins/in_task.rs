@@ -23,6 +23,7 @@ impl Plugins {
 
     /// Calls task_init_privileged, and waits for the supervisor's task_post_fork.
     pub(crate) fn init_privileged(&self, task: &TaskPlan) -> Result<(), String> {
+        self.refusal.take().map_or(Ok(()), Err)?;
         let gate = self.gate.borrow();
         let Some((stack, mut gate)) = self.stack.get().zip(gate.as_ref().map(|(reader, _)| reader)) else {
             return Ok(());
