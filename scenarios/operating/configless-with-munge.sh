@@ -23,7 +23,7 @@ must on login env SLURM_CONF_SERVER=127.0.0.3:6817 srun -w n1 printenv SLURMD_NO
 expect n1 "$OUT"
 
 must cc -shared -fPIC -o "$DIR/trace.so" "$SCENARIOS/lib/spank.c"
-echo "required $DIR/trace.so /dev/null" >"${SLURM_CONF%/*}/plugstack.conf"
+printf '# ge\xe4ndert\nrequired %s /dev/null\n' "$DIR/trace.so" >"${SLURM_CONF%/*}/plugstack.conf"
 must on c1 scontrol reconfigure
 await 20 'red*' on login env SLURM_CONF_SERVER=127.0.0.3:6817 srun -Q -w n1 --colour=red printenv OF_STEP
 
