@@ -5,8 +5,11 @@
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$SCENARIOS/lib/hosts.sh"
 need cc
-install_hosts TLSType=tls/none
+install_hosts TLSType=tls/none JobCompLoc=http://me:sesame@127.0.0.1/slurm/_doc
 found_cluster
+expect "" "$(grep -rl sesame "$DIR"/hosts/*/home/conf)" "copies with the password"
+must on c2 scontrol reconfigure
+expect_part sesame "$(on c2 muster config show)"
 expect "" "$(find "$DIR/hosts" -name '*.pem')" "certificates"
 boot() { on "$1" muster-noded --conf-server 127.0.0.2 --pidfile "$DIR/run/$1.pid" -L "$DIR/log/$1.out"; }
 set_parameters() {

@@ -5,6 +5,7 @@ use std::path::Path;
 use muster_channel::Home;
 use muster_channel::joining::{Enrollment, HostKeys};
 use muster_channel::tls::{AUTHORITY_DAYS, Authority, Identity, MEMBER_DAYS, Role};
+use muster_dialect::conf::public_files;
 use muster_fields::own::hex;
 use muster_proto::durable::{ConfigFiles, JoinRole};
 use muster_proto::wire::Enrolled;
@@ -43,7 +44,10 @@ pub(in super::super) fn prepare(site: &Site, files: &ConfigFiles, name: &str) ->
     }
     let controller = own_name(site, name)?;
     let keys = HostKeys::read_or_make(&home).map_err(|why| why.to_string())?;
-    let mut enrolled = Enrolled { files: Some(files.clone()), controller, ..Enrolled::default() };
+    // Users can read the copy. After `muster adopt` it is also the only source for founding.
+    let is_source = Path::new(files.root()) == home.conf_copy();
+    let copy = if is_source { files.clone() } else { public_files(&files.texts()).into_iter().collect() };
+    let mut enrolled = Enrolled { files: Some(copy), controller, ..Enrolled::default() };
     if wants_own_authority(site) {
         add_authority(&mut enrolled, site, &keys)?;
     }
