@@ -14,6 +14,7 @@ fn main() {
         "durable/job.proto",
         "durable/accounting.proto",
         "durable/adoption.proto",
+        "durable/buffer.proto",
         "durable/command.proto",
         "durable/history.proto",
         "durable/joining.proto",
@@ -55,6 +56,8 @@ fn main() {
         // In memory the spec is kept outside of the row. Boxed, the empty field takes 8 bytes.
         .boxed(".muster.durable.JobRow.spec")
         .boxed(".muster.durable.JobRow.claim")
+        .boxed(".muster.durable.JobRow.buffer")
+        .boxed(".muster.durable.JobSpec.burst_buffer")
         .boxed(".muster.durable.JobRow.imported")
         .boxed(".muster.durable.StepProgress.imported")
         .boxed(".muster.durable.StepSpec.het")

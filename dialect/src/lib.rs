@@ -14,6 +14,7 @@ pub const SLURM_VERSION: &str = "26.05.0";
 pub mod abbreviation;
 pub mod address;
 pub mod binding;
+pub mod burst_buffer;
 pub mod conf;
 pub mod cpu_frequency;
 pub mod cpus_per_node;

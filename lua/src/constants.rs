@@ -5,6 +5,9 @@ use muster_dialect::errno::SlurmError;
 use muster_dialect::mail;
 use muster_fields::script::{BIT_FLAGS, INFINITE, MEM_PER_CPU, NICE_OFFSET, NO_VAL, NO_VAL16, NO_VAL64};
 
+/// The text with which a function of `burst_buffer.lua` asks to be called again.
+pub const BUFFER_BUSY: &str = "BUSY";
+
 const INTEGERS: &[(&str, i64)] = &[
     ("SUCCESS", 0),
     ("SLURM_SUCCESS", 0),
@@ -44,6 +47,7 @@ const MAIL_TYPES: [(&str, u32); 11] = [
 const FLOATS: [(&str, f64); 3] = [("NO_VAL64", NO_VAL64), ("INFINITE64", NO_VAL64), ("MEM_PER_CPU", MEM_PER_CPU)];
 
 pub(crate) fn add_to(slurm: &Table) -> mlua::Result<()> {
+    slurm.set("SLURM_BB_BUSY", BUFFER_BUSY)?;
     INTEGERS.iter().try_for_each(|(name, number)| slurm.set(*name, *number))?;
     SlurmError::all().chain(MAIL_TYPES).try_for_each(|(name, number)| slurm.set(name, number))?;
     BIT_FLAGS.into_iter().try_for_each(|(name, bit)| slurm.set(name, 1_i64 << bit))?;

@@ -9,5 +9,6 @@ mod script;
 mod values;
 pub mod worker;
 
+pub use constants::BUFFER_BUSY;
 pub use host::{Host, Level, Question};
 pub use script::{Script, Source, check_syntax};

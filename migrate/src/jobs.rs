@@ -63,6 +63,7 @@ fn job_spec(old: old::JobSpec) -> JobSpec {
     let mut asked = old.request.unwrap_or_default();
     let reservation = std::mem::take(&mut asked.reservation);
     JobSpec {
+        burst_buffer: None,
         expedite: false,
         defaults: None,
         tuning: None,

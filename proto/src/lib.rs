@@ -9,6 +9,7 @@
 pub mod adoption;
 pub mod archive;
 pub mod blob;
+mod buffer;
 mod config_files;
 pub mod field_levels;
 pub mod format;

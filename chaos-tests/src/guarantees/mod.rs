@@ -1,5 +1,6 @@
 //! One checker for each guarantee. Each is a pure function of the recorded run and the replicas' states after healing.
 
+mod burst_buffers;
 mod honest_status;
 mod no_limit_exceeded;
 mod no_second_run;
@@ -97,6 +98,7 @@ pub fn breaches(seen: &Seen, states: &[FinalState]) -> Vec<String> {
             ("P10 always-on", p10_always_on::check(seen)),
             ("honest-status", honest_status::check(seen)),
             ("site-features", site_features::check(seen, states)),
+            ("burst-buffers", burst_buffers::check(seen, states)),
             ("usage-counted-once", usage_counted_once::check(seen, states)),
             ("no-limit-exceeded", no_limit_exceeded::check(states)),
         ]);

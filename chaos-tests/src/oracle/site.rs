@@ -14,11 +14,15 @@ pub const RESUME: &str = "/sim/resume";
 pub const FEED: &str = "/sim/feed";
 /// Follows the name of a heterogeneous job in that of its second component.
 pub const SECOND: &str = "+1";
+/// Begins the name of a job with a burst buffer.
+pub const BUFFERED: &str = "buffered-";
+/// So many burst buffers fit into the pool.
+pub const POOL_BUFFERS: usize = 2;
 
 /// A program that ran to its end.
 #[derive(Clone, Debug)]
 pub struct Call {
-    /// Its path.
+    /// Its path, or a function of `burst_buffer.lua`.
     pub program: String,
     /// The job that it ran for.
     pub job_id: Option<u32>,

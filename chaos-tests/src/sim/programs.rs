@@ -61,7 +61,7 @@ impl Programs for SimPrograms {
     }
 
     fn interpreter(&self) -> std::io::Result<Box<dyn muster_controller::Interpreter>> {
-        Ok(Box::new(super::scripts::SimInterpreter { random: self.random.clone() }))
+        Ok(Box::new(super::scripts::SimInterpreter { oracle: self.oracle.clone(), random: self.random.clone() }))
     }
 }
 

@@ -293,7 +293,10 @@ impl Run {
 
 /// Whether all programs of the site have run, also those of triggers.
 fn has_no_call_left(cluster: &muster_model::cluster::Cluster) -> bool {
-    cluster.calls.runnable().next().is_none() && cluster.triggers.iter().next().is_none() && cluster.feed_backlog() == 0
+    cluster.calls.runnable().next().is_none()
+        && cluster.triggers.iter().next().is_none()
+        && cluster.feed_backlog() == 0
+        && cluster.jobs.buffers().next().is_none()
 }
 
 fn outcomes(world: &World) -> BTreeMap<&'static str, u64> {

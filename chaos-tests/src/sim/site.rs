@@ -179,6 +179,7 @@ impl Shape {
         format!(
             "PrologSlurmctld={PROLOG}\nEpilogSlurmctld={EPILOG}\nSuspendProgram={SUSPEND}\nResumeProgram={RESUME}\n\
              JobCompType=jobcomp/script\nJobCompLoc={FEED}\nJobSubmitPlugins=lua\nSlurmctldParameters=muster_lua_seconds=1\n\
+             BurstBufferType=burst_buffer/lua\n\
              SuspendTime=1\nSuspendTimeout=2\nResumeTimeout=10\nSuspendExcNodes=n[1-{}]\n\
              AccountingStorageType=accounting_storage/slurmdbd\n",
             self.nodes - 1
@@ -219,7 +220,11 @@ impl Shape {
         if self.fencing || leases {
             files.push(ConfigFile { path: "fence.conf".into(), text: words + &fences });
         }
-        files.extend(self.site.then(|| ConfigFile { path: "job_submit.lua".into(), text: String::new() }));
+        if self.site {
+            let extensions =
+                [("job_submit.lua", ""), ("burst_buffer.lua", ""), ("burst_buffer.conf", "PollInterval=1")];
+            files.extend(extensions.map(|(path, text)| ConfigFile { path: path.into(), text: text.into() }));
+        }
         ConfigFiles { files }
     }
 }

@@ -54,6 +54,9 @@ impl Draft {
             ("gres-flags", flags) if !self.client.is_srun && flags.split(',').any(|it| it == "allow-task-sharing") => {
                 Err(OptionError::Usage("--gres-flags=allow-task-sharing is only used with srun.".into()))
             }
+            ("bbf", path) => muster_channel::read_text_file(path, muster_channel::OddBytes::Anywhere)
+                .map(Some)
+                .map_err(|_| OptionError::Usage("Invalid --bbf specification".into())),
             ("nodefile", path) => hosts_of(path).map(Some),
             ("nodelist" | "exclude", path) if path.contains('/') => hosts_of(path).map(Some),
             _ => Ok(None),

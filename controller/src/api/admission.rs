@@ -34,6 +34,10 @@ impl Call<'_> {
         }
         // Commands send it unasked, so it must not need a feature level.
         task_options(job.spec.iter_mut().chain(&mut job.components)).for_each(|it| it.requested_context.clear());
+        if let Err(refusal) = self.admit_buffers(&mut job).await {
+            self.confirm_refusal().await?;
+            return Err(refusal);
+        }
         Ok(job)
     }
 

@@ -1,7 +1,7 @@
 //! Checks the extensions of a configuration before it is proposed. Apply refuses none of them.
 
 use muster_dialect::conf::extensions::{self, ExtensionFile};
-use muster_dialect::conf::{Config, FeatureHelpers, JobContainerFile};
+use muster_dialect::conf::{BufferConf, Config, FeatureHelpers, JobContainerFile};
 use muster_dialect::errno;
 use muster_model::cluster::{EXTENSIONS_LEVEL, SURROUNDINGS_LEVEL};
 use muster_proto::durable::ConfigFiles;
@@ -48,9 +48,9 @@ pub(super) async fn check(
             }
             None => {}
         }
-        if in_force.is_some() && level < Some(EXTENSIONS_LEVEL) && !extension.functions.is_empty() {
-            warnings +=
-                &format!("\nwarning: {name} needs feature level {EXTENSIONS_LEVEL}: run \"muster upgrade status\"");
+        let needed = if *extension == extensions::BURST_BUFFER { SURROUNDINGS_LEVEL } else { EXTENSIONS_LEVEL };
+        if in_force.is_some() && level < Some(needed) && !extension.functions.is_empty() {
+            warnings += &format!("\nwarning: {name} needs feature level {needed}: run \"muster upgrade status\"");
         }
     }
     if in_force.is_some() && level < Some(SURROUNDINGS_LEVEL) && new.uses(&extensions::JOB_CONTAINER) {
@@ -59,12 +59,18 @@ pub(super) async fn check(
     if in_force.is_some() && level < Some(SURROUNDINGS_LEVEL) && new.uses(&extensions::FEATURE_HELPERS) {
         warnings += &format!("\nwarning: NodeFeaturesPlugins needs feature level {SURROUNDINGS_LEVEL}");
     }
+    let buffers = controller.member().map_or(0, |member| member.local.read(|cluster| cluster.jobs.buffers().count()));
+    if buffers != 0 && new.extension(&extensions::BURST_BUFFER).is_none() {
+        warnings += &format!("\nwarning: {buffers} jobs have a burst buffer, which needs burst_buffer.lua");
+    }
     Ok(warnings)
 }
 
 async fn check_file(controller: &ControllerContext, file: &ExtensionFile, config: &Config) -> Result<(), String> {
     if !file.extension.functions.is_empty() {
         Worker::start(&*controller.settings.programs, file, config).await?;
+    } else if *file.extension == extensions::BUFFER_CONF {
+        BufferConf::parse(&file.path, &file.text)?;
     } else if *file.extension == extensions::CLI_FILTER {
         muster_lua::check_syntax(&file.path, &file.text)?;
     } else if *file.extension == extensions::JOB_CONTAINER {

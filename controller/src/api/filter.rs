@@ -12,9 +12,11 @@ use muster_proto::wire::ListJobs;
 
 use super::call::Call;
 use super::change::answer_of;
-use crate::filters::{Chain, Subject, job_records, stored};
+use crate::filters::{Chain, Subject, job_records};
 use crate::request::Refusal;
+use crate::services::buffers::BufferScript;
 use crate::services::filter_memory::Verdict;
+use crate::views::stored;
 
 /// Records of an array among which a change looks for one that has not ended.
 const RECORDS_MAX: u32 = 1_000;
@@ -55,9 +57,9 @@ impl Call<'_> {
         Ok(Chain::in_force(self.controller, self.member))
     }
 
-    /// The answer that apply has given to this request, if there are filters. They must not judge it again.
+    /// The answer that apply has given to this request, if there are filters or burst buffers. They must not judge it again.
     pub(super) async fn first_answer(&self) -> Result<Option<Answer>, Refusal> {
-        let has_filters = self.filters().await?.is_some();
+        let has_filters = self.filters().await?.is_some() || self.member.local.read(BufferScript::in_force).is_some();
         let known = || self.member.local.read(|cluster| cluster.requests.answer_to(self.caller.uid, &self.caller.key));
         let first = has_filters.then(known).flatten().inspect(|_| self.proposed.store(true, Ordering::Relaxed));
         first.map(|answer| answer_of(Outcome::Repeated(answer))).transpose()
@@ -66,14 +68,19 @@ impl Call<'_> {
     async fn verdict(&self, chain: Chain, subject: Subject, number: usize) -> Result<Verdict, Refusal> {
         let verdict = self.judged_once(chain, subject, number).await?;
         if verdict.refusal.is_some() {
-            // Another controller may lead by now, and its filters may have taken an earlier try.
-            let term = self.member.filter_memory.current_term.load(Ordering::Relaxed);
-            self.member.local.replica.read_index().await?;
-            if !self.member.local.leads_in(term) || self.first_answer().await?.is_some() {
-                return Err(self.redirect());
-            }
+            self.confirm_refusal().await?;
         }
         Ok(verdict)
+    }
+
+    /// Another controller may lead by now, and its scripts may have taken an earlier try.
+    pub(super) async fn confirm_refusal(&self) -> Result<(), Refusal> {
+        let term = self.member.filter_memory.current_term.load(Ordering::Relaxed);
+        self.member.local.replica.read_index().await?;
+        if !self.member.local.leads_in(term) || self.first_answer().await?.is_some() {
+            return Err(self.redirect());
+        }
+        Ok(())
     }
 
     /// A call that has begun goes on if its client leaves, because the client may come back for the result.

@@ -9,6 +9,7 @@
 mod admission;
 mod audit;
 mod blobs;
+mod buffers;
 mod call;
 mod change;
 mod controller_lines;

@@ -81,6 +81,7 @@ impl Call<'_> {
             Body::Shutdown(request) => self.shut_down(request),
             Body::CreateWebToken(request) => self.create_web_token(request).await,
             Body::TestFilter(request) => Box::pin(self.test_filter(request)).await,
+            Body::ShowBuffers(request) => Box::pin(self.show_buffers(request)).await,
             Body::JoinCluster(request) => self.join(request).await,
             Body::Enroll(request) => self.enroll(request).await,
             Body::CreateJoinToken(request) => self.create_join_token(request).await,
@@ -88,7 +89,7 @@ impl Call<'_> {
             Body::ListJoinTokens(_) => self.list_join_tokens().await,
 
             Body::UpdateJob(request) => Box::pin(self.update_job(request)).await,
-            Body::CancelJobs(request) => self.change(Command::CancelJobs(request)).await,
+            Body::CancelJobs(request) => self.cancel_jobs(request).await,
             Body::RequeueJob(request) => self.change(Command::RequeueJob(request)).await,
             Body::EndAllocation(request) => self.change(Command::EndAllocation(request)).await,
             Body::SignalStep(request) => self.change(Command::SignalStep(request)).await,

@@ -12,6 +12,7 @@ use crate::node_sessions::{ConfigHash, Greetings, NodeHeartbeats, NodeSessions, 
 use crate::propose::Proposer;
 use crate::raft_peers::{PeerAddress, PeerHealth, PeerTransport};
 use crate::request::{Caller, Visibility};
+use crate::services::buffers::KnownPools;
 use crate::services::filter_memory::FilterMemory;
 use crate::services::worker_pool::WorkerPool;
 use crate::state::{ChangeJournal, Freshness, JobWaiters, LocalReplica};
@@ -35,6 +36,8 @@ pub(crate) struct ReplicaContext {
     pub(crate) peer_health: PeerHealth,
     pub(crate) filter_workers: WorkerPool,
     pub(crate) filter_memory: FilterMemory,
+    pub(crate) buffer_workers: WorkerPool,
+    pub(crate) buffer_pools: KnownPools,
     tasks: Mutex<Vec<AbortHandle>>,
 }
 
@@ -55,6 +58,8 @@ impl ReplicaContext {
             peer_health: PeerHealth::default(),
             filter_workers: WorkerPool::default(),
             filter_memory: FilterMemory::default(),
+            buffer_workers: WorkerPool::default(),
+            buffer_pools: KnownPools::default(),
             tasks: Mutex::default(),
         }
     }

@@ -3,11 +3,10 @@
 use bytes::Bytes;
 use muster_dialect::raw;
 use muster_fields::script::ScriptValue::{self, Nil, Text};
-use muster_model::cluster::BlobKey;
-use muster_proto::durable::{BlobRef, JobKind};
+use muster_proto::durable::JobKind;
 
 use super::objects::{FilterCall, invalid};
-use crate::context::ReplicaContext;
+use crate::views::stored;
 
 impl FilterCall<'_> {
     /// `None`: the write is ignored.
@@ -62,11 +61,4 @@ impl FilterCall<'_> {
             }
         }
     }
-}
-
-/// Empty without a reference.
-pub(crate) fn stored(member: &ReplicaContext, uid: u32, reference: Option<&BlobRef>) -> Result<Bytes, String> {
-    let Some(key) = reference.and_then(|it| BlobKey::new(uid, &it.hash)) else { return Ok(Bytes::new()) };
-    let found = member.local.replica.blob(&key).map_err(|why| why.to_string())?;
-    found.ok_or_else(|| "the job's script or environment is not stored".to_owned())
 }

@@ -10,6 +10,5 @@ mod records;
 mod verdict;
 
 pub(crate) use chain::{Chain, Subject};
-pub(crate) use job_files::stored;
 pub(crate) use records::job_records;
 pub(crate) use verdict::with_message;

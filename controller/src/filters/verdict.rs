@@ -12,8 +12,8 @@ use crate::services::filter_memory::Verdict;
 use crate::services::script::shortened;
 
 /// The audit names these fields, but has no free texts of users.
-const UNAUDITED: [&str; 8] =
-    ["admin_comment", "comment", "extra", "mail_user", "std_err", "std_in", "std_out", "work_dir"];
+const UNAUDITED: [&str; 9] =
+    ["admin_comment", "burst_buffer", "comment", "extra", "mail_user", "std_err", "std_in", "std_out", "work_dir"];
 
 impl Verdict {
     /// `asked`: the job that the filters have judged.

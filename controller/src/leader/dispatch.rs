@@ -193,7 +193,7 @@ fn is_due(sent: Option<&SentOrder>, now: Instant) -> bool {
 /// Returns whether there was room for the order. `Err`: the node cannot take it; what to record instead.
 #[expect(clippy::result_large_err, reason = "rare, and proposed at once")]
 fn send(term: &Term, link: &NodeLink, node: u32, draft: Draft) -> Result<bool, command::Body> {
-    let Draft { sluid, attempt, mut body, script, environment, program } = draft;
+    let Draft { sluid, attempt, mut body, script, environment, variables, program } = draft;
     let launch = match &mut body {
         order::Body::LaunchStep(launch) => Some(launch),
         order::Body::PrepareAttempt(hold) => hold.launch.as_mut(),
@@ -208,7 +208,7 @@ fn send(term: &Term, link: &NodeLink, node: u32, draft: Draft) -> Result<bool, c
             return Ok(true);
         };
         launch.script = script;
-        launch.environment = environment;
+        launch.environment = if variables.is_empty() { environment } else { [environment, variables].concat().into() };
         // It has the long fields of the same message.
         if let Err(why) = launch.spec.get_or_insert_default().merge(program) {
             let (job, node) = (term.job_text(sluid), term.node_name(node));

@@ -6,6 +6,8 @@
 //!
 //! No duty keeps what the next leader would need.
 
+mod buffer_call;
+mod buffers;
 mod calls;
 mod crontabs;
 mod dispatch;

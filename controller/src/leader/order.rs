@@ -5,13 +5,14 @@
 
 use std::collections::BTreeMap;
 
+use bytes::Bytes;
 use muster_dialect::step::StepId;
 use muster_dialect::tres::{GPU, MPS, is_part_of_gpu};
 use muster_dialect::{cpus_per_node, hostlist};
 use muster_model::cluster::dispatch::{NodeOrder, launched_when_prepared};
 use muster_model::cluster::{BlobKey, Cluster, Job, began_ms};
 use muster_model::resources::{BitSet, UNLIMITED, array, gres_kind};
-use muster_proto::durable::{Attempt, BlobRef, JobSpec, NodeAllocation, StepNode, StepSpec};
+use muster_proto::durable::{Attempt, BlobRef, JobKind, JobSpec, NodeAllocation, StepNode, StepSpec};
 use muster_proto::wire::{
     AttemptFacts, ComponentFacts, EndAttempt, EndStep, LaunchStep, LimitStep, PrepareAttempt, RebootNode, RunHelpers,
     SignalTasks, UpdateAttempt, order,
@@ -26,6 +27,8 @@ pub(super) struct Draft {
     /// For `script` and `environment` of the launch.
     pub(super) script: Option<BlobKey>,
     pub(super) environment: Option<BlobKey>,
+    /// They follow that environment.
+    pub(super) variables: Bytes,
     /// For `spec` of the launch.
     pub(super) program: Option<BlobKey>,
 }
@@ -57,6 +60,7 @@ pub(super) fn draft(cluster: &Cluster, shared: &mut SharedFacts, node: u32, want
             Some(Draft {
                 script: stored(job, job.spec().script.as_ref().filter(|_| launches)),
                 environment: stored(job, job.spec().exec.environment.as_ref().filter(|_| launches)),
+                variables: buffer_variables(job, true),
                 ..plain(sluid, attempt, order::Body::PrepareAttempt(prepared))
             })
         }
@@ -90,7 +94,13 @@ pub(super) fn draft(cluster: &Cluster, shared: &mut SharedFacts, node: u32, want
 }
 
 fn plain(sluid: u64, attempt: u32, body: order::Body) -> Draft {
-    Draft { sluid, attempt, body, script: None, environment: None, program: None }
+    Draft { sluid, attempt, body, script: None, environment: None, variables: Bytes::new(), program: None }
+}
+
+/// Those of `slurm_bb_paths`. A batch script passes them on to its steps, and may change them.
+fn buffer_variables(job: &Job, is_batch_step: bool) -> Bytes {
+    let is_inherited = !is_batch_step && job.kind() == JobKind::Batch && job.row.het_offset == 0;
+    job.row.buffer.as_ref().filter(|_| !is_inherited).map(|it| it.variables.clone()).unwrap_or_default()
 }
 
 /// A job refers only to blobs of its own user.
@@ -177,6 +187,7 @@ fn launch(
         body: order::Body::LaunchStep(launch),
         script: stored(job, of_job.script.as_ref().filter(|_| is_batch)),
         environment,
+        variables: buffer_variables(job, is_batch),
         program,
     })
 }

@@ -101,6 +101,7 @@ kinds! {
     ListLicenses(Body::ListLicenses(_)) = "REQUEST_LICENSE_INFO" 1021,
     FinishUpgrade(Body::FinishUpgrade(_)) = "MUSTER_FINISH_UPGRADE" 9013,
     Shutdown(Body::Shutdown(_)) = "REQUEST_SHUTDOWN" 1005,
+    ShowBuffers(Body::ShowBuffers(_)) = "REQUEST_BURST_BUFFER_INFO" 2037,
     TestFilter(Body::TestFilter(_)) = "MUSTER_TEST_FILTER" 9820,
     CreateWebToken(Body::CreateWebToken(_)) = "REQUEST_AUTH_TOKEN" 5039,
     CorrectTime(Body::CorrectTime(_)) = "MUSTER_CORRECT_TIME" 9037,

@@ -2,7 +2,7 @@
 
 use muster_dialect::exit_code::ExitCode;
 use muster_dialect::hook_variables;
-use muster_dialect::mail::{BEGIN, END, FAIL, INVALID_DEPEND, MARKS, REQUEUE};
+use muster_dialect::mail::{BEGIN, END, FAIL, INVALID_DEPEND, MARKS, REQUEUE, STAGE_OUT};
 use muster_dialect::printable::printable;
 use muster_dialect::state::JobState;
 use muster_dialect::time::long;
@@ -41,6 +41,7 @@ fn subject(row: &JobRow, name: &str, facts: &MailFacts) -> String {
     let details = match (facts.event, facts.array) {
         (END | FAIL, Some(summary)) => array_result(summary),
         (INVALID_DEPEND, _) | (_, Some(_)) => String::new(),
+        (STAGE_OUT, None) => format!(", StageOut time {time}"),
         (BEGIN, None) => format!(", Queued time {time}"),
         (END | FAIL, None) if exit.signal != 0 => format!(", Run time {time}, {}", state(facts)),
         (END | FAIL, None) => format!(", Run time {time}, {}, ExitCode {}", state(facts), exit.code),
@@ -66,6 +67,7 @@ fn event(facts: &MailFacts) -> String {
         BEGIN => "Began",
         END => "Ended",
         FAIL => "Failed",
+        STAGE_OUT => "Staged Out",
         REQUEUE => "Requeued",
         INVALID_DEPEND => "Invalid dependency",
         _ => "Reached time limit",

@@ -3,6 +3,7 @@
 //!
 //! A service knows neither requests in progress nor the context of the controller.
 
+pub(crate) mod buffers;
 mod calendar;
 mod counters;
 mod fair_queue;

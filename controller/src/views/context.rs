@@ -51,6 +51,9 @@ impl DisplayContext {
     /// Why the job waits. A limit of its association or QOS is not stored with the job, but found here. This
     /// reads the state, so the caller must not hold it.
     pub(super) fn reason(&self, job: &Job) -> (u32, String) {
+        if let Some(text) = job.buffer_reason() {
+            return (Reason::BurstBufferOperation.code().into(), text.to_owned());
+        }
         let limit = || self.limits.get(job, |class| self.local.read(|cluster| cluster.limit_reason(class)));
         match self.accounts.may_wait_for_limit(job).then(limit).flatten() {
             Some(reason) => (u32::from(reason.code()), String::new()),

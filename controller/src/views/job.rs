@@ -1,5 +1,6 @@
 //! One job with all its fields, as `scontrol show job` needs it.
 
+use muster_fields::records;
 use muster_model::cluster::Job;
 use muster_model::inventory::{MemorySetting, Select, Unit};
 use muster_model::policy::{has_user_nodes, takes_user_nodes, takes_whole_nodes};
@@ -11,7 +12,14 @@ use super::allocation::{self, Nodes};
 use super::context::DisplayContext;
 use super::dependency;
 use super::derived_fields::{default_memory, derived, narrow, requested_tres, shown_tres};
-use super::withheld::job_spec;
+use super::withheld::{buffer, job_spec};
+use crate::context::ReplicaContext;
+
+/// For a script of the site.
+pub(crate) fn record(member: &ReplicaContext, job: &Job, cluster_name: &str) -> records::Job {
+    let context = DisplayContext::of(member);
+    records::Job::new(info(&context, job), context.now_ms, &cluster_name.into())
+}
 
 pub(super) fn info(context: &DisplayContext, job: &Job) -> JobInfo {
     let (attempt, tres) = (job.shown_attempt(), shown_tres(context, job));
@@ -69,7 +77,7 @@ fn select_type(select: Select) -> String {
 pub(super) fn row(context: &DisplayContext, job: &Job) -> JobRow {
     let (reason, reason_detail) = context.reason(job);
     let (priority, accrue_ms) = (context.priority(job), context.accrue_ms(job));
-    let mut row = JobRow { priority, accrue_ms, reason, reason_detail, ..job.row.clone() };
+    let mut row = JobRow { priority, accrue_ms, reason, reason_detail, buffer: buffer(job), ..job.row.clone() };
     row.attempts.drain(..row.attempts.len().saturating_sub(1));
     row
 }

@@ -33,8 +33,10 @@ pub(crate) async fn why(
     });
     let (job, readiness, limits, accounting) = found.ok_or_else(|| Refusal::slurm(errno::ESLURM_INVALID_JOB_ID))?;
     let answer = JobWhy { job_id: job.row.job_id, state: job.status().long().to_owned(), ..JobWhy::default() };
+    let of_buffers = member.local.read(|cluster| super::buffers::causes(cluster, &job));
     if !job.is_startable() {
-        return Ok(JobWhy { causes: member.local.read(|cluster| awaited_nodes(cluster, &job)), ..answer });
+        let of_nodes = member.local.read(|cluster| awaited_nodes(cluster, &job));
+        return Ok(JobWhy { causes: [of_nodes, of_buffers].concat(), ..answer });
     }
     let (searcher, job_asked) = (member.clone(), job.clone());
     let mut standing = standing.clone().lock_owned().await;
@@ -54,7 +56,7 @@ pub(crate) async fn why(
         runtime,
     );
     let why = search.join_next().await.and_then(Result::ok).ok_or_else(Refusal::any_controller)?;
-    let mut causes = causes(&why.cause, &accounting);
+    let mut causes = [causes(&why.cause, &accounting), of_buffers].concat();
     if why.cause == Cause::Resources {
         let named = obstacle(&job);
         let is_general = named.is_none();

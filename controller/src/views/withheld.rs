@@ -2,7 +2,7 @@
 //! environments and arguments. As in Slurm, the line that was typed stays. Every view takes its records of jobs and steps from here.
 
 use muster_model::cluster::Job;
-use muster_proto::durable::{Exec, JobSpec, StepRecord, StepSpec};
+use muster_proto::durable::{Buffer, Exec, JobSpec, StepRecord, StepSpec};
 
 /// The spec of `job`.
 pub(super) fn job_spec(job: &Job) -> JobSpec {
@@ -11,6 +11,11 @@ pub(super) fn job_spec(job: &Job) -> JobSpec {
     // Plug-ins may pass secrets to their prologs.
     spec.exec.task_options.iter_mut().for_each(|options| options.spank_variables.clear());
     spec
+}
+
+/// The phase of its burst buffer. The variables are part of the environment.
+pub(super) fn buffer(job: &Job) -> Option<Box<Buffer>> {
+    job.row.buffer.as_ref().map(|buffer| Box::new(Buffer { phase: buffer.phase, ..Buffer::default() }))
 }
 
 /// The record of a step.

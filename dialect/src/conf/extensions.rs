@@ -43,7 +43,31 @@ pub const JOB_CONTAINER: Extension = Extension {
 pub const FEATURE_HELPERS: Extension =
     Extension { name: "helpers.conf", keys: &["NodeFeaturesPlugins"], plugin: "helpers", functions: &[] };
 
-pub const ALL: &[Extension] = &[JOB_SUBMIT, CLI_FILTER, JOB_COMPLETION, JOB_CONTAINER, FEATURE_HELPERS, PLUGSTACK];
+pub const BURST_BUFFER: Extension = Extension {
+    name: "burst_buffer.lua",
+    keys: &["BurstBufferType"],
+    plugin: "lua",
+    functions: &[
+        "slurm_bb_job_process",
+        "slurm_bb_pools",
+        "slurm_bb_job_teardown",
+        "slurm_bb_setup",
+        "slurm_bb_data_in",
+        "slurm_bb_test_data_in",
+        "slurm_bb_real_size",
+        "slurm_bb_paths",
+        "slurm_bb_pre_run",
+        "slurm_bb_post_run",
+        "slurm_bb_data_out",
+        "slurm_bb_test_data_out",
+        "slurm_bb_get_status",
+    ],
+};
+
+pub const BUFFER_CONF: Extension = Extension { name: "burst_buffer.conf", functions: &[], ..BURST_BUFFER };
+
+pub const ALL: &[Extension] =
+    &[JOB_SUBMIT, CLI_FILTER, JOB_COMPLETION, JOB_CONTAINER, FEATURE_HELPERS, PLUGSTACK, BURST_BUFFER, BUFFER_CONF];
 
 /// The text of an extension in one version.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -16,6 +16,7 @@
 mod admin_hosts;
 mod api;
 mod assemble;
+mod burst_buffer;
 mod cgroup;
 mod check;
 mod choices;
@@ -69,6 +70,7 @@ mod tests;
 
 use std::collections::BTreeMap;
 
+pub use burst_buffer::BufferConf;
 pub use cgroup::CgroupConf;
 pub use choices::{
     AccountingEnforce, AccountingStorage, Consumable, ControlHost, EnforcePartLimits, HealthCheck, License, MemoryPer,

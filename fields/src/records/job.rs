@@ -99,12 +99,22 @@ impl Job {
         let flags = [
             (self.info.completing, JobFlags::COMPLETING),
             (self.info.configuring, JobFlags::CONFIGURING),
+            (self.row.buffer_phase().is_stage_out() && base.is_finished(), JobFlags::STAGE_OUT),
             (waits_for_none, JobFlags::RESV_DEL_HOLD),
             (self.row.special_exit && base == JobState::Pending, JobFlags::SPECIAL_EXIT),
             (self.row.expediting && base == JobState::Pending && !self.row.requeue_pending, JobFlags::EXPEDITING),
         ];
         let flags = flags.into_iter().filter(|(is_so, _)| *is_so).fold(JobFlags::NONE, |all, (_, flag)| all | flag);
         JobStatus::new(base, flags)
+    }
+
+    /// Empty if it asks for no burst buffer.
+    pub(crate) fn buffer_state(&self) -> &'static str {
+        match (&self.spec.burst_buffer, &self.row.buffer) {
+            (None, _) => "",
+            (_, None) if !self.status().base.is_finished() => "pending",
+            _ => self.row.buffer_phase().state(),
+        }
     }
 
     /// Whether the limit of its array holds it back. Slurm does not count such a task as eligible.
@@ -134,7 +144,8 @@ impl Job {
     }
 
     pub(crate) fn reason_detail(&self) -> Option<Cow<'_, str>> {
-        let raised = self.deadly_signal().map(|number| format!("RaisedSignal:{number}({})", signal::describe(number)));
+        let signal = self.deadly_signal().filter(|_| !self.row.buffer_phase().is_stage_out());
+        let raised = signal.map(|number| format!("RaisedSignal:{number}({})", signal::describe(number)));
         raised.map(Cow::from).or_else(|| Some(Cow::from(&self.row.reason_detail)).filter(|text| !text.is_empty()))
     }
 

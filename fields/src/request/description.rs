@@ -16,7 +16,7 @@ use super::table::{by_json_key, by_option};
 use crate::note::Problem;
 
 /// Members that Slurm has and Muster does not. A job that needs one is refused.
-const UNSUPPORTED: &str = "allocation_node_list allocation_node_port batch_features burst_buffer cluster_constraint clusters \
+const UNSUPPORTED: &str = "allocation_node_list allocation_node_port batch_features cluster_constraint clusters \
     container container_id container_type cpu_binding cpu_binding_flags cpus_per_tres crontab delay_boot distribution_plane_size \
     end_time hetjob_group immediate job_id maximum_cpus memory_binding memory_binding_type memory_per_tres minimum_boards_per_node \
     minimum_cpus minimum_sockets_per_board required_switches reserve_ports rlimits site_factor spank_environment \

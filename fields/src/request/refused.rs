@@ -19,14 +19,6 @@ pub(super) const FIELDS: &[RequestField] = &[
             .refused("the script runs on the first node of the job"),
     )
     .variables(&["SBATCH_BATCH"]),
-    option(ALL, Opt::long("bb", Required).about("spec", "burst buffer to use").refused("there are no burst buffers"))
-        .variables(&["SALLOC_BURST_BUFFER", "SLURM_BURST_BUFFER"]),
-    option(
-        ALL,
-        Opt::long("bbf", Required)
-            .about("file", "file that describes the burst buffer")
-            .refused("there are no burst buffers"),
-    ),
     option(
         ALL,
         Opt::long("cluster-constraint", Required)

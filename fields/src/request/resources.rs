@@ -10,6 +10,12 @@ use super::json_form::JsonForm;
 use super::option_error::{OptionError, count, number};
 
 pub(super) const FIELDS: &[RequestField] = &[
+    option(ALL, Opt::long("bb", Required).about("spec", "burst buffer to use"))
+        .json("burst_buffer", JsonForm::Text)
+        .variables(&["SBATCH_BURST_BUFFER", "SALLOC_BURST_BUFFER", "SLURM_BURST_BUFFER"])
+        .text(|job| &mut job.burst_buffer.get_or_insert_default().directives),
+    option(ALL, Opt::long("bbf", Required).about("file", "file that describes the burst buffer"))
+        .text(|job| &mut job.burst_buffer.get_or_insert_default().directives),
     option(ALL, Opt::short('S', "core-spec", Required).about("n", "cores to set aside for the system"))
         .json("core_specification", JsonForm::Count)
         .variables(&["SBATCH_CORE_SPEC", "SALLOC_CORE_SPEC", "SLURM_CORE_SPEC"])

@@ -66,7 +66,7 @@ fn set(job: &mut JobSpec, input: &Input<'_>, all: &Parsed, config: &Config) -> R
         ("clusters", name) if name == config.cluster_name => {}
         // They ask for what happens anyway, or change only what sbatch prints.
         ("export", "ALL") | ("wait-all-nodes" | "ignore-pbs" | "parsable" | "quiet" | "verbose", _) => {}
-        ("nodefile", _) => return Err(needs_sbatch()),
+        ("nodefile" | "bbf", _) => return Err(needs_sbatch()),
         ("nodelist" | "exclude", path) if path.contains('/') => return Err(needs_sbatch()),
         (name, _) => by_option(name).filter(|row| row.is_of_job()).ok_or_else(needs_sbatch)?.set(job, input)?,
     }

@@ -70,8 +70,8 @@ fn spellings_of_one_option_are_one() {
 #[test]
 fn an_option_is_refused_under_each_of_its_spellings() {
     let refused = |line: &str| SRUN.refused(&parse(&SRUN, &words(line)).unwrap()).map(|(name, _)| name);
-    let found = [refused("-l --bbf=x"), refused("--bb=x"), refused("-l")];
-    assert_eq!(found, [Some("bbf"), Some("bb"), None]);
+    let found = [refused("-l --cluster-constraint=x"), refused("--cluster-con=x"), refused("-l")];
+    assert_eq!(found, [Some("cluster-constraint"), Some("cluster-constraint"), None]);
 }
 
 #[test]

@@ -92,6 +92,8 @@ macro_rules! read_only {
 pub(super) static FIELDS: &[DescriptionField] = &[
     text!("account", Account, policy.account),
     text!("admin_comment", AdminComment, admin_comment),
+    text!("burst_buffer", Unspecified, |j| ScriptValue::text(j.buffer_directives()),
+        |j, it| put(&mut j.burst_buffer.get_or_insert_default().directives, it)),
     text!("comment", Comment, comment),
     text!("exc_nodes", ExcludedNodes, request.excluded_nodes),
     text!("extra", Extra, extra),
@@ -180,8 +182,7 @@ pub(super) static FIELDS: &[DescriptionField] = &[
     read_only!("req_context", Nil, |j| j.exec.task_options.as_ref().map_or(Nil, |it| ScriptValue::text(&it.requested_context))),
     read_only!("tres_bind", Nil, |j| labelled("gres/gpu:", j.tuning.as_ref().map(|it| &it.gpu_bind).filter(|it| !it.is_empty()))),
     read_only!("tres_freq", Nil, |j| labelled("gpu:", j.tuning.as_ref().map(|it| &it.gpu_frequency).filter(|it| !it.is_empty()))),
-    read_only!("batch_features", Nil), read_only!("burst_buffer", Nil), read_only!("clusters", Nil),
-    read_only!("thread_spec", Nil),
+    read_only!("batch_features", Nil), read_only!("clusters", Nil), read_only!("thread_spec", Nil),
     read_only!("boards_per_node", Integer(0)), read_only!("end_time", Integer(0)), read_only!("ntasks_per_board", Integer(0)),
     read_only!("sockets_per_board", Integer(0)), read_only!("max_cpus", Integer(NO_VAL)),
     read_only!("cpu_freq_gov", Integer(NO_VAL)), read_only!("cpu_freq_max", Integer(NO_VAL)), read_only!("cpu_freq_min", Integer(NO_VAL)),

@@ -56,6 +56,8 @@ WorkDir={WorkDir}
 <StdOut={StdOut-expanded}>
 <SegmentSize={SegmentSize}>
 <Switches={ReqSwitch}@{Wait4Switch}>
+<BurstBuffer={BurstBuffer}>
+<BurstBufferState={BurstBufferState}>
 <{CpuFrequency}>
 <{Flags}>
 <OOMKillStep={OOMKillStep}>

@@ -204,6 +204,8 @@ impl Cluster {
             Body::UpdatePowerExclusions(command) => outcome_of(self.update_power_exclusions(origin, command)),
             Body::TopJobs(command) => outcome_of(self.top_jobs(origin, command)),
             Body::AdvanceUsage(command) => outcome_of(self.advance_usage(command)),
+            Body::BeginStageIn(command) => outcome_of(self.begin_stage_in(command)),
+            Body::FinishBufferCall(command) => outcome_of(self.finish_buffer_call(command)),
             Body::FinishCall(command) => outcome_of(self.finish_call(command)),
             Body::SetTrigger(command) => outcome_of(self.set_trigger(origin, command)),
             Body::ClearTriggers(command) => outcome_of(self.clear_triggers(origin, command)),

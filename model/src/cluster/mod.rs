@@ -53,6 +53,7 @@ pub use commands::plan::commit::{PLACEMENTS_MAX, PREEMPTS_MAX, WAITING_JOBS_MAX}
 pub use commands::plan::preempt::VICTIMS_MAX;
 pub use commands::plan::turns::TURNS_MAX;
 pub use commands::step::layout::TASKS_ON_NODE_MAX;
+pub use duties::buffers::STAGED_AHEAD_MAX;
 pub use duties::dispatch;
 pub use duties::due::DUE_MAX;
 pub use duties::fences::FenceDuty;
@@ -66,6 +67,7 @@ pub use lifecycle::mail;
 pub use lifecycle::roll_up::ReportHorizon;
 pub use outcome::Outcome;
 pub use tables::blobs::BlobKey;
+pub use tables::buffers::{BufferDuty, PoolSpace};
 pub use tables::changes::{Changes, Event, Row, RowError, Table};
 pub use tables::cluster::Cluster;
 pub use tables::history::{

@@ -52,6 +52,9 @@ pub(super) fn requirements(body: &Body) -> Requirements {
         | Body::FinishOutbox(_) => (CommandSource::Leader, AdminLevel::Operator, FIRST_LEVEL),
         Body::RecordFeatures(_) => (CommandSource::Leader, AdminLevel::Operator, SURROUNDINGS_LEVEL),
         Body::ProveNodeDead(_) => (CommandSource::Leader, AdminLevel::Operator, PROOF_LEVEL),
+        Body::BeginStageIn(_) | Body::FinishBufferCall(_) => {
+            (CommandSource::Leader, AdminLevel::Operator, SURROUNDINGS_LEVEL)
+        }
         Body::AdvanceFeed(_) => (CommandSource::Leader, AdminLevel::Operator, EXTENSIONS_LEVEL),
         Body::EditHistory(_) | Body::SetTimeBack(_) => (CommandSource::Leader, AdminLevel::Operator, UPKEEP_LEVEL),
         Body::ChooseAlternatives(_) | Body::ResumeNodes(_) => {

@@ -27,6 +27,12 @@ pub enum Denial {
     /// The cluster was restored, and not all nodes have told what they run.
     #[error("it may already run on a node that has not reported since the restore: see muster snapshot adopted")]
     Restored,
+    /// Its stage-in has not begun.
+    #[error("it has no burst buffer yet")]
+    BufferSpace,
+    /// Its stage-in runs.
+    #[error("its burst buffer is being staged in")]
+    StageIn,
     /// `--array=…%N`
     #[error("the limit of its array is reached")]
     ArrayLimit,
@@ -160,6 +166,7 @@ impl Denial {
     pub fn errno(self) -> SlurmError {
         match self {
             Denial::Held | Denial::Restored => errno::ESLURM_JOB_HELD,
+            Denial::BufferSpace | Denial::StageIn => errno::ESLURM_BURST_BUFFER_WAIT,
             Denial::Dependency | Denial::DependencyNever => errno::ESLURM_DEPENDENCY,
             Denial::BeginTime | Denial::Deadline => errno::ESLURM_INVALID_TIME_VALUE,
             Denial::ArrayLimit => errno::ESLURM_INVALID_ARRAY,
@@ -210,6 +217,8 @@ impl Denial {
             Denial::BeginTime => Reason::BeginTime,
             Denial::Deadline => Reason::Deadline,
             Denial::Restored => Reason::Cleaning,
+            Denial::BufferSpace => Reason::BurstBufferResources,
+            Denial::StageIn => Reason::BurstBufferStageIn,
             Denial::ArrayLimit => Reason::JobArrayTaskLimit,
             // The partition was deleted while the job waited.
             Denial::Partition | Denial::PartitionDown => Reason::PartitionDown,

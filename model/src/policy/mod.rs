@@ -29,5 +29,5 @@ mod readiness;
 mod sharing;
 
 pub use denial::{Conflict, Denial};
-pub use readiness::{DependencyState, Readiness};
+pub use readiness::{BufferWait, DependencyState, Readiness};
 pub use sharing::{Extent, Occupants, has_user_nodes, takes_user_nodes, takes_whole_nodes};

@@ -16,6 +16,17 @@ pub enum DependencyState {
     Never,
 }
 
+/// What a job waits for because of its burst buffer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum BufferWait {
+    /// It is staged in, or the job needs none.
+    None,
+    /// The stage-in runs.
+    StageIn,
+    /// The stage-in has not begun.
+    Space,
+}
+
 /// State of a pending job, or of an array with tasks that have not started.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Readiness {
@@ -25,6 +36,8 @@ pub struct Readiness {
     pub in_doubt: bool,
     /// State of its dependencies.
     pub dependency: DependencyState,
+    /// State of its burst buffer.
+    pub buffer: BufferWait,
     /// Start no earlier than this; 0: at once.
     pub begin_ms: u64,
     /// Start no later than this; 0: no deadline.
@@ -36,7 +49,15 @@ pub struct Readiness {
 impl Default for Readiness {
     fn default() -> Self {
         let (held, dependency) = (false, DependencyState::Met);
-        Self { held, in_doubt: false, dependency, begin_ms: 0, deadline_ms: 0, array_room: u32::MAX }
+        Self {
+            held,
+            in_doubt: false,
+            dependency,
+            buffer: BufferWait::None,
+            begin_ms: 0,
+            deadline_ms: 0,
+            array_room: u32::MAX,
+        }
     }
 }
 
@@ -54,6 +75,7 @@ impl Readiness {
             held: self.held || other.held,
             in_doubt: self.in_doubt || other.in_doubt,
             dependency: self.dependency.max(other.dependency),
+            buffer: self.buffer.max(other.buffer),
             begin_ms: self.begin_ms.max(other.begin_ms),
             deadline_ms: [self.deadline_ms, other.deadline_ms].into_iter().filter(|at| *at != 0).min().unwrap_or(0),
             ..self
@@ -70,6 +92,8 @@ impl Readiness {
             () if self.deadline_ms != 0 && self.deadline_ms <= now_ms => Denial::Deadline,
             () if self.in_doubt => Denial::Restored,
             () if self.array_room == 0 => Denial::ArrayLimit,
+            () if self.buffer == BufferWait::Space => Denial::BufferSpace,
+            () if self.buffer == BufferWait::StageIn => Denial::StageIn,
             () => return Ok(()),
         };
         Err(denial)

@@ -32,7 +32,7 @@ known! {
         AdoptAttempts Adoption AdoptionRow ArrayTask EndAdoption NodeAttempt NodeStep
         Import ImportedNodeTime ImportedResources ImportedRun ImportedUsage NodeSpan
         JobNotice
-        AdvanceFeed FeedCounts ArchivePart EditHistory SetTimeBack StoredRow TimeCorrections
+        AdvanceFeed BeginStageIn Buffer BufferRequest FinishBufferCall FeedCounts ArchivePart EditHistory SetTimeBack StoredRow TimeCorrections
         AuditRow Logging QueueTimes RecordAudit SetLogging
         ReservedNode SharePeak HetStep UpdateStep AskedSize Defaults Tuning
         AdmitReplica Allocation Answer ApplyConfig ArraySpec Attempt AttemptNode Batch BeginFenceCall
@@ -65,7 +65,7 @@ known! {
         AskWitness
         ErasedUser PurgeHistory PurgePosition Purged
         DaemonProgram UpgradeDaemon
-        Shutdown TestFilter CreateWebToken WebToken
+        ShowBuffers Shutdown TestFilter CreateWebToken WebToken
         LicenseInfo LicenseList ListLicenses ListReservations ReservationInfo ReservationList ComponentFacts LimitStep
         FromRelay MpiFence MpiFetch MpiMessage MpiWorld OpenLane StartRelay ToLanes ToRelay
         Age AttachStep AttemptFacts AttemptHere FencingToken BroadcastChunk BroadcastDone BroadcastStart

@@ -1,11 +1,11 @@
-//! With `--site`: heterogeneous jobs with triggers, reservations, a crontab, and an import.
+//! With `--site`: heterogeneous jobs with triggers, burst buffers, reservations, a crontab, and an import.
 
 use std::time::Duration;
 
 use muster_dialect::state::JobState;
 use muster_proto::durable::{
-    CronEntry, CronJob, DeleteReservation, Import, ImportedRun, JobRow, JobSpec, JobTarget, NameListChange, PutCrontab,
-    PutReservation, ReservationFlag, SetTrigger, SubmitJob, Trigger, TriggerEvent,
+    CancelJobs, CronEntry, CronJob, DeleteReservation, Import, ImportedRun, JobRow, JobSpec, JobTarget, NameListChange,
+    PutCrontab, PutReservation, RequeueJob, ReservationFlag, SetTrigger, SubmitJob, Trigger, TriggerEvent,
 };
 use muster_proto::wire::{ImportPart, ListHistory, ListJobs, Submit, reply, request::Body};
 use tokio::time::sleep;
@@ -13,7 +13,7 @@ use tokio::time::sleep;
 use super::submitter::submit;
 use super::{patient, until_told, wishes};
 use crate::oracle::Told;
-use crate::oracle::site::{Reserved, SECOND, TRIGGER};
+use crate::oracle::site::{BUFFERED, Reserved, SECOND, TRIGGER};
 use crate::sim::chance::Dice;
 use crate::sim::clock::{EPOCH_MS, now_ms};
 use crate::sim::machine::Work;
@@ -22,12 +22,13 @@ use crate::sim::site::{FIRST_UID, SLURM_UID};
 use crate::sim::world::World;
 
 const HET_JOBS: usize = 3;
+const BUFFERED_JOBS: usize = 6;
 const RESERVATIONS: usize = 2;
 /// Far above the ids of this cluster.
 const IMPORTED_ID: u32 = 900_000;
 
 pub(super) async fn run(world: World) {
-    tokio::join!(het_jobs(&world), reservations(&world), crontab(&world), import(&world));
+    tokio::join!(het_jobs(&world), buffered_jobs(&world), reservations(&world), crontab(&world), import(&world));
 }
 
 fn count(world: &World, what: &'static str) {
@@ -67,6 +68,28 @@ async fn het_jobs(world: &World) {
             world.oracle.seen().site.triggers.push(job_id);
             count(world, "triggers set");
         }
+    }
+}
+
+/// More than the pool takes. Some are cancelled or requeued, in any phase. Before an upgrade there are no buffers.
+async fn buffered_jobs(world: &World) {
+    let (mut dice, user) = (Dice::new(world.seed, "buffers"), patient(world, FIRST_UID, "buffers"));
+    for number in (0..BUFFERED_JOBS).filter(|_| !world.shape.upgrades()) {
+        let (name, work) = (format!("{BUFFERED}{number}"), script_of(dice.between(100, 1_500)));
+        let script = [b"#!/bin/sh\n#BB_LUA pool=fast capacity=1\n", &work[..]].concat().into();
+        let asked = Submit { spec: Some(job(&name)), script, ..Submit::default() };
+        let Told::Accepted { job_id, sluid } = submit(world, &user, &name, asked).await else { continue };
+        count(world, "jobs with burst buffers");
+        let target = JobTarget { sluid, job_id, ..JobTarget::default() };
+        let change = match dice.index(4) {
+            0 => Body::CancelJobs(CancelJobs { targets: vec![target], ..CancelJobs::default() }),
+            1 => Body::RequeueJob(RequeueJob { target: Some(target), incomplete: true, ..RequeueJob::default() }),
+            _ => continue,
+        };
+        world.oracle.seen().endable.insert(sluid);
+        pause(&mut dice, world, BUFFERED_JOBS / 2).await;
+        // Refused if the job has ended.
+        let _ = user.call(change).await;
     }
 }
 

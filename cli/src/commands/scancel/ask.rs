@@ -25,7 +25,8 @@ pub(crate) async fn each(client: &Client, query: &CancelQuery, reporter: Reporte
             return refusal.exit_code();
         }
     };
-    let active: Vec<&Job> = jobs.iter().filter(|job| is_active(job)).collect();
+    let active: Vec<&Job> =
+        jobs.iter().filter(|job| is_active(job) || (query.cancel.hurry && job.row.has_buffer())).collect();
     let mut code = 0;
     let mut chosen = Vec::new();
     for id in &query.ids {

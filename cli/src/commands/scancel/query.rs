@@ -95,8 +95,9 @@ impl CancelQuery {
             "batch" => self.cancel.batch_only = true,
             "full" => self.cancel.full = true,
             "admin-comment" => self.cancel.admin_comment = value.map(str::to_owned),
-            // There are no burst buffers to copy back from, and a job of a crontab needs no confirmation.
-            "hurry" | "cron" => return Ok(()),
+            "hurry" => self.cancel.hurry = true,
+            // A job of a crontab needs no confirmation.
+            "cron" => return Ok(()),
             "interactive" => self.interactive = true,
             "quiet" => self.quiet = true,
             "verbose" => self.verbosity = self.verbosity.saturating_add(1),

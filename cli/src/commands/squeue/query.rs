@@ -194,11 +194,14 @@ fn users(options: Options<'_>, unknown: &mut Vec<String>) -> Vec<u32> {
     users
 }
 
-/// The requested states. Default: jobs that wait, run or are completing.
+/// The requested states. Default: jobs that wait, run, are completing or stage out.
 fn states(text: Option<&str>) -> Result<Vec<StateFilter>, QueryError> {
     let Some(text) = text else {
         let active = [JobState::Pending, JobState::Running, JobState::Suspended].map(StateFilter::Base);
-        return Ok(active.into_iter().chain([StateFilter::Flag(JobFlags::COMPLETING)]).collect());
+        return Ok(active
+            .into_iter()
+            .chain([JobFlags::COMPLETING, JobFlags::STAGE_OUT].map(StateFilter::Flag))
+            .collect());
     };
     let invalid = |word: &str| {
         QueryError::Value(format!(

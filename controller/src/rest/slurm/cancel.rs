@@ -81,7 +81,8 @@ fn set_signal<'a>(cancel: &mut CancelJobs, name: &str, flags: impl Iterator<Item
         match flag.to_ascii_uppercase().as_str() {
             "BATCH_JOB" => cancel.batch_only = true,
             "FULL_JOB" => cancel.full = true,
-            "ARRAY_TASK" | "CRON_JOBS" | "HURRY" | "NO_SIBLING_JOBS" | "VERBOSE" => {}
+            "HURRY" => cancel.hurry = true,
+            "ARRAY_TASK" | "CRON_JOBS" | "NO_SIBLING_JOBS" | "VERBOSE" => {}
             _ => return Err(Problem::new(errno::ESLURM_DATA_FLAGS_INVALID, "Unknown or unsupported flag", "#/flags/")),
         }
     }

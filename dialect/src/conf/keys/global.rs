@@ -48,7 +48,7 @@ pub(in crate::conf) const GLOBAL: &[Key] = &[
     inert("BatchStartTimeout", Number(U16), "10"),
     acted("BcastExclude", Text, "/lib,/usr/lib,/lib64,/usr/lib64"),
     acted_words("BcastParameters", Options(words::BCAST), "", &["Compression", "DestDir", "send_libs"]),
-    inert("BurstBufferType", Plugin("burst_buffer", &["none", "datawarp", "lua"]), ""),
+    acted_words("BurstBufferType", Plugin("burst_buffer", &["none", "datawarp", "lua"]), "", &["lua"]),
     inert("CertgenParameters", List, ""),
     inert("CertgenType", Plugin("certgen", &["script"]), ""),
     inert("CertmgrParameters", List, ""),

@@ -18,7 +18,7 @@ pub const SCANCEL: Table = Table {
             .met("a job of a crontab needs no confirmation"),
         Opt::short('f', "full", No).about("", "signal the batch script and all steps"),
         Opt::long("help", No).about("", "show this text"),
-        Opt::short('H', "hurry", No).about("", "do not copy back from burst buffers").met("there are no burst buffers"),
+        Opt::short('H', "hurry", No).about("", "do not copy back from burst buffers"),
         Opt::short('i', "interactive", No).about("", "ask before each job"),
         Opt::short('n', "jobname", Required).alias_of("name"),
         Opt::short('n', "name", Required).about("name", "only jobs with this name"),

@@ -10,7 +10,9 @@ pub const STRIGGER: Table = Table {
             .about("", "another controller than the first becomes leader"),
         Opt::short('B', "backup_slurmctld_failure", No).about("", "another controller than the first fails"),
         Opt::short('c', "backup_slurmctld_resumed_operation", No).about("", "such a controller answers again"),
-        Opt::long("burst_buffer", No).about("", "a burst buffer fails").refused("there are no burst buffers"),
+        Opt::long("burst_buffer", No)
+            .about("", "a burst buffer fails")
+            .refused("the job's reason and the log have the failure"),
         Opt::long("clear", No).about("", "remove triggers"),
         Opt::short('M', "clusters", Required)
             .about("names", "send the request to these clusters")

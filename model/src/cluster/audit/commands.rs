@@ -111,6 +111,8 @@ impl Cluster {
             | Body::EditHistory(_)
             | Body::RecordFeatures(_)
             | Body::AdvanceFeed(_)
+            | Body::BeginStageIn(_)
+            | Body::FinishBufferCall(_)
             | Body::SetTimeBack(_)
             | Body::SuspectNode(_)
             | Body::FinishCall(_)

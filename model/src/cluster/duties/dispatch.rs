@@ -158,6 +158,7 @@ fn orders_of(cluster: &Cluster, job: &Job, attempt: &Attempt, part: &AttemptNode
     }
     match part.phase() {
         NodePhase::Placed if attempt.prolog() != ControllerProlog::Passed => {}
+        NodePhase::Placed if job.row.buffer_phase().is_pre_run() => {}
         NodePhase::Placed if awaits_reboot(job, attempt, part) => {}
         NodePhase::Placed if cluster.nodes.get(part.node).is_some_and(|node| awaits_features(node, attempt)) => {}
         // It waits for its first turn.

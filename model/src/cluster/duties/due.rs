@@ -111,7 +111,7 @@ impl Cluster {
         let whole = if job.row.array_sluid == 0 { sluid } else { job.row.array_sluid };
         let awaited = self.jobs.dependents().awaits(whole) || self.crontabs.entry_of(job).is_some();
         // So `MaxJobCount` also limits the epilogs that wait.
-        old && !awaited && self.calls.first_of(sluid).is_none()
+        old && !awaited && self.calls.first_of(sluid).is_none() && !job.row.has_buffer()
     }
 
     /// The history was written when the job ended. Only its record and its references are removed.

@@ -1,5 +1,6 @@
 //! The leader's duties, derived from the state alone.
 
+pub(crate) mod buffers;
 pub mod dispatch;
 
 pub(crate) mod due;

@@ -125,7 +125,7 @@ impl Cluster {
 
     /// Writes the history of an attempt, or of a job that was cancelled while it waited.
     fn write_history(&mut self, job: &Job, attempt: u32) {
-        let mut row = JobRow { association: job.association(&self.accounting), ..job.whole_row() };
+        let mut row = JobRow { association: job.association(&self.accounting), buffer: None, ..job.whole_row() };
         // The final priority is stored, because its class may have another priority later.
         (row.priority, row.priority_fixed) = (job.priority(&self.priorities(), self.now_ms()), true);
         if let Some(state) = state_of_requeued(&row) {
@@ -177,7 +177,10 @@ impl Cluster {
             // The next number, because earlier attempts have history rows of their own.
             let number = cancelled.newest_attempt().map_or(0, |attempt| attempt.number + 1);
             self.write_history(&cancelled, number);
-            self.release_blobs(sluid);
+            // The teardown of a burst buffer reads the script.
+            if !cancelled.row.has_buffer() {
+                self.release_blobs(sluid);
+            }
         }
         self.send_mail(sluid, mail::END);
         self.on_job_over(sluid);

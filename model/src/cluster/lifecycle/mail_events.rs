@@ -1,7 +1,7 @@
 //! Which events of jobs and arrays cause a mail: `--mail-type` of sbatch(1).
 
 use muster_dialect::exit_code::ExitCode;
-use muster_dialect::mail::{ARRAY_TASKS, BEGIN, END, FAIL, TIME_LIMIT};
+use muster_dialect::mail::{ARRAY_TASKS, BEGIN, END, FAIL, STAGE_OUT, TIME_LIMIT};
 use muster_dialect::state::JobState;
 use muster_proto::durable::{ArrayMailRow, MailFacts, OutboxRow};
 
@@ -66,6 +66,7 @@ impl Cluster {
         let now = self.now_ms();
         let since_ms = match job.shown_attempt().filter(|attempt| attempt.start_ms != 0) {
             _ if event == BEGIN => row.submit_ms,
+            _ if event == STAGE_OUT => job.newest_attempt().map_or(now, |attempt| attempt.end_ms),
             Some(attempt) => attempt.start_ms + attempt.suspended_ms,
             None => now,
         };

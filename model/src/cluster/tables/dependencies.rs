@@ -17,6 +17,7 @@ impl Cluster {
             held: job.is_held(),
             in_doubt: self.is_in_doubt(job),
             dependency: self.dependency_state(job),
+            buffer: job.buffer_wait(),
             begin_ms: job.begin_ms(),
             deadline_ms: deadline::too_late_ms(&job.spec().timing),
             array_room: match job.row.array_limit {
@@ -58,7 +59,7 @@ impl Cluster {
             return self.corresponding_state(job, term);
         }
         let delay_ms = u64::from(term.delay_minutes) * 60_000;
-        self.tally(self.target_of(job, term)).state(term.kind(), delay_ms, self.now_ms())
+        self.tally(self.target_of(job, term)).state(job, term.kind(), delay_ms, self.now_ms())
     }
 
     /// `aftercorr` between two arrays, for the tasks that have no record yet: each waits for the task with the same
@@ -66,7 +67,7 @@ impl Cluster {
     /// together. Tasks without a counterpart wait for the whole array.
     fn corresponding_state(&self, job: &Job, term: &DependencyTerm) -> DependencyState {
         let tally = self.tally((term.sluid, None));
-        let state = tally.state(term.kind(), 0, self.now_ms());
+        let state = tally.state(job, term.kind(), 0, self.now_ms());
         if state != DependencyState::Never || !tally.is_over() {
             return if state == DependencyState::Met { state } else { DependencyState::Waits };
         }
@@ -130,9 +131,10 @@ impl Cluster {
         for (named, terms) in self.jobs.index.dependents.naming(target, tasks) {
             let (tally, now_ms) = (self.tally(named), self.now_ms());
             for (sluid, position) in terms {
-                let dependency = self.jobs.get(sluid).and_then(|job| job.spec().dependency.as_ref());
+                let Some(job) = self.jobs.get(sluid) else { continue };
+                let dependency = job.spec().dependency.as_ref();
                 let term = dependency.and_then(|dependency| dependency.terms.get(position as usize));
-                let state = term.map(|term| tally.state(term.kind(), 0, now_ms));
+                let state = term.map(|term| tally.state(job, term.kind(), 0, now_ms));
                 state.into_iter().for_each(|state| self.jobs.index.dependents.set(sluid, position, state));
             }
         }

@@ -34,6 +34,7 @@ pub(crate) enum Progress {
     Begun(u64),
     Over {
         ok: bool,
+        stages_out: bool,
     },
 }
 
@@ -41,7 +42,9 @@ impl Progress {
     pub(crate) fn of(job: &Job) -> Self {
         let started_ms = job.newest_attempt().map_or(0, |attempt| attempt.start_ms);
         match () {
-            () if job.is_over() => Self::Over { ok: job.state() == JobState::Completed },
+            () if job.is_over() => {
+                Self::Over { ok: job.state() == JobState::Completed, stages_out: job.row.buffer_phase().is_stage_out() }
+            }
             () if job.state().is_finished() => Self::Begun(0),
             () if !job.is_array() && started_ms != 0 => Self::Begun(started_ms),
             () => Self::Waits,
@@ -90,6 +93,8 @@ pub(crate) struct Tally {
     begun: BTreeMap<u64, u32>,
     ok: u32,
     not_ok: u32,
+    /// Those of `ok` and `not_ok` whose burst buffer is not staged out yet.
+    staging_out: u32,
 }
 
 impl Tally {
@@ -103,8 +108,11 @@ impl Tally {
         match progress {
             Progress::Waits => self.waiting += 1,
             Progress::Begun(since_ms) => *self.begun.entry(since_ms).or_default() += 1,
-            Progress::Over { ok: true } => self.ok += 1,
-            Progress::Over { ok: false } => self.not_ok += 1,
+            Progress::Over { ok, stages_out } => {
+                self.ok += u32::from(ok);
+                self.not_ok += u32::from(!ok);
+                self.staging_out += u32::from(stages_out);
+            }
         }
     }
 
@@ -118,8 +126,11 @@ impl Tally {
                     self.begun.remove(&since_ms);
                 }
             }
-            Progress::Over { ok: true } => self.ok -= 1,
-            Progress::Over { ok: false } => self.not_ok -= 1,
+            Progress::Over { ok, stages_out } => {
+                self.ok -= u32::from(ok);
+                self.not_ok -= u32::from(!ok);
+                self.staging_out -= u32::from(stages_out);
+            }
         }
     }
 
@@ -129,12 +140,12 @@ impl Tally {
     }
 
     /// Everything that the state of a term depends on, except delays.
-    fn outline(&self) -> (bool, bool, bool, bool) {
-        (self.waiting == 0, self.begun.is_empty(), self.ok > 0, self.not_ok > 0)
+    fn outline(&self) -> [bool; 5] {
+        [self.waiting == 0, self.begun.is_empty(), self.ok > 0, self.not_ok > 0, self.staging_out > 0]
     }
 
-    /// The state of a dependency of this kind at `now_ms`. A target without records was over long ago.
-    pub(crate) fn state(&self, kind: Kind, delay_ms: u64, now_ms: u64) -> DependencyState {
+    /// The state of a dependency of `job` at `now_ms`. A target without records was over long ago.
+    pub(crate) fn state(&self, job: &Job, kind: Kind, delay_ms: u64, now_ms: u64) -> DependencyState {
         let barred = match kind {
             Kind::AfterOk | Kind::AfterCorr => self.not_ok > 0,
             // One failed task of an array is enough.
@@ -146,6 +157,7 @@ impl Tally {
             Kind::After => {
                 self.waiting == 0 && last_begun_ms.is_none_or(|since_ms| since_ms.saturating_add(delay_ms) <= now_ms)
             }
+            _ if self.staging_out > 0 && (kind == Kind::AfterBurstBuffer || job.spec().burst_buffer.is_some()) => false,
             _ => self.is_over(),
         };
         match (barred, met) {

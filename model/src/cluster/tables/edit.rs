@@ -92,6 +92,12 @@ impl Cluster {
     }
 
     fn change_job(&mut self, sluid: u64, change: impl FnOnce(&mut Job, &mut SpecTable)) {
+        let change = |job: &mut Job, specs: &mut SpecTable| {
+            change(job, specs);
+            if job.spec().burst_buffer.is_some() {
+                job.follow_with_buffer();
+            }
+        };
         if self.reindexed(sluid, change) {
             self.note_job_change(sluid);
         }

@@ -142,11 +142,12 @@ impl Job {
         JobStatus::new(self.state(), self.flags())
     }
 
-    /// CONFIGURING and COMPLETING, from the newest attempt, RESV_DEL_HOLD and SPECIAL_EXIT.
+    /// CONFIGURING and COMPLETING, from the newest attempt, STAGE_OUT, RESV_DEL_HOLD and SPECIAL_EXIT.
     pub fn flags(&self) -> JobFlags {
         match self.live_attempt() {
             Some(attempt) if attempt.end_ms != 0 => JobFlags::COMPLETING,
             Some(attempt) if attempt.start_ms == 0 && !is_suspended(attempt) => JobFlags::CONFIGURING,
+            _ if self.row.buffer_phase().is_stage_out() && self.state().is_finished() => JobFlags::STAGE_OUT,
             _ if self.is_held_by_reservation() => JobFlags::RESV_DEL_HOLD,
             _ if self.row.special_exit && self.state() == JobState::Pending => JobFlags::SPECIAL_EXIT,
             _ => JobFlags::NONE,

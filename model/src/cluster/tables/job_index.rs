@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::cluster::tables::buffers::BufferDuty;
 use crate::cluster::tables::dependents::Dependents;
 use crate::cluster::tables::job::{Job, node_is_over};
 use crate::resources::licenses;
@@ -24,6 +25,8 @@ pub(crate) struct JobIndex {
     /// Those of `startable` that name alternatives.
     pub(crate) undecided: BTreeSet<u64>,
     pub(crate) active: BTreeSet<u64>,
+    /// Records that have a burst buffer, or wait for one.
+    pub(crate) buffers: BTreeSet<(BufferDuty, u64)>,
     /// (end ms, sluid) of records that are over.
     pub(crate) ended: BTreeSet<(u64, u64)>,
     /// (ms, sluid): the next time limit (without grace) or deadline, or the time at which an
@@ -56,6 +59,7 @@ pub(crate) struct IndexKeys {
     planned: bool,
     undecided: bool,
     active: bool,
+    buffer: Option<BufferDuty>,
     ended_ms: Option<u64>,
     due_ms: Option<u64>,
     turn_ms: Option<u64>,
@@ -83,6 +87,7 @@ impl IndexKeys {
             planned: startable && !row.estimated_nodes.is_empty(),
             undecided: startable && job.spec().alternatives.is_some(),
             active: live.is_some(),
+            buffer: job.buffer_duty(),
             ended_ms: job.is_over().then_some(row.end_ms),
             due_ms: due_ms(job),
             turn_ms: job.awaits_turn_since_ms(),
@@ -155,6 +160,7 @@ impl JobIndex {
         if keys.active {
             self.active.insert(sluid);
         }
+        self.buffers.extend(keys.buffer.map(|duty| (duty, sluid)));
         self.ended.extend(keys.ended_ms.map(|at| (at, sluid)));
         self.turns.extend(keys.turn_ms.map(|at| (at, sluid)));
         self.due.extend(keys.due_ms.map(|at| (at, sluid)));
@@ -195,6 +201,9 @@ impl JobIndex {
         self.startable.remove(&sluid);
         self.undecided.remove(&sluid);
         self.active.remove(&sluid);
+        if let Some(duty) = keys.buffer {
+            self.buffers.remove(&(duty, sluid));
+        }
         if let Some(at) = keys.ended_ms {
             self.ended.remove(&(at, sluid));
         }

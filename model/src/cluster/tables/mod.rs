@@ -5,6 +5,7 @@ mod adoptions;
 pub mod amendments;
 pub mod audit;
 pub mod blobs;
+pub(crate) mod buffers;
 pub mod calls;
 pub mod changes;
 pub mod crontabs;

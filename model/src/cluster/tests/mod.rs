@@ -7,6 +7,7 @@ mod allocations;
 mod arrays;
 mod audit;
 mod blobs;
+mod buffers;
 mod choices;
 mod cost;
 mod crontabs;

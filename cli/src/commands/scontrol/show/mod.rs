@@ -1,6 +1,7 @@
 //! `scontrol show ENTITY [ID]`.
 
 mod assoc_mgr;
+mod buffers;
 mod config;
 mod job;
 mod node;
@@ -37,9 +38,11 @@ pub(super) fn run(control: &Control, words: &[String]) -> u8 {
         "slurmd" => super::local_node::show_daemon(control),
         "daemons" => control.print(&daemons(control)),
         "aliases" => aliases(control, id),
+        "burstbuffer" => buffers::run(control, None),
+        "bbstat" | "dwstat" => buffers::run(control, Some(&words[1..])),
         // Things that this version does not support, so there are none.
         "frontend" => control.print("No nodes in the system\n"),
-        "burstbuffer" | "bbstat" | "dwstat" | "federation" => 0,
+        "federation" => 0,
         "assoc_mgr" | "cache" => assoc_mgr::run(control, &words[1..]),
         "topoconf" => control.fail(&format!("show {entity}: not supported by this version")),
         _ => control.fail(&format!("invalid entity:{word} for keyword:show")),

@@ -118,8 +118,12 @@ impl Cluster {
         let Some(job) = self.jobs.get(sluid).cloned() else { return Err(errno::ESLURM_INVALID_JOB_ID.into()) };
         // Tasks of an array and components may have different accounts.
         self.check_control(origin, &job)?;
+        let hurries = command.hurry && job.row.has_buffer() && command.step_id.is_none() && !is_signal(command);
+        if hurries {
+            self.edit_buffer(sluid, |buffer| buffer.hurry = true);
+        }
         if job.state().is_finished() {
-            return Err(errno::ESLURM_ALREADY_DONE.into());
+            return if hurries { Ok(()) } else { Err(errno::ESLURM_ALREADY_DONE.into()) };
         }
         if let Some(comment) = &command.admin_comment {
             self.edit_job_and_spec(sluid, |_, spec| spec.admin_comment.clone_from(comment));

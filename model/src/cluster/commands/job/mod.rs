@@ -3,6 +3,7 @@
 pub(crate) mod access;
 mod accounting;
 mod alternatives;
+mod buffers;
 pub(crate) mod cancel;
 mod crontab;
 pub(crate) mod filtered;

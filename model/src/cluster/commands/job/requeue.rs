@@ -60,6 +60,9 @@ impl Cluster {
             JobState::Running | JobState::Suspended => Ok(()),
             // A job that ended while it waited has dropped its script.
             _ if job.spec().script.is_none() => Err(errno::ESLURM_JOB_SCRIPT_MISSING.into()),
+            _ if job.row.buffer.is_some() && job.shown_attempt().is_none() => {
+                Err(errno::ESLURM_JOB_SCRIPT_MISSING.into())
+            }
             _ => self.check_account_limits(job.spec(), job.row.het_size.max(1).into(), &[]),
         }
     }

@@ -68,7 +68,8 @@ impl Cluster {
         let all = user.is_none().then(|| self.jobs.after(after));
         let (mut found, mut last, mut budget) = (Vec::new(), after, Budget::default());
         for job in of_user.into_iter().flatten().chain(all.into_iter().flatten()) {
-            let wanted = !job.is_over() && selection.has(job) && self.may_control(origin, job);
+            let is_open = !job.is_over() || (command.hurry && job.row.has_buffer());
+            let wanted = is_open && selection.has(job) && self.may_control(origin, job);
             if !budget.look() || (wanted && !budget.take(job)) {
                 return (found, Some(last));
             }
