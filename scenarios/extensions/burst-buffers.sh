@@ -1,6 +1,7 @@
 #!/bin/bash
 # The example of burst_buffer.lua stages data in and out with the user's rights, also through failovers. Jobs wait for their pool.
 # Slurm's Burst Buffer Guide; burst_buffer.conf(5); scancel(1) --hurry.
+# shellcheck disable=SC2016 # the job expands them
 EXAMPLE=$(<"$(dirname "$0")/../../deploy/package/examples/burst_buffer.lua")
 . "$(dirname "$0")/../lib/scenario.sh"
 need setpriv jq

@@ -56,7 +56,7 @@ impl Draft {
             }
             ("bbf", path) => muster_channel::read_text_file(path, muster_channel::OddBytes::Anywhere)
                 .map(Some)
-                .map_err(|_| OptionError::Usage("Invalid --bbf specification".into())),
+                .map_err(|_| OptionError::Refused("Invalid --bbf specification".into())),
             ("nodefile", path) => hosts_of(path).map(Some),
             ("nodelist" | "exclude", path) if path.contains('/') => hosts_of(path).map(Some),
             _ => Ok(None),
