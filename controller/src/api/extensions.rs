@@ -34,6 +34,10 @@ pub(super) async fn check(
         match new.extension(extension) {
             Some(file) if old.is_some_and(|old| old.text == file.text) => {}
             Some(file) => check_file(controller, file, &new).await.map_err(refused)?,
+            // No key turns it on, so a site turns it off by removing it.
+            None if old.is_some() && *extension == extensions::PLUGSTACK => {
+                warnings += &format!("\nwarning: {name} is missing, so hosts that fetch their configuration lose it");
+            }
             None if old.is_some() && !may_drop => {
                 return Err(refused(format!(
                     "{name} is in force, and these files lack it: it cannot be read, or this host's commands are older"
