@@ -24,6 +24,7 @@ const REAP_AGAIN: Duration = Duration::from_millis(1);
 pub(super) async fn run(state: &StepState, work: impl FnOnce() -> io::Result<()>) -> io::Result<()> {
     let user = JobUser::of(state.launch.job().ok_or(io::ErrorKind::InvalidData)?);
     let work = || {
+        crate::namespace::enter(&state.launch.namespace)?;
         user.take_identity()?;
         work()
     };
