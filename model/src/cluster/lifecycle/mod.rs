@@ -9,6 +9,7 @@ pub(crate) mod blobs;
 mod controller_hooks;
 mod cron;
 pub(crate) mod dependency;
+mod drain;
 pub(crate) mod ending;
 pub(crate) mod feature_change;
 mod het;

@@ -98,20 +98,6 @@ impl Cluster {
         Ok(done())
     }
 
-    /// Sets a drain that Muster also lifts. An operator's reason is not replaced.
-    pub(crate) fn drain_by_itself(&mut self, index: u32, why: &str) {
-        let now = self.now_ms();
-        self.edit_node(index, |row| {
-            row.drain = true;
-            if row.reason.is_empty() || !row.drain_auto.is_empty() {
-                why.clone_into(&mut row.reason);
-                row.reason_uid = 0;
-                row.reason_ms = now;
-            }
-            why.clone_into(&mut row.drain_auto);
-        });
-    }
-
     /// Lifts a drain that Muster has set, if its cause is `gone`. An operator's drain stays.
     pub(crate) fn lift_drain(&mut self, index: u32, gone: impl Fn(&str) -> bool) {
         let lifts = |row: &NodeRow| row.drain && row.reason == row.drain_auto && gone(&row.drain_auto);
