@@ -15,7 +15,7 @@ run muster adopt site --dry-run
 rows() { sed -n "s/^$1  *//p" <<<"$OUT" | tr -s ' ' | cut -d: -f1 | one_line; }
 expect "1 slurm.conf UsePAM / slurmdbd.conf PrivateData" "$RC $(rows 'NOT ENFORCED')"
 expect "slurm.conf SchedulerParameters=defer / slurmdbd.conf StoragePass" "$(rows ignored)"
-expect_match "job_submit.lua the script .* / plugstack.conf gate.so / slurm.conf JobSubmitPlugins, MaxJobCount" "$(rows enforced)"
+expect_match "job_submit.lua the file .* / plugstack.conf gate.so / slurm.conf JobSubmitPlugins, MaxJobCount" "$(rows enforced)"
 [[ $OUT != *secret* ]] || wrong "the password is printed"
 
 run muster config check site/slurm.conf

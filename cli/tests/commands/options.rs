@@ -122,6 +122,7 @@ const VALUES: &[(&str, &str)] = &[
     ("mem-update", "20@5"),
     ("mpi", "pmix"),
     ("name", "train"),
+    ("bbf", "job.sh"),
     ("nodefile", "nodes/n1"),
     ("nodelist", "n1"),
     ("nodes", "2"),
@@ -148,6 +149,7 @@ const LATER: &[(&str, &str)] = &[
     ("sacct --whole-hetjob", "for heterogeneous jobs"),
     ("salloc --gpu-bind", "for srun in the allocation"),
     ("salloc --kill-command", "when the allocation ends before the command"),
+    ("salloc --x11", "when the job has its nodes"),
     ("sbcast --compress", "on the way to the nodes"),
     ("sbcast --exclude", "with --send-libs"),
     ("sbcast --force", "on the nodes"),
@@ -167,6 +169,7 @@ const LATER: &[(&str, &str)] = &[
     ("srun --compress", "with --bcast"),
     ("srun --send-libs", "with --bcast"),
     ("srun --treewidth", "on the way to the nodes"),
+    ("srun --x11", "when the job has its nodes"),
 ];
 
 #[test]

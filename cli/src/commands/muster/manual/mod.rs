@@ -68,7 +68,7 @@ mod tests {
     #[test]
     fn bash_completes_options_values_and_verbs() {
         assert_eq!(offers("sbatch --partit"), "--partition");
-        assert_eq!(offers("sbatch --bb"), "", "refused options are not offered");
+        assert_eq!(offers("sbatch --cluster-c"), "", "refused options are not offered");
         assert_eq!(offers("sbatch -p d"), "debug");
         assert_eq!(offers("srun --partition ="), "debug long");
         assert_eq!(offers("srun --partition = l"), "long");
@@ -85,7 +85,7 @@ mod tests {
             page.contains(".TP\n\\fB\\-A\\fR, \\fB\\-\\-account\\fR=\\fIname\\fR\ncharge the job to this account\n")
         );
         let (built, refused) = page.split_once(".SH NOT SUPPORTED").unwrap();
-        assert!(refused.contains("\\-\\-bbf") && !built.contains("\\-\\-bbf"));
+        assert!(refused.contains("\\-\\-batch") && !built.contains("\\-\\-batch"));
         assert!(Command::all().iter().all(|command| !command.summary.is_empty()));
     }
 }
