@@ -60,7 +60,12 @@ impl Call<'_> {
     }
 
     async fn step_command(&self, request: MakeStep) -> Result<CreateStep, Refusal> {
-        let sluid = self.job_sluid(request.sluid, request.job_id, request.array_task)?;
+        let find = || self.job_sluid(request.sluid, request.job_id, request.array_task);
+        if find().is_err() {
+            // A new leader may not have applied the submit yet, and a deposed one may never have seen it.
+            self.member.local.replica.read_index().await?;
+        }
+        let sluid = find()?;
         let owner = self.owner_of(sluid)?;
         let mut spec = request.spec.ok_or_else(|| Refusal::slurm(errno::SLURM_UNEXPECTED_MSG_ERROR))?;
         if request.environment.len() > ENVIRONMENT_BYTES_MAX {
