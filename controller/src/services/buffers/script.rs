@@ -43,7 +43,7 @@ impl BufferScript {
     }
 }
 
-/// A function returns a code, and optionally a text. Without a code nobody knows whether the data is safe.
+/// A function returns a code, and optionally a text. A missing code is an error, so the buffer is not treated as copied.
 pub(crate) fn result_of(Returned { values, .. }: &Returned) -> Result<String, String> {
     let text = values.get(1).and_then(ScriptValue::as_text);
     match values.first().and_then(ScriptValue::number) {
