@@ -17,7 +17,7 @@ const INLINE_BYTES_MAX: usize = 128 * 1024;
 impl Call<'_> {
     /// A chunk that a client stores before it submits the job.
     pub(super) async fn put_blob(&self, request: PutBlob) -> ApiResult {
-        self.require_leader()?;
+        self.require_current_leader().await?;
         let end = request.offset.saturating_add(request.data.len() as u64);
         let limit = self.script_bytes_max();
         if request.hash.len() != NAME_BYTES

@@ -1,7 +1,7 @@
 //! One authenticated request, and the forms of its answer.
 
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use muster_proto::wire::{Age, Done, reply};
 use muster_raft_store::Role;
@@ -45,6 +45,17 @@ impl Call<'_> {
             return Ok(());
         }
         Err(self.redirect())
+    }
+
+    /// For a request that reads the state before it proposes. A new leader may not have applied all that was acknowledged.
+    pub(super) async fn require_current_leader(&self) -> Result<(), Refusal> {
+        self.require_leader()?;
+        let term = self.member.local.leadership().term;
+        if self.member.current_term.load(Ordering::Relaxed) != term {
+            self.member.local.replica.read_index().await?;
+            self.member.current_term.store(term, Ordering::Relaxed);
+        }
+        Ok(())
     }
 
     /// For what would make root of one node root of the cluster.

@@ -47,13 +47,7 @@ impl Call<'_> {
 
     /// `None`: there are none.
     async fn filters(&self) -> Result<Option<Chain>, Refusal> {
-        self.require_leader()?;
-        // A new leader may not have applied the last requests yet, nor the configuration that names a filter.
-        let (current, term) = (&self.member.filter_memory.current_term, self.member.local.leadership().term);
-        if current.load(Ordering::Relaxed) != term {
-            self.member.local.replica.read_index().await?;
-            current.store(term, Ordering::Relaxed);
-        }
+        self.require_current_leader().await?;
         Ok(Chain::in_force(self.controller, self.member))
     }
 
@@ -75,7 +69,7 @@ impl Call<'_> {
 
     /// Another controller may lead by now, and its scripts may have taken an earlier try.
     pub(super) async fn confirm_refusal(&self) -> Result<(), Refusal> {
-        let term = self.member.filter_memory.current_term.load(Ordering::Relaxed);
+        let term = self.member.current_term.load(Ordering::Relaxed);
         self.member.local.replica.read_index().await?;
         if !self.member.local.leads_in(term) || self.first_answer().await?.is_some() {
             return Err(self.redirect());

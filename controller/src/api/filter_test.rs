@@ -24,7 +24,7 @@ impl Call<'_> {
     pub(super) async fn test_filter(&self, request: TestFilter) -> ApiResult {
         self.caller.require_admin()?;
         self.require_admin_host()?;
-        self.require_leader()?;
+        self.require_current_leader().await?;
         let ConfigFile { path, text } = request.script.unwrap_or_default();
         let (file, config) = (
             ExtensionFile { extension: &JOB_SUBMIT, path, text },

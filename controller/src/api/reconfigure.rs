@@ -26,7 +26,7 @@ impl Call<'_> {
             return Err(Refusal::with(errno::ESLURM_USER_ID_MISSING, why));
         }
         self.require_admin_host()?;
-        self.require_leader()?;
+        self.require_current_leader().await?;
         let files = request.files.take().filter(|files| !files.files.is_empty());
         let files =
             files.ok_or_else(|| refused("the request has no files: upgrade this host's commands".to_owned()))?;

@@ -28,7 +28,7 @@ pub(super) struct Voter {
 impl Call<'_> {
     pub(super) async fn change_replica(&self, request: ChangeReplica) -> ApiResult {
         self.require_admin_host()?;
-        self.require_leader()?;
+        self.require_current_leader().await?;
         match Change::try_from(request.change) {
             Ok(Change::Add) => self.add_replica(&request.name).await,
             Ok(Change::Remove) => self.remove_replica(&request.name, false).await,

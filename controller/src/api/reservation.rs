@@ -10,7 +10,7 @@ use crate::services::users::groups_among;
 
 impl Call<'_> {
     pub(super) async fn put_reservation(&self, mut request: PutReservation) -> ApiResult {
-        self.require_leader()?;
+        self.require_current_leader().await?;
         // Before the name service is asked, possibly many times.
         let origin = self.caller.origin(&self.caller_name().await);
         if !self.member.local.read(|cluster| cluster.may_reserve(&origin)) {
@@ -40,7 +40,7 @@ impl Call<'_> {
     }
 
     pub(super) async fn delete_reservation(&self, mut request: DeleteReservation) -> ApiResult {
-        self.require_leader()?;
+        self.require_current_leader().await?;
         let row = self.member.local.read(|cluster| cluster.reservations.row(&request.name).cloned());
         let origin = self.caller.origin(&self.caller_name().await);
         // An operator needs no groups.

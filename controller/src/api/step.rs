@@ -40,7 +40,7 @@ fn take_program(spec: &mut StepSpec) -> Result<Bytes, Refusal> {
 
 impl Call<'_> {
     pub(super) async fn make_step(&self, mut request: MakeStep) -> ApiResult {
-        self.require_leader()?;
+        self.require_current_leader().await?;
         let further = std::mem::take(&mut request.components);
         if further.len() >= COMPONENTS_MAX as usize {
             return Err(Refusal::slurm(errno::ESLURM_INVALID_HET_JOB_COMP_TOO_LARGE));
@@ -62,7 +62,7 @@ impl Call<'_> {
     async fn step_command(&self, request: MakeStep) -> Result<CreateStep, Refusal> {
         let find = || self.job_sluid(request.sluid, request.job_id, request.array_task);
         if find().is_err() {
-            // A new leader may not have applied the submit yet, and a deposed one may never have seen it.
+            // A leader that is deposed and does not know it yet has not seen the newest submits.
             self.member.local.replica.read_index().await?;
         }
         let sluid = find()?;

@@ -10,7 +10,7 @@ impl Call<'_> {
     /// Apply checks the replicas' levels again. The level in force never falls.
     pub(super) async fn finish_upgrade(&self) -> ApiResult {
         self.require_admin_host()?;
-        self.require_leader()?;
+        self.require_current_leader().await?;
         let (now, all) = self.member.local.read(|cluster| {
             let rows = cluster.replicas.iter().filter(|row| !row.retired);
             (cluster.meta().feature_level, rows.map(|row| row.feature_level).min().unwrap_or(0))

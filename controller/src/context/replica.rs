@@ -1,5 +1,6 @@
 //! This controller as a member of a cluster.
 
+use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -25,6 +26,8 @@ pub(crate) struct ReplicaContext {
     pub(crate) local: Arc<LocalReplica>,
     pub(crate) journal: Arc<ChangeJournal>,
     pub(crate) freshness: Arc<Freshness>,
+    /// The last term in which this leader has made sure that its state is current.
+    pub(crate) current_term: AtomicU64,
     pub(crate) waiters: JobWaiters,
     pub(crate) proposer: Proposer,
     pub(crate) greetings: Greetings,
@@ -47,6 +50,7 @@ impl ReplicaContext {
             local,
             journal: Arc::default(),
             freshness: Arc::default(),
+            current_term: AtomicU64::default(),
             waiters: JobWaiters::default(),
             proposer,
             greetings: Greetings::default(),

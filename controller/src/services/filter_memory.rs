@@ -1,7 +1,6 @@
 //! What a leader remembers for the submit filters. Another leader begins without it.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::sync::atomic::AtomicU64;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -45,8 +44,6 @@ pub(crate) type PendingVerdict = Shared<BoxFuture<'static, Option<Verdict>>>;
 
 #[derive(Default)]
 pub(crate) struct FilterMemory {
-    /// The last term in which this leader has made sure that its state is current.
-    pub(crate) current_term: AtomicU64,
     /// With their keys, oldest first.
     verdicts: Mutex<(BTreeMap<VerdictKey, PendingVerdict>, VecDeque<VerdictKey>)>,
     /// Their bytes, and each with its sender's uid.

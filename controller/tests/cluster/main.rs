@@ -6,7 +6,6 @@
 mod accounting;
 mod doors;
 mod fence;
-mod filters;
 mod full_disk;
 mod health;
 mod history;
@@ -16,6 +15,7 @@ mod leases;
 mod life;
 mod mail;
 mod membership;
+mod new_leader;
 mod overload;
 mod policy;
 mod replicas;
