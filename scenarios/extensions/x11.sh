@@ -61,6 +61,12 @@ must scancel -s KILL "$JOB"
 await 15 '' squeue -h
 expect '' "$(find /tmp/n? -type f)" "authority files after the jobs"
 
+echo "BasePath=$DIR/base/%n AutoBasePath=true" >"$DIR/etc/job_container.conf"
+sed -i /^TmpFS=/d "$SLURM_CONF"
+configure NamespaceType=namespace/tmpfs
+await 15 '' as alice srun -Q -w n1 ls /tmp
+expect 'n1 echoed' "$(forwarded srun -Q -w n1 --x11)" "with a private /tmp"
+
 configure X11Parameters=home_xauthority
 file=$(getent passwd alice | cut -d: -f6)/.Xauthority
 as alice cp "$XAUTHORITY" "$file"

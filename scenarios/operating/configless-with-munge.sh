@@ -29,6 +29,12 @@ must cc -shared -fPIC -o "$DIR/trace.so" "$SCENARIOS/lib/spank.c"
 printf '# ge\xe4ndert\nrequired %s /dev/null\n' "$DIR/trace.so" >"${SLURM_CONF%/*}/plugstack.conf"
 must on c1 scontrol reconfigure
 await 20 'red*' on login env SLURM_CONF_SERVER=127.0.0.3:6817 srun -Q -w n1 --colour=red printenv OF_STEP
+rm "${SLURM_CONF%/*}/plugstack.conf"
+must on c1 scontrol reconfigure
+expect_part "an empty file replaces it" "$ERR"
+touch "${SLURM_CONF%/*}/plugstack.conf"
+must on c1 scontrol reconfigure
+await 20 '*unrecognized option*' on login env SLURM_CONF_SERVER=127.0.0.3:6817 sh -c 'srun --colour=red true 2>&1'
 
 # With a job that is still completing, it would be "draining" below.
 await 20 idle sinfo -hn n1 -o %T
