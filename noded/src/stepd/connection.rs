@@ -84,6 +84,9 @@ async fn answer(mut writer: Writer, pids: Pids) {
 /// The node daemon's own connection: stages out, orders in.
 async fn watch(state: &Rc<StepState>, mut reader: Reader, writer: Writer) {
     let sending = tokio::task::spawn_local(send_stages(state.clone(), writer));
+    state.watchers.update(|count| count + 1);
+    state.restart_wait_for_owner();
+    state.owner_changed.notify_waiters();
     while let Ok(Some(frame)) = read_frame::<ToStep>(&mut reader).await {
         match frame.body {
             Some(to_step::Body::Signal(signal)) => state.signal(signal.signal as i32, signal.batch_only),
@@ -94,6 +97,8 @@ async fn watch(state: &Rc<StepState>, mut reader: Reader, writer: Writer) {
             _ => {}
         }
     }
+    state.watchers.update(|count| count - 1);
+    state.owner_changed.notify_waiters();
     sending.abort();
 }
 

@@ -98,6 +98,8 @@ pub(crate) struct StepState {
     pub(crate) owner: Cell<u64>,
     pub(crate) owner_lost: Cell<Option<Instant>>,
     pub(crate) owner_changed: Notify,
+    /// Connections of the node daemon. srun reaches the step only through that daemon.
+    pub(crate) watchers: Cell<u32>,
     /// Number of the connection whose input is not read because a task does not read its own; 0: none.
     pub(crate) input_paused: Cell<u64>,
 }
@@ -131,6 +133,7 @@ impl StepState {
             task_epilog: Cell::new(None),
             owner_lost: Cell::new(None),
             owner_changed: Notify::new(),
+            watchers: Cell::new(0),
             input_paused: Cell::new(0),
         })
     }
@@ -285,10 +288,15 @@ impl StepState {
         } else if let Some(stopper) = self.stopper.take() {
             stopper.abort();
             self.signal_all(Signal::SIGCONT as i32);
-            // An srun of the batch script was stopped too. Its time to come back begins now.
-            self.owner_lost.set(self.owner_lost.get().map(|_| Instant::now()));
+            // An srun of the batch script was stopped too.
+            self.restart_wait_for_owner();
         }
         self.owner_changed.notify_waiters();
+    }
+
+    /// srun could not come back until now, so its time for that begins again.
+    pub(crate) fn restart_wait_for_owner(&self) {
+        self.owner_lost.set(self.owner_lost.get().map(|_| Instant::now()));
     }
 
     /// Freezes the step. Without cgroups, it also stops processes that were forked meanwhile, and those that their user has continued.

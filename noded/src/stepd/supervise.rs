@@ -244,7 +244,7 @@ async fn start_and_wait(
     let mut readers = None;
     while state.reap_tasks() || readers.is_none() {
         let (changed, ordered) = (state.owner_changed.notified(), state.end_ordered.notified());
-        let lost_at = state.owner_lost.get().map(|since| since + resume);
+        let lost_at = state.owner_lost.get().filter(|_| state.watchers.get() != 0).map(|since| since + resume);
         let is_lost = context.plan.attached && lost_at.is_some() && !state.is_ending.get() && !state.is_suspended();
         let give_up_at = state.give_up_at();
         tokio::select! {
