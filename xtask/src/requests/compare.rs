@@ -20,7 +20,7 @@ const OPTIONAL: [&str; 13] = [
 ];
 /// docs/internals/requests.md has a row for each of these reasons.
 const MINCPUS: &str = "`--mincpus` counts";
-const STILL_ACCEPTED: [&str; 2] = ["--get-user-env=", "--gpus-per-node"];
+const STILL_ACCEPTED: &str = "--get-user-env=";
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Verdict {
@@ -35,11 +35,10 @@ pub(super) fn compare(options: &str, slurm: &Answer, ours: &Answer) -> Verdict {
     match (slurm, ours) {
         (Ok(slurm), Ok(ours)) => compare_jobs(options, slurm, ours),
         (Err(slurm), Err(ours)) if slurm == ours => Verdict::Same,
-        (Err((_, slurm)), Ok(_)) => {
-            let is_cause = |name: &&str| options.contains(name) && (slurm.contains(name) || slurm.starts_with("Try "));
-            let known = STILL_ACCEPTED.into_iter().find(is_cause);
-            known.map_or_else(|| Verdict::Different(format!("accepted, Slurm: {slurm}")), Verdict::Documented)
+        (Err((_, slurm)), Ok(_)) if options.contains(STILL_ACCEPTED) && slurm.starts_with("Try ") => {
+            Verdict::Documented(STILL_ACCEPTED)
         }
+        (Err((_, slurm)), Ok(_)) => Verdict::Different(format!("accepted, Slurm: {slurm}")),
         (Err(slurm), Err(ours)) => Verdict::Different(format!("{ours:?}, Slurm: {slurm:?}")),
         (Ok(_), Err((_, ours))) => Verdict::Different(ours.clone()),
     }
@@ -78,7 +77,7 @@ mod tests {
 
     #[test]
     fn each_reason_is_documented() {
-        for reason in STILL_ACCEPTED.into_iter().chain([MINCPUS]) {
+        for reason in [STILL_ACCEPTED, MINCPUS] {
             assert!(include_str!("../../../docs/internals/requests.md").contains(reason), "{reason}");
         }
     }
