@@ -1,6 +1,6 @@
 #!/bin/bash
 # A slow directory does not block a user with many groups. A group may be large. A failed look-up is not a "no".
-# docs/operating/site-programs.md: The name service
+# docs/reference/limits.md: The name service
 export SCENARIO_CONTROLLERS=c1
 . "$(dirname "$0")/../lib/scenario.sh"
 unset SCENARIO_KILL_LEADER
