@@ -3,7 +3,7 @@
 use muster_dialect::conf::Config;
 
 /// The newest feature level that this program supports.
-pub const FEATURE_LEVEL_MAX: u32 = 9;
+pub const FEATURE_LEVEL_MAX: u32 = 10;
 /// The level that every cluster has.
 pub const FIRST_LEVEL: u32 = 1;
 /// From this level on, time can count as proof of death, and nodes report their lease.
@@ -27,6 +27,8 @@ pub const RESOURCES_LEVEL: u32 = 7;
 pub const EXTENSIONS_LEVEL: u32 = 8;
 /// From this level on, jobs have burst buffers, a private `/tmp`, X11 and a security context, and nodes change their features.
 pub const SURROUNDINGS_LEVEL: u32 = 9;
+/// From this level on, the cluster has several topologies, segments, external jobs, energy and power budgets.
+pub const FACILITY_LEVEL: u32 = 10;
 
 /// The setting of `config` that `level` does not allow, with the level that it needs: "ProofOfDeath needs feature level 2".
 pub fn setting_beyond(config: &Config, level: u32) -> Option<String> {
