@@ -69,6 +69,7 @@ pub struct Job<'a> {
     /// As [`exclusive`] gives it.
     pub exclusive: &'a str,
     pub oversubscribes: bool,
+    pub segment_size: u32,
 }
 
 /// One task of a job array, with facts about the array.
@@ -102,6 +103,7 @@ impl Job<'_> {
         ];
         out.extend(optional.iter().filter(|(_, text)| !text.is_empty()).map(|(name, text)| (*name, text.to_string())));
         out.extend(self.run());
+        out.extend(segment_size(self.segment_size));
         if self.restarts > 0 {
             out.push(("SLURM_RESTART_COUNT", self.restarts.to_string()));
         }
@@ -177,10 +179,17 @@ impl Job<'_> {
     }
 }
 
-/// The word for a job that has its nodes alone, or shares them only with jobs of its user.
+/// The variable of `--segment`, if that was given.
 #[must_use]
-pub fn exclusive(whole_nodes: bool, user_nodes: bool) -> &'static str {
+pub fn segment_size(size: u32) -> Option<Variable> {
+    (size != 0).then(|| ("SLURM_JOB_SEGMENT_SIZE", size.to_string()))
+}
+
+/// The word for a job that has its blocks or its nodes alone, or shares them only with jobs of its user.
+#[must_use]
+pub fn exclusive(whole_leaves: bool, whole_nodes: bool, user_nodes: bool) -> &'static str {
     match (whole_nodes, user_nodes) {
+        _ if whole_leaves => "TOPO",
         (true, _) => "NODE",
         (false, true) => "USER",
         (false, false) => "NO",

@@ -32,8 +32,9 @@ pub(crate) fn job<'a>(spec: &'a JobSpec, facts: &'a AttemptFacts) -> Job<'a> {
         sluid: facts.sluid,
         licenses: &spec.request.licenses,
         extra: &spec.extra,
-        exclusive: exclusive(facts.whole_nodes, facts.user_nodes),
+        exclusive: exclusive(facts.whole_leaves, facts.whole_nodes, facts.user_nodes),
         oversubscribes: spec.request.sharing() == Sharing::Shared,
+        segment_size: spec.segment_size(),
         array: facts.array_task.map(|task| ArrayTask {
             job_id: facts.array_job_id,
             task,

@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use crate::durable::{NodeAllocation, PlacementOptions, Request, StepSizing, StepSpec};
+use crate::durable::{JobSpec, NodeAllocation, PlacementOptions, Request, StepSizing, StepSpec};
 
 impl Request {
     /// Its rare options; all are zero if it has none.
@@ -14,6 +14,13 @@ impl Request {
     /// The same for a change.
     pub fn options_mut(&mut self) -> &mut PlacementOptions {
         self.placement_options.get_or_insert_default()
+    }
+}
+
+impl JobSpec {
+    /// `--segment` as the user gave it; 0: not given.
+    pub fn segment_size(&self) -> u32 {
+        self.tuning.as_ref().map_or(0, |tuning| tuning.segment_size)
     }
 }
 

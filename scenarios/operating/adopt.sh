@@ -31,11 +31,16 @@ rm site/{slurmdbd.conf,plugstack.conf}
 sed -i /UsePAM/d site/slurm.conf
 must muster adopt site --dry-run
 
-touch site/topology.yaml
+echo '- {topology: t, ring: {rings: []}}' >site/topology.yaml
+run muster config check site/slurm.conf
+expect_match "1 .*topology t: ring is not supported.*" "$RC $OUT"
+echo 'SwitchName=s Nodes=n1' >site/topology.conf
 must muster config check site/slurm.conf
-expect_part "warning: not enforced: topology.yaml" "$OUT"
+expect_part "ring is not supported by this version, so topology.conf is used" "$OUT"
+echo '- {topology: t, flat: true}' >site/topology.yaml
+must muster adopt site --dry-run
 touch site/namespace.yaml
 run muster config check site/slurm.conf
-expect_match "1 .*not enforced: namespace.yaml, topology.yaml.*" "$RC $ERR"
+expect_match "1 .*not enforced: namespace.yaml. See.*" "$RC $ERR"
 run muster adopt site --dry-run
-expect_match "1 namespace.yaml .* / topology.yaml .*" "$RC $(rows 'NOT ENFORCED')"
+expect_match "1 namespace.yaml .*" "$RC $(rows 'NOT ENFORCED')"

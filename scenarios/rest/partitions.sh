@@ -19,7 +19,7 @@ expect_match '.*=p .*Exclusive=USER .*Hidden=NO .*MaxTime=00:20:00 .* Nodes=n.1-
 must_api "$ROOT" GET partitions
 must_api "$ROOT" POST partitions "$BODY"
 expect '[]' "$(got .warnings)"
-for members in 'name: "a,b"' 'name: ""' 'flags: ["PDOI"]' 'topology: "t"' 'maximums: {time: -1}' 'maximums: 3' \
+for members in 'name: "a,b"' 'name: ""' 'flags: ["PDOI"]' 'maximums: {time: -1}' 'maximums: 3' \
   'partition: {state: ["UP", "DOWN"]}' 'nodes: {configured: "zz"}'; do
   api "$ROOT" POST partitions "$(partition "grace_time: 9, $members")"
   expect 422 "$STATUS" "$members"

@@ -3,7 +3,7 @@
 use muster_dialect::conf::extensions::{self, ExtensionFile};
 use muster_dialect::conf::{BufferConf, Config, FeatureHelpers, JobContainerFile};
 use muster_dialect::errno;
-use muster_model::cluster::{EXTENSIONS_LEVEL, SURROUNDINGS_LEVEL};
+use muster_model::cluster::{EXTENSIONS_LEVEL, FACILITY_LEVEL, SURROUNDINGS_LEVEL};
 use muster_proto::durable::ConfigFiles;
 
 use crate::config;
@@ -28,6 +28,14 @@ pub(super) async fn check(
         if in_force.is_some() && level < Some(EXTENSIONS_LEVEL) {
             warnings += &format!("\nwarning: JobCompType needs feature level {EXTENSIONS_LEVEL}");
         }
+    }
+    warnings.extend(new.check_topologies().map_err(refused)?.map(|why| format!("\nwarning: {why}")));
+    let needs_level = new.extension(&extensions::TOPOLOGY_YAML).is_some()
+        || new.partitions.iter().any(|it| it.exclusive_topo)
+        || new.nodes.iter().any(|it| it.topology.is_some());
+    if in_force.is_some() && level < Some(FACILITY_LEVEL) && needs_level {
+        warnings +=
+            &format!("\nwarning: topology.yaml, Topology and Exclusive=TOPO need feature level {FACILITY_LEVEL}");
     }
     for extension in extensions::ALL.iter().filter(|it| new.uses(it)) {
         let (name, old) = (extension.name, in_force.as_ref().and_then(|it| it.conf.extension(extension)));

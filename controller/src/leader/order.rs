@@ -199,7 +199,8 @@ fn facts(cluster: &Cluster, shared: &mut SharedFacts, job: &Job, attempt: &Attem
     let here = (0..).zip(allocations(attempt)).find(|(_, share)| share.node == node);
     let Some((node_position, share)) = here else { return of_all };
     let inventory = cluster.inventory();
-    let switches = inventory.topology.as_ref().and_then(|it| Some(it.switches_above(inventory.position_of(node)?)));
+    let topology = inventory.layout.cluster_default().and_then(|it| inventory.topologies.get(&it.name));
+    let switches = topology.and_then(|it| Some(it.switches_above(inventory.position_of(node)?)));
     AttemptFacts {
         start_ms: began_ms(attempt),
         gres: gres_text(share),
@@ -249,6 +250,7 @@ fn facts_of_all(cluster: &Cluster, job: &Job, attempt: &Attempt) -> AttemptFacts
         sluid: row.sluid,
         feature_level: cluster.meta().feature_level,
         whole_nodes: attempt.allocation.as_ref().is_some_and(|it| it.whole_nodes),
+        whole_leaves: attempt.allocation.as_ref().is_some_and(|it| it.exclusive_topology.is_some()),
         user_nodes: attempt
             .allocation
             .as_ref()

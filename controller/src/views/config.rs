@@ -41,7 +41,17 @@ pub(crate) async fn config_text(
     // The files are for nodes and clients without configuration files ("configless").
     let files = Some(if caller.admin { in_force.files.clone() } else { crate::config::public(&in_force.files) });
     let runtime_changes = if caller.admin { member.local.read(Cluster::runtime_changes) } else { Vec::new() };
-    Ok(ConfigText { keys, files, version: in_force.version, now_ms: member.now_ms(), runtime_changes })
+    let places = member.local.read(Cluster::node_places);
+    let (reads_topology_yaml, node_places) = (places.is_some(), places.unwrap_or_default());
+    Ok(ConfigText {
+        keys,
+        files,
+        version: in_force.version,
+        now_ms: member.now_ms(),
+        runtime_changes,
+        reads_topology_yaml,
+        node_places,
+    })
 }
 
 /// With what `scontrol setdebug` and `setdebugflags` have changed.

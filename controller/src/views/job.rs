@@ -3,6 +3,7 @@
 use muster_fields::records;
 use muster_model::cluster::Job;
 use muster_model::inventory::{MemorySetting, Select, Unit};
+use muster_model::policy::topology::exclusive_topology;
 use muster_model::policy::{has_user_nodes, takes_user_nodes, takes_whole_nodes};
 use muster_model::resources::Tres;
 use muster_proto::durable::{Attempt, JobKind, JobRow, JobSpec, Request};
@@ -34,6 +35,7 @@ pub(super) fn info(context: &DisplayContext, job: &Job) -> JobInfo {
         qos_id: context.accounting.qos.get(&job.spec().policy.qos).map_or(0, |qos| qos.row.qos),
         whole_nodes,
         user_nodes,
+        whole_leaves: has_whole_leaves(context, job),
         names_memory: request.mem_per_node_mib.is_some() || request.mem_per_cpu_mib.is_some(),
         select_type: attempt.map_or_else(String::new, |_| select_type(context.inventory.select)),
         dependency: dependency::text(job),
@@ -60,6 +62,13 @@ fn exclusive(context: &DisplayContext, job: &Job) -> (bool, bool) {
             (takes_whole_nodes(request, &it.rules, context.inventory.select), takes_user_nodes(request, &it.rules))
         }
         (None, None) => (false, false),
+    }
+}
+
+fn has_whole_leaves(context: &DisplayContext, job: &Job) -> bool {
+    match job.shown_attempt().and_then(|attempt| attempt.allocation.as_ref()) {
+        Some(allocation) => allocation.exclusive_topology.is_some(),
+        None => context.first_partition(job).is_some_and(|it| exclusive_topology(job.request(), it).is_some()),
     }
 }
 

@@ -38,8 +38,11 @@ pub(crate) async fn nodes(
     let now_ms = list.now_ms;
     let (inventory, reserved) =
         member.local.read(|cluster| (cluster.inventory(), reservation::active(cluster, now_ms)));
+    let blocked = member.local.read(|cluster| cluster.nodes.blocked(&inventory, 0..inventory.nodes.len() as u32));
     let row = move |node: Arc<Node>| NodeInfo {
         reason_user: users.get(&node.row.reason_uid).filter(|_| has_reason(&node)).cloned().unwrap_or_default(),
+        blocked: node.allocations.is_empty()
+            && inventory.position_of(node.index()).is_some_and(|at| blocked.contains(at)),
         ..info(member, &inventory, &usage, &reserved, &node)
     };
     Ok((nodes.into_iter().map(row), list))
@@ -169,6 +172,8 @@ fn info(
         clock_ahead_ms: heartbeat.and_then(|it| it.clock_ahead_ms(member.now_ms())),
         certificates_end_s: heartbeat.map_or(0, |it| it.certificates_end_s),
         reason_user: String::new(),
+        blocked: false,
+        topology: node.places().unwrap_or_default().to_owned(),
         planned: usage.planned.contains(node.name()),
         spec_mem_mib: line.spec_mem_mib,
         suspend_time_s: line.power.idle_ms().and_then(|ms| (ms / 1_000).try_into().ok()),

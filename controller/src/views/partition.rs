@@ -129,6 +129,8 @@ fn keys(context: &DisplayContext, partition: &Partition) -> BTreeMap<String, Str
         let minutes = over_ms.map_or_else(|| "UNLIMITED".to_owned(), |ms| (ms / 60_000).to_string());
         keys.insert("OverTimeLimit".to_owned(), minutes);
     }
+    keys.extend(partition.exclusive_topo.then(|| ("Exclusive".to_owned(), "TOPO".to_owned())));
+    keys.extend((!partition.topology.is_empty()).then(|| ("Topology".to_owned(), partition.topology.clone())));
     keys.extend(known.into_iter().map(|(key, value)| (key.to_owned(), value)));
     keys
 }

@@ -8,6 +8,7 @@ use muster_dialect::{errno, hostlist};
 use muster_model::accounting::{Accounting, Group};
 use muster_model::cluster::{Cluster, Job, is_ending};
 use muster_model::policy::limit::Exceeded;
+use muster_model::policy::topology;
 use muster_model::sched::{Cause, Limits, Remedy, Standing};
 use muster_proto::durable::{JobTarget, NodePhase};
 use muster_proto::wire::JobWhy;
@@ -65,6 +66,7 @@ pub(crate) async fn why(
         let reserved = member.local.read(|cluster| reserved(cluster, &job, now_ms));
         causes.retain(|_| !is_general || reserved.sentences.is_empty() || reserved.are_nodes_in_use);
         causes.splice(..0, reserved.sentences);
+        causes.extend(member.local.read(|cluster| of_topologies(cluster, &job)));
     }
     Ok(JobWhy {
         causes,
@@ -88,6 +90,19 @@ fn obstacle(job: &Job) -> Option<String> {
         }
         _ => None,
     }
+}
+
+/// Why idle nodes of its partitions may not serve it.
+fn of_topologies(cluster: &Cluster, job: &Job) -> Vec<String> {
+    let inventory = cluster.inventory();
+    let partitions = job.interned().class.partitions.iter().filter_map(|name| inventory.partitions.get(name));
+    let mut sentences: Vec<String> = partitions.clone().flat_map(|it| topology::demands(job.request(), it)).collect();
+    sentences.dedup();
+    let blocked = cluster.nodes.blocked(&inventory, partitions.flat_map(|it| it.positions.iter().copied()));
+    if !blocked.is_empty() {
+        sentences.push(format!("Jobs with --exclusive=topo block {}.", inventory.fold(blocked.iter())));
+    }
+    sentences
 }
 
 /// What a COMPLETING job waits for.

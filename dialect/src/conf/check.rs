@@ -3,7 +3,9 @@
 use super::choices::{AccountingStorage, PriorityType, SelectType};
 use super::config::Config;
 use super::diagnostics::{Findings, Place};
+use super::extensions::TOPOLOGY_YAML;
 use super::globals::Globals;
+use super::topologies::DEFAULT_NAME;
 use crate::time::TimeLimit;
 
 /// Places that are needed after the parts were put together.
@@ -81,7 +83,8 @@ fn check_globals(config: &Config, places: &Places, findings: &mut Findings) {
         let message = "PriorityDecayHalfLife is 0 and PriorityUsageResetPeriod is not set: usage never falls";
         findings.warn(places.of_setting("PriorityDecayHalfLife"), message);
     }
-    if config.topology_plugin == "topology/tree" && config.topology.switches.is_empty() {
+    let has_yaml = config.extension(&TOPOLOGY_YAML).is_some();
+    if config.topology_plugin == "topology/tree" && config.topology.switches.is_empty() && !has_yaml {
         findings.warn(places.of_setting("TopologyPlugin"), "topology.conf describes no switches");
     }
 }
@@ -89,6 +92,7 @@ fn check_globals(config: &Config, places: &Places, findings: &mut Findings) {
 fn check_partitions(config: &mut Config, places: &Places, findings: &mut Findings) {
     let names: Vec<String> = config.partitions.iter().map(|partition| partition.name.clone()).collect();
     let linear = config.select_type == SelectType::Linear;
+    let has_yaml = config.extension(&TOPOLOGY_YAML).is_some();
     let mut default: Option<usize> = None;
     for (index, partition) in config.partitions.iter_mut().enumerate() {
         let at = places.partitions.get(index).copied().unwrap_or(places.top);
@@ -97,6 +101,9 @@ fn check_partitions(config: &mut Config, places: &Places, findings: &mut Finding
         }
         if partition.default {
             default = Some(index);
+        }
+        if let Some(name) = partition.topology.as_ref().filter(|name| !has_yaml && *name != DEFAULT_NAME) {
+            findings.note(at, format!("Topology={name} has no effect without topology.yaml"));
         }
         if partition.nodes.is_empty() {
             findings.note(at, format!("partition {} has no nodes", partition.name));

@@ -38,9 +38,13 @@ impl Config {
     }
 
     /// The nodes of a line, each with a line for it alone. `NodeName=DEFAULT` does not apply to them.
-    pub fn dynamic_nodes(&self, line: &NodeKeys) -> Result<Vec<(NodeConf, NodeKeys)>, String> {
+    pub fn dynamic_nodes(
+        &self,
+        line: &NodeKeys,
+        has_facility_level: bool,
+    ) -> Result<Vec<(NodeConf, NodeKeys)>, String> {
         check_size(line.iter().map(|(key, value)| key.len() + value.len()).sum())?;
-        line.iter().try_for_each(|(key, value)| check_pair(key, value))?;
+        line.iter().try_for_each(|(key, value)| check_pair(key, value, has_facility_level))?;
         check_names(line.get("NodeName").ok_or("NodeName is missing")?)?;
         let around = Surroundings { slurmd_port: self.slurmd_port, gres_types: &self.gres_types };
         let mut nodes = Nodes::default();
@@ -68,12 +72,13 @@ fn check_size(bytes: usize) -> Result<(), String> {
     Ok(())
 }
 
-fn check_pair(key: &str, value: &str) -> Result<(), String> {
+fn check_pair(key: &str, value: &str, has_facility_level: bool) -> Result<(), String> {
     match keys::NODE.iter().find(|known| known.name == key) {
         None => Err(format!("{} is not a key of a node", key.escape_debug())),
         Some(_) if value.contains(char::is_control) => Err(format!("{key} has a control character")),
         Some(known)
             if !matches!(known.support, Support::Acted)
+                || (key == "Topology" && !has_facility_level)
                 || (key == "State" && value.eq_ignore_ascii_case("EXTERNAL")) =>
         {
             Err(format!("{key}={value} is not supported by this version"))

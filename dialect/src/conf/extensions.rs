@@ -27,6 +27,9 @@ pub const JOB_SUBMIT: Extension = Extension {
 /// For hosts that fetch their configuration. It is used unless `PlugStackConfig` names another file.
 pub const PLUGSTACK: Extension = Extension { name: "plugstack.conf", keys: &[], plugin: "", functions: &[] };
 
+/// It is used if it is there, and then replaces topology.conf.
+pub const TOPOLOGY_YAML: Extension = Extension { name: "topology.yaml", ..PLUGSTACK };
+
 pub const CLI_FILTER: Extension =
     Extension { name: "cli_filter.lua", keys: &["CliFilterPlugins"], plugin: "lua", functions: &[] };
 
@@ -66,8 +69,17 @@ pub const BURST_BUFFER: Extension = Extension {
 
 pub const BUFFER_CONF: Extension = Extension { name: "burst_buffer.conf", functions: &[], ..BURST_BUFFER };
 
-pub const ALL: &[Extension] =
-    &[JOB_SUBMIT, CLI_FILTER, JOB_COMPLETION, JOB_CONTAINER, FEATURE_HELPERS, PLUGSTACK, BURST_BUFFER, BUFFER_CONF];
+pub const ALL: &[Extension] = &[
+    JOB_SUBMIT,
+    CLI_FILTER,
+    JOB_COMPLETION,
+    JOB_CONTAINER,
+    FEATURE_HELPERS,
+    PLUGSTACK,
+    BURST_BUFFER,
+    BUFFER_CONF,
+    TOPOLOGY_YAML,
+];
 
 /// The text of an extension in one version.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -97,7 +109,8 @@ impl Config {
         if *extension == PLUGSTACK {
             return self.setting("PlugStackConfig").is_none_or(|it| ["", PLUGSTACK.name].contains(&&*it.to_string()));
         }
-        extension.keys.iter().any(|key| self.plugins(key).iter().any(|plugin| plugin == extension.plugin))
+        *extension == TOPOLOGY_YAML
+            || extension.keys.iter().any(|key| self.plugins(key).iter().any(|plugin| plugin == extension.plugin))
     }
 
     /// `None`: no setting uses it, or this version lacks the file.

@@ -61,7 +61,9 @@ mod spelling;
 mod stale;
 mod statements;
 pub mod survey;
+mod topologies;
 mod topology;
+mod topology_yaml;
 mod unsupported;
 mod value;
 
@@ -102,6 +104,7 @@ pub use snapshot_schedule::SnapshotSchedule;
 pub use source::{SISTERS, Source, Stored, directory_of, file_name};
 pub use stale::{Origin, PastVersion};
 pub use statements::Statements;
+pub use topologies::{NamedTopology, NodePlaces, Topologies, TopologyKind};
 pub use topology::{Switch, TopologyConf};
 pub use value::{Kind, Value};
 
@@ -228,10 +231,12 @@ fn read_all(scope: Scope, library: &mut Library<'_>, mut lines: Lines, findings:
     let parts = assemble::Parts { globals, nodes, node_sets, partitions, gres, cgroup, topology, fence };
     let mut config = parts.assemble(findings);
     config.oci = oci::read(&sister("oci.conf", findings), findings);
-    check::check(&mut config, &places, findings);
     if scope == Scope::Everything {
         let used = extensions::ALL.iter().filter(|it| config.uses(it));
         config.extensions = used.filter_map(|it| library.read_extension(it, findings)).collect();
+    }
+    check::check(&mut config, &places, findings);
+    if scope == Scope::Everything {
         job_container::report(&config, |key| places.of_setting(key), findings);
         power::settle(&mut config, |key| places.of_setting(key), findings);
     }

@@ -51,6 +51,8 @@ pub struct NodeConf {
     pub features: Vec<String>,
     pub gres: Vec<NodeGres>,
     pub weight: u32,
+    /// Its places in topologies: `racks:r1,fabric:s2`.
+    pub topology: Option<String>,
     /// With those of its partitions, the global ones and the exclusions.
     pub power: PowerTimes,
     pub state: ConfiguredState,
@@ -248,6 +250,7 @@ fn template(first: &str, fields: &Fields, around: &Surroundings<'_>, findings: &
         features,
         gres: node_gres::read_list(&gres, around.gres_types, fields.place("Gres"), findings),
         weight: fields.number_u32("Weight").unwrap_or(1),
+        topology: fields.list("Topology").map(|places| places.join(",")),
         power: PowerTimes::read(fields),
         state: fields
             .text("State")

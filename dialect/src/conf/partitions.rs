@@ -107,6 +107,9 @@ pub struct PartitionConf {
     pub priority_job_factor: u32,
     pub over_subscribe: OverSubscribe,
     pub exclusive_user: bool,
+    pub exclusive_topo: bool,
+    /// `None`: the default one.
+    pub topology: Option<String>,
     pub root_only: bool,
     pub hidden: bool,
     pub lln: bool,
@@ -206,9 +209,6 @@ fn partition(
     if exclusive == "NODE" {
         over_subscribe = OverSubscribe::Exclusive;
     }
-    if exclusive == "TOPO" {
-        findings.warn(fields.place("Exclusive"), format!("Exclusive=TOPO {}", super::diagnostics::NOT_ENFORCED));
-    }
     let priority = own.priority.or_else(|| fields.number_u32("Priority"));
     let yes = |key: &str| fields.boolean(key).unwrap_or(false);
     let text = |key: &str| fields.text(key).map(str::to_string);
@@ -232,6 +232,8 @@ fn partition(
         priority_job_factor: fields.number_u32("PriorityJobFactor").or(priority).unwrap_or(1),
         over_subscribe,
         exclusive_user: yes("ExclusiveUser") || exclusive == "USER",
+        exclusive_topo: exclusive == "TOPO",
+        topology: text("Topology"),
         root_only: yes("RootOnly"),
         hidden: yes("Hidden"),
         lln: yes("LLN"),

@@ -65,16 +65,21 @@ pub(super) fn read(lines: &[Vec<Pair>], known: &Nodes, findings: &mut Findings) 
         let name = &topology.switches[index].name;
         findings.error(places[index], format!("switch {name} has an unknown switch or a circle below it"));
     }
-    let sizes = topology.blocks.iter().map(|(_, nodes)| nodes.len() as u32).filter(|size| *size != 0);
-    if let Some(base) = sizes.min().filter(|_| topology.block_sizes.is_empty()) {
-        topology.block_sizes =
-            (0..=topology.blocks.len().ilog2()).map(|level| base.saturating_mul(1 << level)).collect();
-    }
+    topology.complete_block_sizes();
     topology
 }
 
+impl TopologyConf {
+    pub(super) fn complete_block_sizes(&mut self) {
+        let sizes = self.blocks.iter().map(|(_, nodes)| nodes.len() as u32).filter(|size| *size != 0);
+        if let Some(base) = sizes.min().filter(|_| self.block_sizes.is_empty()) {
+            self.block_sizes = (0..=self.blocks.len().ilog2()).map(|level| base.saturating_mul(1 << level)).collect();
+        }
+    }
+}
+
 /// Fills in levels and leaves. Returns the switches for which that is not possible.
-fn connect(switches: &mut [Switch]) -> BTreeSet<usize> {
+pub(super) fn connect(switches: &mut [Switch]) -> BTreeSet<usize> {
     let indexes: BTreeMap<String, usize> = switches.iter().map(|switch| switch.name.clone()).zip(0..).collect();
     let mut open: BTreeSet<usize> = (0..switches.len()).collect();
     for level in 0..SWITCH_LEVELS_MAX {
@@ -90,11 +95,15 @@ fn connect(switches: &mut [Switch]) -> BTreeSet<usize> {
     open
 }
 
-/// Each size is the one before it times a power of two.
 fn block_sizes(words: &[String]) -> Option<Vec<u32>> {
-    let sizes: Vec<u32> =
-        words.iter().map(|word| word.parse().ok().filter(|size| *size != 0)).collect::<Option<_>>()?;
-    sizes.windows(2).all(|two| two[1].is_multiple_of(two[0]) && (two[1] / two[0]).is_power_of_two()).then_some(sizes)
+    let sizes: Vec<u32> = words.iter().map(|word| word.parse().ok()).collect::<Option<_>>()?;
+    are_block_sizes(&sizes).then_some(sizes)
+}
+
+/// Each size is the one before it times a power of two.
+pub(super) fn are_block_sizes(sizes: &[u32]) -> bool {
+    !sizes.contains(&0)
+        && sizes.windows(2).all(|two| two[1].is_multiple_of(two[0]) && (two[1] / two[0]).is_power_of_two())
 }
 
 fn read_line(topology: &mut TopologyConf, pairs: &[Pair], at: Place, known: &Nodes, findings: &mut Findings) {

@@ -50,6 +50,7 @@ pub struct NodeFlags(pub u32);
 
 impl NodeFlags {
     pub const NONE: NodeFlags = NodeFlags(0);
+    pub const BLOCKED: NodeFlags = NodeFlags(1 << 20);
     pub const CLOUD: NodeFlags = NodeFlags(1);
     pub const COMPLETING: NodeFlags = NodeFlags(1 << 1);
     pub const DRAIN: NodeFlags = NodeFlags(1 << 2);
@@ -68,7 +69,8 @@ impl NodeFlags {
     pub const DYNAMIC_NORM: NodeFlags = NodeFlags(1 << 15);
 
     /// In the order of scontrol's `State=`.
-    const NAMES: [(NodeFlags, &'static str); 16] = [
+    const NAMES: [(NodeFlags, &'static str); 17] = [
+        (Self::BLOCKED, "BLOCKED"),
         (Self::CLOUD, "CLOUD"),
         (Self::COMPLETING, "COMPLETING"),
         (Self::DRAIN, "DRAIN"),
@@ -174,6 +176,9 @@ impl NodeState {
         if calm && self.has(NodeFlags::RESERVED) {
             return ("RESERVED", "RESV");
         }
+        if calm && self.has(NodeFlags::BLOCKED) {
+            return ("BLOCKED", "BLOCK");
+        }
         if calm && self.has(NodeFlags::PLANNED) {
             return ("PLANNED", "PLND");
         }
@@ -257,6 +262,7 @@ impl NodeState {
             "draining" | "drng" => self.has(NodeFlags::DRAIN) && self.is_busy(),
             "no_respond" | "not_responding" => self.has(NodeFlags::NOT_RESPONDING),
             "reserved" | "resv" => self.has(NodeFlags::RESERVED),
+            "blocked" | "block" => self.has(NodeFlags::BLOCKED),
             "cloud" => self.has(NodeFlags::CLOUD),
             "dynamic_norm" => self.has(NodeFlags::DYNAMIC_NORM),
             "completing" | "comp" => self.has(NodeFlags::COMPLETING),
@@ -272,7 +278,7 @@ impl NodeState {
             "reboot" | "boot" => self.has(NodeFlags::REBOOT_REQUESTED) || self.has(NodeFlags::REBOOT_ISSUED),
             "reboot_requested" => self.has(NodeFlags::REBOOT_REQUESTED),
             "reboot^" | "reboot_issued" => self.has(NodeFlags::REBOOT_ISSUED),
-            "perfctrs" | "npc" | "?" | "blocked" | "power_up" | "external" | "dynamic_future" => false,
+            "perfctrs" | "npc" | "?" | "power_up" | "external" | "dynamic_future" => false,
             _ => return None,
         })
     }

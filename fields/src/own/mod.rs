@@ -17,5 +17,5 @@ pub use fence::{FENCE_WHY_BYTES_MAX, Fence, Fences, fence_request};
 pub use job_usage::{JobUsage, NodeMeasures};
 pub use limits::{LimitSources, UserLimit};
 pub use status::{Answer, ControllerAnswer, QUIET_MS, Replica, Status, hex, remarks};
-pub use topology::{Topology, nodes_below};
+pub use topology::{Topology, nodes_below, topologies_in_force};
 pub use why::Why;

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use muster_dialect::conf::{Config, Switch, TopologyConf};
+use muster_dialect::conf::{Config, NamedTopology, Switch, Topologies, TopologyConf, TopologyKind};
 use muster_dialect::hostlist;
+use muster_proto::wire::ConfigText;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-/// The content of topology.conf.
+/// The default topology.
 #[derive(Serialize, JsonSchema)]
 pub struct Topology {
     /// TopologyPlugin.
@@ -29,9 +30,9 @@ struct NodeGroup {
     nodes: String,
 }
 
-impl From<&Config> for Topology {
-    fn from(config: &Config) -> Self {
-        let topology = &config.topology;
+impl Topology {
+    pub fn new(named: &NamedTopology, config: &Config) -> Self {
+        let topology = &named.conf;
         let switch = |it: &Switch| NodeGroup {
             name: it.name.clone(),
             kind: "switch",
@@ -46,12 +47,23 @@ impl From<&Config> for Topology {
             switches: Vec::new(),
             nodes: hostlist::fold_sorted(nodes),
         };
-        let groups = match config.topology_plugin.as_str() {
-            "topology/tree" => topology.switches.iter().map(switch).collect(),
-            "topology/block" => topology.blocks.iter().map(block).collect(),
-            _ => Vec::new(),
+        let plugin = match (named.kind, config.topology_plugin.as_str()) {
+            (TopologyKind::Tree, _) => "topology/tree",
+            (TopologyKind::Block, _) => "topology/block",
+            (TopologyKind::Flat, "topology/tree" | "topology/block") => "topology/flat",
+            (TopologyKind::Flat, written) => written,
         };
-        Self { plugin: config.topology_plugin.clone(), groups }
+        let groups = topology.switches.iter().map(switch).chain(topology.blocks.iter().map(block)).collect();
+        Self { plugin: plugin.to_owned(), groups }
+    }
+}
+
+/// The topologies in force. `config` is that of the files in the answer.
+pub fn topologies_in_force(config: &Config, answer: &ConfigText) -> Topologies {
+    if answer.reads_topology_yaml {
+        config.topologies().with_places(&answer.node_places)
+    } else {
+        config.conf_topologies()
     }
 }
 

@@ -237,7 +237,7 @@ const JOB: &[Field<Job>] = &[
         .or("(null)")
         .json("scheduled_nodes", Text),
     letter('z', "SCT", "S:C:T", shape),
-    name("SegmentSize", "SEGMENT_SIZE", |j| asked(j.spec.tuning.as_ref().map_or(0, |it| it.segment_size)))
+    name("SegmentSize", "SEGMENT_SIZE", |j| asked(j.spec.segment_size()))
         .json("segment_size", Number)
         .since(43)
         .history("SegmentSize", 11)
@@ -342,6 +342,8 @@ pub(crate) const OTHERS: &[Field<Job>] = &[
             (options.gres_binding() == GresBinding::Disabled, "GresEnforceBind=No"),
             (j.spec.kill_on_invalid_dependency, "KillOnInvalidDependent=Yes"),
             (options.spread_job, "SpreadJob=Yes"),
+            (options.spread_segments, "SpreadSegments=Yes"),
+            (options.consolidate_segments, "ConsolidateSegments=Yes"),
         ];
         made(flags.into_iter().filter_map(|(holds, flag)| holds.then_some(flag)).collect::<Vec<_>>().join(" "))
     }),

@@ -106,13 +106,15 @@ fn flags(job: &Job, has_implicit_max: bool) -> Value<'_> {
         (defaults.wckey, "USING_DEFAULT_WCKEY"),
         (is_held(job) || !job.info.dependency.is_empty(), "DEPENDENT"),
         (defaults.partition, "PARTITION_ASSIGNED"),
+        (options.spread_segments, "SPREAD_SEGMENTS"),
+        (options.consolidate_segments, "CONSOLIDATE_SEGMENTS"),
         (has_implicit_max && request.ntasks_set && request.max_nodes == 0, "JOB_IMPLICIT_MAX_NODES"),
     ])
 }
 
 fn shared(job: &Job) -> Value<'_> {
     text(match job.spec.request.sharing() {
-        Sharing::Partition => "",
+        Sharing::Partition | Sharing::Topo => "",
         Sharing::Shared => "oversubscribe",
         Sharing::Exclusive => "none",
         Sharing::User => "user",

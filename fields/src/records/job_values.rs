@@ -138,7 +138,7 @@ pub(super) fn job_gres(job: &Job) -> Value<'_> {
 }
 
 pub(super) fn exclusive(job: &Job) -> Value<'_> {
-    text(muster_dialect::variables::exclusive(job.info.whole_nodes, job.info.user_nodes))
+    text(muster_dialect::variables::exclusive(job.info.whole_leaves, job.info.whole_nodes, job.info.user_nodes))
 }
 
 pub(super) fn oversubscribe(job: &Job) -> Value<'_> {

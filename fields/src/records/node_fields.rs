@@ -187,6 +187,7 @@ pub(crate) const NODE_SHOWN: &[Field<Line>] = &[
     node_name("InstanceId", "", |n| text(n.row.instance_id.as_deref().unwrap_or_default())).json("instance_id", Text),
     node_name("InstanceType", "", |n| text(n.row.instance_type.as_deref().unwrap_or_default()))
         .json("instance_type", Text),
+    node_name("Topology", "", |n| text(&n.info.topology)).json("topology", Text).since(43),
     node_name("LastBusyTime", "", |n| time(n.row.last_busy_ms)).or("Unknown").json("last_busy", Set),
     node_name("ResumeAfterTime", "", |n| time(n.row.resume_after.map_or(0, |it| it.at_ms())))
         .or("None")

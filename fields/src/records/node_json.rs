@@ -54,7 +54,6 @@ pub(crate) const OF_NODE: &[Field<Line>] = &[
     node("specialized_memory", Number, |n| number(n.info.spec_mem_mib)),
     node("state", Words, state),
     empty("tls_cert_last_renewal", Set).since(43),
-    empty("topology", Text).since(43),
     empty("tres_weighted", Number).until(44),
 ];
 

@@ -92,19 +92,23 @@ pub(crate) const FIELDS: &[Field<Line>] = &[
     empty("suspend_time", Optional),
     empty("timeouts/resume", Optional),
     empty("timeouts/suspend", Optional),
-    empty("topology", Text).since(43),
+    setting("Topology").json("topology", Text).since(43),
 ];
 
 /// `EXCLUSIVE` is shown as `Exclusive=NODE`.
 pub(super) fn oversubscribe(partition: &PartitionInfo) -> Value<'_> {
     match key(partition, "OverSubscribe") {
-        Value::Text(mode) if mode != "EXCLUSIVE" => Value::Text(mode),
+        Value::Text(mode) if mode != "EXCLUSIVE" && !is(partition, "Exclusive", "TOPO") => Value::Text(mode),
         _ => text("NO"),
     }
 }
 
 fn exclusive(partition: &PartitionInfo) -> Value<'_> {
-    text(variables::exclusive(is(partition, "OverSubscribe", "EXCLUSIVE"), is(partition, "ExclusiveUser", "YES")))
+    text(variables::exclusive(
+        is(partition, "Exclusive", "TOPO"),
+        is(partition, "OverSubscribe", "EXCLUSIVE"),
+        is(partition, "ExclusiveUser", "YES"),
+    ))
 }
 
 fn is_forced(partition: &PartitionInfo) -> bool {

@@ -25,13 +25,16 @@ const UNSUPPORTED: &str = "allocation_node_list allocation_node_port batch_featu
 const WITHOUT_EFFECT: [&str; 5] =
     ["memory_update_delay", "memory_update_margin", "profile", "tres_freq", "wait_all_nodes"];
 /// The words of `flags` and `shared`, each with its option and the value of that.
-const FLAGS: [(&str, &str, Option<&str>); 7] = [
+const FLAGS: [(&str, &str, Option<&str>); 10] = [
+    ("CONSOLIDATE_SEGMENTS", "consolidate-segments", None),
     ("GRES_BINDING_DISABLED", "gres-flags", Some("disable-binding")),
     ("GRES_BINDING_ENFORCED", "gres-flags", Some("enforce-binding")),
     ("PREFER_MINIMUM_NODE_COUNT", "use-min-nodes", None),
     ("SPREAD_JOB", "spread-job", None),
+    ("SPREAD_SEGMENTS", "spread-segments", None),
     ("none", "exclusive", None),
     ("oversubscribe", "oversubscribe", None),
+    ("topo", "exclusive", Some("topo")),
     ("user", "exclusive", Some("user")),
 ];
 const UMASK: u32 = 0o022;
@@ -260,11 +263,13 @@ mod tests {
             "name": "a", "tasks": 4, "minimum_nodes": 1, "maximum_nodes": 2, "time_limit": { "set": true, "number": 7 },
             "memory_per_node": "1G", "tres_per_node": "gres/gpu=2", "excluded_nodes": ["n1", "n2"], "hold": true,
             "shared": ["user"], "mail_type": ["END", "TIME=80%"], "requeue": false, "contiguous": false, "x11": [],
-            "flags": FLAGS[1..4].iter().map(|flag| flag.0).collect::<Json>(), "comment": null, "cpus_per_task": 0,
+            "flags": ["GRES_BINDING_ENFORCED", "PREFER_MINIMUM_NODE_COUNT", "SPREAD_JOB", "SPREAD_SEGMENTS"],
+            "segment_size": 2, "comment": null, "cpus_per_task": 0,
             "kill_warning_signal": "USR1", "kill_warning_delay": 30, "kill_warning_flags": ["BATCH_JOB"],
         });
         let line = "-Ja -n4 -N1-2 -t7 --mem=1G --gres=gpu:2 -xn1,n2 -H --exclusive=user --mail-type=END,TIME_LIMIT_80 \
-            --no-requeue --gres-flags=enforce-binding --use-min-nodes --spread-job --signal=B:USR1@30";
+            --no-requeue --gres-flags=enforce-binding --use-min-nodes --spread-job --signal=B:USR1@30 \
+            --segment=2 --spread-segments";
         let mut expected = job(line).unwrap();
         expected.exec.umask = UMASK;
         complete(&mut expected.request, &["gpu".to_owned()]).unwrap();

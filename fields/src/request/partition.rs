@@ -27,17 +27,23 @@ pub enum Exclusive {
     No,
     Node,
     User,
+    Topo,
 }
 
 impl Exclusive {
     pub fn parse(text: &str) -> Option<Self> {
-        let all = [("NO", Self::No), ("NODE", Self::Node), ("USER", Self::User)];
+        let all =
+            [("NO", Self::No), ("NODE", Self::Node), ("USER", Self::User), ("TOPO", Self::Topo), ("NONE", Self::No)];
         all.into_iter().find_map(|(word, value)| word.eq_ignore_ascii_case(text).then_some(value))
     }
 
     /// Call it after the other keys are set.
     pub fn set(self, update: &mut UpdatePartition, known: &[PartitionInfo]) {
         update.keys.insert("ExclusiveUser".to_owned(), if self == Self::User { "YES" } else { "NO" }.to_owned());
+        // This key needs a newer feature level than the other two.
+        if self == Self::Topo || present(known, &update.name, "Exclusive").is_some() {
+            update.keys.insert("Exclusive".to_owned(), if self == Self::Topo { "TOPO" } else { "NO" }.to_owned());
+        }
         if self == Self::Node {
             update.keys.insert("OverSubscribe".to_owned(), "EXCLUSIVE".to_owned());
         } else if present(known, &update.name, "OverSubscribe") == Some("EXCLUSIVE") {
@@ -112,6 +118,9 @@ impl Reader<'_> {
             "priority/job_factor" => self.number("PriorityJobFactor", member)?,
             "priority/tier" => self.number("PriorityTier", member)?,
             "nodes/configured" => self.nodes(member)?,
+            "topology" if !member.is_empty() || present(self.known, &self.update.name, "Topology").is_some() => {
+                self.text("Topology", member)?
+            }
             _ if member.is_empty() => {}
             "flags" => member.texts(self.warnings)?.iter().try_for_each(|flag| self.flag(flag, member))?,
             "partition/exclusive" => self.exclusive(member)?,
@@ -128,7 +137,7 @@ impl Reader<'_> {
         let is_set = !is_default(member.value);
         match path {
             "name" | "cluster" | "cpus/total" | "nodes/total" | "tres/configured" => {}
-            "cpus/task_binding" | "defaults/job" | "maximums/cpus_per_socket" | "topology" => {
+            "cpus/task_binding" | "defaults/job" | "maximums/cpus_per_socket" => {
                 if is_set {
                     return Err(member.unsupported());
                 }
@@ -183,7 +192,7 @@ impl Reader<'_> {
 
     fn exclusive(&mut self, member: &Member<'_>) -> Result<(), Problem> {
         let exclusive = Exclusive::parse(&member.text(self.warnings)?);
-        self.exclusive = Some(exclusive.ok_or_else(|| member.unconvertible("NO, NODE or USER"))?);
+        self.exclusive = Some(exclusive.ok_or_else(|| member.unconvertible("NO, NODE, USER or TOPO"))?);
         Ok(())
     }
 

@@ -79,6 +79,15 @@ pub(super) const FIELDS: &[RequestField] = &[
         .variables(&["SBATCH_RESERVATION", "SALLOC_RESERVATION", "SLURM_RESERVATION"])
         .text(|job| &mut job.policy.reservation)
         .update(&["Res[ervationName]", "Reservation"], JobField::Reservation),
+    option(ALL, Opt::long("segment", Required).about("n", "size of the segments that stay within a block"))
+        .json("segment_size", JsonForm::Count)
+        .variables(&["SBATCH_SEGMENT_SIZE", "SALLOC_SEGMENT_SIZE", "SRUN_SEGMENT_SIZE"])
+        .count(|job| &mut job.tuning.get_or_insert_default().segment_size)
+        .update(&["Seg[mentSize]"], JobField::SegmentSize),
+    option(ALL, Opt::long("consolidate-segments", No).about("", "put all segments into one larger block"))
+        .flag(|job| &mut job.request.options_mut().consolidate_segments),
+    option(ALL, Opt::long("spread-segments", No).about("", "put each segment on a block of its own"))
+        .flag(|job| &mut job.request.options_mut().spread_segments),
     option(ALL, Opt::long("spread-job", No).about("", "use as many nodes as possible"))
         .switches(&["SBATCH_SPREAD_JOB", "SALLOC_SPREAD_JOB", "SLURM_SPREAD_JOB"])
         .flag(|job| &mut job.request.options_mut().spread_job),
@@ -178,7 +187,8 @@ fn exclusive(job: &mut JobSpec, input: &Input<'_>) -> Result<(), OptionError> {
     job.request.set_sharing(match input.text().to_ascii_lowercase().as_str() {
         "" | "1" => Sharing::Exclusive,
         "user" => Sharing::User,
-        "mcs" | "topo" => return Err(OptionError::NotBuilt(format!("exclusive={}", input.text()))),
+        "topo" => Sharing::Topo,
+        "mcs" => return Err(OptionError::NotBuilt(format!("exclusive={}", input.text()))),
         _ => return Err(OptionError::Specification("exclusive")),
     });
     Ok(())
@@ -199,7 +209,10 @@ fn update_sharing(update: &mut UpdateJob, input: &Input<'_>) -> Option<()> {
 /// Only whole nodes can reboot.
 fn reboot(job: &mut JobSpec, _: &Input<'_>) -> Result<(), OptionError> {
     job.reboot = 1;
-    job.request.set_sharing(Sharing::Exclusive);
+    // --exclusive=topo keeps other jobs off its nodes too.
+    if job.request.sharing() != Sharing::Topo {
+        job.request.set_sharing(Sharing::Exclusive);
+    }
     Ok(())
 }
 

@@ -27,12 +27,6 @@ pub(super) const FIELDS: &[RequestField] = &[
     ),
     option(
         ALL,
-        Opt::long("consolidate-segments", No)
-            .about("", "put segments on as few blocks as possible")
-            .refused("jobs are not divided into segments"),
-    ),
-    option(
-        ALL,
         Opt::long("container-id", Required)
             .about("id", "id of that container")
             .refused("only --container names a container"),
@@ -84,12 +78,6 @@ pub(super) const FIELDS: &[RequestField] = &[
         Opt::long("resources", Required)
             .about("names", "resources of the hierarchy to use")
             .refused("there are no hierarchical resources"),
-    ),
-    option(
-        ALL,
-        Opt::long("spread-segments", No)
-            .about("", "put each segment on a block of its own")
-            .refused("jobs are not divided into segments"),
     ),
     option(
         ALL,

@@ -6,7 +6,6 @@ use muster_dialect::time::TimeLimit;
 use muster_proto::durable::JobSpec;
 
 use super::field::{ALL, Input, RUN, RequestField, option};
-use super::json_form::JsonForm;
 use super::option_error::{OptionError, number};
 
 const FREQUENCIES: [&str; 5] = ["low", "medium", "high", "highm1", "verbose"];
@@ -36,10 +35,6 @@ pub(super) const FIELDS: &[RequestField] = &[
     )
     .variables(&["SBATCH_PROFILE", "SALLOC_PROFILE", "SLURM_PROFILE"])
     .parsed(profile),
-    option(ALL, Opt::long("segment", Required).about("n", "size of the segments that stay within a block; only shown"))
-        .json("segment_size", JsonForm::Count)
-        .variables(&["SBATCH_SEGMENT_SIZE", "SALLOC_SEGMENT_SIZE", "SRUN_SEGMENT_SIZE"])
-        .count(|job| &mut job.tuning.get_or_insert_default().segment_size),
     option(
         ALL,
         Opt::long("stepmgr", No)

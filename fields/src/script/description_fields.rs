@@ -9,24 +9,25 @@ use super::value::ScriptValue::{self, Flag, Float, Integer, Nil};
 use super::value::{INFINITE, MEM_PER_CPU, NICE_OFFSET, NO_VAL, NO_VAL16, NO_VAL64};
 use crate::request::{Input, array_spec, by_option, tres_per_task};
 
-/// The bits of `bitflags`. Only the first five act.
+/// The bits of `bitflags`. Only the first seven act.
 pub const BIT_FLAGS: [(&str, u8); 13] = [
     ("KILL_INV_DEP", 0),
     ("GRES_ENFORCE_BIND", 4),
     ("GRES_DISABLE_BIND", 19),
     ("SPREAD_JOB", 8),
     ("USE_MIN_NODES", 9),
+    ("SPREAD_SEGMENTS", 43),
+    ("CONSOLIDATE_SEGMENTS", 44),
     ("NO_KILL_INV_DEP", 1),
     ("GRES_ONE_TASK_PER_SHARING", 38),
     ("GRES_MULT_TASKS_PER_SHARING", 39),
     ("GRES_ALLOW_TASK_SHARING", 40),
     ("STEPMGR_ENABLED", 41),
-    ("SPREAD_SEGMENTS", 43),
-    ("CONSOLIDATE_SEGMENTS", 44),
     ("EXPEDITED_REQUEUE", 45),
 ];
 /// By Slurm's numbers.
-const SHARINGS: [Sharing; 3] = [Sharing::Exclusive, Sharing::Shared, Sharing::User];
+const SHARINGS: [(u64, Sharing); 4] =
+    [(0, Sharing::Exclusive), (1, Sharing::Shared), (2, Sharing::User), (4, Sharing::Topo)];
 /// The largest `MaxArraySize`. Apply checks that of the site.
 const ARRAY_SIZE_MAX: u32 = 4_000_001;
 
@@ -314,24 +315,36 @@ fn set_switches(job: &mut JobSpec, switches: Option<u64>) -> Option<()> {
 }
 
 fn sharing(job: &JobSpec) -> ScriptValue {
-    SHARINGS.iter().position(|it| *it == job.request.sharing()).map(|at| at as u64).into()
+    SHARINGS.iter().find(|it| it.1 == job.request.sharing()).map(|it| it.0).into()
 }
 
 fn set_sharing(job: &mut JobSpec, number: Option<u64>) -> Option<()> {
-    number.map_or(Some(&Sharing::Partition), |at| SHARINGS.get(at as usize)).map(|it| job.request.set_sharing(*it))
+    number
+        .map_or(Some(&Sharing::Partition), |number| SHARINGS.iter().find(|it| it.0 == number).map(|it| &it.1))
+        .map(|it| job.request.set_sharing(*it))
 }
 
 fn bit_flags(job: &JobSpec) -> ScriptValue {
     let options = job.request.options();
     let [enforced, disabled] = [GresBinding::Enforced, GresBinding::Disabled].map(|it| options.gres_binding() == it);
-    let flags = [job.kill_on_invalid_dependency, enforced, disabled, options.spread_job, options.use_min_nodes];
+    let flags = [
+        job.kill_on_invalid_dependency,
+        enforced,
+        disabled,
+        options.spread_job,
+        options.use_min_nodes,
+        options.spread_segments,
+        options.consolidate_segments,
+    ];
     Integer(flags.into_iter().zip(BIT_FLAGS).map(|(is_set, (_, bit))| i64::from(is_set) << bit).sum())
 }
 
 fn set_bit_flags(job: &mut JobSpec, bits: Option<u64>) -> Option<()> {
-    let [kills, enforced, disabled, spreads, least, ..] = BIT_FLAGS.map(|(_, bit)| bits.unwrap_or(0) >> bit & 1 == 1);
+    let [kills, enforced, disabled, spreads, least, apart, together, ..] =
+        BIT_FLAGS.map(|(_, bit)| bits.unwrap_or(0) >> bit & 1 == 1);
     let options = job.request.options_mut();
     (options.spread_job, options.use_min_nodes) = (spreads, least);
+    (options.spread_segments, options.consolidate_segments) = (apart, together);
     options.set_gres_binding(match (enforced, disabled) {
         (true, _) => GresBinding::Enforced,
         (_, true) => GresBinding::Disabled,

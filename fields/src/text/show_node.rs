@@ -31,7 +31,8 @@ CurrentWatts=0 AveWatts=0
 <Comment={Comment}>
 <Extra={Extra}>
 <InstanceId={InstanceId} InstanceType={InstanceType:(null)}|InstanceId=(null) InstanceType={InstanceType}>
-<ReservationName={Reservation}>";
+<ReservationName={Reservation}>
+<Topology={Topology}>";
 
 /// `scontrol show node`.
 pub fn show_node(node: Node, form: &Form) -> String {
@@ -53,6 +54,7 @@ Nodes={Nodes}
 PriorityJobFactor={PriorityJobFactor:1} PriorityTier={PriorityTier:1} RootOnly={RootOnly:NO} ReqResv={ReqResv:NO} \
 OverSubscribe={OverSubscribe:NO}
 OverTimeLimit={OverTimeLimit:NONE} PreemptMode={PreemptMode:OFF}
+<Topology={Topology}>
 State={State} TotalCPUs={TotalCPUs} TotalNodes={TotalNodes} SelectTypeParameters={SelectTypeParameters:NONE}
 JobDefaults=(null)
 <DefMemPerCPU={DefMemPerCPU}|DefMemPerNode={DefMemPerNode:UNLIMITED}> \

@@ -99,6 +99,15 @@ impl Scene {
         self.lead(Body::RaiseFeatureLevel(RaiseFeatureLevel { level: FEATURE_LEVEL_MAX }));
     }
 
+    /// Puts a version in force that has this file too.
+    pub(crate) fn add_file(&mut self, name: &str, text: &str) {
+        let mut files = self.cluster.config().unwrap().files.clone();
+        let path = format!("{}{name}", muster_dialect::conf::directory_of(files.root()));
+        files.files.push(ConfigFile { path, text: text.to_owned() });
+        let outcome = self.client(0, Body::ApplyConfig(ApplyConfig { files: Some(files), ..ApplyConfig::default() }));
+        assert!(matches!(outcome, Outcome::Done(_)), "{outcome:?}");
+    }
+
     /// With a fence.conf, at the newest feature level if it needs that.
     pub(crate) fn up_fenced(conf: &str, fence: &str) -> Self {
         let mut scene = Self::with(conf);

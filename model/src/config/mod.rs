@@ -12,7 +12,7 @@ mod settings;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use muster_dialect::conf::{Config, FeatureHelpers, NodeKeys, Severity, Stored, parse_changed};
+use muster_dialect::conf::{Config, FeatureHelpers, NodeKeys, Severity, Stored, Topologies, parse_changed};
 use muster_proto::durable::{ConfigFiles, PartitionRow};
 
 pub use node_line::NodeLine;
@@ -34,6 +34,8 @@ pub struct InForce {
     pub conf: Config,
     /// The settings that the model uses.
     pub settings: Settings,
+    /// Those of the files, whatever the feature level is.
+    pub(crate) topologies: Topologies,
     /// helpers.conf, whatever the feature level is.
     pub(crate) helpers: Option<FeatureHelpers>,
 }
@@ -66,7 +68,14 @@ impl InForce {
                 "SchedulerParameters: max_script_size={asked} is above the limit of {SCRIPT_BYTES_MAX}"
             )]);
         }
-        Ok(Self { version, files: files.clone(), settings, helpers: conf.feature_helpers(), conf })
+        Ok(Self {
+            version,
+            files: files.clone(),
+            settings,
+            topologies: conf.topologies(),
+            helpers: conf.feature_helpers(),
+            conf,
+        })
     }
 
     /// Nodes, in the order of the files. Dynamic ones follow.
@@ -98,7 +107,7 @@ impl InForce {
             if let Some(partition) = all.get_mut(&row.name) {
                 // The override may name nodes that have left the configuration since. They are skipped.
                 for (key, text) in &row.keys {
-                    let _ = partition.lay_over(&BTreeMap::from([(key.clone(), text.clone())]), index_of, true);
+                    let _ = partition.lay_over(&BTreeMap::from([(key.clone(), text.clone())]), index_of, &[]);
                 }
             }
         }

@@ -34,6 +34,8 @@ pub struct NodeLine {
     pub written_gres: Vec<NodeGres>,
     /// `Weight`
     pub weight: u32,
+    /// `Topology`
+    pub topology: Option<String>,
     /// `SuspendTime`, `SuspendTimeout` and `ResumeTimeout`.
     pub power: PowerTimes,
     /// `State=`; `None`: no configuration was read yet.
@@ -83,6 +85,7 @@ impl NodeLine {
             gres: conf.gres.clone(),
             written_gres: conf.gres.clone(),
             weight: conf.weight,
+            topology: conf.topology.clone(),
             power: conf.power,
             state: Some(conf.state),
             reason: conf.reason.clone().unwrap_or_default(),

@@ -13,17 +13,17 @@ use crate::config::{Partition, PreemptWords};
 
 impl Partition {
     /// Applies `keys` (in any case) to the partition. `Err`: Slurm's error for the first one that is not valid.
-    /// `has_choices_level`: whether `AllocNodes` and `Alternate` may change.
+    /// `too_new`: the keys that the feature level does not allow, in lower case.
     pub(crate) fn lay_over(
         &mut self,
         keys: &BTreeMap<String, String>,
         all_nodes: &BTreeMap<String, u32>,
-        has_choices_level: bool,
+        too_new: &[&str],
     ) -> Result<(), (SlurmError, String)> {
         for (key, text) in keys {
             let lower = key.to_ascii_lowercase();
             let changed = match lower.as_str() {
-                "allocnodes" | "alternate" if !has_choices_level => Err(errno::ESLURM_NOT_SUPPORTED),
+                lower if too_new.contains(&lower) => Err(errno::ESLURM_NOT_SUPPORTED),
                 lower => self.change(lower, text, all_nodes),
             };
             changed.map_err(|error| (error, format!("{key}={text}")))?;
@@ -49,6 +49,8 @@ impl Partition {
             "rootonly" => self.root_only = yes(text),
             "disablerootjobs" => self.disable_root_jobs = yes(text),
             "exclusiveuser" => self.exclusive_user = yes(text),
+            "exclusive" => self.exclusive_topo = text.eq_ignore_ascii_case("TOPO"),
+            "topology" => text.clone_into(&mut self.topology),
             "hidden" => self.hidden = yes(text),
             "lln" => self.least_loaded = yes(text),
             "reqresv" => self.requires_reservation = yes(text),

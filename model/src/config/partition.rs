@@ -59,6 +59,10 @@ pub struct Partition {
     pub priority_job_factor: u32,
     /// `ExclusiveUser`: a node has jobs of one user at a time.
     pub exclusive_user: bool,
+    /// `Exclusive=TOPO`: a block or leaf switch has one job at a time.
+    pub exclusive_topo: bool,
+    /// `Topology`; empty: the default one.
+    pub topology: String,
     /// `OverSubscribe`
     pub oversubscribe: OverSubscribe,
     /// `PreemptMode`. If it names no mode, that of the cluster holds.
@@ -124,6 +128,8 @@ impl Partition {
             priority_tier: conf.priority_tier,
             priority_job_factor: conf.priority_job_factor,
             exclusive_user: conf.exclusive_user,
+            exclusive_topo: conf.exclusive_topo,
+            topology: conf.topology.clone().unwrap_or_default(),
             oversubscribe: conf.over_subscribe,
             preempt_mode: conf.preempt_mode.as_deref().map(PreemptWords::of).unwrap_or_default(),
             grace_s: conf.grace_time_s,
@@ -152,9 +158,9 @@ impl Partition {
         names.into_iter().any(|name| name == host || name.split('.').next() == Some(host))
     }
 
-    /// `OverSubscribe=EXCLUSIVE`
+    /// `OverSubscribe=EXCLUSIVE`, `Exclusive=TOPO`
     pub fn gives_whole_nodes(&self) -> bool {
-        self.oversubscribe == OverSubscribe::Exclusive
+        self.oversubscribe == OverSubscribe::Exclusive || self.exclusive_topo
     }
 
     /// A partition that scontrol creates, with Slurm's defaults.
@@ -184,6 +190,8 @@ impl Partition {
             priority_tier: 1,
             priority_job_factor: 1,
             exclusive_user: false,
+            exclusive_topo: false,
+            topology: String::new(),
             oversubscribe: OverSubscribe::No,
             preempt_mode: PreemptWords::default(),
             grace_s: 0,

@@ -7,9 +7,10 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use muster_dialect::conf::{AccountingEnforce, Config, Consumable, FeatureHelpers, SelectType};
+use muster_dialect::conf::{AccountingEnforce, Config, Consumable, FeatureHelpers, NodePlaces, SelectType, Topologies};
 use muster_dialect::hostlist;
 use muster_dialect::tres::{GPU, TresName};
+use muster_proto::durable::Allocation;
 
 use crate::config::{InForce, Partition};
 use crate::inventory::node_types::{NodeType, NodeTypes};
@@ -106,6 +107,10 @@ pub struct InventoryPartition {
     pub rules: Partition,
     /// Positions of its nodes in [`Inventory::nodes`], by weight, then index.
     pub positions: Vec<u32>,
+    /// `None`: all its nodes are equally close.
+    pub topology: Option<Arc<Topology>>,
+    /// Whether the topology keeps some sets of its nodes from running a job together.
+    pub is_divided: bool,
     /// How many of its nodes have each type.
     pub node_types: BTreeMap<u32, u32>,
     /// CPUs of all its nodes.
@@ -170,8 +175,10 @@ pub struct Inventory {
     pub max_tres: bool,
     /// `MAX_TRES_GRES`: the same, but GRES are billed in addition.
     pub sums_gres: bool,
-    /// `None`: all nodes are equally close.
-    pub topology: Option<Topology>,
+    /// All topologies, with the places that nodes have taken in them.
+    pub layout: Topologies,
+    /// The trees and block topologies of `layout`, by name.
+    pub topologies: BTreeMap<String, Arc<Topology>>,
     /// `None`: no feature can change.
     pub helpers: Option<FeatureHelpers>,
     /// Positions by node name.
@@ -181,10 +188,12 @@ pub struct Inventory {
 
 impl Inventory {
     /// `nodes` are in the order of their index, each with its resources, and its active and inactive features.
+    /// `places` is `None` if the feature level allows only topology.conf.
     pub fn new(
         config: &InForce,
         nodes: impl Iterator<Item = (InventoryNode, NodeTotal, impl AsRef<str>, Vec<String>)>,
         partitions: impl Iterator<Item = Partition>,
+        places: Option<&NodePlaces>,
     ) -> Self {
         let mut node_types = NodeTypes::default();
         let nodes: Vec<InventoryNode> = nodes
@@ -209,11 +218,15 @@ impl Inventory {
             tracked_tres: tracked_tres(&config.conf),
             max_tres: config.conf.priority.flags.iter().any(|flag| flag.starts_with("MAX_TRES")),
             sums_gres: config.conf.priority.flags.iter().any(|flag| flag == "MAX_TRES_GRES"),
-            topology: None,
+            layout: places
+                .map_or_else(|| config.conf.conf_topologies(), |it| config.topologies.clone().with_places(it)),
+            topologies: BTreeMap::new(),
             helpers: None,
             resolved: ResolvedLists::default(),
         };
-        inventory.topology = Topology::of(&config.conf, &inventory.positions);
+        let topologies =
+            inventory.layout.list.iter().filter_map(|it| Topology::of(it, &inventory.positions, places.is_some()));
+        inventory.topologies = topologies.map(|it| (it.name.clone(), Arc::new(it))).collect();
         let totals = inventory.nodes.iter().map(|node| &inventory.node_types[node.node_type as usize].total);
         inventory.total = totals.map(Tres::from).sum();
         for rules in partitions {
@@ -252,7 +265,11 @@ impl Inventory {
         let total = totals().map(Tres::from).sum();
         let default_memory = MemorySetting::new(rules.def_mem_per_node_mib, rules.def_mem_per_cpu_mib);
         let max_memory = MemorySetting::new(rules.max_mem_per_node_mib, rules.max_mem_per_cpu_mib);
+        let topology =
+            self.layout.named_or_default(&rules.topology).and_then(|it| self.topologies.get(&it.name)).cloned();
         InventoryPartition {
+            is_divided: topology.as_ref().is_some_and(|it| it.restricts(&positions)),
+            topology,
             positions,
             node_types,
             cpus,
@@ -277,6 +294,11 @@ impl Inventory {
     /// The position of a node with this index.
     pub fn position_of(&self, index: u32) -> Option<u32> {
         self.nodes.binary_search_by_key(&index, |node| node.index).ok().map(|position| position as u32)
+    }
+
+    /// The positions of the nodes of an allocation.
+    pub(crate) fn positions_in(&self, allocation: &Allocation) -> impl Iterator<Item = u32> {
+        allocation.nodes.iter().filter_map(|part| self.position_of(part.node))
     }
 
     /// The node at `position`.

@@ -1,42 +1,81 @@
-//! Which nodes are close to each other: the switches or blocks of topology.conf.
+//! Which nodes are close to each other: the switches or blocks of one topology.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use muster_dialect::conf::{Config, TopologyConf};
+use muster_dialect::conf::{NamedTopology, TopologyConf, TopologyKind};
 
-/// See the module. A *leaf* is a switch with nodes, or a block.
-#[derive(Clone, Debug, Default)]
+/// A tree or a block topology. A *leaf* is a switch with nodes, or a block.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Topology {
+    pub(crate) name: String,
     /// By position. A node that is in several leaves counts for the first. Those in none form a leaf of their own.
     pub(crate) leaf_of: Vec<usize>,
     /// From the leaves upwards: the sets of leaves within which a job may lie.
     pub(crate) levels: Vec<BTreeSet<Vec<usize>>>,
     /// For blocks, by level: a job with up to so many nodes must not use a higher level.
     pub(crate) block_sizes: Vec<u32>,
-    /// Whether some sets of nodes cannot run a job together.
-    pub(crate) restricts: bool,
+    /// Whether the feature level has segments, limits the number of a job's blocks, and lets apply check the topology.
+    pub(crate) is_strict: bool,
+    /// By leaf: the positions of its nodes, ascending.
+    members: Vec<Vec<u32>>,
     /// For a tree, by leaf: the switches from the top down to it.
     paths: Vec<String>,
 }
 
 impl Topology {
-    /// `None`: the site has none.
-    pub(super) fn of(config: &Config, positions: &BTreeMap<String, u32>) -> Option<Self> {
-        let conf = &config.topology;
-        let (mut topology, leaves): (Self, Vec<&Vec<String>>) = match config.topology_plugin.as_str() {
-            "topology/tree" => (Self::tree(conf), conf.switches.iter().map(|switch| &switch.nodes).collect()),
-            "topology/block" => (Self::blocks(conf), conf.blocks.iter().map(|(_, nodes)| nodes).collect()),
-            _ => return None,
+    /// `None`: all nodes are equally close.
+    pub(super) fn of(named: &NamedTopology, positions: &BTreeMap<String, u32>, is_strict: bool) -> Option<Self> {
+        let conf = &named.conf;
+        let (mut topology, leaves): (Self, Vec<&Vec<String>>) = match named.kind {
+            TopologyKind::Tree => (Self::tree(conf), conf.switches.iter().map(|switch| &switch.nodes).collect()),
+            TopologyKind::Block => (Self::blocks(conf), conf.blocks.iter().map(|(_, nodes)| nodes).collect()),
+            TopologyKind::Flat => return None,
         };
         topology.leaf_of = vec![leaves.len(); positions.len()];
         for (leaf, nodes) in leaves.iter().enumerate().rev() {
             nodes.iter().filter_map(|name| positions.get(name)).for_each(|at| topology.leaf_of[*at as usize] = leaf);
         }
         topology.levels.first_mut()?.insert(vec![leaves.len()]);
-        let used: BTreeSet<usize> = topology.leaf_of.iter().copied().collect();
-        let has_all = |leaves: &Vec<usize>| used.iter().all(|leaf| leaves.binary_search(leaf).is_ok());
-        topology.restricts = !topology.block_sizes.is_empty() || !topology.levels.iter().flatten().any(has_all);
-        Some(topology)
+        let mut members = vec![Vec::new(); leaves.len()];
+        (0..)
+            .zip(&topology.leaf_of)
+            .filter(|(_, leaf)| **leaf < leaves.len())
+            .for_each(|(at, leaf)| members[*leaf].push(at));
+        Some(Self { name: named.name.clone(), is_strict, members, ..topology })
+    }
+
+    /// Whether some sets of these nodes cannot run a job together.
+    pub(super) fn restricts(&self, positions: &[u32]) -> bool {
+        !self.block_sizes.is_empty()
+            || match self.is_strict {
+                true => !self.connects(positions.iter().copied()),
+                false => !self.connects(0..self.leaf_of.len() as u32),
+            }
+    }
+
+    /// Whether one switch is above all these nodes.
+    pub(crate) fn connects(&self, positions: impl Iterator<Item = u32>) -> bool {
+        let used = self.leaves_of(positions);
+        self.levels.iter().rev().flatten().any(|leaves| used.iter().all(|leaf| leaves.binary_search(leaf).is_ok()))
+    }
+
+    /// Whether jobs follow a `BlockRule`.
+    pub(crate) fn has_block_rules(&self) -> bool {
+        self.is_strict && !self.block_sizes.is_empty()
+    }
+
+    /// The leaf of the nodes that the topology does not name. It is the last one.
+    pub(crate) fn outside_leaf(&self) -> usize {
+        self.members.len()
+    }
+
+    /// The positions of a leaf's nodes. Empty for the outside leaf, whose nodes share nothing.
+    pub(crate) fn members(&self, leaf: usize) -> &[u32] {
+        self.members.get(leaf).map_or(&[], Vec::as_slice)
+    }
+
+    pub(crate) fn leaves_of(&self, positions: impl Iterator<Item = u32>) -> BTreeSet<usize> {
+        positions.map(|position| self.leaf_of[position as usize]).collect()
     }
 
     fn tree(conf: &TopologyConf) -> Self {

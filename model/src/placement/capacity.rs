@@ -21,6 +21,12 @@ pub(crate) struct Capacity {
     pub(crate) devices: u64,
 }
 
+impl Capacity {
+    pub(crate) fn takes(&self, portion: Portion) -> bool {
+        self.tasks >= portion.tasks && self.devices >= portion.devices
+    }
+}
+
 /// A node with its free resources at the time in question.
 #[derive(Clone, Copy)]
 pub(crate) struct FreeNode<'a> {

@@ -7,12 +7,10 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::inventory::{Inventory, Topology};
-use crate::placement::capacity::Portion;
+use crate::placement::blocks;
 use crate::placement::features::Features;
-use crate::placement::layout::{self, Candidate};
+use crate::placement::layout::{self, Candidate, Portions};
 use crate::placement::request::ResourceRequest;
-
-type Portions = Vec<(u32, Portion)>;
 
 /// The nodes by position, with their part of the job; `None`: the candidates are not enough. They are sorted by weight.
 pub(crate) fn choose(request: &ResourceRequest, inventory: &Inventory, candidates: &[Candidate]) -> Option<Portions> {
@@ -32,13 +30,22 @@ pub(crate) fn choose_by(
 }
 
 /// Whether any `nodes` suitable nodes can run the job together.
-pub(crate) fn takes_any_nodes(request: &ResourceRequest, inventory: &Inventory, nodes: u32) -> bool {
-    let must_be_close = inventory.topology.as_ref().is_some_and(|it| it.restricts || request.switches != 0);
+pub(crate) fn takes_any_nodes(request: &ResourceRequest, nodes: u32) -> bool {
+    let must_be_close = request.is_divided || (request.topology.is_some() && request.switches != 0);
+    takes_any_close_nodes(request, nodes) && (nodes <= 1 || !must_be_close)
+}
+
+/// Whether `nodes` of the `suitable` nodes lie in blocks as the job needs, and it has no other condition on the set.
+pub(crate) fn fits_blocks(request: &ResourceRequest, nodes: u32, suitable: impl Iterator<Item = u32>) -> bool {
+    takes_any_close_nodes(request, nodes) && request.block_rule(nodes).is_some_and(|rule| rule.has_room(suitable))
+}
+
+fn takes_any_close_nodes(request: &ResourceRequest, nodes: u32) -> bool {
     request.required.is_empty()
         && request.node_counts.is_empty()
         && !request.contiguous
         && request.constraint.counts.is_empty()
-        && (nodes <= 1 || !(must_be_close || request.constraint.is_about_sets()))
+        && (nodes <= 1 || !request.constraint.is_about_sets())
 }
 
 struct Choice<'a> {
@@ -92,8 +99,16 @@ impl Choice<'_> {
     }
 
     fn by_topology(&self, candidates: &[Candidate]) -> Option<Portions> {
+        if let Some(topology) =
+            self.request.topology.as_ref().filter(|it| it.has_block_rules() && self.request.max_nodes > 1)
+        {
+            let select = |request: &ResourceRequest, nodes: &[Candidate]| {
+                Choice { request, inventory: self.inventory, rank: self.rank }.by_counts(nodes)
+            };
+            return blocks::choose(self.request, &topology.block_sizes, candidates, &select);
+        }
         let anywhere = self.by_counts(candidates)?;
-        let Some(topology) = self.inventory.topology.as_ref().filter(|_| anywhere.len() > 1) else {
+        let Some(topology) = self.request.topology.as_ref().filter(|_| anywhere.len() > 1) else {
             return Some(anywhere);
         };
         // A range of nodes gets as many as it would get without a topology, if that is possible.

@@ -115,9 +115,13 @@ fn has_wide_node(inventory: &Inventory, least: u32, partition: &InventoryPartiti
 
 fn has_room(inventory: &Inventory, partition: &InventoryPartition, request: &ResourceRequest) -> bool {
     let capacities = idle::type_capacities(request, inventory);
-    if request.excluded.is_empty() && choice::takes_any_nodes(request, inventory, 1) {
+    if request.excluded.is_empty() && choice::takes_any_nodes(request, 1) {
         let Some(nodes) = layout::choose(request, &by_type(partition, request, &capacities)) else { return false };
-        if choice::takes_any_nodes(request, inventory, nodes.len() as u32) {
+        let (count, portion) = (nodes.len() as u32, request.even_portion(nodes.len() as u32));
+        let is_large =
+            |at: &u32| capacities[inventory.node(*at).node_type as usize].is_some_and(|it| it.takes(portion));
+        let large = partition.positions.iter().copied().filter(is_large);
+        if choice::takes_any_nodes(request, count) || choice::fits_blocks(request, count, large) {
             return true;
         }
     }

@@ -16,6 +16,8 @@ const COUNTS_MAX: usize = 64;
 
 /// A node (by position), and how much of the job it can take.
 pub(crate) type Candidate = (u32, Capacity);
+/// Nodes by position, with their part of a job.
+pub(crate) type Portions = Vec<(u32, Portion)>;
 
 /// The selected nodes by position, with their part of the job; `None`: the candidates are not enough.
 ///

@@ -5,6 +5,7 @@ mod feature_sets;
 pub mod features;
 pub mod request;
 
+pub(crate) mod blocks;
 pub(crate) mod capacity;
 pub(crate) mod choice;
 pub(crate) mod constraint;

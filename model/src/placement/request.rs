@@ -10,14 +10,17 @@ use muster_dialect::tres::GresRequest;
 use muster_proto::durable::{GresBinding, Request};
 
 use crate::config::Partition;
-use crate::inventory::{Inventory, InventoryPartition, NodeType};
+use crate::inventory::{Inventory, InventoryPartition, NodeType, Topology};
+use crate::placement::capacity::Portion;
 use crate::placement::constraint::Constraint;
 use crate::placement::feature_sets::{self, FeatureSets};
 use crate::placement::features::Features;
 use crate::placement::{cores, gres};
+use crate::policy::blocks::{BlockRule, Segments};
 use crate::policy::memory::{Memory, memory};
 use crate::policy::named_nodes::NamedNodes;
 use crate::policy::partition::node_counts;
+use crate::policy::topology::{blocked_around, exclusive_topology};
 use crate::policy::{Denial, takes_user_nodes, takes_whole_nodes};
 use crate::resources::licenses::Licenses;
 use crate::resources::{JobClass, licenses};
@@ -53,6 +56,12 @@ pub(crate) struct ResourceRequest {
     pub(crate) gres_binding: GresBinding,
     /// Leaf switches, at most; 0: any number.
     pub(crate) switches: u32,
+    /// This and the next: as in [`InventoryPartition`].
+    pub(crate) topology: Option<Arc<Topology>>,
+    pub(crate) is_divided: bool,
+    pub(crate) segments: Segments,
+    /// See [`exclusive_topology`].
+    pub(crate) exclusive_topology: Option<String>,
     /// Limits; `u32::MAX`: none.
     pub(crate) tasks_per_node: u32,
     pub(crate) tasks_per_socket: u32,
@@ -96,6 +105,27 @@ impl ResourceRequest {
     ) -> Result<Self, Denial> {
         let may_change_features = inventory.may_change_features(class.user, &class.user_name);
         Ok(Self { may_change_features, ..Self::of(&class.request, partition, inventory)? })
+    }
+
+    /// See [`BlockRule::new`].
+    pub(crate) fn block_rule(&self, nodes: u32) -> Option<BlockRule<'_>> {
+        BlockRule::new(self.topology.as_ref()?, self.segments, nodes)
+    }
+
+    /// The rule of a job that needs an exact number of nodes, above one.
+    pub(crate) fn only_block_rule(&self) -> Option<BlockRule<'_>> {
+        (self.min_nodes > 1 && self.min_nodes == self.max_nodes).then(|| self.block_rule(self.min_nodes))?
+    }
+
+    /// The nodes that the job would keep from others if it ran on these.
+    pub(crate) fn blocked_around(&self, positions: impl Iterator<Item = u32>, inventory: &Inventory) -> Vec<u32> {
+        blocked_around(self.exclusive_topology.as_deref(), positions, inventory)
+    }
+
+    /// The largest part of the job if it is divided evenly among so many nodes.
+    pub(crate) fn even_portion(&self, nodes: u32) -> Portion {
+        let devices = self.gres_per_job.as_ref().map_or(0, |gres| gres.count);
+        Portion { tasks: self.tasks.div_ceil(nodes), devices: devices.div_ceil(nodes.into()) }
     }
 
     /// Whether the job can have this set of features on a node of this type.
@@ -159,6 +189,10 @@ impl ResourceRequest {
             block_cores: cores::is_block(&request.distribution, inventory.select),
             gres_binding: options.gres_binding(),
             switches: if options.waits_for_switches { options.switches } else { 0 },
+            topology: partition.topology.clone(),
+            is_divided: partition.is_divided,
+            segments: Segments::of(request),
+            exclusive_topology: exclusive_topology(request, partition),
             tasks_per_node: or_none(request.ntasks_per_node).min(or_none(by_gpus)),
             tasks_per_socket: or_none(request.ntasks_per_socket),
             tasks_per_core: if request.ntasks_per_core == 0 { one } else { request.ntasks_per_core },

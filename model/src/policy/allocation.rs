@@ -9,6 +9,7 @@ use crate::inventory::{Inventory, InventoryPartition};
 use crate::policy::named_nodes::NamedNodes;
 use crate::policy::partition::{node_counts, takes_count, wanted_cpus};
 use crate::policy::reserved::Stay;
+use crate::policy::topology::{are_close, blocked_by, exclusive_topology};
 use crate::policy::{Conflict, Denial, Occupants, takes_user_nodes, takes_whole_nodes};
 use crate::resources::{BitSet, GresKind, JobClass, Misfit, NodeFree, devices_in};
 
@@ -31,6 +32,12 @@ pub struct NodeNow<'a> {
 pub trait Nodes {
     /// `node` is its index, `partition` and `stay` are those of the job. `None`: the node takes no new work.
     fn now(&self, node: u32, partition: &Partition, stay: &Stay) -> Option<NodeNow<'_>>;
+
+    /// Whether a job has resources on the node, also if that takes no new work.
+    fn has_jobs(&self, position: u32) -> bool;
+
+    /// One of these nodes that a job with `--exclusive=topo` keeps from other jobs.
+    fn first_blocked(&self, positions: &[u32]) -> Option<u32>;
 }
 
 /// Whether a job of `class` may get `allocation` in `partition`.
@@ -66,7 +73,36 @@ pub fn accepts(
             check_features(class, inventory, &allocation.features, share, &now).map_err(conflict)?;
         }
     }
-    Ok(())
+    let positions: Vec<u32> = inventory.positions_in(allocation).collect();
+    if !are_close(request, partition, &positions)
+        || allocation.exclusive_topology != exclusive_topology(request, partition)
+    {
+        return Err(Denial::AllocationTopology);
+    }
+    if let Some(position) = nodes.first_blocked(&positions) {
+        return Err(Denial::Node(inventory.node(position).index, Conflict::Blocked));
+    }
+    check_leaves(rules, inventory, allocation, stay, nodes)
+}
+
+/// The nodes that a job would block have no job. Unless it runs in a reservation, they are not reserved either.
+fn check_leaves(
+    rules: &Partition,
+    inventory: &Inventory,
+    allocation: &Allocation,
+    stay: &Stay,
+    nodes: &impl Nodes,
+) -> Result<(), Denial> {
+    blocked_by(allocation, inventory).into_iter().try_for_each(|position| {
+        let index = inventory.node(position).index;
+        match nodes.now(index, rules, stay).filter(|_| allocation.reservation.is_empty()) {
+            _ if nodes.has_jobs(position) => Err(Denial::Node(index, Conflict::Shared)),
+            Some(now) if now.open_cores.is_some_and(|open| open < now.free.cores.len()) => {
+                Err(Denial::Node(index, Conflict::Reserved))
+            }
+            _ => Ok(()),
+        }
+    })
 }
 
 fn check_size(request: &Request, rules: &Partition, allocation: &Allocation) -> Result<(), Denial> {

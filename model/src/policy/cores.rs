@@ -19,6 +19,7 @@ pub fn core_mates(request: &Request, rules: &Partition) -> u32 {
 /// The same for a job with `--oversubscribe`.
 pub fn most_core_mates(rules: &Partition) -> u32 {
     match rules.oversubscribe {
+        _ if rules.exclusive_topo => 0,
         OverSubscribe::No | OverSubscribe::Exclusive => 0,
         OverSubscribe::Yes(jobs) | OverSubscribe::Force(jobs) => u32::from(jobs).saturating_sub(1),
     }

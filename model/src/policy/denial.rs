@@ -104,6 +104,12 @@ pub enum Denial {
     /// `-w` names nodes of other partitions, or more than the job may have.
     #[error("Requested nodes not in this partition")]
     NodesNotInPartition,
+    /// No number of nodes that the job takes is a multiple of `--segment`.
+    #[error("--segment does not fit the job size: node count must be evenly divisible by segment size")]
+    SegmentSize,
+    /// With `--segment`, no nodes are added to those of `-w`.
+    #[error("with a segment size, the node list must have at least the requested number of nodes")]
+    SegmentNodes,
 
     /// A limit of an association or a QOS.
     #[error("{0}")]
@@ -121,6 +127,9 @@ pub enum Denial {
     /// The allocation lacks a required node, or has an excluded one.
     #[error("the allocation ignores required or excluded nodes")]
     AllocationNames,
+    /// The allocation breaks a rule of the partition's topology.
+    #[error("the allocation does not fit the topology")]
+    AllocationTopology,
     /// A node cannot provide its part of the allocation. Has the node's index.
     #[error("node {0}: {1}")]
     Node(u32, Conflict),
@@ -156,6 +165,9 @@ pub enum Conflict {
     /// `--exclusive=user`
     #[error("another user's jobs are there")]
     OtherUser,
+    /// `--exclusive=topo`
+    #[error("another job has its block or switch")]
+    Blocked,
     /// A reservation keeps it for other jobs, or the job's own reservation does not have it.
     #[error("reserved for other jobs")]
     Reserved,
@@ -193,9 +205,12 @@ impl Denial {
             Denial::License => errno::ESLURM_INVALID_LICENSES,
             Denial::NodeName => errno::ESLURM_INVALID_NODE_NAME,
             Denial::NodesNotInPartition => errno::ESLURM_REQUESTED_NODES_NOT_IN_PARTITION,
-            Denial::LicensesTaken | Denial::AllocationSize | Denial::AllocationNames | Denial::Node(..) => {
-                errno::ESLURM_NODES_BUSY
-            }
+            Denial::SegmentSize | Denial::SegmentNodes => errno::ESLURM_REQUESTED_NODE_CONFIG_UNAVAILABLE,
+            Denial::LicensesTaken
+            | Denial::AllocationSize
+            | Denial::AllocationTopology
+            | Denial::AllocationNames
+            | Denial::Node(..) => errno::ESLURM_NODES_BUSY,
         }
     }
 
@@ -241,8 +256,12 @@ impl Denial {
             | Denial::PreferredFeature
             | Denial::Gres
             | Denial::NodeName
+            | Denial::SegmentSize
+            | Denial::SegmentNodes
             | Denial::NodesNotInPartition => Reason::BadConstraints,
-            Denial::AllocationSize | Denial::AllocationNames | Denial::Node(..) => Reason::Resources,
+            Denial::AllocationSize | Denial::AllocationNames | Denial::AllocationTopology | Denial::Node(..) => {
+                Reason::Resources
+            }
         }
     }
 }

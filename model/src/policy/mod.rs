@@ -9,6 +9,7 @@
 //! Callers translate a denial: to an error number for `sbatch`, a reason for `squeue`, a sentence for people.
 
 pub mod allocation;
+pub(crate) mod blocks;
 pub mod cores;
 pub mod deadline;
 pub mod limit;
@@ -20,6 +21,7 @@ pub mod priority;
 pub mod reservation;
 pub mod reserved;
 pub mod site_defaults;
+pub mod topology;
 pub mod tres;
 
 mod denial;

@@ -1,7 +1,7 @@
 //! What slurm.conf adds to a request or takes from it at submit: `DefCpuPerGPU`, `DefMemPerGPU`,
 //! `AllowSpecResourcesUsage` and `max_switch_wait`. Source: slurm.conf(5).
 
-use muster_dialect::conf::{Config, Value};
+use muster_dialect::conf::{Config, Topologies, TopologyKind, Value};
 use muster_dialect::tres::GresRequest;
 use muster_proto::durable::Request;
 
@@ -11,14 +11,15 @@ use crate::config::Partition;
 const SWITCH_WAIT_S: u64 = 300;
 
 /// `partition`: the first one that the job names.
-pub fn apply(request: &mut Request, config: &Config, partition: &Partition) {
+pub fn apply(request: &mut Request, config: &Config, partition: &Partition, topologies: &Topologies) {
     if request.core_spec != 0 && !config.allows_core_spec() {
         request.core_spec = 0;
     }
     if let Some(options) = &mut request.placement_options {
         let most_s = config.scheduler_number("max_switch_wait").unwrap_or(SWITCH_WAIT_S);
         options.switch_wait_s = u64::from(options.switch_wait_s).min(most_s) as u32;
-        options.waits_for_switches = options.switches != 0 && config.topology_plugin == "topology/tree";
+        options.waits_for_switches = options.switches != 0
+            && topologies.named_or_default(&partition.topology).is_some_and(|it| it.kind == TopologyKind::Tree);
     }
     let lists = [&request.tres_per_node, &request.tres_per_job, &request.tres_per_task, &request.tres_per_socket];
     if lists.iter().any(|list| GresRequest::gpus(&GresRequest::parse_list(list).unwrap_or_default()) != 0) {

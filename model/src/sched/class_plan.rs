@@ -8,11 +8,12 @@ use std::sync::Arc;
 
 use crate::inventory::InventoryPartition;
 use crate::sched::amounts::Amounts;
+use crate::sched::block_plan;
 use crate::sched::partition_cap::PartitionCap;
 use crate::sched::pool::Pool;
 use crate::sched::prepared::Prepared;
 use crate::sched::shape::{NodeTypeCounts, Shape};
-use crate::sched::timeline::{NEVER, Time};
+use crate::sched::timeline::{NEVER, Span, Time};
 
 /// Times that are tried if a job needs both nodes and licenses.
 const TRIES_MAX: usize = 100;
@@ -104,12 +105,21 @@ impl ClassPlan {
                 self.prepared.availability(pool, position).starts(need, length, add);
             }
         }
+        pool.keep_starts_in_free_leaves(&self.prepared, &mut spans.list);
+        let rule =
+            if let Shape::Even(nodes @ 2.., _) = shape { self.prepared.request.block_rule(*nodes) } else { None };
         let mut from = from;
         for _ in 0..TRIES_MAX {
-            let start = spans.first_with(shape.count(), from)?;
+            let (start, group) = match &rule {
+                Some(rule) => block_plan::first_start(rule, &spans.list, from)?,
+                None => (spans.first_with(shape.count(), from)?, 0),
+            };
             from = pool.licenses.earliest(licenses, self.prepared.scope.reservation, start, length)?;
             if from == start {
-                let positions = spans.choose(pool, start, shape.count());
+                let positions = match &rule {
+                    Some(rule) => block_plan::choose(rule, &spans.list, start, group, &pool.inventory)?,
+                    None => spans.choose(pool, start, shape.count()),
+                };
                 let need = |position| Some((position, shape.need(pool, position)?));
                 return Some(Opening { start, nodes: positions.into_iter().filter_map(need).collect() });
             }
@@ -118,9 +128,9 @@ impl ClassPlan {
     }
 }
 
-/// Nodes that could serve a job: position, first and last start time.
+/// Nodes that could serve a job.
 struct Spans {
-    list: Vec<(u32, Time, Time)>,
+    list: Vec<Span>,
 }
 
 impl Spans {

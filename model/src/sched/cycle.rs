@@ -27,6 +27,7 @@ use crate::inventory::{Inventory, InventoryPartition};
 use crate::policy::cores::core_mates;
 use crate::policy::partition::UNLIMITED_S;
 use crate::policy::reserved::Stay;
+use crate::policy::topology::blocked_by;
 use crate::policy::{Denial, allocation};
 use crate::sched::account_limits::AccountLimits;
 use crate::sched::availability::Planned;
@@ -410,6 +411,7 @@ impl Cycle<'_> {
             sluid,
             partition: prepared.scope.partition.clone(),
             qos: prepared.class.qos.clone(),
+            blocked: blocked_by(&allocation, &self.inventory),
             core_mates: core_mates(&class.request, &partition.rules),
             user: prepared.class.user,
             user_exclusive: prepared.request.user_exclusive,
@@ -509,6 +511,7 @@ impl Cycle<'_> {
             let plan = Planned { span, amounts: *amounts, capped_cpus, precedence };
             self.pool.plan(*position, prepared.scope.reservation, plan);
         }
+        self.pool.plan_blocked(prepared, opening.nodes.iter().map(|(position, _)| *position), span, precedence);
         self.pool.licenses.plan(span.0, span.1, &prepared.request.licenses);
     }
 

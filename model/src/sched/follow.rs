@@ -14,6 +14,7 @@ use crate::inventory::Inventory;
 use crate::policy::partition::UNLIMITED_S;
 use crate::policy::priority::Priorities;
 use crate::policy::reservation::Reservations;
+use crate::policy::topology::blocked_around;
 use crate::policy::{Readiness, has_user_nodes};
 use crate::resources::licenses::{FreeLicenses, Licenses, parse};
 use crate::sched::account_limits::AccountRules;
@@ -297,12 +298,17 @@ impl Standing {
         let confining = reservation.filter(|reservation| reservation.confines());
         let limit_ends_ms = confining.map_or(limit_ends_ms, |it| it.window(self.now_ms).end.min(limit_ends_ms));
         let known_ms = self.running.get(&job.sluid()).map_or(u64::MAX, |known| known.end_ms);
+        let inventory = &self.pool.inventory;
+        let owned = attempt.allocation.as_ref().and_then(|it| it.exclusive_topology.as_deref());
+        let held =
+            attempt.nodes.iter().filter(|part| !node_is_over(part)).filter_map(|part| inventory.position_of(part.node));
         Some(Running {
             sluid: job.sluid(),
             partition: attempt.allocation.as_ref().map(|a| a.partition.clone()).unwrap_or_default(),
             user: job.spec().identity.uid,
             user_exclusive: attempt.allocation.as_ref().is_some_and(|it| has_user_nodes(job.request(), it)),
             positions: attempt.nodes.iter().filter_map(|part| self.pool.inventory.position_of(part.node)).collect(),
+            blocked: blocked_around(owned, held, inventory),
             qos: job.spec().policy.qos.clone(),
             start_ms: began_ms(attempt),
             activity: match () {

@@ -14,7 +14,7 @@
 //! | `pool`, `availability`, `reserved`, `timeline`, `license_pool`, `partition_cap`, `amounts` | free resources, now and later |
 //! | `account_limits` | limits of associations and QOS |
 //! | `cycle`, `known` | one scheduling cycle, and what it leaves for the next one |
-//! | `prepared`, `start_now`, `class_plan`, `shape` | where a job can start now, and where and when later |
+//! | `prepared`, `start_now`, `class_plan`, `block_plan`, `shape` | where a job can start now, and where and when later |
 //! | `het` | heterogeneous jobs |
 //! | `scopes` | the nodes that jobs of a partition or a reservation may get |
 //! | `contender`, `contest`, `candidates`, `preempt`, `share` | jobs that preempt others or share their cores |
@@ -28,6 +28,7 @@
 mod account_limits;
 mod amounts;
 mod availability;
+mod block_plan;
 mod candidates;
 mod class_plan;
 mod contender;

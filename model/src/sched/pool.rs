@@ -1,5 +1,6 @@
 //! The nodes, and what is free on them now and later. A cycle takes from the pool what it places and plans.
 
+mod leaves;
 mod trial;
 
 use std::borrow::Cow;
@@ -50,6 +51,8 @@ pub(crate) struct Running {
     pub reservation: u32,
     /// Positions of its nodes.
     pub positions: Vec<u32>,
+    /// `--exclusive=topo`: positions of all nodes of its leaves.
+    pub blocked: Vec<u32>,
     /// Its QOS.
     pub qos: String,
     /// When it started, ms.
@@ -146,6 +149,8 @@ pub(super) struct PoolNode {
     /// What is free now.
     pub(super) free: NodeFree,
     parts: Vec<Part>,
+    /// The jobs that have it in [`Running::blocked`].
+    blockers: Vec<Arc<Running>>,
     occupants: Occupants,
     /// When the first part should end, or a reservation begins or ends. Then the timelines have to be made again.
     due: Option<Time>,
@@ -193,6 +198,10 @@ impl PoolNode {
         own.map(|part| devices_in(&part.allocation, kind)).sum()
     }
 
+    pub(super) fn is_blocked(&self) -> bool {
+        !self.blockers.is_empty()
+    }
+
     pub(super) fn occupants(&self) -> Occupants {
         self.occupants
     }
@@ -235,6 +244,8 @@ pub(super) struct Pool {
     pub(super) reservations: Arc<Reservations>,
     /// Positions of nodes that are reserved, now or later.
     reserved: BitSet,
+    /// Positions of blocked nodes, by the sluid of the job.
+    blocked: BTreeMap<u64, Vec<u32>>,
     /// Positions of nodes that changed, in order. The first ones may be missing.
     changed: Vec<u32>,
     /// The number of those that are missing.
@@ -317,10 +328,14 @@ impl Pool {
             let last = returns.iter().filter(|(_, back)| back.devices() != Amounts::default()).map(|(at, _)| *at).max();
             returns.extend(last.map(|at| (at, total.devices())));
         }
-        let line = match node.usable {
+        let mut line = match node.usable {
             true => Timeline::new(self.counted.free(&node.free), total, returns),
             false => Timeline::default(),
         };
+        if let Some(until) = node.blockers.iter().map(|job| expected(job.end(), now)).max() {
+            line.take(0, until, total);
+            due = Some(due.map_or(until, |due| due.min(until)));
+        }
         if self.reserved.contains(position) {
             let next = self.divide(position, node, &line);
             due = due.into_iter().chain(next).min();
@@ -398,6 +413,7 @@ impl Pool {
                 self.note_change(position);
             }
         }
+        self.block(job);
         self.licenses.start(job);
     }
 
@@ -451,6 +467,14 @@ impl Pool {
 }
 
 impl Nodes for Pool {
+    fn has_jobs(&self, position: u32) -> bool {
+        !self.nodes[position as usize].parts.is_empty()
+    }
+
+    fn first_blocked(&self, positions: &[u32]) -> Option<u32> {
+        positions.iter().copied().find(|position| self.nodes[*position as usize].is_blocked())
+    }
+
     fn now(&self, index: u32, partition: &Partition, stay: &Stay) -> Option<NodeNow<'_>> {
         let node = &self.nodes[self.inventory.position_of(index)? as usize];
         let open = |free| open_cores(&self.reservations, index, free, stay, |it| node.cores_in(it.row.id));

@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use muster_proto::durable::Allocation;
 
+use crate::policy::topology::blocked_by;
 use crate::resources::BitSet;
 use crate::sched::availability::Precedence;
 use crate::sched::candidates::{Candidate, Candidates};
@@ -35,7 +36,7 @@ pub(super) struct Search<'a, 's> {
     given: BTreeMap<u64, Candidate<'s>>,
     /// The nodes without these, and without planned starts of lower precedence.
     base: Trial,
-    /// Nodes that the job could use.
+    /// Nodes that the job could use or block.
     nodes: BitSet,
     work: &'a mut usize,
 }
@@ -43,7 +44,8 @@ pub(super) struct Search<'a, 's> {
 impl<'a, 's> Search<'a, 's> {
     /// It adds its cost to `work`.
     pub(super) fn new(pool: &'a mut Pool, job: &'a Contender<'a>, precedence: Precedence, work: &'a mut usize) -> Self {
-        let nodes = job.prepared.nodes(pool, &job.partition.positions).collect();
+        let own = || job.prepared.nodes(pool, &job.partition.positions);
+        let nodes = own().chain(job.prepared.request.blocked_around(own(), &pool.inventory)).collect();
         Self { pool, job, precedence, given: BTreeMap::new(), base: Trial::new(), nodes, work }
     }
 
@@ -158,14 +160,14 @@ impl<'a, 's> Search<'a, 's> {
     }
 
     fn nodes_of(&self, allocation: &Allocation) -> BitSet {
-        allocation.nodes.iter().filter_map(|part| self.pool.inventory.position_of(part.node)).collect()
+        self.pool.inventory.positions_in(allocation).chain(blocked_by(allocation, &self.pool.inventory)).collect()
     }
 }
 
 fn positions<'c, 's: 'c>(jobs: impl Iterator<Item = &'c Candidate<'s>>) -> impl Iterator<Item = u32> {
-    jobs.flat_map(|(job, _)| job.positions.iter().copied())
+    jobs.flat_map(|(job, _)| job.positions.iter().chain(&job.blocked).copied())
 }
 
 fn common_nodes(job: &Running, nodes: &BitSet) -> usize {
-    job.positions.iter().filter(|position| nodes.contains(**position)).count()
+    job.positions.iter().chain(&job.blocked).filter(|position| nodes.contains(**position)).count()
 }

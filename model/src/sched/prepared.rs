@@ -134,13 +134,12 @@ impl Prepared {
     }
 
     /// How many nodes are enough for a start. `None`: the job has special requests, so look at all of them.
-    pub(super) fn goal_nodes(&self, pool: &Pool) -> Option<u32> {
+    pub(super) fn goal_nodes(&self) -> Option<u32> {
         let request = &self.request;
         let tasks_max = self.capacities.iter().flatten().map(|capacity| capacity.tasks).max().unwrap_or(1);
         let nodes = request.want_nodes.max(request.tasks.div_ceil(tasks_max));
-        let prefers_some =
-            self.least_loaded || request.prefer.is_some() || (nodes > 1 && pool.inventory.topology.is_some());
-        let is_plain = request.gres_per_job.is_none() && choice::takes_any_nodes(request, &pool.inventory, nodes);
+        let prefers_some = self.least_loaded || request.prefer.is_some() || (nodes > 1 && request.topology.is_some());
+        let is_plain = request.gres_per_job.is_none() && choice::takes_any_nodes(request, nodes);
         (is_plain && !prefers_some).then_some(nodes)
     }
 }

@@ -26,23 +26,24 @@ impl Shape {
     /// `all` are the nodes of the partition, `usable` counts the usable ones. `None`: they could not run the job even if
     /// they were idle.
     pub(super) fn of(pool: &Pool, prepared: &Prepared, all: &[u32], usable: &NodeTypeCounts) -> Option<Self> {
-        let anywhere = |shape: &Self| choice::takes_any_nodes(&prepared.request, &pool.inventory, shape.count() as u32);
-        Self::even(pool, prepared, usable).filter(anywhere).or_else(|| Self::fixed(pool, prepared, all))
+        let serves = |shape: &Self| {
+            let (request, count) = (&prepared.request, shape.count() as u32);
+            let is_suitable = |at: &u32| shape.need(pool, *at).is_some() && pool.nodes[*at as usize].usable;
+            choice::takes_any_nodes(request, count)
+                || choice::fits_blocks(request, count, prepared.nodes(pool, all).filter(is_suitable))
+        };
+        Self::even(pool, prepared, usable).filter(serves).or_else(|| Self::fixed(pool, prepared, all))
     }
 
     /// The job on the fewest nodes that are alike, with the same part on each.
     fn even(pool: &Pool, prepared: &Prepared, usable: &NodeTypeCounts) -> Option<Self> {
         let request = &prepared.request;
-        let devices = request.gres_per_job.as_ref().map_or(0, |gres| gres.count);
         let mut counts: Vec<u32> = prepared.capacities.iter().flatten().map(|it| prepared.nodes_of(it)).collect();
         counts.sort_unstable();
         counts.dedup();
-        let portion =
-            |nodes: u32| Portion { tasks: request.tasks.div_ceil(nodes), devices: devices.div_ceil(u64::from(nodes)) };
-        let takes = |node_type: u32, portion: Portion| {
-            let capacity = prepared.capacities[node_type as usize];
-            capacity.is_some_and(|it| it.tasks >= portion.tasks && it.devices >= portion.devices)
-        };
+        let portion = |nodes: u32| request.even_portion(nodes);
+        let takes =
+            |node_type: u32, portion| prepared.capacities[node_type as usize].is_some_and(|it| it.takes(portion));
         let available = |portion: Portion| -> u32 {
             let serve = usable.iter().filter(|(node_type, _)| takes(**node_type, portion));
             serve.map(|(node_type, count)| count.saturating_sub(excluded(pool, request, *node_type))).sum()

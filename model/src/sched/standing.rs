@@ -7,6 +7,7 @@ use std::sync::Arc;
 use muster_proto::durable::{Claim, NodeAllocation, Placement, TaskRange, WaitingJob};
 
 use crate::inventory::Inventory;
+use crate::policy::allocation::Nodes as _;
 use crate::policy::priority::{Course, Priorities, QueuePriority};
 use crate::policy::reservation::Reservations;
 use crate::policy::{Denial, Readiness, partition};
@@ -285,12 +286,14 @@ impl Standing {
         if known == job.as_ref() {
             // A plan may have given it licenses, and it never ran under this sluid: it is an array, or has ended already.
             self.pool.licenses.put_running(sluid, self.running.get(&sluid));
+            self.opened |= self.pool.put_blocker(sluid, self.running.get(&sluid));
             return;
         }
         self.opened |= self.known.contest.is_open;
         let was_known = known.is_some();
         let job = job.map(Arc::new);
         self.pool.licenses.put_running(sluid, job.as_ref());
+        self.opened |= self.pool.put_blocker(sluid, job.as_ref());
         match job {
             Some(job) => {
                 if was_known {
@@ -316,9 +319,11 @@ impl Standing {
             (self.never, self.opened) = (Never::default(), true);
         }
         let now = |pool: &Pool| pool.nodes[position as usize].for_jobs_of(0).until(0);
-        let before = now(&self.pool);
+        let (before, had_jobs) = (now(&self.pool), self.pool.has_jobs(position));
         let with_job = |(sluid, allocation)| Some((self.running.get(&sluid)?.clone(), allocation));
         self.pool.put_node(position, usable, free, allocations.filter_map(with_job));
+        // A job with `--exclusive=topo` also waits for jobs on nodes that are out of service.
+        self.opened |= had_jobs && !self.pool.has_jobs(position);
         self.opened |= !now(&self.pool).fit(before) || self.pool.is_reserved(position) || self.known.contest.is_open;
     }
 

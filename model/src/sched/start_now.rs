@@ -42,7 +42,15 @@ impl Pool {
         if !enough(open.iter().copied().filter(has_least).take(demand.nodes as usize).count()) {
             return Found::TooFew(demand.anywhere());
         }
-        let goal = prepared.goal_nodes(self);
+        let open = &*self.in_free_leaves(prepared, open);
+        if prepared
+            .request
+            .only_block_rule()
+            .is_some_and(|it| !it.has_room(prepared.nodes(self, open).filter(has_least)))
+        {
+            return Found::TooFew(*demand);
+        }
+        let goal = prepared.goal_nodes();
         let (mut candidates, mut tasks, mut serve) = (Vec::new(), 0, 0);
         for position in prepared.nodes(self, open).filter(has_least) {
             serve += 1;
@@ -53,7 +61,8 @@ impl Pool {
                 break;
             }
         }
-        if !enough(serve) {
+        // A job that names its nodes ignores `open`.
+        if !enough(serve) || !self.are_leaves_free(prepared, &prepared.request.required) {
             return Found::TooFew(*demand);
         }
         let found = self.allocate(prepared, candidates, until, |at| self.rank(at)).map_or(Found::None, Found::Nodes);
@@ -92,6 +101,7 @@ impl Pool {
             reservation,
             user_nodes: prepared.request.user_exclusive,
             features: Vec::new(),
+            exclusive_topology: prepared.request.exclusive_topology.clone(),
         })
     }
 
@@ -99,7 +109,7 @@ impl Pool {
     pub(super) fn capacity(&self, prepared: &Prepared, position: u32, until: Time) -> Option<Capacity> {
         let (node, alone) = (&self.nodes[position as usize], prepared.request.user_exclusive);
         let admits = node.occupants().admit_user(prepared.class.user, alone) && node.occupants().admit_beside(false);
-        if !admits || (alone && prepared.availability(self, position).is_planned_before(until)) {
+        if !admits || node.is_blocked() || (alone && prepared.availability(self, position).is_planned_before(until)) {
             return None;
         }
         let free = self.free_until(prepared, position, until);

@@ -13,6 +13,7 @@ use crate::config::{InForce, NodeLine, Partition};
 use crate::inventory::{Inventory, InventoryNode};
 use crate::placement::request::ResourceRequest;
 use crate::policy::priority::{Course, QueuePriority};
+use crate::policy::topology::blocked_by;
 use crate::resources::JobClass;
 use crate::resources::licenses::{FreeLicenses, Licenses};
 use crate::resources::{NodeFree, licenses};
@@ -69,7 +70,7 @@ impl World {
         });
         let all = std::iter::once("debug Nodes=ALL").chain(partitions.iter().copied());
         let partitions: Vec<Partition> = all.map(|text| partition(text, &index)).collect();
-        let inventory = Arc::new(Inventory::new(&config, nodes, partitions.into_iter()));
+        let inventory = Arc::new(Inventory::new(&config, nodes, partitions.into_iter(), Some(&BTreeMap::new())));
         let (waiting, running, down, numbers) = Default::default();
         Self { inventory, now_ms: NOW_MS, waiting, running, down, numbers }
     }
@@ -130,6 +131,7 @@ impl World {
                 whole_nodes: allocation.whole_nodes,
                 end_ms: self.now_ms + u64::from(job.class.time_limit_s.unwrap()) * 1_000,
                 positions: allocation.nodes.iter().map(|part| part.node).collect(),
+                blocked: blocked_by(allocation, &self.inventory),
                 qos: job.class.qos.clone(),
                 start_ms: self.now_ms,
                 licenses: licenses(&job.class.request.licenses),
@@ -217,6 +219,8 @@ fn partition(text: &str, index: &BTreeMap<String, u32>) -> Partition {
         priority_tier: number("Tier").unwrap_or(1),
         priority_job_factor: number("PriorityJobFactor").unwrap_or(1),
         exclusive_user: false,
+        exclusive_topo: false,
+        topology: String::new(),
         oversubscribe: muster_dialect::conf::OverSubscribe::parse(keys.get("OverSubscribe").unwrap_or(&"NO")).unwrap(),
         least_loaded: keys.get("LLN") == Some(&"YES"),
         preempt_mode: Default::default(),
@@ -275,6 +279,10 @@ fn set(class: &mut JobClass, flag: &str, value: &str) {
         "--mem" => request.mem_per_node_mib = Some(u64::from(number())),
         "--mem-per-cpu" => request.mem_per_cpu_mib = Some(u64::from(number())),
         "--exclusive" if value == "user" => request.set_sharing(Sharing::User),
+        "--exclusive" if value == "topo" => request.set_sharing(Sharing::Topo),
+        "--segment" => request.options_mut().segment_size = number(),
+        "--spread-segments" => request.options_mut().spread_segments = true,
+        "--consolidate-segments" => request.options_mut().consolidate_segments = true,
         "--exclusive" => request.set_sharing(Sharing::Exclusive),
         "--gres" => request.tres_per_node = format!("gres:{value}"),
         "--gpus" => request.tres_per_job = format!("gres:gpu:{value}"),

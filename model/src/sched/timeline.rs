@@ -5,6 +5,9 @@ use crate::sched::amounts::Amounts;
 /// Seconds since the epoch.
 pub(super) type Time = u32;
 
+/// When a node could serve a job: its position, and the first and last start time.
+pub(super) type Span = (u32, Time, Time);
+
 /// No end.
 pub(super) const NEVER: Time = Time::MAX;
 

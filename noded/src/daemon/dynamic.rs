@@ -11,10 +11,10 @@ use super::flags::Flags;
 const PROCESSOR_KEYS: [&str; 7] =
     ["CPUs", "Procs", "Boards", "Sockets", "SocketsPerBoard", "CoresPerSocket", "ThreadsPerCore"];
 
-/// `--conf`, completed by what this host has. Empty without `-Z`.
+/// `--conf`, with `-Z` completed by what this host has.
 pub(super) fn line(flags: &Flags) -> NodeKeys {
     if !flags.dynamic {
-        return NodeKeys::new();
+        return flags.node_keys.clone();
     }
     let found = host::discover("/tmp");
     let mut line = vec![
@@ -35,7 +35,7 @@ pub(super) fn line(flags: &Flags) -> NodeKeys {
 
 /// This node. A line of the files with its name counts instead of `--conf`.
 pub(super) fn node(config: &Config, flags: &Flags) -> Result<NodeConf> {
-    let nodes = config.dynamic_nodes(&line(flags)).map_err(|why| anyhow!("-Z: {why}"))?;
+    let nodes = config.dynamic_nodes(&line(flags), true).map_err(|why| anyhow!("-Z: {why}"))?;
     let [(node, _)] = &nodes[..] else { return Err(anyhow!("-N takes one name")) };
     Ok(config.node(&node.name).unwrap_or(node).clone())
 }

@@ -21,7 +21,7 @@ Usage: muster-noded [OPTIONS]
   -v                      log more; may be repeated
   -V, --version           version, and exit
   -Z                      register as a dynamic node, which needs no line in slurm.conf
-      --conf SETTINGS     with -Z: keys of a NodeName line, such as 'Features=a Gres=gpu:2'
+      --conf SETTINGS     with -Z: keys of a NodeName line, such as 'Features=a Gres=gpu:2'; for a cloud node: Topology
       --conf-server LIST  HOST[:PORT],... of controllers: fetch the configuration from there (or SLURM_CONF_SERVER)
       --token-file FILE   fetch configuration and certificate with this token of muster token create
       --listen HOST:PORT  address for srun and sbcast (default: address and port of the NodeName line)
@@ -109,8 +109,8 @@ impl Flags {
         if sources.into_iter().filter(|is_given| *is_given).count() > 1 {
             return Err("only one of -f, --conf-server and --token-file can be given".into());
         }
-        if !flags.dynamic && !flags.node_keys.is_empty() {
-            return Err("--conf needs -Z".into());
+        if !flags.dynamic && flags.node_keys.keys().any(|key| key != "Topology") {
+            return Err("--conf needs -Z, except for Topology".into());
         }
         if flags.node_keys.contains_key("NodeName") {
             return Err("--conf cannot have NodeName: use -N".into());

@@ -59,6 +59,10 @@ fn node(conf: &NodeConf, info: &NodeInfo) -> String {
         ("Features", info.features.clone()),
         ("Gres", conf.gres.iter().map(ToString::to_string).collect::<Vec<_>>().join(",")),
         ("CpuSpecList", conf.cpu_spec_list.clone().unwrap_or_default()),
+        (
+            "Topology",
+            info.row.as_ref().and_then(|row| row.topology.clone()).or(conf.topology.clone()).unwrap_or_default(),
+        ),
         ("Weight", info.weight.to_string()),
     ];
     let counts = [

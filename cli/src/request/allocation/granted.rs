@@ -43,6 +43,9 @@ impl Granted {
                 .into_iter()
                 .for_each(|name| out.set(name, self.info.num_tasks.to_string()));
         }
+        if let Some((name, size)) = muster_dialect::variables::segment_size(spec.segment_size()) {
+            out.set(name, size);
+        }
         for (name, value) in [
             ("SLURM_CLUSTER_NAME", cluster.to_owned()),
             ("SLURM_JOB_ID", id.clone()),

@@ -4,7 +4,7 @@ use std::num::NonZeroU64;
 
 use muster_dialect::conf::Statements;
 use muster_fields::Problem;
-use muster_fields::own::{ConfigVersion, Topology};
+use muster_fields::own::{ConfigVersion, Topology, topologies_in_force};
 use muster_proto::wire::reply::Body as Reply;
 use muster_proto::wire::request::Body;
 use muster_proto::wire::{ConfigVersionList, ConfigVersions};
@@ -46,7 +46,9 @@ pub(super) struct Difference {
 }
 
 pub(super) async fn topology(call: &mut RestCall) -> Result<Answer, Problem> {
-    Ok(Answer::own(&Topology::from(&in_force(call).await?.1.conf)))
+    let (answer, config) = in_force(call).await?;
+    let all = topologies_in_force(&config.conf, &answer);
+    Ok(Answer::own(&Topology::new(all.cluster_default().ok_or_else(unexpected)?, &config.conf)))
 }
 
 pub(super) async fn versions(call: &mut RestCall) -> Result<Answer, Problem> {

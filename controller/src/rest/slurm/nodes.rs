@@ -36,11 +36,12 @@ pub(super) async fn update(call: &mut RestCall) -> Result<Answer, Problem> {
             "features" => update.features = Some(text()?),
             "features_act" => update.active_features = Some(text()?),
             "gres" => update.gres = Some(text()?),
+            "topology_str" => update.topology = Some(text()?),
             "address" => update.address = Some(text()?),
             "hostname" => update.host_name = Some(text()?),
             "weight" => update.weight = member.count(warnings)?,
             "resume_after" => update.resume_after_s = member.count(warnings)?,
-            "cpu_bind" | "topology_str" => return Err(member.unsupported()),
+            "cpu_bind" => return Err(member.unsupported()),
             _ => member.ignore(warnings),
         }
     }

@@ -39,7 +39,7 @@ pub(in crate::conf) const NODE: &[Key] = &[
     acted("SuspendTime", Number(U32), ""),
     acted("ThreadsPerCore", Count(U16), ""),
     acted("TmpDisk", Count(MIB), ""),
-    inert("Topology", List, ""),
+    acted("Topology", List, ""),
     acted("Weight", Count(U32), ""),
 ];
 
@@ -116,7 +116,7 @@ pub(in crate::conf) const PARTITION: &[Key] = &[
     acted("State", Choice(&["UP", "DOWN", "DRAIN", "INACTIVE"]), ""),
     acted("SuspendTime", Number(U32), ""),
     acted("SuspendTimeout", Number(U16), ""),
-    inert("Topology", Text, ""),
+    acted("Topology", Text, ""),
     acted("TRESBillingWeights", List, ""),
 ];
 

@@ -55,6 +55,7 @@ const RESTRICTIONS: &[&str] = &[
     "DenyQos",
     "DisableRootJobs",
     "EnforcePartLimits",
+    "Exclusive",
     "ExclusiveUser",
     "Licenses",
     "JobContainerType",

@@ -2,7 +2,7 @@
 
 use super::super::config::Config;
 use super::super::diagnostics::Findings;
-use super::super::extensions::JOB_CONTAINER;
+use super::super::extensions::{JOB_CONTAINER, TOPOLOGY_YAML};
 use super::super::job_container::JobContainerFile;
 use super::super::lexer::{self, Line, Pair};
 use super::super::retention::Retention;
@@ -42,6 +42,11 @@ pub fn other_file(name: &str, text: &str, config: &Config) -> Vec<Verdict> {
             Err(why) => vec![verdict((Effect::NotEnforced, &why, String::new()))],
         };
     }
+    match (name == TOPOLOGY_YAML.name).then(|| config.check_topologies()) {
+        Some(Err(why)) => return vec![verdict((Effect::Error, &why, String::new()))],
+        Some(Ok(Some(why))) => return vec![verdict((Effect::NotEnforced, &why, String::new()))],
+        Some(Ok(None)) | None => {}
+    }
     if let Some(extension) = super::super::extensions::ALL.iter().find(|it| it.name == name) {
         return match config.uses(extension) {
             true => whole(Effect::Enforced, "the file is part of the configuration"),
@@ -52,7 +57,6 @@ pub fn other_file(name: &str, text: &str, config: &Config) -> Vec<Verdict> {
         "slurmdbd.conf" => pairs(text).map(|pair| verdict(of_slurmdbd(&pair, config))).collect(),
         "resources.yaml" => whole(Effect::NotEnforced, "hierarchical resources are not counted"),
         "namespace.yaml" => whole(Effect::NotEnforced, "use namespace/tmpfs and job_container.conf"),
-        "topology.yaml" => whole(Effect::NotEnforced, "write the topology into topology.conf"),
         _ => whole(Effect::Ignored, "the file is not read"),
     }
 }

@@ -69,6 +69,7 @@ pub(super) fn update_node(command: &UpdateNode) -> Description {
         .optional("features", command.features.as_ref())
         .optional("active_features", command.active_features.as_ref())
         .optional("gres", command.gres.as_ref())
+        .optional("topology", command.topology.as_ref())
         .optional("address", command.address.as_ref())
         .optional("host_name", command.host_name.as_ref())
         .optional("resume_after_s", command.resume_after_s)

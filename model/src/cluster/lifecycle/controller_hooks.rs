@@ -46,6 +46,7 @@ impl Cluster {
             licenses: &spec.request.licenses,
             extra: &spec.extra,
             exclusive: variables::exclusive(
+                allocation.is_some_and(|it| it.exclusive_topology.is_some()),
                 allocation.is_some_and(|it| it.whole_nodes),
                 allocation.is_some_and(|it| has_user_nodes(&spec.request, it)),
             ),

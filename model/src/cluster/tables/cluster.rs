@@ -205,8 +205,12 @@ impl Cluster {
                 self.inactive_features(node),
             )
         });
-        let mut inventory =
-            Inventory::new(config, nodes, self.partitions.iter().map(|partition| (**partition).clone()));
+        let mut inventory = Inventory::new(
+            config,
+            nodes,
+            self.partitions.iter().map(|partition| (**partition).clone()),
+            self.node_places().as_ref(),
+        );
         inventory.helpers = self.feature_helpers().cloned();
         inventory.licenses.extend(self.accounting.server_licenses());
         inventory

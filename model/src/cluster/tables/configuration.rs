@@ -1,9 +1,9 @@
 //! Applies the configuration in force to nodes and partitions. Derived, never stored.
 
-use muster_dialect::conf::{AccountingEnforce, FenceConf};
+use muster_dialect::conf::{AccountingEnforce, FenceConf, NodePlaces};
 use std::collections::BTreeMap;
 
-use crate::cluster::level::{CHOICES_LEVEL, DIALECT_LEVEL, RESOURCES_LEVEL};
+use crate::cluster::level::{CHOICES_LEVEL, DIALECT_LEVEL, FACILITY_LEVEL, RESOURCES_LEVEL};
 use crate::cluster::tables::cluster::Cluster;
 use crate::config::NodeLine;
 
@@ -31,7 +31,7 @@ impl Cluster {
         let Some(in_force) = &self.in_force else { return };
         let nodes = self.nodes.iter().filter(|node| !node.row.removed);
         let index_of = nodes.map(|node| (node.row.name.clone(), node.index())).collect();
-        self.partitions.rebuild(in_force, &index_of, self.meta.feature_level >= DIALECT_LEVEL);
+        self.partitions.rebuild(in_force, &index_of, self.meta.feature_level);
         self.take_partition_qos();
     }
 
@@ -48,6 +48,18 @@ impl Cluster {
     /// See [`RESOURCES_LEVEL`].
     pub fn has_resources_level(&self) -> bool {
         self.meta.feature_level >= RESOURCES_LEVEL
+    }
+
+    /// See [`FACILITY_LEVEL`].
+    pub fn has_facility_level(&self) -> bool {
+        self.meta.feature_level >= FACILITY_LEVEL
+    }
+
+    /// `Topology=` of the nodes that have it. `None`: the feature level allows only topology.conf.
+    pub fn node_places(&self) -> Option<NodePlaces> {
+        let nodes = self.nodes.iter().filter(|node| !node.row.removed);
+        let places = nodes.filter_map(|node| node.places().map(|places| (node.name().to_owned(), places.to_owned())));
+        self.has_facility_level().then(|| places.collect())
     }
 
     /// Whether a job runs in this partition, or may start there.

@@ -36,15 +36,21 @@ impl Cluster {
 
     fn compare_nodes(&self, found: &mut Vec<String>) {
         let mut taken: BTreeMap<u32, Vec<u64>> = BTreeMap::new();
+        let mut leaf_owners = BTreeMap::new();
         for job in self.jobs.iter() {
             let Some(attempt) = job.live_attempt() else { continue };
             for (part, allocation) in allocations(attempt).filter(|(part, _)| !node_is_over(part)) {
                 let allocation = &kept(attempt, allocation);
+                let topology = attempt.allocation.as_ref().and_then(|it| it.exclusive_topology.clone());
+                leaf_owners.extend(topology.map(|name| ((part.node, job.sluid()), name)));
                 taken.entry(part.node).or_default().push(job.sluid());
                 if self.nodes.get(part.node).and_then(|node| node.allocations.get(&job.sluid())) != Some(allocation) {
                     found.push(format!("share of job {} on {}", job.sluid(), part.node));
                 }
             }
+        }
+        if leaf_owners != self.nodes.leaf_owners {
+            found.push("jobs with --exclusive=topo".to_owned());
         }
         for node in self.nodes.iter() {
             let has_name = self.nodes.names.get(node.name()) == Some(&node.index());

@@ -164,6 +164,11 @@ impl Cluster {
             let taken = allocations(attempt).find(|(node, _)| node.node == index && !node_is_over(node));
             taken.map(|(_, allocation)| kept(attempt, allocation))
         });
+        match attempt.filter(|_| allocation.is_some()).and_then(|it| it.allocation.as_ref()?.exclusive_topology.clone())
+        {
+            Some(topology) => self.nodes.leaf_owners.insert((index, sluid), topology),
+            None => self.nodes.leaf_owners.remove(&(index, sluid)),
+        };
         let Some(shared) = self.nodes.rows.get_mut(&index) else { return };
         self.recent.push(Changed::Node(index));
         let node = Arc::make_mut(shared);
@@ -209,7 +214,7 @@ impl Cluster {
                 .feature_state
                 .as_ref()
                 .map(|it| [&it.changeable, &it.available, &it.rebootless, &it.active].map(Vec::clone));
-            (row.removed, row.weight, row.features.clone(), row.active_features.clone(), lists)
+            (row.removed, row.weight, row.features.clone(), row.active_features.clone(), lists, row.topology.clone())
         };
         let before = of_site(&node.row);
         let conditions = triggers::conditions(node);

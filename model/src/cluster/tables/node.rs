@@ -141,6 +141,16 @@ impl Node {
         }
     }
 
+    /// Its `Topology=`; `None`: the topology files say where it is.
+    pub fn places(&self) -> Option<&str> {
+        self.row.topology.as_deref().or(self.line.topology.as_deref())
+    }
+
+    /// Whether the files cannot know where it is. Its daemon may name its places, and they outlast a reconfiguration.
+    pub(crate) fn brings_places(&self) -> bool {
+        self.is_cloud() || self.is_dynamic()
+    }
+
     /// Scheduling weight.
     pub fn weight(&self) -> u32 {
         self.row.weight.unwrap_or(self.line.weight)

@@ -10,12 +10,16 @@ use muster_dialect::hostlist;
 
 use crate::cluster::tables::node::Node;
 use crate::config::NodeLine;
+use crate::inventory::Inventory;
+use crate::resources::BitSet;
 
 /// Nodes by index and by name, as shared pointers.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct NodeTable {
     pub(super) rows: BTreeMap<u32, Arc<Node>>,
     pub(super) names: BTreeMap<String, u32>,
+    /// Derived: the topology of each job with `--exclusive=topo`, by the index of each node that it has and its sluid.
+    pub(super) leaf_owners: BTreeMap<(u32, u64), String>,
 }
 
 impl NodeTable {
@@ -56,6 +60,26 @@ impl NodeTable {
     /// SLUIDs of the jobs that have resources on a node.
     pub(crate) fn jobs_on(&self, index: u32) -> Vec<u64> {
         self.get(index).map_or_else(Vec::new, |node| node.allocations.keys().copied().collect())
+    }
+
+    /// The positions among `positions` that jobs with `--exclusive=topo` keep from other jobs.
+    pub fn blocked(&self, inventory: &Inventory, positions: impl Iterator<Item = u32>) -> BitSet {
+        if self.leaf_owners.is_empty() {
+            return BitSet::default();
+        }
+        let owned_at = |position: &u32| {
+            let index = inventory.node(*position).index;
+            self.leaf_owners.range((index, 0)..=(index, u64::MAX)).map(|(_, topology)| topology)
+        };
+        let mut by_leaf = BTreeMap::new();
+        let mut is_in_owned_leaf = |position: u32| {
+            inventory.topologies.iter().any(|(name, topology)| {
+                let leaf = topology.leaf_of[position as usize];
+                let is_owned = || topology.members(leaf).iter().flat_map(owned_at).any(|owned| owned == name);
+                *by_leaf.entry((name, leaf)).or_insert_with(is_owned)
+            })
+        };
+        positions.filter(|position| owned_at(position).next().is_some() || is_in_owned_leaf(*position)).collect()
     }
 
     /// Index of each node by name.

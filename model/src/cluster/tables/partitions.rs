@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use muster_proto::durable::PartitionRow;
 
+use crate::cluster::level::{DIALECT_LEVEL, FACILITY_LEVEL};
 use crate::cluster::tables::changed_rows::ChangedRows;
 use crate::cluster::tables::rows::Rows;
 use crate::config::{InForce, Partition};
@@ -53,11 +54,16 @@ impl PartitionTable {
     }
 
     /// `index_of`: the index of each configured node, by name.
-    pub(crate) fn rebuild(&mut self, in_force: &InForce, index_of: &BTreeMap<String, u32>, ignores_case: bool) {
+    pub(crate) fn rebuild(&mut self, in_force: &InForce, index_of: &BTreeMap<String, u32>, level: u32) {
         let partitions = in_force.partitions(index_of, self.changes.iter());
-        self.merged = partitions
-            .into_iter()
-            .map(|(name, partition)| (name, Arc::new(Partition { ignores_case, ..partition })))
-            .collect();
+        self.merged =
+            partitions.into_iter().map(|(name, partition)| (name, Arc::new(at_level(partition, level)))).collect();
     }
+}
+
+fn at_level(mut partition: Partition, level: u32) -> Partition {
+    if level < FACILITY_LEVEL {
+        (partition.exclusive_topo, partition.topology) = Default::default();
+    }
+    Partition { ignores_case: level >= DIALECT_LEVEL, ..partition }
 }

@@ -88,11 +88,12 @@ fn a_refusal_creates_no_node() {
     for (line, error) in [
         ("d[1-3]", errno::ESLURM_NODE_TABLE_FULL),
         ("n[4-5]", errno::ESLURM_NODE_ALREADY_EXISTS),
+        ("d1 Topology=a:b", errno::ESLURM_REQUESTED_TOPO_CONFIG_UNAVAILABLE),
         ("d1 State=DOWN", errno::ESLURM_INVALID_NODE_STATE),
     ] {
         assert_eq!(create(&mut scene, &format!("State=FUTURE NodeName={line}")), Err(error), "{line}");
     }
-    for line in ["d1,d1", "d1,default", "-d", "../d", "d[1-5000]", "d1 CPUs=0", "d1 Prolog=/x", "d1 Topology=a:b"] {
+    for line in ["d1,d1", "d1,default", "-d", "../d", "d[1-5000]", "d1 CPUs=0", "d1 Prolog=/x"] {
         assert_eq!(
             create(&mut scene, &format!("State=FUTURE NodeName={line}")),
             Err(errno::ESLURM_INVALID_NODE_NAME),

@@ -51,6 +51,7 @@ mod submit;
 mod suspension;
 mod time_back;
 mod time_min;
+mod topologies;
 mod updates;
 mod usage;
 mod witnesses;

@@ -83,6 +83,7 @@ impl Cycle<'_> {
             };
             self.pool.plan(position, prepared.scope.reservation, plan);
         }
+        self.pool.plan_blocked(prepared, self.inventory.positions_in(allocation), (0, until), Precedence::Claim);
         self.pool.licenses.plan(0, until, &prepared.request.licenses);
         self.known.contest.claimants.insert(turn.sluid);
         self.reasons.note(turn.sluid, PendingReason::of(Reason::Resources));

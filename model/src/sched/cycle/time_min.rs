@@ -70,6 +70,7 @@ impl Cycle<'_> {
         let (owner, demand) =
             (Owner::of(class, &allocation.partition), Demand::of(class, allocation, partition, inventory));
         self.pool.has_licenses(job)
+            && self.pool.are_leaves_free(job, &Vec::from_iter(inventory.positions_in(allocation)))
             && partition::within_limits(class, partition, inventory).is_ok()
             && (!is_reserved
                 || allocation::accepts(class, partition, inventory, allocation, &stay, &*self.pool).is_ok())

@@ -36,7 +36,7 @@ enum Deed {
 
 fn job() -> impl Strategy<Value = JobSpec> {
     let names = (select(&["a", "a", "b", "c", "d", "a,d"][..]), select(&["low", "normal", "high"][..]));
-    (names, 1u32..7, select(&[50, 50, 100, 700][..]), 0u32..14, 1u32..20).prop_map(
+    (names, 1u32..7, select(&[50, 50, 100, 700][..]), 0u32..15, 1u32..20).prop_map(
         |((partitions, qos), tasks, mib, kind, minutes)| {
             let mut spec = if kind == 0 { array(1, 3, 0) } else { batch() };
             (spec.policy.partitions, spec.policy.qos, spec.policy.nice) =
@@ -50,6 +50,7 @@ fn job() -> impl Strategy<Value = JobSpec> {
                 3 | 4 => spec.request.licenses = "matlab:2".into(),
                 5 => spec.request.required_nodes = "n2".into(),
                 6..11 => spec.request.set_sharing(Sharing::Shared),
+                11 => spec.request.set_sharing(Sharing::Topo),
                 _ => {}
             }
             spec
@@ -99,9 +100,13 @@ proptest! {
     #[test]
     fn plans_are_accepted_and_a_new_leader_plans_the_same(
         site in select(&SITES[..]),
+        has_blocks in any::<bool>(),
         deeds in prop::collection::vec((deed(), prop::bool::weighted(0.7), prop::bool::weighted(0.8)), 1..50),
     ) {
         let mut scene = site_with(&format!("{PARTITIONS}{site}"), QosSettings::default());
+        if has_blocks {
+            scene.add_file("topology.yaml", "- {topology: t, block: {blocks: [{block: a, nodes: 'n[1-3]'}]}}");
+        }
         let mut standing = Standing::of(&scene.cluster);
         for (deed, plans, prepares) in deeds {
             carry_out(&mut scene, deed);

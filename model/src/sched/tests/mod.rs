@@ -2,6 +2,7 @@
 
 mod applied;
 mod backfill;
+mod blocks;
 mod choice;
 mod contended;
 mod followed;

@@ -75,8 +75,12 @@ fn with_cluster(work: impl AsyncFnOnce(&Reach) -> Result<u8, Refusal>) -> u8 {
 /// Needs no cluster. Prints all findings, and fails if one is an error.
 fn check(path: &str) -> u8 {
     let parsed = conf::parse(&Disk, path);
-    let findings: String = parsed.diagnostics.iter().map(|found| format!("{found}\n")).collect();
+    let mut findings: String = parsed.diagnostics.iter().map(|found| format!("{found}\n")).collect();
     let Some(config) = &parsed.config else { return print(&findings).max(1) };
+    match config.check_topologies() {
+        Ok(warning) => findings.extend(warning.map(|why| format!("warning: {why}\n"))),
+        Err(why) => return print(&format!("{findings}error: {why}\n")).max(1),
+    }
     let (files, nodes, partitions) = (parsed.files.len(), config.nodes.len(), config.partitions.len());
     let printed =
         print(&format!("{findings}{path} is valid. Files: {files}, nodes: {nodes}, partitions: {partitions}\n"));

@@ -29,7 +29,7 @@ pub(super) fn run(control: &Control, words: &[String]) -> u8 {
         "partition" | "partitions" | "part" | "partitionname" => partition::run(control, id),
         "step" | "steps" | "stepid" => step::run(control, id),
         "config" | "configuration" | "conf" => config::run(control),
-        "topology" => topology::run(control, id),
+        "topology" => topology::run(control, id.into_iter().chain(words.iter().skip(2).map(String::as_str))),
         "hostnames" | "hostname" => hosts::names(control, id),
         "hostlist" => hosts::folded(control, id, false),
         "hostlistsorted" => hosts::folded(control, id, true),
@@ -44,7 +44,7 @@ pub(super) fn run(control: &Control, words: &[String]) -> u8 {
         "frontend" => control.print("No nodes in the system\n"),
         "federation" => 0,
         "assoc_mgr" | "cache" => assoc_mgr::run(control, &words[1..]),
-        "topoconf" => control.fail(&format!("show {entity}: not supported by this version")),
+        "topoconf" => topology::show_yaml(control),
         _ => control.fail(&format!("invalid entity:{word} for keyword:show")),
     }
 }
@@ -67,6 +67,7 @@ pub(super) fn in_full(word: &str) -> &str {
         ("slurmd", 2),
         ("steps", 2),
         ("topology", 1),
+        ("topoconf", 5),
     ];
     entities
         .into_iter()

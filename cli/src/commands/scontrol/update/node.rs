@@ -10,7 +10,7 @@ use super::{Pair, unsupported};
 use crate::connect::block_on;
 
 /// The keys and states that may be shortened.
-const KEYS: [&str; 12] = [
+const KEYS: [&str; 13] = [
     "r[eason]",
     "res[umeafter]",
     "w[eight]",
@@ -23,6 +23,7 @@ const KEYS: [&str; 12] = [
     "instancet[ype]",
     "g[res]",
     "s[tate]",
+    "t[opology]",
 ];
 const STATES: [&str; 9] =
     ["RES[UME]", "DRA[IN]", "DOW[N]", "IDL[E]", "UND[RAIN]", "FAI[L]", "CAN[CEL_REBOOT]", "POWER_D[OWN]", "POWER_U[P]"];
@@ -50,6 +51,7 @@ pub(super) fn run(control: &Control, pairs: &[Pair]) -> u8 {
             "features" | "availablefeatures" => update.features = value(),
             "activefeatures" => update.active_features = value(),
             "gres" => update.gres = value(),
+            "topology" => update.topology = value(),
             "comment" => update.comment = value(),
             "extra" => update.extra = value(),
             "instanceid" => update.instance_id = value(),

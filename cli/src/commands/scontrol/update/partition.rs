@@ -11,7 +11,7 @@ use super::{Pair, unsupported};
 use crate::connect::{Refusal, block_on};
 
 /// Keys of partition lines that can be changed, as slurm.conf spells them.
-const KEYS: [&str; 35] = [
+const KEYS: [&str; 37] = [
     "AllocN[odes]",
     "AllowA[ccounts]",
     "AllowG[roups]",
@@ -25,6 +25,7 @@ const KEYS: [&str; 35] = [
     "DenyQ[os]",
     "D[isableRootJobs]",
     "E[xclusive]",
+    "ExclusiveT[opo]",
     "ExclusiveU[ser]",
     "Grace[Time]",
     "H[idden]",
@@ -46,6 +47,7 @@ const KEYS: [&str; 35] = [
     "Req[Resv]",
     "Roo[tOnly]",
     "St[ate]",
+    "To[pology]",
     "T[RESBillingWeights]",
 ];
 const STATES: [&str; 4] = ["U[P]", "D[OWN]", "DR[AIN]", "I[NACTIVE]"];
@@ -89,6 +91,12 @@ fn send(control: &Control, pairs: &[Pair], create: bool) -> u8 {
                         .fail(&format!("slurm_{} error: No error", if create { "create" } else { "update" }));
                 }
                 update.keys.insert(key, state);
+            }
+            ("ExclusiveTopo", _) => {
+                let Some(answer) = abbreviation::complete(["Y[ES]", "N[O]"], &value) else {
+                    return unsupported(control, pair);
+                };
+                update.keys.insert("Exclusive".to_owned(), answer.replace("YES", "TOPO"));
             }
             ("Exclusive", _) => exclusive = Some(pair),
             _ => _ = update.keys.insert(key, value),

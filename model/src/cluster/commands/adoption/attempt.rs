@@ -15,6 +15,7 @@ use crate::cluster::lifecycle::ending::{Ending, clear_plan};
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{is_ending, is_suspended};
 use crate::policy::cores::core_mates;
+use crate::policy::topology::exclusive_topology;
 use crate::resources::BitSet;
 
 impl Cluster {
@@ -45,10 +46,14 @@ impl Cluster {
             return Err("too many jobs or attempts");
         }
         self.make_room_for(found, spec)?;
+        let inventory = self.inventory();
+        let partition = inventory.partitions.get(&found.partition).filter(|_| self.has_facility_level());
+        let exclusive_topology = partition.and_then(|it| exclusive_topology(&spec.request, it));
         let allocation = Allocation {
             partition: found.partition.clone(),
             nodes: vec![share],
             whole_nodes: spec.request.sharing() == Sharing::Exclusive,
+            exclusive_topology,
             ..Allocation::default()
         };
         let placement = Placement { sluid: found.sluid, allocation: Some(allocation), ..Placement::default() };

@@ -10,6 +10,7 @@ use crate::cluster::level::EXTENSIONS_LEVEL;
 use crate::cluster::tables::cluster::Cluster;
 use crate::config::{EnforceLimits, Partition};
 use crate::placement::feasible::check_names;
+use crate::policy::topology::check_segments;
 use crate::policy::{Denial, partition};
 use crate::resources::{JobClass, UNLIMITED};
 
@@ -107,6 +108,7 @@ impl Cluster {
             return Err(Denial::NodeCount.into());
         }
         check_names(&self.inventory(), after, &spec.identity)?;
+        check_segments(spec, self.borrow_inventory())?;
         self.check_limits(&JobClass::of(spec))
     }
 
@@ -132,9 +134,12 @@ impl Cluster {
 impl From<Denial> for Refusal {
     fn from(why: Denial) -> Self {
         match why {
-            Denial::NodeCpus | Denial::NodeMemory | Denial::NodeShape | Denial::Limit(_) => {
-                Refusal::new(why.errno(), why.to_string())
-            }
+            Denial::NodeCpus
+            | Denial::NodeMemory
+            | Denial::NodeShape
+            | Denial::SegmentSize
+            | Denial::SegmentNodes
+            | Denial::Limit(_) => Refusal::new(why.errno(), why.to_string()),
             _ => why.errno().into(),
         }
     }

@@ -16,6 +16,7 @@ use crate::cluster::tables::job::Job;
 use crate::cluster::tables::specs::InternedSpec;
 use crate::placement::feasible::{check_names, feasible};
 use crate::policy::memory::spread_memory;
+use crate::policy::topology::check_segments;
 use crate::policy::{Readiness, deadline, site_defaults};
 use crate::resources::array;
 
@@ -38,8 +39,13 @@ impl Cluster {
         self.complete_accounting(&mut spec, &partitions)?;
         self.check_reservations(&spec)?;
         if let Some((config, first)) = self.config().zip(partitions.first()) {
-            site_defaults::apply(&mut spec.request, &config.conf, first);
+            site_defaults::apply(&mut spec.request, &config.conf, first, &self.borrow_inventory().layout);
         }
+        let segment_size = spec.segment_size();
+        if self.has_facility_level() && segment_size != spec.request.options().segment_size {
+            spec.request.options_mut().segment_size = segment_size;
+        }
+        check_segments(&spec, self.borrow_inventory())?;
         self.spread_memory(&mut spec);
         if let Some(defaults) = &mut spec.defaults {
             let has_default = partitions.first().is_some_and(|first| first.default_time_s.is_some());

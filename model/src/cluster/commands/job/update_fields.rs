@@ -78,6 +78,7 @@ const RULES: &[FieldRule] = rules! {
     Memory until Started: request.mem_per_node_mib, request.mem_per_cpu_mib;
     Features until Started: request.features;
     Prefer until Started: ;
+    SegmentSize until Started: ;
     Licenses until Started: request.licenses;
     Reboot by admin until Started: reboot;
     Sharing until Started: request.sharing;
@@ -161,6 +162,10 @@ impl<'a> Changes<'a> {
         if self.has(JobField::Prefer) {
             request.options_mut().prefer.clone_from(&self.spec.request.options().prefer);
         }
+        if self.has(JobField::SegmentSize) {
+            request.options_mut().segment_size = self.spec.segment_size();
+            spec.tuning.get_or_insert_default().segment_size = self.spec.segment_size();
+        }
         if self.has(JobField::Cpus) {
             set_cpus(request, self.cpus);
         }
@@ -197,7 +202,7 @@ mod tests {
     #[test]
     fn each_field_has_one_rule_and_an_unknown_one_is_refused() {
         let fields: Vec<i32> = RULES.iter().map(|rule| rule.field.into()).collect();
-        let known: Vec<i32> = (1..1_000).filter(|number| JobField::try_from(*number).is_ok()).collect();
+        let known: Vec<i32> = (1..20_000).filter(|number| JobField::try_from(*number).is_ok()).collect();
         assert_eq!(fields.len(), known.len());
         let mut command = UpdateJob { cpus: 0, fields, spec: Some(JobSpec::default()), target: None, filtered: None };
         assert!(

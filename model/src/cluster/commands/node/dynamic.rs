@@ -9,6 +9,7 @@ use muster_dialect::errno::{self, SlurmError};
 use muster_proto::durable::{CreateNodes, DeleteNodes, Origin, RegisterNode, ReservationFlag, ReservationRow};
 
 use super::register::check_form;
+use super::topology::check_places;
 use crate::cluster::bounds;
 use crate::cluster::command_result::{CommandResult, Refusal, done, require_admin};
 use crate::cluster::tables::changes::Event;
@@ -97,7 +98,9 @@ impl Cluster {
 
     fn nodes_of_line(&self, line: &NodeKeys) -> Result<Vec<(NodeConf, NodeKeys)>, Refusal> {
         let config = self.config().ok_or(errno::ESLURM_DISABLED)?;
-        config.conf.dynamic_nodes(line).map_err(|why| Refusal::new(errno::ESLURM_INVALID_NODE_NAME, why))
+        let nodes = config.conf.dynamic_nodes(line, self.has_facility_level());
+        let nodes = nodes.map_err(|why| Refusal::new(errno::ESLURM_INVALID_NODE_NAME, why))?;
+        line.get("Topology").map_or(Ok(()), |places| check_places(config, places)).map(|()| nodes)
     }
 
     fn add_nodes(&mut self, new: Vec<(NodeConf, NodeKeys)>) -> Result<(), Refusal> {

@@ -12,5 +12,6 @@ mod reboot;
 pub(crate) mod register;
 mod resume;
 mod succession;
+mod topology;
 pub(crate) mod update;
 pub(crate) mod witnesses;

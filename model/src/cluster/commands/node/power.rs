@@ -72,7 +72,7 @@ impl Cluster {
                 row.set_base(NodeBase::Up);
             }
             if is_cloud {
-                (row.machine, row.address, row.node_addr, row.host_name) = Default::default();
+                (row.machine, row.address, row.node_addr, row.host_name, row.topology) = Default::default();
             }
         });
         // Only a heartbeat would lift this drain, and a drained node gets no job that wakes it.

@@ -17,7 +17,7 @@ use muster_proto::durable::{Answer, Hardware, NodeBase, NodePhase, RegisterNode}
 use crate::cluster::bounds;
 use crate::cluster::command_result::{CommandResult, Refusal, done};
 use crate::cluster::commands::node::proof::OUTLIVED;
-use crate::cluster::commands::node::succession;
+use crate::cluster::commands::node::{succession, topology};
 use crate::cluster::level::PROOF_LEVEL;
 use crate::cluster::lifecycle::reboot::{complete_reboot, is_down_for_reboot};
 use crate::cluster::tables::cluster::Cluster;
@@ -48,6 +48,8 @@ impl Cluster {
         bounds::check(bounds::REGISTRATION, command)?;
         self.check_wake(&node, command)?;
         check_identity(&node, command)?;
+        let config = self.config().filter(|_| self.has_facility_level());
+        let places = config.map_or(Ok(None), |config| topology::reported_places(config, &node, command))?;
         let (index, wakes) = (node.index(), !node.is_awake());
         // A restored state does not know whether a boot was expected.
         let first = node.row.machine.is_empty() || wakes || node.row.unreported;
@@ -77,6 +79,9 @@ impl Cluster {
         }
         self.note_registration(index, command);
         self.note_dynamic_address(&node, command);
+        if places.is_some() {
+            self.edit_node(index, |row| row.topology = places);
+        }
         self.note_witnesses(index, command.witnesses.as_ref());
         if command.takes_any_lease {
             let lease_ms = self.nodes.get(index).map_or(0, |node| self.lease_wanted_of_ms(node));

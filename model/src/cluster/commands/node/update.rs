@@ -8,7 +8,9 @@ use muster_proto::durable::power::{Request, State};
 use muster_proto::durable::{NodeBase, Origin, PartitionRow, ResumeAfter, UpdateNode, UpdatePartition};
 
 use super::gres::lowered_counts;
+use super::topology::{check_places, check_topology};
 use crate::cluster::command_result::{CommandResult, Refusal, done, require_admin};
+use crate::cluster::level::{CHOICES_LEVEL, FACILITY_LEVEL};
 use crate::cluster::lifecycle::reboot::{forget_reboot, is_rebooting};
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
@@ -17,6 +19,13 @@ use crate::config::Partition;
 
 /// `NodeAddr` or `NodeHostname` that scontrol sets, bytes: the length of a DNS name.
 const HOST_NAME_BYTES_MAX: usize = 253;
+/// The keys of a partition that scontrol may change only from a feature level on.
+const NEWER_KEYS: [(&str, u32); 4] = [
+    ("allocnodes", CHOICES_LEVEL),
+    ("alternate", CHOICES_LEVEL),
+    ("exclusive", FACILITY_LEVEL),
+    ("topology", FACILITY_LEVEL),
+];
 
 impl Cluster {
     pub(crate) fn update_node(&mut self, origin: &Origin, command: &UpdateNode) -> CommandResult {
@@ -40,6 +49,9 @@ impl Cluster {
         let ids = instances("InstanceId", command.instance_id.as_deref(), indexes.len())?;
         let types = instances("InstanceType", command.instance_type.as_deref(), indexes.len())?;
         let gres_counts = self.gres_counts(&indexes, command)?;
+        if let Some((config, places)) = self.config().zip(command.topology.as_ref()) {
+            check_places(config, places)?;
+        }
         // As in Slurm, a node that cannot be changed does not keep the others from it.
         let (mut refusal, mut unchanged) = (None, Vec::new());
         for (at, index) in indexes.iter().copied().enumerate() {
@@ -138,6 +150,7 @@ impl Cluster {
                 (&command.active_features, &mut row.active_features),
                 (&command.comment, &mut row.comment),
                 (&command.extra, &mut row.extra),
+                (&command.topology, &mut row.topology),
             ] {
                 if new.is_some() {
                     field.clone_from(new);
@@ -204,8 +217,13 @@ impl Cluster {
             return Err(errno::ESLURM_PARTITION_IN_USE.into());
         }
         let mut changed = known.map_or_else(|| Partition::empty(&command.name, 0), |partition| (*partition).clone());
-        let known = changed.lay_over(&command.keys, self.nodes.indexes(), self.has_choices_level());
+        let too_new = NEWER_KEYS.iter().filter(|(_, level)| self.meta.feature_level < *level).map(|(key, _)| *key);
+        let topology = changed.topology.clone();
+        let known = changed.lay_over(&command.keys, self.nodes.indexes(), &Vec::from_iter(too_new));
         known.map_err(|(error, text)| Refusal::new(error, text))?;
+        if let Some(config) = self.config().filter(|_| changed.topology != topology) {
+            check_topology(config, &changed.topology)?;
+        }
         let mut keys = command.keys.clone();
         // What is stored is the result of `Nodes+=` and `Nodes-=`.
         if keys.remove("Nodes+").or(keys.remove("Nodes-")).is_some() {

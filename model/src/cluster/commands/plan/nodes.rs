@@ -34,6 +34,15 @@ impl NodesFor<'_> {
 
 /// The jobs on a node count with the values from their start, because their partition may have changed since.
 impl Nodes for NodesFor<'_> {
+    fn has_jobs(&self, position: u32) -> bool {
+        let node = self.cluster.nodes.get(self.cluster.borrow_inventory().node(position).index);
+        node.is_some_and(|node| !node.allocations.is_empty())
+    }
+
+    fn first_blocked(&self, positions: &[u32]) -> Option<u32> {
+        self.cluster.nodes.blocked(self.cluster.borrow_inventory(), positions.iter().copied()).iter().next()
+    }
+
     fn now(&self, node: u32, partition: &Partition, stay: &Stay) -> Option<NodeNow<'_>> {
         let node = self.cluster.nodes.get(node).filter(|node| node.is_usable())?;
         let open = self.newcomer.open_cores(node.allocations.iter().filter_map(|(sluid, it)| self.tenant(*sluid, it)));

@@ -5,7 +5,7 @@ use muster_proto::durable::{Answer, ApplyConfig, ConfigFiles, ConfigRow, FoundCl
 
 use crate::accounting::UsageReset;
 use crate::cluster::command_result::{CommandResult, Refusal, done, require_admin};
-use crate::cluster::level::{DIALECT_LEVEL, POLICY_LEVEL, UPKEEP_LEVEL, setting_beyond};
+use crate::cluster::level::{DIALECT_LEVEL, FACILITY_LEVEL, POLICY_LEVEL, UPKEEP_LEVEL, setting_beyond};
 use crate::cluster::outcome::Outcome;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
@@ -103,7 +103,7 @@ impl Cluster {
             self.make_first_accounts();
         }
         self.meta.feature_level = level;
-        if now < DIALECT_LEVEL && level >= DIALECT_LEVEL {
+        if [DIALECT_LEVEL, FACILITY_LEVEL].iter().any(|new| now < *new && level >= *new) {
             self.rebuild_partitions();
             self.events.push(Event::ScheduleAgain);
         }

@@ -15,7 +15,9 @@ impl Cluster {
     /// they are no configuration.
     pub fn runtime_changes(&self) -> Vec<String> {
         let mut nodes: BTreeMap<String, Vec<&str>> = BTreeMap::new();
-        for (row, line) in self.nodes.iter().map(|node| (&node.row, &node.line)).filter(|(row, _)| !row.removed) {
+        for node in self.nodes.iter().filter(|node| !node.row.removed) {
+            let (row, line, places) =
+                (&node.row, &node.line, node.row.topology.clone().filter(|_| !node.brings_places()));
             let gres = (!row.gres_counts.is_empty())
                 .then(|| Vec::from_iter(line.gres.iter().map(ToString::to_string)).join(","));
             let weight = row.weight.map(|weight| weight.to_string());
@@ -24,6 +26,7 @@ impl Cluster {
                 ("Features", &row.features),
                 ("ActiveFeatures", &row.active_features),
                 ("Gres", &gres),
+                ("Topology", &places),
             ];
             let pairs: String =
                 keys.iter().filter_map(|(key, value)| Some(format!(" {key}={}", value.as_ref()?))).collect();
@@ -62,6 +65,10 @@ impl Cluster {
                 (row.weight, row.features, row.active_features) = (None, None, None);
                 row.gres_counts.clear();
             });
+        }
+        let moved = self.nodes.iter().filter(|node| node.row.topology.is_some() && !node.brings_places());
+        for index in Vec::from_iter(moved.map(|node| node.index())) {
+            self.edit_node(index, |row| row.topology = None);
         }
         self.follow_feature_helpers(true);
         self.reset_logging();

@@ -1,0 +1,73 @@
+//! What apply checks of topologies, and the places of nodes.
+
+use muster_proto::durable::{Allocation, CommitPlan, Placement, Sharing, UpdateNode, command::Body};
+
+use crate::cluster::Outcome;
+use crate::cluster::testing::*;
+
+const YAML: &str = "- {topology: racks, block: {blocks: [{block: a, nodes: 'n[1-2]'}, {block: b, nodes: 'n[3-4]'}]}}
+- {topology: fabric, tree: {switches: [{switch: top, children: s1}, {switch: s1, nodes: 'n[1-4]'}]}}";
+const MISFIT: &str = "the allocation does not fit the topology";
+
+fn scene() -> Scene {
+    let mut scene = Scene::up();
+    scene.add_file("topology.yaml", YAML);
+    scene.raise_level();
+    scene
+}
+
+fn moves(scene: &mut Scene, names: &str, places: &str) -> bool {
+    let update = UpdateNode { names: names.into(), topology: Some(places.into()), ..UpdateNode::default() };
+    matches!(scene.client(0, Body::UpdateNode(update)), Outcome::Done(_))
+}
+
+#[test]
+fn a_job_is_split_over_blocks_only_below_the_level_or_in_segments() {
+    let mut scene = Scene::up();
+    scene.add_file("topology.yaml", YAML);
+    let [first, second] = [2, 2].map(|nodes| scene.submit(on_nodes(nodes)));
+    assert_eq!(scene.place(first, &[(1, 1), (2, 1)]), Ok(()));
+    scene.raise_level();
+    assert_eq!(scene.place(second, &[(1, 2), (2, 2)]).unwrap_err(), MISFIT);
+    let third = scene.submit(changed(on_nodes(2), |it| it.tuning.get_or_insert_default().segment_size = 1));
+    assert_eq!(scene.place(third, &[(1, 2), (2, 2)]), Ok(()));
+}
+
+#[test]
+fn a_block_stays_blocked_until_there_is_proof_that_its_job_has_ended() {
+    let mut scene = scene();
+    scene.run(batch(), &[(3, 1)]);
+    let sluid = scene.submit(changed(batch(), |it| it.request.set_sharing(Sharing::Topo)));
+    let mut starts_on = |node| {
+        let allocation =
+            Some(Allocation { exclusive_topology: Some("racks".into()), ..allocation("debug", &[(node, 15)]) });
+        let plan = CommitPlan {
+            placements: vec![Placement { sluid, allocation, ..Placement::default() }],
+            ..CommitPlan::default()
+        };
+        matches!(scene.lead(Body::CommitPlan(plan)), Outcome::Planned { accepted: 1, .. })
+    };
+    assert_eq!([starts_on(2), starts_on(0)], [false, true]);
+    scene.held(sluid, 0);
+    scene.lose(0);
+    assert_eq!(scene.reloaded().nodes, scene.cluster.nodes);
+    let other = scene.submit(batch());
+    assert_eq!(scene.place(other, &[(1, 1)]).unwrap_err(), "n2: another job has its block or switch");
+    scene.register(0, "boot-2", 1);
+    assert_eq!(scene.place(other, &[(1, 1)]), Ok(()));
+}
+
+#[test]
+fn a_node_moves_only_to_places_that_can_exist() {
+    let mut scene = scene();
+    for wrong in
+        ["racks", "racks:c", "racks:a:b", "x:a", "racks:a,racks:b", "fabric:top", "fabric:s2", "fabric:top:s[2]"]
+    {
+        assert!(!moves(&mut scene, "n2", wrong), "{wrong}");
+    }
+    assert!(moves(&mut scene, "n2", "racks:b,fabric:top:row:s2"));
+    assert_eq!(scene.reloaded().inventory().topologies["fabric"].switches_above(1), "top.row.s2");
+    let sluid = scene.submit(on_nodes(2));
+    assert_eq!(scene.place(sluid, &[(0, 1), (1, 1)]).unwrap_err(), MISFIT);
+    assert_eq!(scene.place(sluid, &[(1, 1), (2, 1)]), Ok(()));
+}
