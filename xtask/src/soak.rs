@@ -71,7 +71,7 @@ impl Simulator {
     /// The kind of a seed's run, in addition to its faults. The kinds take turns, so that everything is reached. After
     /// them comes a story, with another seed than its own.
     fn arguments(&self, plan: &Plan, seed: u64) -> Vec<String> {
-        const KINDS: [&[&str]; 13] = [
+        const KINDS: &[&[&str]] = &[
             &[],
             &["--fencing"],
             &["--changes"],
@@ -82,6 +82,7 @@ impl Simulator {
             &["--leases", "--changes"],
             &["--site"],
             &["--gangs"],
+            &["--racks"],
             &["--restore"],
             &["--witnesses"],
             &["--bad-day", "--leases"],

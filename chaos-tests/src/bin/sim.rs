@@ -17,6 +17,7 @@ const USAGE: &str = "usage: sim [SIZE] [--calm] [--again N] [--brief] SEED | sim
   --bad-day: slow disks, distance, wrong clocks and a dead leader, which last; not together with --changes.
   --accounts: with accounts, limits and preemption; not together with --changes.
   --site: programs, a filter, a feed, power saving, reservations, triggers, a crontab, heterogeneous jobs, an import; no other kind.
+  --racks: nodes are in two blocks, and jobs have segments or a block alone.
   --gangs: jobs share cores, and take turns.
   --crowd: no jobs; thousands of --nodes register, and return after the leader's death. With --bad-day they restart then.
   --restore: all controllers lose their disks, and an older snapshot is restored; no other kind.
@@ -70,6 +71,7 @@ fn parse() -> Result<Wanted> {
             "--changes" => wanted.shape.changes = true,
             "--accounts" => wanted.shape.accounts = true,
             "--site" => wanted.shape.site = true,
+            "--racks" => wanted.shape.racks = true,
             "--gangs" => wanted.shape.gangs = true,
             "--crowd" => wanted.shape.crowd = true,
             "--restore" => wanted.shape.restore = true,
@@ -91,6 +93,9 @@ fn parse() -> Result<Wanted> {
     if (wanted.shape.accounts || wanted.shape.bad_day) && wanted.shape.changes {
         bail!("{USAGE}");
     }
+    if wanted.shape.racks && (wanted.shape.changes || wanted.shape.gangs || wanted.shape.accounts) {
+        bail!("--racks does not go with --changes, --gangs or --accounts");
+    }
     // A seed on the command line replaces the story's own.
     if wanted.numbers.is_empty() {
         wanted.numbers.extend(wanted.story_seed);
@@ -108,6 +113,7 @@ fn kinds(shape: &Shape) -> Vec<&'static str> {
         (shape.leases, "--leases"),
         (shape.fencing, "--fencing"),
         (shape.site, "--site"),
+        (shape.racks, "--racks"),
         (shape.gangs, "--gangs"),
         (shape.restore, "--restore"),
         (shape.crowd, "--crowd"),

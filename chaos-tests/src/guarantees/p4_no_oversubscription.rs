@@ -22,7 +22,7 @@ pub(super) fn check(seen: &Seen) -> Vec<String> {
     found
 }
 
-fn run_together(one: &Run, other: &Run, suspends: bool) -> bool {
+pub(super) fn run_together(one: &Run, other: &Run, suspends: bool) -> bool {
     let others = spans(other, suspends);
     spans(one, suspends).iter().any(|one| others.iter().any(|other| one.0.max(other.0) < one.1.min(other.1)))
 }

@@ -4,6 +4,7 @@
 //! cluster reported during the run.
 
 pub mod accounts;
+pub mod racks;
 mod registers;
 pub mod site;
 
@@ -108,6 +109,8 @@ pub struct Limit {
 /// Everything that was recorded.
 #[derive(Debug, Default)]
 pub struct Seen {
+    /// With racks: what each job has asked of them, by its name.
+    pub racks: BTreeMap<String, racks::RackRequest>,
     /// By job name.
     pub submits: BTreeMap<String, Submit>,
     /// Accepted cancels: sluid and time.

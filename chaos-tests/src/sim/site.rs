@@ -2,6 +2,7 @@
 
 use super::changes::Changes;
 use super::stories::Story;
+use crate::oracle::racks::rack_of;
 use crate::oracle::site::{EPILOG, FEED, PROLOG, RESUME, SUSPEND};
 use muster_channel::Names;
 use muster_controller::{Group, User, UserTable};
@@ -76,6 +77,8 @@ pub struct Shape {
     pub bad_day: bool,
     /// Whether there are programs of the site, power saving, reservations, triggers, a crontab, heterogeneous jobs, and an import.
     pub site: bool,
+    /// Whether the odd and the even nodes are two blocks.
+    pub racks: bool,
     /// Whether jobs share cores, and take turns.
     pub gangs: bool,
     /// Whether there are no jobs, and only the nodes look for a leader.
@@ -102,6 +105,7 @@ impl Default for Shape {
             accounts: false,
             bad_day: false,
             site: false,
+            racks: false,
             gangs: false,
             crowd: false,
             restore: false,
@@ -174,6 +178,12 @@ impl Shape {
         )
     }
 
+    fn topology(&self) -> String {
+        let nodes = |rack| Vec::from_iter(self.node_names().into_iter().filter(|it| rack_of(it) == rack)).join(",");
+        let blocks = [0, 1].map(|rack| format!("{{block: r{rack}, nodes: '{}'}}", nodes(rack))).join(", ");
+        format!("- {{topology: racks, block: {{blocks: [{blocks}]}}}}")
+    }
+
     /// Only the last node sleeps, so that the jobs can end if it does not wake.
     fn site_conf(&self) -> String {
         format!(
@@ -225,6 +235,7 @@ impl Shape {
                 [("job_submit.lua", ""), ("burst_buffer.lua", ""), ("burst_buffer.conf", "PollInterval=1")];
             files.extend(extensions.map(|(path, text)| ConfigFile { path: path.into(), text: text.into() }));
         }
+        files.extend(self.racks.then(|| ConfigFile { path: "topology.yaml".into(), text: self.topology() }));
         ConfigFiles { files }
     }
 }

@@ -86,6 +86,9 @@ pub const STATES: &[&str] = &[
     // With a restore.
     "jobs cancelled after a restore",
     "restores",
+    // With racks.
+    "jobs with a rack alone",
+    "jobs with spread segments",
     // With gangs.
     "steps resumed",
     // With the features of a site.

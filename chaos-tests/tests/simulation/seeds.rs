@@ -70,6 +70,11 @@ fn the_features_of_a_site_work_under_faults() {
 }
 
 #[test]
+fn jobs_keep_to_their_racks_under_faults() {
+    assert!(count(&once(first_seed(), &["--racks"]), "jobs within a rack") > 0);
+}
+
+#[test]
 fn a_thousand_nodes_return_without_log_entries_and_none_is_lost_in_a_storm() {
     let said = once(first_seed(), &["--crowd", "--nodes", "1000"]);
     assert!(count(&said, "return: log entries") <= 10, "{said}");

@@ -33,6 +33,9 @@ pub(super) async fn run(world: World, at: usize) {
         if world.shape.accounts {
             accounts::choose_qos(&mut dice, &mut spec);
         }
+        if world.shape.racks {
+            wishes::choose_racks(&mut dice, &mut spec, &mut world.oracle.seen());
+        }
         let text =
             if story == Story::Allocation { String::new() } else { script::text(wishes::work(&mut dice, story)) };
         let asked = Asked {

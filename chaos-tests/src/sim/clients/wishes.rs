@@ -1,10 +1,12 @@
 //! The jobs of users.
 
 use muster_proto::durable::{
-    ArraySpec, Dependency, DependencyTerm, Exec, Identity, JobKind, JobSpec, Policy, Request, TaskRange, Timing,
-    dependency_term,
+    ArraySpec, Dependency, DependencyTerm, Exec, Identity, JobKind, JobSpec, Policy, Request, Sharing, TaskRange,
+    Timing, dependency_term,
 };
 
+use crate::oracle::Seen;
+use crate::oracle::racks::RackRequest;
 use crate::sim::chance::Dice;
 use crate::sim::machine::Work;
 use crate::sim::site::CORES;
@@ -114,6 +116,22 @@ pub(super) fn spec(dice: &mut Dice, story: Story, name: String, uid: u32, before
         spec.dependency_text = format!("afterany:{job_id}");
     }
     spec
+}
+
+/// Gives some jobs segments or a rack alone, and records that.
+pub(super) fn choose_racks(dice: &mut Dice, spec: &mut JobSpec, seen: &mut Seen) {
+    let (request, state) = if spec.request.min_nodes > 1 && dice.once_in(2) {
+        spec.tuning.get_or_insert_default().segment_size = 1;
+        spec.request.options_mut().spread_segments = true;
+        (RackRequest::Spread, "jobs with spread segments")
+    } else if dice.once_in(5) {
+        spec.request.set_sharing(Sharing::Topo);
+        (RackRequest::Alone, "jobs with a rack alone")
+    } else {
+        (RackRequest::Plain, "jobs within a rack")
+    };
+    seen.racks.insert(spec.name.clone(), request);
+    *seen.repeats.entry(state).or_default() += 1;
 }
 
 /// A few cores of one node, or of two.
