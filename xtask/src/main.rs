@@ -42,6 +42,7 @@ usage: cargo xtask COMMAND
     --kinds N            of requests among them (1000)
     --arrays             every tenth job is an array
     --wide               all jobs request 1 to 1,000 whole nodes
+    --blocks             the nodes are in blocks of 16, and every second large job has segments
     --accounts           1,000 accounts, 10,000 users and 200 QOS, with limits and fair share
     --preempt            new jobs may preempt all others
     --shared             two jobs may have each core
@@ -193,6 +194,7 @@ fn sched(mut parser: lexopt::Parser) -> Result<bench::Sched> {
         jobs: 10_000,
         kinds: 1_000,
         mix: bench::Mix::Usual,
+        blocks: false,
         events: 100,
     };
     while let Some(argument) = parser.next()? {
@@ -206,6 +208,7 @@ fn sched(mut parser: lexopt::Parser) -> Result<bench::Sched> {
             Long("accounts") => sched.mix = bench::Mix::Accounts,
             Long("preempt") => sched.mix = bench::Mix::Preempt,
             Long("shared") => sched.mix = bench::Mix::Shared,
+            Long("blocks") => sched.blocks = true,
             Long("kinds") => sched.kinds = parser.value()?.parse()?,
             Long("events") => sched.events = parser.value()?.parse()?,
             argument => return Err(argument.unexpected()).context(USAGE),

@@ -26,6 +26,8 @@ pub(crate) struct Sched {
     /// Different requests among them.
     pub(crate) kinds: u32,
     pub(crate) mix: Mix,
+    /// Whether the nodes are in a block topology.
+    pub(crate) blocks: bool,
     /// Events that are measured.
     pub(crate) events: usize,
 }
@@ -47,19 +49,22 @@ pub(crate) enum Mix {
 }
 
 /// The options of each row.
-const TABLE: [&str; 18] = [
+const TABLE: [&str; 21] = [
     "--nodes 100 --jobs 1000",
     "--nodes 1000 --jobs 1000 --kinds 1",
     "--nodes 1000 --jobs 1000",
     "--nodes 1000 --types 30 --jobs 10000",
     "--nodes 1000 --jobs 100000 --kinds 100000",
     "--nodes 10000 --types 30 --jobs 10000",
+    "--nodes 10000 --types 30 --jobs 10000 --blocks",
     "--nodes 10000 --types 30 --jobs 100000 --busy 70",
     "--nodes 10000 --types 30 --jobs 100000",
+    "--nodes 10000 --types 30 --jobs 100000 --blocks",
     "--nodes 10000 --types 30 --jobs 100000 --busy 99",
     "--nodes 10000 --types 30 --jobs 100000 --arrays",
     "--nodes 10000 --jobs 100000 --kinds 1",
     "--nodes 10000 --jobs 10000 --wide",
+    "--nodes 10000 --jobs 10000 --wide --blocks",
     "--nodes 10000 --types 30 --jobs 100000 --kinds 100000",
     "--nodes 50000 --types 30 --jobs 10000",
     "--nodes 10000 --types 30 --jobs 1000000",
@@ -135,7 +140,7 @@ impl Sched {
     fn title(&self) -> String {
         let Self { nodes, node_types, jobs, kinds, busy, mix, .. } = self;
         let mix = if *mix == Mix::Usual { String::new() } else { format!(", {mix:?}").to_lowercase() };
-        format!("{nodes}, {node_types}, {jobs}, {kinds}, {busy}{mix}")
+        format!("{nodes}, {node_types}, {jobs}, {kinds}, {busy}{mix}{}", if self.blocks { ", blocks" } else { "" })
     }
 }
 

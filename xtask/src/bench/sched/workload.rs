@@ -15,6 +15,8 @@ use crate::bench::accounts;
 const USERS: u32 = 500;
 /// Running jobs on each busy node.
 const JOBS_ON_NODE: u32 = 4;
+/// Nodes in a base block.
+const BLOCK_NODES: u32 = 16;
 const PREEMPT: &str =
     "PreemptType=preempt/partition_prio\nPreemptMode=CANCEL\nPartitionName=urgent Nodes=ALL PriorityTier=2\n";
 
@@ -32,7 +34,8 @@ impl Sched {
                 Mix::Usual | Mix::Arrays | Mix::Wide => "",
             },
         );
-        let files = ConfigFiles { files: vec![ConfigFile { path: "slurm.conf".into(), text }] };
+        let mut files = ConfigFiles { files: vec![ConfigFile { path: "slurm.conf".into(), text }] };
+        files.files.extend(self.blocks.then(|| ConfigFile { path: "topology.yaml".into(), text: self.topology() }));
         let mut cluster = VirtualCluster::new(&files).map_err(Error::msg)?;
         for command in accounts::commands().into_iter().filter(|_| self.mix == Mix::Accounts) {
             cluster.request(Body::ChangeAccounting(command)).map_err(Error::msg)?;
@@ -40,8 +43,21 @@ impl Sched {
         Ok(cluster)
     }
 
+    fn topology(&self) -> String {
+        let of_type = |node_type| (0..self.nodes_of(node_type)).map(move |number| format!("t{node_type}n{number}"));
+        let names: Vec<String> = (0..self.node_types).flat_map(of_type).collect();
+        let block = |(at, nodes): (usize, &[String])| format!("    - {{block: b{at}, nodes: '{}'}}\n", nodes.join(","));
+        let blocks: String = names.chunks(BLOCK_NODES as usize).enumerate().map(block).collect();
+        let sizes = [BLOCK_NODES, 4 * BLOCK_NODES];
+        format!("- topology: racks\n  block:\n    block_sizes: {sizes:?}\n    blocks:\n{blocks}")
+    }
+
+    fn nodes_of(&self, node_type: u32) -> u32 {
+        (self.nodes + node_type) / self.node_types
+    }
+
     fn node_line(&self, node_type: u32) -> String {
-        let count = (self.nodes + node_type) / self.node_types;
+        let count = self.nodes_of(node_type);
         let (cores, gib, gres) = match node_type {
             0 => (64, 256, ""),
             _ => (
@@ -76,7 +92,10 @@ impl Sched {
     /// The waiting job with this number.
     pub(super) fn waiting(&self, number: u32) -> JobSpec {
         let kind = number % self.kinds;
-        let spec = self.job(self.request(kind), 60 * (1 + mixed(kind) % 1_440), kind);
+        let mut spec = self.job(self.request(kind), 60 * (1 + mixed(kind) % 1_440), kind);
+        if self.blocks && kind.is_multiple_of(2) && spec.request.min_nodes.is_multiple_of(BLOCK_NODES) {
+            spec.tuning.get_or_insert_default().segment_size = BLOCK_NODES / 2;
+        }
         let array = ArraySpec { ranges: vec![TaskRange { first: 0, last: 99, step: 1 }], ..ArraySpec::default() };
         JobSpec { array: Some(array).filter(|_| self.mix == Mix::Arrays && number.is_multiple_of(10)), ..spec }
     }
