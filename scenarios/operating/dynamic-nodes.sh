@@ -56,4 +56,4 @@ await 20 1 grep -c synced events
 must_api "$ROOT" DELETE node/d2
 await 20 2 grep -c synced events
 expect "n[1-4],d1" "$(members every)"
-expect "d[1-2]" "$(sacct -nPX -j "$JOB" -o nodelist)"
+expect "d[1-2] d1 d[1-2]" "$(sacct -nP -j "$JOB" -o nodelist | xargs)"

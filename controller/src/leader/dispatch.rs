@@ -38,7 +38,13 @@ pub(super) async fn run(term: Term) {
     let mut wake = Wake::new(term.member.local.replica.events(), term.controller.settings.timers.look_again);
     let mut sent: BTreeMap<u32, SentOrders> = BTreeMap::new();
     let mut nodes: BTreeSet<u32> = term.member.sessions.nodes().into_iter().collect();
+    let mut kept = 0;
     loop {
+        // No event names a deleted node after its session has ended.
+        if sent.len() > 2 * kept {
+            sent.retain(|node, _| term.member.sessions.link(*node).is_some());
+            kept = sent.len();
+        }
         let (mut shared, mut refused) = (SharedFacts::default(), Vec::new());
         for node in nodes {
             refused.extend(serve(&term, &mut sent, &mut shared, node));

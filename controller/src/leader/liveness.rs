@@ -29,6 +29,7 @@ pub(super) async fn run(term: Term) {
     }
     let mut limit_s = timeout_s(&term);
     let mut awake_since = Instant::now();
+    let mut next_node = 0;
     loop {
         let wake_at = Instant::now() + term.controller.settings.timers.look_again;
         tokio::time::sleep_until(wake_at).await;
@@ -42,6 +43,7 @@ pub(super) async fn run(term: Term) {
             term.member.heartbeats.start();
         }
         term.member.sessions.end_slower_than(heartbeat_ms(limit_s));
+        next_node = forget_deleted(&term, next_node);
         // All are proposed at once. One after the other, the last ones would be out of date.
         let mut proposed = Vec::new();
         for command in due(&term, Duration::from_secs(limit_s.into()), listened).into_iter().chain(proven(&term)) {
@@ -61,6 +63,16 @@ pub(super) async fn run(term: Term) {
             let _ = pending.outcome().await;
         }
     }
+}
+
+/// Drops the heartbeats of deleted nodes, if nodes were created since the next index was `known`. Returns that of now.
+fn forget_deleted(term: &Term, known: u32) -> u32 {
+    let next = term.member.local.read(|cluster| cluster.meta().next_node);
+    if next != known {
+        let indexes: Vec<u32> = term.member.local.read(|cluster| cluster.nodes.iter().map(|it| it.index()).collect());
+        term.member.heartbeats.retain(|node| node >= next || indexes.binary_search(&node).is_ok());
+    }
+    next
 }
 
 /// `SlurmdTimeout`

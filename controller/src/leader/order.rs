@@ -265,7 +265,9 @@ fn facts_of_all(cluster: &Cluster, job: &Job, attempt: &Attempt) -> AttemptFacts
         het_job_id: row.het_job_id,
         cluster: cluster.meta().cluster_name.clone(),
         partition,
-        nodes: hostlist::fold(&allocations(attempt).map(|share| name(cluster, share.node)).collect::<Vec<_>>()),
+        nodes: hostlist::fold(
+            &allocations(attempt).filter_map(|share| cluster.nodes.name_in(attempt, share.node)).collect::<Vec<_>>(),
+        ),
         cpus: counts(NodeAllocation::task_cpus),
         tasks: counts(|share| share.tasks),
         node_count: u32::try_from(allocations(attempt).count()).unwrap_or(u32::MAX),

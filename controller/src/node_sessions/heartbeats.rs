@@ -133,6 +133,14 @@ impl NodeHeartbeats {
         self.lock().nodes.values().fold(0, |sum, heartbeat| sum.saturating_add(heartbeat.refused_orders))
     }
 
+    /// Forgets the nodes that were deleted.
+    pub(crate) fn retain(&self, exists: impl Fn(u32) -> bool) {
+        let mut all = self.lock();
+        all.nodes.retain(|node, _| exists(*node));
+        all.unvouched.retain(|node, _| exists(*node));
+        all.refusals.retain(|node, _| exists(*node));
+    }
+
     /// This controller no longer leads.
     pub(crate) fn clear(&self) {
         *self.lock() = Heartbeats::default();

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use muster_channel::{CredentialError, Peer};
-use muster_model::cluster::{EXTENSIONS_LEVEL, Outcome, UPKEEP_LEVEL};
+use muster_model::cluster::{EXTENSIONS_LEVEL, Outcome, UPKEEP_LEVEL, WAS_DELETED};
 use muster_proto::durable::{Channel, Command, Origin, RegisterNode, command};
 use muster_proto::wire::to_node::Body as NodeMessage;
 use muster_proto::wire::{CredentialNeeded, FromNode, Hello, Registered, SessionRefused, Signed, from_node};
@@ -87,8 +87,17 @@ pub(super) async fn register(
     }
     drop(signed);
     check_generation(&member, &hello)?;
+    check_not_deleted(&member, &hello)?;
     propose(&member, &hello).await?;
     welcome(controller, &member, &hello, term).ok_or_else(|| refused("the node is not in the configuration", false))
+}
+
+/// A daemon must not create its node again, however long ago that was deleted. After a restore it may have to.
+fn check_not_deleted(member: &ReplicaContext, hello: &Hello) -> Result<(), NodeMessage> {
+    let was_registered = hello.registered_generation == Some(member.local.identity.generation);
+    let is_gone = |name: &&String| was_registered && member.local.read(|it| it.nodes.by_name(name).is_none());
+    let gone = hello.registration.as_ref().map(|it| &it.name).filter(is_gone);
+    gone.map_or(Ok(()), |name| Err(refused(&format!("{name} {WAS_DELETED}"), false)))
 }
 
 async fn next_frame(up: &mut Streaming<FromNode>) -> Result<from_node::Body, NodeMessage> {

@@ -138,8 +138,8 @@ impl Session {
     /// Returns `None` to end the session.
     async fn on_message(&mut self, message: FromNode) -> Option<()> {
         let RegisteredNode { member, node, epoch, .. } = &self.registered_node;
-        // The attempts of the node's old epoch were proven dead. It must register again to get a new epoch.
-        if member.local.read(|cluster| cluster.nodes.get(*node).is_some_and(|node| node.row.epoch != *epoch)) {
+        // The attempts of the node's old epoch were proven dead, or it was deleted. It must register again.
+        if member.local.read(|cluster| cluster.nodes.get(*node).is_none_or(|node| node.row.epoch != *epoch)) {
             return None;
         }
         member.heartbeats.frame_received(*node);

@@ -21,13 +21,15 @@ pub(super) fn allocations(attempt: &Attempt) -> impl Iterator<Item = &NodeAlloca
     attempt.allocation.iter().flat_map(|allocation| &allocation.nodes)
 }
 
-pub(super) fn name(nodes: &Nodes, index: u32) -> &str {
-    nodes.get(&index).map_or("", |node| node.name())
+/// The name of one of the job's nodes, also after that was deleted.
+pub(super) fn name<'a>(nodes: &'a Nodes, job: &'a Job, index: u32) -> &'a str {
+    let stored = || job.newest_attempt()?.node_names.get(&index).map(String::as_str);
+    nodes.get(&index).map(|node| node.name()).or_else(stored).unwrap_or_default()
 }
 
 /// A folded list of nodes, in the order given.
-pub(super) fn fold(nodes: &Nodes, indices: impl Iterator<Item = u32>) -> String {
-    let names: Vec<&str> = indices.map(|index| name(nodes, index)).filter(|name| !name.is_empty()).collect();
+pub(super) fn fold(nodes: &Nodes, job: &Job, indices: impl Iterator<Item = u32>) -> String {
+    let names: Vec<&str> = indices.map(|index| name(nodes, job, index)).filter(|name| !name.is_empty()).collect();
     hostlist::fold(&names)
 }
 
@@ -39,8 +41,8 @@ pub(super) fn details(nodes: &Nodes, job: &Job) -> Vec<NodeDetail> {
     for share in allocations(attempt) {
         let detail = detail(nodes, share, used.get(&share.node).copied().unwrap_or_default());
         match lines.last_mut() {
-            Some((names, last)) if *last == detail => names.push(name(nodes, share.node)),
-            _ => lines.push((vec![name(nodes, share.node)], detail)),
+            Some((names, last)) if *last == detail => names.push(name(nodes, job, share.node)),
+            _ => lines.push((vec![name(nodes, job, share.node)], detail)),
         }
     }
     lines.into_iter().map(|(names, detail)| NodeDetail { nodes: hostlist::fold(&names), ..detail }).collect()

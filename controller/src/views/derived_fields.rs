@@ -19,7 +19,8 @@ const TASKS_NAMED_MAX: usize = 1_000_000;
 /// The derived fields that `squeue` shows by default. The others are empty.
 pub(super) fn derived(context: &DisplayContext, job: &Job, tres: &Tres) -> JobInfo {
     let (attempt, flags) = (job.shown_attempt(), job.flags());
-    let nodes = attempt.map(|it| allocation::fold(&context.nodes, allocation::allocations(it).map(|share| share.node)));
+    let nodes =
+        attempt.map(|it| allocation::fold(&context.nodes, job, allocation::allocations(it).map(|share| share.node)));
     let num_nodes = match attempt {
         None if job.request().ntasks > 1 => {
             expected_nodes(job.request(), context.first_partition(job), &context.inventory)

@@ -66,7 +66,7 @@ pub(crate) async fn history(
     let rows_max = if request.max_rows == 0 { usize::MAX } else { request.max_rows as usize };
     let list = JobList { index, now_ms: context.now_ms, ..JobList::default() };
     let rows = jobs.into_iter().take(rows_max).map(move |(job, steps)| {
-        let steps = steps.into_iter().map(|step| with_resources(&context, step)).collect();
+        let steps = steps.into_iter().map(|step| with_resources(&context, &job, step)).collect();
         with_imported(JobInfo { steps, ..info(&context, &job) })
     });
     Ok((rows, list))

@@ -46,16 +46,16 @@ pub(super) fn info(context: &DisplayContext, job: &Job, step: StepRecord) -> Ste
         user_name: job.spec().identity.user_name.clone(),
         partition: partition(job),
         run_ms: if start_ms == 0 { 0 } else { end_ms.saturating_sub(start_ms + suspended_ms) },
-        ..with_resources(context, step_record(step))
+        ..with_resources(context, job, step_record(step))
     }
 }
 
 /// A record that [`step_record`] returned, with the resources of the step.
-pub(super) fn with_resources(context: &DisplayContext, step: StepRecord) -> StepInfo {
+pub(super) fn with_resources(context: &DisplayContext, job: &Job, step: StepRecord) -> StepInfo {
     let part = |place: &StepNode| Tres::on_node(cpus(&context.nodes, place), place.mem_mib, &place.gres);
     let tres: Tres = step.nodes.iter().map(part).sum();
     let text = tres.list(&context.inventory.tracked_tres).to_string();
-    let nodes = allocation::fold(&context.nodes, step.nodes.iter().map(|place| place.node));
+    let nodes = allocation::fold(&context.nodes, job, step.nodes.iter().map(|place| place.node));
     StepInfo { nodes, cpus: narrow(tres.cpus), tres: sorted_by_name(&text), step: Some(step), ..StepInfo::default() }
 }
 

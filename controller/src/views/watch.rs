@@ -131,8 +131,7 @@ impl WatchView {
 
     /// No message says that a node is gone, so its watchers need the whole state again.
     pub(crate) fn loses_node(&self, member: &ReplicaContext, changes: &[Change]) -> bool {
-        let is_deleted =
-            |index| member.local.read(|cluster| cluster.nodes.get(index).is_some_and(|it| it.is_deleted()));
+        let is_deleted = |index| member.local.read(|cluster| cluster.nodes.get(index).is_none_or(|it| it.is_deleted()));
         self.nodes && changes.iter().any(|change| matches!(*change, Change::Node(index) if is_deleted(index)))
     }
 

@@ -177,4 +177,8 @@ pub struct License {
 pub struct NodeSet {
     pub name: String,
     pub nodes: Vec<u32>,
+    /// `Feature`
+    pub(super) feature: Option<String>,
+    /// `Nodes=ALL`
+    pub(super) has_all: bool,
 }

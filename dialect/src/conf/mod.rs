@@ -41,6 +41,7 @@ mod job_container;
 mod keys;
 mod lexer;
 pub mod logging;
+mod membership;
 mod node_features;
 mod node_gres;
 mod node_sets;

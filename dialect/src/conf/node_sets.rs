@@ -46,7 +46,15 @@ pub(super) fn read(pairs: &[Pair], nodes: &Nodes, sets: &[NodeSet], findings: &m
         let members = Members { nodes, sets: &[] };
         chosen.extend(members.of_names(&format!("NodeSet {name}"), written, place, &mut Vec::new(), findings));
     }
-    Some(NodeSet { name, nodes: sorted(chosen) })
+    let (feature, has_all) = (fields.text("Feature").map(str::to_owned), names_all(&fields, nodes));
+    Some(NodeSet { name, nodes: sorted(chosen), feature, has_all })
+}
+
+/// Whether `Nodes=` of a line has `ALL`, and so takes every node that is added later.
+pub(super) fn names_all(fields: &Fields, nodes: &Nodes) -> bool {
+    let written = fields.text("Nodes").unwrap_or_default();
+    let is_all = |name: &String| name.eq_ignore_ascii_case("ALL") && (name == written || nodes.find(name).is_none());
+    written.contains(['L', 'l']) && crate::hostlist::parse(written).is_ok_and(|names| names.iter().any(is_all))
 }
 
 impl Members<'_> {

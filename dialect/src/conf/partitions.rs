@@ -5,7 +5,7 @@ use super::diagnostics::{Findings, Place};
 use super::fields::Fields;
 use super::keys;
 use super::lexer::Pair;
-use super::node_sets::Members;
+use super::node_sets::{Members, names_all};
 use super::power::PowerTimes;
 use super::value::Value;
 use crate::time::TimeLimit;
@@ -85,6 +85,8 @@ pub struct PartitionConf {
     pub nodes: Vec<u32>,
     /// The node sets that `Nodes=` names.
     pub node_sets: Vec<String>,
+    /// `Nodes=ALL`
+    pub(super) has_all: bool,
     pub default: bool,
     pub state: PartitionState,
     pub max_time: TimeLimit,
@@ -216,6 +218,7 @@ fn partition(
         name,
         nodes,
         node_sets,
+        has_all: names_all(fields, members.nodes),
         default: yes("Default"),
         state: state(fields.text("State")),
         max_time: fields.span("MaxTime").unwrap_or(TimeLimit::Unlimited),

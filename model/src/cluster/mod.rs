@@ -76,7 +76,7 @@ pub use tables::history::{
 pub use tables::job::{
     Job, STEPLESS_RUN_MS, allocations, began_ms, can_wait, is_ending, is_over, node_is_over, step_id_of,
 };
-pub use tables::node::{NOT_RESPONDING, Node};
+pub use tables::node::{NOT_RESPONDING, Node, WAS_DELETED};
 pub use tables::recent::{Changed, Recent};
 pub use tables::requests::{REMEMBERED_REQUESTS_MAX, RETENTION_MS, RequestId, VALIDITY_MS_MAX};
 pub use tables::specs::InternedSpec;

@@ -56,10 +56,12 @@ pub fn accepts(
     let mut seen = BitSet::default();
     for share in &allocation.nodes {
         let conflict = |conflict| Denial::Node(share.node, conflict);
-        if seen.contains(share.node) {
+        // Not by index: those grow without end where nodes come and go.
+        let position = inventory.position_of(share.node).ok_or(conflict(Conflict::Unusable))?;
+        if seen.contains(position) {
             return Err(conflict(Conflict::Twice));
         }
-        seen.insert(share.node);
+        seen.insert(position);
         let now = nodes.now(share.node, rules, stay).filter(|_| rules.nodes.contains(&share.node));
         let now = now.ok_or(conflict(Conflict::Unusable))?;
         check_free(share, &now.free, inventory).map_err(conflict)?;

@@ -129,6 +129,7 @@ impl Noded {
             agent: agent.clone(),
             address: settings.advertise.clone().unwrap_or_else(|| address.clone()),
             start_ms,
+            registered_generation: Default::default(),
             config_copy: ConfigCopy::open(settings.config_store.clone()),
         };
         let session = LeaderSession { introduction, events, contact_ms, summons };

@@ -23,6 +23,8 @@ pub(crate) struct Introduction {
     pub(crate) start_ms: u64,
     pub(crate) config_copy: ConfigCopy,
     pub(crate) resume_key: ResumeKey,
+    /// The generation of the cluster in which this process was last registered.
+    pub(crate) registered_generation: Mutex<Option<u64>>,
 }
 
 impl Introduction {
@@ -42,6 +44,11 @@ impl Introduction {
     /// Whether a report waits for a leader.
     pub(super) fn has_news(&self) -> bool {
         self.agent.lock().expect("no holder of this lock panics").has_news()
+    }
+
+    pub(super) fn note_registration(&self, registered: &Registered) {
+        let generation = registered.fencing_token.as_ref().map(|token| token.generation);
+        *self.registered_generation.lock().expect("no holder of this lock panics") = generation;
     }
 
     /// Takes the files out of a registration, if there are any. They are put in force on this node, and stored.
@@ -89,6 +96,7 @@ impl Introduction {
             newest: Some(newest),
             conf_hash: settings.config_follower.as_ref().map_or(0, |follower| follower.conf_hash()),
             stored_config,
+            registered_generation: *self.registered_generation.lock().expect("no holder of this lock panics"),
             feature_level: muster_model::cluster::FEATURE_LEVEL_MAX,
         }
     }

@@ -159,6 +159,7 @@ impl LeaderSession {
             Err(end) => return end,
             Ok(session) => session,
         };
+        self.introduction.note_registration(&session.registered);
         self.introduction.take_config(&mut session.registered);
         if session.registered.heartbeat_ms == 0 {
             session.registered.heartbeat_ms = HEARTBEAT_DEFAULT_MS;

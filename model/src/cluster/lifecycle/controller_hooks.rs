@@ -17,7 +17,7 @@ impl Cluster {
         let (row, spec) = (&job.row, job.spec());
         let shares = || job.newest_attempt().into_iter().flat_map(allocations).map(|(_, share)| share);
         let names: Vec<&str> =
-            shares().filter_map(|share| self.nodes.get(share.node)).map(|node| node.name()).collect();
+            shares().filter_map(|share| self.nodes.name_in(job.newest_attempt()?, share.node)).collect();
         let cpus: Vec<u32> = shares().map(|share| share.cpus).collect();
         let attempt = job.newest_attempt();
         let allocation = attempt.and_then(|attempt| attempt.allocation.as_ref());

@@ -15,6 +15,7 @@ use crate::cluster::tables::node::Node;
 use crate::cluster::tables::recent::Changed;
 use crate::cluster::tables::specs::{InternedSpec, SpecTable};
 use crate::cluster::tables::triggers;
+use crate::config::NodeLine;
 
 impl Cluster {
     /// Adds a record.
@@ -186,9 +187,14 @@ impl Cluster {
         }
     }
 
-    /// Adds a node.
-    pub(crate) fn insert_node(&mut self, node: Node) {
+    /// Adds a node. It inherits the key of the transient node that had its name.
+    pub(crate) fn insert_node(&mut self, mut node: Node) {
         let index = node.index();
+        if let Some(former) = self.nodes.deleted.by_name(node.name()) {
+            node.row.key = former.key.clone();
+            self.forget_deleted_node(former.node);
+        }
+        node.take_devices();
         self.nodes.names.insert(node.row.name.clone(), index);
         self.nodes.rows.insert(index, Arc::new(node));
         self.note_node_change(index);
@@ -198,11 +204,23 @@ impl Cluster {
     pub(crate) fn delete_node(&mut self, index: u32) {
         let deleted_ms = self.now_ms();
         let Some(shared) = self.nodes.rows.get_mut(&index) else { return };
-        let row = &mut Arc::make_mut(shared).row;
-        let NodeRow { node, name, key, start_ms, event, .. } = std::mem::take(row);
+        let deleted = Arc::make_mut(shared);
+        let NodeRow { node, name, key, start_ms, event, is_transient, .. } = std::mem::take(&mut deleted.row);
         self.nodes.names.remove(&name);
-        *row = NodeRow { node, name, key, start_ms, event, deleted_ms, removed: true, ..NodeRow::default() };
+        deleted.line = NodeLine { name: name.clone(), ..NodeLine::default() };
+        deleted.row =
+            NodeRow { node, name, key, start_ms, event, is_transient, deleted_ms, removed: true, ..NodeRow::default() };
+        deleted.take_devices();
         self.note_node_change(index);
+        if is_transient && let Some(deleted) = self.nodes.rows.remove(&index) {
+            self.nodes.deleted.insert(deleted.row.clone());
+            self.nodes.deleted.surplus().into_iter().for_each(|oldest| self.forget_deleted_node(oldest));
+        }
+    }
+
+    fn forget_deleted_node(&mut self, index: u32) {
+        self.nodes.deleted.remove(index);
+        self.changed.touch(Table::Nodes, index.to_be_bytes().to_vec());
     }
 
     /// Changes a node's record, if it exists.

@@ -52,7 +52,7 @@ impl Cluster {
             Table::Config => self.configs.encode(key),
             Table::Replicas => self.replicas.encode(key),
             Table::JoinTokens => self.join_tokens.encode(key),
-            Table::Nodes => Some(self.nodes.rows.get(&u32::parse(key)?)?.row.encode_to_vec()),
+            Table::Nodes => Some(self.nodes.stored(u32::parse(key)?)?.encode_to_vec()),
             Table::Partitions => self.partitions.changes.encode(key),
             Table::Jobs => Some(self.jobs.rows.get(&u64::parse(key)?)?.encode()),
             Table::Requests => self.requests.encode(key),
@@ -122,6 +122,9 @@ impl Cluster {
                 let row = decode::<NodeRow>(value)?;
                 if row.deleted_ms == 0 {
                     self.nodes.names.insert(row.name.clone(), row.node);
+                } else if row.is_transient {
+                    self.nodes.deleted.insert(row);
+                    return Ok(());
                 }
                 let node =
                     Node { line: NodeLine::default(), free: Default::default(), allocations: Default::default(), row };
@@ -196,8 +199,8 @@ impl Cluster {
     pub(crate) fn stored_rows(&self) -> impl Iterator<Item = Row> {
         let row = |table, key, value| Row { table, key, value: Some(value) };
         let meta = (self.meta != MetaRow::default()).then(|| row(Table::Meta, Vec::new(), self.meta.encode_to_vec()));
-        let nodes =
-            self.nodes.iter().map(move |node| row(Table::Nodes, node.index().bytes(), node.row.encode_to_vec()));
+        let nodes = self.nodes.iter().map(|node| &node.row).chain(self.nodes.deleted.rows.values().map(|it| &**it));
+        let nodes = nodes.map(move |node| row(Table::Nodes, node.node.bytes(), node.encode_to_vec()));
         let jobs =
             self.jobs.iter().map(move |job| row(Table::Jobs, job.sluid().bytes(), job.whole_row().encode_to_vec()));
         let steps = self.steps().flat_map(move |(key, step)| {

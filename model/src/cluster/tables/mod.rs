@@ -28,6 +28,7 @@ pub(crate) mod changed_rows;
 pub(crate) mod cluster;
 pub(crate) mod configuration;
 pub(crate) mod consistency;
+pub(crate) mod deleted_nodes;
 pub(crate) mod dependencies;
 pub(crate) mod dependents;
 pub(crate) mod edit;

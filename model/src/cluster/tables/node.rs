@@ -13,6 +13,8 @@ use crate::resources::{NodeFree, NodeTotal};
 pub(crate) const SUPERSEDED_BOOTS_MAX: usize = 16;
 /// Slurm's reason for a node that is DOWN because it did not answer.
 pub const NOT_RESPONDING: &str = "Not responding";
+/// Follows the name of a node in the answer to a daemon that has outlasted it.
+pub const WAS_DELETED: &str = "was deleted: restart its daemon to create it again";
 
 /// One node. The row is replicated. The rest follows from the configuration in force and the live attempts.
 #[derive(Clone, Debug, PartialEq)]

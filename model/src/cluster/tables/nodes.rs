@@ -1,5 +1,5 @@
 //! All nodes that were ever configured. Those that have left the configuration are marked. A deleted one is
-//! found only by its index.
+//! found only by its index, and only if it was not transient.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -7,7 +7,9 @@ use std::sync::Arc;
 use muster_dialect::conf::NodeKeys;
 use muster_dialect::errno::{ESLURM_INVALID_NODE_NAME, SlurmError};
 use muster_dialect::hostlist;
+use muster_proto::durable::{Allocation, Attempt, NodeRow};
 
+use crate::cluster::tables::deleted_nodes::DeletedNodes;
 use crate::cluster::tables::node::Node;
 use crate::config::NodeLine;
 use crate::inventory::Inventory;
@@ -18,6 +20,7 @@ use crate::resources::BitSet;
 pub struct NodeTable {
     pub(super) rows: BTreeMap<u32, Arc<Node>>,
     pub(super) names: BTreeMap<String, u32>,
+    pub(crate) deleted: DeletedNodes,
     /// Derived: the topology of each job with `--exclusive=topo`, by the index of each node that it has and its sluid.
     pub(super) leaf_owners: BTreeMap<(u32, u64), String>,
 }
@@ -31,6 +34,22 @@ impl NodeTable {
     /// One node by its name.
     pub fn by_name(&self, name: &str) -> Option<&Arc<Node>> {
         self.rows.get(self.names.get(name)?)
+    }
+
+    /// The name of a node of an attempt, also after the node was deleted.
+    pub fn name_in<'a>(&'a self, attempt: &'a Attempt, index: u32) -> Option<&'a str> {
+        self.get(index).map(|node| node.name()).or_else(|| attempt.node_names.get(&index).map(String::as_str))
+    }
+
+    /// The names that an attempt with this allocation has to store.
+    pub(crate) fn transient_names(&self, allocation: &Allocation) -> BTreeMap<u32, String> {
+        let nodes = allocation.nodes.iter().filter_map(|share| self.get(share.node)).filter(|it| it.row.is_transient);
+        nodes.map(|node| (node.index(), node.name().to_owned())).collect()
+    }
+
+    /// A row of the table on disk.
+    pub(super) fn stored(&self, index: u32) -> Option<&NodeRow> {
+        self.get(index).map(|node| &node.row).or_else(|| self.deleted.rows.get(&index).map(|row| &**row))
     }
 
     /// The indexes of the nodes in an operator's host list, or of `ALL` that are configured.

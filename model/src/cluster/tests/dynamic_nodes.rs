@@ -5,6 +5,7 @@ use muster_dialect::errno::{self, SlurmError};
 use muster_proto::durable::{ApplyConfig, ConfirmNodeDead, CreateNodes, DeleteNodes, RegisterNode, command::Body};
 use proptest::prelude::*;
 
+use crate::cluster::tables::deleted_nodes::DELETED_NODES_MAX;
 use crate::cluster::testing::*;
 use crate::cluster::tests::moves::{moves, play};
 use crate::cluster::*;
@@ -117,6 +118,50 @@ fn the_files_take_over_a_node_with_its_job() {
     assert_eq!(members(&scene.cluster), [0, 1, 2, 3]);
 }
 
+#[test]
+fn sets_partitions_and_power_saving_follow_as_if_the_files_were_read() {
+    let mut scene = scene();
+    let lines = "MaxNodeCount=9\nSuspendProgram=/s\nResumeProgram=/r\nSuspendTime=50\nSuspendExcNodes=a:1,d2\n\
+        NodeSet=a Feature=x Nodes=n1\nNodeSet=b Nodes=n2,all\nPartitionName=p Nodes=a SuspendTime=9\nPartitionName=q Nodes=b";
+    configure(&mut scene, lines).unwrap();
+    assert_eq!(create(&mut scene, "NodeName=a State=CLOUD"), Err(errno::ESLURM_INVALID_NODE_NAME));
+    for (line, deleted) in [("d[1-3] Features=x,y Port=1-3", "n3,d1"), ("e[1-2] NodeAddr=h[1-2]", "d3")] {
+        create(&mut scene, &format!("State=CLOUD NodeName={line}")).unwrap();
+        delete(&mut scene, deleted).unwrap();
+        let reloaded = scene.reloaded();
+        assert_eq!(reloaded.config().unwrap().conf, scene.cluster.config().unwrap().conf);
+        assert_eq!(reloaded.nodes, scene.cluster.nodes);
+    }
+}
+
+#[test]
+fn a_hundred_thousand_nodes_leave_rows_and_the_work_of_a_registration_flat() {
+    let mut scene = scene();
+    configure(&mut scene, "MaxNodeCount=1002").unwrap();
+    let sluid = scene.run(batch(), &[(2, 1)]);
+    scene.exit(sluid, 2, BATCH, 0);
+    scene.released(sluid, 2);
+    scene.cluster.edit_node(3, |row| row.key = vec![2; 32].into());
+    delete(&mut scene, "n[3-4]").unwrap();
+    scene.checks = false;
+    let parsed = |scene: &Scene| scene.cluster.config().unwrap().conf.cluster_name.as_ptr();
+    for round in 100..200 {
+        create(&mut scene, &format!("NodeName=r{round}-[1-999] State=FUTURE")).unwrap();
+        let before = parsed(&scene);
+        join(&mut scene, round, 1).unwrap();
+        // A registration looks at the nodes of the table, and neither parses nor copies the configuration.
+        assert_eq!((scene.cluster.nodes.iter().count(), parsed(&scene)), (1_002, before));
+        delete(&mut scene, &format!("r{round}-[1-999],n{}", round + 1)).unwrap();
+        let rows = scene.disk.keys().filter(|(table, _)| *table == Table::Nodes).count();
+        assert_eq!(rows, 3 + DELETED_NODES_MAX.min(1 + 1_000 * (round as usize - 99)));
+    }
+    assert!(scene.reloaded().nodes == scene.cluster.nodes && scene.cluster.check().is_empty());
+    assert_eq!(scene.cluster.nodes.name_in(scene.job(sluid).newest_attempt().unwrap(), 2), Some("n3"));
+    let revoked = RegisterNode { node_key: vec![1; 32].into(), ..registration(3, "boot-1", 1, vec![]) };
+    assert_eq!(join_with(&mut scene, revoked), Err(errno::ESLURM_ACCESS_DENIED));
+    assert_eq!(join(&mut scene, 2, 2), Ok(100_004));
+}
+
 proptest! {
     #![proptest_config(ProptestConfig { cases: 32, failure_persistence: None, ..ProptestConfig::default() })]
 
@@ -137,6 +182,7 @@ proptest! {
         let (digest, reloaded) = (scene.cluster.digest(), scene.reloaded());
         prop_assert_eq!((scene.replayed().digest(), reloaded.digest()), (digest, digest));
         prop_assert_eq!(members(&reloaded), members(&scene.cluster));
+        prop_assert!(reloaded.config().unwrap().conf == scene.cluster.config().unwrap().conf);
         prop_assert!(reloaded.nodes == scene.cluster.nodes);
     }
 }

@@ -290,7 +290,7 @@ fn update_node(scene: &mut Scene, node: u8, what: u8) {
 }
 
 fn register(scene: &mut Scene, node: u8, boot: u8, spool: u8) {
-    let row = &scene.cluster.nodes.get(index(node)).expect("configured").row;
+    let Some(row) = scene.cluster.nodes.get(index(node)).map(|it| &it.row) else { return };
     let last: u32 = row.boot_id.trim_start_matches("boot-").parse().unwrap_or(1);
     let gone = row.superseded_boots.len() as u32;
     let spool = if spool == 0 { row.spool_id.first().map_or(1, |spool| spool % 2 + 1) } else { 1 };

@@ -64,6 +64,7 @@ impl Cluster {
             placed_ms: start_ms,
             start_ms,
             billing: placement.allocation.as_ref().map_or(0, |it| self.billing(found.sluid, it)),
+            node_names: placement.allocation.iter().flat_map(|it| self.nodes.transient_names(it)).collect(),
             allocation: placement.allocation.clone(),
             ..self.terms(&placement).unwrap_or_default()
         };
@@ -95,9 +96,11 @@ impl Cluster {
         let at = if self.is_first_node(node, found) == Some(true) { 0 } else { allocation.nodes.len() };
         allocation.nodes.insert(at, share);
         let (part, billing) = (self.running_part(node), self.billing(found.sluid, &allocation));
+        let names = self.nodes.transient_names(&allocation);
         self.edit_job(found.sluid, |row| {
             let Some(attempt) = row.attempts.last_mut() else { return };
             attempt.nodes.insert(at, part);
+            attempt.node_names.extend(names);
             (attempt.allocation, attempt.billing) = (Some(allocation), billing);
         });
         Ok(())

@@ -19,6 +19,11 @@ impl Cluster {
         self.give_nodes_their_lines();
         self.rebuild_partitions();
         self.check_devices();
+        self.follow_nodes();
+    }
+
+    /// What follows from another set of nodes, once the partitions have it.
+    pub(super) fn follow_nodes(&mut self) {
         self.follow_feature_helpers(false);
         self.power_off_new_cloud_nodes();
         self.follow_partitions();
@@ -29,6 +34,18 @@ impl Cluster {
     /// configuration or returned to it.
     fn make_configured_nodes(&mut self) {
         let in_order: Vec<NodeLine> = self.in_force.iter().flat_map(|in_force| in_force.node_lines()).collect();
+        self.insert_new_nodes(in_order);
+        let lines = self.node_lines();
+        let removed = |name: &str| !lines.contains_key(name);
+        let changed = self.nodes.iter().filter(|node| !node.is_deleted() && node.row.removed != removed(node.name()));
+        let changed: Vec<u32> = changed.map(|node| node.index()).collect();
+        for index in changed {
+            self.edit_node(index, |row| row.removed = !row.removed);
+        }
+    }
+
+    /// Creates a row for each of these nodes that has none.
+    pub(super) fn insert_new_nodes(&mut self, in_order: Vec<NodeLine>) {
         // The key of a name's last node keeps its older certificates revoked.
         let deleted = self.nodes.iter().filter(|node| node.is_deleted() && !node.row.key.is_empty());
         let mut keys: BTreeMap<_, _> = deleted.map(|node| (node.row.name.clone(), node.row.key.clone())).collect();
@@ -40,13 +57,6 @@ impl Cluster {
             self.meta.next_node += 1;
             let row = NodeRow { key: keys.remove(&line.name).unwrap_or_default(), ..self.first_row(index, &line) };
             self.insert_node(Node { row, line, free: NodeFree::default(), allocations: BTreeMap::new() });
-        }
-        let lines = self.node_lines();
-        let removed = |name: &str| !lines.contains_key(name);
-        let changed = self.nodes.iter().filter(|node| !node.is_deleted() && node.row.removed != removed(node.name()));
-        let changed: Vec<u32> = changed.map(|node| node.index()).collect();
-        for index in changed {
-            self.edit_node(index, |row| row.removed = !row.removed);
         }
     }
 

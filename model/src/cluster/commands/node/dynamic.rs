@@ -1,12 +1,14 @@
 //! `CreateNodes`, `DeleteNodes`, and the registration of a new name: nodes that are in no file (docs/adr/0054).
 //!
-//! Each change first reads the files with the new set of lines. So a replica that starts later can read them too.
+//! A replica that starts later reads the files with the lines of these nodes, and must get the same configuration.
+//! Below the facility level, each change reads them too. From then on it edits the parsed configuration (docs/adr/0063).
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use muster_dialect::conf::{ConfiguredState, NodeConf, NodeKeys};
 use muster_dialect::errno::{self, SlurmError};
-use muster_proto::durable::{CreateNodes, DeleteNodes, Origin, RegisterNode, ReservationFlag, ReservationRow};
+use muster_proto::durable::{CreateNodes, DeleteNodes, NodeRow, Origin, RegisterNode, ReservationFlag, ReservationRow};
 
 use super::register::check_form;
 use super::topology::check_places;
@@ -14,8 +16,8 @@ use crate::cluster::bounds;
 use crate::cluster::command_result::{CommandResult, Refusal, done, require_admin};
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
-use crate::cluster::tables::node::Node;
-use crate::config::InForce;
+use crate::cluster::tables::node::{Node, WAS_DELETED};
+use crate::config::{InForce, NodeLine};
 use crate::policy::reservation::has_flag;
 
 impl Cluster {
@@ -49,9 +51,7 @@ impl Cluster {
                 return refuse(errno::ESLURM_NODES_BUSY, node, "is a witness of a silent node that has jobs");
             }
         }
-        let in_force = self.in_force_with(&self.nodes.dynamic_lines(|node| !indexes.contains(&node.index())))?;
-        indexes.into_iter().for_each(|index| self.delete_node(index));
-        self.change_nodes(in_force);
+        self.change_nodes(&indexes, &[])?;
         Ok(done())
     }
 
@@ -67,7 +67,8 @@ impl Cluster {
         if !matches!(&new[..], [(node, _)] if node.name == command.name) {
             return Err(Refusal::new(errno::ESLURM_ACCESS_DENIED, "a daemon creates only its own node"));
         }
-        if let Some(former) = self.nodes.iter().filter(|node| node.name() == command.name).last() {
+        let in_table = || self.nodes.iter().map(|node| &node.row).filter(|row| row.name == command.name).last();
+        if let Some(former) = self.nodes.deleted.by_name(&command.name).or_else(in_table) {
             check_return(former, command)?;
         }
         self.add_nodes(new)
@@ -109,20 +110,16 @@ impl Cluster {
         if new.len() as u64 > room {
             return Err(Refusal::new(errno::ESLURM_NODE_TABLE_FULL, format!("MaxNodeCount allows {room} more nodes")));
         }
-        let mut lines = self.nodes.dynamic_lines(|_| true);
-        lines.extend(new.iter().map(|(_, line)| line));
-        let in_force = self.in_force_with(&lines)?;
-        replaced.into_iter().for_each(|index| self.delete_node(index));
-        let first = self.meta.next_node;
-        self.change_nodes(in_force);
+        let (first, is_transient) = (self.meta.next_node, self.has_facility_level());
+        self.change_nodes(&replaced, &new)?;
         for (index, (_, line)) in (first..).zip(new) {
-            self.edit_node(index, |row| row.dynamic_keys = line);
+            self.edit_node(index, |row| (row.dynamic_keys, row.is_transient) = (line, is_transient));
         }
         Ok(())
     }
 
     /// The nodes with these names. They must have left the files.
-    fn removed_namesakes(&self, new: &[(NodeConf, NodeKeys)]) -> Result<Vec<u32>, Refusal> {
+    fn removed_namesakes(&self, new: &[(NodeConf, NodeKeys)]) -> Result<BTreeSet<u32>, Refusal> {
         let namesakes = new.iter().filter_map(|(node, _)| self.nodes.by_name(&node.name));
         let index = |node: &Node| match node.row.removed {
             true => self.check_unused(node).map(|()| node.index()),
@@ -148,24 +145,55 @@ impl Cluster {
         }
     }
 
-    fn in_force_with(&self, lines: &[&NodeKeys]) -> Result<InForce, Refusal> {
-        let config = self.config().ok_or(errno::ESLURM_DISABLED)?;
-        InForce::parse_changed(config.version, &config.files, &self.meta.power_exclusions, lines).map_err(misfit)
+    /// After a refusal nothing has changed.
+    fn change_nodes(&mut self, deleted: &BTreeSet<u32>, new: &[(NodeConf, NodeKeys)]) -> Result<(), Refusal> {
+        if self.has_facility_level() {
+            let lines = self.edit_in_force(deleted, new)?;
+            deleted.iter().for_each(|index| self.delete_node(*index));
+            self.insert_new_nodes(lines);
+            self.rebuild_partitions();
+            self.follow_nodes();
+        } else {
+            let in_force = self.parse_in_force(deleted, new)?;
+            deleted.iter().for_each(|index| self.delete_node(*index));
+            self.take_nodes_of(in_force);
+        }
+        self.events.push(Event::ScheduleAgain);
+        Ok(())
     }
 
-    fn change_nodes(&mut self, in_force: InForce) {
-        self.take_nodes_of(in_force);
-        self.events.push(Event::ScheduleAgain);
+    /// Returns the lines of the new nodes.
+    fn edit_in_force(
+        &mut self,
+        deleted: &BTreeSet<u32>,
+        new: &[(NodeConf, NodeKeys)],
+    ) -> Result<Vec<NodeLine>, Refusal> {
+        let deleted = deleted.iter().filter_map(|index| self.nodes.get(*index)).filter(|node| node.is_dynamic());
+        let names: Vec<String> = deleted.map(|node| node.name().to_owned()).collect();
+        let conf = &mut Arc::make_mut(self.in_force.as_mut().ok_or(errno::ESLURM_DISABLED)?).conf;
+        conf.change_nodes(&names, new.iter().map(|(node, _)| node.clone()).collect())
+            .map_err(|why| misfit(vec![why]))?;
+        Ok(conf.nodes[conf.nodes.len() - new.len()..].iter().map(NodeLine::of).collect())
+    }
+
+    fn parse_in_force(&self, deleted: &BTreeSet<u32>, new: &[(NodeConf, NodeKeys)]) -> Result<InForce, Refusal> {
+        let config = self.config().ok_or(errno::ESLURM_DISABLED)?;
+        let mut lines = self.nodes.dynamic_lines(|node| !deleted.contains(&node.index()));
+        lines.extend(new.iter().map(|(_, line)| line));
+        InForce::parse_changed(config.version, &config.files, &self.meta.power_exclusions, &lines).map_err(misfit)
     }
 }
 
 /// A daemon that still runs must not undo a deletion, and a revoked certificate stays revoked.
-fn check_return(former: &Node, command: &RegisterNode) -> Result<(), Refusal> {
-    if former.row.start_ms == command.start_ms {
-        return refuse(errno::ESLURM_INVALID_NODE_NAME, former, "was deleted: restart its daemon to create it again");
+fn check_return(former: &NodeRow, command: &RegisterNode) -> Result<(), Refusal> {
+    if former.start_ms == command.start_ms {
+        return Err(Refusal::new(errno::ESLURM_INVALID_NODE_NAME, format!("{} {WAS_DELETED}", former.name)));
     }
-    if !former.row.key.is_empty() && !command.node_key.is_empty() && former.row.key != command.node_key {
-        return refuse(errno::ESLURM_ACCESS_DENIED, former, "has joined with another key since");
+    if !former.key.is_empty() && !command.node_key.is_empty() && former.key != command.node_key {
+        return Err(Refusal::new(
+            errno::ESLURM_ACCESS_DENIED,
+            format!("{} has joined with another key since", former.name),
+        ));
     }
     Ok(())
 }

@@ -81,6 +81,12 @@ impl Cluster {
         let count = self.nodes.indexes().len().max(1) as u64;
         let offsets = (1..=SPREAD_TRIES).map(move |n| (u64::from(n.wrapping_mul(GOLDEN_STEP)) * count) >> 32);
         let spread = offsets.map(move |offset| ((u64::from(index) + offset) % count) as u32);
+        // Where nodes come and go, most indexes are those of deleted ones.
+        let listed = self.config().filter(|_| self.has_facility_level()).map(|config| &config.conf.nodes);
+        let spread = spread.filter_map(move |at| match listed {
+            Some(listed) => self.nodes.indexes().get(&listed.get(at as usize)?.name).copied(),
+            None => Some(at),
+        });
         spread.chain(self.nodes.iter().map(|node| node.index()))
     }
 

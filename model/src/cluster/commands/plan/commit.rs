@@ -132,6 +132,7 @@ impl Cluster {
         let terms = Attempt { asked_limit_s: self.set_time_limit(sluid, placement), ..terms };
         let now = self.now_ms();
         let allocation = placement.allocation.clone().unwrap_or_default();
+        let terms = Attempt { node_names: self.nodes.transient_names(&allocation), ..terms };
         let billing = self.billing(sluid, &allocation);
         let nodes: Vec<AttemptNode> = allocation
             .nodes
