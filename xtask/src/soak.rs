@@ -83,6 +83,7 @@ impl Simulator {
             &["--site"],
             &["--gangs"],
             &["--racks"],
+            &["--dynamic", "--leases"],
             &["--restore"],
             &["--witnesses"],
             &["--bad-day", "--leases"],
@@ -188,10 +189,10 @@ mod tests {
         let stories = vec!["one".to_owned(), "two".to_owned()];
         let simulator = Simulator { program: String::new(), stories, states: String::new() };
         let plan = Plan { minutes: 1, jobs: 1, replicas: 5, nodes: 50, from: None };
-        let runs: Vec<String> = (0..28).map(|seed| simulator.arguments(&plan, seed).join(" ")).collect();
+        let runs: Vec<String> = (0..32).map(|seed| simulator.arguments(&plan, seed).join(" ")).collect();
         assert_eq!(runs[0], "--replicas 5 --nodes 50 0");
         assert_eq!(runs[3], "--fencing --changes --replicas 5 --nodes 50 3");
-        assert_eq!([&runs[13], &runs[27]], ["--story one 13", "--story two 27"]);
+        assert_eq!([&runs[15], &runs[31]], ["--story one 15", "--story two 31"]);
     }
 
     #[test]

@@ -17,6 +17,7 @@ const USAGE: &str = "usage: sim [SIZE] [--calm] [--again N] [--brief] SEED | sim
   --bad-day: slow disks, distance, wrong clocks and a dead leader, which last; not together with --changes.
   --accounts: with accounts, limits and preemption; not together with --changes.
   --site: programs, a filter, a feed, power saving, reservations, triggers, a crontab, heterogeneous jobs, an import; no other kind.
+  --dynamic: all nodes but two register themselves, are deleted, and return.
   --racks: nodes are in two blocks, and jobs have segments or a block alone.
   --gangs: jobs share cores, and take turns.
   --crowd: no jobs; thousands of --nodes register, and return after the leader's death. With --bad-day they restart then.
@@ -71,6 +72,7 @@ fn parse() -> Result<Wanted> {
             "--changes" => wanted.shape.changes = true,
             "--accounts" => wanted.shape.accounts = true,
             "--site" => wanted.shape.site = true,
+            "--dynamic" => wanted.shape.dynamic = true,
             "--racks" => wanted.shape.racks = true,
             "--gangs" => wanted.shape.gangs = true,
             "--crowd" => wanted.shape.crowd = true,
@@ -90,7 +92,7 @@ fn parse() -> Result<Wanted> {
     if let Some(kind) = alone.filter(|_| kinds.len() > 1) {
         bail!("{kind} goes with no other kind");
     }
-    if (wanted.shape.accounts || wanted.shape.bad_day) && wanted.shape.changes {
+    if (wanted.shape.accounts || wanted.shape.bad_day || wanted.shape.dynamic) && wanted.shape.changes {
         bail!("{USAGE}");
     }
     if wanted.shape.racks && (wanted.shape.changes || wanted.shape.gangs || wanted.shape.accounts) {
@@ -113,6 +115,7 @@ fn kinds(shape: &Shape) -> Vec<&'static str> {
         (shape.leases, "--leases"),
         (shape.fencing, "--fencing"),
         (shape.site, "--site"),
+        (shape.dynamic, "--dynamic"),
         (shape.racks, "--racks"),
         (shape.gangs, "--gangs"),
         (shape.restore, "--restore"),

@@ -25,6 +25,16 @@ impl Storm {
         breaches
     }
 
+    /// Restarts the daemons of deleted nodes. Their machines keep boot, spool and processes.
+    pub(crate) fn restart_daemons(&mut self, sim: &mut Sim<'_>, now_ms: u64) {
+        let nodes = std::mem::take(&mut *self.world.restarts.lock().expect("no holder of this lock panics"));
+        for node in nodes.into_iter().filter(|node| !self.down.contains(node) && !self.world.bmcs.is_off(node)) {
+            self.world.trace.event_at(now_ms, &format!("the daemon of {node} restarts"));
+            sim.bounce(node.as_str());
+            self.world.oracle.seen().node_faults.entry(node).or_insert(now_ms);
+        }
+    }
+
     /// Switches all nodes on.
     pub(crate) fn power_all(&mut self, sim: &mut Sim<'_>, now_ms: u64) {
         self.world.bmcs.heal();

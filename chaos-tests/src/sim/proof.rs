@@ -35,7 +35,7 @@ impl Proofs {
                     if self.judged.insert((job.sluid(), attempt.number, part.node)) {
                         let key = AttemptKey { sluid: job.sluid(), attempt: attempt.number };
                         fresh.extend(
-                            cluster.nodes.get(part.node).map(|node| (key, node.name().to_owned(), part.phase())),
+                            cluster.nodes.name_in(attempt, part.node).map(|name| (key, name.to_owned(), part.phase())),
                         );
                     }
                 }

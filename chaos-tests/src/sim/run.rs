@@ -180,6 +180,7 @@ impl Run {
         if let Some(storm) = &mut self.storm {
             self.watch.breaches.extend(storm.power(&mut self.sim, now_ms));
             storm.save_power(&mut self.sim, now_ms);
+            storm.restart_daemons(&mut self.sim, now_ms);
             storm.bury_ended(&mut self.sim, now_ms);
             if now_ms % LOOK_MS < TICK_MS {
                 storm.look_for_calm(now_ms);

@@ -88,7 +88,7 @@ pub(crate) fn look<T>(replica: &Replica, look: impl FnOnce(&Cluster) -> T) -> T 
 /// The nodes of the newest attempt of a job.
 pub(crate) fn attempt(cluster: &Cluster, job: &Job) -> Option<(u32, Vec<String>)> {
     let attempt = job.newest_attempt()?;
-    let names = attempt.nodes.iter().filter_map(|part| Some(cluster.nodes.get(part.node)?.name().to_owned()));
+    let names = attempt.nodes.iter().filter_map(|part| Some(cluster.nodes.name_in(attempt, part.node)?.to_owned()));
     Some((attempt.number, names.collect()))
 }
 

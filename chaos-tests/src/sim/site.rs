@@ -6,6 +6,7 @@ use crate::oracle::racks::rack_of;
 use crate::oracle::site::{EPILOG, FEED, PROLOG, RESUME, SUSPEND};
 use muster_channel::Names;
 use muster_controller::{Group, User, UserTable};
+use muster_dialect::conf::{NodeKeys, node_keys};
 use muster_proto::durable::{ConfigFile, ConfigFiles, Hardware};
 
 /// `ClusterName`.
@@ -79,6 +80,8 @@ pub struct Shape {
     pub site: bool,
     /// Whether the odd and the even nodes are two blocks.
     pub racks: bool,
+    /// Whether all nodes but two are dynamic.
+    pub dynamic: bool,
     /// Whether jobs share cores, and take turns.
     pub gangs: bool,
     /// Whether there are no jobs, and only the nodes look for a leader.
@@ -106,6 +109,7 @@ impl Default for Shape {
             bad_day: false,
             site: false,
             racks: false,
+            dynamic: false,
             gangs: false,
             crowd: false,
             restore: false,
@@ -154,6 +158,18 @@ impl Shape {
     /// Names of the nodes: n1, n2 …
     pub(crate) fn node_names(&self) -> Vec<String> {
         (1..=self.nodes).map(|number| format!("n{number}")).collect()
+    }
+
+    /// The first so many nodes are in slurm.conf.
+    pub(crate) fn static_nodes(&self) -> usize {
+        if self.dynamic { self.nodes.min(2) } else { self.nodes }
+    }
+
+    /// The line with which a node registers; empty: it is in slurm.conf.
+    pub(crate) fn dynamic_keys(&self, name: &String) -> NodeKeys {
+        let is_dynamic = self.dynamic && self.node_names()[self.static_nodes()..].contains(name);
+        let line = format!("NodeName={name} NodeAddr={name} CoresPerSocket={CORES} RealMemory=8000");
+        node_keys(if is_dynamic { &line } else { "" }).expect("the line is valid")
     }
 
     /// Names of the controllers, by client address.
@@ -209,17 +225,19 @@ impl Shape {
             (true, true) => 2 * SLURMD_TIMEOUT_S,
             (true, false) => 300,
         };
-        let range = |first: usize| format!("{first}-{}", self.nodes.min(first + RANGE_MAX - 1));
-        let ranges: Vec<String> = (1..=self.nodes).step_by(RANGE_MAX).map(range).collect();
+        let range = |first: usize| format!("{first}-{}", self.static_nodes().min(first + RANGE_MAX - 1));
+        let ranges: Vec<String> = (1..=self.static_nodes()).step_by(RANGE_MAX).map(range).collect();
         let (nodes, min_job_age_s) = (ranges.join(","), MIN_JOB_AGE_S + changes.edits());
+        let members = if self.dynamic { "ALL".to_owned() } else { format!("n[{nodes}]") };
         let text = format!(
             "ClusterName={CLUSTER}\n{hosts}SlurmUser=slurm\nSlurmdUser=root\nAuthType=auth/none\nCredType=cred/none\n\
              SelectType=select/cons_tres\nSelectTypeParameters=CR_Core\nReturnToService=2\n\
              SlurmdTimeout={timeout_s}\nKillWait=1\nMinJobAge={min_job_age_s}\nStateSaveLocation=/sim\n\
              NodeName=n[{nodes}] CPUs={CORES} Sockets=1 CoresPerSocket={CORES} ThreadsPerCore=1 RealMemory=8000\n\
-             PartitionName=debug Nodes=n[{nodes}] Default=YES MaxTime=INFINITE State=UP\n"
+             PartitionName=debug Nodes={members} Default=YES MaxTime=INFINITE State=UP\n"
         );
         let text = if self.gangs { format!("{GANGS}{text}") } else { text };
+        let text = if self.dynamic { format!("{text}MaxNodeCount={}\n", self.nodes) } else { text };
         let text = if self.accounts { text + ACCOUNTING } else { text };
         let text = if self.site { text + &self.site_conf() } else { text };
         let mut files = vec![ConfigFile { path: "slurm.conf".into(), text }];

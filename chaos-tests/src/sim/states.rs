@@ -86,6 +86,9 @@ pub const STATES: &[&str] = &[
     // With a restore.
     "jobs cancelled after a restore",
     "restores",
+    // With dynamic nodes.
+    "deletions refused",
+    "nodes deleted",
     // With racks.
     "jobs with a rack alone",
     "jobs with spread segments",

@@ -69,6 +69,8 @@ pub(crate) struct World {
     pub(crate) replica_port: Arc<AtomicU16>,
     /// Orders of power saving.
     pub(crate) switches: Switches,
+    /// Dynamic nodes whose daemons are to be restarted.
+    pub(crate) restarts: Arc<std::sync::Mutex<Vec<String>>>,
     /// The file that a restore reads.
     pub(crate) snapshot: Arc<std::sync::OnceLock<Vec<u8>>>,
 }
@@ -103,6 +105,7 @@ impl World {
             oracle,
             replica_port,
             switches,
+            restarts: Arc::default(),
             snapshot: Arc::default(),
         }
     }
@@ -221,7 +224,7 @@ impl World {
             agent: AgentOptions { kill_wait_s: 1, prolog: true, epilog: !name.ends_with('1') },
             admins: vec![0, SLURM_UID],
             config_store: Arc::new(machine.config.clone()),
-            dynamic_keys: Default::default(),
+            dynamic_keys: self.shape.dynamic_keys(&name),
             checks_health: true,
             boot_clock_ms: clock::since_boot(booted_ms),
         };

@@ -70,8 +70,8 @@ fn the_features_of_a_site_work_under_faults() {
 }
 
 #[test]
-fn jobs_keep_to_their_racks_under_faults() {
-    assert!(count(&once(first_seed(), &["--racks"]), "jobs within a rack") > 0);
+fn jobs_keep_to_their_racks_while_nodes_come_and_go() {
+    assert!(count(&once(first_seed(), &["--racks", "--dynamic"]), "jobs within a rack") > 0);
 }
 
 #[test]

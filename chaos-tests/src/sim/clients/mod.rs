@@ -13,6 +13,7 @@ mod operator;
 mod reader;
 mod repeater;
 mod restorer;
+mod scaler;
 mod site;
 mod status;
 mod submitter;
@@ -103,6 +104,8 @@ pub(crate) async fn run(world: World, stage: Stage) -> turmoil::Result {
         tokio::spawn(heavy::run(world.clone())),
     ]);
     users.extend(world.shape.site.then(|| tokio::spawn(site::run(world.clone()))));
+    let dynamic = world.shape.node_names().into_iter().skip(world.shape.static_nodes());
+    users.extend(dynamic.map(|node| tokio::spawn(scaler::run(world.clone(), node))));
     let lasts = world.shape.story.is_some_and(|story| story.lasting) || (world.shape.bad_day && world.shape.leases);
     users.extend(lasts.then(|| tokio::spawn(lasting::run(world.clone()))));
     for user in users {

@@ -80,7 +80,7 @@ pub(super) async fn run_operator(world: World) {
     let client = patient(&world, SLURM_UID, "drainer");
     let mut dice = Dice::new(world.seed, "drainer");
     let names = world.shape.node_names();
-    let node = names[dice.index(names.len())].clone();
+    let node = names[dice.index(world.shape.static_nodes())].clone();
     let update = || UpdateNode { names: node.clone(), ..UpdateNode::default() };
     let (drain, remark) = (drain_of(&node), remark_of(&node));
     begin(&world, &drain, "takes work");
