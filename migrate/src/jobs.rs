@@ -65,6 +65,7 @@ fn job_spec(old: old::JobSpec) -> JobSpec {
     JobSpec {
         burst_buffer: None,
         expedite: false,
+        awaits_release: false,
         defaults: None,
         tuning: None,
         alternatives: None,

@@ -22,7 +22,6 @@ start_node d2
 await 20 IDLE+DYNAMIC_NORM shown node d2 State
 is_refused "node table is full" scontrol create 'nodename=d[3-4]' State=CLOUD
 is_refused "Invalid user id" as alice scontrol create nodename=d3 State=CLOUD
-is_refused "State=EXTERNAL is not supported" scontrol create nodename=d3 State=EXTERNAL
 must scontrol create nodename=d3 State=CLOUD
 expect "d[1-2] n[1-4],d[1-3]" "$(members spot) $(members every)"
 

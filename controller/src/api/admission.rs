@@ -43,11 +43,19 @@ impl Call<'_> {
 
     /// Checks a new job of `user`, and completes it with what only the leader knows.
     pub(super) async fn complete(&self, job: SubmitJob, user: &User) -> Result<SubmitJob, Refusal> {
-        let SubmitJob { spec, script, environment, mut components, filtered: _ } = job;
+        let SubmitJob { spec, script, mut environment, mut components, filtered: _ } = job;
         if components.len() >= COMPONENTS_MAX as usize {
             return Err(Refusal::slurm(errno::ESLURM_INVALID_HET_JOB_COMP_TOO_LARGE));
         }
         let mut spec = spec.ok_or_else(|| Refusal::slurm(errno::SLURM_UNEXPECTED_MSG_ERROR))?;
+        // It comes as a batch job without a script, so that an older controller refuses it.
+        if spec.request.external {
+            if !script.is_empty() || spec.script.is_some() {
+                return Err(Refusal::slurm(errno::ESLURM_INVALID_EXTERNAL_JOB));
+            }
+            (environment, spec.exec.environment) = Default::default();
+            spec.set_kind(JobKind::Alloc);
+        }
         if components.iter().chain([&spec]).any(|it| !it.admin_comment.is_empty()) {
             self.caller.require_admin()?;
         }

@@ -25,6 +25,10 @@ const SELECTED_JOBS_A_ROW: usize = 10;
 impl Call<'_> {
     pub(super) async fn read(&self, mut body: request::Body) -> Result<ApiReply, Refusal> {
         normalize(&mut body)?;
+        // `PrivateData` must not shorten this list: its reader ends all work that has no job.
+        if matches!(&body, request::Body::ListJobs(it) if it.only_awaiting_release) {
+            self.caller.require_admin()?;
+        }
         if !self.controller.limits.answers.has_room(self.caller.holder()) {
             return Err(too_many_unread(self.controller));
         }

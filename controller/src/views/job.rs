@@ -110,7 +110,9 @@ fn show_default_memory(request: &mut Request, default: MemorySetting) {
 }
 
 fn batch_host(nodes: &Nodes, job: &Job, attempt: Option<&Attempt>) -> String {
-    let first = attempt.filter(|_| job.kind() == JobKind::Batch).and_then(|it| allocation::allocations(it).next());
+    let first = attempt
+        .filter(|_| job.kind() == JobKind::Batch || job.is_external())
+        .and_then(|it| allocation::allocations(it).next());
     first.map(|share| allocation::name(nodes, job, share.node).to_owned()).unwrap_or_default()
 }
 

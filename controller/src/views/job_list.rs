@@ -27,6 +27,9 @@ pub(crate) async fn jobs<'a>(
 ) -> (impl Iterator<Item = ListedJob> + use<'a>, JobList) {
     let index = member.local.applied();
     let mut records = walk::records(member, visibility, &request.targets, &request.users).await;
+    if request.only_awaiting_release {
+        records.retain(|job| job.spec().awaits_release);
+    }
     let context = DisplayContext::of(member);
     let partitions = &context.inventory.partitions;
     if request.without_hidden && partitions.values().any(|it| it.rules.hidden) {

@@ -113,6 +113,9 @@ fn awaited_nodes(cluster: &Cluster, job: &Job) -> Vec<String> {
         let names: Vec<&str> = parts.filter_map(|part| Some(cluster.nodes.get(part.node)?.name())).collect();
         (!names.is_empty()).then(|| words.replace("NODES", &hostlist::fold(&names)))
     };
+    if job.is_external() {
+        return Vec::from_iter(sentence(NodePhase::Completing, "The system that runs it has not released NODES."));
+    }
     let ending = sentence(NodePhase::Completing, "Its processes or the epilog have not ended on NODES.");
     let lost = sentence(NodePhase::Lost, "It may still run on NODES, which is lost: see \"muster fence list\".");
     ending.into_iter().chain(lost).collect()

@@ -67,14 +67,16 @@ impl NodeFlags {
     pub const REBOOT_REQUESTED: NodeFlags = NodeFlags(1 << 13);
     pub const RESERVED: NodeFlags = NodeFlags(1 << 14);
     pub const DYNAMIC_NORM: NodeFlags = NodeFlags(1 << 15);
+    pub const EXTERNAL: NodeFlags = NodeFlags(1 << 16);
 
     /// In the order of scontrol's `State=`.
-    const NAMES: [(NodeFlags, &'static str); 17] = [
+    const NAMES: [(NodeFlags, &'static str); 18] = [
         (Self::BLOCKED, "BLOCKED"),
         (Self::CLOUD, "CLOUD"),
         (Self::COMPLETING, "COMPLETING"),
         (Self::DRAIN, "DRAIN"),
         (Self::DYNAMIC_NORM, "DYNAMIC_NORM"),
+        (Self::EXTERNAL, "EXTERNAL"),
         (Self::FAIL, "FAIL"),
         (Self::INVALID_REG, "INVALID_REG"),
         (Self::MAINTENANCE, "MAINTENANCE"),
@@ -264,6 +266,7 @@ impl NodeState {
             "reserved" | "resv" => self.has(NodeFlags::RESERVED),
             "blocked" | "block" => self.has(NodeFlags::BLOCKED),
             "cloud" => self.has(NodeFlags::CLOUD),
+            "external" => self.has(NodeFlags::EXTERNAL),
             "dynamic_norm" => self.has(NodeFlags::DYNAMIC_NORM),
             "completing" | "comp" => self.has(NodeFlags::COMPLETING),
             "powering_down" => self.has(NodeFlags::POWERING_DOWN),
@@ -278,7 +281,7 @@ impl NodeState {
             "reboot" | "boot" => self.has(NodeFlags::REBOOT_REQUESTED) || self.has(NodeFlags::REBOOT_ISSUED),
             "reboot_requested" => self.has(NodeFlags::REBOOT_REQUESTED),
             "reboot^" | "reboot_issued" => self.has(NodeFlags::REBOOT_ISSUED),
-            "perfctrs" | "npc" | "?" | "power_up" | "external" | "dynamic_future" => false,
+            "perfctrs" | "npc" | "?" | "power_up" | "dynamic_future" => false,
             _ => return None,
         })
     }

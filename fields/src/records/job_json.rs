@@ -100,6 +100,7 @@ fn flags(job: &Job, has_implicit_max: bool) -> Value<'_> {
         (job.status().base == JobState::Running, "JOB_WAS_RUNNING"),
         (job.spec.cron, "CRON_JOB"),
         (job.info.names_memory, "EXACT_MEMORY_REQUESTED"),
+        (request.external, "EXTERNAL_JOB"),
         (defaults.account, "USING_DEFAULT_ACCOUNT"),
         (defaults.partition, "USING_DEFAULT_PARTITION"),
         (defaults.qos, "USING_DEFAULT_QOS"),

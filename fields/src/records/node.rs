@@ -55,6 +55,7 @@ pub fn node_state(info: &NodeInfo, row: &NodeRow) -> NodeState {
         (row.not_responding, NodeFlags::NOT_RESPONDING),
         (row.fail, NodeFlags::FAIL),
         (info.blocked, NodeFlags::BLOCKED),
+        (row.external, NodeFlags::EXTERNAL),
         (info.cloud, NodeFlags::CLOUD),
         (!row.dynamic_keys.is_empty(), NodeFlags::DYNAMIC_NORM),
         (!matches!(power.request(), Request::None | Request::Up), NodeFlags::POWER_DOWN),

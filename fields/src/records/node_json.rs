@@ -108,7 +108,11 @@ pub(crate) const OF_LINE: &[Field<Line>] = &[
 ];
 
 fn state(node: &Node) -> Value<'_> {
-    made(node.state().to_string().replace('+', ","))
+    let text = node.state().to_string();
+    let mut words: Vec<&str> = text.split('+').collect();
+    // In Slurm's JSON it is the first flag.
+    words[1..].sort_by_key(|flag| *flag != "EXTERNAL");
+    made(words.join(","))
 }
 
 /// In hundredths; 0: not known.

@@ -3,7 +3,7 @@
 use jiff::tz::TimeZone;
 use muster_dialect::conf::Config;
 use muster_dialect::errno;
-use muster_proto::durable::{JobField, JobSpec, UpdateJob};
+use muster_proto::durable::{JobField, JobSpec, Sharing, UpdateJob};
 
 use super::array::array_spec;
 use super::counts::{complete, count_required_nodes};
@@ -25,13 +25,14 @@ const UNSUPPORTED: &str = "allocation_node_list allocation_node_port batch_featu
 const WITHOUT_EFFECT: [&str; 5] =
     ["memory_update_delay", "memory_update_margin", "profile", "tres_freq", "wait_all_nodes"];
 /// The words of `flags` and `shared`, each with its option and the value of that.
-const FLAGS: [(&str, &str, Option<&str>); 10] = [
+const FLAGS: &[(&str, &str, Option<&str>)] = &[
     ("CONSOLIDATE_SEGMENTS", "consolidate-segments", None),
     ("GRES_BINDING_DISABLED", "gres-flags", Some("disable-binding")),
     ("GRES_BINDING_ENFORCED", "gres-flags", Some("enforce-binding")),
     ("PREFER_MINIMUM_NODE_COUNT", "use-min-nodes", None),
     ("SPREAD_JOB", "spread-job", None),
     ("SPREAD_SEGMENTS", "spread-segments", None),
+    ("EXTERNAL_JOB", "external", None),
     ("none", "exclusive", None),
     ("oversubscribe", "oversubscribe", None),
     ("topo", "exclusive", Some("topo")),
@@ -93,11 +94,22 @@ impl DescribedJob {
 /// A change of a job, with the members that `scontrol update` has too.
 pub fn described_change(description: &Member<'_>, now_ms: u64, warnings: &mut Warnings) -> Result<UpdateJob, Problem> {
     let mut update = UpdateJob::default();
+    // slurm-bridge changes a job by sending its whole description again.
+    let is_whole = description.value["flags"].as_array().is_some_and(|flags| flags == &["EXTERNAL_JOB"]);
     for member in description.members()? {
         let (row, form) = match (member.key, by_json_key(member.key)) {
             ("hold", _) => {
                 let holds = member.flag(warnings)?;
                 update.set(JobField::Hold, |spec| spec.policy.hold = holds);
+                continue;
+            }
+            ("minimum_nodes" | "maximum_nodes" | "shared", _) if !member.is_empty() => {
+                change_placement(&mut update, &member, warnings)?;
+                continue;
+            }
+            ("flags", _) if is_whole => continue,
+            ("group_id" | "mcs_label" | "user_id", _) if is_whole => {
+                warnings.add("This field of a job stays as it is".to_owned(), &member.path);
                 continue;
             }
             ("current_working_directory", _) => (option("chdir"), JsonForm::Text),
@@ -118,6 +130,24 @@ pub fn described_change(description: &Member<'_>, now_ms: u64, warnings: &mut Wa
         row.change(&mut update, &input).ok_or_else(|| member.unconvertible("a valid value"))?;
     }
     Ok(update)
+}
+
+fn change_placement(update: &mut UpdateJob, member: &Member<'_>, warnings: &mut Warnings) -> Result<(), Problem> {
+    if member.key == "shared" {
+        let sharing = match member.texts(warnings)?.join(",").as_str() {
+            "none" => Sharing::Exclusive,
+            "oversubscribe" => Sharing::Shared,
+            other => return Err(member.unknown_flag(other)),
+        };
+        update.set(JobField::Sharing, |job| job.request.set_sharing(sharing));
+        return Ok(());
+    }
+    match (member.key, member.count(warnings)?) {
+        (_, None | Some(0)) => {}
+        ("minimum_nodes", Some(count)) => update.set(JobField::MinNodes, |job| job.request.min_nodes = count),
+        (_, Some(count)) => update.set(JobField::MaxNodes, |job| job.request.max_nodes = count),
+    }
+    Ok(())
 }
 
 impl Reader<'_> {

@@ -46,12 +46,6 @@ pub(super) const FIELDS: &[RequestField] = &[
             .refused("there is no interface for debuggers"),
     ),
     option(
-        BATCH,
-        Opt::long("external", No)
-            .about("", "a job that another system runs")
-            .refused("all jobs run on nodes of the cluster"),
-    ),
-    option(
         ALLOC,
         Opt::long("get-user-env", Optional)
             .about("value", "load the environment of a login of the user")

@@ -51,6 +51,8 @@ pub(super) const FIELDS: &[RequestField] = &[
         .variables(&["SBATCH_OUTPUT", "SLURM_STDOUTMODE", "SRUN_OUTPUT"])
         .text(|job| &mut job.exec.std_out)
         .update(&["StdOut"], JobField::StdOut),
+    option(BATCH, Opt::long("external", No).about("", "a job that another system runs"))
+        .flag(|job| &mut job.request.external),
     option(ALL, Opt::short('k', "no-kill", Optional).about("off", "go on when a node fails"))
         .variables(&["SBATCH_NO_KILL", "SALLOC_NO_KILL", "SLURM_NO_KILL"])
         .parsed(no_kill),

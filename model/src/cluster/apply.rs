@@ -56,6 +56,7 @@ impl Cluster {
             return refusal.into();
         }
         let outcome = self.audited(&origin, body, |cluster| cluster.answer(&origin, batch, command, body));
+        self.advance_external_jobs();
         self.refresh_settled();
         self.record_reservations();
         outcome

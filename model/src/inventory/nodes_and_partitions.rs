@@ -181,6 +181,8 @@ pub struct Inventory {
     pub topologies: BTreeMap<String, Arc<Topology>>,
     /// `None`: no feature can change.
     pub helpers: Option<FeatureHelpers>,
+    /// Positions of the nodes that take only external jobs, ascending.
+    pub external: Arc<[u32]>,
     /// Positions by node name.
     pub positions: BTreeMap<String, u32>,
     resolved: ResolvedLists,
@@ -222,6 +224,7 @@ impl Inventory {
                 .map_or_else(|| config.conf.conf_topologies(), |it| config.topologies.clone().with_places(it)),
             topologies: BTreeMap::new(),
             helpers: None,
+            external: Arc::default(),
             resolved: ResolvedLists::default(),
         };
         let topologies =

@@ -103,7 +103,8 @@ impl ResourceRequest {
         partition: &InventoryPartition,
         inventory: &Inventory,
     ) -> Result<Self, Denial> {
-        let may_change_features = inventory.may_change_features(class.user, &class.user_name);
+        let may_change_features =
+            !class.request.external && inventory.may_change_features(class.user, &class.user_name);
         Ok(Self { may_change_features, ..Self::of(&class.request, partition, inventory)? })
     }
 

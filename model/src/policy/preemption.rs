@@ -12,6 +12,8 @@ pub struct Party<'a> {
     pub partition: &'a Partition,
     /// Its priority; for a job that runs, that at its start. `u32::MAX`: not known.
     pub priority: u32,
+    /// An external job cannot be suspended, so it is cancelled instead.
+    pub is_external: bool,
 }
 
 /// The rules of the site.
@@ -36,7 +38,11 @@ impl PreemptRules<'_> {
         };
         let is_exempt = || self.settings.exempt_priority.is_some_and(|least| running.priority >= least);
         let is_too_low = || !is_higher && (site.priority || self.words(waiting).priority);
-        if may && !is_exempt() && !is_too_low() { own.mode.or(site.mode).unwrap_or_default() } else { PreemptMode::Off }
+        match own.mode.or(site.mode).unwrap_or_default() {
+            _ if !may || is_exempt() || is_too_low() => PreemptMode::Off,
+            PreemptMode::Suspend if running.is_external => PreemptMode::Cancel,
+            mode => mode,
+        }
     }
 
     /// Whether the priority of the waiting job decides which jobs it may preempt.

@@ -27,8 +27,8 @@ pub(super) type Candidate<'s> = (&'s Running, Fate);
 /// All jobs with resources, arranged so that those are skipped that a job may not preempt.
 #[derive(Default)]
 pub(super) struct RunningJobs<'s> {
-    /// By partition and QOS.
-    settled: BTreeMap<(&'s str, &'s str), Vec<&'s Running>>,
+    /// By partition, QOS, and whether they are external.
+    settled: BTreeMap<(&'s str, &'s str, bool), Vec<&'s Running>>,
     /// Those that were preempted, also in this cycle, by sluid.
     pub(super) leaving: BTreeMap<u64, &'s Running>,
 }
@@ -49,7 +49,7 @@ impl<'s> RunningJobs<'s> {
         let mut all = Self::default();
         for job in running.values() {
             if job.is_settled() {
-                all.settled.entry((&job.partition, &job.qos)).or_default().push(job);
+                all.settled.entry((&job.partition, &job.qos, job.is_external)).or_default().push(job);
             } else if is_leaving(job, now_ms) {
                 all.leaving.insert(job.sluid, job);
             }

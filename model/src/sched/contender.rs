@@ -35,7 +35,8 @@ pub(super) struct Contender<'a> {
 
 impl Contender<'_> {
     pub(super) fn party(&self) -> Party<'_> {
-        Party { qos: &self.prepared.class.qos, partition: &self.partition.rules, priority: self.priority }
+        let (qos, is_external) = (&self.prepared.class.qos, self.prepared.class.request.external);
+        Party { qos, partition: &self.partition.rules, priority: self.priority, is_external }
     }
 
     pub(super) fn key(&self) -> ContenderKey {
@@ -74,7 +75,8 @@ impl Contender<'_> {
 /// See [`Precedence`].
 pub(super) fn precedence(rules: PreemptRules<'_>, prepared: &Prepared, inventory: &Inventory) -> Precedence {
     let partition = inventory.partitions.get(&prepared.scope.partition).filter(|_| rules.settings.is_on());
-    let party = partition.map(|it| Party { qos: &prepared.class.qos, partition: &it.rules, priority: 0 });
+    let is_external = prepared.class.request.external;
+    let party = partition.map(|it| Party { qos: &prepared.class.qos, partition: &it.rules, priority: 0, is_external });
     let lowest_tier = || inventory.partitions.values().map(|it| it.rules.priority_tier).min().unwrap_or(0);
     let party = party.filter(|party| rules.may_preempt(*party, lowest_tier()));
     party.map_or(Precedence::Plain, |party| Precedence::Rank(rules.rank(party)))

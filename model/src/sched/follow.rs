@@ -310,6 +310,7 @@ impl Standing {
             positions: attempt.nodes.iter().filter_map(|part| self.pool.inventory.position_of(part.node)).collect(),
             blocked: blocked_around(owned, held, inventory),
             qos: job.spec().policy.qos.clone(),
+            is_external: job.is_external(),
             start_ms: began_ms(attempt),
             activity: match () {
                 () if attempt.preempted_ms != 0 => Activity::Leaving,

@@ -55,6 +55,8 @@ pub(crate) struct Running {
     pub blocked: Vec<u32>,
     /// Its QOS.
     pub qos: String,
+    /// Whether another system runs its work.
+    pub is_external: bool,
     /// When it started, ms.
     pub start_ms: u64,
     /// What it does with its resources.
@@ -83,7 +85,7 @@ impl Running {
     /// `None`: its partition is gone.
     pub(super) fn party<'a>(&'a self, inventory: &'a Inventory) -> Option<Party<'a>> {
         let partition = &inventory.partitions.get(&self.partition)?.rules;
-        Some(Party { qos: &self.qos, partition, priority: self.priority })
+        Some(Party { qos: &self.qos, partition, priority: self.priority, is_external: self.is_external })
     }
 
     /// Whether it runs or is suspended.

@@ -40,7 +40,8 @@ impl Requests {
         let prepared = Prepared::new(pool, class, scope, partition)?;
         let demand = Demand::of(&prepared, pool).ok_or(Denial::NodeConfig)?;
         // The nodes of a reservation change, and lists of nodes may be long.
-        if scope.reservation == 0 && prepared.request.required.is_empty() && prepared.request.excluded.is_empty() {
+        if scope.reservation == 0 && class.request.required_nodes.is_empty() && class.request.excluded_nodes.is_empty()
+        {
             if self.0.len() == REQUESTS_MAX {
                 self.0.clear();
             }

@@ -31,15 +31,15 @@ pub(super) async fn run(world: World) {
     tokio::join!(het_jobs(&world), buffered_jobs(&world), reservations(&world), crontab(&world), import(&world));
 }
 
-fn count(world: &World, what: &'static str) {
+pub(super) fn count(world: &World, what: &'static str) {
     *world.oracle.seen().repeats.entry(what).or_default() += 1;
 }
 
-fn wrong(world: &World, what: String) {
+pub(super) fn wrong(world: &World, what: String) {
     world.oracle.seen().site.wrong.push(what);
 }
 
-async fn pause(dice: &mut Dice, world: &World, times: usize) {
+pub(super) async fn pause(dice: &mut Dice, world: &World, times: usize) {
     sleep(Duration::from_millis(dice.between(1, world.shape.safety_ms / times as u64))).await;
 }
 

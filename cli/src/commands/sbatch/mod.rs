@@ -13,7 +13,7 @@ use muster_proto::durable::JobKind;
 
 use crate::connect::{Here, Reporter, Site, Variables, now_ms, refusal};
 use crate::request::{Command, Draft, Source, filter, from_environment, het, plugins, report};
-use script::{Origin, SCRIPT_BYTES_DEFAULT, origin};
+use script::{Origin, SCRIPT_BYTES_DEFAULT, origin, without_script};
 pub(crate) use send::Submission;
 
 /// Runs the command with the words after its name.
@@ -38,7 +38,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
 /// The job that sbatch would submit with these words. Without a script, it runs `true`. Prints errors.
 pub(crate) fn example(site: &Site, words: &[String]) -> Result<Submission, u8> {
     let (parsed, reporter) = het::read(&SBATCH, words)?;
-    if parsed.iter().all(|it| it.operands.is_empty() && !it.has("wrap")) {
+    if parsed.iter().all(|it| it.operands.is_empty() && !it.has("wrap") && !it.has("external")) {
         return example(site, &[&["--wrap=true".to_owned()], words].concat());
     }
     prepare(&parsed, site, words, reporter)
@@ -53,7 +53,9 @@ fn prepare(parsed: &[Parsed], site: &Site, words: &[String], reporter: Reporter)
     filter::load(site, &SBATCH, reporter)?;
     let wrap = parsed.iter().find_map(|component| component.last("wrap")).flatten();
     let operands = parsed.last().map_or(&[][..], |last| &last.operands);
-    let origin = origin(wrap, operands).map_err(|error| told(error.to_string()))?;
+    let is_external = parsed.first().is_some_and(|first| first.has("external"));
+    let origin = if is_external { without_script(wrap, operands) } else { origin(wrap, operands) };
+    let origin = origin.map_err(|error| told(error.to_string()))?;
     let bytes_max = site.scheduler_number("max_script_size").unwrap_or(SCRIPT_BYTES_DEFAULT);
     let script = origin.read(bytes_max).map_err(|error| told(error.to_string()))?;
     let variables = Variables::of_this_process();
@@ -147,7 +149,7 @@ fn script_words(text: &str, prefix: &str, origin: &Origin<'_>, reporter: Reporte
     let found = directives(text, prefix).map_err(|error| {
         let file = match origin {
             Origin::Path(path) => path,
-            Origin::Wrap(_) | Origin::StandardInput => "stdin",
+            Origin::Wrap(_) | Origin::StandardInput | Origin::External => "stdin",
         };
         reporter.fatal(&format!("{file}: {error}"));
         refusal::failed()
@@ -175,6 +177,6 @@ fn absolute(origin: &Origin<'_>, current: &str) -> String {
     match origin {
         Origin::Path(path) if path.starts_with('/') => (*path).to_owned(),
         Origin::Path(path) => format!("{current}/{}", path.trim_start_matches("./")),
-        Origin::Wrap(_) | Origin::StandardInput => String::new(),
+        Origin::Wrap(_) | Origin::StandardInput | Origin::External => String::new(),
     }
 }

@@ -23,6 +23,8 @@ pub(crate) enum ScriptError {
     TooLarge,
     #[error("Script arguments not permitted with --wrap option")]
     WrapAndScript,
+    #[error("{0} not permitted with --external option")]
+    External(&'static str),
 }
 
 /// Where the script comes from.
@@ -31,6 +33,8 @@ pub(crate) enum Origin<'a> {
     Wrap(&'a str),
     Path(&'a str),
     StandardInput,
+    /// An external job has none.
+    External,
 }
 
 /// Which of them `sbatch [--wrap=COMMAND] [SCRIPT [ARGS]]` means.
@@ -43,6 +47,15 @@ pub(crate) fn origin<'a>(wrap: Option<&'a str>, operands: &'a [String]) -> Resul
         (Some(command), None) => Ok(Origin::Wrap(command)),
         (None, Some(path)) => Ok(Origin::Path(path)),
         (None, None) => Ok(Origin::StandardInput),
+    }
+}
+
+/// The origin for `sbatch --external`, which refuses a command and a script.
+pub(crate) fn without_script(wrap: Option<&str>, operands: &[String]) -> Result<Origin<'static>, ScriptError> {
+    match (wrap, operands) {
+        (Some(_), _) => Err(ScriptError::External("--wrap option")),
+        (None, [_, ..]) => Err(ScriptError::External("Script arguments")),
+        (None, []) => Ok(Origin::External),
     }
 }
 
@@ -59,6 +72,7 @@ impl Origin<'_> {
                 bounded(File::open(raw::name(path)).map_err(|_| ScriptError::Open((*path).to_owned()))?, limit)?
             }
             Self::StandardInput => bounded(io::stdin(), limit)?,
+            Self::External => return Ok(Vec::new()),
         };
         script::check(&text)?;
         if text.len() as u64 > limit { Err(ScriptError::TooLarge) } else { Ok(text) }
@@ -71,6 +85,7 @@ impl Origin<'_> {
             Self::Wrap(_) => "wrap".to_owned(),
             Self::Path(path) => path.rsplit('/').next().unwrap_or(path).to_owned(),
             Self::StandardInput => "sbatch".to_owned(),
+            Self::External => "external".to_owned(),
         }
     }
 }

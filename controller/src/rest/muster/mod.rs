@@ -6,6 +6,7 @@ mod change;
 mod check;
 mod configuration;
 mod controllers;
+mod external;
 mod jobs;
 mod nodes;
 mod table;

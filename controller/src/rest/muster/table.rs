@@ -3,7 +3,7 @@
 use muster_fields::own::{JobUsage, Topology, Why};
 
 use super::change::Changed;
-use super::{accounts, audit, check, configuration, controllers, jobs, nodes};
+use super::{accounts, audit, check, configuration, controllers, external, jobs, nodes};
 use crate::rest::operation::{Operation, Parameter, operation};
 
 const UNTIL: Parameter = ("until", "Seconds since the epoch. The default is now.");
@@ -13,6 +13,8 @@ operation!(GET "muster/status" controllers::status, "Read the status of the cont
 operation!(POST "muster/leader" controllers::hand_over, "Hand over leadership").own_body::<controllers::HandOver>().own_answer::<Changed>(),
 operation!(GET "muster/job/{job_id}/why" jobs::why, "Explain why a job waits").own_answer::<Why>(),
 operation!(GET "muster/job/{job_id}/usage" jobs::usage, "Read the steps of a job, and what they have used").query(&[("live", "true: ask the nodes about the running steps. Only for the job's owner, root and SlurmUser.")]).own_answer::<JobUsage>().list("steps"),
+operation!(GET "muster/external-jobs" external::list, "List the external jobs that were submitted with await_release").own_answer::<external::ExternalJobs>().list("jobs"),
+operation!(POST "muster/external-job/{job_id}/release" external::release, "End an external job, and free its resources").own_body::<external::Release>().own_answer::<Changed>(),
 operation!(GET "muster/limits" accounts::limits, "List the limits of a user, with their use").query(&[("user", "A name. The default is the caller.")]).own_answer::<accounts::UserLimits>().list("limits"),
 operation!(GET "muster/usage" accounts::usage, "List the usage of accounts by hour or day").query(&[
 ("since", "Seconds since the epoch. The default gives 30 periods, and 100 are the limit."), UNTIL,

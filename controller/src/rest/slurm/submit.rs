@@ -26,18 +26,22 @@ const QUICK_BYTES_MAX: usize = 16 * 1024;
 /// The name of a job whose description has none.
 const DEFAULT_NAME: &str = "allocation";
 
-pub(super) const QUERY: &[Parameter] =
-    &[("sbatch_lines", "true: read the #SBATCH lines of the script. A field of the job wins over its line.")];
+pub(super) const QUERY: &[Parameter] = &[
+    ("sbatch_lines", "true: read the #SBATCH lines of the script. A field of the job wins over its line."),
+    ("await_release", "true: an external job keeps its resources until it is released. Only for administrators."),
+];
 
 pub(super) async fn batch(call: &mut RestCall) -> Result<Answer, Problem> {
-    let jobs = described(call, call.flag("sbatch_lines")?).await?;
-    if jobs[0].script.is_empty() {
+    let mut jobs = described(call, call.flag("sbatch_lines")?).await?;
+    let (awaits_release, runs_script) = (call.flag("await_release")?, !jobs[0].spec.request.external);
+    jobs.iter_mut().for_each(|job| job.spec.awaits_release = awaits_release);
+    if runs_script && jobs[0].script.is_empty() {
         return Err(invalid_query("Populated \"script\" field is required for job submission", "#/job/script/"));
     }
-    if jobs[0].environment.is_empty() {
+    if runs_script && jobs[0].environment.is_empty() {
         return Err(refused(errno::ESLURM_ENVIRONMENT_MISSING, "#/job/environment/"));
     }
-    if !jobs[0].spec.exec.work_dir.starts_with('/') {
+    if runs_script && !jobs[0].spec.exec.work_dir.starts_with('/') {
         return Err(refused(errno::ESLURM_MISSING_WORK_DIR, "#/job/current_working_directory/"));
     }
     let job = submit(call, jobs, JobKind::Batch).await?;

@@ -136,7 +136,8 @@ impl Cluster {
 
 /// A node with resources of a job is never suspended, not even a lost one: `SuspendProgram` is no proof of death.
 fn may_suspend(node: &Node) -> bool {
-    node.allocations.is_empty() && !node.row.removed && !node.row.fencing && node.row.base() != NodeBase::Future
+    let row = &node.row;
+    node.allocations.is_empty() && !(row.removed || row.fencing || row.external) && row.base() != NodeBase::Future
 }
 
 fn wants_down(power: Power) -> bool {

@@ -69,6 +69,10 @@ impl Cluster {
 
     /// Sets the phase of the newest attempt on one node. If that was the last node, the attempt is over.
     pub(crate) fn set_phase(&mut self, sluid: u64, node: u32, phase: NodePhase, note: &str) {
+        // What is known about a node's daemon says nothing about the work of another system.
+        if self.is_external(sluid) {
+            return;
+        }
         let now = self.now_ms();
         let over = matches!(phase, NodePhase::Released | NodePhase::ProvenDead);
         self.edit_attempt_node(sluid, node, |part| {
@@ -83,7 +87,11 @@ impl Cluster {
         }
     }
 
-    fn note_idle(&mut self, index: u32) {
+    pub(crate) fn is_external(&self, sluid: u64) -> bool {
+        self.jobs.get(sluid).is_some_and(|job| job.is_external())
+    }
+
+    pub(crate) fn note_idle(&mut self, index: u32) {
         let now = self.now_ms();
         if self.nodes.get(index).is_some_and(|node| node.allocations.is_empty()) {
             self.edit_node(index, |row| row.last_busy_ms = now);

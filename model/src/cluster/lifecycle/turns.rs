@@ -33,7 +33,8 @@ impl Cluster {
     /// A job that has resources, as these rules see it. `None`: it has none, or its partition is gone.
     pub(crate) fn party<'a>(&'a self, job: &'a Job) -> Option<Party<'a>> {
         let priority = job.live_attempt()?.priority.unwrap_or(u32::MAX);
-        Some(Party { qos: &job.spec().policy.qos, partition: self.partitions.get(&job.row.last_partition)?, priority })
+        let partition = self.partitions.get(&job.row.last_partition)?;
+        Some(Party { qos: &job.spec().policy.qos, partition, priority, is_external: job.is_external() })
     }
 
     /// When the time slice began that `now_ms` is in. All jobs have the same slices.
@@ -133,7 +134,7 @@ impl Cluster {
         let has_had_turn = rival.1.start_ms.max(rival.1.resumed_ms) < slice_ms;
         // Within a gang, a job preempts only to start. Then both take turns, as in Slurm.
         let preempts = (!is_gang || own.1.start_ms == 0) && self.may_suspend(own, rival);
-        can_wait(rival.1) && (preempts || (is_gang && has_had_turn))
+        can_wait(rival.1) && !rival.0.is_external() && (preempts || (is_gang && has_had_turn))
     }
 
     fn may_suspend(&self, own: Placed<'_>, other: Placed<'_>) -> bool {

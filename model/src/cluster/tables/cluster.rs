@@ -1,5 +1,6 @@
 //! The replicated state: a struct of tables.
 
+use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
 
 use muster_proto::durable::{
@@ -98,6 +99,8 @@ pub struct Cluster {
     pub(crate) changed: ChangedRows,
     /// Events of the current batch.
     pub(crate) events: Vec<Event>,
+    /// SLUIDs. Empty between two commands.
+    pub(crate) changed_external_jobs: BTreeSet<u64>,
     /// Derived on first use.
     pub(super) inventory: OnceLock<Arc<Inventory>>,
     /// Derived on first use.
@@ -212,6 +215,8 @@ impl Cluster {
             self.node_places().as_ref(),
         );
         inventory.helpers = self.feature_helpers().cloned();
+        let external = self.nodes.iter().filter(|node| node.row.external);
+        inventory.external = external.filter_map(|node| inventory.position_of(node.index())).collect();
         inventory.licenses.extend(self.accounting.server_licenses());
         inventory
     }

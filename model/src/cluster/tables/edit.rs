@@ -93,8 +93,10 @@ impl Cluster {
     }
 
     fn change_job(&mut self, sluid: u64, change: impl FnOnce(&mut Job, &mut SpecTable)) {
+        let mut is_external = false;
         let change = |job: &mut Job, specs: &mut SpecTable| {
             change(job, specs);
+            is_external = job.is_external();
             if job.spec().burst_buffer.is_some() {
                 job.follow_with_buffer();
             }
@@ -102,6 +104,7 @@ impl Cluster {
         if self.reindexed(sluid, change) {
             self.note_job_change(sluid);
         }
+        self.changed_external_jobs.extend(is_external.then_some(sluid));
     }
 
     /// Changes a record in memory, and the indexes with it. Returns whether the record exists.

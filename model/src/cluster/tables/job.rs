@@ -113,6 +113,11 @@ impl Job {
         self.spec().kind()
     }
 
+    /// Whether another system runs its work. Nodes learn nothing about such a job.
+    pub fn is_external(&self) -> bool {
+        self.request().external
+    }
+
     /// Whether it may be requeued after its attempt was lost or failed.
     pub(crate) fn may_requeue(&self) -> bool {
         self.has_script() && self.spec().requeue.unwrap_or(false)

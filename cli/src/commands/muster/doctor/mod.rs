@@ -85,7 +85,7 @@ async fn examine(site: &Site, reach: &Reach, wait: Option<Duration>) -> Findings
     let ask = async |body| tokio::time::timeout(ANSWER_WITHIN, reach.client.call(body)).await;
     let asked =
         (ask(request::Body::ListReplicas(ListReplicas {})), ask(request::Body::ListNodes(ListNodes::default())));
-    let (replicas, list) = match tokio::join!(asked.0, asked.1) {
+    let (replicas, mut list) = match tokio::join!(asked.0, asked.1) {
         (Ok(Ok(reply::Body::Replicas(replicas))), Ok(Ok(reply::Body::Nodes(list)))) => (replicas, list),
         (Ok(Ok(_)), Ok(Err(why))) => {
             findings.add(Check::Nodes, Level::Failed, "this host", &why.to_string(), "run this as root");
@@ -96,6 +96,8 @@ async fn examine(site: &Site, reach: &Reach, wait: Option<Duration>) -> Findings
             return findings;
         }
     };
+    // They have no daemon to check.
+    list.nodes.retain(|node| !node.row.as_ref().is_some_and(|row| row.external));
     controllers::check_replicas(&mut findings, &pinged, &replicas);
     let leader = replicas.replicas.iter().find(|replica| replica.role == "leader");
     nodes::check(&mut findings, &list, leader.map_or("", |leader| &leader.version));

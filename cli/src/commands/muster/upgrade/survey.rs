@@ -37,8 +37,10 @@ impl Survey {
             return Err(format!("{name} is no node of this cluster"));
         }
         rows.retain(|row| names.is_empty() || names.contains(&row.name));
-        let (present, absent): (Vec<_>, Vec<_>) =
-            rows.into_iter().partition(|row| row.epoch > 0 && !row.not_responding && !sleeps(row));
+        let (present, absent): (Vec<_>, Vec<_>) = rows
+            .into_iter()
+            .filter(|row| !row.external)
+            .partition(|row| row.epoch > 0 && !row.not_responding && !sleeps(row));
         let ask = async |row: NodeRow| NodeProgram { program: program(reach, &row).await, row };
         let asked: Vec<_> = stream::iter(present).map(ask).buffered(UPGRADE_REQUESTS_MAX).collect().await;
         let is_off = |node: &NodeProgram| node.row.base() != NodeBase::Up && node.program.is_err();

@@ -44,7 +44,7 @@ impl Cluster {
     }
 
     fn end_if_vanished(&mut self, sluid: u64, report: &AdoptAttempts) {
-        let Some((job, attempt)) = self.placed(sluid) else { return };
+        let Some((job, attempt)) = self.placed(sluid).filter(|(job, _)| !job.is_external()) else { return };
         let Some(part) = self.live_part(sluid, report.node).filter(|part| part.epoch == report.epoch) else { return };
         let newest = report.kept.get(&sluid).copied().unwrap_or(0);
         let has_run = newest > attempt.number || report.forgotten.get(&sluid).is_some_and(|it| *it >= attempt.number);

@@ -19,7 +19,7 @@ impl Cluster {
         let first_sluid = earlier.map_or(first_sluid, |it| it.first_sluid);
         self.meta.adoption = Some(Adoption { first_sluid, end_sluid: self.meta.next_sluid, restored_ms, waits: true });
         let nodes = self.nodes.iter().filter(|node| !node.row.removed && node.row.base() != NodeBase::Future);
-        for index in nodes.map(|node| node.index()).collect::<Vec<_>>() {
+        for index in nodes.filter(|node| !node.row.external).map(|node| node.index()).collect::<Vec<_>>() {
             self.edit_node(index, |row| row.unreported = true);
         }
         // Their nodes may have woken since, and run jobs.

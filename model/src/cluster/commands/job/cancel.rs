@@ -195,10 +195,13 @@ impl Cluster {
         Ok(())
     }
 
-    /// salloc or srun gives back its allocation. A repeated command changes nothing.
+    /// salloc or srun gives back its allocation, or another system its external job. A repeated command changes nothing.
     pub(crate) fn end_allocation(&mut self, origin: &Origin, command: &EndAllocation) -> CommandResult {
         let job = self.jobs.get(command.sluid).cloned().ok_or(errno::ESLURM_INVALID_JOB_ID)?;
         self.check_control(origin, &job)?;
+        if job.spec().awaits_release {
+            require_admin(origin)?;
+        }
         if job.kind() == JobKind::Batch {
             return Err(errno::ESLURM_NOT_SUPPORTED.into());
         }
@@ -207,6 +210,9 @@ impl Cluster {
         } else {
             let ending = Ending { wait_status: command.wait_status, ..Ending::of(EndCause::Exited) };
             self.end_work(job.sluid(), Ending { by_uid: Some(origin.uid), ..ending });
+        }
+        if job.is_external() {
+            self.release_external(job.sluid(), |_| true);
         }
         Ok(Answer { sluid: job.sluid(), job_id: job.row.job_id, ..done() })
     }

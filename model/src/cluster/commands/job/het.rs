@@ -55,6 +55,9 @@ impl Cluster {
         size: u32,
     ) -> Result<(), Refusal> {
         let first = command.spec.as_ref().ok_or(errno::ESLURM_NOT_SUPPORTED)?;
+        if command.components.iter().any(|it| it.request.external != first.request.external) {
+            return Err(Refusal::new(errno::ESLURM_INVALID_EXTERNAL_JOB, "all components are external, or none"));
+        }
         let mut sluids = vec![self.submit_job(origin, command)?.sluid];
         for spec in &command.components {
             let further = SubmitJob {

@@ -6,6 +6,7 @@ mod alternatives;
 mod buffers;
 pub(crate) mod cancel;
 mod crontab;
+mod external;
 pub(crate) mod filtered;
 mod het;
 pub(crate) mod hold;

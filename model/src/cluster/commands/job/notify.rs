@@ -34,6 +34,7 @@ impl Cluster {
         }
         let (sluid, text) = (job.sluid(), printable(&command.text).into_owned());
         match job.kind() {
+            JobKind::Alloc if self.is_external(sluid) => return Err(errno::ESLURM_DISABLED.into()),
             JobKind::Batch => self.notify_step(origin, sluid, StepId::BATCH, text)?,
             JobKind::Run => self.notify_step(origin, sluid, StepId(0), text)?,
             JobKind::Alloc | JobKind::Unspecified => self.notify_allocation(sluid, text),

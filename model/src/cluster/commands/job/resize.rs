@@ -13,6 +13,9 @@ use crate::cluster::tables::job::Job;
 impl Cluster {
     pub(super) fn shrink(&mut self, job: &Job, changes: &Changes<'_>) -> CommandResult {
         let attempt = job.running_attempt().ok_or(errno::ESLURM_TRANSITION_STATE_NO_UPDATE)?;
+        if job.spec().awaits_release {
+            return Err(errno::ESLURM_NOT_SUPPORTED.into());
+        }
         let kept = self.nodes_to_keep(job, attempt, changes)?;
         self.shrink_to(job, &kept);
         Ok(Answer { count: 1, ..done() })

@@ -6,6 +6,7 @@ use muster_dialect::errno;
 use muster_dialect::state::JobState;
 use muster_proto::durable::{Answer, Defaults, HoldKind, JobKind, JobRow, JobSpec, Origin, SubmitJob};
 
+use super::external::check_external;
 use super::filtered::{filter_message, is_privileged};
 use crate::cluster::bounds;
 use crate::cluster::command_result::{CommandResult, Refusal, done, is_admin};
@@ -25,6 +26,7 @@ impl Cluster {
         let mut spec = command.spec.clone().unwrap_or_default();
         let is_privileged = is_privileged(origin, command.filtered.as_ref());
         self.check_submitter(origin, &spec, is_privileged)?;
+        check_external(origin, &spec)?;
         bounds::shorten(&mut spec);
         bounds::check(bounds::JOB, &spec)?;
         spec.defaults = self.has_current_rules().then(|| defaults(&spec));
@@ -127,7 +129,7 @@ impl Cluster {
         }
         if spec.requeue.is_none() {
             let default = self.settings().is_none_or(|settings| settings.job_requeue);
-            spec.requeue = Some(default && spec.kind() == JobKind::Batch);
+            spec.requeue = Some(default && (spec.kind() == JobKind::Batch || spec.request.external));
         }
         Ok(())
     }

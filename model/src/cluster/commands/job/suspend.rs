@@ -49,6 +49,7 @@ impl Cluster {
         match job.state() {
             JobState::Pending => Err(errno::ESLURM_JOB_PENDING),
             JobState::Running if resume => Err(errno::ESLURM_JOB_NOT_SUSPENDED),
+            JobState::Running if job.spec().awaits_release => Err(errno::ESLURM_NOT_SUPPORTED),
             JobState::Running if job.running_attempt().is_none() => Err(errno::ESLURM_PROLOG_RUNNING),
             JobState::Running | JobState::Suspended => Ok(()),
             _ => Err(errno::ESLURM_ALREADY_DONE),

@@ -66,6 +66,10 @@ impl Cluster {
             // Records of one array usually share their spec: it is checked once.
             if !checked.as_ref().is_some_and(|(checked, _)| Arc::ptr_eq(checked, &job.interned)) {
                 let spec = self.changed_spec(&job, changes)?;
+                // The other system would still use what it has asked for.
+                if spec.awaits_release && spec.request != *job.request() && !is_admin(origin) {
+                    return Err(errno::ESLURM_ACCESS_DENIED.into());
+                }
                 check_timing(changes, &spec.timing, self.now_ms())?;
                 self.check_changed_request(job.request(), &spec)?;
                 let more = prost::Message::encoded_len(&spec).saturating_sub(prost::Message::encoded_len(job.spec()));

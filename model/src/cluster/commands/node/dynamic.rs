@@ -8,7 +8,9 @@ use std::sync::Arc;
 
 use muster_dialect::conf::{ConfiguredState, NodeConf, NodeKeys};
 use muster_dialect::errno::{self, SlurmError};
-use muster_proto::durable::{CreateNodes, DeleteNodes, NodeRow, Origin, RegisterNode, ReservationFlag, ReservationRow};
+use muster_proto::durable::{
+    CreateNodes, DeleteNodes, NodeBase, NodeRow, Origin, RegisterNode, ReservationFlag, ReservationRow,
+};
 
 use super::register::check_form;
 use super::topology::check_places;
@@ -23,6 +25,10 @@ use crate::policy::reservation::has_flag;
 impl Cluster {
     pub(crate) fn create_nodes(&mut self, origin: &Origin, command: &CreateNodes) -> CommandResult {
         require_admin(origin)?;
+        let is_external = command.keys.get("State").is_some_and(|state| state.eq_ignore_ascii_case("EXTERNAL"));
+        if is_external && self.has_facility_level() {
+            return self.create_external_nodes(command.keys.clone());
+        }
         let new = self.nodes_of_line(&command.keys)?;
         if !new.iter().all(|(node, _)| matches!(node.state, ConfiguredState::Cloud | ConfiguredState::Future)) {
             return Err(Refusal::new(errno::ESLURM_INVALID_NODE_STATE, "a new node needs State=CLOUD or State=FUTURE"));
@@ -32,6 +38,25 @@ impl Cluster {
         // As in Slurm, also without power saving.
         let awake = self.nodes.from(first).filter(|node| node.is_cloud() && node.is_awake());
         Vec::from_iter(awake.map(|node| node.index())).into_iter().for_each(|index| self.power_off(index));
+        Ok(done())
+    }
+
+    /// They are up at once. No file can have their state, so it is in the row and not in the line.
+    fn create_external_nodes(&mut self, mut line: NodeKeys) -> CommandResult {
+        // `GresConf` names device files, which only a daemon would use.
+        line.retain(|key, _| key != "State" && !key.eq_ignore_ascii_case("GresConf"));
+        let new = self.nodes_of_line(&line)?;
+        let names: Vec<String> = new.iter().map(|(node, _)| node.name.clone()).collect();
+        self.add_nodes(new)?;
+        let (epoch, now) = (self.meta.next_epoch, self.now_ms());
+        self.meta.next_epoch += 1;
+        for index in Vec::from_iter(names.iter().filter_map(|name| self.nodes.by_name(name)).map(|it| it.index())) {
+            self.edit_node(index, |row| {
+                (row.external, row.epoch, row.last_busy_ms) = (true, epoch, now);
+                row.set_base(NodeBase::Up);
+            });
+        }
+        self.forget_inventory();
         Ok(done())
     }
 
@@ -87,6 +112,9 @@ impl Cluster {
     pub(crate) fn carry_dynamic_nodes(&mut self, mut new: InForce) -> Result<InForce, Refusal> {
         let named = self.nodes.iter().filter(|node| node.is_dynamic() && new.conf.node(node.name()).is_some());
         let named: BTreeSet<u32> = named.map(|node| node.index()).collect();
+        if let Some(node) = named.iter().filter_map(|index| self.nodes.get(*index)).find(|node| node.row.external) {
+            return refuse(errno::ESLURM_NODE_ALREADY_EXISTS, node, "is an external node: delete it first");
+        }
         let lines = self.nodes.dynamic_lines(|node| !named.contains(&node.index()));
         if !lines.is_empty() {
             new = InForce::parse_changed(new.version, &new.files, &BTreeMap::new(), &lines).map_err(misfit)?;

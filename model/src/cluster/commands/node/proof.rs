@@ -104,7 +104,7 @@ impl Cluster {
     pub fn lease_keepers(&self) -> (Vec<&Node>, Vec<&Node>) {
         let nodes = self.nodes.iter().map(AsRef::as_ref);
         let present = nodes.filter(|node: &&Node| node.row.epoch != 0 && !node.row.removed && !is_lost(node));
-        let present = present.filter(|node| node.is_awake());
+        let present = present.filter(|node| node.is_awake() && !node.row.external);
         let (keep, do_not) = present.partition(|node| node.row.lease_ms != 0);
         let wanted = self.lease_wanted_ms() != 0;
         (keep, if wanted { do_not } else { Vec::new() })
@@ -155,7 +155,7 @@ impl Cluster {
     }
 
     fn is_held_in(&self, sluid: u64, index: u32, epoch: u64) -> bool {
-        let attempt = self.jobs.get(sluid).and_then(|job| job.live_attempt());
+        let attempt = self.jobs.get(sluid).filter(|job| !job.is_external()).and_then(|job| job.live_attempt());
         let mut parts = attempt.into_iter().flat_map(|attempt| &attempt.nodes);
         parts.any(|part| part.node == index && part.epoch == epoch && !node_is_over(part))
     }

@@ -29,7 +29,7 @@ impl Cluster {
 }
 
 fn request(row: &mut NodeRow, command: &RebootNodes, by_uid: u32, now: u64) {
-    if is_rebooting(row) || row.base() == NodeBase::Future {
+    if is_rebooting(row) || row.external || row.base() == NodeBase::Future {
         return;
     }
     let reboot = row.reboot.get_or_insert_default();

@@ -109,6 +109,9 @@ impl Cluster {
         if !on_request {
             self.bring_up(index, first, rebooted);
         }
+        if wakes {
+            self.note_external_jobs_on(index);
+        }
         self.check_outlived(index, &command.attempts);
         self.events.push(crate::cluster::tables::changes::Event::ScheduleAgain);
         Ok(Answer { count: index, version: epoch, ..done() })
@@ -179,7 +182,7 @@ impl Cluster {
                 continue;
             };
             let holds = command.attempts.iter().any(|held| held.sluid == sluid && held.attempt == attempt);
-            if holds {
+            if holds || self.is_external(sluid) {
                 self.edit_job(sluid, |row| {
                     let parts = row.attempts.last_mut().into_iter().flat_map(|attempt| &mut attempt.nodes);
                     parts.filter(|part| part.node == index).for_each(|part| part.epoch = epoch);
@@ -260,6 +263,9 @@ pub(super) fn check_form(command: &RegisterNode) -> Result<(), Refusal> {
 fn check_identity(node: &Node, command: &RegisterNode) -> Result<(), Refusal> {
     let refuse = |why: String| Err(Refusal::new(errno::ESLURM_ACCESS_DENIED, why));
     check_form(command)?;
+    if node.row.external {
+        return refuse(format!("{} is an external node: delete it first", node.name()));
+    }
     if let Some(why) = succession::obstacle(node, command) {
         return refuse(why);
     }

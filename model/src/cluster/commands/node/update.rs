@@ -121,7 +121,7 @@ impl Cluster {
                     let why = "power saving is off: slurm.conf needs SuspendProgram and ResumeProgram";
                     return Err(Refusal::new(errno::ESLURM_NOT_SUPPORTED, why));
                 }
-                row.base() != NodeBase::Future
+                row.base() != NodeBase::Future && !row.external
             }
         };
         let error = match self.has_choices_level() {
@@ -183,6 +183,7 @@ impl Cluster {
                 row.drain = false;
                 row.fail = false;
                 row.reboot = None;
+                row.not_responding &= !row.external;
                 row.set_base(if row.epoch == 0 { NodeBase::Unknown } else { NodeBase::Up });
                 clear_reason(row);
             }

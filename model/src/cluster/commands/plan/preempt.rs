@@ -53,7 +53,7 @@ impl Cluster {
             None if self.preempt_rules().settings.is_on() => job.priority(&self.priorities(), self.now_ms()),
             None => 0,
         };
-        Party { qos: &job.spec().policy.qos, partition, priority }
+        Party { qos: &job.spec().policy.qos, partition, priority, is_external: job.is_external() }
     }
 
     /// Of an array, the next task has the claim.

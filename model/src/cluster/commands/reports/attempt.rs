@@ -26,7 +26,7 @@ impl Cluster {
         node: u32,
         epoch: u64,
     ) -> Result<(&Arc<Job>, &Attempt, &AttemptNode), Outcome> {
-        let job = self.jobs.get(sluid).ok_or_else(|| stale("no such job"))?;
+        let job = self.jobs.get(sluid).filter(|job| !job.is_external()).ok_or_else(|| stale("no such job"))?;
         let newest = job.newest_attempt().filter(|newest| newest.number == attempt);
         let newest = newest.ok_or_else(|| stale(format!("attempt {attempt} is not the newest")))?;
         let part = newest.nodes.iter().find(|part| part.node == node);
@@ -81,7 +81,7 @@ impl Cluster {
     }
 
     /// Every node of the job is prepared. A heterogeneous job runs when that is true for all its components.
-    fn start_components(&mut self, sluid: u64) {
+    pub(crate) fn start_components(&mut self, sluid: u64) {
         let all = self.jobs.get(sluid).map(|job| job.components()).unwrap_or_default();
         let is_prepared = |attempt: &Attempt| attempt.nodes.iter().all(|part| part.phase() == NodePhase::Prepared);
         if all.clone().all(|other| other == sluid || self.placed(other).is_some_and(|(_, it)| is_prepared(it))) {

@@ -57,7 +57,7 @@ impl Cluster {
     /// When an attempt starts to run, creates the extern step if configured. Also the batch step, if the job was placed
     /// at an older feature level.
     pub(crate) fn make_first_steps(&mut self, sluid: u64) {
-        let Some(job) = self.jobs.get(sluid) else { return };
+        let Some(job) = self.jobs.get(sluid).filter(|job| !job.is_external()) else { return };
         let Some(attempt) = job.live_attempt() else { return };
         let running: Vec<StepNode> = allocations(attempt)
             .filter(|(part, _)| part.phase() == NodePhase::Running)
@@ -105,6 +105,9 @@ impl Cluster {
         let job = self.jobs.get(command.sluid).ok_or(errno::ESLURM_INVALID_JOB_ID)?;
         if job.spec().identity.uid != origin.uid && !is_admin(origin) {
             return Err(errno::ESLURM_ACCESS_DENIED.into());
+        }
+        if job.is_external() {
+            return Err(errno::ESLURM_NOT_SUPPORTED.into());
         }
         let attempt = running_attempt(job)?;
         let mut spec = command.spec.clone().unwrap_or_default();
