@@ -82,7 +82,7 @@ start_control_plane() {
   start etcd etcd --data-dir=/run/etcd
   start kube-apiserver kube-apiserver --etcd-servers=http://127.0.0.1:2379 --cert-dir=run --token-auth-file=etc/tokens \
     --service-account-{key-file,signing-key-file}=etc/accounts.key --service-account-issuer=$server \
-    --service-cluster-ip-range=10.96.0.0/24 --kubelet-preferred-address-types=InternalIP
+    --service-cluster-ip-range=10.96.0.0/24 --kubelet-preferred-address-types=InternalIP --authorization-mode=RBAC
   until_true 120 "the API server" kubectl get --raw /readyz
   for name in kube-controller-manager kube-scheduler; do
     start $name $name --kubeconfig="$KUBECONFIG" --leader-elect=false --secure-port=0

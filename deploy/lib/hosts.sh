@@ -21,6 +21,18 @@ isolate_hosts() {
   exit
 }
 
+# From here on, changes to the system's folders are thrown away.
+cover_system() {
+  local folder
+  for folder in etc usr var opt; do
+    mkdir -p "$DIR"/{upper,work}/"$folder"
+    mount -t overlay -o "lowerdir=/$folder,upperdir=$DIR/upper/$folder,workdir=$DIR/work/$folder" cover "/$folder"
+  done
+  # resolv.conf may be a link into /run.
+  cp -L /etc/resolv.conf "$DIR" && mv "$DIR/resolv.conf" /etc
+  mount -t tmpfs -o mode=755 run /run
+}
+
 # Waits until the processes in it have ended.
 remove_cgroup() {
   for _ in $(seq 300); do

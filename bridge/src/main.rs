@@ -1,0 +1,43 @@
+//! `muster-bridge`: schedules pods of Kubernetes as external jobs (docs/adr/0065).
+//!
+//! It keeps nothing from one round to the next, and never takes a failed read for an empty list.
+//! `round` reads both systems through `muster` and `kubernetes`. The other modules decide, and do no I/O.
+
+mod action;
+mod description;
+mod gang;
+mod kubernetes;
+mod muster;
+mod nodes;
+mod options;
+mod pod;
+mod quantity;
+mod round;
+
+use anyhow::Result;
+use tokio::signal::unix::{SignalKind, signal};
+
+use crate::kubernetes::Kubernetes;
+use crate::muster::Muster;
+use crate::options::Options;
+
+#[tokio::main(flavor = "current_thread")]
+async fn main() -> Result<()> {
+    let Some(options) = Options::parse()? else { return Ok(()) };
+    // The first process of a container gets only the signals that it handles.
+    let mut terminate = signal(SignalKind::terminate())?;
+    tokio::select! {
+        result = round_loop(&options) => result,
+        _ = terminate.recv() => Ok(()),
+    }
+}
+
+async fn round_loop(options: &Options) -> Result<()> {
+    let (muster, kubernetes) = (Muster::new(options)?, Kubernetes::connect(&options.scheduler_name).await?);
+    loop {
+        if let Err(why) = round::run(options, &muster, &kubernetes).await {
+            round::report("listing jobs and pods", &why);
+        }
+        tokio::time::sleep(options.interval).await;
+    }
+}
