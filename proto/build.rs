@@ -23,6 +23,7 @@ fn main() {
         "durable/record.proto",
         "durable/reservation.proto",
         "durable/row.proto",
+        "wire/auth.proto",
         "wire/client.proto",
         "wire/joining.proto",
         "wire/node.proto",

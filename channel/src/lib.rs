@@ -8,7 +8,8 @@
 //! ```
 //!
 //! [`Platform`] has everything that a program takes from its environment and the simulation replaces: network, clock, randomness.
-//! Credentials are munge's ([`Munge`]), or the claimed uid if the configuration says `auth/none` ([`NoAuth`]). This crate never decides
+//! Credentials are munge's ([`Munge`]), those of slurm.key ([`DaemonAuth`], [`KeyClient`]),
+//! or the claimed uid if the configuration says `auth/none` ([`NoAuth`]). This crate never decides
 //! what a sender may do; that is the service's task. It also has what both daemons need to handle files and descriptors safely:
 //! [`tls::read_guarded`], [`link_flags`], [`close_on_exec`]; and their [`log`].
 //!
@@ -28,6 +29,7 @@ mod platform;
 mod programs;
 mod server;
 mod session_tokens;
+mod slurm_key;
 mod symlinks;
 mod time_zone;
 
@@ -53,6 +55,7 @@ pub use platform::{FreeMemory, Platform, Random, WallClock};
 pub use programs::programs;
 pub use server::serve;
 pub use session_tokens::{SESSION_ID_BYTES, SESSION_KEY_BYTES, SessionKey, Window};
+pub use slurm_key::{DaemonAuth, KeyClient, KeyFiles, RunFolder};
 pub use symlinks::link_flags;
 
 /// Largest message that any service accepts, bytes: a log entry of 1 MiB, and framing.

@@ -8,7 +8,8 @@ declare -A SUMMARY=(
   [muster-controller]="workload manager that behaves like Slurm: the controller"
   [muster-node]="workload manager that behaves like Slurm: the node daemon"
   [muster-client]="workload manager that behaves like Slurm: sbatch, srun and the others")
-declare -A UNIT=([muster]=muster-renew.timer [muster-controller]=muster-controller.service [muster-node]=muster-noded.service)
+declare -A UNIT=([muster]=muster-renew.timer [muster-controller]=muster-controller.service
+  [muster-node]="muster-noded.service muster-sackd.service")
 DESCRIPTION="Muster schedules jobs on a cluster. It has the commands and the configuration of
 Slurm, and replicates its state on several controllers."
 
@@ -32,6 +33,7 @@ fill_trees() {
   put_program muster-controller usr/sbin "$programs/muster-migrate"
   put muster-controller usr/share/man/man8 "$MANUALS/man/man8/muster-migrate.8"
   put_daemon muster-node "$programs/muster-noded"
+  put muster-node usr/lib/systemd/system "$here/systemd/muster-sackd.service"
   local page name
   mkdir -p "$WORK/muster-client/usr/bin"
   for page in "$MANUALS"/man/man1/s*.1; do

@@ -19,6 +19,8 @@ fn main() -> ExitCode {
         Some("copy-as-user") => copy_as_user(&arguments[2..]),
         Some("spank") if arguments.len() == 5 => host_plugins([2, 3, 4].map(|at| arguments[at].display().to_string())),
         Some("pam") => daemon::pam(),
+        Some("sackd") => daemon::sackd(&arguments[2..]),
+        _ if arguments.first().is_some_and(|name| Path::new(name).ends_with("sackd")) => daemon::sackd(&arguments[1..]),
         _ => daemon::main(),
     }
 }

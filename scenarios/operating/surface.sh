@@ -52,6 +52,7 @@ run_lines() {
 daemon_options muster-controller controller/src/daemon/flags.rs
 daemon_options muster-noded noded/src/daemon/flags.rs
 daemon_options "muster-noded pam" noded/src/daemon/pam.rs
+daemon_options "muster-noded sackd" noded/src/daemon/sackd.rs
 in_source '"\K(muster_[a-z_]+|Muster[A-Z]\w+|\w+(?=", // Muster.s own))' dialect/src/conf | fact configuration
 in_source '^ *key\("\K\w+' dialect/src/conf/fence_keys.rs | fact "configuration fence.conf"
 in_source '"\KMUSTER_[A-Z_]+(?="(?! \d))' {channel,cli,controller,noded}/src | grep -vx MUSTER_RENEW | fact variable

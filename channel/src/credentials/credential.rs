@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use muster_proto::wire::{Claim, Signed};
+use muster_proto::wire::{Claim, ClientUser, Signed};
 use prost::Message;
 use sha2::{Digest, Sha256};
 use thiserror::Error;
@@ -11,13 +11,13 @@ use tokio::sync::Semaphore;
 
 use crate::names::is_for_controller;
 
-/// Largest credential that is read, bytes. Ours have some 300; munge itself allows 1 MiB.
-const CREDENTIAL_BYTES_MAX: usize = 16 * 1024;
+/// Largest credential that is read, bytes. Ours have some 300, and with `use_client_ids` also the groups of the user.
+pub(crate) const CREDENTIAL_BYTES_MAX: usize = 64 * 1024;
 /// What the programs of the first release call every controller.
 const FIRST_RELEASE_AUDIENCE: &str = "controller";
 
 /// The sender of a request, as its credential proves.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq)]
 pub struct Speaker {
     /// Effective user id of the process that made the credential.
     pub uid: u32,
@@ -25,6 +25,8 @@ pub struct Speaker {
     pub gid: u32,
     /// The content of the credential.
     pub claim: Claim,
+    /// With `use_client_ids`: the user, as the sender's host knows it.
+    pub user: Option<ClientUser>,
 }
 
 /// Why a credential could not be made, or was refused.
@@ -53,7 +55,7 @@ pub enum CredentialError {
     Bound(&'static str),
 }
 
-/// A way to make credentials: `auth/munge` or `auth/none`.
+/// A way to make credentials: `auth/munge`, `auth/slurm` or `auth/none`.
 pub trait Credentials: Send + Sync + 'static {
     /// Wraps `payload` so that the receiver learns this process's uid and gid.
     ///
@@ -70,13 +72,20 @@ pub trait Credentials: Send + Sync + 'static {
     /// # Errors
     /// Everything but `Bound`, `AnotherController` and `TooOld`.
     fn unwrap(&self, credential: &[u8]) -> Result<(Vec<u8>, u32, u32), CredentialError>;
+    /// Also returns the user, if the credential describes it.
+    ///
+    /// # Errors
+    /// As [`Credentials::unwrap`].
+    fn unwrap_with_user(&self, credential: &[u8]) -> Result<(Vec<u8>, u32, u32, Option<ClientUser>), CredentialError> {
+        self.unwrap(credential).map(|(payload, uid, gid)| (payload, uid, gid, None))
+    }
     /// Whether these calls block, and so need a thread of their own.
     fn blocks(&self) -> bool;
     /// Limits how many such calls run at once. `None`: no limit.
     fn concurrency(&self) -> Option<&Semaphore> {
         None
     }
-    /// `auth/munge` or `auth/none`.
+    /// The value of `AuthType`.
     fn name(&self) -> &'static str;
 }
 
@@ -139,7 +148,7 @@ pub async fn verify(
         return Err(CredentialError::Invalid(format!("{} bytes long", signed.credential.len())));
     }
     let credential = signed.credential.clone();
-    let (payload, uid, gid) = on_own_thread(credentials, move |credentials| credentials.unwrap(&credential)).await?;
+    let (payload, uid, gid, user) = on_own_thread(credentials, move |it| it.unwrap_with_user(&credential)).await?;
     let claim = Claim::decode(&payload[..]).map_err(|_| CredentialError::Invalid("no claim inside".into()))?;
     if claim.digest[..] != Sha256::digest(&signed.request)[..] {
         return Err(CredentialError::Bound("request"));
@@ -158,7 +167,7 @@ pub async fn verify(
         }
         return Err(CredentialError::Bound("receiver"));
     }
-    Ok(Speaker { uid, gid, claim })
+    Ok(Speaker { uid, gid, claim, user })
 }
 
 async fn on_own_thread<T: Send + 'static>(

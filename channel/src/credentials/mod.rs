@@ -9,6 +9,7 @@ mod no_auth;
 mod resume_key;
 
 pub use bearer::Bearer;
+pub(crate) use credential::CREDENTIAL_BYTES_MAX;
 pub use credential::{CredentialError, Credentials, Expect, Speaker, seal, seal_claim, seal_for, verify};
 pub use health::{CredentialCheck, HealthState};
 pub use munge::Munge;

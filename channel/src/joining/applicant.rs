@@ -15,6 +15,7 @@ use crate::credentials::{Credentials, Munge, NoAuth};
 use crate::home::Home;
 use crate::peers::identity::{KeyId, Role};
 use crate::platform::Platform;
+use crate::slurm_key::{KeyClient, KeyFiles};
 use crate::tls::{Certificate, Tls};
 
 /// The leader may wait 20 seconds to see whether another machine with the node's name is silent.
@@ -31,6 +32,8 @@ pub const TOKEN_IS_VOID: u32 = 129;
 pub struct Applicant {
     /// Where it keeps its files.
     pub home: Home,
+    /// For a cluster with `auth/slurm`.
+    pub keys: KeyFiles,
     /// Without TLS.
     pub platform: Platform,
     /// Its `NodeName` or `SlurmctldHost`. Empty: the cluster finds it by the host's name.
@@ -128,11 +131,13 @@ impl Applicant {
             one_try: ONE_TRY,
             give_up: GIVE_UP,
         };
-        match Client::new(platform, credentials(&description), options).call(request::Body::Enroll(request)).await {
+        let credentials = credentials(&description, &self.keys);
+        match Client::new(platform, credentials, options).call(request::Body::Enroll(request)).await {
             Ok(reply::Body::Enrolled(enrolled)) => {
                 Ok(Enrollment { cluster: description.cluster, enrolled, keys, void_token: None })
             }
             Ok(_) => Err(JoinError::Refused("the answer is not one to this request".to_owned())),
+            Err(why) if description.auth_type == "auth/slurm" => Err(explained_for_key(why, ahead_s)),
             Err(why) => Err(explained(why, ahead_s)),
         }
     }
@@ -145,21 +150,37 @@ impl Enrollment {
     }
 }
 
-/// The addresses of `--conf-server HOST[:PORT],…`, with Slurm's default port.
+/// The addresses of `--conf-server HOST[:PORT],…`, with Slurm's default port. As in slurm.conf, a host may be
+/// `NAME(ADDRESS)`, and the first port of a range counts.
 pub fn conf_servers(list: &str) -> Vec<String> {
-    let with_port = |host: &str| match host.rsplit_once(':') {
-        Some((_, port)) if port.parse::<u16>().is_ok() => host.to_owned(),
-        _ => format!("{host}:6817"),
+    let address = |server: &str| {
+        let first = |ports: &str| ports.split('-').next()?.parse::<u16>().ok();
+        let with_port = server.rsplit_once(':').and_then(|(host, ports)| Some((host, first(ports)?)));
+        let (host, port) = with_port.unwrap_or((server, 6817));
+        let host = host.strip_suffix(')').and_then(|it| it.split_once('(')).map_or(host, |(_, address)| address);
+        format!("{host}:{port}")
     };
-    list.split(',').map(with_port).collect()
+    list.split(',').map(address).collect()
 }
 
-fn credentials(description: &ClusterDescription) -> Arc<dyn Credentials> {
+fn credentials(description: &ClusterDescription, keys: &KeyFiles) -> Arc<dyn Credentials> {
+    if description.auth_type == "auth/slurm" {
+        return Arc::new(KeyClient::new(&description.cluster, keys.clone(), false));
+    }
     if description.auth_type == "auth/none" {
         return Arc::new(NoAuth::new(rustix::process::geteuid().as_raw(), rustix::process::getegid().as_raw()));
     }
     let socket = Some(Path::new(&description.munge_socket)).filter(|path| !path.as_os_str().is_empty());
     Arc::new(Munge::for_command(socket))
+}
+
+fn explained_for_key(why: CallError, ahead_s: i64) -> JoinError {
+    match why {
+        CallError::Credential(why) => JoinError::SlurmKey(why.to_string()),
+        CallError::Refused(Failure { error: CREDENTIAL_INVALID, message, .. }) => JoinError::SlurmKey(message),
+        CallError::Refused(Failure { error: CREDENTIAL_EXPIRED, message, .. }) => JoinError::Refused(message),
+        why => explained(why, ahead_s),
+    }
 }
 
 /// `ahead_s`: how far this host's clock is ahead of the controller's.

@@ -37,6 +37,9 @@ pub enum JoinError {
     /// munge does not work between this host and the cluster.
     #[error("munge does not work with the cluster: {0}")]
     Munge(String),
+    /// This host lacks the key of `auth/slurm`.
+    #[error("{0}. Copy slurm.key or slurm.jwks from a controller to this host")]
+    SlurmKey(String),
     /// The token has expired or was revoked.
     #[error("{0}")]
     TokenIsVoid(String),

@@ -6,4 +6,5 @@ mod unix;
 
 pub use net::{BoxFuture, BoxStream, Listener, Net};
 pub use tcp::{Tcp, listen_host};
+pub(crate) use unix::bind_unix;
 pub use unix::listen_unix;

@@ -12,13 +12,17 @@ use crate::peers::peer::Peer;
 
 /// Listens at `path`. A socket that nothing listens on is replaced; any other file stays.
 pub async fn listen_unix(path: &Path) -> io::Result<Box<dyn Listener>> {
+    Ok(Box::new(bind_unix(path).await?))
+}
+
+pub(crate) async fn bind_unix(path: &Path) -> io::Result<UnixListener> {
     let is_socket = fs::symlink_metadata(path).is_ok_and(|file| file.file_type().is_socket());
     if is_socket && UnixStream::connect(path).await.is_err_and(|why| why.kind() == io::ErrorKind::ConnectionRefused) {
         fs::remove_file(path)?;
     }
     let listener = UnixListener::bind(path)?;
     fs::set_permissions(path, Permissions::from_mode(0o666))?;
-    Ok(Box::new(listener))
+    Ok(listener)
 }
 
 impl Listener for UnixListener {

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use muster_channel::{Bearer, ClientOptions, Credentials, Munge, NoAuth, NodeCaller, Platform};
+use muster_channel::{Bearer, ClientOptions, Credentials, KeyClient, KeyFiles, Munge, NoAuth, NodeCaller, Platform};
 use muster_dialect::conf::AccountingStorage;
 use muster_dialect::tres::TresName;
 use muster_proto::wire::WebToken;
@@ -95,6 +95,11 @@ impl Site {
             "auth/munge" => {
                 let socket = self.config.auth_info.get("socket").map(Path::new);
                 Ok(Arc::new(Munge::for_command(socket)))
+            }
+            "auth/slurm" => {
+                let keys =
+                    self.files.first().map_or_else(KeyFiles::of_host, |(path, _)| KeyFiles::beside(path.as_ref()));
+                Ok(Arc::new(KeyClient::new(&self.config.cluster_name, keys, self.config.uses_client_ids())))
             }
             "auth/none" => {
                 let (uid, gid) = (rustix::process::geteuid().as_raw(), rustix::process::getegid().as_raw());

@@ -57,6 +57,9 @@ impl Authenticator {
             None if by_token => self.session_tokens.check(signed, Instant::now())?,
             None => self.verify_own(signed).await.map_err(|why| self.refuse(why))?,
         };
+        if let Some(user) = speaker.user.take() {
+            self.users.learn(speaker.uid, user);
+        }
         self.check_peer(peer, &speaker).await?;
         let request = Request::decode(&signed.request[..]).map_err(|_| self.garbage("not a request"))?;
         if by_token {
@@ -186,7 +189,8 @@ impl Authenticator {
 }
 
 fn speaker_for(user: &User) -> Speaker {
-    Speaker { uid: user.uid, gid: user.gid, claim: Claim { sender: "client".into(), ..Claim::default() } }
+    let claim = Claim { sender: "client".into(), ..Claim::default() };
+    Speaker { uid: user.uid, gid: user.gid, claim, user: None }
 }
 
 /// Commands print only Slurm's text for a bad token.

@@ -75,7 +75,7 @@ impl SessionTokens {
             return Err(invalid());
         }
         let claim = Claim { sender: "client".into(), ..Claim::default() };
-        Ok(Speaker { uid: token.uid, gid: token.gid, claim })
+        Ok(Speaker { uid: token.uid, gid: token.gid, claim, user: None })
     }
 }
 

@@ -16,7 +16,7 @@ use crate::listing::ListingCoalescer;
 use crate::services::Counters;
 use crate::services::health::Health;
 use crate::services::limits::Limits;
-use crate::services::users::Users;
+use crate::services::users::{ClientIds, Users};
 use crate::settings::Settings;
 
 /// See the module.
@@ -69,7 +69,11 @@ pub(crate) struct ControllerParts {
 }
 
 impl ControllerContext {
-    pub(crate) fn new(parts: ControllerParts) -> Arc<Self> {
+    pub(crate) fn new(mut parts: ControllerParts) -> Arc<Self> {
+        let member = watch::Sender::new(None);
+        if parts.local_config.uses_client_ids() {
+            parts.users = Arc::new(client_ids(parts.users, member.subscribe()));
+        }
         let (counters, health) = (Arc::new(Counters::default()), Arc::new(Health::default()));
         let boot_ms = (parts.platform.wall_ms)();
         counters.reset(boot_ms);
@@ -94,7 +98,7 @@ impl ControllerContext {
             why: Arc::default(),
             removing: tokio::sync::Mutex::default(),
             shutdown: tokio::sync::Notify::new(),
-            member: watch::Sender::new(None),
+            member,
             failure: watch::Sender::new(None),
         })
     }
@@ -172,6 +176,14 @@ impl ControllerContext {
     pub(crate) fn failure(&self) -> watch::Receiver<Option<String>> {
         self.failure.subscribe()
     }
+}
+
+fn client_ids(name_service: Arc<dyn Users>, member: watch::Receiver<Option<Arc<ReplicaContext>>>) -> ClientIds {
+    let job_identity = move |uid| {
+        let member = member.borrow().clone()?;
+        member.local.read(|cluster| Some(cluster.jobs.of_user_after(uid, 0).next()?.spec().identity.clone()))
+    };
+    ClientIds::new(name_service, Box::new(job_identity))
 }
 
 fn authenticator(parts: &ControllerParts, counters: Arc<Counters>, health: Arc<Health>) -> Authenticator {

@@ -5,7 +5,7 @@ use anyhow::{Context, Result};
 use super::flags::{CommandLine, Flags, HELP, StoreAction};
 use super::plan::Plan;
 use super::state_record::StateRecord;
-use super::{backup, detach, files, log, notify, pid_file, recover, serve, skip};
+use super::{auth, backup, detach, files, log, notify, pid_file, recover, serve, skip};
 
 /// Runs until a signal ends the controller, or it cannot continue.
 pub(crate) fn run() -> Result<()> {
@@ -64,6 +64,7 @@ fn start(flags: &Flags, plan: Plan, ready: Option<&detach::Ready>) -> Result<()>
     let record = StateRecord::check(&plan)?;
     let pid_file = pid_file::PidFile::write(flags, &plan.config);
     plan.prepare_state_dir()?;
+    auth::prepare_run_folder(&plan);
     muster_channel::log::give_to(plan.user.uid.as_raw(), plan.user.gid.as_raw());
     plan.user.become_it()?;
     if flags.change_directory {

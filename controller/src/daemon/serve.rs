@@ -22,10 +22,6 @@ const WORKERS_MAX: usize = 8;
 
 /// Serves until a signal ends it (`Ok`), or the replica cannot continue.
 pub(super) fn serve(plan: Plan, pid_file: PidFile, record: Option<StateRecord>, ready: impl FnOnce()) -> Result<()> {
-    let credentials = auth::credentials(&plan.config, &[&plan.listen, &plan.replica_listen])?;
-    if credentials.name() == "auth/none" {
-        tracing::warn!("AuthType=auth/none: every client that can connect may claim any identity");
-    }
     let platform = Platform::real();
     let tls = tls::load(&plan, &platform)?;
     let platform = platform.with_tls(tls.as_ref());
@@ -34,6 +30,7 @@ pub(super) fn serve(plan: Plan, pid_file: PidFile, record: Option<StateRecord>, 
     let workers = std::thread::available_parallelism().map_or(2, |cores| cores.get().clamp(2, WORKERS_MAX));
     let runtime = Builder::new_multi_thread().worker_threads(workers).enable_all().build().context("threads")?;
     let served = runtime.block_on(async {
+        let credentials = auth::credentials(&plan).await?;
         let home = tls.as_ref().and_then(|tls| tls.home().cloned());
         if let Some(tls) = tls {
             tokio::spawn(tls::renew_loop(tls.clone(), plan.config.controller_addresses()));

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use super::auth::AUTH_SLURM;
 use super::diagnostics::{Findings, NOT_ACTED_ON, NOT_ENFORCED, Place};
 use super::extensions::plugin_names;
 use super::keys::{self, Key, Support};
@@ -63,6 +64,10 @@ impl Fields {
             }
         }
         let Some(value) = value else { return };
+        // Older versions refuse each such line. The feature level is checked only for the last one.
+        if key.name == "AuthType" && self.text(key.name) == Some(AUTH_SLURM) && self.get(key.name) != Some(&value) {
+            findings.error(pair.value_at, format!("an earlier line has AuthType={AUTH_SLURM}: remove one of them"));
+        }
         note_if_inert(key, &value, pair.key_at, findings);
         unsupported::report(key.name, &value, pair.value_at, findings);
         self.keep(key, value, pair.value_at);

@@ -16,6 +16,7 @@
 mod admin_hosts;
 mod api;
 mod assemble;
+mod auth;
 mod burst_buffer;
 mod cgroup;
 mod check;

@@ -8,9 +8,6 @@ use crate::mpi::MpiType;
 type Row = (&'static str, &'static str, Severity, &'static str);
 
 pub(super) const UNSUPPORTED: &[Row] = &[
-    // Another method of authentication instead would be a security hole, so this is an error.
-    ("AuthType", "auth/slurm", Severity::Error, "use auth/munge"),
-    ("CredType", "cred/slurm", Severity::Warning, "credentials are signed by the controllers themselves"),
     ("ProctrackType", "proctrack/cray_aries", Severity::Warning, "process groups are tracked"),
     ("TaskPlugin", "cray_aries", Severity::Warning, "it is left out"),
     ("TLSParameters", "load_system_certificates", Severity::Warning, "ca_cert_file alone says whom to believe"),

@@ -36,6 +36,7 @@ pub fn setting_beyond(config: &Config, level: u32) -> Option<String> {
         ("ProofOfDeath", config.fence.names_proof, PROOF_LEVEL),
         ("WatchdogDevice", config.fence.watchdog.is_some(), UPKEEP_LEVEL),
         ("a Purge or Archive key", config.retention.is_named, UPKEEP_LEVEL),
+        ("AuthType=auth/slurm", config.signs_with_key(), FACILITY_LEVEL),
     ];
     let (name, _, needed) = settings.into_iter().find(|(_, is_set, needed)| *is_set && level < *needed)?;
     Some(format!("{name} needs feature level {needed}"))

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 use anyhow::{Context, Result, anyhow, bail};
-use muster_channel::{Credentials, Munge, Names, NoAuth};
+use muster_channel::{Credentials, DaemonAuth, KeyFiles, Names, NoAuth, RunFolder};
 use muster_dialect::address;
 use muster_dialect::conf::{self, Config, FeatureHelpers, NodeConf, Parsed, Severity};
 use muster_model::agent::AgentOptions;
@@ -100,6 +100,7 @@ impl Configuration {
             ("gres.conf", devices::lines_of(old, &self.node.name) != devices::lines_of(new, &self.node.name)),
             ("TmpFS", old.tmp_fs != new.tmp_fs),
             ("AuthType", old.auth_type != new.auth_type),
+            ("AuthAltTypes", old.accepts_both() != new.accepts_both()),
             ("AuthInfo", old.auth_info != new.auth_info),
             ("TLSType", old.tls_type != new.tls_type),
             ("TLSParameters", old.tls_parameters != new.tls_parameters),
@@ -132,21 +133,25 @@ impl Configuration {
     }
 
     /// As `AuthType` says.
-    pub(super) fn credentials(&self, listen: &str) -> Result<Arc<dyn Credentials>> {
-        match self.config.auth_type.as_str() {
-            "auth/munge" => {
-                let socket = self.config.auth_info.get("socket").map(Path::new);
-                Ok(Arc::new(Munge::load(socket)?))
+    pub(super) async fn credentials(&self, listen: &str) -> Result<Arc<dyn Credentials>> {
+        let config = &self.config;
+        if config.auth_type == "auth/none" {
+            if !is_loopback(listen) {
+                bail!("AuthType=auth/none is for loopback only, and this node listens on {listen}");
             }
-            "auth/none" => {
-                if !is_loopback(listen) {
-                    bail!("AuthType=auth/none is for loopback only, and this node listens on {listen}");
-                }
-                let (uid, gid) = (rustix::process::geteuid().as_raw(), rustix::process::getegid().as_raw());
-                Ok(Arc::new(NoAuth::new(uid, gid)))
-            }
-            other => bail!("AuthType={other} is not supported by this version (auth/munge, auth/none)"),
+            let (uid, gid) = (rustix::process::geteuid().as_raw(), rustix::process::getegid().as_raw());
+            return Ok(Arc::new(NoAuth::new(uid, gid)));
         }
+        let is_fetched = self.path == muster_channel::Home::of_host().conf_copy();
+        let keys = if is_fetched { KeyFiles::of_host() } else { KeyFiles::beside(&self.path) };
+        let auth = DaemonAuth {
+            signs_with_key: config.signs_with_key(),
+            accepts_both: config.accepts_both(),
+            munge_socket: config.auth_info.get("socket").map(Path::new),
+            keys: keys.owned_by(&config.slurm_user),
+            folder: RunFolder::of(&config.cluster_name, "node", &self.node.name),
+        };
+        Ok(auth.start().await?)
     }
 
     pub(super) fn listen(&self, flags: &Flags) -> String {

@@ -9,10 +9,12 @@ use muster_dialect::conf::{NodeKeys, node_keys};
 const HELP: &str = "\
 Usage: muster-noded [OPTIONS]
        muster-noded pam [OPTIONS]   for pam_exec: logins only where the user has a job (see pam --help)
+       muster-noded sackd [OPTIONS] for login hosts with auth/slurm (see sackd --help)
 
+  -b                      no effect: the boot id of the kernel tells whether the node has rebooted
   -C, --hardware          print this host's hardware as slurm.conf would have it, and exit
   -c                      clean start: forget the journal and the stored configuration (refused while steps live)
-  -D                      stay in the foreground, and copy messages to standard error
+  -D, --systemd           stay in the foreground, and copy messages to standard error
   -f FILE                 configuration file
   -G                      print the generic resources that gres.conf and AutoDetect find on this host, and exit
   -L FILE                 log file
@@ -71,9 +73,10 @@ impl Flags {
         let mut flags = Flags::default();
         while let Some(argument) = parser.next()? {
             match argument {
+                Short('b') => {}
                 Short('C') | Long("hardware") => flags.print_hardware = true,
                 Short('c') => flags.clean_start = !super::restart::is_restarted(),
-                Short('D') => flags.foreground = true,
+                Short('D') | Long("systemd") => flags.foreground = true,
                 Short('f') => flags.config = Some(parser.value()?.into()),
                 Short('G') => flags.print_devices = true,
                 Short('L') => flags.log = Some(parser.value()?.into()),

@@ -5,7 +5,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail};
 use muster_channel::joining::{Applicant, Enrollment, JoinError, JoinToken, Owners, conf_servers, is_due};
 use muster_channel::tls::Role;
-use muster_channel::{Home, Platform};
+use muster_channel::{Home, KeyFiles, Platform};
 use muster_dialect::conf::relocate;
 use muster_proto::durable::ConfigFiles;
 use tracing::{info, warn};
@@ -89,7 +89,7 @@ fn store(home: &Home, enrollment: &Enrollment) -> std::io::Result<()> {
 }
 
 fn applicant(name: String) -> Applicant {
-    Applicant { home: Home::of_host(), platform: Platform::real(), name }
+    Applicant { home: Home::of_host(), keys: KeyFiles::of_host(), platform: Platform::real(), name }
 }
 
 fn now_s() -> u64 {

@@ -10,7 +10,9 @@ mod log;
 mod pam;
 mod restart;
 mod run;
+mod sackd;
 mod tls;
 
 pub(crate) use pam::main as pam;
 pub(crate) use run::main;
+pub(crate) use sackd::main as sackd;

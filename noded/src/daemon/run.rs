@@ -112,7 +112,7 @@ async fn serve(
 ) -> Result<Stop> {
     reap_inherited();
     let mut settings = configuration.settings(flags, spool)?;
-    let credentials = configuration.credentials(&settings.listen)?;
+    let credentials = configuration.credentials(&settings.listen).await?;
     if credentials.name() == "auth/none" {
         warn!("AuthType=auth/none: any user of this host can act as any other");
     }
@@ -185,7 +185,7 @@ fn clean(journal: &dyn JournalStore, spool: &Path) -> Result<()> {
     Ok(journal.replace(&[])?)
 }
 
-fn daemonise() -> Result<()> {
+pub(super) fn daemonise() -> Result<()> {
     if is_restarted() {
         return Ok(chdir("/")?);
     }
@@ -216,7 +216,7 @@ fn write_pid_file(path: &Path) -> Result<()> {
 }
 
 /// Tells systemd, if it waits for that.
-fn sd_notify(state: &str) {
+pub(super) fn sd_notify(state: &str) {
     let Some(socket) = std::env::var_os("NOTIFY_SOCKET") else { return };
     if let Ok(datagram) = std::os::unix::net::UnixDatagram::unbound() {
         let _ = datagram.send_to(state.as_bytes(), socket);

@@ -63,6 +63,7 @@ known! {
         AuditList ListAudit
         ClusterDescription DescribeCluster Enroll Enrolled JoinTokenList ListJoinTokens
         AskWitness
+        ClientUser KeyCredential SignReply SignRequest
         ErasedUser PurgeHistory PurgePosition Purged
         DaemonProgram UpgradeDaemon
         ShowBuffers Shutdown TestFilter CreateWebToken WebToken

@@ -14,7 +14,9 @@ pub(super) fn without_leader(seen: &[(&str, &Answer)]) -> Vec<String> {
         _ => None,
     });
     if let Some(why) = not_asked {
-        return vec![format!("This host cannot make a credential: {why}. Start munged here, and ask again.")];
+        return vec![format!(
+            "This host cannot make a credential: {why}. Start munged here (sackd with auth/slurm), and ask again."
+        )];
     }
     let mut steps: Vec<String> = seen.iter().filter_map(|(name, answer)| problem(name, answer)).collect();
     let silent: Vec<&str> = seen.iter().filter(|(_, answer)| **answer == Answer::None).map(|(name, _)| *name).collect();

@@ -17,6 +17,13 @@ pub struct GroupNames {
 }
 
 impl GroupNames {
+    /// The names that came with the user.
+    pub(super) fn of_user(user: &User) -> Self {
+        let mut names = Self::default();
+        user.groups.iter().for_each(|group| names.add(group.gid, group.name.clone()));
+        names
+    }
+
     /// An empty name is no name.
     pub(super) fn add(&mut self, gid: u32, name: String) {
         let names = self.known.entry(gid).or_default();

@@ -3,12 +3,14 @@
 //! The leader asks it once, when it completes a request. The answer goes into the command, so that no other host has to ask.
 //! [`NameService`] is the real one; [`UserTable`] is a fixed list for the simulation and tests.
 
+mod client_ids;
 mod group_names;
 mod lookups;
 mod name_service;
 mod table;
 mod user;
 
+pub(crate) use client_ids::ClientIds;
 pub use group_names::GroupNames;
 pub(crate) use group_names::{GroupRules, groups_among};
 pub use name_service::NameService;

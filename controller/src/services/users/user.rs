@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use muster_channel::BoxFuture;
+use muster_proto::wire::ClientUser;
 use thiserror::Error;
 
 use super::group_names::GroupNames;
@@ -57,6 +58,8 @@ impl From<UsersError> for Refusal {
 
 /// A name service.
 pub trait Users: Send + Sync + 'static {
+    /// A valid credential has described this user. Only `use_client_ids` uses that.
+    fn learn(&self, _uid: u32, _user: ClientUser) {}
     /// The user of this id; `None`: there is no such user.
     fn by_uid(&self, uid: u32) -> BoxFuture<'_, Result<Option<User>, UsersError>>;
     /// The user of this login name; `None`: there is no such user.
@@ -70,8 +73,7 @@ pub trait Users: Send + Sync + 'static {
         _wanted: &'a BTreeSet<String>,
         _job_gid: Option<u32>,
     ) -> BoxFuture<'a, GroupNames> {
-        let mut names = GroupNames::default();
-        user.groups.iter().for_each(|group| names.add(group.gid, group.name.clone()));
+        let names = GroupNames::of_user(user);
         Box::pin(async { names })
     }
     /// Whether it answers now. Cached answers do not count.

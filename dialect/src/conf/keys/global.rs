@@ -43,7 +43,7 @@ pub(in crate::conf) const GLOBAL: &[Key] = &[
     acted("ArchiveUsage", Bool, "no"),
     acted_words("AuthAltParameters", Options(words::AUTH_ALT), "", in_use::AUTH_ALT),
     acted("AuthAltTypes", Plugins("auth", &["jwt", "slurm", "munge"]), ""),
-    acted_words("AuthInfo", Options(words::AUTH_INFO), "", &["socket"]),
+    acted_words("AuthInfo", Options(words::AUTH_INFO), "", &["socket", "use_client_ids"]),
     acted("AuthType", Plugin("auth", &["munge", "none", "slurm"]), "auth/munge"),
     inert("BatchStartTimeout", Number(U16), "10"),
     acted("BcastExclude", Text, "/lib,/usr/lib,/lib64,/usr/lib64"),

@@ -199,13 +199,15 @@ fn partitions_are_checked_against_each_other() {
 }
 
 #[test]
+fn no_later_line_replaces_auth_slurm() {
+    assert!(findings("AuthType=auth/slurm\nCredType=cred/slurm\nAuthInfo=use_client_ids").is_empty());
+    assert!(findings("AuthType=auth/slurm\nAuthType=auth/munge").concat().contains("error: an earlier line"));
+}
+
+#[test]
 fn rules_that_are_not_enforced_and_values_without_counterpart_warn() {
     let message = "4:1: warning: UsePAM is accepted, but this version does not enforce it";
     assert_eq!(one("UsePAM=yes"), message);
-    assert!(
-        one("AuthType=auth/slurm")
-            .contains("error: AuthType=auth/slurm is not supported by this version: use auth/munge")
-    );
     assert!(one("TaskPlugin=affinity,cray_aries").contains("warning: TaskPlugin=cray_aries is not supported"));
     assert!(
         one("SchedulerParameters=bf_interval=often")

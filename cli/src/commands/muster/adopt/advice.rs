@@ -26,6 +26,11 @@ pub(super) fn of(config: &Config, files: &[(String, String)]) -> Vec<String> {
         (config.accounting_storage == AccountingStorage::Slurmdbd).then(|| {
             "Accounts, limits and usage are in slurmdbd's database. Bring them with \"muster import slurm\".".to_owned()
         }),
+        config.signs_with_key().then(|| {
+            "slurm.key and slurm.jwks are kept, and are not copied: each host needs them beside its own slurm.conf, or in \
+             /etc/slurm. On login hosts, muster-sackd.service replaces sackd."
+                .to_owned()
+        }),
         (!has_fence).then(|| {
             "There is no fence.conf. docs/operating/failed-nodes.md says what happens to the jobs of a lost node."
                 .to_owned()

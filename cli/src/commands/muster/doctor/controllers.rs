@@ -34,7 +34,8 @@ pub(super) fn check_answers(findings: &mut Findings, pinged: &[ControllerAnswer]
     }
 }
 
-pub(super) const MUNGE_ADVICE: &str = "run munged with the same munge.key on all hosts, and set their clocks";
+pub(super) const MUNGE_ADVICE: &str =
+    "run munged with the same munge.key on all hosts (with auth/slurm: copy slurm.key), and set their clocks";
 
 fn check_needs(findings: &mut Findings, name: &str, pong: &Pong) {
     findings.ok(Check::Munge, name, "credentials are accepted");

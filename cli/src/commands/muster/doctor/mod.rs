@@ -78,7 +78,7 @@ async fn examine(site: &Site, reach: &Reach, wait: Option<Duration>) -> Findings
     let asked_ms = now_ms();
     let pinged = ping(site, reach).await;
     if let Some((_, _, Answer::NotAsked(why))) = pinged.first() {
-        findings.add(Check::Munge, Level::Failed, "this host", why, "start munged here");
+        findings.add(Check::Munge, Level::Failed, "this host", why, "start munged here (sackd with auth/slurm)");
         return findings;
     }
     controllers::check_answers(&mut findings, &pinged, (asked_ms / 1000, now_ms() / 1000));

@@ -56,7 +56,7 @@ fn obstacle(row: &NodeRow) -> Option<(Check, Level, String, &'static str)> {
         () if row.not_responding => failed(Check::Nodes, "does not answer", "start muster-noded there; see its log"),
         () if cause.starts_with("gres/") => failed(Check::Devices, cause, "load the driver, or correct gres.conf"),
         () if cause.starts_with("Low ") => failed(Check::Devices, cause, "compare NodeName with \"muster-noded -C\""),
-        () if cause.contains("munge") => failed(Check::Munge, cause, MUNGE_ADVICE),
+        () if cause.contains("munge") || cause.contains("auth/slurm") => failed(Check::Munge, cause, MUNGE_ADVICE),
         () if cause.to_lowercase().contains("spool") => failed(Check::Disks, cause, "check SlurmdSpoolDir there"),
         () if !cause.is_empty() => failed(Check::Nodes, cause, "remove the cause; the node then returns by itself"),
         () if row.drain || row.fail || row.base() == NodeBase::Down => {

@@ -64,6 +64,7 @@ fn exists_elsewhere(site: &Site) -> Result<bool, String> {
     for (name, _, answer) in block_on(ping(site, &reach)) {
         match answer {
             Answer::Pong(pong) if !pong.cluster_id.is_empty() => return Ok(true),
+            Answer::NotAsked(why) if site.config.signs_with_key() => return Err(why),
             Answer::NotAsked(why) => return Err(format!("{why}: start munged on this host")),
             Answer::Refused(why) => {
                 let advice = "If the cluster exists, run \"muster token create controller\" there, and join with it";

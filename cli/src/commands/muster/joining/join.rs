@@ -12,7 +12,7 @@ use super::super::command_line::{Arguments, Subcommand, flag, valued};
 use super::store::{News, lock, store};
 use super::unit::{self, Unit};
 use super::{applicant, confirm, report};
-use crate::connect::block_on;
+use crate::connect::{Site, block_on};
 
 pub(in super::super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("join", |it| report(run(it)))
     .about("[TOKEN]", "get this host's configuration and certificates, and start its daemon")
@@ -71,6 +71,9 @@ fn start_units(enrolled: &Enrolled, news: News) -> Result<(), String> {
     }
     if !enrolled.node.is_empty() {
         return if start(unit::NODED, "muster-noded")? { confirm::is_registered(&enrolled.node) } else { Ok(()) };
+    }
+    if enrolled.controller.is_empty() && Site::read().is_ok_and(|site| site.config.signs_with_key()) {
+        start(unit::SACKD, "\"muster-noded sackd\"")?;
     }
     if enrolled.controller.is_empty() && unit::NODED.is_installed() {
         REPORTER.info("no NodeName line names this host, so muster-noded is not started. See --name");

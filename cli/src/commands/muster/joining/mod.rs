@@ -10,11 +10,11 @@ pub(super) mod token;
 mod unit;
 
 use muster_channel::joining::Applicant;
-use muster_channel::{Home, Platform};
+use muster_channel::{Home, KeyFiles, Platform};
 
 /// This host, as it asks the cluster. `name` may be empty.
 fn applicant(name: &str) -> Applicant {
-    Applicant { home: Home::of_host(), platform: Platform::real(), name: name.to_owned() }
+    Applicant { home: Home::of_host(), keys: KeyFiles::of_host(), platform: Platform::real(), name: name.to_owned() }
 }
 
 /// Prints the text, or the error. Returns the exit code.

@@ -8,6 +8,7 @@ pub(super) struct Unit(pub(super) &'static str);
 
 pub(super) const CONTROLLER: Unit = Unit("muster-controller.service");
 pub(super) const NODED: Unit = Unit("muster-noded.service");
+pub(super) const SACKD: Unit = Unit("muster-sackd.service");
 pub(super) const RENEW: Unit = Unit("muster-renew.timer");
 
 impl Unit {

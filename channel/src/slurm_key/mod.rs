@@ -1,0 +1,27 @@
+//! `auth/slurm`: credentials from a key that all hosts share (docs/adr/0064).
+//!
+//! ```text
+//! command ── local socket ──► a daemon of its host, which has the key, and learns the uid from the kernel
+//!    └────── credential ────► controller or node, which accepts it once
+//! ```
+//!
+//! No daemon ever opens a credential for another process.
+
+mod client_user;
+mod command;
+mod daemon;
+mod envelope;
+mod key_files;
+mod replays;
+mod run_folder;
+mod signer;
+mod socket;
+#[cfg(test)]
+mod tests;
+
+pub use command::KeyClient;
+pub use daemon::DaemonAuth;
+pub use key_files::KeyFiles;
+pub use run_folder::RunFolder;
+
+const NAME: &str = "auth/slurm";
