@@ -16,6 +16,7 @@ fn main() {
         "durable/adoption.proto",
         "durable/buffer.proto",
         "durable/command.proto",
+        "durable/energy.proto",
         "durable/history.proto",
         "durable/joining.proto",
         "durable/import.proto",
@@ -63,6 +64,7 @@ fn main() {
         .boxed(".muster.durable.StepProgress.imported")
         .boxed(".muster.durable.StepSpec.het")
         .boxed(".muster.durable.NodeRow.feature_state")
+        .boxed(".muster.durable.NodeRow.energy")
         .boxed(".muster.durable.Attempt.asked_size")
         // The queue of each session has room for 32 messages from the start.
         .boxed(".muster.wire.ToNode.body.order")

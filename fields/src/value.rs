@@ -34,6 +34,7 @@ pub enum Value<'a> {
     Bytes(u64),
     /// Bytes that were read or written, which are shown in MiB.
     Transferred(u64),
+    Joules(u64),
     /// Amounts of resources: `cpu=2,mem=4G`.
     Tres(Vec<(String, Value<'static>)>),
     /// What only JSON has a form for.
@@ -136,6 +137,7 @@ impl Value<'_> {
             | Self::CpuTime(size)
             | Self::Mib(size)
             | Self::Bytes(size)
+            | Self::Joules(size)
             | Self::Transferred(size) => i128::from(*size),
             Self::Limit(limit) => limit.seconds().map_or(i128::from(i64::MAX), i128::from),
         }

@@ -1,6 +1,7 @@
 //! Programs of the site that run on this node as the daemon's user: prolog, epilog, health check, reboot and feature helpers.
 
 mod features;
+mod output;
 mod plugin_host;
 mod plugins;
 
@@ -23,6 +24,7 @@ use tracing::{info, warn};
 use crate::containment::{daemon_children, unprotect};
 use crate::host::shortage;
 use crate::job_variables;
+pub(crate) use output::output_of;
 pub use plugin_host::host_plugins;
 pub use plugins::NodePlugins;
 

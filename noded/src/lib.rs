@@ -9,7 +9,7 @@
 //! ```
 //!
 //! `model::agent` decides; this crate carries out what it says, in order, and writes the journal before effects. The simulation replaces
-//! [`Steps`], [`JournalStore`] and `channel::Platform`, and nothing else.
+//! [`Steps`], [`Meters`], [`JournalStore`] and `channel::Platform`, and nothing else.
 //!
 //! Folders use each other in one direction only: see the layers in ARCHITECTURE.md.
 //!
@@ -31,6 +31,7 @@ pub mod containment;
 pub mod devices;
 pub mod host;
 pub mod journal;
+pub mod meters;
 pub mod spool;
 pub mod step_protocol;
 pub mod supervisors;
@@ -42,7 +43,7 @@ pub use job_user::JobUser;
 pub use journal::JournalStore;
 pub use node_agent::{Noded, StartError};
 pub use session::stored_config;
-pub use settings::{ConfigFollower, Settings};
+pub use settings::{ConfigFollower, Meters, Samples, Settings};
 pub use step_protocol::{FRAME_BYTES_MAX, read_frame, write_frame};
 pub use stepd::main as supervise;
 pub use supervisors::{Ending, News, Steps};

@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
-use muster_channel::{Names, WallClock};
+use muster_channel::{BoxFuture, Names, WallClock};
 use muster_dialect::conf::NodeKeys;
 use muster_model::agent::AgentOptions;
+use muster_model::energy::Sample;
 use muster_proto::durable::{ConfigFiles, Hardware};
 use muster_proto::wire::HostConfig;
 
@@ -19,6 +20,28 @@ pub trait ConfigFollower: Send + Sync {
     fn conf_hash(&self) -> u64;
     /// Reads this host's own files and describes them. May block.
     fn describe(&self) -> HostConfig;
+}
+
+/// The node's meters of energy and temperature.
+pub trait Meters: Send + Sync {
+    /// Returns when the next periodic samples are due.
+    fn due(&self) -> BoxFuture<'_, ()>;
+    /// Reads all meters. `None`: that is not possible now.
+    fn read(&self) -> BoxFuture<'_, Option<Samples>>;
+    /// The configured CPUs of the node, of which jobs have their shares.
+    fn node_cpus(&self) -> u32;
+    /// Where the node's ledger of energy is stored.
+    fn store(&self) -> Arc<dyn JournalStore>;
+}
+
+/// What the meters that work show at one moment.
+pub struct Samples {
+    /// Changes when other kinds of meters are configured.
+    pub kinds: String,
+    /// The meters of energy.
+    pub meters: Vec<Sample>,
+    /// Celsius.
+    pub inlet_millidegrees: Option<i32>,
 }
 
 /// They do not change while it runs.
@@ -54,6 +77,8 @@ pub struct Settings {
     pub version: String,
     /// Puts the versions of the configuration in force on this node. `None`: they are only stored.
     pub config_follower: Option<Arc<dyn ConfigFollower>>,
+    /// `None`: nothing is measured, whatever the configuration says.
+    pub meters: Option<Arc<dyn Meters>>,
     /// Time limits and kill waits.
     pub agent: AgentOptions,
     /// Where the copy of the cluster's configuration is stored.

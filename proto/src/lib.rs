@@ -11,6 +11,7 @@ pub mod archive;
 pub mod blob;
 mod buffer;
 mod config_files;
+mod energy;
 pub mod field_levels;
 pub mod format;
 pub mod golden;

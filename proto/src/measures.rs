@@ -1,6 +1,6 @@
 //! Adds up what tasks have used: on a node over its tasks, and in the cluster over the nodes of a step.
 
-use crate::durable::{Measure, Usage, measure::Kind};
+use crate::durable::{Energy, Measure, Usage, measure::Kind};
 
 /// The amount of one task. `node`: its position in the step's nodes.
 pub fn of_task(kind: Kind, amount: u64, task: u32, node: u32) -> Measure {
@@ -22,6 +22,7 @@ pub fn add_usage(sum: &mut Usage, more: &Usage) {
     sum.user_us = sum.user_us.saturating_add(more.user_us);
     sum.system_us = sum.system_us.saturating_add(more.system_us);
     sum.out_of_memory |= more.out_of_memory;
+    sum.energy = Energy::sum([sum.energy, more.energy]);
     more.measures.iter().for_each(|measure| add_measure(&mut sum.measures, measure));
 }
 

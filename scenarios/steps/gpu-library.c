@@ -1,4 +1,4 @@
-/* Stands in for NVML and for ROCm SMI in gpu-autodetect.sh.
+/* Stands in for NVML and for ROCm SMI in gpu-autodetect.sh and energy.sh.
  * NVML: four GPUs, listed against the order of their PCI buses. A handle is the bus. Buses 1 and 3 are linked, and bus 4
  * has two MIG devices, with the handles 101 and 102. ROCm SMI: two GPUs. */
 #include <stdint.h>
@@ -37,3 +37,20 @@ int rsmi_num_monitor_devices(uint32_t *count) { *count = 2; return OK; }
 int rsmi_dev_drm_render_minor_get(uint32_t gpu, uint32_t *minor) { *minor = 128 + gpu; return OK; }
 int rsmi_dev_pci_id_get(uint32_t gpu, uint64_t *id) { *id = (0xf0 + gpu) << 8; return OK; }
 int rsmi_dev_brand_get(uint32_t gpu, char *text, uint32_t size) { snprintf(text, size, "MI250X"); return OK; }
+
+/* The file /run/scenario/gpu-MINOR has the joules of a GPU. Without it the GPU has no counter, and draws 50 W. */
+static int counter(unsigned minor, uint64_t ticks_in_joule, uint64_t *ticks) {
+  char path[32];
+  unsigned joules = 0;
+  snprintf(path, sizeof path, "/run/scenario/gpu-%u", minor);
+  FILE *file = fopen(path, "r");
+  if (!file) return NOT_SUPPORTED;
+  int found = fscanf(file, "%u", &joules);
+  fclose(file);
+  *ticks = joules * ticks_in_joule;
+  return found == 1 ? OK : NOT_FOUND;
+}
+int nvmlDeviceGetTotalEnergyConsumption(device gpu, uint64_t *mj) { return counter(4 - gpu, 1000, mj); }
+int nvmlDeviceGetPowerUsage(device gpu, unsigned *mw) { *mw = 50000; return OK; }
+int rsmi_dev_energy_count_get(uint32_t gpu, uint64_t *ticks, float *uj, uint64_t *ns) { *uj = 12.5; return counter(128 + gpu, 80000, ticks); }
+int rsmi_dev_power_ave_get(uint32_t gpu, uint32_t sensor, uint64_t *uw) { *uw = 50000000; return OK; }

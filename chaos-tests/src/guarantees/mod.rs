@@ -1,6 +1,7 @@
 //! One checker for each guarantee. Each is a pure function of the recorded run and the replicas' states after healing.
 
 mod burst_buffers;
+mod energy_counted_once;
 mod honest_status;
 mod no_limit_exceeded;
 mod no_second_run;
@@ -20,6 +21,10 @@ mod site_features;
 mod usage_counted_once;
 
 use std::collections::BTreeMap;
+
+use muster_proto::durable::NodeEnergy;
+
+pub(crate) use energy_counted_once::NODE_WATTS;
 
 use crate::oracle::Seen;
 use crate::oracle::accounts::PastRun;
@@ -76,6 +81,10 @@ pub struct Books {
     pub runs: Vec<PastRun>,
     /// What each user, account and QOS was charged, if anything.
     pub cpu_seconds: BTreeMap<String, u64>,
+    /// The energy of each node.
+    pub energy: Vec<NodeEnergy>,
+    /// The longest time that can have passed between the start of the run and its last command.
+    pub elapsed_ms: u64,
 }
 
 /// All violations. Each begins with the name of its guarantee.
@@ -102,6 +111,7 @@ pub fn breaches(seen: &Seen, states: &[FinalState]) -> Vec<String> {
             ("site-features", site_features::check(seen, states)),
             ("burst-buffers", burst_buffers::check(seen, states)),
             ("usage-counted-once", usage_counted_once::check(seen, states)),
+            ("energy-counted-once", energy_counted_once::check(states)),
             ("no-limit-exceeded", no_limit_exceeded::check(states)),
         ]);
     }

@@ -40,6 +40,8 @@ pub struct PastRun {
     pub end_ms: u64,
     /// Whether another job ended it.
     pub preempted: bool,
+    /// Its energy.
+    pub joules: u64,
 }
 
 impl PastRun {

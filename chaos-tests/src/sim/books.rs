@@ -6,7 +6,9 @@ use muster_proto::durable::{EndCause, JobRow};
 use muster_raft_store::Replica;
 use prost::Message;
 
+use super::clock::EPOCH_MS;
 use super::seats::look;
+use super::world::SKEW_MS_MAX;
 use crate::guarantees::Books;
 use crate::oracle::accounts::PastRun;
 
@@ -23,7 +25,9 @@ pub(super) fn books(replica: &Replica) -> Option<Books> {
     let rows = replica.rows(Table::History, &[], None, usize::MAX).expect("disks are healed");
     let runs =
         rows.iter().filter_map(|(_, value)| past_run(&JobRow::decode(&value[..]).expect("a row of the history")));
-    Some(Books { runs: runs.collect(), cpu_seconds })
+    let energy = look(replica, |cluster| cluster.nodes.iter().map(|node| node.row.energy()).collect());
+    let elapsed_ms = look(replica, |cluster| cluster.meta().cluster_ms.saturating_sub(EPOCH_MS - SKEW_MS_MAX));
+    Some(Books { runs: runs.collect(), cpu_seconds, energy, elapsed_ms })
 }
 
 /// `None`: the job was cancelled while it waited.
@@ -39,5 +43,6 @@ fn past_run(row: &JobRow) -> Option<PastRun> {
         start_ms: attempt.start_ms,
         end_ms: attempt.end_ms,
         preempted: attempt.cause() == EndCause::Preempted,
+        joules: attempt.energy().unwrap_or_default().joules,
     })
 }

@@ -42,6 +42,8 @@ pub(crate) struct Machine {
     pub(crate) journal: MemoryJournal,
     /// The stored configuration from the leader.
     pub(crate) config: MemoryJournal,
+    /// Its ledger of energy.
+    pub(crate) ledger: MemoryJournal,
     state: Arc<Mutex<State>>,
     oracle: Oracle,
     trace: Trace,
@@ -88,6 +90,7 @@ impl Machine {
             name: name.to_owned(),
             journal: MemoryJournal::default(),
             config: MemoryJournal::default(),
+            ledger: MemoryJournal::default(),
             state: Arc::new(Mutex::new(state)),
             oracle: oracle.clone(),
             trace: trace.clone(),
@@ -112,6 +115,7 @@ impl Machine {
     /// Removes noded's directory. Processes continue.
     pub(crate) fn wipe_spool(&self) {
         self.journal.replace(&[]).expect("this disk has room");
+        self.ledger.replace(&[]).expect("this disk has room");
         self.config.replace(&[]).expect("this disk has room");
         let mut state = self.state();
         (state.spools, state.lease) = (state.spools + 1, None);
@@ -133,6 +137,7 @@ impl Machine {
         state.boots += 1;
         state.booted_ms = now_ms;
         self.journal.power_cut();
+        self.ledger.power_cut();
     }
 
     /// End of the lease in this boot, virtual ms.

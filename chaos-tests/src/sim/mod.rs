@@ -22,6 +22,7 @@ mod disks;
 mod faults;
 mod heard;
 mod machine;
+mod meters;
 mod moment;
 mod munged;
 mod net;

@@ -30,7 +30,7 @@ use super::trace::Trace;
 use crate::oracle::Oracle;
 
 /// Largest error of a host's clock, ms.
-const SKEW_MS_MAX: u64 = 1_500;
+pub(super) const SKEW_MS_MAX: u64 = 1_500;
 /// Log entries between two flushes of the rows. A run has a few thousand.
 const SNAPSHOT_EVERY: u64 = 200;
 /// How often a spare controller checks whether it was added.
@@ -225,6 +225,7 @@ impl World {
             admins: vec![0, SLURM_UID],
             config_store: Arc::new(machine.config.clone()),
             dynamic_keys: self.shape.dynamic_keys(&name),
+            meters: self.shape.accounts.then(|| Arc::new(machine.clone()) as _),
             checks_health: true,
             boot_clock_ms: clock::since_boot(booted_ms),
         };

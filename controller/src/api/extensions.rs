@@ -37,6 +37,9 @@ pub(super) async fn check(
         warnings +=
             &format!("\nwarning: topology.yaml, Topology and Exclusive=TOPO need feature level {FACILITY_LEVEL}");
     }
+    if in_force.as_ref().is_none_or(|it| it.conf.inlet_sensor() != new.inlet_sensor()) {
+        new.inlet_sensor().map_err(refused)?;
+    }
     for extension in extensions::ALL.iter().filter(|it| new.uses(it)) {
         let (name, old) = (extension.name, in_force.as_ref().and_then(|it| it.conf.extension(extension)));
         match new.extension(extension) {

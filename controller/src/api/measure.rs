@@ -48,7 +48,12 @@ impl ApiServer {
         let nodes = NodeCaller { platform: &own.platform, credentials: &own.credentials, cluster: own.cluster() };
         let answer = timeout(NODE_WAIT_MAX, nodes.list_pids(&node, &address, &filter)).await.ok()?;
         let list = answer.inspect_err(|why| tracing::debug!(node, why, "a step was not measured")).ok()?;
-        list.failure.is_none().then_some(NodeMeasures { step_id: filter.step_id?, node, measures: list.measures })
+        list.failure.is_none().then_some(NodeMeasures {
+            step_id: filter.step_id?,
+            node,
+            measures: list.measures,
+            energy: list.energy,
+        })
     }
 }
 

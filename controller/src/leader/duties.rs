@@ -12,8 +12,8 @@ use super::hand_config;
 use super::hand_over_backoff::HandOverBackoff;
 use super::term::Term;
 use super::{
-    buffers, calls, crontabs, dispatch, feed, fence, give_way, liveness, membership, old_history, outbox, retention,
-    schedule, standby, summon, time, timers, work,
+    buffers, calls, crontabs, dispatch, feed, fence, give_way, liveness, membership, old_history, outbox, readings,
+    retention, schedule, standby, summon, time, timers, work,
 };
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::propose::leader_command;
@@ -98,6 +98,7 @@ fn start(term: &Term, standing: Standing) -> JoinSet<()> {
     duties.spawn(feed::run(term.clone()));
     duties.spawn(timers::run(term.clone()));
     duties.spawn(crontabs::run(term.clone()));
+    duties.spawn(readings::run(term.clone()));
     duties.spawn(calls::run(term.clone()));
     duties.spawn(buffers::stage_in_loop(term.clone()));
     duties.spawn(buffers::call_loop(term.clone()));

@@ -23,6 +23,7 @@ mod membership;
 mod old_history;
 mod order;
 mod outbox;
+mod readings;
 mod resume_file;
 mod retention;
 mod schedule;

@@ -1,10 +1,11 @@
 //! When each node was last heard, and the load that it reported.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use muster_model::cluster::Unvouched;
+use muster_proto::durable::NodeReading;
 use muster_proto::wire::Heartbeat;
 use tokio::time::Instant;
 
@@ -64,6 +65,8 @@ struct Heartbeats {
     unvouched: BTreeMap<u32, Testimony>,
     /// Why a machine was refused under the name of a node, if the node has not been heard since.
     refusals: BTreeMap<u32, String>,
+    /// The newest reading of each node that has, or had, meters.
+    readings: BTreeMap<u32, Arc<NodeReading>>,
     /// When this leadership began. Earlier heartbeats do not count. `None`: this controller does not lead.
     leading_since: Option<Instant>,
 }
@@ -104,6 +107,20 @@ impl NodeHeartbeats {
         let clock = (clock_ms != 0).then_some((clock_ms, at));
         let heartbeat = NodeHeartbeat { at, load_hundredths, free_mem_mib, refused_orders, clock, certificates_end_s };
         self.lock().nodes.insert(node, heartbeat);
+    }
+
+    pub(crate) fn reading_received(&self, reading: NodeReading) {
+        self.lock().readings.insert(reading.node, Arc::new(reading));
+    }
+
+    /// The newest readings, by node index.
+    pub(crate) fn readings(&self) -> BTreeMap<u32, Arc<NodeReading>> {
+        self.lock().readings.clone()
+    }
+
+    /// The session of `node` has ended. Its next one brings the totals again.
+    pub(crate) fn forget_reading(&self, node: u32) {
+        self.lock().readings.remove(&node);
     }
 
     /// `node` says in a heartbeat that it has not vouched for `unvouched_ms`. It sent that after `sent_after`.

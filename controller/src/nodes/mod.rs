@@ -18,6 +18,7 @@ mod health;
 mod hello;
 mod holder;
 mod inventory;
+mod readings;
 mod renewal;
 mod report;
 mod resume;

@@ -17,7 +17,7 @@ use tonic::{Status, Streaming};
 use super::answer::{RegisteredNode, any_controller};
 use super::hello::register;
 use super::renewal::Renewals;
-use super::{adoption, features, health, inventory, report};
+use super::{adoption, features, health, inventory, readings, report};
 use crate::context::ControllerContext;
 use crate::node_sessions::{Outbound, message};
 use crate::services::add_one;
@@ -79,6 +79,7 @@ async fn run(controller: Arc<ControllerContext>, peer: Peer, mut up: Streaming<F
     .serve(up, end)
     .await;
     member.sessions.close(node, number);
+    member.heartbeats.forget_reading(node);
     if let Some(last_message) = last_message {
         // Best effort: the node also notices the end of the stream.
         let _ = outbound.try_send(message(last_message));
@@ -159,7 +160,8 @@ impl Session {
         }
     }
 
-    async fn on_report(&mut self, report: Report) -> Option<()> {
+    async fn on_report(&mut self, mut report: Report) -> Option<()> {
+        readings::limit_to_level(&self.registered_node, &mut report);
         let seq = report.seq;
         match report::command(report, self.registered_node.node, &self.registered_node.name) {
             Ok(command) => {
@@ -176,6 +178,7 @@ impl Session {
         let RegisteredNode { member, node, term, .. } = &self.registered_node;
         member.heartbeats.heartbeat_received(*node, &heartbeat);
         health::record(&self.registered_node, &heartbeat.problem);
+        heartbeat.reading.into_iter().for_each(|reading| readings::keep(&self.registered_node, reading));
         let drained = member.local.read(|cluster| cluster.nodes.get(*node).is_some_and(|node| node.row.drain));
         if std::mem::replace(&mut self.drained, drained) != drained {
             self.outbound.send(message(NodeMessage::Drained(drained))).await.ok()?;

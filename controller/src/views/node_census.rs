@@ -5,6 +5,7 @@ use muster_dialect::tres::GPU;
 use muster_fields::records::node_state;
 use muster_model::cluster::Node;
 use muster_model::resources::Tres;
+use muster_proto::durable::NodeEnergy;
 use muster_proto::wire::{ListNodes, NodeInfo};
 
 use super::{context, node};
@@ -36,6 +37,9 @@ pub(crate) struct NodeFigures {
     /// This and the next are from its last heartbeat.
     pub(crate) free_mem_mib: Option<u64>,
     pub(crate) certificates_end_s: Option<u64>,
+    /// `None`: its energy was never measured.
+    pub(crate) energy: Option<NodeEnergy>,
+    pub(crate) inlet_celsius: Option<i32>,
 }
 
 /// In the order of the configuration.
@@ -58,6 +62,8 @@ fn figures(node: &Node, info: NodeInfo) -> NodeFigures {
         gpus: Amounts { total: gpus(&for_jobs), for_jobs: gpus(&for_jobs), allocated: allocated_gpus },
         free_mem_mib: Some(info.free_mem_mib).filter(|mib| *mib != u64::MAX),
         certificates_end_s: Some(info.certificates_end_s).filter(|end_s| *end_s != 0),
+        energy: Some(node.row.energy()).filter(|it| it.ledger != 0),
+        inlet_celsius: node.row.inlet_celsius,
         partitions: info.partitions,
     }
 }

@@ -54,7 +54,8 @@ impl Fields {
             match remark {
                 // Sites have their own plug-ins, and those of older versions.
                 Remark::Error(why)
-                    if (key.support == Support::Inert || ["BurstBufferType", "JobCompType"].contains(&key.name))
+                    if (key.support == Support::Inert
+                        || ["AcctGatherEnergyType", "BurstBufferType", "JobCompType"].contains(&key.name))
                         && matches!(key.kind, Kind::Plugin(..) | Kind::Plugins(..)) =>
                 {
                     findings.warn(pair.value_at, why)

@@ -79,6 +79,14 @@ pub(super) fn lex(text: &str, file: u32, is_key: &dyn Fn(&str) -> bool, findings
     lines
 }
 
+/// All pairs of a file whose errors and includes do not matter.
+pub(super) fn pairs(text: &str) -> impl Iterator<Item = Pair> {
+    lex(text, 0, &|_| false, &mut Findings::default()).into_iter().flat_map(|line| match line {
+        Line::Pairs(pairs) => pairs,
+        Line::Include { .. } => Vec::new(),
+    })
+}
+
 /// Appends the characters of one physical line; true if the next line continues it.
 fn read_physical(physical: &str, start: Place, marks: &mut Vec<Mark>) -> bool {
     let mut chars = physical.trim_end_matches('\r').chars().zip(1u32..);

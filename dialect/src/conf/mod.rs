@@ -26,6 +26,7 @@ mod controllers;
 mod cpus;
 mod diagnostics;
 mod dynamic;
+mod energy;
 pub mod extensions;
 mod feed;
 mod fence;
@@ -83,6 +84,7 @@ pub use choices::{
 pub use config::Config;
 pub use diagnostics::{Diagnostic, Severity};
 pub use dynamic::{NodeKeys, node_keys};
+pub use energy::{ACCT_GATHER_CONF, ENERGY_PERIOD_S_MAX, EnergyConf, InletSensor};
 pub use feed::Feed;
 pub use fence::{FenceConf, FenceDevice};
 pub use fence_keys::{FENCE_KEYS, FENCE_LEVELS_MAX, FenceKey};

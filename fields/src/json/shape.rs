@@ -98,6 +98,7 @@ fn number(value: &Value<'_>) -> Option<i64> {
         | Value::CpuTime(size)
         | Value::Mib(size)
         | Value::Bytes(size)
+        | Value::Joules(size)
         | Value::Transferred(size) => (*size).try_into().ok(),
     }
 }

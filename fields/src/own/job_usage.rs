@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use muster_dialect::exit_code::ExitCode;
 use muster_dialect::hostlist;
-use muster_proto::durable::{Measure, StepState, measure::Kind};
+use muster_proto::durable::{Energy, Measure, StepState, measure::Kind};
 use muster_proto::measures::add_measure;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -29,6 +29,8 @@ pub struct JobUsage {
     used_cpu_ms: Option<u64>,
     /// The largest value of a step.
     used_mem_bytes: Option<u64>,
+    /// As far as its nodes have reported it.
+    energy: Option<UsedEnergy>,
     /// Whether the job and all its steps have ended.
     is_complete: bool,
     steps: Vec<StepUsage>,
@@ -53,8 +55,24 @@ struct StepUsage {
     used_cpu_ms: Option<u64>,
     /// The sum of the peaks of resident memory of its tasks.
     used_mem_bytes: Option<u64>,
+    /// The batch step includes the other steps on its node.
+    energy: Option<UsedEnergy>,
     /// A host list: the nodes of a running step whose use is not included. They were not asked, did not answer in time, or do not run the step now.
     unmeasured_nodes: String,
+}
+
+/// The share of a job or step in the energy of its nodes.
+#[derive(Serialize, JsonSchema)]
+struct UsedEnergy {
+    joules: u64,
+    /// False: counters measured all of it, and nothing else had a share in what they measure.
+    is_estimate: bool,
+}
+
+impl From<Energy> for UsedEnergy {
+    fn from(Energy { joules, is_estimate }: Energy) -> Self {
+        Self { joules, is_estimate }
+    }
 }
 
 /// What the tasks of a running step have used on one node.
@@ -62,15 +80,16 @@ pub struct NodeMeasures {
     pub step_id: u32,
     pub node: String,
     pub measures: Vec<Measure>,
+    pub energy: Option<Energy>,
 }
 
 /// By step and node.
-type LiveMeasures<'a> = BTreeMap<(u32, &'a str), &'a [Measure]>;
+type LiveMeasures<'a> = BTreeMap<(u32, &'a str), &'a NodeMeasures>;
 
 impl JobUsage {
     /// `job` comes from the history, which has the steps.
     pub fn of(job: &Job, live: &[NodeMeasures]) -> Self {
-        let live = live.iter().map(|it| ((it.step_id, &*it.node), &*it.measures)).collect();
+        let live = live.iter().map(|it| ((it.step_id, &*it.node), it)).collect();
         let steps: Vec<_> =
             Run::lines(job.clone(), false, |_| true).iter().filter_map(|run| StepUsage::of(run, &live)).collect();
         let (info, elapsed_s) = (&job.info, job.info.run_ms / 1_000);
@@ -84,6 +103,7 @@ impl JobUsage {
             allocated_cpu_s: elapsed_s.saturating_mul(info.num_cpus.into()),
             used_cpu_ms: steps.iter().filter_map(|step| step.used_cpu_ms).reduce(u64::saturating_add),
             used_mem_bytes: steps.iter().filter_map(|step| step.used_mem_bytes).max(),
+            energy: job.energy().map(Into::into),
             is_complete: job.row.end_ms != 0 && steps.iter().all(|step| step.exit_code.is_some()),
             steps,
         }
@@ -102,8 +122,15 @@ impl StepUsage {
         let unmeasured: Vec<_> =
             step.nodes.iter().filter(|node| !has_ended && of_node(node).is_none()).cloned().collect();
         let mut sums = Vec::new();
-        step.nodes.iter().filter_map(of_node).flatten().for_each(|measure| add_measure(&mut sums, measure));
+        step.nodes
+            .iter()
+            .filter_map(of_node)
+            .flat_map(|it| &it.measures)
+            .for_each(|measure| add_measure(&mut sums, measure));
         let so_far = |kind| sums.iter().find(|it| it.kind() == kind).map(|it| it.total);
+        let live_energy = Energy::sum(step.nodes.iter().map(|node| of_node(node)?.energy));
+        let energy =
+            if has_ended { run.energy(step) } else { live_energy.map(|it| it.lacking(!unmeasured.is_empty())) };
         Some(Self {
             id: step.id().to_string(),
             name: if step.spec.name.is_empty() { step.id().to_string() } else { step.spec.name.clone() },
@@ -116,6 +143,7 @@ impl StepUsage {
             exit_code: has_ended.then(|| ExitCode::from_wait_status(progress.wait_status.cast_signed()).to_string()),
             used_cpu_ms: cpu_us.map(|us| us / 1_000).or(so_far(Kind::CpuMs)),
             used_mem_bytes: memory.map(|it| it.total).or(so_far(Kind::ResidentBytes)),
+            energy: energy.map(Into::into),
             unmeasured_nodes: hostlist::fold(&unmeasured),
         })
     }

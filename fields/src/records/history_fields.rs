@@ -8,6 +8,7 @@ use muster_dialect::time::TimeLimit;
 use muster_proto::durable::measure::Kind;
 use muster_proto::wire::RequestedTres;
 
+use super::energy::{basis, joules, with_energy};
 use super::history::{Run, RunStep, Take};
 use super::job::{Job, has_begun};
 use super::job_fields::{JOBS, OTHERS};
@@ -49,7 +50,7 @@ impl Field<Run> {
         self
     }
 
-    /// A name that Slurm 26.05 no longer has: it is taken, and not listed by `ALL`.
+    /// A name that Slurm 26.05 does not have: it is taken, and not listed by `ALL`.
     const fn older(mut self) -> Self {
         self.usual = false;
         self
@@ -127,7 +128,7 @@ const OWN: &[Field<Run>] = &[
     both(
         "AllocTRES",
         10,
-        |j| if has_begun(&j.row) { tres(&j.info.tres, j.info.mem_mib) } else { Value::Absent },
+        |j| if has_begun(&j.row) { with_energy(tres(&j.info.tres, j.info.mem_mib), j.energy()) } else { Value::Absent },
         |_, s| tres(&s.tres, s.mem_mib),
     )
     .both_json("tres/allocated", Tres),
@@ -142,9 +143,10 @@ const OWN: &[Field<Run>] = &[
     step("AveVMSize", 10, |_, s| s.measured().one(Kind::VirtualBytes, Statistic::Mean)),
     none("BlockID", 16).json("block", Text),
     both("Cluster", 10, |j| text(&j.cluster), |run, _| made(run.job.cluster.to_string())).json("cluster", Text),
-    // As in Slurm without `AcctGatherEnergyType`.
-    both("ConsumedEnergy", 14, |_| number(0), |_, _| number(0)).step_json("statistics/energy/consumed", Set),
-    both("ConsumedEnergyRaw", 17, |_| number(0), |_, _| number(0)),
+    both("ConsumedEnergy", 14, |j| Value::Joules(joules(j.energy())), |_, s| Value::Joules(joules(s.usage.energy)))
+        .step_json("statistics/energy/consumed", Set),
+    both("ConsumedEnergyRaw", 17, |j| number(joules(j.energy())), |_, s| number(joules(s.usage.energy))),
+    both("EnergyBasis", 11, |j| basis(j.energy()), |run, s| basis(run.energy(s))).older(),
     both("CPUTime", 10, |j| seconds(cpu_s(j)), |run, s| seconds(run.elapsed_s(s) * u64::from(s.cpus))),
     both("CPUTimeRAW", 10, |j| number(cpu_s(j)), |run, s| number(run.elapsed_s(s) * u64::from(s.cpus))),
     none("DBIndex", 10).left(),
@@ -290,7 +292,8 @@ const OWN: &[Field<Run>] = &[
     step("TRESUsageInMin", 14, |_, s| s.measured().list(IN, Statistic::Min)).step_json("tres/requested/min", Tres),
     step("TRESUsageInMinNode", 18, |_, s| s.measured().list(IN, Statistic::MinNode)),
     step("TRESUsageInMinTask", 18, |_, s| s.measured().list(IN, Statistic::MinTask)),
-    step("TRESUsageInTot", 14, |_, s| s.measured().list(IN, Statistic::Total)).step_json("tres/requested/total", Tres),
+    step("TRESUsageInTot", 14, |_, s| with_energy(s.measured().list(IN, Statistic::Total), s.usage.energy))
+        .step_json("tres/requested/total", Tres),
     step("TRESUsageOutAve", 15, |_, s| s.measured().list(OUT, Statistic::Mean))
         .step_json("tres/consumed/average", Tres),
     step("TRESUsageOutMax", 15, |_, s| s.measured().list(OUT, Statistic::Max)).step_json("tres/consumed/max", Tres),

@@ -3,6 +3,7 @@
 mod accounting;
 mod accounting_fields;
 mod cycles;
+mod energy;
 mod filter;
 mod history;
 mod history_fields;

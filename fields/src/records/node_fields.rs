@@ -176,6 +176,7 @@ pub(crate) const NODE_SHOWN: &[Field<Line>] = &[
     node_name("AllocTRES", "", |n| text(&n.info.alloc_tres)).or("").json("tres_used", Text),
     node_name("Arch", "", |n| text(n.row.hardware.as_ref().map_or("", |hardware| &hardware.arch)))
         .json("architecture", Text),
+    node_name("AveWatts", "", |n| number(n.row.energy().average_watts)).json("energy/average_watts", Number),
     node_name("Boards", "", |n| number(n.info.boards)).json("boards", Number),
     node_name("BootTime", "", |n| time(n.row.boot_ms)).or("None").json("boot_time", Set),
     node_name("CfgTRES", "", |n| text(&n.info.cfg_tres)).or("").json("tres", Text),
@@ -184,6 +185,8 @@ pub(crate) const NODE_SHOWN: &[Field<Line>] = &[
         number(n.info.cpus.saturating_sub(n.info.core_spec * n.info.threads_per_core.max(1)))
     })
     .json("effective_cpus", Number),
+    node_name("CurrentWatts", "", |n| number(n.row.energy().watts)).json("energy/current_watts", Set),
+    node_name("InletCelsius", "", |n| n.row.inlet_celsius.map_or(Value::Absent, number)),
     node_name("InstanceId", "", |n| text(n.row.instance_id.as_deref().unwrap_or_default())).json("instance_id", Text),
     node_name("InstanceType", "", |n| text(n.row.instance_type.as_deref().unwrap_or_default()))
         .json("instance_type", Text),

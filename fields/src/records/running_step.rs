@@ -1,8 +1,9 @@
 //! sstat's lines: what a running step has used so far.
 
 use muster_dialect::format::{Column, Width};
-use muster_proto::durable::{Measure, measure::Kind};
+use muster_proto::durable::{Energy, Measure, measure::Kind};
 
+use super::energy::{basis, joules, with_energy};
 use super::measured::{IN, Measurements, OUT, Statistic};
 use crate::field::{Field, Record, by_name};
 use crate::value::{Value, made, number, text, tres};
@@ -21,6 +22,7 @@ pub struct RunningStep {
     pub tasks: u32,
     pub pids: Vec<u32>,
     pub measures: Vec<Measure>,
+    pub energy: Option<Energy>,
 }
 
 type Getter = fn(&RunningStep) -> Value<'_>;
@@ -47,14 +49,21 @@ pub fn running_step_columns(name: &str) -> Vec<Column<&'static Field<RunningStep
         let (width, right) = (Width::Fixed(field.take.1), field.name != "JobID");
         Column { field, width, right, suffix: " ".to_owned(), marks_cut: true }
     };
-    by_name(RUNNING_STEPS, name).or_else(|| RUNNING_STEPS.iter().find(begins)).map(column).into_iter().collect()
+    by_name(RUNNING_STEPS, name)
+        .or_else(|| RUNNING_STEPS.iter().chain(OWN).find(begins))
+        .map(column)
+        .into_iter()
+        .collect()
 }
 
 const fn field(name: &'static str, width: usize, get: Getter) -> Field<RunningStep> {
     Field::new(None, name, name, (get, width)).or("")
 }
 
-/// Energy and frequencies are not measured.
+/// Slurm does not have them, so `--helpformat` does not list them.
+const OWN: &[Field<RunningStep>] = &[field("EnergyBasis", 11, |s| basis(s.energy))];
+
+/// Frequencies are not measured.
 pub const RUNNING_STEPS: &[Field<RunningStep>] = &[
     field("AllocTRES", 10, |s| tres(&s.tres, s.mem_mib)),
     field("AveCPU", 10, |s| s.measured().one(Kind::CpuMs, Statistic::Mean)),
@@ -64,8 +73,8 @@ pub const RUNNING_STEPS: &[Field<RunningStep>] = &[
     field("AvePages", 10, |s| s.measured().one(Kind::Pages, Statistic::Mean)),
     field("AveRSS", 10, |s| s.measured().one(Kind::ResidentBytes, Statistic::Mean)),
     field("AveVMSize", 10, |s| s.measured().one(Kind::VirtualBytes, Statistic::Mean)),
-    field("ConsumedEnergy", 14, |_| number(0)),
-    field("ConsumedEnergyRaw", 17, |_| number(0)),
+    field("ConsumedEnergy", 14, |s| Value::Joules(joules(s.energy))),
+    field("ConsumedEnergyRaw", 17, |s| number(joules(s.energy))),
     field("JobID", 12, |s| text(&s.id)),
     field("MaxDiskRead", 12, |s| s.measured().one(Kind::ReadBytes, Statistic::Max)),
     field("MaxDiskReadNode", 15, |s| s.measured().one(Kind::ReadBytes, Statistic::MaxNode)),
@@ -100,7 +109,7 @@ pub const RUNNING_STEPS: &[Field<RunningStep>] = &[
     field("TRESUsageInMin", 14, |s| s.measured().list(IN, Statistic::Min)),
     field("TRESUsageInMinNode", 18, |s| s.measured().list(IN, Statistic::MinNode)),
     field("TRESUsageInMinTask", 18, |s| s.measured().list(IN, Statistic::MinTask)),
-    field("TRESUsageInTot", 14, |s| s.measured().list(IN, Statistic::Total)),
+    field("TRESUsageInTot", 14, |s| with_energy(s.measured().list(IN, Statistic::Total), s.energy)),
     field("TRESUsageOutAve", 15, |s| s.measured().list(OUT, Statistic::Mean)),
     field("TRESUsageOutMax", 15, |s| s.measured().list(OUT, Statistic::Max)),
     field("TRESUsageOutMaxNode", 19, |s| s.measured().list(OUT, Statistic::MaxNode)),

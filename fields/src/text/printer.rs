@@ -80,10 +80,20 @@ impl FieldPrinter {
                 Sizes::Plain => bytes.to_string(),
                 Sizes::In(unit) => unit.print(bytes),
             },
+            Value::Joules(joules) if self.sizes == Sizes::Plain => joules.to_string(),
+            Value::Joules(joules) => print_joules(joules),
             Value::Tres(items) => {
                 let items = items.into_iter().map(|(name, amount)| format!("{name}={}", self.text(amount, "")));
                 items.collect::<Vec<_>>().join(",")
             }
         })
     }
+}
+
+/// In powers of 1,000: `999`, `2K`, `1.25M`.
+fn print_joules(joules: u64) -> String {
+    let power = joules.max(1).ilog(1_000).min(5);
+    let (unit, prefix) = (1_000_u64.pow(power), ["", "K", "M", "G", "T", "P"][power as usize]);
+    let digits = if joules.is_multiple_of(unit) { 0 } else { 2 };
+    format!("{:.digits$}{prefix}", joules as f64 / unit as f64)
 }

@@ -26,7 +26,7 @@ BootTime={BootTime} SlurmdStartTime={SlurmdStartTime}
 LastBusyTime={LastBusyTime} ResumeAfterTime={ResumeAfterTime} SuspendTime={SuspendTime}
 CfgTRES={CfgTRES}
 AllocTRES={AllocTRES}
-CurrentWatts=0 AveWatts=0
+CurrentWatts={CurrentWatts} AveWatts={AveWatts}< InletCelsius={InletCelsius}>
 <Reason={Reason} [{User:}@{TimeStamp:Unknown}]>
 <Comment={Comment}>
 <Extra={Extra}>

@@ -9,6 +9,8 @@ use muster_proto::durable::UsageRow;
 use crate::accounting::{Accounting, Group, Peaks};
 use crate::resources::{GresKind, Tres};
 
+/// Its amounts are watt-seconds, so they are stored like the seconds of other resources.
+const ENERGY: &str = "energy";
 /// 1 in the factors of a QOS.
 pub(super) const FACTOR_ONE: u64 = 1_000_000;
 
@@ -44,6 +46,8 @@ pub struct Usage {
     pub counted: Option<u64>,
     /// Only with `INCR_ONLY`.
     pub peaks: Peaks,
+    /// Energy. Only reports count it.
+    pub joules: u64,
 }
 
 impl Usage {
@@ -51,6 +55,7 @@ impl Usage {
     pub(crate) fn add(&mut self, other: &Self) {
         self.tres.add(&other.tres);
         self.wall_s = self.wall_s.saturating_add(other.wall_s);
+        self.joules = self.joules.saturating_add(other.joules);
     }
 
     /// Subtracts usage, for example of an association that starts again from zero.
@@ -79,8 +84,10 @@ impl Usage {
     }
 
     pub(crate) fn row(&self) -> UsageRow {
+        let mut tres_seconds = by_name(&self.tres);
+        tres_seconds.extend((self.joules != 0).then(|| (ENERGY.to_owned(), self.joules)));
         UsageRow {
-            tres_seconds: by_name(&self.tres),
+            tres_seconds,
             wall_s: self.wall_s,
             imported_seconds: by_name(&self.imported.0),
             imported_wall_s: self.imported.1,
@@ -91,7 +98,8 @@ impl Usage {
 
     pub(crate) fn of(row: &UsageRow) -> Self {
         let (tres, imported) = (of_names(&row.tres_seconds), (of_names(&row.imported_seconds), row.imported_wall_s));
-        Self { tres, wall_s: row.wall_s, imported, counted: row.counted, peaks: Peaks(row.peaks.clone()) }
+        let joules = row.tres_seconds.get(ENERGY).copied().unwrap_or(0);
+        Self { tres, joules, wall_s: row.wall_s, imported, counted: row.counted, peaks: Peaks(row.peaks.clone()) }
     }
 }
 

@@ -157,7 +157,15 @@ impl Agent {
     pub(super) fn not_released(&self, key: AttemptKey, drain_reason: String) -> Body {
         let (node, epoch) = self.here();
         let AttemptKey { sluid, attempt } = key;
-        Body::Released(RecordReleased { sluid, attempt, node, epoch, drain_reason, kill_failed: true, exit: None })
+        Body::Released(RecordReleased {
+            sluid,
+            attempt,
+            node,
+            epoch,
+            drain_reason,
+            kill_failed: true,
+            ..Default::default()
+        })
     }
 
     pub(super) fn signalled(&self, key: AttemptKey, signal: &wire::SignalTasks) -> Body {

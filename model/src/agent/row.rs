@@ -216,7 +216,7 @@ impl AttemptRow {
         super::AttemptKey { sluid: self.sluid, attempt: self.attempt }
     }
 
-    pub(super) fn is_suspended(&self) -> bool {
+    pub(crate) fn is_suspended(&self) -> bool {
         self.suspended_since_ms.is_some_and(|since_ms| since_ms != 0)
     }
 

@@ -181,6 +181,7 @@ impl Cluster {
             Body::LoseNode(command) => outcome_of(self.lose_node(command)),
             Body::ReturnNode(command) => outcome_of(self.return_node(command)),
             Body::RecordFeatures(command) => outcome_of(self.record_features(command)),
+            Body::RecordReadings(command) => outcome_of(self.record_readings(command)),
             Body::RecordNodeHealth(command) => outcome_of(self.record_node_health(command)),
             Body::ConfirmNodeDead(command) => outcome_of(self.confirm_node_dead(origin, command)),
             Body::ProveNodeDead(command) => outcome_of(self.prove_node_dead(command)),

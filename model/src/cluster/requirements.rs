@@ -3,7 +3,8 @@
 use muster_proto::durable::{AdminLevel, command::Body};
 
 use crate::cluster::level::{
-    CHOICES_LEVEL, EXTENSIONS_LEVEL, FIRST_LEVEL, POLICY_LEVEL, PROOF_LEVEL, SURROUNDINGS_LEVEL, UPKEEP_LEVEL,
+    CHOICES_LEVEL, EXTENSIONS_LEVEL, FACILITY_LEVEL, FIRST_LEVEL, POLICY_LEVEL, PROOF_LEVEL, SURROUNDINGS_LEVEL,
+    UPKEEP_LEVEL,
 };
 
 /// The kind of connection from which a command may come.
@@ -51,6 +52,7 @@ pub(super) fn requirements(body: &Body) -> Requirements {
         | Body::ResetStatistics(_)
         | Body::FinishOutbox(_) => (CommandSource::Leader, AdminLevel::Operator, FIRST_LEVEL),
         Body::RecordFeatures(_) => (CommandSource::Leader, AdminLevel::Operator, SURROUNDINGS_LEVEL),
+        Body::RecordReadings(_) => (CommandSource::Leader, AdminLevel::Operator, FACILITY_LEVEL),
         Body::ProveNodeDead(_) => (CommandSource::Leader, AdminLevel::Operator, PROOF_LEVEL),
         Body::BeginStageIn(_) | Body::FinishBufferCall(_) => {
             (CommandSource::Leader, AdminLevel::Operator, SURROUNDINGS_LEVEL)

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use muster_channel::{Credentials, Expect, Holder, Peer, Platform, Speaker, verify};
 use muster_model::agent::{Agent, AttemptKey, Phase, StepKey};
+use muster_model::energy::Ledger;
 use muster_proto::wire::{Failure, Signed, Summons};
 use prost::Message;
 use tokio::sync::{Notify, Semaphore, watch};
@@ -48,6 +49,8 @@ pub(crate) struct NodeApi {
     pub(crate) restart: Arc<Notify>,
     /// The last call of a new leader.
     pub(crate) summons: watch::Sender<Summons>,
+    /// The energy of steps, which the node agent counts.
+    pub(crate) ledger: watch::Sender<Ledger>,
 }
 
 impl NodeApi {
@@ -62,7 +65,7 @@ impl NodeApi {
     ) -> Self {
         let (requests, checks) = (RequestLimit::of_process(), Arc::new(Semaphore::new(CHECKS_MAX)));
         let start_ms = (platform.wall_ms)();
-        let (restart, summons) = Default::default();
+        let (restart, summons, ledger) = Default::default();
         Self {
             settings,
             platform,
@@ -76,6 +79,7 @@ impl NodeApi {
             checks,
             restart,
             summons,
+            ledger,
         }
     }
 

@@ -29,6 +29,7 @@ impl NodeApi {
                 list.pids.extend(self.steps.pids(step, job).await);
                 if filter.with_measures {
                     list.measures.extend(self.steps.measure(step).await);
+                    list.energy = self.ledger.borrow().of_step(step);
                 }
             } else if filter.job_id != 0 {
                 return Err(failure(ACCESS_DENIED, "Access/permission denied"));

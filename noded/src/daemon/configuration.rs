@@ -10,6 +10,7 @@ use muster_dialect::conf::{self, Config, FeatureHelpers, NodeConf, Parsed, Sever
 use muster_model::agent::AgentOptions;
 use muster_noded::containment::{ConfinementRules, processors_of};
 use muster_noded::journal::{FileJournal, MemoryJournal};
+use muster_noded::meters::MeterSettings;
 use muster_noded::spool::Spool;
 use muster_noded::supervisors::StepSettings;
 use muster_noded::{Hooks, JournalStore, NodePlugins, Settings, devices, host};
@@ -214,6 +215,7 @@ impl Configuration {
             agent: self.agent_options(),
             config_store: config_store(&spool.config()),
             admins,
+            meters: None,
             checks_health: true,
             boot_clock_ms: host::boot_clock(),
         })
@@ -223,6 +225,10 @@ impl Configuration {
     fn feature_helpers(&self) -> FeatureHelpers {
         let parsed = self.config.extension(&conf::extensions::FEATURE_HELPERS).map(FeatureHelpers::parse);
         parsed.and_then(|it| it.inspect_err(|why| warn!("{why}")).ok()).unwrap_or_default()
+    }
+
+    pub(super) fn meters(&self) -> MeterSettings {
+        MeterSettings::of(&self.config, &self.node, &self.path)
     }
 
     pub(super) fn step_settings(&self) -> StepSettings {
@@ -289,7 +295,7 @@ pub(super) fn config_store(path: &Path) -> Arc<dyn JournalStore> {
     match opened {
         Ok(file) => Arc::new(file),
         Err(e) => {
-            warn!("cannot store a copy of the cluster's configuration in {}: {e}", path.display());
+            warn!("cannot write {}, so its content is lost when this daemon ends: {e}", path.display());
             Arc::new(MemoryJournal::default())
         }
     }

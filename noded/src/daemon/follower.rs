@@ -11,6 +11,7 @@ use anyhow::{Result, bail};
 use muster_channel::Home;
 use muster_dialect::conf::{MAIN_FILE, Parsed, local_files};
 use muster_model::agent::AgentOptions;
+use muster_noded::meters::MeterSettings;
 use muster_noded::spool::Spool;
 use muster_noded::supervisors::Supervisors;
 use muster_noded::{ConfigFollower, NodePlugins, stored_config};
@@ -87,12 +88,14 @@ pub(super) struct Follower {
     progress: Mutex<Progress>,
     /// For [`NodePlugins::daemon_loop`].
     pub(super) plugins: watch::Sender<Option<NodePlugins>>,
+    pub(super) meters: watch::Sender<MeterSettings>,
 }
 
 impl Follower {
     pub(super) fn new(started: Configuration, progress: Progress, flags: Flags, supervisors: Supervisors) -> Self {
         let plugins = watch::Sender::new(Some(started.plugins()));
-        Self { started, flags, supervisors, plugins, progress: Mutex::new(progress) }
+        let meters = watch::Sender::new(started.meters());
+        Self { started, flags, supervisors, plugins, meters, progress: Mutex::new(progress) }
     }
 
     /// SIGHUP: takes the local parts of the host's own files again. The version stays.
@@ -137,6 +140,7 @@ impl ConfigFollower for Follower {
         log::reconfigure(&newer.config);
         self.supervisors.reconfigure(newer.step_settings());
         self.plugins.send_replace(Some(newer.plugins()));
+        self.meters.send_replace(newer.meters());
         (progress.version, progress.needs_restart) = (version, self.started.needs_restart(&newer, &self.flags));
         info!("reconfigured; version {version} applies to jobs and steps that start from now on");
         if !progress.needs_restart.is_empty() {

@@ -11,6 +11,7 @@ use anyhow::{Context, Result, bail};
 use muster_channel::Platform;
 use muster_noded::containment::protect_daemon;
 use muster_noded::journal::FileJournal;
+use muster_noded::meters::HostMeters;
 use muster_noded::spool::Spool;
 use muster_noded::supervisors::{Supervisors, reap_inherited};
 use muster_noded::{JournalStore, NodePlugins, Noded, Steps};
@@ -18,7 +19,7 @@ use nix::unistd::{ForkResult, chdir, fork, setsid};
 use tokio::signal::unix::{SignalKind, signal};
 use tracing::{error, info, warn};
 
-use super::configuration::{Configuration, slurm_conf};
+use super::configuration::{Configuration, config_store, slurm_conf};
 use super::flags::{Command, Flags, version};
 use super::follower::{Follower, OwnFiles, Progress};
 use super::restart::{Invocation, is_restarted};
@@ -126,6 +127,8 @@ async fn serve(
     // The devices were found above, and the copy keeps them.
     let follower = Arc::new(Follower::new(configuration.clone(), progress, flags.clone(), supervisors.clone()));
     settings.config_follower = Some(follower.clone());
+    let meters = HostMeters::start(follower.meters.subscribe(), configuration.devices(), config_store(&spool.energy()));
+    settings.meters = Some(Arc::new(meters));
     let plugins = tokio::spawn(NodePlugins::daemon_loop(follower.plugins.subscribe()));
     info!("{} as node {} of cluster {}", version(), settings.node_name, settings.cluster);
     let controllers = settings.controllers.join(", ");

@@ -5,9 +5,10 @@
 //! nvml, rsmi ──┘        └─► launch files: the variables and the device files of a step
 //! ```
 //!
-//! Devices are looked for once, when the daemon starts. A vendor's library is unloaded after that.
+//! Devices are looked for once, when the daemon starts. A vendor's library is unloaded after that, unless it measures energy.
 
 mod files;
+mod gpu_meters;
 mod inventory;
 mod nvml;
 mod report;
@@ -18,3 +19,4 @@ pub use inventory::{find, lines_of};
 pub use report::lines;
 
 pub(crate) use files::files_of_others;
+pub(crate) use gpu_meters::GpuMeters;

@@ -3,6 +3,7 @@
 use std::ffi::{c_ulong, c_void};
 
 use libloading::Library;
+use muster_model::energy::MeterValue;
 use muster_proto::durable::Device;
 use tracing::warn;
 
@@ -32,8 +33,7 @@ struct PciInfo {
 /// In the order of their PCI addresses. A GPU that does not answer is left out.
 pub(super) fn detect() -> Result<Vec<Detected>, String> {
     let nvml = Nvml::open()?;
-    let mut gpus: Vec<([u32; 3], Handle)> =
-        (0..nvml.count()?.min(GPUS_MAX)).filter_map(|at| logged(nvml.gpu(at))).collect();
+    let mut gpus: Vec<([u32; 3], Handle)> = (0..nvml.count()?).filter_map(|at| logged(nvml.gpu(at))).collect();
     gpus.sort_unstable();
     let mut all = Vec::new();
     for (address, gpu) in gpus {
@@ -54,20 +54,20 @@ fn logged<T>(result: Result<T, String>) -> Option<T> {
 }
 
 /// The initialised library.
-struct Nvml(Library);
+pub(super) struct Nvml(Library);
 
 impl Nvml {
-    fn open() -> Result<Self, String> {
+    pub(super) fn open() -> Result<Self, String> {
         let library = vendor::open(&["libnvidia-ml.so.1", "libnvidia-ml.so"])?;
         // SAFETY: it has no arguments.
         unsafe { call!(library, "nvmlInit_v2") }?;
         Ok(Self(library))
     }
 
-    fn count(&self) -> Result<u32, String> {
+    pub(super) fn count(&self) -> Result<u32, String> {
         let mut count = 0;
         // SAFETY: the type is that of nvml.h.
-        unsafe { call!(self.0, "nvmlDeviceGetCount_v2", &mut count => &mut u32) }.map(|()| count)
+        unsafe { call!(self.0, "nvmlDeviceGetCount_v2", &mut count => &mut u32) }.map(|()| count.min(GPUS_MAX))
     }
 
     fn gpu(&self, index: u32) -> Result<([u32; 3], Handle), String> {
@@ -78,6 +78,17 @@ impl Nvml {
             call!(self.0, "nvmlDeviceGetPciInfo_v3", gpu => Handle, &mut pci => &mut PciInfo)?;
         }
         Ok((pci.address, gpu))
+    }
+
+    /// The device file of a GPU, and what it has used. GPUs before Volta know only their power.
+    pub(super) fn meter(&self, index: u32) -> Result<(String, MeterValue), String> {
+        let (function, (_, gpu), mut millijoules) = ("nvmlDeviceGetTotalEnergyConsumption", self.gpu(index)?, 0_u64);
+        // SAFETY: as in `gpu`.
+        let value = match unsafe { call!(self.0, function, gpu => Handle, &mut millijoules => &mut u64) } {
+            Ok(()) => MeterValue::Counter { microjoules: millijoules.saturating_mul(1_000), range_uj: 0 },
+            Err(_) => MeterValue::Milliwatts(self.number("nvmlDeviceGetPowerUsage", gpu)?.into()),
+        };
+        Ok((format!("/dev/nvidia{}", self.number("nvmlDeviceGetMinorNumber", gpu)?), value))
     }
 
     /// The GPU itself, or its MIG devices.

@@ -6,13 +6,10 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use muster_proto::durable::RecordFeatures;
-use tokio::io::AsyncReadExt;
 use tracing::{info, warn};
 
-use super::{HookContext, quiet, start, wait};
-
-/// What a feature helper may print, bytes.
-const HELPER_OUTPUT_BYTES_MAX: u64 = 64 * 1024;
+use super::output::wait_for_output;
+use super::{HookContext, quiet, start};
 
 impl HookContext<'_> {
     /// Activates these features, and then asks each helper once for those that are active.
@@ -51,14 +48,7 @@ impl HookContext<'_> {
         let limit = Duration::from_secs(self.hooks.features.exec_time_s.into());
         let mut command = quiet(Path::new(helper));
         command.args(feature).stdout(if feature.is_none() { Stdio::piped() } else { Stdio::null() });
-        let mut child = start(command, &self.node_variables()).map_err(|why| format!("{helper}: {why}"))?;
-        let (pipe, mut output) = (child.stdout.take(), Vec::new());
-        let read = async { pipe?.take(HELPER_OUTPUT_BYTES_MAX + 1).read_to_end(&mut output).await.ok() };
-        // A process that the helper leaves behind may keep the pipe open.
-        let (ended, _) = tokio::join!(wait(child, Some(limit)), tokio::time::timeout(limit, read));
-        if output.len() as u64 > HELPER_OUTPUT_BYTES_MAX {
-            return Err(format!("{helper}: more than {HELPER_OUTPUT_BYTES_MAX} bytes of output"));
-        }
-        ended.map(|()| String::from_utf8_lossy(&output).into_owned()).map_err(|why| format!("{helper}: {why}"))
+        let child = start(command, &self.node_variables()).map_err(|why| format!("{helper}: {why}"))?;
+        wait_for_output(child, limit).await.map_err(|why| format!("{helper}: {why}"))
     }
 }

@@ -4,6 +4,7 @@ use std::io;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
+use futures::future::OptionFuture;
 use muster_channel::{Net, log};
 use muster_dialect::conf::logging::level_number;
 use muster_model::agent::{Action, Agent, Input, StepKey};
@@ -14,6 +15,7 @@ use tokio::time::Instant;
 use tracing::{debug, info, warn};
 
 use super::effects::Effects;
+use super::metering::Metering;
 use crate::session::SessionEvent;
 use crate::settings::Settings;
 use crate::supervisors::Steps;
@@ -52,6 +54,7 @@ pub(super) struct AgentLoop {
     net: Arc<dyn Net>,
     /// As the leader said last.
     drained: watch::Sender<bool>,
+    pub(super) metering: Option<Metering>,
 }
 
 impl AgentLoop {
@@ -78,6 +81,7 @@ impl AgentLoop {
             problem,
             net,
             drained,
+            metering: None,
         }
     }
 
@@ -92,6 +96,7 @@ impl AgentLoop {
     ) -> io::Result<()> {
         self.carry_out(first)?;
         ended.into_iter().for_each(|step| self.steps.on_exit_recorded(step));
+        self.follow_shares().await;
         self.end_turn()?;
         let mut repeat_at = Instant::now() + REPEAT_REPORTS;
         let mut heartbeat_at = Instant::now() + IDLE;
@@ -99,7 +104,7 @@ impl AgentLoop {
             let wake = self.next_wake();
             tokio::select! {
                 biased;
-                _ = stopped.wait_for(|stop| *stop) => return Ok(()),
+                _ = stopped.wait_for(|stop| *stop) => break,
                 Some(input) = inbox.news.recv() => self.on(input)?,
                 Some(report) = inbox.features.recv() => self.send(from_node::Body::Features(report)),
                 event = inbox.session.recv() => match event {
@@ -120,11 +125,24 @@ impl AgentLoop {
                     self.repeat_reports();
                     repeat_at = Instant::now() + REPEAT_REPORTS;
                 }
+                Some(()) = OptionFuture::from(self.metering.as_mut().map(Metering::count_next)) => {}
                 () = tokio::time::sleep(wake) => self.on(Input::Tick)?,
             }
             self.take_waiting(&mut inbox)?;
+            self.follow_shares().await;
             self.end_turn()?;
         }
+        if let Some(metering) = self.metering.as_mut().filter(|it| it.is_on()) {
+            metering.stop().await;
+        }
+        Ok(())
+    }
+
+    /// Comes before the reports of a turn, so that they have all the energy of what has ended.
+    async fn follow_shares(&mut self) {
+        let Some(metering) = self.metering.as_mut().filter(|it| it.is_on()) else { return };
+        let shares = metering.shares_of(&self.agent.lock().expect("no holder of this lock panics"));
+        metering.follow(shares).await;
     }
 
     /// Also takes the inputs that have arrived since, so that they share this turn and its fsync.
@@ -275,6 +293,7 @@ impl AgentLoop {
         // The agent learns of it before it is sent, because the node's lease counts from here.
         self.on(Input::Beat { seq: self.heartbeats })?;
         let load = self.steps.load();
+        let reading = self.metering.as_mut().and_then(Metering::reading);
         let heartbeat = Heartbeat {
             seq: self.heartbeats,
             acked_seq: self.acked_seq,
@@ -284,6 +303,7 @@ impl AgentLoop {
             certificates_end_s: self.net.certificates_end_s().unwrap_or(0),
             refused_orders: self.effects.refused_orders(),
             problem: self.problem.borrow().clone(),
+            reading,
             // The session adds the clock.
             ..Heartbeat::default()
         };
@@ -307,8 +327,11 @@ impl AgentLoop {
     }
 
     /// Sends if there is a session with room. Otherwise a later session repeats the message.
-    fn send(&mut self, body: from_node::Body) {
+    fn send(&mut self, mut body: from_node::Body) {
         let Some(leader) = &self.leader else { return };
+        if let (from_node::Body::Report(report), Some(metering)) = (&mut body, &mut self.metering) {
+            metering.complete(report);
+        }
         if leader.try_send(FromNode { body: Some(body) }).is_err() {
             warn!("too many messages wait for the leader: closing the session");
             self.leader = None;

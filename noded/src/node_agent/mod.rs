@@ -11,6 +11,8 @@ mod effects;
 mod feature_calls;
 mod health;
 mod health_program;
+mod ledger_file;
+mod metering;
 mod noded;
 
 pub use noded::{Noded, StartError};

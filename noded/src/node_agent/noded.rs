@@ -15,6 +15,7 @@ use tracing::error;
 use super::agent_loop::{AgentLoop, Inbox};
 use super::effects::Effects;
 use super::health_program::HealthProgram;
+use super::metering::Metering;
 use super::{feature_calls, health};
 use crate::api::NodeApi;
 use crate::journal::JournalStore;
@@ -103,6 +104,7 @@ impl Noded {
             contacts,
         );
         let (restart, summons) = (api.restart.clone(), api.summons.subscribe());
+        let metering = Metering::start(settings.clone(), api.ledger.clone(), || platform.random.next_u64());
         let address = open_api(api, &settings, &platform, stopped.clone()).await?;
 
         let (is_drained, drained) = watch::channel(false);
@@ -141,7 +143,8 @@ impl Noded {
         let (helper_orders, features) = feature_calls::start(steps.clone());
         let effects = Effects::new(steps.clone(), journal, witnesses, helper_orders, &loaded.records);
         let inbox = Inbox { news: news_inbox, session: session_inbox, features };
-        let agent_loop = AgentLoop::new(settings, agent.clone(), steps, effects, turns, problem, net, is_drained);
+        let mut agent_loop = AgentLoop::new(settings, agent.clone(), steps, effects, turns, problem, net, is_drained);
+        agent_loop.metering = metering;
         let running = tokio::spawn(agent_loop.run(actions, ended, inbox, stopped));
         Ok(Self { address, restart, agent, stop, running })
     }

@@ -80,6 +80,12 @@ impl Spool {
         self.path.join(JOURNAL)
     }
 
+    /// Path of the ledger of energy.
+    #[must_use]
+    pub fn energy(&self) -> PathBuf {
+        self.path.join("energy")
+    }
+
     /// Path of the configuration that leaders hand over.
     #[must_use]
     pub fn config(&self) -> PathBuf {

@@ -26,6 +26,11 @@ export const capitalized = (word: string) =>
   word.charAt(0).toUpperCase() + word.slice(1).toLowerCase().replaceAll("_", " ");
 export const minutes = (value: Maybe) => duration(value && value * 60);
 export const mebibytes = (value: Maybe) => bytes(value && value * 2 ** 20);
+export function energy(joules: Maybe) {
+  if (joules == null) return NONE;
+  if (joules < 3600) return `${count(joules)} J`;
+  return joules < 3.6e6 ? `${count(joules / 3600)} Wh` : `${count(joules / 3.6e6)} kWh`;
+}
 export const clock = (unixS: number) => TIME.format(unixS * 1000);
 export const day = (unixS: number) => DAY.format(unixS * 1000);
 

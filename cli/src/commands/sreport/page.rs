@@ -17,6 +17,8 @@ use crate::listing::{Options, QueryError};
 const LINE: usize = 80;
 /// Not reported for the cluster, because jobs that share a node would count it several times.
 const NOT_OF_SITE: &str = "node";
+/// Its amounts are watt-seconds, so `-t hours` shows watt-hours.
+const ENERGY: &str = "energy";
 
 /// A row for one resource.
 struct Line<'a> {
@@ -24,6 +26,8 @@ struct Line<'a> {
     tres: &'a str,
     /// What the cluster had of it. For sizes of jobs and reservations: what the row has.
     total: u64,
+    /// What all nodes have used.
+    total_joules: u64,
 }
 
 /// The text, and names of columns that there are not.
@@ -42,7 +46,7 @@ pub(super) fn page(
     };
     let line = |row, tres| {
         let total = if query.kind.is_of_sizes() || of_reservations { all(row, tres) } else { amount(&totals, tres) };
-        Line { row, tres, total }
+        Line { row, tres, total, total_joules: amount(&totals, ENERGY) }
     };
     let mut lines: Vec<Line<'_>> = rows.iter().flat_map(|row| tres.iter().map(move |tres| line(row, tres))).collect();
     lines.retain(|line| !of_reservations || line.total != 0);
@@ -67,6 +71,10 @@ pub(super) fn page(
 
 fn amount(amounts: &Amounts, tres: &str) -> u64 {
     amounts.get(tres).copied().unwrap_or(0)
+}
+
+fn joules(row: &ReportRow) -> u64 {
+    row.used.first().map_or(0, |used| amount(used, ENERGY))
 }
 
 fn all(row: &ReportRow, tres: &str) -> u64 {
@@ -107,7 +115,7 @@ fn widen(format: &mut Format<ReportColumn>, lines: &[Line<'_>], query: &ReportQu
         let (Take::Time(_) | Take::Energy, Width::Fixed(width)) = (column.field.take, column.width) else { continue };
         let longest = match column.field.take {
             Take::Time(at) => lines.iter().map(|line| amount(&line.row.used[at], line.tres)).max().unwrap_or(0),
-            _ => 0,
+            _ => lines.iter().map(|line| joules(line.row)).max().unwrap_or(0),
         };
         column.width = Width::Fixed(query.units.width(width).max(longest.to_string().len()));
     }
@@ -157,7 +165,7 @@ fn cell(query: &ReportQuery, cluster: &str, column: &ReportColumn, line: &Line<'
             (line.total / (query.end_s - query.start_s)).to_string()
         }
         Take::TresCount => "0".to_owned(),
-        Take::Energy => units.text(0, 0),
+        Take::Energy => units.text(joules(row), line.total_joules),
         Take::Time(at) => units.text(amount(&row.used[at], line.tres), line.total),
         Take::Part => Units::PERCENT.text(line.total, of_lines),
     }

@@ -6,6 +6,7 @@ use muster_dialect::step::StepId;
 use muster_dialect::{errno, hostlist};
 use muster_fields::records::RunningStep;
 use muster_fields::request::target;
+use muster_proto::durable::Energy;
 use muster_proto::measures::add_measure;
 use muster_proto::wire::{JobNodes, ListJobs, ListPids, ListSteps, PidList, StepInfo, StepPlace, reply, request};
 
@@ -123,6 +124,8 @@ fn line(mut line: RunningStep, answers: &[(String, PidList)]) -> RunningStep {
         line.pids.extend(list.pids.iter().map(|process| process.pid));
         list.measures.iter().for_each(|measure| add_measure(&mut line.measures, measure));
     }
+    let energies = || answers.iter().map(|(_, list)| list.energy);
+    line.energy = Energy::sum(energies()).map(|sum| sum.lacking(energies().any(|it| it.is_none())));
     line.tasks = line.measures.iter().map(|measure| measure.tasks).max().unwrap_or(0);
     line.node_list = hostlist::fold(&answers.iter().map(|(node, _)| node.clone()).collect::<Vec<_>>());
     line

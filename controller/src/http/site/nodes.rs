@@ -54,8 +54,18 @@ const OF_NODE: &[Metric] = &[
     ("slurm_node_memory_alloc_bytes", "Memory that jobs have, MiB.", |it| Some(it.mem_mib.allocated)),
     ("slurm_node_memory_effective_bytes", "Without MemSpecLimit, MiB.", |it| Some(it.mem_mib.for_jobs)),
     ("slurm_node_memory_free_bytes", "Free, as its kernel says, MiB.", |it| it.free_mem_mib),
+    ("muster_node_power_watts", "Only with AcctGatherEnergyType. Label: node.", |it| {
+        Some(u64::from(it.energy?.watts)).filter(|watts| *watts != 0)
+    }),
     ("muster_node_certificate_expiry_timestamp_seconds", "Of its own or the CA's; only with TLS. Label: node.", |it| {
         it.certificates_end_s
+    }),
+];
+
+const COUNTERS_OF_NODE: &[Metric] = &[
+    ("muster_node_energy_joules", "What its meters have counted. Label: node.", |it| Some(it.energy?.joules)),
+    ("muster_node_job_energy_joules", "The shares of jobs in that; the rest is idle. Label: node.", |it| {
+        Some(it.energy?.job_joules)
     }),
 ];
 
@@ -97,6 +107,7 @@ pub(super) fn of_all(text: &mut Text, nodes: &[NodeFigures]) {
     for (name, help, value) in OF_NODE {
         text.gauges(name, help, "node", nodes.iter().filter_map(|node| Some((&node.name[..], value(node)?))));
     }
+    of_meters(text, nodes);
     for (name, of, unit) in RESOURCES {
         let sum = |part: &dyn Fn(&NodeFigures) -> u64| nodes.iter().map(part).sum::<u64>().saturating_mul(unit);
         let unused = |is_usable: bool| sum(&|it| if it.is_usable == is_usable { left(of(it)) } else { 0 });
@@ -113,6 +124,19 @@ pub(super) fn of_all(text: &mut Text, nodes: &[NodeFigures]) {
         let state = node.state.long();
         let state = state.trim_end_matches(|letter: char| !letter.is_ascii_alphabetic());
         text.sample("muster_node_state", &[("node", &node.name), ("state", state)], 1);
+    }
+}
+
+fn of_meters(text: &mut Text, nodes: &[NodeFigures]) {
+    for (name, help, value) in COUNTERS_OF_NODE {
+        text.family(name, "counter", help);
+        for (node, joules) in nodes.iter().filter_map(|node| Some((node, value(node)?))) {
+            text.sample(&format!("{name}_total"), &[("node", &node.name)], joules);
+        }
+    }
+    text.family("muster_node_inlet_celsius", "gauge", "Only with muster_inlet. Label: node.");
+    for (node, celsius) in nodes.iter().filter_map(|node| Some((node, node.inlet_celsius?))) {
+        text.sample("muster_node_inlet_celsius", &[("node", &node.name)], celsius);
     }
 }
 

@@ -322,6 +322,7 @@ pub(super) const SLURMD: &[&str] = &[
     "conmgr_write_timeout",
     "contain_spank",
     "l3cache_as_socket",
+    "muster_inlet",
     "numa_node_as_socket",
     "shutdown_on_reboot",
 ];

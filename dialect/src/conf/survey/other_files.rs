@@ -1,10 +1,9 @@
 //! The files of a Slurm site that Muster does not read.
 
 use super::super::config::Config;
-use super::super::diagnostics::Findings;
 use super::super::extensions::{JOB_CONTAINER, TOPOLOGY_YAML};
 use super::super::job_container::JobContainerFile;
-use super::super::lexer::{self, Line, Pair};
+use super::super::lexer::{Pair, pairs};
 use super::super::retention::Retention;
 use super::{Effect, Verdict};
 
@@ -54,6 +53,7 @@ pub fn other_file(name: &str, text: &str, config: &Config) -> Vec<Verdict> {
         };
     }
     match name {
+        "acct_gather.conf" => config.energy().read_file(text).into_iter().map(of_acct_gather).map(verdict).collect(),
         "slurmdbd.conf" => pairs(text).map(|pair| verdict(of_slurmdbd(&pair, config))).collect(),
         "resources.yaml" => whole(Effect::NotEnforced, "hierarchical resources are not counted"),
         "namespace.yaml" => whole(Effect::NotEnforced, "use namespace/tmpfs and job_container.conf"),
@@ -61,11 +61,10 @@ pub fn other_file(name: &str, text: &str, config: &Config) -> Vec<Verdict> {
     }
 }
 
-fn pairs(text: &str) -> impl Iterator<Item = Pair> {
-    lexer::lex(text, 0, &|_| false, &mut Findings::default()).into_iter().flat_map(|line| match line {
-        Line::Pairs(pairs) => pairs,
-        Line::Include { .. } => Vec::new(),
-    })
+fn of_acct_gather((key, why_ignored): (String, Option<&'static str>)) -> (Effect, &'static str, String) {
+    let (effect, remark) =
+        why_ignored.map_or((Effect::Kept, "each node reads its own file"), |why| (Effect::Ignored, why));
+    (effect, remark, key)
 }
 
 fn of_slurmdbd(pair: &Pair, config: &Config) -> (Effect, &'static str, String) {

@@ -95,7 +95,7 @@ pub(super) const COMPONENTS: &[Component] = &[
          tls_cert_last_renewal:uint64 energy:acct_gather_energy active_features,features,partitions:csv_string",
     )
     .described(members::of_node),
-    part("acct_gather_energy", "All 0: Muster measures no energy.", ""),
+    part("acct_gather_energy", "Watts and joules of the node. All 0 without AcctGatherEnergyType.", ""),
     declared(
         "update_node_msg",
         "A change, as with `scontrol update`. DRAIN needs a reason. `resume_after` is in seconds.",

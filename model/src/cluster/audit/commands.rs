@@ -110,6 +110,7 @@ impl Cluster {
             | Body::PurgeRequests(_)
             | Body::EditHistory(_)
             | Body::RecordFeatures(_)
+            | Body::RecordReadings(_)
             | Body::AdvanceFeed(_)
             | Body::BeginStageIn(_)
             | Body::FinishBufferCall(_)

@@ -6,5 +6,6 @@ pub mod dispatch;
 pub(crate) mod due;
 pub(crate) mod fences;
 mod power;
+mod readings;
 pub(crate) mod reservations;
 mod triggers;

@@ -11,6 +11,7 @@ mod cron;
 pub(crate) mod dependency;
 mod drain;
 pub(crate) mod ending;
+mod energy;
 pub(crate) mod feature_change;
 mod het;
 pub(crate) mod hold;

@@ -69,7 +69,7 @@ impl Cluster {
     }
 }
 
-fn subject(job: &Job, tres: &Tres) -> UsageSubject {
+pub(super) fn subject(job: &Job, tres: &Tres) -> UsageSubject {
     let spec = job.spec();
     UsageSubject {
         kind: Kind::Allocated.into(),

@@ -32,6 +32,7 @@ pub(crate) mod deleted_nodes;
 pub(crate) mod dependencies;
 pub(crate) mod dependents;
 pub(crate) mod edit;
+mod energy;
 mod events;
 mod feed;
 mod het;

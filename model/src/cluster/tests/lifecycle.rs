@@ -75,7 +75,8 @@ fn a_node_that_cannot_kill_a_process_is_drained_and_keeps_the_job_until_it_is_go
     scene.exit(sluid, 0, BATCH, 0);
     let epoch = scene.cluster.nodes.get(0).unwrap().row.epoch;
     let drain_reason = "Kill task failed".to_owned();
-    let stuck = RecordReleased { sluid, attempt: 1, node: 0, epoch, drain_reason, kill_failed: true, exit: None };
+    let stuck =
+        RecordReleased { sluid, attempt: 1, node: 0, epoch, drain_reason, kill_failed: true, ..Default::default() };
     scene.node(Body::RecordReleased(stuck));
     assert_eq!(scene.cluster.nodes.get(0).unwrap().row.reason, "Kill task failed");
     assert_eq!(scene.long_state(sluid), "COMPLETING");

@@ -15,6 +15,7 @@ mod current_rules;
 mod dependencies;
 mod dynamic_nodes;
 mod edges;
+mod energy;
 mod external;
 mod fair_share_reference;
 mod feed;

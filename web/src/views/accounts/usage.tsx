@@ -38,7 +38,7 @@ export function Usage() {
   const days = Number(parameter("days")) || 30;
   const query = useUsage(days, parameter("tres"));
   const { accounts = [], tracked_tres = [], tres = "cpu" } = query.data ?? {};
-  const unit = `${{ cpu: "CPU", mem: "MiB", "gres/gpu": "GPU" }[tres] ?? tres} hours`;
+  const unit = `${{ cpu: "CPU", mem: "MiB", energy: "Watt", "gres/gpu": "GPU" }[tres] ?? tres} hours`;
   const total = sum(accounts, (it) => it.total_s);
   const columns: Column<AccountUsage>[] = [
     text("Account", (it) => it.account),

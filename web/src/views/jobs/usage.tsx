@@ -2,7 +2,7 @@
 import { muster } from "../../api/paths";
 import { useQuery } from "../../api/query";
 import { type Column, MINOR, number, text } from "../../parts/column";
-import { bytes, count, duration } from "../../parts/format";
+import { bytes, count, duration, energy } from "../../parts/format";
 import { Card, Gauge, Loaded } from "../../parts/layout";
 import { Table } from "../../parts/table";
 import { JobState } from "./job";
@@ -13,6 +13,7 @@ interface Measures {
   elapsed_s: number;
   used_cpu_ms: number | null;
   used_mem_bytes: number | null;
+  energy?: { joules: number; is_estimate: boolean } | null;
 }
 
 interface Step extends Measures {
@@ -46,6 +47,12 @@ const COLUMNS: Column<Step>[] = [
   text("Exit code", (step) => step.exit_code, MINOR),
 ];
 
+const energyOf = (it: Measures) => energy(it.energy?.joules) + (it.energy?.is_estimate ? " (estimate)" : "");
+const WITH_ENERGY = [
+  ...COLUMNS,
+  number<Step>("Energy", (step) => step.energy?.joules ?? null, energy, { show: energyOf }),
+];
+
 /** `isLive`: the nodes are asked too. Until they answer, or if that is refused, the controller's own record shows. */
 export function JobUsage({ id, isLive = false }: { id: string; isLive?: boolean }) {
   const live = useQuery<Usage>(isLive && muster(["job", id, "usage"], { live: true }), "often");
@@ -59,6 +66,7 @@ export function JobUsage({ id, isLive = false }: { id: string; isLive?: boolean 
             <Gauge title="CPUs used, on average" part={meanCpus(usage)} whole={usage.cpus} format={count} />
             <Gauge title="Peak memory" part={usage.used_mem_bytes} whole={usage.mem_mib * 2 ** 20} format={bytes} />
           </div>
+          {usage.energy && <p class="note grey">Energy used: {energyOf(usage)}</p>}
           {live.data && <Unmeasured steps={usage.steps} />}
           {!usage.is_complete && !live.data && (!isLive || !!live.error) && (
             <p class="note grey">
@@ -67,7 +75,7 @@ export function JobUsage({ id, isLive = false }: { id: string; isLive?: boolean 
             </p>
           )}
           <Card title="Steps">
-            <Table columns={COLUMNS} rows={usage.steps} empty="No step has started." />
+            <Table columns={usage.energy ? WITH_ENERGY : COLUMNS} rows={usage.steps} empty="No step has started." />
           </Card>
         </>
       )}

@@ -2,7 +2,7 @@
 import { slurm } from "../../api/paths";
 import { useQuery } from "../../api/query";
 import { isAdministrator } from "../../api/session";
-import { count, mebibytes, time } from "../../parts/format";
+import { count, energy, mebibytes, time } from "../../parts/format";
 import { Card, Facts, Heading, Loaded } from "../../parts/layout";
 import { expandRanges } from "../../parts/lists";
 import { link } from "../../parts/route";
@@ -16,6 +16,7 @@ interface FullNode extends Node {
   cores: number;
   threads: number;
   cpu_load: number;
+  energy: { current_watts: number; consumed_energy: number };
   free_mem: number | null;
   boot_time: number;
   active_features: string[];
@@ -94,6 +95,8 @@ const factsOf = (node: FullNode) => ({
   "Threads per core": node.threads,
   Load: node.boot_time && count(node.cpu_load / 100),
   "Free memory": mebibytes(node.free_mem),
+  "Power draw": node.energy.current_watts && `${count(node.energy.current_watts)} W`,
+  "Energy used": energy(node.energy.consumed_energy || null),
   Booted: time(node.boot_time),
   System: node.operating_system,
   Reservation: node.reservation,

@@ -8,6 +8,7 @@ pub(crate) mod health;
 mod liveness;
 mod power;
 pub(crate) mod proof;
+mod readings;
 mod reboot;
 pub(crate) mod register;
 mod resume;

@@ -155,6 +155,9 @@ impl Cluster {
             return Ok(done());
         }
         let (requeue, ending) = (job.may_requeue(), is_ending(attempt) || has_returned(attempt, report.node));
+        if let Some(reading) = &report.energy {
+            self.count_energy([(report.node, reading)].into_iter());
+        }
         if !report.drain_reason.is_empty() {
             self.drain_by_itself(report.node, &report.drain_reason);
         }

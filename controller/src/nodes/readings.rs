@@ -1,0 +1,29 @@
+//! Takes the energy and temperature in a node's messages.
+
+use muster_model::cluster::{Cluster, FACILITY_LEVEL, RECORDS_AT_ONCE_MAX};
+use muster_proto::durable::NodeReading;
+use muster_proto::wire::{Report, report::Body};
+
+use super::answer::RegisteredNode;
+
+/// Keeps the reading of a heartbeat for the leader's loop. An empty one matters only if it replaces another.
+pub(super) fn keep(registered_node: &RegisteredNode, mut reading: NodeReading) {
+    let RegisteredNode { member, node, epoch, .. } = registered_node;
+    let had_readings = |cluster: &Cluster| cluster.nodes.get(*node).is_some_and(|node| node.row.energy.is_some());
+    if reading != NodeReading::default() || member.local.read(had_readings) {
+        reading.energy.iter_mut().for_each(|it| it.attempts.truncate(RECORDS_AT_ONCE_MAX));
+        member.heartbeats.reading_received(NodeReading { node: *node, epoch: *epoch, ..reading });
+    }
+}
+
+/// Removes the energy below its feature level, at which the whole report would be refused.
+pub(super) fn limit_to_level(registered_node: &RegisteredNode, report: &mut Report) {
+    let is_early = || registered_node.member.local.read(|cluster| cluster.meta().feature_level < FACILITY_LEVEL);
+    if let Some(Body::StepExit(step)) = &mut report.body {
+        step.exit.usage.energy.take_if(|_| is_early());
+    } else if let Some(Body::Released(released)) = &mut report.body
+        && released.energy.take_if(|_| is_early()).is_some()
+    {
+        released.exit.iter_mut().for_each(|step| step.exit.usage.energy = None);
+    }
+}

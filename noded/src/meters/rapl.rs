@@ -1,0 +1,32 @@
+//! RAPL through the kernel's powercap files. Source: Documentation/power/powercap/powercap.rst of Linux.
+
+use std::io;
+use std::path::Path;
+
+use muster_model::energy::{MeterValue, Sample};
+
+/// It has a link to each zone and subzone.
+const POWERCAP: &str = "/sys/class/powercap";
+/// Also on processors of AMD. The zones of `intel-rapl-mmio` show the same packages again.
+const ZONE_PREFIX: &str = "intel-rapl:";
+
+/// A sample or an error for each package and its memory.
+pub(super) fn samples() -> Vec<Result<Sample, String>> {
+    let entries = std::fs::read_dir(POWERCAP).into_iter().flatten().flatten();
+    let zones = entries.filter_map(|it| it.file_name().into_string().ok()).filter(|it| it.starts_with(ZONE_PREFIX));
+    let read = |zone: String| sample(&zone).map_err(|e| format!("{POWERCAP}/{zone}: {e}")).transpose();
+    let all: Vec<_> = zones.filter_map(read).collect();
+    if all.is_empty() { vec![Err(format!("{POWERCAP} has no package of RAPL"))] } else { all }
+}
+
+/// `None`: the zone would count twice. `core` and `uncore` are parts of a package, and `psys` contains the packages.
+fn sample(zone: &str) -> io::Result<Option<Sample>> {
+    let text = |file| std::fs::read_to_string(Path::new(POWERCAP).join(zone).join(file));
+    let number = |file| text(file)?.trim().parse::<u64>().map_err(io::Error::other);
+    let name = text("name")?;
+    if !name.starts_with("package-") && name.trim() != "dram" {
+        return Ok(None);
+    }
+    let value = MeterValue::Counter { microjoules: number("energy_uj")?, range_uj: number("max_energy_range_uj")? };
+    Ok(Some(Sample { meter: zone.to_owned(), gpus: None, value }))
+}
