@@ -20,6 +20,7 @@ fn main() {
         "durable/history.proto",
         "durable/joining.proto",
         "durable/import.proto",
+        "durable/power.proto",
         "durable/program.proto",
         "durable/record.proto",
         "durable/reservation.proto",

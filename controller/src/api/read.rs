@@ -116,6 +116,7 @@ impl Call<'_> {
             }
             Body::ListReservations(_) => Reply::Reservations(views::reservations(controller, member, caller).await?),
             Body::ListLicenses(_) => Reply::Licenses(views::licenses(member)),
+            Body::ListPowerRules(_) => Reply::PowerRules(views::power_rules(member, caller)?),
             Body::ReadCrontab(request) => Reply::Script(self.crontab(request.user)?),
             Body::ListTriggers(_) => Reply::Triggers(self.triggers()),
             Body::ListAudit(request) => self.list_audit(request).await?,

@@ -109,6 +109,8 @@ impl Call<'_> {
             Body::SuspendJob(request) => self.change(Command::SuspendJob(request)).await,
             Body::TopJobs(request) => self.change(Command::TopJobs(request)).await,
             Body::UpdatePowerExclusions(request) => self.change(Command::UpdatePowerExclusions(request)).await,
+            Body::SetPowerRule(request) => self.change(Command::SetPowerRule(request)).await,
+            Body::DeletePowerRule(request) => self.change(Command::DeletePowerRule(request)).await,
             Body::SetLogging(request) => self.change(Command::SetLogging(request)).await,
             Body::PutReservation(request) => self.put_reservation(request).await,
             Body::DeleteReservation(request) => self.delete_reservation(request).await,

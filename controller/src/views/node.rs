@@ -12,7 +12,7 @@ use muster_model::resources::Tres;
 use muster_proto::durable::NodePhase;
 use muster_proto::wire::{ListNodes, NodeInfo, NodeList};
 
-use super::{context, node_gres, reservation};
+use super::{context, node_gres, power, reservation};
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::request::{Refusal, Visibility};
 use crate::state::PART_RECORDS;
@@ -57,7 +57,7 @@ fn names(hosts: &str) -> Result<Option<BTreeSet<String>>, Refusal> {
 }
 
 fn has_reason(node: &Node) -> bool {
-    !node.row.reason.is_empty()
+    !node.row.reason.is_empty() || node.is_too_hot()
 }
 
 /// The names of the users that set the nodes' reasons, by uid.
@@ -146,7 +146,7 @@ fn info(
     let heartbeat = member.heartbeats.of(index);
     let text = |tres: Tres| tres.list(&inventory.tracked_tres).to_string();
     NodeInfo {
-        row: Some(node.row.clone()),
+        row: Some(power::listed_row(node)),
         host_name: set_or(&node.row.host_name, &line.hostname),
         cloud: node.is_cloud(),
         port: u32::from(line.port),

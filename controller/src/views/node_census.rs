@@ -54,7 +54,7 @@ fn figures(node: &Node, info: NodeInfo) -> NodeFigures {
     let allocated_gpus = gpus(&node.allocations.values().map(Tres::from).sum::<Tres>()).min(gpus(&for_jobs));
     NodeFigures {
         name: node.name().to_owned(),
-        state: node_state(&info, &node.row),
+        state: node_state(&info, info.row.as_ref().unwrap_or(&node.row)),
         is_asked_to_wake: node.power().request() == muster_proto::durable::power::Request::Up,
         is_usable: node.is_usable(),
         cpus: Amounts { total: info.cpus.into(), for_jobs: for_jobs.cpus, allocated: info.alloc_cpus.into() },

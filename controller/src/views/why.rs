@@ -59,7 +59,7 @@ pub(crate) async fn why(
     let why = search.join_next().await.and_then(Result::ok).ok_or_else(Refusal::any_controller)?;
     let mut causes = [causes(&why.cause, &accounting), of_buffers].concat();
     if why.cause == Cause::Resources {
-        let named = obstacle(&job);
+        let named = why.watts.as_ref().map(super::power::shortfall_text).or_else(|| obstacle(&job));
         let is_general = named.is_none();
         causes = named.map_or(causes, |sentence| vec![sentence]);
         let now_ms = member.now_ms();

@@ -273,6 +273,7 @@ reasons! {
     QosTimeLimit = 218 "QOSTimeLimit",
     QosUsageThreshold = 219 "QOSUsageThreshold",
     LaunchFailedRequeuedHeld = 220 "launch_failed_requeued_held",
+    PowerNotAvail = 221 "PowerNotAvail",
 }
 
 #[cfg(test)]

@@ -369,6 +369,7 @@ pub(crate) const OTHERS: &[Field<Job>] = &[
     name("StdIn-expanded", "", |j| j.expanded_file(Stream::In)).json("stdin_expanded", Text),
     name("StdOut-expanded", "", |j| j.expanded_file(Stream::Out)).json("stdout_expanded", Text),
     name("SubmitLine", "", |j| text(&j.spec.submit_line)).json("submit_line", Text),
+    name("Watts", "", |j| asked(j.spec.request.options().watts)),
     name("SuspendTime", "", |j| time(j.shown_attempt().map_or(0, suspend_time_ms)))
         .or("None")
         .json("suspend_time", Set),

@@ -43,6 +43,7 @@ MinCPUsNode={MinCpus} <MinMemoryCPU={MinMemoryCPU}|MinMemoryNode={MinMemory}> Mi
 Features={Feature} DelayBoot={DelayBoot}
 <Prefer={Prefer}>
 <Reservation={Reservation}>
+<Watts={Watts}>
 OverSubscribe={OverSubscribe} Exclusive={Exclusive} Contiguous={Contiguous} Licenses={Licenses} \
 LicensesAlloc={LicensesAlloc} Network={Network}
 Command={Command}

@@ -204,6 +204,8 @@ impl Cluster {
             Body::CreateNodes(command) => outcome_of(self.create_nodes(origin, command)),
             Body::DeleteNodes(command) => outcome_of(self.delete_nodes(origin, command)),
             Body::UpdatePowerExclusions(command) => outcome_of(self.update_power_exclusions(origin, command)),
+            Body::SetPowerRule(command) => outcome_of(self.set_power_rule(origin, command)),
+            Body::DeletePowerRule(command) => outcome_of(self.delete_power_rule(origin, command)),
             Body::TopJobs(command) => outcome_of(self.top_jobs(origin, command)),
             Body::AdvanceUsage(command) => outcome_of(self.advance_usage(command)),
             Body::BeginStageIn(command) => outcome_of(self.begin_stage_in(command)),

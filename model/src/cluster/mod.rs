@@ -81,3 +81,4 @@ pub use tables::recent::{Changed, Recent};
 pub use tables::requests::{REMEMBERED_REQUESTS_MAX, RETENTION_MS, RequestId, VALIDITY_MS_MAX};
 pub use tables::specs::InternedSpec;
 pub use tables::step::{Step, settle};
+pub use tables::watts::WattsInUse;

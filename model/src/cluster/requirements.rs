@@ -63,6 +63,9 @@ pub(super) fn requirements(body: &Body) -> Requirements {
             (CommandSource::Leader, AdminLevel::Operator, CHOICES_LEVEL)
         }
         Body::UpdatePowerExclusions(_) => (CommandSource::Client, AdminLevel::Administrator, CHOICES_LEVEL),
+        Body::SetPowerRule(_) | Body::DeletePowerRule(_) => {
+            (CommandSource::Client, AdminLevel::Operator, FACILITY_LEVEL)
+        }
         Body::CreateNodes(_) | Body::DeleteNodes(_) => {
             (CommandSource::Client, AdminLevel::Administrator, EXTENSIONS_LEVEL)
         }

@@ -3,10 +3,13 @@
 
 mod node_types;
 mod nodes_and_partitions;
+mod power;
 mod priority_rules;
 mod topology;
 
 pub use node_types::NodeType;
 pub use nodes_and_partitions::{Inventory, InventoryNode, InventoryPartition, MemorySetting, Select, Unit};
+pub(crate) use power::selected_nodes;
+pub use power::{Budget, NodePower, PowerRules};
 pub use priority_rules::PriorityRules;
 pub use topology::Topology;

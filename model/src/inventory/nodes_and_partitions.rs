@@ -14,6 +14,7 @@ use muster_proto::durable::Allocation;
 
 use crate::config::{InForce, Partition};
 use crate::inventory::node_types::{NodeType, NodeTypes};
+use crate::inventory::power::PowerRules;
 use crate::inventory::priority_rules::PriorityRules;
 use crate::inventory::topology::Topology;
 use crate::resources::{BitSet, NodeTotal, Tres};
@@ -169,6 +170,8 @@ pub struct Inventory {
     pub enforce: AccountingEnforce,
     /// Configured licenses.
     pub licenses: BTreeMap<String, u64>,
+    /// Power budgets, and what nodes draw.
+    pub power: PowerRules,
     /// `AccountingStorageTRES`: what listings, limits and usage count.
     pub tracked_tres: Vec<TresName>,
     /// `PriorityFlags=MAX_TRES`: only the most expensive resource of the nodes is billed.
@@ -215,6 +218,7 @@ impl Inventory {
             partitions: BTreeMap::new(),
             enforce: settings.enforce_accounting,
             licenses: settings.licenses.clone(),
+            power: PowerRules::default(),
             priority: PriorityRules::of(config),
             total: Tres::default(),
             tracked_tres: tracked_tres(&config.conf),

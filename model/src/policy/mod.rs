@@ -23,6 +23,7 @@ pub mod reserved;
 pub mod site_defaults;
 pub mod topology;
 pub mod tres;
+pub(crate) mod watts;
 
 mod denial;
 mod limit_in_force;

@@ -102,6 +102,11 @@ impl Counted {
         self.amounts(BitSet::from_bytes(&allocation.cores).len(), allocation.mem_mib, count)
     }
 
+    /// The devices of this kind in `amounts`; 0 if the kind is not counted.
+    pub(super) fn devices_of(&self, amounts: Amounts, kind: &GresKind) -> u32 {
+        self.devices.iter().position(|it| it == kind).map_or(0, |at| amounts.0[2 + at])
+    }
+
     /// What a reservation has of a node of which it has `cores`.
     pub(super) fn reserved(&self, reservation: &Reservation, node: u32, cores: u32) -> Amounts {
         self.amounts(cores, 0, |kind| reservation.count_on(node, kind).unwrap_or(0).into())

@@ -93,6 +93,19 @@ impl ClassPlan {
         ready: impl Fn(u32, Time) -> (u32, Time),
         from: Time,
     ) -> Option<Opening> {
+        pool.earliest_with_watts(&self.prepared, from, |without, from| {
+            let ready = |position, at| if without.contains(position) { (position, NEVER) } else { ready(position, at) };
+            self.search_nodes(pool, shape, ready, from)
+        })
+    }
+
+    fn search_nodes(
+        &self,
+        pool: &Pool,
+        shape: &Shape,
+        ready: impl Fn(u32, Time) -> (u32, Time),
+        from: Time,
+    ) -> Option<Opening> {
         let (licenses, length) = (&self.prepared.request.licenses, self.prepared.time_limit_s);
         let serving = (0..).zip(self.ready.iter().copied()).filter(|(_, at)| *at != NEVER);
         let mut spans = Spans { list: Vec::new() };

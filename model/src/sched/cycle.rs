@@ -420,6 +420,7 @@ impl Cycle<'_> {
             end_ms: ends_within(own.as_deref(), self.now_ms, u64::from(prepared.time_limit_s) * 1_000),
             reservation: prepared.scope.reservation,
             licenses: prepared.request.licenses.clone(),
+            watts: self.pool.draw(prepared, &allocation),
             ..Running::default()
         });
         let mut positions = allocation.nodes.iter().filter_map(|part| self.inventory.position_of(part.node));
@@ -453,6 +454,10 @@ impl Cycle<'_> {
             return self.reasons.note(turn.sluid, reason);
         }
         let mut reason = reason;
+        if reason.reason == Reason::Resources {
+            let open = &self.known.nodes_of(self.pool, &prepared.scope, partition).open;
+            reason = self.pool.power_reason(turn.sluid, &prepared, &turn.place.demand, open).unwrap_or(reason);
+        }
         if reason.reason == Reason::Resources
             && let Some(reserved) = reserved_reason(self.pool, &prepared, partition, self.now_ms)
         {
@@ -467,7 +472,7 @@ impl Cycle<'_> {
                 let opening = self.plan_start(key, &prepared);
                 self.estimate(&mut reason, opening);
             }
-        } else if reason.reason != Reason::Licenses {
+        } else if !matches!(reason.reason, Reason::Licenses | Reason::PowerNotAvail) {
             // Without backfill, a job that waits for a license does not block later jobs, as in Slurm.
             self.known.await_nodes(self.pool, &prepared, partition);
             self.known.withhold_awaited();
@@ -484,6 +489,7 @@ impl Cycle<'_> {
     }
 
     fn plan_start(&mut self, key: (u64, usize), prepared: &Prepared) -> Option<Opening> {
+        self.pool.watts.searches += 1;
         let opening = self.plans.get(&key)?.earliest(self.pool, self.pool.now)?;
         if self.take_planned_start(&prepared.scope, opening.start) {
             self.keep_free(prepared, &opening);
@@ -513,6 +519,8 @@ impl Cycle<'_> {
         }
         self.pool.plan_blocked(prepared, opening.nodes.iter().map(|(position, _)| *position), span, precedence);
         self.pool.licenses.plan(span.0, span.1, &prepared.request.licenses);
+        let draw = self.pool.planned_draw(prepared, opening);
+        self.pool.watts.plan(span.0..span.1, &draw, precedence);
     }
 
     /// In the order of the queue.

@@ -172,6 +172,11 @@ impl Standing {
             || self.read.again.is_some()
             || self.begins.first().is_some_and(|(at, _)| *at <= now_ms)
             || self.is_reservation_due(now_ms)
+            || self.has_budget_ended(now_ms)
+    }
+
+    fn has_budget_ended(&self, now_ms: u64) -> bool {
+        self.pool.inventory.power.next_end_s(seconds(self.now_ms)).is_some_and(|end| end <= seconds(now_ms))
     }
 
     /// Reads what changed, at `now_ms`. Cluster time stands still while nothing is proposed, but begin times must still
@@ -221,6 +226,8 @@ impl Standing {
             *self = Self::new(inventory, update.now_ms);
         }
         self.take_priorities(update.priorities);
+        self.opened |= self.has_budget_ended(update.now_ms);
+        let watts_before = self.pool.watts.forget_starts();
         (self.now_ms, self.read) = (update.now_ms, update.mark);
         self.pool.now = seconds(update.now_ms);
         self.opened |= self.accounts.follow(update.accounts);
@@ -240,9 +247,11 @@ impl Standing {
             let allocations = node.allocations.iter().map(|(sluid, allocation)| (*sluid, allocation));
             let known_rank = std::mem::replace(&mut self.pool.nodes[position as usize].sleep_rank, node.sleep_rank());
             self.opened |= known_rank != node.sleep_rank();
+            self.opened |= self.pool.heat.put(&self.pool.inventory, position, node.row.inlet_celsius);
             self.put_node(position, node.is_usable(), node.free_for_jobs().into_owned(), allocations);
         }
         self.put_licenses(update.licenses);
+        self.opened |= self.pool.watts.uses_less_than(&watts_before);
     }
 
     /// Takes over fair share, if it was computed again.
@@ -330,6 +339,7 @@ impl Standing {
             // Licenses are free when the work ends, before the nodes are.
             reservation: reservation.map_or(0, |reservation| reservation.row.id),
             licenses: if ending { Licenses::new() } else { parse(&job.request().licenses).unwrap_or_default() },
+            watts: job.draw(&self.pool.inventory),
         })
     }
 }

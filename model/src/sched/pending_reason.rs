@@ -52,7 +52,7 @@ impl PendingReason {
         match self.reason {
             Reason::Resources if self.detail.is_empty() => 0,
             Reason::Priority => 1,
-            Reason::Licenses => 2,
+            Reason::Licenses | Reason::PowerNotAvail => 2,
             Reason::ReqNodeNotAvail => 3,
             Reason::Resources => 4,
             Reason::PartitionTimeLimit => 5,
@@ -126,5 +126,5 @@ pub(super) fn news(
 }
 
 fn may_have_estimate(reason: Reason) -> bool {
-    matches!(reason, Reason::Resources | Reason::Priority | Reason::Licenses)
+    matches!(reason, Reason::Resources | Reason::Priority | Reason::Licenses | Reason::PowerNotAvail)
 }

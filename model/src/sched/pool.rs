@@ -16,12 +16,14 @@ use crate::policy::allocation::{NodeNow, Nodes};
 use crate::policy::preemption::Party;
 use crate::policy::reservation::{Reservation, Reservations};
 use crate::policy::reserved::{Stay, open_cores, open_devices};
+use crate::policy::watts::Draw;
 use crate::policy::{Extent, Occupants};
 use crate::resources::licenses::Licenses;
 use crate::resources::{BitSet, GresKind, NodeFree, devices_in};
 use crate::sched::amounts::{Amounts, Counted};
 use crate::sched::availability::{Availability, Planned, Precedence};
 use crate::sched::license_pool::LicensePool;
+use crate::sched::power::{Heat, WattPool};
 use crate::sched::reserved::{ReservedNode, next_change};
 use crate::sched::timeline::{Time, Timeline};
 
@@ -47,6 +49,8 @@ pub(crate) struct Running {
     pub end_ms: u64,
     /// Licenses that it holds.
     pub licenses: Licenses,
+    /// What it has of each power budget.
+    pub watts: Draw,
     /// Id of the reservation in which it runs; 0: none.
     pub reservation: u32,
     /// Positions of its nodes.
@@ -239,8 +243,10 @@ pub(super) struct Pool {
     /// By position.
     pub(super) nodes: Vec<PoolNode>,
     pub(super) licenses: LicensePool,
+    pub(super) watts: WattPool,
+    pub(super) heat: Heat,
     pub(super) now: Time,
-    due: BTreeSet<(Time, u32)>,
+    pub(super) due: BTreeSet<(Time, u32)>,
     /// Positions with planned starts.
     pub(super) planned: BitSet,
     pub(super) reservations: Arc<Reservations>,
@@ -290,6 +296,7 @@ impl Pool {
             let weight = |position: &u32| self.inventory.node(*position).weight;
             nodes.open.chunk_by_mut(|a, b| weight(a) == weight(b)).for_each(|equal| equal.sort_by_key(sleep_rank));
         }
+        self.sort_coolest_first(&mut nodes.open);
         nodes
     }
 
@@ -393,6 +400,7 @@ impl Pool {
             self.nodes[position as usize].forget_plans(None);
         }
         self.licenses.planned.clear();
+        self.watts.forget_plans();
     }
 
     /// A job starts now.
@@ -417,6 +425,7 @@ impl Pool {
         }
         self.block(job);
         self.licenses.start(job);
+        self.watts.start(job);
     }
 
     /// Plans that a job will use part of a node.

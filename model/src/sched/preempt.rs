@@ -1,7 +1,8 @@
 //! Finds the running jobs that end or are suspended so that a waiting one can start.
 //!
 //! As in Slurm, candidates are added in order until the job fits. Then the last one goes first, those on the chosen nodes
-//! follow, and the search is repeated, so that fewer are hit. Only those on the job's nodes become victims.
+//! follow, and the search is repeated, so that fewer are hit. Only those on the job's nodes become victims,
+//! and those whose watts it needs.
 //!
 //! What preempted jobs are leaving, and the cores of suspended ones, cost no further victim, so they are used first.
 
@@ -71,7 +72,11 @@ impl<'a, 's> Search<'a, 's> {
         let hit = chosen.iter().chain(self.given.values());
         let hit = hit.filter(|(job, fate)| *fate == Fate::Ends && common_nodes(job, &nodes) > 0).map(|(job, _)| *job);
         let mut seen = BTreeSet::new();
-        let victims = for_licenses.into_iter().chain(hit).filter(|job| seen.insert(job.sluid)).collect();
+        let mut victims: Vec<_> = for_licenses.into_iter().chain(hit).filter(|job| seen.insert(job.sluid)).collect();
+        let others = ending(self.given.values().chain(&chosen)).filter(|job| !seen.contains(&job.sluid));
+        let holders = |pool: &mut Pool| pool.watt_holders(self.job.prepared, &allocation, others);
+        let for_watts = self.pool.without_watts_of(victims.iter().copied(), self.precedence, holders);
+        victims.extend(for_watts);
         Ok(Room { allocation, victims })
     }
 
@@ -143,7 +148,9 @@ impl<'a, 's> Search<'a, 's> {
     fn find_without(&mut self, chosen: &[Candidate<'s>]) -> Found {
         let (job, mut trial) = (self.job, self.trial(positions(chosen.iter()).collect(), chosen));
         *self.work += 1 + job.partition.positions.len() / LOOKS_PER_WORK;
-        self.pool.during(&mut self.base, |pool| job.find(pool, &mut trial, &job.partition.positions))
+        self.pool.without_watts_of(ending(self.given.values().chain(chosen)), self.precedence, |pool| {
+            pool.during(&mut self.base, |pool| job.find(pool, &mut trial, &job.partition.positions))
+        })
     }
 
     /// These nodes, if the given and the chosen jobs make room.
@@ -166,6 +173,12 @@ impl<'a, 's> Search<'a, 's> {
 
 fn positions<'c, 's: 'c>(jobs: impl Iterator<Item = &'c Candidate<'s>>) -> impl Iterator<Item = u32> {
     jobs.flat_map(|(job, _)| job.positions.iter().chain(&job.blocked).copied())
+}
+
+fn ending<'c, 's: 'c>(
+    jobs: impl Iterator<Item = &'c Candidate<'s>> + Clone,
+) -> impl Iterator<Item = &'s Running> + Clone {
+    jobs.filter(|(_, fate)| *fate == Fate::Ends).map(|(job, _)| *job)
 }
 
 fn common_nodes(job: &Running, nodes: &BitSet) -> usize {

@@ -1,5 +1,6 @@
 //! A class of jobs in one of its partitions, with everything that decides where such a job could run.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use crate::inventory::InventoryPartition;
@@ -13,6 +14,7 @@ use crate::sched::amounts::Amounts;
 use crate::sched::availability::Availability;
 use crate::sched::pool::Pool;
 use crate::sched::queue::Scope;
+use crate::sched::timeline::Time;
 
 /// See the module.
 #[derive(Clone, Debug)]
@@ -56,6 +58,11 @@ impl Prepared {
     /// For another class with the same request.
     pub(super) fn for_class(&self, class: &Arc<JobClass>, partition: &InventoryPartition) -> Self {
         Self { class: class.clone(), time_limit_s: partition::time_limit_s(class, &partition.rules), ..self.clone() }
+    }
+
+    /// When the job runs if it starts then.
+    pub(super) fn span_from(&self, start: Time) -> Range<Time> {
+        start..start.saturating_add(self.time_limit_s.max(1))
     }
 
     /// What is free on a node for the job.

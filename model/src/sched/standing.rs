@@ -291,6 +291,8 @@ impl Standing {
         }
         self.opened |= self.known.contest.is_open;
         let was_known = known.is_some();
+        known.iter().for_each(|known| self.pool.watts.remove(known));
+        job.iter().for_each(|job| self.pool.watts.add(job));
         let job = job.map(Arc::new);
         self.pool.licenses.put_running(sluid, job.as_ref());
         self.opened |= self.pool.put_blocker(sluid, job.as_ref());

@@ -35,7 +35,7 @@ impl Pool {
     }
 
     /// `open` are the nodes of the partition that have something free, in order of preference.
-    pub(super) fn find(&self, prepared: &Prepared, demand: &Demand, open: &[u32]) -> Found {
+    pub(super) fn find_nodes(&self, prepared: &Prepared, demand: &Demand, open: &[u32]) -> Found {
         let until = self.now.saturating_add(prepared.time_limit_s);
         let has_least = |position: &u32| demand.each.fit(prepared.availability(self, *position).until(until));
         let enough = |nodes: usize| nodes >= demand.nodes as usize;

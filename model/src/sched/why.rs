@@ -13,6 +13,7 @@ use crate::resources::JobClass;
 use crate::sched::class_plan::ClassPlan;
 use crate::sched::demand::Demand;
 use crate::sched::limits::Limits;
+use crate::sched::power::Shortfall;
 use crate::sched::prepared::Prepared;
 use crate::sched::queue::Scope;
 use crate::sched::standing::Standing;
@@ -28,6 +29,8 @@ const SHORTEST_S: u32 = 60;
 pub struct Why {
     /// What keeps the job from starting.
     pub cause: Cause,
+    /// The power budget that it waits for.
+    pub watts: Option<Shortfall>,
     /// Jobs before it in the queue of its partitions.
     pub ahead: u64,
     /// Its planned start, ms since the epoch. If it has none: the earliest time that the jobs before it allow. `None`:
@@ -82,6 +85,7 @@ impl Standing {
         let start_ms = if is_planned { Some(planned_ms) } else { self.earliest_ms(class).filter(|_| !job.is_het()) };
         Why {
             ahead: self.jobs_before(job.sluid()),
+            watts: self.pool.watts.shortfalls.get(&job.sluid()).cloned(),
             start_ms: start_ms.filter(|_| cause == Cause::Resources),
             is_planned,
             remedies: if can_start_later && !job.is_het() { self.remedies(class) } else { Vec::new() },

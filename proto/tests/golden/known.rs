@@ -47,6 +47,7 @@ known! {
         StepExit StepNode StepProgress StepRecord StepSpec SubmitJob SuspectNode SuspendJob TaskRange UpdateJob UpdateNode
         TaskOptions
         Claim GiveTurns
+        DeletePowerRule PowerRule
         AccessList ChangeResources PortRange ReservedDevices ResourceRow WantedDevices
         Alternatives ChooseAlternatives ResumeAfter ResumeNodes UpdatePowerExclusions CreateNodes DeleteNodes Filtered
         Witness WitnessSet
@@ -61,6 +62,7 @@ known! {
         Summoned Summons
         DaemonStatus ListTriggers TriggerList ReadCrontab RebootNode RunHelpers
         AuditList ListAudit
+        ListPowerRules PowerRuleInfo PowerRuleList
         ClusterDescription DescribeCluster Enroll Enrolled JoinTokenList ListJoinTokens
         AskWitness
         ClientUser KeyCredential SignReply SignRequest

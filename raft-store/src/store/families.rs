@@ -95,5 +95,6 @@ pub(super) fn family_name(table: Table) -> &'static str {
         Table::JobAmendments => "job_amendments",
         Table::Audit => "audit",
         Table::Feed => "feed",
+        Table::PowerRules => "power_rules",
     }
 }

@@ -66,6 +66,8 @@ impl Cluster {
             Body::DeleteNodes(it) => of("delete-nodes").field("nodes", &it.names),
             Body::ResumeNodes(_) => site::resumed(self)?,
             Body::UpdatePowerExclusions(it) => site::power_exclusions(it),
+            Body::SetPowerRule(it) => site::power_rule(it),
+            Body::DeletePowerRule(it) => of("delete-power-rule").field("name", &it.name),
             Body::RebootNodes(it) => of("reboot").field("nodes", &it.names).flag("asap", it.asap).why(&it.reason),
             Body::ConfirmNodeDead(it) => of("confirm-dead").field("node", &it.name).why(&it.why),
             Body::RegisterNode(it) => site::registration(self, it)?,

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use muster_proto::durable::name_list_change::How;
 use muster_proto::durable::{
-    AdvancePower, ApplyConfig, ConfigFile, NameListChange, PutReservation, RegisterNode, ReservationFlag, SetLogging,
-    Trigger, UpdateNode, UpdatePartition, UpdatePowerExclusions,
+    AdvancePower, ApplyConfig, ConfigFile, NameListChange, PowerRule, PutReservation, RegisterNode, ReservationFlag,
+    SetLogging, Trigger, UpdateNode, UpdatePartition, UpdatePowerExclusions,
 };
 
 use super::description::{Description, shortened};
@@ -80,6 +80,20 @@ pub(super) fn update_node(command: &UpdateNode) -> Description {
 pub(super) fn resumed(cluster: &Cluster) -> Option<Description> {
     let names: Vec<&str> = cluster.nodes_to_resume(cluster.now_ms()).map(|node| node.name()).collect();
     (!names.is_empty()).then(|| Description::of("resume-nodes").field("nodes", muster_dialect::hostlist::fold(&names)))
+}
+
+pub(super) fn power_rule(rule: &PowerRule) -> Description {
+    Description::of("set-power-rule")
+        .field("name", &rule.name)
+        .optional(&rule.selector().as_str_name().to_lowercase(), rule.selector.map(|_| &rule.selection))
+        .optional("budget", rule.budget_watts)
+        .optional("start_s", rule.start_s)
+        .optional("end_s", rule.end_s)
+        .optional("idle_watts", rule.idle_watts)
+        .optional("cpu_watts", rule.cpu_watts)
+        .optional("gpu_watts", rule.gpu_watts)
+        .optional("max_inlet", rule.max_inlet_celsius)
+        .optional("cooling", rule.cooling)
 }
 
 pub(super) fn power_exclusions(command: &UpdatePowerExclusions) -> Description {

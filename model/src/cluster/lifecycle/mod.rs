@@ -13,6 +13,7 @@ mod drain;
 pub(crate) mod ending;
 mod energy;
 pub(crate) mod feature_change;
+mod heat;
 mod het;
 pub(crate) mod hold;
 mod mail_events;

@@ -2,7 +2,7 @@
 
 use thiserror::Error;
 
-use crate::cluster::level::{EXTENSIONS_LEVEL, FIRST_LEVEL, RESOURCES_LEVEL};
+use crate::cluster::level::{EXTENSIONS_LEVEL, FACILITY_LEVEL, FIRST_LEVEL, RESOURCES_LEVEL};
 
 /// The tables of the replicated state. Their numbers are durable: each key in a snapshot begins with one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -82,11 +82,13 @@ pub enum Table {
     Resources = 70,
     /// Key: position in the feed, 8 bytes: the `JobRow` of a run that waits for its delivery. Only on disk.
     Feed = 83,
+    /// Key: name: `PowerRule`.
+    PowerRules = 104,
 }
 
 impl Table {
     /// Every table, in the order of a snapshot.
-    pub const ALL: [Table; 37] = [
+    pub const ALL: [Table; 38] = [
         Table::Meta,
         Table::Config,
         Table::Replicas,
@@ -124,6 +126,7 @@ impl Table {
         Table::JoinTokens,
         Table::Resources,
         Table::Feed,
+        Table::PowerRules,
     ];
 
     /// The table with this number.
@@ -172,6 +175,7 @@ impl Table {
             | Table::JoinTokens => FIRST_LEVEL,
             Table::Resources => RESOURCES_LEVEL,
             Table::Feed => EXTENSIONS_LEVEL,
+            Table::PowerRules => FACILITY_LEVEL,
         }
     }
 

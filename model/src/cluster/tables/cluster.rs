@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
 
 use muster_proto::durable::{
-    AdoptionRow, ArrayMailRow, ConfigRow, Counters, JoinTokenRow, MetaRow, ReplicaRow, TriggerRow, WorkRow,
+    AdoptionRow, ArrayMailRow, ConfigRow, Counters, JoinTokenRow, MetaRow, PowerRule, ReplicaRow, TriggerRow, WorkRow,
 };
 
 use crate::accounting::{AccountPriorities, Accounting, AgeQueue, Loads, Periods, Usages, fair_shares};
@@ -25,8 +25,9 @@ use crate::cluster::tables::records::RecordTable;
 use crate::cluster::tables::requests::RequestTable;
 use crate::cluster::tables::reservations::ReservationTable;
 use crate::cluster::tables::rows::Rows;
+use crate::cluster::tables::watts::WattsInUse;
 use crate::config::{InForce, Settings};
-use crate::inventory::{Inventory, InventoryNode, PriorityRules};
+use crate::inventory::{Inventory, InventoryNode, PowerRules, PriorityRules};
 use crate::policy::priority::Priorities;
 use crate::resources::licenses::FreeLicenses;
 
@@ -65,6 +66,8 @@ pub struct Cluster {
     pub fences: FenceTable,
     /// Reservations.
     pub reservations: ReservationTable,
+    /// Rules of `muster power`, by name.
+    pub power_rules: Rows<PowerRule>,
     /// The configuration versions that are kept, by version.
     pub configs: Rows<ConfigRow>,
     /// All replicas by id, including retired ones.
@@ -103,6 +106,8 @@ pub struct Cluster {
     pub(crate) changed_external_jobs: BTreeSet<u64>,
     /// Derived on first use.
     pub(super) inventory: OnceLock<Arc<Inventory>>,
+    /// Derived on first use, and kept up to date as long as the inventory stays.
+    pub(super) watts: OnceLock<WattsInUse>,
     /// Derived on first use.
     pub(super) account_priorities: OnceLock<Arc<AccountPriorities>>,
 }
@@ -127,6 +132,11 @@ impl Cluster {
     /// Cluster time: the newest time stamp that was applied, ms since the epoch.
     pub fn now_ms(&self) -> u64 {
         self.meta.cluster_ms
+    }
+
+    /// Cluster time in seconds, as power budgets count it.
+    pub fn now_s(&self) -> u32 {
+        u32::try_from(self.now_ms() / 1_000).unwrap_or(u32::MAX - 1)
     }
 
     /// How often cluster time was set back.
@@ -194,6 +204,7 @@ impl Cluster {
     /// Called when the configuration, partitions or nodes have changed.
     pub(crate) fn forget_inventory(&mut self) {
         self.inventory.take();
+        self.watts.take();
         self.account_priorities.take();
     }
 
@@ -218,6 +229,7 @@ impl Cluster {
         let external = self.nodes.iter().filter(|node| node.row.external);
         inventory.external = external.filter_map(|node| inventory.position_of(node.index())).collect();
         inventory.licenses.extend(self.accounting.server_licenses());
+        inventory.power = PowerRules::of(self.power_rules.iter(), &inventory);
         inventory
     }
 

@@ -30,6 +30,9 @@ impl Cluster {
         if !self.reservations.is_consistent() {
             found.push("reservations in force".to_owned());
         }
+        if self.watts.get().is_some_and(|watts| *watts != self.watts_anew()) {
+            found.push("watts in use".to_owned());
+        }
         self.compare_nodes(&mut found);
         found
     }

@@ -163,6 +163,7 @@ impl Cluster {
     }
 
     fn update_allocation_on(&mut self, sluid: u64, index: u32) {
+        self.recount_watts(sluid, index);
         let attempt = self.jobs.get(sluid).and_then(|job| job.live_attempt());
         let allocation = attempt.and_then(|attempt| {
             let taken = allocations(attempt).find(|(node, _)| node.node == index && !node_is_over(node));

@@ -53,6 +53,7 @@ impl Cluster {
             Table::Replicas => self.replicas.encode(key),
             Table::JoinTokens => self.join_tokens.encode(key),
             Table::Nodes => Some(self.nodes.stored(u32::parse(key)?)?.encode_to_vec()),
+            Table::PowerRules => self.power_rules.encode(key),
             Table::Partitions => self.partitions.changes.encode(key),
             Table::Jobs => Some(self.jobs.rows.get(&u64::parse(key)?)?.encode()),
             Table::Requests => self.requests.encode(key),
@@ -106,6 +107,7 @@ impl Cluster {
             Table::Config => _ = self.configs.load(key, value)?,
             Table::Replicas => _ = self.replicas.load(key, value)?,
             Table::JoinTokens => _ = self.join_tokens.load(key, value)?,
+            Table::PowerRules => _ = self.power_rules.load(key, value)?,
             Table::Partitions => _ = self.partitions.changes.load(key, value)?,
             Table::Adoptions => _ = self.adoptions.load(key, value)?,
             Table::Work => _ = self.work.load(key, value)?,
@@ -215,6 +217,7 @@ impl Cluster {
         let rest = rest.chain(self.adoptions.stored());
         let rest = rest.chain(self.calls.rows.stored());
         let rest = rest.chain(self.join_tokens.stored());
+        let rest = rest.chain(self.power_rules.stored());
         let rest = rest.chain(self.array_mails.stored());
         let rest = rest.chain(self.triggers.stored());
         let rest = rest.chain(self.crontabs.rows.stored());

@@ -50,3 +50,4 @@ pub(crate) mod specs;
 pub(crate) mod step;
 pub(crate) mod step_edit;
 pub(crate) mod triggers;
+pub(crate) mod watts;

@@ -90,6 +90,12 @@ impl Node {
             && !(row.drain || row.fail || row.maint || row.not_responding || row.removed || row.fencing)
             && self.power().state() != State::PoweringDown
             && !self.is_changing_features()
+            && !self.is_too_hot()
+    }
+
+    /// Whether it has to cool before it gets new jobs. A node that is powered down could not report that it has.
+    pub fn is_too_hot(&self) -> bool {
+        self.row.too_hot_ms != 0 && self.is_awake()
     }
 
     /// Whether orders can reach it: it has registered, responds, and is awake.

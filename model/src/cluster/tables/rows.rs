@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use muster_proto::durable::{
     AdoptionRow, ArrayMailRow, CallRow, ConfigRow, CrontabRow, FenceRow, JoinTokenRow, OutboxRow, PartitionRow,
-    RecordRow, ReplicaRow, ReservationRow, TriggerRow, WorkRow,
+    PowerRule, RecordRow, ReplicaRow, ReservationRow, TriggerRow, WorkRow,
 };
 use prost::Message;
 
@@ -82,6 +82,7 @@ stored! {
     ArrayMailRow: ArrayMails by u64,
     CallRow: Calls by u64,
     ReservationRow: Reservations by String,
+    PowerRule: PowerRules by String,
 }
 
 /// See the module.

@@ -56,4 +56,5 @@ mod time_min;
 mod topologies;
 mod updates;
 mod usage;
+mod watts;
 mod witnesses;

@@ -85,6 +85,8 @@ impl Cycle<'_> {
         }
         self.pool.plan_blocked(prepared, self.inventory.positions_in(allocation), (0, until), Precedence::Claim);
         self.pool.licenses.plan(0, until, &prepared.request.licenses);
+        let draw = self.pool.draw(prepared, allocation);
+        self.pool.watts.plan(0..until, &draw, Precedence::Claim);
         self.known.contest.claimants.insert(turn.sluid);
         self.reasons.note(turn.sluid, PendingReason::of(Reason::Resources));
         Ok(())

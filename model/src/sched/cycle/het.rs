@@ -11,11 +11,12 @@ use muster_proto::durable::Allocation;
 
 use super::Cycle;
 use crate::inventory::InventoryPartition;
-use crate::policy::Denial;
+use crate::policy::{Denial, watts};
 use crate::resources::licenses::Licenses;
 use crate::sched::class_plan::{ClassPlan, Opening};
 use crate::sched::het::Component;
 use crate::sched::pending_reason::PendingReason;
+use crate::sched::pool::Running;
 use crate::sched::prepared::Prepared;
 use crate::sched::queue::{Place, Turn};
 use crate::sched::scopes::Scopes;
@@ -70,18 +71,24 @@ impl Cycle<'_> {
         let (scopes, key) = (self.scopes.clone(), (turn.class, turn.place.number));
         let choices = self.choices(&scopes, components).inspect_err(|_| _ = self.known.at_limit.insert(key))?;
         let is_new = !self.known.full.contains(&key);
-        let found = is_new.then(|| assign(&choices, |choices| choices.into_iter().find_map(|it| self.find_now(it))));
+        let found = is_new.then(|| assign(&choices, |choices, before| self.find_beside(choices, before)));
         let Some(mut found) = found.flatten() else {
             self.known.full.insert(key);
             *self.known.misfits.entry(turn.queue.class.user).or_default() +=
                 u32::from(is_new) * (choices.len() as u32 - 1);
-            return Err(PendingReason::of(Reason::Resources));
+            return Err(self
+                .pool
+                .watts
+                .known_reason(turn.sluid)
+                .unwrap_or_else(|| PendingReason::of(Reason::Resources)));
         };
         if !self.have_licenses(&found) {
             self.known.full.insert(key);
             return Err(Denial::LicensesTaken.into());
         }
         self.check_limits(&mut found).inspect_err(|_| _ = self.known.at_limit.insert(key))?;
+        let draw = watts::sum(found.iter().flat_map(|(it, allocation)| self.pool.draw(&it.prepared, allocation)));
+        self.pool.check_watts(turn.sluid, longest(&found), &draw).inspect_err(|_| _ = self.known.full.insert(key))?;
         (turn.sluid..).zip(found).try_for_each(|(sluid, (choice, allocation))| {
             self.add_placement(Turn { sluid, ..turn }, job, &choice.prepared, choice.partition, allocation)
         })
@@ -102,6 +109,21 @@ impl Cycle<'_> {
             if open.is_empty() { Err(denial) } else { Ok(open) }
         };
         components.iter().map(of_component).collect()
+    }
+
+    /// Prefers nodes that have watts beside the components `before`. Otherwise the check of their sum names the budget.
+    fn find_beside<'a>(
+        &mut self,
+        choices: Vec<Choice<'a>>,
+        before: &[(usize, (Choice<'a>, Allocation))],
+    ) -> Option<((Choice<'a>, Allocation), Vec<u32>)> {
+        let watts =
+            watts::sum(before.iter().flat_map(|(_, (it, allocation))| self.pool.draw(&it.prepared, allocation)));
+        let others = Running { watts, end_ms: u64::MAX, ..Running::default() };
+        self.pool.watts.add(&others);
+        let beside = choices.iter().filter(|_| !others.watts.is_empty()).find_map(|it| self.find_now(it.clone()));
+        self.pool.watts.remove(&others);
+        beside.or_else(|| choices.into_iter().find_map(|it| self.find_now(it)))
     }
 
     fn find_now<'a>(&mut self, choice: Choice<'a>) -> Option<((Choice<'a>, Allocation), Vec<u32>)> {
@@ -152,6 +174,12 @@ impl Cycle<'_> {
         if let Some(never) = choices.iter().find_map(|choices| self.why_never(turn, choices)) {
             return self.reasons.note(turn.sluid, never);
         }
+        for it in choices.iter().flatten() {
+            if reason.reason == Reason::Resources && may_plan {
+                let open = &self.known.nodes_of(self.pool, &it.place.scope, it.partition).open;
+                reason = self.pool.power_reason(turn.sluid, &it.prepared, &it.place.demand, open).unwrap_or(reason);
+            }
+        }
         let is_behind = |it: &Choice| self.known.is_behind(self.pool, &it.prepared, it.partition);
         let lacks_nodes = reason.reason == Reason::Resources;
         if lacks_nodes && choices.iter().flatten().any(is_behind) {
@@ -201,7 +229,7 @@ impl Cycle<'_> {
     fn common_start<'a>(&mut self, choices: &[Vec<Choice<'a>>]) -> Option<(Time, Vec<(Choice<'a>, Opening)>)> {
         let (mut start, mut parts) = (self.pool.now + 1, Vec::new());
         for _ in 0..COMMON_STARTS_MAX {
-            let assigned = assign(choices, |choices| {
+            let assigned = assign(choices, |choices, _| {
                 let later = choices.into_iter().filter_map(|it| {
                     if self.known.het_work >= BEGUN_WORK_MAX {
                         return None;
@@ -217,6 +245,8 @@ impl Cycle<'_> {
             }
             parts = assigned?;
             start = parts.iter().map(|(_, opening)| opening.start).max()?;
+            let draw = watts::sum(parts.iter().flat_map(|(it, opening)| self.pool.planned_draw(&it.prepared, opening)));
+            start = self.pool.earliest_for_draw(longest(&parts), &draw, start)?;
             if parts.iter().all(|(_, opening)| opening.start == start) {
                 break;
             }
@@ -225,10 +255,16 @@ impl Cycle<'_> {
     }
 }
 
+/// The watts of all components must be free for the time limit of this one.
+fn longest<'p, T>(parts: &'p [(Choice<'_>, T)]) -> &'p Prepared {
+    parts.iter().map(|(it, _)| &it.prepared).max_by_key(|it| it.time_limit_s).expect("a job has components")
+}
+
 /// Gives the components separate nodes. `find` returns its result for one of them, and the positions that this takes.
+/// It also gets the results so far.
 fn assign<'a, T>(
     components: &[Vec<Choice<'a>>],
-    mut find: impl FnMut(Vec<Choice<'a>>) -> Option<(T, Vec<u32>)>,
+    mut find: impl FnMut(Vec<Choice<'a>>, &[(usize, T)]) -> Option<(T, Vec<u32>)>,
 ) -> Option<Vec<T>> {
     let mut order: Vec<usize> = (0..components.len()).collect();
     order.sort_by_key(|at| components[*at].iter().all(|it| it.prepared.request.required.is_empty()));
@@ -236,7 +272,7 @@ fn assign<'a, T>(
         let (mut taken, mut found) = (Vec::new(), Vec::new());
         for at in &order {
             let choices = components[*at].iter().map(|it| it.beside(&taken, tried >= 2)).collect();
-            let Some((result, positions)) = find(choices) else { break };
+            let Some((result, positions)) = find(choices, &found) else { break };
             taken.extend(positions);
             found.push((*at, result));
         }

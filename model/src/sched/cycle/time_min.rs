@@ -71,6 +71,7 @@ impl Cycle<'_> {
             (Owner::of(class, &allocation.partition), Demand::of(class, allocation, partition, inventory));
         self.pool.has_licenses(job)
             && self.pool.are_leaves_free(job, &Vec::from_iter(inventory.positions_in(allocation)))
+            && self.pool.has_watts(job, allocation)
             && partition::within_limits(class, partition, inventory).is_ok()
             && (!is_reserved
                 || allocation::accepts(class, partition, inventory, allocation, &stay, &*self.pool).is_ok())

@@ -30,6 +30,7 @@ impl Cluster {
     fn set_inlet(&mut self, index: u32, celsius: Option<i32>) {
         if self.nodes.get(index).is_some_and(|node| node.row.inlet_celsius != celsius) {
             self.edit_node(index, |row| row.inlet_celsius = celsius);
+            self.check_heat(index);
         }
     }
 }

@@ -109,7 +109,12 @@ impl Cluster {
                 NodeUpdate::Down | NodeUpdate::Drain | NodeUpdate::Fail | NodeUpdate::NoResp | NodeUpdate::Undrain,
             ) => true,
             Some(NodeUpdate::Resume) => {
-                down || row.drain || row.fail || row.not_responding || row.reboot.is_some() || goes_off
+                down || row.drain
+                    || row.fail
+                    || row.not_responding
+                    || row.reboot.is_some()
+                    || goes_off
+                    || row.too_hot_ms != 0
             }
             Some(NodeUpdate::CancelReboot) => row.reboot.is_some() && !is_rebooting(row),
             Some(NodeUpdate::Idle) => row.epoch != 0 || row.base() == NodeBase::Future,
@@ -164,6 +169,9 @@ impl Cluster {
     }
 
     pub(super) fn grant_wish(&mut self, index: u32, wish: Option<NodeUpdate>) {
+        if wish == Some(NodeUpdate::Resume) {
+            self.forget_heat(index);
+        }
         self.edit_node(index, |row| match wish {
             Some(NodeUpdate::Drain) => {
                 (row.drain, row.fail) = (true, false);

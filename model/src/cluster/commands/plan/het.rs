@@ -1,6 +1,6 @@
 //! The placements of a heterogeneous job are accepted together, or refused together.
 //!
-//! Components have separate nodes. So only licenses and the limits of accounts have to be checked for their sum.
+//! Components have separate nodes. So only licenses, watts and the limits of accounts have to be checked for their sum.
 
 use std::collections::BTreeSet;
 
@@ -24,6 +24,7 @@ impl Cluster {
 
     /// Leaves the state as it is. `Err`: the reason, for people.
     pub(super) fn check_together(&mut self, together: &[Placement]) -> Result<(), String> {
+        self.check_watts(together)?;
         match self.jobs.get(together[0].sluid).map_or(0, |job| job.row.het_size) {
             0 => return self.check_placement(&together[0]),
             size if size as usize != together.len() => return Err("not all components are placed".to_owned()),

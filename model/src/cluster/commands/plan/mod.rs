@@ -6,3 +6,4 @@ mod nodes;
 pub(crate) mod preempt;
 mod time_limit;
 pub(crate) mod turns;
+mod watts;

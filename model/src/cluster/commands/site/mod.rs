@@ -5,6 +5,7 @@ pub(crate) mod generation;
 mod join_tokens;
 mod logging;
 mod power_exclusions;
+mod power_rules;
 pub(crate) mod replicas;
 pub(crate) mod requests;
 mod reset;
