@@ -92,6 +92,12 @@ doctor --nagios
 filter test missing -- --uid alice
 filter test missing --last 1
 why 1 --json
+power set site --nodes n1 --budget 9k --idle-watts 1 --cpu-watts 1 --gpu-watts 1 --max-inlet 35 --cooling 1
+power set peak --partition debug --budget 9k --start now --end tomorrow
+power set both --rack r1 --feature fast
+power show --json
+power delete peak
+simulate trace --power show
 watch --json --since 1 --jobs --steps --nodes --job 1 --user nosuch
 upgrade check --json
 upgrade status --json

@@ -60,6 +60,17 @@ pub struct Figures {
     pub ended_early: usize,
     /// The number of refused jobs, by the text of the refusal.
     pub refused: BTreeMap<String, usize>,
+    /// `None`: no rule says what nodes draw.
+    pub power: Option<Power>,
+}
+
+/// Estimates from the rules of `muster power`, with idle nodes.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize)]
+pub struct Power {
+    /// From the first submit to the last end.
+    pub energy_kwh: f64,
+    /// The most at one time.
+    pub peak_watts: u64,
 }
 
 /// The result of a simulation.
@@ -128,7 +139,15 @@ fn figures(setting: &Setting, runs: &Runs) -> Figures {
         backfilled: ran().filter(|run| run.backfill).count(),
         ended_early: runs.ended_early,
         refused: runs.refused.clone(),
+        power: power(setting, runs, length_s),
     }
+}
+
+fn power(setting: &Setting, runs: &Runs, length_s: u64) -> Option<Power> {
+    let idle_watts = setting.cluster.state().inventory().power.idle_watts();
+    let joules = runs.job_joules as f64 + idle_watts as f64 * length_s as f64;
+    let peak_watts = idle_watts + runs.peak_job_watts;
+    (peak_watts != 0).then_some(Power { energy_kwh: joules / 3.6e6, peak_watts })
 }
 
 fn waits(trace: &Trace, runs: &[Option<JobRun>], jobs: &[usize]) -> Waits {

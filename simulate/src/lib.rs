@@ -19,7 +19,7 @@ mod table;
 mod trace;
 
 pub use cluster::VirtualCluster;
-pub use figures::{Figures, Group, Report, Waits};
+pub use figures::{Figures, Group, Power, Report, Waits};
 pub use page::page;
 pub use run::{JobRun, Progress, Runs, simulate, simulate_all};
 pub use setting::{Setting, SettingError};

@@ -28,6 +28,10 @@ pub struct Runs {
     pub refused: BTreeMap<String, usize>,
     /// Runs that preemption or a limit ended early.
     pub ended_early: usize,
+    /// The energy that jobs added to the idle nodes, by the rules of `muster power`.
+    pub job_joules: u64,
+    /// The most that they added at one time.
+    pub peak_job_watts: u64,
 }
 
 /// How a job ran.
@@ -139,11 +143,24 @@ impl<'a> Simulation<'a> {
     /// When something may happen without a submit.
     fn next_s(&self) -> Option<u64> {
         let may_start = self.live.len() > self.ends.len() && self.now_s < self.busy_s + IDLE_S;
-        self.ends.first().map(|(at, _)| *at).into_iter().chain(may_start.then_some(self.now_s + TICK_S)).min()
+        let tick_s = may_start.then_some(self.now_s + TICK_S);
+        [self.ends.first().map(|(at, _)| *at), tick_s, self.budget_end_s()].into_iter().flatten().min()
+    }
+
+    fn budget_end_s(&self) -> Option<u64> {
+        let state = self.cluster.state();
+        Some(u64::from(state.inventory().power.next_end_s(state.now_s())?) - self.begin_ms / 1_000)
+    }
+
+    fn count_energy(&mut self, seconds: u64) {
+        let watts = self.cluster.state().watts_in_use().map_or(0, |it| it.total);
+        self.runs.job_joules = self.runs.job_joules.saturating_add(watts.saturating_mul(seconds));
+        self.runs.peak_job_watts = self.runs.peak_job_watts.max(watts);
     }
 
     /// Returns whether other jobs may start now.
     fn pass_until(&mut self, now_s: u64) -> bool {
+        self.count_energy(now_s.saturating_sub(self.now_s));
         (self.now_s, self.cluster.now_ms) = (now_s, self.begin_ms + now_s * 1_000);
         if !self.ends.is_empty() {
             self.busy_s = now_s;

@@ -11,6 +11,8 @@ use crate::trace::Trace;
 const ALWAYS: [&str; 2] = ["MaxJobCount=60000000", "MinJobAge=2"];
 /// The beginning of a change that is no line of slurm.conf.
 const SACCTMGR: &str = "sacctmgr ";
+/// The beginning of a change that is a command of `muster power`.
+const POWER: &str = "power ";
 
 /// See the module.
 #[derive(Clone, Debug)]
@@ -43,7 +45,7 @@ impl Setting {
         for change in changes
             .split(';')
             .map(str::trim)
-            .filter(|change| !change.is_empty() && !change.starts_with(SACCTMGR))
+            .filter(|change| !change.is_empty() && !change.starts_with(SACCTMGR) && !change.starts_with(POWER))
             .chain(ALWAYS)
         {
             apply(&mut files, change);
@@ -57,6 +59,11 @@ impl Setting {
     /// The commands of sacctmgr among `changes`. [`Setting::new`] leaves them to its caller.
     pub fn sacctmgr_commands(changes: &str) -> impl Iterator<Item = &str> {
         changes.split(';').filter_map(|change| change.trim().strip_prefix(SACCTMGR))
+    }
+
+    /// The commands of `muster power` among `changes`. They are left to the caller too.
+    pub fn power_commands(changes: &str) -> impl Iterator<Item = &str> {
+        changes.split(';').filter_map(|change| change.trim().strip_prefix(POWER))
     }
 
     /// Whether accounts and QOS count.

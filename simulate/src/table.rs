@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use muster_dialect::time::short;
 
-use crate::figures::{Group, Report, Waits};
+use crate::figures::{Group, Power, Report, Waits};
 
 /// Groups of each kind that are shown: those with the most jobs.
 const GROUPS_MAX: usize = 12;
@@ -28,6 +28,9 @@ pub fn table(report: &Report) -> String {
             "    {} CPUs, {used:.1} % used in {length}; {} backfilled",
             setting.cpus, setting.backfilled
         );
+        if let Some(Power { energy_kwh, peak_watts }) = setting.power {
+            let _ = writeln!(text, "    estimated: {energy_kwh:.1} kWh, {peak_watts} W at the peak");
+        }
         if setting.ended_early > 0 {
             let _ = writeln!(text, "    {} runs ended early, by preemption or by a limit", setting.ended_early);
         }

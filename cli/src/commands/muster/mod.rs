@@ -23,6 +23,7 @@ mod manual;
 mod node;
 mod ping;
 mod pki;
+mod power;
 mod replica;
 mod replicas;
 mod simulate;
@@ -59,6 +60,7 @@ const SUBCOMMANDS: &[&[Subcommand]] = &[
     upgrade::SUBCOMMANDS,
     drain::SUBCOMMANDS,
     node::SUBCOMMANDS,
+    power::SUBCOMMANDS,
     snapshot::SUBCOMMANDS,
     import::SUBCOMMANDS,
     erase_user::SUBCOMMANDS,

@@ -10,7 +10,7 @@ use muster_proto::durable::{ConfigFile, ConfigFiles};
 use muster_simulate::{Progress, Report, Runs, Setting, Trace, page, simulate_all, table};
 
 use super::command_line::{Arguments, JSON, Subcommand, valued};
-use super::{print, told};
+use super::{power, print, told};
 use crate::commands::sacctmgr::rehearse;
 use crate::connect::Site;
 
@@ -23,6 +23,7 @@ pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("simulate", run)
         valued("conf", "FILE", "another slurm.conf than the usual one"),
         valued("with", "CHANGES", "a setting to compare with. May be repeated"),
         valued("sacctmgr", "COMMAND", "a command for all settings, for example \"load FILE\". May be repeated"),
+        valued("power", "COMMAND", "a command of \"muster power\" for all settings. May be repeated"),
         valued("html", "FILE", "write a page with charts, too"),
         JSON,
     ])
@@ -34,6 +35,9 @@ is contacted. TRACE is output of sacct, or a trace in the Standard Workload Form
 CHANGES are lines of slurm.conf, separated by \";\". A line for a node or partition that exists changes only the keys that
 it names. Any other line replaces those with the same key. A change that begins with \"sacctmgr\" is a command for the
 simulated cluster. Accounts, users and QOS that only the trace names get equal shares and no limits.
+
+A change may also begin with \"power set\". With such rules, the report estimates energy and peak power. In their periods,
+\"now\" is the first submit.
 
 sacct -a -X -P -S now-30days \\
   --format=JobID,User,Account,QOS,Partition,Submit,Eligible,ElapsedRaw,TimelimitRaw,AllocNodes,AllocCPUS,ReqTRES > jobs
@@ -52,6 +56,8 @@ struct Asked<'a> {
     changes: Vec<&'a str>,
     /// Commands of sacctmgr for all settings.
     accounts: Vec<&'a str>,
+    /// Commands of `muster power` for all settings.
+    power: Vec<&'a str>,
     html: Option<&'a str>,
 }
 
@@ -69,14 +75,14 @@ fn read<'a>(arguments: &Arguments<'a>) -> Result<Asked<'a>, String> {
     }
     let (conf, html, accounts) =
         (arguments.value("conf"), arguments.value("html"), arguments.values("sacctmgr").collect());
-    Ok(Asked { trace: arguments.operand(), conf, changes, accounts, html })
+    Ok(Asked { trace: arguments.operand(), conf, changes, accounts, power: arguments.values("power").collect(), html })
 }
 
 fn answer(asked: &Asked, json: bool) -> Result<String, String> {
     let trace =
         Trace::read(&text_of(asked.trace)?, &time_zone()).map_err(|error| format!("{}: {error}", asked.trace))?;
     let site = asked.conf.map_or_else(Site::read_all, Site::read_all_from).map_err(|error| error.to_string())?;
-    let settings = asked.changes.iter().map(|changes| setting(&site, &trace, &asked.accounts, changes));
+    let settings = asked.changes.iter().map(|changes| setting(&site, &trace, asked, changes));
     let settings = settings.collect::<Result<Vec<_>, _>>()?;
     let runs = simulate_with_progress(&settings, &trace);
     let report = Report::new(&trace, &settings, &runs);
@@ -91,10 +97,14 @@ fn answer(asked: &Asked, json: bool) -> Result<String, String> {
 }
 
 /// The site with its accounts, and then with one group of changes.
-fn setting(site: &Site, trace: &Trace, accounts: &[&str], changes: &str) -> Result<Setting, String> {
+fn setting(site: &Site, trace: &Trace, asked: &Asked, changes: &str) -> Result<Setting, String> {
     let files =
         ConfigFiles { files: site.files.iter().cloned().map(|(path, text)| ConfigFile { path, text }).collect() };
     let mut setting = Setting::new(&files, changes).map_err(|error| error.to_string())?;
+    for words in asked.power.iter().copied().chain(Setting::power_commands(changes)) {
+        let line = format!("power {words}");
+        power::rehearse(&line, &mut setting.cluster).map_err(|why| format!("{line}: {why}"))?;
+    }
     let manage = |mut setting: Setting, line: &str| {
         if !setting.has_accounting() {
             return Err(format!("sacctmgr {line}: this needs AccountingStorageType=accounting_storage/slurmdbd"));
@@ -102,7 +112,7 @@ fn setting(site: &Site, trace: &Trace, accounts: &[&str], changes: &str) -> Resu
         setting.cluster = rehearse(line, site, setting.cluster).ok_or_else(|| format!("sacctmgr {line}: failed"))?;
         Ok(setting)
     };
-    setting = accounts.iter().copied().try_fold(setting, manage)?;
+    setting = asked.accounts.iter().copied().try_fold(setting, manage)?;
     setting.add_accounts(trace).map_err(|error| error.to_string())?;
     Setting::sacctmgr_commands(changes).try_fold(setting, manage)
 }
