@@ -19,6 +19,7 @@ mod p9_fast_failover;
 mod racks;
 mod site_features;
 mod usage_counted_once;
+mod within_power_budget;
 
 use std::collections::BTreeMap;
 
@@ -113,6 +114,7 @@ pub fn breaches(seen: &Seen, states: &[FinalState]) -> Vec<String> {
             ("usage-counted-once", usage_counted_once::check(seen, states)),
             ("energy-counted-once", energy_counted_once::check(states)),
             ("no-limit-exceeded", no_limit_exceeded::check(states)),
+            ("within-power-budget", within_power_budget::check(seen)),
         ]);
     }
     let named =

@@ -13,6 +13,11 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 pub use registers::{Value, Write, Written, comment_of, drain_of, hold_of, may_be, remark_of};
 
+/// What a simulated node draws without jobs.
+pub const IDLE_WATTS: u32 = 100;
+/// What each busy core adds.
+pub const CORE_WATTS: u32 = 10;
+
 /// The answer to a submit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Told {
@@ -131,6 +136,8 @@ pub struct Seen {
     pub values: Vec<Value>,
     /// Jobs that their users may end.
     pub endable: BTreeSet<u64>,
+    /// The nodes and the watts of each power budget.
+    pub budgets: Vec<(Vec<String>, u32)>,
     /// Time limit of each committed attempt, by sluid and number.
     pub limits: BTreeMap<(u64, u32), Limit>,
     /// Time of the first fault of each node, by name.

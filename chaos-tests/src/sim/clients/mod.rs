@@ -5,6 +5,7 @@
 mod accounts;
 mod actions;
 mod administrator;
+mod budgets;
 mod external;
 mod founder;
 mod heavy;
@@ -80,6 +81,9 @@ pub(crate) async fn run(world: World, stage: Stage) -> turmoil::Result {
     found(&world).await;
     if world.shape.accounts {
         accounts::make(&world).await;
+    }
+    if world.shape.story.is_some_and(|story| story.budgets) {
+        budgets::set(&world).await;
     }
     while !stage.0.ready.load(Ordering::Relaxed) {
         sleep(LOOK).await;

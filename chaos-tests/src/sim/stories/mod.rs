@@ -19,6 +19,7 @@ mod a_user_who_asks_for_all_he_may;
 mod a_wrong_time_server;
 mod accounts_under_faults;
 mod all_lose_power_thrice;
+mod budgets_under_faults;
 mod devices_of_every_manner;
 mod disks_replaced_one_after_the_other;
 mod gangs_take_turns;
@@ -58,6 +59,8 @@ pub struct Story {
     pub(super) gangs: bool,
     /// Whether there are accounts, limits and preemption.
     pub(super) accounts: bool,
+    /// Whether there are power budgets.
+    pub(super) budgets: bool,
     /// Faults, in order of time.
     pub(super) faults: &'static [Fault],
     /// More faults, which begin when the condition is true.
@@ -88,7 +91,7 @@ pub(super) struct Devices {
 }
 
 /// All stories.
-pub const ALL: [&Story; 43] = [
+pub const ALL: [&Story; 44] = [
     &a_clock_put_right_as_others_are_asked::STORY,
     &a_damaged_log::STORY,
     &a_leader_ahead_of_its_time::STORY,
@@ -105,6 +108,7 @@ pub const ALL: [&Story; 43] = [
     &a_wrong_time_server::STORY,
     &accounts_under_faults::STORY,
     &all_lose_power_thrice::STORY,
+    &budgets_under_faults::STORY,
     &devices_of_every_manner::SLOW,
     &devices_of_every_manner::DEAD,
     &devices_of_every_manner::LYING,
@@ -144,6 +148,7 @@ const PLAIN: Story = Story {
     witnesses: false,
     gangs: false,
     accounts: false,
+    budgets: false,
     faults: &[],
     then: None,
     repeats: false,
