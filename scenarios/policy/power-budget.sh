@@ -8,8 +8,12 @@ inlet() { echo "${2}000" >"$DIR/dev/inlet-$1"; }
 write_site_files() {
   printf 'SwitchName=%s\n' 'r1 Nodes=n[1-2]' 'r2 Nodes=n[3-4]' 'top Switches=r[1-2]' >"$DIR/etc/topology.conf"
   inlet n1 20 && inlet n2 21 && inlet n3 25 && inlet n4 40
+  cat >"$DIR/etc/job_submit.lua" <<'LUA'
+function slurm_job_submit(job) if job.watts < 10 then job.watts = slurm.NO_VAL end return slurm.SUCCESS end
+function slurm_job_modify() return slurm.SUCCESS end
+LUA
 }
-start_site plain TopologyPlugin=topology/tree 'PartitionName=low Nodes=ALL' AcctGatherNodeFreq=1 \
+start_site plain TopologyPlugin=topology/tree 'PartitionName=low Nodes=ALL' AcctGatherNodeFreq=1 JobSubmitPlugins=lua \
   SlurmdParameters=config_overrides,muster_inlet=/run/scenario/dev/inlet-%n
 planned() { muster power show --json | jq -r '[.rules[] | select(.budget_watts) | "\(.name)=\(.planned_watts)"] | join(" ")'; }
 # refused TEXT WORD...
@@ -40,7 +44,7 @@ await 20 'RUNNING n4' queued "$JOB" '%T %N'
 cancel_all
 
 must muster power set low --partition low --budget 300
-submit alice -p low -G1 -t10
+submit alice -p low -G1 -t10 --watts=1
 await_reason "$JOB" PowerNotAvail
 expect_part 'It needs 400 W of the power budget low, which has only 300 W for jobs.' "$(muster why "$JOB")"
 must muster power set peak --budget 0 --start now+1hour --end now+2hours

@@ -138,6 +138,7 @@ pub(super) static FIELDS: &[DescriptionField] = &[
     number!("threads_per_core", NO_VAL16, Threads, request.threads_per_core),
     number!("pn_min_tmp_disk", NO_VAL, TmpDisk, request.tmp_disk_mib),
     number!("delay_boot", NO_VAL, Unspecified, timing.delay_boot_s),
+    number!("watts", NO_VAL, Unspecified, |j| count(j.request.options().watts), |j, n| put(&mut j.request.options_mut().watts, n.unwrap_or(0))),
     number!("mail_type", NO_VAL16, MailTypes, |j| j.notify.mail_types.into(), |j, n| put(&mut j.notify.mail_types, n.unwrap_or(0))),
     number!("num_tasks", NO_VAL, Tasks, |j| count(j.request.ntasks), set_tasks),
     number!("cpus_per_task", NO_VAL16, CpusPerTask, |j| count(j.request.cpus_per_task), set_cpus_per_task),
