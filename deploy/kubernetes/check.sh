@@ -169,9 +169,13 @@ write_chart_settings() {
   # Like a site's file, it names paths that a pod cannot write.
   printf '%s\n' ClusterName=kube SlurmUser=slurm SlurmctldLogFile=/var/log/muster/controller.log \
     SlurmctldPidFile=/run/slurmctld.pid StateSaveLocation=/var/spool/slurmctld "SlurmdSpoolDir=$DIR/spool" \
-    "$(confinement)" "NodeName=kube NodeAddr=$NODE_ADDRESS" "PartitionName=all Nodes=kube Default=YES" >>etc/slurm.conf
+    "$(confinement)" "NodeName=kube NodeAddr=$NODE_ADDRESS" "PartitionName=all Nodes=kube Default=YES" \
+    AuthType=auth/slurm AuthAltTypes=auth/munge AuthInfo=use_client_ids MaxNodeCount=8 "NodeSet=pods Feature=pod" \
+    "PartitionName=pods Nodes=pods" >>etc/slurm.conf
   SETTINGS=(--set "image.repository=$IMAGE" --set mungeSecret=munge --set-file slurmConf=etc/slurm.conf
-    --set "service.addresses={$(IFS=, && echo "${ADDRESSES[*]}")}" --set resources=null)
+    --set "service.addresses={$(IFS=, && echo "${ADDRESSES[*]}")}" --set resources=null
+    --set slurmKeySecret=key --set nodeTokenSecret=token --set "nodeSets.cpu.conf=CPUs=1 RealMemory=100 Features=pod"
+    --set nodeSets.cpu.replicas=0 --set nodeSets.cpu.drainSeconds=40)
 }
 
 # The machine is also a compute node and a login host outside of Kubernetes.
@@ -182,6 +186,7 @@ install_node() {
   unset SLURM_CONF MUSTER_HOME
   start_munged
   mkdir /run/munge && ln -s "$DIR/run/munge.sock" /run/munge/munge.socket.2
+  head -c 32 /dev/urandom | install -D -m 600 /dev/stdin /etc/slurm/slurm.key
 }
 
 # in_pod NAME COMMAND...: waits until the controller of the pod runs.
@@ -204,9 +209,43 @@ found_cluster() {
   start node /usr/sbin/muster-noded -D
 }
 
+pod_nodes() { sinfo -hNp pods -o '%N %T' | xargs; }
+scale_nodes() { kubectl scale statefulset/ctl-cpu --replicas="$1"; }
+
+# The user exists only outside of the pods.
+as_user() { setpriv --reuid outsider --regid outsider --init-groups env -C / "$@"; }
+
+# start_job NODE: prints the id of a job that runs until /tmp/end exists.
+start_job() {
+  as_user sbatch --parsable -p pods -w "$1" -o /dev/null --wrap 'srun sh -c "until [ -e /tmp/end ]; do sleep 1; done"'
+}
+
+check_compute_pods() {
+  local short long
+  useradd outsider
+  # A node daemon runs as root.
+  kubectl label --overwrite namespace default pod-security.kubernetes.io/enforce=baseline
+  in_pod ctl-0 muster token create node --ttl UNLIMITED >etc/token
+  kubectl create secret generic token --from-file=etc/token
+  scale_nodes 2
+  await 40 'ctl-cpu-0 idle ctl-cpu-1 idle' pod_nodes
+  expect 'ctl-cpu-0 ctl-cpu-1' "$(as_user timeout 120 srun -p pods -N2 hostname | sort | xargs)"
+  short=$(start_job ctl-cpu-0) long=$(start_job ctl-cpu-1)
+  await 20 'RUNNING?RUNNING' squeue -hj "$short,$long" -o %T
+  scale_nodes 0
+  await 10 'ctl-cpu-0 draining ctl-cpu-1 draining' pod_nodes
+  kubectl exec ctl-cpu-0 -- touch /tmp/end
+  await 10 'outsider|COMPLETED' sacct -nXPo user,state -j "$short"
+  # The other job takes longer than drainSeconds.
+  await 40 'No resources*' kubectl get pods -l app.kubernetes.io/name=muster-node
+  expect 'PENDING, ' "$(squeue -hj "$long" -o %T), $(pod_nodes)" "the job, and the nodes"
+  scale_nodes 1
+  await 40 'ctl-cpu-0 idle' pod_nodes
+}
+
 show_pods() {
   kubectl get events >log/events
-  kubectl logs -l app.kubernetes.io/name=muster --all-containers --prefix --tail 5 >log/pods
+  kubectl logs -l app.kubernetes.io/instance=ctl --all-containers --prefix --tail 5 >log/pods
   kubectl get pods
 }
 
@@ -222,6 +261,7 @@ check_chart() {
   trap '[ $? -eq 0 ] || show_pods' EXIT
   install_node
   kubectl create secret generic munge --from-file=etc/munge.key
+  kubectl create secret generic key --from-file=/etc/slurm/slurm.key
   helm install ctl "$(chart_file)" "${SETTINGS[@]}"
   found_cluster
   run_job 1 kube hostname
@@ -232,4 +272,8 @@ check_chart() {
   run_job 1 kube hostname
   in_pod ctl-0 muster doctor --no-jobs
   in_pod ctl-0 muster snapshot save /tmp/snapshot
+  # The munged of the pods answers too.
+  sed /^Auth/d etc/slurm.conf >run/munge.conf
+  SLURM_CONF=$DIR/run/munge.conf squeue
+  check_compute_pods
 }

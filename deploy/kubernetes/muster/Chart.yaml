@@ -1,6 +1,6 @@
 apiVersion: v2
 name: muster
-description: The controllers of Muster, a workload manager that behaves like Slurm
+description: The controllers and compute nodes of Muster, a workload manager that behaves like Slurm
 type: application
 # deploy/release sets both to the version of Muster.
 version: 0.0.0

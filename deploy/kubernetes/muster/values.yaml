@@ -25,8 +25,9 @@ listenAddress: 0.0.0.0
 # The user slurm, as on the nodes. For other numbers, build the image with --build-arg SLURM_UID=N and SLURM_GID=N.
 slurmUser: {uid: 64030, gid: 64030}
 
-# Required: a Secret with the site's key under the name munge.key.
+# Required, as AuthType says: a Secret with the site's munge.key, or one with its slurm.key or slurm.jwks.
 mungeSecret: ""
+slurmKeySecret: ""
 
 # Each controller has a Service of its own name. Use LoadBalancer if nodes are outside of Kubernetes.
 service:
@@ -44,7 +45,37 @@ resources:
   requests: {cpu: "2", memory: 4Gi}
 
 # Controllers look up the users and groups of the site: mount /var/lib/sss/pipes, or /etc/passwd and /etc/group.
+# With AuthInfo=use_client_ids they need neither.
 extraVolumes: []
 extraVolumeMounts: []
 nodeSelector: {}
 tolerations: []
+
+# Compute nodes. The set SET is the StatefulSet NAME-SET, and each of its pods is a dynamic node. They need
+# AuthType=auth/slurm, MaxNodeCount, and a ProctrackType and TaskPlugin without cgroups. For example:
+#
+#   nodeSets:
+#     cpu:
+#       replicas: 4    # leave it out if `kubectl scale` or an autoscaler sets the number
+#       conf: CPUs=8 RealMemory=30000 Features=cpu
+#       resources: {limits: {cpu: 8, memory: 32Gi}}
+nodeSets: {}
+# A Secret with the line of `muster token create node --ttl UNLIMITED` under the name token. The pods wait for it.
+nodeTokenSecret: ""
+# Each set may replace these.
+nodeDefaults:
+  # Required: the keys of a NodeName line. Name CPUs and RealMemory, because a pod sees those of its whole host.
+  conf: ""
+  # With your software, built FROM the controllers' image. Empty: that image.
+  image: ""
+  # SlurmdPort.
+  port: 6818
+  # A pod that has to go waits so long for its jobs. Then they are requeued, and have killSeconds to end.
+  drainSeconds: 86400
+  killSeconds: 120
+  resources: {}
+  # For home directories and the site's users.
+  extraVolumes: []
+  extraVolumeMounts: []
+  nodeSelector: {}
+  tolerations: []

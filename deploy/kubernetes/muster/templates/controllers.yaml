@@ -1,4 +1,5 @@
 {{- if not (has (int .Values.controllers) (list 1 3 5)) }}{{ fail "controllers must be 1, 3 or 5" }}{{ end }}
+{{- if not (or .Values.mungeSecret .Values.slurmKeySecret) }}{{ fail "set mungeSecret or slurmKeySecret" }}{{ end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -34,6 +35,7 @@ spec:
       imagePullSecrets: {{- toYaml .Values.imagePullSecrets | nindent 8 }}
       nodeSelector: {{- toYaml .Values.nodeSelector | nindent 8 }}
       tolerations: {{- toYaml .Values.tolerations | nindent 8 }}
+      {{- if .Values.mungeSecret }}
       initContainers:
         # A sidecar: it starts before the controller and stops after it.
         - name: munged
@@ -52,6 +54,7 @@ spec:
             - {name: munge, mountPath: /run/munge}
             - {name: munge-key, mountPath: /secret, readOnly: true}
             {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
+      {{- end }}
       containers:
         - name: controller
           {{- include "muster.container" . | nindent 10 }}
@@ -82,14 +85,24 @@ spec:
             - {name: state, mountPath: /var/lib/muster}
             - {name: configuration, mountPath: /etc/slurm, readOnly: true}
             - {name: munge, mountPath: /run/munge}
+            - {name: run, mountPath: /run/muster}
             - {name: tmp, mountPath: /tmp}
             {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
-        - {name: configuration, configMap: {name: {{ .Release.Name }}}}
+        - name: configuration
+          projected:
+            defaultMode: 0440
+            sources:
+              - configMap: {name: {{ .Release.Name }}}
+              {{- with .Values.slurmKeySecret }}
+              - secret: {name: {{ . }}}
+              {{- end }}
+        - {name: run, emptyDir: {medium: Memory}}
         - {name: munge, emptyDir: {medium: Memory}}
         - {name: tmp, emptyDir: {}}
-        - name: munge-key
-          secret: {secretName: {{ required "set mungeSecret" .Values.mungeSecret }}, defaultMode: 0440}
+        {{- with .Values.mungeSecret }}
+        - {name: munge-key, secret: {secretName: {{ . }}, defaultMode: 0440}}
+        {{- end }}
         {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   volumeClaimTemplates:
     - metadata: {name: state}
