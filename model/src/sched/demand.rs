@@ -20,7 +20,8 @@ pub(super) struct Demand {
     pub(super) length: u32,
     /// The number of bits of its cores × seconds.
     pub(super) size: u8,
-    /// The same for jobs that the same nodes could serve, with the same licenses, stated watts and rules of the topology.
+    /// The same for jobs that the same nodes could serve, with the same licenses and rules of the topology.
+    /// With power budgets, they also have the same tasks and stated watts.
     serves: u64,
     /// See [`kind`](crate::sched::contender::kind).
     pub(super) contender: u64,
@@ -41,7 +42,10 @@ impl Demand {
         (&request.required, &request.excluded, &request.licenses).hash(&mut serves);
         request.only_block_rule().iter().for_each(|rule| rule.pattern.hash(&mut serves));
         request.exclusive_topology.iter().for_each(|name| name.hash(&mut serves));
-        prepared.class.request.options().watts.hash(&mut serves);
+        if prepared.has_budgets {
+            let asked = &prepared.class.request;
+            (asked.options().watts, request.tasks, request.max_nodes, asked.ntasks_per_node).hash(&mut serves);
+        }
         let nodes = prepared.nodes_min()?;
         let parts = if request.whole { nodes } else { nodes.max(request.tasks) };
         let size = u64::from(each.cores().max(1)) * u64::from(parts) * u64::from(prepared.time_limit_s.max(1));

@@ -28,6 +28,8 @@ pub(super) struct Prepared {
     pub(super) capacities: Vec<Option<Capacity>>,
     /// Prefer the least loaded nodes.
     pub(super) least_loaded: bool,
+    /// Whether the cluster has power budgets.
+    pub(super) has_budgets: bool,
     /// The job runs only on these nodes; `None`: it names none, or needs more.
     only: Option<Vec<u32>>,
 }
@@ -50,6 +52,7 @@ impl Prepared {
             scope: scope.clone(),
             time_limit_s: partition::time_limit_s(class, &partition.rules),
             class: class.clone(),
+            has_budgets: pool.has_budgets(),
             least_loaded: inventory.select.least_loaded || partition.rules.least_loaded,
             request,
         })

@@ -30,7 +30,9 @@ impl Pool {
             let Found::Nodes(allocation) = self.find_by_heat(prepared, demand, &rest) else { return None };
             Some(self.with_shares(allocation))
         });
-        found.map_or(Found::None, Found::Nodes)
+        // If any nodes would serve, the watts are also too few for the same tasks with more resources or time.
+        let is_plain = prepared.goal_nodes().is_some() && !prepared.request.user_exclusive;
+        found.map_or(if is_plain { Found::TooFew(*demand) } else { Found::None }, Found::Nodes)
     }
 
     /// Whether the watts are free now, and not planned for others while the job runs.

@@ -127,7 +127,7 @@ impl WattPool {
 }
 
 impl Pool {
-    pub(super) fn has_budgets(&self) -> bool {
+    pub(in crate::sched) fn has_budgets(&self) -> bool {
         !self.inventory.power.budgets.is_empty()
     }
 
