@@ -32,7 +32,7 @@ submit alice -c4 -t10
 await 15 'RUNNING n3' queued "$JOB" '%T %N'
 expect 'r1=600 site=1200' "$(planned)"
 
-submit bob -t10 --watts=50
+submit bob -t10 --node-watts=50
 await_reason "$JOB" PowerNotAvail
 expect 50 "$(shown job "$JOB" Watts)"
 expect_part 'It needs 50 W of the power budget site, of which running jobs and those before it leave 0 W.' "$(muster why "$JOB")"
@@ -44,7 +44,7 @@ await 20 'RUNNING n4' queued "$JOB" '%T %N'
 cancel_all
 
 must muster power set low --partition low --budget 300
-submit alice -p low -G1 -t10 --watts=1
+submit alice -p low -G1 -t10 --node-watts=1
 await_reason "$JOB" PowerNotAvail
 expect_part 'It needs 400 W of the power budget low, which has only 300 W for jobs.' "$(muster why "$JOB")"
 must muster power set peak --budget 0 --start now+1hour --end now+2hours

@@ -100,8 +100,8 @@ pub(super) const FIELDS: &[RequestField] = &[
     option(ALL, Opt::long("use-min-nodes", No).about("", "prefer the smaller of a range of nodes"))
         .switches(&["SBATCH_USE_MIN_NODES", "SALLOC_USE_MIN_NODES", "SLURM_USE_MIN_NODES"])
         .flag(|job| &mut job.request.options_mut().use_min_nodes),
-    option(ALL, Opt::long("watts", Required).about("n", "what the job draws on each node, for power budgets"))
-        .parsed(|job, input| count("watts", input.text()).map(|watts| job.request.options_mut().watts = watts)),
+    option(ALL, Opt::long("node-watts", Required).about("n", "what the job draws on each node, for power budgets"))
+        .parsed(|job, input| count("node-watts", input.text()).map(|watts| job.request.options_mut().watts = watts)),
 ];
 
 /// `1-4`, or only some counts: `1,2,4`, `2-8:2`.

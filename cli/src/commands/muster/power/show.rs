@@ -17,7 +17,7 @@ pub(super) fn as_text(list: &PowerRuleList) -> String {
     if rules(list).any(|(rule, _)| rule.budget_watts.is_some())
         && rules(list).all(|(rule, _)| rule.cpu_watts.or(rule.gpu_watts).is_none())
     {
-        text += "No rule has --cpu-watts or --gpu-watts, so only jobs with --watts count.\n";
+        text += "No rule has --cpu-watts or --gpu-watts, so only jobs with --node-watts count.\n";
     }
     text
 }
