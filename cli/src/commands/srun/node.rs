@@ -199,6 +199,8 @@ impl Link {
     async fn converse(&mut self, lane: Option<Lane>) -> Result<LinkEnd, tonic::Status> {
         let attach = match self.attach().await {
             Ok(attach) => attach,
+            // The node daemon signs for the srun of a job, and steps continue however long it is stopped.
+            Err(_) if self.reach.credentials.name() == "auth/slurm" => return Ok(LinkEnd::Broken),
             Err(why) => return Ok(LinkEnd::Refused(Refusal::Disbelieved(why.to_string()))),
         };
         if let Some(Lane { out, frames }) = lane {
