@@ -43,8 +43,9 @@ build_programs() {
   sources=$(crate_folder librocksdb-sys)
   rocksdb=$target/rocksdb/${sources##*/}-$arch
   build_rocksdb "$arch" "$sources" "$rocksdb" || return
-  ROCKSDB_LIB_DIR=$rocksdb ROCKSDB_STATIC=1 \
-    cargo zigbuild --locked --target "$triple.$GLIBC" --release -p muster-controller -p muster-noded -p muster-migrate || return
-  cargo zigbuild --locked --target "$triple.$GLIBC" --profile cli -p muster-cli || return
-  install -D -t "$folder" "$target/$triple"/release/muster-{controller,noded,migrate} "$target/$triple/cli/muster"
+  local build=(env "ROCKSDB_LIB_DIR=$rocksdb" ROCKSDB_STATIC=1 cargo zigbuild --locked --target "$triple.$GLIBC")
+  "${build[@]}" --profile controller -p muster-controller || return
+  "${build[@]}" --release -p muster-noded -p muster-migrate || return
+  "${build[@]}" --profile cli -p muster-cli || return
+  install -D -t "$folder" "$target/$triple"/{controller/muster-controller,release/muster-{noded,migrate},cli/muster}
 }
