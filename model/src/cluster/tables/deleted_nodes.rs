@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use muster_proto::durable::NodeRow;
 
 /// Deleted dynamic nodes that are remembered, so that a late registration does not create them again. Those that have
-/// joined with a key do not count, and stay: the key keeps the older certificates of its name revoked.
+/// joined with several keys do not count, and stay: the newest keeps the older certificates of its name revoked.
 pub(crate) const DELETED_NODES_MAX: usize = 4_096;
 
 /// At most one row for each name, and none for a name that a node has.
@@ -13,7 +13,7 @@ pub(crate) const DELETED_NODES_MAX: usize = 4_096;
 pub(crate) struct DeletedNodes {
     pub(super) rows: BTreeMap<u32, Box<NodeRow>>,
     names: BTreeMap<String, u32>,
-    /// The time of deletion and the index of each row without a key.
+    /// The time of deletion and the index of each row that may be forgotten.
     expiring: BTreeSet<(u64, u32)>,
 }
 
@@ -24,7 +24,7 @@ impl DeletedNodes {
 
     pub(super) fn insert(&mut self, row: NodeRow) {
         self.names.insert(row.name.clone(), row.node);
-        self.expiring.extend(row.key.is_empty().then_some((row.deleted_ms, row.node)));
+        self.expiring.extend((!row.has_revoked_keys).then_some((row.deleted_ms, row.node)));
         self.rows.insert(row.node, Box::new(row));
     }
 

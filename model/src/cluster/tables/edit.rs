@@ -195,7 +195,7 @@ impl Cluster {
     pub(crate) fn insert_node(&mut self, mut node: Node) {
         let index = node.index();
         if let Some(former) = self.nodes.deleted.by_name(node.name()) {
-            node.row.key = former.key.clone();
+            (node.row.key, node.row.has_revoked_keys) = (former.key.clone(), former.has_revoked_keys);
             self.forget_deleted_node(former.node);
         }
         node.take_devices();
@@ -209,11 +209,12 @@ impl Cluster {
         let deleted_ms = self.now_ms();
         let Some(shared) = self.nodes.rows.get_mut(&index) else { return };
         let deleted = Arc::make_mut(shared);
-        let NodeRow { node, name, key, start_ms, event, is_transient, .. } = std::mem::take(&mut deleted.row);
+        let NodeRow { node, name, key, has_revoked_keys, start_ms, event, is_transient, .. } =
+            std::mem::take(&mut deleted.row);
         self.nodes.names.remove(&name);
         deleted.line = NodeLine { name: name.clone(), ..NodeLine::default() };
-        deleted.row =
-            NodeRow { node, name, key, start_ms, event, is_transient, deleted_ms, removed: true, ..NodeRow::default() };
+        let kept = NodeRow { node, name, key, has_revoked_keys, start_ms, event, is_transient, ..NodeRow::default() };
+        deleted.row = NodeRow { deleted_ms, removed: true, ..kept };
         deleted.take_devices();
         self.note_node_change(index);
         if is_transient && let Some(deleted) = self.nodes.rows.remove(&index) {

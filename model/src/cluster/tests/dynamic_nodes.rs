@@ -2,11 +2,14 @@
 
 use muster_dialect::conf::node_keys;
 use muster_dialect::errno::{self, SlurmError};
-use muster_proto::durable::{ApplyConfig, ConfirmNodeDead, CreateNodes, DeleteNodes, RegisterNode, command::Body};
+use muster_proto::durable::{
+    ApplyConfig, ConfirmNodeDead, CreateNodes, DeleteNodes, JoinRole, RegisterNode, command::Body,
+};
 use proptest::prelude::*;
 
 use crate::cluster::tables::deleted_nodes::DELETED_NODES_MAX;
 use crate::cluster::testing::*;
+use crate::cluster::tests::joining;
 use crate::cluster::tests::moves::{moves, play};
 use crate::cluster::*;
 
@@ -141,12 +144,19 @@ fn a_hundred_thousand_nodes_leave_rows_and_the_work_of_a_registration_flat() {
     let sluid = scene.run(batch(), &[(2, 1)]);
     scene.exit(sluid, 2, BATCH, 0);
     scene.released(sluid, 2);
-    scene.cluster.edit_node(3, |row| row.key = vec![2; 32].into());
+    scene.client(0, joining::token("secret", JoinRole::Node, 0, ""));
+    let enroll = |scene: &mut Scene, name: &str, key| {
+        let epoch = scene.cluster.nodes.by_name(name).unwrap().row.epoch;
+        assert!(matches!(scene.lead(joining::node("secret", name, key, Some(epoch))), Outcome::Done(_)));
+    };
+    enroll(&mut scene, "n4", 1);
+    enroll(&mut scene, "n4", 2);
     delete(&mut scene, "n[3-4]").unwrap();
     scene.checks = false;
     let parsed = |scene: &Scene| scene.cluster.config().unwrap().conf.cluster_name.as_ptr();
     for round in 100..200 {
         create(&mut scene, &format!("NodeName=r{round}-[1-999] State=FUTURE")).unwrap();
+        enroll(&mut scene, &format!("r{round}-1"), 1);
         let before = parsed(&scene);
         join(&mut scene, round, 1).unwrap();
         // A registration looks at the nodes of the table, and neither parses nor copies the configuration.

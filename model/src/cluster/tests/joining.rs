@@ -8,7 +8,7 @@ use muster_proto::join_token::{hash_of, id_of};
 use crate::cluster::testing::*;
 use crate::cluster::*;
 
-fn token(secret: &str, role: JoinRole, ttl_s: u64, nodes: &str) -> Body {
+pub(super) fn token(secret: &str, role: JoinRole, ttl_s: u64, nodes: &str) -> Body {
     let hash = hash_of(secret.as_bytes()).to_vec().into();
     Body::CreateJoinToken(CreateJoinToken { hash, role: role.into(), ttl_s, nodes: nodes.to_owned() })
 }
@@ -17,7 +17,7 @@ fn host(secret: &str) -> EnrollHost {
     EnrollHost { token_hash: hash_of(secret.as_bytes()).to_vec().into(), ..EnrollHost::default() }
 }
 
-fn node(secret: &str, name: &str, key: u8, silent_epoch: Option<u64>) -> Body {
+pub(super) fn node(secret: &str, name: &str, key: u8, silent_epoch: Option<u64>) -> Body {
     Body::EnrollHost(EnrollHost { node: name.into(), node_key: vec![key; 32].into(), silent_epoch, ..host(secret) })
 }
 

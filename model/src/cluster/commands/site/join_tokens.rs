@@ -93,7 +93,10 @@ impl Cluster {
                 "another machine runs as node {name}, and answers. If this one replaces it, stop muster-noded there first"
             )));
         }
-        self.edit_node(node.index(), |row| row.key = command.node_key.clone());
+        self.edit_node(node.index(), |row| {
+            row.has_revoked_keys |= row.is_transient && !row.key.is_empty();
+            row.key = command.node_key.clone();
+        });
         Ok(())
     }
 }
