@@ -2,7 +2,7 @@
 # Jobs get their shares of a node's energy, from RAPL, the GPUs' libraries or the BMC. A wrap or a restart loses nothing.
 # slurm.conf(5) AcctGatherEnergyType; acct_gather.conf(5); sacct(1), sstat(1) ConsumedEnergy; docs/adr/0066.
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/rest.sh"
+. "$(dirname "$0")/../lib/rest.sh"
 need cc ipmi_sim ipmitool
 
 put() { echo "$2" >"$1.new" && mv "$1.new" "$1"; }

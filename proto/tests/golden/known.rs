@@ -48,6 +48,7 @@ known! {
         TaskOptions
         Claim GiveTurns
         DeletePowerRule PowerRule
+        AttemptEnergy Energy EnergyAccount EnergyLedger EnergyReading EnergyShare MeterState NodeEnergy NodeReading RecordReadings
         AccessList ChangeResources PortRange ReservedDevices ResourceRow WantedDevices
         Alternatives ChooseAlternatives ResumeAfter ResumeNodes UpdatePowerExclusions CreateNodes DeleteNodes Filtered
         Witness WitnessSet
