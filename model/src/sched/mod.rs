@@ -13,7 +13,7 @@
 //! | `queue`, `demand`, `requests` | waiting jobs, arranged so that those are skipped that request more than is free |
 //! | `pool`, `availability`, `reserved`, `timeline`, `license_pool`, `partition_cap`, `amounts` | free resources, now and later |
 //! | `account_limits` | limits of associations and QOS |
-//! | `power` | power budgets, and the order of nodes by heat |
+//! | `pool/power` | power budgets, and the order of nodes by heat |
 //! | `cycle`, `known` | one scheduling cycle, and what it leaves for the next one |
 //! | `prepared`, `start_now`, `class_plan`, `block_plan`, `shape` | where a job can start now, and where and when later |
 //! | `het` | heterogeneous jobs |
@@ -46,7 +46,6 @@ mod never;
 mod partition_cap;
 mod pending_reason;
 mod pool;
-mod power;
 mod preempt;
 mod prepared;
 mod queue;
@@ -70,7 +69,7 @@ mod tests;
 
 pub use follow::Update;
 pub use limits::Limits;
-pub use power::Shortfall;
+pub use pool::Shortfall;
 pub use standing::Standing;
 pub use why::{Cause, Remedy, Why};
 pub use will_run::{Estimate, will_run};

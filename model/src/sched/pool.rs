@@ -1,6 +1,7 @@
 //! The nodes, and what is free on them now and later. A cycle takes from the pool what it places and plans.
 
 mod leaves;
+mod power;
 mod trial;
 
 use std::borrow::Cow;
@@ -10,6 +11,8 @@ use std::sync::Arc;
 
 use muster_proto::durable::NodeAllocation;
 
+pub use self::power::Shortfall;
+use self::power::{Heat, WattPool};
 use crate::config::Partition;
 use crate::inventory::{Inventory, InventoryPartition};
 use crate::policy::allocation::{NodeNow, Nodes};
@@ -23,7 +26,6 @@ use crate::resources::{BitSet, GresKind, NodeFree, devices_in};
 use crate::sched::amounts::{Amounts, Counted};
 use crate::sched::availability::{Availability, Planned, Precedence};
 use crate::sched::license_pool::LicensePool;
-use crate::sched::power::{Heat, WattPool};
 use crate::sched::reserved::{ReservedNode, next_change};
 use crate::sched::timeline::{Time, Timeline};
 

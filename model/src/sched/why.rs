@@ -13,7 +13,7 @@ use crate::resources::JobClass;
 use crate::sched::class_plan::ClassPlan;
 use crate::sched::demand::Demand;
 use crate::sched::limits::Limits;
-use crate::sched::power::Shortfall;
+use crate::sched::pool::Shortfall;
 use crate::sched::prepared::Prepared;
 use crate::sched::queue::Scope;
 use crate::sched::standing::Standing;

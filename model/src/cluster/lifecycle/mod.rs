@@ -12,6 +12,7 @@ pub(crate) mod dependency;
 mod drain;
 pub(crate) mod ending;
 mod energy;
+mod external;
 pub(crate) mod feature_change;
 mod heat;
 mod het;

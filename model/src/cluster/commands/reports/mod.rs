@@ -1,4 +1,5 @@
 //! Reports of nodes about attempts and steps.
 
 pub(crate) mod attempt;
+mod external;
 pub(crate) mod step;
