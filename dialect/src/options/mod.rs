@@ -43,12 +43,14 @@ pub struct Opt {
     /// Description in one line; empty for commands that are not implemented.
     pub about: &'static str,
     pub support: Support,
+    /// Whether it cannot be shortened. So an option that Slurm lacks makes no abbreviation ambiguous.
+    pub is_exact: bool,
 }
 
 impl Opt {
     #[must_use]
     pub const fn long(long: &'static str, takes: Takes) -> Self {
-        Self { long, short: None, takes, means: long, value: "", about: "", support: Support::Acts }
+        Self { long, short: None, takes, means: long, value: "", about: "", support: Support::Acts, is_exact: false }
     }
 
     #[must_use]
@@ -65,6 +67,11 @@ impl Opt {
     #[must_use]
     pub const fn alias_of(self, means: &'static str) -> Self {
         Self { means, ..self }
+    }
+
+    #[must_use]
+    pub const fn exact(self) -> Self {
+        Self { is_exact: true, ..self }
     }
 
     #[must_use]

@@ -152,7 +152,7 @@ impl Reader<'_> {
         if let Some(exact) = self.table.find(name) {
             return Ok(exact);
         }
-        let begins = |opt: &&Opt| !opt.long.is_empty() && opt.long.starts_with(name);
+        let begins = |opt: &&Opt| !opt.long.is_empty() && !opt.is_exact && opt.long.starts_with(name);
         let possible: Vec<&'static Opt> = self.table.options.iter().filter(begins).collect();
         match possible.as_slice() {
             [] => Err(self.fail(OptionErrorKind::Unrecognized(word.to_owned()))),

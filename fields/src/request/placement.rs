@@ -100,7 +100,7 @@ pub(super) const FIELDS: &[RequestField] = &[
     option(ALL, Opt::long("use-min-nodes", No).about("", "prefer the smaller of a range of nodes"))
         .switches(&["SBATCH_USE_MIN_NODES", "SALLOC_USE_MIN_NODES", "SLURM_USE_MIN_NODES"])
         .flag(|job| &mut job.request.options_mut().use_min_nodes),
-    option(ALL, Opt::long("node-watts", Required).about("n", "what the job draws on each node, for power budgets"))
+    option(ALL, Opt::long("node-watts", Required).exact().about("n", "power drawn on each node, for budgets"))
         .parsed(|job, input| count("node-watts", input.text()).map(|watts| job.request.options_mut().watts = watts)),
 ];
 
