@@ -50,24 +50,50 @@ pub(crate) struct BlockRule<'a> {
     topology: &'a Topology,
     pub(crate) nodes: u32,
     pub(crate) pattern: Pattern,
+    is_plain: bool,
 }
 
 impl<'a> BlockRule<'a> {
     /// `None`: the topology has no such rules, or the nodes are no whole segments.
     pub(crate) fn new(topology: &'a Topology, segments: Segments, nodes: u32) -> Option<Self> {
+        let is_plain = segments.size == 0 || nodes <= segments.size;
         let pattern = match segments.size {
             _ if !topology.has_block_rules() => return None,
-            size if size == 0 || nodes <= size => Pattern::plain(&topology.block_sizes, nodes),
+            _ if is_plain => Pattern::plain(&topology.block_sizes, nodes),
             size if nodes.is_multiple_of(size) => Pattern::segmented(&topology.block_sizes, segments, nodes),
             _ => return None,
         };
-        Some(Self { topology, nodes, pattern })
+        Some(Self { topology, nodes, pattern, is_plain })
     }
 
     /// Whether the job fits on some of these nodes. It stops reading when it does.
     pub(crate) fn has_room(&self, mut positions: impl Iterator<Item = u32>) -> bool {
         let mut tally = Tally::new(self);
         positions.any(|position| tally.add(self.leaf(position)))
+    }
+
+    /// Equal for all plain jobs, and for jobs with segments that have one pattern.
+    pub(crate) fn family(&self) -> Option<Pattern> {
+        (!self.is_plain).then_some(self.pattern)
+    }
+
+    /// No job of this family that is larger fits on these nodes. It disregards groups, so a smaller one need not fit.
+    pub(crate) fn nodes_max(&self, positions: impl Iterator<Item = u32>) -> u32 {
+        let leaves: Vec<usize> = positions.map(|position| self.leaf(position)).collect();
+        let cells = |width: u32| {
+            let mut counts = Vec::new();
+            leaves.iter().for_each(|leaf| _ = raise(&mut counts, self.block(*leaf, width), 1));
+            counts.retain(|count| *count != 0);
+            counts
+        };
+        if !self.is_plain {
+            return cells(self.pattern.cell_width).into_iter().map(|count| self.usable(count)).sum();
+        }
+        let sizes = &self.topology.block_sizes;
+        let in_cells_of = |&size: &u32| {
+            Some(most_in_fewest(cells(width(sizes, size)), size)).filter(|most| *most > size || size == sizes[0])
+        };
+        sizes.iter().filter_map(in_cells_of).max().unwrap_or(0)
     }
 
     /// How many of a cell's `free` nodes the job may take.
@@ -132,6 +158,16 @@ impl Pattern {
 /// The width of the smallest block that holds so many nodes.
 fn width(sizes: &[u32], nodes: u32) -> u32 {
     sizes.iter().find(|size| **size >= nodes).map_or(ALL, |size| (size / sizes[0]).ilog2())
+}
+
+/// The most nodes that a job can have of cells with these `counts`, if it uses no more cells than it would need full ones.
+fn most_in_fewest(mut counts: Vec<u32>, size: u32) -> u32 {
+    counts.sort_unstable();
+    let sums = counts.iter().rev().scan(0, |sum, count| {
+        *sum += count;
+        Some(*sum)
+    });
+    (0..).zip(sums).take_while(|(before, sum)| *sum > size.saturating_mul(*before)).last().map_or(0, |(_, sum)| sum)
 }
 
 /// Counts how many nodes a job could take in each group, while nodes come and go. Each change takes constant time.

@@ -364,7 +364,8 @@ impl Cycle<'_> {
             return None;
         }
         let nodes = self.known.nodes_of(self.pool, &prepared.scope, partition);
-        match self.pool.find(prepared, &turn.place.demand, &nodes.open) {
+        let too_wide = self.pool.too_wide(prepared, &turn.place.demand, &nodes.open);
+        match too_wide.map_or_else(|| self.pool.find(prepared, &turn.place.demand, &nodes.open), Found::TooFew) {
             Found::Nodes(allocation) => return Some(allocation),
             Found::TooFew(demand) => self.known.add_too_high(&prepared.scope, demand),
             Found::None => *self.known.misfits.entry(prepared.class.user).or_default() += 1,

@@ -6,7 +6,7 @@ use crate::sched::amounts::Amounts;
 use crate::sched::pool::Pool;
 use crate::sched::prepared::Prepared;
 
-/// Any node.
+/// Any node, or any pattern.
 const ANY: u64 = 0;
 
 /// See the module.
@@ -23,6 +23,8 @@ pub(super) struct Demand {
     /// The same for jobs that the same nodes could serve, with the same licenses and rules of the topology.
     /// With power budgets, they also have the same tasks and stated watts.
     serves: u64,
+    /// The same for jobs that lie in the blocks by one pattern.
+    pattern: u64,
     /// See [`kind`](crate::sched::contender::kind).
     pub(super) contender: u64,
 }
@@ -40,7 +42,9 @@ impl Demand {
         let mut serves = DefaultHasher::new();
         prepared.capacities.iter().map(Option::is_some).collect::<Vec<_>>().hash(&mut serves);
         (&request.required, &request.excluded, &request.licenses).hash(&mut serves);
-        request.only_block_rule().iter().for_each(|rule| rule.pattern.hash(&mut serves));
+        request.only_block_rule().iter().for_each(|rule| rule.family().hash(&mut serves));
+        let mut pattern = DefaultHasher::new();
+        request.only_block_rule().map(|rule| rule.pattern).hash(&mut pattern);
         request.exclusive_topology.iter().for_each(|name| name.hash(&mut serves));
         if prepared.has_budgets {
             let asked = &prepared.class.request;
@@ -55,6 +59,7 @@ impl Demand {
             length: prepared.time_limit_s,
             size: (u64::BITS - size.leading_zeros()) as u8,
             serves: serves.finish().max(1),
+            pattern: pattern.finish().max(1),
             contender: 0,
         })
     }
@@ -65,7 +70,12 @@ impl Demand {
 
     /// The same on any node of the partition.
     pub(super) fn anywhere(self) -> Self {
-        Self { serves: ANY, ..self }
+        Self { serves: ANY, pattern: ANY, ..self }
+    }
+
+    /// The same on more than so many nodes, for any time and with any pattern of its family.
+    pub(super) fn above(self, nodes: u32) -> Self {
+        Self { nodes: nodes + 1, length: 0, pattern: ANY, ..self }
     }
 
     /// The least that jobs with the same licenses request.
@@ -83,6 +93,7 @@ impl Demand {
         self.nodes >= other.nodes
             && self.length >= other.length
             && (other.serves == ANY || other.serves == self.serves)
+            && (other.pattern == ANY || other.pattern == self.pattern)
             && other.each.fit(self.each)
     }
 
@@ -95,7 +106,8 @@ impl Demand {
     /// Equal for jobs that request about the same.
     pub(super) fn alike(&self) -> Alike {
         let magnitude = |count: u32| (u32::BITS - count.leading_zeros()) as u8;
-        (magnitude(self.length), self.size, magnitude(self.nodes), self.each.magnitudes(), self.serves ^ self.contender)
+        let kind = self.serves ^ self.pattern ^ self.contender;
+        (magnitude(self.length), self.size, magnitude(self.nodes), self.each.magnitudes(), kind)
     }
 }
 

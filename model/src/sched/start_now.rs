@@ -34,6 +34,15 @@ impl Pool {
         self.licenses.earliest(asked, own, self.now, prepared.time_limit_s) == Some(self.now)
     }
 
+    /// If the free nodes are too scattered for the job's blocks: what is too much for the same reason. So one look rules out
+    /// the waiting jobs of all sizes.
+    pub(super) fn too_wide(&self, prepared: &Prepared, demand: &Demand, open: &[u32]) -> Option<Demand> {
+        let rule = prepared.request.only_block_rule().filter(|_| !prepared.names_its_nodes())?;
+        let has_least = |position: &u32| demand.each.fit(prepared.availability(self, *position).now());
+        let most = rule.nodes_max(prepared.nodes(self, open).filter(has_least));
+        (most < rule.nodes).then(|| demand.above(most))
+    }
+
     /// `open` are the nodes of the partition that have something free, in order of preference.
     pub(super) fn find_nodes(&self, prepared: &Prepared, demand: &Demand, open: &[u32]) -> Found {
         let until = self.now.saturating_add(prepared.time_limit_s);

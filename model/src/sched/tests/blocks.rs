@@ -82,6 +82,22 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 64, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
+    fn a_job_that_is_too_wide_rules_out_no_job_that_fits(
+        busy in prop::collection::vec(prop::bool::weighted(0.3), 24),
+        pairs in prop::array::uniform2(1..10u32),
+        options in prop::array::uniform2(select(&["", "--segment=2", "--segment=2 --spread-segments"][..])),
+    ) {
+        let mut world = site(&[]);
+        for (node, _) in world.inventory.clone().nodes.iter().zip(busy).filter(|(_, is_busy)| *is_busy) {
+            world.runs(100 + u64::from(node.index), &node.name, 0b11, 600);
+        }
+        let [first, second] = [0, 1].map(|at| format!("-N{} {}", 2 * pairs[at], options[at]));
+        let start_now = |jobs: &[&str]| Vec::from_iter(starts(&mut world.clone(), jobs).iter().map(|it| it.starts_with("0 ")));
+        let both = start_now(&[&first, &second]);
+        prop_assert!(both[0] || both[1] == start_now(&[&second])[0]);
+    }
+
+    #[test]
     fn a_job_starts_at_its_planned_time_and_could_not_start_earlier(
         ends in prop::collection::vec(0..6u64, 24),
         pairs in 1..7u32,
