@@ -1,0 +1,10 @@
+#!/bin/bash
+# The page shows the energy of jobs and nodes.
+. "$(dirname "$0")/../lib/scenario.sh"
+. "$(dirname "$0")/../lib/web.sh"
+mount -t tmpfs class /sys/class && mkdir -p /sys/class/powercap/intel-rapl:0 || exit 1
+for file in name=package-0 max_energy_range_uj=90000000000 energy_uj=0; do
+  echo "${file#*=}" >"/sys/class/powercap/intel-rapl:0/${file%=*}"
+done
+start_web_site AcctGatherEnergyType=acct_gather_energy/rapl AcctGatherNodeFreq=1
+browse energy
