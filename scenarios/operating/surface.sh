@@ -1,5 +1,5 @@
 #!/bin/bash
-# Scripts keep working: surface.txt lists Muster's own commands, options, exit codes, JSON keys, metrics, routes,
+# Scripts keep working: surface.txt lists Muster's own commands, options, exit codes, JSON keys and types, metrics, routes,
 # configuration words and variables. No line may disappear. MUSTER_RENEW=1 adds the new ones, and removes none.
 # docs/reference/ has each metric, configuration word and variable.
 . "$(dirname "$0")/../lib/scenario.sh"
@@ -37,6 +37,12 @@ offered() {
   done
 }
 
+# json_facts COMMAND: the keys of the JSON on the input, and the types of their values.
+json_facts() {
+  jq -r --arg of "muster $1" 'paths as $path | select($path[-1] | type == "string") | ($path | map(strings) | join(".")) as $key
+    | "json \($of): \($key)", (getpath($path) | values | "type \($of): \($key) \(type)")' >>facts
+}
+
 # Runs muster with each line of the input, and notes its exit code and the keys of its JSON.
 run_lines() {
   local line words misunderstood='usage:|no such (command|option)|has no option|unknown (option|word)'
@@ -45,7 +51,7 @@ run_lines() {
     run muster "${words[@]}"
     [[ ! ${ERR,,} =~ $misunderstood ]] || wrong "muster $line is not understood: $ERR"
     echo "exit muster $line: $RC" >>facts
-    [[ $line != *--json* || $line == version* ]] || jq -r 'paths | map(strings) | select(length > 0) | join(".")' <<<"$OUT" | fact "json muster ${line%% --*}:"
+    [[ $line != *--json* || $line == version* ]] || json_facts "${line%% --*}" <<<"$OUT"
   done
 }
 
@@ -161,6 +167,9 @@ config edit plain.conf --why test
 audit --json --user root --since now-1hours --until now+1hours --limit 9
 audit --json --job 1
 LINES
+# The command of --power is one word.
+must muster simulate trace --json --power 'set site --cpu-watts 100'
+json_facts 'simulate trace' <<<"$OUT"
 
 # The help alone proves nothing, so each of its commands and options has to be in one of those lines.
 while read -r name word; do
@@ -169,7 +178,7 @@ while read -r name word; do
 done < <(offered)
 
 await 30 '*"gone"*"mark"*' cat events
-jq -rR 'fromjson? | .event + "." + keys[]' events | fact "json muster watch:"
+jq -R 'fromjson? | .event as $event | with_entries(.key |= "\($event).\(.)")' events | json_facts watch
 
 # A node's free memory comes with a heartbeat.
 await 15 '*memory_free_bytes{*' curl -s http://127.0.0.1:6817/metrics/nodes
@@ -186,7 +195,8 @@ sed -nE '/^muster_.*\{/ { s/\} .*/}/; s/\b(role|why|need)="([a-z_]*)"/\1=\2/; s/
 
 sort -u facts >present
 [ -z "${MUSTER_RENEW:-}" ] || sort -u -o "$GOLDEN" "$GOLDEN" present
-expect '' "$(comm -23 "$GOLDEN" present)" "what scripts may use, and is gone"
+# A value may be null in this run. A type that has changed counts as new.
+expect '' "$(comm -23 "$GOLDEN" present | grep -v '^type ')" "what scripts may use, and is gone"
 expect '' "$(comm -13 "$GOLDEN" present)" "what is new (MUSTER_RENEW=1 adds it to surface.txt)"
 
 while read -r word; do

@@ -1,4 +1,4 @@
-//! docs/reference/muster.md is the help of all subcommands, and the keys of their JSON.
+//! docs/reference/muster.md is the help of all subcommands, and the keys and types of their JSON.
 //! `MUSTER_RENEW=1 cargo test -p muster-cli reference` writes it.
 
 use std::collections::BTreeMap;
@@ -25,7 +25,8 @@ a finding by its exit code says so below.
 `--json` prints one object. `config history`, `config versions` and `pki status` print a list of objects. `audit` and `watch`
 print one object on each line, and the keys of `watch` depend on its [`event`](../operating/monitor.md#watch-changes). In the
 tables, *in* names that event, or the key of a list of objects. A key that ends in `_ms` or `_s` has milliseconds or seconds,
-since 1970 if it is a point in time. The [OpenAPI document](rest-operations.md) explains the keys of `status`, `why`, `audit`,
+since 1970 if it is a point in time. A value that does not apply may be `null`.
+The [OpenAPI document](rest-operations.md) explains the keys of `status`, `why`, `audit`,
 `fence` and `config history`.
 ";
 
@@ -53,18 +54,24 @@ fn json_tables(group: &str, surface: &str) -> String {
     }
     tables
         .iter()
-        .map(|(rows, names)| format!("\n| in | keys of {} |\n|---|---|\n{rows}", names.join(" and ")))
+        .map(|(rows, names)| format!("\n| in | type | keys of {} |\n|---|---|---|\n{rows}", names.join(" and ")))
         .collect()
 }
 
-/// A row for each object, from lines such as `json muster adopt site: settings.file`.
+/// A row for each object and type, from lines such as `type muster adopt site: settings.file string`.
 fn json_rows(name: &str, surface: &str) -> String {
-    let start = format!("json muster {name}");
-    let mut objects: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-    for (_, path) in surface.lines().filter_map(|line| line.strip_prefix(&start)?.split_once(": ")) {
+    let mut rows: BTreeMap<(&str, &str), Vec<&str>> = BTreeMap::new();
+    let types = facts(&format!("type muster {name}"), surface);
+    for path in facts(&format!("json muster {name}"), surface) {
+        let of_key: Vec<&str> = types.iter().filter_map(|fact| fact.strip_prefix(path)?.strip_prefix(' ')).collect();
+        assert_eq!(of_key.len(), 1, "surface.txt needs one type for {path} of muster {name}");
         let (object, key) = path.rsplit_once('.').unwrap_or(("", path));
-        objects.entry(object).or_default().push(key);
+        rows.entry((object, of_key[0])).or_default().push(key);
     }
-    assert!(!objects.is_empty(), "surface.sh does not run muster {name} --json");
-    objects.iter().map(|(object, keys)| format!("| {object} | `{}` |\n", keys.join("`, `"))).collect()
+    assert!(!rows.is_empty(), "surface.sh does not run muster {name} --json");
+    rows.iter().map(|((object, kind), keys)| format!("| {object} | {kind} | `{}` |\n", keys.join("`, `"))).collect()
+}
+
+fn facts<'a>(start: &str, surface: &'a str) -> Vec<&'a str> {
+    surface.lines().filter_map(|line| Some(line.strip_prefix(start)?.split_once(": ")?.1)).collect()
 }
