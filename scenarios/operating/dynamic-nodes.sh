@@ -40,11 +40,15 @@ add_reservation kept Nodes=d1 Users=alice StartTime=now+1hour Duration=10
 is_refused "d1 is in reservation kept" scontrol delete nodename=d1
 must scontrol delete reservation=kept
 is_refused "Invalid user id" as alice scontrol delete nodename=d1
+must scontrol create PartitionName=named Nodes=n1,d1
+must scontrol create PartitionName=set Nodes=spot
+must scontrol update NodeName=spot Comment=cheap
 must scontrol delete nodename=d1,d3
-expect d2 "$(members spot)"
+expect "d2 d2 n1 cheap" "$(members spot) $(members set) $(members named) $(shown node d2 Comment)"
 restart_node d1
 await 20 IDLE+DYNAMIC_NORM shown node d1 State
-must as alice srun -p spot -w d1 true
+must as alice srun -p set -w d1 true
+expect n1 "$(members named)" "after the name has returned"
 
 # A watcher gets the whole state again, and the history keeps the name.
 unset SCENARIO_KILL_LEADER

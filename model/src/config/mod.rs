@@ -5,6 +5,7 @@
 
 mod devices;
 mod node_line;
+mod node_names;
 mod overrides;
 mod partition;
 mod preempt;
@@ -16,6 +17,7 @@ use muster_dialect::conf::{Config, FeatureHelpers, NodeKeys, Severity, Stored, T
 use muster_proto::durable::{ConfigFiles, PartitionRow};
 
 pub use node_line::NodeLine;
+pub(crate) use node_names::NodeNames;
 pub use partition::Partition;
 pub use preempt::{PreemptMode, PreemptType, PreemptWords, Preemption};
 pub use settings::{EnforceLimits, Settings};
@@ -83,16 +85,16 @@ impl InForce {
         self.conf.nodes.iter().map(NodeLine::of)
     }
 
-    /// Partitions with the changes of scontrol. `index_of` maps the name of a configured node to its index.
+    /// Partitions with the changes of scontrol.
     pub(crate) fn partitions<'a>(
         &self,
-        index_of: &BTreeMap<String, u32>,
+        known: NodeNames,
         rows: impl Iterator<Item = &'a PartitionRow>,
     ) -> BTreeMap<String, Partition> {
         let mut all = BTreeMap::new();
         for (order, conf) in (0..).zip(&self.conf.partitions) {
             let names = self.conf.nodes_of(conf).map(|node| &node.name);
-            let nodes: BTreeSet<u32> = names.filter_map(|name| index_of.get(name)).copied().collect();
+            let nodes: BTreeSet<u32> = names.filter_map(|name| known.indexes.get(name)).copied().collect();
             all.insert(conf.name.clone(), Partition::of(conf, order, nodes));
         }
         for row in rows {
@@ -105,9 +107,8 @@ impl InForce {
                 all.entry(row.name.clone()).or_insert_with(|| Partition::empty(&row.name, order));
             }
             if let Some(partition) = all.get_mut(&row.name) {
-                // The override may name nodes that have left the configuration since. They are skipped.
                 for (key, text) in &row.keys {
-                    let _ = partition.lay_over(&BTreeMap::from([(key.clone(), text.clone())]), index_of, &[]);
+                    let _ = partition.lay_over(&BTreeMap::from([(key.clone(), text.clone())]), known, &[]);
                 }
             }
         }

@@ -1,6 +1,6 @@
 //! The partition keys that `scontrol update partition` can change, and how their values are read.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use muster_dialect::conf::OverSubscribe;
 use muster_dialect::errno::{self, SlurmError};
@@ -9,7 +9,7 @@ use muster_dialect::state::PartitionState;
 use muster_dialect::time::parse_seconds;
 use muster_dialect::tres::TresWeights;
 
-use crate::config::{Partition, PreemptWords};
+use crate::config::{NodeNames, Partition, PreemptWords};
 
 impl Partition {
     /// Applies `keys` (in any case) to the partition. `Err`: Slurm's error for the first one that is not valid.
@@ -17,14 +17,14 @@ impl Partition {
     pub(crate) fn lay_over(
         &mut self,
         keys: &BTreeMap<String, String>,
-        all_nodes: &BTreeMap<String, u32>,
+        nodes: NodeNames,
         too_new: &[&str],
     ) -> Result<(), (SlurmError, String)> {
         for (key, text) in keys {
             let lower = key.to_ascii_lowercase();
             let changed = match lower.as_str() {
                 lower if too_new.contains(&lower) => Err(errno::ESLURM_NOT_SUPPORTED),
-                lower => self.change(lower, text, all_nodes),
+                lower => self.change(lower, text, nodes),
             };
             changed.map_err(|error| (error, format!("{key}={text}")))?;
             self.overrides.insert(lower, text.clone());
@@ -32,12 +32,12 @@ impl Partition {
         Ok(())
     }
 
-    fn change(&mut self, key: &str, text: &str, all_nodes: &BTreeMap<String, u32>) -> Result<(), SlurmError> {
+    fn change(&mut self, key: &str, text: &str, nodes: NodeNames) -> Result<(), SlurmError> {
         match key {
             "state" => self.state = PartitionState::parse(text).ok_or(errno::ESLURM_INVALID_NODE_STATE)?,
-            "nodes" => self.nodes = nodes(text, all_nodes)?,
-            "nodes+" => self.nodes.extend(nodes(text, all_nodes)?),
-            "nodes-" => self.nodes = &self.nodes - &nodes(text, all_nodes)?,
+            "nodes" => self.nodes = nodes.indexes_of(text)?,
+            "nodes+" => self.nodes.extend(nodes.indexes_of(text)?),
+            "nodes-" => self.nodes = &self.nodes - &nodes.indexes_of(text)?,
             "allocnodes" => self.alloc_nodes = hosts(text)?,
             "alternate" => self.alternate = if text.eq_ignore_ascii_case("NONE") { "" } else { text }.to_owned(),
             "default" => self.default = yes(text),
@@ -87,17 +87,6 @@ impl Partition {
 
 fn yes(text: &str) -> bool {
     text.eq_ignore_ascii_case("yes")
-}
-
-fn nodes(text: &str, all_nodes: &BTreeMap<String, u32>) -> Result<BTreeSet<u32>, SlurmError> {
-    if text.eq_ignore_ascii_case("ALL") {
-        return Ok(all_nodes.values().copied().collect());
-    }
-    if text.is_empty() {
-        return Ok(BTreeSet::new());
-    }
-    let names = hostlist::parse(text).map_err(|_| errno::ESLURM_INVALID_NODE_NAME)?;
-    names.iter().map(|name| all_nodes.get(name).copied().ok_or(errno::ESLURM_INVALID_NODE_NAME)).collect()
 }
 
 fn hosts(text: &str) -> Result<Option<String>, SlurmError> {

@@ -1,13 +1,27 @@
 //! Applies the configuration in force to nodes and partitions. Derived, never stored.
 
 use muster_dialect::conf::{AccountingEnforce, FenceConf, NodePlaces};
+use muster_dialect::errno::SlurmError;
 use std::collections::BTreeMap;
 
 use crate::cluster::level::{CHOICES_LEVEL, DIALECT_LEVEL, FACILITY_LEVEL, RESOURCES_LEVEL};
 use crate::cluster::tables::cluster::Cluster;
-use crate::config::NodeLine;
+use crate::config::{NodeLine, NodeNames};
 
 impl Cluster {
+    /// The indexes of the nodes in an operator's list, or of `ALL` that are configured.
+    pub(crate) fn listed_nodes(&self, list: &str) -> Result<Vec<u32>, SlurmError> {
+        if list.eq_ignore_ascii_case("ALL") {
+            return Ok(self.nodes.iter().filter(|node| !node.row.removed).map(|node| node.index()).collect());
+        }
+        self.names_in_lists().in_order(list)
+    }
+
+    pub(crate) fn names_in_lists(&self) -> NodeNames<'_> {
+        let sets = self.in_force.as_ref().filter(|_| self.has_facility_level()).map(|it| &it.conf);
+        NodeNames { indexes: self.nodes.indexes(), sets, skips_unknown: false }
+    }
+
     pub(crate) fn node_lines(&self) -> BTreeMap<String, NodeLine> {
         let lines = self.in_force.iter().flat_map(|in_force| in_force.node_lines());
         lines.map(|line| (line.name.clone(), line)).collect()

@@ -5,8 +5,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use muster_dialect::conf::NodeKeys;
-use muster_dialect::errno::{ESLURM_INVALID_NODE_NAME, SlurmError};
-use muster_dialect::hostlist;
 use muster_proto::durable::{Allocation, Attempt, NodeRow};
 
 use crate::cluster::tables::deleted_nodes::DeletedNodes;
@@ -50,15 +48,6 @@ impl NodeTable {
     /// A row of the table on disk.
     pub(super) fn stored(&self, index: u32) -> Option<&NodeRow> {
         self.get(index).map(|node| &node.row).or_else(|| self.deleted.rows.get(&index).map(|row| &**row))
-    }
-
-    /// The indexes of the nodes in an operator's host list, or of `ALL` that are configured.
-    pub(crate) fn named(&self, list: &str) -> Result<Vec<u32>, SlurmError> {
-        if list.eq_ignore_ascii_case("ALL") {
-            return Ok(self.iter().filter(|node| !node.row.removed).map(|node| node.index()).collect());
-        }
-        let names = hostlist::parse(list).map_err(|_| ESLURM_INVALID_NODE_NAME)?;
-        names.iter().map(|name| self.names.get(name).copied().ok_or(ESLURM_INVALID_NODE_NAME)).collect()
     }
 
     /// By index.

@@ -1,14 +1,15 @@
 //! Partitions: the configuration in force, with the changes of `scontrol`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use muster_dialect::hostlist;
 use muster_proto::durable::PartitionRow;
 
 use crate::cluster::level::{DIALECT_LEVEL, FACILITY_LEVEL};
 use crate::cluster::tables::changed_rows::ChangedRows;
 use crate::cluster::tables::rows::Rows;
-use crate::config::{InForce, Partition};
+use crate::config::{InForce, NodeNames, Partition};
 
 /// Partitions by name.
 #[derive(Clone, Debug, Default)]
@@ -53,9 +54,26 @@ impl PartitionTable {
         self.changes.put(row.name.clone(), row, changed);
     }
 
+    /// Takes deleted nodes out of the stored lists, so that a later node of such a name is in none.
+    pub(crate) fn forget_nodes(&mut self, gone: &BTreeSet<&str>, changed: &mut ChangedRows) {
+        let shortened = |row: &PartitionRow| {
+            let names = hostlist::parse(row.keys.get("nodes")?).ok()?;
+            let left: Vec<&String> = names.iter().filter(|name| !gone.contains(name.as_str())).collect();
+            let mut row = (left.len() < names.len()).then(|| row.clone())?;
+            row.keys.insert("nodes".to_owned(), hostlist::fold(&left));
+            Some(row)
+        };
+        for row in Vec::from_iter(self.changes.iter().filter_map(shortened)) {
+            self.put_change(row, changed);
+        }
+    }
+
     /// `index_of`: the index of each configured node, by name.
     pub(crate) fn rebuild(&mut self, in_force: &InForce, index_of: &BTreeMap<String, u32>, level: u32) {
-        let partitions = in_force.partitions(index_of, self.changes.iter());
+        // Below that level, a list with one unknown name does not count at all.
+        let sets = (level >= FACILITY_LEVEL).then_some(&in_force.conf);
+        let names = NodeNames { indexes: index_of, sets, skips_unknown: sets.is_some() };
+        let partitions = in_force.partitions(names, self.changes.iter());
         self.merged =
             partitions.into_iter().map(|(name, partition)| (name, Arc::new(at_level(partition, level)))).collect();
     }

@@ -31,7 +31,9 @@ impl Cluster {
         }
         let new = self.nodes_of_line(&command.keys)?;
         if !new.iter().all(|(node, _)| matches!(node.state, ConfiguredState::Cloud | ConfiguredState::Future)) {
-            return Err(Refusal::new(errno::ESLURM_INVALID_NODE_STATE, "a new node needs State=CLOUD or State=FUTURE"));
+            let external = if self.has_facility_level() { ", State=EXTERNAL" } else { "" };
+            let why = format!("a new node needs State=CLOUD{external} or State=FUTURE");
+            return Err(Refusal::new(errno::ESLURM_INVALID_NODE_STATE, why));
         }
         let first = self.meta.next_node;
         self.add_nodes(new)?;
@@ -62,7 +64,7 @@ impl Cluster {
 
     pub(crate) fn delete_nodes(&mut self, origin: &Origin, command: &DeleteNodes) -> CommandResult {
         require_admin(origin)?;
-        let indexes = BTreeSet::from_iter(self.nodes.named(&command.names)?);
+        let indexes = BTreeSet::from_iter(self.listed_nodes(&command.names)?);
         if indexes.is_empty() {
             return Err(errno::ESLURM_INVALID_NODE_NAME.into());
         }
@@ -177,6 +179,8 @@ impl Cluster {
     fn change_nodes(&mut self, deleted: &BTreeSet<u32>, new: &[(NodeConf, NodeKeys)]) -> Result<(), Refusal> {
         if self.has_facility_level() {
             let lines = self.edit_in_force(deleted, new)?;
+            let names = deleted.iter().filter_map(|index| self.nodes.get(*index)).map(|node| node.name());
+            self.partitions.forget_nodes(&names.collect(), &mut self.changed);
             deleted.iter().for_each(|index| self.delete_node(*index));
             self.insert_new_nodes(lines);
             self.rebuild_partitions();

@@ -18,7 +18,7 @@ impl Cluster {
             return Err(errno::ESLURM_PATHNAME_TOO_LONG.into());
         }
         let now = self.now_ms();
-        for index in self.nodes.named(&command.names)? {
+        for index in self.listed_nodes(&command.names)? {
             // A sleeping node boots when it is resumed.
             if self.nodes.get(index).is_some_and(|node| node.is_awake()) {
                 self.edit_node(index, |row| request(row, command, origin.uid, now));

@@ -30,7 +30,7 @@ const NEWER_KEYS: [(&str, u32); 4] = [
 impl Cluster {
     pub(crate) fn update_node(&mut self, origin: &Origin, command: &UpdateNode) -> CommandResult {
         require_admin(origin)?;
-        let indexes = self.nodes.named(&command.names)?;
+        let indexes = self.listed_nodes(&command.names)?;
         let wish = match command.state.as_str() {
             "" => None,
             state => Some(NodeUpdate::parse(state).ok_or(errno::ESLURM_INVALID_NODE_STATE)?),
@@ -228,7 +228,7 @@ impl Cluster {
         let mut changed = known.map_or_else(|| Partition::empty(&command.name, 0), |partition| (*partition).clone());
         let too_new = NEWER_KEYS.iter().filter(|(_, level)| self.meta.feature_level < *level).map(|(key, _)| *key);
         let topology = changed.topology.clone();
-        let known = changed.lay_over(&command.keys, self.nodes.indexes(), &Vec::from_iter(too_new));
+        let known = changed.lay_over(&command.keys, self.names_in_lists(), &Vec::from_iter(too_new));
         known.map_err(|(error, text)| Refusal::new(error, text))?;
         if let Some(config) = self.config().filter(|_| changed.topology != topology) {
             check_topology(config, &changed.topology)?;

@@ -23,7 +23,7 @@ impl Cluster {
             trigger: Some(trigger.clone()),
             user: origin.uid,
             sluid: self.watched_job(trigger.job_id)?,
-            watched: self.nodes.named(&trigger.nodes)?.into_iter().collect::<BitSet>().to_bytes().into(),
+            watched: self.listed_nodes(&trigger.nodes)?.into_iter().collect::<BitSet>().to_bytes().into(),
             controllers: command.controllers.clone().filter(|_| of_controllers),
             ..TriggerRow::default()
         };
