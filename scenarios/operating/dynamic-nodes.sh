@@ -28,7 +28,7 @@ expect "d[1-2] n[1-4],d[1-3]" "$(members spot) $(members every)"
 # Nodes and job outlast a new version and a new leader.
 submit alice -p spot -N2 -D "$PWD" -o out --wrap 'until [ -e go ]; do sleep 0.2; done; srun printenv SLURMD_NODENAME'
 await_state "$JOB" RUNNING
-is_refused "Requested nodes are busy" scontrol delete 'nodename=d[1-3]'
+is_refused "Requested nodes are busy" scontrol delete 'nodename=d[1-2]'
 echo MinJobAge=400 >>"$SLURM_CONF"
 must scontrol reconfigure
 kill_leader
@@ -43,7 +43,7 @@ is_refused "Invalid user id" as alice scontrol delete nodename=d1
 must scontrol create PartitionName=named Nodes=n1,d1
 must scontrol create PartitionName=set Nodes=spot
 must scontrol update NodeName=spot Comment=cheap
-must scontrol delete nodename=d1,d3
+is_refused "failed to delete nodes gone,n1" scontrol delete nodename=gone,d1,n1,d3
 expect "d2 d2 n1 cheap" "$(members spot) $(members set) $(members named) $(shown node d2 Comment)"
 restart_node d1
 await 20 IDLE+DYNAMIC_NORM shown node d1 State
