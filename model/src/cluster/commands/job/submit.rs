@@ -15,10 +15,11 @@ use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
 use crate::cluster::tables::specs::InternedSpec;
+use crate::config::Partition;
 use crate::placement::feasible::{check_names, feasible};
 use crate::policy::memory::spread_memory;
 use crate::policy::topology::check_segments;
-use crate::policy::{Readiness, deadline, site_defaults};
+use crate::policy::{Denial, Readiness, deadline, site_defaults};
 use crate::resources::array;
 
 impl Cluster {
@@ -40,14 +41,7 @@ impl Cluster {
         self.take_qos_list(&mut spec, &partitions)?;
         self.complete_accounting(&mut spec, &partitions)?;
         self.check_reservations(&spec)?;
-        if let Some((config, first)) = self.config().zip(partitions.first()) {
-            site_defaults::apply(&mut spec.request, &config.conf, first, &self.borrow_inventory().layout);
-        }
-        let segment_size = spec.segment_size();
-        if self.has_facility_level() && segment_size != spec.request.options().segment_size {
-            spec.request.options_mut().segment_size = segment_size;
-        }
-        check_segments(&spec, self.borrow_inventory())?;
+        self.complete_placement(&mut spec, partitions.first())?;
         self.spread_memory(&mut spec);
         if let Some(defaults) = &mut spec.defaults {
             let has_default = partitions.first().is_some_and(|first| first.default_time_s.is_some());
@@ -235,6 +229,18 @@ impl Cluster {
             ..JobRow::default()
         };
         Job::new(row, Arc::new(InternedSpec::alone(spec)))
+    }
+
+    /// Adds the defaults of the site and of the job's first `partition`, and its segments. `--test-only` needs them too.
+    pub fn complete_placement(&self, spec: &mut JobSpec, partition: Option<&Arc<Partition>>) -> Result<(), Denial> {
+        if let Some((config, first)) = self.config().zip(partition) {
+            site_defaults::apply(&mut spec.request, &config.conf, first, &self.borrow_inventory().layout);
+        }
+        let segment_size = spec.segment_size();
+        if self.has_facility_level() && segment_size != spec.request.options().segment_size {
+            spec.request.options_mut().segment_size = segment_size;
+        }
+        check_segments(spec, self.borrow_inventory())
     }
 
     /// The stored part of the priority. Never 0, because that means held.
