@@ -59,3 +59,8 @@ must scontrol update PartitionName=racks Exclusive=TOPO
 expect "TOPO n4" "$(shown partition racks Exclusive) $(salloc -Q -p racks -w n3 sinfo -h -p racks -t blocked -o %N)"
 must scontrol update PartitionName=racks Exclusive=NO
 expect NO "$(shown partition racks Exclusive)"
+
+# A reservation by count takes nodes on which one job can run.
+must scontrol create reservation=one nodes=n1 users=alice start=now+1hour duration=5
+must scontrol create reservation=pair partition=racks nodecnt=2 users=alice start=now+1hour duration=5
+expect 'n[3-4]' "$(shown reservation pair Nodes)"

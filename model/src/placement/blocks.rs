@@ -40,6 +40,15 @@ pub(super) fn choose(
     })
 }
 
+/// The positions that a job with this rule would take if all these nodes were idle.
+pub(crate) fn closest(rule: &BlockRule, positions: impl Iterator<Item = u32>) -> Option<Vec<u32>> {
+    let mut all: Vec<(u32, ())> = positions.map(|position| (position, ())).collect();
+    all.sort_by_key(|it| rule.leaf(it.0));
+    let groups = all.chunk_by(|a, b| rule.group(rule.leaf(a.0)) == rule.group(rule.leaf(b.0)));
+    let group = groups.filter(|nodes| rule.has_room(nodes.iter().map(|it| it.0))).min_by_key(|nodes| nodes.len())?;
+    Some(cells(rule, group, |_| false)?.into_iter().flat_map(|(cell, count)| &cell[..count]).map(|it| it.0).collect())
+}
+
 /// From `wanted` down to the least. Then upwards, unless more nodes would only let the job use more blocks.
 fn node_counts(request: &ResourceRequest, sizes: &[u32], wanted: u32) -> impl Iterator<Item = u32> {
     let pattern = |nodes: u32| request.block_rule(nodes).map(|rule| rule.pattern);

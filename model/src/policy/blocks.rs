@@ -17,7 +17,7 @@ use crate::inventory::Topology;
 const ALL: u32 = 31;
 
 /// `--segment` and its two options.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Segments {
     /// 0: the job has none.
     pub(crate) size: u32,

@@ -8,6 +8,8 @@ use muster_proto::durable::{PutReservation, ReservationFlag as Flag, Reservation
 use crate::cluster::command_result::Refusal;
 use crate::cluster::lifecycle::reserved_nodes::indexes;
 use crate::cluster::tables::cluster::Cluster;
+use crate::placement::blocks::closest;
+use crate::policy::blocks::{BlockRule, Segments};
 use crate::policy::reservation::{has_flag, repetition};
 
 impl Cluster {
@@ -155,13 +157,29 @@ impl Cluster {
         let mut others: Vec<&u32> = free.keys().filter(|index| !first.contains(index)).collect();
         // Where reservations may overlap, they do so only if they must.
         let reserved = self.reserved_with(row);
-        others.sort_by_key(|index| each == 0 && reserved.contains(index));
+        let overlaps = |index: &u32| each == 0 && reserved.contains(index);
+        let usable = free.keys().copied().filter(|index| first.is_empty() && is_enough(index) && !overlaps(index));
+        let close = self.in_fewest_blocks(&row.partition, usable, count as u32).unwrap_or_default();
+        others.sort_by_key(|index| (overlaps(index), !close.contains(index)));
         let mut chosen: Vec<u32> = first.iter().chain(others).copied().filter(is_enough).take(count).collect();
         if chosen.len() < count {
             return Err(errno::ESLURM_NODES_BUSY.into());
         }
         chosen.sort_unstable();
         chosen.into_iter().map(|node| self.reserved_part(node, each)).collect()
+    }
+
+    /// So many of the `usable` nodes on which one job can run, if the partition has blocks.
+    fn in_fewest_blocks(
+        &self,
+        partition: &str,
+        usable: impl Iterator<Item = u32>,
+        count: u32,
+    ) -> Option<BTreeSet<u32>> {
+        let inventory = (count > 0 && self.has_facility_level()).then(|| self.borrow_inventory())?;
+        let rule = BlockRule::new(inventory.partitions.get(partition)?.topology.as_ref()?, Segments::default(), count)?;
+        let positions = closest(&rule, usable.filter_map(|index| inventory.position_of(index)))?;
+        Some(positions.into_iter().map(|position| inventory.node(position).index).collect())
     }
 }
 
