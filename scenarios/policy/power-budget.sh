@@ -71,6 +71,11 @@ expect_part 'Invalid user id' "$ERR"
 expect "$before" "$(muster power show)"
 expect_part 'name=r1 rack=r1 budget=600' "$(muster audit)"
 
+must muster power set begun --budget 9k --start "$(date -d -2hours +%R)" --end "$(date -d +2hours +%R)"
+sed -i 's/=r1/=r3/; s/r\[1-2/r[2-3/' "$DIR/etc/topology.conf"
+must scontrol reconfigure
+expect_part 'the power rule r1 has no nodes' "$(muster doctor --no-jobs)"
+
 echo 'User|Account|Submit|ElapsedRaw|NCPUS' >trace
 for _ in 1 2 3 4; do echo 'alice|pa|2026-12-01T10:00:00|3600|4' >>trace; done
 run muster simulate trace --json --power 'set site --idle-watts 100 --cpu-watts 400' \

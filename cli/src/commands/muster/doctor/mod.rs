@@ -13,7 +13,7 @@ pub(super) use self::nodes::sleeps;
 
 use std::time::{Duration, Instant};
 
-use muster_proto::wire::{ListFences, ListNodes, ListReplicas, reply, request};
+use muster_proto::wire::{ListFences, ListNodes, ListPowerRules, ListReplicas, reply, request};
 
 use self::findings::{Check, Findings, Level};
 use super::command_line::{Arguments, JSON, Subcommand, flag, valued};
@@ -110,6 +110,9 @@ async fn examine(site: &Site, reach: &Reach, wait: Option<Duration>) -> Findings
             "not checked: no answer",
             "run \"muster fence list\"",
         ),
+    }
+    if let Ok(Ok(reply::Body::PowerRules(rules))) = ask(request::Body::ListPowerRules(ListPowerRules {})).await {
+        nodes::check_power_rules(&mut findings, &rules);
     }
     names::check(&mut findings, site, &list.nodes).await;
     if let Some(wait) = wait {

@@ -1,7 +1,7 @@
 //! The checks of nodes, from what they have told the leader.
 
 use muster_proto::durable::{NodeBase, NodeRow, power::State};
-use muster_proto::wire::{NodeInfo, NodeList};
+use muster_proto::wire::{NodeInfo, NodeList, PowerRuleList};
 
 use super::controllers::{MUNGE_ADVICE, check_certificates, check_clock, check_version};
 use super::findings::{Check, Findings, Level};
@@ -59,11 +59,22 @@ fn obstacle(row: &NodeRow) -> Option<(Check, Level, String, &'static str)> {
         () if cause.contains("munge") || cause.contains("auth/slurm") => failed(Check::Munge, cause, MUNGE_ADVICE),
         () if cause.to_lowercase().contains("spool") => failed(Check::Disks, cause, "check SlurmdSpoolDir there"),
         () if !cause.is_empty() => failed(Check::Nodes, cause, "remove the cause; the node then returns by itself"),
+        () if row.too_hot_ms != 0 => {
+            Some((Check::Nodes, Level::Warning, "too hot".to_owned(), "cool it; the node then returns by itself"))
+        }
         () if row.drain || row.fail || row.base() == NodeBase::Down => {
             let advice = "if that is over: scontrol update NodeName=NAME State=RESUME";
             Some((Check::Nodes, Level::Warning, format!("out of service: {}", row.reason), advice))
         }
         () => None,
+    }
+}
+
+/// A rule loses its nodes when its rack, feature or partition gets another name.
+pub(super) fn check_power_rules(findings: &mut Findings, list: &PowerRuleList) {
+    for rule in list.rules.iter().filter(|info| info.nodes == 0).filter_map(|info| info.rule.as_ref()) {
+        let what = format!("the power rule {} has no nodes", rule.name);
+        findings.add(Check::Nodes, Level::Warning, "cluster", &what, "change or delete it with \"muster power\"");
     }
 }
 

@@ -23,17 +23,25 @@ pub(super) fn read(arguments: &Arguments<'_>, now_ms: u64) -> Result<PowerRule, 
     let value = |long: &str, what: &str, parse: &dyn Fn(&str) -> Option<u32>| {
         arguments.value(long).map(|text| parse(text).ok_or_else(|| format!("--{long} takes {what}"))).transpose()
     };
-    let seconds = |text: &str| u32::try_from(date::parse(text, (now_ms / 1_000).cast_signed(), &zone()).ok()?).ok();
+    let now_s = (now_ms / 1_000).cast_signed();
+    let seen_from = |text: &str, at_s: i64| u32::try_from(date::parse(text, at_s, &zone()).ok()?).ok();
+    let seconds = |text: &str| seen_from(text, now_s);
     let time = |long: &str| value(long, "a time before 2106, such as 2027-01-24T18:00 or now+2hours", &seconds);
     let watts = |long: &str| value(long, "whole watts up to 4294M, such as 800, 40k or 2M", &parse_watts);
     let number = |long: &str| value(long, "a whole number from 0", &|text| text.parse().ok());
+    let (mut start_s, end_s) = (time("start")?, time("end")?);
+    // A time of day means the next one. But at 18:00, the period from 17:00 to 20:00 has begun.
+    let time_of_day = arguments.value("start").filter(|text| text.chars().all(|it| it.is_ascii_digit() || it == ':'));
+    if let Some(text) = time_of_day.filter(|_| end_s.is_some() && start_s > end_s) {
+        start_s = seen_from(text, now_s - 86_400);
+    }
     Ok(PowerRule {
         name: arguments.operand().to_owned(),
         selector: selector.map(i32::from),
         selection: selection.unwrap_or_default().to_owned(),
         budget_watts: watts("budget")?,
-        start_s: time("start")?,
-        end_s: time("end")?,
+        start_s,
+        end_s,
         idle_watts: watts("idle-watts")?,
         cpu_watts: watts("cpu-watts")?,
         gpu_watts: watts("gpu-watts")?,
