@@ -44,3 +44,7 @@ run muster config check site/slurm.conf
 expect_match "1 .*not enforced: namespace.yaml. See.*" "$RC $ERR"
 run muster adopt site --dry-run
 expect_match "1 namespace.yaml .*" "$RC $(rows 'NOT ENFORCED')"
+
+sed -i 's/bf_window=60/&,max_switch_wait=24:00:00/' site/slurm.conf
+run muster adopt site --dry-run
+expect ignored "$(awk '/max_switch_wait/ { print $1 }' <<<"$OUT")" "a value that is no number"

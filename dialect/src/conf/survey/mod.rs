@@ -101,7 +101,10 @@ fn of_finding(found: &Diagnostic) -> Verdict {
     }
     let (effect, remark) = match found.severity {
         Severity::Error => (Effect::Error, format!("line {}: {message}", found.line)),
-        _ if ["ignored", "not supported", "no effect"].iter().any(|words| message.contains(words)) => {
+        _ if ["ignored", "not supported", "no effect", "the default is used"]
+            .iter()
+            .any(|words| message.contains(words)) =>
+        {
             (Effect::Ignored, message.clone())
         }
         _ => (Effect::Kept, message.clone()),
@@ -119,7 +122,11 @@ fn of_pair(pair: &Pair, line: &[Pair], path: &str, findings: &[Diagnostic]) -> O
     let mut what = row.map_or(&pair.key[..], |key| key.name).to_owned();
     let effect = match row.map(|key| key.support) {
         Some(Support::ActedWords(acted)) => {
-            let words: Vec<&str> = pair.value.split(',').filter(|word| keys::has_word(acted, word)).collect();
+            let is_dropped = |word: &str| {
+                findings.iter().filter(is_here).any(|it| it.message.contains(&format!(" {word} is not a")))
+            };
+            let words: Vec<&str> =
+                pair.value.split(',').filter(|word| keys::has_word(acted, word) && !is_dropped(word)).collect();
             match findings.iter().find(is_here) {
                 None => {}
                 Some(_) if words.is_empty() => return None,
