@@ -81,3 +81,4 @@ fails any "job_submit.lua: it was stopped after 1 s"
 must muster config rollback "$VERSION"
 submit alice -H
 expect 1directoryalice "$(job_values Comment)"
+must muster filter test "$SCENARIOS/../deploy/package/examples/job_submit.lua" -- --uid=alice --external -t600 -p debug

@@ -52,8 +52,8 @@ local function check_time(job, partitions)
   if job.time_limit == slurm.NO_VAL then
     job.time_limit = math.min(DEFAULT_MINUTES, partition and partition.max_time or DEFAULT_MINUTES)
   end
-  -- Only a batch job has a script.
-  if job.script == nil and job.time_limit > INTERACTIVE_MINUTES then
+  -- Only a batch job has a script. An external job stands for pods.
+  if job.script == nil and not job.external and job.time_limit > INTERACTIVE_MINUTES then
     slurm.log_user('an interactive job runs for at most %d hours', INTERACTIVE_MINUTES / 60)
     return slurm.ESLURM_INVALID_TIME_LIMIT
   end

@@ -179,6 +179,7 @@ pub(super) static FIELDS: &[DescriptionField] = &[
     read_only!("spank_job_env", Nil, |j| list(spank_variables(j))),
     read_only!("spank_job_env_size", Integer(0), |j| (spank_variables(j).len() as u64).into()),
     read_only!("cron_job", Flag(false), |j| Flag(j.cron)),
+    read_only!("external", Flag(false), |j| Flag(j.request.external)),
     read_only!("network", Nil, |j| ScriptValue::text(&j.network)),
     read_only!("ntasks_per_core", Integer(NO_VAL16), |j| count(j.request.ntasks_per_core)),
     read_only!("req_context", Nil, |j| j.exec.task_options.as_ref().map_or(Nil, |it| ScriptValue::text(&it.requested_context))),
