@@ -64,3 +64,11 @@ expect NO "$(shown partition racks Exclusive)"
 must scontrol create reservation=one nodes=n1 users=alice start=now+1hour duration=5
 must scontrol create reservation=pair partition=racks nodecnt=2 users=alice start=now+1hour duration=5
 expect 'n[3-4]' "$(shown reservation pair Nodes)"
+
+must sbatch -H --segment=0 --wrap true
+echo "- {topology: racks, block: {block_sizes: [4, 8, 16], blocks: [{block: r1, nodes: 'n[1-4]'}, {block: r2}]}}" >"$yaml"
+must scontrol reconfigure
+expect "BlockName=r2 BlockIndex=1 BlockSize=4 / AggregatedBlock=r[1-2] BlockIndex=2 Nodes=n[1-4] BlockSize=8" \
+  "$(scontrol show topology racks | sed 1d | one_line)"
+expect '   SegmentSize=1 SpreadSegments=Yes' \
+  "$(scontrol show job "$(new_job alice -H --segment=1 --spread-segments --wrap true)" | grep Segment)"

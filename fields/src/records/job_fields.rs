@@ -342,10 +342,17 @@ pub(crate) const OTHERS: &[Field<Job>] = &[
             (options.gres_binding() == GresBinding::Disabled, "GresEnforceBind=No"),
             (j.spec.kill_on_invalid_dependency, "KillOnInvalidDependent=Yes"),
             (options.spread_job, "SpreadJob=Yes"),
+        ];
+        made(flags.into_iter().filter_map(|(holds, flag)| holds.then_some(flag)).collect::<Vec<_>>().join(" "))
+    }),
+    name("SegmentFlags", "", |j| {
+        let options = j.spec.request.options();
+        let flags = [
             (options.spread_segments, "SpreadSegments=Yes"),
             (options.consolidate_segments, "ConsolidateSegments=Yes"),
         ];
-        made(flags.into_iter().filter_map(|(holds, flag)| holds.then_some(flag)).collect::<Vec<_>>().join(" "))
+        let shown = flags.into_iter().filter(|(holds, _)| *holds && j.spec.segment_size() != 0);
+        made(shown.map(|(_, flag)| flag).collect::<Vec<_>>().join(" "))
     }),
     name("JobGres", "", job_gres),
     name("MailType", "", |j| made(mail::print(j.spec.notify.mail_types))),

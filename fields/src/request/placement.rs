@@ -82,7 +82,9 @@ pub(super) const FIELDS: &[RequestField] = &[
     option(ALL, Opt::long("segment", Required).about("n", "size of the segments that stay within a block"))
         .json("segment_size", JsonForm::Count)
         .variables(&["SBATCH_SEGMENT_SIZE", "SALLOC_SEGMENT_SIZE", "SRUN_SEGMENT_SIZE"])
-        .count(|job| &mut job.tuning.get_or_insert_default().segment_size)
+        .parsed(|job, input| {
+            number("segment", input.text()).map(|size| job.tuning.get_or_insert_default().segment_size = size)
+        })
         .update(&["Seg[mentSize]"], JobField::SegmentSize),
     option(ALL, Opt::long("consolidate-segments", No).about("", "put all segments into one larger block"))
         .flag(|job| &mut job.request.options_mut().consolidate_segments),

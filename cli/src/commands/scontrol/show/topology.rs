@@ -76,16 +76,16 @@ fn in_force(control: &Control) -> Result<Topologies, u8> {
 fn lines(topology: &TopologyConf) -> Vec<Line<'_>> {
     let mut lines: Vec<Line> = topology.switches.iter().map(|it| switch(topology, it)).collect();
     let base = topology.block_sizes.first().copied().unwrap_or(0);
-    let larger = topology.block_sizes.iter().skip(1).map(|size| ("AggregatedBlock", *size, (size / base) as usize));
+    // The first size that has all blocks is the last.
+    let sizes = topology.block_sizes.windows(2).filter(|pair| ((pair[0] / base) as usize) < topology.blocks.len());
+    let larger = sizes.map(|pair| ("AggregatedBlock", pair[1], (pair[1] / base) as usize));
     for (key, size, width) in [("BlockName", base, 1)].into_iter().chain(larger) {
         for blocks in topology.blocks.chunks(width).filter(|blocks| width == 1 || blocks.len() > 1) {
             let name = hostlist::fold(&Vec::from_iter(blocks.iter().map(|(name, _)| name)));
             let nodes: Vec<&str> = blocks.iter().flat_map(|(_, nodes)| nodes).map(String::as_str).collect();
-            let text = format!(
-                "{key}={name} BlockIndex={} Nodes={} BlockSize={size}",
-                lines.len(),
-                hostlist::fold_sorted(&nodes)
-            );
+            let list =
+                if nodes.is_empty() { String::new() } else { format!(" Nodes={}", hostlist::fold_sorted(&nodes)) };
+            let text = format!("{key}={name} BlockIndex={}{list} BlockSize={size}", lines.len());
             lines.push(Line { name, nodes: nodes.into_iter().collect(), text });
         }
     }
