@@ -81,4 +81,8 @@ fails any "job_submit.lua: it was stopped after 1 s"
 must muster config rollback "$VERSION"
 submit alice -H
 expect 1directoryalice "$(job_values Comment)"
-must muster filter test "$SCENARIOS/../deploy/package/examples/job_submit.lua" -- --uid=alice --external -t600 -p debug
+
+cp "$SCENARIOS/../deploy/package/examples/job_submit.lua" "$SCRIPT"
+sed -i s/muster_lua_seconds=1/muster_lua_seconds=600/ "$SLURM_CONF"
+must scontrol reconfigure
+must as alice sbatch --external -H -t600 -p debug
