@@ -48,6 +48,12 @@ fn a_full_disk_ends_its_controller_and_the_others_serve_until_it_has_room_again(
         return;
     }
     site.bring_up(3, 0);
+    // Until the leader has asked the last voter, the small disk would count for the majority, and limit the scripts.
+    eventually("the leader knows all disks", || {
+        let status = site.run("muster", &["status", "--json"]);
+        let is_known = |value: &&str| value.trim_start().starts_with(|digit| ('1'..='9').contains(&digit));
+        status.split("\"disk_free_bytes\":").skip(1).filter(is_known).count() == 3
+    });
     let script = site.path("large.sh");
     let noise = noise(350_000);
     let mut accepted = 0;
