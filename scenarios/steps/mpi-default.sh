@@ -12,7 +12,8 @@ export OMPI_MCA_btl=self,tcp OMPI_MCA_btl_tcp_if_include=lo OMPI_MCA_pml=ob1 SLU
 all="0/4 sum 6 1/4 sum 6 2/4 sum 6 3/4 sum 6"
 ranks() { as alice timeout 100 "$@" | sort | xargs; }
 
-on_demand=(OMPI_MCA_pmix_base_async_modex=1 OMPI_MCA_pmix_base_collect_data=0)
+# A fence without data. With pmix_base_async_modex, Open MPI itself has a race (its pull request 14321).
+on_demand=(OMPI_MCA_pmix_base_collect_data=0)
 expect "$all" "$(ranks env "${on_demand[@]}" srun -Q -N2 --ntasks-per-node=2 -m cyclic ./ring)" "direct modex"
 run as alice timeout 100 srun -N2 ./dies
 expect_match "137 .*task 1 called MPI_Abort.*" "$RC $ERR"
