@@ -23,10 +23,10 @@ pub(super) const SPLIT: Story = Story {
     name: "witnesses-cut-off-with-their-node",
     seed: 9,
     faults: &[
-        fault(3_000, 22_000, What::CutNode(0)),
-        fault(3_000, 5_000, What::CutNode(1)),
-        fault(3_000, 22_000, What::CutNode(2)),
-        fault(3_000, 22_000, What::CutNode(3)),
+        fault(2_000, 22_000, What::CutNode(0)),
+        fault(2_000, 4_500, What::CutNode(1)),
+        fault(2_000, 22_000, What::CutNode(2)),
+        fault(2_000, 22_000, What::CutNode(3)),
     ],
     must_reach: &["nodes cut off", "nodes lost", LEASES_OVER, PROVEN_BY_TIME],
     ..WITNESSED
