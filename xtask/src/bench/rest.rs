@@ -41,7 +41,21 @@ pub(crate) fn run(plan: &Plan) -> Result<()> {
     println!("\nwith {} waiting jobs:", 10 * JOBS);
     submit(&muster, 9 * JOBS)?;
     compare(&FIRST[1..], &muster, None, 1)?;
-    compare(LISTS, &muster, None, plan.rounds)
+    report_growth(&muster, plan.rounds)
+}
+
+/// The speed of a machine drifts, so the large cluster takes turns with one that has a tenth of its jobs.
+fn report_growth(large: &Site, rounds: usize) -> Result<()> {
+    let small = Site::demo("small", &[])?;
+    submit(&small, JOBS)?;
+    let mut times = [const { Vec::new() }; 2];
+    for _ in 0..rounds {
+        times[0].push(list_ms(large)?);
+        times[1].push((0..10).map(|_| list_ms(&small)).sum::<Result<f64>>()? / 10.0);
+    }
+    let [long, short] = times.map(median);
+    println!("\nlist all, processor ms: {long:.0}, which is {:.1} times that of {JOBS} jobs", long / short);
+    Ok(())
 }
 
 /// The clients spread over the controllers, so most submits are forwarded. Returns the daemons' processor time in ms.

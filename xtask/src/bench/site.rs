@@ -30,7 +30,7 @@ impl Site {
         Self::demo("muster", variables)
     }
 
-    fn demo(name: &'static str, variables: &[(&str, String)]) -> Result<Self> {
+    pub(super) fn demo(name: &'static str, variables: &[(&str, String)]) -> Result<Self> {
         let directory = fresh_directory(&format!("{name}-bench"))?;
         let script = deploy("demo");
         let mut start = Command::new(&script);
