@@ -269,6 +269,9 @@ impl Machine {
     pub(crate) fn settle(&self, now_ms: u64) {
         let mut state = self.state();
         let renewed_ms = state.lease.map(|(_, until_ms)| until_ms);
+        if let Some(until_ms) = renewed_ms.filter(|until_ms| *until_ms <= now_ms) {
+            self.note_lease_end(until_ms);
+        }
         for (step, process) in &mut state.processes {
             if process.over == Over::No {
                 process.obey_lease(now_ms, renewed_ms);
@@ -284,6 +287,16 @@ impl Machine {
                 let (name, at_ms, status) = (&self.name, process.ends_ms, process.status);
                 self.trace.event_at(at_ms, &format!("{name} ended {step} with {status:#x}"));
             }
+        }
+    }
+
+    /// The end of the lease also ends a job that has this node, and all of its processes on other nodes.
+    fn note_lease_end(&self, at_ms: u64) {
+        let mut seen = self.oracle.seen();
+        let lived = |run: &&Run| (run.began_ms..=run.over_ms.unwrap_or(u64::MAX)).contains(&at_ms);
+        let mut places = seen.runs.iter().filter(lived).filter_map(|run| seen.placed.get(&(run.sluid, run.attempt)));
+        if places.any(|nodes| nodes.contains(&self.name)) {
+            seen.node_faults.entry(self.name.clone()).or_insert(at_ms);
         }
     }
 
@@ -351,5 +364,17 @@ mod tests {
         assert_eq!(machine.found(80)[0].found, SupervisorState::Lost);
         assert_eq!(oracle.seen().runs[0].over_ms, Some(65));
         assert!(machine.living(STEP.attempt, 80).is_empty());
+    }
+
+    #[test]
+    fn the_end_of_a_lease_is_a_fault_only_of_a_node_that_has_a_job() {
+        let (_, oracle) = machine();
+        oracle.seen().placed.insert((7, 1), vec!["n1".into(), "n2".into()]);
+        for name in ["n2", "n3"] {
+            let other = Machine::new(name, &oracle, &Trace::new(false));
+            other.keep_lease(0, 50);
+            other.keep_lease(60, 500);
+        }
+        assert_eq!(oracle.seen().node_faults, BTreeMap::from([("n2".to_owned(), 50)]));
     }
 }
