@@ -56,6 +56,11 @@ fn fenced_clusters_that_once_showed_something_keep_all_promises() {
     }
 }
 
+#[test]
+fn controllers_may_return_at_the_very_end_of_a_lease() {
+    check("--leases 526380231", "a node left its new session before the first renewal");
+}
+
 /// `words`: the arguments of `sim` for this run.
 fn check(words: &str, what: &str) {
     println!("{words}: {what}");

@@ -26,6 +26,8 @@ use super::{Action, Agent, AttemptKey, EndingRow, Phase};
 const BEATS_MAX: usize = 64;
 /// Pause between two sessions that are opened because of the lease, ms.
 const ASK_AGAIN_MS: u64 = 1_000;
+/// A new session has this part of the lease to renew it, and at least `ASK_AGAIN_MS`.
+const FIRST_RENEWAL_PART: u64 = 10;
 /// No lease: work never ends because of it.
 pub const NO_END: u64 = u64::MAX;
 
@@ -44,6 +46,8 @@ pub(super) struct Lease {
     recorded_ms: Option<u64>,
     /// When the node last asked for a new session.
     asked_ms: Option<u64>,
+    /// When the last session began.
+    registered_ms: u64,
 }
 
 impl Agent {
@@ -120,8 +124,8 @@ impl Agent {
     }
 
     /// A leader registered this node, and said which lease is on record and which one the configuration asks for.
-    pub(super) fn lease_registered(&mut self, recorded_ms: u64, wanted_ms: u64, out: &mut Vec<Action>) {
-        self.lease.recorded_ms = Some(recorded_ms);
+    pub(super) fn lease_registered(&mut self, recorded_ms: u64, wanted_ms: u64, now: u64, out: &mut Vec<Action>) {
+        (self.lease.recorded_ms, self.lease.registered_ms) = (Some(recorded_ms), now);
         self.want_lease(wanted_ms, out);
         let obeyed = self.lease_to_say_ms() == wanted_ms;
         if recorded_ms == wanted_ms && obeyed && self.kept_ms() != wanted_ms {
@@ -215,8 +219,10 @@ impl Agent {
         let Some(recorded_ms) = self.lease.recorded_ms else { return };
         let (kept_ms, until_ms) = (self.kept_ms(), self.lease.until_ms);
         let is_half_over = kept_ms != 0 && until_ms != 0 && now + kept_ms / 2 >= until_ms;
+        let is_session_new = now < self.lease.registered_ms + ASK_AGAIN_MS.max(kept_ms / FIRST_RENEWAL_PART);
+        let is_overdue = is_half_over && !is_session_new;
         let waited = self.lease.asked_ms.is_none_or(|at| now >= at + ASK_AGAIN_MS);
-        if waited && (recorded_ms != self.lease_to_say_ms() || is_half_over || self.needs_session(now)) {
+        if waited && (recorded_ms != self.lease_to_say_ms() || is_overdue || self.needs_session(now)) {
             self.lease.asked_ms = Some(now);
             self.witnessing.on_new_session(now);
             out.push(Action::RegisterAgain);

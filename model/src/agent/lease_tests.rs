@@ -160,6 +160,14 @@ fn a_node_looks_for_another_leader_when_half_of_its_lease_has_passed() {
 }
 
 #[test]
+fn a_session_that_begins_late_in_the_lease_has_time_to_renew_it() {
+    let mut agent = running();
+    assert_eq!(agent.on(registered(LEASE_MS, LEASE_MS), 15_000), []);
+    assert_eq!(agent.on(Input::Beat { seq: 2 }, 16_999), []);
+    assert_eq!(agent.on(Input::Beat { seq: 3 }, 17_000), [Action::RegisterAgain]);
+}
+
+#[test]
 fn an_answer_that_comes_too_late_does_not_save_the_work() {
     let mut agent = running();
     agent.on(Input::Beat { seq: 2 }, 20_000);

@@ -106,7 +106,7 @@ impl Agent {
             out.push(self.journal(record::Body::Registration(told)));
         }
         self.witnesses_registered(registered.witnesses.clone().unwrap_or_default(), now_ms, out);
-        self.lease_registered(registered.lease_ms, registered.lease_wanted_ms, out);
+        self.lease_registered(registered.lease_ms, registered.lease_wanted_ms, now_ms, out);
     }
 
     /// Refuses an outdated fencing token, and remembers a newer one.
