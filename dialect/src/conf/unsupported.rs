@@ -8,6 +8,7 @@ use crate::mpi::MpiType;
 type Row = (&'static str, &'static str, Severity, &'static str);
 
 pub(super) const UNSUPPORTED: &[Row] = &[
+    ("AccountingStoreFlags", "no_stdio", Severity::Warning, "the paths of input and output are stored"),
     ("ProctrackType", "proctrack/cray_aries", Severity::Warning, "process groups are tracked"),
     ("TaskPlugin", "cray_aries", Severity::Warning, "it is left out"),
     ("TLSParameters", "load_system_certificates", Severity::Warning, "ca_cert_file alone says whom to believe"),

@@ -164,6 +164,7 @@ fn what_the_scheduler_does_not_know_is_named_and_not_ignored() {
         };
         assert!(said.iter().any(|it| it.contains(grave) && it.ends_with(words)), "{line}: {said:?}");
     }
+    assert!(findings("AccountingStoreFlags=job_env,no_stdio").concat().contains("no_stdio is not supported"));
     for line in ["AccountingStorageEnforce=nojobs", "ReconfigFlags=KeepPowerSaveSettings", "SlurmdUser=slurm"] {
         assert!(!findings(line).concat().contains("does not act"), "{line}");
     }

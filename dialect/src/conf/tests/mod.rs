@@ -57,7 +57,7 @@ fn the_configuration_of_2012_reads_with_one_line_for_each_obsolete_key() {
         shown(&parsed),
         [
             "/etc/slurm.conf:5:1: warning: ControlMachine is obsolete: read as the first SlurmctldHost",
-            "/etc/slurm.conf:8:1: warning: CacheGroups is obsolete: ignored: groups are always looked up and cached as GroupUpdateTime says",
+            "/etc/slurm.conf:8:1: warning: CacheGroups is obsolete: ignored: groups are always cached",
             "/etc/slurm.conf:9:1: warning: CryptoType is obsolete: ignored: credentials are signed as CredType says",
             "/etc/slurm.conf:32:1: warning: FastSchedule is obsolete: ignored: nodes are scheduled as configured; SlurmdParameters=config_overrides replaces FastSchedule=2",
             "/etc/slurm.conf:34:1: warning: SchedulerPort is obsolete: ignored: the scheduler is part of the controller and listens on no port",
