@@ -46,7 +46,7 @@ const fn key(name: &'static str, kind: Kind) -> Key {
     Key { name, kind, default: "", support: Support::Acted }
 }
 
-const KEYS: &[Key] = &[
+pub(super) const KEYS: &[Key] = &[
     key("AutoBasePath", Bool),
     key("BasePath", Text),
     key("CloneNSEpilog", Text),

@@ -14,7 +14,7 @@ use crate::hostlist;
 const HELPER_FEATURES_MAX: usize = 256;
 /// The name of a feature in helpers.conf, bytes.
 const FEATURE_BYTES_MAX: usize = 128;
-const KEYS: [&str; 8] =
+pub(super) const KEYS: [&str; 8] =
     ["AllowUserBoot", "BootTime", "ExecTime", "Feature", "Flags", "Helper", "MutuallyExclusive", "NodeName"];
 
 /// The whole file.

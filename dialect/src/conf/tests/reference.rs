@@ -1,7 +1,7 @@
 //! The tables of keys in docs/reference/configuration.md. `MUSTER_RENEW=1 cargo test -p muster-dialect reference` writes them.
 
 use crate::conf::{FENCE_KEYS, FenceKey, Key, Severity, Support};
-use crate::conf::{cgroup, gres, keys, obsolete, oci, topology, unsupported};
+use crate::conf::{cgroup, gres, job_container, keys, node_features, obsolete, oci, topology, unsupported};
 
 const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/configuration.md");
 const MARK: &str = "<!-- the rest is written by a test of dialect/ -->\n";
@@ -39,6 +39,8 @@ fn slurm_conf() -> String {
 fn other_files() -> String {
     let files = [("cgroup", cgroup::CGROUP), ("gres", gres::GRES), ("oci", oci::OCI), ("topology", topology::TOPOLOGY)];
     files.map(|(name, keys)| key_table(&format!("## {name}.conf"), keys)).concat()
+        + &key_table("## job_container.conf", job_container::KEYS)
+        + &table("## helpers.conf", ["key", "acts"], node_features::KEYS.iter().map(|key| [code(key), "yes".into()]))
 }
 
 /// Only some tables know the defaults of their keys.
@@ -52,6 +54,9 @@ fn key_table(heading: &str, keys: &[Key]) -> String {
 fn effect(key: &Key) -> String {
     let is_supported = |word: &&str| !unsupported::UNSUPPORTED.iter().any(|row| (row.0, row.1) == (key.name, *word));
     match key.support {
+        // These two have checks of their own.
+        Support::Acted if key.name == "ArchiveScript" => "refused".to_owned(),
+        Support::Acted if key.name == "NamespaceType" => "only `tmpfs`".to_owned(),
         Support::Acted => "yes".to_owned(),
         Support::ActedWords(words) => {
             format!("only {}", words.iter().copied().filter(is_supported).map(code).collect::<Vec<_>>().join(", "))
