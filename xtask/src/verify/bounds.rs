@@ -21,7 +21,7 @@ const HEAD: &str = "# Bounds
 
 Everything that comes from outside is bounded. This page lists each bound with its reason, as the code has it.
 `cargo xtask fix` writes it, and `cargo xtask verify` fails when it is out of date.
-[security.md](../operating/security.md) says what the bounds protect.
+[protection.md](../reference/protection.md) says what the bounds protect.
 ";
 
 /// One line if the document does not match the code.
