@@ -25,8 +25,8 @@ isolate_hosts() {
 cover_system() {
   local folder
   for folder in etc usr var opt; do
-    mkdir -p "$DIR"/{upper,work}/"$folder"
-    mount -t overlay -o "lowerdir=/$folder,upperdir=$DIR/upper/$folder,workdir=$DIR/work/$folder" cover "/$folder"
+    mkdir -p "$DIR"/{upper,scratch}/"$folder"
+    mount -t overlay -o "lowerdir=/$folder,upperdir=$DIR/upper/$folder,workdir=$DIR/scratch/$folder" cover "/$folder"
   done
   # resolv.conf may be a link into /run.
   cp -L /etc/resolv.conf "$DIR" && mv "$DIR/resolv.conf" /etc
