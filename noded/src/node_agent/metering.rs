@@ -27,7 +27,8 @@ pub(super) struct Metering {
     samples: mpsc::Receiver<Samples>,
     /// Samples were asked for, and have not come.
     is_late: bool,
-    has_sampled: bool,
+    /// When the last samples were counted.
+    sampled_ms: Option<u64>,
     /// Jobs that the ledger finds now have begun before its meters.
     has_new_meters: bool,
     inlet_celsius: Option<i32>,
@@ -47,7 +48,7 @@ impl Metering {
         ));
         let (wanted, (sampled, samples)) = (Arc::new(Notify::new()), mpsc::channel(1));
         tokio::spawn(sample_loop(meters.clone(), wanted.clone(), sampled));
-        let (is_late, has_sampled, has_new_meters, inlet_celsius) = Default::default();
+        let (is_late, sampled_ms, has_new_meters, inlet_celsius) = Default::default();
         Some(Self {
             settings,
             meters,
@@ -56,7 +57,7 @@ impl Metering {
             wanted,
             samples,
             is_late,
-            has_sampled,
+            sampled_ms,
             has_new_meters,
             inlet_celsius,
         })
@@ -65,13 +66,14 @@ impl Metering {
     /// Waits for the next samples and counts them. Nothing is lost if this is cancelled.
     pub(super) async fn count_next(&mut self) {
         let Some(samples) = self.samples.recv().await else { return std::future::pending().await };
-        (self.is_late, self.has_sampled) = (false, true);
+        let now_ms = (self.settings.boot_clock_ms)();
+        (self.is_late, self.sampled_ms) = (false, Some(now_ms));
         self.inlet_celsius = samples.inlet_millidegrees.map(|it| whole_degrees(it, self.inlet_celsius));
         let had_meters = self.ledger.borrow().has_meters();
         if had_meters || !samples.meters.is_empty() {
             self.has_new_meters |= !had_meters;
             let origin = format!("{} {}", self.settings.boot_id, samples.kinds);
-            self.change(|ledger, now_ms| {
+            self.change(|ledger, _| {
                 ledger.set_origin(origin);
                 ledger.add(&samples.meters, now_ms);
             });
@@ -94,8 +96,10 @@ impl Metering {
             return self.ledger.send_modify(|ledger| ledger.forget_others(&shares));
         }
         self.sample_now().await;
+        // The new shares begin where the previous ones end, however long it took to store the ledger.
+        let sampled_ms = self.sampled_ms.filter(|_| !self.is_late);
         self.change(|ledger, now_ms| {
-            ledger.set_shares(shares, now_ms);
+            ledger.set_shares(shares, sampled_ms.unwrap_or(now_ms));
             if has_new_meters {
                 ledger.mark_estimates();
             }
@@ -127,7 +131,7 @@ impl Metering {
     /// For a heartbeat. `None`: not known yet.
     pub(super) fn reading(&mut self) -> Option<NodeReading> {
         let energy = self.ledger.borrow().reading(None).inspect(|_| self.file.sync());
-        self.has_sampled.then(|| NodeReading { energy, inlet_celsius: self.inlet_celsius, ..NodeReading::default() })
+        self.sampled_ms.map(|_| NodeReading { energy, inlet_celsius: self.inlet_celsius, ..NodeReading::default() })
     }
 
     /// Adds the energy of a step or attempt that has ended.
