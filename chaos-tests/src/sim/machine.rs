@@ -290,13 +290,15 @@ impl Machine {
         }
     }
 
-    /// The end of the lease also ends a job that has this node, and all of its processes on other nodes.
+    /// The end of the lease also ends a job that has this node, and whose processes are elsewhere or have not begun.
     fn note_lease_end(&self, at_ms: u64) {
-        let mut seen = self.oracle.seen();
-        let lived = |run: &&Run| (run.began_ms..=run.over_ms.unwrap_or(u64::MAX)).contains(&at_ms);
-        let mut places = seen.runs.iter().filter(lived).filter_map(|run| seen.placed.get(&(run.sluid, run.attempt)));
-        if places.any(|nodes| nodes.contains(&self.name)) {
-            seen.node_faults.entry(self.name.clone()).or_insert(at_ms);
+        let seen = &mut *self.oracle.seen();
+        for (&(sluid, attempt), _) in seen.placed.iter().filter(|(_, nodes)| nodes.contains(&self.name)) {
+            let runs = seen.runs.iter().filter(|run| (run.sluid, run.attempt) == (sluid, attempt));
+            let over_ms = runs.map(|run| run.over_ms.unwrap_or(u64::MAX)).max();
+            if over_ms.is_none_or(|over_ms| over_ms >= at_ms) && seen.endable.insert(sluid) {
+                self.trace.event_at(at_ms, &format!("the lease of {} ends under sluid {sluid}", self.name));
+            }
         }
     }
 
@@ -367,14 +369,17 @@ mod tests {
     }
 
     #[test]
-    fn the_end_of_a_lease_is_a_fault_only_of_a_node_that_has_a_job() {
-        let (_, oracle) = machine();
-        oracle.seen().placed.insert((7, 1), vec!["n1".into(), "n2".into()]);
-        for name in ["n2", "n3"] {
-            let other = Machine::new(name, &oracle, &Trace::new(false));
-            other.keep_lease(0, 50);
-            other.keep_lease(60, 500);
+    fn the_end_of_a_lease_may_end_only_the_open_jobs_of_its_node() {
+        for (until_ms, endable) in [(50, vec![7, 8]), (150, vec![8])] {
+            let (first, oracle) = machine();
+            for (sluid, node) in [(7, "n2"), (8, "n2"), (9, "n3")] {
+                oracle.seen().placed.insert((sluid, 1), vec!["n1".into(), node.into()]);
+            }
+            first.settle(200);
+            let second = Machine::new("n2", &oracle, &Trace::new(false));
+            second.keep_lease(0, until_ms);
+            second.keep_lease(200, 500);
+            assert_eq!(Vec::from_iter(oracle.seen().endable.clone()), endable);
         }
-        assert_eq!(oracle.seen().node_faults, BTreeMap::from([("n2".to_owned(), 50)]));
     }
 }
