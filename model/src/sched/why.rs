@@ -83,10 +83,11 @@ impl Standing {
         };
         let can_start_later = matches!(cause, Cause::Resources | Cause::Limit(_));
         let start_ms = if is_planned { Some(planned_ms) } else { self.earliest_ms(class).filter(|_| !job.is_het()) };
+        let begin_ms = (cause == Cause::Itself(Denial::BeginTime)).then_some(readiness.begin_ms);
         Why {
             ahead: self.jobs_before(job.sluid()),
             watts: self.pool.watts.shortfalls.get(&job.sluid()).cloned(),
-            start_ms: start_ms.filter(|_| cause == Cause::Resources),
+            start_ms: begin_ms.or(start_ms.filter(|_| cause == Cause::Resources)),
             is_planned,
             remedies: if can_start_later && !job.is_het() { self.remedies(class) } else { Vec::new() },
             cause,
