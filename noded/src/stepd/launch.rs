@@ -13,7 +13,7 @@ use tokio::task::JoinSet;
 use super::plan::{Plan, Program, TaskPlan};
 use super::state::StepState;
 use super::stdio::files::{Files, PipeEnds};
-use super::stdio::{output, terminal};
+use super::stdio::terminal;
 use super::task::child::{self, TaskContext};
 use super::task::error_file::ErrorFile;
 use super::task::plugins::{PluginError, take_messages};
@@ -96,7 +96,11 @@ pub(super) async fn start_tasks(state: &Rc<StepState>, context: &TaskContext<'_>
         if state.is_ending.get() {
             break;
         }
-        start_task(state, context, task, &mut files, &mut readers).await?;
+        if let Err(failure) = start_task(state, context, task, &mut files, &mut readers).await {
+            // The exits that they hold must come before the end of the step.
+            readers.shutdown().await;
+            return Err(failure);
+        }
     }
     Ok(readers)
 }
@@ -168,7 +172,7 @@ async fn start_task(
 
 fn connect(state: &StepState, task: u32, ends: PipeEnds, readers: &mut JoinSet<()>) {
     let mut read = |pipe, is_stderr| {
-        readers.spawn_local(output::read_loop(state.outbox.clone(), pipe, task, is_stderr));
+        readers.spawn_local(state.outputs.reader(state.outbox.clone(), pipe, task, is_stderr));
     };
     // A pipe that cannot be registered is closed, which the task notices.
     if let Some(master) = ends.terminal {

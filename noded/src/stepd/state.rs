@@ -18,6 +18,7 @@ use super::narration;
 use super::stdio::exchange::Exchange;
 use super::stdio::input::Inputs;
 use super::stdio::outbox::Outbox;
+use super::stdio::output::TaskOutputs;
 use super::task::error_file::ErrorFile;
 use super::task::notice::{self, Cancellation};
 use super::task::plugins::Plugins;
@@ -65,6 +66,7 @@ pub(crate) struct StepState {
     pub(crate) stage: watch::Sender<Stage>,
     pub(crate) tasks: Tasks,
     pub(crate) inputs: Inputs,
+    pub(crate) outputs: TaskOutputs,
     pub(crate) plugins: Plugins,
     /// Only the extern step has any.
     logins: Logins,
@@ -116,6 +118,7 @@ impl StepState {
             stage: watch::channel(Stage::Waiting).0,
             tasks: Tasks::default(),
             inputs: Inputs::default(),
+            outputs: TaskOutputs::default(),
             plugins: Plugins::default(),
             logins: Logins::default(),
             display: Display::default(),
@@ -156,7 +159,7 @@ impl StepState {
             self.plugins.on_reaped(pid, status).iter().for_each(|line| self.notify_user(line));
             if let Some(exited) = self.tasks.on_reaped(pid, status, &used, |local| self.on_task_end(local)) {
                 self.narrate(|| narration::exited(pid, &exited));
-                self.outbox.push(exited);
+                self.outputs.report(&self.outbox, exited);
             }
         }) || !self.logins.are_gone(self.launch.cgroups())
     }
@@ -185,7 +188,7 @@ impl StepState {
 
     /// The task that was forked last has opened its files.
     pub(crate) fn on_task_started(&self) {
-        self.tasks.on_started().into_iter().for_each(|body| self.outbox.push(body));
+        self.tasks.on_started().into_iter().for_each(|body| self.outputs.report(&self.outbox, body));
     }
 
     /// How the step ended.

@@ -282,14 +282,14 @@ async fn until_none_lives(state: &Rc<StepState>, children: &mut Signal) {
 }
 
 /// Reads what is left in the tasks' pipes, for as long as srun accepts it. A pipe that does not end belongs to a process that cannot be
-/// killed.
+/// killed. Afterwards no reader holds the exit of a task.
 async fn drain(state: &StepState, mut readers: JoinSet<()>) {
     loop {
         let first = state.outbox.first_seq();
         let all = async { while readers.join_next().await.is_some() {} };
         let is_read = timeout(DRAIN, all).await.is_ok();
         if is_read || state.is_ending.get() || state.outbox.first_seq() == first {
-            return;
+            return readers.shutdown().await;
         }
     }
 }

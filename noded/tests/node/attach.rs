@@ -93,6 +93,49 @@ async fn much_output_waits_for_srun_and_is_complete() {
 }
 
 #[tokio::test]
+async fn the_exit_of_a_task_follows_its_output_while_another_task_fills_the_buffer() {
+    let place = Place::new();
+    let (mut leader, node) = prepared(&place).await;
+    let script = "if [ $SLURM_PROCID = 0 ]; then head -c 2000000 /dev/zero; else read x; printf last; fi";
+    leader.order(100, 1, order::Body::LaunchStep(step(&place.work(), 0, 2, &["sh", "-c", script]))).await;
+    let mut srun = attach(&node, me(), 0, 0, false).await;
+    let mut unacknowledged = 0;
+    while unacknowledged < 900_000 {
+        if let from_tasks::Body::Output(output) = srun.next().await.unwrap() {
+            unacknowledged += output.data.len();
+        }
+    }
+    srun.input(Some(1), "\n", false).await;
+    let mut before_exit = Vec::new();
+    loop {
+        match srun.next().await.unwrap() {
+            from_tasks::Body::Output(output) if output.task == 1 => before_exit.extend(output.data),
+            from_tasks::Body::TaskExited(_) => break,
+            _ => {}
+        }
+    }
+    assert_eq!(before_exit, b"last");
+    srun.say(to_tasks::Body::Received(srun.last)).await;
+    assert_eq!(srun.receive().await.over, Some(0));
+    node.stop().await;
+}
+
+#[tokio::test]
+async fn the_exit_of_a_task_does_not_wait_for_a_child_that_keeps_its_pipes() {
+    let place = Place::new();
+    let (mut leader, node) = prepared(&place).await;
+    let script = "if [ $SLURM_PROCID = 0 ]; then cat; else yes & fi";
+    leader.order(100, 1, order::Body::LaunchStep(step(&place.work(), 0, 2, &["sh", "-c", script]))).await;
+    let mut srun = attach(&node, me(), 0, 0, false).await;
+    while !matches!(srun.next().await.unwrap(), from_tasks::Body::TaskExited(_)) {
+        srun.say(to_tasks::Body::Received(srun.last)).await;
+    }
+    srun.input(None, "", true).await;
+    assert_eq!(srun.receive().await.exits, [(0, 0)]);
+    node.stop().await;
+}
+
+#[tokio::test]
 async fn much_input_through_cat_does_not_hang() {
     let place = Place::new();
     let (mut leader, node) = prepared(&place).await;

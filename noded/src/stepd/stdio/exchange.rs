@@ -41,7 +41,7 @@ impl Exchange {
         self.server.send_replace(Server::Running);
         let exchange = self.clone();
         tokio::task::spawn_local(async move {
-            output::read_loop(exchange.outbox.clone(), output, 0, false).await;
+            output::read_loop(exchange.outbox.clone(), output).await;
             exchange.report_end();
         });
         Ok(())

@@ -7,7 +7,7 @@ use muster_proto::wire::{FromTasks, from_tasks};
 use prost::Message;
 use tokio::sync::{Notify, broadcast};
 
-/// Output that srun has not acknowledged; beyond it the tasks' pipes are not read.
+/// Output that srun has not acknowledged; beyond it the pipes of running tasks are not read.
 pub(crate) const UNACKNOWLEDGED_BYTES_MAX: usize = 1024 * 1024;
 /// Memory of a frame besides its content, bytes. Counted because a task may write single letters.
 const FRAME_BYTES: usize = 256;
@@ -89,6 +89,11 @@ impl Outbox {
     /// Whether more output may be read.
     pub(crate) fn has_room(&self) -> bool {
         self.bytes.get() < UNACKNOWLEDGED_BYTES_MAX
+    }
+
+    /// Whether the rest of an ended task's output may be read. Running tasks never use this room up, so they delay no exit.
+    pub(super) fn has_room_for_last_output(&self) -> bool {
+        self.bytes.get() < UNACKNOWLEDGED_BYTES_MAX * 3 / 2
     }
 
     /// Whether a notice that a user has sent may be added. Output alone never uses this room up.
