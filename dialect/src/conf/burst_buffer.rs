@@ -1,11 +1,27 @@
 //! `burst_buffer.conf`. Only the leader reads it.
 
 use super::diagnostics::Findings;
+use super::keys::Support;
 use super::lexer::{Line, Pair, lex};
 
 /// The longest time limit of a function of `burst_buffer.lua`, by burst_buffer.conf(5).
 const TIMEOUT_S_MAX: u32 = 2_073_600;
 const FLAGS: [&str; 5] = ["DisablePersistent", "EmulateCray", "EnablePersistent", "PrivateData", "TeardownFailure"];
+pub(super) const KEYS: &[(&str, Support)] = &[
+    ("AllowUsers", Support::Acted),
+    ("DefaultPool", Support::Inert),
+    ("DenyUsers", Support::Acted),
+    ("Directive", Support::Acted),
+    ("Flags", Support::ActedWords(&["PrivateData", "TeardownFailure"])),
+    ("GetSysState", Support::Inert),
+    ("GetSysStatus", Support::Inert),
+    ("OtherTimeout", Support::Acted),
+    ("PollInterval", Support::Acted),
+    ("PrivateData", Support::Acted),
+    ("StageInTimeout", Support::Acted),
+    ("StageOutTimeout", Support::Acted),
+    ("ValidateTimeout", Support::Inert),
+];
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct BufferConf {
@@ -62,6 +78,7 @@ impl BufferConf {
         let is_one_of = |all: [&str; 3]| all.iter().any(|it| it.eq_ignore_ascii_case(value));
         match key.to_ascii_lowercase().as_str() {
             _ if value.is_empty() => return Err("it has no value".to_owned()),
+            _ if !KEYS.iter().any(|(name, _)| name.eq_ignore_ascii_case(key)) => return Err("unknown key".to_owned()),
             "allowusers" if self.deny_users.is_empty() => self.allow_users = words().collect(),
             "denyusers" if self.allow_users.is_empty() => self.deny_users = words().collect(),
             "allowusers" | "denyusers" => return Err("give either AllowUsers or DenyUsers".to_owned()),
@@ -75,9 +92,8 @@ impl BufferConf {
             "stageouttimeout" => self.stage_out_s = seconds?,
             "othertimeout" => self.other_s = seconds?,
             "validatetimeout" => self.validate_s = seconds?,
-            // Only DataWarp uses these.
-            "defaultpool" | "getsysstate" | "getsysstatus" => {}
-            _ => return Err("unknown key".to_owned()),
+            // Only DataWarp uses the others.
+            _ => {}
         }
         Ok(())
     }

@@ -3,6 +3,7 @@
 //! That file may have passwords. So it is no part of a version: each node reads its own.
 
 use super::config::Config;
+use super::keys::Support;
 use super::lexer;
 use super::value::Value;
 
@@ -10,6 +11,12 @@ pub const ACCT_GATHER_CONF: &str = "acct_gather.conf";
 const PERIOD_DEFAULT_S: u64 = 30;
 /// Longest time between two samples of energy. A counter of RAPL may wrap within a few minutes.
 pub const ENERGY_PERIOD_S_MAX: u64 = 60;
+/// Other keys of acct_gather.conf have no effect.
+pub(super) const KEYS: &[(&str, Support)] = &[
+    ("EnergyIPMICalcAdjustment", Support::ActedWords(&["yes"])),
+    ("EnergyIPMIFrequency", Support::Acted),
+    ("EnergyIPMIPowerSensors", Support::ActedWords(&["Node=DCMI"])),
+];
 
 /// Where the inlet temperature comes from.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -67,10 +74,14 @@ impl EnergyConf {
                 self.period_s = ENERGY_PERIOD_S_MAX.min(seconds);
                 Ok(())
             }
-            "powersensors" if value.split(';').any(|it| it.eq_ignore_ascii_case("Node=DCMI")) => Ok(()),
-            "calcadjustment" if value.eq_ignore_ascii_case("yes") => Ok(()),
+            _ if value.split(';').any(|word| is_acted_word(key, word)) => Ok(()),
             "calcadjustment" => Err("the time since the last sample always counts"),
             _ => Err("the node's own BMC is asked for the system power of DCMI"),
         }
     }
+}
+
+fn is_acted_word(key: &str, word: &str) -> bool {
+    let row = KEYS.iter().find(|(name, _)| name.eq_ignore_ascii_case(key));
+    matches!(row, Some((_, Support::ActedWords(words))) if words.iter().any(|it| it.eq_ignore_ascii_case(word)))
 }

@@ -15,6 +15,7 @@ const TOPOLOGIES_MAX: usize = 64;
 const LISTED_NAMES_MAX: usize = 1 << 20;
 /// Ends the fault of a file that Slurm accepts.
 pub(super) const NOT_SUPPORTED: &str = "is not supported by this version";
+pub(super) const REFUSED_KEYS: [&str; 3] = ["ring", "torus3d", "alpha_step_rank"];
 
 /// `scontrol show topoconf` writes the kinds that a topology does not have as `{}`.
 #[derive(Deserialize)]
@@ -84,12 +85,12 @@ struct Reader {
 
 impl Reader {
     fn topology(&mut self, entry: &Entry) -> Result<NamedTopology, String> {
-        let unsupported = [
-            ("ring", entry.ring.as_ref().is_some_and(|keys| !keys.is_empty())),
-            ("torus3d", entry.torus3d.as_ref().is_some_and(|keys| !keys.is_empty())),
-            ("alpha_step_rank", matches!(entry.flat, Some(Flat::Options { alpha_step_rank: Some(true) }))),
+        let used = [
+            entry.ring.as_ref().is_some_and(|keys| !keys.is_empty()),
+            entry.torus3d.as_ref().is_some_and(|keys| !keys.is_empty()),
+            matches!(entry.flat, Some(Flat::Options { alpha_step_rank: Some(true) })),
         ];
-        if let Some((name, _)) = unsupported.iter().find(|(_, is_used)| *is_used) {
+        if let Some((name, _)) = REFUSED_KEYS.iter().zip(used).find(|(_, is_used)| *is_used) {
             return Err(format!("{name} {NOT_SUPPORTED}"));
         }
         let is_flat = !matches!(entry.flat, None | Some(Flat::Plain(false) | Flat::Options { alpha_step_rank: None }));

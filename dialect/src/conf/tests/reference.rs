@@ -1,6 +1,7 @@
 //! The tables of keys in docs/reference/configuration.md. `MUSTER_RENEW=1 cargo test -p muster-dialect reference` writes them.
 
 use crate::conf::{FENCE_KEYS, FenceKey, Key, Severity, Support};
+use crate::conf::{burst_buffer, energy, topology_yaml};
 use crate::conf::{cgroup, gres, job_container, keys, node_features, obsolete, oci, topology, unsupported};
 
 const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/configuration.md");
@@ -37,26 +38,55 @@ fn slurm_conf() -> String {
 }
 
 fn other_files() -> String {
+    let row = |(name, support): &(&str, Support)| [code(name), effect(name, *support)];
+    let others = ["all others", "no"].map(str::to_owned);
     let files = [("cgroup", cgroup::CGROUP), ("gres", gres::GRES), ("oci", oci::OCI), ("topology", topology::TOPOLOGY)];
     files.map(|(name, keys)| key_table(&format!("## {name}.conf"), keys)).concat()
         + &key_table("## job_container.conf", job_container::KEYS)
         + &table("## helpers.conf", ["key", "acts"], node_features::KEYS.iter().map(|key| [code(key), "yes".into()]))
+        + &table("## burst_buffer.conf", ["key", "acts"], burst_buffer::KEYS.iter().map(row))
+        + &table("## acct_gather.conf", ["key", "acts"], energy::KEYS.iter().map(row).chain([others]))
+        + &table("## topology.yaml", ["key", "acts"], topology_yaml_rows())
+}
+
+/// The parser names the keys of a place when it finds an unknown one there.
+fn topology_yaml_rows() -> impl Iterator<Item = [String; 2]> {
+    let places = [
+        ("", "x: 1"),
+        ("tree.", "tree: {x: 1}"),
+        ("tree.switches[].", "tree: {switches: [{x: 1}]}"),
+        ("block.", "block: {x: 1}"),
+        ("block.blocks[].", "block: {blocks: [{x: 1}]}"),
+    ];
+    let keys = places.into_iter().flat_map(|(path, entry)| {
+        let error = topology_yaml::parse(&format!("- {entry}")).unwrap_err();
+        let (_, names) = error.split_once("expected").expect(&error);
+        names.split('`').skip(1).step_by(2).map(|name| format!("{path}{name}")).collect::<Vec<_>>()
+    });
+    let acted = keys.filter(|key| !topology_yaml::REFUSED_KEYS.contains(&key.as_str()));
+    acted
+        .map(|key| [code(&key), "yes".into()])
+        .chain(topology_yaml::REFUSED_KEYS.map(|key| [code(key), "refused".into()]))
 }
 
 /// Only some tables know the defaults of their keys.
 fn key_table(heading: &str, keys: &[Key]) -> String {
     if keys.iter().all(|key| key.default.is_empty()) {
-        return table(heading, ["key", "acts"], keys.iter().map(|key| [code(key.name), effect(key)]));
+        return table(heading, ["key", "acts"], keys.iter().map(|key| [code(key.name), effect(key.name, key.support)]));
     }
-    table(heading, ["key", "default", "acts"], keys.iter().map(|key| [code(key.name), code(key.default), effect(key)]))
+    table(
+        heading,
+        ["key", "default", "acts"],
+        keys.iter().map(|key| [code(key.name), code(key.default), effect(key.name, key.support)]),
+    )
 }
 
-fn effect(key: &Key) -> String {
-    let is_supported = |word: &&str| !unsupported::UNSUPPORTED.iter().any(|row| (row.0, row.1) == (key.name, *word));
-    match key.support {
+fn effect(name: &str, support: Support) -> String {
+    let is_supported = |word: &&str| !unsupported::UNSUPPORTED.iter().any(|row| (row.0, row.1) == (name, *word));
+    match support {
         // These two have checks of their own.
-        Support::Acted if key.name == "ArchiveScript" => "refused".to_owned(),
-        Support::Acted if key.name == "NamespaceType" => "only `tmpfs`".to_owned(),
+        Support::Acted if name == "ArchiveScript" => "refused".to_owned(),
+        Support::Acted if name == "NamespaceType" => "only `tmpfs`".to_owned(),
         Support::Acted => "yes".to_owned(),
         Support::ActedWords(words) => {
             format!("only {}", words.iter().copied().filter(is_supported).map(code).collect::<Vec<_>>().join(", "))
