@@ -6,6 +6,7 @@
 mod directory;
 mod login;
 mod mounts;
+mod order;
 mod removal;
 
 pub(crate) use directory::{JobDirectory, remove_unlinked};

@@ -32,7 +32,7 @@ pub(crate) fn enter(handle: &str) -> io::Result<()> {
 /// A new namespace, in which `Dirs` are empty directories of `uid` within `directory`.
 pub(super) fn create(directory: &Path, conf: &JobContainer, uid: u32) -> Result<File> {
     in_own_thread(|| {
-        unshare(CloneFlags::CLONE_NEWNS).context("unshare")?;
+        super::order::unshare_mounts().context("unshare")?;
         mount("", Path::new("/"), MS_REC | if conf.shared { MS_SLAVE } else { MS_PRIVATE }).context("/")?;
         // One of the mounts may hide `BasePath`.
         nix::unistd::chdir(directory)?;
