@@ -58,6 +58,28 @@ impl Process {
     }
 }
 
+/// Where a process has its program in memory. Exec changes it.
+#[derive(PartialEq, Eq)]
+pub(super) struct Image {
+    has_memory: bool,
+    code_start: u64,
+    environment_start: u64,
+}
+
+impl Image {
+    /// From a stat line, by the numbers of its fields in proc(5).
+    pub(super) fn of(stat: &str) -> Self {
+        let after_name = stat.rsplit(") ").next().unwrap_or_default();
+        let field = |number: usize| after_name.split(' ').nth(number - 3).and_then(|it| it.parse().ok()).unwrap_or(0);
+        Self { has_memory: field(23) != 0, code_start: field(26), environment_start: field(50) }
+    }
+
+    /// The kernel sets the start of the code after the bounds of the environment.
+    pub(super) fn is_loading(&self) -> bool {
+        self.has_memory && self.code_start == 0
+    }
+}
+
 /// A signal that users may send: one with a name, or a real-time signal that the C library does not use itself.
 pub(crate) fn named(signal: i32) -> Option<Signal> {
     let is_real_time = (libc::SIGRTMIN()..=libc::SIGRTMAX()).contains(&signal);

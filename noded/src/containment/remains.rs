@@ -50,11 +50,15 @@ impl Remains {
         if self.users.is_empty() {
             return Vec::new();
         }
-        let lives = |process: &Process| !process.is_zombie() && self.is_of_user(search, process);
+        // Before the marker is read: that waits for an exec, which may hang in another job.
+        let may_remain = |process: &Process| {
+            !process.is_zombie()
+                && self.is_of_user(search, process)
+                && !orphaned_steps::is_supervised(process, &self.steps)
+        };
         let mut found = search.all();
-        found.retain(|it| lives(it) && (self.sessions.contains(&it.session) || self.is_marked(search, it)));
-        found.extend(daemon_children::orphans(search).into_iter().filter(is_of_job).filter(lives));
-        found.retain(|process| !orphaned_steps::is_supervised(process, &self.steps));
+        found.retain(|it| may_remain(it) && (self.sessions.contains(&it.session) || self.is_marked(search, it)));
+        found.extend(daemon_children::orphans(search).into_iter().filter(is_of_job).filter(may_remain));
         found
     }
 

@@ -6,9 +6,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
+use std::thread;
+use std::time::Duration;
 
-use super::process::{self, Process};
+use super::process::{self, Image, Process};
 use crate::host::reading::{text, unless_gone};
+
+/// Looks at a process that is in exec, one each millisecond. After them the search has failed.
+const EXEC_POLLS_MAX: u32 = 2_000;
+const EXEC_POLL: Duration = Duration::from_millis(1);
 
 /// See the module.
 #[derive(Default)]
@@ -78,8 +84,7 @@ impl Search {
 
     /// A variable of a process's environment as it was at exec. Only root may read that of other users.
     pub(crate) fn variable(&self, pid: i32, name: &str) -> Option<String> {
-        let path = process::directory(pid).join("environ");
-        let environment = self.note_if_allowed(&path, text(&path))?;
+        let environment = self.environment(pid)?;
         environment.split('\0').find_map(|variable| variable.strip_prefix(name)?.strip_prefix('=').map(str::to_owned))
     }
 
@@ -92,6 +97,21 @@ impl Search {
     pub(crate) fn status_number(&self, dir: &Path, field: &str) -> Option<u32> {
         let status = self.text(&dir.join("status"))?;
         status.lines().find_map(|line| line.strip_prefix(field))?.split_whitespace().next()?.parse().ok()
+    }
+
+    /// While a process is in exec, its environment reads as empty or ends early, without an error.
+    fn environment(&self, pid: i32) -> Option<String> {
+        let [path, stat] = ["environ", "stat"].map(|file| process::directory(pid).join(file));
+        let image = || self.text(&stat).map(|stat| Image::of(&stat));
+        for _ in 0..EXEC_POLLS_MAX {
+            let (before, environment) = (image()?, self.note_if_allowed(&path, text(&path))?);
+            if image()? == before && !(environment.is_empty() && before.is_loading()) {
+                return Some(environment);
+            }
+            thread::sleep(EXEC_POLL);
+        }
+        self.fail(&format!("process {pid} does not finish starting a program"));
+        None
     }
 
     fn walk(&self, root: i32, children: impl Fn(i32) -> Vec<i32>) -> Vec<Process> {
@@ -131,11 +151,13 @@ fn is_refusal(error: &io::Error) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use std::process::{Command, Stdio};
+
     use super::*;
 
     #[test]
     fn a_name_that_is_no_text_hides_nothing() {
-        let named = std::thread::spawn(|| {
+        let named = thread::spawn(|| {
             nix::sys::prctl::set_name(c"a\xd0) \n\xff").unwrap();
             let (search, thread) = (Search::default(), nix::unistd::gettid().as_raw());
             assert_eq!(search.read(thread).unwrap().name, "a\u{fffd}) \n\u{fffd}");
@@ -143,5 +165,27 @@ mod tests {
             assert_eq!((search.read(i32::MAX), search.failure()), (None, None));
         });
         named.join().unwrap();
+    }
+
+    #[test]
+    fn a_process_that_starts_a_program_hides_no_variable() {
+        let again = r#"exec sh -c "$AGAIN""#;
+        let mut child = Command::new("sh").args(["-c", again]).env("AGAIN", again).spawn().unwrap();
+        let is_hidden =
+            |search: Search| search.variable(child.id() as i32, "AGAIN").is_none() && search.failure().is_none();
+        let hidden = (0..500).filter(|_| is_hidden(Search::default())).count();
+        child.kill().unwrap();
+        // Another test that searches for orphans may reap it.
+        let _ = child.wait();
+        assert_eq!(hidden, 0);
+    }
+
+    #[test]
+    fn an_empty_environment_is_no_failure() {
+        let mut child = Command::new("/bin/cat").env_clear().stdin(Stdio::piped()).spawn().unwrap();
+        let search = Search::default();
+        let found = search.variable(child.id() as i32, "PATH");
+        let _ = child.wait();
+        assert_eq!((found, search.failure()), (None, None));
     }
 }
