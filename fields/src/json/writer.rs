@@ -80,14 +80,18 @@ impl<'a> Writer<'a> {
     pub fn key(&mut self, key: &str) -> &mut Self {
         self.is_at_selected = self.selection.is_some_and(|selection| selection.list == key);
         self.begin_member();
-        let (before, after): (&[u8], &[u8]) = match self.notation {
-            Notation::Json => (b"\"", b"\": "),
-            Notation::Compact => (b"\"", b"\":"),
-            Notation::Yaml => (b"", b":"),
-        };
-        self.piece.extend_from_slice(before);
-        self.piece.extend_from_slice(key.as_bytes());
-        self.piece.extend_from_slice(after);
+        // Texts of a fixed length are copied without a call, and keys are most of a long list.
+        if self.notation == Notation::Yaml {
+            self.piece.extend_from_slice(key.as_bytes());
+            self.piece.push(b':');
+        } else {
+            self.piece.push(b'"');
+            self.piece.extend_from_slice(key.as_bytes());
+            self.piece.extend_from_slice(b"\":");
+        }
+        if self.notation == Notation::Json {
+            self.piece.push(b' ');
+        }
         self
     }
 
@@ -189,6 +193,15 @@ impl<'a> Writer<'a> {
 
     /// Slurm's number that may be missing or infinite.
     pub fn optional(&mut self, number: Option<i64>, infinite: bool) {
+        // A job has some thirty of these.
+        if self.notation == Notation::Compact && !infinite {
+            self.scalar(match number {
+                Some(_) => br#"{"set":true,"infinite":false,"number":"#,
+                None => br#"{"set":false,"infinite":false,"number":"#,
+            });
+            self.number(number.unwrap_or(0));
+            return self.piece.push(b'}');
+        }
         self.object(|out| {
             out.key("set").flag(number.is_some());
             out.key("infinite").flag(infinite);
@@ -242,6 +255,7 @@ impl<'a> Writer<'a> {
         }
     }
 
+    #[inline]
     fn begin_member(&mut self) {
         if !std::mem::take(&mut self.is_empty) && self.notation != Notation::Yaml {
             self.piece.push(b',');
@@ -297,6 +311,20 @@ mod tests {
             json!({ "jobs": vec![json!({ "a": ["x\n\"y", ""], "b": [], "c": {}, "d": -1.5, "e": null }); 2_000] });
         assert_eq!(written(Notation::Json, &tree), format!("{tree:#}\n"));
         assert_eq!(written(Notation::Compact, &tree), format!("{tree}\n"));
+    }
+
+    #[test]
+    fn an_optional_number_is_the_same_in_one_line() {
+        for (number, infinite) in [(None, false), (None, true), (Some(0), false), (Some(-12), false)] {
+            let [pretty, compact] = [Notation::Json, Notation::Compact].map(|notation| {
+                let mut text = Vec::new();
+                let mut out = Writer::new(&mut text, notation, Version::NEWEST, &[]);
+                out.list([number; 2], |out, number| out.optional(number, infinite));
+                out.finish().unwrap();
+                String::from_utf8(text).unwrap().replace([' ', '\n'], "")
+            });
+            assert_eq!(compact, pretty);
+        }
     }
 
     #[test]
