@@ -18,3 +18,6 @@ expect 1 "$(sacctmgr -nP list assoc account=pa format=grpjobs | head -1)" "the l
 run muster simulate jobs --with 'sacctmgr modify account nosuch set grpjobs=2'
 expect 1 $RC "exit code"
 expect_part 'sacctmgr modify account nosuch set grpjobs=2' "$ERR"
+
+sed -i 's/|1$/|99999/' jobs
+expect_part ', 0.0 % used' "$(muster simulate jobs)" "no job fits"

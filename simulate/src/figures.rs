@@ -130,7 +130,8 @@ fn figures(setting: &Setting, runs: &Runs) -> Figures {
     let ran = || runs.jobs.iter().flatten();
     let cpus = setting.cluster.state().inventory().total.cpus;
     let length_s = ran().map(|run| run.start_s + run.run_s).max().unwrap_or(0);
-    let work: f64 = ran().map(|run| run.run_s as f64 * f64::from(run.cpus)).sum();
+    // In whole numbers: the sum of no floats is -0.
+    let work = ran().map(|run| u128::from(run.run_s) * u128::from(run.cpus)).sum::<u128>() as f64;
     Figures {
         setting: setting.name.clone(),
         cpus,
