@@ -22,3 +22,10 @@ expect "$WORK/small" "$(as alice srun -Q --bcast="$WORK/small" --compress=lz4 ./
 submit alice --hold
 run as alice sbcast -j "$JOB" program early
 expect "255 sbcast: error: Slurm job $JOB lookup error: Job is pending execution" "$RC $ERR"
+
+held=$(squeue -h -j "$JOB" -O SLUID | xargs)
+run as alice salloc -Q sbcast -j "$held" program early
+expect "255 sbcast: error: Slurm job $held lookup error: Job is pending execution" "$RC $ERR" "another job, by its SLUID"
+must as alice salloc -Q sh -c 'own=$(squeue -h -j $SLURM_JOB_ID -O SLUID); SLURM_JOB_ID=999 sbcast -j $own program named'
+must cmp program named
+expect "Invalid job id specified" "$(scontrol listpids "$held" n1 2>&1)"

@@ -1,5 +1,6 @@
 //! Command lines with several components, separated by `:`, and the variables of components.
 
+use muster_dialect::jobid::JobSpec as JobId;
 use muster_dialect::options::{Found, Parsed, Table};
 use muster_dialect::{errno, het};
 use muster_fields::request::{OptionError, exclude_across};
@@ -54,11 +55,11 @@ pub(crate) fn propagate(components: &mut [Parsed], script: &[Parsed]) {
     }
 }
 
-/// The components that `12` or `12+1` means, in order, and without addresses of nodes. Any other job is its only one.
-pub(crate) async fn components(client: &Client, job_id: u32, het_offset: Option<u32>) -> Result<Vec<Granted>, Refusal> {
-    let targets = vec![JobTarget { job_id, het_offset, ..JobTarget::default() }];
+/// The components that `12`, `12+1` or a SLUID means, in order, and without addresses of nodes. Any other job is its only one.
+pub(crate) async fn components(client: &Client, id: &JobId) -> Result<Vec<Granted>, Refusal> {
+    let targets = vec![JobTarget { job_id: id.job, sluid: id.sluid, het_offset: id.het, ..JobTarget::default() }];
     let meant = |info: JobInfo| {
-        let row = info.row.as_ref().filter(|row| row.job_id == job_id || row.het_job_id == job_id)?;
+        let row = info.row.as_ref().filter(|row| id.sluid != 0 || row.job_id == id.job || row.het_job_id == id.job)?;
         Some(Granted { job_id: row.job_id, sluid: row.sluid, info, nodes: Vec::new() })
     };
     let all: Vec<_> =
@@ -72,7 +73,7 @@ pub(crate) async fn own_components(client: &Client, first: &Granted, reporter: R
     if size == 0 {
         return Ok(vec![first.clone()]);
     }
-    let found = components(client, first.job_id, None).await;
+    let found = components(client, &JobId::job(first.job_id)).await;
     for sluid in (first.sluid..).take(size as usize).filter(|_| found.is_err()) {
         give_back(client, sluid, 1 << 8).await;
     }

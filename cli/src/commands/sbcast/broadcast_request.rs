@@ -46,9 +46,8 @@ pub(super) struct BroadcastRequest {
     pub(super) source: String,
     /// Absolute.
     pub(super) dest: String,
-    pub(super) job_id: u32,
     /// `12+1`: only this component of a heterogeneous job.
-    pub(super) het_offset: Option<u32>,
+    pub(super) job: JobSpec,
     /// Only these of the job's nodes; empty: all.
     pub(super) nodes: String,
     pub(super) force: bool,
@@ -68,8 +67,7 @@ impl BroadcastRequest {
         Self {
             source,
             dest: String::new(),
-            job_id: 0,
-            het_offset: None,
+            job: JobSpec::job(0),
             nodes: String::new(),
             force: false,
             preserve: false,
@@ -94,9 +92,9 @@ impl BroadcastRequest {
         let [source, dest] = parsed.operands.as_slice() else {
             return Err(BroadcastRequestError::Names(parsed.operands.len()));
         };
-        if request.job_id == 0 {
+        if request.job == JobSpec::job(0) {
             let id = variables.get("SLURM_JOB_ID").or_else(|| variables.get("SLURM_JOBID"));
-            (request.job_id, request.het_offset) = job_id(id.ok_or(BroadcastRequestError::NoJob)?)?;
+            request.job = job_id(id.ok_or(BroadcastRequestError::NoJob)?)?;
         }
         source.clone_into(&mut request.source);
         request.dest = destination(source, dest, directory);
@@ -109,7 +107,7 @@ impl BroadcastRequest {
             "force" => self.force = true,
             "preserve" => self.preserve = true,
             "verbose" => self.verbosity = self.verbosity.saturating_add(1),
-            "jobid" => (self.job_id, self.het_offset) = job_id(text)?,
+            "jobid" => self.job = job_id(text)?,
             "nodelist" => text.clone_into(&mut self.nodes),
             "treewidth" => self.fanout = text.parse().unwrap_or(FANOUT_MAX).clamp(1, FANOUT_MAX),
             "timeout" => self.timeout_s = text.parse().unwrap_or(0),
@@ -125,12 +123,12 @@ impl BroadcastRequest {
     }
 }
 
-/// `12`, `12+1`, `12.0`, of which the job and the component count.
-fn job_id(text: &str) -> Result<(u32, Option<u32>), BroadcastRequestError> {
+/// `12`, `12+1`, `12.0` or a SLUID, of which the job and the component count.
+fn job_id(text: &str) -> Result<JobSpec, BroadcastRequestError> {
     JobSpec::parse(text)
         .ok()
         .filter(|id| id.array.is_none())
-        .map(|id| (id.job, id.het))
+        .map(|id| JobSpec { step: None, ..id })
         .ok_or_else(|| BroadcastRequestError::Id(text.to_owned()))
 }
 
@@ -165,7 +163,7 @@ mod tests {
     fn two_names_and_a_job_are_needed() {
         assert_eq!(read(&["a"], &[]), Err(BroadcastRequestError::Names(1)));
         assert_eq!(read(&["a", "b"], &[]), Err(BroadcastRequestError::NoJob));
-        assert_eq!(read(&["-j", "7.0", "a", "b"], &[]).expect("valid").job_id, 7);
+        assert_eq!(read(&["-j", "7.0", "a", "b"], &[]).expect("valid").job, JobSpec::job(7));
         assert_eq!(read(&["a", "/tmp/"], &[("SLURM_JOB_ID", "8")]).expect("valid").dest, "/tmp/a");
         assert_eq!(read(&["d/a", "b"], &[("SLURM_JOB_ID", "8")]).expect("valid").dest, "/here/b");
     }

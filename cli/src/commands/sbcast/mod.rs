@@ -10,6 +10,7 @@ use std::os::unix::fs::MetadataExt;
 use futures::StreamExt;
 use muster_channel::CallError;
 use muster_dialect::errno;
+use muster_dialect::jobid::JobSpec;
 use muster_dialect::options::tables::SBCAST;
 use muster_dialect::state::JobState;
 use muster_proto::wire::{BroadcastStart, JobNodes, NodeAddresses, StepPlace, reply, request};
@@ -43,14 +44,14 @@ pub(crate) fn run(words: &[String]) -> u8 {
 }
 
 async fn to_components(reach: &Reach, request: &BroadcastRequest, libraries: &[String], reporter: Reporter) -> u8 {
-    let found = het::components(&reach.client, request.job_id, request.het_offset).await;
+    let found = het::components(&reach.client, &request.job).await;
     let ids: Vec<u32> = match found.and_then(|all| all.iter().map(usable_id).collect()) {
         Ok(ids) => ids,
         Err(refusal) => return not_found(request, &refusal, reporter),
     };
     let mut code = 0;
-    for job_id in ids {
-        code = code.max(broadcast(reach, &BroadcastRequest { job_id, ..request.clone() }, libraries, reporter).await);
+    for job in ids.into_iter().map(JobSpec::job) {
+        code = code.max(broadcast(reach, &BroadcastRequest { job, ..request.clone() }, libraries, reporter).await);
     }
     code
 }
@@ -66,7 +67,8 @@ fn usable_id(job: &Granted) -> Result<u32, Refusal> {
 }
 
 fn not_found(request: &BroadcastRequest, refusal: &Refusal, reporter: Reporter) -> u8 {
-    reporter.error(&format!("Slurm job {} lookup error: {}", request.job_id, refusal.text));
+    let job = JobSpec { het: None, ..request.job.clone() };
+    reporter.error(&format!("Slurm job {job} lookup error: {}", refusal.text));
     255
 }
 
@@ -144,7 +146,7 @@ pub(super) async fn copy(
 }
 
 async fn nodes_of(reach: &Reach, request: &BroadcastRequest) -> Result<NodeAddresses, CallError> {
-    let asked = JobNodes { job_id: request.job_id, sluid: 0, names: request.nodes.clone(), of_step: None };
+    let asked = JobNodes { job_id: request.job.job, sluid: 0, names: request.nodes.clone(), of_step: None };
     match reach.client.call(request::Body::JobNodes(asked)).await? {
         reply::Body::NodeAddresses(nodes) => Ok(nodes),
         _ => Err(unexpected()),

@@ -84,7 +84,7 @@ fn filter(text: &str) -> Option<ListPids> {
     if text == "*" {
         return Some(ListPids::default());
     }
-    let id = JobSpec::parse(text).ok().filter(|id| id.array.is_none())?;
+    let id = JobSpec::parse(text).ok().filter(|id| id.array.is_none() && id.sluid == 0)?;
     Some(ListPids { job_id: id.job, step_id: id.step.map(|step| step.0), with_measures: false })
 }
 

@@ -96,7 +96,7 @@ impl HetRun<'_> {
     async fn in_job(&self, id: &str, lines: &[Parsed]) -> Result<u8, u8> {
         let refuse = |bad: OptionError| report(&bad, self.reporter);
         let id = JobSpec::parse(id).map_err(|_| refuse(OptionError::number("jobid", id)))?;
-        let jobs = het::components(&self.reach.client, id.job, None).await;
+        let jobs = het::components(&self.reach.client, &JobSpec::job(id.job)).await;
         let jobs = jobs.map_err(|refusal| step::expired(id.job, &refusal, self.reporter))?;
         let parts = assign(lines, jobs.len(), id.het.unwrap_or(0) as usize).map_err(refuse)?;
         let (mut drafts, mut steps) = (Vec::new(), Vec::new());
