@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use thiserror::Error;
 
+use super::lock::Lock;
 use super::{format, step_directory};
 
 const JOURNAL: &str = "journal";
@@ -45,7 +46,7 @@ pub struct Spool {
     pub key: Vec<u8>,
     /// It did not exist before this start.
     pub fresh: bool,
-    _lock: File,
+    _lock: Lock,
 }
 
 impl Spool {
@@ -61,8 +62,7 @@ impl Spool {
         let lock = path.join("lock");
         let lock =
             OpenOptions::new().write(true).create(true).truncate(false).mode(0o600).open(lock).map_err(io_error)?;
-        let locked = rustix::fs::flock(&lock, rustix::fs::FlockOperation::NonBlockingLockExclusive);
-        locked.map_err(|_| SpoolError::Locked(path.clone()))?;
+        let lock = Lock::take(lock).ok_or_else(|| SpoolError::Locked(path.clone()))?;
         let boot_id = crate::host::read_boot_id().map_err(io_error)?;
         format::check(path, &path.join(JOURNAL), &boot_id).map_err(io_error)?;
         let fresh = !path.join("spool_id").try_exists().map_err(io_error)?;

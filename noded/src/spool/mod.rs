@@ -13,6 +13,7 @@
 mod directory;
 mod format;
 mod in_place;
+mod lock;
 mod login;
 
 pub(crate) mod exit_record;

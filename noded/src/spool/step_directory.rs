@@ -10,6 +10,7 @@ use muster_model::agent::StepKey;
 use prost::Message;
 use rustix::fs::{FlockOperation, flock};
 
+use super::lock::Lock;
 use super::{exit_record, paths, script};
 use crate::host::reading::{text, unless_gone};
 use crate::step_protocol::messages::Launch;
@@ -29,7 +30,7 @@ pub(crate) fn create(dir: &Path, launch: &Launch) -> io::Result<File> {
 /// Whether the step's supervisor, its guard or one of its processes lives. A lock that cannot be tried counts as taken.
 pub(crate) fn is_locked(dir: &Path) -> bool {
     match unless_gone(OpenOptions::new().read(true).write(true).open(dir.join(paths::LOCK))) {
-        Ok(Some(lock)) => flock(&lock, FlockOperation::NonBlockingLockExclusive).is_err(),
+        Ok(Some(lock)) => Lock::take(lock).is_none(),
         Ok(None) => false,
         Err(_) => true,
     }

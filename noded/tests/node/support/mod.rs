@@ -11,7 +11,7 @@ use std::time::Duration;
 use muster_channel::{Credentials, Names, NoAuth, Platform, seal, serve};
 use muster_model::agent::AgentOptions;
 use muster_noded::journal::FileJournal;
-use muster_noded::spool::{Spool, SpoolError};
+use muster_noded::spool::Spool;
 use muster_noded::supervisors::{StepSettings, Supervisors};
 use muster_noded::{Hooks, Noded, Settings, Steps, host};
 use muster_proto::durable::{
@@ -263,17 +263,7 @@ impl Place {
 
     pub async fn start(&self, leader: &Leader) -> Node {
         let platform = Platform::real();
-        // Between fork and exec, a program of another test has a copy of this process's descriptors, and so may hold the lock.
-        let mut opened = None;
-        until("the spool is let go", || {
-            opened = match Spool::open(&self.spool(), &platform.random) {
-                Err(SpoolError::Locked(_)) => None,
-                other => Some(other.unwrap()),
-            };
-            opened.is_some()
-        })
-        .await;
-        let spool = opened.expect("that was waited for");
+        let spool = Spool::open(&self.spool(), &platform.random).unwrap();
         let settings = Settings {
             cluster: "test".into(),
             node_name: "n1".into(),

@@ -1,0 +1,38 @@
+//! A lock on a file that no child process keeps.
+
+use std::fs::File;
+
+use rustix::fs::{FlockOperation, flock};
+
+/// An exclusive lock, which ends with this value.
+pub(super) struct Lock(File);
+
+impl Lock {
+    /// `None`: the file is locked, or cannot be locked.
+    pub(super) fn take(file: File) -> Option<Self> {
+        flock(&file, FlockOperation::NonBlockingLockExclusive).is_ok().then(|| Self(file))
+    }
+}
+
+impl Drop for Lock {
+    /// Closing is not enough: between fork and exec, a child of another thread has a copy of the descriptor.
+    fn drop(&mut self) {
+        let _ = flock(&self.0, FlockOperation::Unlock);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_copy_of_the_descriptor_does_not_keep_the_lock() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let take = || Lock::take(file.reopen().unwrap());
+        let lock = take().unwrap();
+        let _of_a_child = lock.0.try_clone().unwrap();
+        assert!(take().is_none());
+        drop(lock);
+        assert!(take().is_some());
+    }
+}
