@@ -5,6 +5,7 @@ mod applier;
 mod convert;
 mod log_storage;
 mod network;
+mod notices;
 mod patience;
 mod runtime;
 mod snapshot;

@@ -21,6 +21,7 @@ use super::convert::{
     decode_append_reply, decode_snapshot_reply, decode_transfer_reply, decode_vote_reply, encode_append,
     encode_transfer, encode_vote_request,
 };
+use super::notices::{self, Place};
 use super::snapshot::{SnapshotData, chunks};
 use super::{LogId, Member, Patience, Snapshot, Types, Vote};
 use crate::fault::Fault;
@@ -188,6 +189,14 @@ fn log_loss(peer: &Peer, missing: LogId, before: Option<LogId>) {
 /// The result of an append, and whether the peer accepted only a part of the entries.
 type AppendResult = Result<(StreamAppendResult<Types>, bool), RPCError<Types>>;
 
+/// What openraft learns of an answer: see [`notices`].
+fn reported(answer: AppendResult, place: &Place) -> Option<AppendResult> {
+    match answer {
+        Ok((Ok(last), false)) => place.matched(last).map(|matched| Ok((Ok(matched), false))),
+        refused => Some(refused),
+    }
+}
+
 /// Returns a success at once, and an error after a pause.
 async fn delay_error<T>(answer: Result<T, RPCError<Types>>) -> Result<T, RPCError<Types>> {
     if answer.is_err() {
@@ -236,9 +245,10 @@ impl RaftNetworkV2<Types> for Link {
         async move {
             let opened = link.within(timeout, link.network.transport.exchange(&link.to, timeout)).await;
             let exchange = delay_error(opened).await?;
-            let answers = requests
-                .map(move |request| link.append(&*exchange, request))
+            let answers = notices::with_places(requests)
+                .map(move |(request, place)| link.append(&*exchange, request).map(|answer| (answer, place)))
                 .buffered(APPENDS_AHEAD_MAX)
+                .filter_map(|(answer, place)| std::future::ready(reported(answer, &place)))
                 .then(delay_error);
             Ok(until_refused(answers).boxed())
         }

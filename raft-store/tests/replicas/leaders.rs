@@ -159,6 +159,28 @@ async fn a_follower_reads_what_was_acknowledged() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn late_answers_to_a_replaced_leader_confirm_no_read() {
+    let mut three = Three::found().await;
+    three.agree().await;
+    let (old, network) = (three.replicas.remove(&1).unwrap(), &three.network);
+    let moment = || tokio::time::sleep(Duration::from_millis(10));
+    moment().await;
+    network.hold_answers(1, 2);
+    network.hold_answers(1, 3);
+    assert!(tokio::time::timeout(Duration::from_millis(10), write(&old, 1)).await.is_err());
+    network.cut_off(1);
+    let written = write(three.leader().await, 2).await.unwrap();
+    let (read, ()) = tokio::join!(old.read_index(), async {
+        for follower in [2, 3] {
+            moment().await;
+            network.release_answers(1, follower);
+        }
+    });
+    assert_eq!(missing(&old, [1, 2]), [2], "the late answers have arrived");
+    assert!(read.is_err(), "a replaced leader read at {read:?}, after {} was acknowledged", written.index);
+}
+
+#[tokio::test(start_paused = true)]
 async fn after_a_leader_removed_itself_another_leads() {
     let three = Three::found().await;
     three.replicas[&1].remove(1).await.unwrap();

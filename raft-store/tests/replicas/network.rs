@@ -10,12 +10,15 @@ use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use futures::{FutureExt, StreamExt};
 use muster_raft_store::{Peer, PeerExchange, RaftKind, Replica, Transport, Unreachable};
+use tokio::sync::watch;
 use tokio::time::Instant;
 
 /// Clones are the same network.
 #[derive(Clone, Default)]
 pub(crate) struct Network {
     links: Arc<Mutex<Links>>,
+    /// The answers of these exchanges, by sender and receiver, stay on their way.
+    held: watch::Sender<BTreeSet<(u64, u64)>>,
 }
 
 #[derive(Default)]
@@ -30,6 +33,15 @@ impl Network {
     /// Drops all frames from and to `replica`.
     pub(crate) fn cut_off(&self, replica: u64) {
         self.links.lock().unwrap().cut.insert(replica);
+    }
+
+    /// Appends of `from` reach `to`, but their answers arrive only after [`Network::release_answers`].
+    pub(crate) fn hold_answers(&self, from: u64, to: u64) {
+        self.held.send_if_modified(|held| held.insert((from, to)));
+    }
+
+    pub(crate) fn release_answers(&self, from: u64, to: u64) {
+        self.held.send_if_modified(|held| held.remove(&(from, to)));
     }
 
     pub(crate) fn set_round_trip(&self, round_trip: Duration) {
@@ -109,7 +121,9 @@ impl Exchange {
                     let handled =
                         async { network.reach(from, to)?.handle(from, kind, body).await.map_err(Unreachable) };
                     let handled = handled.await;
-                    let _ = answer.send(network.reach(from, to).and(handled));
+                    let handled = network.reach(from, to).and(handled);
+                    drop(network.held.subscribe().wait_for(|held| !held.contains(&(from, to))).await);
+                    let _ = answer.send(handled);
                 }
             });
             handled.buffer_unordered(64).collect::<()>().await;
