@@ -245,7 +245,7 @@ impl RaftNetworkV2<Types> for Link {
         async move {
             let opened = link.within(timeout, link.network.transport.exchange(&link.to, timeout)).await;
             let exchange = delay_error(opened).await?;
-            let answers = notices::with_places(requests)
+            let answers = notices::thinned(notices::with_places(requests))
                 .map(move |(request, place)| link.append(&*exchange, request).map(|answer| (answer, place)))
                 .buffered(APPENDS_AHEAD_MAX)
                 .filter_map(|(answer, place)| std::future::ready(reported(answer, &place)))

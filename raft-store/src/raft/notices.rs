@@ -6,11 +6,18 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
-use futures::stream::{Stream, StreamExt};
+use futures::stream::{Stream, StreamExt, unfold};
 use openraft::raft::AppendEntriesRequest;
+use tokio::time::{Instant, timeout};
 
 use super::{LogId, Types};
+
+/// How long a busy leader waits for an entry that can carry the committed index to a follower.
+const NOTICE_DELAY_MAX: Duration = Duration::from_millis(20);
+/// A leader is busy after so many appends in a row, each within that time of the one before.
+pub(super) const BUSY_AFTER: u32 = 32;
 
 type Append = AppendEntriesRequest<Types>;
 
@@ -39,5 +46,19 @@ pub(super) fn with_places(appends: impl Stream<Item = Append>) -> impl Stream<It
         std::mem::take(&mut of_newest).store(is_notice, Ordering::Relaxed);
         let place = Place { previous: append.prev_log_id, is_notice, is_before_notice: of_newest.clone() };
         (append, place)
+    })
+}
+
+/// A notice costs nearly as much as an append with entries, and the next append says the same. So a busy leader leaves it out.
+/// Reads do not depend on it: their heartbeat has the committed index too.
+pub(super) fn thinned(appends: impl Stream<Item = (Append, Place)> + Unpin) -> impl Stream<Item = (Append, Place)> {
+    unfold((appends.fuse(), 0_u32, Instant::now()), |(mut appends, in_a_row, before)| async move {
+        let (append, place) = appends.next().await?;
+        let in_a_row = if before.elapsed() < NOTICE_DELAY_MAX { in_a_row.saturating_add(1) } else { 0 };
+        // If entries before it are not committed, they may be waiting for its answer.
+        let can_wait = place.is_notice && append.leader_commit >= place.previous && in_a_row >= BUSY_AFTER;
+        let later = if can_wait { timeout(NOTICE_DELAY_MAX, appends.next()).await.ok().flatten() } else { None };
+        let in_a_row = if can_wait && later.is_none() { 0 } else { in_a_row };
+        Some((later.unwrap_or((append, place)), (appends, in_a_row, Instant::now())))
     })
 }

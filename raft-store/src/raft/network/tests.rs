@@ -126,3 +126,17 @@ async fn a_replica_with_a_new_identity_is_not_distrusted_for_the_one_before_it()
     assert_eq!(result(&mut link, &peer, append(vote, at(2, 9), 0), Reply::Conflict).await, "conflict");
     assert_eq!(link.network.acknowledgements.distrusted(3), []);
 }
+
+#[tokio::test(start_paused = true)]
+async fn only_a_busy_leader_leaves_out_a_notice_and_never_the_last_or_an_awaited_one() {
+    let entry = || append(Vote::new_committed(3, 1), at(3, 5), 1);
+    let notice = |up_to| AppendEntriesRequest { leader_commit: Some(at(3, up_to)), entries: Vec::new(), ..entry() };
+    let sent = async |earlier: u32, last: Vec<_>| {
+        let all = futures::stream::iter((0..earlier).map(|_| entry()).chain(last)).chain(futures::stream::pending());
+        let sent = notices::thinned(notices::with_places(all)).take_until(tokio::time::sleep(Duration::from_secs(1)));
+        sent.skip(earlier as usize).map(|(append, _)| append.entries.len()).collect::<Vec<_>>().await
+    };
+    assert_eq!(sent(1, vec![notice(5), entry()]).await, [0, 1]);
+    assert_eq!(sent(notices::BUSY_AFTER, vec![notice(5), entry(), notice(5)]).await, [1, 0]);
+    assert_eq!(sent(notices::BUSY_AFTER, vec![notice(4), entry()]).await, [0, 1]);
+}
