@@ -7,7 +7,7 @@ use std::sync::{Arc, RwLock};
 
 use muster_model::cluster::{Cluster, Event};
 use muster_proto::durable::Batch;
-use tokio::sync::{broadcast, watch};
+use tokio::sync::watch;
 
 use crate::apply_progress::ApplyProgress;
 use crate::apply_thread::ApplyThread;
@@ -16,12 +16,10 @@ use crate::digests::Digests;
 use crate::durations::Durations;
 use crate::encoding::{AppliedRecord, Position};
 use crate::fault::Fault;
+use crate::notifications::Notifications;
 use crate::stall::Stall;
-use crate::status::{Applied, IndexedNotification, Notification};
+use crate::status::Applied;
 use crate::store::Store;
-
-/// Notifications that wait for a slow receiver.
-const NOTIFICATIONS_WAITING_MAX: usize = 4_096;
 
 pub(crate) struct ReplicatedState {
     pub(crate) cluster: Arc<RwLock<Cluster>>,
@@ -31,7 +29,7 @@ pub(crate) struct ReplicatedState {
     pub(crate) store: Arc<dyn Store>,
     /// The last entry whose rows are written.
     pub(crate) applied: watch::Sender<Applied>,
-    pub(crate) notifications: broadcast::Sender<IndexedNotification>,
+    pub(crate) notifications: Notifications,
     pub(crate) fault: Fault,
     /// The write of rows that is in progress.
     pub(crate) stall: Stall,
@@ -64,7 +62,7 @@ impl ReplicatedState {
             rows,
             store: store.clone(),
             applied: watch::Sender::new(Applied { index: at.index, term: at.term }),
-            notifications: broadcast::Sender::new(NOTIFICATIONS_WAITING_MAX),
+            notifications: Notifications::new(),
             fault,
             stall: Stall::default(),
             times: Durations::default(),
@@ -78,17 +76,6 @@ impl ReplicatedState {
     /// Announces that everything up to `at` is applied and stored, and what it changed.
     pub(crate) fn publish(&self, at: Position, events: Vec<Event>) {
         self.applied.send_replace(Applied { index: at.index, term: at.term });
-        let any = !events.is_empty();
-        for event in events {
-            self.notify(at.index, Some(Notification::Event(event)));
-        }
-        if any {
-            self.notify(at.index, None);
-        }
-    }
-
-    /// Sends a notification. It may get lost, because receivers that miss one derive everything from the state again.
-    pub(crate) fn notify(&self, index: u64, notification: Option<Notification>) {
-        drop(self.notifications.send(IndexedNotification { index, notification }));
+        self.notifications.send_events(at.index, events);
     }
 }

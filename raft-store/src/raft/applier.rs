@@ -19,7 +19,6 @@ use super::{Entry, LogId, Outcomes, Snapshot, SnapshotMeta, StoredMembership, Ty
 use crate::apply_progress::cannot_be_applied;
 use crate::encoding::{AppliedRecord, Position};
 use crate::replicated_state::ReplicatedState;
-use crate::status::Notification;
 use crate::store::failure;
 
 /// Rows in one write. The last entry may add more.
@@ -161,7 +160,7 @@ impl Applier {
         // after `rows.replace`: a thread that gets an error from them then repeats its call on the new rows.
         drop((before, replaced));
         state.publish(position(&at), Vec::new());
-        state.notify(at.index, Some(Notification::Missed));
+        state.notifications.send_missed(at.index);
         (self.at, self.membership, self.installed) = (Some(at), membership, snapshot.applied.installed);
         Ok(())
     }

@@ -21,7 +21,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
 
 use muster_model::cluster::Cluster;
-use tokio::sync::{Notify, Semaphore, broadcast, watch as channel};
+use tokio::sync::{Notify, Semaphore, watch as channel};
 use tokio::time::Instant;
 
 use crate::apply_progress::NOT_AWAITED_AFTER;
@@ -30,11 +30,12 @@ use crate::encoding::Position;
 use crate::errors::{ProposeError, ReadIndexError};
 use crate::fault::Fault;
 use crate::identity::{Identity, Peer};
+use crate::notifications::Events;
 use crate::options::Timers;
 use crate::raft::{Log, Patience, PeerAcknowledgements, Raft};
 use crate::replicated_state::ReplicatedState;
 use crate::skips::SkipMark;
-use crate::status::{Applied, IndexedNotification, Leadership, Notification};
+use crate::status::{Applied, Leadership};
 use crate::transport::Transport;
 
 pub use propose::{ENTRY_BYTES_MAX, Proposed};
@@ -80,33 +81,6 @@ pub(crate) struct Inner {
     rooms: disk_space::RoomByReplica,
 }
 
-/// The changes of the state as they are applied. A reader that is too slow misses some, and is notified of that.
-pub struct Events {
-    receiver: broadcast::Receiver<IndexedNotification>,
-}
-
-impl Events {
-    /// The next notification. `None`: the replica has stopped.
-    pub async fn next(&mut self) -> Option<Notification> {
-        loop {
-            if let Some(notification) = self.next_indexed().await?.notification {
-                return Some(notification);
-            }
-        }
-    }
-
-    /// The next notification with its log index, or the end of those of one index. `None`: the replica has stopped.
-    pub async fn next_indexed(&mut self) -> Option<IndexedNotification> {
-        match self.receiver.recv().await {
-            Ok(notification) => Some(notification),
-            Err(broadcast::error::RecvError::Lagged(_)) => {
-                Some(IndexedNotification { index: 0, notification: Some(Notification::Missed) })
-            }
-            Err(broadcast::error::RecvError::Closed) => None,
-        }
-    }
-}
-
 impl Replica {
     /// The identity of this replica.
     pub fn identity(&self) -> &Identity {
@@ -132,7 +106,7 @@ impl Replica {
 
     /// The changes from now on.
     pub fn events(&self) -> Events {
-        Events { receiver: self.inner.state.notifications.subscribe() }
+        self.inner.state.notifications.subscribe()
     }
 
     /// The present leader.
