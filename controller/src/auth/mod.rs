@@ -2,6 +2,7 @@
 
 mod administrators;
 mod authenticator;
+mod checked_tokens;
 mod session_tokens;
 mod token_files;
 mod token_keys;

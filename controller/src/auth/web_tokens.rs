@@ -2,11 +2,13 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
+use std::sync::Arc;
 
 use jsonwebtoken::{Algorithm, DecodingKey, EncodingKey, Header, Validation};
 use muster_dialect::conf::Config;
 use serde_json::{Value as Json, json};
 
+use super::checked_tokens::{CheckedTokens, SignedClaims};
 use super::token_keys::TokenKeys;
 
 /// Longest token. Identity providers put the user's groups into theirs.
@@ -30,6 +32,7 @@ pub(crate) struct Login {
 #[derive(Default)]
 pub(crate) struct TokenRules {
     keys: TokenKeys,
+    checked: CheckedTokens,
     /// `AuthAltParameters`
     parameters: BTreeMap<String, String>,
 }
@@ -40,7 +43,11 @@ impl TokenRules {
         if !config.takes_web_tokens(own_key.is_some()) {
             return Ok(Self::default());
         }
-        Ok(Self { keys: TokenKeys::read(config, own_key)?, parameters: config.auth_alt_parameters.clone() })
+        Ok(Self {
+            keys: TokenKeys::read(config, own_key)?,
+            parameters: config.auth_alt_parameters.clone(),
+            ..Self::default()
+        })
     }
 
     /// `None`: this controller has no secret to sign with.
@@ -91,11 +98,15 @@ impl TokenRules {
         names.filter_map(|name| claims[name].as_str()).map(str::to_owned).next().ok_or("the token names no user")
     }
 
-    /// Each algorithm has its own keys, so a public key is never used as a secret.
-    fn signed_claims(&self, token: &str) -> Result<(Algorithm, Json), &'static str> {
+    fn signed_claims(&self, token: &str) -> Result<SignedClaims, &'static str> {
         if token.len() > TOKEN_BYTES_MAX {
             return Err("the token is longer than 16 KiB");
         }
+        self.checked.claims(token, || self.check_signature(token))
+    }
+
+    /// Each algorithm has its own keys, so a public key is never used as a secret.
+    fn check_signature(&self, token: &str) -> Result<SignedClaims, &'static str> {
         let header = jsonwebtoken::decode_header(token).map_err(|_| "this is no signed token")?;
         let key = match header.alg {
             Algorithm::HS256 => self.keys.secret.as_deref().map(DecodingKey::from_secret),
@@ -108,7 +119,7 @@ impl TokenRules {
         (validation.validate_exp, validation.validate_aud) = (false, false);
         validation.required_spec_claims.clear();
         let decoded = jsonwebtoken::decode(token, &key, &validation).map_err(|_| "the token's signature is wrong")?;
-        Ok((header.alg, decoded.claims))
+        Ok((header.alg, Arc::new(decoded.claims)))
     }
 
     /// An identity provider signs tokens for other services with the same keys.
@@ -142,7 +153,11 @@ mod tests {
 
     fn tokens(parameters: &[(&str, &str)]) -> TokenRules {
         let parameters = parameters.iter().map(|(word, value)| (word.to_string(), value.to_string())).collect();
-        TokenRules { keys: TokenKeys { secret: Some(SECRET.to_vec()), ..TokenKeys::default() }, parameters }
+        TokenRules {
+            keys: TokenKeys { secret: Some(SECRET.to_vec()), ..TokenKeys::default() },
+            parameters,
+            ..TokenRules::default()
+        }
     }
 
     fn signed(algorithm: Algorithm, secret: &[u8], claims: &Json) -> String {
@@ -160,6 +175,18 @@ mod tests {
         let user = |algorithm, secret| tokens(&[]).user_of(&signed(algorithm, secret, &claims), 100);
         assert_eq!(user(Algorithm::HS256, &[8; 32]), Err("the token's signature is wrong"));
         assert_eq!(user(Algorithm::HS512, SECRET), Err("the token's algorithm is neither HS256 nor RS256"));
+    }
+
+    #[test]
+    fn a_token_that_was_accepted_still_expires_and_lends_no_signature() {
+        let rules = tokens(&[]);
+        let [token, other] = ["ann", "bob"].map(|user| rules.create(user, 100, 50).unwrap());
+        assert_eq!(rules.user_of(&token, 149), Ok("ann".to_owned()));
+        assert_eq!(rules.user_of(&token, 150), Err("the token has expired"));
+        let [ann, bob] = [&token, &other].map(|token| token.rsplit_once('.').unwrap());
+        for mixed in [[ann.0, bob.1], [bob.0, ann.1]] {
+            assert_eq!(rules.user_of(&mixed.join("."), 100), Err("the token's signature is wrong"));
+        }
     }
 
     #[test]
