@@ -46,7 +46,7 @@ impl ApiServer {
 
     /// Charges the request to its caller. Returns its place among the requests in progress.
     pub(super) async fn enter(&self, caller: &mut Caller, request: &ApiRequest) -> Result<Share, Refusal> {
-        self.charge(caller)?;
+        self.charge(caller.uid)?;
         let place = self.place(self.controller.limits.enter(caller.holder(), request.only_reads, request.bytes))?;
         caller.name = self.name_for_private_data(caller).await.unwrap_or_default();
         Ok(place)
@@ -76,11 +76,11 @@ impl ApiServer {
     }
 
     /// Charges the request to the caller's budget. Administrators have none.
-    fn charge(&self, caller: &Caller) -> Result<(), Refusal> {
-        if caller.admin {
+    pub(crate) fn charge(&self, uid: u32) -> Result<(), Refusal> {
+        if self.controller.auth.administrators.is_admin(uid) {
             return Ok(());
         }
-        match self.controller.limits.spend(caller.uid, Instant::now()) {
+        match self.controller.limits.spend(uid, Instant::now()) {
             BudgetCheck::Allowed => Ok(()),
             BudgetCheck::RetryAfter(pause) => {
                 add_one(&self.controller.counters.refused_budget);

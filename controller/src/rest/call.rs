@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::http::HeaderMap;
-use muster_channel::{Bearer, CallError, Client, ClientOptions, Peer};
+use muster_channel::{Bearer, CallError, Client, ClientOptions, Peer, Question};
 use muster_dialect::errno::{self, SlurmError};
 use muster_fields::Problem;
 use muster_fields::json::{Document, Selection, Version};
@@ -61,13 +61,18 @@ impl RestCall {
     /// Asks this controller, and then the leader with the same request id. `failed`: the description of an error.
     pub(super) async fn ask(&self, body: request::Body, failed: &str) -> Result<reply::Body, Problem> {
         let client = self.client(ONE_TRY);
+        let skips_own_try = matches!(body, request::Body::Submit(_)) && self.hears_other_leader();
         let mut question = match self.key.as_ref().and_then(|key| Some((key.next_id(&body)?, key.content_hash))) {
             Some((id, content_hash)) => client.keyed_question(body, id, content_hash),
             None => client.question(body),
         };
+        let api = ApiServer::new(self.controller.clone());
+        if skips_own_try {
+            api.charge(self.uid).map_err(|refusal| problem_of(refusal, failed))?;
+            return self.forward(client, question, failed).await;
+        }
         let signed = client.first_try(&self.controller.client_address, &question).await;
         let signed = signed.map_err(|error| problem_of_call(error, failed))?;
-        let api = ApiServer::new(self.controller.clone());
         let page_rows = self.selection.as_ref().map(|selection| selection.limit);
         let here = tokio::time::timeout(OWN_TRY, api.call_here(&signed, &self.peer, page_rows)).await;
         match here.unwrap_or_else(|late| Err(Refusal::OutcomeUnknown(late.to_string()))) {
@@ -77,8 +82,18 @@ impl RestCall {
             Err(refusal @ Refusal::Failed(_)) => return Err(problem_of(refusal, failed)),
         }
         // The leader may have changed meanwhile.
-        let client = self.connections.lend(self.uid, self.client(ONE_TRY));
-        client.ask(question).await.map_err(|error| problem_of_call(error, failed))
+        self.forward(self.client(ONE_TRY), question, failed).await
+    }
+
+    async fn forward(&self, client: Client, question: Question, failed: &str) -> Result<reply::Body, Problem> {
+        let client = self.connections.lend(self.uid, client);
+        Box::pin(client.ask(question)).await.map_err(|error| problem_of_call(error, failed))
+    }
+
+    /// Then this controller would only name that leader to a change, and would not wait for an election.
+    fn hears_other_leader(&self) -> bool {
+        self.controller.other_leader().is_some()
+            && self.controller.member().is_some_and(|member| !member.local.replica.is_leader_late())
     }
 
     /// For a request with `packed`. An older controller may not know that field.
