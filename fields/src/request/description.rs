@@ -180,11 +180,11 @@ impl Reader<'_> {
             }
             "flags" | "shared" => member.texts(warnings)?.iter().try_for_each(|word| self.set_flag(member, word))?,
             key if WITHOUT_EFFECT.contains(&key) => {}
-            key if UNSUPPORTED.split_whitespace().any(|known| known == key) => {
-                return if member.is_empty() { Ok(()) } else { Err(member.unsupported()) };
-            }
             key => match by_json_key(key) {
                 Some(row) => self.read_row(member, row)?,
+                None if UNSUPPORTED.split_whitespace().any(|known| known == key) => {
+                    return if member.is_empty() { Ok(()) } else { Err(member.unsupported()) };
+                }
                 None => member.ignore(warnings),
             },
         }
