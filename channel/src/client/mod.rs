@@ -16,6 +16,7 @@ mod retries;
 mod session_tokens;
 mod snapshot;
 mod transport;
+mod unary;
 mod watch;
 
 pub use dial::dial;

@@ -10,6 +10,7 @@ use tonic::transport::Channel;
 use super::outcome::{CallError, Outcome, unable};
 use super::session_tokens::SessionTokens;
 use super::transport::{ClientOptions, Encoded, PAUSE_FIRST, Transport};
+use super::unary;
 use crate::credentials::Credentials;
 use crate::names::Names;
 use crate::platform::Platform;
@@ -265,7 +266,7 @@ impl Client {
             None => transport.sign(address, &question.encoded).await?,
         };
         signed.age_ms = Some(question.age_ms(transport.now()));
-        let answer = timeout(transport.options.one_try, transport.grpc(channel.clone()).call(signed.clone())).await;
+        let answer = timeout(transport.options.one_try, unary::call(channel.clone(), signed.clone())).await;
         if let Ok(Ok(reply)) = &answer
             && let Some(reply::Body::Failure(Failure { session_is_void: true, .. })) = &reply.get_ref().body
         {
