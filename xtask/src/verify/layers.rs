@@ -20,7 +20,7 @@ const LAYERS: &[(&str, &str)] = &[
         "raft-store/src",
         "coalescing, command, describe, digests, durations, encoding, fault, identity, peak, splitmix64 ← errors, stall, transport \
          ← store ← appender, apply_progress, apply_thread, background, current_rows, options, status \
-         ← replicated_state, skips ← raft ← replica ← backup",
+         ← notifications ← replicated_state, skips ← raft ← replica ← backup",
     ),
     (
         "controller/src",
