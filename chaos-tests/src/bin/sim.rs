@@ -17,7 +17,7 @@ const USAGE: &str = "usage: sim [SIZE] [--calm] [--again N] [--brief] SEED | sim
   --bad-day: slow disks, distance, wrong clocks and a dead leader, which last; not together with --changes.
   --accounts: with accounts, limits and preemption; not together with --changes.
   --site: programs, a filter, a feed, power saving, reservations, triggers, a crontab, heterogeneous jobs, an import; no other kind.
-  --dynamic: all nodes but two register themselves, are deleted, and return.
+  --dynamic: all nodes but two (three with --racks) register themselves, are deleted, and return.
   --racks: nodes are in two blocks, and jobs have segments or a block alone.
   --gangs: jobs share cores, and take turns.
   --crowd: no jobs; thousands of --nodes register, and return after the leader's death. With --bad-day they restart then.

@@ -160,9 +160,9 @@ impl Shape {
         (1..=self.nodes).map(|number| format!("n{number}")).collect()
     }
 
-    /// The first so many nodes are in slurm.conf.
+    /// The first so many nodes are in slurm.conf. Every job must fit on them, also one that needs two nodes of one rack.
     pub(crate) fn static_nodes(&self) -> usize {
-        if self.dynamic { self.nodes.min(2) } else { self.nodes }
+        if self.dynamic { self.nodes.min(if self.racks { 3 } else { 2 }) } else { self.nodes }
     }
 
     /// The line with which a node registers; empty: it is in slurm.conf.
