@@ -28,6 +28,15 @@ pub(super) const NEXT_LEADER: Story = Story {
     ..LEASED
 };
 
+/// The spool of a node with work hangs, and noded with it: the supervisors end the work.
+pub(super) const HUNG_SPOOL: Story = Story {
+    name: "lease-of-a-node-whose-spool-hangs",
+    seed: 6,
+    faults: &[fault(1_500, 12_000, What::HangSpool(0))],
+    must_reach: &["hung spools", "nodes lost", PROVEN_BY_TIME],
+    ..LEASED
+};
+
 /// A leader without a quorum can reach a node that no other controller can reach. It must not renew the lease.
 pub(super) const NO_QUORUM: Story = Story {
     name: "lease-under-a-leader-without-a-quorum",
