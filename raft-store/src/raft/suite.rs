@@ -20,13 +20,28 @@ use crate::store::{self, Fact, LogOp, MemoryDisk, Store, StoreKind};
 struct OnMemory;
 struct OnDisk;
 
+/// Closes the store on the test's thread. The log's writer would do so later, and RocksDB aborts if the process is ending then.
+struct ClosedOnDrop {
+    store: Arc<dyn Store>,
+    _directory: tempfile::TempDir,
+}
+
+impl Drop for ClosedOnDrop {
+    fn drop(&mut self) {
+        self.store.close();
+    }
+}
+
 fn build(kind: &StoreKind) -> (LogStorage, StateMachine) {
-    let store = store::open(kind).unwrap();
+    build_on(&store::open(kind).unwrap())
+}
+
+fn build_on(store: &Arc<dyn Store>) -> (LogStorage, StateMachine) {
     // The suite purges and applies entries that it never stored.
     let rows = CurrentRows::unguarded(store.rows());
     let fault = Fault::new();
-    let log = Arc::new(Log::open(&*store, rows.clone(), fault.clone()).unwrap());
-    let state = ReplicatedState::new(&store, rows, None, Cluster::new(), fault, |_| {}).unwrap();
+    let log = Arc::new(Log::open(&**store, rows.clone(), fault.clone()).unwrap());
+    let state = ReplicatedState::new(store, rows, None, Cluster::new(), fault, |_| {}).unwrap();
     let (everything, durable) = watch::channel(Some(Position { term: u64::MAX, index: u64::MAX }));
     std::mem::forget(everything);
     (LogStorage::new(log), StateMachine::new(Arc::new(state), durable, None).unwrap())
@@ -46,11 +61,12 @@ impl StoreBuilder<Types, LogStorage, StateMachine> for OnMemory {
     }
 }
 
-impl StoreBuilder<Types, LogStorage, StateMachine, tempfile::TempDir> for OnDisk {
-    async fn build(&self) -> Result<(tempfile::TempDir, LogStorage, StateMachine), StorageError<Types>> {
+impl StoreBuilder<Types, LogStorage, StateMachine, ClosedOnDrop> for OnDisk {
+    async fn build(&self) -> Result<(ClosedOnDrop, LogStorage, StateMachine), StorageError<Types>> {
         let directory = tempfile::tempdir().unwrap();
-        let (log, machine) = build(&StoreKind::Disk(directory.path().join("replica")));
-        Ok((directory, log, machine))
+        let store = store::open(&StoreKind::Disk(directory.path().join("replica"))).unwrap();
+        let (log, machine) = build_on(&store);
+        Ok((ClosedOnDrop { store, _directory: directory }, log, machine))
     }
 }
 

@@ -112,6 +112,7 @@ async fn a_restore_on_disk_is_complete_or_leaves_nothing() {
     let first = Replica::open(patient, restored.identity, Network::default().transport(1)).await.unwrap();
     first.read_index().await.unwrap();
     assert_eq!(missing(&first, 0..50), []);
+    first.stop().await;
 }
 
 #[tokio::test(start_paused = true)]

@@ -1,4 +1,6 @@
 //! Replicas on RocksDB, in real time.
+//!
+//! Each test stops its replicas: threads of an open store would use locks that the end of the process destroys.
 
 use muster_raft_store::{OpenError, Options, Replica, StoreKind};
 
@@ -36,6 +38,7 @@ async fn a_restart_loads_the_rows_and_applies_the_rest_of_the_log() {
     assert_eq!(missing(&again, 0..100), []);
     assert_eq!(again.blob(&note_key(42)).unwrap().unwrap(), "note 42");
     assert!(again.metrics().purged_index > 50);
+    again.stop().await;
 }
 
 /// Holds the read lock of the state until the sender is dropped, like a long listing.
@@ -78,6 +81,7 @@ async fn commits_continue_while_applying_is_blocked() {
     }
     reader.join().unwrap();
     assert_eq!(missing(&first, 1..=3), []);
+    first.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -109,6 +113,8 @@ async fn an_empty_replica_receives_a_snapshot() {
     let again = open_with(&network, forgetful(directory.path(), 2), 2).await;
     assert_eq!(again.digest(), digest);
     assert_eq!(again.blob(&note_key(7)).unwrap().unwrap(), "note 7");
+    again.stop().await;
+    first.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -116,11 +122,12 @@ async fn another_process_cannot_open_the_same_directory() {
     let directory = tempfile::tempdir().unwrap();
     let options = forgetful(directory.path(), 1);
     let identity = identity(1, &options.store);
-    let _first = open_with(&Network::default(), options.clone(), 1).await;
+    let first = open_with(&Network::default(), options.clone(), 1).await;
     let second = Replica::open(options, identity, Network::default().transport(1)).await;
     let Err(error @ OpenError::Locked { .. }) = second else { panic!("opened twice") };
     let expected = format!("{}: in use by another process", directory.path().join("1/lock").display());
     assert_eq!(error.to_string(), expected);
+    first.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -172,6 +179,8 @@ async fn a_kill_after_a_flush_loses_no_row_of_any_table() {
     assert_eq!(missing(&again, (0..100).map(|number| number * 1_000)), []);
     assert_eq!(again.digest().1, digest.1);
     assert_eq!(again.blob(&note_key(7_000)).unwrap().unwrap(), "note 7000");
+    again.stop().await;
+    first.stop().await;
 }
 
 /// Files with rows are larger than this. The file with the applied record is smaller.
@@ -225,7 +234,6 @@ async fn a_read_of_damaged_rows_fails_and_ends_the_replica() {
     }
     let why = first.failed().await;
     assert!(why.contains("orruption") && spoilt.iter().any(|file| why.contains(file)), "{why}; spoilt: {spoilt:?}");
-    // Threads of an open store would use locks that the end of the process destroyed.
     first.stop().await;
 }
 
@@ -245,7 +253,6 @@ async fn damage_that_a_compaction_finds_ends_the_replica_with_its_cause() {
     };
     let (why, ()) = tokio::join!(first.failed(), writing);
     assert!(why.contains("orruption") && spoilt.iter().any(|file| why.contains(file)), "{why}; spoilt: {spoilt:?}");
-    // Threads of an open store would use locks that the end of the process destroyed.
     first.stop().await;
 }
 
@@ -291,4 +298,6 @@ async fn a_replica_with_a_missing_row_ends() {
     write(&first, 10).await.unwrap();
     second.read_index().await.unwrap();
     assert_eq!(missing(&second, 0..=10), [], "the others continue");
+    second.stop().await;
+    first.stop().await;
 }
