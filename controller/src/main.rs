@@ -15,7 +15,7 @@ fn main() -> ExitCode {
         Ok(()) => ExitCode::SUCCESS,
         Err(why) => {
             muster_channel::log::fatal(&format!("muster-controller: {why:#}"));
-            daemon::exit_at_once()
+            daemon::exit_at_once(1)
         }
     }
 }

@@ -47,15 +47,16 @@ fn run_controller(flags: &Flags) -> Result<()> {
         // The waiting command prints the error, so this process must not.
         ready.failed(&format!("{why:#}"));
         tracing::error!("{why:#}");
-        exit_at_once();
+        exit_at_once(1);
     }
-    result
+    result?;
+    exit_at_once(0)
 }
 
-/// Ends the process with status 1 and without destructors. After a failure the store is still open, and RocksDB's threads would use
-/// locks that exit(3) destroys.
-pub(crate) fn exit_at_once() -> ! {
-    signal_hook::low_level::exit(1)
+/// Ends the process without destructors. After a failure the store is still open, and after a stop a thread may still be flushing
+/// it. RocksDB would use locks that exit(3) destroys.
+pub(crate) fn exit_at_once(status: i32) -> ! {
+    signal_hook::low_level::exit(status)
 }
 
 fn start(flags: &Flags, plan: Plan, ready: Option<&detach::Ready>) -> Result<()> {
