@@ -18,8 +18,9 @@ pub(crate) fn run(checks_goals: bool) -> Result<()> {
 }
 
 fn build(root: &Path) -> Result<PathBuf> {
-    let mut build = Command::new(std::env::var("CARGO").unwrap_or_else(|_| "cargo".into()));
-    build.args(["build", "--release", "-p", "muster-cli", "-p", "muster-controller", "-p", "muster-noded"]);
-    ensure!(build.current_dir(root).status()?.success(), "the programs were not built");
-    Ok(root.join(std::env::var_os("CARGO_TARGET_DIR").unwrap_or_else(|| "target".into())).join("release"))
+    let folder = root.join(std::env::var_os("CARGO_TARGET_DIR").unwrap_or_else(|| "target".into())).join("failover");
+    let mut build = Command::new(root.join("deploy/demo"));
+    build.arg("build").env("MUSTER_DEMO_DIR", &folder).env("MUSTER_DEMO_PROFILE", "release");
+    ensure!(build.status()?.success(), "the programs were not built");
+    Ok(folder.join("bin"))
 }
