@@ -29,6 +29,8 @@ put "$DIR/inlet-n1" 21600
 start_job -w n1 -c1 && quarter=$JOB
 start_job -w n1 -c2 && half=$JOB
 start_job -w n2 --exclusive && whole=$JOB
+# Idle energy counts from a node's first reading in the log.
+await 15 0 metric energy_joules_total n1
 rapl 9500
 await 15 '250|estimated' sstat -nP -j "$half.0" -o ConsumedEnergy,EnergyBasis
 must_api alice GET "../../muster/v1/job/$half/usage?live=true"

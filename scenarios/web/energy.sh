@@ -6,5 +6,7 @@ mount -t tmpfs class /sys/class && mkdir -p /sys/class/powercap/intel-rapl:0 || 
 for file in name=package-0 max_energy_range_uj=90000000000 energy_uj=0; do
   echo "${file#*=}" >"/sys/class/powercap/intel-rapl:0/${file%=*}"
 done
-start_web_site AcctGatherEnergyType=acct_gather_energy/rapl AcctGatherNodeFreq=1
+start_web_site AcctGatherEnergyType=acct_gather_energy/rapl AcctGatherNodeFreq=1 MetricsType=metrics/openmetrics
+# Idle energy counts from a node's first reading in the log.
+await 30 '*muster_node_energy_joules_total{node="n1"} 0*' curl -s --noproxy '*' http://127.0.0.1:6817/metrics/nodes
 browse energy
