@@ -9,7 +9,7 @@ put() { echo "$2" >"$1.new" && mv "$1.new" "$1"; }
 # rapl JOULES: sets all counters. Only the package and its memory count, so the node has twice as much.
 rapl() { for zone in /sys/class/powercap/*; do put "$zone/energy_uj" "${1}000000"; done; }
 used() { sacct -nP -j "$1" -o "${2:-ConsumedEnergyRaw,EnergyBasis}" "${@:3}" | one_line; }
-metric() { curl -s --noproxy '*' http://127.0.0.1:6817/metrics/nodes | sed -n "s/^muster_node_$1{node=\"$2\"} //p"; }
+metric() { curl -s --noproxy '*' http://127.0.0.{1,2,3}:6817/metrics/nodes | sed -n "s/^muster_node_$1{node=\"$2\"} //p"; }
 # start_job OPTION...: returns when its step of one CPU is measured.
 start_job() {
   submit alice "$@" --wrap 'srun -n1 -c1 --exact sleep 600'

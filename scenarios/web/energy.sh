@@ -8,5 +8,5 @@ for file in name=package-0 max_energy_range_uj=90000000000 energy_uj=0; do
 done
 start_web_site AcctGatherEnergyType=acct_gather_energy/rapl AcctGatherNodeFreq=1 MetricsType=metrics/openmetrics
 # Idle energy counts from a node's first reading in the log.
-await 30 '*muster_node_energy_joules_total{node="n1"} 0*' curl -s --noproxy '*' http://127.0.0.1:6817/metrics/nodes
+await 30 '*muster_node_energy_joules_total{node="n1"} 0*' curl -s --noproxy '*' http://127.0.0.{1,2,3}:6817/metrics/nodes
 browse energy
