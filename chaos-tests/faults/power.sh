@@ -11,7 +11,12 @@ disk() { # a file system of its own for a controller's state
   mount -o loop "$image" "$place" || fail "a loop device cannot be mounted here (that needs root)"
 }
 # Loses everything that was not synced, like a power failure: EXT4_IOC_SHUTDOWN without flushing the journal.
-cut_power() { perl -e 'open(my $d, "<", $ARGV[0]) or die; my $flag = pack("L", 2); ioctl($d, 0x8004587D, $flag) // die "ioctl: $!"' "$DIR/state/demo/$1"; }
+# The controller dies first, because a sync that the shutdown interrupts may report success for data that is lost.
+cut_power() {
+  perl -e 'open(my $d, "<", $ARGV[0]) or die; my $flag = pack("L", 2);
+    kill("KILL", $ARGV[1]) or die "kill: $!"; ioctl($d, 0x8004587D, $flag) // die "ioctl: $!"' \
+    "$DIR/state/demo/$1" "$(cat "$DIR/run/$1.pid")"
+}
 power_cuts() {
   local i name names
   for name in c1 c2 c3; do disk "$name"; done
