@@ -4,6 +4,7 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
+use serde_json::Value as Json;
 
 use super::site::{Site, deploy};
 
@@ -70,16 +71,24 @@ pub(super) fn start(site: &Site, controller: &str) -> Result<()> {
     Ok(())
 }
 
-/// Waits until all three replicas answer and have caught up.
+/// Waits until all three replicas have what is committed now. Roles alone do not show that: a controller that answered
+/// just before it was killed counts as a follower for a moment.
 pub(super) fn wait_whole(site: &Site) -> Result<()> {
-    let limit = Instant::now() + WHOLE_AGAIN;
+    let (limit, mut committed) = (Instant::now() + WHOLE_AGAIN, None);
     loop {
-        let status = site.run("muster", &["status"])?;
-        let voters = status.lines().filter(|line| line.contains("leader") || line.contains("follower")).count();
-        if voters == 3 {
+        let status: Json = serde_json::from_str(&site.run("muster", &["status", "--json"])?)?;
+        committed = committed.or(status["commit_index"].as_u64());
+        if committed.is_some_and(|index| voters_with(&status, index) == 3) {
             return Ok(());
         }
-        ensure!(Instant::now() < limit, "the replicas did not come back:\n{status}");
+        ensure!(Instant::now() < limit, "the replicas did not come back:\n{status:#}");
         std::thread::sleep(Duration::from_millis(50));
     }
+}
+
+/// How many voters answer, and have the entry `index` of the log.
+fn voters_with(status: &Json, index: u64) -> usize {
+    let replicas = status["replicas"].as_array().into_iter().flatten();
+    let voters = replicas.filter(|replica| matches!(replica["role"].as_str(), Some("leader" | "follower")));
+    voters.filter(|replica| replica["index"].as_u64() >= Some(index)).count()
 }
