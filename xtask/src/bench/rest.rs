@@ -16,6 +16,8 @@ const CLIENTS: usize = 8;
 const JOBS: usize = 10_000;
 /// Starts that are timed in each round, with and without pollers.
 const STARTS: usize = 50;
+/// Longer than a controller keeps a listing. Otherwise short lists would be reused, and long ones built each time.
+const LIST_PAUSE: Duration = Duration::from_millis(300);
 /// It waits until 2037.
 const JOB: &str = r##"{"job": {"script": "#!/bin/sh\ntrue", "environment": ["PATH=/bin"], "current_working_directory": "/tmp",
     "time_limit": 5, "begin_time": 2114380800}}"##;
@@ -71,6 +73,7 @@ fn submit(site: &Site, jobs: usize) -> Result<f64> {
 }
 
 fn list_ms(site: &Site) -> Result<f64> {
+    std::thread::sleep(LIST_PAUSE);
     let before = processor_ms(site)?;
     ensure!(curl(site, 0, "jobs", 1)?.status()?.success(), "{}: the list has failed", site.name);
     Ok(processor_ms(site)? - before)
