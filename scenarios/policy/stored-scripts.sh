@@ -16,6 +16,10 @@ run as alice sacct -n -j "$JOB" --env-vars
 expect MARK=m17 "$(grep ^MARK= <<<"$OUT")"
 run as bob sacct -j "$JOB" --batch-script
 expect '0 ' "$RC $OUT"
+in_json() { as "$1" sacct -j "$JOB" --json "$2" | jq -c '[.jobs[] | .script[-10:], .steps]'; }
+expect '["echo kept\n",[]]' "$(in_json alice --batch-script)"
+expect '["",[]]' "$(in_json alice --env-vars)"
+expect '[]' "$(in_json bob --batch-script)"
 run sacct --batch-script
 expect "1 sacct: fatal: When requesting job scripts you must also request specific jobs with the '-j' option." "$RC $ERR"
 

@@ -31,7 +31,13 @@ pub(super) async fn run(reach: &Reach, query: &HistoryQuery, options: Options<'_
     }
     query.runs.arrange(&mut jobs);
     if query.stored != Stored::None {
-        return stored::print(reach, &jobs, query.stored, options, reporter).await;
+        if query.notation.is_none() {
+            return stored::print(reach, &jobs, query.stored, options, reporter).await;
+        }
+        jobs = match stored::readable(reach, jobs, query.stored).await {
+            Ok(jobs) => jobs,
+            Err(refusal) => return refusal.report(reporter, &refusal.text),
+        };
     }
     let lines = query.runs.lines(jobs);
     match query.notation {

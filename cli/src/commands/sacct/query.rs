@@ -45,8 +45,9 @@ impl HistoryQuery {
         if let Some(unit) = options.text("units", "").filter(|unit| SizeUnit::parse(unit).is_none()) {
             return Err(QueryError::Value(format!("Invalid unit type '{unit}'. Possible options are 'KMGTP'")));
         }
+        let stored = stored::wanted(parsed, !jobs.is_empty())?;
         Ok(Self {
-            stored: stored::wanted(parsed, !jobs.is_empty())?,
+            stored,
             notation: Notation::read(options.parsed)?,
             runs: RunQuery {
                 users: users(parsed, &list("user"), !jobs.is_empty())?,
@@ -55,7 +56,7 @@ impl HistoryQuery {
                 names: list("name"),
                 filter: filter::read(options)?,
                 is_truncated: parsed.has("truncate"),
-                allocations: parsed.has("allocations"),
+                allocations: parsed.has("allocations") || stored != Stored::None,
                 duplicates: parsed.has("duplicates"),
                 whole_het_jobs: parsed.last("whole-hetjob").map(|it| !it.is_some_and(|it| it.starts_with(['n', 'N']))),
                 jobs,
