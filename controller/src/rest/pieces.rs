@@ -1,6 +1,7 @@
 //! A long answer is written in pieces, as fast as its client reads, by a thread with a low priority.
 
 use std::io::{self, BufWriter, Write};
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::body::Body;
@@ -16,6 +17,7 @@ use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 
 use super::pace::Paced;
+use crate::context::ControllerContext;
 
 /// Pieces that wait for the client.
 const PIECES_WAITING_MAX: usize = 4;
@@ -33,19 +35,20 @@ pub(super) fn in_background<T: Send + 'static, F: FnOnce() -> io::Result<T> + Se
 
 /// `place` is kept until the text is written. If `write` fails, the response is aborted, so that no client takes it for complete.
 pub(super) fn streamed(
-    runtime: &Handle,
+    controller: Arc<ControllerContext>,
     place: Share,
     compresses: bool,
     write: impl FnOnce(&mut dyn Write) -> io::Result<()> + Send + 'static,
 ) -> Response {
     let (sender, receiver) = mpsc::channel(PIECES_WAITING_MAX);
     let pieces = Pieces { sender: Some(sender), runtime: Handle::current(), _place: place };
-    let written = in_background(runtime, move || {
+    let written = in_background(&controller.settings.listing_handle(), move || {
+        let applied = || controller.member().map_or(0, |member| member.local.applied());
         if !compresses {
-            return write(&mut Paced::new(pieces));
+            return write(&mut Paced::new(pieces, applied));
         }
         let mut gzip = GzEncoder::new(BufWriter::new(pieces), Compression::fast());
-        write(&mut Paced::new(&mut gzip)).and_then(|()| gzip.finish()?.flush())
+        write(&mut Paced::new(&mut gzip, applied)).and_then(|()| gzip.finish()?.flush())
     });
     let failure = stream::once(written).filter_map(async |result| result.err().map(Err));
     let mut response = Response::new(Body::from_stream(ReceiverStream::new(receiver).map(Ok).chain(failure)));

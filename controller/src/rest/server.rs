@@ -164,7 +164,7 @@ impl RestServer {
                 let Some(place) = output.place.take().or_else(|| self.long_answers.take(output.holder, 1)) else {
                     return self.write(Err(no_place()), output);
                 };
-                pieces::streamed(&self.controller.settings.listing_handle(), place, output.compresses, move |out| {
+                pieces::streamed(self.controller.clone(), place, output.compresses, move |out| {
                     text.write(out, output.document, output.selection.as_ref())
                 })
             }
