@@ -21,6 +21,8 @@ power_cuts() {
   local i name names
   for name in c1 c2 c3; do disk "$name"; done
   cluster 3
+  # Under eatmydata the cluster itself would be lost, and no job could be counted.
+  [ ${#WRAP[@]} -eq 0 ] || sync -f "$DIR"/state/demo/c?
   clients
   for ((i = 1; i <= $1; i++)); do
     sleep "0.$((RANDOM % 8 + 2))"
