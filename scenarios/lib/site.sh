@@ -32,6 +32,7 @@ start_site() {
   done
   until_true 60 "the nodes" are_all_idle || exit 1
   until_true 60 "the controllers" do_all_vote || exit 1
+  until_true 60 "the first round of usage" has_counted_usage || exit 1
 }
 
 # Everything is in memory, and readable for the users wherever the programs were built.
@@ -113,6 +114,9 @@ restart_node() {
 
 are_all_idle() { [ "$(sinfo -ahN -o %T | sort -u)" = idle ]; }
 do_all_vote() { [ "$(muster status | grep -cE 'leader|follower')" -eq ${#CONTROLLERS[@]} ]; }
+# The leader's first round tells the cluster its time zone, and begins the periods of decay and of reports. Before it, no
+# user has a NormUsage.
+has_counted_usage() { [[ $(conf AccountingStorageType) != */slurmdbd || $(sshare -nPU -o normusage) == *[0-9]* ]]; }
 find_leader() {
   LEADER=$(leader)
   [ -n "$LEADER" ]
