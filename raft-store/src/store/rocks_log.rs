@@ -37,6 +37,8 @@ pub(super) const BYTES_A_SYNC: u64 = 1 << 20;
 pub(super) struct RocksLog {
     db: RwLock<Option<Arc<Database>>>,
     mark: Mutex<File>,
+    /// The last entry of a purge that is not synced yet.
+    purged: Mutex<Option<u64>>,
 }
 
 impl RocksLog {
@@ -52,7 +54,7 @@ impl RocksLog {
 
     fn of(db: Database, mark: &Path) -> Result<RocksLog, OpenError> {
         let mark_file = open_mark(mark).map_err(|error| OpenError::Io { path: mark.into(), why: error.to_string() })?;
-        Ok(RocksLog { db: RwLock::new(Some(Arc::new(db))), mark: Mutex::new(mark_file) })
+        Ok(RocksLog { db: RwLock::new(Some(Arc::new(db))), mark: Mutex::new(mark_file), purged: Mutex::default() })
     }
 
     /// The database closes when its last reader ends.
@@ -166,13 +168,16 @@ impl LogFiles for RocksLog {
         }
         db.write_opt(batch, &WriteOptions::default()).map_err(failure)?;
         if let Some(LogOp::PurgeTo(to)) = ops.iter().rfind(|op| matches!(op, LogOp::PurgeTo(_))) {
-            db.delete_file_in_range(entry_key(0), entry_key(*to)).map_err(failure)?;
+            *self.purged.lock().unwrap_or_else(PoisonError::into_inner) = Some(*to);
         }
         Ok(())
     }
 
     fn sync(&self) -> io::Result<()> {
-        self.db()?.flush_wal(true).map_err(failure)
+        let (db, purged) = (self.db()?, self.purged.lock().unwrap_or_else(PoisonError::into_inner).take());
+        db.flush_wal(true).map_err(failure)?;
+        // Deleting files is durable at once. Before the sync, a power failure could leave neither entries nor their purge.
+        purged.map_or(Ok(()), |to| db.delete_file_in_range(entry_key(0), entry_key(to)).map_err(failure))
     }
 
     fn read(&self, from: u64, to: u64, bytes_max: usize) -> io::Result<Vec<Bytes>> {
@@ -227,5 +232,24 @@ impl LogFiles for RocksLog {
     fn background_errors(&self) -> io::Result<u64> {
         let db = self.db()?;
         background_errors(&db)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn purged_entries_keep_their_files_until_the_purge_is_synced() {
+        let folder = tempfile::tempdir().unwrap();
+        let log = RocksLog::open(&folder.path().join("log"), &folder.path().join("mark")).unwrap();
+        let db = log.db().unwrap();
+        log.write(&[1, 2].map(|index| LogOp::Put { index, record: Bytes::from_static(b"entry") })).unwrap();
+        db.compact_range(None::<&[u8]>, None::<&[u8]>);
+
+        log.write(&[LogOp::PurgeTo(9)]).unwrap();
+        assert_eq!(db.live_files().unwrap().len(), 1);
+        log.sync().unwrap();
+        assert_eq!(db.live_files().unwrap().len(), 0);
     }
 }
