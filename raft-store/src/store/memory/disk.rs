@@ -90,7 +90,9 @@ impl MemoryDisk {
     pub fn crash_keeping(&self, kept: usize) -> usize {
         let contents = &mut *self.contents();
         let lost = contents.unsynced.len().saturating_sub(kept);
-        let torn: Vec<LogOp> = contents.unsynced.drain(..).take(kept).collect();
+        let mut torn: Vec<LogOp> = contents.unsynced.drain(..).take(kept).collect();
+        // A purge is written together with the fact that records it, and RocksDB keeps both or neither.
+        let lost = lost + usize::from(torn.pop_if(|op| lost > 0 && matches!(op, LogOp::PurgeTo(_))).is_some());
         torn.iter().for_each(|op| contents.synced.write(op));
         contents.written = contents.synced.clone();
         let current = contents.current;
