@@ -112,7 +112,7 @@ impl Counted {
         self.amounts(cores, 0, |kind| reservation.count_on(node, kind).unwrap_or(0).into())
     }
 
-    fn amounts(&self, cores: u32, mem_mib: u64, devices: impl Fn(&GresKind) -> u64) -> Amounts {
+    pub(super) fn amounts(&self, cores: u32, mem_mib: u64, devices: impl Fn(&GresKind) -> u64) -> Amounts {
         let narrow = |count: u64| u32::try_from(count).unwrap_or(u32::MAX);
         let mut amounts = Amounts::default();
         amounts.0[0] = cores;

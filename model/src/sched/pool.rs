@@ -441,6 +441,15 @@ impl Pool {
         self.reserved.contains(position)
     }
 
+    /// The free cores and devices of a node that reservations leave to a job, as in [`NodeNow`].
+    pub(super) fn open_part(&self, position: u32, stay: &Stay) -> (Option<u32>, Vec<(GresKind, u32)>) {
+        let (all, node) = (&*self.reservations, &self.nodes[position as usize]);
+        let index = self.inventory.node(position).index;
+        let cores = || open_cores(all, index, node.free.cores.len(), stay, |it| node.cores_in(it.row.id));
+        let devices = open_devices(all, index, &node.free, stay, |it, kind| node.devices_in(it.row.id, kind));
+        ((!all.0.is_empty()).then(cores), devices)
+    }
+
     /// Whether less may be free on a node later than now.
     pub(super) fn may_fall(&self, position: u32) -> bool {
         self.planned.contains(position) || self.reserved.contains(position)
@@ -489,16 +498,15 @@ impl Nodes for Pool {
     }
 
     fn now(&self, index: u32, partition: &Partition, stay: &Stay) -> Option<NodeNow<'_>> {
-        let node = &self.nodes[self.inventory.position_of(index)? as usize];
-        let open = |free| open_cores(&self.reservations, index, free, stay, |it| node.cores_in(it.row.id));
+        let position = self.inventory.position_of(index)?;
+        let node = &self.nodes[position as usize];
+        let (open_cores, open_devices) = self.open_part(position, stay);
         node.usable.then(|| NodeNow {
             free: Cow::Borrowed(&node.free),
             occupants: node.occupants,
             partition_cpus: partition.max_cpus_per_node.map_or(0, |_| node.cpus_of(&partition.name)),
-            open_cores: (!self.reservations.0.is_empty()).then(|| open(node.free.cores.len())),
-            open_devices: open_devices(&self.reservations, index, &node.free, stay, |it, kind| {
-                node.devices_in(it.row.id, kind)
-            }),
+            open_cores,
+            open_devices,
         })
     }
 }

@@ -8,7 +8,9 @@ use muster_proto::durable::{Allocation, NodeAllocation};
 use crate::placement::capacity::{self, Capacity, FreeNode, Portion};
 use crate::placement::choice;
 use crate::placement::layout::Candidate;
-use crate::resources::NodeFree;
+use crate::policy::reserved::Stay;
+use crate::resources::{GresKind, NodeFree};
+use crate::sched::amounts::Amounts;
 use crate::sched::demand::Demand;
 use crate::sched::partition_cap::PartitionCap;
 use crate::sched::pool::Pool;
@@ -32,6 +34,8 @@ impl Pool {
     pub(super) fn has_licenses(&self, prepared: &Prepared) -> bool {
         let (asked, own) = (&prepared.request.licenses, prepared.scope.reservation);
         self.licenses.earliest(asked, own, self.now, prepared.time_limit_s) == Some(self.now)
+            // Apply does not count on jobs that end before a reservation begins.
+            && (asked.is_empty() || self.licenses.missing(asked, own, prepared.time_limit_s).is_empty())
     }
 
     /// If the free nodes are too scattered for the job's blocks: what is too much for the same reason. So one look rules out
@@ -129,9 +133,22 @@ impl Pool {
     fn free_until(&self, prepared: &Prepared, position: u32, until: Time) -> Cow<'_, NodeFree> {
         let (node, availability) = (&self.nodes[position as usize], prepared.availability(self, position));
         match availability.until(until) {
-            least if least == availability.now() && !self.is_reserved(position) => Cow::Borrowed(&node.free),
+            least if self.is_reserved(position) => {
+                Cow::Owned(self.counted.limit(&node.free, least.min(self.unreserved(prepared, position, until))))
+            }
+            least if least == availability.now() => Cow::Borrowed(&node.free),
             least => Cow::Owned(self.counted.limit(&node.free, least)),
         }
+    }
+
+    /// What apply lets the job take beside reservations. Unlike a timeline, it does not count on jobs that end earlier.
+    fn unreserved(&self, prepared: &Prepared, position: u32, until: Time) -> Amounts {
+        let own = self.reservations.by_id(prepared.scope.reservation).map(|it| &**it);
+        // One second more, because `now` is rounded.
+        let stay = Stay::new(own, u64::from(self.now) * 1_000, until.saturating_sub(self.now).saturating_add(1));
+        let (cores, devices) = self.open_part(position, &stay);
+        let count = |kind: &GresKind| devices.iter().find(|(it, _)| it == kind).map_or(u64::MAX, |it| it.1.into());
+        self.counted.amounts(cores.unwrap_or(u32::MAX), u64::MAX, count)
     }
 
     fn offer<'a>(&'a self, prepared: &Prepared, position: u32, free: &'a NodeFree) -> FreeNode<'a> {

@@ -321,6 +321,43 @@ fn a_plan_for_idle_nodes_can_leave_backfill_to_the_next_cycle() {
     assert_eq!(cycles_that_start(&jobs), 2);
 }
 
+/// How many jobs start after each submit, ten minutes before a reservation of two cores and two licenses. Apply does not
+/// count on jobs that end before then.
+fn starts_before_a_reservation(jobs: [&str; 2], licenses: &str) -> [u32; 2] {
+    let mut scene = Scene::up();
+    let put = PutReservation {
+        name: "r1".into(),
+        create: true,
+        duration_s: Some(60),
+        core_counts: vec![2],
+        licenses: Some("matlab:2".into()),
+        users: Some(NameListChange { names: vec!["user".into()], uids: vec![0], ..NameListChange::default() }),
+        ..PutReservation::default()
+    };
+    scene.carry_out(Deed::Reserve(600_000, Box::new(put)));
+    jobs.map(|flags| {
+        let mut spec = spec(flags);
+        spec.request.licenses = licenses.into();
+        scene.submit(spec);
+        let plan = Standing::of(&scene.cluster).plan(&Limits::default());
+        let accepted = plan.placements.len() as u32;
+        let outcome = scene.apply(Channel::Leader, None, Body::CommitPlan(plan));
+        assert_eq!(outcome, Outcome::Planned { accepted, refused: Vec::new() }, "{flags}");
+        accepted
+    })
+}
+
+#[test]
+fn a_job_passes_over_a_node_whose_free_cores_are_reserved_later() {
+    let jobs = ["-n2 -c1 -t 60 --ntasks-per-node=2 --user=2", "-n1 -c1 -t 660 --gres=gpu:1 --user=1"];
+    assert_eq!(starts_before_a_reservation(jobs, ""), [1, 1]);
+}
+
+#[test]
+fn a_job_waits_if_the_free_licenses_are_reserved_later() {
+    assert_eq!(starts_before_a_reservation(["-n1 -c1 -t 60 --user=2", "-n1 -c1 -t 660 --user=1"], "matlab"), [1, 0]);
+}
+
 proptest! {
     #![proptest_config(ProptestConfig { cases: 100, failure_persistence: None, ..ProptestConfig::default() })]
 
