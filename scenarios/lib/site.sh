@@ -116,7 +116,12 @@ are_all_idle() { [ "$(sinfo -ahN -o %T | sort -u)" = idle ]; }
 do_all_vote() { [ "$(muster status | grep -cE 'leader|follower')" -eq ${#CONTROLLERS[@]} ]; }
 # The leader's first round tells the cluster its time zone, and begins the periods of decay and of reports. Before it, no
 # user has a NormUsage.
-has_counted_usage() { [[ $(conf AccountingStorageType) != */slurmdbd || $(sshare -nPU -o normusage) == *[0-9]* ]]; }
+has_counted_usage() {
+  case $(conf AccountingStorageType) in
+    '') return 1 ;;
+    */slurmdbd) [[ $(sshare -nPU -o normusage) == *[0-9]* ]] ;;
+  esac
+}
 find_leader() {
   LEADER=$(leader)
   [ -n "$LEADER" ]
