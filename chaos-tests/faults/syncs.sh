@@ -6,12 +6,16 @@ inject() { # controller, fault
   local pid tries
   pid=$(cat "$DIR/run/$1.pid")
   for ((tries = 0; tries < 5; tries++)); do
-    strace -f -qq -o /dev/null -p "$pid" -e trace=fsync,fdatasync -e "inject=fsync,fdatasync:$2" 2>"$DIR/told/strace" &
+    : >"$DIR/told/syncs"
+    strace -f -qq -o "$DIR/told/syncs" -p "$pid" -e trace=fsync,fdatasync \
+      -e "inject=fsync,fdatasync:$2" 2>"$DIR/told/strace" &
     STRACE=$!
     while kill -0 "$STRACE" 2>/dev/null; do
       if grep -q "TracerPid:.*$STRACE" "/proc/$pid/status" 2>/dev/null; then return; fi
       sleep 0.02
     done
+    # The fault can hit a sync in the background, and end the controller and strace before the loop has seen them.
+    if grep -qE 'INJECTED|killed by SIGKILL' "$DIR/told/syncs"; then return; fi
   done
   fail "strace cannot be attached: $(cat "$DIR/told/strace")"
 }
