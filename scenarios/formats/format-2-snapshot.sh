@@ -3,11 +3,4 @@
 # docs/reference/stability.md
 # shellcheck source=scenarios/formats/recorded.bash
 . "$(dirname "$0")/recorded.bash"
-unpack 2
-rm -r "$DIR"/state/*
-read -r index digest < <(tail -n 1 "$FORMATS/2/digests")
-run muster snapshot inspect "$DIR/last.snapshot"
-expect_match ".*entry +$index of .*digest +$digest.*" "$OUT"
-muster snapshot restore "$DIR/last.snapshot" --name c1 >restore.out 2>&1 || fail "a restore" "$(cat restore.out)"
-start_controllers
-expect_listings 2
+expect_snapshot_to_restore 2

@@ -64,6 +64,16 @@ list_format_2() {
   ask fence_operations
 }
 
+list_format_2_level_10() {
+  list_format_2
+  ask sacct -aPX -S 2020-01-01 -o jobid,admincomment
+  ask sacctmgr -P show resource format=name,server,count
+  ask scontrol show topology
+  ask power_rules
+}
+
+power_rules() { muster power show --json | jq -c '.rules[] | [.name, .budget_watts]'; }
+
 # unpack FORMAT: the files of that recording, on the recorded machine. Only munged runs.
 unpack() {
   become_the_recorded_machine
@@ -84,11 +94,40 @@ start_controllers() {
 expect_listings() {
   local corrections=$FORMATS/$1/corrections.sed
   [ -e "$corrections" ] || corrections=/dev/null
-  expect '' "$(diff <(sed -E -f "$corrections" "$FORMATS/$1/listings") <("list_format_$1") | head -n 9)" \
+  expect '' "$(diff <(sed -E -f "$corrections" "$FORMATS/$1/listings") <("list_format_${1//-/_}") | head -n 9)" \
     "differences from the recorded listings"
 }
 
 migrate() { "$BUILT/muster-migrate" "$@"; }
+
+# expect_stores_to_continue FORMAT: the stores and spools open, list what they listed then, and the cluster continues.
+expect_stores_to_continue() {
+  local outlives name
+  unpack "$1"
+  start_controllers
+  expect_listings "$1"
+
+  # This job ended while no daemon ran. Its result is in the journal and the step's folder.
+  outlives=$(squeue -h -n outlives -o %i)
+  for name in n1 n2; do start_node "$name"; done
+  await 20 'FAILED|7:0' sacct -nPX -j "$outlives" -o state,exitcode
+  expect_waiting_jobs_to_run
+  submit bob -H
+  expect $((outlives + 1)) "$JOB" "the next job id"
+}
+
+# expect_snapshot_to_restore FORMAT: it has the recorded digest, and the restored cluster lists what was listed then.
+expect_snapshot_to_restore() {
+  local index digest
+  unpack "$1"
+  rm -r "$DIR"/state/*
+  read -r index digest < <(tail -n 1 "$FORMATS/$1/digests")
+  run muster snapshot inspect "$DIR/last.snapshot"
+  expect_match ".*entry +$index of .*digest +$digest.*" "$OUT"
+  muster snapshot restore "$DIR/last.snapshot" --name c1 >restore.out 2>&1 || fail "a restore" "$(cat restore.out)"
+  start_controllers
+  expect_listings "$1"
+}
 
 # The recorded job "held" runs with its script, argument and environment, and then the job that depends on it.
 expect_waiting_jobs_to_run() {

@@ -10,26 +10,35 @@ use prost::Message;
 use crate::encoding::{LogRecord, Payload};
 use crate::store::{self, StoreKind};
 
-const FORMAT_2: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../scenarios/formats/2");
+const RECORDINGS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../scenarios/formats");
 
-fn recorded_digests() -> BTreeMap<u64, String> {
-    let lines = std::fs::read_to_string(format!("{FORMAT_2}/digests")).unwrap();
+#[test]
+fn the_log_of_format_2_gives_the_recorded_digests_and_rows() {
+    replay("2");
+}
+
+#[test]
+fn the_log_of_feature_level_10_gives_the_recorded_digests_and_rows() {
+    replay("2-level-10");
+}
+
+fn recorded_digests(recording: &str) -> BTreeMap<u64, String> {
+    let lines = std::fs::read_to_string(format!("{RECORDINGS}/{recording}/digests")).unwrap();
     let pairs = lines.lines().map(|line| line.split_once(' ').unwrap());
     pairs.map(|(index, digest)| (index.parse().unwrap(), digest.to_owned())).collect()
 }
 
 /// If this fails, apply writes other rows than the released program at the same feature level. In a cluster with both
 /// programs, one of them would stop. The change needs a new feature level.
-#[test]
-fn the_log_of_format_2_gives_the_recorded_digests_and_rows() {
+fn replay(recording: &str) {
     let folder = tempfile::tempdir().unwrap();
     let mut tar = Command::new("tar");
-    tar.args(["-xzf", &format!("{FORMAT_2}/stored.tar.gz"), "-C"]).arg(folder.path()).arg("state/pol/c1");
+    tar.args(["-xzf", &format!("{RECORDINGS}/{recording}/stored.tar.gz"), "-C"]).arg(folder.path()).arg("state/pol/c1");
     assert!(tar.status().unwrap().success());
     let store = store::open(&StoreKind::Disk(folder.path().join("state/pol/c1"))).unwrap();
     let last = store.rows().applied().unwrap().unwrap().at.index;
 
-    let (mut cluster, mut rows, mut digests) = (Cluster::new(), BTreeMap::new(), recorded_digests());
+    let (mut cluster, mut rows, mut digests) = (Cluster::new(), BTreeMap::new(), recorded_digests(recording));
     assert!(digests.len() > 30);
     for bytes in store.log().read(0, last + 1, usize::MAX).unwrap() {
         let (record, mut changes) = (LogRecord::decode(bytes).unwrap(), Changes::default());
