@@ -35,6 +35,7 @@ mod time_zone;
 
 pub mod joining;
 pub mod log;
+pub mod outside;
 pub mod tls;
 pub mod x11;
 

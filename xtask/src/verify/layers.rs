@@ -34,8 +34,8 @@ const LAYERS: &[(&str, &str)] = &[
     ),
     (
         "channel/src",
-        "connections, descriptors, files, groups, names, programs, session_tokens, symlinks, time_zone, x11 ← credentials, log, peers ← home, network \
-         ← platform, server, slurm_key ← client, tls ← joining",
+        "connections, descriptors, files, groups, names, outside, programs, session_tokens, symlinks, time_zone, x11 \
+         ← credentials, log, peers ← home, network ← platform, server, slurm_key ← client, tls ← joining",
     ),
     ("fields/src", "key, note, value ← request ← field ← records ← accounts ← json, own, script, text ← completion"),
     ("cli/src", "connect ← listing, request ← commands"),

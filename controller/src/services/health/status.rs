@@ -70,10 +70,12 @@ pub(crate) fn severity(need: Need) -> u8 {
         Need::None => 0,
         Need::Clock => 1,
         Need::Memory => 2,
-        Need::Disk => 3,
-        Need::NameService => 4,
-        Need::Certificates => 5,
-        Need::Authentication => 6,
+        Need::SitePrograms => 3,
+        Need::Disk => 4,
+        Need::NameService => 5,
+        Need::Certificates => 6,
+        Need::Authentication => 7,
+        Need::Workers => 8,
     }
 }
 
@@ -87,6 +89,8 @@ pub(crate) fn describe(need: Need) -> &'static str {
         Need::NameService => "the name service does not answer",
         Need::Certificates => "the controller's certificate is not valid",
         Need::Authentication => "credentials cannot be checked (is munged running?)",
+        Need::SitePrograms => "a program or script of the site cannot be run",
+        Need::Workers => "the threads that serve requests make no progress",
     }
 }
 

@@ -46,7 +46,9 @@ fn check_needs(findings: &mut Findings, name: &str, pong: &Pong) {
             Need::NameService => (Check::Names, "mend the look-up of users there"),
             Need::Clock => (Check::Clocks, "set the clock there"),
             Need::Disk => (Check::Disks, "free space at StateSaveLocation"),
-            Need::Memory | Need::None => (Check::Controllers, "see docs/operating/controllers.md, Health checks"),
+            Need::Memory | Need::SitePrograms | Need::Workers | Need::None => {
+                (Check::Controllers, "see docs/operating/controllers.md, Health checks")
+            }
         };
         findings.add(check, Level::Failed, name, &problem.why, advice);
     }
