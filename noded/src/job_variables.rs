@@ -1,7 +1,7 @@
 //! From the orders of a leader to the variables of `muster_dialect::variables`.
 
 use muster_dialect::variables::{ArrayTask, Job, exclusive};
-use muster_model::cluster::EXTENSIONS_LEVEL;
+use muster_model::cluster::Feature;
 use muster_proto::durable::{Exec, JobSpec, Sharing};
 use muster_proto::wire::AttemptFacts;
 use muster_spank::{Plugstack, Variables, parse_variables};
@@ -48,7 +48,7 @@ pub(crate) fn job<'a>(spec: &'a JobSpec, facts: &'a AttemptFacts) -> Job<'a> {
 
 /// Whether SPANK plug-ins run for a job. Below that level, other nodes of the job might not load them.
 pub(crate) fn has_plugins(facts: Option<&AttemptFacts>, plugstack: &Plugstack) -> bool {
-    facts.is_some_and(|facts| facts.feature_level >= EXTENSIONS_LEVEL) && !plugstack.is_empty()
+    facts.is_some_and(|facts| Feature::Spank.is_in(facts.feature_level)) && !plugstack.is_empty()
 }
 
 /// Their options and job control variables.

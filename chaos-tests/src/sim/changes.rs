@@ -3,14 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use muster_model::cluster::{FEATURE_LEVEL_MAX, FIRST_LEVEL, PROOF_LEVEL};
+use muster_model::cluster::{FEATURE_LEVEL_MAX, FIRST_LEVEL, Feature};
 
 use super::chance::Dice;
 use super::site::Shape;
 
 /// Feature levels of the programs at the start of a run with upgrades, and of the new ones. The first pair begins with
 /// leases, and is that of all stories.
-const LEVELS: [(u32, u32); 2] = [(FIRST_LEVEL, PROOF_LEVEL), (FEATURE_LEVEL_MAX - 1, FEATURE_LEVEL_MAX)];
+const LEVELS: [(u32, u32); 2] =
+    [(FIRST_LEVEL, Feature::ProofOfDeath.level()), (FEATURE_LEVEL_MAX - 1, FEATURE_LEVEL_MAX)];
 
 /// Shared by hosts, faults and clients. Cheap to clone.
 #[derive(Clone)]

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use muster_dialect::het::COMPONENTS_MAX;
 use muster_dialect::{errno, hostlist};
-use muster_model::cluster::DIALECT_LEVEL;
+use muster_model::cluster::Feature;
 use muster_proto::durable::{JobKind, JobSpec, SubmitJob, TaskOptions, UpdateJob, command};
 
 use super::call::{ApiResult, Call, done};
@@ -72,7 +72,7 @@ impl Call<'_> {
         }
         // Only a filter may choose it.
         task_options(components.iter_mut().chain([&mut spec])).for_each(|it| it.selinux_context.clear());
-        if !self.has_dialect_level() {
+        if !self.has(Feature::RequestDetails) {
             components.iter_mut().chain([&mut spec]).for_each(lower_level);
         }
         Ok(SubmitJob { spec: Some(spec), components, script, environment, filtered: None })
@@ -99,8 +99,8 @@ impl Call<'_> {
         self.change(command::Body::UpdateJob(update)).await.map_err(|refusal| with_message(refusal, &message))
     }
 
-    pub(super) fn has_dialect_level(&self) -> bool {
-        self.member.local.read(|cluster| cluster.meta().feature_level) >= DIALECT_LEVEL
+    pub(super) fn has(&self, feature: Feature) -> bool {
+        self.member.local.read(|cluster| cluster.has(feature))
     }
 
     /// `false`: `AllocNodes` of a partition names `host`, and the connection does not come from an address of it.

@@ -6,7 +6,7 @@ use muster_dialect::burst_buffer::{directives, parse_size, script_copy, value};
 use muster_dialect::{errno, raw};
 use muster_fields::records::Job;
 use muster_fields::script::{ScriptValue, job_record};
-use muster_model::cluster::SURROUNDINGS_LEVEL;
+use muster_model::cluster::Feature;
 use muster_proto::durable::{BufferRequest, CancelJobs, JobRow, JobSpec, SubmitJob, command::Body};
 use muster_proto::wire::{JobInfo, ShowBuffers};
 
@@ -53,7 +53,7 @@ impl Call<'_> {
         if request.hurry {
             self.require_leader()?;
             self.member.local.replica.read_index().await?;
-            request.hurry = self.member.local.read(|cluster| cluster.meta().feature_level) >= SURROUNDINGS_LEVEL;
+            request.hurry = self.member.local.read(|cluster| cluster.has(Feature::BurstBuffers));
         }
         self.change(Body::CancelJobs(request)).await
     }

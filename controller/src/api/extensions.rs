@@ -3,7 +3,7 @@
 use muster_dialect::conf::extensions::{self, ExtensionFile};
 use muster_dialect::conf::{BufferConf, Config, FeatureHelpers, JobContainerFile};
 use muster_dialect::errno;
-use muster_model::cluster::{EXTENSIONS_LEVEL, FACILITY_LEVEL, SURROUNDINGS_LEVEL};
+use muster_model::cluster::Feature;
 use muster_proto::durable::ConfigFiles;
 
 use crate::config;
@@ -25,17 +25,19 @@ pub(super) async fn check(
     if let Some(feed) = new.feed().filter(|feed| in_force.as_ref().and_then(|it| it.conf.feed()).as_ref() != Some(feed))
     {
         feed::check(&feed).map_err(refused)?;
-        if in_force.is_some() && level < Some(EXTENSIONS_LEVEL) {
-            warnings += &format!("\nwarning: JobCompType needs feature level {EXTENSIONS_LEVEL}");
+        if in_force.is_some() && level < Some(Feature::CompletionFeed.level()) {
+            warnings += &format!("\nwarning: JobCompType needs feature level {}", Feature::CompletionFeed.level());
         }
     }
     warnings.extend(new.check_topologies().map_err(refused)?.map(|why| format!("\nwarning: {why}")));
     let needs_level = new.extension(&extensions::TOPOLOGY_YAML).is_some()
         || new.partitions.iter().any(|it| it.exclusive_topo)
         || new.nodes.iter().any(|it| it.topology.is_some());
-    if in_force.is_some() && level < Some(FACILITY_LEVEL) && needs_level {
-        warnings +=
-            &format!("\nwarning: topology.yaml, Topology and Exclusive=TOPO need feature level {FACILITY_LEVEL}");
+    if in_force.is_some() && level < Some(Feature::Topologies.level()) && needs_level {
+        warnings += &format!(
+            "\nwarning: topology.yaml, Topology and Exclusive=TOPO need feature level {}",
+            Feature::Topologies.level()
+        );
     }
     if in_force.as_ref().is_none_or(|it| it.conf.inlet_sensor() != new.inlet_sensor()) {
         new.inlet_sensor().map_err(refused)?;
@@ -63,16 +65,20 @@ pub(super) async fn check(
             }
             None => {}
         }
-        let needed = if *extension == extensions::BURST_BUFFER { SURROUNDINGS_LEVEL } else { EXTENSIONS_LEVEL };
+        let needed = if *extension == extensions::BURST_BUFFER {
+            Feature::BurstBuffers.level()
+        } else {
+            Feature::SubmitFilters.level()
+        };
         if in_force.is_some() && level < Some(needed) && !extension.functions.is_empty() {
             warnings += &format!("\nwarning: {name} needs feature level {needed}: run \"muster upgrade status\"");
         }
     }
-    if in_force.is_some() && level < Some(SURROUNDINGS_LEVEL) && new.uses(&extensions::JOB_CONTAINER) {
-        warnings += &format!("\nwarning: a private /tmp needs feature level {SURROUNDINGS_LEVEL}");
+    if in_force.is_some() && level < Some(Feature::PrivateTmp.level()) && new.uses(&extensions::JOB_CONTAINER) {
+        warnings += &format!("\nwarning: a private /tmp needs feature level {}", Feature::PrivateTmp.level());
     }
-    if in_force.is_some() && level < Some(SURROUNDINGS_LEVEL) && new.uses(&extensions::FEATURE_HELPERS) {
-        warnings += &format!("\nwarning: NodeFeaturesPlugins needs feature level {SURROUNDINGS_LEVEL}");
+    if in_force.is_some() && level < Some(Feature::FeatureHelpers.level()) && new.uses(&extensions::FEATURE_HELPERS) {
+        warnings += &format!("\nwarning: NodeFeaturesPlugins needs feature level {}", Feature::FeatureHelpers.level());
     }
     let buffers = controller.member().map_or(0, |member| member.local.read(|cluster| cluster.jobs.buffers().count()));
     if buffers != 0 && new.extension(&extensions::BURST_BUFFER).is_none() {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use muster_dialect::conf::{Records, Retention};
 use muster_dialect::errno;
-use muster_model::cluster::UPKEEP_LEVEL;
+use muster_model::cluster::Feature;
 use muster_model::cluster::audit::Description;
 use muster_proto::durable::{ArchivePart, EditHistory, command::Body};
 use muster_proto::wire::{ErasedUser, PurgeHistory, reply};
@@ -46,8 +46,9 @@ impl Call<'_> {
         self.require_admin_host()?;
         self.require_leader()?;
         self.member.local.replica.read_index().await?;
-        if self.member.local.read(|cluster| cluster.meta().feature_level) < UPKEEP_LEVEL {
-            return Err(refused(format!("this needs feature level {UPKEEP_LEVEL}: run \"muster upgrade status\"")));
+        if !self.member.local.read(|cluster| cluster.has(Feature::Retention)) {
+            let needed = Feature::Retention.level();
+            return Err(refused(format!("this needs feature level {needed}: run \"muster upgrade status\"")));
         }
         Ok(())
     }

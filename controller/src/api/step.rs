@@ -3,6 +3,7 @@
 use bytes::Bytes;
 use muster_dialect::errno;
 use muster_dialect::het::COMPONENTS_MAX;
+use muster_model::cluster::Feature;
 use muster_proto::durable::{CreateStep, Exec, StepSpec, command};
 use muster_proto::wire::{MakeStep, StepMade, reply};
 use prost::Message;
@@ -71,7 +72,7 @@ impl Call<'_> {
         if request.environment.len() > ENVIRONMENT_BYTES_MAX {
             return Err(Refusal::with(errno::ESLURM_WRITING_TO_FILE, "the environment is larger than 2 MiB"));
         }
-        let kept = if self.has_dialect_level() { SUBMIT_LINE_BYTES_MAX } else { 0 };
+        let kept = if self.has(Feature::RequestDetails) { SUBMIT_LINE_BYTES_MAX } else { 0 };
         spec.submit_line.truncate(spec.submit_line.floor_char_boundary(kept));
         let long = take_program(&mut spec)?;
         let (environment, reference) = self.store_blob(owner, request.environment, Purpose::Step).await?;

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use muster_channel::NODE_MESSAGE_BYTES_MAX;
 use muster_model::cluster::dispatch::{NodeOrder, wanted};
-use muster_model::cluster::{BLOB_BYTES_MAX, BlobKey, Cluster, Event, SURROUNDINGS_LEVEL};
+use muster_model::cluster::{BLOB_BYTES_MAX, BlobKey, Cluster, Event, Feature};
 use muster_proto::durable::{RecordRefused, RecordStepExit, StepExit, command};
 use muster_proto::wire::{Order, order};
 use prost::Message;
@@ -227,7 +227,7 @@ fn send(term: &Term, link: &NodeLink, node: u32, draft: Draft) -> Result<bool, c
         let why = format!("its order has {} bytes, and {NODE_MESSAGE_BYTES_MAX} is the limit", order.encoded_len());
         return Err(unlaunched(term, order, why));
     }
-    if link.feature_level < SURROUNDINGS_LEVEL && needs_security_label(term, &order) {
+    if !Feature::SecurityLabels.is_in(link.feature_level) && needs_security_label(term, &order) {
         return Err(unlaunched(term, order, "the node's daemon is too old for SELinux and AppArmor".to_owned()));
     }
     tracing::debug!(

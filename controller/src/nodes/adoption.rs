@@ -1,6 +1,6 @@
 //! After a restore: passes on what a node says it runs.
 
-use muster_model::cluster::{Outcome, UPKEEP_LEVEL};
+use muster_model::cluster::{Feature, Outcome};
 use muster_proto::durable::{AdoptAttempts, command};
 
 use super::answer::RegisteredNode;
@@ -12,7 +12,7 @@ pub(super) async fn record(registered: &RegisteredNode, report: AdoptAttempts) -
     let (count, last) = (report.attempts.len(), report.last);
     // The session says whose resources these are, not the message.
     let mut report = AdoptAttempts { node: registered.node, epoch: registered.epoch, ..report };
-    if registered.member.local.read(|cluster| cluster.meta().feature_level) < UPKEEP_LEVEL {
+    if !registered.member.local.read(|cluster| cluster.has(Feature::HoldLostResults)) {
         report.forgotten_tasks.clear();
     }
     let command = from_node(&registered.name, command::Body::AdoptAttempts(report));

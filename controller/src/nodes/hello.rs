@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use muster_channel::{CredentialError, Peer};
-use muster_model::cluster::{EXTENSIONS_LEVEL, Outcome, UPKEEP_LEVEL, WAS_DELETED};
+use muster_model::cluster::{Feature, Outcome, WAS_DELETED};
 use muster_proto::durable::{Channel, Command, Origin, RegisterNode, command};
 use muster_proto::wire::to_node::Body as NodeMessage;
 use muster_proto::wire::{CredentialNeeded, FromNode, Hello, Registered, SessionRefused, Signed, from_node};
@@ -77,10 +77,10 @@ pub(super) async fn register(
         registration.node_key = key.unwrap_or_default().into();
         registration.silent_epoch = silent_epoch(&member, &registration.name);
         let level = member.local.read(|cluster| cluster.meta().feature_level);
-        if level < EXTENSIONS_LEVEL && !registration.dynamic_keys.is_empty() {
-            return Err(refused(&format!("-Z needs feature level {EXTENSIONS_LEVEL}"), true));
+        if !Feature::DynamicNodes.is_in(level) && !registration.dynamic_keys.is_empty() {
+            return Err(refused(&format!("-Z needs feature level {}", Feature::DynamicNodes.level()), true));
         }
-        if level < UPKEEP_LEVEL {
+        if !Feature::ResumedSessions.is_in(level) {
             registration.resume_key.clear();
             registration.takes_any_lease = false;
         }

@@ -1,6 +1,6 @@
 //! Takes the energy and temperature in a node's messages.
 
-use muster_model::cluster::{Cluster, FACILITY_LEVEL, RECORDS_AT_ONCE_MAX};
+use muster_model::cluster::{Cluster, Feature, RECORDS_AT_ONCE_MAX};
 use muster_proto::durable::NodeReading;
 use muster_proto::wire::{Report, report::Body};
 
@@ -18,7 +18,7 @@ pub(super) fn keep(registered_node: &RegisteredNode, mut reading: NodeReading) {
 
 /// Removes the energy below its feature level, at which the whole report would be refused.
 pub(super) fn limit_to_level(registered_node: &RegisteredNode, report: &mut Report) {
-    let is_early = || registered_node.member.local.read(|cluster| cluster.meta().feature_level < FACILITY_LEVEL);
+    let is_early = || registered_node.member.local.read(|cluster| !cluster.has(Feature::Energy));
     if let Some(Body::StepExit(step)) = &mut report.body {
         step.exit.usage.energy.take_if(|_| is_early());
     } else if let Some(Body::Released(released)) = &mut report.body

@@ -28,6 +28,7 @@ mod budget;
 mod check;
 mod command_result;
 mod commands;
+mod feature;
 mod level;
 mod meter;
 mod outcome;
@@ -57,10 +58,8 @@ pub use duties::buffers::STAGED_AHEAD_MAX;
 pub use duties::dispatch;
 pub use duties::due::DUE_MAX;
 pub use duties::fences::FenceDuty;
-pub use level::{
-    CHOICES_LEVEL, DIALECT_LEVEL, EXTENSIONS_LEVEL, FACILITY_LEVEL, FEATURE_LEVEL_MAX, FIRST_LEVEL, POLICY_LEVEL,
-    PROOF_LEVEL, RESOURCES_LEVEL, SURROUNDINGS_LEVEL, UPKEEP_LEVEL, setting_beyond,
-};
+pub use feature::Feature;
+pub use level::{FEATURE_LEVEL_MAX, FIRST_LEVEL, setting_beyond};
 pub use lifecycle::blobs::BLOB_BYTES_MAX;
 pub use lifecycle::ending::REQUEUE_DELAY_MS;
 pub use lifecycle::mail;

@@ -2,10 +2,8 @@
 
 use muster_proto::durable::{AdminLevel, command::Body};
 
-use crate::cluster::level::{
-    CHOICES_LEVEL, EXTENSIONS_LEVEL, FACILITY_LEVEL, FIRST_LEVEL, POLICY_LEVEL, PROOF_LEVEL, SURROUNDINGS_LEVEL,
-    UPKEEP_LEVEL,
-};
+use crate::cluster::feature::Feature;
+use crate::cluster::level::FIRST_LEVEL;
 
 /// The kind of connection from which a command may come.
 pub(super) enum CommandSource {
@@ -51,27 +49,28 @@ pub(super) fn requirements(body: &Body) -> Requirements {
         | Body::AdvancePower(_)
         | Body::ResetStatistics(_)
         | Body::FinishOutbox(_) => (CommandSource::Leader, AdminLevel::Operator, FIRST_LEVEL),
-        Body::RecordFeatures(_) => (CommandSource::Leader, AdminLevel::Operator, SURROUNDINGS_LEVEL),
-        Body::RecordReadings(_) => (CommandSource::Leader, AdminLevel::Operator, FACILITY_LEVEL),
-        Body::ProveNodeDead(_) => (CommandSource::Leader, AdminLevel::Operator, PROOF_LEVEL),
+        Body::RecordFeatures(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::FeatureHelpers.level()),
+        Body::RecordReadings(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::Energy.level()),
+        Body::ProveNodeDead(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::ProofOfDeath.level()),
         Body::BeginStageIn(_) | Body::FinishBufferCall(_) => {
-            (CommandSource::Leader, AdminLevel::Operator, SURROUNDINGS_LEVEL)
+            (CommandSource::Leader, AdminLevel::Operator, Feature::BurstBuffers.level())
         }
-        Body::AdvanceFeed(_) => (CommandSource::Leader, AdminLevel::Operator, EXTENSIONS_LEVEL),
-        Body::EditHistory(_) | Body::SetTimeBack(_) => (CommandSource::Leader, AdminLevel::Operator, UPKEEP_LEVEL),
-        Body::ChooseAlternatives(_) | Body::ResumeNodes(_) => {
-            (CommandSource::Leader, AdminLevel::Operator, CHOICES_LEVEL)
+        Body::AdvanceFeed(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::CompletionFeed.level()),
+        Body::EditHistory(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::Retention.level()),
+        Body::SetTimeBack(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::TimeSetBack.level()),
+        Body::ChooseAlternatives(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::Alternatives.level()),
+        Body::ResumeNodes(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::ResumeAfter.level()),
+        Body::UpdatePowerExclusions(_) => {
+            (CommandSource::Client, AdminLevel::Administrator, Feature::PowerExclusions.level())
         }
-        Body::UpdatePowerExclusions(_) => (CommandSource::Client, AdminLevel::Administrator, CHOICES_LEVEL),
         Body::SetPowerRule(_) | Body::DeletePowerRule(_) => {
-            (CommandSource::Client, AdminLevel::Operator, FACILITY_LEVEL)
+            (CommandSource::Client, AdminLevel::Operator, Feature::PowerBudgets.level())
         }
         Body::CreateNodes(_) | Body::DeleteNodes(_) => {
-            (CommandSource::Client, AdminLevel::Administrator, EXTENSIONS_LEVEL)
+            (CommandSource::Client, AdminLevel::Administrator, Feature::DynamicNodes.level())
         }
-        Body::AdvanceUsage(_) | Body::AdvanceReservations(_) => {
-            (CommandSource::Leader, AdminLevel::Operator, POLICY_LEVEL)
-        }
+        Body::AdvanceUsage(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::Accounts.level()),
+        Body::AdvanceReservations(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::Reservations.level()),
         Body::RegisterNode(_)
         | Body::AdoptAttempts(_)
         | Body::RecordPrepared(_)
@@ -110,9 +109,9 @@ pub(super) fn requirements(body: &Body) -> Requirements {
         | Body::SignalStep(_)
         | Body::UpdateStep(_) => (CommandSource::Client, AdminLevel::Operator, FIRST_LEVEL),
         Body::PutReservation(_) | Body::DeleteReservation(_) | Body::TopJobs(_) => {
-            (CommandSource::Client, AdminLevel::Operator, POLICY_LEVEL)
+            (CommandSource::Client, AdminLevel::Operator, Feature::Reservations.level())
         }
-        Body::ChangeAccounting(_) => (CommandSource::Client, AdminLevel::Administrator, POLICY_LEVEL),
+        Body::ChangeAccounting(_) => (CommandSource::Client, AdminLevel::Administrator, Feature::Accounts.level()),
     };
     Requirements { source, acts_as_root, level }
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use anyhow::{Error, Result, bail};
 use muster_dialect::conf::{JobContainer, NamespaceScript};
 use muster_model::agent::AttemptKey;
-use muster_model::cluster::SURROUNDINGS_LEVEL;
+use muster_model::cluster::Feature;
 use muster_proto::wire::PrepareAttempt;
 use tokio::task::spawn_blocking;
 use tracing::warn;
@@ -43,7 +43,7 @@ impl JobNamespace<'_> {
     }
 
     async fn try_create(&self) -> Result<()> {
-        let facts = self.prepare.facts.as_ref().filter(|facts| facts.feature_level >= SURROUNDINGS_LEVEL);
+        let facts = self.prepare.facts.as_ref().filter(|facts| Feature::PrivateTmp.is_in(facts.feature_level));
         let (Some(conf), Some(facts), Some(job)) = (&self.site.hooks.job_container, facts, &self.prepare.spec) else {
             return Ok(());
         };

@@ -8,7 +8,7 @@ use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
-use muster_model::cluster::{POLICY_LEVEL, Table};
+use muster_model::cluster::{Feature, Table};
 use rocksdb::{BoundColumnFamily, ColumnFamilyDescriptor, Options};
 
 use super::failure;
@@ -19,7 +19,7 @@ pub(super) type Family<'a> = Arc<BoundColumnFamily<'a>>;
 
 const MEMTABLE_BYTES: usize = 64 << 20;
 /// A store has the tables up to this feature level from its first start. Every program of format 2 knows them.
-pub(super) const CREATED_AT_START_LEVEL: u32 = POLICY_LEVEL;
+pub(super) const CREATED_AT_START_LEVEL: u32 = Feature::Accounts.level();
 
 /// The names of the families that exist. None if there is no database.
 pub(super) fn existing(directory: &Path) -> Result<Vec<String>, rocksdb::Error> {

@@ -14,7 +14,7 @@ const LAYERS: &[(&str, &str)] = &[
     ("model/src", "resources ← accounting, config ← inventory ← policy ← placement ← cluster ← sched; agent ← energy"),
     (
         "model/src/cluster",
-        "level, meter, outcome ← command_result, requirements ← tables ← bounds, budget ← lifecycle ← account_state ← duties ← audit ← check, commands ← apply",
+        "feature, meter, outcome ← level ← command_result, requirements ← tables ← bounds, budget ← lifecycle ← account_state ← duties ← audit ← check, commands ← apply",
     ),
     (
         "raft-store/src",

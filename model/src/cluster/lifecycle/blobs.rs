@@ -13,6 +13,7 @@ use muster_proto::durable::{
 };
 
 use crate::cluster::command_result::{CommandResult, Refusal, done, is_admin};
+use crate::cluster::feature::Feature;
 use crate::cluster::tables::blobs::BlobKey;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::step_edit;
@@ -192,7 +193,7 @@ impl Cluster {
 
     /// The script and the environment of a job, as far as `AccountingStoreFlags` keeps them.
     pub fn kept_blobs(&self, spec: &JobSpec) -> [Option<BlobRef>; 2] {
-        let config = self.config().filter(|_| self.has_choices_level() && spec.kind() == JobKind::Batch);
+        let config = self.config().filter(|_| self.has(Feature::StoredScripts) && spec.kind() == JobKind::Batch);
         let flags = config.and_then(|config| config.conf.setting("AccountingStoreFlags")).map(ToString::to_string);
         let kept = |(flag, reference): (&str, &Option<BlobRef>)| {
             reference.as_ref().filter(|_| flags.as_ref().is_some_and(|flags| flags.contains(flag))).cloned()

@@ -5,6 +5,7 @@ use muster_dialect::{cpus_per_node, hook_variables, hostlist};
 use muster_proto::durable::{CallRow, ControllerProlog, EndCause, FinishCall, Sharing, call_row::Kind};
 
 use crate::cluster::command_result::{ReportResult, done, stale};
+use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{Job, allocations, began_ms, is_ending};
@@ -54,7 +55,7 @@ impl Cluster {
             ..variables::Job::default()
         };
         let mut all = facts.for_hooks();
-        if self.has_current_rules() {
+        if self.has(Feature::ControllerHookVariables) {
             all.extend([facts.run(), facts.terms()].concat());
         }
         let exec = &spec.exec;

@@ -13,6 +13,7 @@ use muster_proto::durable::{DependencyTerm, HoldKind, JobSpec, dependency_term::
 use crate::cluster::bounds::{DEPENDENCY_TERMS_MAX, USER_TERMS_MAX};
 use crate::cluster::budget::Budget;
 use crate::cluster::command_result::Refusal;
+use crate::cluster::feature::Feature;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::dependents::{CHANGING_TERMS_MAX, changes_by_itself, corresponds};
@@ -44,7 +45,7 @@ impl Cluster {
             term.array = target.is_some_and(|job| job.row.array_sluid != 0);
             term.failed = false;
             let needs_result = matches!(term.kind(), Kind::AfterOk | Kind::AfterNotOk);
-            if target.is_none() && needs_result && self.has_current_rules() {
+            if target.is_none() && needs_result && self.has(Feature::UnknownDependencyRefused) {
                 return Err(errno::ESLURM_DEPENDENCY.into());
             }
         }

@@ -11,6 +11,7 @@ use muster_dialect::mail;
 use muster_dialect::state::{JobState, Reason};
 use muster_proto::durable::{Attempt, EndCause, HoldKind, JobRow, JobSpec, NodePhase, TriggerEvent};
 
+use crate::cluster::feature::Feature;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::history::history_rows_naming;
@@ -125,7 +126,7 @@ impl Cluster {
 
     /// `SchedulerParameters=requeue_delay`. As in Slurm, the job waits one second more.
     pub(crate) fn requeue_delay_ms(&self) -> u64 {
-        let config = self.config().filter(|_| self.has_current_rules());
+        let config = self.config().filter(|_| self.has(Feature::RequeueDelay));
         let seconds =
             config.and_then(|config| config.conf.scheduler_parameters.get("requeue_delay")?.parse::<u32>().ok());
         seconds.map_or(REQUEUE_DELAY_MS, |seconds| (u64::from(seconds) + 1) * 1_000)

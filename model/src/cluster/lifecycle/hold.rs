@@ -5,6 +5,7 @@ use muster_proto::durable::adoption_row::Outcome;
 use muster_proto::durable::{Attempt, HoldKind, JobRow};
 
 use super::ending::{clear_plan, held_reason};
+use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 
 impl Cluster {
@@ -32,7 +33,10 @@ impl Cluster {
 
     /// Feature level 5 noted the later run in the list of the restore.
     fn hold_as_listed(&mut self, sluid: u64) {
-        let noted = self.adoptions.get(&sluid).filter(|row| self.has_current_rules() && row.outcome() == Outcome::Held);
+        let noted = self
+            .adoptions
+            .get(&sluid)
+            .filter(|row| self.has(Feature::LostRunsListed) && row.outcome() == Outcome::Held);
         let Some((number, job)) = noted.map(|row| row.attempt).zip(self.jobs.get(sluid).cloned()) else { return };
         if job.row.lost_attempt == 0 && job.newest_attempt().is_some_and(|newest| newest.number < number) {
             if !job.spec().cron {

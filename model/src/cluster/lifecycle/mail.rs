@@ -4,6 +4,7 @@ use muster_dialect::errno;
 use muster_proto::durable::Notify;
 
 use crate::cluster::command_result::{CommandResult, Refusal, done};
+use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 
 /// Unsent mails of one user. Further ones are dropped.
@@ -44,7 +45,7 @@ pub(crate) fn address_warning(notify: &Notify) -> String {
 impl Cluster {
     /// By the current rules, a job is taken with any address.
     pub(crate) fn check_address(&self, text: &str) -> Result<(), Refusal> {
-        match self.has_current_rules() || is_recipient(text) {
+        match self.has(Feature::AnyMailAddress) || is_recipient(text) {
             true => Ok(()),
             false => Err(Refusal::new(errno::SLURM_ERROR, format!("Invalid mail address {text:?}: {ADDRESS_RULE}"))),
         }

@@ -2,6 +2,7 @@
 
 use muster_proto::durable::{EndCause, NodePhase};
 
+use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{has_returned, is_ending, node_is_over};
@@ -42,7 +43,8 @@ impl Cluster {
             let allocated = attempt.allocation.iter().flat_map(|allocation| &allocation.nodes);
             return self.shrink_to(&job, &allocated.map(|share| share.node).filter(|node| *node != index).collect());
         }
-        if let Some(name) = self.nodes.get(index).filter(|_| self.has_resources_level()).map(|it| it.name().to_owned())
+        if let Some(name) =
+            self.nodes.get(index).filter(|_| self.has(Feature::FailedNode)).map(|it| it.name().to_owned())
         {
             self.edit_job(sluid, |row| {
                 row.attempts.last_mut().into_iter().for_each(|it| it.failed_node.clone_from(&name))

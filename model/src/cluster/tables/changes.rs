@@ -2,7 +2,8 @@
 
 use thiserror::Error;
 
-use crate::cluster::level::{EXTENSIONS_LEVEL, FACILITY_LEVEL, FIRST_LEVEL, RESOURCES_LEVEL};
+use crate::cluster::feature::Feature;
+use crate::cluster::level::FIRST_LEVEL;
 
 /// The tables of the replicated state. Their numbers are durable: each key in a snapshot begins with one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -173,9 +174,9 @@ impl Table {
             | Table::Triggers
             | Table::Crontabs
             | Table::JoinTokens => FIRST_LEVEL,
-            Table::Resources => RESOURCES_LEVEL,
-            Table::Feed => EXTENSIONS_LEVEL,
-            Table::PowerRules => FACILITY_LEVEL,
+            Table::Resources => Feature::LicenseServers.level(),
+            Table::Feed => Feature::CompletionFeed.level(),
+            Table::PowerRules => Feature::PowerBudgets.level(),
         }
     }
 

@@ -4,7 +4,7 @@ use muster_dialect::conf::{AccountingEnforce, FenceConf, NodePlaces};
 use muster_dialect::errno::SlurmError;
 use std::collections::BTreeMap;
 
-use crate::cluster::level::{CHOICES_LEVEL, DIALECT_LEVEL, FACILITY_LEVEL, RESOURCES_LEVEL};
+use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::config::{NodeLine, NodeNames};
 
@@ -18,7 +18,7 @@ impl Cluster {
     }
 
     pub(crate) fn names_in_lists(&self) -> NodeNames<'_> {
-        let sets = self.in_force.as_ref().filter(|_| self.has_facility_level()).map(|it| &it.conf);
+        let sets = self.in_force.as_ref().filter(|_| self.has(Feature::NodeSetsInLists)).map(|it| &it.conf);
         NodeNames { indexes: self.nodes.indexes(), sets, skips_unknown: false }
     }
 
@@ -49,31 +49,16 @@ impl Cluster {
         self.take_partition_qos();
     }
 
-    /// See [`DIALECT_LEVEL`].
-    pub(crate) fn has_current_rules(&self) -> bool {
-        self.meta.feature_level >= DIALECT_LEVEL
-    }
-
-    /// See [`CHOICES_LEVEL`].
-    pub fn has_choices_level(&self) -> bool {
-        self.meta.feature_level >= CHOICES_LEVEL
-    }
-
-    /// See [`RESOURCES_LEVEL`].
-    pub fn has_resources_level(&self) -> bool {
-        self.meta.feature_level >= RESOURCES_LEVEL
-    }
-
-    /// See [`FACILITY_LEVEL`].
-    pub fn has_facility_level(&self) -> bool {
-        self.meta.feature_level >= FACILITY_LEVEL
+    /// Whether the cluster's feature level has this behaviour.
+    pub fn has(&self, feature: Feature) -> bool {
+        feature.is_in(self.meta.feature_level)
     }
 
     /// `Topology=` of the nodes that have it. `None`: the feature level allows only topology.conf.
     pub fn node_places(&self) -> Option<NodePlaces> {
         let nodes = self.nodes.iter().filter(|node| !node.row.removed);
         let places = nodes.filter_map(|node| node.places().map(|places| (node.name().to_owned(), places.to_owned())));
-        self.has_facility_level().then(|| places.collect())
+        self.has(Feature::Topologies).then(|| places.collect())
     }
 
     /// Whether a job runs in this partition, or may start there.

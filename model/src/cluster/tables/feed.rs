@@ -3,7 +3,7 @@
 use muster_proto::durable::{FeedCounts, JobRow, JobSpec};
 use prost::Message;
 
-use crate::cluster::level::EXTENSIONS_LEVEL;
+use crate::cluster::feature::Feature;
 use crate::cluster::tables::changes::{Row, Table};
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::history::{NOTE_BYTES_MAX, remembered};
@@ -24,7 +24,7 @@ impl Cluster {
 
     /// Whether each run that ends gets a record.
     pub fn has_feed(&self) -> bool {
-        self.meta.feature_level >= EXTENSIONS_LEVEL && self.settings().is_some_and(|settings| settings.has_feed)
+        self.has(Feature::CompletionFeed) && self.settings().is_some_and(|settings| settings.has_feed)
     }
 
     pub(crate) fn add_to_feed(&mut self, mut run: JobRow) {

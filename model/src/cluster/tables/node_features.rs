@@ -5,14 +5,14 @@ use std::borrow::Cow;
 use muster_dialect::conf::FeatureHelpers;
 use muster_proto::durable::{FeatureState, feature_state::Stage};
 
-use crate::cluster::level::SURROUNDINGS_LEVEL;
+use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::node::Node;
 
 impl Cluster {
     /// helpers.conf, if it is in force.
     pub(crate) fn feature_helpers(&self) -> Option<&FeatureHelpers> {
-        self.config()?.helpers.as_ref().filter(|_| self.meta.feature_level >= SURROUNDINGS_LEVEL)
+        self.config()?.helpers.as_ref().filter(|_| self.has(Feature::FeatureHelpers))
     }
 
     /// The features that a job can have activated on a node.

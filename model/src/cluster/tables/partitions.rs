@@ -6,7 +6,7 @@ use std::sync::Arc;
 use muster_dialect::hostlist;
 use muster_proto::durable::PartitionRow;
 
-use crate::cluster::level::{DIALECT_LEVEL, FACILITY_LEVEL};
+use crate::cluster::feature::Feature;
 use crate::cluster::tables::changed_rows::ChangedRows;
 use crate::cluster::tables::rows::Rows;
 use crate::config::{InForce, NodeNames, Partition};
@@ -71,7 +71,7 @@ impl PartitionTable {
     /// `index_of`: the index of each configured node, by name.
     pub(crate) fn rebuild(&mut self, in_force: &InForce, index_of: &BTreeMap<String, u32>, level: u32) {
         // Below that level, a list with one unknown name does not count at all.
-        let sets = (level >= FACILITY_LEVEL).then_some(&in_force.conf);
+        let sets = Feature::NodeSetsInLists.is_in(level).then_some(&in_force.conf);
         let names = NodeNames { indexes: index_of, sets, skips_unknown: sets.is_some() };
         let partitions = in_force.partitions(names, self.changes.iter());
         self.merged =
@@ -80,8 +80,8 @@ impl PartitionTable {
 }
 
 fn at_level(mut partition: Partition, level: u32) -> Partition {
-    if level < FACILITY_LEVEL {
+    if !Feature::Topologies.is_in(level) {
         (partition.exclusive_topo, partition.topology) = Default::default();
     }
-    Partition { ignores_case: level >= DIALECT_LEVEL, ..partition }
+    Partition { ignores_case: Feature::PartitionListsIgnoreCase.is_in(level), ..partition }
 }

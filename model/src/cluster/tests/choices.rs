@@ -11,7 +11,7 @@ use crate::cluster::*;
 
 /// What `observe` finds at level 5, and at level 6.
 fn by_level<T>(lines: &str, observe: impl Fn(&mut Scene) -> T) -> [T; 2] {
-    [DIALECT_LEVEL, CHOICES_LEVEL].map(|level| {
+    [Feature::RequestDetails.level(), Feature::Alternatives.level()].map(|level| {
         let mut scene = Scene::up_with(&format!("{CONF}{lines}"));
         scene.lead(Body::RaiseFeatureLevel(RaiseFeatureLevel { level }));
         observe(&mut scene)

@@ -11,7 +11,7 @@ use crate::sched::{Limits, Standing};
 
 /// What `observe` finds at level 4, and at level 5.
 fn by_level<T>(lines: &str, observe: impl Fn(&mut Scene) -> T) -> [T; 2] {
-    [UPKEEP_LEVEL, DIALECT_LEVEL].map(|level| {
+    [Feature::Retention.level(), Feature::RequestDetails.level()].map(|level| {
         let mut scene = Scene::up_with(&format!("{CONF}{lines}"));
         scene.lead(Body::RaiseFeatureLevel(RaiseFeatureLevel { level }));
         observe(&mut scene)

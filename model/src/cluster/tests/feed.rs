@@ -20,9 +20,9 @@ fn backlog(scene: &Scene) -> (u64, usize) {
 fn scene_with(plugin: &str) -> Scene {
     let accounting = "AccountingStorageType=accounting_storage/slurmdbd\nAccountingStorageEnforce=nojobs";
     let mut scene = Scene::up_with(&format!("JobCompType=jobcomp/{plugin}\n{accounting}\n{CONF}"));
-    scene.lead(Body::RaiseFeatureLevel(RaiseFeatureLevel { level: EXTENSIONS_LEVEL - 1 }));
+    scene.lead(Body::RaiseFeatureLevel(RaiseFeatureLevel { level: Feature::CompletionFeed.level() - 1 }));
     end_a_job(&mut scene);
-    scene.lead(Body::RaiseFeatureLevel(RaiseFeatureLevel { level: EXTENSIONS_LEVEL }));
+    scene.lead(Body::RaiseFeatureLevel(RaiseFeatureLevel { level: Feature::CompletionFeed.level() }));
     (0..2).for_each(|_| end_a_job(&mut scene));
     scene
 }

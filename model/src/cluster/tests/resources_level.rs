@@ -12,6 +12,8 @@ use super::accounting::change;
 use crate::cluster::testing::*;
 use crate::cluster::*;
 
+const LEVEL: u32 = Feature::StepPorts.level();
+
 fn at_level(level: u32, lines: &str) -> Scene {
     let mut scene = Scene::up_with(&format!("{CONF}{lines}"));
     scene.lead(Body::RaiseFeatureLevel(RaiseFeatureLevel { level }));
@@ -39,7 +41,7 @@ fn ports(scene: &mut Scene, sluid: u64, port_count: Option<u32>) -> Result<Strin
 #[test]
 fn steps_on_one_node_never_share_a_port() {
     let lines = "MpiParams=ports=100-103\n";
-    let mut scene = at_level(RESOURCES_LEVEL, lines);
+    let mut scene = at_level(LEVEL, lines);
     let [one, other, elsewhere] = [(0, 1), (0, 2), (1, 1)].map(|place| scene.run(salloc(1), &[place]));
     let mut taken = [ports(&mut scene, one, None).unwrap(), ports(&mut scene, other, Some(2)).unwrap()];
     taken.sort();
@@ -52,7 +54,7 @@ fn steps_on_one_node_never_share_a_port() {
     scene.exit(one, 0, 0, 0);
     assert!(ports(&mut scene, other, Some(2)).is_ok());
 
-    let mut older = at_level(CHOICES_LEVEL, lines);
+    let mut older = at_level(LEVEL - 1, lines);
     let sluid = older.run(salloc(1), &[(0, 1)]);
     assert_eq!(ports(&mut older, sluid, None), Ok(String::new()));
 }
@@ -64,10 +66,7 @@ fn a_step_runs_on_all_nodes_that_it_names() {
         let sluid = scene.run(salloc(2), &[(0, 1), (1, 1)]);
         step(&mut scene, sluid, StepSpec { nodes: "n[1-2]".into(), min_nodes: 1, max_nodes: 1, ..StepSpec::default() })
     };
-    assert_eq!(
-        [CHOICES_LEVEL, RESOURCES_LEVEL].map(is_made),
-        [Ok(0), Err(errno::ESLURM_REQUESTED_NODE_CONFIG_UNAVAILABLE)]
-    );
+    assert_eq!([LEVEL - 1, LEVEL].map(is_made), [Ok(0), Err(errno::ESLURM_REQUESTED_NODE_CONFIG_UNAVAILABLE)]);
 }
 
 #[test]
@@ -78,14 +77,14 @@ fn a_run_remembers_the_node_that_failed() {
         scene.lose(1);
         scene.job(sluid).newest_attempt().unwrap().failed_node.clone()
     };
-    assert_eq!([CHOICES_LEVEL, RESOURCES_LEVEL].map(failed), ["", "n2"]);
+    assert_eq!([LEVEL - 1, LEVEL].map(failed), ["", "n2"]);
 }
 
 #[test]
 fn an_expedited_job_is_first_after_a_failure_and_not_after_its_own_request() {
     let expedited = || JobSpec { expedite: true, requeue: Some(true), ..batch() };
-    assert_eq!(result(at_level(RESOURCES_LEVEL, "").try_submit(expedited())), Err(errno::ESLURM_NOT_SUPPORTED));
-    let mut scene = at_level(RESOURCES_LEVEL, "SlurmctldParameters=enable_expedited_requeue\n");
+    assert_eq!(result(at_level(LEVEL, "").try_submit(expedited())), Err(errno::ESLURM_NOT_SUPPORTED));
+    let mut scene = at_level(LEVEL, "SlurmctldParameters=enable_expedited_requeue\n");
     let older = scene.submit(batch());
     let (failing, asking) = (scene.run(expedited(), &[(0, 1)]), scene.run(expedited(), &[(1, 1)]));
     scene.register(0, "boot-2", 1);
@@ -100,7 +99,7 @@ fn an_expedited_job_is_first_after_a_failure_and_not_after_its_own_request() {
 
 #[test]
 fn only_an_administrator_cancels_with_a_comment() {
-    let mut scene = at_level(RESOURCES_LEVEL, "");
+    let mut scene = at_level(LEVEL, "");
     let sluid = scene.submit(batch());
     let targets = vec![JobTarget { sluid, ..JobTarget::default() }];
     let cancel = Body::CancelJobs(CancelJobs { targets, admin_comment: Some("why".into()), ..CancelJobs::default() });
@@ -112,7 +111,7 @@ fn only_an_administrator_cancels_with_a_comment() {
 
 #[test]
 fn a_node_gives_out_fewer_devices_until_the_files_count_again() {
-    let mut scene = at_level(RESOURCES_LEVEL, "");
+    let mut scene = at_level(LEVEL, "");
     let update = |scene: &mut Scene, gres: &str| {
         let update = UpdateNode { names: "n[1-2]".into(), gres: Some(gres.into()), ..UpdateNode::default() };
         result(scene.client(0, Body::UpdateNode(update)))
@@ -130,7 +129,7 @@ fn a_node_gives_out_fewer_devices_until_the_files_count_again() {
 
 #[test]
 fn jobs_get_the_part_of_a_servers_licenses_that_nobody_else_uses() {
-    let mut scene = at_level(RESOURCES_LEVEL, "");
+    let mut scene = at_level(LEVEL, "");
     let resource = |how: How, settings: ChangeResources| {
         [Change::ChangeResources(ChangeResources { how: how.into(), licenses: vec!["Sim@flex".into()], ..settings })]
     };

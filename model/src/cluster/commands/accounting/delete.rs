@@ -12,7 +12,7 @@ use super::settings::LINES_SHOWN;
 use crate::accounting::{Owner, ROOT};
 use crate::cluster::budget::Budget;
 use crate::cluster::command_result::Refusal;
-use crate::cluster::level::SURROUNDINGS_LEVEL;
+use crate::cluster::feature::Feature;
 use crate::cluster::tables::job::Job;
 use crate::cluster::tables::loads::owner_of;
 
@@ -28,7 +28,7 @@ impl Draft<'_> {
             return Err(Refusal::new(errno::SLURM_ERROR, why));
         }
         self.check_default_accounts(&named, &BTreeSet::new())?;
-        if self.cluster.meta.feature_level >= SURROUNDINGS_LEVEL {
+        if self.cluster.has(Feature::DefaultSubAccountsKept) {
             let all = self.with_accounts_below(&named);
             self.check_default_accounts(&all, &all)?;
         }
@@ -81,7 +81,7 @@ impl Draft<'_> {
             rows.iter().filter(|row| self.is_default(row) && keeps_default.get(row.user.as_str()) == Some(&false));
         let advice = "You must change the default account of these users or remove the users completely from the affected \
                       clusters to allow these changes.";
-        self.refuse_defaults(lost.filter(|_| self.cluster.has_current_rules()), advice)
+        self.refuse_defaults(lost.filter(|_| self.cluster.has(Feature::DefaultAssociationKept)), advice)
     }
 
     fn is_default(&self, row: &AssociationRow) -> bool {

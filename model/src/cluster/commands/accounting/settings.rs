@@ -11,6 +11,7 @@ use muster_proto::durable::{AssociationRow, AssociationSettings, Limit, LimitKin
 use super::draft::Draft;
 use crate::accounting::{Association, NO_LIMIT, apply_names, merge};
 use crate::cluster::command_result::Refusal;
+use crate::cluster::feature::Feature;
 
 /// Longest name of an account, user or QOS, bytes.
 const NAME_BYTES_MAX: usize = 255;
@@ -50,7 +51,7 @@ impl Draft<'_> {
     /// A description as it is stored.
     pub(super) fn text(&self, text: &str) -> Result<String, Refusal> {
         let why = match text.chars().find(|letter| letter.is_control()) {
-            Some(letter) if self.cluster.has_choices_level() => {
+            Some(letter) if self.cluster.has(Feature::ControlCharacterNamed) => {
                 format!("a text has the control character '{}'", letter.escape_debug())
             }
             None if text.len() <= TEXT_BYTES_MAX => return Ok(text.to_lowercase()),

@@ -11,6 +11,7 @@ use muster_proto::durable::{
 
 use super::report::row_of;
 use super::steps::has_batch_step;
+use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::ending::{Ending, clear_plan};
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{is_ending, is_suspended};
@@ -47,7 +48,7 @@ impl Cluster {
         }
         self.make_room_for(found, spec)?;
         let inventory = self.inventory();
-        let partition = inventory.partitions.get(&found.partition).filter(|_| self.has_facility_level());
+        let partition = inventory.partitions.get(&found.partition).filter(|_| self.has(Feature::Topologies));
         let exclusive_topology = partition.and_then(|it| exclusive_topology(&spec.request, it));
         let allocation = Allocation {
             partition: found.partition.clone(),

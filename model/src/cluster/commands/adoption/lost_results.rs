@@ -10,7 +10,7 @@ use muster_proto::durable::adoption_row::Outcome;
 use muster_proto::durable::{AdoptAttempts, AdoptionRow, EndCause};
 
 use super::report::row_of_job;
-use crate::cluster::level::{LOST_RUN_LEVEL, UPKEEP_LEVEL};
+use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::lifecycle::hold::count_from;
 use crate::cluster::tables::cluster::Cluster;
@@ -24,7 +24,7 @@ impl Cluster {
     /// Ends a run of the snapshot at the time of the snapshot. `found` is its line in the list of the restore.
     pub(super) fn end_without_result(&mut self, mut found: AdoptionRow) {
         let (sluid, failed) = (found.sluid, Ending::of(EndCause::NodeFail));
-        let Some(job) = self.jobs.get(sluid).cloned().filter(|_| self.meta.feature_level >= UPKEEP_LEVEL) else {
+        let Some(job) = self.jobs.get(sluid).cloned().filter(|_| self.has(Feature::HoldLostResults)) else {
             self.note_adoption(found);
             return self.end_work(sluid, failed);
         };
@@ -48,13 +48,13 @@ impl Cluster {
         let is_older = |job: &Job| job.newest_attempt().is_none_or(|newest| newest.number < number);
         let job = self.jobs.get(sluid).filter(|job| self.is_restored(job) && is_older(job));
         let Some(job) = job.filter(|_| number < u32::MAX / 2).cloned() else { return };
-        if self.meta.feature_level >= LOST_RUN_LEVEL && !self.jobs.components(&job).all(|it| it.is_startable()) {
+        if self.has(Feature::LostRunsInJobs) && !self.jobs.components(&job).all(|it| it.is_startable()) {
             return self.note_lost_attempt(&job, number);
         }
         if !job.is_startable() {
             return self.note_in_list(&job, number);
         }
-        let is_skipped = self.meta.feature_level >= UPKEEP_LEVEL && self.skip_cron_run(&job);
+        let is_skipped = self.has(Feature::HoldLostResults) && self.skip_cron_run(&job);
         if !is_skipped {
             self.note_adoption(AdoptionRow { attempt: number, ..row_of_job(&job, Outcome::Held) });
         }
@@ -79,7 +79,7 @@ impl Cluster {
     /// At feature level 5, the list of the restore keeps the number until the earlier attempt is over.
     fn note_in_list(&mut self, job: &Job, number: u32) {
         let is_news = self.adoptions.get(&job.sluid()).map_or(self.has_room_to_adopt(), |noted| noted.attempt < number);
-        if self.has_current_rules() && !job.is_het() && job.live_attempt().is_some() && is_news {
+        if self.has(Feature::LostRunsListed) && !job.is_het() && job.live_attempt().is_some() && is_news {
             let row = AdoptionRow { attempt: number, ..row_of_job(job, Outcome::Held) };
             self.adoptions.put(job.sluid(), row, &mut self.changed);
         }

@@ -6,7 +6,7 @@ use muster_dialect::errno;
 use muster_proto::durable::{JobSpec, Request};
 
 use crate::cluster::command_result::Refusal;
-use crate::cluster::level::EXTENSIONS_LEVEL;
+use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::config::{EnforceLimits, Partition};
 use crate::placement::feasible::check_names;
@@ -64,7 +64,9 @@ impl Cluster {
     pub(crate) fn follow_alternates(&self, spec: &mut JobSpec) {
         let named = self.partitions.get(&spec.policy.partitions);
         let first = named.or_else(|| self.partitions.default().filter(|_| spec.policy.partitions.is_empty()));
-        let Some(first) = first.filter(|it| self.has_choices_level() && !it.state.accepts_jobs()) else { return };
+        let Some(first) = first.filter(|it| self.has(Feature::AlternatePartitions) && !it.state.accepts_jobs()) else {
+            return;
+        };
         let chain = std::iter::successors(Some(first), |it| self.partitions.get(&it.alternate));
         if let Some(open) = chain.take(ALTERNATES_MAX).find(|it| it.state.accepts_jobs()) {
             spec.policy.partitions.clone_from(&open.name);
@@ -75,7 +77,7 @@ impl Cluster {
     pub(crate) fn check_partitions(&self, spec: &mut JobSpec, partitions: &[Arc<Partition>]) -> Result<(), Refusal> {
         let class = JobClass::of(spec);
         // One partition that admits the user is enough. The job never starts in the others.
-        let is_admitted = self.meta.feature_level >= EXTENSIONS_LEVEL
+        let is_admitted = self.has(Feature::AnyPartitionAdmits)
             && self.settings().is_some_and(|settings| settings.enforce_part_limits != EnforceLimits::All)
             && partitions.iter().any(|rules| partition::admits_user(&class, rules).is_ok());
         for rules in partitions {
@@ -83,7 +85,7 @@ impl Cluster {
                 partition::admits_user(&class, rules)?;
             }
             partition::takes_new_jobs(rules, spec.timing.immediate)?;
-            if self.has_choices_level() && rules.alloc_nodes.is_some() && !rules.lists_host(&spec.alloc_host) {
+            if self.has(Feature::AllocNodes) && rules.alloc_nodes.is_some() && !rules.lists_host(&spec.alloc_host) {
                 let why = format!("AllocNodes of the partition {} does not name {}", rules.name, spec.alloc_host);
                 return Err(Refusal::new(errno::ESLURM_ACCESS_DENIED, why));
             }

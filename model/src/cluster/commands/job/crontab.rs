@@ -8,6 +8,7 @@ use muster_proto::durable::{
 };
 
 use crate::cluster::command_result::{CommandResult, Refusal, done, is_admin};
+use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 
 impl Cluster {
@@ -55,7 +56,7 @@ impl Cluster {
         let mut terms = submit.spec.iter().flat_map(|spec| &spec.dependency).flat_map(|it| &it.terms);
         let is_singleton = terms.any(|term| term.kind() == Kind::Singleton);
         let answer = match submit.spec.as_ref().is_some_and(repeats) {
-            true if is_singleton && !self.has_current_rules() => {
+            true if is_singleton && !self.has(Feature::SingletonInCrontab) => {
                 Err(Refusal::new(errno::ESLURM_NOT_SUPPORTED, "--dependency=singleton is not supported in a crontab"))
             }
             true => self.submit_job(origin, submit),

@@ -10,6 +10,7 @@ use super::external::check_external;
 use super::filtered::{filter_message, is_privileged};
 use crate::cluster::bounds;
 use crate::cluster::command_result::{CommandResult, Refusal, done, is_admin};
+use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::mail::address_warning;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
@@ -30,7 +31,7 @@ impl Cluster {
         check_external(origin, &spec)?;
         bounds::shorten(&mut spec);
         bounds::check(bounds::JOB, &spec)?;
-        spec.defaults = self.has_current_rules().then(|| defaults(&spec));
+        spec.defaults = self.has(Feature::RequestDetails).then(|| defaults(&spec));
         self.complete_request(&mut spec)?;
         self.choose_reserved_partition(&mut spec);
         self.follow_alternates(&mut spec);
@@ -112,7 +113,7 @@ impl Cluster {
         }
         spec.timing.limit_is_default = spec.timing.deadline_ms != 0 && spec.timing.time_limit_s.is_none();
         let too_late_ms = deadline::too_late_ms(&spec.timing);
-        if self.has_current_rules() && (1..=self.now_ms().max(spec.timing.begin_ms)).contains(&too_late_ms) {
+        if self.has(Feature::DeadlineChecked) && (1..=self.now_ms().max(spec.timing.begin_ms)).contains(&too_late_ms) {
             let has_minimum = spec.timing.time_min_s != 0;
             return Err(if has_minimum {
                 errno::ESLURM_INVALID_TIME_MIN_LIMIT
@@ -237,7 +238,7 @@ impl Cluster {
             site_defaults::apply(&mut spec.request, &config.conf, first, &self.borrow_inventory().layout);
         }
         let segment_size = spec.segment_size();
-        if self.has_facility_level() && segment_size != spec.request.options().segment_size {
+        if self.has(Feature::Topologies) && segment_size != spec.request.options().segment_size {
             spec.request.options_mut().segment_size = segment_size;
         }
         check_segments(spec, self.borrow_inventory())

@@ -16,6 +16,7 @@ use super::register::check_form;
 use super::topology::check_places;
 use crate::cluster::bounds;
 use crate::cluster::command_result::{CommandResult, Refusal, done, require_admin};
+use crate::cluster::feature::Feature;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::node::{Node, WAS_DELETED};
@@ -26,12 +27,12 @@ impl Cluster {
     pub(crate) fn create_nodes(&mut self, origin: &Origin, command: &CreateNodes) -> CommandResult {
         require_admin(origin)?;
         let is_external = command.keys.get("State").is_some_and(|state| state.eq_ignore_ascii_case("EXTERNAL"));
-        if is_external && self.has_facility_level() {
+        if is_external && self.has(Feature::ExternalNodes) {
             return self.create_external_nodes(command.keys.clone());
         }
         let new = self.nodes_of_line(&command.keys)?;
         if !new.iter().all(|(node, _)| matches!(node.state, ConfiguredState::Cloud | ConfiguredState::Future)) {
-            let external = if self.has_facility_level() { ", State=EXTERNAL" } else { "" };
+            let external = if self.has(Feature::ExternalNodes) { ", State=EXTERNAL" } else { "" };
             let why = format!("a new node needs State=CLOUD{external} or State=FUTURE");
             return Err(Refusal::new(errno::ESLURM_INVALID_NODE_STATE, why));
         }
@@ -129,7 +130,7 @@ impl Cluster {
 
     fn nodes_of_line(&self, line: &NodeKeys) -> Result<Vec<(NodeConf, NodeKeys)>, Refusal> {
         let config = self.config().ok_or(errno::ESLURM_DISABLED)?;
-        let nodes = config.conf.dynamic_nodes(line, self.has_facility_level());
+        let nodes = config.conf.dynamic_nodes(line, self.has(Feature::Topologies));
         let nodes = nodes.map_err(|why| Refusal::new(errno::ESLURM_INVALID_NODE_NAME, why))?;
         line.get("Topology").map_or(Ok(()), |places| check_places(config, places)).map(|()| nodes)
     }
@@ -140,7 +141,7 @@ impl Cluster {
         if new.len() as u64 > room {
             return Err(Refusal::new(errno::ESLURM_NODE_TABLE_FULL, format!("MaxNodeCount allows {room} more nodes")));
         }
-        let (first, is_transient) = (self.meta.next_node, self.has_facility_level());
+        let (first, is_transient) = (self.meta.next_node, self.has(Feature::DeletedNodesForgotten));
         self.change_nodes(&replaced, &new)?;
         for (index, (_, line)) in (first..).zip(new) {
             self.edit_node(index, |row| (row.dynamic_keys, row.is_transient) = (line, is_transient));
@@ -177,7 +178,7 @@ impl Cluster {
 
     /// After a refusal nothing has changed.
     fn change_nodes(&mut self, deleted: &BTreeSet<u32>, new: &[(NodeConf, NodeKeys)]) -> Result<(), Refusal> {
-        if self.has_facility_level() {
+        if self.has(Feature::DeletedNodesForgotten) {
             let lines = self.edit_in_force(deleted, new)?;
             let names = deleted.iter().filter_map(|index| self.nodes.get(*index)).map(|node| node.name());
             self.partitions.forget_nodes(&names.collect(), &mut self.changed);

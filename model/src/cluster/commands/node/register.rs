@@ -18,7 +18,7 @@ use crate::cluster::bounds;
 use crate::cluster::command_result::{CommandResult, Refusal, done};
 use crate::cluster::commands::node::proof::OUTLIVED;
 use crate::cluster::commands::node::{succession, topology};
-use crate::cluster::level::PROOF_LEVEL;
+use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::reboot::{complete_reboot, is_down_for_reboot};
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::node::{Node, clear_reason, supersede};
@@ -48,7 +48,7 @@ impl Cluster {
         bounds::check(bounds::REGISTRATION, command)?;
         self.check_wake(&node, command)?;
         check_identity(&node, command)?;
-        let config = self.config().filter(|_| self.has_facility_level());
+        let config = self.config().filter(|_| self.has(Feature::Topologies));
         let places = config.map_or(Ok(None), |config| topology::reported_places(config, &node, command))?;
         let (index, wakes) = (node.index(), !node.is_awake());
         // A restored state does not know whether a boot was expected.
@@ -154,7 +154,7 @@ impl Cluster {
 
     fn note_registration(&mut self, index: u32, command: &RegisterNode) {
         let now = self.now_ms();
-        let lease_ms = if self.meta.feature_level < PROOF_LEVEL { 0 } else { command.lease_ms };
+        let lease_ms = if !self.has(Feature::ProofOfDeath) { 0 } else { command.lease_ms };
         self.edit_node(index, |row| {
             if row.unreported && !command.node_key.is_empty() {
                 row.key = command.node_key.clone();

@@ -10,7 +10,7 @@ use muster_proto::durable::{NodeBase, Origin, PartitionRow, ResumeAfter, UpdateN
 use super::gres::lowered_counts;
 use super::topology::{check_places, check_topology};
 use crate::cluster::command_result::{CommandResult, Refusal, done, require_admin};
-use crate::cluster::level::{CHOICES_LEVEL, FACILITY_LEVEL};
+use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::reboot::{forget_reboot, is_rebooting};
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
@@ -20,11 +20,11 @@ use crate::config::Partition;
 /// `NodeAddr` or `NodeHostname` that scontrol sets, bytes: the length of a DNS name.
 const HOST_NAME_BYTES_MAX: usize = 253;
 /// The keys of a partition that scontrol may change only from a feature level on.
-const NEWER_KEYS: [(&str, u32); 4] = [
-    ("allocnodes", CHOICES_LEVEL),
-    ("alternate", CHOICES_LEVEL),
-    ("exclusive", FACILITY_LEVEL),
-    ("topology", FACILITY_LEVEL),
+const NEWER_KEYS: [(&str, Feature); 4] = [
+    ("allocnodes", Feature::AllocNodes),
+    ("alternate", Feature::AlternatePartitions),
+    ("exclusive", Feature::Topologies),
+    ("topology", Feature::Topologies),
 ];
 
 impl Cluster {
@@ -129,7 +129,7 @@ impl Cluster {
                 row.base() != NodeBase::Future && !row.external
             }
         };
-        let error = match self.has_choices_level() {
+        let error = match self.has(Feature::NodeTransitionError) {
             true => errno::ESLURM_INVALID_NODE_STATE_TRANSITION,
             false => errno::ESLURM_INVALID_NODE_STATE,
         };
@@ -226,7 +226,7 @@ impl Cluster {
             return Err(errno::ESLURM_PARTITION_IN_USE.into());
         }
         let mut changed = known.map_or_else(|| Partition::empty(&command.name, 0), |partition| (*partition).clone());
-        let too_new = NEWER_KEYS.iter().filter(|(_, level)| self.meta.feature_level < *level).map(|(key, _)| *key);
+        let too_new = NEWER_KEYS.iter().filter(|(_, feature)| !self.has(*feature)).map(|(key, _)| *key);
         let topology = changed.topology.clone();
         let known = changed.lay_over(&command.keys, self.names_in_lists(), &Vec::from_iter(too_new));
         known.map_err(|(error, text)| Refusal::new(error, text))?;

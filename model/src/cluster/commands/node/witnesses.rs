@@ -7,7 +7,7 @@
 use muster_dialect::conf::Proof;
 use muster_proto::durable::{Witness, WitnessSet};
 
-use crate::cluster::level::PROOF_LEVEL;
+use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::node::Node;
 
@@ -53,7 +53,7 @@ impl Cluster {
 
     /// Keeps the witnesses that answer, and replaces the others.
     fn improve_witnesses(&self, index: u32, present: &[Witness]) -> Vec<Witness> {
-        if self.proof_of_death() != Proof::Witness || self.meta.feature_level < PROOF_LEVEL {
+        if self.proof_of_death() != Proof::Witness || !self.has(Feature::ProofOfDeath) {
             return Vec::new();
         }
         let answers = |witness: &&Witness| self.as_witness(witness.node).as_ref() == Some(*witness);
@@ -82,7 +82,8 @@ impl Cluster {
         let offsets = (1..=SPREAD_TRIES).map(move |n| (u64::from(n.wrapping_mul(GOLDEN_STEP)) * count) >> 32);
         let spread = offsets.map(move |offset| ((u64::from(index) + offset) % count) as u32);
         // Where nodes come and go, most indexes are those of deleted ones.
-        let listed = self.config().filter(|_| self.has_facility_level()).map(|config| &config.conf.nodes);
+        let listed =
+            self.config().filter(|_| self.has(Feature::DeletedNodesForgotten)).map(|config| &config.conf.nodes);
         let spread = spread.filter_map(move |at| match listed {
             Some(listed) => self.nodes.indexes().get(&listed.get(at as usize)?.name).copied(),
             None => Some(at),

@@ -7,7 +7,7 @@ use muster_proto::measures::add_usage;
 
 use crate::cluster::command_result::{ReportResult, done, stale};
 use crate::cluster::commands::node::health::PLUGIN_FAILED;
-use crate::cluster::level::EXTENSIONS_LEVEL;
+use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
@@ -98,7 +98,7 @@ impl Cluster {
             return;
         }
         if !report.exit.drain_reason.is_empty() {
-            let is_plugin = self.meta.feature_level >= EXTENSIONS_LEVEL && report.exit.drain_reason == PLUGIN_FAILED;
+            let is_plugin = self.has(Feature::Spank) && report.exit.drain_reason == PLUGIN_FAILED;
             return self.end_unlaunched(&job, status, !is_plugin);
         }
         let cause = match () {

@@ -6,6 +6,7 @@ use muster_dialect::errno;
 use muster_proto::durable::{PutReservation, ReservationFlag as Flag, ReservationRow, ReservedNode};
 
 use crate::cluster::command_result::Refusal;
+use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::reserved_nodes::indexes;
 use crate::cluster::tables::cluster::Cluster;
 use crate::placement::blocks::closest;
@@ -176,7 +177,7 @@ impl Cluster {
         usable: impl Iterator<Item = u32>,
         count: u32,
     ) -> Option<BTreeSet<u32>> {
-        let inventory = (count > 0 && self.has_facility_level()).then(|| self.borrow_inventory())?;
+        let inventory = (count > 0 && self.has(Feature::Topologies)).then(|| self.borrow_inventory())?;
         let rule = BlockRule::new(inventory.partitions.get(partition)?.topology.as_ref()?, Segments::default(), count)?;
         let positions = closest(&rule, usable.filter_map(|index| inventory.position_of(index)))?;
         Some(positions.into_iter().map(|position| inventory.node(position).index).collect())

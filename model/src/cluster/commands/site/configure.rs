@@ -5,7 +5,8 @@ use muster_proto::durable::{Answer, ApplyConfig, ConfigFiles, ConfigRow, FoundCl
 
 use crate::accounting::UsageReset;
 use crate::cluster::command_result::{CommandResult, Refusal, done, require_admin};
-use crate::cluster::level::{DIALECT_LEVEL, FACILITY_LEVEL, POLICY_LEVEL, UPKEEP_LEVEL, setting_beyond};
+use crate::cluster::feature::Feature;
+use crate::cluster::level::setting_beyond;
 use crate::cluster::outcome::Outcome;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
@@ -34,7 +35,8 @@ impl Cluster {
         meta.cluster_name = command.cluster_name.clone();
         meta.generation = command.generation;
         meta.feature_level = command.feature_level;
-        meta.founded_level = if command.feature_level >= UPKEEP_LEVEL { command.feature_level } else { 0 };
+        meta.founded_level =
+            if Feature::FoundingLevel.is_in(command.feature_level) { command.feature_level } else { 0 };
         meta.next_sluid = 1;
         meta.next_job_id = in_force.settings.first_job_id;
         meta.next_epoch = 1;
@@ -43,7 +45,7 @@ impl Cluster {
         meta.next_outbox = 1;
         meta.next_work = 1;
         meta.next_priority = PRIORITY_FIRST;
-        if command.feature_level >= POLICY_LEVEL {
+        if Feature::Accounts.is_in(command.feature_level) {
             self.make_first_accounts();
         }
         self.put_in_force(in_force, origin, &ApplyConfig { why: "muster init".to_owned(), ..ApplyConfig::default() });
@@ -99,11 +101,12 @@ impl Cluster {
         if level > self.understands() {
             return Outcome::Halt(format!("feature level {level} is newer than this version"));
         }
-        if now < POLICY_LEVEL && level >= POLICY_LEVEL {
+        if !Feature::Accounts.is_in(now) && Feature::Accounts.is_in(level) {
             self.make_first_accounts();
         }
         self.meta.feature_level = level;
-        if [DIALECT_LEVEL, FACILITY_LEVEL].iter().any(|new| now < *new && level >= *new) {
+        let of_partitions = [Feature::PartitionListsIgnoreCase, Feature::Topologies, Feature::NodeSetsInLists];
+        if of_partitions.iter().any(|feature| !feature.is_in(now) && feature.is_in(level)) {
             self.rebuild_partitions();
             self.events.push(Event::ScheduleAgain);
         }

@@ -19,7 +19,7 @@ use crate::cluster::bounds::{STEP, check};
 use crate::cluster::command_result::{CommandResult, Refusal, done, is_admin};
 use crate::cluster::commands::step::layout::lay_out;
 use crate::cluster::commands::step::room::Room;
-use crate::cluster::level::UPKEEP_LEVEL;
+use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{Job, allocations, is_ending};
 use crate::cluster::tables::step::{batch_step, has, one_task_on};
@@ -45,7 +45,7 @@ pub(super) struct Planning<'a> {
 impl Cluster {
     /// When a job is placed. So its script has a step, although a node may start it before the cluster has the report.
     pub(crate) fn place_batch_step(&mut self, sluid: u64) {
-        let Some((job, attempt)) = self.placed(sluid).filter(|_| self.meta.feature_level >= UPKEEP_LEVEL) else {
+        let Some((job, attempt)) = self.placed(sluid).filter(|_| self.has(Feature::EarlyBatchStep)) else {
             return;
         };
         let Some((_, allocation)) = allocations(attempt).next().filter(|_| job.runs_script()) else { return };
@@ -127,13 +127,13 @@ impl Cluster {
         let rooms = Self::usable_rooms(all, &spec, &wanted, &excluded)?;
         let select = self.inventory().select;
         let mut nodes = lay_out(job, &mut spec, &rooms, !wanted.is_empty(), select)?;
-        if self.has_choices_level() && !wanted.is_empty() && !is_arbitrary(&spec.distribution) {
+        if self.has(Feature::StepNodesInJobOrder) && !wanted.is_empty() && !is_arbitrary(&spec.distribution) {
             // `--nodelist` chooses nodes, and does not order them.
             let chosen: BTreeSet<u32> = nodes.iter().map(|it| it.node).collect();
             let rooms: Vec<Room> = all.iter().filter(|it| chosen.contains(&it.allocation.node)).cloned().collect();
             nodes = lay_out(job, &mut spec, &rooms, true, select).unwrap_or(nodes);
         }
-        if self.has_resources_level() && nodes.len() < wanted.len() {
+        if self.has(Feature::StepUsesNamedNodes) && nodes.len() < wanted.len() {
             // The list of a job is a pool. That of a step is not.
             return Err(errno::ESLURM_REQUESTED_NODE_CONFIG_UNAVAILABLE.into());
         }
@@ -144,7 +144,7 @@ impl Cluster {
 
     /// `MaxTasksPerNode`, if the site has set it.
     fn check_tasks_per_node(&self, nodes: &[StepNode]) -> Result<(), Refusal> {
-        let conf = self.config().map(|config| &config.conf).filter(|_| self.has_choices_level());
+        let conf = self.config().map(|config| &config.conf).filter(|_| self.has(Feature::MaxTasksPerNode));
         match conf.filter(|conf| conf.setting("MaxTasksPerNode").is_some()).map(|conf| conf.max_tasks_per_node) {
             Some(most) if nodes.iter().any(|node| node.tasks > most) => {
                 Err(Refusal::new(errno::ESLURM_BAD_TASK_COUNT, format!("MaxTasksPerNode is {most}")))

@@ -1,0 +1,130 @@
+//! Every behaviour that a feature level turns on.
+//!
+//! Old and new controllers apply the same log during an upgrade, and must write the same rows. So each change in what apply
+//! writes has a row here, and stays off until the cluster has its level. A row is never removed, and its level never changes.
+
+/// Makes the enum from rows of name, level and one sentence.
+macro_rules! features {
+    ($($name:ident = $level:literal, $sentence:literal;)*) => {
+        /// A behaviour that a cluster has from some feature level on.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        pub enum Feature {
+            $(#[doc = $sentence] $name,)*
+        }
+
+        impl Feature {
+            /// All features, in the order of their levels.
+            pub const ALL: &[Self] = &[$(Self::$name),*];
+
+            /// The first level that has it.
+            pub const fn level(self) -> u32 {
+                match self {
+                    $(Self::$name => $level,)*
+                }
+            }
+
+            /// One sentence that says what it does.
+            pub const fn sentence(self) -> &'static str {
+                match self {
+                    $(Self::$name => $sentence,)*
+                }
+            }
+        }
+    };
+}
+
+features! {
+    ProofOfDeath = 2, "Time and witnesses can prove that a node is dead, and nodes report their lease.";
+    Accounts = 3, "The cluster has accounts, QOS and usage.";
+    Reservations = 3, "The cluster has reservations, and users can reorder their jobs with `scontrol top`.";
+    Retention = 4, "The history can be purged, archived and edited.";
+    HoldLostResults = 4, "A restore holds the jobs whose result it has lost, and crontab entries continue.";
+    ResumedSessions = 4, "Nodes resume their sessions with a key, and take any length of lease.";
+    Watchdog = 4, "`WatchdogDevice` acts.";
+    TimeSetBack = 4, "Cluster time can be set back.";
+    EarlyBatchStep = 4, "A job has its batch step as soon as it is placed.";
+    FoundingLevel = 4, "A new cluster remembers the level at which it was created.";
+    RequestDetails = 5,
+        "Jobs and steps store their defaults, tuning options and submit line, and `--nodelist` can be a pool.";
+    LostRunsListed = 5, "The list of a restore remembers a lost run of a job that still runs.";
+    DefaultAssociationKept = 5, "The association of a user's default account cannot be deleted.";
+    SingletonInCrontab = 5, "A crontab entry may have `--dependency=singleton`.";
+    DeadlineChecked = 5, "A job whose `--deadline` cannot be met is refused.";
+    UnknownDependencyRefused = 5, "`afterok` and `afternotok` on an unknown job are refused.";
+    ControllerHookVariables = 5,
+        "`PrologSlurmctld` and `EpilogSlurmctld` get the variables of the job's run and terms.";
+    RequeueDelay = 5, "`requeue_delay` acts.";
+    PreemptedInGraceTime = 5, "A preempted job that exits within its grace time counts as preempted.";
+    AnyMailAddress = 5, "A job is accepted with any `--mail-user`, and an address that could be misused gets no mail.";
+    MailOnFailure = 5, "`--mail-type=END` also sends mail when the job fails.";
+    PartitionListsIgnoreCase = 5, "A partition's lists of accounts and QOS ignore case.";
+    LostRunsInJobs = 6, "A job in any state remembers a run that a restore has lost.";
+    Alternatives = 6, "A job may name several sizes, QOS or licenses.";
+    StoredScripts = 6, "The history keeps scripts and environments.";
+    ResumeAfter = 6, "Nodes resume by themselves after `ResumeAfter`.";
+    PowerExclusions = 6, "`scontrol update SuspendExc…` acts.";
+    AllocNodes = 6, "`AllocNodes` of a partition acts.";
+    AlternatePartitions = 6, "`Alternate` of a partition acts.";
+    MaxTasksPerNode = 6, "`MaxTasksPerNode` acts.";
+    StepNodesInJobOrder = 6, "`--nodelist` chooses the nodes of a step, and the job's order ranks them.";
+    ControlCharacterNamed = 6, "The refusal of a description names its control character.";
+    NodeTransitionError = 6, "A change of state that a node does not allow has its own error code.";
+    LicenseServers = 7, "Licenses may come from a server.";
+    StepPorts = 7, "Steps get ports from `MpiParams`.";
+    StepUsesNamedNodes = 7, "A step that names more nodes than it uses is refused.";
+    FailedNode = 7, "A job remembers the node that failed.";
+    NormalQosDescription = 7, "A new cluster describes the QOS `normal` as Slurm does.";
+    DynamicNodes = 8, "Nodes can be created and deleted without a change of the files.";
+    SubmitFilters = 8, "`JobSubmitPlugins` acts.";
+    Spank = 8, "Nodes load SPANK plug-ins.";
+    CompletionFeed = 8, "`JobCompType` acts.";
+    AnyPartitionAdmits = 8, "A job for several partitions is accepted if one of them admits its user.";
+    BurstBuffers = 9, "Jobs can have burst buffers.";
+    PrivateTmp = 9, "Jobs get a private `/tmp` if the configuration asks for it.";
+    SecurityLabels = 9, "Jobs can run in an SELinux context or an AppArmor profile.";
+    FeatureHelpers = 9, "Nodes change their features with the programs of `helpers.conf`.";
+    DefaultSubAccountsKept = 9,
+        "An account cannot be deleted while a user with other accounts has the default account below it.";
+    Topologies = 10, "`topology.yaml`, `Topology=`, segments and exclusive blocks act.";
+    SlurmKey = 10, "`AuthType=auth/slurm` acts.";
+    ExternalNodes = 10, "The cluster can have external nodes and jobs.";
+    Energy = 10, "Energy and temperatures are recorded.";
+    PowerBudgets = 10, "The cluster can have power budgets.";
+    DeletedNodesForgotten = 10, "Deleted dynamic nodes are forgotten.";
+    NodeSetsInLists = 10, "`scontrol` takes node sets in lists of nodes.";
+}
+
+impl Feature {
+    /// Whether a cluster or a program of this level has it.
+    pub const fn is_in(self, level: u32) -> bool {
+        level >= self.level()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/feature-levels.md");
+    const TABLE_HEAD: &str = "| level | from this level on |\n|---|---|\n";
+
+    #[test]
+    fn the_rows_are_in_the_order_of_their_levels() {
+        assert!(Feature::ALL.is_sorted_by_key(|feature| feature.level()));
+    }
+
+    #[test]
+    #[allow(clippy::disallowed_methods, reason = "this test reads and renews a page of the manual")]
+    fn the_reference_lists_every_feature() {
+        let page = std::fs::read_to_string(PAGE).unwrap();
+        let (introduction, _) = page.split_once(TABLE_HEAD).unwrap();
+        let mut expected = format!("{introduction}{TABLE_HEAD}");
+        for feature in Feature::ALL {
+            expected += &format!("| {} | {} |\n", feature.level(), feature.sentence());
+        }
+        if std::env::var_os("MUSTER_RENEW").is_some() {
+            return std::fs::write(PAGE, expected).unwrap();
+        }
+        assert_eq!(page, expected, "run this test with MUSTER_RENEW=1");
+    }
+}
