@@ -14,7 +14,7 @@ fn main() -> ExitCode {
         return ExitCode::FAILURE;
     }
     let arguments: Vec<OsString> = std::env::args_os().collect();
-    match arguments.get(1).and_then(|first| first.to_str()) {
+    let code = match arguments.get(1).and_then(|first| first.to_str()) {
         Some("stepd") if arguments.len() == 3 => supervise(Path::new(&arguments[2])),
         Some("copy-as-user") => copy_as_user(&arguments[2..]),
         Some("spank") if arguments.len() == 5 => host_plugins([2, 3, 4].map(|at| arguments[at].display().to_string())),
@@ -22,5 +22,7 @@ fn main() -> ExitCode {
         Some("sackd") => daemon::sackd(&arguments[2..]),
         _ if arguments.first().is_some_and(|name| Path::new(name).ends_with("sackd")) => daemon::sackd(&arguments[1..]),
         _ => daemon::main(),
-    }
+    };
+    muster_channel::log::flush();
+    code
 }

@@ -1,10 +1,11 @@
 //! What a daemon does with its log. Before [`open`], as in tests with a daemon in their process, nothing happens.
 
 use std::collections::BTreeMap;
-use std::io;
+use std::io::{self, Write};
 use std::os::unix::net::UnixDatagram;
 use std::path::Path;
 use std::sync::{Mutex, OnceLock, PoisonError};
+use std::time::Duration;
 
 use tracing::{Level, info, warn};
 use tracing_subscriber::field::MakeExt;
@@ -14,7 +15,11 @@ use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::{Layer, Registry, fmt, reload};
 
 use super::outputs::{Lines, LogFile, Outputs, Stderr};
+use super::queue::Entry;
 use super::verbosity::Verbosity;
+
+/// Longest wait for each output when the process ends.
+const FLUSH_MAX: Duration = Duration::from_secs(2);
 
 static OUTPUTS: OnceLock<Outputs> = OnceLock::new();
 static FILTER: OnceLock<(Mutex<Verbosity>, reload::Handle<Targets, Registry>)> = OnceLock::new();
@@ -47,8 +52,8 @@ pub fn open(options: Options<'_>) -> io::Result<()> {
     // A syslog that hangs must not stop the daemon.
     let socket = || UnixDatagram::unbound().ok().filter(|socket| socket.set_nonblocking(true).is_ok());
     let outputs = Outputs {
-        file: file.map(LogFile::open).transpose()?,
-        stderr: (foreground || file.is_none()).then(Stderr::find),
+        file: file.map(|path| LogFile::open(path)?.start_thread()).transpose()?,
+        stderr: (foreground || file.is_none()).then(|| Stderr::find().start_thread()).transpose()?,
         syslog: (!foreground && file.is_none()).then(socket).flatten().map(|socket| (program, socket)),
     };
     let lines = fmt::layer().with_target(false).with_ansi(false).with_writer(Lines(OUTPUTS.get_or_init(|| outputs)));
@@ -101,19 +106,32 @@ fn edit(change: impl FnOnce(&mut Verbosity)) {
 }
 
 fn file() -> Option<&'static LogFile> {
-    OUTPUTS.get()?.file.as_ref()
+    let (file, _) = OUTPUTS.get()?.file.as_ref()?;
+    Some(file)
 }
 
 /// SIGUSR2: continues in a new file, after the old one was renamed.
 pub fn reopen() {
-    match file().map(LogFile::reopen) {
+    match OUTPUTS.get().and_then(|outputs| outputs.file.as_ref()) {
         None => info!("there is no log file to reopen"),
-        Some(Ok(())) => info!("the log was reopened"),
-        Some(Err(why)) => warn!("cannot reopen the log: {why}"),
+        Some((_, queue)) => queue.push(Entry::Reopen),
+    }
+}
+
+/// Waits for a moment until all lines are written. To be called before the process ends.
+pub fn flush() {
+    let Some(outputs) = OUTPUTS.get() else { return };
+    if let Some((_, queue)) = &outputs.file {
+        queue.flush(FLUSH_MAX);
+    }
+    if let Some((_, queue)) = &outputs.stderr {
+        queue.flush(FLUSH_MAX);
     }
 }
 
 /// Gives the file to the user that the daemon becomes, who has to reopen it.
+///
+/// Blocks: it uses the file system of the log.
 pub fn give_to(uid: u32, gid: u32) {
     if let Some(file) = file().map(LogFile::lock).filter(|file| file.metadata().is_ok_and(|of| of.is_file())) {
         // Without root the file belongs to this user already, or cannot be given away.
@@ -122,6 +140,8 @@ pub fn give_to(uid: u32, gid: u32) {
 }
 
 /// `-s`: works in the directory of the log file, else in `otherwise`, else in /var/tmp. Core files are written there.
+///
+/// Blocks: it uses these file systems.
 pub fn enter_directory(otherwise: &Path) {
     let mut choices = file().and_then(LogFile::directory).into_iter().chain([otherwise, Path::new("/var/tmp")]);
     let is_writable = |directory: &Path| rustix::fs::access(directory, rustix::fs::Access::WRITE_OK).is_ok();
@@ -133,7 +153,12 @@ pub fn enter_directory(otherwise: &Path) {
 /// Says on standard error why the process ends. journald gets each line as an error.
 pub fn fatal(text: &str) {
     let stderr = Stderr::find();
-    text.lines().for_each(|line| stderr.write(Level::ERROR, format!("{line}\n").as_bytes()));
+    let lines = text.lines().flat_map(|line| stderr.format(Level::ERROR, format!("{line}\n").as_bytes())).collect();
+    match OUTPUTS.get().and_then(|outputs| outputs.stderr.as_ref()) {
+        Some((_, queue)) => queue.push(Entry::Line(lines)),
+        None => _ = io::stderr().write_all(&lines),
+    }
+    flush();
 }
 
 #[cfg(test)]

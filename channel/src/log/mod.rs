@@ -6,10 +6,13 @@
 //!                                                       └─► syslog, if there is neither
 //! ```
 //!
+//! The file and standard error can hang. So each has a thread and a queue, which drops lines when it is full.
+//!
 //! A line that belongs to a word of `DebugFlags` is written as `debug!(target: "flag::Steps", …)`.
 
 mod daemon;
 mod outputs;
+mod queue;
 mod verbosity;
 
-pub use daemon::{Options, change, configure, enter_directory, fatal, give_to, open, reopen};
+pub use daemon::{Options, change, configure, enter_directory, fatal, flush, give_to, open, reopen};

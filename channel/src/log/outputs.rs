@@ -1,23 +1,26 @@
 //! Where the lines go.
+//!
+//! May wait: the file and standard error are written by threads of their own, and the file is first opened at the start.
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::os::unix::net::UnixDatagram;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use tracing::{Level, Metadata};
+use tracing::{Level, Metadata, info, warn};
 use tracing_subscriber::fmt::MakeWriter;
 
+use super::queue::{Entry, Queue};
 use crate::symlinks::link_flags;
 
 /// The facility `daemon` of syslog(3).
 const FACILITY: u8 = 3 << 3;
 
 pub(super) struct Outputs {
-    pub(super) file: Option<LogFile>,
-    pub(super) stderr: Option<Stderr>,
+    pub(super) file: Option<(Arc<LogFile>, Arc<Queue>)>,
+    pub(super) stderr: Option<(Stderr, Arc<Queue>)>,
     /// The name of the program, and a socket.
     pub(super) syslog: Option<(&'static str, UnixDatagram)>,
 }
@@ -44,11 +47,11 @@ impl Write for Line {
     /// An output that fails does not keep the line from the others, and there is no place to report it.
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
         let Self(outputs, level) = *self;
-        if let Some(file) = &outputs.file {
-            let _ = file.lock().write_all(line);
+        if let Some((_, queue)) = &outputs.file {
+            queue.push(Entry::Line(line.to_vec()));
         }
-        if let Some(stderr) = outputs.stderr {
-            stderr.write(level, line);
+        if let Some((stderr, queue)) = &outputs.stderr {
+            queue.push(Entry::Line(stderr.format(level, line)));
         }
         if let Some((program, socket)) = &outputs.syslog {
             let head = format!("<{}>{program}[{}]: ", FACILITY + priority(level), std::process::id());
@@ -78,13 +81,20 @@ impl Stderr {
         if is_journal { Self::Journal } else { Self::Plain }
     }
 
-    pub(super) fn write(self, level: Level, line: &[u8]) {
-        let _ = match self {
-            Self::Plain => io::stderr().write_all(line),
-            Self::Journal => {
-                io::stderr().write_all(&[format!("<{}>", priority(level)).as_bytes(), without_time(line)].concat())
+    pub(super) fn start_thread(self) -> io::Result<(Self, Arc<Queue>)> {
+        let write = |entry| {
+            if let Entry::Line(line) = entry {
+                let _ = io::stderr().write_all(&line);
             }
         };
+        Ok((self, Queue::start("standard error".to_owned(), write)?))
+    }
+
+    pub(super) fn format(self, level: Level, line: &[u8]) -> Vec<u8> {
+        match self {
+            Self::Plain => line.to_vec(),
+            Self::Journal => [format!("<{}>", priority(level)).as_bytes(), without_time(line)].concat(),
+        }
     }
 }
 
@@ -117,8 +127,25 @@ impl LogFile {
         Ok(Self { path: std::path::absolute(path)?, file: Mutex::new(append_to(path)?) })
     }
 
+    pub(super) fn start_thread(self) -> io::Result<(Arc<Self>, Arc<Queue>)> {
+        let file = Arc::new(self);
+        let of_thread = file.clone();
+        let queue = Queue::start(file.path.display().to_string(), move |entry| of_thread.write(entry))?;
+        Ok((file, queue))
+    }
+
+    fn write(&self, entry: Entry) {
+        match entry {
+            Entry::Line(line) => _ = self.lock().write_all(&line),
+            Entry::Reopen => match self.reopen() {
+                Ok(()) => info!("the log was reopened"),
+                Err(why) => warn!("cannot reopen the log: {why}"),
+            },
+        }
+    }
+
     /// If the new file cannot be created, the log continues in the old one.
-    pub(super) fn reopen(&self) -> io::Result<()> {
+    fn reopen(&self) -> io::Result<()> {
         *self.lock() = append_to(&self.path)?;
         Ok(())
     }

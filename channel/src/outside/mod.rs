@@ -7,11 +7,12 @@
 //!
 //! A call that has passed its deadline is not undone. It may still take effect when the outside answers again.
 //!
-//! This module must never wait on the thread of its caller.
+//! May wait: only on the threads of the lanes, never on that of a caller.
 
 mod hangs;
 mod lane;
 mod program;
 
+pub(crate) use hangs::RunningCall;
 pub use hangs::{Hang, hangs};
 pub use lane::{Lane, Unanswered};

@@ -35,5 +35,6 @@ fn log_panics() {
             }
             None => tracing::error!(place, "panic: this is a bug in muster-controller"),
         }
+        log::flush();
     }));
 }

@@ -56,6 +56,7 @@ fn run_controller(flags: &Flags) -> Result<()> {
 /// Ends the process without destructors. After a failure the store is still open, and after a stop a thread may still be flushing
 /// it. RocksDB would use locks that exit(3) destroys.
 pub(crate) fn exit_at_once(status: i32) -> ! {
+    muster_channel::log::flush();
     signal_hook::low_level::exit(status)
 }
 

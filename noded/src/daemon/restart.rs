@@ -22,6 +22,7 @@ impl Invocation {
 
     /// Returns only if that fails.
     pub(super) fn again(self) -> anyhow::Error {
+        muster_channel::log::flush();
         let _ = std::env::set_current_dir(&self.directory);
         let mut command = Command::new(&self.program);
         let error = command.args(std::env::args_os().skip(1)).env(RESTARTED, std::process::id().to_string()).exec();
