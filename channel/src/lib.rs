@@ -50,7 +50,7 @@ pub use files::{OddBytes, open_with_directories, read_configuration, read_text, 
 pub use groups::{group_id, group_name};
 pub use home::{Home, SITE_CONF, replace_file};
 pub use names::{Names, controller_audience};
-pub use network::{BoxFuture, BoxStream, Listener, Net, Tcp, listen_host, listen_unix};
+pub use network::{BoxFuture, BoxStream, Listener, Net, Tcp, listen_host, listen_unix, look_up};
 pub use peers::peer::Peer;
 pub use platform::{FreeMemory, Platform, Random, WallClock};
 pub use programs::programs;

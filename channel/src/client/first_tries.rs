@@ -1,5 +1,7 @@
 //! The first tries of a command that has nothing else to do: on this thread, without a runtime. If there is no plain answer, the command
 //! goes on with [`Client::ask`], which repeats the same request.
+//!
+//! May wait: only commands call it.
 
 use std::net::TcpStream;
 use std::time::Duration;

@@ -4,7 +4,7 @@
 //! connection wins (as in RFC 8305).
 
 use std::io;
-use std::net::{SocketAddr, TcpStream, ToSocketAddrs};
+use std::net::{SocketAddr, TcpStream};
 use std::time::{Duration, Instant};
 
 use futures::stream::{FuturesUnordered, StreamExt};
@@ -13,7 +13,7 @@ use rustix::io::Errno;
 use rustix::net::{AddressFamily, SocketFlags, SocketType};
 
 use super::transport::CONNECT;
-use crate::network::{BoxStream, Net};
+use crate::network::{BoxStream, Net, connect_within, look_up_blocking};
 
 /// For a controller that is asked because it is next in `slurm.conf`.
 const HEAD_START: Duration = Duration::from_millis(40);
@@ -43,8 +43,8 @@ impl<'a> Race<'a> {
     /// `None`: the preferred controller refused at once, or none answered.
     pub(super) async fn run(&self, net: &dyn Net) -> Option<(&'a str, BoxStream)> {
         let connect = |address: &'a str| {
-            let connecting = tokio::time::timeout(CONNECT, net.connect(address));
-            async move { Some((address, connecting.await.ok()?.ok()?)) }
+            let connecting = connect_within(CONNECT, address, net.connect(address));
+            async move { Some((address, connecting.await.ok()?)) }
         };
         let mut attempts = FuturesUnordered::from_iter([connect(self.preferred)]);
         if let Ok(first) = tokio::time::timeout(self.head_start(), attempts.next()).await {
@@ -55,6 +55,8 @@ impl<'a> Race<'a> {
     }
 
     /// The same with plain TCP on this thread.
+    ///
+    /// Blocks: it waits for the name service and the network.
     pub(super) fn run_blocking(&self) -> Option<(&'a str, TcpStream)> {
         let mut attempts = begin(self.preferred);
         let first = first_connected(&mut attempts, self.head_start());
@@ -67,8 +69,10 @@ impl<'a> Race<'a> {
 }
 
 /// Starts a connection to each IP address of `address`.
+///
+/// Blocks: it asks the name service.
 fn begin(address: &str) -> Vec<(&str, TcpStream)> {
-    let found = address.to_socket_addrs().into_iter().flatten();
+    let found = look_up_blocking(address).into_iter().flatten();
     found.filter_map(|place| Some((address, begin_at(place).ok()?))).collect()
 }
 

@@ -23,6 +23,8 @@ pub type BoxStream = Box<dyn Stream>;
 pub trait Net: Send + Sync + 'static {
     /// Opens a connection. The caller limits the time.
     fn connect(&self, address: &str) -> BoxFuture<'static, io::Result<BoxStream>>;
+    /// Begins to find the host of `address`, so that a later connection does not depend on the name service.
+    fn look_up_ahead(&self, _address: &str) {}
     /// Whether connections are plain TCP. A command may then open them itself.
     fn is_plain_tcp(&self) -> bool {
         false

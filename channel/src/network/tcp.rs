@@ -3,8 +3,9 @@
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, ToSocketAddrs};
 
-use tokio::net::{TcpListener, TcpSocket, TcpStream, lookup_host};
+use tokio::net::{TcpListener, TcpSocket, TcpStream};
 
+use super::look_up::{look_up, look_up_ahead};
 use super::net::{BoxFuture, BoxStream, Listener, Net};
 use crate::peers::peer::Peer;
 
@@ -20,10 +21,14 @@ impl Net for Tcp {
     fn connect(&self, address: &str) -> BoxFuture<'static, io::Result<BoxStream>> {
         let address = address.to_owned();
         Box::pin(async move {
-            let stream = TcpStream::connect(address).await?;
+            let stream = TcpStream::connect(&look_up(&address).await?[..]).await?;
             stream.set_nodelay(true)?;
             Ok(Box::new(stream) as BoxStream)
         })
+    }
+
+    fn look_up_ahead(&self, address: &str) {
+        look_up_ahead(address);
     }
 
     fn is_plain_tcp(&self) -> bool {
@@ -34,7 +39,7 @@ impl Net for Tcp {
         let address = address.to_owned();
         Box::pin(async move {
             let mut failed = io::Error::from(io::ErrorKind::AddrNotAvailable);
-            for address in lookup_host(address).await? {
+            for address in look_up(&address).await? {
                 match listen(address) {
                     Ok(listener) => return Ok(Box::new(listener) as Box<dyn Listener>),
                     Err(why) => failed = why,
@@ -45,10 +50,12 @@ impl Net for Tcp {
     }
 }
 
-/// The host to listen on for a daemon whose configured address is `host`. It may ask the name service.
+/// The host to listen on for a daemon whose configured address is `host`.
 ///
 /// Debian and Ubuntu give a host's own name the address 127.0.1.1, which no other host can reach. Then the daemon listens
 /// on all addresses.
+///
+/// Blocks: it asks the name service.
 pub fn listen_host(host: &str) -> &str {
     let is_own_name = |address: SocketAddr| address.ip() == Ipv4Addr::new(127, 0, 1, 1);
     let is_name = host.parse::<IpAddr>().is_err();

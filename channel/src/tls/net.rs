@@ -42,6 +42,10 @@ impl Net for TlsNet {
         })
     }
 
+    fn look_up_ahead(&self, address: &str) {
+        self.inner.look_up_ahead(address);
+    }
+
     fn listen(&self, address: &str) -> BoxFuture<'static, io::Result<Box<dyn Listener>>> {
         let (listening, tls) = (self.inner.listen(address), self.tls.clone());
         Box::pin(async move {

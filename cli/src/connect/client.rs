@@ -176,6 +176,8 @@ impl Client {
 
     fn unreachable(&self) -> CallError {
         let failed = self.failed.lock().expect("no holder of this lock panics").take();
+        // A look-up that has not ended has caused no error yet.
+        let failed = failed.or_else(|| muster_channel::outside::hangs().first().map(ToString::to_string));
         failed.map_or(CallError::Unreachable, |message| {
             let error = errno::SLURMCTLD_COMMUNICATIONS_CONNECTION_ERROR.code;
             CallError::Refused(Failure { error, message, ..Failure::default() })

@@ -109,7 +109,8 @@ impl Call<'_> {
         let peer =
             self.caller.address.parse().ok().filter(|peer: &IpAddr| is_listed && !peer.to_canonical().is_loopback());
         let Some(peer) = peer else { return true };
-        let found = tokio::time::timeout(LOOKUP_MAX, tokio::net::lookup_host((host, 0))).await;
+        let found =
+            tokio::time::timeout(LOOKUP_MAX, muster_channel::look_up(&muster_dialect::address::join(host, 0))).await;
         found.into_iter().flatten().flatten().any(|address| address.ip() == peer.to_canonical())
     }
 

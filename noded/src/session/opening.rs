@@ -88,6 +88,10 @@ impl Introduction {
                 }
                 (Some(to_node::Body::Registered(registered)), _) => {
                     *next = NextSession { may_resume: registered.may_resume, spread_ms: registered.spread_ms };
+                    // The name service may fail together with this leader.
+                    for controller in self.settings.controllers.iter() {
+                        self.platform.net.look_up_ahead(controller);
+                    }
                     return Ok(OpenSession { registered: Box::new(registered), up, down });
                 }
                 (Some(to_node::Body::Redirect(redirect)), _) => return Err(self.redirected(address, redirect)),
