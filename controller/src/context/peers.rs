@@ -83,6 +83,12 @@ impl ReplicaContext {
         successors
     }
 
+    /// The best successor whose worst problem is less severe than `own`.
+    pub(crate) fn healthier_successor(&self, own: Need) -> Option<Successor> {
+        let is_healthier = |theirs: Need| health::severity(theirs) < health::severity(own);
+        self.successors().into_iter().find(|next| next.worst.is_some_and(is_healthier))
+    }
+
     /// If this controller leads: hands leadership over to the best successor that accepts it. Returns which one.
     pub(crate) async fn hand_over(&self) -> Option<u64> {
         if !self.leads() {

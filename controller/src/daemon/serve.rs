@@ -28,7 +28,8 @@ pub(super) fn serve(plan: Plan, pid_file: PidFile, record: Option<StateRecord>, 
     let (raft, stop_raft) = own_thread("raft", || {}, priority::reset)?;
     let (listings, stop_listings) = own_thread("listings", lower_priority, || {})?;
     let workers = std::thread::available_parallelism().map_or(2, |cores| cores.get().clamp(2, WORKERS_MAX));
-    let runtime = Builder::new_multi_thread().worker_threads(workers).enable_all().build().context("threads")?;
+    let mut builder = Builder::new_multi_thread();
+    let runtime = builder.worker_threads(workers).thread_name("worker").enable_all().build().context("threads")?;
     let served = runtime.block_on(async {
         let credentials = auth::credentials(&plan).await?;
         let home = tls.as_ref().and_then(|tls| tls.home().cloned());

@@ -11,6 +11,7 @@ mod removal;
 mod request;
 mod start_replica;
 mod superseded;
+mod watchdog;
 
 pub(crate) use admission::{ask_until_member, update_address};
 pub(crate) use start_replica::start_replica;

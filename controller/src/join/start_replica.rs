@@ -5,10 +5,12 @@ use std::sync::Arc;
 use muster_model::cluster::Event;
 use muster_proto::wire::Need;
 use muster_raft_store::{Identity, Notification, OpenError, Options, Replica, StoreKind, Transport};
+use tokio::runtime::Handle;
 use tokio::time::sleep;
 
 use super::removal::end_when_removed;
 use super::superseded::end_when_superseded;
+use super::watchdog::watch_workers;
 use crate::config;
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::leader;
@@ -63,6 +65,10 @@ fn start_tasks(controller: &Arc<ControllerContext>, member: &Arc<ReplicaContext>
     member.spawn(logging::follow_verbosity(member.clone()));
     member.spawn(leader::run(controller.clone(), member.clone()));
     member.spawn(end_when_removed(controller.clone(), member.clone()));
+    if let Some(raft) = &controller.settings.raft_runtime {
+        let watchdog = raft.spawn(watch_workers(controller.clone(), member.clone(), Handle::current()));
+        member.keep(watchdog.abort_handle());
+    }
 }
 
 fn options(controller: &ControllerContext) -> Options {

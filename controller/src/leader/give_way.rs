@@ -7,7 +7,7 @@ use muster_proto::wire::Need;
 use tokio::time::Instant;
 
 use super::term::Term;
-use crate::services::health::{self, severity};
+use crate::services::health;
 
 /// The problem must last for so many rounds of checks. By then, a problem that all replicas have is known of each of them.
 const ROUNDS_MIN: u32 = 3;
@@ -26,11 +26,7 @@ pub(super) async fn run(term: Term) {
 
 /// Returns the problem for which the log says that this leader stays.
 async fn give_way(term: &Term, worst: Need, logged: Need) -> Need {
-    let better = term
-        .member
-        .successors()
-        .into_iter()
-        .find(|next| next.worst.is_some_and(|theirs| severity(theirs) < severity(worst)));
+    let better = term.member.healthier_successor(worst);
     let why = health::reasons(&term.controller.health.problems());
     let Some(next) = better else {
         if logged != worst {
