@@ -58,6 +58,10 @@ pub enum Answer {
     Refused(String),
     /// It was not contacted, because this host cannot create a credential.
     NotAsked(String),
+    /// It was not contacted, because this host cannot find its address.
+    Unresolved(String),
+    /// Its port accepts a connection, and then nothing answers.
+    Hung,
     None,
 }
 
@@ -66,6 +70,24 @@ impl Answer {
         match self {
             Self::Pong(pong) => Some(pong),
             _ => None,
+        }
+    }
+
+    /// Whether this host has tried to reach the controller, and has not heard from it.
+    pub fn is_silence(&self) -> bool {
+        matches!(self, Self::Hung | Self::None)
+    }
+
+    /// Why the controller `name` has not answered and what to do, if that is known and is not to start it.
+    pub fn silence_explained(&self, name: &str) -> Option<String> {
+        match self {
+            Self::Unresolved(why) => {
+                Some(format!("{name} was not asked: {why}. Check DNS and /etc/hosts on this host."))
+            }
+            Self::Hung => Some(format!(
+                "{name} hangs: its port accepts connections, and nothing answers. Read its log, and restart it."
+            )),
+            Self::Pong(_) | Self::Refused(_) | Self::NotAsked(_) | Self::None => None,
         }
     }
 }
@@ -147,7 +169,7 @@ fn merge(list: Option<&ReplicaList>, pongs: &[ControllerAnswer]) -> Vec<Replica>
         }
         let role = match (pong, list) {
             (None, _) if matches!(answer, Answer::Refused(_)) => "refuses",
-            (None, _) if matches!(answer, Answer::NotAsked(_)) => "not asked",
+            (None, _) if matches!(answer, Answer::NotAsked(_) | Answer::Unresolved(_)) => "not asked",
             (None, _) => "unreachable",
             (Some(pong), _) if pong.cluster_id.is_empty() => "waits to be admitted",
             (Some(pong), Some(list)) if is_foreign(pong, list) => "of another cluster",
@@ -190,7 +212,7 @@ fn add_own_view(line: &mut Replica, answer: &Answer) {
         Some(pong) if line.version.is_empty() => line.version = pong.version.clone(),
         Some(_) => {}
         // The leader notices it later. A host that cannot reach a healthy replica must not report it as failed.
-        None if matches!(answer, Answer::None) && !line.leader && line.last_contact_ms >= QUIET_MS => {
+        None if answer.is_silence() && !line.leader && line.last_contact_ms >= QUIET_MS => {
             line.role = "unreachable".to_owned()
         }
         None => {}
@@ -206,7 +228,8 @@ fn of_replica(info: &ReplicaInfo) -> Replica {
         name: info.name.clone(),
         role: info.role.clone(),
         leader: info.role == "leader",
-        index: info.matched_index.or((info.applied_index > 0).then_some(info.applied_index)),
+        // A new leader has 0 for a replica until that has answered an append.
+        index: info.matched_index.filter(|index| *index > 0).or((info.applied_index > 0).then_some(info.applied_index)),
         address: info.address.clone(),
         version: info.version.clone(),
         lag: None,

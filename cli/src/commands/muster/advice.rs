@@ -49,7 +49,7 @@ fn problem(name: &str, answer: &Answer) -> Option<String> {
             let reasons: Vec<&str> = pong.problems.iter().map(|problem| problem.why.as_str()).collect();
             Some(format!("{name} cannot serve: {}", reasons.join("; ")))
         }
-        _ => None,
+        _ => answer.silence_explained(name),
     }
 }
 
@@ -77,7 +77,9 @@ mod tests {
         let munge = || Answer::Refused("munged at /run/m: no socket (is munged running?)".to_owned());
         let no_munge_here = || Answer::NotAsked("munged: no socket".to_owned());
         let none = || Answer::None;
-        let table: [([Answer; 3], &[&str]); 10] = [
+        let table: [([Answer; 3], &[&str]); 12] = [
+            ([Answer::Hung, member(), member()], &["a hangs"]),
+            ([Answer::Unresolved("no DNS".to_owned()), none(), member()], &["a was not asked: no DNS", "from b:"]),
             ([no_munge_here(), no_munge_here(), no_munge_here()], &["Start munged here"]),
             ([munge(), member(), member()], &["a refuses: munged at /run/m"]),
             ([full(), member(), member()], &["a cannot serve: 3 MiB are free at /state"]),

@@ -2,25 +2,40 @@
 
 use std::time::Duration;
 
-use muster_channel::CallError;
+use muster_channel::{CallError, Net, Tcp, look_up};
 pub(super) use muster_fields::own::{Answer, ControllerAnswer};
 use muster_proto::wire::{Ping, reply, request};
+use tokio::time::timeout;
 
 use crate::connect::{Reach, Site};
 
 /// An operator waits no longer than this for a leader; then each controller is asked for what it knows itself.
 pub(super) const PATIENCE: Duration = Duration::from_secs(3);
+/// A host that runs accepts a connection within this time, even if the controller on it hangs.
+const ACCEPT: Duration = Duration::from_millis(200);
 
 pub(super) async fn ping(site: &Site, reach: &Reach) -> Vec<ControllerAnswer> {
     let asked = site.controllers().into_iter().map(|(name, address)| async move {
-        let answer = reach.client.call_one(&address, request::Body::Ping(Ping {}));
-        let answer = match tokio::time::timeout(PATIENCE, answer).await {
-            Ok(Ok(reply::Body::Pong(pong))) => Answer::Pong(pong),
-            Ok(Err(CallError::Refused(failure))) => Answer::Refused(failure.message),
-            Ok(Err(CallError::Credential(why))) => Answer::NotAsked(why.to_string()),
-            _ => Answer::None,
-        };
+        let answer = ping_one(reach, &address).await;
         (name, address, answer)
     });
     futures::future::join_all(asked).await
+}
+
+async fn ping_one(reach: &Reach, address: &str) -> Answer {
+    if let Err(why) = look_up(address).await {
+        return Answer::Unresolved(why.to_string());
+    }
+    let answer = reach.client.call_one(address, request::Body::Ping(Ping {}));
+    match timeout(PATIENCE, answer).await {
+        Ok(Ok(reply::Body::Pong(pong))) => Answer::Pong(pong),
+        Ok(Err(CallError::Refused(failure))) => Answer::Refused(failure.message),
+        Ok(Err(CallError::Credential(why))) => Answer::NotAsked(why.to_string()),
+        Err(_) if accepts_connections(address).await => Answer::Hung,
+        _ => Answer::None,
+    }
+}
+
+async fn accepts_connections(address: &str) -> bool {
+    matches!(timeout(ACCEPT, Tcp.connect(address)).await, Ok(Ok(_)))
 }

@@ -2,26 +2,32 @@
 
 use std::time::Duration;
 
-use muster_channel::ClientOptions;
+use muster_channel::{ClientOptions, look_up};
 use muster_fields::own::{QUIET_MS, Replica, Status, hex, remarks};
-use muster_proto::wire::{ListReplicas, ReplicaList, reply, request};
+use muster_proto::wire::{ListReplicas, ReplicaInfo, ReplicaList, reply, request};
 use serde_json::json;
 
-use super::ping::{Answer, PATIENCE, ping};
+use super::ping::{Answer, ControllerAnswer, PATIENCE, ping};
 use super::table::aligned;
 use super::{REPORTER, advice, certificates, print};
 use crate::connect::{Client, Reach, Site, block_on};
 
 pub(super) fn run(site: &Site, reach: &Reach, json: bool) -> u8 {
     block_on(async {
-        let list = ask(site, reach).await;
-        let pinged = ping(site, reach).await;
+        let (list, pinged) = survey(site, reach).await;
         let status = Status::new(&site.config.cluster_name, list.as_ref(), &pinged);
-        let text = if json { format!("{:#}\n", json!(status)) } else { as_text(site, list.as_ref(), &status.replicas) };
+        let text = if json {
+            format!("{:#}\n", json!(status))
+        } else {
+            as_text(site, list.as_ref(), &status.replicas) + &troubles(&pinged)
+        };
         let code = print(&text);
         certificates::warnings(&pinged).iter().for_each(|warning| REPORTER.info(warning));
         let seen: Vec<(&str, &Answer)> = pinged.iter().map(|(name, _, answer)| (name.as_str(), answer)).collect();
         if list.is_some() {
+            for line in seen.iter().filter_map(|(name, answer)| answer.silence_explained(name)) {
+                REPORTER.bare(&line);
+            }
             return code;
         }
         if !seen.iter().any(|(_, answer)| matches!(answer, Answer::NotAsked(_))) {
@@ -30,6 +36,36 @@ pub(super) fn run(site: &Site, reach: &Reach, json: bool) -> u8 {
         advice::without_leader(&seen).iter().for_each(|line| REPORTER.bare(line));
         1
     })
+}
+
+/// The leader's list of the replicas, and the answer of each controller.
+async fn survey(site: &Site, reach: &Reach) -> (Option<ReplicaList>, Vec<ControllerAnswer>) {
+    // The look-ups have their own time, so that a slow name server does not use up the wait for a leader.
+    futures::future::join_all(reach.client.controllers().iter().map(|address| look_up(address))).await;
+    let mut list = ask(site, reach).await;
+    let pinged = ping(site, reach).await;
+    if list.as_ref().is_some_and(|list| pinged.iter().any(|answer| is_disputed(answer, list))) {
+        tokio::time::sleep(Duration::from_millis(QUIET_MS)).await;
+        list = ask(site, reach).await;
+    }
+    (list, pinged)
+}
+
+/// Whether the leader has just heard a controller that does not answer this host. It may have ended a moment ago.
+fn is_disputed((name, _, answer): &ControllerAnswer, list: &ReplicaList) -> bool {
+    let was_heard = |info: &ReplicaInfo| info.role != "unreachable" && info.last_contact_ms < QUIET_MS;
+    answer.is_silence() && list.replicas.iter().any(|info| info.name == *name && was_heard(info))
+}
+
+/// One line for each thing that hangs or keeps failing at a controller.
+fn troubles(pinged: &[ControllerAnswer]) -> String {
+    let mut lines = String::new();
+    for (name, _, answer) in pinged {
+        for trouble in answer.pong().iter().flat_map(|pong| &pong.troubles) {
+            lines += &format!("{name}, for {} s: {}: {}\n", trouble.lasted_s, trouble.subject, trouble.why);
+        }
+    }
+    lines
 }
 
 /// From the leader; else, with what is stale, from any controller.
@@ -96,8 +132,6 @@ fn heard(line: &Replica, list: Option<&ReplicaList>) -> String {
 
 #[cfg(test)]
 mod tests {
-    use muster_proto::wire::ReplicaInfo;
-
     use super::*;
 
     #[test]

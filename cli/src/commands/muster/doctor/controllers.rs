@@ -26,6 +26,13 @@ pub(super) fn check_answers(findings: &mut Findings, pinged: &[ControllerAnswer]
             Answer::Refused(why) | Answer::NotAsked(why) => {
                 findings.add(Check::Munge, Level::Failed, name, why, MUNGE_ADVICE);
             }
+            Answer::Unresolved(why) => {
+                findings.add(Check::Names, Level::Failed, name, why, "check DNS and /etc/hosts on this host");
+            }
+            Answer::Hung => {
+                let what = "the controller hangs: its port accepts connections, and nothing answers";
+                findings.add(Check::Controllers, Level::Failed, name, what, "read its log, and restart it");
+            }
             Answer::None => {
                 let advice = "start muster-controller there, and open SlurmctldPort";
                 findings.add(Check::Controllers, Level::Failed, name, &format!("no answer at {address}"), advice);
