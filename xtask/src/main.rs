@@ -14,8 +14,9 @@ use lexopt::prelude::*;
 const USAGE: &str = "\
 usage: cargo xtask COMMAND
 
-  verify                 check which crate and folder uses which, the purity of model/, links, and what \"fix\" writes
-  fix                    write docs/internals/bounds.md and the table of layers in ARCHITECTURE.md from the code
+  verify                 check which crate and folder uses which, the purity of model/, calls that can wait, links, and what \"fix\" writes
+  fix                    write the table of layers in ARCHITECTURE.md from the code
+  bounds                 print every limit of the code with its reason
   bench [OPTION]...      measure a cluster of three controllers on this machine
     --against slurm      beside Debian's Slurm, in the same run (root: installs it)
     --against FOLDER     beside the muster-controller, muster-noded and muster of another build
@@ -95,6 +96,7 @@ fn run() -> Result<()> {
     match parser.next()? {
         Some(Value(command)) if command == "verify" => verify::run(),
         Some(Value(command)) if command == "fix" => verify::fix(),
+        Some(Value(command)) if command == "bounds" => verify::print_bounds(),
         Some(Value(command)) if command == "bench" => bench(parser),
         Some(Value(command)) if command == "mutants" => mutants(parser),
         Some(Value(command)) if command == "requests" => requests(parser),

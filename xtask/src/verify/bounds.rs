@@ -1,4 +1,4 @@
-//! `docs/internals/bounds.md`: the limits for all external input, taken from the code. Written by `cargo xtask fix`.
+//! The limits for all external input, taken from the code. `cargo xtask bounds` prints them, and each must have a reason.
 
 use std::path::Path;
 
@@ -6,7 +6,6 @@ use anyhow::Result;
 
 use super::files;
 
-const DOCUMENT: &str = "docs/internals/bounds.md";
 /// The crates whose code reads external input.
 const FOLDERS: &[(&str, &str)] = &[
     ("model/src", "The replicated state: every controller applies it"),
@@ -17,37 +16,43 @@ const FOLDERS: &[(&str, &str)] = &[
     ("proto/src", "Stored bytes"),
     ("dialect/src", "Slurm's languages"),
 ];
-const HEAD: &str = "# Bounds
 
-Everything that comes from outside is bounded. This page lists each bound with its reason, as the code has it.
-`cargo xtask fix` writes it, and `cargo xtask verify` fails when it is out of date.
-[protection.md](../reference/protection.md) says what the bounds protect.
-";
-
-/// One line if the document does not match the code.
+/// One line for each limit without a comment.
 pub(super) fn breaches(root: &Path) -> Result<Vec<String>> {
-    let known = std::fs::read_to_string(root.join(DOCUMENT)).unwrap_or_default();
-    let current = known == text(root)?;
-    Ok(if current { Vec::new() } else { vec![format!("{DOCUMENT}: not as the code says: run \"cargo xtask fix\"")] })
-}
-
-pub(crate) fn write(root: &Path) -> Result<()> {
-    Ok(std::fs::write(root.join(DOCUMENT), text(root)?)?)
-}
-
-fn text(root: &Path) -> Result<String> {
-    let mut text = HEAD.to_owned();
-    for (folder, title) in FOLDERS {
-        text += &format!("\n## {title}\n\n| what | bound | in `{folder}` |\n|---|---|---|\n");
-        for path in files(&root.join(folder), "rs")? {
-            let shown = path.strip_prefix(root.join(folder)).unwrap_or(&path).display().to_string();
-            let code = std::fs::read_to_string(&path)?;
-            if !shown.contains("test") {
-                text.extend(bounds(&code).iter().map(|bound| bound.row(&shown)));
+    let mut found = Vec::new();
+    for (folder, _) in FOLDERS {
+        for (file, bound) in bounds_in(&root.join(folder))? {
+            if bound.what.is_empty() {
+                found.push(format!("{folder}/{file}: {} has no comment with its reason", bound.name));
             }
         }
     }
+    Ok(found)
+}
+
+/// A table in Markdown for each crate.
+pub(super) fn text(root: &Path) -> Result<String> {
+    let mut text = "# Bounds\n".to_owned();
+    for (folder, title) in FOLDERS {
+        text += &format!("\n## {title}\n\n| what | bound | in `{folder}` |\n|---|---|---|\n");
+        for (file, bound) in bounds_in(&root.join(folder))? {
+            text += &bound.row(&file);
+        }
+    }
     Ok(text)
+}
+
+/// Each limit below `folder`, with its file.
+fn bounds_in(folder: &Path) -> Result<Vec<(String, Bound)>> {
+    let mut found = Vec::new();
+    for path in files(folder, "rs")? {
+        let shown = path.strip_prefix(folder).unwrap_or(&path).display().to_string();
+        if !shown.contains("test") {
+            let code = std::fs::read_to_string(&path)?;
+            found.extend(bounds(&code).into_iter().map(|bound| (shown.clone(), bound)));
+        }
+    }
+    Ok(found)
 }
 
 #[derive(Debug, PartialEq)]
@@ -113,7 +118,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_document_is_as_the_code_says() {
+    fn each_bound_has_a_reason() {
         let breaches = breaches(&super::super::root()).expect("the tree can be read");
         assert!(breaches.is_empty(), "{}", breaches.join("\n"));
     }

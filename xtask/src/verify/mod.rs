@@ -10,7 +10,9 @@ mod modules;
 mod purity;
 mod tokens;
 mod unread;
+mod waiting;
 
+use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, bail};
@@ -21,6 +23,7 @@ pub(crate) fn run() -> Result<()> {
     let mut breaches = arrows::breaches(&root)?;
     breaches.extend(layers::breaches(&root)?);
     breaches.extend(purity::breaches(&root)?);
+    breaches.extend(waiting::breaches(&root)?);
     breaches.extend(documents::breaches(&root)?);
     breaches.extend(golden::breaches(&root)?);
     breaches.extend(unread::breaches(&root)?);
@@ -33,8 +36,12 @@ pub(crate) fn run() -> Result<()> {
 
 /// Writes the files that are derived from the code.
 pub(crate) fn fix() -> Result<()> {
-    layers::write(&root())?;
-    bounds::write(&root())
+    layers::write(&root())
+}
+
+/// Prints every limit of the code with its reason.
+pub(crate) fn print_bounds() -> Result<()> {
+    Ok(std::io::stdout().write_all(bounds::text(&root())?.as_bytes())?)
 }
 
 /// The workspace's folder.

@@ -61,7 +61,7 @@ pub(super) fn breaches(root: &Path) -> Result<Vec<String>> {
     Ok(found)
 }
 
-fn is_test(path: &str) -> bool {
+pub(super) fn is_test(path: &str) -> bool {
     path.contains("/tests/") || path.ends_with("tests.rs") || path.ends_with("_test.rs") || path.contains("/testing/")
 }
 
