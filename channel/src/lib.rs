@@ -54,7 +54,7 @@ pub use network::{BoxFuture, BoxStream, Listener, Net, Tcp, listen_host, listen_
 pub use peers::peer::Peer;
 pub use platform::{FreeMemory, Platform, Random, WallClock};
 pub use programs::programs;
-pub use server::serve;
+pub use server::{PortKind, serve, serve_for};
 pub use session_tokens::{SESSION_ID_BYTES, SESSION_KEY_BYTES, SessionKey, Window};
 pub use slurm_key::{DaemonAuth, KeyClient, KeyFiles, RunFolder};
 pub use symlinks::link_flags;

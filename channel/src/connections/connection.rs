@@ -11,6 +11,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
+use tokio::sync::Notify;
 use tokio::time::Instant;
 
 use super::shares::{Holder, Share, Shares};
@@ -22,8 +23,11 @@ const FIRST_REQUEST: Duration = Duration::from_secs(10);
 const PROOF: Duration = Duration::from_secs(45);
 /// A user's idle connection is closed after this time. Clients reconnect by themselves.
 const IDLE: Duration = Duration::from_secs(600);
-/// Requests under way on an unproven connection. Clients send one and wait for its answer.
+/// Requests under way on an unproven connection. Muster's own clients send one and wait for its answer.
 const UNPROVEN_REQUESTS_MAX: usize = 4;
+/// Further requests that wait for the proof, on all connections together. Each keeps its headers, of up to 64 KiB. One address
+/// gets half, which is all the streams of one connection.
+const WAITING_MAX: usize = 2_048;
 
 /// Upper limit, however many files this process may open.
 const CONNECTIONS_MAX: usize = 200_000;
@@ -39,6 +43,7 @@ pub(crate) struct ConnectionLimits {
     unproven: Unproven,
     proven: Shares,
     requests: Shares,
+    waiting: Shares,
 }
 
 impl ConnectionLimits {
@@ -51,6 +56,7 @@ impl ConnectionLimits {
             unproven: Unproven::default(),
             proven: Shares::new(connections_max, connections_max / 4),
             requests: Shares::new(REQUESTS_MAX, REQUESTS_MAX / 4),
+            waiting: Shares::new(WAITING_MAX, 0),
         })
     }
 
@@ -66,7 +72,14 @@ impl ConnectionLimits {
         let now = Instant::now();
         let state =
             State { standing: Standing::Unproven { _place: place }, requests: 0, has_request: false, quiet_since: now };
-        Some(Arc::new(Connection { limits: self.clone(), source, opened: now, closing, state: Mutex::new(state) }))
+        Some(Arc::new(Connection {
+            limits: self.clone(),
+            source,
+            opened: now,
+            closing,
+            state: Mutex::new(state),
+            room: Notify::new(),
+        }))
     }
 }
 
@@ -78,6 +91,8 @@ pub(crate) struct Connection {
     opened: Instant,
     closing: Arc<Closing>,
     state: Mutex<State>,
+    /// The connection was proven, or a request has ended.
+    room: Notify,
 }
 
 #[derive(Debug)]
@@ -107,6 +122,7 @@ impl Connection {
         }
         let Some(share) = self.limits.proven.take(holder, 1) else { return false };
         state.standing = Standing::Proven { holder, _share: share };
+        self.room.notify_waiters();
         true
     }
 
@@ -146,6 +162,24 @@ impl Connection {
         Some(UnderWay { connection: self.clone(), _share: share })
     }
 
+    /// The same, but waits while the connection is unproven and full. A client of HTTP/2 may open all the streams that the server
+    /// announces before it has any answer (RFC 9113, 5.1.2).
+    pub(crate) async fn begin_in_turn(self: &Arc<Self>) -> Option<UnderWay> {
+        let mut place = None;
+        loop {
+            let room = self.room.notified();
+            let holder = self.holder();
+            let under_way = self.begin();
+            if under_way.is_some() || !matches!(holder, Holder::Address(_)) {
+                return under_way;
+            }
+            if place.is_none() {
+                place = Some(self.limits.waiting.take(holder, 1)?);
+            }
+            room.await;
+        }
+    }
+
     /// When to check again whether it may stay open. `None` if it has to be closed.
     pub(crate) fn stays_until(&self, now: Instant) -> Option<Instant> {
         let state = self.state();
@@ -175,6 +209,9 @@ impl Drop for UnderWay {
         let mut state = self.connection.state();
         state.requests -= 1;
         state.quiet_since = Instant::now();
+        if matches!(state.standing, Standing::Unproven { .. }) {
+            self.connection.room.notify_waiters();
+        }
     }
 }
 

@@ -2,7 +2,8 @@
 
 mod accept;
 mod partial_message_limit;
+mod plain_http;
 mod request_limit;
 mod serve;
 
-pub use serve::serve;
+pub use serve::{PortKind, serve, serve_for};

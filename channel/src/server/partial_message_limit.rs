@@ -15,6 +15,7 @@ use tonic::Status;
 use tonic::body::Body;
 use tonic::codegen::{Service, http};
 
+use super::plain_http::is_grpc;
 use crate::MESSAGE_BYTES_MAX;
 use crate::connections::connection::Connection;
 use crate::connections::refusal::{STALLED, TOO_MANY_PARTIAL};
@@ -94,9 +95,8 @@ impl<S: Service<http::Request<Body>>> Service<http::Request<Body>> for LimitedMe
     }
 
     fn call(&mut self, request: http::Request<Body>) -> S::Future {
-        let kind = request.headers().get(http::header::CONTENT_TYPE);
-        let is_grpc = kind.is_some_and(|kind| kind.as_bytes().starts_with(b"application/grpc"));
-        // Other requests have no body that is read.
+        // The REST API limits the bodies of other requests.
+        let is_grpc = is_grpc(request.headers());
         let limit = self.limit.clone();
         let connection = request.extensions().get::<Peer>().and_then(Peer::connection).cloned();
         match connection.filter(|_| is_grpc) {

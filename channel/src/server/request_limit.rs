@@ -4,12 +4,13 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 
 use bytes::Bytes;
-use futures::future::{BoxFuture, FutureExt, ready};
+use futures::future::{BoxFuture, FutureExt};
 use http_body::{Frame, SizeHint};
 use tonic::Status;
 use tonic::body::Body;
 use tonic::codegen::{Service, http};
 
+use super::plain_http::{is_grpc, refusal, without_grpc_status};
 use crate::connections::connection::UnderWay;
 use crate::connections::refusal::TOO_MANY_REQUESTS;
 use crate::connections::shares::Holder;
@@ -21,7 +22,7 @@ pub(super) struct LimitedRequests<S>(pub(super) S);
 
 impl<S> Service<http::Request<Body>> for LimitedRequests<S>
 where
-    S: Service<http::Request<Body>, Response = http::Response<Body>>,
+    S: Service<http::Request<Body>, Response = http::Response<Body>> + Clone + Send + 'static,
     S::Future: Send + 'static,
     S::Error: Send + 'static,
 {
@@ -35,14 +36,27 @@ where
 
     fn call(&mut self, request: http::Request<Body>) -> Self::Future {
         let connection = request.extensions().get::<Peer>().and_then(Peer::connection).cloned();
-        let under_way = connection.as_ref().map(|connection| connection.begin());
-        if matches!(under_way, Some(None)) {
-            return ready(Ok(Status::unavailable(TOO_MANY_REQUESTS).into_http())).boxed();
-        }
+        let speaks_grpc = is_grpc(request.headers());
         let is_http_1 = request.version() < http::Version::HTTP_2;
-        let answering = self.0.call(request);
+        // The service that was found ready goes with the request.
+        let next = self.0.clone();
+        let mut inner = std::mem::replace(&mut self.0, next);
         async move {
-            let mut response = answering.await?;
+            let under_way = match &connection {
+                None => None,
+                Some(connection) if speaks_grpc => Some(connection.begin()),
+                Some(connection) => {
+                    // Its credential is in its headers, so the time until the proof is the server's.
+                    connection.has_request();
+                    Some(connection.begin_in_turn().await)
+                }
+            };
+            let mut response = match under_way {
+                Some(None) if speaks_grpc => Status::unavailable(TOO_MANY_REQUESTS).into_http(),
+                Some(None) => refusal(http::StatusCode::TOO_MANY_REQUESTS, TOO_MANY_REQUESTS),
+                _ if speaks_grpc => inner.call(request).await?,
+                _ => without_grpc_status(inner.call(request).await?),
+            };
             // Monitoring is not authenticated. Such a connection closes after one response.
             if is_http_1 && connection.is_none_or(|connection| matches!(connection.holder(), Holder::Address(_))) {
                 response.headers_mut().insert(http::header::CONNECTION, http::HeaderValue::from_static("close"));
@@ -73,5 +87,69 @@ impl http_body::Body for AnswerBody {
 
     fn size_hint(&self) -> SizeHint {
         self.body.size_hint()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::convert::Infallible;
+    use std::sync::Arc;
+
+    use futures::future::join_all;
+    use http::StatusCode;
+
+    use super::*;
+    use crate::connections::connection::{Connection, ConnectionLimits};
+
+    /// Answers 204 as soon as the connection is proven. Its path `/grpc` is a method of gRPC.
+    #[derive(Clone)]
+    struct AfterProof(Arc<Connection>);
+
+    impl Service<http::Request<Body>> for AfterProof {
+        type Response = http::Response<Body>;
+        type Error = Infallible;
+        type Future = BoxFuture<'static, Result<Self::Response, Infallible>>;
+
+        fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+            Poll::Ready(Ok(()))
+        }
+
+        fn call(&mut self, request: http::Request<Body>) -> Self::Future {
+            let connection = self.0.clone();
+            Box::pin(async move {
+                if request.uri().path() == "/grpc" {
+                    return Ok(Status::unimplemented("").into_http());
+                }
+                tokio::time::sleep(std::time::Duration::from_secs(1)).await;
+                assert!(connection.proved(Holder::User(7)));
+                Ok(http::Response::builder().status(StatusCode::NO_CONTENT).body(Body::empty()).unwrap())
+            })
+        }
+    }
+
+    fn connection() -> Arc<Connection> {
+        ConnectionLimits::new(100).open("10.0.0.1:1").unwrap()
+    }
+
+    async fn status(connection: &Arc<Connection>, path: &str) -> StatusCode {
+        let peer = Peer::plain("10.0.0.1:1".to_owned()).on(connection.clone());
+        let request = http::Request::get(path).extension(peer).body(Body::empty()).unwrap();
+        LimitedRequests(AfterProof(connection.clone())).call(request).await.unwrap().status()
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn requests_of_a_new_connection_wait_for_its_proof() {
+        let connection = connection();
+        let statuses = join_all((0..100).map(|_| status(&connection, "/"))).await;
+        assert_eq!(statuses, [StatusCode::NO_CONTENT; 100]);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_refusal_of_plain_http_is_never_200() {
+        let connection = connection();
+        assert_eq!(status(&connection, "/grpc").await, StatusCode::NOT_FOUND);
+        assert!(connection.proved(Holder::User(7)));
+        let _share: Vec<_> = std::iter::from_fn(|| connection.begin()).collect();
+        assert_eq!(status(&connection, "/").await, StatusCode::TOO_MANY_REQUESTS);
     }
 }

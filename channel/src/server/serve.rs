@@ -21,8 +21,19 @@ const ACCEPTED_WAITING_MAX: usize = 64;
 const STREAMS_PER_CONNECTION_MAX: u32 = 1024;
 /// Headers of one request, bytes. Ours have about a hundred.
 const HEADER_BYTES_MAX: u32 = 8 * 1024;
+/// The same for the REST API: a token with 200 groups has 11 KB, and proxies add cookies of that size.
+const WEB_HEADER_BYTES_MAX: u32 = 64 * 1024;
 /// The connection of a peer that does not answer a ping for so long is closed.
 const PING_EVERY: Duration = Duration::from_secs(10);
+
+/// Who connects to a port.
+#[derive(Clone, Copy, Debug)]
+pub enum PortKind {
+    /// Muster's programs, and monitoring.
+    Own,
+    /// Any client of HTTP, also through a proxy.
+    Web,
+}
 
 /// Serves `routes` on `listener` until `stop` resolves, and finishes the requests under way.
 ///
@@ -33,6 +44,23 @@ pub async fn serve(
     routes: Routes,
     stop: impl Future<Output = ()> + Send,
 ) -> Result<(), tonic::transport::Error> {
+    serve_for(PortKind::Own, listener, routes, stop).await
+}
+
+/// As [`serve`], with the limits for this kind of port.
+///
+/// # Errors
+/// The server failed.
+pub async fn serve_for(
+    kind: PortKind,
+    listener: Box<dyn Listener>,
+    routes: Routes,
+    stop: impl Future<Output = ()> + Send,
+) -> Result<(), tonic::transport::Error> {
+    let header_bytes_max = match kind {
+        PortKind::Own => HEADER_BYTES_MAX,
+        PortKind::Web => WEB_HEADER_BYTES_MAX,
+    };
     let (accepted, incoming) = mpsc::channel(ACCEPTED_WAITING_MAX);
     // A JoinSet aborts its tasks when it is dropped, so the socket closes with this future.
     let mut accepting = JoinSet::new();
@@ -44,7 +72,7 @@ pub async fn serve(
         // For monitoring (Prometheus, load balancers) on the same port.
         .accept_http1(true)
         .max_concurrent_streams(STREAMS_PER_CONNECTION_MAX)
-        .http2_max_header_list_size(HEADER_BYTES_MAX)
+        .http2_max_header_list_size(header_bytes_max)
         .http2_keepalive_interval(Some(PING_EVERY))
         .http2_keepalive_timeout(Some(PING_EVERY))
         .add_routes(routes)

@@ -122,7 +122,8 @@ async fn a_node_of_the_first_release_is_told_that_it_is_too_old() {
     let controller = one().await;
     let mut node = channel(controller.client_address());
     soon(std::future::poll_fn(|context| node.poll_ready(context))).await.unwrap();
-    let session = http::Request::post("/muster.wire.Controller/Session").body(tonic::body::Body::empty()).unwrap();
+    let session = http::Request::post("/muster.wire.Controller/Session").header("content-type", "application/grpc");
+    let session = session.body(tonic::body::Body::empty()).unwrap();
     let status = tonic::Status::from_header_map(soon(node.call(session)).await.unwrap().headers()).unwrap();
     assert_eq!((status.code(), status.message()), (tonic::Code::Unimplemented, TOO_OLD));
     controller.stop().await;
