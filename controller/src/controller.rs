@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use muster_channel::{Credentials, Listener, Platform, serve};
+use muster_channel::{Credentials, Listener, Platform, PortKind, serve_for};
 use muster_dialect::conf::Config;
 use muster_model::config::InForce;
 use muster_raft_store::{OpenError, Replica, StoreKind, peek};
@@ -110,14 +110,21 @@ impl Controller {
         };
         let stop = watch::Sender::new(false);
         let mut serving = vec![
-            serve_port(&Handle::current(), &controller, client, routes::client_routes(controller.clone()), &stop),
-            serve_port(&raft, &controller, replica, routes::raft_routes(controller.clone()), &stop),
+            serve_port(
+                &Handle::current(),
+                &controller,
+                PortKind::Own,
+                client,
+                routes::client_routes(controller.clone()),
+                &stop,
+            ),
+            serve_port(&raft, &controller, PortKind::Own, replica, routes::raft_routes(controller.clone()), &stop),
         ];
         let rest = rest::routes(controller.clone());
         let listeners = rest::listeners(&controller).await;
         let token_keys = (!listeners.is_empty()).then(|| tokio::spawn(rest::follow_keys(controller.clone())));
         for listener in listeners {
-            serving.push(serve_port(&Handle::current(), &controller, listener, rest.clone(), &stop));
+            serving.push(serve_port(&Handle::current(), &controller, PortKind::Web, listener, rest.clone(), &stop));
         }
         let is_on_disk = matches!(controller.settings.store, StoreKind::Disk(_));
         let snapshots = is_on_disk.then(|| tokio::spawn(snapshots::run(controller.clone())));
@@ -250,6 +257,7 @@ fn check_health(controller: &ControllerContext) -> impl Future<Output = ()> + us
 fn serve_port(
     runtime: &Handle,
     controller: &Arc<ControllerContext>,
+    kind: PortKind,
     listener: Box<dyn Listener>,
     routes: Routes,
     stop: &watch::Sender<bool>,
@@ -260,7 +268,7 @@ fn serve_port(
         let until = async move {
             let _ = stopped.wait_for(|stopped| *stopped).await;
         };
-        if let Err(why) = serve(listener, routes, until).await {
+        if let Err(why) = serve_for(kind, listener, routes, until).await {
             controller.fail(format!("a port was closed: {why}"));
         }
     })
