@@ -23,6 +23,10 @@ finds "$B" "groups=$(id -gn bob)&start_time=1&end_time=0"
 finds '' 'start_time=1&end_time=2'
 finds '' cluster=other
 finds "$B" 'sort=-job_id&limit=1&fields=job_id'
+must_api "$ROOT_TOKEN" GET jobs '{"users": ["bob"], "start_time": 1}'
+expect "[$B]" "$(got '[.jobs[].job_id]')" "filters in the body"
+api "$ROOT_TOKEN" GET jobs?qos=1 '{"users": ["bob"]}'
+expect 400 "$STATUS" "filters in the query and in the body"
 must_api alice GET "jobs?step=$A&skip_steps=true&show_batch_script=true"
 expect '[[],"#!/bin/sh\nexit 3"]' "$(got '.jobs[0] | [.steps, .script]')"
 for query in start_time=99999999999999999999 state=NOSUCH users=nosuch step=x 'node=n[' job_altered=true; do

@@ -26,6 +26,7 @@ mod operation;
 mod operations;
 mod origins;
 mod pace;
+mod parameters;
 mod pieces;
 mod query;
 mod server;

@@ -12,6 +12,7 @@ use axum::response::{IntoResponse, Response};
 use muster_channel::{Holder, Peer, Share, Shares};
 use muster_fields::Problem;
 use muster_fields::json::{Document, Origin, Selection};
+use muster_fields::request::Warnings;
 use muster_proto::wire::WebToken;
 use tokio::time::Instant;
 use tonic::service::Routes;
@@ -24,7 +25,7 @@ use super::idempotency::IdempotencyKey;
 use super::negotiation::{MediaType, accepts_gzip};
 use super::operation::Operation;
 use super::operations::{self, Found};
-use super::{body, events, origins, pieces, session};
+use super::{body, events, origins, parameters, pieces, session};
 use crate::context::ControllerContext;
 use crate::request::Refusal;
 use crate::services::users::User;
@@ -128,6 +129,11 @@ impl RestServer {
             Ok(body) => body,
             Err((status, why)) => return plain(status, why),
         };
+        let mut warnings = Warnings::default();
+        let query = match parameters::read(operation, head.uri.query().unwrap_or_default(), &body, &mut warnings) {
+            Ok(query) => query,
+            Err(why) => return plain(StatusCode::BAD_REQUEST, why),
+        };
         let place = match self.place_for_list(&found, holder).await {
             Ok(place) => place,
             Err(problem) => return self.write(Err(problem), output),
@@ -142,13 +148,13 @@ impl RestServer {
             user: user.name,
             version: found.version,
             name: found.name,
-            query: form_urlencoded::parse(head.uri.query().unwrap_or_default().as_bytes()).into_owned().collect(),
+            query,
             selection: None,
             headers: Default::default(),
             key: None,
             body,
             document: output.document,
-            warnings: Default::default(),
+            warnings,
         };
         let answer = run(operation, head, &mut call).await;
         (call.document.origin.user, call.document.warnings) = (call.user, call.warnings.0);

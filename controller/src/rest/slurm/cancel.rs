@@ -28,9 +28,6 @@ const OF_JOB: [SlurmError; 6] = [
 
 pub(super) async fn one(call: &mut RestCall) -> Result<Answer, Problem> {
     let mut cancel = CancelJobs::default();
-    if call.body.as_object().is_some_and(|members| !members.is_empty()) {
-        return Err(invalid_query("The signal and its flags are parameters of the query, not a body", "#/"));
-    }
     set_signal(&mut cancel, call.whole_parameters("signal").last().unwrap_or("KILL"), call.parameters("flags"))?;
     send(call, cancel, std::slice::from_ref(&call.name)).await
 }
