@@ -59,6 +59,7 @@ fn main() {
         // In memory the spec is kept outside of the row. Boxed, the empty field takes 8 bytes.
         .boxed(".muster.durable.JobRow.spec")
         .boxed(".muster.durable.JobRow.claim")
+        .boxed(".muster.durable.JobRow.purged_tasks")
         .boxed(".muster.durable.JobRow.buffer")
         .boxed(".muster.durable.JobSpec.burst_buffer")
         .boxed(".muster.durable.JobRow.imported")

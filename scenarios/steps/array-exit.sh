@@ -4,7 +4,8 @@
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps MinJobAge=2
 
-# Task 2 has the highest code. It and the last task leave the memory of the controllers while task 1 runs.
+# Task 2 has the highest code. It leaves the memory of the controllers while task 1 runs.
+# The last task has the array's own record, which stays until the array has ended.
 cat >x <<'X'
 #!/bin/bash
 case $SLURM_ARRAY_TASK_ID in
@@ -18,7 +19,7 @@ X
 } &
 eventually 15 test -s id || wrong "no id before the end"
 j=$(<id)
-await 30 "${j}_1" squeue -h -t all -o %i
+await 30 "${j}_1 ${j}_3" eval 'squeue -h -t all -o %i | sort | xargs'
 [ ! -e code ] || wrong "it returned $(<code) while a task ran"
 end_step
 touch go

@@ -86,7 +86,15 @@ fn select_type(select: Select) -> String {
 pub(super) fn row(context: &DisplayContext, job: &Job) -> JobRow {
     let (reason, reason_detail) = context.reason(job);
     let (priority, accrue_ms) = (context.priority(job), context.accrue_ms(job));
-    let mut row = JobRow { priority, accrue_ms, reason, reason_detail, buffer: buffer(job), ..job.row.clone() };
+    let mut row = JobRow {
+        priority,
+        accrue_ms,
+        reason,
+        reason_detail,
+        buffer: buffer(job),
+        purged_tasks: None,
+        ..job.row.clone()
+    };
     row.attempts.drain(..row.attempts.len().saturating_sub(1));
     row
 }

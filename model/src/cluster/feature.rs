@@ -92,6 +92,8 @@ features! {
     PowerBudgets = 10, "The cluster can have power budgets.";
     DeletedNodesForgotten = 10, "Deleted dynamic nodes are forgotten.";
     NodeSetsInLists = 10, "`scontrol` takes node sets in lists of nodes.";
+    ArrayResults = 11, "A dependency on an array counts the tasks that were purged from this level on.";
+    ClusterInRecordId = 11, "The id of a completion record has a part of the cluster's own id.";
 }
 
 impl Feature {

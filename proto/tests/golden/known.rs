@@ -46,7 +46,7 @@ known! {
         Request RequestFence RequestKey RequestRow RequeueJob RetireReplica ReturnNode CloseFence SignalStep SkipEntry
         StepExit StepNode StepProgress StepRecord StepSpec SubmitJob SuspectNode SuspendJob TaskRange UpdateJob UpdateNode
         TaskOptions
-        Claim GiveTurns
+        Claim GiveTurns PurgedTasks
         DeletePowerRule PowerRule
         AttemptEnergy Energy EnergyAccount EnergyLedger EnergyReading EnergyShare MeterState NodeEnergy NodeReading RecordReadings
         AccessList ChangeResources PortRange ReservedDevices ResourceRow WantedDevices

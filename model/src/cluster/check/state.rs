@@ -174,6 +174,9 @@ impl Cluster {
         if self.jobs.iter().next_back().is_some_and(|job| job.sluid() >= self.meta.next_sluid) {
             found.push(Violation::Id("uid above the floor".to_owned()));
         }
+        if let Some(job) = self.jobs.iter().find(|job| !job.has_sound_purged_tasks()) {
+            found.push(Violation::Id(format!("the purged tasks of job {}", job.row.job_id)));
+        }
         if self.jobs.job_id_count() != self.jobs.len() {
             found.push(Violation::Id("two records bear one job id".to_owned()));
         }

@@ -111,7 +111,7 @@ impl Cluster {
         let whole = if job.row.array_sluid == 0 { sluid } else { job.row.array_sluid };
         let awaited = self.jobs.dependents().awaits(whole) || self.crontabs.entry_of(job).is_some();
         // So `MaxJobCount` also limits the epilogs that wait.
-        old && !awaited && self.calls.first_of(sluid).is_none() && !job.row.has_buffer()
+        old && !awaited && !self.array_needs(job) && self.calls.first_of(sluid).is_none() && !job.row.has_buffer()
     }
 
     /// The history was written when the job ended. Only its record and its references are removed.
@@ -122,6 +122,7 @@ impl Cluster {
                 continue;
             }
             for component in self.jobs.get(*sluid).map(|job| job.components()).unwrap_or_default() {
+                self.keep_task_result(component);
                 self.forget_job(component);
                 count += 1;
             }

@@ -27,6 +27,7 @@ impl Cluster {
             array_task: Some(task),
             without_age,
             pending_tasks: Vec::new(),
+            purged_tasks: None,
             ..array.row.clone()
         };
         self.add_references(array.spec());
@@ -47,7 +48,7 @@ impl Cluster {
             row.pending_tasks = left;
             row.array_task = last;
         });
-        let like = JobRow { pending_tasks: Vec::new(), ..array.row.clone() };
+        let like = JobRow { pending_tasks: Vec::new(), purged_tasks: None, ..array.row.clone() };
         let mut sluids = Vec::with_capacity(tasks.len());
         for task in others {
             let (sluid, job_id) = (self.mint_sluid(), self.mint_job_id());

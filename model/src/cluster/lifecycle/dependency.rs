@@ -39,7 +39,9 @@ impl Cluster {
             return Err(errno::ESLURM_DEPENDENCY.into());
         }
         for term in &mut dependency.terms {
-            let target = self.jobs.by_job_id(term.job_id, term.array_task);
+            let of_purged = |task| self.jobs.by_job_id(term.job_id, None).filter(|own| own.purged_task(task).is_some());
+            let target =
+                self.jobs.by_job_id(term.job_id, term.array_task).or_else(|| term.array_task.and_then(of_purged));
             term.sluid =
                 target.map_or(0, |job| if job.row.array_sluid == 0 { job.sluid() } else { job.row.array_sluid });
             term.array = target.is_some_and(|job| job.row.array_sluid != 0);
@@ -129,10 +131,16 @@ impl Cluster {
     fn counterparts_over(&self, job: &Job) -> Vec<u32> {
         let terms = terms_of(job.spec());
         let arrays = terms.filter(|term| corresponds(term)).filter_map(|term| self.jobs.get(term.sluid));
-        let records = arrays.flat_map(|own| self.jobs.tasks_within(own.row.array_job_id, &job.row.pending_tasks));
+        let arrays: Vec<_> = arrays.collect();
+        let records =
+            arrays.iter().flat_map(|own| self.jobs.tasks_within(own.row.array_job_id, &job.row.pending_tasks));
         let is_over = |sluid: &u64| self.jobs.get(*sluid).is_some_and(|job| job.is_over());
         let over = records.take(CORRESPONDING_LOOKS_MAX).filter(|(_, sluid)| is_over(sluid)).map(|(task, _)| task);
         let mut tasks: Vec<u32> = over.take(CORRESPONDING_SPLIT_MAX).collect();
+        for (purged, _) in arrays.iter().flat_map(|own| own.purged_tasks()) {
+            let common = array::intersect(&job.row.pending_tasks, purged);
+            tasks.extend(array::tasks(&common).take(CORRESPONDING_SPLIT_MAX - tasks.len()));
+        }
         tasks.sort_unstable();
         tasks.dedup();
         tasks

@@ -134,7 +134,12 @@ impl Cluster {
 
     /// Writes the history of an attempt, or of a job that was cancelled while it waited.
     fn write_history(&mut self, job: &Job, attempt: u32) {
-        let mut row = JobRow { association: job.association(&self.accounting), buffer: None, ..job.whole_row() };
+        let mut row = JobRow {
+            association: job.association(&self.accounting),
+            buffer: None,
+            purged_tasks: None,
+            ..job.whole_row()
+        };
         // The final priority is stored, because its class may have another priority later.
         (row.priority, row.priority_fixed) = (job.priority(&self.priorities(), self.now_ms()), true);
         if let Some(state) = state_of_requeued(&row) {

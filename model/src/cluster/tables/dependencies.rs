@@ -81,19 +81,31 @@ impl Cluster {
     /// the same number, if it exists.
     fn target_of(&self, job: &Job, term: &DependencyTerm) -> Target {
         let corresponding = job.row.array_task.filter(|_| corresponds(term));
-        let array = self.jobs.get(term.sluid).map_or(0, |own| own.row.array_job_id);
-        let task = corresponding.filter(|task| self.jobs.by_job_id(array, Some(*task)).is_some());
+        let own = self.jobs.get(term.sluid);
+        let task = corresponding.filter(|task| own.is_some_and(|own| self.task_progress(own, *task).is_some()));
         (term.sluid, task.or(term.array_task))
     }
 
     fn tally(&self, (sluid, task): Target) -> Tally {
         let Some(job) = self.jobs.get(sluid) else { return Tally::default() };
-        let one = |job: &Job| Tally::one(Progress::of(job));
         match task {
-            Some(task) => self.jobs.by_job_id(job.row.array_job_id, Some(task)).map(|job| one(job)).unwrap_or_default(),
-            None if job.row.array_sluid == 0 => one(job),
-            None => self.jobs.index.dependents.array(sluid).cloned().unwrap_or_default(),
+            Some(task) => self.task_progress(job, task).map(Tally::one).unwrap_or_default(),
+            None if job.row.array_sluid == 0 => Tally::one(Progress::of(job)),
+            None => {
+                let mut tally = self.jobs.index.dependents.array(sluid).cloned().unwrap_or_default();
+                // Only whether there is such a result matters, not how often.
+                for (_, progress) in job.purged_tasks() {
+                    tally.add(progress);
+                }
+                tally
+            }
         }
+    }
+
+    /// Of a task of the array whose own record is `own`, with or without a record.
+    fn task_progress(&self, own: &Job, task: u32) -> Option<Progress> {
+        let record = self.jobs.by_job_id(own.row.array_job_id, Some(task));
+        record.map(|job| Progress::of(job)).or_else(|| own.purged_task(task))
     }
 
     /// A record was added, removed or changed: updates the jobs that depend on it, and its own dependencies.
@@ -103,7 +115,7 @@ impl Cluster {
             let matters = array == 0 || self.jobs.index.dependents.count_record(array, progress(&was), progress(&is));
             let (whole, record) = (if array == 0 { sluid } else { array }, is.as_ref().or(was.as_ref()));
             // The record of an array stands for all tasks without a record of their own.
-            let tasks = record.is_some_and(|record| record.is_array);
+            let tasks = record.is_some_and(|record| record.is_array) || (was.is_none() && sluid == array);
             if matters || tasks {
                 self.count_terms((whole, None), tasks);
             }

@@ -104,7 +104,7 @@ impl Tally {
         tally
     }
 
-    fn add(&mut self, progress: Progress) {
+    pub(crate) fn add(&mut self, progress: Progress) {
         match progress {
             Progress::Waits => self.waiting += 1,
             Progress::Begun(since_ms) => *self.begun.entry(since_ms).or_default() += 1,

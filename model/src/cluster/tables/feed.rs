@@ -28,6 +28,10 @@ impl Cluster {
     }
 
     pub(crate) fn add_to_feed(&mut self, mut run: JobRow) {
+        // The row has it, so that the id of a record is the same in each delivery, also across an upgrade.
+        if self.has(Feature::ClusterInRecordId) {
+            run.cluster_tag = self.meta.cluster_id.last_chunk().copied().map_or(0, u64::from_be_bytes);
+        }
         let is_full = self.feed_backlog() >= FEED_BACKLOG_MAX;
         let counts = self.meta.feed.get_or_insert_default();
         if is_full {

@@ -46,6 +46,7 @@ pub(crate) mod node;
 mod node_features;
 mod past_blobs;
 mod periods;
+mod purged_tasks;
 pub(crate) mod specs;
 pub(crate) mod step;
 pub(crate) mod step_edit;

@@ -3,11 +3,13 @@
 use muster_dialect::errno;
 use muster_dialect::state::Reason;
 use muster_proto::durable::{
-    Dependency, DependencyTerm, JobField, JobSpec, JobTarget, UpdateJob, command::Body, dependency_term::Kind,
+    Dependency, DependencyTerm, JobField, JobSpec, JobTarget, PurgeJobs, UpdateJob, command::Body,
+    dependency_term::Kind,
 };
 
 use crate::cluster::testing::*;
 use crate::cluster::*;
+use crate::policy::DependencyState;
 
 pub(super) fn term(kind: Kind, job_id: u32, array_task: Option<u32>) -> DependencyTerm {
     DependencyTerm { kind: kind.into(), job_id, array_task, ..DependencyTerm::default() }
@@ -87,4 +89,85 @@ fn a_job_cannot_wait_for_itself_even_by_way_of_others() {
     assert_eq!([change(1, 2), change(1, 3)], [errno::ESLURM_CIRCULAR_DEPENDENCY.code; 2]);
     assert_eq!(change(3, 1), 0);
     assert!(scene.job(first).spec().dependency.is_none());
+}
+
+/// Array 1 with the tasks 1 to 4. Task 3 runs. The others ended long ago: 1 has failed, 2 and 4 have completed.
+fn array_with_old_results(scene: &mut Scene) -> u64 {
+    let own = scene.submit(array(1, 4, 0));
+    let sluid_of = |scene: &Scene, task| scene.cluster.jobs.by_job_id(1, Some(task)).unwrap().sluid();
+    for task in 1..=4 {
+        scene.place_task(own, Some(task), &[(task - 1, 1)]).unwrap();
+        scene.held(sluid_of(scene, task), task - 1);
+    }
+    for (task, wait_status) in [(1, 256), (2, 0), (4, 0)] {
+        let sluid = sluid_of(scene, task);
+        scene.exit(sluid, task - 1, BATCH, wait_status);
+        scene.released(sluid, task - 1);
+    }
+    purge_later(scene);
+    sluid_of(scene, 3)
+}
+
+fn purge_later(scene: &mut Scene) {
+    scene.later(300_000);
+    let sluids = scene.cluster.purgeable(scene.now_ms, 10);
+    scene.lead(Body::PurgeJobs(PurgeJobs { sluids }));
+}
+
+#[test]
+fn dependencies_on_an_array_count_its_purged_tasks() {
+    use DependencyState::{Met, Never, Waits};
+    let mut scene = Scene::up();
+    scene.raise_level();
+    let running = array_with_old_results(&mut scene);
+    assert_eq!(scene.cluster.jobs.len(), 2, "the running task, and the array's own record");
+    let cases = [
+        (Kind::AfterOk, None, Never, Never),
+        (Kind::AfterNotOk, None, Waits, Met),
+        (Kind::AfterAny, None, Waits, Met),
+        (Kind::AfterOk, Some(1), Never, Never),
+        (Kind::AfterNotOk, Some(1), Met, Met),
+        (Kind::AfterOk, Some(2), Met, Met),
+        (Kind::AfterNotOk, Some(2), Never, Never),
+    ];
+    let sluids = cases.map(|(kind, task, ..)| scene.submit(waiting_for(vec![term(kind, 1, task)])));
+    let states = |cluster: &Cluster| sluids.map(|it| cluster.dependency_state(cluster.jobs.get(it).unwrap()));
+    assert_eq!(states(&scene.cluster), cases.map(|(_, _, before, _)| before));
+    assert_eq!(states(&scene.reloaded()), states(&scene.cluster));
+    scene.exit(running, 2, BATCH, 0);
+    scene.released(running, 2);
+    assert_eq!(states(&scene.cluster), cases.map(|(.., after)| after));
+}
+
+#[test]
+fn aftercorr_follows_each_purged_task() {
+    use DependencyState::{Met, Never, Waits};
+    let mut scene = Scene::up();
+    scene.raise_level();
+    array_with_old_results(&mut scene);
+    let dependency = waiting_for(vec![term(Kind::AfterCorr, 1, None)]).dependency;
+    let second = scene.submit(JobSpec { dependency, ..array(1, 4, 0) });
+    let (cluster, job_id) = (&scene.cluster, scene.job(second).row.array_job_id);
+    let states = [1, 2, 3, 4].map(|task| cluster.dependency_state(cluster.jobs.by_job_id(job_id, Some(task)).unwrap()));
+    assert_eq!(states, [Never, Met, Waits, Met]);
+}
+
+#[test]
+fn the_own_record_of_an_array_is_purged_last() {
+    let mut scene = Scene::up();
+    scene.raise_level();
+    let running = array_with_old_results(&mut scene);
+    scene.exit(running, 2, BATCH, 0);
+    scene.released(running, 2);
+    for left in [1, 0] {
+        purge_later(&mut scene);
+        assert_eq!(scene.cluster.jobs.len(), left);
+    }
+}
+
+#[test]
+fn an_older_level_purges_every_task_that_is_old() {
+    let mut scene = Scene::up();
+    array_with_old_results(&mut scene);
+    assert_eq!(scene.cluster.jobs.len(), 1);
 }
