@@ -62,19 +62,20 @@ function slurm_jobcomp_log_record(job, id)
 end
 SCRIPT
 feed lua
-await 20 'alice refused plain-s?????????????-1' received lua
+await 20 'alice refused plain-????????????????-s?????????????-1' received lua
 await 20 '0 1' backlog_and_dropped
 
 # This server stores a document, and fails. Then it says that it has the document.
 openssl req -x509 -newkey ed25519 -nodes -subj /CN=search -addext subjectAltName=IP:127.0.0.1 \
   -addext basicConstraints=CA:FALSE -keyout key.pem -out server.pem 2>/dev/null
 python3 -u - >"$RECORDS/posts" 2>/dev/null <<'SERVER' &
-import http.server, json, ssl
+import http.server, json, re, ssl
 stored = set()
 class Handler(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         job = json.loads(self.rfile.read(int(self.headers['Content-Length'])))
-        print(self.path.replace(job['sluid'], 'SLUID'), self.headers['Authorization'], job['job_name'], job['tres_req_raw'])
+        path = re.sub('-[0-9a-f]{16}-', '-TAG-', self.path).replace(job['sluid'], 'SLUID')
+        print(path, self.headers['Authorization'], job['job_name'], job['tres_req_raw'])
         self.send_error(409 if self.path in stored else 503)
         stored.add(self.path)
 server, tls = http.server.HTTPServer(('127.0.0.1', 9200), Handler), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -87,7 +88,7 @@ end_job 'c"'
 await 30 '*not delivered*invalid peer certificate*backlog=1*' cat "$DIR"/log/c?.out
 cp server.pem "$SSL_CERT_FILE"
 await 60 '0 1' backlog_and_dropped
-expect "/slurm/_create/plain-SLUID-1 Basic $(printf me:top@secret | base64) c\" 1=1,2=100,4=1,5=1" "$(received posts)"
+expect "/slurm/_create/plain-TAG-SLUID-1 Basic $(printf me:top@secret | base64) c\" 1=1,2=100,4=1,5=1" "$(received posts)"
 expect_match '.*HASH_VAL *= Match.*JobCompLoc *= https://me:\*\*\*@127.*' "$(as alice scontrol show config)"
 shown_to_user() { as alice sh -c 'scontrol --json show config; muster config show; muster config show 8; muster audit' 2>&1; }
 expect '' "$(grep -rls 40secret "$DIR"/log/[cn]?.* "$DIR/spool"; shown_to_user | grep 40secret)" "who else has the password"

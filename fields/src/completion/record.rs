@@ -20,9 +20,14 @@ pub struct Completion {
 }
 
 impl Completion {
-    /// The same in each delivery: cluster, SLUID, and the number of the run.
+    /// The same in each delivery: cluster, tag, SLUID, and the number of the run. The tag tells two clusters of one name apart,
+    /// which count their SLUIDs alike.
     pub fn id(&self) -> String {
-        format!("{}-{}-{}", self.job.cluster, sluid(self.job.row.sluid), self.job.row.restarts + 1)
+        let run = format!("{}-{}", sluid(self.job.row.sluid), self.job.row.restarts + 1);
+        match self.job.row.cluster_tag {
+            0 => format!("{}-{run}", self.job.cluster),
+            tag => format!("{}-{tag:016x}-{run}", self.job.cluster),
+        }
     }
 
     /// A text or number of squeue, or else of sacct.

@@ -27,6 +27,8 @@ pub(super) struct Elasticsearch {
     url: Uri,
     /// Kept while it works. After a failure the system's authorities are read again.
     tls: Option<TlsConnector>,
+    /// Answers 409. A failover causes a few.
+    conflicts: u64,
 }
 
 impl Elasticsearch {
@@ -37,7 +39,7 @@ impl Elasticsearch {
             ));
         }
         let url = if url.contains("://") { url.parse() } else { format!("http://{url}").parse() };
-        let server = url.ok().map(|url| Self { url, tls: None }).filter(Self::is_valid);
+        let server = url.ok().map(|url| Self { url, tls: None, conflicts: 0 }).filter(Self::is_valid);
         server.ok_or_else(|| "JobCompLoc must be a URL such as http://host:9200/slurm/_doc".to_owned())
     }
 
@@ -47,6 +49,14 @@ impl Elasticsearch {
             let has_it_already = status == StatusCode::CONFLICT && self.takes_id();
             if !status.is_success() && !has_it_already {
                 bail!("the server answers {status}: {answer}");
+            }
+            if has_it_already {
+                self.conflicts += 1;
+                tracing::warn!(
+                    id = record.id(),
+                    count = self.conflicts,
+                    "the index has a document with this id already"
+                );
             }
             Ok(())
         })
