@@ -11,11 +11,10 @@ use muster_model::cluster::{HistoryFilter, Table, history_key, imported_sluid, r
 use muster_proto::durable::{ImportedRun, JobRow, command};
 use muster_proto::import::IMPORTED_AT_ONCE_MAX;
 use muster_proto::wire::ImportPart;
-use prost::Message;
 
 use super::call::{ApiResult, Call, done};
 use crate::purge::Disk;
-use crate::request::Refusal;
+use crate::request::{Refusal, decode_row};
 use crate::services::utc_offsets_s;
 
 /// Rows of the index that are read at once. The id of an array has one for each task.
@@ -71,7 +70,8 @@ impl Call<'_> {
                 for (key, _) in &found {
                     let Some((_, attempt)) = run_of_key(key).filter(|(of, _)| *of == sluid) else { continue };
                     let row = disk.row(Table::History, history_key(key))?.unwrap_or_default();
-                    known.submit_times_s.push(JobRow::decode(&row[..]).unwrap_or_default().submit_ms / 1_000);
+                    let run: JobRow = decode_row(Table::History, history_key(key), &row)?;
+                    known.submit_times_s.push(run.submit_ms / 1_000);
                     known.last_attempt = known.last_attempt.max(attempt);
                 }
                 tokio::task::consume_budget().await;

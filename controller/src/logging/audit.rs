@@ -31,7 +31,15 @@ pub(crate) async fn log_audit(member: Arc<ReplicaContext>, boot_ms: u64) {
         has_more = false;
         for ((series, kept), next) in AuditSeries::ALL.into_iter().zip(ends()).zip(&mut next) {
             let from = if logs { kept.start.max(*next) } else { kept.end };
-            let new = member.local.audit(series, from..kept.end.min(from + LINES_MAX)).unwrap_or_default();
+            let end = kept.end.min(from + LINES_MAX);
+            let new = match member.local.audit(series, from..end) {
+                Ok(new) => new,
+                Err(why) => {
+                    tracing::error!(%why, from, end, "entries of the audit cannot be read, and are left out of the log");
+                    *next = end;
+                    continue;
+                }
+            };
             *next = from + new.len() as u64;
             has_more |= new.len() as u64 == LINES_MAX;
             rows.extend(new);

@@ -7,10 +7,9 @@ use muster_dialect::errno;
 use muster_model::cluster::{Outcome, Table, history_version};
 use muster_proto::durable::{MetaRow, command::Body};
 use muster_raft_store::{KeyAndValue, ReadError};
-use prost::Message;
 
 use crate::context::ReplicaContext;
-use crate::request::Refusal;
+use crate::request::{Refusal, damaged_row, decode_row};
 
 /// Rows reach the disk a moment after they were applied.
 const STORED_WITHIN: Duration = Duration::from_secs(10);
@@ -31,7 +30,7 @@ impl Disk<'_> {
         let (version, time) = self.0.local.read(|cluster| progress(cluster.meta()));
         let began = tokio::time::Instant::now();
         while began.elapsed() < STORED_WITHIN {
-            let meta = MetaRow::decode(&self.row(Table::Meta, &[])?.unwrap_or_default()[..]).unwrap_or_default();
+            let meta: MetaRow = decode_row(Table::Meta, &[], &self.row(Table::Meta, &[])?.unwrap_or_default())?;
             if version_of(&meta) >= version && time_of(&meta) >= time {
                 return Ok(meta);
             }
@@ -60,7 +59,8 @@ impl Disk<'_> {
             return Ok(Vec::new());
         }
         let rows = self.rows(Table::Feed, &at.start.to_be_bytes(), &at.end.to_be_bytes(), FEED_ROWS_MAX)?;
-        Ok(rows.into_iter().filter_map(|(key, value)| Some((feed_position(&key)?, value))).collect())
+        let position = |key: &[u8]| feed_position(key).ok_or_else(|| damaged_row(Table::Feed, key));
+        rows.into_iter().map(|(key, value)| Ok((position(&key)?, value))).collect()
     }
 
     /// Returns the rows that were loaded. If the history has changed since it was read, the request can be repeated.

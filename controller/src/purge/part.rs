@@ -12,7 +12,7 @@ use super::archive;
 use super::disk::{Disk, feed_position};
 use super::plan::{Plan, Sweep};
 use crate::context::{ControllerContext, ReplicaContext};
-use crate::request::Refusal;
+use crate::request::{Refusal, damaged_row, decode_row};
 
 /// Rows of a sweep that are read for one part.
 const EXAMINED_MAX: usize = 256;
@@ -52,9 +52,14 @@ impl Part<'_> {
     /// Returns the key with which the sweep continues. `None`: it is over.
     async fn fill(&mut self, sweep: &Sweep, from: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
         let table = sweep.range.table;
-        let mut found = self.disk.rows(table, from, &sweep.range.to, EXAMINED_MAX)?;
-        let next = found.last().filter(|_| found.len() == EXAMINED_MAX).map(|(last, _)| [&last[..], &[0]].concat());
-        found.retain(|(key, value)| sweep.takes(key, value) && self.may_go(table, key));
+        let read = self.disk.rows(table, from, &sweep.range.to, EXAMINED_MAX)?;
+        let next = read.last().filter(|_| read.len() == EXAMINED_MAX).map(|(last, _)| [&last[..], &[0]].concat());
+        let mut found = Vec::new();
+        for (key, value) in read {
+            if sweep.takes(&key, &value).map_err(|_| damaged_row(table, &key))? && self.may_go(table, &key) {
+                found.push((key, value));
+            }
+        }
         if !matches!(table, Table::History | Table::HistoryIndex) {
             found.into_iter().for_each(|(key, value)| self.take(table, key, value));
             return Ok(next);
@@ -85,10 +90,7 @@ impl Part<'_> {
             return Ok(true);
         };
         // Only the row itself says which rows of the index belong to it.
-        let Ok(job) = JobRow::decode(&value[..]) else {
-            tracing::warn!(sluid, attempt, "a run in the history cannot be read, and is not purged");
-            return Ok(true);
-        };
+        let job: JobRow = decode_row(Table::History, key, &value)?;
         if !self.take_all(Table::StepHistory, &[&sluid.to_be_bytes()[..], &attempt.to_be_bytes()].concat())? {
             return Ok(false);
         }

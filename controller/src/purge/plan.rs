@@ -9,7 +9,7 @@ use muster_model::cluster::{HistoryFilter, KeyRange, Table};
 use muster_proto::durable::record_row::About;
 use muster_proto::durable::{AuditRow, BlobRow, JobRow, RecordRow, Series, StepRecord};
 use muster_proto::wire::ErasedUser;
-use prost::Message;
+use prost::{DecodeError, Message};
 
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::services::{first_periods, purge_limit_s};
@@ -109,31 +109,28 @@ impl Plan {
 
 impl Sweep {
     /// Whether this row of its range is purged.
-    pub(super) fn takes(&self, key: &[u8], value: &[u8]) -> bool {
-        let record = || RecordRow::decode(value).unwrap_or_default();
+    pub(super) fn takes(&self, key: &[u8], value: &[u8]) -> Result<bool, DecodeError> {
         let is_usage_of = |key: &[u8], name: &str| Period::subject(key).is_some_and(|subject| subject.user == name);
-        match (&self.takes, self.range.table) {
+        Ok(match (&self.takes, self.range.table) {
             (Takes::All, _) => true,
             (Takes::EndedBefore(limit_ms), Table::StepHistory) => {
                 // A step that ended with its node has no end of its own.
-                // One that never began, or cannot be read, has no age. It leaves with its job.
-                let progress = StepRecord::decode(value).unwrap_or_default().progress.unwrap_or_default();
+                // One that never began has no age. It leaves with its job.
+                let progress = StepRecord::decode(value)?.progress.unwrap_or_default();
                 (1..*limit_ms).contains(&progress.end_ms.max(progress.start_ms))
             }
-            (Takes::EndedBefore(limit_ms), Table::Blobs) => {
-                BlobRow::decode(value).is_ok_and(|row| (1..*limit_ms).contains(&row.kept_ms))
-            }
-            (Takes::EndedBefore(limit_ms), _) => (1..*limit_ms).contains(&record().end_ms),
-            (Takes::OfUser(user), Table::Audit) => AuditRow::decode(value).is_ok_and(|row| row.uid() == Some(user.uid)),
+            (Takes::EndedBefore(limit_ms), Table::Blobs) => (1..*limit_ms).contains(&BlobRow::decode(value)?.kept_ms),
+            (Takes::EndedBefore(limit_ms), _) => (1..*limit_ms).contains(&RecordRow::decode(value)?.end_ms),
+            (Takes::OfUser(user), Table::Audit) => AuditRow::decode(value)?.uid() == Some(user.uid),
             (Takes::OfUser(user), Table::Feed) => {
-                JobRow::decode(value).is_ok_and(|row| row.spec.is_some_and(|spec| spec.identity.uid == user.uid))
+                JobRow::decode(value)?.spec.is_some_and(|spec| spec.identity.uid == user.uid)
             }
-            (Takes::OfUser(user), Table::Records) => is_about(&record(), &user.name),
+            (Takes::OfUser(user), Table::Records) => is_about(&RecordRow::decode(value)?, &user.name),
             (Takes::OfUser(user), Table::ImportedReports) => {
                 is_usage_of(&key[..key.len().saturating_sub(IMPORT_BYTES)], &user.name)
             }
             (Takes::OfUser(user), _) => is_usage_of(key, &user.name),
-        }
+        })
     }
 }
 
@@ -176,7 +173,8 @@ mod tests {
             let progress = Some(StepProgress { start_ms, end_ms, ..StepProgress::default() });
             StepRecord { progress, ..StepRecord::default() }.encode_to_vec()
         };
-        let rows = [step(5, 99), step(5, 0), step(5, 100), step(0, 0), vec![0xff; 3]];
-        assert_eq!(rows.map(|row| sweep.takes(b"", &row)), [true, true, false, false, false]);
+        let rows = [step(5, 99), step(5, 0), step(5, 100), step(0, 0)];
+        assert_eq!(rows.map(|row| sweep.takes(b"", &row).unwrap()), [true, true, false, false]);
+        assert!(sweep.takes(b"", &[0xff; 3]).is_err());
     }
 }

@@ -8,6 +8,7 @@ mod caller;
 mod kind;
 mod read_only;
 mod refusal;
+mod stored_row;
 mod visibility;
 
 pub(crate) use bounds::{ENVIRONMENT_BYTES_MAX, MULTI_PROG_BYTES_MAX, PROGRAM_BYTES_MAX, normalize};
@@ -15,4 +16,5 @@ pub(crate) use caller::{Caller, TokenKey, peer_of};
 pub(crate) use kind::Kind;
 pub(crate) use read_only::only_reads;
 pub(crate) use refusal::{EAGAIN, Refusal};
+pub(crate) use stored_row::{damaged_row, decode_row};
 pub(crate) use visibility::{Viewer, Visibility};

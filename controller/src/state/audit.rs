@@ -26,6 +26,10 @@ impl LocalReplica {
             return Ok(Vec::new());
         }
         let rows = self.replica.rows(Table::Audit, &series.key(at.start), Some(&series.key(at.end)), limit)?;
-        Ok(rows.iter().map(|(_, value)| AuditRow::decode(&value[..]).unwrap_or_default()).collect())
+        let damaged = |key: &[u8]| {
+            let key = key.escape_ascii();
+            ReadError(format!("the row \"{key}\" of the audit is damaged on this controller: ask another one"))
+        };
+        rows.iter().map(|(key, value)| AuditRow::decode(&value[..]).map_err(|_| damaged(key))).collect()
     }
 }

@@ -5,10 +5,9 @@ use muster_model::cluster::tables::amendments::{after_field, amend, prefix};
 use muster_model::cluster::{Job, Table};
 use muster_proto::durable::{JobAmendment, PastJob};
 use muster_raft_store::KeyAndValue;
-use prost::Message;
 
 use crate::context::ReplicaContext;
-use crate::request::Refusal;
+use crate::request::{Refusal, decode_row};
 
 /// Remembers the next row of the table, so that jobs without amendments cost no read.
 pub(super) struct Amendments<'m> {
@@ -31,7 +30,7 @@ impl<'m> Amendments<'m> {
         let is_own = |(key, _): &KeyAndValue| key.starts_with(&own);
         let (mut next, mut row) = (self.next.as_ref().filter(|it| is_own(it)).cloned(), None);
         while let Some((key, value)) = next {
-            if let Some(field) = JobAmendment::decode(&value[..]).unwrap_or_default().field {
+            if let Some(field) = decode_row::<JobAmendment>(Table::JobAmendments, &key, &value)?.field {
                 amend(row.get_or_insert_with(|| job.whole_row()), field);
             }
             next = self.first_from(&after_field(&key))?.filter(is_own);

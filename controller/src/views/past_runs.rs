@@ -5,12 +5,10 @@
 
 use muster_dialect::errno;
 use muster_model::cluster::{HistoryFilter, Job, Table, history_key};
-use muster_proto::durable::JobRow;
 use muster_proto::wire::ListHistory;
 use muster_raft_store::KeyAndValue;
-use prost::Message;
 
-use crate::request::{Refusal, Visibility};
+use crate::request::{Refusal, Visibility, damaged_row, decode_row};
 
 /// Rows of the history that are read for one answer.
 const ROWS_MAX: usize = 1_000_000;
@@ -38,12 +36,14 @@ pub(super) async fn past_runs(
             left = left.checked_sub(found.len()).ok_or_else(|| Refusal::slurm(errno::ESLURM_RESULT_TOO_LARGE))?;
             next = found.last().filter(|_| found.len() == CHUNK_ROWS).map(|(last, _)| [&last[..], &[0]].concat());
             for (key, value) in found {
-                let value = match range.table {
-                    Table::History => value,
-                    _ => row(history_key(&key))?.unwrap_or_default(),
+                let (key, value) = match range.table {
+                    Table::History => (&key[..], Some(value)),
+                    _ => (history_key(&key), row(history_key(&key))?),
                 };
-                let job = JobRow::decode(&value[..]).ok().and_then(Job::of);
-                job.map_or(Ok(()), |job| take(job, value.len()))?;
+                // A purge may have taken the run since its index was read.
+                let Some(value) = value else { continue };
+                let job = Job::of(decode_row(Table::History, key, &value)?);
+                take(job.ok_or_else(|| damaged_row(Table::History, key))?, value.len())?;
             }
             tokio::task::yield_now().await;
         }
@@ -210,6 +210,17 @@ mod tests {
             JobRow { sluid, job_id, submit_ms, end_ms: submit_ms + HOUR_MS, spec, ..JobRow::default() }
         };
         (0..count).map(job).collect()
+    }
+
+    #[tokio::test]
+    async fn a_damaged_run_is_an_error() {
+        let store = Store::of(&hourly(1, 3, 1001, 0));
+        let rows = |table, from: &[u8], to: &[u8], limit| Ok(store.rows(table, from, to, limit));
+        let request = ListHistory { users: vec![1001], ..ListHistory::default() };
+        for (stored, is_error) in [(Some(vec![0xff]), true), (Some(Vec::new()), true), (None, false)] {
+            let listed = past_runs(rows, |_| Ok(stored.clone()), &Visibility::All, &request, |_, _| Ok(())).await;
+            assert_eq!(listed.is_err(), is_error, "{stored:?}");
+        }
     }
 
     #[test]

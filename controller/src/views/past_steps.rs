@@ -5,10 +5,9 @@ use std::collections::{BTreeMap, VecDeque};
 use muster_dialect::errno;
 use muster_model::cluster::{Job, Table, settle, step_id_of};
 use muster_proto::durable::StepRecord;
-use prost::Message;
 
 use crate::context::ReplicaContext;
-use crate::request::Refusal;
+use crate::request::{Refusal, decode_row};
 
 /// Rows that the first read takes: the steps of one run, and few others.
 const FIRST_ROWS: usize = 4;
@@ -43,7 +42,7 @@ impl<'m> PastSteps<'m> {
         steps.extend(self.member.local.read(records).into_iter().map(|step| (step_id_of(&step), step)));
         let run = [&job.sluid().to_be_bytes()[..], &attempt.number.to_be_bytes()].concat();
         while let Some(value) = self.next_of(&run)? {
-            let step = StepRecord::decode(&value[..]).unwrap_or_default();
+            let step = decode_row(Table::StepHistory, &run, &value)?;
             steps.insert(step_id_of(&step), step);
         }
         steps.values_mut().for_each(|step| settle(step, attempt));

@@ -11,7 +11,7 @@ use muster_raft_store::{KeyAndValue, ReadError};
 
 use super::usage_sums::UsageSums;
 use crate::context::ReplicaContext;
-use crate::request::{Refusal, Visibility};
+use crate::request::{Refusal, Visibility, damaged_row};
 use crate::services::limits::ReservedMemory;
 use crate::services::spans;
 
@@ -62,10 +62,15 @@ async fn sums(
     let (start_s, end_s) = (request.start_s, request.end_s);
     let (horizon, open) = member.local.read(|it| (it.report_horizon(), it.periods.reserved_use(start_s, end_s)));
     let (mut sums, mut left) = (UsageSums::default(), SUMS_MAX);
-    let mut add = |rows: Vec<KeyAndValue>, suffix: usize| {
-        memory.take(rows.iter().map(|(key, value)| sums.add(&key[..key.len().saturating_sub(suffix)], value)).sum())
+    let mut add = |table: Table, rows: Vec<KeyAndValue>, suffix: usize| {
+        let mut bytes = 0;
+        for (key, value) in &rows {
+            let added = sums.add(&key[..key.len().saturating_sub(suffix)], value);
+            bytes += added.ok_or_else(|| damaged_row(table, key))?;
+        }
+        memory.take(bytes)
     };
-    add(open, 0)?;
+    add(Table::UsageReports, open, 0)?;
     for (from, to) in spans(start_s, end_s.min(horizon.hour_s).max(start_s), horizon.day, &muster_channel::time_zone())
     {
         for (table, suffix) in TABLES {
@@ -75,7 +80,7 @@ async fn sums(
                 let rows = rows.map_err(|why: ReadError| Refusal::with(errno::ESLURM_INTERNAL, why.to_string()))?;
                 left = left.checked_sub(rows.len()).ok_or_else(|| Refusal::slurm(errno::ESLURM_RESULT_TOO_LARGE))?;
                 next = rows.last().filter(|_| rows.len() == CHUNK_ROWS).map(|(last, _)| [&last[..], &[0]].concat());
-                add(rows, suffix)?;
+                add(table, rows, suffix)?;
                 tokio::task::yield_now().await;
             }
         }

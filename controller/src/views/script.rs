@@ -5,11 +5,10 @@ use muster_model::cluster::{BlobKey, HistoryFilter, Table, history_key, is_key_o
 use muster_proto::durable::{JobKind, JobRow, JobSpec, JobTarget};
 use muster_proto::wire::read_script::Stored;
 use muster_proto::wire::{ReadScript, Script};
-use prost::Message;
 
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::purge::Disk;
-use crate::request::{Caller, Refusal};
+use crate::request::{Caller, Refusal, decode_row};
 
 /// Runs with one job id among which a stored script is looked for. All tasks of an array have the id of one of them.
 const RUNS_MAX: usize = 100_000;
@@ -55,8 +54,9 @@ fn past_spec(member: &ReplicaContext, target: &JobTarget) -> Result<Option<JobSp
     for range in HistoryFilter::Job(target.job_id).ranges(0, 0) {
         let keys = disk.rows(range.table, &range.from, &range.to, RUNS_MAX)?;
         if let Some((key, _)) = keys.iter().find(|(key, _)| is_key_of(key, target.sluid)) {
-            let row = disk.row(Table::History, history_key(key))?.and_then(|row| JobRow::decode(&row[..]).ok());
-            return Ok(row.and_then(|row| row.spec).map(|spec| *spec));
+            let key = history_key(key);
+            let Some(value) = disk.row(Table::History, key)? else { return Ok(None) };
+            return Ok(decode_row::<JobRow>(Table::History, key, &value)?.spec.map(|spec| *spec));
         }
     }
     Ok(None)

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use muster_model::accounting::Period;
-use muster_proto::durable::UsageSubject;
+use muster_proto::durable::{UsageRow, UsageSubject};
 use muster_proto::wire::UsageTotal;
 use prost::Message;
 use prost::encoding::decode_varint;
@@ -21,21 +21,27 @@ pub(super) struct UsageSums {
 }
 
 impl UsageSums {
-    /// Adds a row as it is stored. Returns the bytes of memory that this took.
-    pub(super) fn add(&mut self, key: &[u8], mut value: &[u8]) -> usize {
+    /// Adds a row as it is stored. Returns the bytes of memory that this took. `None`: the row is damaged.
+    pub(super) fn add(&mut self, key: &[u8], mut value: &[u8]) -> Option<usize> {
         let subject = Period::subject_bytes(key);
         let (sums, bytes) = match self.amounts.get_mut(subject) {
             Some(sums) => (sums, 0),
-            None => (self.amounts.entry(subject.to_vec()).or_default(), key.len() + value.len()),
+            None => {
+                UsageSubject::decode(subject).ok()?;
+                (self.amounts.entry(subject.to_vec()).or_default(), key.len() + value.len())
+            }
         };
-        while let Some((name, amount)) = next_amount(&mut value) {
+        while value.first() == Some(&FIRST_FIELD) {
+            let (name, amount) = next_amount(&mut value)?;
             let at = self.names.iter().position(|known| known == name).unwrap_or_else(|| {
                 self.names.push(name.to_vec());
                 self.names.len() - 1
             });
             add_at(sums, at, amount);
         }
-        bytes
+        // The other fields are not added up.
+        UsageRow::decode(value).ok()?;
+        Some(bytes)
     }
 
     /// The sums by what `group` makes of each subject. `None` leaves it out.
@@ -77,8 +83,10 @@ fn by_name(names: &[Vec<u8>], amounts: &[u64]) -> BTreeMap<String, u64> {
 /// Takes the next entry of `tres_seconds` from an encoded `UsageRow`.
 fn next_amount<'a>(row: &mut &'a [u8]) -> Option<(&'a [u8], u64)> {
     let mut entry = take_first_field(row)?;
-    let name = take_first_field(&mut entry)?;
-    Some((name, entry.get(1..).and_then(|mut amount| decode_varint(&mut amount).ok()).unwrap_or(0)))
+    // An empty name and an amount of 0 are not encoded.
+    let name = if entry.first() == Some(&FIRST_FIELD) { take_first_field(&mut entry)? } else { &[] };
+    let Some(mut amount) = entry.get(1..) else { return Some((name, 0)) };
+    Some((name, decode_varint(&mut amount).ok()?))
 }
 
 fn take_first_field<'a>(message: &mut &'a [u8]) -> Option<&'a [u8]> {
@@ -90,7 +98,6 @@ fn take_first_field<'a>(message: &mut &'a [u8]) -> Option<&'a [u8]> {
 #[cfg(test)]
 mod tests {
     use muster_model::accounting::Span;
-    use muster_proto::durable::UsageRow;
 
     use super::*;
 
@@ -104,10 +111,9 @@ mod tests {
             (2, 8, [("cpu", 1 << 40), ("gres/gpu:a100", 7)]),
         ] {
             let key = Period { span: Span::Day, start }.key(&UsageSubject { cpus, ..UsageSubject::default() });
-            sums.add(
-                &key,
-                &UsageRow { tres_seconds: amounts(&list), wall_s: 9, ..UsageRow::default() }.encode_to_vec(),
-            );
+            let row = UsageRow { tres_seconds: amounts(&list), wall_s: 9, ..UsageRow::default() }.encode_to_vec();
+            assert!(sums.add(&key, &row).is_some());
+            assert_eq!(UsageSums::default().add(&key, &row[..4]), None, "a row that is cut off");
         }
         let totals: Vec<_> = sums.totals(|it| Some(UsageSubject { cpus: 0, ..it })).map(|it| it.tres_seconds).collect();
         assert_eq!(totals, [amounts(&[("cpu", (1 << 40) + 305), ("gres/gpu", 8), ("gres/gpu:a100", 7)])]);
