@@ -3,6 +3,7 @@
 # docs/using/
 # shellcheck disable=SC2016 # patterns and scripts are quoted on purpose
 . "$(dirname "$0")/../lib/scenario.sh"
+. "$(dirname "$0")/../lib/guides.sh"
 need mpicc.openmpi python3
 # The nodes have what the examples ask for.
 write_site_files() {
@@ -10,6 +11,7 @@ write_site_files() {
   sed -i 's/Name=gpu/& Type=a100/' "$DIR/etc/gres.conf"
 }
 start_site plain TaskPlugin=task/affinity
+read_guides using alice
 
 # follow PAGE: runs its blocks of sh in one shell, which stops at the first failure.
 follow() {
@@ -17,13 +19,18 @@ follow() {
   must as alice bash -eu -o pipefail "$1.examples"
 }
 
+transcript first-jobs 'See what the cluster has'
 follow first-jobs
 expect_match 'Submitted batch job 1.*job 2 runs on n[1-4].*2\.batch +COMPLETED +0:0.*' "$OUT"
 expect "$(seq -f 'input %g' 10)" "$(sort -V all.out)" "the array"
 # The lines after a prompt are typed, so the shell of salloc reads those that follow it.
-sed -n 's/^\$ //p' "$SCENARIOS/../docs/using/first-jobs.md" >typed
+sed -n '/^## Interactive jobs/,/^## Arrays/s/^\$ //p' "$SCENARIOS/../docs/using/first-jobs.md" >typed
 must as alice env SHELL=/bin/bash sh -c 'bash -e <typed'
 expect "$HOSTNAME / $HOSTNAME" "$(one_line <<<"$OUT")" salloc
+transcript first-jobs 'Output and result'
+await 15 '' squeue -h
+transcript waiting 'Why does my job wait?'
+cancel_all
 
 follow resources
 expect '0 / 0 / 0,1 / 1' "$(grep -xE '[01,]+' <<<"$OUT" | sort | one_line)" GPUs
