@@ -1,0 +1,30 @@
+#!/bin/bash
+# A process that SIGKILL cannot end drains its node. Its neighbour runs on, and its CPU is free once it has ended.
+# slurm.conf(5): UnkillableStepTimeout
+# shellcheck source-path=SCRIPTDIR/..
+. "$(dirname "$0")/../lib/scenario.sh"
+. "$SCENARIOS/lib/outages.sh"
+. "$SCENARIOS/lib/share.sh"
+start_site plain UnkillableStepTimeout=3 KillWait=1
+mount_share
+# This server reads a request and then waits for the share. The kernel lets no signal end such a request.
+mkdir "$DIR/upper"
+start upper bindfs -f "$SHARE" "$DIR/upper"
+until_true 30 "the second share" mountpoint -q "$DIR/upper" || exit 1
+submit bob -w n1 && neighbour=$JOB
+await_state "$neighbour" RUNNING
+
+hang_share
+submit alice -w n1 --wrap "echo \$\$ >$WORK/pid; exec cat $DIR/upper/file"
+eventually 20 test -s pid || fail "the start of the job" "$(squeue)"
+# The second server has read the request when it waits for the first.
+await 20 "*request_wait_answer*" ps -Lo wchan:40= -p "$(<"$DIR/run/upper.pid")"
+must scancel "$JOB"
+await 20 'drain*Kill task failed*' sinfo -h -n n1 -o '%T %E'
+expect D "$(ps -o state= -p "$(<pid)")" "the state of the process"
+must srun -w n2 true
+
+wake_share
+await_state "$JOB" CANCELLED
+await 20 1/3/0/4 eval 'scontrol update NodeName=n1 State=RESUME 2>/dev/null; sinfo -h -n n1 -o %C'
+expect RUNNING "$(job_state "$neighbour")"
