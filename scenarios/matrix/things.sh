@@ -100,11 +100,12 @@ trace_of_use() {
   esac
 }
 
-# Succeeds if the text on stdin has the key, the path, or a word for the name service.
+# Succeeds if the text on stdin has the key, the path, the script that loads the module, or a word for the name service.
 names_thing() {
   local key=${ROW##*:}
   case $KIND in
     name) grep -qiE 'resolve|DNS|look.?up|name serv' ;;
+    module) grep -qF -e "$key" -e "$THING" -e "$(grep -oE '[a-z_]+\.lua' <<<"$CONFIGURATION")" ;;
     *) grep -qF -e "${key%/*}" -e "$THING" ;;
   esac
 }
