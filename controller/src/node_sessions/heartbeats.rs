@@ -6,8 +6,11 @@ use std::time::Duration;
 
 use muster_model::cluster::Unvouched;
 use muster_proto::durable::NodeReading;
-use muster_proto::wire::Heartbeat;
+use muster_proto::wire::{Heartbeat, Trouble};
 use tokio::time::Instant;
+
+/// Troubles that are kept of one node. The oldest come first, and an operator needs no more to find the cause.
+const TROUBLES_MAX: usize = 16;
 
 /// The last heartbeat of a node.
 #[derive(Clone, Copy, Debug)]
@@ -67,6 +70,8 @@ struct Heartbeats {
     refusals: BTreeMap<u32, String>,
     /// The newest reading of each node that has, or had, meters.
     readings: BTreeMap<u32, Arc<NodeReading>>,
+    /// What hangs on each node on which anything does.
+    troubles: BTreeMap<u32, Vec<Trouble>>,
     /// When this leadership began. Earlier heartbeats do not count. `None`: this controller does not lead.
     leading_since: Option<Instant>,
 }
@@ -103,10 +108,21 @@ impl NodeHeartbeats {
     /// A heartbeat of `node` arrived.
     pub(crate) fn heartbeat_received(&self, node: u32, heartbeat: &Heartbeat) {
         let Heartbeat { load_hundredths, free_mem_mib, refused_orders, clock_ms, certificates_end_s, .. } = *heartbeat;
+        let troubles: Vec<Trouble> = heartbeat.troubles.iter().take(TROUBLES_MAX).cloned().collect();
         let at = Instant::now();
         let clock = (clock_ms != 0).then_some((clock_ms, at));
         let heartbeat = NodeHeartbeat { at, load_hundredths, free_mem_mib, refused_orders, clock, certificates_end_s };
-        self.lock().nodes.insert(node, heartbeat);
+        let mut all = self.lock();
+        all.nodes.insert(node, heartbeat);
+        all.troubles.remove(&node);
+        if !troubles.is_empty() {
+            all.troubles.insert(node, troubles);
+        }
+    }
+
+    /// What hung on `node` at its last heartbeat.
+    pub(crate) fn troubles(&self, node: u32) -> Vec<Trouble> {
+        self.lock().troubles.get(&node).cloned().unwrap_or_default()
     }
 
     pub(crate) fn reading_received(&self, reading: NodeReading) {
@@ -155,6 +171,7 @@ impl NodeHeartbeats {
         let mut all = self.lock();
         all.nodes.retain(|node, _| exists(*node));
         all.unvouched.retain(|node, _| exists(*node));
+        all.troubles.retain(|node, _| exists(*node));
         all.refusals.retain(|node, _| exists(*node));
     }
 

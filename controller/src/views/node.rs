@@ -171,6 +171,7 @@ fn info(
         free_mem_mib: heartbeat.map_or(u64::MAX, |it| it.free_mem_mib),
         clock_ahead_ms: heartbeat.and_then(|it| it.clock_ahead_ms(member.now_ms())),
         certificates_end_s: heartbeat.map_or(0, |it| it.certificates_end_s),
+        troubles: member.heartbeats.troubles(index),
         reason_user: String::new(),
         blocked: false,
         topology: node.places().unwrap_or_default().to_owned(),

@@ -17,6 +17,16 @@ pub(super) fn check(findings: &mut Findings, list: &NodeList, version: &str) {
         if row.not_responding || row.epoch == 0 || sleeps(row) {
             continue;
         }
+        for trouble in &node.troubles {
+            let what = format!("{}: {}, for {} s", trouble.subject, trouble.why, trouble.lasted_s);
+            findings.add(
+                Check::Nodes,
+                Level::Failed,
+                &row.name,
+                &what,
+                "check that file system or service on the node",
+            );
+        }
         check_version(findings, &row.name, &row.version, version);
         // A new leader knows neither before the node's next heartbeat.
         if let Some(ahead_ms) = node.clock_ahead_ms {
