@@ -91,6 +91,6 @@ pub enum SupervisorState {
     Lives,
     /// It has ended and left an exit record.
     Exited(StepExit),
-    /// Neither a supervisor nor an exit record: it never started, or its supervisor died before it could write one.
+    /// Neither a supervisor nor an exit record: it may have begun, and its supervisor died before it could write one.
     Lost,
 }

@@ -261,7 +261,7 @@ fn a_restarted_daemon_goes_on_with_the_lease_that_was_written_down() {
     assert_eq!((in_time.next_deadline_ms(), in_time.lease_to_say_ms()), (Some(21_000), LEASE_MS));
     let told = again(lives).resume_lease(21_000, 30_000);
     assert!(told.iter().any(|action| matches!(action, Action::EndStep { at_once: true, .. })), "{told:?}");
-    let mut unknown = again(vec![]);
+    let mut unknown = again(vec![FoundStep { step: STEP, found: SupervisorState::Lost }]);
     assert_eq!(unknown.resume_lease(0, 15_000), [], "nothing is begun, and supervisors know their end");
     assert!(!launches(&unknown.on(prepare(), 15_000)));
 }

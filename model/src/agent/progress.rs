@@ -7,8 +7,8 @@ use super::machine::{step_key, step_limit};
 use super::{Action, Agent, AttemptKey, Phase, StepKey, StepRow};
 
 /// Slurm's number of the extern step.
-const EXTERN: u32 = 0xffff_fffc;
-const BATCH: u32 = 0xffff_fffb;
+pub(super) const EXTERN: u32 = 0xffff_fffc;
+pub(super) const BATCH: u32 = 0xffff_fffb;
 
 impl Agent {
     pub(super) fn on_prolog_ended(

@@ -1,15 +1,16 @@
 //! Continues after a restart, with the rows of the journal and the steps that were found.
 
 use super::machine::step_key;
+use super::progress::{BATCH, EXTERN};
 use super::row::record;
-use super::{Action, Agent, AgentOptions, AttemptKey, FoundStep, Phase, Record, SupervisorState};
+use super::{Action, Agent, AgentOptions, AttemptKey, FoundStep, Phase, Record, StepKey, SupervisorState};
 use muster_proto::durable::StepExit;
 
 /// Wait status "exit code 1", for a step that left neither a supervisor nor an exit record.
 const LOST_STATUS: u32 = 0x0100;
 
 impl Agent {
-    /// The agent that `records` describe, and its first actions. A step that is not in `found` has left nothing.
+    /// The agent that `records` describe, and its first actions. A step that is not in `found` has never begun.
     #[must_use]
     pub fn restore(
         options: AgentOptions,
@@ -66,8 +67,10 @@ impl Agent {
         let open: Vec<u32> = row.steps.iter().filter(|step| step.exit.is_none()).map(|step| step.step).collect();
         for step in open {
             let step = step_key(key, step);
-            let class =
-                found.iter().find(|found| found.step == step).map_or(&SupervisorState::Lost, |found| &found.found);
+            let Some(FoundStep { found: class, .. }) = found.iter().find(|found| found.step == step) else {
+                self.resume_never_begun(step, now, out);
+                continue;
+            };
             match class {
                 // Its supervisor reports its start and its exit again.
                 SupervisorState::Lives => {}
@@ -79,6 +82,21 @@ impl Agent {
                 }
             }
         }
+    }
+
+    /// The journal does not have what a step runs. So the step is forgotten, and the leader sends its launch again. If the leader
+    /// would not, the attempt ends as by a failure of the node, and the job may be requeued.
+    fn resume_never_begun(&mut self, step: StepKey, now: u64, out: &mut Vec<Action>) {
+        let row = self.attempts.get_mut(&step.attempt).expect("keys were just listed");
+        let is_confirmed = row.steps.iter().any(|known| known.step == step.step && known.started);
+        if row.phase() == Phase::Prepared && !is_confirmed && step.step != EXTERN {
+            row.steps.retain(|known| known.step != step.step);
+            return out.push(self.journal_attempt(step.attempt));
+        }
+        // Only a script is confirmed before it begins. Any other step has run then, and its files were removed by hand.
+        let void = !is_confirmed || step.step == BATCH;
+        let error = "the step has left nothing in the node's spool".to_owned();
+        self.on_step_exited(step, StepExit { wait_status: LOST_STATUS, error, void, ..StepExit::default() }, now, out);
     }
 
     fn resume_attempt(&mut self, key: AttemptKey, now: u64, out: &mut Vec<Action>) {

@@ -330,9 +330,31 @@ fn journal_of(agent: &Agent) -> Vec<Record> {
 }
 
 #[test]
-fn a_step_that_left_no_trace_is_reported_lost_and_never_started_again() {
+fn a_step_that_never_began_is_started_when_its_launch_is_repeated() {
+    let mut agent = running(60);
+    let launch = wire::LaunchStep { spec: Some(StepSpec::default()), ..wire::LaunchStep::default() };
+    let launch = order(order::Body::LaunchStep(launch));
+    agent.on(launch.clone(), 0);
+    let found = vec![FoundStep { step: STEP, found: SupervisorState::Lives }];
+    let (mut agent, actions) = Agent::restore(OPTIONS, "boot", journal_of(&agent), found, 0);
+    assert_eq!(without_journal(actions), []);
+    assert!(matches!(&without_journal(agent.on(launch.clone(), 0))[..], [Action::StartStep { .. }]));
+    assert_eq!(without_journal(agent.on(launch, 0)), []);
+}
+
+#[test]
+fn a_confirmed_script_that_never_began_ends_its_attempt_without_an_exit() {
+    let mut agent = running(60);
+    agent.on(Input::StepStarted { step: STEP }, 0);
+    let (_, actions) = Agent::restore(OPTIONS, "boot", journal_of(&agent), vec![], 0);
+    assert_eq!(without_journal(actions), [Action::VerifyEmpty { attempt: KEY }]);
+}
+
+#[test]
+fn a_step_that_may_have_begun_is_reported_lost_and_never_started_again() {
     let records = journal_of(&running(60));
-    let (mut agent, actions) = Agent::restore(OPTIONS, "boot", records, vec![], 0);
+    let found = vec![FoundStep { step: STEP, found: SupervisorState::Lost }];
+    let (mut agent, actions) = Agent::restore(OPTIONS, "boot", records, found, 0);
     let told = reports(&actions);
     let [report::Body::StepExit(exit)] = &told[..] else { panic!("{told:?}") };
     assert!(!exit.exit.error.is_empty() && exit.exit.wait_status != 0);

@@ -8,6 +8,7 @@ use std::iter;
 use std::path::Path;
 use std::time::Duration;
 
+use muster_model::agent::StepKey;
 use nix::sys::signal::Signal;
 use tracing::{error, warn};
 
@@ -43,6 +44,16 @@ pub(crate) async fn end_all(spool: &Path) {
         tokio::time::sleep(ROUND).await;
     }
     error!("steps of a removed spool cannot be killed");
+}
+
+/// The steps of `spool` that have a living supervisor.
+pub(crate) fn supervised(spool: &Path) -> Vec<StepKey> {
+    let step_of = |supervisor: Process| {
+        let line = fs::read(process::directory(supervisor.pid).join("cmdline")).ok()?;
+        let name = line.split(|byte| *byte == 0).nth(2)?.rsplit(|byte| *byte == b'/').next()?;
+        StepKey::parse(str::from_utf8(name).ok()?)
+    };
+    supervisors(&Search::default(), &paths::steps(spool)).into_iter().filter_map(step_of).collect()
 }
 
 /// Kills the supervisor that works in `dir` and its descendants. Its guard ends what is not found here.

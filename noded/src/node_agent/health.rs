@@ -17,23 +17,46 @@ const CHECK_EVERY: Duration = Duration::from_secs(5);
 /// can occupy for a while. The session with the leader and running jobs do not need it.
 const CREDENTIAL_FAILURES_MIN: u32 = 12;
 
-/// Writes the current problem, or an empty text, to `problem`. Ends when the last receiver is dropped.
-pub(crate) async fn check(
+/// Starts the checks, and returns the current problem, or an empty text. The first check is over when this returns, and a
+/// single failure counts in it. So a restart of the daemon does not lift a drain.
+pub(crate) fn start(
+    platform: Platform,
+    credentials: Arc<dyn Credentials>,
+    steps: Arc<dyn Steps>,
+) -> watch::Receiver<String> {
+    let (problem, told) = watch::channel(String::new());
+    let since_start = check_node(&platform, &*steps).err();
+    tell(since_start.as_deref().unwrap_or_default(), &problem);
+    tokio::spawn(check_loop(platform, credentials, steps, problem, since_start));
+    told
+}
+
+/// Ends when the last receiver of `problem` is dropped.
+async fn check_loop(
     platform: Platform,
     credentials: Arc<dyn Credentials>,
     steps: Arc<dyn Steps>,
     problem: watch::Sender<String>,
+    mut since_start: Option<String>,
 ) {
     let check = CredentialCheck::new(credentials);
-    let certificate = || platform.net.certificate_problem().map_or(Ok(()), Err);
     let (mut credentials, mut node) = (HealthState::after(CREDENTIAL_FAILURES_MIN), HealthState::default());
     while !problem.is_closed() {
         credentials.add(check.run().await);
-        node.add(certificate().and_then(|()| steps.check()));
+        let checked = check_node(&platform, &*steps);
+        if checked.is_ok() {
+            since_start = None;
+        }
+        node.add(checked);
         let late_kill = steps.late_kill();
-        tell(late_kill.as_deref().or(node.why()).or(credentials.why()).unwrap_or_default(), &problem);
+        let of_node = node.why().or(since_start.as_deref());
+        tell(late_kill.as_deref().or(of_node).or(credentials.why()).unwrap_or_default(), &problem);
         tokio::time::sleep(CHECK_EVERY).await;
     }
+}
+
+fn check_node(platform: &Platform, steps: &dyn Steps) -> Result<(), String> {
+    platform.net.certificate_problem().map_or_else(|| steps.check(), Err)
 }
 
 /// Reports only the beginning and the end of a problem to the leader, not changes of its text.

@@ -111,10 +111,10 @@ impl Noded {
         let (wall_ms, node_name) = (platform.wall_ms.clone(), settings.node_name.clone());
         let program =
             HealthProgram { steps: steps.clone(), agent: agent.clone(), wall_ms, node_name, drained, is_new_boot };
-        let (problem_found, problem) = watch::channel(String::new());
-        if settings.checks_health {
-            tokio::spawn(health::check(platform.clone(), credentials.clone(), steps.clone(), problem_found));
-        }
+        let problem = match settings.checks_health {
+            true => health::start(platform.clone(), credentials.clone(), steps.clone()),
+            false => watch::channel(String::new()).1,
+        };
         let witnesses = Witnesses {
             settings: settings.clone(),
             platform: platform.clone(),

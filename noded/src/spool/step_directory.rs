@@ -36,6 +36,13 @@ pub(crate) fn is_locked(dir: &Path) -> bool {
     }
 }
 
+/// Whether the node daemon ended before it started the supervisor. The socket is made before that start, and the supervisor
+/// removes it only after it has written its exit record.
+pub(crate) fn has_never_begun(dir: &Path) -> bool {
+    let is_absent = |file| matches!(dir.join(file).try_exists(), Ok(false));
+    !is_locked(dir) && is_absent(paths::SOCKET) && is_absent(paths::EXIT) && matches!(session(dir), Ok(None))
+}
+
 /// Every step that has a directory.
 pub(crate) fn list(spool: &Path) -> io::Result<Vec<StepKey>> {
     let entries = match fs::read_dir(paths::steps(spool)) {

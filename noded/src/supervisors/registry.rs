@@ -149,9 +149,24 @@ impl Steps for Supervisors {
     fn open(&self, news: News) -> BoxFuture<'_, Vec<FoundStep>> {
         self.context.set_news(news);
         Box::pin(async move {
-            let found = self.context.steps().await.into_iter().map(|step| self.find(step)).collect();
+            let mut found = Vec::new();
+            for step in self.context.steps().await {
+                if step_directory::has_never_begun(&self.context.directory(step)) {
+                    self.context.remove_files(step);
+                }
+                // A directory that is left would prevent a second start.
+                if !matches!(self.context.directory(step).try_exists(), Ok(false)) {
+                    found.push(self.find(step));
+                }
+            }
             if self.context.is_new_spool {
                 orphaned_steps::end_all(&self.context.spool).await;
+            }
+            for step in orphaned_steps::supervised(&self.context.spool) {
+                // It has begun, although somebody has removed its directory.
+                if !found.iter().any(|known| known.step == step) {
+                    found.push(FoundStep { step, found: SupervisorState::Lost });
+                }
             }
             tokio::spawn(namespaces::sweep(self.context.clone()));
             found
