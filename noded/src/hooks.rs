@@ -4,38 +4,40 @@ mod features;
 mod output;
 mod plugin_host;
 mod plugins;
+mod running;
 
-use std::io;
 use std::path::Path;
-use std::process::Stdio;
 use std::time::Duration;
 
+use muster_channel::outside::Lane;
 use muster_channel::programs;
 use muster_dialect::conf::{FeatureHelpers, HealthCheck, JobContainer, NamespaceScript};
 use muster_dialect::hook_variables;
 use muster_dialect::variables::{Node, gpus};
 use muster_proto::wire::PrepareAttempt;
 use muster_spank::Callback;
-use nix::sys::signal::{Signal, killpg};
-use nix::unistd::Pid;
-use tokio::process::{Child, Command};
 use tracing::{info, warn};
 
-use crate::containment::{daemon_children, unprotect};
+use crate::containment::daemon_children;
 use crate::host::shortage;
 use crate::job_variables;
 pub(crate) use output::output_of;
 pub use plugin_host::host_plugins;
 pub use plugins::NodePlugins;
+use running::{Deadline, quiet, run, wait};
 
 const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
-/// Longest `NAME=value` with its closing NUL that the kernel passes to a program, bytes (`MAX_ARG_STRLEN`).
-const VARIABLE_BYTES_MAX: usize = 128 * 1024;
-/// The same after the kernel refused all variables together, bytes. Some 20 of these and those of plug-ins fit
-/// into the 128 KiB that it always takes.
-const SHORT_BYTES_MAX: usize = 1024;
 /// Before each variable whose name comes from the job. So its user cannot set `LD_PRELOAD` or `PATH`.
 const CONTROL_PREFIX: &str = "SPANK_";
+
+/// Threads that start the programs of one key. A path that hangs takes only a few of them.
+const STARTS_MAX: usize = 32;
+
+static PROLOG: Lane = Lane::new("Prolog", STARTS_MAX);
+static EPILOG: Lane = Lane::new("Epilog", STARTS_MAX);
+static NAMESPACE_SCRIPTS: Lane = Lane::new("job_container.conf", STARTS_MAX);
+static HEALTH_CHECK: Lane = Lane::new("HealthCheckProgram", STARTS_MAX);
+static REBOOT: Lane = Lane::new("RebootProgram", 1);
 
 type Variables = Vec<(String, String)>;
 
@@ -89,15 +91,15 @@ impl HookContext<'_> {
             return warn!("cannot reboot: this node's slurm.conf has no RebootProgram");
         };
         let node = Node { name: self.node_name, slurm_conf: self.slurm_conf, ..Node::default() };
-        let mut command = Command::new("/bin/sh");
+        let mut command = quiet(Path::new("/bin/sh"));
         match features {
             "" => command.args(["-c", line]),
             _ => command.args(["-c", &format!("{line} \"$1\""), "sh", features]),
         };
         command.env_clear().env("PATH", PATH).envs(node.identity()).current_dir("/");
-        command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).process_group(0);
-        let ended = match daemon_children::start(|| command.spawn(), |child| child.id().map(|pid| pid as i32)) {
-            Ok(child) => wait(child, None).await,
+        let start = REBOOT.io("/bin/sh", Duration::MAX, move || command.spawn());
+        let ended = match daemon_children::start_in_lane(start).await {
+            Ok(child) => wait(child, Deadline::after(Duration::MAX)).await,
             Err(why) => Err(why.to_string()),
         };
         if let Err(why) = ended {
@@ -108,11 +110,8 @@ impl HookContext<'_> {
     /// Runs `HealthCheckProgram`. As in Slurm, its exit status has no effect: it drains the node by itself.
     pub(crate) async fn check_health(&self) {
         let HealthCheck { program: Some(program), timeout_s, .. } = &self.hooks.health_check else { return };
-        let ended = match start(quiet(Path::new(program)), &self.node_variables()) {
-            Ok(child) => wait(child, Some(Duration::from_secs((*timeout_s).max(1).into()))).await,
-            Err(why) => Err(why.to_string()),
-        };
-        if let Err(why) = ended {
+        let limit = Duration::from_secs((*timeout_s).max(1).into());
+        if let Err(why) = run(&HEALTH_CHECK, Path::new(program), &self.node_variables(), limit).await {
             warn!("HealthCheckProgram {program}: {why}");
         }
     }
@@ -129,20 +128,23 @@ impl HookContext<'_> {
             Hook::Prolog => (&self.hooks.prolog, self.hooks.prolog_timeout_s, "Prolog", Callback::JobProlog),
             Hook::Epilog => (&self.hooks.epilog, self.hooks.epilog_timeout_s, "Epilog", Callback::JobEpilog),
         };
-        let limit = timeout_s.map(|seconds| Duration::from_secs(u64::from(seconds)));
+        let lane = if hook == Hook::Prolog { &PROLOG } else { &EPILOG };
+        let limit = timeout_s.map_or(Duration::MAX, |seconds| Duration::from_secs(u64::from(seconds)));
         let variables = self.variables(hook, prepare);
         let failed = |what: &str, why: String| {
             warn!("{name} {what}: {why}");
             format!("{name} error")
         };
-        let plugins = &self.hooks.plugins;
-        if job_variables::has_plugins(prepare.facts.as_ref(), &plugins.plugstack) {
-            run(|| plugins.start(callback, &variables), limit).await.map_err(|why| failed("of SPANK plug-ins", why))?;
-        }
-        for program in patterns.iter().flat_map(|pattern| programs(pattern)) {
-            let ran = run(|| start(quiet(&program), &variables), limit).await;
-            ran.map_err(|why| failed(&program.to_string_lossy(), why))?;
-            info!("{} succeeded", program.display());
+        let ran = self.hooks.plugins.run(callback, prepare, &variables, limit).await;
+        ran.map_err(|why| failed("of SPANK plug-ins", why))?;
+        for pattern in patterns {
+            let copy = pattern.clone();
+            let found = shortage::call(lane, pattern, limit, move || programs(&copy)).await;
+            for program in found.map_err(|why| failed(pattern, why.to_string()))? {
+                let ran = run(lane, &program, &variables, limit).await;
+                ran.map_err(|why| failed(&program.to_string_lossy(), why))?;
+                info!("{} succeeded", program.display());
+            }
         }
         Ok(())
     }
@@ -159,7 +161,7 @@ impl HookContext<'_> {
         variables.retain(|(name, _)| name != "SLURM_SCRIPT_CONTEXT");
         variables.extend(more.into_iter().map(owned));
         let limit = Duration::from_secs(script.wait_s.into());
-        let ran = run(|| start(quiet(Path::new(&script.path)), &variables), Some(limit)).await;
+        let ran = run(&NAMESPACE_SCRIPTS, Path::new(&script.path), &variables, limit).await;
         ran.map_err(|why| format!("{}: {why}", script.key))
     }
 
@@ -188,101 +190,4 @@ impl HookContext<'_> {
 
 fn owned((name, value): (&str, String)) -> (String, String) {
     (name.to_owned(), value)
-}
-
-async fn run(start: impl FnMut() -> io::Result<Child>, limit: Option<Duration>) -> Result<(), String> {
-    let child = shortage::retry(shortage::NO_END, start).await.map_err(|e| e.to_string())?;
-    wait(child, limit).await
-}
-
-async fn wait(mut child: Child, limit: Option<Duration>) -> Result<(), String> {
-    let pid = child.id().unwrap_or(0) as i32;
-    let status = match limit {
-        None => child.wait().await,
-        Some(limit) => match tokio::time::timeout(limit, child.wait()).await {
-            Ok(status) => status,
-            Err(_) => {
-                kill_group(pid);
-                let _ = child.wait().await;
-                daemon_children::forget(pid);
-                return Err(format!("still running after {limit:?}: killed"));
-            }
-        },
-    };
-    daemon_children::forget(pid);
-    match status {
-        Ok(status) if status.success() => Ok(()),
-        Ok(status) => Err(status.to_string()),
-        Err(e) => Err(e.to_string()),
-    }
-}
-
-/// Starts the program. Texts of the job that are too long for the kernel are replaced by empty ones: they must not prevent it.
-fn start(mut command: Command, variables: &Variables) -> io::Result<Child> {
-    match spawn(&mut command, &shortened(variables, VARIABLE_BYTES_MAX)) {
-        Err(e) if e.kind() == io::ErrorKind::ArgumentListTooLong => {
-            spawn(&mut command, &shortened(variables, SHORT_BYTES_MAX))
-        }
-        spawned => spawned,
-    }
-}
-
-fn quiet(program: &Path) -> Command {
-    let mut command = Command::new(program);
-    command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).process_group(0).kill_on_drop(true);
-    command
-}
-
-fn spawn(command: &mut Command, variables: &Variables) -> io::Result<Child> {
-    command.env_clear().envs(variables.iter().map(|(name, value)| (name, value))).current_dir("/");
-    let child = daemon_children::start(|| command.spawn(), |child| child.id().map(|pid| pid as i32))?;
-    unprotect(child.id());
-    Ok(child)
-}
-
-/// Empties every value that is longer than `bytes_max` or has a NUL byte. All names stay, for programs under `set -u`.
-fn shortened(variables: &Variables, bytes_max: usize) -> Variables {
-    let shorten = |(name, value): &(String, String)| {
-        let bytes = name.len() + value.len() + 2;
-        if bytes <= bytes_max && !value.contains('\0') {
-            return (name.clone(), value.clone());
-        }
-        warn!("prolog or epilog gets an empty {name}: it has {bytes} bytes of at most {bytes_max}, or a NUL byte");
-        (name.clone(), String::new())
-    };
-    variables.iter().map(shorten).collect()
-}
-
-fn kill_group(leader: i32) {
-    // Without a leader there is no group, and 0 would be this daemon's own.
-    if leader > 0 {
-        let _ = killpg(Pid::from_raw(leader), Signal::SIGKILL);
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn texts_that_the_kernel_refuses_are_emptied() {
-        let env = [
-            ("SLURM_JOB_ID", "7".to_owned()),
-            ("SLURM_JOB_COMMENT", "a".repeat(VARIABLE_BYTES_MAX - "SLURM_JOB_COMMENT=".len())),
-            ("SLURM_JOB_NAME", "a\0b".to_owned()),
-            ("SLURM_JOB_ACCOUNT", "a=b\nc".to_owned()),
-        ];
-        let given: Vec<String> =
-            shortened(&env.map(owned).to_vec(), VARIABLE_BYTES_MAX).into_iter().map(|(_, value)| value).collect();
-        assert_eq!(given, ["7", "", "", "a=b\nc"]);
-    }
-
-    #[tokio::test]
-    async fn many_long_texts_do_not_prevent_a_program_from_starting() {
-        let long = "a".repeat(VARIABLE_BYTES_MAX - 100);
-        // More than any stack limit lets through: a quarter of it, and 6 MiB at most.
-        let names = (0..64).map(|number| format!("TEXT_{number}"));
-        let env: Variables = names.map(|name| (name, long.clone())).collect();
-        assert!(start(quiet(Path::new("/bin/true")), &env).unwrap().wait().await.unwrap().success());
-    }
 }

@@ -42,7 +42,7 @@ pub use host::Load;
 pub use job_user::JobUser;
 pub use journal::JournalStore;
 pub use node_agent::{Noded, StartError};
-pub use session::stored_config;
+pub use session::{change_config, stored_config};
 pub use settings::{ConfigFollower, Meters, Samples, Settings};
 pub use step_protocol::{FRAME_BYTES_MAX, read_frame, write_frame};
 pub use stepd::main as supervise;

@@ -15,10 +15,16 @@ use crate::journal::JournalStore;
 pub trait ConfigFollower: Send + Sync {
     /// Applies a version that the leader has handed over, before any order that follows it. Returns the new options of
     /// the agent; `None`: the version cannot be used here, and nothing has changed.
+    ///
+    /// Blocks: it reads the host's own files.
     fn apply(&self, version: u64, files: &ConfigFiles) -> Option<AgentOptions>;
+    /// The path of this host's own slurm.conf.
+    fn source(&self) -> String;
     /// The fingerprint of this host's own slurm.conf, as it was read last; 0: it has none.
     fn conf_hash(&self) -> u64;
-    /// Reads this host's own files and describes them. May block.
+    /// Reads this host's own files and describes them.
+    ///
+    /// Blocks: their file system may hang.
     fn describe(&self) -> HostConfig;
 }
 

@@ -13,6 +13,7 @@ use tracing::info;
 
 use super::context::NodeApi;
 use crate::containment::daemon_children;
+use crate::host::own_program::OWN_PROGRAM;
 
 /// How long the installed program may take to print its version.
 const VERSION_WAIT_MAX: Duration = Duration::from_secs(20);
@@ -30,16 +31,23 @@ impl NodeApi {
             Ok(version) => version,
             Err(why) => return refused(format!("{} does not run: {why}", path.display())),
         };
+        let installed = path.clone();
+        let replaced = match OWN_PROGRAM.call(path.display(), VERSION_WAIT_MAX, move || is_replaced(&installed)).await {
+            Ok(replaced) => replaced,
+            Err(why) => return refused(why.to_string()),
+        };
         if request.restart {
             info!("uid {} restarts this daemon into version {installed_version}", speaker.uid);
             self.restart.notify_one();
         }
         let problem = self.steps.check().err().unwrap_or_default();
-        Ok(DaemonProgram { installed_version, replaced: is_replaced(&path), problem, refusal: String::new() })
+        Ok(DaemonProgram { installed_version, replaced, problem, refusal: String::new() })
     }
 }
 
 /// Whether the file at `path` is another one than this process runs.
+///
+/// Blocks: it looks at the file.
 fn is_replaced(path: &Path) -> bool {
     let identity = |path: &Path| path.metadata().ok().map(|file| (file.dev(), file.ino()));
     identity(path) != identity(Path::new("/proc/self/exe"))
@@ -48,8 +56,8 @@ fn is_replaced(path: &Path) -> bool {
 /// The version in `slurm 26.05.0 (muster-noded 0.1.0)`.
 async fn version_of(program: &Path) -> Result<String, String> {
     let mut command = Command::new(program);
-    command.arg("--version").stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).kill_on_drop(true);
-    let child = daemon_children::start(|| command.spawn(), |child| child.id().map(|pid| pid as i32));
+    command.arg("--version").stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    let child = daemon_children::start_in_lane(OWN_PROGRAM.start(command, VERSION_WAIT_MAX)).await;
     let child = child.map_err(|e| e.to_string())?;
     let pid = child.id().unwrap_or(0) as i32;
     let output = tokio::time::timeout(VERSION_WAIT_MAX, child.wait_with_output()).await;

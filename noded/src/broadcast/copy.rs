@@ -1,4 +1,6 @@
 //! The process that writes one file of sbcast: it becomes the user and copies its standard input.
+//!
+//! May wait: it runs in a process of its own.
 
 use std::ffi::{OsStr, OsString};
 use std::fs::{self, File, FileTimes, OpenOptions, Permissions};

@@ -17,6 +17,7 @@ use tokio::sync::mpsc;
 use crate::containment::process::Process;
 use crate::containment::search::Search;
 use crate::containment::{daemon_children, unprotect};
+use crate::host::{own_program, shortage};
 use crate::job_user::JobUser;
 
 /// Files that are written at a time for one job on this node. Each takes a process. One sbcast writes one; scripts run several.
@@ -44,6 +45,9 @@ impl Writers {
         data: mpsc::Receiver<Bytes>,
     ) -> BroadcastDone {
         let attempt = AttemptKey { sluid: start.sluid, attempt: start.attempt };
+        if let Err(e) = own_program::answers(program, shortage::EXEC_WAIT_MAX).await {
+            return failed(FAILED, &e.to_string());
+        }
         let child = match self.start(attempt, command(program, user, &start).arg(namespace)) {
             Ok(child) => child,
             Err(e) if e.raw_os_error() == Some(Errno::EAGAIN as i32) => {

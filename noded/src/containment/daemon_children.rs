@@ -4,16 +4,20 @@
 
 use std::collections::BTreeSet;
 use std::io;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, MutexGuard};
 
 use nix::sys::prctl::set_child_subreaper;
 use nix::sys::wait::{WaitPidFlag, waitpid};
-use nix::unistd::Pid;
+use nix::unistd::{Pid, getsid};
+use tokio::process::Child;
 
 use super::process::Process;
 use super::search::Search;
 
 static REGISTERED: Mutex<BTreeSet<i32>> = Mutex::new(BTreeSet::new());
+/// Starts in lanes whose children are not registered yet.
+static STARTING: AtomicUsize = AtomicUsize::new(0);
 
 fn registered() -> MutexGuard<'static, BTreeSet<i32>> {
     REGISTERED.lock().expect("no holder of this lock panics")
@@ -30,6 +34,35 @@ pub(crate) fn start<T>(spawn: impl FnOnce() -> io::Result<T>, pid: impl Fn(&T) -
     let child = spawn()?;
     registered.extend(pid(&child));
     Ok(child)
+}
+
+/// Registers the child that a lane starts. It must stay in this daemon's session. The search for orphans does not wait.
+pub(crate) async fn start_in_lane(start: impl Future<Output = io::Result<Child>>) -> io::Result<Child> {
+    let _starting = Starting::begin();
+    let child = start.await?;
+    registered().extend(child.id().map(|pid| pid as i32));
+    Ok(child)
+}
+
+/// Counts in [`STARTING`] until it is dropped.
+struct Starting;
+
+impl Starting {
+    fn begin() -> Self {
+        STARTING.fetch_add(1, Ordering::SeqCst);
+        Self
+    }
+}
+
+impl Drop for Starting {
+    fn drop(&mut self) {
+        STARTING.fetch_sub(1, Ordering::SeqCst);
+    }
+}
+
+/// Whether this may be a program that has ended before it was registered. Its status is still needed.
+fn may_be_starting(process: &Process) -> bool {
+    STARTING.load(Ordering::SeqCst) > 0 && getsid(None).is_ok_and(|own| own.as_raw() == process.session)
 }
 
 /// Registers the children that exist now, and returns them.
@@ -53,6 +86,7 @@ pub(crate) fn orphans(search: &Search) -> Vec<Process> {
     for pid in unknown {
         let Some(process) = search.read(pid) else { continue };
         let is_reaped = process.is_zombie()
+            && !may_be_starting(&process)
             && waitpid(Pid::from_raw(pid), Some(WaitPidFlag::WNOHANG)).is_ok_and(|s| s.pid().is_some());
         if !is_reaped {
             found.push(process);

@@ -1,4 +1,6 @@
 //! The settings of a node daemon, from the version in force, this host's own files, and flags.
+//!
+//! May wait: it runs before the session begins, or in the lane of the configuration.
 
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use anyhow::{Result, bail};
 use muster_channel::Home;
+use muster_channel::outside::Lane;
 use muster_dialect::conf::{MAIN_FILE, Parsed, local_files};
 use muster_model::agent::AgentOptions;
 use muster_noded::meters::MeterSettings;
@@ -26,6 +27,10 @@ use super::log;
 
 /// Between two looks at plugstack.conf.
 const PLUGSTACK_PAUSE: Duration = Duration::from_secs(1);
+/// After this time the next look begins, because a new version may name another file.
+const PLUGSTACK_READ_MAX: Duration = Duration::from_secs(30);
+
+static PLUGSTACK: Lane = Lane::new("PlugStackConfig", 8);
 
 /// This host's own files, as the daemon has found them at its start.
 pub(super) struct OwnFiles {
@@ -36,6 +41,8 @@ pub(super) struct OwnFiles {
 
 impl OwnFiles {
     /// Errors in the files end the daemon only if its spool has no version.
+    ///
+    /// Blocks: it reads the files.
     pub(super) fn read(path: &Path, flags: &Flags) -> Result<Self> {
         let parsed = read_own_files(path);
         let configuration = Configuration::of_own_files(&parsed, path, flags)?;
@@ -99,6 +106,8 @@ impl Follower {
     }
 
     /// SIGHUP: takes the local parts of the host's own files again. The version stays.
+    ///
+    /// Blocks: it reads these files.
     pub(super) fn read_again(&self) -> Option<AgentOptions> {
         let (version, files) = self.progress().handed_over.clone()?;
         self.apply(version, &files)
@@ -109,7 +118,8 @@ impl Follower {
         let mut known: Option<Vec<muster_spank::Entry>> = None;
         loop {
             let Some(NodePlugins { plugstack, .. }) = self.plugins.borrow().clone() else { return };
-            let read = tokio::task::spawn_blocking(move || plugstack.entries(&mut drop)).await;
+            let read =
+                PLUGSTACK.call(plugstack.path.clone(), PLUGSTACK_READ_MAX, move || plugstack.entries(&mut drop)).await;
             if let Ok(Ok(entries)) = read {
                 if known.is_some_and(|known| known != entries) {
                     changed.notify_one();
@@ -130,8 +140,9 @@ impl ConfigFollower for Follower {
         // First, because the copy may be this host's own files.
         super::joined::update_copy(&self.started.config.cluster_name, files);
         let own = own_files(&self.started.path);
-        let mut progress = self.progress();
-        (progress.handed_over, progress.conf_hash) = (Some((version, files.clone())), conf_hash(&own));
+        // The session takes this lock too, so it is never held while a file is read.
+        self.progress().handed_over = Some((version, files.clone()));
+        self.progress().conf_hash = conf_hash(&own);
         let newer = self.started.under(version, files, &own, &self.flags);
         let newer = newer
             .inspect_err(|why| error!("version {version} cannot be used here, so nothing changes: {why:#}"))
@@ -141,13 +152,19 @@ impl ConfigFollower for Follower {
         self.supervisors.reconfigure(newer.step_settings());
         self.plugins.send_replace(Some(newer.plugins()));
         self.meters.send_replace(newer.meters());
-        (progress.version, progress.needs_restart) = (version, self.started.needs_restart(&newer, &self.flags));
+        let needs_restart = self.started.needs_restart(&newer, &self.flags);
+        let keys = needs_restart.join(", ");
+        self.progress().needs_restart = needs_restart;
+        self.progress().version = version;
         info!("reconfigured; version {version} applies to jobs and steps that start from now on");
-        if !progress.needs_restart.is_empty() {
-            let keys = progress.needs_restart.join(", ");
+        if !keys.is_empty() {
             warn!("these changes need a restart of this daemon, during which steps continue: {keys}");
         }
         Some(newer.agent_options())
+    }
+
+    fn source(&self) -> String {
+        self.started.path.display().to_string()
     }
 
     fn conf_hash(&self) -> u64 {

@@ -1,4 +1,6 @@
 //! `-C`: this host's hardware as a line of slurm.conf.
+//!
+//! May wait: it runs in a process of its own.
 
 use muster_dialect::time;
 use muster_noded::host;

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use muster_channel::joining::{Applicant, Enrollment, JoinError, JoinToken, Owners, conf_servers, is_due};
+use muster_channel::outside::Lane;
 use muster_channel::tls::Role;
 use muster_channel::{Home, KeyFiles, Platform};
 use muster_dialect::conf::relocate;
@@ -15,8 +16,13 @@ use super::flags::Flags;
 /// The pause between two looks at the certificate is random, up to this. All nodes of a site may be due on the same day.
 const RENEW_PAUSE_S_MAX: u64 = 7_200;
 
+/// A renewal tries one controller after the other, so it may be long.
+static CERTIFICATE: Lane = Lane::new("certificate", 1).hangs_after(Duration::from_secs(120));
+
 /// Fetches the files if `--token-file`, `--conf-server` or `SLURM_CONF_SERVER` says so, and then returns true. If no
 /// controller answers, the files of an earlier start are used.
+///
+/// Blocks: it waits for controllers and writes files.
 pub(super) fn fetch(flags: &Flags) -> Result<bool> {
     let has_file = flags.config.is_some() || std::env::var_os("SLURM_CONF").is_some();
     let from_variable = || std::env::var("SLURM_CONF_SERVER").ok().filter(|list| !list.is_empty() && !has_file);
@@ -60,26 +66,29 @@ pub(super) fn update_copy(cluster: &str, version: &ConfigFiles) {
 pub(super) async fn renew_loop(controllers: Vec<String>) {
     let applicant = applicant(String::new());
     loop {
-        if is_due(&applicant.home, Role::Node, now_s()) {
-            match renew(&applicant, &controllers).await {
-                Ok(()) => info!("this node's certificate was renewed"),
-                Err(why) => warn!("cannot renew this node's certificate, and will try again: {why:#}"),
-            }
+        let (copy, controllers) = (applicant.clone(), controllers.clone());
+        let renewed = CERTIFICATE
+            .call("its file or a controller", Duration::MAX, move || renew_if_due(&copy, &controllers))
+            .await;
+        if let Err(why) = renewed.unwrap_or_else(|why| Err(why.into())) {
+            warn!("cannot renew this node's certificate, and will try again: {why:#}");
         }
         tokio::time::sleep(Duration::from_secs(60 + applicant.platform.random.below(RENEW_PAUSE_S_MAX))).await;
     }
 }
 
 /// Takes no lock, because the key stays the same. Its own runtime, because munge may block as it does in a command.
-async fn renew(applicant: &Applicant, controllers: &[String]) -> Result<()> {
-    let (applicant, controllers) = (applicant.clone(), controllers.to_vec());
-    let work = move || {
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-        let Enrollment { enrolled, keys, .. } = runtime.block_on(applicant.renew(&controllers, false))?;
-        keys.store(&applicant.home, &enrolled, Owners::default(), now_s()).context("cannot store it")?;
-        Ok(())
-    };
-    tokio::task::spawn_blocking(work).await?
+///
+/// Blocks: it reads and writes the certificate's files.
+fn renew_if_due(applicant: &Applicant, controllers: &[String]) -> Result<()> {
+    if !is_due(&applicant.home, Role::Node, now_s()) {
+        return Ok(());
+    }
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    let Enrollment { enrolled, keys, .. } = runtime.block_on(applicant.renew(controllers, false))?;
+    keys.store(&applicant.home, &enrolled, Owners::default(), now_s()).context("cannot store it")?;
+    info!("this node's certificate was renewed");
+    Ok(())
 }
 
 fn store(home: &Home, enrollment: &Enrollment) -> std::io::Result<()> {

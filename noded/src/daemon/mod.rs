@@ -4,6 +4,7 @@ mod configuration;
 mod dynamic;
 mod flags;
 mod follower;
+mod hangs;
 mod hardware_line;
 mod joined;
 mod log;

@@ -9,21 +9,24 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use muster_channel::Platform;
+use muster_channel::outside::Lane;
+use muster_model::agent::AgentOptions;
 use muster_noded::containment::protect_daemon;
 use muster_noded::journal::FileJournal;
 use muster_noded::meters::HostMeters;
 use muster_noded::spool::Spool;
 use muster_noded::supervisors::{Supervisors, reap_inherited};
-use muster_noded::{JournalStore, NodePlugins, Noded, Steps};
+use muster_noded::{ConfigFollower, JournalStore, NodePlugins, Noded, Steps, change_config};
 use nix::unistd::{ForkResult, chdir, fork, setsid};
 use tokio::signal::unix::{SignalKind, signal};
+use tokio::sync::{Notify, mpsc};
 use tracing::{error, info, warn};
 
 use super::configuration::{Configuration, config_store, slurm_conf};
 use super::flags::{Command, Flags, version};
 use super::follower::{Follower, OwnFiles, Progress};
 use super::restart::{Invocation, is_restarted};
-use super::{hardware_line, joined, log, tls};
+use super::{hangs, hardware_line, joined, log, tls};
 
 /// A daemon without a journal could not remember what it did.
 const JOURNAL_FAILED: &str =
@@ -31,6 +34,11 @@ const JOURNAL_FAILED: &str =
 
 /// A thread for blocking calls ends after so much time without work.
 const THREAD_IDLE: Duration = Duration::from_secs(300);
+
+/// How long the end of the daemon waits for a call that may hang.
+const END_WAIT_MAX: Duration = Duration::from_secs(2);
+
+static PID_FILE: Lane = Lane::new("SlurmdPidFile", 1);
 
 /// Why the daemon has stopped.
 enum Stop {
@@ -60,6 +68,7 @@ pub(crate) fn main() -> ExitCode {
         println!("{}", hardware_line::print(flags.node_name.as_deref()));
         return ExitCode::SUCCESS;
     }
+    // May wait: there is no session yet.
     match run(&flags) {
         Ok(()) => ExitCode::SUCCESS,
         Err(e) => {
@@ -69,6 +78,7 @@ pub(crate) fn main() -> ExitCode {
     }
 }
 
+/// Blocks: it reads and writes files before the session begins.
 fn run(flags: &Flags) -> Result<()> {
     let path = slurm_conf(flags)?;
     let own = OwnFiles::read(&path, flags)?;
@@ -96,12 +106,13 @@ fn run(flags: &Flags) -> Result<()> {
     // Health checks use a thread more often than that, so it stays while jobs use up all processes.
     let runtime = runtime.enable_all().thread_keep_alive(THREAD_IDLE).build()?;
     let ran = runtime.block_on(serve(&configuration, progress, flags, platform, &spool));
-    if let Ok(Stop::Restart) = ran {
-        drop(runtime);
-        return Err(invocation.again());
+    let restarts = matches!(ran, Ok(Stop::Restart));
+    if !restarts {
+        let path = configuration.pid_file.clone();
+        let _ = runtime.block_on(PID_FILE.io(configuration.pid_file.display(), END_WAIT_MAX, || fs::remove_file(path)));
     }
-    let _ = fs::remove_file(&configuration.pid_file);
-    ran.map(drop)
+    runtime.shutdown_timeout(END_WAIT_MAX);
+    if restarts { Err(invocation.again()) } else { ran.map(drop) }
 }
 
 async fn serve(
@@ -112,6 +123,7 @@ async fn serve(
     spool: &Spool,
 ) -> Result<Stop> {
     reap_inherited();
+    tokio::spawn(hangs::log_loop());
     let mut settings = configuration.settings(flags, spool)?;
     let credentials = configuration.credentials(&settings.listen).await?;
     if credentials.name() == "auth/none" {
@@ -121,6 +133,7 @@ async fn serve(
     let supervisors = Supervisors::new(spool, configuration.step_settings());
     let _watchdog = supervisors.start_watchdog().context("the thread of the watchdog")?;
     if flags.clean_start {
+        // May wait: there is no session yet.
         clean(&*journal, &spool.path)?;
         settings.config_store.replace(&[])?;
     }
@@ -148,8 +161,10 @@ async fn serve(
     info!("listening on {}, controllers {controllers}", noded.address);
     sd_notify("READY=1");
     let restart = noded.restart.clone();
-    let plugstack_changed = Arc::new(tokio::sync::Notify::new());
-    tokio::spawn(follower.clone().plugstack_loop(plugstack_changed.clone()));
+    let files_changed = Arc::new(Notify::new());
+    tokio::spawn(follower.clone().plugstack_loop(files_changed.clone()));
+    let (reloaded, mut options) = mpsc::channel(1);
+    tokio::spawn(reload_loop(follower.clone(), files_changed.clone(), reloaded));
     let stop = loop {
         tokio::select! {
             _ = terminate.recv() => break Stop::Signal,
@@ -159,13 +174,11 @@ async fn serve(
                 let ended = ended.with_context(|| format!("{}: {JOURNAL_FAILED}", spool.journal().display()));
                 return ended.map(|()| Stop::Signal).inspect_err(|why| error!("{why:#}"));
             }
-            () = plugstack_changed.notified() => follower.read_again().into_iter().for_each(|it| noded.reconfigure(it)),
+            Some(options) = options.recv() => noded.reconfigure(options),
             _ = reopen.recv() => muster_channel::log::reopen(),
             _ = hangup.recv() => {
                 muster_channel::log::reopen();
-                if let Some(options) = follower.read_again() {
-                    noded.reconfigure(options);
-                }
+                files_changed.notify_one();
             }
         }
     };
@@ -179,7 +192,21 @@ async fn serve(
     stopped.map(|()| stop).context("the node's journal")
 }
 
+/// Reads the host's own files again each time that they may have changed.
+async fn reload_loop(follower: Arc<Follower>, changed: Arc<Notify>, reloaded: mpsc::Sender<AgentOptions>) {
+    loop {
+        changed.notified().await;
+        let follower = follower.clone();
+        if let Some(options) = change_config(follower.source(), move || follower.read_again()).await {
+            // Fails only while the daemon ends.
+            let _ = reloaded.send(options).await;
+        }
+    }
+}
+
 /// `-c`. Refused while the spool has steps, because only the journal knows their jobs.
+///
+/// Blocks: it reads the spool.
 fn clean(journal: &dyn JournalStore, spool: &Path) -> Result<()> {
     let steps = fs::read_dir(spool.join("steps"))?.count();
     if steps > 0 {
@@ -188,6 +215,7 @@ fn clean(journal: &dyn JournalStore, spool: &Path) -> Result<()> {
     Ok(journal.replace(&[])?)
 }
 
+/// Blocks: it opens /dev/null.
 pub(super) fn daemonise() -> Result<()> {
     if is_restarted() {
         return Ok(chdir("/")?);
@@ -205,6 +233,7 @@ pub(super) fn daemonise() -> Result<()> {
     Ok(())
 }
 
+/// Blocks: it writes the file.
 fn write_pid_file(path: &Path) -> Result<()> {
     let fresh = path.with_extension("new");
     // If this fails, the error of the file says why.

@@ -1,4 +1,6 @@
 //! `sackd`: signs for the commands of a login host, and keeps its copy of the configuration current.
+//!
+//! May wait: it runs in a process of its own.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};

@@ -1,4 +1,6 @@
 //! This node's certificates, if the site uses TLS.
+//!
+//! May wait: it runs before the session begins.
 
 use std::sync::Arc;
 

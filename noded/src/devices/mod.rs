@@ -6,6 +6,8 @@
 //! ```
 //!
 //! Devices are looked for once, when the daemon starts. A vendor's library is unloaded after that, unless it measures energy.
+//!
+//! May wait: it runs before the session begins, or in the lane of the configuration or of the meters.
 
 mod files;
 mod gpu_meters;

@@ -5,11 +5,15 @@ use std::path::Path;
 use std::process::Stdio;
 use std::time::Duration;
 
+use muster_channel::outside::Lane;
 use muster_proto::durable::RecordFeatures;
 use tracing::{info, warn};
 
 use super::output::wait_for_output;
-use super::{HookContext, quiet, start};
+use super::running::{Deadline, quiet, start};
+use super::{HookContext, STARTS_MAX};
+
+static HELPERS: Lane = Lane::new("helpers.conf", STARTS_MAX);
 
 impl HookContext<'_> {
     /// Activates these features, and then asks each helper once for those that are active.
@@ -45,10 +49,14 @@ impl HookContext<'_> {
 
     /// Returns what a query has printed.
     async fn call_helper(&self, helper: &str, feature: Option<&String>) -> Result<String, String> {
-        let limit = Duration::from_secs(self.hooks.features.exec_time_s.into());
-        let mut command = quiet(Path::new(helper));
-        command.args(feature).stdout(if feature.is_none() { Stdio::piped() } else { Stdio::null() });
-        let child = start(command, &self.node_variables()).map_err(|why| format!("{helper}: {why}"))?;
-        wait_for_output(child, limit).await.map_err(|why| format!("{helper}: {why}"))
+        let deadline = Deadline::after(Duration::from_secs(self.hooks.features.exec_time_s.into()));
+        let command = || {
+            let mut command = quiet(Path::new(helper));
+            command.args(feature).stdout(if feature.is_none() { Stdio::piped() } else { Stdio::null() });
+            command
+        };
+        let started = start(&HELPERS, command, &self.node_variables(), deadline).await;
+        let child = started.map_err(|why| format!("{helper}: {why}"))?;
+        wait_for_output(child, deadline).await.map_err(|why| format!("{helper}: {why}"))
     }
 }

@@ -1,5 +1,7 @@
 //! `muster-noded spank CALLBACK PLUGSTACK DIRECTORIES`: runs SPANK plug-ins outside of a step, so that they cannot block
 //! or crash the node daemon. Standard error goes to the daemon's log.
+//!
+//! May wait: it runs in a process of its own.
 
 use std::io::{self, Write};
 use std::process::ExitCode;

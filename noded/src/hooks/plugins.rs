@@ -5,17 +5,24 @@ use std::path::PathBuf;
 use std::process::Stdio;
 use std::time::Duration;
 
+use muster_channel::outside::Lane;
+use muster_proto::wire::PrepareAttempt;
 use muster_spank::{Callback, Plugstack};
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, BufReader};
 use tokio::process::{Child, ChildStderr};
 use tokio::sync::watch;
 use tracing::{Instrument, info, warn};
 
-use super::{Variables, quiet, start, wait};
+use super::running::{Deadline, quiet, start, wait};
+use super::{STARTS_MAX, Variables};
+use crate::host::shortage;
+use crate::job_variables;
 
 /// For slurmd_exit.
 const EXIT_MAX: Duration = Duration::from_secs(5);
 const LINE_BYTES_MAX: u64 = 8 * 1024;
+
+static PLUGINS: Lane = Lane::new("PlugStackConfig", STARTS_MAX);
 
 /// The SPANK plug-ins of this node.
 #[derive(Clone, Debug, Default)]
@@ -34,25 +41,63 @@ impl NodePlugins {
         let variables: Variables = inherited.filter(|(name, _)| name != "NOTIFY_SOCKET").collect();
         loop {
             let Some(plugins) = wanted.borrow_and_update().clone() else { return };
-            let started = (!plugins.plugstack.is_empty()).then(|| plugins.start(Callback::Init, &variables));
-            let child = started.and_then(|it| it.inspect_err(|e| warn!("spank: cannot run init: {e}")).ok());
+            let child = tokio::select! {
+                started = plugins.start_for_daemon(&variables) => {
+                    started.inspect_err(|e| warn!("spank: cannot run init: {e}")).unwrap_or_default()
+                }
+                changed = wanted.changed() => match changed {
+                    Ok(()) => continue,
+                    Err(_) => return,
+                },
+            };
             if wanted.changed().await.is_err() {
                 return;
             }
             // Waiting closes its standard input.
             if let Some(child) = child
-                && let Err(why) = wait(child, Some(EXIT_MAX)).await
+                && let Err(why) = wait(child, Deadline::after(EXIT_MAX)).await
             {
                 warn!("spank: init or slurmd_exit: {why}");
             }
         }
     }
 
-    pub(super) fn start(&self, callback: Callback, variables: &Variables) -> io::Result<Child> {
-        let mut command = quiet(&self.program);
-        command.args(["spank", callback.name(), &self.plugstack.path, &self.plugstack.directories]);
-        command.stdin(Stdio::piped()).stderr(Stdio::piped());
-        let mut child = start(command, variables)?;
+    /// Runs the callback of a prolog or an epilog, if the job has plug-ins.
+    pub(super) async fn run(
+        &self,
+        callback: Callback,
+        prepare: &PrepareAttempt,
+        variables: &Variables,
+        limit: Duration,
+    ) -> Result<(), String> {
+        let deadline = Deadline::after(limit);
+        let facts = prepare.facts.clone();
+        let plugstack = self.plugstack.clone();
+        let has_plugins = move || job_variables::has_plugins(facts.as_ref(), &plugstack);
+        if !shortage::call(&PLUGINS, &self.plugstack.path, limit, has_plugins).await.map_err(|e| e.to_string())? {
+            return Ok(());
+        }
+        let child = self.start(callback, variables, deadline).await.map_err(|e| e.to_string())?;
+        wait(child, deadline).await
+    }
+
+    /// `None`: there are no plug-ins.
+    async fn start_for_daemon(&self, variables: &Variables) -> io::Result<Option<Child>> {
+        let plugstack = self.plugstack.clone();
+        if shortage::call(&PLUGINS, &self.plugstack.path, Duration::MAX, move || plugstack.is_empty()).await? {
+            return Ok(None);
+        }
+        self.start(Callback::Init, variables, Deadline::after(Duration::MAX)).await.map(Some)
+    }
+
+    async fn start(&self, callback: Callback, variables: &Variables, deadline: Deadline) -> io::Result<Child> {
+        let command = || {
+            let mut command = quiet(&self.program);
+            command.args(["spank", callback.name(), &self.plugstack.path, &self.plugstack.directories]);
+            command.stdin(Stdio::piped()).stderr(Stdio::piped());
+            command
+        };
+        let mut child = start(&PLUGINS, command, variables, deadline).await?;
         tokio::spawn(log_loop(child.stderr.take().expect("it is a pipe")).in_current_span());
         Ok(child)
     }

@@ -1,4 +1,6 @@
 //! The hardware of this host, in slurmd's terms.
+//!
+//! May wait: it reads files of the kernel, and others only before the session begins.
 
 use std::fs;
 

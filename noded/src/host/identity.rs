@@ -1,4 +1,6 @@
 //! The identity of this machine and of its boot, and the clock that counts since then.
+//!
+//! May wait: it reads files of the kernel, and others only before the session begins.
 
 use std::fs;
 use std::io;

@@ -4,6 +4,7 @@ mod hardware;
 mod identity;
 
 pub(crate) mod launch_error;
+pub(crate) mod own_program;
 pub(crate) mod reading;
 pub(crate) mod shortage;
 pub(crate) mod topology;

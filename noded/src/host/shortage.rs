@@ -7,6 +7,7 @@ use std::io;
 use std::thread;
 use std::time::{Duration, Instant};
 
+use muster_channel::outside::{Lane, Unanswered};
 use nix::errno::Errno;
 use tracing::warn;
 
@@ -22,9 +23,17 @@ const PAUSE_LONGEST: Duration = Duration::from_secs(1);
 
 /// Repeats `work` while it fails because of a shortage, for up to `limit`.
 pub(crate) async fn retry<T>(limit: Duration, mut work: impl FnMut() -> io::Result<T>) -> io::Result<T> {
+    retry_async(limit, move || std::future::ready(work())).await
+}
+
+/// The same for work that runs in a lane, which needs a thread.
+pub(crate) async fn retry_async<T, F>(limit: Duration, mut work: impl FnMut() -> F) -> io::Result<T>
+where
+    F: Future<Output = io::Result<T>>,
+{
     let mut pauses = Pauses::new(limit);
     loop {
-        match (work(), pauses.next()) {
+        match (work().await, pauses.next()) {
             (Err(e), Some(pause)) if is_shortage(&e) => {
                 if pause == PAUSE_FIRST {
                     warn!("cannot start a program now ({e}): retrying");
@@ -36,7 +45,24 @@ pub(crate) async fn retry<T>(limit: Duration, mut work: impl FnMut() -> io::Resu
     }
 }
 
-/// The same for a process that has nothing else to do.
+/// Calls `work` in `lane`. `limit` includes the wait until the system has a thread for it.
+pub(crate) async fn call<T: Send + 'static>(
+    lane: &'static Lane,
+    target: &str,
+    limit: Duration,
+    work: impl FnOnce() -> T + Clone + Send + 'static,
+) -> io::Result<T> {
+    let began = Instant::now();
+    let once = move || {
+        let work = work.clone();
+        lane.io(target, limit.saturating_sub(began.elapsed()), move || Ok(work()))
+    };
+    retry_async(limit, once).await
+}
+
+/// Like [`retry`], for a process that has nothing else to do.
+///
+/// Blocks: it sleeps between the tries.
 pub(crate) fn retry_blocking<T>(limit: Duration, mut work: impl FnMut() -> io::Result<T>) -> io::Result<T> {
     let mut pauses = Pauses::new(limit);
     loop {
@@ -49,7 +75,11 @@ pub(crate) fn retry_blocking<T>(limit: Duration, mut work: impl FnMut() -> io::R
 
 /// Whether the same call may succeed later.
 pub(crate) fn is_shortage(e: &io::Error) -> bool {
-    let errno = e.raw_os_error().map(Errno::from_raw);
+    let cause = match e.get_ref().and_then(|inner| inner.downcast_ref()) {
+        Some(Unanswered::NoThread { why, .. }) => why,
+        _ => e,
+    };
+    let errno = cause.raw_os_error().map(Errno::from_raw);
     let (processes, files) = ([Errno::EAGAIN, Errno::ENOMEM], [Errno::EMFILE, Errno::ENFILE]);
     errno.is_some_and(|errno| [processes, files, [Errno::ENOSPC, Errno::EDQUOT]].as_flattened().contains(&errno))
 }
@@ -58,6 +88,7 @@ pub(crate) fn is_shortage(e: &io::Error) -> bool {
 pub(crate) fn check() -> io::Result<()> {
     let thread = thread::Builder::new().stack_size(64 * 1024).spawn(|| ())?;
     let _ = thread.join();
+    // May wait: this device of the kernel always answers.
     File::open("/dev/null").map(drop)
 }
 
@@ -99,6 +130,12 @@ mod tests {
         assert_eq!(missing.unwrap_err().kind(), io::ErrorKind::NotFound);
         let lasting = retry(Duration::ZERO, || failing::<()>(Errno::EAGAIN)).await;
         assert_eq!(lasting.unwrap_err().raw_os_error(), Some(Errno::EAGAIN as i32));
+    }
+
+    #[test]
+    fn a_lane_without_a_thread_is_a_shortage() {
+        let no_thread = Unanswered::NoThread { target: "/prolog".into(), why: Errno::EAGAIN.into() };
+        assert!(is_shortage(&no_thread.into()));
     }
 
     #[test]

@@ -1,4 +1,6 @@
 //! The sockets, cores, threads and NUMA nodes of this host: from hwloc, or from /sys where hwloc is not installed.
+//!
+//! May wait: it reads only files of the kernel.
 
 mod hwloc;
 

@@ -6,6 +6,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use muster_channel::outside::Lane;
 use muster_channel::{BoxFuture, read_configuration};
 use muster_dialect::conf::{ACCT_GATHER_CONF, Config, EnergyConf, InletSensor, NodeConf};
 use muster_model::energy::{MeterValue, Sample};
@@ -21,6 +22,8 @@ use crate::settings::{Meters, Samples};
 
 /// Any other inlet temperature comes from a broken sensor.
 const PLAUSIBLE_MILLIDEGREES: RangeInclusive<i32> = -50_000..=100_000;
+
+static METERS: Lane = Lane::new("meters", 1).hangs_after(Duration::from_secs(10));
 
 /// What one node measures.
 #[derive(Clone)]
@@ -86,10 +89,13 @@ impl Meters for HostMeters {
 
     fn read(&self) -> BoxFuture<'_, Option<Samples>> {
         let (reader, settings, bmc) = (self.reader.clone(), self.settings.borrow().clone(), self.bmc.borrow().clone());
-        let (sender, samples) = tokio::sync::oneshot::channel();
-        let read = move || sender.send(reader.lock().unwrap_or_else(PoisonError::into_inner).read(&settings, bmc));
-        // The runtime waits for its own threads when the daemon stops, and a library may hang for ever.
-        let _ = std::thread::Builder::new().spawn(read);
+        let target = match &settings.inlet {
+            Some(InletSensor::File(path)) => format!("{path} or a device"),
+            Some(InletSensor::Dcmi) | None => "a device".to_owned(),
+        };
+        let samples = METERS.call(target, Duration::MAX, move || {
+            reader.lock().unwrap_or_else(PoisonError::into_inner).read(&settings, bmc)
+        });
         Box::pin(async { samples.await.ok() })
     }
 

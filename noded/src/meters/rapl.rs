@@ -1,4 +1,6 @@
 //! RAPL through the kernel's powercap files. Source: Documentation/power/powercap/powercap.rst of Linux.
+//!
+//! May wait: it reads only files of the kernel.
 
 use std::io;
 use std::path::Path;

@@ -7,6 +7,8 @@
 //! ```
 //!
 //! The supervisor forks it, and it has the user's rights. It never uses the supervisor's runtime: its calls block.
+//!
+//! May wait: it runs in a process of its own.
 
 mod pmi;
 mod pmix;

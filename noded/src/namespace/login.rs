@@ -2,6 +2,8 @@
 //!
 //! A program of pam_exec cannot move `sshd` into another namespace. But it shares the one that pam_namespace has made for
 //! the login, and can mount the job's directories there.
+//!
+//! May wait: it runs in a process of its own.
 
 use std::ffi::CString;
 use std::fs;

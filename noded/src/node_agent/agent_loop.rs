@@ -304,6 +304,7 @@ impl AgentLoop {
             refused_orders: self.effects.refused_orders(),
             problem: self.problem.borrow().clone(),
             reading,
+            troubles: self.steps.troubles(),
             // The session adds the clock.
             ..Heartbeat::default()
         };

@@ -1,6 +1,7 @@
 //! How this node introduces itself to a controller.
 
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use bytes::Bytes;
 use muster_channel::{CredentialError, Credentials, Platform, ResumeKey, seal};
@@ -8,9 +9,14 @@ use muster_model::agent::{Agent, AttemptRow};
 use muster_proto::durable::{KnownAttempt, RegisterNode};
 use muster_proto::wire::{Claim, Hello, Registered, from_node};
 use prost::Message;
+use tracing::warn;
 
+use super::config_changes::change_config;
 use super::config_copy::ConfigCopy;
 use crate::settings::Settings;
+
+/// How long the session waits for a new version to be in force. No heartbeat leaves during that time.
+const CONFIG_WAIT_MAX: Duration = Duration::from_secs(3);
 
 /// Everything that a Hello is made of.
 pub(crate) struct Introduction {
@@ -52,11 +58,21 @@ impl Introduction {
     }
 
     /// Takes the files out of a registration, if there are any. They are put in force on this node, and stored.
-    pub(super) fn take_config(&self, registered: &mut Registered) {
-        if let (Some(follower), Some(files)) = (&self.settings.config_follower, &registered.config)
-            && let Some(options) = follower.apply(registered.config_version, files)
-        {
-            self.agent.lock().expect("no holder of this lock panics").set_options(options);
+    pub(super) async fn take_config(&self, registered: &mut Registered) {
+        if let (Some(follower), Some(files)) = (self.settings.config_follower.clone(), registered.config.clone()) {
+            let version = registered.config_version;
+            let agent = self.agent.clone();
+            let changed = change_config(follower.source(), move || follower.apply(version, &files));
+            let applying = tokio::spawn(async move {
+                if let Some(options) = changed.await {
+                    agent.lock().expect("no holder of this lock panics").set_options(options);
+                }
+            });
+            if tokio::time::timeout(CONFIG_WAIT_MAX, applying).await.is_err() {
+                warn!(
+                    "version {version} waits for a file or the name service: jobs start with the previous one meanwhile"
+                );
+            }
         }
         self.config_copy.update(registered);
     }

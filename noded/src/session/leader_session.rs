@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use muster_channel::outside::Lane;
 use muster_proto::wire::{
     FencingToken, FromNode, NewConfig, Registered, SessionRedirect, Summons, ToNode, from_node, to_node,
 };
@@ -25,6 +26,11 @@ const SILENT_BEATS_MAX: u32 = 4;
 const REDIRECTS_LOGGED: u32 = 10;
 /// Heartbeat interval if the leader names none, milliseconds.
 const HEARTBEAT_DEFAULT_MS: u32 = 5_000;
+
+/// How long a description of the host's own files is of use. The leader does not wait longer for it.
+const DESCRIBE_MAX: Duration = Duration::from_secs(30);
+
+static OWN_FILES: Lane = Lane::new("configuration", 1);
 
 /// An event of the session, for the node agent.
 pub(crate) enum SessionEvent {
@@ -160,7 +166,7 @@ impl LeaderSession {
             Ok(session) => session,
         };
         self.introduction.note_registration(&session.registered);
-        self.introduction.take_config(&mut session.registered);
+        self.introduction.take_config(&mut session.registered).await;
         if session.registered.heartbeat_ms == 0 {
             session.registered.heartbeat_ms = HEARTBEAT_DEFAULT_MS;
         }
@@ -199,7 +205,7 @@ impl LeaderSession {
                     let Ok(Ok(Some(message))) = message else { return SessionEnd::Closed };
                     silent_until = Instant::now() + silence;
                     self.contact_ms.send_replace((self.introduction.platform.wall_ms)());
-                    let Some(message) = self.follow_config(message, registered, &up) else { continue };
+                    let Some(message) = self.follow_config(message, registered, &up).await else { continue };
                     if self.events.send(SessionEvent::Message(Box::new(message))).await.is_err() {
                         return SessionEnd::AgentGone;
                     }
@@ -219,20 +225,23 @@ impl LeaderSession {
     }
 
     /// Handles the messages about the configuration. Returns any other message, for the node agent.
-    fn follow_config(&self, message: ToNode, registered: &Registered, up: &mpsc::Sender<FromNode>) -> Option<ToNode> {
+    async fn follow_config(
+        &self,
+        message: ToNode,
+        registered: &Registered,
+        up: &mpsc::Sender<FromNode>,
+    ) -> Option<ToNode> {
         match message.body {
             Some(to_node::Body::NewConfig(NewConfig { version, files })) => {
-                self.introduction.take_config(&mut Registered {
-                    config_version: version,
-                    config: files,
-                    ..registered.clone()
-                });
+                let mut newer = Registered { config_version: version, config: files, ..registered.clone() };
+                self.introduction.take_config(&mut newer).await;
             }
             Some(to_node::Body::AskHostConfig(_)) => {
                 let (follower, up) = (self.introduction.settings.config_follower.clone()?, up.downgrade());
                 // The files may be on a file system that hangs. Without an answer, the leader says that this node is silent.
-                tokio::task::spawn_blocking(move || {
-                    let answer = FromNode { body: Some(from_node::Body::HostConfig(follower.describe())) };
+                tokio::spawn(async move {
+                    let described = OWN_FILES.call(follower.source(), DESCRIBE_MAX, move || follower.describe()).await;
+                    let answer = FromNode { body: Some(from_node::Body::HostConfig(described.ok()?)) };
                     up.upgrade()?.try_send(answer).ok()
                 });
             }

@@ -4,12 +4,14 @@
 //! node ── Hello ──► any controller ── redirect ──► leader ── Registered ──► orders and reports, until one side closes
 //! ```
 
+mod config_changes;
 mod config_copy;
 mod hello;
 mod leader_session;
 mod opening;
 mod witnesses;
 
+pub use config_changes::change_config;
 pub(crate) use config_copy::ConfigCopy;
 pub use config_copy::stored_config;
 pub(crate) use hello::Introduction;

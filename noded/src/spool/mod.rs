@@ -9,6 +9,8 @@
 //! SPOOL/job00012/slurm_script                         readable for the job's user, in a directory of root
 //! SPOOL/job00012.2/slurm_script                       of the second attempt
 //! ```
+//!
+//! May wait: the daemon depends on its spool, which must be on a local disk. If that hangs, the node counts as lost.
 
 mod directory;
 mod format;

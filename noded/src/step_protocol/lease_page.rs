@@ -5,6 +5,8 @@
 //!
 //! Two versions share it during an upgrade: its name and the places of its words do not change. Times are those of the
 //! boot-time clock, ms.
+//!
+//! May wait: it reads only files of the kernel.
 
 use std::fs::{self, File, OpenOptions};
 use std::io;

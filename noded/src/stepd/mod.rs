@@ -15,6 +15,8 @@
 //!
 //! The supervisor never decides whether to run a step. Its own process never uses a file or
 //! directory that the user named. Only SPANK plug-ins may break these rules: see `task/plugins`.
+//!
+//! May wait: it runs in the supervisor and the guard of a step, which are processes of their own.
 
 mod connection;
 mod cpu_frequency;

@@ -6,11 +6,11 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use bytes::Bytes;
-use muster_channel::{BoxFuture, BoxStream};
+use muster_channel::{BoxFuture, BoxStream, outside};
 use muster_dialect::conf::HealthCheck;
 use muster_model::agent::{AttemptKey, FoundStep, Input, StepKey, SupervisorState};
 use muster_proto::durable::{Measure, RecordFeatures};
-use muster_proto::wire::{BroadcastDone, BroadcastStart, LaunchStep, PidInfo, PrepareAttempt};
+use muster_proto::wire::{BroadcastDone, BroadcastStart, LaunchStep, PidInfo, PrepareAttempt, Trouble};
 use tokio::sync::mpsc;
 use tracing::{Instrument, Span, debug, error, info, warn};
 
@@ -325,6 +325,10 @@ impl Steps for Supervisors {
 
     fn late_kill(&self) -> Option<String> {
         self.context.leases.late_kill()
+    }
+
+    fn troubles(&self) -> Vec<Trouble> {
+        outside::hangs().into_iter().map(Trouble::from).collect()
     }
 
     fn program(&self) -> Option<PathBuf> {

@@ -9,7 +9,7 @@ use muster_channel::{BoxFuture, BoxStream};
 use muster_dialect::conf::HealthCheck;
 use muster_model::agent::{AttemptKey, FoundStep, Input, StepKey};
 use muster_proto::durable::{EndCause, Measure, RecordFeatures};
-use muster_proto::wire::{BroadcastDone, BroadcastStart, LaunchStep, PidInfo, PrepareAttempt};
+use muster_proto::wire::{BroadcastDone, BroadcastStart, LaunchStep, PidInfo, PrepareAttempt, Trouble};
 use tokio::sync::mpsc;
 
 use crate::host::Load;
@@ -33,7 +33,7 @@ pub struct Ending {
 
 /// The steps of a node. Calls return at once, and those for one step are carried out in order. Results are sent as [`News`].
 pub trait Steps: Send + Sync + 'static {
-    /// Has to be called first, and once. Returns the steps that live or left an exit record. Later results go to `news`.
+    /// Has to be called first, and once. Returns all steps that may have begun. Later results go to `news`.
     fn open(&self, news: News) -> BoxFuture<'_, Vec<FoundStep>>;
     /// The last end of the node's lease that [`keep_lease`](Self::keep_lease) was called with in this boot; 0 if it was not called.
     fn lease_until_ms(&self) -> u64;
@@ -107,6 +107,11 @@ pub trait Steps: Send + Sync + 'static {
     /// A drain reason, once a step was killed so long after the end of the lease that its job may have run twice.
     fn late_kill(&self) -> Option<String> {
         None
+    }
+
+    /// What hangs outside this daemon. Simulated nodes have nothing there.
+    fn troubles(&self) -> Vec<Trouble> {
+        Vec::new()
     }
 
     /// The installed program, from which supervisors are started. `None` if steps are no processes.

@@ -1,4 +1,6 @@
 //! One supervisor from its start to the end of its step.
+//!
+//! May wait: it uses the spool, on which the daemon depends.
 
 use std::fs::{self, File};
 use std::io;
@@ -19,7 +21,7 @@ use tracing::{debug, info, warn};
 use super::context::{Context, StepSettings};
 use super::{cleanup, spawn};
 use crate::containment::orphaned_steps;
-use crate::host::{launch_error, shortage};
+use crate::host::{launch_error, own_program, shortage};
 use crate::spool::room::{self, ShareExceeded};
 use crate::spool::step_socket::{self, ANSWER_MAX};
 use crate::spool::{exit_record, step_directory};
@@ -143,6 +145,9 @@ async fn start(context: &Context, step: StepKey, launch: &Launch) -> Result<Unix
     }
     let unconfined = |why: String| LaunchError { drain_reason: why.clone(), why, is_shortage: false };
     context.settings().confinement.check().map_err(unconfined)?;
+    // This fault ends by itself, so the node is not drained.
+    let unanswered = |e: io::Error| LaunchError { why: e.to_string(), drain_reason: String::new(), is_shortage: true };
+    own_program::answers(&context.settings().program, shortage::START_WAIT_MAX).await.map_err(unanswered)?;
     let no_room = |e: ShareExceeded| LaunchError { why: e.to_string(), ..LaunchError::default() };
     context.shares.take(&context.spool, step, launch).map_err(no_room)?;
     let (settings, dir) = (context.settings(), context.directory(step));

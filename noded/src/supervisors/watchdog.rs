@@ -2,6 +2,8 @@
 //!
 //! The device resets the machine when it was not written to for its time-out. It is written to only while that moment
 //! comes before the leader starts the jobs elsewhere, or while no step lives. See the kernel's watchdog-api.rst.
+//!
+//! May wait: the watchdog has a thread of its own.
 
 use std::fs::File;
 use std::io::{self, Write};
