@@ -81,8 +81,7 @@ impl Cluster {
     /// After a failed prolog, a batch job is requeued and any other job is cancelled.
     pub(crate) fn finish_call(&mut self, command: &FinishCall) -> ReportResult {
         let call = self.calls.remove(command.id, &mut self.changed).ok_or_else(|| stale("no such call"))?;
-        let waits = |job: &Job| job.live_attempt().is_some_and(|it| it.number == call.attempt && !is_ending(it));
-        let job = self.jobs.get(call.sluid).filter(|job| call.kind() == Kind::Prolog && waits(job));
+        let job = self.job_awaiting(&call);
         let Some(requeue) = job.map(|job| job.may_requeue()) else { return Ok(done()) };
         self.set_prolog(call.sluid, if command.failed { ControllerProlog::Failed } else { ControllerProlog::Passed });
         if command.failed {
@@ -90,6 +89,13 @@ impl Cluster {
             self.end_work(call.sluid, Ending { requeue, ..Ending::of(cause) });
         }
         Ok(done())
+    }
+
+    /// The job that waits for this call of `PrologSlurmctld`. There is none if its attempt is ending or over.
+    pub fn job_awaiting(&self, call: &CallRow) -> Option<&Job> {
+        let job = self.jobs.get(call.sluid).filter(|_| call.kind() == Kind::Prolog)?;
+        let attempt = job.live_attempt()?;
+        (attempt.number == call.attempt && !is_ending(attempt)).then_some(&**job)
     }
 
     fn set_prolog(&mut self, sluid: u64, prolog: ControllerProlog) {
