@@ -6,6 +6,8 @@ use std::path::{Path, PathBuf};
 const PROGRAMS_MAX: usize = 100;
 
 /// The paths that a pattern such as `/etc/slurm/prolog.d/*` matches, sorted. A path without a `*` matches itself.
+///
+/// Blocks: it reads the directory.
 #[must_use]
 pub fn programs(pattern: &str) -> Vec<PathBuf> {
     let path = Path::new(pattern);

@@ -183,6 +183,7 @@ async fn on_own_thread<T: Send + 'static>(
         None => None,
     };
     let worker = credentials.clone();
+    // May wait: on a thread of the blocking pool, and `concurrency` limits their number.
     let done = tokio::task::spawn_blocking(move || work(&*worker)).await;
     done.unwrap_or_else(|_| Err(CredentialError::Unavailable("the authentication thread ended".into())))
 }

@@ -88,6 +88,7 @@ impl CredentialCheck {
         let no_answer = || format!("{}: no answer within {} s", self.credentials.name(), ROUND_TRIP.as_secs());
         let permit = self.room.clone().try_acquire_owned().map_err(|_| no_answer())?;
         let credentials = self.credentials.clone();
+        // May wait: on one thread of the blocking pool, with a deadline.
         let checking = tokio::task::spawn_blocking(move || {
             let _permit = permit;
             round_trip(&*credentials)

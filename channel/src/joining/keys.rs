@@ -157,6 +157,7 @@ mod tests {
         let tls = Tls::of_home(&home, Role::Replica, &platform).unwrap().unwrap();
         assert!(tls.own_problem().is_some());
         assert!(renew_controller(&home, Addresses::new(), now_s).unwrap());
+        tls.reload();
         assert_eq!((tls.own_problem(), tls.ends_s()), (None, Some(now_s + MEMBER_DAYS * DAY_S)));
         assert!(!renew_controller(&home, Addresses::new(), now_s).unwrap());
         let root = Certificate::read(&home.authority(Role::Replica), &home.owners(Role::Replica)).unwrap();

@@ -48,7 +48,7 @@ type Ready = (BoxStream, Peer);
 /// The certificate that a listener shows.
 pub(super) enum Served {
     Cluster(Arc<Tls>),
-    Web(WebCertificate, WallClock),
+    Web(Arc<WebCertificate>, WallClock),
 }
 
 /// TLS on `inner` with a site's own certificate. Clients need TLS, and are not asked for a certificate.
@@ -60,7 +60,7 @@ pub fn listen_for_browsers(
     certificate: WebCertificate,
     wall_ms: WallClock,
 ) -> io::Result<Box<dyn Listener>> {
-    Ok(Box::new(TlsListener::start(inner, Served::Web(certificate, wall_ms))?))
+    Ok(Box::new(TlsListener::start(inner, Served::Web(Arc::new(certificate), wall_ms))?))
 }
 
 impl Served {
@@ -71,10 +71,13 @@ impl Served {
         }
     }
 
-    fn server_config(&self) -> Option<Arc<rustls::ServerConfig>> {
+    async fn server_config(&self) -> Option<Arc<rustls::ServerConfig>> {
         match self {
-            Self::Cluster(tls) => tls.material().server_config.clone(),
-            Self::Web(certificate, _) => Some(certificate.server_config()),
+            Self::Cluster(tls) => {
+                tls.clone().refresh().await;
+                tls.material().server_config.clone()
+            }
+            Self::Web(certificate, _) => Some(certificate.server_config().await),
         }
     }
 
@@ -200,7 +203,7 @@ impl Acceptance {
     }
 
     async fn handshake(&self, start: StartHandshake<PeekedStream<BoxStream>>, peer: Peer) -> io::Result<Ready> {
-        let config = self.tls.server_config().ok_or_else(|| io::Error::other("no certificate to show"))?;
+        let config = self.tls.server_config().await.ok_or_else(|| io::Error::other("no certificate to show"))?;
         let mut stream = naming_client(start.into_stream(config)).await?;
         if stream.get_ref().1.alpn_protocol() == Some(WELCOMED) {
             stream.write_u8(WELCOME).await?;

@@ -3,6 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock};
+use std::time::Duration;
 
 use rustls::client::Resumption;
 use rustls::crypto::{CryptoProvider, ring};
@@ -20,6 +21,7 @@ use super::files::{FileError, Secrecy, Stamp, read_guarded};
 use super::parameters::{Migration, TlsWords};
 use super::server_verifier::ServerVerifier;
 use super::validity::ends_at_s;
+use crate::outside::Lane;
 use crate::peers::identity::{ExpectedPeer, Identity, Role};
 use crate::peers::peer::Rules;
 use crate::platform::WallClock;
@@ -31,6 +33,10 @@ pub(super) const WELCOMED: &[u8] = b"muster";
 /// Plain HTTP/2, for other programs than Muster's.
 pub(super) const HTTP2: &[u8] = b"h2";
 pub(super) const HTTP1: &[u8] = b"http/1.1";
+/// A handshake waits so long for a look at the files. Then it uses the certificates that were read before.
+pub(super) const REFRESH_MAX: Duration = Duration::from_millis(250);
+
+static FILES: Lane = Lane::new("TLSParameters", 4);
 
 /// The certificates that this process shows and trusts.
 pub struct Tls {
@@ -38,14 +44,10 @@ pub struct Tls {
     own: Identity,
     owners: Vec<u32>,
     pub(super) wall_ms: WallClock,
-    loaded: Mutex<LoadedFiles>,
+    material: Mutex<Arc<Material>>,
+    /// Of the files at the last check, whether or not they could be used. Only [`Tls::reload`] holds this lock.
+    stamps: Mutex<[Stamp; 3]>,
     handshakes: OnceLock<Handle>,
-}
-
-struct LoadedFiles {
-    material: Arc<Material>,
-    /// Of the files at the last check, whether or not they could be used.
-    stamps: [Stamp; 3],
 }
 
 /// Everything that was read from the files at one time.
@@ -66,6 +68,8 @@ impl Tls {
     ///
     /// # Errors
     /// A file cannot be used. An expired certificate is no error, because it can be renewed while this process runs.
+    ///
+    /// Blocks: it reads the files.
     pub fn load(words: TlsWords, own: Identity, owners: &[u32], wall_ms: WallClock) -> Result<Arc<Self>, TlsError> {
         let mut owners = owners.to_vec();
         owners.push(0);
@@ -76,26 +80,40 @@ impl Tls {
             own,
             owners,
             wall_ms,
-            loaded: Mutex::new(LoadedFiles { material, stamps }),
+            material: Mutex::new(material),
+            stamps: Mutex::new(stamps),
             handshakes: OnceLock::new(),
         }))
     }
 
-    /// The current certificates. Changed files are read first. If they cannot be used, the older certificates stay.
+    /// The certificates as they were last read.
     pub(super) fn material(&self) -> Arc<Material> {
+        self.material.lock().expect("no holder of this lock panics").clone()
+    }
+
+    /// Reads the files again if they have changed, unless their file system hangs.
+    pub(super) async fn refresh(self: Arc<Self>) {
+        let target = self.words.ca.display().to_string();
+        // The lane reports a hang, and the older certificates stay in use.
+        let _ = FILES.call(target, REFRESH_MAX, move || self.reload()).await;
+    }
+
+    /// Reads the files again if they have changed. If they cannot be used, the older certificates stay.
+    ///
+    /// Blocks: it reads the files.
+    pub(crate) fn reload(&self) {
+        let mut known = self.stamps.lock().expect("no holder of this lock panics");
         let now = stamps(&files(&self.words, &self.own));
-        let mut loaded = self.loaded.lock().expect("no holder of this lock panics");
-        if loaded.stamps != now {
-            loaded.stamps = now;
-            match read(&self.words, &self.own, &self.owners) {
-                Ok(material) => {
-                    tracing::info!(of = %self.own, "certificates were read again");
-                    loaded.material = Arc::new(material);
-                }
-                Err(why) => tracing::warn!("new certificates are not used, the older ones are: {why}"),
-            }
+        if std::mem::replace(&mut *known, now) == now {
+            return;
         }
-        loaded.material.clone()
+        match read(&self.words, &self.own, &self.owners) {
+            Ok(material) => {
+                tracing::info!(of = %self.own, "certificates were read again");
+                *self.material.lock().expect("no holder of this lock panics") = Arc::new(material);
+            }
+            Err(why) => tracing::warn!("new certificates are not used, the older ones are: {why}"),
+        }
     }
 
     /// Sets the runtime for handshakes. Each takes a millisecond of computing, which would delay other work of a runtime such as Raft's. Has an
@@ -173,6 +191,7 @@ fn files(words: &TlsWords, own: &Identity) -> [Option<PathBuf>; 3] {
     [Some(words.ca.clone()), cert, key]
 }
 
+/// Blocks: it looks at the files.
 fn stamps(files: &[Option<PathBuf>; 3]) -> [Stamp; 3] {
     files.each_ref().map(|file| file.as_deref().map(Stamp::now).unwrap_or_default())
 }
@@ -184,6 +203,7 @@ pub(super) struct Pair {
     key: PrivateKeyDer<'static>,
 }
 
+/// Blocks: it reads the files.
 fn read(words: &TlsWords, own: &Identity, owners: &[u32]) -> Result<Material, TlsError> {
     let provider = Arc::new(ring::default_provider());
     let authorities = certificates(&words.ca, owners)?;
@@ -211,6 +231,7 @@ fn read(words: &TlsWords, own: &Identity, owners: &[u32]) -> Result<Material, Tl
     })
 }
 
+/// Blocks: it reads the file.
 pub(super) fn certificates(path: &Path, owners: &[u32]) -> Result<Vec<CertificateDer<'static>>, TlsError> {
     let bytes = read_guarded(path, Secrecy::Public, owners)?;
     let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&bytes).take(CERTIFICATES_MAX).collect();
@@ -218,6 +239,7 @@ pub(super) fn certificates(path: &Path, owners: &[u32]) -> Result<Vec<Certificat
     if found.is_empty() { Err(TlsError::content(path, "no certificate (PEM) inside")) } else { Ok(found) }
 }
 
+/// Blocks: it reads the files.
 fn read_pair(words: &TlsWords, own: &Identity, owners: &[u32]) -> Result<Option<Pair>, TlsError> {
     let Some((cert, key)) = words.pair(own.role, &own.name) else { return Ok(None) };
     let chain = match certificates(&cert, owners) {

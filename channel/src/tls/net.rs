@@ -38,6 +38,7 @@ impl Net for TlsNet {
         let (tls, wanted) = (self.tls.clone(), self.wanted.clone());
         Box::pin(async move {
             let stream = connecting.await?;
+            tls.clone().refresh().await;
             tls.handshake(handshake(tls.material().dial(wanted), stream)).await
         })
     }
@@ -58,6 +59,8 @@ impl Net for TlsNet {
     }
 
     fn certificate_problem(&self) -> Option<String> {
+        // Daemons ask regularly, so they see changed files without a handshake too.
+        tokio::spawn(self.tls.clone().refresh());
         self.tls.own_problem()
     }
 

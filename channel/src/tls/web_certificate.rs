@@ -9,45 +9,61 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 
 use super::error::TlsError;
 use super::files::{Secrecy, Stamp, read_guarded};
-use super::material::{HTTP1, HTTP2};
+use super::material::{HTTP1, HTTP2, REFRESH_MAX};
+use crate::outside::Lane;
+
+static FILES: Lane = Lane::new("the certificate of the REST API", 1);
 
 /// A chain of certificates with its key.
 pub struct WebCertificate {
     files: [PathBuf; 2],
-    /// The files as they were last seen, and the last pair that was valid.
-    loaded: Mutex<([Stamp; 2], Arc<ServerConfig>)>,
+    /// The files as they were last seen.
+    stamps: Mutex<[Stamp; 2]>,
+    /// The last pair that was valid.
+    config: Mutex<Arc<ServerConfig>>,
 }
 
 impl WebCertificate {
     /// # Errors
     /// A file cannot be read, is not safe, or does not belong to the other.
+    ///
+    /// Blocks: it reads the files.
     pub fn read(cert: &Path, key: &Path) -> Result<Self, TlsError> {
         let files = [cert, key].map(Path::to_owned);
         let (targets, stamps) = resolve(&files);
-        Ok(Self { loaded: Mutex::new((stamps, load(&targets)?)), files })
+        Ok(Self { stamps: Mutex::new(stamps), config: Mutex::new(load(&targets)?), files })
     }
 
-    /// While the files are being replaced, the old pair stays in use.
-    pub(super) fn server_config(&self) -> Arc<ServerConfig> {
+    /// While the files are being replaced, or their file system hangs, the old pair stays in use.
+    pub(super) async fn server_config(self: &Arc<Self>) -> Arc<ServerConfig> {
+        let certificate = self.clone();
+        let _ = FILES.call(self.files[0].display().to_string(), REFRESH_MAX, move || certificate.reload()).await;
+        self.config.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Blocks: it reads the files.
+    fn reload(&self) {
         let (targets, stamps) = resolve(&self.files);
-        let mut loaded = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
-        if std::mem::replace(&mut loaded.0, stamps) != stamps {
+        let mut known = self.stamps.lock().unwrap_or_else(PoisonError::into_inner);
+        if std::mem::replace(&mut *known, stamps) != stamps {
             match load(&targets) {
-                Ok(config) => loaded.1 = config,
+                Ok(config) => *self.config.lock().unwrap_or_else(PoisonError::into_inner) = config,
                 Err(why) => tracing::warn!("the REST API keeps its old certificate: {why}"),
             }
         }
-        loaded.1.clone()
     }
 }
 
 /// Follows symbolic links, because tools that renew certificates use them.
+///
+/// Blocks: it looks at the files.
 fn resolve(files: &[PathBuf; 2]) -> ([PathBuf; 2], [Stamp; 2]) {
     let targets = files.clone().map(|path| path.canonicalize().unwrap_or(path));
     let stamps = targets.each_ref().map(|path| Stamp::now(path));
     (targets, stamps)
 }
 
+/// Blocks: it reads the files.
 fn load([cert, key]: &[PathBuf; 2]) -> Result<Arc<ServerConfig>, TlsError> {
     let owners = [0, rustix::process::geteuid().as_raw()];
     let (chain, secret) = (read_guarded(cert, Secrecy::Public, &owners)?, read_guarded(key, Secrecy::Secret, &owners)?);

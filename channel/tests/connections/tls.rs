@@ -223,7 +223,8 @@ fn there_is_a_warning_before_a_certificate_expires() {
 #[tokio::test]
 async fn handshakes_run_on_their_own_runtime() {
     let dir = site(&Authority::new());
-    let (server, elsewhere) = (replica(dir.path()), tokio::runtime::Builder::new_multi_thread().build().unwrap());
+    let (server, elsewhere) =
+        (replica(dir.path()), tokio::runtime::Builder::new_multi_thread().enable_time().build().unwrap());
     server.handshakes_on(elsewhere.handle().clone());
     let address = open(Some(server)).await;
     assert!(ask(Some(node(dir.path())), &ExpectedPeer::any_replica(), &address).await.is_ok());
