@@ -13,7 +13,7 @@ use tokio::task::JoinHandle;
 use tonic::service::Routes;
 
 use crate::context::{ControllerContext, ControllerParts};
-use crate::services::health::HealthChecks;
+use crate::services::health::{HealthChecks, SiteChecks, Situation};
 use crate::services::users::Users;
 use crate::settings::{Settings, advertised_address};
 use crate::{config, join, rest, routes, snapshots};
@@ -248,10 +248,25 @@ fn advertised(settings: &Settings, listener: &dyn Listener) -> String {
     advertised_address(settings.advertise.as_deref(), &listener.address().unwrap_or_default())
 }
 
-fn check_health(controller: &ControllerContext) -> impl Future<Output = ()> + use<> {
+fn check_health(controller: &Arc<ControllerContext>) -> impl Future<Output = ()> + use<> {
     let (credentials, users) = (controller.credentials.clone(), controller.users.clone());
     let checks = HealthChecks::new(credentials, users, controller.platform.clone(), controller.settings.store.clone());
-    checks.run(controller.health.clone(), controller.settings.timers.health_check)
+    let pause = controller.settings.timers.health_check;
+    let observed = controller.clone();
+    let situation = Box::new(move || {
+        let member = observed.member()?;
+        Some(Situation { config: member.config()?, leads: member.leads() })
+    });
+    let site = SiteChecks {
+        programs: controller.settings.programs.clone(),
+        health: controller.health.clone(),
+        situation,
+        pause,
+    };
+    let of_host = checks.run(controller.health.clone(), pause);
+    async move {
+        tokio::join!(of_host, site.run());
+    }
 }
 
 fn serve_port(

@@ -51,6 +51,6 @@ pub use services::fence_agents::{FenceAction, FenceAgents, FenceCall, FenceSaid,
 pub use services::interpreter::{Interpreter, LUA_WORKER, run_lua_worker};
 pub use services::mail::{Mail, MailProg, Mailer, NoMail};
 pub use services::priority;
-pub use services::program::{Processes, ProgramCall, Programs};
+pub use services::program::{Processes, ProgramCall, ProgramError, ProgramKind, Programs};
 pub use services::users::{Group, GroupNames, NameService, User, UserTable, Users, UsersError};
 pub use settings::{ReadFiles, Settings, Timers, advertised_address};

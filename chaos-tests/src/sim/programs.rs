@@ -1,10 +1,11 @@
 //! The programs that a leader runs for the site: they take a moment, are recorded, and switch nodes off and on.
 
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use muster_channel::{BoxFuture, Random};
-use muster_controller::{ProgramCall, Programs};
+use muster_controller::{Interpreter, ProgramCall, ProgramError, ProgramKind, Programs};
 use turmoil::Sim;
 
 use super::clock::now_ms;
@@ -43,12 +44,12 @@ impl SimPrograms {
 }
 
 impl Programs for SimPrograms {
-    fn run<'a>(&'a self, call: ProgramCall<'a>) -> BoxFuture<'a, Result<(), String>> {
+    fn run<'a>(&'a self, call: ProgramCall<'a>) -> BoxFuture<'a, Result<(), ProgramError>> {
         Box::pin(async move {
             tokio::time::sleep(Duration::from_millis(self.random.below(RUN_MS_MAX))).await;
             let (program, argument) = (call.program.display().to_string(), call.arguments.last());
             if program == FEED {
-                return self.receive(call);
+                return self.receive(call).map_err(ProgramError::Failed);
             }
             if let Some(node) = argument.filter(|_| program == SUSPEND || program == RESUME) {
                 self.switches.lock().expect("no holder of this lock panics").push((node.clone(), program == RESUME));
@@ -60,8 +61,21 @@ impl Programs for SimPrograms {
         })
     }
 
-    fn interpreter(&self) -> std::io::Result<Box<dyn muster_controller::Interpreter>> {
-        Ok(Box::new(super::scripts::SimInterpreter { oracle: self.oracle.clone(), random: self.random.clone() }))
+    fn matching<'a>(&'a self, _: ProgramKind, pattern: &'a str) -> BoxFuture<'a, Result<Vec<PathBuf>, ProgramError>> {
+        Box::pin(async move { Ok(vec![pattern.into()]) })
+    }
+
+    fn try_start<'a>(&'a self, _: ProgramKind, _: &'a str) -> BoxFuture<'a, Result<(), String>> {
+        Box::pin(async { Ok(()) })
+    }
+
+    fn interpreter(&self) -> BoxFuture<'_, std::io::Result<Box<dyn Interpreter>>> {
+        let interpreter = super::scripts::SimInterpreter { oracle: self.oracle.clone(), random: self.random.clone() };
+        Box::pin(async { Ok(Box::new(interpreter) as Box<dyn Interpreter>) })
+    }
+
+    fn is_simulated(&self) -> bool {
+        true
     }
 }
 

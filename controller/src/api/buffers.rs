@@ -85,7 +85,7 @@ impl Call<'_> {
     }
 
     async fn process_job(&self, script: &BufferScript, copy: &str, spec: Box<JobSpec>) -> Result<String, String> {
-        let files = JobFiles::write(copy)?;
+        let files = JobFiles::write(&*self.controller.settings.programs, copy).await?;
         let [uid, gid] = [spec.identity.uid, spec.identity.gid].map(|id| ScriptValue::text(&id.to_string()));
         let ([path, _], effective_time_limit_s) = (files.paths(), spec.timing.time_limit_s.unwrap_or(u32::MAX));
         let row = Some(JobRow { spec: Some(spec), ..JobRow::default() });

@@ -1,6 +1,9 @@
 //! Gives a host the configuration in force and its certificates: `muster join`, `muster renew`, `--conf-server`.
 
+use std::time::Duration;
+
 use muster_channel::joining::TOKEN_IS_VOID;
+use muster_channel::outside::Lane;
 use muster_channel::tls::{Authority, Identity, MEMBER_DAYS, PublicKey, Role};
 use muster_dialect::conf::Config;
 use muster_dialect::errno;
@@ -12,6 +15,10 @@ use super::call::{ApiResult, Call};
 use super::change::answer_of;
 use crate::nodes::await_silent_epoch;
 use crate::request::Refusal;
+
+static SECRETS: Lane = Lane::new("the cluster's keys", 4);
+/// The files are small, so a file system that takes longer hangs.
+const READ_MAX: Duration = Duration::from_secs(5);
 
 /// The names under which a host gets certificates. A login host has none.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -28,7 +35,9 @@ impl Call<'_> {
             let why = "--conf-server needs SlurmctldParameters=enable_configless; without it, join with a token";
             return Err(Refusal::with(errno::ESLURM_CONFIGLESS_DISABLED, why));
         }
-        let authority = self.controller.authority().map_err(|why| refused(why.to_string()))?;
+        let controller = self.controller.clone();
+        let read = SECRETS.call("the key of the authority", READ_MAX, move || controller.authority()).await;
+        let authority = read.map_err(|_| Refusal::any_controller())?.map_err(|why| refused(why.to_string()))?;
         let names = match request.secret.is_empty() {
             true => self.renewed_names(&request)?,
             false => self.admit_host(&request, &config.conf, authority.is_some()).await.inspect_err(|refusal| {
@@ -49,7 +58,7 @@ impl Call<'_> {
                 let key = &request.controller_key;
                 enrolled.controller_certificate = self.sign(&authority, Role::Replica, &names.controller, key)?;
                 enrolled.authority_key = authority.key_pem();
-                enrolled.token_key = self.token_key()?;
+                enrolled.token_key = self.token_key().await?;
             }
             enrolled.has_token_key = self.controller.auth.web_tokens.own_key.is_some();
         }
@@ -57,9 +66,11 @@ impl Call<'_> {
     }
 
     /// Empty if `muster init` has made none.
-    fn token_key(&self) -> Result<String, Refusal> {
+    async fn token_key(&self) -> Result<String, Refusal> {
         let Some(path) = &self.controller.auth.web_tokens.own_key else { return Ok(String::new()) };
-        std::fs::read_to_string(path).map_err(|why| refused(format!("{}: {why}", path.display())))
+        let file = path.clone();
+        let read = SECRETS.io(path.display().to_string(), READ_MAX, move || std::fs::read_to_string(file)).await;
+        read.map_err(|why| refused(format!("{}: {why}", path.display())))
     }
 
     /// Without a token, only a node gets a certificate: for the name and the key that it has shown.

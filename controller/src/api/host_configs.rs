@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use muster_channel::outside::Lane;
 use muster_dialect::conf::fingerprints;
-use muster_dialect::errno;
 use muster_proto::wire::{HostConfig, HostConfigList, ListHostConfigs, reply};
 use tokio::time::{Instant, timeout_at};
 
@@ -12,6 +12,8 @@ use crate::request::Refusal;
 
 /// How long the leader waits for the nodes. Shorter than one try of a command.
 const ANSWER_WITHIN: Duration = Duration::from_secs(3);
+
+static OWN_FILES: Lane = Lane::new("slurm.conf", 4);
 
 impl Call<'_> {
     pub(super) async fn host_configs(&self, request: ListHostConfigs) -> ApiResult {
@@ -22,8 +24,8 @@ impl Call<'_> {
 
     async fn of_this_controller(&self) -> Result<HostConfigList, Refusal> {
         let read_files = self.controller.settings.read_files.clone();
-        let read = tokio::task::spawn_blocking(move || read_files()).await;
-        let read = read.map_err(|why| Refusal::with(errno::ESLURM_INTERNAL, why.to_string()))?;
+        let read = OWN_FILES.call("this host's configuration", ANSWER_WITHIN, move || read_files()).await;
+        let read = read.unwrap_or_else(|why| Err(why.to_string()));
         let version = self.member.config().map_or(0, |config| config.version);
         let mut own = HostConfig { name: self.controller.name().to_owned(), version, ..HostConfig::default() };
         match read {

@@ -65,6 +65,7 @@ impl Call<'_> {
         same_files.push(format!("{}:{}", self.caller.host, request.source));
         let files = files.texts();
         // Reading all versions of a large site takes a while.
+        // May wait: it only computes, on a thread of the blocking pool.
         let undone = tokio::task::spawn_blocking(move || undone(&files, &rows, &same_files)).await;
         let undone = undone.map_err(|why| Refusal::with(errno::ESLURM_INTERNAL, why.to_string()))?;
         if undone.is_empty() {

@@ -57,7 +57,7 @@ fn pong(controller: &ControllerContext) -> reply::Body {
         certificates_end_s: controller.platform.net.certificates_end_s().unwrap_or(0),
         now_s: (controller.platform.wall_ms)() / 1000,
         problems: controller.health.problems(),
-        troubles: muster_channel::outside::hangs().into_iter().map(Into::into).collect(),
+        troubles: controller.health.troubles.list(),
     })
 }
 

@@ -27,6 +27,7 @@ struct Reading {
 impl WebTokens {
     pub(crate) fn of(config: &Config, own_key: Option<PathBuf>) -> Self {
         let tokens = Self { own_key, reconfigured: Notify::new(), current: Mutex::default() };
+        // May wait: the controller does not serve yet.
         tokens.read_files(config);
         tokens
     }
@@ -35,7 +36,9 @@ impl WebTokens {
         self.current().rules.clone()
     }
 
-    /// Blocks. If a key cannot be read, that is logged once, and the last rules stay.
+    /// If a key cannot be read, that is logged once, and the last rules stay.
+    ///
+    /// Blocks: it reads the keys.
     pub(crate) fn read_files(&self, config: &Config) {
         let (read, mut current) = (TokenRules::read(config, self.own_key.as_deref()), self.current());
         match read {

@@ -1,4 +1,6 @@
 //! Reads the keys of JSON web tokens from the files that `AuthAltParameters` names.
+//!
+//! May wait: only `WebTokens::read_files` reads the keys.
 
 use std::collections::BTreeMap;
 use std::fs::File;

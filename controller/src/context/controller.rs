@@ -124,6 +124,8 @@ impl ControllerContext {
     }
 
     /// The cluster's own authority, if it has one. It is read each time, because it may have been renewed.
+    ///
+    /// Blocks: it reads the certificate and the key.
     pub(crate) fn authority(&self) -> Result<Option<Authority>, IssueError> {
         let Some(home) = &self.settings.home else { return Ok(None) };
         let (cert, owners) = (home.authority(Role::Replica), home.owners(Role::Replica));

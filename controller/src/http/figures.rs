@@ -1,5 +1,6 @@
 //! The numbers of the metrics page. They are collected quickly, before any text is built.
 
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
@@ -23,7 +24,9 @@ pub(super) struct Figures {
     pub(super) member: Option<MemberFigures>,
     pub(super) failed: bool,
     /// For each need its name, and 1 if this controller lacks it.
-    pub(super) problems: [(&'static str, u64); 6],
+    pub(super) problems: Vec<(&'static str, u64)>,
+    /// For each subject that hangs or keeps failing, for how many seconds it has.
+    pub(super) troubles: BTreeMap<String, u64>,
     pub(super) kinds: Vec<(Kind, Count)>,
     /// By uid, and the sum of all others. `None`: hidden by `PrivateData`.
     pub(super) users: Option<(Vec<RpcStat>, u64)>,
@@ -100,6 +103,7 @@ impl Figures {
             member: controller.member().map(|member| MemberFigures::take(&member)),
             failed: controller.failure().borrow().is_some(),
             problems: problems(controller),
+            troubles: troubles(controller),
             kinds: counters.ever_by_kind(),
             users: privacy::shows_users(controller).then(|| most_frequent(counters.by_user())),
             refused: [
@@ -146,16 +150,27 @@ impl LeaseFigures {
     }
 }
 
-fn problems(controller: &ControllerContext) -> [(&'static str, u64); 6] {
+fn troubles(controller: &ControllerContext) -> BTreeMap<String, u64> {
+    let mut longest = BTreeMap::new();
+    for trouble in controller.health.troubles.list() {
+        let seconds = longest.entry(trouble.subject).or_default();
+        *seconds = trouble.lasted_s.max(*seconds);
+    }
+    longest
+}
+
+fn problems(controller: &ControllerContext) -> Vec<(&'static str, u64)> {
     let found = controller.health.problems();
     let is_lacking = |need| u64::from(found.iter().any(|problem| problem.need() == need));
-    [
+    vec![
         ("authentication", is_lacking(Need::Authentication)),
         ("certificates", is_lacking(Need::Certificates)),
         ("name_service", is_lacking(Need::NameService)),
         ("disk", is_lacking(Need::Disk)),
         ("memory", is_lacking(Need::Memory)),
         ("clock", is_lacking(Need::Clock)),
+        ("site_programs", is_lacking(Need::SitePrograms)),
+        ("workers", is_lacking(Need::Workers)),
     ]
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 use muster_proto::wire::Need;
 
 use crate::context::ControllerContext;
-use crate::services::health::describe;
+use crate::services::health::{describe, worst};
 
 /// If the quorum does not answer within this time, the controller is not ready.
 const READY_WITHIN: Duration = Duration::from_secs(1);
@@ -22,7 +22,10 @@ pub(super) fn lives(controller: &ControllerContext) -> Result<String, String> {
 /// `/readyz`: the controller has everything that it needs to serve, and can answer a linearizable read now.
 pub(super) async fn serves(controller: &ControllerContext) -> Result<String, String> {
     lives(controller)?;
-    match controller.health.worst() {
+    let mut problems = controller.health.problems();
+    // Only the leader runs the site's programs. If all controllers lack one, a balancer must still reach them.
+    problems.retain(|problem| problem.need() != Need::SitePrograms);
+    match worst(&problems) {
         Need::None => {}
         need => return Err(format!("cannot serve: {}", describe(need))),
     }

@@ -55,9 +55,15 @@ impl Figures {
         let (name, help) = ("muster_saved_snapshot_age_seconds", "Since it saved a snapshot; only with a schedule.");
         page.gauge_if_known(name, help, self.snapshot_age_ms.map(seconds_of_ms))?;
         page.gauge("muster_failed", "1: it cannot go on, and is ending.", f64::from(u8::from(self.failed)))?;
-        let problems = self.problems.map(|(need, lacking)| ("need", need.to_owned(), lacking as f64));
-        let help = "1: it cannot serve for lack of authentication, certificates, name_service, disk, memory or clock.";
+        let problems: Vec<_> =
+            self.problems.iter().map(|(need, lacking)| ("need", (*need).to_owned(), *lacking as f64)).collect();
+        let help =
+            "1: it lacks authentication, certificates, name_service, disk, memory, clock, site_programs or workers.";
         page.labelled("muster_health_problem", help, MetricType::Gauge, &problems)?;
+        let troubles: Vec<_> =
+            self.troubles.iter().map(|(subject, seconds)| ("subject", subject.clone(), *seconds as f64)).collect();
+        let help = "For how long a path, a program or a duty has hung or failed; only while it does.";
+        page.labelled("muster_trouble_seconds", help, MetricType::Gauge, &troubles)?;
         let member = f64::from(u8::from(self.member.is_some()));
         page.gauge("muster_member", "1: it is a replica of the cluster; 0: it waits to be admitted.", member)?;
         page.gauge(

@@ -68,13 +68,13 @@ impl BufferCall<'_> {
 
     async fn until_done(&self, script: &BufferScript) -> Result<FinishBufferCall, String> {
         let (phase, programs) = (self.buffer.phase(), &*self.term.controller.settings.programs);
-        let (function, files) = (phase.function().unwrap_or_default(), self.files(&script.conf)?);
+        let (function, files) = (phase.function().unwrap_or_default(), self.files(&script.conf).await?);
         loop {
             let text = script.call(programs, function, self.arguments(script, &files), Duration::MAX).await?;
             match phase {
                 BufferPhase::TestDataIn | BufferPhase::TestDataOut if text == muster_lua::BUFFER_BUSY => {}
                 BufferPhase::Paths => {
-                    return Ok(FinishBufferCall { variables: files.variables()?, ..Default::default() });
+                    return Ok(FinishBufferCall { variables: files.variables().await?, ..Default::default() });
                 }
                 BufferPhase::RealSize if !text.is_empty() => return self.real_size(script, &text).await,
                 _ => return Ok(FinishBufferCall::default()),
@@ -90,11 +90,12 @@ impl BufferCall<'_> {
         Ok(FinishBufferCall { real_size, pool_size, ..FinishBufferCall::default() })
     }
 
-    fn files(&self, conf: &BufferConf) -> Result<JobFiles, String> {
+    async fn files(&self, conf: &BufferConf) -> Result<JobFiles, String> {
         let (spec, component) = (self.job.spec(), self.job.row.het_offset);
         let script = views::stored(&self.term.member, spec.identity.uid, spec.script.as_ref())?;
         let fill = |line: &str| replace_symbols(line, |letter| symbol(self.job, letter));
-        JobFiles::write(&script_copy(&raw::text(&script), &conf.directive, component, spec.buffer_directives(), fill))
+        let copy = script_copy(&raw::text(&script), &conf.directive, component, spec.buffer_directives(), fill);
+        JobFiles::write(&*self.term.controller.settings.programs, &copy).await
     }
 
     fn arguments(&self, script: &BufferScript, files: &JobFiles) -> Vec<ScriptValue> {

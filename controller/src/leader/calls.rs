@@ -2,22 +2,26 @@
 //! (docs/adr/0031).
 
 use std::collections::BTreeSet;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use muster_channel::programs;
 use muster_model::cluster::Event;
 use muster_model::config::InForce;
 use muster_proto::durable::{CallRow, FinishCall, call_row::Kind, command};
 use tokio::task::JoinSet;
+use tokio::time::Instant;
 
 use super::resume_file;
 use super::term::Term;
 use super::wake::Wake;
-use crate::services::program::ProgramCall;
+use crate::services::program::{ProgramCall, ProgramError, ProgramKind, reboot_program};
 
 /// Longest run of a trigger's program, by strigger(1). Programs of power saving get this too, or their nodes' timeout.
 const COMMAND_MAX: Duration = Duration::from_secs(300);
+/// How long an epilog waits for a program that cannot be started. That is enough to hand leadership over.
+const EPILOG_WAIT_MAX: Duration = Duration::from_secs(30);
+/// Pause before such a program is tried again.
+const START_PAUSE: Duration = Duration::from_secs(1);
 
 pub(super) async fn run(term: Term) {
     let (mut tasks, mut running, mut wake) = (JoinSet::new(), BTreeSet::new(), None);
@@ -52,11 +56,10 @@ async fn pause(term: &Term, wake: &mut Option<Wake>) {
 
 /// Returns the id of the call when its end is committed.
 async fn carry_out(term: Term, row: CallRow) -> u64 {
-    let config = term.member.config().expect("a cluster with calls has a configuration");
-    let result = call(&term, &config, &row).await;
+    let result = call_when_startable(&term, &row).await;
     if let Err(why) = &result {
         let job = (row.sluid != 0).then(|| tracing::field::display(term.job_text(row.sluid)));
-        tracing::warn!(kind = row.kind().as_str_name(), job, why, "a program of the site failed");
+        tracing::warn!(kind = row.kind().as_str_name(), job, %why, "a program of the site failed");
     }
     let finish = FinishCall { id: row.id, failed: result.is_err() };
     while term.member.proposer.propose_as_leader(command::Body::FinishCall(finish)).await.is_err() {
@@ -65,8 +68,57 @@ async fn carry_out(term: Term, row: CallRow) -> u64 {
     row.id
 }
 
-/// Stops at the first program that fails.
-async fn call(term: &Term, config: &InForce, row: &CallRow) -> Result<(), String> {
+/// A program that cannot be started is no fault of the job. So a prolog waits until it is back or another controller leads.
+async fn call_when_startable(term: &Term, row: &CallRow) -> Result<(), ProgramError> {
+    let troubles = &term.controller.health.troubles;
+    let began = Instant::now();
+    let mut done = BTreeSet::new();
+    let waits = || match row.kind() {
+        Kind::Prolog => term.member.local.read(|cluster| cluster.job_awaiting(row).is_some()),
+        Kind::Epilog => began.elapsed() < EPILOG_WAIT_MAX,
+        Kind::Command | Kind::Suspend | Kind::Resume => false,
+    };
+    loop {
+        let config = term.member.config().expect("a cluster with calls has a configuration");
+        let kind = program_kind(&config, row);
+        let result = call(term, &config, row, &mut done).await;
+        troubles.record_run(kind.key(), result.clone().map_err(|why| why.to_string()));
+        if !matches!(result, Err(ProgramError::NotStarted(_))) {
+            return result;
+        }
+        // The trial finds out when the program is back, for all calls that wait.
+        loop {
+            if !waits() {
+                return result;
+            }
+            tokio::time::sleep(START_PAUSE).await;
+            if !troubles.fails_trial(kind.key()) {
+                break;
+            }
+        }
+    }
+}
+
+fn program_kind(config: &InForce, row: &CallRow) -> ProgramKind {
+    match row.kind() {
+        Kind::Prolog => ProgramKind::Prolog,
+        Kind::Epilog => ProgramKind::Epilog,
+        Kind::Suspend if row.command.first() == config.conf.power.suspend_program.as_ref() => ProgramKind::Suspend,
+        Kind::Suspend => ProgramKind::ResumeFail,
+        Kind::Resume => ProgramKind::Resume,
+        Kind::Command if row.command.first().map(String::as_str) == reboot_program(&config.conf) => ProgramKind::Reboot,
+        Kind::Command => ProgramKind::Trigger,
+    }
+}
+
+/// Stops at the first program that fails. `done` has the programs that have succeeded, in this try or an earlier one.
+async fn call(
+    term: &Term,
+    config: &InForce,
+    row: &CallRow,
+    done: &mut BTreeSet<(usize, PathBuf)>,
+) -> Result<(), ProgramError> {
+    let kind = program_kind(config, row);
     let mut variables: Vec<_> = row.variables.clone().into_iter().collect();
     variables.push(("MUSTER_CALL_ID".to_owned(), row.id.to_string()));
     variables.extend(config.files.files.first().map(|file| ("SLURM_CONF".to_owned(), file.path.clone())));
@@ -74,27 +126,40 @@ async fn call(term: &Term, config: &InForce, row: &CallRow) -> Result<(), String
     let (patterns, limit_s) = match row.kind() {
         Kind::Prolog => (&scripts.prolog_slurmctld, scripts.prolog_timeout_s),
         Kind::Epilog => (&scripts.epilog_slurmctld, scripts.epilog_timeout_s),
-        Kind::Command => return run_command(term, row, &variables).await,
+        Kind::Command => return run_command(term, kind, row, &variables).await,
         Kind::Suspend | Kind::Resume => {
             tracing::info!(command = row.command.join(" "), "power saving runs a program");
-            let file =
-                row.command.last().filter(|_| row.kind() == Kind::Resume).and_then(|it| resume_file::write(term, it));
-            variables.extend(file.as_ref().map(|path| ("SLURM_RESUME_FILE".to_owned(), path.display().to_string())));
-            return run_command(term, row, &variables).await;
+            let file = match row.command.last() {
+                Some(nodes) if kind == ProgramKind::Resume => resume_file::write(term, nodes).await,
+                _ => None,
+            };
+            variables.extend(file.as_ref().map(|it| ("SLURM_RESUME_FILE".to_owned(), it.get().display().to_string())));
+            return run_command(term, kind, row, &variables).await;
         }
     };
     let limit = limit_s.map_or(Duration::MAX, |seconds| Duration::from_secs(seconds.into()));
-    for pattern in patterns {
-        for path in programs(pattern) {
-            let call = ProgramCall { program: &path, arguments: &[], variables: &variables, limit };
-            term.controller.settings.programs.run(call).await?;
+    let programs = &term.controller.settings.programs;
+    for (line, pattern) in patterns.iter().enumerate() {
+        for path in programs.matching(kind, pattern).await? {
+            if !done.contains(&(line, path.clone())) {
+                programs
+                    .run(ProgramCall { kind, program: &path, arguments: &[], variables: &variables, limit })
+                    .await?;
+                done.insert((line, path));
+            }
         }
     }
     Ok(())
 }
 
-async fn run_command(term: &Term, row: &CallRow, variables: &[(String, String)]) -> Result<(), String> {
-    let (path, arguments) = row.command.split_first().ok_or("no program")?;
+async fn run_command(
+    term: &Term,
+    kind: ProgramKind,
+    row: &CallRow,
+    variables: &[(String, String)],
+) -> Result<(), ProgramError> {
+    let (path, arguments) = row.command.split_first().ok_or_else(|| ProgramError::Failed("no program".to_owned()))?;
     let limit = COMMAND_MAX.max(Duration::from_secs(row.timeout_s.into()));
-    term.controller.settings.programs.run(ProgramCall { program: Path::new(path), arguments, variables, limit }).await
+    let call = ProgramCall { kind, program: Path::new(path), arguments, variables, limit };
+    term.controller.settings.programs.run(call).await
 }

@@ -13,6 +13,8 @@ use super::term::Term;
 use crate::purge::Disk;
 use crate::request::Refusal;
 use crate::services::feed::Receiver;
+use crate::services::health::Witness;
+use crate::services::program::ProgramKind;
 use crate::services::script::one_line;
 use crate::views::Completions;
 
@@ -65,7 +67,11 @@ impl Sender {
     /// Tries some records, and commits the result. Returns whether there were any.
     async fn advance(&mut self, pass: Pass) -> Result<bool, Refusal> {
         self.follow_config();
-        if self.backlog() == 0 || (pass == Pass::Failed && Instant::now() < self.retry_at) {
+        if self.backlog() == 0 {
+            self.record(Ok(()));
+            return Ok(false);
+        }
+        if pass == Pass::Failed && Instant::now() < self.retry_at {
             return Ok(false);
         }
         let member = self.term.member.clone();
@@ -130,8 +136,15 @@ impl Sender {
         }
         if let Some((job, why)) = failure {
             tracing::warn!(%job, why, backlog = self.backlog(), "a record of the completion feed was not delivered");
+            self.record(Err(format!("{} records of the completion feed wait: {why}", self.backlog())));
+        } else if pass == Pass::Failed {
+            self.record(Ok(()));
         }
         command
+    }
+
+    fn record(&self, result: Result<(), String>) {
+        self.term.controller.health.troubles.record(Witness::Leader, ProgramKind::Feed.key(), result);
     }
 
     fn plan_retry(&mut self, last: &AdvanceFeed, has_failed: bool) {

@@ -4,7 +4,9 @@
 use muster_proto::durable::{FinishOutbox, OutboxRow, command};
 
 use super::term::Term;
+use crate::services::health::Witness;
 use crate::services::mail_text;
+use crate::services::program::ProgramKind;
 
 /// Mails that are sent before the next ones are chosen.
 const TOGETHER_MAX: usize = 64;
@@ -28,9 +30,12 @@ pub(super) async fn run(term: Term) {
 async fn send(term: &Term, row: &OutboxRow) {
     let program = term.member.config().map(|config| config.conf.mail_prog.clone()).unwrap_or_default();
     let Some(mail) = term.member.local.read(|cluster| mail_text::compose(cluster, row)) else { return };
-    if let Err(why) = term.controller.settings.mailer.send(&program, &mail).await {
+    let sent = term.controller.settings.mailer.send(&program, &mail).await;
+    if let Err(why) = &sent {
         tracing::warn!(job = %term.job_text(row.sluid), why, "a mail was not sent");
     }
+    let sent = sent.map_err(|why| format!("a mail was not sent: {why}"));
+    term.controller.health.troubles.record(Witness::Leader, ProgramKind::Mail.key(), sent);
 }
 
 /// Returns when the end of the mail is committed. No other mail is sent until then, so the next leader repeats at most this one.

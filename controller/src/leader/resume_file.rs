@@ -9,16 +9,19 @@ use serde_json::{Value, json};
 use tempfile::TempPath;
 
 use super::term::Term;
+use crate::services::scratch::Scratch;
 
 /// Writes the file for this host list. Only SlurmUser can read it, and it is removed when the path is dropped.
-pub(super) fn write(term: &Term, nodes: &str) -> Option<TempPath> {
+pub(super) async fn write(term: &Term, nodes: &str) -> Option<Scratch<TempPath>> {
     let text = term.member.local.read(|cluster| content(cluster, nodes)).to_string();
-    let written = || -> io::Result<TempPath> {
+    // May wait: `Scratch` runs it in its lane.
+    let write = move || -> io::Result<TempPath> {
         let mut file = tempfile::Builder::new().prefix("muster-resume-").tempfile()?;
         file.write_all(text.as_bytes())?;
         Ok(file.into_temp_path())
     };
-    written().inspect_err(|why| tracing::warn!(%why, "ResumeProgram runs without SLURM_RESUME_FILE")).ok()
+    let written = Scratch::make(&*term.controller.settings.programs, write).await;
+    written.inspect_err(|why| tracing::warn!(%why, "ResumeProgram runs without SLURM_RESUME_FILE")).ok()
 }
 
 /// `all_nodes` and `nodes` are the names of Slurm 22.05.

@@ -4,6 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use muster_channel::outside::Lane;
 use muster_channel::tls::{WebCertificate, listen_for_browsers};
 use muster_channel::{Listener, Net, Tcp, listen_unix};
 
@@ -11,6 +12,8 @@ use crate::context::ControllerContext;
 
 /// Between two readings of the keys for tokens.
 const KEYS_INTERVAL: Duration = Duration::from_secs(1);
+
+static KEYS: Lane = Lane::new("AuthAltParameters", 1);
 
 /// None, unless the site has asked for one. A socket that cannot be opened is logged, and the controller runs without it.
 pub(crate) async fn listeners(controller: &ControllerContext) -> Vec<Box<dyn Listener>> {
@@ -41,6 +44,7 @@ async fn listen_tcp(controller: &ControllerContext, port: Result<u16, String>) -
     let Some((cert, key)) = controller.local_config.rest_certificate() else {
         return controller.platform.net.listen(&address).await.map_err(failed);
     };
+    // May wait: this runs once, when the controller starts.
     let certificate = WebCertificate::read(Path::new(cert), Path::new(key)).map_err(|why| why.to_string())?;
     let plain = Tcp.listen(&address).await.map_err(failed)?;
     listen_for_browsers(plain, certificate, controller.platform.wall_ms.clone()).map_err(failed)
@@ -51,7 +55,8 @@ pub(crate) async fn follow_keys(controller: Arc<ControllerContext>) {
     loop {
         let _ = tokio::time::timeout(KEYS_INTERVAL, controller.auth.web_tokens.reconfigured.notified()).await;
         let it = controller.clone();
-        let _ =
-            tokio::task::spawn_blocking(move || it.with_config(|config| it.auth.web_tokens.read_files(config))).await;
+        let read = move || it.with_config(|config| it.auth.web_tokens.read_files(config));
+        // While the files hang, the last keys stay in use.
+        let _ = KEYS.call("a key for tokens", Duration::MAX, read).await;
     }
 }

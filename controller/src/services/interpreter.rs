@@ -4,6 +4,7 @@ use std::io;
 use std::os::fd::{AsFd, OwnedFd};
 
 use futures::future::BoxFuture;
+use muster_channel::outside::Lane;
 use muster_lua::worker::{self, FromWorker, ToWorker};
 use rustix::event::{PollFd, PollFlags, poll};
 use rustix::process::{Signal, getpid, kill_process_group};
@@ -11,12 +12,14 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::UnixStream;
 use tokio::process::{Child, Command};
 
-use super::program::{Group, PATH};
+use super::program::{Group, PATH, START_MAX};
 
 /// The name under which this program is a worker.
 pub const LUA_WORKER: &str = "muster-lua";
 /// One message of a worker, such as a batch script that it has changed.
 const MESSAGE_BYTES_MAX: usize = 80 << 20;
+
+static WORKERS: Lane = Lane::new(LUA_WORKER, 4);
 
 /// A connection to a worker, which ends when this is dropped.
 pub trait Interpreter: Send + Sync {
@@ -32,14 +35,15 @@ pub(super) struct WorkerProcess {
 }
 
 impl WorkerProcess {
-    pub(super) fn start() -> io::Result<Self> {
+    pub(super) async fn start() -> io::Result<Self> {
         let (own, other) = std::os::unix::net::UnixStream::pair()?;
         own.set_nonblocking(true)?;
         let stream = BufReader::new(UnixStream::from_std(own)?);
         // This path stays valid when a package replaces the file.
         let mut command = Command::new("/proc/self/exe");
         command.env("PATH", std::env::var_os("PATH").unwrap_or(PATH.into())).env_remove("NOTIFY_SOCKET");
-        let child = command.arg0(LUA_WORKER).current_dir("/").stdin(OwnedFd::from(other)).process_group(0).spawn()?;
+        command.arg0(LUA_WORKER).current_dir("/").stdin(OwnedFd::from(other)).process_group(0);
+        let child = WORKERS.start(command, START_MAX).await?;
         Ok(Self { group: Some(Group::of(&child)), child, stream })
     }
 
@@ -73,6 +77,8 @@ impl Interpreter for WorkerProcess {
 }
 
 /// The whole life of a worker. Its standard input is the connection to the controller.
+///
+/// Blocks: it is the main function of a separate process.
 pub fn run_lua_worker() -> io::Result<()> {
     let connection = io::stdin().as_fd().try_clone_to_owned()?;
     rustix::stdio::dup2_stdin(std::fs::File::open("/dev/null")?)?;

@@ -6,6 +6,8 @@ use std::time::Duration;
 use muster_channel::BoxFuture;
 use muster_model::cluster::mail::is_address;
 
+use super::program::{self, ProgramCall, ProgramKind};
+
 /// Longest run of `MailProg`.
 const MAIL_PROG: Duration = Duration::from_secs(30);
 
@@ -43,7 +45,14 @@ impl Mailer for MailProg {
             let mut variables = mail.variables;
             variables.push(("MUSTER_MAIL_ID".to_owned(), mail.id.to_string()));
             let arguments = ["-s".to_owned(), mail.subject, mail.to];
-            super::program::run(Path::new(&program), &arguments, &variables, MAIL_PROG).await
+            let call = ProgramCall {
+                kind: ProgramKind::Mail,
+                program: Path::new(&program),
+                arguments: &arguments,
+                variables: &variables,
+                limit: MAIL_PROG,
+            };
+            program::run(call).await.map_err(|why| why.to_string())
         })
     }
 }

@@ -18,7 +18,9 @@ pub(crate) mod mail_text;
 pub mod priority;
 pub(crate) mod program;
 mod reservations;
+pub(crate) mod scratch;
 pub(crate) mod script;
+mod startable;
 pub(crate) mod users;
 pub(crate) mod worker_pool;
 

@@ -1,42 +1,148 @@
 //! Runs a program of the site as this controller's user.
 
-use std::path::Path;
+use std::io;
+use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
 
 use muster_channel::BoxFuture;
+use muster_channel::outside::{Lane, hangs};
+use muster_dialect::conf::Config;
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 use tokio::process::{Child, Command};
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 use super::interpreter::{Interpreter, WorkerProcess};
+use super::startable;
 
 /// `PATH` of the site's programs.
 pub(super) const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 /// Longest value of a variable, bytes. The kernel refuses 128 KiB with the name.
 const VALUE_BYTES_MAX: usize = 127 * 1024;
 
+/// A file system that takes longer to start a program, or to list a directory of programs, hangs.
+pub(super) const START_MAX: Duration = Duration::from_secs(10);
+/// The same for a trial, which reads less.
+const TRIAL_MAX: Duration = Duration::from_secs(5);
+/// Threads for one kind of program. Three paths can hang before a fourth has to wait.
+const THREADS_MAX: usize = 16;
+
+/// What a program is for. Each kind has its own threads, so that one which hangs does not delay the others.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum ProgramKind {
+    /// `PrologSlurmctld`
+    Prolog,
+    /// `EpilogSlurmctld`
+    Epilog,
+    /// `SuspendProgram`
+    Suspend,
+    /// `ResumeProgram`
+    Resume,
+    /// `ResumeFailProgram`
+    ResumeFail,
+    /// `RebootProgram`, with `reboot_from_controller`.
+    Reboot,
+    /// A program of `strigger`.
+    Trigger,
+    /// `MailProg`
+    Mail,
+    /// `JobCompLoc`
+    Feed,
+    /// An agent of fence.conf.
+    FenceAgent,
+}
+
+impl ProgramKind {
+    /// Where an operator finds the program's path.
+    pub(crate) const fn key(self) -> &'static str {
+        match self {
+            Self::Prolog => "PrologSlurmctld",
+            Self::Epilog => "EpilogSlurmctld",
+            Self::Suspend => "SuspendProgram",
+            Self::Resume => "ResumeProgram",
+            Self::ResumeFail => "ResumeFailProgram",
+            Self::Reboot => "RebootProgram",
+            Self::Trigger => "strigger",
+            Self::Mail => "MailProg",
+            Self::Feed => "JobCompLoc",
+            Self::FenceAgent => "Agent of fence.conf",
+        }
+    }
+
+    pub(super) fn lane(self) -> &'static Lane {
+        macro_rules! lane_of {
+            ($kind:ident) => {{
+                static LANE: Lane = Lane::new(ProgramKind::$kind.key(), THREADS_MAX);
+                &LANE
+            }};
+        }
+        match self {
+            Self::Prolog => lane_of!(Prolog),
+            Self::Epilog => lane_of!(Epilog),
+            Self::Suspend => lane_of!(Suspend),
+            Self::Resume => lane_of!(Resume),
+            Self::ResumeFail => lane_of!(ResumeFail),
+            Self::Reboot => lane_of!(Reboot),
+            Self::Trigger => lane_of!(Trigger),
+            Self::Mail => lane_of!(Mail),
+            Self::Feed => lane_of!(Feed),
+            Self::FenceAgent => lane_of!(FenceAgent),
+        }
+    }
+}
+
+/// The path of `RebootProgram`, if controllers run it.
+pub(crate) fn reboot_program(config: &Config) -> Option<&str> {
+    let line = config.reboot_program.as_ref()?;
+    line.split_whitespace().next().filter(|_| config.slurmctld_parameters.contains_key("reboot_from_controller"))
+}
+
+/// Why a run has not succeeded. The text names the program.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum ProgramError {
+    /// It is missing, may not be run, or its file system hangs. That is a fault of this controller's host.
+    #[error("{0}")]
+    NotStarted(String),
+    /// It has failed, or was too slow.
+    #[error("{0}")]
+    Failed(String),
+}
+
 /// One run of a program of the site.
 #[derive(Clone, Copy, Debug)]
 pub struct ProgramCall<'a> {
+    /// What it is for.
+    pub kind: ProgramKind,
     /// Its path.
     pub program: &'a Path,
     /// Without its name.
     pub arguments: &'a [String],
     /// Its whole environment.
     pub variables: &'a [(String, String)],
-    /// Its longest run.
+    /// Its longest run, with its start.
     pub limit: Duration,
 }
 
 /// Runs prologs, epilogs, and the programs of triggers and of power saving.
 pub trait Programs: Send + Sync + 'static {
-    /// The program ends when the future is dropped. The error is for the log.
-    fn run<'a>(&'a self, call: ProgramCall<'a>) -> BoxFuture<'a, Result<(), String>>;
+    /// The program ends when the future is dropped.
+    fn run<'a>(&'a self, call: ProgramCall<'a>) -> BoxFuture<'a, Result<(), ProgramError>>;
+
+    /// The programs that a path with or without a `*` names, in their order.
+    fn matching<'a>(&'a self, kind: ProgramKind, pattern: &'a str)
+    -> BoxFuture<'a, Result<Vec<PathBuf>, ProgramError>>;
+
+    /// Checks that each of those programs could be started. The error names the path.
+    fn try_start<'a>(&'a self, kind: ProgramKind, pattern: &'a str) -> BoxFuture<'a, Result<(), String>>;
 
     /// Starts a worker for a Lua script.
-    fn interpreter(&self) -> std::io::Result<Box<dyn Interpreter>>;
+    fn interpreter(&self) -> BoxFuture<'_, io::Result<Box<dyn Interpreter>>>;
+
+    /// Whether time is virtual. No thread may then be started for the programs' files.
+    fn is_simulated(&self) -> bool {
+        false
+    }
 }
 
 /// Runs them as processes.
@@ -44,24 +150,52 @@ pub trait Programs: Send + Sync + 'static {
 pub struct Processes;
 
 impl Programs for Processes {
-    fn run<'a>(&'a self, call: ProgramCall<'a>) -> BoxFuture<'a, Result<(), String>> {
-        Box::pin(run(call.program, call.arguments, call.variables, call.limit))
+    fn run<'a>(&'a self, call: ProgramCall<'a>) -> BoxFuture<'a, Result<(), ProgramError>> {
+        Box::pin(run(call))
     }
 
-    fn interpreter(&self) -> std::io::Result<Box<dyn Interpreter>> {
-        Ok(Box::new(WorkerProcess::start()?))
+    fn matching<'a>(
+        &'a self,
+        kind: ProgramKind,
+        pattern: &'a str,
+    ) -> BoxFuture<'a, Result<Vec<PathBuf>, ProgramError>> {
+        Box::pin(async move {
+            let owned = pattern.to_owned();
+            if !startable::is_pattern(pattern) {
+                return Ok(vec![owned.into()]);
+            }
+            match kind.lane().io(pattern, START_MAX, move || startable::matching(&owned)).await {
+                Ok(paths) => Ok(paths),
+                Err(why) if why.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
+                Err(why) => Err(ProgramError::NotStarted(format!("{pattern}: {why}"))),
+            }
+        })
+    }
+
+    fn try_start<'a>(&'a self, kind: ProgramKind, pattern: &'a str) -> BoxFuture<'a, Result<(), String>> {
+        Box::pin(async move {
+            let owned = pattern.to_owned();
+            let checked = kind.lane().call(pattern, TRIAL_MAX, move || startable::check(&owned)).await;
+            match checked {
+                // The trial has only waited for its turn, behind many starts.
+                Err(_) if !hangs().iter().any(|hang| hang.subject == kind.key()) => Ok(()),
+                Err(why) => Err(why.to_string()),
+                Ok(result) => result,
+            }
+        })
+    }
+
+    fn interpreter(&self) -> BoxFuture<'_, io::Result<Box<dyn Interpreter>>> {
+        Box::pin(async { Ok(Box::new(WorkerProcess::start().await?) as Box<dyn Interpreter>) })
     }
 }
 
-/// Runs it with only these variables. Its process group is killed after `limit`, or when the future is dropped. The
-/// error is for the log.
-pub(super) async fn run(
-    program: &Path,
-    arguments: &[String],
-    variables: &[(String, String)],
-    limit: Duration,
-) -> Result<(), String> {
-    let failed = |why: &dyn std::fmt::Display| format!("{}: {why}", program.display());
+/// Runs it with only the call's variables. Its process group is killed after the limit, or when the future is dropped.
+pub(super) async fn run(call: ProgramCall<'_>) -> Result<(), ProgramError> {
+    let ProgramCall { kind, program, arguments, variables, limit } = call;
+    let text = |why: &dyn std::fmt::Display| format!("{}: {why}", program.display());
+    let failed = |why: &dyn std::fmt::Display| ProgramError::Failed(text(why));
+    let began = Instant::now();
     let mut command = Command::new(program);
     command.args(arguments).env_clear().env("PATH", PATH).current_dir("/");
     for (name, value) in variables {
@@ -69,7 +203,12 @@ pub(super) async fn run(
         command.env(name, if value.len() > VALUE_BYTES_MAX || value.contains('\0') { "" } else { value });
     }
     command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).process_group(0);
-    let mut child = command.spawn().map_err(|why| failed(&why))?;
+    let mut child = kind.lane().start(command, limit.min(START_MAX)).await.map_err(|why| match why.kind() {
+        // These come from the call, so another try or another host would not help.
+        io::ErrorKind::ArgumentListTooLong | io::ErrorKind::InvalidInput => failed(&why),
+        _ => ProgramError::NotStarted(text(&why)),
+    })?;
+    let limit = limit.saturating_sub(began.elapsed());
     let mut group = Group::of(&child);
     let status = timeout(limit, child.wait()).await.map_err(|_| failed(&"too slow"))?.map_err(|why| failed(&why))?;
     // Mail programs deliver in the background.

@@ -23,6 +23,8 @@ pub(crate) struct Worker {
     /// `None`: it has ended, or a call was abandoned.
     interpreter: Option<Box<dyn Interpreter>>,
     name: String,
+    /// Lines that one call may write to the log.
+    log_lines: usize,
 }
 
 /// What a function has returned, and its lines for the user.
@@ -56,15 +58,30 @@ pub(crate) fn time_limit(config: &Config) -> Duration {
 
 impl Worker {
     pub(crate) async fn start(programs: &dyn Programs, file: &ExtensionFile, config: &Config) -> Result<Self, String> {
+        Self::load(programs, file, config, LOG_LINES_MAX).await
+    }
+
+    /// Loads the script and ends its worker. This is repeated often, so the script's lines are left out of the log.
+    pub(crate) async fn try_load(programs: &dyn Programs, file: &ExtensionFile, config: &Config) -> Result<(), String> {
+        Self::load(programs, file, config, 0).await.map(drop)
+    }
+
+    async fn load(
+        programs: &dyn Programs,
+        file: &ExtensionFile,
+        config: &Config,
+        log_lines: usize,
+    ) -> Result<Self, String> {
         let name = file_name(&file.path).to_owned();
-        let interpreter = programs.interpreter().map_err(|why| format!("{name}: its process cannot start: {why}"))?;
+        let interpreter =
+            programs.interpreter().await.map_err(|why| format!("{name}: its process cannot start: {why}"))?;
         let source = Source {
             path: file.path.clone(),
             text: file.text.clone(),
             cluster: config.cluster_name.clone(),
             functions: file.extension.functions.iter().map(ToString::to_string).collect(),
         };
-        let mut worker = Self { interpreter: Some(interpreter), name };
+        let mut worker = Self { interpreter: Some(interpreter), name, log_lines };
         worker.run(ToWorker::Load(source), &mut NoObjects, time_limit(config)).await.map(|_| worker)
     }
 
@@ -86,7 +103,7 @@ impl Worker {
     async fn run(&mut self, first: ToWorker, objects: &mut impl Objects, limit: Duration) -> Result<Returned, String> {
         let lost = |why: &str| format!("{}: {why}", self.name);
         let mut interpreter = self.interpreter.take().ok_or_else(|| lost("its process has ended"))?;
-        let ended = tokio::time::timeout(limit, converse(&mut *interpreter, first, objects)).await;
+        let ended = tokio::time::timeout(limit, converse(&mut *interpreter, first, objects, self.log_lines)).await;
         let result = ended.unwrap_or_else(|_| Err(format!("it was stopped after {} s", limit.as_secs())));
         let result = result.map_err(|why| lost(&why))?;
         self.interpreter = Some(interpreter);
@@ -99,8 +116,9 @@ async fn converse(
     interpreter: &mut dyn Interpreter,
     first: ToWorker,
     objects: &mut impl Objects,
+    log_lines: usize,
 ) -> Result<Result<Returned, String>, String> {
-    let (mut next, mut message, mut lines) = (Some(first), String::new(), 0..LOG_LINES_MAX);
+    let (mut next, mut message, mut lines) = (Some(first), String::new(), 0..log_lines);
     loop {
         match interpreter.exchange(next.take()).await? {
             FromWorker::Done(result) => {

@@ -1,4 +1,6 @@
 //! The files of one controller: `CLUSTER-CONTROLLER-20261225T180000Z.snapshot`. Other files in the directory are left alone.
+//!
+//! May wait: the saver uses it only in its lanes.
 
 use std::fs::{self, DirBuilder, File};
 use std::io::{self, Write};

@@ -5,13 +5,15 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures::StreamExt;
+use muster_channel::outside::Lane;
 use muster_dialect::conf::SnapshotSchedule;
-use muster_proto::wire::SnapshotList;
+use muster_proto::wire::{SnapshotFile, SnapshotList};
 use muster_raft_store::SavedSnapshot;
 use tokio::runtime::Handle;
 
 use super::folder::Folder;
 use crate::context::{ControllerContext, ReplicaContext};
+use crate::services::health::Witness;
 
 /// Pause between two looks at the configuration.
 const LOOK_AGAIN: Duration = Duration::from_secs(1);
@@ -20,6 +22,13 @@ const RETRY_S: u64 = 300;
 /// After each piece there is a pause of so many times its duration, as in `muster snapshot save`.
 const PAUSE_TIMES: u32 = 3;
 const NICE: i32 = 10;
+/// A directory that takes longer to list hangs. It is tried again after the same time.
+const LIST_MAX: Duration = Duration::from_secs(10);
+
+const KEY: &str = "muster_snapshot_dir";
+static LISTS: Lane = Lane::new(KEY, 8);
+/// Writing takes long when all is well, so a hang is found by listing the directory meanwhile.
+static WRITES: Lane = Lane::new(KEY, 1).hangs_after(Duration::from_secs(3_600));
 
 /// Runs for as long as the controller does.
 pub(crate) async fn run(controller: Arc<ControllerContext>) {
@@ -39,14 +48,17 @@ pub(crate) async fn run(controller: Arc<ControllerContext>) {
             let folder = Arc::new(Folder { directory: schedule.directory.clone(), prefix });
             let wait_s = keep_up(&member, &folder, schedule, now_s).await.unwrap_or_else(|why| {
                 list.problem = format!("{}: {why}", schedule.directory.display());
-                schedule.interval_s
+                if why.kind() == io::ErrorKind::TimedOut { LIST_MAX.as_secs() } else { schedule.interval_s }
             });
             next_s = next_s.min(now_s + wait_s);
-            list.files = on_own_thread(move || folder.list()).await.unwrap_or_default();
+            list.files = files_of(&folder).await.unwrap_or_default();
         }
+        let mut result = Ok(());
         if !list.problem.is_empty() {
             tracing::error!(why = list.problem, "no scheduled snapshot was saved");
+            result = Err(format!("no scheduled snapshot was saved: {}", list.problem));
         }
+        controller.health.troubles.record(Witness::Controller, KEY, result);
         controller.snapshots.send_replace(list);
         known = schedule;
     }
@@ -59,8 +71,7 @@ async fn keep_up(
     schedule: &SnapshotSchedule,
     now_s: u64,
 ) -> io::Result<u64> {
-    let listed = folder.clone();
-    let files = on_own_thread(move || listed.list()).await?;
+    let files = files_of(folder).await?;
     // A file from a time when the clock was ahead does not count.
     let age_s = files.iter().rev().find_map(|file| now_s.checked_sub(file.saved_s));
     if let Some(age_s) = age_s.filter(|age_s| *age_s < schedule.interval_s) {
@@ -71,12 +82,28 @@ async fn keep_up(
         return Ok(0);
     }
     let snapshot = member.local.replica.save_snapshot().await.map_err(io::Error::other)?;
-    let (folder, count, runtime) = (folder.clone(), schedule.count, Handle::current());
-    on_own_thread(move || write(&folder, snapshot, &runtime, now_s, count)).await?;
-    Ok(schedule.interval_s)
+    let (written, count, runtime) = (folder.clone(), schedule.count, Handle::current());
+    let writing = WRITES.io(folder.directory.display().to_string(), Duration::MAX, move || {
+        write(&written, snapshot, &runtime, now_s, count)
+    });
+    let mut writing = std::pin::pin!(writing);
+    loop {
+        match tokio::time::timeout(LIST_MAX, &mut writing).await {
+            Ok(result) => return result.map(|()| schedule.interval_s),
+            Err(_) => drop(files_of(folder).await),
+        }
+    }
 }
 
+async fn files_of(folder: &Arc<Folder>) -> io::Result<Vec<SnapshotFile>> {
+    let listed = folder.clone();
+    LISTS.io(folder.directory.display().to_string(), LIST_MAX, move || listed.list()).await
+}
+
+/// Blocks: it writes the file, with pauses.
 fn write(folder: &Folder, mut snapshot: SavedSnapshot, runtime: &Handle, now_s: u64, count: usize) -> io::Result<()> {
+    // Linux keeps the priority for each thread. If this fails, the work has the normal one.
+    let _ = rustix::process::nice(NICE);
     let (mut part, mut began) = (folder.begin()?, Instant::now());
     while let Some(bytes) = runtime.block_on(snapshot.bytes.next()) {
         part.write(&bytes)?;
@@ -89,16 +116,4 @@ fn write(folder: &Folder, mut snapshot: SavedSnapshot, runtime: &Handle, now_s: 
     let path = folder.finish(part, now_s, count)?;
     tracing::info!(path = %path.display(), index = snapshot.index, "a snapshot was saved");
     Ok(())
-}
-
-/// At low priority, which Linux keeps for each thread. The directory may be on a server that hangs, and the controller
-/// does not wait for this thread when it stops.
-async fn on_own_thread<T: Send + 'static>(work: impl FnOnce() -> io::Result<T> + Send + 'static) -> io::Result<T> {
-    let (done, result) = tokio::sync::oneshot::channel();
-    std::thread::Builder::new().name("snapshot".to_owned()).spawn(move || {
-        // Without it, the work has the normal priority.
-        let _ = rustix::process::nice(NICE);
-        let _ = done.send(work());
-    })?;
-    result.await.map_err(io::Error::other)?
 }

@@ -1,6 +1,7 @@
 //! Posts a record to the index API of Elasticsearch. No error has the URL, which may hold a password.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use anyhow::{Result, bail};
 use base64::prelude::{BASE64_STANDARD, Engine};
@@ -8,6 +9,7 @@ use futures::FutureExt;
 use hyper::{Request, StatusCode, Uri, header};
 use hyper_util::rt::TokioIo;
 use muster_channel::BoxFuture;
+use muster_channel::outside::Lane;
 use muster_dialect::conf::HIDDEN_PASSWORD;
 use muster_fields::completion::Completion;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
@@ -19,6 +21,8 @@ use tokio_rustls::TlsConnector;
 /// A longer answer of Elasticsearch is left out of the log.
 const ANSWER_BYTES_MAX: usize = 8 * 1024;
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_');
+
+static AUTHORITIES: Lane = Lane::new("JobCompLoc", 1);
 
 trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<S: AsyncRead + AsyncWrite + Send + Unpin> Stream for S {}
@@ -105,7 +109,7 @@ impl Elasticsearch {
         }
         let tls = match self.tls.take() {
             Some(tls) => tls,
-            None => tokio::task::spawn_blocking(connector).await??,
+            None => AUTHORITIES.call("the system's authorities", Duration::MAX, connector).await??,
         };
         let stream = tls.connect(host.to_owned().try_into()?, stream).await?;
         self.tls = Some(tls);
@@ -113,6 +117,7 @@ impl Elasticsearch {
     }
 }
 
+/// Blocks: it reads the system's authorities.
 fn connector() -> Result<TlsConnector> {
     let mut roots = RootCertStore::empty();
     roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);

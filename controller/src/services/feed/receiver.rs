@@ -7,6 +7,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use muster_channel::outside::Lane;
 use muster_dialect::conf::Feed;
 use muster_dialect::conf::extensions::JOB_COMPLETION;
 use muster_dialect::raw;
@@ -16,11 +17,13 @@ use muster_model::config::InForce;
 use nix::fcntl::OFlag;
 
 use super::elasticsearch::Elasticsearch;
-use crate::services::program::{ProgramCall, Programs};
+use crate::services::program::{ProgramCall, ProgramKind, Programs};
 use crate::services::script::{NoObjects, Worker};
 
 /// A program, a script or a server has this long for one record of the completion feed.
 const DELIVERY_MAX: Duration = Duration::from_secs(60);
+
+static FILE: Lane = Lane::new(ProgramKind::Feed.key(), 8);
 
 /// Whether `JobCompLoc` has the form that its plug-in needs.
 pub(crate) fn check(feed: &Feed) -> Result<(), String> {
@@ -52,13 +55,20 @@ impl Receiver {
         match self.feed.clone() {
             Feed::File(path) => {
                 let line = record.line(&muster_channel::time_zone());
-                let write = move || append(&path, &line).map_err(|why| format!("{path}: {why}"));
-                tokio::task::spawn_blocking(write).await.map_err(|why| why.to_string())?
+                let file = path.clone();
+                FILE.io(&path, DELIVERY_MAX, move || append(&file, &line)).await.map_err(|why| format!("{path}: {why}"))
             }
             Feed::Program(path) => {
                 let (program, mut variables) = (Path::new(&path), record.variables());
                 variables.push(("SLURM_CONF".to_owned(), self.config.files.root().to_owned()));
-                programs.run(ProgramCall { program, arguments: &[], variables: &variables, limit: DELIVERY_MAX }).await
+                let call = ProgramCall {
+                    kind: ProgramKind::Feed,
+                    program,
+                    arguments: &[],
+                    variables: &variables,
+                    limit: DELIVERY_MAX,
+                };
+                programs.run(call).await.map_err(|why| why.to_string())
             }
             Feed::Lua => self.call_script(programs, record).await,
             Feed::Elasticsearch(url) => {
@@ -88,6 +98,8 @@ impl Receiver {
 }
 
 /// Opens the file each time, so that it can be rotated. A full disk leaves no part of a line.
+///
+/// Blocks: it writes the file.
 fn append(path: &str, line: &str) -> io::Result<()> {
     let mut file =
         OpenOptions::new().append(true).create(true).mode(0o644).custom_flags(OFlag::O_NONBLOCK.bits()).open(path)?;

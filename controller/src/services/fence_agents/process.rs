@@ -12,16 +12,19 @@
 //! An agent has its own process group, which is killed at the deadline: by this process, or by timeout(1) if this process has died.
 //! Secrets are passed on standard input only, never on a command line, in the environment or in a log.
 
+use std::fs::File;
+use std::io::{self, Read};
 use std::os::unix::fs::PermissionsExt;
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
 use muster_channel::BoxFuture;
+use muster_channel::outside::Lane;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
 use tokio::process::Command;
 
 use super::agent::{FenceAction, FenceAgents, FenceCall, FenceSaid};
-use crate::services::program::{Group, PATH};
+use crate::services::program::{Group, PATH, ProgramKind};
 
 /// Output of an agent that is read, bytes. The rest is discarded.
 const OUTPUT_BYTES_MAX: u64 = 4_096;
@@ -29,6 +32,8 @@ const OUTPUT_BYTES_MAX: u64 = 4_096;
 const PASSWORD_BYTES_MAX: u64 = 1_024;
 /// Kills an agent if the controller has died.
 const TIMEOUT: &str = "timeout";
+
+static PASSWORDS: Lane = Lane::new("PasswordFile", 16);
 
 /// Starts the agents that fence.conf names.
 #[derive(Clone, Copy, Debug, Default)]
@@ -49,10 +54,15 @@ impl FenceAgents for ProcessAgents {
 
 async fn run(call: &FenceCall, limit: Duration) -> Result<FenceSaid, String> {
     let password = match &call.device.password_file {
-        Some(path) => Some(password(path).await?),
+        Some(path) => {
+            let file = path.clone();
+            let read = PASSWORDS.io(path, limit, move || password(&file)).await;
+            Some(read.map_err(|why| format!("PasswordFile {path}: {why}"))?)
+        }
         None => None,
     };
-    let mut child = command(call, limit).spawn().map_err(|why| format!("cannot be started: {why}"))?;
+    let started = ProgramKind::FenceAgent.lane().start(command(call, limit), limit).await;
+    let mut child = started.map_err(|why| format!("cannot be started: {why}"))?;
     let group = Group::of(&child);
     let input = input(call, password.as_deref());
     let mut stdin = child.stdin.take().ok_or("no standard input")?;
@@ -96,15 +106,16 @@ fn input(call: &FenceCall, password: Option<&str>) -> String {
 }
 
 /// The first line of a file. Others must not be able to read it.
-async fn password(path: &str) -> Result<String, String> {
-    let failed = |why: std::io::Error| format!("PasswordFile {path}: {why}");
-    let file = tokio::fs::File::open(path).await.map_err(failed)?;
-    let mode = file.metadata().await.map_err(failed)?.permissions().mode();
+///
+/// Blocks: it reads the file.
+fn password(path: &str) -> io::Result<String> {
+    let file = File::open(path)?;
+    let mode = file.metadata()?.permissions().mode();
     if mode & 0o007 != 0 {
-        return Err(format!("PasswordFile {path}: everybody may read or change it (mode {:o})", mode & 0o777));
+        return Err(io::Error::other(format!("everybody may read or change it (mode {:o})", mode & 0o777)));
     }
     let mut text = String::new();
-    file.take(PASSWORD_BYTES_MAX).read_to_string(&mut text).await.map_err(failed)?;
+    file.take(PASSWORD_BYTES_MAX).read_to_string(&mut text)?;
     Ok(text.lines().next().unwrap_or_default().to_owned())
 }
 

@@ -5,6 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use muster_channel::outside::Lane;
 use muster_channel::{CredentialCheck, Credentials, Platform};
 use muster_proto::wire::Need;
 use muster_raft_store::StoreKind;
@@ -19,6 +20,10 @@ const MEMORY_MIB_MIN: u64 = 64;
 const DISK_MIB_MIN: u64 = 32;
 /// Longest wait for the name service.
 const NAME_SERVICE: Duration = Duration::from_secs(2);
+
+static STATE_DIRECTORY: Lane = Lane::new("StateSaveLocation", 1);
+/// Longest wait for the free space.
+const FREE_SPACE: Duration = Duration::from_secs(2);
 
 /// See the module.
 pub(crate) struct HealthChecks {
@@ -50,10 +55,10 @@ impl HealthChecks {
 
     /// All checks at the same time.
     async fn round(&self) -> [(Need, Result<(), String>); 5] {
-        let (credentials, names) = tokio::join!(self.credentials.run(), self.name_service());
+        let (credentials, names, disk) = tokio::join!(self.credentials.run(), self.name_service(), disk(&self.store));
         [
             (Need::Memory, self.memory()),
-            (Need::Disk, disk(&self.store)),
+            (Need::Disk, disk),
             (Need::NameService, names),
             (Need::Certificates, self.platform.net.certificate_problem().map_or(Ok(()), Err)),
             (Need::Authentication, credentials),
@@ -76,13 +81,13 @@ impl HealthChecks {
 }
 
 /// Free space only. raft-store handles a disk that hangs or fails: the replica then hands leadership over or ends.
-fn disk(store: &StoreKind) -> Result<(), String> {
-    match store {
-        StoreKind::Disk(path) => free_space(path),
-        StoreKind::Memory(_) => Ok(()),
-    }
+async fn disk(store: &StoreKind) -> Result<(), String> {
+    let StoreKind::Disk(path) = store else { return Ok(()) };
+    let directory = path.clone();
+    STATE_DIRECTORY.call(path.display(), FREE_SPACE, move || free_space(&directory)).await.unwrap_or(Ok(()))
 }
 
+/// Blocks: it asks the file system.
 fn free_space(path: &Path) -> Result<(), String> {
     let found = rustix::fs::statvfs(path).map_err(|why| format!("{}: {why}", path.display()))?;
     match found.f_bavail.saturating_mul(found.f_frsize) >> 20 {
@@ -95,9 +100,11 @@ fn free_space(path: &Path) -> Result<(), String> {
 mod tests {
     use super::*;
 
-    #[test]
-    fn a_missing_store_is_a_problem() {
-        assert!(disk(&StoreKind::Disk("/nonexistent".into())).is_err_and(|why| why.starts_with("/nonexistent: ")));
-        assert_eq!(disk(&StoreKind::Memory(muster_raft_store::MemoryDisk::new(1))), Ok(()));
+    #[tokio::test]
+    async fn a_missing_store_is_a_problem() {
+        assert!(
+            disk(&StoreKind::Disk("/nonexistent".into())).await.is_err_and(|why| why.starts_with("/nonexistent: "))
+        );
+        assert_eq!(disk(&StoreKind::Memory(muster_raft_store::MemoryDisk::new(1))).await, Ok(()));
     }
 }

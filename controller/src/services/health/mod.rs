@@ -9,7 +9,12 @@
 //! be the newest one, and then hands leadership over.
 
 mod checks;
+mod site;
 mod status;
+mod trial;
+mod troubles;
 
 pub(crate) use checks::HealthChecks;
+pub(crate) use site::{SiteChecks, Situation};
 pub(crate) use status::{Health, describe, reasons, severity, worst};
+pub(crate) use troubles::Witness;

@@ -7,9 +7,13 @@ use muster_channel::HealthState;
 use muster_proto::wire::{Need, Problem};
 use tokio::sync::watch;
 
+use super::troubles::Troubles;
+
 /// The problems that keep this controller from serving.
 #[derive(Debug, Default)]
 pub(crate) struct Health {
+    /// What hangs or keeps failing. The controller may still serve.
+    pub(crate) troubles: Troubles,
     states: Mutex<BTreeMap<Need, HealthState>>,
     /// Why credentials cannot be checked now.
     no_credentials: watch::Sender<Option<String>>,

@@ -138,6 +138,7 @@ impl Threads {
             let _place = place;
             question()
         };
+        // May wait: on a thread of the blocking pool, and the look-ups in progress are limited.
         let answer = tokio::task::spawn_blocking(work).await.unwrap_or_else(|why| Err(why.into()));
         answer.map_err(|why| UsersError::Unavailable(why.to_string()))
     }

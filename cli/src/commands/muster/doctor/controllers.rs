@@ -1,7 +1,7 @@
 //! The checks of controllers, and those that nodes share with them.
 
 use muster_channel::tls::{DAY_S, WARN_DAYS};
-use muster_proto::wire::{Need, Pong, ReplicaList};
+use muster_proto::wire::{Need, Pong, ReplicaList, Trouble};
 
 use super::super::ping::{Answer, ControllerAnswer};
 use super::findings::{Check, Findings, Level};
@@ -17,6 +17,7 @@ pub(super) fn check_answers(findings: &mut Findings, pinged: &[ControllerAnswer]
         match answer {
             Answer::Pong(pong) => {
                 check_needs(findings, name, pong);
+                check_troubles(findings, name, &pong.troubles);
                 check_clock(findings, name, pong.now_s.abs_diff(pong.now_s.clamp(asked_s.0, asked_s.1.max(asked_s.0))));
                 check_certificates(findings, name, pong.certificates_end_s, pong.now_s);
             }
@@ -53,11 +54,26 @@ fn check_needs(findings: &mut Findings, name: &str, pong: &Pong) {
             Need::NameService => (Check::Names, "mend the look-up of users there"),
             Need::Clock => (Check::Clocks, "set the clock there"),
             Need::Disk => (Check::Disks, "free space at StateSaveLocation"),
-            Need::Memory | Need::SitePrograms | Need::Workers | Need::None => {
+            // Each of its causes is among the troubles.
+            Need::SitePrograms => continue,
+            Need::Workers | Need::Memory | Need::None => {
                 (Check::Controllers, "see docs/operating/controllers.md, Health checks")
             }
         };
         findings.add(check, Level::Failed, name, &problem.why, advice);
+    }
+}
+
+fn check_troubles(findings: &mut Findings, host: &str, troubles: &[Trouble]) {
+    for Trouble { subject, why, lasted_s, is_hang } in troubles {
+        // No job and no record depends on these.
+        let level = if ["MailProg", "strigger"].contains(&subject.as_str()) { Level::Warning } else { Level::Failed };
+        let advice = if *is_hang {
+            "bring back the server of that path, or change the setting"
+        } else {
+            "mend it on that host: docs/operating/monitor.md, What hangs or keeps failing"
+        };
+        findings.add(Check::Duties, level, host, &format!("{subject}, for {lasted_s} s: {why}"), advice);
     }
 }
 

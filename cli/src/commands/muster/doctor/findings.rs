@@ -16,6 +16,7 @@ pub(super) enum Check {
     Controllers,
     Clocks,
     Disks,
+    Duties,
     Names,
     Certificates,
     Versions,

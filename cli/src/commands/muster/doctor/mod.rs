@@ -30,7 +30,9 @@ pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("doctor", run)
         flag("nagios", "print one line with performance data, as a check of Nagios or Zabbix"),
         JSON,
     ])
-    .details("Checks munge, controllers, clocks, disks, names, certificates, versions, nodes, devices and fencing.")];
+    .details(
+        "Checks munge, controllers, clocks, disks, duties, names, certificates, versions, nodes, devices and fencing.",
+    )];
 
 const WAIT_S: u64 = 60;
 /// A cluster that takes longer to list its nodes counts as having no leader.
