@@ -42,6 +42,30 @@ tests:
                 c1 lacks authentication. Its log has the reason.
   - interval: 1m
     input_series:
+      - {series: 'muster_trouble_seconds{cluster="main",instance="c1",subject="muster_snapshot_dir"}', values: 0+60x45}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: MusterDutyFails, exp_alerts: []}
+      - eval_time: 40m
+        alertname: MusterDutyFails
+        exp_alerts:
+          - exp_labels: {cluster: main, severity: warning, instance: c1, subject: muster_snapshot_dir}
+            exp_annotations:
+              summary: >-
+                muster_snapshot_dir hangs or keeps failing on c1. "muster doctor --no-jobs" says why.
+  - interval: 1m
+    input_series:
+      - {series: 'muster_feed_dropped_total{cluster="main",instance="c1"}', values: 0x5 1+1x40}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: MusterFeedDropsRecords, exp_alerts: []}
+      - eval_time: 40m
+        alertname: MusterFeedDropsRecords
+        exp_alerts:
+          - exp_labels: {cluster: main, severity: critical}
+            exp_annotations:
+              summary: >-
+                The completion feed has dropped records. Mend its receiver; "sacct" still has the jobs.
+  - interval: 1m
+    input_series:
       - {series: 'muster_time_ahead_seconds{cluster="main",instance="c1"}', values: 0x5 3600x40}
     alert_rule_test:
       - {eval_time: 5m, alertname: MusterTimeAhead, exp_alerts: []}

@@ -23,6 +23,18 @@ groups:
         annotations:
           summary: >-
             {{ $labels.instance }} lacks {{ $labels.need }}. Its log has the reason.
+      - alert: MusterDutyFails
+        expr: muster_trouble_seconds > 300
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ $labels.subject }} hangs or keeps failing on {{ $labels.instance }}. "muster doctor --no-jobs" says why.
+      - alert: MusterFeedDropsRecords
+        expr: max by (cluster) (increase(muster_feed_dropped_total[30m])) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            The completion feed has dropped records. Mend its receiver; "sacct" still has the jobs.
       - alert: MusterTimeAhead
         expr: min by (cluster) (muster_time_ahead_seconds) > 60
         for: 5m
