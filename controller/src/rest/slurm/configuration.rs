@@ -2,9 +2,11 @@
 
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures::future::join_all;
 use muster_channel::Home;
+use muster_channel::outside::Lane;
 use muster_dialect::conf::{self, Stored, fingerprints};
 use muster_dialect::errno;
 use muster_fields::own::{HostFiles, same_files};
@@ -20,6 +22,9 @@ use crate::request::Refusal;
 use crate::rest::answer::Answer;
 use crate::rest::call::{RestCall, problem_of, unexpected};
 
+static OWN_FILES: Lane = Lane::new("slurm.conf", 4);
+/// A file system that takes longer for the configuration hangs.
+const READ_MAX: Duration = Duration::from_secs(10);
 const FAILED: &str = "Unable to reconfigure";
 
 pub(super) async fn show(call: &mut RestCall) -> Result<Answer, Problem> {
@@ -58,7 +63,9 @@ pub(in crate::rest) async fn in_force(call: &RestCall) -> Result<(ConfigText, Ar
 async fn with_own_files(call: &mut RestCall) -> Result<Reconfigure, Problem> {
     let (base, read_files) = (in_force(call).await?.1, call.controller.settings.read_files.clone());
     let (request, stored) = (Reconfigure { base_version: base.version, ..Reconfigure::default() }, base.files.texts());
-    let files = call.in_background(move || with_sisters(&read_files()?, &stored)).await?;
+    let files =
+        OWN_FILES.call("this host's configuration", READ_MAX, move || with_sisters(&read_files()?, &stored)).await;
+    let files = files.unwrap_or_else(|why| Err(why.to_string()));
     let files = files.map_err(|errors| Problem::new(errno::SLURM_ERROR, FAILED, errors))?;
     if Path::new(files.root()) == Home::of_host().conf_copy() {
         call.warnings
