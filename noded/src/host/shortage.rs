@@ -15,8 +15,6 @@ use tracing::warn;
 pub(crate) const START_WAIT_MAX: Duration = Duration::from_secs(60);
 /// How long a task waits to execute its program. A shortage may also come from the limits of its user.
 pub(crate) const EXEC_WAIT_MAX: Duration = Duration::from_secs(10);
-/// A prolog or epilog that was left out would drain the node, so the wait has no end.
-pub(crate) const NO_END: Duration = Duration::MAX;
 /// Pause between two tries, doubled each time. Other processes may end during that time.
 const PAUSE_FIRST: Duration = Duration::from_millis(10);
 const PAUSE_LONGEST: Duration = Duration::from_secs(1);
@@ -124,9 +122,9 @@ mod tests {
     async fn only_a_shortage_is_retried() {
         let answers = || vec![Ok(7), failing(Errno::EMFILE), failing(Errno::EAGAIN)];
         let (mut one, mut other) = (answers(), answers());
-        assert_eq!(retry(NO_END, || one.pop().unwrap()).await.unwrap(), 7);
-        assert_eq!(retry_blocking(NO_END, || other.pop().unwrap()).unwrap(), 7);
-        let missing = retry(NO_END, || failing::<()>(Errno::ENOENT)).await;
+        assert_eq!(retry(Duration::MAX, || one.pop().unwrap()).await.unwrap(), 7);
+        assert_eq!(retry_blocking(Duration::MAX, || other.pop().unwrap()).unwrap(), 7);
+        let missing = retry(Duration::MAX, || failing::<()>(Errno::ENOENT)).await;
         assert_eq!(missing.unwrap_err().kind(), io::ErrorKind::NotFound);
         let lasting = retry(Duration::ZERO, || failing::<()>(Errno::EAGAIN)).await;
         assert_eq!(lasting.unwrap_err().raw_os_error(), Some(Errno::EAGAIN as i32));
