@@ -57,6 +57,20 @@ pub fn read_text_file(path: impl AsRef<Path>, odd: OddBytes) -> io::Result<Strin
     read_text(File::open(path)?, TEXT_BYTES_MAX, odd)
 }
 
+/// [`read_configuration`] of a file that need not exist.
+///
+/// # Errors
+/// As there. A link that leads to no file is an error too.
+pub fn read_optional_configuration(path: impl AsRef<Path>) -> io::Result<Option<String>> {
+    match read_configuration(&path) {
+        Err(why) if why.kind() == ErrorKind::NotFound => match fs::read_link(path) {
+            Ok(target) => Err(io::Error::other(format!("it is a link to {}, which does not exist", target.display()))),
+            Err(_) => Ok(None),
+        },
+        read => read.map(Some),
+    }
+}
+
 /// A file like slurm.conf. As in Slurm, blanks may follow the `\` that continues a line.
 ///
 /// # Errors

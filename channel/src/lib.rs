@@ -46,7 +46,9 @@ pub use credentials::{
     seal, seal_claim, seal_for, verify,
 };
 pub use descriptors::close_on_exec;
-pub use files::{OddBytes, open_with_directories, read_configuration, read_text, read_text_file};
+pub use files::{
+    OddBytes, open_with_directories, read_configuration, read_optional_configuration, read_text, read_text_file,
+};
 pub use groups::{group_id, group_name};
 pub use home::{Home, SITE_CONF, replace_file};
 pub use names::{Names, controller_audience};

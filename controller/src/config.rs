@@ -36,10 +36,7 @@ impl Source for Disk {
     }
 
     fn read_if_present(&self, path: &str) -> Result<Option<String>, String> {
-        match muster_channel::read_configuration(path) {
-            Err(why) if why.kind() == std::io::ErrorKind::NotFound => Ok(None),
-            read => read.map(Some).map_err(|why| why.to_string()),
-        }
+        muster_channel::read_optional_configuration(path).map_err(|why| why.to_string())
     }
 }
 

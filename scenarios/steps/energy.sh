@@ -82,7 +82,7 @@ mount -t tmpfs sbin /usr/local/sbin && install ipmitool /usr/local/sbin || exit 
 await 15 '*Instantaneous power reading: * 515 Watts*' sh ipmitool dcmi power reading
 sed -i 's|energy/gpu|energy/ipmi|; s|muster_inlet=.*|muster_inlet=dmci|' "$SLURM_CONF"
 run scontrol reconfigure
-expect_part 'muster_inlet=dmci is neither dcmi nor an absolute path' "$ERR"
+expect_part 'muster_inlet=dmci is not dcmi or an absolute path' "$ERR"
 sed -i 's/dmci/dcmi/' "$SLURM_CONF"
 printf '%s\r\n' EnergyIPMIFrequency=2 EnergyIPMIPowerSensors=Node=DCMI EnergyIPMIPassword=secret >"$DIR/etc/acct_gather.conf"
 must scontrol reconfigure

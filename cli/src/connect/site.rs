@@ -64,11 +64,7 @@ impl conf::Source for Disk {
     }
 
     fn read_if_present(&self, path: &str) -> Result<Option<String>, String> {
-        match muster_channel::read_configuration(path) {
-            Ok(text) => Ok(Some(text)),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-            Err(error) => Err(os_error(&error)),
-        }
+        muster_channel::read_optional_configuration(path).map_err(|error| os_error(&error))
     }
 }
 

@@ -32,6 +32,15 @@ pub(crate) fn read_files(path: &str, base: &ConfigText) -> Parsed {
     conf::parse(&HostFiles { own: &Disk, in_force: &texts(base) }, &path)
 }
 
+/// Reads the files whose root is `path` as a new version, without a cluster.
+pub(crate) fn read_proposal(path: &str) -> Parsed {
+    conf::parse(&Disk, path).proposed(None, muster_lua::check_syntax)
+}
+
+pub(crate) fn parse_version(version: &ConfigText) -> Parsed {
+    conf::parse(&conf::Stored(&texts(version)), version.files.as_ref().map_or("", ConfigFiles::root))
+}
+
 /// Whether this host has only what `muster join` has stored, or what `SLURM_CONF_SERVER` sends.
 fn is_copy(path: &str) -> bool {
     let (path, has_server) = (std::path::Path::new(path), std::env::var_os("SLURM_CONF_SERVER").is_some());
@@ -52,7 +61,7 @@ pub(crate) async fn apply_files(
         );
         return apply_version(reach, reporter, &base, base.files.clone().unwrap_or_default(), request.why).await;
     }
-    let own = read_files(path, &base);
+    let own = read_files(path, &base).proposed(Some(&parse_version(&base)), muster_lua::check_syntax);
     if own.config.is_none() {
         let text = "the files have errors, and nothing has changed".to_owned();
         return Err(Refusal { error: errno::SLURM_ERROR, filter: Default::default(), before: own.errors(), text });

@@ -1,7 +1,7 @@
 //! Checks the extensions of a configuration before it is proposed. Apply refuses none of them.
 
 use muster_dialect::conf::extensions::{self, ExtensionFile};
-use muster_dialect::conf::{BufferConf, Config, FeatureHelpers, JobContainerFile};
+use muster_dialect::conf::{Config, late_settings};
 use muster_dialect::errno;
 use muster_model::cluster::Feature;
 use muster_proto::durable::ConfigFiles;
@@ -29,7 +29,7 @@ pub(super) async fn check(
             warnings += &format!("\nwarning: JobCompType needs feature level {}", Feature::CompletionFeed.level());
         }
     }
-    warnings.extend(new.check_topologies().map_err(refused)?.map(|why| format!("\nwarning: {why}")));
+    warnings.extend(new.check_topologies().ok().flatten().map(|why| format!("\nwarning: {why}")));
     let needs_level = new.extension(&extensions::TOPOLOGY_YAML).is_some()
         || new.partitions.iter().any(|it| it.exclusive_topo)
         || new.nodes.iter().any(|it| it.topology.is_some());
@@ -38,9 +38,6 @@ pub(super) async fn check(
             "\nwarning: topology.yaml, Topology and Exclusive=TOPO need feature level {}",
             Feature::Topologies.level()
         );
-    }
-    if in_force.as_ref().is_none_or(|it| it.conf.inlet_sensor() != new.inlet_sensor()) {
-        new.inlet_sensor().map_err(refused)?;
     }
     for extension in extensions::ALL.iter().filter(|it| new.uses(it)) {
         let (name, old) = (extension.name, in_force.as_ref().and_then(|it| it.conf.extension(extension)));
@@ -87,17 +84,24 @@ pub(super) async fn check(
     Ok(warnings)
 }
 
+/// Loads the scripts in force that begin to act when the feature level rises `from` one `to` another.
+pub(super) async fn try_late_scripts(controller: &ControllerContext, from: u32, to: u32) -> Result<(), Refusal> {
+    let Some(in_force) = controller.member().and_then(|member| member.config()) else { return Ok(()) };
+    let late: Vec<_> = late_settings::after(from).filter(|it| it.level <= to).filter_map(|it| it.file).collect();
+    for extension in late {
+        let Some(file) = in_force.conf.extension(extension) else { continue };
+        if let Err(why) = check_file(controller, file, &in_force.conf).await {
+            let why = format!("{} would begin to act, and the leader cannot load it: {why}", file.extension.name);
+            return Err(Refusal::with(errno::SLURM_ERROR, why));
+        }
+    }
+    Ok(())
+}
+
+/// Loads a script of the controllers. All that needs no controller was checked with the files.
 async fn check_file(controller: &ControllerContext, file: &ExtensionFile, config: &Config) -> Result<(), String> {
     if !file.extension.functions.is_empty() {
         Worker::start(&*controller.settings.programs, file, config).await?;
-    } else if *file.extension == extensions::BUFFER_CONF {
-        BufferConf::parse(&file.path, &file.text)?;
-    } else if *file.extension == extensions::CLI_FILTER {
-        muster_lua::check_syntax(&file.path, &file.text)?;
-    } else if *file.extension == extensions::JOB_CONTAINER {
-        JobContainerFile::parse(&file.text)?;
-    } else if *file.extension == extensions::FEATURE_HELPERS {
-        FeatureHelpers::parse(file)?;
     }
     Ok(())
 }

@@ -46,7 +46,7 @@ async fn found_once(
         }
         return Err(Refusal::with(errno::ESLURM_ALREADY_DONE, "this controller belongs to a cluster already"));
     }
-    check(&files(controller, &request), controller.cluster())?;
+    check(&files(controller, &request), controller)?;
     super::extensions::check(controller, &files(controller, &request), true).await?;
     let identity = Identity {
         cluster_id,

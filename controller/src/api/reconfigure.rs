@@ -30,7 +30,7 @@ impl Call<'_> {
         let files = request.files.take().filter(|files| !files.files.is_empty());
         let files =
             files.ok_or_else(|| refused("the request has no files: upgrade this host's commands".to_owned()))?;
-        let notes = check(&files, self.controller.cluster())?;
+        let notes = check(&files, self.controller)?;
         check_level(&files, self.member)?;
         if !request.force
             && let (Some(new), Some(known)) = (config::parse(&files).config, self.member.config())
@@ -99,8 +99,10 @@ fn undone(files: &[(String, String)], rows: &[ConfigRow], same_files: &[String])
 }
 
 /// Refuses files with errors, and lists all of them. Returns the warnings for the operator.
-pub(super) fn check(files: &ConfigFiles, cluster: &str) -> Result<String, Refusal> {
-    let parsed = config::parse(files);
+pub(super) fn check(files: &ConfigFiles, controller: &ControllerContext) -> Result<String, Refusal> {
+    let cluster = controller.cluster();
+    let in_force = controller.member().and_then(|member| member.config()).map(|it| config::parse(&it.files));
+    let parsed = config::parse(files).proposed(in_force.as_ref(), muster_lua::check_syntax);
     let (errors, notes) = config::diagnostics(&parsed.diagnostics);
     let Some(found) = parsed.config.filter(|_| errors.is_empty()) else {
         return Err(refused(errors));

@@ -1,13 +1,10 @@
 //! The addresses of controllers.
 
-use std::net::{IpAddr, ToSocketAddrs};
+use std::net::{IpAddr, TcpListener, ToSocketAddrs};
 
 pub(super) use muster_dialect::address::join;
+use muster_dialect::conf::parameters::REPLICA_PORT;
 use muster_dialect::conf::{Config, ControlHost};
-
-/// Default distance from the client port to the Raft port.
-const REPLICA_PORT_OFFSET: u16 = 3;
-const REPLICA_PORT_KEY: &str = "muster_replica_port";
 
 /// The client port of a controller.
 pub(super) fn client(config: &Config, host: &ControlHost) -> String {
@@ -15,14 +12,39 @@ pub(super) fn client(config: &Config, host: &ControlHost) -> String {
 }
 
 /// The Raft port of a controller.
-pub(super) fn replica(config: &Config, host: &ControlHost) -> Result<String, String> {
-    let port = match config.slurmctld_parameters.get(REPLICA_PORT_KEY) {
-        Some(text) => {
-            text.parse().map_err(|_| format!("SlurmctldParameters={REPLICA_PORT_KEY}={text} is not a port"))?
-        }
-        None => config.slurmctld_ports.0.saturating_add(REPLICA_PORT_OFFSET),
+pub(super) fn replica(config: &Config, host: &ControlHost) -> String {
+    join(&host.addr, config.replica_port())
+}
+
+/// The Raft port of this controller. If it cannot listen on the port of the stored version, it takes `own_port`, that of its
+/// own files. Otherwise it could never start again: only a running controller learns of a newer version.
+pub(super) fn own_replica(
+    config: &Config,
+    host: &ControlHost,
+    own_port: u16,
+    keeps_privileges: bool,
+    warnings: &mut Vec<String>,
+) -> String {
+    let (port, stored) = (config.replica_port(), replica(config, host));
+    if port == own_port {
+        return stored;
+    }
+    let why = if config.has_word(&REPLICA_PORT) && config.word_number(&REPLICA_PORT) != Some(port) {
+        format!("{} is wrong", REPLICA_PORT.name)
+    } else if !keeps_privileges && port < first_unprivileged_port() {
+        format!("SlurmUser may not listen on port {port}")
+    } else if let Err(why) = TcpListener::bind(&stored) {
+        format!("cannot listen on {stored}: {why}")
+    } else {
+        return stored;
     };
-    Ok(join(&host.addr, port))
+    warnings.push(format!("{why}: this controller uses port {own_port}, as its own files say"));
+    join(&host.addr, own_port)
+}
+
+fn first_unprivileged_port() -> u16 {
+    let text = std::fs::read_to_string("/proc/sys/net/ipv4/ip_unprivileged_port_start").unwrap_or_default();
+    text.trim().parse().unwrap_or(1024)
 }
 
 /// Whether all addresses of `host` are loopback addresses.

@@ -5,7 +5,7 @@ use std::fs::{self, OpenOptions};
 use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::PathBuf;
 
-use anyhow::{Context, Result, anyhow};
+use anyhow::{Context, Result};
 use muster_channel::{Home, link_flags, listen_host};
 use muster_controller::Timers;
 use muster_dialect::conf::{Config, ControlHost};
@@ -40,7 +40,7 @@ impl Plan {
         let conf_path = flags.conf_path();
         // Absolute, because the daemon changes its directory and reads the file again.
         let conf_path = std::path::absolute(&conf_path).with_context(|| conf_path.display().to_string())?;
-        let StartConfig { files, mut config, mut warnings } = StartConfig::read(&conf_path, flags)?;
+        let StartConfig { files, mut config, own_replica_port, mut warnings } = StartConfig::read(&conf_path, flags)?;
         let home = Home::of_host();
         home.check_format_for(&conf_path, &config.cluster_name)?;
         if conf_path == home.conf_copy() && nix::unistd::geteuid().is_root() {
@@ -50,19 +50,20 @@ impl Plan {
         let host = name::find(&config, flags.name.as_deref())?;
         let own = ControlHost { addr: listen_host(&host.addr).to_owned(), ..host.clone() };
         let listen = flags.listen.clone().unwrap_or_else(|| address::client(&config, &own));
+        let keeps_privileges = user.uid.is_root() || !nix::unistd::geteuid().is_root();
         let replica_listen = match &flags.replica_listen {
             Some(address) => address.clone(),
-            None => address::replica(&config, &own).map_err(|why| anyhow!(why))?,
+            None => address::own_replica(&config, &own, own_replica_port, keeps_privileges, &mut warnings),
         };
         let state_dir = state_dir(&config, flags)?;
         let others = config.slurmctld_hosts.iter().filter(|other| other.name != host.name);
-        let replica_address = |other: &ControlHost| Some((other.name.clone(), address::replica(&config, other).ok()?));
+        let replica_address = |other: &ControlHost| (other.name.clone(), address::replica(&config, other));
         Ok(Self {
-            replica_addresses: others.clone().filter_map(replica_address).collect(),
+            replica_addresses: others.clone().map(replica_address).collect(),
             name: host.name.clone(),
             advertise: advertise(&listen, &host.addr),
             controllers: others.map(|other| address::client(&config, other)).collect(),
-            timers: timers::of(&config, &mut warnings),
+            timers: timers::of(&config),
             conf_path,
             files,
             warnings,

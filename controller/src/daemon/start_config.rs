@@ -14,6 +14,8 @@ use super::name;
 pub(super) struct StartConfig {
     pub(super) files: ConfigFiles,
     pub(super) config: Config,
+    /// The port between controllers by the host's own files.
+    pub(super) own_replica_port: u16,
     /// For the log.
     pub(super) warnings: Vec<String>,
 }
@@ -29,7 +31,7 @@ impl StartConfig {
             bail!("the configuration cannot be used:\n{}", own.errors().join("\n"));
         };
         let warnings = own.diagnostics.iter().map(ToString::to_string).collect();
-        Ok(Self { files: own.files.into_iter().collect(), config, warnings })
+        Ok(Self { files: own.files.into_iter().collect(), own_replica_port: config.replica_port(), config, warnings })
     }
 
     fn stored(own: &Parsed, path: &Path, flags: &Flags) -> Option<Self> {
@@ -46,7 +48,7 @@ impl StartConfig {
         config.state_save_location.clone_from(&local.state_save_location);
         let mut warnings: Vec<String> = parsed.diagnostics.iter().map(ToString::to_string).collect();
         warnings.extend(difference(own, path, version, &files));
-        Some(Self { files, config, warnings })
+        Some(Self { files, config, own_replica_port: local.replica_port(), warnings })
     }
 }
 

@@ -30,7 +30,12 @@ impl FilterCall<'_> {
     }
 
     fn is_throttled(&self) -> bool {
-        let most = self.chain.config.conf.scheduler_number("jobs_per_user_per_hour").filter(|most| *most != 0);
+        let most = self
+            .chain
+            .config
+            .conf
+            .word_number::<u64>(&muster_dialect::conf::parameters::JOBS_PER_HOUR)
+            .filter(|most| *most != 0);
         most.is_some_and(|most| self.chain.member.filter_memory.count_job(self.subject.owner.uid) > most)
     }
 

@@ -61,7 +61,7 @@ fn choices(term: &Term, until: &mut u64) -> Option<Body> {
 /// `last`: when power saving was last advanced. `power_save_min_interval` collects more nodes for one call.
 fn power(term: &Term, led_since_ms: u64, last: &mut Instant) -> Option<Body> {
     let config = term.member.config()?;
-    let least_s = config.conf.slurmctld_parameters.get("power_save_min_interval").and_then(|text| text.parse().ok());
+    let least_s = config.conf.word_number(&muster_dialect::conf::parameters::POWER_SAVE_MIN_INTERVAL);
     let (command, now_ms) = (AdvancePower { led_since_ms }, term.member.now_ms());
     let has_waited = last.elapsed() >= Duration::from_secs(least_s.unwrap_or(0));
     (has_waited && term.member.local.read(|cluster| cluster.is_power_due(&command, now_ms))).then(|| {

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use muster_dialect::conf::extensions::ExtensionFile;
+use muster_dialect::conf::parameters::LUA_SECONDS;
 use muster_dialect::conf::{Config, file_name};
 use muster_fields::script::ScriptValue;
 use muster_lua::worker::{FromWorker, ToWorker};
@@ -11,8 +12,6 @@ use muster_lua::{Level, Question, Source};
 use super::interpreter::Interpreter;
 use super::program::Programs;
 
-/// A script's time for one call, unless `muster_lua_seconds` says otherwise. Slurm's commands give up after 10 seconds.
-const DEFAULT_LIMIT_S: u64 = 8;
 /// Messages for the user from one call, and one line in the log.
 const TEXT_BYTES_MAX: usize = 8 * 1024;
 /// Lines in the log from one call.
@@ -52,8 +51,7 @@ impl Objects for NoObjects {
 
 /// The longest time for loading a script, and for a call that a user waits for.
 pub(crate) fn time_limit(config: &Config) -> Duration {
-    let seconds = config.slurmctld_parameters.get("muster_lua_seconds").and_then(|text| text.parse::<u16>().ok());
-    Duration::from_secs(seconds.filter(|seconds| *seconds != 0).map_or(DEFAULT_LIMIT_S, u64::from))
+    Duration::from_secs(config.word_number(&LUA_SECONDS).expect("the word has a default"))
 }
 
 impl Worker {

@@ -1,8 +1,8 @@
 //! The settings of the REST API and its tokens.
 
 use super::Config;
+use super::parameters::REST_PORT;
 
-const PORT_KEY: &str = "muster_rest_port";
 const SOCKET_KEY: &str = "muster_rest_socket";
 const CERT_KEY: &str = "muster_rest_cert";
 const PRIVATE_KEY: &str = "muster_rest_key";
@@ -13,12 +13,12 @@ const DEFAULT_PORT: u16 = 6830;
 impl Config {
     /// The TCP port of the REST API. `has_own_key`: `muster init` has made a key for tokens. `Err`: a text for the administrator.
     pub fn rest_port(&self, has_own_key: bool) -> Option<Result<u16, String>> {
-        match self.slurmctld_parameters.get(PORT_KEY) {
-            None => has_own_key.then_some(Ok(DEFAULT_PORT)),
-            Some(text) if text.eq_ignore_ascii_case("none") => None,
-            Some(text) => {
-                Some(text.parse().map_err(|_| format!("SlurmctldParameters={PORT_KEY}={text} is not a port")))
-            }
+        if !self.has_word(&REST_PORT) {
+            return has_own_key.then_some(Ok(DEFAULT_PORT));
+        }
+        match self.word(&REST_PORT) {
+            Some(port_or_none) => port_or_none.parse().ok().map(Ok),
+            None => Some(Err(format!("{} {} is not {}", REST_PORT.key, REST_PORT.name, REST_PORT.takes))),
         }
     }
 

@@ -33,7 +33,6 @@ impl Parts {
         let globals = &self.globals;
         let (select_type, select_parameters) = select::read(globals, findings);
         let builtin = globals.text("SchedulerType") == "sched/builtin";
-        super::admin_hosts::check(globals, findings);
         Config {
             cluster_name: globals.cluster_name.clone(),
             slurmctld_hosts: globals.hosts.clone(),

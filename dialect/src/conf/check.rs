@@ -5,6 +5,7 @@ use super::config::Config;
 use super::diagnostics::{Findings, Place};
 use super::extensions::TOPOLOGY_YAML;
 use super::globals::Globals;
+use super::parameters;
 use super::topologies::DEFAULT_NAME;
 use crate::time::TimeLimit;
 
@@ -19,7 +20,7 @@ pub(super) struct Places {
 
 impl Places {
     pub(super) fn of(globals: &Globals, partitions: Vec<Place>, top: Place) -> Places {
-        const CHECKED: [&str; 10] = [
+        const CHECKED: [&str; 11] = [
             "SuspendTime",
             "SuspendExcNodes",
             "SuspendExcParts",
@@ -29,6 +30,7 @@ impl Places {
             "PriorityDecayHalfLife",
             "TopologyPlugin",
             "SchedulerParameters",
+            "SlurmctldParameters",
             "MaxArraySize",
         ];
         let settings = CHECKED.into_iter().map(|name| (name, globals.fields.place(name))).collect();
@@ -150,7 +152,8 @@ fn check_scheduler_numbers(config: &mut Config, places: &Places, findings: &mut 
     for (key, words) in lists {
         words.retain(|name, value| {
             let good = value.is_empty() || TAKE_WORDS.contains(&name.as_str()) || value.parse::<u64>().is_ok();
-            if !good {
+            // A word that acts has a check of its own.
+            if !good && parameters::find(key, name).is_none() {
                 findings
                     .warn(places.of_setting(key), format!("{key} {name}={value} is not a number: the default is used"));
             }

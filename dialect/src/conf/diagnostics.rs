@@ -43,6 +43,8 @@ pub struct Diagnostic {
     pub line: u32,
     pub column: u32,
     pub message: String,
+    /// For a warning that is an error in a new version: the message of that error.
+    pub refusal: Option<String>,
 }
 
 impl fmt::Display for Diagnostic {
@@ -66,6 +68,8 @@ pub(super) struct Place {
 pub(super) struct Findings {
     files: Vec<String>,
     list: Vec<(Place, Severity, String)>,
+    /// Not limited: there is at most one for each word and file.
+    refused: Vec<Diagnostic>,
     dropped: usize,
 }
 
@@ -90,6 +94,12 @@ impl Findings {
         self.add(Severity::Warning, at, message.into());
     }
 
+    /// A fault that a stored version may have, and a new one may not. `result`: what it leads to in a stored one.
+    pub(super) fn refuse(&mut self, at: Place, fault: String, result: &str) {
+        let warning = self.diagnostic(Severity::Warning, at, &format!("{fault}: {result}"));
+        self.refused.push(Diagnostic { refusal: Some(fault), ..warning });
+    }
+
     pub(super) fn note(&mut self, at: Place, message: impl Into<String>) {
         self.add(Severity::Note, at, message.into());
     }
@@ -103,11 +113,12 @@ impl Findings {
         self.list.iter().any(|(_, severity, _)| *severity == Severity::Error)
     }
 
-    /// The findings in the order of the files and lines they point at.
+    /// The findings in the order of the files and lines they point at, and then those that refuse a new version.
     pub(super) fn into_list(mut self) -> Vec<Diagnostic> {
         self.list.sort_by_key(|(at, ..)| (at.file, at.line, at.column));
         let mut list: Vec<Diagnostic> =
             self.list.iter().map(|(at, severity, message)| self.diagnostic(*severity, *at, message)).collect();
+        list.append(&mut self.refused);
         if self.dropped > 0 {
             let message = format!("{} more findings are not shown", self.dropped);
             list.push(self.diagnostic(Severity::Error, Place::default(), &message));
@@ -126,7 +137,7 @@ impl Findings {
 
     fn diagnostic(&self, severity: Severity, at: Place, message: &str) -> Diagnostic {
         let file = self.files.get(at.file as usize).cloned().unwrap_or_default();
-        Diagnostic { severity, file, line: at.line, column: at.column, message: message.to_string() }
+        Diagnostic { severity, file, line: at.line, column: at.column, message: message.to_string(), refusal: None }
     }
 }
 

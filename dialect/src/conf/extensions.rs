@@ -1,7 +1,7 @@
 //! The files of a site's extensions, such as `job_submit.lua`.
 //!
 //! A version of the configuration has such a file if a setting uses it. It is only kept here, and never makes the version
-//! invalid: older controllers must accept the same versions. The leader checks it before it proposes a version.
+//! invalid: older controllers must accept the same versions. `proposal.rs` checks it before a version is proposed.
 
 use super::source::{SISTERS, directory_of, file_name};
 use super::{Config, Value};

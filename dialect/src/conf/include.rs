@@ -60,7 +60,7 @@ impl<'a> Library<'a> {
         }
     }
 
-    /// A file that cannot be read is only a warning: most hosts do not need it.
+    /// A file that cannot be read is only a warning, because most hosts do not need it. No new version is made without it.
     pub(super) fn read_extension(
         &mut self,
         extension: &'static Extension,
@@ -68,8 +68,9 @@ impl<'a> Library<'a> {
     ) -> Option<ExtensionFile> {
         let path = format!("{}{}", self.directory, extension.name);
         let at = Place { file: findings.open(&path), line: 0, column: 0 };
+        let read = self.source.read_if_present(&path);
         let read =
-            self.source.read_if_present(&path).inspect_err(|why| findings.warn(at, format!("cannot read: {why}")));
+            read.inspect_err(|why| findings.refuse(at, format!("cannot read: {why}"), "this host does not use it"));
         let text = read.ok().flatten()?;
         self.keep(&path, &text, at, findings).then_some(ExtensionFile { extension, path, text })
     }

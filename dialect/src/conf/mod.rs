@@ -13,7 +13,6 @@
 //! Nothing is silently ignored. Unknown or invalid text is an error. An obsolete key causes a warning with its
 //! replacement. A key that this version does not use causes a note.
 
-mod admin_hosts;
 mod api;
 mod assemble;
 mod auth;
@@ -41,6 +40,7 @@ mod implied;
 mod include;
 mod job_container;
 mod keys;
+pub mod late_settings;
 mod lexer;
 pub mod logging;
 mod membership;
@@ -50,9 +50,11 @@ mod node_sets;
 mod nodes;
 mod obsolete;
 mod oci;
+pub mod parameters;
 mod partitions;
 mod power;
 mod proof;
+mod proposal;
 mod relocate;
 mod retention;
 mod secrets;
@@ -101,6 +103,7 @@ pub use oci::OciConf;
 pub use partitions::{Allow, OverSubscribe, PartitionConf, PartitionState};
 pub use power::{POWER_EXCLUSIONS, PowerConf, PowerTimes};
 pub use proof::{HEARTBEAT_MS_MAX, Proof, heartbeat_ms};
+pub use proposal::CheckSyntax;
 pub use relocate::relocate;
 pub use retention::{PurgeAge, Records, Retention};
 pub use secrets::{HIDDEN_PASSWORD, public_files};
@@ -209,6 +212,7 @@ fn read_all(scope: Scope, library: &mut Library<'_>, mut lines: Lines, findings:
     };
     let top = Place { file: 0, line: 1, column: 1 };
     let globals = globals::Globals::read(&lines.globals, top, findings);
+    parameters::check_values(&globals, findings);
     let gres_types = globals.list("GresTypes");
     let slurmd_port = u16::try_from(globals.number("SlurmdPort")).unwrap_or_default();
     let around = Surroundings { slurmd_port, gres_types: &gres_types };
@@ -240,6 +244,8 @@ fn read_all(scope: Scope, library: &mut Library<'_>, mut lines: Lines, findings:
         config.extensions = used.filter_map(|it| library.read_extension(it, findings)).collect();
     }
     check::check(&mut config, &places, findings);
+    parameters::check_ports(&config, places.of_setting("SlurmctldParameters"), findings);
+    parameters::drop_wrong_values("TLSParameters", &mut config.tls_parameters);
     if scope == Scope::Everything {
         job_container::report(&config, |key| places.of_setting(key), findings);
         power::settle(&mut config, |key| places.of_setting(key), findings);

@@ -1,6 +1,6 @@
 //! Limits of a scheduling cycle, from `SchedulerType` and `SchedulerParameters`.
 
-use muster_dialect::conf::SchedulerType;
+use muster_dialect::conf::{SchedulerType, parameters};
 
 use crate::config::InForce;
 
@@ -57,25 +57,25 @@ impl Limits {
     /// From the configuration in force: `default_queue_depth`, `bf_max_job_test`, `bf_job_part_count_reserve` (0: all),
     /// `bf_window` (minutes), `bf_resolution` (seconds). Values that are not valid are ignored.
     pub fn of(config: &InForce) -> Self {
-        let number = |key: &str| config.conf.scheduler_parameters.get(key).and_then(|value| value.parse::<u32>().ok());
+        let number = |word| config.conf.word_number::<u32>(word);
         let default = Self::default();
         let backfills = config.conf.scheduler_type == SchedulerType::Backfill;
-        let window_min = number("bf_window").map(|minutes| minutes.max(1).saturating_mul(60));
+        let window_min = number(&parameters::BF_WINDOW).map(|minutes| minutes.max(1).saturating_mul(60));
         Self {
-            max_jobs_main: number("default_queue_depth").unwrap_or(default.max_jobs_main).max(1),
+            max_jobs_main: number(&parameters::QUEUE_DEPTH).unwrap_or(default.max_jobs_main).max(1),
             max_jobs_backfill: if backfills {
-                number("bf_max_job_test").unwrap_or(default.max_jobs_backfill)
+                number(&parameters::BF_JOBS_TESTED).unwrap_or(default.max_jobs_backfill)
             } else {
                 0
             },
-            reserved: match number("bf_job_part_count_reserve") {
+            reserved: match number(&parameters::BF_RESERVE_COUNT) {
                 Some(0) => u32::MAX,
                 count => count.unwrap_or(default.reserved),
             },
-            reserve_priority: number("bf_min_prio_reserve").unwrap_or(0),
-            bf_interval_s: number("bf_interval").unwrap_or(default.bf_interval_s).max(1),
+            reserve_priority: number(&parameters::BF_RESERVE_PRIORITY).unwrap_or(0),
+            bf_interval_s: number(&parameters::BF_INTERVAL).unwrap_or(default.bf_interval_s).max(1),
             bf_window_s: window_min.unwrap_or(default.bf_window_s),
-            bf_resolution_s: number("bf_resolution").unwrap_or(default.bf_resolution_s).max(1),
+            bf_resolution_s: number(&parameters::BF_RESOLUTION).unwrap_or(default.bf_resolution_s).max(1),
             shortest_first_s: config
                 .conf
                 .scheduler_parameters

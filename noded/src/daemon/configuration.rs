@@ -82,6 +82,21 @@ impl Configuration {
         Ok(Self { version, spool: self.spool.clone(), devices: self.devices.clone(), ..newer })
     }
 
+    /// The settings for the start, under the stored version. That version must not keep the daemon from listening: only a
+    /// running daemon learns of a newer one.
+    pub(super) fn at_start(&self, version: u64, files: &ConfigFiles, own: &Parsed, flags: &Flags) -> Result<Self> {
+        let mut stored = self.under(version, files, own, flags)?;
+        let (address, own_address) = (stored.listen(flags), self.listen(flags));
+        if address != own_address
+            && let Err(why) = std::net::TcpListener::bind(&address)
+        {
+            stored.warnings.push(format!("cannot listen on {address}: {why}. This host's own files say {own_address}"));
+            stored.node.addr.clone_from(&self.node.addr);
+            stored.node.port = self.node.port;
+        }
+        Ok(stored)
+    }
+
     fn of(config: Config, node: NodeConf, warnings: Vec<String>, path: &Path, flags: &Flags, program: PathBuf) -> Self {
         let fill = |pattern: &str| PathBuf::from(pattern.replace("%n", &node.name).replace("%h", &node.hostname));
         let spool = flags.spool.clone().unwrap_or_else(|| fill(&config.slurmd_spool_dir));
@@ -277,10 +292,22 @@ pub(super) fn slurm_conf(flags: &Flags) -> Result<PathBuf> {
     Ok(std::path::absolute(path.unwrap_or_else(|| home.slurm_conf()))?)
 }
 
+/// The files of this host. One that exists and cannot be read is an error, as it is for a controller.
+struct Disk;
+
+impl conf::Source for Disk {
+    fn read(&self, path: &str) -> Result<String, String> {
+        muster_channel::read_configuration(path).map_err(|why| why.to_string())
+    }
+
+    fn read_if_present(&self, path: &str) -> Result<Option<String>, String> {
+        muster_channel::read_optional_configuration(path).map_err(|why| why.to_string())
+    }
+}
+
 /// Reads this host's own files.
 pub(super) fn read_own_files(path: &Path) -> Parsed {
-    let read = |path: &str| muster_channel::read_configuration(path).map_err(|e| e.to_string());
-    conf::parse(&read, &path.to_string_lossy())
+    conf::parse(&Disk, &path.to_string_lossy())
 }
 
 fn warnings(parsed: &Parsed) -> Vec<String> {

@@ -60,7 +60,7 @@ impl OwnFiles {
         let mut progress = Progress { conf_hash: conf_hash(&parsed), ..Progress::default() };
         progress.handed_over = stored_config(&*config_store(&spool.config())).filter(|_| !flags.clean_start);
         if let Some((version, files)) = &progress.handed_over {
-            match own.under(*version, files, &parsed, flags) {
+            match own.at_start(*version, files, &parsed, flags) {
                 Ok(mut stored) => {
                     stored.warnings.extend(errors(&parsed, &stored));
                     progress.version = *version;

@@ -11,6 +11,7 @@ use super::command_line::{Arguments, Subcommand, flag, valued};
 use super::joining::founder;
 use super::{REPORTER, print, told, with_configuration};
 use crate::connect::{Client, ONE_TRY, Reach, Refusal, Site, block_on, host_name};
+use crate::request::new_config::read_proposal;
 
 /// How long a founded cluster may take until a leader serves.
 const LEADER_WITHIN: Duration = Duration::from_secs(30);
@@ -34,6 +35,11 @@ fn run(site: &Site, arguments: &Arguments<'_>) -> u8 {
     let files = ConfigFiles {
         files: site.files.iter().map(|(path, text)| ConfigFile { path: path.clone(), text: text.clone() }).collect(),
     };
+    let errors = read_proposal(files.root()).errors();
+    let is_founded = || site.reach(REPORTER).is_ok_and(|reach| block_on(founded(site, &reach)).is_some());
+    if !errors.is_empty() && !is_founded() {
+        return told(&format!("no cluster was founded, because the files have errors:\n{}", errors.join("\n")));
+    }
     if only_prepare {
         return match founder::prepare(site, &files, name) {
             Ok(true) => print("this host is prepared: start muster-controller, and run \"muster init\"\n"),

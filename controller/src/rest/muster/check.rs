@@ -73,7 +73,7 @@ fn parse(files: &[(String, String)]) -> Result<Checked, Problem> {
     }
     let parsed = conf::parse(&Stored(files), MAIN_FILE);
     let (nodes, partitions) = parsed.config.map(|config| (config.nodes.len(), config.partitions.len())).unzip();
-    let finding = |Diagnostic { severity, file, line, column, message }| Finding {
+    let finding = |Diagnostic { severity, file, line, column, message, .. }| Finding {
         severity: severity.as_str(),
         file,
         line,

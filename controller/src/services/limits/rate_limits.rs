@@ -1,6 +1,6 @@
 //! Rate limits of requests: the `rl_*` words of `SlurmctldParameters`.
 
-use muster_dialect::conf::Config;
+use muster_dialect::conf::{Config, parameters};
 
 /// How much one user may request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -20,28 +20,21 @@ pub(crate) struct RateLimits {
 /// 100,000 jobs costs a thousand tokens.
 const GENEROUS: RateLimits =
     RateLimits { bucket_size: 10_000, refill_rate: 1_000, refill_period_s: 1, table_size: 8_192, rows_a_token: 100 };
-/// Slurm's defaults with `rl_enable`.
-const SLURMS: RateLimits =
-    RateLimits { bucket_size: 30, refill_rate: 2, refill_period_s: 1, table_size: 8_192, rows_a_token: 0 };
 /// Upper limit of `rl_table_size`.
 const TABLE_SIZE_MAX: u64 = 100_000;
 
 impl RateLimits {
     pub(crate) fn of(config: &Config) -> Self {
-        let words = &config.slurmctld_parameters;
-        if !words.contains_key("rl_enable") {
+        if !config.has_word(&parameters::RL_ENABLE) {
             return GENEROUS;
         }
-        let number = |word: &str, otherwise: u64| {
-            let set = words.get(word).and_then(|text| text.parse().ok()).filter(|number| *number > 0);
-            set.unwrap_or(otherwise)
-        };
+        let number = |word| config.word_number::<u64>(word).expect("the word has a default");
         Self {
-            bucket_size: number("rl_bucket_size", SLURMS.bucket_size),
-            refill_rate: number("rl_refill_rate", SLURMS.refill_rate),
-            refill_period_s: number("rl_refill_period", SLURMS.refill_period_s),
-            table_size: number("rl_table_size", SLURMS.table_size as u64).min(TABLE_SIZE_MAX) as usize,
-            ..SLURMS
+            bucket_size: number(&parameters::RL_BUCKET_SIZE),
+            refill_rate: number(&parameters::RL_REFILL_RATE),
+            refill_period_s: number(&parameters::RL_REFILL_PERIOD),
+            table_size: number(&parameters::RL_TABLE_SIZE).min(TABLE_SIZE_MAX) as usize,
+            rows_a_token: 0,
         }
     }
 }
@@ -65,7 +58,9 @@ mod tests {
     fn limits_are_generous_unless_the_configuration_sets_others() {
         assert_eq!(of("enable_configless"), GENEROUS);
         assert_eq!(of("rl_bucket_size=5"), GENEROUS, "as in Slurm: no effect without rl_enable");
-        assert_eq!(of("rl_enable"), SLURMS);
+        let slurms =
+            RateLimits { bucket_size: 30, refill_rate: 2, refill_period_s: 1, table_size: 8_192, rows_a_token: 0 };
+        assert_eq!(of("rl_enable"), slurms);
         let asked = of("rl_enable,rl_bucket_size=7,rl_refill_rate=3,rl_refill_period=2,rl_table_size=9");
         assert_eq!(
             asked,

@@ -3,6 +3,7 @@
 mod faults;
 mod fence;
 mod includes;
+mod proposals;
 mod random;
 mod reference;
 mod show;

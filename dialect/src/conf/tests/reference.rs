@@ -1,7 +1,7 @@
 //! The tables of keys in docs/reference/configuration.md. `MUSTER_RENEW=1 cargo test -p muster-dialect reference` writes them.
 
 use crate::conf::{FENCE_KEYS, FenceKey, Key, Severity, Support};
-use crate::conf::{burst_buffer, energy, topology_yaml};
+use crate::conf::{burst_buffer, energy, parameters, topology_yaml};
 use crate::conf::{cgroup, gres, job_container, keys, node_features, obsolete, oci, topology, unsupported};
 
 const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/configuration.md");
@@ -33,8 +33,16 @@ fn slurm_conf() -> String {
     let obsolete = obsolete::OBSOLETE.iter().map(|key| [code(key.name), key.instead.to_owned()]);
     key_table("## slurm.conf", keys::GLOBAL)
         + &lines.concat()
+        + &words()
         + &table("### Values that are not supported", ["value", "result"], unsupported)
         + &table("### Obsolete keys", ["key", "is"], obsolete)
+}
+
+fn words() -> String {
+    let row = |word: &parameters::Word| {
+        [code(word.key), code(word.name), word.takes.to_string(), code(word.default), word.help.to_owned()]
+    };
+    table("### Words that act", ["in", "word", "is", "default", "meaning"], parameters::ALL.iter().map(row))
 }
 
 fn other_files() -> String {

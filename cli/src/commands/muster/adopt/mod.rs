@@ -15,8 +15,8 @@ use muster_spank::{Entry, Plugstack};
 
 use super::command_line::{Arguments, JSON, Subcommand, flag};
 use super::{REPORTER, print, told};
-use crate::connect::{Disk, Reach, Site, block_on, os_error};
-use crate::request::new_config::apply_files;
+use crate::connect::{Reach, Site, block_on, os_error};
+use crate::request::new_config::{apply_files, read_proposal};
 
 pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("adopt", run)
     .about("DIR", "use the files of a Slurm site, and say what of them is kept, enforced or ignored")
@@ -33,7 +33,7 @@ fn run(arguments: &Arguments<'_>) -> u8 {
         return told("--dry-run excludes --force");
     }
     let root = root_of(Path::new(arguments.operand()));
-    let parsed = conf::parse(&Disk, &root);
+    let parsed = read_proposal(&root);
     let mut verdicts = survey::of_keys(&parsed);
     verdicts.extend(parsed.readable().into_iter().flat_map(|config| other_files(&root, config)));
     verdicts.sort();

@@ -4,15 +4,15 @@ mod drift;
 mod edit;
 mod history;
 
+use muster_dialect::conf::Statements;
 use muster_dialect::conf::survey::{self, Effect};
-use muster_dialect::conf::{self, Statements};
 use muster_dialect::options::Opt;
 use muster_proto::wire::Reconfigure;
 
 use super::command_line::{Arguments, JSON, Subcommand, flag, valued};
 use super::{REPORTER, print, told, with_site};
-use crate::connect::{Disk, Reach, Refusal, Site, block_on};
-use crate::request::new_config::{apply_files, apply_version, in_force, read_files, texts};
+use crate::connect::{Reach, Refusal, Site, block_on};
+use crate::request::new_config::{apply_files, apply_version, in_force, read_files, read_proposal, texts};
 
 const WHY: Opt = valued("why", "TEXT", "the reason, for the history");
 
@@ -74,13 +74,10 @@ fn with_cluster(work: impl AsyncFnOnce(&Reach) -> Result<u8, Refusal>) -> u8 {
 
 /// Needs no cluster. Prints all findings, and fails if one is an error.
 fn check(path: &str) -> u8 {
-    let parsed = conf::parse(&Disk, path);
+    let parsed = read_proposal(path);
     let mut findings: String = parsed.diagnostics.iter().map(|found| format!("{found}\n")).collect();
     let Some(config) = &parsed.config else { return print(&findings).max(1) };
-    match config.check_topologies() {
-        Ok(warning) => findings.extend(warning.map(|why| format!("warning: {why}\n"))),
-        Err(why) => return print(&format!("{findings}error: {why}\n")).max(1),
-    }
+    findings.extend(config.check_topologies().ok().flatten().map(|why| format!("warning: {why}\n")));
     let (files, nodes, partitions) = (parsed.files.len(), config.nodes.len(), config.partitions.len());
     let printed =
         print(&format!("{findings}{path} is valid. Files: {files}, nodes: {nodes}, partitions: {partitions}\n"));

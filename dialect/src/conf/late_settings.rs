@@ -1,0 +1,107 @@
+//! The settings and files that an older release has accepted and ignored, and that begin to act with an upgrade.
+//!
+//! The table is here because the commands need it also while the controllers are old.
+
+use super::Config;
+use super::extensions::{self, Extension};
+
+/// One row.
+pub struct LateSetting {
+    pub name: &'static str,
+    /// The feature level of the release that first acts on it.
+    pub level: u32,
+    /// It acts as soon as a host has the new programs, and does not wait for the level.
+    pub acts_at_once: bool,
+    pub file: Option<&'static Extension>,
+    is_set: fn(&Config) -> bool,
+}
+
+impl LateSetting {
+    pub fn is_set(&self, config: &Config) -> bool {
+        let is_used =
+            |file: &Extension| config.extension(file).is_some() || (!file.keys.is_empty() && config.uses(file));
+        (self.is_set)(config) || self.file.is_some_and(is_used)
+    }
+
+    const fn at_once(self) -> Self {
+        Self { acts_at_once: true, ..self }
+    }
+}
+
+/// The rows that do not act yet in a cluster of this feature level.
+pub fn after(level: u32) -> impl Iterator<Item = &'static LateSetting> {
+    ALL.iter().filter(move |it| it.level > level)
+}
+
+const ALL: &[LateSetting] = &[
+    key("requeue_delay", 5, |config| config.scheduler_parameters.contains_key("requeue_delay")),
+    key("AllocNodes", 6, |config| config.partitions.iter().any(|it| it.alloc_nodes.is_some())),
+    key("Alternate", 6, |config| config.partitions.iter().any(|it| it.alternate.is_some())),
+    key("MaxTasksPerNode", 6, |config| config.settings.contains_key("MaxTasksPerNode")),
+    key("MpiParams", 7, |config| config.settings.contains_key("MpiParams")),
+    key("JobSubmitPlugins", 8, |config| !config.plugins("JobSubmitPlugins").is_empty()),
+    file(&extensions::JOB_SUBMIT, 8),
+    key("JobCompType", 8, |config| config.feed().is_some()),
+    file(&extensions::JOB_COMPLETION, 8),
+    key("CliFilterPlugins", 8, |config| config.plugins("CliFilterPlugins").iter().any(|it| it != "none")).at_once(),
+    file(&extensions::CLI_FILTER, 8).at_once(),
+    key("PlugStackConfig", 8, |config| !config.uses(&extensions::PLUGSTACK)).at_once(),
+    file(&extensions::PLUGSTACK, 8).at_once(),
+    file(&extensions::BURST_BUFFER, 9),
+    file(&extensions::BUFFER_CONF, 9),
+    file(&extensions::JOB_CONTAINER, 9),
+    file(&extensions::FEATURE_HELPERS, 9),
+    key("muster_apparmor_profile", 9, |config| config.apparmor_profile().is_some()),
+    file(&extensions::TOPOLOGY_YAML, 10),
+    key("Topology of nodes", 10, |config| config.nodes.iter().any(|it| it.topology.is_some())),
+    key("Exclusive=TOPO", 10, |config| config.partitions.iter().any(|it| it.exclusive_topo)),
+    key("AcctGatherEnergyType", 10, |config| config.plugins("AcctGatherEnergyType").iter().any(|it| it != "none")),
+];
+
+const fn key(name: &'static str, level: u32, is_set: fn(&Config) -> bool) -> LateSetting {
+    LateSetting { name, level, acts_at_once: false, file: None, is_set }
+}
+
+const fn file(file: &'static Extension, level: u32) -> LateSetting {
+    LateSetting { file: Some(file), ..key(file.name, level, |_| false) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::{Stored, parse};
+    use super::*;
+
+    #[test]
+    fn each_file_of_an_extension_has_a_row() {
+        for extension in extensions::ALL {
+            assert!(ALL.iter().any(|it| it.file == Some(extension)), "{}", extension.name);
+        }
+    }
+
+    /// The page is written from the model's list of features, which the commands may not use.
+    #[test]
+    fn each_feature_that_lets_a_setting_act_has_a_row_of_its_level() {
+        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/feature-levels.md");
+        let page = std::fs::read_to_string(page).unwrap();
+        let refused_before = ["WatchdogDevice", "scontrol update SuspendExc…", "AuthType=auth/slurm"];
+        let mut checked = 0;
+        for line in page.lines().filter(|line| line.ends_with(" acts. |") || line.ends_with(" act. |")) {
+            let level: u32 = line.split('|').nth(1).unwrap().trim().parse().unwrap();
+            let Some(name) = line.split('`').nth(1).filter(|name| !refused_before.contains(name)) else { continue };
+            assert!(ALL.iter().any(|it| it.name == name && it.level == level), "no row for: {line}");
+            checked += 1;
+        }
+        assert_ne!(checked, 0);
+    }
+
+    #[test]
+    fn only_what_is_set_and_above_the_level_begins_to_act() {
+        let root = "ClusterName=c\nSlurmctldHost=a\nNodeName=n\nPartitionName=p Nodes=n\nJobSubmitPlugins=lua\n";
+        let files = [("/e/slurm.conf".to_owned(), root.to_owned()), ("/e/topology.yaml".to_owned(), String::new())];
+        let config = parse(&Stored(&files), "/e/slurm.conf").config.unwrap();
+        let names = |level| after(level).filter(|it| it.is_set(&config)).map(|it| it.name).collect::<Vec<_>>();
+        assert_eq!(names(1), ["JobSubmitPlugins", "job_submit.lua", "topology.yaml"]);
+        assert_eq!(names(8), ["topology.yaml"]);
+        assert!(names(10).is_empty());
+    }
+}

@@ -1,0 +1,49 @@
+//! Finds wrong values of words.
+
+use std::collections::BTreeMap;
+
+use super::{ALL, REPLICA_PORT, REST_PORT, find};
+use crate::conf::Config;
+use crate::conf::diagnostics::{Findings, Place};
+use crate::conf::globals::Globals;
+
+pub(in crate::conf) fn check_values(globals: &Globals, findings: &mut Findings) {
+    for list in ALL.chunk_by(|a, b| a.key == b.key) {
+        let key = list[0].key;
+        for (name, value) in globals.words(key) {
+            let Some(word) = find(key, &name).filter(|word| !word.takes.accepts(&value)) else { continue };
+            let Some(result) = word.if_wrong else { continue };
+            let at = globals.fields.place(key);
+            let fault = format!("{key} {}={value} is not {}", word.name, word.takes);
+            if word.is_own() {
+                findings.refuse(at, fault, result);
+            } else {
+                findings.warn(at, format!("{fault}: {result}"));
+            }
+        }
+    }
+}
+
+/// Two daemons or services of one host cannot listen on the same port.
+pub(in crate::conf) fn check_ports(config: &Config, at: Place, findings: &mut Findings) {
+    let is_of_controller = |addr: &str| config.slurmctld_hosts.iter().any(|host| host.addr == addr);
+    for word in [REPLICA_PORT, REST_PORT] {
+        let Some(port) = config.word_number::<u16>(&word) else { continue };
+        let (owner, result) = if port == config.slurmctld_ports.0 {
+            let result = if word == REPLICA_PORT { "the default is used" } else { "the REST API has no port" };
+            ("SlurmctldPort".to_owned(), result)
+        } else if word == REST_PORT && port == config.replica_port() {
+            ("the port between controllers".to_owned(), "the REST API has no port")
+        } else if let Some(node) = config.nodes.iter().find(|node| node.port == port && is_of_controller(&node.addr)) {
+            (format!("the port of node {}", node.name), "only one of them can listen")
+        } else {
+            continue;
+        };
+        findings.refuse(at, format!("{} {}={port} is also {owner}", word.key, word.name), result);
+    }
+}
+
+/// For a list that is handed to code which does not know the rows.
+pub(in crate::conf) fn drop_wrong_values(key: &str, words: &mut BTreeMap<String, String>) {
+    words.retain(|name, value| find(key, name).is_none_or(|word| word.takes.accepts(value)));
+}

@@ -1,0 +1,75 @@
+//! The words of `SlurmctldParameters` and the other lists of options, with their types.
+//!
+//! Each word that acts has a row. A wrong value never makes a stored version invalid, because an older leader may have
+//! accepted it: it is a warning, and the default counts. For Muster's own words, a new version with such a value is refused.
+
+mod check;
+mod rows;
+mod word_type;
+
+pub(super) use check::{check_ports, check_values, drop_wrong_values};
+pub use rows::*;
+pub use word_type::WordType;
+
+use super::{Config, Value};
+
+/// One row.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Word {
+    /// The key of its list.
+    pub key: &'static str,
+    /// Compared without regard to case.
+    pub name: &'static str,
+    pub takes: WordType,
+    /// In the format of the file. Empty: there is none, or `help` names it.
+    pub default: &'static str,
+    pub help: &'static str,
+    /// What a wrong value leads to. `None`: the files have an error.
+    pub if_wrong: Option<&'static str>,
+}
+
+impl Word {
+    /// Whether Slurm has no such word. Slurm starts with almost any value of its own words, so those only cause a warning.
+    pub fn is_own(&self) -> bool {
+        self.name.starts_with("muster_") || *self == BF_SHORTEST_FIRST
+    }
+}
+
+/// The row of a word, if it acts.
+pub(super) fn find(key: &str, name: &str) -> Option<&'static Word> {
+    ALL.iter().find(|word| word.key == key && word.name.eq_ignore_ascii_case(name))
+}
+
+impl Config {
+    /// The value of a word, if it is set and right. Otherwise its default, if it has one.
+    pub fn word(&self, word: &Word) -> Option<&str> {
+        let given = self.written(word).filter(|value| word.takes.accepts(value));
+        given.or(Some(word.default).filter(|default| !default.is_empty()))
+    }
+
+    /// The same as a number. `None` also if it does not fit into `T`.
+    pub fn word_number<T: std::str::FromStr>(&self, word: &Word) -> Option<T> {
+        self.word(word)?.parse().ok()
+    }
+
+    /// Whether the list has the word, with whatever value.
+    pub fn has_word(&self, word: &Word) -> bool {
+        self.written(word).is_some()
+    }
+
+    /// The port between controllers. It is never the port of the clients.
+    pub fn replica_port(&self) -> u16 {
+        /// Default distance from the port of the clients.
+        const OFFSET: u16 = 3;
+        let clients = self.slurmctld_ports.0;
+        let given = self.word_number(&REPLICA_PORT).filter(|port| *port != clients);
+        given.unwrap_or_else(|| clients.checked_add(OFFSET).unwrap_or_else(|| clients - OFFSET))
+    }
+
+    /// If the list has the word twice, the last one counts.
+    fn written(&self, word: &Word) -> Option<&str> {
+        let Value::List(items) = self.setting(word.key)? else { return None };
+        let mut pairs = items.iter().map(|item| item.split_once('=').unwrap_or((item, "")));
+        pairs.rfind(|(name, _)| name.eq_ignore_ascii_case(word.name)).map(|(_, value)| value)
+    }
+}

@@ -1,0 +1,166 @@
+//! The row of each word that acts. docs/reference/configuration.md is written from them.
+
+use super::Word;
+use super::WordType::{
+    self, AbsolutePath, Choice, Flag, FlagOrNumber, Hosts, Number, Port, PortOrNone, PortRange, Sensor, Text, Time, Url,
+};
+
+const COUNT: WordType = WordType::COUNT;
+
+#[rustfmt::skip]
+pub const BF_INTERVAL: Word = word("SchedulerParameters", "bf_interval", COUNT, "30", "Seconds between two cycles that estimate starts.");
+#[rustfmt::skip]
+pub const BF_RESERVE_COUNT: Word = word("SchedulerParameters", "bf_job_part_count_reserve", COUNT, "1", "Jobs of each partition that get a planned start. 0: all.");
+#[rustfmt::skip]
+pub const BF_JOBS_TESTED: Word = word("SchedulerParameters", "bf_max_job_test", COUNT, "100", "Waiting jobs whose start is estimated.");
+#[rustfmt::skip]
+pub const BF_RESERVE_PRIORITY: Word = word("SchedulerParameters", "bf_min_prio_reserve", COUNT, "0", "The least priority for a planned start.");
+#[rustfmt::skip]
+pub const BF_RESOLUTION: Word = word("SchedulerParameters", "bf_resolution", COUNT, "60", "The resolution of the plan, in seconds.");
+#[rustfmt::skip]
+pub const BF_SHORTEST_FIRST: Word = word("SchedulerParameters", "bf_shortest_first", FlagOrNumber, "", "Free nodes take short jobs first. The value is the minutes for which a job may be passed, a week without it.");
+#[rustfmt::skip]
+pub const BF_WINDOW: Word = word("SchedulerParameters", "bf_window", COUNT, "1440", "How far the plan looks ahead, in minutes.");
+#[rustfmt::skip]
+pub const QUEUE_DEPTH: Word = word("SchedulerParameters", "default_queue_depth", COUNT, "1000", "With `sched/builtin`, the jobs that a cycle considers.");
+#[rustfmt::skip]
+pub const JOBS_PER_HOUR: Word = word("SchedulerParameters", "jobs_per_user_per_hour", Number(0, u64::MAX), "0", "The limit of `job_submit/throttle`. 0: none.");
+#[rustfmt::skip]
+pub const ELECTION_MS: Word = word("SlurmctldParameters", "muster_election_ms", Number(400, 60_000), "400", "The shortest time-out of an election, in milliseconds.");
+#[rustfmt::skip]
+pub const LUA_SECONDS: Word = word("SlurmctldParameters", "muster_lua_seconds", Number(1, 65_535), "8", "Seconds for one call of a submit filter, and for loading a script.");
+#[rustfmt::skip]
+pub const REPLICA_PORT: Word = word("SlurmctldParameters", "muster_replica_port", Port, "", "The port between controllers. The default is `SlurmctldPort` + 3.");
+#[rustfmt::skip]
+pub const REST_PORT: Word = word("SlurmctldParameters", "muster_rest_port", PortOrNone, "", "The port of the REST API. The default is 6830 if `muster init` has made a key for tokens.").if_wrong(Some("the REST API has no port"));
+#[rustfmt::skip]
+pub const POWER_SAVE_MIN_INTERVAL: Word = word("SlurmctldParameters", "power_save_min_interval", Number(0, u64::MAX), "0", "The least seconds between two rounds of power saving.");
+#[rustfmt::skip]
+pub const RL_BUCKET_SIZE: Word = word("SlurmctldParameters", "rl_bucket_size", Number(1, u64::MAX), "30", "Requests that a user may send in a burst.");
+#[rustfmt::skip]
+pub const RL_ENABLE: Word = word("SlurmctldParameters", "rl_enable", Flag, "", "The `rl_` words limit the requests of each user.");
+#[rustfmt::skip]
+pub const RL_REFILL_PERIOD: Word = word("SlurmctldParameters", "rl_refill_period", Number(1, u64::MAX), "1", "Seconds between two refills.");
+#[rustfmt::skip]
+pub const RL_REFILL_RATE: Word = word("SlurmctldParameters", "rl_refill_rate", Number(1, u64::MAX), "2", "Requests that a refill adds.");
+#[rustfmt::skip]
+pub const RL_TABLE_SIZE: Word = word("SlurmctldParameters", "rl_table_size", Number(1, u64::MAX), "8192", "Users whose requests are counted. At most 100000 count.");
+
+/// The words of a key stand together.
+#[rustfmt::skip]
+pub const ALL: &[Word] = &[
+    word("AuthAltParameters", "disable_token_creation", Flag, "", "Only administrators get tokens from `scontrol token`."),
+    word("AuthAltParameters", "jwks", Text, "", "The file with the public keys of an identity provider."),
+    word("AuthAltParameters", "jwt_key", Text, "", "The file with the key that signs tokens."),
+    word("AuthAltParameters", "max_token_lifespan", COUNT, "", "The longest life of a token that a user asks for, in seconds.").if_wrong(Some("users get no token")),
+    word("AuthAltParameters", "muster_audience", Text, "", "The audience that the tokens of an identity provider must name."),
+    word("AuthAltParameters", "muster_issuer", Text, "", "The issuer that these tokens must name."),
+    word("AuthAltParameters", "userclaimfield", Text, "", "A further claim that may hold the name of the user."),
+    word("AuthInfo", "socket", Text, "", "The socket of munge."),
+    word("AuthInfo", "use_client_ids", Flag, "", "With `auth/slurm`, the names and groups of a user come from the host of the command."),
+    word("BcastParameters", "Compression", Text, "", "With `lz4`, files are sent compressed."),
+    word("BcastParameters", "DestDir", Text, "", "The directory for `srun --bcast` without a path."),
+    word("BcastParameters", "send_libs", Flag, "", "The libraries of a program are sent with it."),
+    word("DependencyParameters", "kill_invalid_depend", Flag, "", "A job whose dependency can never be satisfied is cancelled."),
+    word("JobAcctGatherParams", "OverMemoryKill", Flag, "", "A step that uses more memory than it has asked for is killed."),
+    word("LaunchParameters", "muster_apparmor_profile", Text, "", "The AppArmor profile of all tasks."),
+    word("LaunchParameters", "test_exec", Flag, "", "`srun` checks on its own host that the program can be run."),
+    word("LaunchParameters", "use_interactive_step", Flag, "", "`salloc` starts its shell on a node of the job."),
+    word("MpiParams", "ports", PortRange, "", "The ports that steps can reserve.").if_wrong(Some("it is used as it is")),
+    word("PreemptParameters", "min_exempt_priority", COUNT, "", "Only jobs with a lower priority are preempted."),
+    word("PreemptParameters", "reclaim_licenses", Flag, "", "Jobs may be preempted for their licenses."),
+    word("PreemptParameters", "reorder_count", COUNT, "1", "How often the candidates are reordered to preempt fewer jobs. At most 10 count."),
+    word("PreemptParameters", "send_user_signal", Flag, "", "A preempted job gets the signal of its `--signal`."),
+    word("PreemptParameters", "strict_order", Flag, "", "Candidates are preempted strictly in their order."),
+    word("PreemptParameters", "youngest_first", Flag, "", "The jobs that started last are preempted first."),
+    word("SchedulerParameters", "bf_continue", Flag, "", "Muster always does this."),
+    BF_INTERVAL,
+    BF_RESERVE_COUNT,
+    word("SchedulerParameters", "bf_licenses", Flag, "", "Muster always does this."),
+    BF_JOBS_TESTED,
+    BF_RESERVE_PRIORITY,
+    BF_RESOLUTION,
+    BF_SHORTEST_FIRST,
+    BF_WINDOW,
+    QUEUE_DEPTH,
+    word("SchedulerParameters", "disable_hetjob_steps", Flag, "", "No step may span several components of a heterogeneous job."),
+    word("SchedulerParameters", "enable_hetjob_steps", Flag, "", "Steps may span them, which is the default."),
+    word("SchedulerParameters", "enable_user_top", Flag, "", "Users may run `scontrol top`."),
+    JOBS_PER_HOUR,
+    word("SchedulerParameters", "max_script_size", Number(0, u64::MAX), "4194304", "The largest batch script, in bytes."),
+    word("SchedulerParameters", "max_switch_wait", Number(0, u64::MAX), "300", "The longest wait for `--switches`, in seconds."),
+    word("SchedulerParameters", "nohold_on_prolog_fail", Flag, "", "A job is requeued without a hold if its prolog fails."),
+    word("SchedulerParameters", "preempt_reorder_count", COUNT, "", "The older form of `reorder_count`."),
+    word("SchedulerParameters", "preempt_strict_order", Flag, "", "The older form of `strict_order`."),
+    word("SchedulerParameters", "preempt_youngest_first", Flag, "", "The older form of `youngest_first`."),
+    word("SchedulerParameters", "requeue_delay", COUNT, "120", "Seconds that a requeued job waits before it may start again."),
+    word("SchedulerParameters", "whole_hetjob", Flag, "", "The id of any component stands for the whole heterogeneous job."),
+    word("ScronParameters", "enable", Flag, "", "Users may use `scrontab`."),
+    word("SlurmctldParameters", "cloud_dns", Flag, "", "Cloud nodes are reached by their names."),
+    word("SlurmctldParameters", "cloud_reg_addrs", Flag, "", "A cloud node is reached at the address from which it registers."),
+    word("SlurmctldParameters", "enable_configless", Flag, "", "Hosts may fetch the configuration from a controller."),
+    word("SlurmctldParameters", "enable_expedited_requeue", Flag, "", "Jobs may ask for `--requeue=expedite`."),
+    word("SlurmctldParameters", "idle_on_node_suspend", Flag, "", "A node loses its drain or down state when it is powered down."),
+    word("SlurmctldParameters", "muster_admin_hosts", Hosts, "", "The hosts from which root may change the cluster itself.").if_wrong(Some("a wrong list names no admin host")),
+    word("SlurmctldParameters", "muster_diskless_nodes", Flag, "", "munge alone proves the name of a node."),
+    ELECTION_MS,
+    LUA_SECONDS,
+    REPLICA_PORT,
+    word("SlurmctldParameters", "muster_rest_cert", Text, "", "The file with the certificate of the REST API."),
+    word("SlurmctldParameters", "muster_rest_key", Text, "", "The file with its key."),
+    REST_PORT,
+    word("SlurmctldParameters", "muster_rest_socket", Text, "", "The unix socket of the REST API."),
+    word("SlurmctldParameters", "muster_rest_url", Url, "", "The address at which browsers reach a controller. `%n` is its name.").if_wrong(Some("it is used as it is")),
+    word("SlurmctldParameters", "muster_snapshot_count", Number(1, 10_000), "24", "Scheduled snapshots that each controller keeps.").if_wrong(None),
+    word("SlurmctldParameters", "muster_snapshot_dir", AbsolutePath, "", "The directory of scheduled snapshots.").if_wrong(None),
+    word("SlurmctldParameters", "muster_snapshot_interval", Time, "60", "The time between two scheduled snapshots.").if_wrong(None),
+    word("SlurmctldParameters", "power_save_interval", COUNT, "", "Muster needs no value: it acts as soon as a node is due."),
+    POWER_SAVE_MIN_INTERVAL,
+    word("SlurmctldParameters", "preempt_send_user_signal", Flag, "", "The older form of `send_user_signal`."),
+    word("SlurmctldParameters", "reboot_from_controller", Flag, "", "The leader runs `RebootProgram`, and not the node."),
+    RL_BUCKET_SIZE,
+    RL_ENABLE,
+    RL_REFILL_PERIOD,
+    RL_REFILL_RATE,
+    RL_TABLE_SIZE,
+    word("SlurmdParameters", "config_overrides", Flag, "", "Less hardware than configured does not drain a node."),
+    word("SlurmdParameters", "muster_inlet", Sensor, "", "Where a node reads its inlet temperature.").if_wrong(Some("no temperature is read")),
+    word("TaskPluginParam", "Autobind", Text, "", "The binding of tasks if no other one fits: `cores`, `sockets` or `threads`."),
+    word("TaskPluginParam", "Cores", Flag, "", "Tasks are bound to cores by default."),
+    word("TaskPluginParam", "None", Flag, "", "Tasks are not bound by default."),
+    word("TaskPluginParam", "Sockets", Flag, "", "Tasks are bound to sockets by default."),
+    word("TaskPluginParam", "Threads", Flag, "", "Tasks are bound to threads by default."),
+    word("TaskPluginParam", "Verbose", Flag, "", "Tasks report their binding."),
+    word("TLSParameters", "ca_cert_file", Text, "ca_cert.pem", "The certificates of the trusted authorities."),
+    word("TLSParameters", "ctld_cert_file", Text, "ctld_cert.pem", "The certificate of a controller."),
+    word("TLSParameters", "ctld_cert_key_file", Text, "ctld_cert_key.pem", "Its key."),
+    word("TLSParameters", "load_system_certificates", Flag, "", "It only causes a warning."),
+    word("TLSParameters", "muster_client_cert_file", Text, "", "The certificate of a user. `%n` is the user.").if_wrong(Some("the default is used")),
+    word("TLSParameters", "muster_client_cert_key_file", Text, "", "Its key.").if_wrong(Some("the default is used")),
+    word("TLSParameters", "muster_clients", Choice(&["plain", "tls", "mutual"]), "tls", "Whether commands use TLS, and whether they need a certificate."),
+    word("TLSParameters", "muster_migrate", Choice(&["accept", "dial"]), "", "The step of introducing TLS."),
+    word("TLSParameters", "slurmd_cert_file", Text, "slurmd_cert.pem", "The certificate of a node."),
+    word("TLSParameters", "slurmd_cert_key_file", Text, "slurmd_cert_key.pem", "Its key."),
+    word("X11Parameters", "home_xauthority", Flag, "", "The cookie of X11 is written to `~/.Xauthority`."),
+];
+
+const fn word(
+    key: &'static str,
+    name: &'static str,
+    takes: WordType,
+    default: &'static str,
+    help: &'static str,
+) -> Word {
+    let result = match takes {
+        Flag => "the word counts as set",
+        Text if default.is_empty() => "the empty value is used",
+        _ => "the default is used",
+    };
+    Word { key, name, takes, default, help, if_wrong: Some(result) }
+}
+
+impl Word {
+    const fn if_wrong(self, if_wrong: Option<&'static str>) -> Self {
+        Self { if_wrong, ..self }
+    }
+}
