@@ -20,6 +20,7 @@ impl Call<'_> {
         if all <= now {
             return Ok(done(format!("feature level {now} is in force, and not every replica knows a newer one"), 0, 0));
         }
+        super::extensions::try_late_scripts(self.controller, now, all).await?;
         // The caller was checked above, so the leader proposes this as its own command.
         let raise = command::Body::RaiseFeatureLevel(RaiseFeatureLevel { level: all });
         let answer = answer_of(self.member.proposer.propose_as_leader(raise).await.map_err(Refusal::from)?)?;

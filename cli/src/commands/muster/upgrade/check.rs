@@ -3,13 +3,16 @@
 use std::collections::BTreeMap;
 
 use muster_dialect::hostlist;
+use muster_fields::own::Status;
 use muster_proto::wire::{ReplicaInfo, ReplicaList};
 use serde_json::json;
 
+use super::super::ping::ping;
 use super::super::table::aligned;
 use super::super::{print, told};
+use super::changes::Changes;
 use super::survey::{NodeProgram, Survey, ordered};
-use crate::connect::Reach;
+use crate::connect::{Reach, Site};
 
 /// A follower that lacks more log entries than this could not replace the leader at once.
 const UPGRADE_LAG_MAX: u64 = 1_000;
@@ -17,14 +20,30 @@ const UPGRADE_LAG_MAX: u64 = 1_000;
 const UPGRADE_SILENCE_MS_MAX: u64 = 2_000;
 
 /// Exits with 1 if it is not safe to continue.
-pub(super) async fn run(reach: &Reach, json: bool) -> u8 {
-    let survey = match Survey::take(reach, &[]).await {
+pub(super) async fn run(site: &Site, reach: &Reach, json: bool) -> u8 {
+    let mut survey = match Survey::take(reach, &[]).await {
         Ok(survey) => survey,
         Err(why) => return told(&format!("not safe to upgrade: {why}. See \"muster status\"")),
     };
-    let obstacles = obstacles(&survey);
-    print(&if json { as_json(&survey, &obstacles) } else { as_text(&survey, &obstacles) })
-        | u8::from(!obstacles.is_empty())
+    mark_unreachable(site, reach, &mut survey.replicas).await;
+    let changes = match Changes::from_level(reach, survey.replicas.feature_level).await {
+        Ok(changes) => changes,
+        Err(refusal) => return told(&format!("not safe to upgrade: {}. See \"muster status\"", refusal.text)),
+    };
+    let obstacles = [obstacles(&survey), changes.failures].concat();
+    let text =
+        if json { as_json(&survey, &changes.lines, &obstacles) } else { as_text(&survey, &changes.lines, &obstacles) };
+    print(&text) | u8::from(!obstacles.is_empty())
+}
+
+/// `muster status` also asks each controller itself, and so knows of a failure before the leader does.
+async fn mark_unreachable(site: &Site, reach: &Reach, list: &mut ReplicaList) {
+    let status = Status::new(&site.config.cluster_name, Some(list), &ping(site, reach).await);
+    for line in status.replicas.iter().filter(|line| line.role == "unreachable") {
+        if let Some(replica) = list.replicas.iter_mut().find(|it| it.name == line.name) {
+            replica.role.clone_from(&line.role);
+        }
+    }
 }
 
 fn obstacles(survey: &Survey) -> Vec<String> {
@@ -105,10 +124,14 @@ fn notes(survey: &Survey) -> Vec<String> {
     notes
 }
 
-fn as_text(survey: &Survey, obstacles: &[String]) -> String {
+fn as_text(survey: &Survey, changes: &[String], obstacles: &[String]) -> String {
     let mut rows = vec![["NAME", "ROLE", "RUNS", "INSTALLED"].map(str::to_owned).to_vec()];
     rows.extend(hosts(survey).into_iter().map(Vec::from));
     let mut lines = notes(survey);
+    if !changes.is_empty() {
+        lines.push("These begin to act with this upgrade. Their files were tried on this host only:".to_owned());
+        lines.extend(changes.iter().map(|change| format!("  {change}")));
+    }
     if obstacles.is_empty() {
         lines.push(format!("Safe to upgrade. Next: {}.", next(survey)));
     } else {
@@ -118,12 +141,13 @@ fn as_text(survey: &Survey, obstacles: &[String]) -> String {
     format!("{}{}\n", aligned(&rows), lines.join("\n"))
 }
 
-fn as_json(survey: &Survey, obstacles: &[String]) -> String {
+fn as_json(survey: &Survey, changes: &[String], obstacles: &[String]) -> String {
     let controller = |it: &ReplicaInfo| json!({"name": it.name, "role": it.role, "version": it.version});
     let node = |it: &NodeProgram| json!({"name": it.row.name, "version": it.row.version, "installed": it.installed(), "outdated": it.is_outdated()});
     let value = json!({
         "safe": obstacles.is_empty(),
         "obstacles": obstacles,
+        "begins_to_act": changes,
         "next": next(survey),
         "controllers": survey.replicas.replicas.iter().map(controller).collect::<Vec<_>>(),
         "nodes": survey.nodes.iter().map(node).collect::<Vec<_>>(),
