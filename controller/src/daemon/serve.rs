@@ -1,11 +1,14 @@
 //! The running daemon: its runtimes and its signals.
 
-use std::path::Path;
+use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
 use muster_channel::Platform;
+use muster_channel::outside::Lane;
 use muster_controller::{Controller, MailProg, NameService, ProcessAgents, Settings, priority, read_config};
+use muster_model::config::InForce;
 use muster_raft_store::StoreKind;
 use tokio::runtime::{Builder, Handle};
 use tokio::signal::unix::{SignalKind, signal};
@@ -19,6 +22,8 @@ use super::{start_config, tls};
 
 /// Threads of requests and duties.
 const WORKERS_MAX: usize = 8;
+/// A file system that takes longer for the configuration hangs.
+const COMPARE_MAX: Duration = Duration::from_secs(30);
 
 /// Serves until a signal ends it (`Ok`), or the replica cannot continue.
 pub(super) fn serve(plan: Plan, pid_file: PidFile, record: Option<StateRecord>, ready: impl FnOnce()) -> Result<()> {
@@ -128,17 +133,19 @@ async fn follow_signals(
     ready();
     loop {
         tokio::select! {
-            why = controller.failed() => return ended(controller, why),
-            () = controller.until_member(), if record.is_some() => record.take().map_or((), StateRecord::write),
-            () = controller.until_shutdown() => break,
-            _ = terminate.recv() => break,
-            _ = interrupt.recv() => break,
-            _ = user2.recv() => muster_channel::log::reopen(),
-            _ = hang_up.recv() => {
-                muster_channel::log::reopen();
-                compare_files(&controller, &plan.conf_path);
-            }
+                    why = controller.failed() => return ended(controller, why),
+                    () = controller.until_member(), if record.is_some() => record.take().map_or((), StateRecord::write),
+                    () = controller.until_shutdown() => break,
+                    _ = terminate.recv() => break,
+                    _ = interrupt.recv() => break,
+                    _ = user2.recv() => muster_channel::log::reopen(),
+                    _ = hang_up.recv() => {
+                        muster_channel::log::reopen();
+                        if let Some(config) = controller.config() {
+         tokio::spawn(compare_files(config, plan.conf_path.clone()));
         }
+                    }
+                }
     }
     tracing::info!("stopping");
     if let Some(why) = controller.stuck() {
@@ -149,10 +156,13 @@ async fn follow_signals(
 }
 
 /// SIGHUP puts nothing in force: logrotate sends it too, whatever this host's files say at that moment.
-fn compare_files(controller: &Controller, path: &Path) {
-    let Some(config) = controller.config() else { return };
+async fn compare_files(config: Arc<InForce>, path: PathBuf) {
+    static OWN_FILES: Lane = Lane::new("slurm.conf", 1);
     tracing::info!(version = config.version, "SIGHUP: the configuration in force stays");
-    for line in start_config::difference(&read_config(path), path, config.version, &config.files) {
+    let target = path.display().to_string();
+    let compare = move || start_config::difference(&read_config(&path), &path, config.version, &config.files);
+    let lines = OWN_FILES.call(target, COMPARE_MAX, compare).await;
+    for line in lines.unwrap_or_else(|why| vec![why.to_string()]) {
         tracing::warn!("{line}");
     }
 }

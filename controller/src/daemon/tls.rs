@@ -6,6 +6,7 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use muster_channel::Platform;
 use muster_channel::joining::{rename_controller, renew_controller};
+use muster_channel::outside::Lane;
 use muster_channel::tls::{Addresses, Role, Tls, TlsSite};
 
 use super::plan::Plan;
@@ -18,6 +19,8 @@ pub(super) fn load(plan: &Plan, platform: &Platform) -> Result<Option<Arc<Tls>>>
 }
 
 /// After a restore, this host may have the files of another controller. They include the key of the cluster's authority.
+///
+/// Blocks: it reads and writes the certificate.
 pub(super) fn take_own_name(plan: &Plan) -> Result<()> {
     let Some(home) = site(plan, &[]).home().filter(|home| home.authority_key().exists()) else { return Ok(()) };
     let failed = "the snapshot was restored, but this controller has no certificate";
@@ -42,9 +45,16 @@ fn site<'a>(plan: &'a Plan, owners: &'a [u32]) -> TlsSite<'a> {
 
 /// Renews certificates of the cluster's own authority, as long as the controller runs.
 pub(super) async fn renew_loop(tls: Arc<Tls>, addresses: Addresses) {
+    static RENEWAL: Lane = Lane::new("the controller's certificate", 1);
     let Some(home) = tls.home() else { return };
     loop {
-        match renew_controller(home, addresses.clone(), (Platform::real().wall_ms)() / 1000) {
+        let files = home.clone();
+        let addresses = addresses.clone();
+        let renew = move || {
+            renew_controller(&files, addresses, (Platform::real().wall_ms)() / 1000).map_err(|why| why.to_string())
+        };
+        let renewed = RENEWAL.call(home.path().display().to_string(), Duration::MAX, renew).await;
+        match renewed.unwrap_or_else(|why| Err(why.to_string())) {
             Ok(true) => tracing::info!("this controller's certificate was renewed"),
             Ok(false) => {}
             Err(why) => tracing::warn!("cannot renew this controller's certificate: {why}"),

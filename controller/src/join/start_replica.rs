@@ -1,7 +1,9 @@
 //! Opens the replica of this controller, and starts the tasks of a member.
 
 use std::sync::Arc;
+use std::time::Duration;
 
+use muster_channel::outside::Lane;
 use muster_model::cluster::Event;
 use muster_proto::wire::Need;
 use muster_raft_store::{Identity, Notification, OpenError, Options, Replica, StoreKind, Transport};
@@ -19,6 +21,10 @@ use crate::propose::{Clocks, Proposer, check_own_clock};
 use crate::raft_peers::{PeerTransport, RaftTransport};
 use crate::services::{add_one, priority};
 use crate::state::LocalReplica;
+
+static CONFIG_COPY: Lane = Lane::new("StateSaveLocation", 1).hangs_after(CONFIG_COPY_MAX);
+/// A disk that takes longer to store the configuration hangs.
+const CONFIG_COPY_MAX: Duration = Duration::from_secs(30);
 
 /// Opens the replica of `identity` in the controller's store.
 pub(crate) async fn start_replica(
@@ -156,8 +162,9 @@ async fn learn_config(controller: &ControllerContext, member: &ReplicaContext) {
         let (slurm_user, slurmd_user) = (&config.conf.slurm_user, &config.conf.slurmd_user);
         controller.auth.administrators.learn(&*controller.users, slurm_user, slurmd_user).await;
         if let StoreKind::Disk(directory) = controller.settings.store.clone() {
-            let stored = tokio::task::spawn_blocking(move || config::store(&directory, config.version, &config.files));
-            if let Ok(Err(why)) = stored.await {
+            let target = directory.display().to_string();
+            let store = move || config::store(&directory, config.version, &config.files);
+            if let Err(why) = CONFIG_COPY.io(target, CONFIG_COPY_MAX, store).await {
                 tracing::warn!(%why, "cannot store a copy of the configuration for the next start");
             }
         }
