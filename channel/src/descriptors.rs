@@ -1,5 +1,7 @@
 //! Descriptors that a daemon inherited, such as the lock file of flock(1) or the log of a deployment script. Programs that the daemon
 //! starts must not get them, because jobs of users are among those programs.
+//!
+//! May wait: it reads only a directory of the kernel.
 
 use std::fs;
 use std::io;

@@ -53,6 +53,8 @@ pub fn read_text(from: impl Read, bytes_max: usize, odd: OddBytes) -> io::Result
 ///
 /// # Errors
 /// As there.
+///
+/// Blocks: it reads the file.
 pub fn read_text_file(path: impl AsRef<Path>, odd: OddBytes) -> io::Result<String> {
     read_text(File::open(path)?, TEXT_BYTES_MAX, odd)
 }
@@ -61,6 +63,8 @@ pub fn read_text_file(path: impl AsRef<Path>, odd: OddBytes) -> io::Result<Strin
 ///
 /// # Errors
 /// As there. A link that leads to no file is an error too.
+///
+/// Blocks: it reads the file.
 pub fn read_optional_configuration(path: impl AsRef<Path>) -> io::Result<Option<String>> {
     match read_configuration(&path) {
         Err(why) if why.kind() == ErrorKind::NotFound => match fs::read_link(path) {
@@ -75,6 +79,8 @@ pub fn read_optional_configuration(path: impl AsRef<Path>) -> io::Result<Option<
 ///
 /// # Errors
 /// As [`read_text`].
+///
+/// Blocks: it reads the file.
 pub fn read_configuration(path: impl AsRef<Path>) -> io::Result<String> {
     // Lua has other comments, and no such lines.
     if path.as_ref().extension().is_some_and(|it| it == "lua") {
@@ -93,6 +99,8 @@ pub fn read_configuration(path: impl AsRef<Path>) -> io::Result<String> {
 ///
 /// # Errors
 /// Those of open(2) and mkdir(2).
+///
+/// Blocks: it opens the file.
 pub fn open_with_directories(path: &Path, options: &OpenOptions) -> io::Result<File> {
     match (options.open(path), path.parent()) {
         (Err(error), Some(directory)) if error.kind() == ErrorKind::NotFound => {

@@ -12,6 +12,8 @@
 //! controller.state                 where the state of this host's controller is, once it is a member
 //! controller.root                  the settings that this host's controller acts on as root
 //! ```
+//!
+//! May wait: daemons use this folder before they serve, or in a lane.
 
 use std::fs::{self, File, OpenOptions, Permissions};
 use std::io::{self, Write};

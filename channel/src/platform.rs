@@ -83,6 +83,7 @@ impl Platform {
 
 /// Memory that Linux could give to a process without swapping.
 fn free_memory_mib() -> Option<u64> {
+    // May wait: this file of the kernel always answers.
     let text = std::fs::read_to_string("/proc/meminfo").ok()?;
     let line = text.lines().find_map(|line| line.strip_prefix("MemAvailable:"))?;
     Some(line.split_whitespace().next()?.parse::<u64>().ok()? / 1024)

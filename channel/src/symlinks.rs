@@ -9,6 +9,8 @@ use rustix::fs::OFlags;
 use rustix::process::geteuid;
 
 /// Flags for `OpenOptionsExt::custom_flags`, with which opening `path` fails if it is another user's link.
+///
+/// Blocks: it looks at the path.
 pub fn link_flags(path: &Path) -> i32 {
     let link = fs::symlink_metadata(path).ok().filter(|found| found.is_symlink());
     let follow = link.is_some_and(|link| link.uid() == 0 || !geteuid().is_root());

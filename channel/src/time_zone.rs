@@ -1,4 +1,6 @@
 //! The time zone of this process, as `date` sees it.
+//!
+//! May wait: it reads only the time zones of the system.
 
 use std::path::PathBuf;
 use std::sync::LazyLock;

@@ -32,15 +32,19 @@ struct Disk;
 
 impl Source for Disk {
     fn read(&self, path: &str) -> Result<String, String> {
+        // May wait: only `read` uses this source.
         muster_channel::read_configuration(path).map_err(|why| why.to_string())
     }
 
     fn read_if_present(&self, path: &str) -> Result<Option<String>, String> {
+        // May wait: only `read` uses this source.
         muster_channel::read_optional_configuration(path).map_err(|why| why.to_string())
     }
 }
 
 /// Reads slurm.conf at `path`, its includes, and the other configuration files beside it.
+///
+/// Blocks: it reads the files.
 pub fn read(path: &Path) -> Parsed {
     conf::parse(&Disk, &path.to_string_lossy())
 }
@@ -56,6 +60,8 @@ const COPY: &str = "config";
 const COPY_BYTES_MAX: u64 = muster_channel::MESSAGE_BYTES_MAX as u64;
 
 /// The version that was in force when the controller with this directory ran last. An unreadable copy counts as none.
+///
+/// Blocks: it reads the copy.
 pub fn stored(state_dir: &Path) -> Option<(u64, ConfigFiles)> {
     // root reads it, and SlurmUser has written it.
     let flags = OFlag::O_NOFOLLOW | OFlag::O_NONBLOCK;
@@ -67,6 +73,8 @@ pub fn stored(state_dir: &Path) -> Option<(u64, ConfigFiles)> {
 }
 
 /// Replaces the copy by a newer version. After a restart, the log is applied again and brings older ones.
+///
+/// Blocks: it writes the copy.
 pub(crate) fn store(state_dir: &Path, version: u64, files: &ConfigFiles) -> std::io::Result<()> {
     if stored(state_dir).is_some_and(|(known, _)| known >= version) {
         return Ok(());

@@ -84,6 +84,7 @@ impl Controller {
         if let Some(found) = identity.as_ref().filter(|found| found.name != settings.name) {
             return Err(StartError::AnotherName { found: found.name.clone(), name: settings.name });
         }
+        // May wait: the controller does not serve yet.
         if let Some(why) = identity.as_ref().and_then(|found| join::is_superseded(&settings.store, found)) {
             return Err(StartError::Superseded(why));
         }

@@ -9,6 +9,7 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
     if std::env::args_os().next().is_some_and(|name| name == muster_controller::LUA_WORKER) {
+        // May wait: this is a process of its own.
         return muster_controller::run_lua_worker().map_or(ExitCode::FAILURE, |()| ExitCode::SUCCESS);
     }
     match daemon::run() {

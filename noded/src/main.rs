@@ -10,6 +10,7 @@ use muster_noded::{copy_as_user, host_plugins, supervise};
 
 fn main() -> ExitCode {
     if let Err(e) = muster_channel::close_on_exec() {
+        // May wait: there is no session yet.
         eprintln!("muster-noded: fatal: cannot keep inherited descriptors from jobs: {e}");
         return ExitCode::FAILURE;
     }

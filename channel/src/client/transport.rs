@@ -27,6 +27,7 @@ const KEEP_ALIVE: Duration = Duration::from_secs(2);
 pub(super) const PAUSE_FIRST: Duration = Duration::from_millis(10);
 /// An election takes half a second. So pauses are short for the time of [`ELECTION`], and longer after it.
 const PAUSE_MAX: Duration = Duration::from_millis(100);
+/// Longest pause after that time, when the outage is no mere election.
 const PAUSE_MAX_LATER: Duration = Duration::from_millis(1000);
 const ELECTION: Duration = Duration::from_secs(5);
 /// Longest pause that a controller can ask for in one answer.

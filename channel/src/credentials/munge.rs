@@ -209,6 +209,7 @@ struct Functions {
 }
 
 impl Functions {
+    /// Blocks: it loads the library.
     fn load() -> Result<Self, CredentialError> {
         let unavailable = |e: libloading::Error| {
             CredentialError::Unavailable(format!("cannot load {LIBRARY}: {e} (install the package libmunge2)"))

@@ -7,6 +7,8 @@
 //!
 //! The secret is sent only to a controller whose certificate the token's authority has signed. Private keys of hosts
 //! never travel. See docs/operating/install.md.
+//!
+//! May wait: it runs in a command, before a daemon serves, or in a lane.
 
 mod applicant;
 mod discovery;

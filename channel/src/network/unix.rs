@@ -1,4 +1,6 @@
 //! A server's unix socket. Every local user may connect.
+//!
+//! May wait: it runs before a daemon serves.
 
 use std::fs::{self, Permissions};
 use std::io;

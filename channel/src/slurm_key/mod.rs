@@ -6,6 +6,8 @@
 //! ```
 //!
 //! No daemon ever opens a credential for another process.
+//!
+//! May wait: as with munge, each credential is made and read on a thread of the blocking pool, and their number is limited.
 
 mod client_user;
 mod command;

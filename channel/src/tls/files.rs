@@ -1,4 +1,6 @@
 //! Reads certificates and keys, and checks that only root or the daemon's own user can have written them.
+//!
+//! May wait: its callers run before a daemon serves, or in a lane.
 
 use std::fs::File;
 use std::io::{self, Read};

@@ -1,4 +1,6 @@
 //! Loads the certificates that slurm.conf names, or those that this host has joined with.
+//!
+//! May wait: it runs in a command, or before a daemon serves.
 
 use std::collections::BTreeMap;
 use std::path::Path;

@@ -19,6 +19,7 @@ pub(crate) struct DiscoveryService {
 impl DiscoveryService {
     pub(crate) fn new(controller: Arc<ControllerContext>) -> Self {
         let path = controller.settings.home.as_ref().map(|home| home.authority(Role::Replica));
+        // May wait: this runs once, when the controller starts.
         Self { authority: path.and_then(|path| std::fs::read_to_string(path).ok()).unwrap_or_default(), controller }
     }
 }

@@ -1,4 +1,6 @@
 //! The addresses of controllers.
+//!
+//! May wait: it runs before the controller serves.
 
 use std::net::{IpAddr, TcpListener, ToSocketAddrs};
 

@@ -1,4 +1,6 @@
 //! `--inspect` and `--restore`: snapshots of `muster snapshot save`.
+//!
+//! May wait: it runs in place of the daemon.
 
 use std::fs::{self, File};
 use std::io::BufReader;

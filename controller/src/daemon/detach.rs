@@ -1,4 +1,6 @@
 //! Runs the daemon in the background. The command ends when the daemon serves, as service managers and scripts expect.
+//!
+//! May wait: it runs before the controller serves.
 
 use std::fs::File;
 use std::io::{Read, Write};

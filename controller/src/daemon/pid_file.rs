@@ -1,4 +1,6 @@
 //! The pid file.
+//!
+//! May wait: it runs before the controller serves, or after that.
 
 use std::fs::{self, OpenOptions};
 use std::io::{self, Write};

@@ -1,4 +1,6 @@
 //! The plan for the start, from the configuration and the flags. Everything is checked before anything is started.
+//!
+//! May wait: it runs before the controller serves.
 
 use std::collections::BTreeMap;
 use std::fs::{self, OpenOptions};

@@ -1,4 +1,6 @@
 //! `--recover`: the cluster continues with this replica alone, after a majority was lost for good.
+//!
+//! May wait: it runs in place of the daemon.
 
 use anyhow::{Result, bail};
 use muster_raft_store::{Recovered, survivor};

@@ -2,6 +2,8 @@
 //!
 //! A host that has joined reads them from its copy of the configuration in force. SlurmUser can change that
 //! configuration, and must not become root by it. So the values of the first start stay, until root removes their record.
+//!
+//! May wait: it runs before the controller serves.
 
 use std::fs;
 use std::io::ErrorKind;

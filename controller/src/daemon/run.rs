@@ -1,4 +1,6 @@
 //! Does what the command line says.
+//!
+//! May wait: it runs before the controller serves.
 
 use anyhow::{Context, Result};
 

@@ -1,4 +1,6 @@
 //! `--skip-entry INDEX`: skips a log entry that crashes every controller that applies it.
+//!
+//! May wait: it runs in place of the daemon.
 
 use anyhow::{Result, bail};
 use muster_raft_store::{SkippableEntry, skip_entry, skippable};

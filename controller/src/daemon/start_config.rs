@@ -1,4 +1,6 @@
 //! The configuration that a controller starts with: the stored version, with the local keys of this host's own files.
+//!
+//! May wait: it runs before the controller serves.
 
 use std::path::{Path, PathBuf};
 

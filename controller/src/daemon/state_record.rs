@@ -1,5 +1,7 @@
 //! Remembers, outside of the state directory, that this host's controller has a state. If the directory is empty later,
 //! its disk is probably not mounted. The cluster would take the controller for a new one, and retire the real store.
+//!
+//! May wait: it runs before the controller serves.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{Read, Write};

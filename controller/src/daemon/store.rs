@@ -1,4 +1,6 @@
 //! The store of this controller, while the controller does not run.
+//!
+//! May wait: it runs before the controller serves.
 
 use std::fs;
 use std::net::{TcpStream, ToSocketAddrs};

@@ -1,4 +1,6 @@
 //! SlurmUser: the user that this process runs as.
+//!
+//! May wait: it runs before the controller serves.
 
 use anyhow::{Context, Result, bail};
 use nix::unistd::{Gid, Uid, User, geteuid, setgid, setgroups, setuid};

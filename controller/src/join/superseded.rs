@@ -26,6 +26,7 @@ pub(super) async fn end_when_superseded(
     while claims.changed().await.is_ok() {
         let claim = claims.borrow_and_update().clone();
         let Some(newer) = proven_generation(&controller, &identity, &claim).await else { continue };
+        // May wait: the controller ends after this, and must not serve any more.
         if let StoreKind::Disk(directory) = &controller.settings.store
             && let Err(why) = write_marker(directory, newer)
         {
@@ -36,6 +37,8 @@ pub(super) async fn end_when_superseded(
 }
 
 /// Why the replica of this store must not run. A recovery gives a store a generation above that of the marker.
+///
+/// Blocks: it reads the marker.
 pub(crate) fn is_superseded(store: &StoreKind, identity: &Identity) -> Option<String> {
     let StoreKind::Disk(directory) = store else { return None };
     let marker = directory.join(MARKER);
@@ -59,6 +62,8 @@ async fn proven_generation(controller: &ControllerContext, own: &Identity, claim
 }
 
 /// `None`: there is none.
+///
+/// Blocks: it reads the file.
 fn read_marker(path: &Path) -> io::Result<Option<u64>> {
     match std::fs::read_to_string(path) {
         Err(why) if why.kind() == io::ErrorKind::NotFound => Ok(None),
@@ -66,6 +71,7 @@ fn read_marker(path: &Path) -> io::Result<Option<u64>> {
     }
 }
 
+/// Blocks: it writes the file.
 fn write_marker(directory: &Path, generation: u64) -> io::Result<()> {
     let next = directory.join(MARKER).with_extension("new");
     let mut file = File::create(&next)?;

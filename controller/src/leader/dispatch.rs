@@ -23,6 +23,7 @@ use crate::request::{ENVIRONMENT_BYTES_MAX, PROGRAM_BYTES_MAX};
 
 /// An order that is not confirmed is repeated after this pause. Each further pause is twice as long.
 const REPEAT_FIRST: Duration = Duration::from_secs(1);
+/// Longest pause before an order is repeated.
 const REPEAT_MAX: Duration = Duration::from_secs(30);
 /// Size of a message without its order, bytes at most.
 const FRAMING_BYTES: usize = 64;

@@ -55,6 +55,7 @@ pub(super) async fn read(
         }
         Some(kind) if bytes.len() <= SMALL_BYTES && !kind.is_yaml() => parse(&bytes, kind),
         Some(kind) => {
+            // May wait: it only computes, on a thread of the blocking pool.
             tokio::task::spawn_blocking(move || parse(&bytes, kind)).await.unwrap_or_else(|why| Err(why.to_string()))
         }
     };

@@ -1,6 +1,8 @@
 //! Very long answers that are written at the same time take turns. Even at a low priority, clients that poll the whole queue
 //! would keep all processors busy, and jobs would start later. A turn also gives way to a change of the cluster, because
 //! more work follows that at once. An answer that is alone is not slowed.
+//!
+//! May wait: long answers are written on threads of the blocking pool.
 
 use std::io::{self, Write};
 use std::sync::{LazyLock, Mutex, PoisonError};

@@ -29,6 +29,7 @@ pub(super) fn in_background<T: Send + 'static, F: FnOnce() -> io::Result<T> + Se
     runtime: &Handle,
     work: F,
 ) -> impl Future<Output = io::Result<T>> + use<T, F> {
+    // May wait: it computes and waits for the client, on a thread of the blocking pool.
     let running = runtime.spawn(async { tokio::task::spawn_blocking(work).await });
     async { running.await?? }
 }

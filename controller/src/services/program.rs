@@ -164,7 +164,8 @@ impl Programs for Processes {
             if !startable::is_pattern(pattern) {
                 return Ok(vec![owned.into()]);
             }
-            match kind.lane().io(pattern, START_MAX, move || startable::matching(&owned)).await {
+            let lane = kind.lane();
+            match lane.io(pattern, START_MAX, move || startable::matching(&owned)).await {
                 Ok(paths) => Ok(paths),
                 Err(why) if why.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
                 Err(why) => Err(ProgramError::NotStarted(format!("{pattern}: {why}"))),
@@ -175,7 +176,8 @@ impl Programs for Processes {
     fn try_start<'a>(&'a self, kind: ProgramKind, pattern: &'a str) -> BoxFuture<'a, Result<(), String>> {
         Box::pin(async move {
             let owned = pattern.to_owned();
-            let checked = kind.lane().call(pattern, TRIAL_MAX, move || startable::check(&owned)).await;
+            let lane = kind.lane();
+            let checked = lane.call(pattern, TRIAL_MAX, move || startable::check(&owned)).await;
             match checked {
                 // The trial has only waited for its turn, behind many starts.
                 Err(_) if !hangs().iter().any(|hang| hang.subject == kind.key()) => Ok(()),

@@ -58,7 +58,7 @@ pub(super) fn check(config: &mut Config, places: &Places, findings: &mut Finding
 }
 
 fn check_globals(config: &Config, places: &Places, findings: &mut Findings) {
-    // slurm.conf(5): "MaxArraySize … the maximum value is 4000001".
+    /// The largest `MaxArraySize`, as in slurm.conf(5).
     const ARRAY_SIZE_MAX: u32 = 4_000_001;
     if config.max_array_size > ARRAY_SIZE_MAX {
         findings.error(places.of_setting("MaxArraySize"), format!("MaxArraySize cannot exceed {ARRAY_SIZE_MAX}"));

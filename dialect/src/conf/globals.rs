@@ -313,6 +313,7 @@ fn read_known(name: &str, pair: &Pair, fields: &mut Fields, findings: &mut Findi
 
 /// Slurm keeps cluster names in lower case.
 fn cluster_name(fields: &Fields, top: Place, findings: &mut Findings) -> String {
+    /// The longest `ClusterName`. It is a part of the names of files.
     const NAME_CHARS_MAX: usize = 40;
     let Some(name) = fields.text("ClusterName") else {
         if !fields.has("ClusterName") {

@@ -75,6 +75,7 @@ impl Writers {
         if of_attempt.len() >= WRITERS_PER_ATTEMPT_MAX {
             return Err(Errno::EAGAIN.into());
         }
+        // May wait: it starts this daemon's own program, whose file has just answered.
         let mut child = daemon_children::start(|| command.spawn(), |child| child.id().map(|pid| pid as i32))?;
         let (search, pid) = (Search::default(), child.id().unwrap_or(0) as i32);
         of_attempt.extend(search.read(pid));

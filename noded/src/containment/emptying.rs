@@ -16,6 +16,7 @@ use crate::spool::{exit_record, step_directory, step_socket};
 use crate::step_protocol::confinement::Cgroups;
 
 const ROUND_FIRST: Duration = Duration::from_millis(5);
+/// Longest pause between two searches for processes.
 const ROUND_MAX: Duration = Duration::from_millis(500);
 /// A process that forks while it is searched for is found in the next round.
 const EMPTY_ROUNDS: u32 = 2;

@@ -25,6 +25,7 @@ pub(crate) const MARKER: &str = "MUSTER_STEP";
 
 /// Between two rounds of killing.
 const ROUND_FIRST: Duration = Duration::from_millis(1);
+/// Longest pause between two searches for processes.
 const ROUND_MAX: Duration = Duration::from_millis(200);
 
 /// Makes this process the root of the step: its descendants cannot leave it.

@@ -52,6 +52,7 @@ pub(crate) fn main() -> ExitCode {
     // The plugins of hwloc find devices, which is not needed here, and leave megabytes of libraries in memory.
     // SAFETY: no thread was started yet.
     unsafe { std::env::set_var("HWLOC_PLUGINS_PATH", "") };
+    // May wait: there is no session yet.
     let flags = match Flags::parse(lexopt::Parser::from_env()) {
         Ok(Command::Run(flags)) => flags,
         Ok(Command::Print(text)) => {
@@ -65,6 +66,7 @@ pub(crate) fn main() -> ExitCode {
         }
     };
     if flags.print_hardware {
+        // May wait: this is printed in place of running the daemon.
         println!("{}", hardware_line::print(flags.node_name.as_deref()));
         return ExitCode::SUCCESS;
     }
@@ -197,6 +199,7 @@ async fn reload_loop(follower: Arc<Follower>, changed: Arc<Notify>, reloaded: mp
     loop {
         changed.notified().await;
         let follower = follower.clone();
+        // May wait: `change_config` runs it in its lane.
         if let Some(options) = change_config(follower.source(), move || follower.read_again()).await {
             // Fails only while the daemon ends.
             let _ = reloaded.send(options).await;

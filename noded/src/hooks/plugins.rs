@@ -20,6 +20,7 @@ use crate::job_variables;
 
 /// For slurmd_exit.
 const EXIT_MAX: Duration = Duration::from_secs(5);
+/// One line of a plug-in in the log. A longer one is split.
 const LINE_BYTES_MAX: u64 = 8 * 1024;
 
 static PLUGINS: Lane = Lane::new("PlugStackConfig", STARTS_MAX);

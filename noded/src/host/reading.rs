@@ -1,4 +1,6 @@
 //! Reading files of which the absence is an answer. A read that fails for another reason is no answer.
+//!
+//! May wait: it reads only files of the kernel and of the spool.
 
 use std::fs;
 use std::io;

@@ -39,6 +39,7 @@ impl MeterSettings {
     pub fn of(config: &Config, node: &NodeConf, slurm_conf: &Path) -> Self {
         let (mut energy, path) = (config.energy(), slurm_conf.with_file_name(ACCT_GATHER_CONF));
         if energy.ipmi {
+            // May wait: this runs at the start, or in the lane of the configuration.
             let file = unless_gone(read_configuration(&path)).inspect_err(|e| warn!("{}: {e}", path.display()));
             for (key, why) in energy.read_file(&file.ok().flatten().unwrap_or_default()) {
                 why.inspect(|why| warn!("{}: {key} has no effect: {why}", path.display()));
@@ -160,6 +161,7 @@ impl Reader {
 }
 
 fn millidegrees_in(path: &str) -> Result<i32, String> {
+    // May wait: this runs in the lane of the meters.
     let text = read_configuration(path).map_err(|e| format!("{path}: {e}"))?;
     text.trim().parse().map_err(|_| format!("{path} has no whole number"))
 }

@@ -17,6 +17,7 @@ use super::opening::{HELLO_MAX, NextSession, SessionEnd, UP_WAITING_MAX};
 /// How long a controller may take to answer the Hello, unless it asks for more. This time doubles after each silence.
 const HELLO: Duration = Duration::from_secs(5);
 const PAUSE_FIRST_MS: u64 = 20;
+/// Longest pause between two tries to reach a leader.
 const PAUSE_MAX_MS: u64 = 2_000;
 /// After a refusal that only an administrator can mend, for example because another machine has this node's name.
 const PAUSE_REFUSED_MS: u64 = 10_000;

@@ -35,6 +35,7 @@ use crate::step_protocol::confinement::Cgroups;
 
 /// Between two rounds of killing.
 const ROUND_FIRST: Duration = Duration::from_millis(1);
+/// Longest pause between two searches for processes.
 const ROUND_MAX: Duration = Duration::from_millis(200);
 /// After the end of the lease, the supervisor has this time to end the step itself and to write its notice.
 const SUPERVISOR_FIRST: Duration = Duration::from_millis(500);

@@ -40,7 +40,7 @@ impl JobNamespace<'_> {
 
     pub(super) async fn end(&self) {
         if let Some(Ok(conf)) = &self.site.hooks.job_container
-            && self.exists().await
+            && self.is_made().await
             && let Err(why) = self.run(conf.clone_epilog.as_ref(), Hook::Epilog).await
         {
             warn!("{why:#}");
@@ -56,6 +56,7 @@ impl JobNamespace<'_> {
         let conf = conf.clone().map_err(Error::msg)?;
         for path in [self.context.spool.clone(), self.site.slurm_conf.into()] {
             let copy = conf.clone();
+            // May wait: `in_base_path` runs it in its lane.
             in_base_path(self.attempt, move || check_visible(&copy, &path)).await??;
         }
         let (job_id, uid, node) = (facts.job_id, job.identity.uid, self.site.node_name.to_owned());
@@ -71,11 +72,11 @@ impl JobNamespace<'_> {
     async fn run(&self, script: Option<&NamespaceScript>, like: Hook) -> Result<()> {
         let (Some(script), directory) = (script, self.directory()) else { return Ok(()) };
         let mut variables = vec![("SLURM_JOB_MOUNTPOINT_SRC", directory.path()?.to_string_lossy().into_owned())];
-        variables.extend(self.exists().await.then(|| ("SLURM_NS", directory.handle())));
+        variables.extend(self.is_made().await.then(|| ("SLURM_NS", directory.handle())));
         self.site.run_for_namespace(script, like, self.prepare, variables).await.map_err(Error::msg)
     }
 
-    async fn exists(&self) -> bool {
+    async fn is_made(&self) -> bool {
         let directory = self.directory();
         in_base_path(self.attempt, move || !directory.is_stale()).await.unwrap_or(false)
     }
@@ -88,6 +89,7 @@ impl JobNamespace<'_> {
 /// Removes the namespace and its files, if the attempt has any.
 pub(super) async fn remove(context: &Context, attempt: AttemptKey) {
     let directory = JobDirectory::of(&context.spool, attempt);
+    // May wait: it looks at a link in the spool.
     if directory.exists() {
         let _no_sweep = context.namespace_sweep.read().await;
         let _ = in_base_path(attempt, move || directory.remove()).await;

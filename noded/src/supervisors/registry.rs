@@ -155,6 +155,7 @@ impl Steps for Supervisors {
                     self.context.remove_files(step);
                 }
                 // A directory that is left would prevent a second start.
+                // May wait: it looks into the spool, before the session begins.
                 if !matches!(self.context.directory(step).try_exists(), Ok(false)) {
                     found.push(self.find(step));
                 }

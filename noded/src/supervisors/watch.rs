@@ -33,6 +33,7 @@ const LOOK_AGAIN: Duration = Duration::from_millis(50);
 /// How long an attach waits for a supervisor that is being started, and between two tries.
 const ATTACH_MAX: Duration = Duration::from_secs(30);
 const ATTACH_RETRY_FIRST: Duration = Duration::from_millis(5);
+/// Longest pause between two tries to reach a supervisor.
 const ATTACH_RETRY_MAX: Duration = Duration::from_millis(250);
 
 /// Starts the supervisor if there is something to launch, and reports until the step has ended.

@@ -73,6 +73,7 @@ async fn described(call: &mut RestCall, reads_lines: bool) -> Result<Vec<Describ
     if !reads_lines && call.header("content-length").is_some_and(|bytes| is_quick(&body, bytes)) {
         return read(&body, false, &config.conf, now_ms, &mut call.warnings);
     }
+    // May wait: it only computes, on a thread of the blocking pool.
     let reading =
         tokio::task::spawn_blocking(move || (read(&body, reads_lines, &config.conf, now_ms, &mut warnings), warnings));
     let jobs;

@@ -2,6 +2,8 @@
 //!
 //! The ids of a user's groups cost one look-up. Each name costs another one, for which a directory fetches all members of the
 //! group. So membership is decided by id, and only the groups that a rule names are waited for.
+//!
+//! May wait: its look-ups run on the threads of `lookups.rs`.
 
 use std::collections::BTreeSet;
 use std::ffi::CString;
