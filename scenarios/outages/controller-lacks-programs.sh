@@ -14,6 +14,7 @@ duties() { muster doctor --no-jobs | grep ' duties '; }
 start_site plain PrologSlurmctld=/run/scenario/site/prolog
 
 await 30 "*c3: PrologSlurmctld, for * s: $DIR/site/prolog: No such file*" duties
+await 30 'cannot serve: a program or script*' curl -s --noproxy '*' http://127.0.0.3:6817/readyz
 submit alice --no-requeue --wrap true
 await_state "$JOB" CONFIGURING
 submit alice --no-requeue --wrap true

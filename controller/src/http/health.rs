@@ -2,10 +2,12 @@
 
 use std::time::Duration;
 
+use muster_dialect::conf::extensions::JOB_SUBMIT;
 use muster_proto::wire::Need;
 
 use crate::context::ControllerContext;
 use crate::services::health::{describe, worst};
+use crate::services::program::ProgramKind;
 
 /// If the quorum does not answer within this time, the controller is not ready.
 const READY_WITHIN: Duration = Duration::from_secs(1);
@@ -23,8 +25,11 @@ pub(super) fn lives(controller: &ControllerContext) -> Result<String, String> {
 pub(super) async fn serves(controller: &ControllerContext) -> Result<String, String> {
     lives(controller)?;
     let mut problems = controller.health.problems();
-    // Only the leader runs the site's programs. If all controllers lack one, a balancer must still reach them.
-    problems.retain(|problem| problem.need() != Need::SitePrograms);
+    // If all controllers lack a program that no job waits for, a balancer must still reach them.
+    let needed_by_jobs = [ProgramKind::Prolog.key(), JOB_SUBMIT.name];
+    if !needed_by_jobs.into_iter().any(|key| controller.health.troubles.fails_trial(key)) {
+        problems.retain(|problem| problem.need() != Need::SitePrograms);
+    }
     match worst(&problems) {
         Need::None => {}
         need => return Err(format!("cannot serve: {}", describe(need))),
