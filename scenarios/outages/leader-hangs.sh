@@ -35,3 +35,10 @@ await 20 '*c1 hangs: its port accepts connections*' muster status
 
 kill -9 $!
 eventually 30 eval '! muster status 2>&1 | grep -qE "hangs|cannot serve"' || fail "a healthy c1" "$(muster status)"
+
+# Right after its death, a follower is no longer counted.
+make_leader c2
+kill_daemons c3
+run muster upgrade check
+expect_match '1 .*Not safe.*c3.*' "$RC $OUT"
+expect_part '2 of 3 voters answer' "$(muster status)"

@@ -39,7 +39,7 @@ pub(super) fn run(site: &Site, reach: &Reach, json: bool) -> u8 {
 }
 
 /// The leader's list of the replicas, and the answer of each controller.
-async fn survey(site: &Site, reach: &Reach) -> (Option<ReplicaList>, Vec<ControllerAnswer>) {
+pub(super) async fn survey(site: &Site, reach: &Reach) -> (Option<ReplicaList>, Vec<ControllerAnswer>) {
     // The look-ups have their own time, so that a slow name server does not use up the wait for a leader.
     futures::future::join_all(reach.client.controllers().iter().map(|address| look_up(address))).await;
     let mut list = ask(site, reach).await;

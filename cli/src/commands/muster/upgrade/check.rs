@@ -7,7 +7,7 @@ use muster_fields::own::Status;
 use muster_proto::wire::{ReplicaInfo, ReplicaList};
 use serde_json::json;
 
-use super::super::ping::ping;
+use super::super::replicas;
 use super::super::table::aligned;
 use super::super::{print, told};
 use super::changes::Changes;
@@ -38,7 +38,8 @@ pub(super) async fn run(site: &Site, reach: &Reach, json: bool) -> u8 {
 
 /// `muster status` also asks each controller itself, and so knows of a failure before the leader does.
 async fn mark_unreachable(site: &Site, reach: &Reach, list: &mut ReplicaList) {
-    let status = Status::new(&site.config.cluster_name, Some(list), &ping(site, reach).await);
+    let (newer, pinged) = replicas::survey(site, reach).await;
+    let status = Status::new(&site.config.cluster_name, newer.as_ref(), &pinged);
     for line in status.replicas.iter().filter(|line| line.role == "unreachable") {
         if let Some(replica) = list.replicas.iter_mut().find(|it| it.name == line.name) {
             replica.role.clone_from(&line.role);
