@@ -1,6 +1,6 @@
 //! A leader whose worker threads make no progress stops leading, whatever has blocked them.
 //!
-//! Raft has its own thread, which would go on sending heartbeats while nobody is served. So this task runs on Raft's thread.
+//! Raft has its own thread, which would go on sending heartbeats while no request is answered. So this task runs on Raft's thread.
 //! It must not wait for a worker, and must not take the lock of the state.
 
 use std::sync::Arc;

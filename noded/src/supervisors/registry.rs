@@ -164,7 +164,7 @@ impl Steps for Supervisors {
                 orphaned_steps::end_all(&self.context.spool).await;
             }
             for step in orphaned_steps::supervised(&self.context.spool) {
-                // It has begun, although somebody has removed its directory.
+                // The step has begun, because its supervisor runs. Its directory was removed by hand.
                 if !found.iter().any(|known| known.step == step) {
                     found.push(FoundStep { step, found: SupervisorState::Lost });
                 }
