@@ -34,6 +34,8 @@ pub(crate) struct AppendReply {
 /// The result of an append.
 pub(crate) mod append_outcome {
     pub(crate) const SUCCESS: u32 = 1;
+    /// Reserved: no release sends it.
+    #[cfg(test)]
     pub(crate) const PARTIAL: u32 = 2;
     pub(crate) const CONFLICT: u32 = 3;
     pub(crate) const HIGHER_VOTE: u32 = 4;

@@ -42,10 +42,13 @@ impl PeerAcknowledgements {
         self.peers().get(&peer).filter(|known| known.vote == *vote)?.up_to
     }
 
-    /// `peer` acknowledged all entries up to `up_to`.
+    /// `peer` acknowledged all entries up to `up_to`. A late answer to an earlier leadership changes nothing.
     pub(super) fn note(&self, peer: u64, vote: &Vote, up_to: Option<LogId>) {
         let mut peers = self.peers();
         let known = peers.entry(peer).or_insert_with(|| PeerState::new(*vote));
+        if *vote < known.vote {
+            return;
+        }
         if known.vote != *vote {
             *known = PeerState::new(*vote);
         }
@@ -99,6 +102,17 @@ mod tests {
         assert!(!known.is_distrusted(2, &later) && known.up_to(2, &later).is_none());
         known.note(2, &later, Some(id(2, 5)));
         assert!(!known.is_distrusted(2, &later) && known.distrusted(3).is_empty());
+    }
+
+    #[test]
+    fn a_late_answer_to_an_earlier_leadership_does_not_restore_the_trust() {
+        let known = PeerAcknowledgements::default();
+        let vote = Vote::new_committed(5, 1);
+        known.note(2, &vote, Some(id(5, 9)));
+        assert!(known.note_missing(2, &vote, id(5, 9), Some(id(5, 9))));
+        known.note(2, &Vote::new_committed(3, 1), Some(id(3, 7)));
+        assert!(known.is_distrusted(2, &vote));
+        assert_eq!(known.up_to(2, &vote), Some(id(5, 9)));
     }
 
     #[test]

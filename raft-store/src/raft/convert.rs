@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use openraft::EntryPayload;
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, VoteRequest, VoteResponse};
+use openraft::raft::{AppendEntriesRequest, AppendError, AppendResult, VoteRequest, VoteResponse};
 use openraft::raft::{TransferLeaderError, TransferLeaderRequest, TransferLeaderResponse};
 use prost::Message;
 
@@ -133,25 +133,30 @@ fn check_consecutive(previous: Option<Position>, entries: &[Entry]) -> Result<()
     Ok(())
 }
 
-pub(crate) fn encode_append_reply(reply: &AppendEntriesResponse<Types>) -> Bytes {
-    let (outcome, matched, vote) = match reply {
-        AppendEntriesResponse::Success => (append_outcome::SUCCESS, None, None),
-        AppendEntriesResponse::PartialSuccess(matched) => {
-            (append_outcome::PARTIAL, matched.as_ref().map(position), None)
-        }
-        AppendEntriesResponse::Conflict => (append_outcome::CONFLICT, None, None),
-        AppendEntriesResponse::HigherVote(vote) => (append_outcome::HIGHER_VOTE, None, Some(vote_record(vote))),
+/// The reply has no position, because the leader knows its request. Without a hint, it searches for the last common entry.
+pub(crate) fn encode_append_reply(reply: &AppendResult<Types>) -> Bytes {
+    let (outcome, vote) = match reply {
+        Ok(_) => (append_outcome::SUCCESS, None),
+        Err(AppendError::Conflict { .. }) => (append_outcome::CONFLICT, None),
+        Err(AppendError::HigherVote(vote)) => (append_outcome::HIGHER_VOTE, Some(vote_record(vote))),
     };
-    AppendReply { outcome, matched, vote }.encode_to_vec().into()
+    AppendReply { outcome, matched: None, vote }.encode_to_vec().into()
 }
 
-pub(super) fn decode_append_reply(body: Bytes) -> Result<AppendEntriesResponse<Types>, String> {
+/// Decodes the reply to an append that follows `previous` and ends at `last`.
+pub(super) fn decode_append_reply(
+    body: Bytes,
+    previous: Option<LogId>,
+    last: Option<LogId>,
+) -> Result<AppendResult<Types>, String> {
     let reply = AppendReply::decode(body).map_err(|error| error.to_string())?;
     match (reply.outcome, reply.vote) {
-        (append_outcome::SUCCESS, _) => Ok(AppendEntriesResponse::Success),
-        (append_outcome::PARTIAL, _) => Ok(AppendEntriesResponse::PartialSuccess(reply.matched.map(log_id))),
-        (append_outcome::CONFLICT, _) => Ok(AppendEntriesResponse::Conflict),
-        (append_outcome::HIGHER_VOTE, Some(higher)) => Ok(AppendEntriesResponse::HigherVote(vote(higher))),
+        (append_outcome::SUCCESS, _) => Ok(Ok(last)),
+        (append_outcome::CONFLICT, _) => {
+            let log_id = previous.ok_or("an append to an empty log cannot conflict")?;
+            Ok(Err(AppendError::Conflict { log_id, hint: None }))
+        }
+        (append_outcome::HIGHER_VOTE, Some(higher)) => Ok(Err(AppendError::HigherVote(vote(higher)))),
         (other, _) => Err(format!("append outcome {other} is unknown")),
     }
 }
@@ -160,17 +165,14 @@ pub(crate) fn encode_vote_request(request: &VoteRequest<Types>) -> Bytes {
     let message = crate::encoding::VoteRequest {
         vote: vote_record(&request.vote),
         last: request.last_log_id.as_ref().map(position),
-        transfer: request.leadership_transfer,
+        transfer: request.leadership_transfer_from.is_some(),
     };
     message.encode_to_vec().into()
 }
 
 pub(crate) fn vote_request(body: Bytes) -> Result<VoteRequest<Types>, String> {
     let message = crate::encoding::VoteRequest::decode(body).map_err(|error| error.to_string())?;
-    let mut request = VoteRequest::new(vote(message.vote), message.last.map(log_id));
-    // It makes openraft ignore its own lease, which is far too long. The pre-vote protects a working leader.
-    request.leadership_transfer = true;
-    Ok(request)
+    Ok(VoteRequest::new(vote(message.vote), message.last.map(log_id)))
 }
 
 pub(crate) fn encode_vote_reply(reply: &VoteResponse<Types>) -> Bytes {
@@ -269,7 +271,8 @@ mod tests {
         for length in 0..64 {
             let bytes: Bytes = (0..length).map(|at| (at * 37 + length) as u8).collect::<Vec<_>>().into();
             let _ = (decode_append(bytes.clone()), vote_request(bytes.clone()), transfer_request(bytes.clone()));
-            let _ = (decode_entry(bytes.clone()), decode_append_reply(bytes.clone()), decode_vote_reply(bytes));
+            let _ =
+                (decode_entry(bytes.clone()), decode_append_reply(bytes.clone(), None, None), decode_vote_reply(bytes));
         }
     }
 }

@@ -1,6 +1,8 @@
 //! openraft's network on [`Transport`]. Every error is `Unreachable`, because openraft then pauses before it tries
-//! again. It does not pause if an exchange for appends cannot be opened, or breaks. It would retry without end, and
-//! elections on the same thread would get no time. So errors of an exchange are returned after a pause.
+//! to replicate again. It does not pause between heartbeats, and every read sends one. So errors of an exchange are returned after
+//! a pause: otherwise a busy leader would connect to a dead peer for each read.
+//!
+//! openraft cancels no heartbeat, vote or append, even after its leadership has ended. So each call here has a time-out.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
@@ -11,7 +13,7 @@ use futures::future::{BoxFuture, Either, FutureExt};
 use futures::stream::{BoxStream, Stream, StreamExt};
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{Backoff, RPCOption, RaftNetworkFactory};
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult};
+use openraft::raft::{AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse};
 use openraft::raft::{TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse};
 use openraft::{OptionalSend, RaftNetworkV2};
 use tokio::time::Instant;
@@ -21,7 +23,7 @@ use super::convert::{
     decode_append_reply, decode_snapshot_reply, decode_transfer_reply, decode_vote_reply, encode_append,
     encode_transfer, encode_vote_request,
 };
-use super::notices::{self, Place};
+use super::notices;
 use super::snapshot::{SnapshotData, chunks};
 use super::{LogId, Member, Patience, Snapshot, Types, Vote};
 use crate::fault::Fault;
@@ -114,9 +116,9 @@ impl Link {
         &'a self,
         exchange: &dyn PeerExchange,
         request: AppendEntriesRequest<Types>,
-    ) -> impl Future<Output = AppendResult> + use<'a> {
+    ) -> impl Future<Output = Answer> + use<'a> {
         let (vote, previous) = (request.vote, request.prev_log_id);
-        let last = request.entries.last().map_or(previous, |entry| Some(entry.log_id));
+        let last = request.last_log_id();
         let before = self.network.acknowledgements.up_to(self.to.replica, &vote);
         let is_heartbeat = request.entries.is_empty() && previous <= before;
         let timeout = if is_heartbeat { self.heartbeat_timeout() } else { self.network.append_timeout };
@@ -127,13 +129,9 @@ impl Link {
             if is_heartbeat {
                 self.note_heartbeat(began.elapsed(), timeout, answer.is_ok());
             }
-            let reply = decode_append_reply(answer?).map_err(unreachable)?;
-            if previous.is_none() && matches!(reply, AppendEntriesResponse::Conflict) {
-                return Err(unreachable("an append to an empty log cannot conflict"));
-            }
-            self.check_reply(&vote, previous, before, last, &reply)?;
-            let partial = matches!(&reply, AppendEntriesResponse::PartialSuccess(matched) if *matched != last);
-            Ok((reply.into_stream_result(previous, last), partial))
+            let reply = decode_append_reply(answer?, previous, last).map_err(unreachable)?;
+            self.check_reply(&vote, before, &reply)?;
+            Ok(reply)
         }
     }
 
@@ -142,28 +140,23 @@ impl Link {
     fn check_reply(
         &self,
         vote: &Vote,
-        previous: Option<LogId>,
         before: Option<LogId>,
-        last: Option<LogId>,
-        reply: &AppendEntriesResponse<Types>,
+        reply: &AppendResult<Types>,
     ) -> Result<(), RPCError<Types>> {
         let (known, replica) = (&self.network.acknowledgements, self.to.replica);
-        let acknowledged = match reply {
-            AppendEntriesResponse::HigherVote(_) => return Ok(()),
-            AppendEntriesResponse::Conflict => None,
-            AppendEntriesResponse::Success => Some(last),
-            AppendEntriesResponse::PartialSuccess(matched) => Some(*matched),
-        };
-        if let (None, Some(missing)) = (acknowledged, previous)
-            && known.note_missing(replica, vote, missing, before)
+        if let Err(AppendError::HigherVote(_)) = reply {
+            return Ok(());
+        }
+        if let Err(AppendError::Conflict { log_id: missing, .. }) = reply
+            && known.note_missing(replica, vote, *missing, before)
         {
-            log_loss(&self.to, missing, before);
+            log_loss(&self.to, *missing, before);
         }
         if known.is_distrusted(replica, vote) {
             return Err(self.distrusted());
         }
-        if let Some(up_to) = acknowledged {
-            known.note(replica, vote, up_to);
+        if let Ok(up_to) = reply {
+            known.note(replica, vote, *up_to);
         }
         Ok(())
     }
@@ -186,16 +179,8 @@ fn log_loss(peer: &Peer, missing: LogId, before: Option<LogId>) {
     );
 }
 
-/// The result of an append, and whether the peer accepted only a part of the entries.
-type AppendResult = Result<(StreamAppendResult<Types>, bool), RPCError<Types>>;
-
-/// What openraft learns of an answer: see [`notices`].
-fn reported(answer: AppendResult, place: &Place) -> Option<AppendResult> {
-    match answer {
-        Ok((Ok(last), false)) => place.matched(last).map(|matched| Ok((Ok(matched), false))),
-        refused => Some(refused),
-    }
-}
+/// The peer's reply to an append, or why there is none.
+type Answer = Result<AppendResult<Types>, RPCError<Types>>;
 
 /// Returns a success at once, and an error after a pause.
 async fn delay_error<T>(answer: Result<T, RPCError<Types>>) -> Result<T, RPCError<Types>> {
@@ -205,38 +190,21 @@ async fn delay_error<T>(answer: Result<T, RPCError<Types>>) -> Result<T, RPCErro
     answer
 }
 
-/// The answers up to the first that is not a full success. The appends that were sent after that one are useless.
-fn until_refused(
-    answers: impl Stream<Item = AppendResult>,
-) -> impl Stream<Item = Result<StreamAppendResult<Types>, RPCError<Types>>> {
-    answers.scan(false, |ended, answer| {
-        if *ended {
-            return std::future::ready(None);
-        }
-        *ended = !matches!(answer, Ok((Ok(_), false)));
-        std::future::ready(Some(answer.map(|(result, _)| result)))
-    })
-}
-
 impl RaftNetworkV2<Types> for Link {
     type SnapshotData = SnapshotData;
 
-    async fn append_entries(
-        &mut self,
-        request: AppendEntriesRequest<Types>,
-        _option: RPCOption,
-    ) -> Result<AppendEntriesResponse<Types>, RPCError<Types>> {
+    async fn append_entries(&mut self, request: AppendEntriesRequest<Types>, _option: RPCOption) -> Answer {
         let body = self.call(RaftKind::Append, self.encode(&request), self.network.append_timeout).await?;
-        decode_append_reply(body).map_err(unreachable)
+        decode_append_reply(body, request.prev_log_id, request.last_log_id()).map_err(unreachable)
     }
 
     /// Appends use an exchange, because it keeps their order. An append that overtakes another one looks like a lost
-    /// entry.
+    /// entry. openraft drops the answers after the first one that is not a success.
     fn stream_append<'s, S>(
         &'s mut self,
         requests: S,
         _option: RPCOption,
-    ) -> BoxFuture<'s, Result<BoxStream<'s, Result<StreamAppendResult<Types>, RPCError<Types>>>, RPCError<Types>>>
+    ) -> BoxFuture<'s, Result<BoxStream<'s, Answer>, RPCError<Types>>>
     where
         S: Stream<Item = AppendEntriesRequest<Types>> + OptionalSend + Unpin + 'static,
     {
@@ -245,12 +213,11 @@ impl RaftNetworkV2<Types> for Link {
         async move {
             let opened = link.within(timeout, link.network.transport.exchange(&link.to, timeout)).await;
             let exchange = delay_error(opened).await?;
-            let answers = notices::thinned(notices::with_places(requests))
-                .map(move |(request, place)| link.append(&*exchange, request).map(|answer| (answer, place)))
+            let answers = notices::thinned(requests)
+                .map(move |request| link.append(&*exchange, request))
                 .buffered(APPENDS_AHEAD_MAX)
-                .filter_map(|(answer, place)| std::future::ready(reported(answer, &place)))
                 .then(delay_error);
-            Ok(until_refused(answers).boxed())
+            Ok(answers.boxed())
         }
         .boxed()
     }

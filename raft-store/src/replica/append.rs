@@ -1,15 +1,15 @@
 //! Appends of the leader, and heartbeats that do not wait for a slow disk.
 //!
-//! Raft answers an append only after it has synced everything before it. A heartbeat has nothing to sync. If it waited
-//! all the same, one large entry that is slow on every disk could cost the leader its quorum. So a heartbeat is
-//! answered early if the durable vote is that of its sender, and if it refers to no entry beyond those that this replica
-//! has acknowledged to the same leader.
+//! Raft answers a heartbeat without waiting for the sync of later entries. But it handles no message at all while it waits
+//! for the disk itself: when it truncates the log, or when the queue of the log or of the state machine is full. That could
+//! cost the leader its quorum. So a heartbeat is answered early if the durable vote is that of its sender, and if it refers
+//! to no entry beyond those that this replica has acknowledged to the same leader.
 
 use std::pin::pin;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse};
+use openraft::raft::{AppendEntriesRequest, AppendResult};
 
 use super::Replica;
 use crate::raft::{LogId, Types, Vote};
@@ -40,12 +40,11 @@ impl Replica {
         &self,
         request: AppendEntriesRequest<Types>,
         is_deserted: bool,
-    ) -> Result<AppendEntriesResponse<Types>, String> {
+    ) -> Result<AppendResult<Types>, String> {
         if !is_deserted && self.inner.log.vote().is_none_or(|vote| request.vote >= vote) {
             self.inner.on_append();
         }
         let (leader, previous) = (request.vote, request.prev_log_id);
-        let last = request.entries.last().map_or(previous, |entry| Some(entry.log_id));
         let early = request.entries.is_empty() && self.inner.own_acknowledgements.covers(&leader, previous);
         let mut answer = pin!(self.inner.raft.append_entries(request));
         if early {
@@ -53,11 +52,11 @@ impl Replica {
                 return answer.map_err(|error| error.to_string());
             }
             if self.inner.log.vote() == Some(leader) {
-                return Ok(AppendEntriesResponse::Success);
+                return Ok(Ok(previous));
             }
         }
         let answer = answer.await.map_err(|error| error.to_string())?;
-        if matches!(answer, AppendEntriesResponse::Success) {
+        if let Ok(last) = answer {
             self.inner.own_acknowledgements.note(leader, last);
         }
         Ok(answer)

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use openraft::async_runtime::WatchReceiver;
 use openraft::errors::{ChangeMembershipError, ClientWriteError, RaftError};
-use openraft::vote::RaftCommittedLeaderId;
+use openraft::type_config::alias::ChangeMembershipErrorOf;
 use openraft::{ChangeMembers, RaftMetrics};
 
 use super::{Inner, Replica};
@@ -72,7 +72,7 @@ impl Replica {
     }
 
     /// Whether a membership change is incomplete, because its leader died between the two steps. Until it is completed,
-    /// the cluster needs a majority of the old voters and one of the new voters.
+    /// the cluster needs a majority of the old voters and one of the new voters. Only earlier releases need two steps.
     pub fn changing(&self) -> bool {
         let metrics = self.inner.raft.metrics();
         metrics.borrow_watched().membership_config.membership().get_joint_config().len() > 1
@@ -204,7 +204,7 @@ impl Replica {
 }
 
 /// Whether another change, or the first entry of a new leader, is not committed yet.
-fn is_busy<L: RaftCommittedLeaderId>(error: &ChangeMembershipError<L, u64>) -> bool {
+fn is_busy(error: &ChangeMembershipErrorOf<Types>) -> bool {
     matches!(error, ChangeMembershipError::InProgress(_) | ChangeMembershipError::UncommittedLeaderLog(_))
 }
 

@@ -262,8 +262,10 @@ fn raft_config(options: &Options) -> Result<Config, OpenError> {
     }
     let config = Config {
         cluster_name: "muster".into(),
-        // `election` is the timer. These three only say how long openraft waits for an answer.
+        // `election` sends the heartbeats and starts the elections.
         enable_tick: false,
+        enable_elect: false,
+        // These three only say how long an answer may take.
         heartbeat_interval: HEARTBEAT_ANSWER_MS_MAX,
         election_timeout_min: VOTE_MS_MAX,
         election_timeout_max: VOTE_MS_MAX + 1,

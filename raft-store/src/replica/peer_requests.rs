@@ -3,12 +3,13 @@
 use bytes::Bytes;
 use futures::stream::{BoxStream, StreamExt};
 use openraft::Snapshot;
+use openraft::raft::{VoteRequest, VoteResponse};
 use prost::Message;
 
 use super::Replica;
 use crate::encoding::{DigestRequest, ReadIndexReply};
 use crate::raft::{
-    SnapshotData, Vote, decode_append, encode_append_reply, encode_snapshot_reply, encode_transfer_reply,
+    SnapshotData, Types, Vote, decode_append, encode_append_reply, encode_snapshot_reply, encode_transfer_reply,
     encode_vote_reply, receive, snapshot_meta, transfer_request, vote_request,
 };
 use crate::status::Role;
@@ -32,7 +33,7 @@ impl Replica {
             RaftKind::Vote => {
                 let request = vote_request(body)?;
                 self.check_may_vote(from, &request.vote)?;
-                Ok(encode_vote_reply(&raft.vote(request).await.map_err(|error| error.to_string())?))
+                Ok(encode_vote_reply(&self.answer_vote(request).await?))
             }
             RaftKind::PreVote => {
                 let request = vote_request(body)?;
@@ -98,6 +99,20 @@ impl Replica {
                 own.remove_from(&frame).map_err(|_| own.refusal(from))
             }
             Err(_) => Err(own.refusal(from)),
+        }
+    }
+
+    /// openraft refuses a vote during its own lease, which is far too long. The pre-vote protects a working leader instead.
+    ///
+    /// It ignores the lease only if the request names the vote that it has at that moment. A refusal changes nothing, and
+    /// has this vote. So a refused request is repeated until it has named the right one.
+    async fn answer_vote(&self, mut request: VoteRequest<Types>) -> Result<VoteResponse<Types>, String> {
+        loop {
+            let answer = self.inner.raft.vote(request.clone()).await.map_err(|error| error.to_string())?;
+            if answer.vote_granted || request.leadership_transfer_from == Some(answer.vote) {
+                return Ok(answer);
+            }
+            request.leadership_transfer_from = Some(answer.vote);
         }
     }
 

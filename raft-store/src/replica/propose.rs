@@ -41,9 +41,7 @@ impl Replica {
         let members = std::collections::BTreeMap::from([(self.inner.identity.replica, Member { address: my_address })]);
         match self.inner.raft.initialize(members).await {
             Ok(()) | Err(RaftError::APIError(InitializeError::NotAllowed(_))) => {}
-            Err(RaftError::APIError(InitializeError::NotInMembers(error))) => {
-                return Err(ProposeError::Refused(error.to_string()));
-            }
+            Err(RaftError::APIError(error)) => return Err(ProposeError::Refused(error.to_string())),
             Err(RaftError::Fatal(error)) => return Err(ProposeError::Unavailable(error.to_string())),
         }
         let limit = Duration::from_millis(self.inner.timers.propose_ms_max);

@@ -61,6 +61,33 @@ async fn a_leader_that_only_replaces_its_connections_stays() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_replica_that_is_cut_off_for_longer_than_openrafts_time_outs_starts_no_election() {
+    let three = Three::found().await;
+    three.agree().await;
+    let term = three.replicas[&3].metrics().term;
+    three.network.cut_off(3);
+    sleep(Duration::from_secs(300)).await;
+    assert_eq!(three.replicas[&3].metrics().term, term);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_follower_that_truncates_its_log_on_a_slow_disk_keeps_the_quorum() {
+    let mut three = Three::found().await;
+    three.agree().await;
+    let follower = three.replicas.remove(&1).unwrap();
+    three.network.cut_off(1);
+    assert!(timeout(Duration::from_millis(10), write(&follower, 1)).await.is_err());
+    let leader = three.leader().await.clone();
+    write(&leader, 2).await.unwrap();
+    three.kill(if leader.identity().replica == 2 { 3 } else { 2 });
+    three.disks[&1].set_sync_ms(3_000);
+    three.network.heal();
+    // The first sync stores the new leader's vote, and the second one removes the entry that was never committed.
+    sleep(Duration::from_millis(5_000)).await;
+    assert!(leader.leadership().borrow().leads());
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_handover_on_slow_disks_takes_one_election() {
     let three = Three::found().await;
     three.disks.values().for_each(|disk| disk.set_sync_ms(1_000));

@@ -159,6 +159,23 @@ async fn a_follower_reads_what_was_acknowledged() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn an_idle_leader_confirms_a_read_in_one_round_trip() {
+    let three = Three::found().await;
+    let leader = &three.replicas[&1];
+    let round_trip = Duration::from_millis(1);
+    for idle_ms in [10, 60, 200, 5_000] {
+        write(leader, idle_ms).await.unwrap();
+        tokio::time::sleep(Duration::from_millis(idle_ms)).await;
+        for _ in 0..3 {
+            let asked = Instant::now();
+            leader.read_index().await.unwrap();
+            // A regular heartbeat may be on its way, and the next one waits for it.
+            assert!(asked.elapsed() <= round_trip * 2, "after {idle_ms} ms: {:?}", asked.elapsed());
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn late_answers_to_a_replaced_leader_confirm_no_read() {
     let mut three = Three::found().await;
     three.agree().await;

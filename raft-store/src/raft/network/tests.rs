@@ -9,7 +9,14 @@ use super::super::{Entry, convert::encode_append_reply, convert::log_id};
 use super::*;
 use crate::encoding::Position;
 
-type Reply = AppendEntriesResponse<Types>;
+type Reply = AppendResult<Types>;
+
+/// A reply has no position on the wire, so any one does.
+const SUCCESS: Reply = Ok(None);
+
+fn conflict() -> Reply {
+    Err(AppendError::Conflict { log_id: at(0, 0), hint: None })
+}
 
 #[derive(Clone, Default)]
 struct Scripted {
@@ -97,46 +104,41 @@ async fn result(link: &mut Link, peer: &Scripted, request: AppendEntriesRequest<
 async fn a_peer_that_lost_acknowledged_entries_is_unreachable_for_this_leadership() {
     let ((mut link, peer), vote) = (link(), Vote::new_committed(3, 1));
     // A conflict after an election: the peer never acknowledged this entry to this leader.
-    assert_eq!(result(&mut link, &peer, append(vote, at(2, 9), 0), Reply::Conflict).await, "conflict");
-    assert_eq!(result(&mut link, &peer, append(vote, at(2, 5), 4), Reply::Success).await, "9");
-    assert_eq!(result(&mut link, &peer, append(vote, at(2, 20), 0), Reply::Conflict).await, "conflict");
+    assert_eq!(result(&mut link, &peer, append(vote, at(2, 9), 0), conflict()).await, "conflict");
+    assert_eq!(result(&mut link, &peer, append(vote, at(2, 5), 4), SUCCESS).await, "9");
+    assert_eq!(result(&mut link, &peer, append(vote, at(2, 20), 0), conflict()).await, "conflict");
     assert_eq!(link.network.acknowledgements.distrusted(3), []);
     // It had acknowledged entry 9.
-    assert_eq!(result(&mut link, &peer, append(vote, at(2, 9), 0), Reply::Conflict).await, "unreachable");
+    assert_eq!(result(&mut link, &peer, append(vote, at(2, 9), 0), conflict()).await, "unreachable");
     assert_eq!(link.network.acknowledgements.distrusted(3), [2]);
-    assert_eq!(result(&mut link, &peer, append(vote, at(2, 5), 4), Reply::Success).await, "unreachable");
-    assert_eq!(
-        result(&mut link, &peer, append(vote, at(2, 5), 4), Reply::PartialSuccess(Some(at(2, 6)))).await,
-        "unreachable"
-    );
+    assert_eq!(result(&mut link, &peer, append(vote, at(2, 5), 4), SUCCESS).await, "unreachable");
     // A higher vote counts from any peer.
-    let higher = Reply::HigherVote(Vote::new_committed(4, 3));
+    let higher = Err(AppendError::HigherVote(Vote::new_committed(4, 3)));
     assert!(result(&mut link, &peer, append(vote, at(2, 9), 0), higher).await.starts_with("higher"));
     // It has not acknowledged anything to the next leader yet.
     let later = Vote::new_committed(5, 1);
-    assert_eq!(result(&mut link, &peer, append(later, at(2, 9), 0), Reply::Conflict).await, "conflict");
-    assert_eq!(result(&mut link, &peer, append(later, at(2, 5), 4), Reply::Success).await, "9");
+    assert_eq!(result(&mut link, &peer, append(later, at(2, 9), 0), conflict()).await, "conflict");
+    assert_eq!(result(&mut link, &peer, append(later, at(2, 5), 4), SUCCESS).await, "9");
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_replica_with_a_new_identity_is_not_distrusted_for_the_one_before_it() {
     let ((mut link, peer), vote) = (link(), Vote::new_committed(3, 1));
-    assert_eq!(result(&mut link, &peer, append(vote, at(2, 5), 4), Reply::Success).await, "9");
+    assert_eq!(result(&mut link, &peer, append(vote, at(2, 5), 4), SUCCESS).await, "9");
     link.to.replica = 4;
-    assert_eq!(result(&mut link, &peer, append(vote, at(2, 9), 0), Reply::Conflict).await, "conflict");
+    assert_eq!(result(&mut link, &peer, append(vote, at(2, 9), 0), conflict()).await, "conflict");
     assert_eq!(link.network.acknowledgements.distrusted(3), []);
 }
 
 #[tokio::test(start_paused = true)]
-async fn only_a_busy_leader_leaves_out_a_notice_and_never_the_last_or_an_awaited_one() {
+async fn only_a_busy_leader_leaves_out_a_notice_and_never_the_last_one() {
     let entry = || append(Vote::new_committed(3, 1), at(3, 5), 1);
-    let notice = |up_to| AppendEntriesRequest { leader_commit: Some(at(3, up_to)), entries: Vec::new(), ..entry() };
+    let notice = || AppendEntriesRequest { leader_commit: Some(at(3, 5)), entries: Vec::new(), ..entry() };
     let sent = async |earlier: u32, last: Vec<_>| {
         let all = futures::stream::iter((0..earlier).map(|_| entry()).chain(last)).chain(futures::stream::pending());
-        let sent = notices::thinned(notices::with_places(all)).take_until(tokio::time::sleep(Duration::from_secs(1)));
-        sent.skip(earlier as usize).map(|(append, _)| append.entries.len()).collect::<Vec<_>>().await
+        let sent = notices::thinned(all).take_until(tokio::time::sleep(Duration::from_secs(1)));
+        sent.skip(earlier as usize).map(|append| append.entries.len()).collect::<Vec<_>>().await
     };
-    assert_eq!(sent(1, vec![notice(5), entry()]).await, [0, 1]);
-    assert_eq!(sent(notices::BUSY_AFTER, vec![notice(5), entry(), notice(5)]).await, [1, 0]);
-    assert_eq!(sent(notices::BUSY_AFTER, vec![notice(4), entry()]).await, [0, 1]);
+    assert_eq!(sent(1, vec![notice(), entry()]).await, [0, 1]);
+    assert_eq!(sent(notices::BUSY_AFTER, vec![notice(), entry(), notice()]).await, [1, 0]);
 }
