@@ -8,13 +8,14 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures::stream::{self, Stream};
+use futures::stream::Stream;
 use openraft::storage::{IOFlushed, LogState, RaftLogStorage};
 use openraft::{OptionalSend, RaftLogReader};
 use prost::Message;
 use tokio::time::Instant;
 
 use super::convert::{decode_entry, encode_entry, log_id, position, vote, vote_record};
+use super::read_ahead::without_commands;
 use super::{Entry, LogId, Types, Vote};
 use crate::appender::{Appender, Effect, Work};
 use crate::current_rows::CurrentRows;
@@ -28,9 +29,7 @@ const RECENT_ENTRIES_MAX: usize = 16_384;
 /// The same in bytes.
 const RECENT_BYTES_MAX: usize = 64 << 20;
 /// Bytes of one append to a follower, or of one read for applying.
-const READ_BYTES_MAX: usize = 1 << 20;
-/// The same in entries.
-const READ_ENTRIES_MAX: u64 = 512;
+pub(super) const READ_BYTES_MAX: usize = 1 << 20;
 
 /// The log of one replica.
 pub(crate) struct Log {
@@ -152,7 +151,7 @@ impl Log {
     }
 
     /// Reads entries `from..to` up to `bytes_max`, but at least one if there is one.
-    fn read(&self, from: u64, to: u64, bytes_max: usize) -> io::Result<Vec<Entry>> {
+    pub(super) fn read(&self, from: u64, to: u64, bytes_max: usize) -> io::Result<Vec<Entry>> {
         // The files may still have purged entries.
         let from = from.max(self.memory().purged.map_or(0, |purged| purged.index + 1));
         let recent_from = match self.memory().read_recent(from, to, bytes_max) {
@@ -289,43 +288,17 @@ impl RaftLogReader<Types> for LogStorage {
         self.log.read(start, end, READ_BYTES_MAX)
     }
 
+    /// openraft calls this only for the entries that it passes to the state machine.
     async fn entries_stream<RB>(&mut self, range: RB) -> impl Stream<Item = Result<Entry, io::Error>> + OptionalSend
     where
         RB: RangeBounds<u64> + Clone + Debug + OptionalSend,
     {
-        let log = self.log.clone();
-        let state = (bounds(range), Vec::new().into_iter());
-        stream::unfold(state, move |((from, to), mut waiting): (_, std::vec::IntoIter<Entry>)| {
-            let next = next_entry(&log, from, to, &mut waiting);
-            std::future::ready(next.map(|entry| (entry, ((from + 1, to), waiting))))
-        })
+        let (from, to) = bounds(range);
+        without_commands(self.log.clone(), from, to)
     }
 
     async fn read_vote(&mut self) -> Result<Option<Vote>, io::Error> {
         Ok(self.log.memory().vote)
-    }
-}
-
-/// Entry `from`, taken from `waiting`. Reads more entries if that is empty.
-fn next_entry(
-    log: &Log,
-    from: u64,
-    to: u64,
-    waiting: &mut std::vec::IntoIter<Entry>,
-) -> Option<Result<Entry, io::Error>> {
-    if from >= to {
-        return None;
-    }
-    if waiting.len() == 0 {
-        match log.read(from, to.min(from + READ_ENTRIES_MAX), READ_BYTES_MAX) {
-            Ok(entries) => *waiting = entries.into_iter(),
-            Err(error) => return Some(Err(error)),
-        }
-    }
-    match waiting.next() {
-        Some(entry) if entry.log_id.index == from => Some(Ok(entry)),
-        None if log.end().is_none_or(|end| end.index < from) => None,
-        _ => Some(Err(failure(format!("log entry {from} is missing")))),
     }
 }
 

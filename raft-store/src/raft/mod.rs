@@ -7,6 +7,7 @@ mod log_storage;
 mod network;
 mod notices;
 mod patience;
+mod read_ahead;
 mod runtime;
 mod snapshot;
 mod snapshot_reader;

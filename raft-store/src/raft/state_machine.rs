@@ -10,8 +10,9 @@ use tokio::sync::watch;
 
 use super::applier::{Applier, EARLIER_PANIC};
 use super::convert::{applied as applied_parts, log_id};
+use super::read_ahead::restore_command;
 use super::snapshot::{ReceivedSnapshot, SnapshotData};
-use super::{LogId, Snapshot, SnapshotMeta, StoredMembership, Types};
+use super::{Log, LogId, Snapshot, SnapshotMeta, StoredMembership, Types};
 use crate::background::run_in_background;
 use crate::encoding::{AppliedRecord, Position};
 use crate::fault::Fault;
@@ -26,6 +27,7 @@ const GROUP_ENTRIES_MAX: usize = 128;
 pub(crate) struct StateMachine {
     state: Arc<ReplicatedState>,
     applier: Arc<Mutex<Applier>>,
+    log: Arc<Log>,
     durable: watch::Receiver<Option<Position>>,
 }
 
@@ -33,11 +35,12 @@ impl StateMachine {
     /// Continues after `record`, which was read from the rows. `durable`: the last durable entry of this replica's log.
     pub(crate) fn new(
         state: Arc<ReplicatedState>,
+        log: Arc<Log>,
         durable: watch::Receiver<Option<Position>>,
         record: Option<&AppliedRecord>,
     ) -> Result<StateMachine, String> {
         let applier = Arc::new(Mutex::new(Applier::new(state.clone(), record)?));
-        Ok(StateMachine { state, applier, durable })
+        Ok(StateMachine { state, applier, log, durable })
     }
 
     /// Waits until this replica's own log holds the entry durably. A quorum of the others may have committed it
@@ -67,9 +70,12 @@ impl StateMachine {
     {
         let mut groups = entries.ready_chunks(GROUP_ENTRIES_MAX);
         while let Some(group) = groups.next().await {
-            let group: Vec<EntryResponder<Types>> = group.into_iter().collect::<io::Result<_>>()?;
+            let mut group: Vec<EntryResponder<Types>> = group.into_iter().collect::<io::Result<_>>()?;
             if let Some((last, _)) = group.last() {
                 self.wait_durable(last.log_id.index).await?;
+            }
+            for (entry, _) in &mut group {
+                restore_command(&self.log, entry)?;
             }
             self.run("apply", move |applier| applier.apply(group)).await?;
             // In the simulation this is the only thread: the other tasks run now.

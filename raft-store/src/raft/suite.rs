@@ -8,8 +8,11 @@ use openraft::testing::log::{StoreBuilder, Suite};
 use prost::Message;
 use tokio::sync::watch;
 
+use super::convert::log_id;
+use super::read_ahead::restore_command;
 use super::snapshot::{ReceivedSnapshot, SnapshotView, chunks, receive};
-use super::{Log, LogStorage, StateMachine, Types, Vote};
+use super::{Entry, Log, LogStorage, StateMachine, Types, Vote};
+use crate::command::Command;
 use crate::current_rows::CurrentRows;
 use crate::encoding::{LogRecord, Payload, Position, VoteRecord};
 use crate::fault::Fault;
@@ -44,7 +47,7 @@ fn build_on(store: &Arc<dyn Store>) -> (LogStorage, StateMachine) {
     let state = ReplicatedState::new(store, rows, None, Cluster::new(), fault, |_| {}).unwrap();
     let (everything, durable) = watch::channel(Some(Position { term: u64::MAX, index: u64::MAX }));
     std::mem::forget(everything);
-    (LogStorage::new(log), StateMachine::new(Arc::new(state), durable, None).unwrap())
+    (LogStorage::new(log.clone()), StateMachine::new(Arc::new(state), log, durable, None).unwrap())
 }
 
 /// Sends and receives the snapshot as replicas do. The suite itself passes the view on.
@@ -90,6 +93,36 @@ async fn a_vote_survives_a_power_failure() {
     disk.crash();
     let (mut again, _machine) = build(&StoreKind::Memory(disk));
     assert_eq!(again.read_vote().await.unwrap(), Some(vote));
+}
+
+#[tokio::test]
+async fn entries_are_read_ahead_without_their_commands() {
+    use futures::TryStreamExt;
+    use openraft::EntryPayload;
+    use openraft::storage::{RaftLogReader, RaftLogStorageExt};
+    let store = store::open(&StoreKind::Memory(MemoryDisk::new(1))).unwrap();
+    let log = Arc::new(Log::open(&*store, CurrentRows::unguarded(store.rows()), Fault::new()).unwrap());
+    let mut storage = LogStorage::new(log.clone());
+    // Two of them are more than one read.
+    let bytes_of = |index: u64| vec![index as u8; 600_000];
+    let entry = |index: u64| Entry {
+        log_id: log_id(Position { term: 1, index }),
+        payload: EntryPayload::Normal(Command::from_bytes(bytes_of(index).into())),
+    };
+    let command_of = |entry: &Entry| match &entry.payload {
+        EntryPayload::Normal(command) => command.bytes().to_vec(),
+        EntryPayload::Blank | EntryPayload::Membership(_) => panic!("{entry} has no command"),
+    };
+    storage.blocking_append((0..5).map(entry).collect::<Vec<_>>()).await.unwrap();
+    let ahead: Vec<Entry> = storage.entries_stream(1..4).await.try_collect().await.unwrap();
+    assert_eq!(ahead.len(), 3);
+    for (mut entry, index) in ahead.into_iter().zip(1..) {
+        assert!(command_of(&entry).is_empty());
+        restore_command(&log, &mut entry).unwrap();
+        assert!(command_of(&entry) == bytes_of(index), "entry {index}");
+    }
+    let missing = restore_command(&log, &mut entry(5)).unwrap_err();
+    assert_eq!(missing.to_string(), "log entry 5 is missing");
 }
 
 #[tokio::test]

@@ -135,7 +135,7 @@ fn load_cluster(files: &dyn RowFiles) -> Result<Cluster, String> {
 /// Starts Raft, which applies the committed entries that are not in the rows yet.
 async fn start_raft(config: Config, network: Network, loaded: &LoadedStore) -> Result<Raft, OpenError> {
     let LoadedStore { log, state, applied } = loaded;
-    let machine = StateMachine::new(state.clone(), log.appender().durable(), applied.as_ref());
+    let machine = StateMachine::new(state.clone(), log.clone(), log.appender().durable(), applied.as_ref());
     let machine = machine.map_err(|why| damaged(&*state.store, why))?;
     let replica = network.identity.replica;
     let raft = Raft::new(replica, Arc::new(config), network, LogStorage::new(log.clone()), machine).await;
