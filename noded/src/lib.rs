@@ -46,4 +46,4 @@ pub use session::{change_config, stored_config};
 pub use settings::{ConfigFollower, Meters, Samples, Settings};
 pub use step_protocol::{FRAME_BYTES_MAX, read_frame, write_frame};
 pub use stepd::main as supervise;
-pub use supervisors::{Ending, News, Steps};
+pub use supervisors::{Ending, News, SpoolWork, Steps};

@@ -23,7 +23,7 @@ pub(super) fn after(mut brief: Vec<Fault>, seed: u64, shape: &Shape) -> Vec<Faul
     lasting.retain(|_| !dice.once_in(3));
     if dice.once_in(2) {
         // With leases, the first node has a long job.
-        lasting.push(What::HangSpool(if shape.leases { 0 } else { dice.index(shape.nodes) }));
+        lasting.push(What::HangNoded(if shape.leases { 0 } else { dice.index(shape.nodes) }));
     }
     if shape.replicas >= 3 {
         lasting.push(if dice.once_in(2) { What::SilentLeader } else { What::CrashLeader });

@@ -21,6 +21,7 @@ impl What {
             | What::MuteNode(node)
             | What::DeafenNode(node)
             | What::WipeSpool(node)
+            | What::HangNoded(node)
             | What::HangSpool(node)
             | What::IsolateLeaderWith(node)
             | What::Rejoin(node) => Some(node),

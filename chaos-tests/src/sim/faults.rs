@@ -100,7 +100,9 @@ pub(crate) enum What {
     Distance(u64),
     /// The leader's host answers no packet and closes no connection, as without power.
     SilentLeader,
-    /// A node's spool hangs: noded answers nothing, and closes no connection. Its processes continue.
+    /// noded answers nothing, and closes no connection. Its processes continue.
+    HangNoded(usize),
+    /// No write to a node's spool returns. noded and its processes continue.
     HangSpool(usize),
     /// All controllers restart with another Raft port, and keep it.
     MoveControllers,
@@ -150,6 +152,7 @@ impl What {
             What::AllDisksSlow(_) => "slow disks at all controllers",
             What::Distance(_) => "distant controllers",
             What::SilentLeader => "silent leaders",
+            What::HangNoded(_) => "hung node daemons",
             What::HangSpool(_) => "hung spools",
             What::MoveControllers => "moves of all controllers",
         }

@@ -53,6 +53,7 @@ struct State {
     boots: u32,
     booted_ms: u64,
     spools: u8,
+    is_spool_hung: bool,
     /// End of the node's lease as noded last saved it, virtual ms, and the boot.
     lease: Option<(u32, u64)>,
     processes: BTreeMap<StepKey, Process>,
@@ -85,7 +86,8 @@ enum Over {
 impl Machine {
     /// Powered on at virtual time 0.
     pub(crate) fn new(name: &str, oracle: &Oracle, trace: &Trace) -> Self {
-        let state = State { boots: 1, booted_ms: 0, spools: 1, lease: None, processes: BTreeMap::new() };
+        let state =
+            State { boots: 1, booted_ms: 0, spools: 1, is_spool_hung: false, lease: None, processes: BTreeMap::new() };
         Self {
             name: name.to_owned(),
             journal: MemoryJournal::default(),
@@ -100,6 +102,14 @@ impl Machine {
     /// Id of the current boot.
     pub(crate) fn boot_id(&self) -> String {
         format!("{}-boot-{}", self.name, self.state().boots)
+    }
+
+    pub(crate) fn is_spool_hung(&self) -> bool {
+        self.state().is_spool_hung
+    }
+
+    pub(crate) fn set_spool_hung(&self, is_hung: bool) {
+        self.state().is_spool_hung = is_hung;
     }
 
     /// Id of the spool directory.

@@ -56,6 +56,7 @@ pub const STATES: &[&str] = &[
     "slow disks at all controllers",
     "distant controllers",
     "silent leaders",
+    "hung node daemons",
     "hung spools",
     "moves of all controllers",
     "slow networks",

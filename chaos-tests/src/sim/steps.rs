@@ -6,13 +6,13 @@
 use std::future::Future;
 use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use bytes::Bytes;
 use muster_channel::{BoxFuture, BoxStream, Random};
 use muster_model::agent::{AttemptKey, FoundStep, Input, NO_END, StepKey, SupervisorState};
-use muster_noded::{Ending, JobUser, Load, News, Steps};
+use muster_noded::{Ending, JobUser, Load, News, SpoolWork, Steps};
 use muster_proto::durable::EndCause;
 use muster_proto::wire::{BroadcastDone, BroadcastStart, LaunchStep, PidInfo, PrepareAttempt};
 use tokio::sync::mpsc;
@@ -36,12 +36,14 @@ pub(crate) struct SimSteps {
     news: Arc<OnceLock<News>>,
     /// End of the lease for new supervisors, virtual ms; 0: none.
     lease_ms: Arc<AtomicU64>,
+    /// Work that waits for a spool that hangs. It is lost if noded is killed.
+    spool_work: Arc<Mutex<Vec<SpoolWork>>>,
 }
 
 impl SimSteps {
     /// For a noded that is about to start on `machine`.
     pub(crate) fn new(machine: Machine, random: Random) -> Self {
-        Self { machine, random, news: Arc::default(), lease_ms: Arc::default() }
+        Self { machine, random, news: Arc::default(), lease_ms: Arc::default(), spool_work: Arc::default() }
     }
 
     fn chore(&self) -> Duration {
@@ -89,6 +91,14 @@ impl SimSteps {
         }
     }
 
+    async fn work_after_the_hang(self) {
+        while self.machine.is_spool_hung() {
+            tokio::time::sleep(Duration::from_millis(CHORE_MS_MAX)).await;
+        }
+        let waiting = std::mem::take(&mut *self.spool_work.lock().expect("no holder of this lock panics"));
+        waiting.into_iter().for_each(|work| work());
+    }
+
     fn begin(&self, step: StepKey, cores: Vec<u8>, work: Work) {
         let AttemptKey { sluid, attempt } = step.attempt;
         let (node, began_ms) = (self.machine.name.clone(), now_ms());
@@ -107,6 +117,17 @@ impl Steps for SimSteps {
             self.watch(living.step);
         }
         Box::pin(std::future::ready(found))
+    }
+
+    fn use_spool(&self, work: SpoolWork) {
+        let mut waiting = self.spool_work.lock().expect("no holder of this lock panics");
+        if waiting.is_empty() {
+            if !self.machine.is_spool_hung() {
+                return work();
+            }
+            tokio::spawn(self.clone().work_after_the_hang());
+        }
+        waiting.push(work);
     }
 
     fn lease_until_ms(&self) -> u64 {

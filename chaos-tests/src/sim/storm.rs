@@ -33,6 +33,7 @@ pub(super) enum Undo {
     ReplaceDisk(String),
     ClockBack(String, i64),
     StartMunged(String),
+    HealSpool(String),
     Nothing,
 }
 
@@ -222,6 +223,7 @@ impl Storm {
             Undo::MendDisk(name) => self.mend_disk(sim, now_ms, name),
             Undo::ReplaceDisk(name) => self.replace_disk(sim, now_ms, name),
             Undo::NormalDisk(name) => self.world.disks[name].set_sync_ms(0),
+            Undo::HealSpool(name) => self.world.machines[name].set_spool_hung(false),
             Undo::StartMunged(name) => self.world.munged[name].set_dead(false),
             Undo::ClockBack(name, ms) => {
                 self.world.skews[name].fetch_sub(*ms, Ordering::Relaxed);

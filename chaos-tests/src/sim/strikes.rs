@@ -67,9 +67,13 @@ impl Storm {
                 all.iter().flat_map(|name| to_others(name, name, &all)).map(|link| delay(sim, link, ms)).collect()
             }
             What::SilentLeader => leader.iter().map(|name| hold(sim, self.everybody_but(name))).collect(),
-            What::HangSpool(node) => {
+            What::HangNoded(node) => {
                 let held = hold(sim, self.everybody_but(&self.node(node)));
                 self.crash_node(sim, now_ms, node, false).into_iter().chain([held]).collect()
+            }
+            What::HangSpool(node) => {
+                self.world.machines[&self.node(node)].set_spool_hung(true);
+                vec![Undo::HealSpool(self.node(node))]
             }
             What::MoveControllers => {
                 self.world.replica_port.fetch_add(1, Ordering::Relaxed);

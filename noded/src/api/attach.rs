@@ -83,7 +83,7 @@ impl NodeApi {
     /// Waits until the step has started or ended. Refuses the caller as soon as the owner of the step is known.
     async fn wait_for(&self, uid: u32, step: StepKey) -> Result<Option<StepExit>, Failure> {
         let until = Instant::now() + LAUNCH_WAIT;
-        let mut turns = self.turns.clone();
+        let mut turns = self.waiting_steps.clone();
         loop {
             turns.mark_unchanged();
             if let Some(owner) = self.owner(step.attempt) {
@@ -97,7 +97,9 @@ impl NodeApi {
                 }
             }
             if !matches!(timeout_at(until, turns.changed()).await, Ok(Ok(()))) {
-                return Err(failure(INVALID_JOB, "Invalid job id specified"));
+                let waits = self.waiting_steps.borrow().contains(&step);
+                let why = if waits { "the node's SlurmdSpoolDir does not answer" } else { "Invalid job id specified" };
+                return Err(failure(INVALID_JOB, why));
             }
         }
     }
@@ -107,6 +109,7 @@ impl NodeApi {
         let row = agent.attempt(step.attempt).and_then(|row| row.steps.iter().find(|known| known.step == step.step));
         match row.map(|row| &row.exit) {
             None => Attachable::NotYet,
+            Some(None) if self.waiting_steps.borrow().contains(&step) => Attachable::NotYet,
             Some(None) => Attachable::Yes,
             Some(Some(exit)) if !exit.error.is_empty() => Attachable::Over(exit.clone()),
             // Its supervisor may still have output for srun.

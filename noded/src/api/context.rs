@@ -1,5 +1,6 @@
 //! Checks that all requests need: the caller, whether the credential is for this node, and the owner of the job.
 
+use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
@@ -36,8 +37,8 @@ pub(crate) struct NodeApi {
     pub(super) settings: Arc<Settings>,
     pub(super) platform: Platform,
     pub(super) steps: Arc<dyn Steps>,
-    /// Changes after each turn of the node agent, which may know more then.
-    pub(super) turns: watch::Receiver<()>,
+    /// The steps whose start waits for the journal. It also changes after each turn of the node agent, which may know more then.
+    pub(super) waiting_steps: watch::Receiver<BTreeSet<StepKey>>,
     /// When this daemon started, and when a leader last sent it something; by the wall clock.
     pub(super) start_ms: u64,
     pub(super) contact_ms: watch::Receiver<u64>,
@@ -60,7 +61,7 @@ impl NodeApi {
         credentials: Arc<dyn Credentials>,
         agent: Arc<Mutex<Agent>>,
         steps: Arc<dyn Steps>,
-        turns: watch::Receiver<()>,
+        waiting_steps: watch::Receiver<BTreeSet<StepKey>>,
         contact_ms: watch::Receiver<u64>,
     ) -> Self {
         let (requests, checks) = (RequestLimit::of_process(), Arc::new(Semaphore::new(CHECKS_MAX)));
@@ -70,7 +71,7 @@ impl NodeApi {
             settings,
             platform,
             steps,
-            turns,
+            waiting_steps,
             start_ms,
             contact_ms,
             credentials,

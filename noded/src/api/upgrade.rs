@@ -40,7 +40,7 @@ impl NodeApi {
             info!("uid {} restarts this daemon into version {installed_version}", speaker.uid);
             self.restart.notify_one();
         }
-        let problem = self.steps.check().err().unwrap_or_default();
+        let problem = self.steps.check().await.err().unwrap_or_default();
         Ok(DaemonProgram { installed_version, replaced, problem, refusal: String::new() })
     }
 }

@@ -8,4 +8,4 @@ mod copy;
 mod writers;
 
 pub use copy::copy_as_user;
-pub(crate) use writers::Writers;
+pub(crate) use writers::{Writers, not_written};

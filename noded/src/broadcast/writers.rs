@@ -46,7 +46,7 @@ impl Writers {
     ) -> BroadcastDone {
         let attempt = AttemptKey { sluid: start.sluid, attempt: start.attempt };
         if let Err(e) = own_program::answers(program, shortage::EXEC_WAIT_MAX).await {
-            return failed(FAILED, &e.to_string());
+            return not_written(&e);
         }
         let child = match self.start(attempt, command(program, user, &start).arg(namespace)) {
             Ok(child) => child,
@@ -54,7 +54,7 @@ impl Writers {
                 let message = "too many files are being written for this job on this node: try again";
                 return failed(Errno::EAGAIN as u32, message);
             }
-            Err(e) => return failed(FAILED, &e.to_string()),
+            Err(e) => return not_written(&e),
         };
         unprotect(child.id());
         let writers = self.clone();
@@ -75,7 +75,7 @@ impl Writers {
         if of_attempt.len() >= WRITERS_PER_ATTEMPT_MAX {
             return Err(Errno::EAGAIN.into());
         }
-        // May wait: it starts this daemon's own program, whose file has just answered.
+        // May wait: it runs on the spool's thread.
         let mut child = daemon_children::start(|| command.spawn(), |child| child.id().map(|pid| pid as i32))?;
         let (search, pid) = (Search::default(), child.id().unwrap_or(0) as i32);
         of_attempt.extend(search.read(pid));
@@ -136,8 +136,13 @@ async fn feed(mut child: Child, mut data: mpsc::Receiver<Bytes>) -> BroadcastDon
             let number = output.status.code().and_then(|code| u32::try_from(code).ok()).filter(|number| *number != 0);
             failed(number.unwrap_or(FAILED), &String::from_utf8_lossy(&output.stderr))
         }
-        Err(e) => failed(FAILED, &e.to_string()),
+        Err(e) => not_written(&e),
     }
+}
+
+/// The answer for a file that was not written because of the node.
+pub(crate) fn not_written(error: &io::Error) -> BroadcastDone {
+    failed(FAILED, &error.to_string())
 }
 
 fn failed(error: u32, message: &str) -> BroadcastDone {

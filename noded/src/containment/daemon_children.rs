@@ -16,6 +16,8 @@ use super::process::Process;
 use super::search::Search;
 
 static REGISTERED: Mutex<BTreeSet<i32>> = Mutex::new(BTreeSet::new());
+/// Held during a start, which can hang. So it is not the lock of [`REGISTERED`], which the session's thread takes too.
+static SPAWNING: Mutex<()> = Mutex::new(());
 /// Starts in lanes whose children are not registered yet.
 static STARTING: AtomicUsize = AtomicUsize::new(0);
 
@@ -30,9 +32,9 @@ pub(crate) fn adopt_orphans() -> nix::Result<()> {
 
 /// Starts a child and registers it. The search for orphans waits during that time.
 pub(crate) fn start<T>(spawn: impl FnOnce() -> io::Result<T>, pid: impl Fn(&T) -> Option<i32>) -> io::Result<T> {
-    let mut registered = registered();
+    let _spawning = SPAWNING.lock().expect("no holder of this lock panics");
     let child = spawn()?;
-    registered.extend(pid(&child));
+    registered().extend(pid(&child));
     Ok(child)
 }
 
@@ -79,6 +81,7 @@ pub(crate) fn forget(pid: i32) {
 
 /// Children that this daemon did not start, and their descendants. Dead ones are reaped.
 pub(crate) fn orphans(search: &Search) -> Vec<Process> {
+    let _no_start = SPAWNING.lock().expect("no holder of this lock panics");
     let registered = registered();
     let own = std::process::id() as i32;
     let unknown = search.children(own).into_iter().filter(|pid| !registered.contains(pid));

@@ -13,7 +13,7 @@
 //! That is the kernel's process tree, which every host has: subreapers, pidfds and /proc. Where the site asks for them,
 //! [`cgroup`] adds limits, counters, freezing, and a kill that no fork outruns. [`ConfinementRules`] decides.
 //!
-//! May wait: it uses files of the kernel, the spool, and systemd for a scope that was lost.
+//! May wait: it uses files of the kernel. Only the spool's thread uses the spool, and systemd for a scope that was lost.
 
 mod cgroup_rules;
 mod oom;

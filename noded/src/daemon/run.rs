@@ -132,7 +132,7 @@ async fn serve(
         warn!("AuthType=auth/none: any user of this host can act as any other");
     }
     let journal = Arc::new(FileJournal::open(&spool.journal()).context("the node's journal")?.with_room());
-    let supervisors = Supervisors::new(spool, configuration.step_settings());
+    let supervisors = Supervisors::new(spool, configuration.step_settings()).context("the thread of the spool")?;
     let _watchdog = supervisors.start_watchdog().context("the thread of the watchdog")?;
     if flags.clean_start {
         // May wait: there is no session yet.

@@ -1,6 +1,6 @@
 //! The journal as a file: a magic line, then records, each after its length and checksum.
 //!
-//! May wait: the daemon depends on its spool, which must be on a local disk. If that hangs, the node counts as lost.
+//! May wait: the daemon uses it before its session begins, and then only on the spool's thread.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};

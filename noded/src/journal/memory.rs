@@ -12,9 +12,8 @@ pub struct MemoryJournal(Arc<Mutex<Contents>>);
 #[derive(Default)]
 struct Contents {
     durable: Vec<Vec<u8>>,
-    /// Not synced yet, or synced by a broken fsync. [`MemoryJournal::power_cut`] removes them.
+    /// Not synced yet. [`MemoryJournal::power_cut`] removes them.
     unsynced: Vec<Vec<u8>>,
-    fsync_lies: bool,
     fails: bool,
 }
 
@@ -22,11 +21,6 @@ impl MemoryJournal {
     /// Loses what was not synced.
     pub fn power_cut(&self) {
         self.contents().unsynced.clear();
-    }
-
-    /// Makes syncing do nothing: the bug that a durability test has to find.
-    pub fn make_fsync_lie(&self, lies: bool) {
-        self.contents().fsync_lies = lies;
     }
 
     /// Makes writing fail, as on a full disk.
@@ -60,10 +54,8 @@ impl JournalStore for MemoryJournal {
         if contents.fails {
             return Err(io::Error::from(io::ErrorKind::StorageFull));
         }
-        if !contents.fsync_lies {
-            let mut unsynced = std::mem::take(&mut contents.unsynced);
-            contents.durable.append(&mut unsynced);
-        }
+        let mut unsynced = std::mem::take(&mut contents.unsynced);
+        contents.durable.append(&mut unsynced);
         Ok(())
     }
 

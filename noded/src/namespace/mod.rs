@@ -3,7 +3,7 @@
 //! No process holds it, and no daemon remembers it: all is in the files of [`JobDirectory`].
 //! Root never uses a path that leads through a directory of the user.
 //!
-//! May wait: the daemon calls it in a lane, except to look at a link in the spool.
+//! May wait: the daemon calls it in a lane, or on the spool's thread.
 
 mod directory;
 mod login;

@@ -1,15 +1,18 @@
 //! The loop that owns the agent. It takes inputs, passes them to the agent, and has the resulting actions carried out in order.
+//!
+//! It goes on sending heartbeats while a write of the journal hangs. It waits only for a write that changes the lease.
 
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
+use futures::FutureExt;
 use futures::future::OptionFuture;
 use muster_channel::{Net, log};
 use muster_dialect::conf::logging::level_number;
 use muster_model::agent::{Action, Agent, Input, StepKey};
 use muster_proto::durable::RecordFeatures;
-use muster_proto::wire::{FromNode, Heartbeat, Inventory, Order, Registered, ToNode, from_node, to_node};
+use muster_proto::wire::{FromNode, Heartbeat, Inventory, Order, Registered, Report, ToNode, from_node, to_node};
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 use tracing::{debug, info, warn};
@@ -28,6 +31,8 @@ const IDLE: Duration = Duration::from_secs(30);
 const TURN_MAX: usize = 256;
 /// Shortest heartbeat interval that a leader can set.
 const HEARTBEAT_MS_MIN: u32 = 10;
+/// How long a stop waits for the spool. After that the daemon ends as if it was killed, which loses nothing that it has reported.
+const STOP_WAIT_MAX: Duration = Duration::from_secs(5);
 
 /// Where inputs arrive.
 pub(super) struct Inbox {
@@ -43,12 +48,12 @@ pub(super) struct AgentLoop {
     effects: Effects,
     /// The open session. Dropping the sender closes it.
     leader: Option<mpsc::Sender<FromNode>>,
+    /// The session has opened in this turn, and has had no heartbeat.
+    is_session_new: bool,
     heartbeat_ms: u32,
     heartbeats: u64,
     /// The last heartbeat that a leader has answered.
     acked_seq: u64,
-    /// Signals the end of each turn to the API, because the agent may know more then.
-    turns: watch::Sender<()>,
     /// Why this node cannot run jobs, or empty.
     problem: watch::Receiver<String>,
     net: Arc<dyn Net>,
@@ -63,7 +68,6 @@ impl AgentLoop {
         agent: Arc<Mutex<Agent>>,
         steps: Arc<dyn Steps>,
         effects: Effects,
-        turns: watch::Sender<()>,
         problem: watch::Receiver<String>,
         net: Arc<dyn Net>,
         drained: watch::Sender<bool>,
@@ -74,10 +78,10 @@ impl AgentLoop {
             steps,
             effects,
             leader: None,
+            is_session_new: false,
             heartbeat_ms: 0,
             heartbeats: 0,
             acked_seq: 0,
-            turns,
             problem,
             net,
             drained,
@@ -94,31 +98,44 @@ impl AgentLoop {
         mut inbox: Inbox,
         mut stopped: watch::Receiver<bool>,
     ) -> io::Result<()> {
-        self.carry_out(first)?;
-        ended.into_iter().for_each(|step| self.steps.on_exit_recorded(step));
+        self.carry_out(first);
+        ended.into_iter().for_each(|step| self.effects.add_exit(step));
+        let mut served = tokio::select! {
+            biased;
+            () = stopped.wait_for(|stop| *stop).map(drop) => Ok(()),
+            served = self.serve(&mut inbox) => served,
+        };
+        let steps = self.steps.clone();
+        let stop = async {
+            if served.is_ok() {
+                served = self.stop().await;
+            }
+            steps.close().await;
+        };
+        if tokio::time::timeout(STOP_WAIT_MAX, stop).await.is_err() {
+            warn!("the spool does not answer: this daemon ends without waiting for it");
+        }
+        served
+    }
+
+    async fn serve(&mut self, inbox: &mut Inbox) -> io::Result<()> {
         self.follow_shares().await;
-        self.end_turn()?;
+        self.end_turn().await?;
         let mut repeat_at = Instant::now() + REPEAT_REPORTS;
         let mut heartbeat_at = Instant::now() + IDLE;
         loop {
             let wake = self.next_wake();
             tokio::select! {
                 biased;
-                _ = stopped.wait_for(|stop| *stop) => break,
-                Some(input) = inbox.news.recv() => self.on(input)?,
+                messages = self.effects.finish_write() => self.send_all(messages?),
+                Some(input) = inbox.news.recv() => self.on(input),
                 Some(report) = inbox.features.recv() => self.send(from_node::Body::Features(report)),
                 event = inbox.session.recv() => match event {
                     None => return Ok(()),
-                    Some(event) => {
-                        let is_new = matches!(event, SessionEvent::Opened { .. });
-                        self.on_session(event)?;
-                        if is_new {
-                            heartbeat_at = self.next_heartbeat();
-                        }
-                    }
+                    Some(event) => self.on_session(event),
                 },
                 () = tokio::time::sleep_until(heartbeat_at) => {
-                    self.send_heartbeat()?;
+                    self.send_heartbeat();
                     heartbeat_at = self.next_heartbeat();
                 }
                 () = tokio::time::sleep_until(repeat_at) => {
@@ -126,12 +143,22 @@ impl AgentLoop {
                     repeat_at = Instant::now() + REPEAT_REPORTS;
                 }
                 Some(()) = OptionFuture::from(self.metering.as_mut().map(Metering::count_next)) => {}
-                () = tokio::time::sleep(wake) => self.on(Input::Tick)?,
+                () = tokio::time::sleep(wake) => self.on(Input::Tick),
             }
-            self.take_waiting(&mut inbox)?;
+            self.take_waiting(inbox);
             self.follow_shares().await;
-            self.end_turn()?;
+            self.end_turn().await?;
+            if std::mem::take(&mut self.is_session_new) {
+                self.send_heartbeat();
+                heartbeat_at = self.next_heartbeat();
+                self.end_turn().await?;
+            }
         }
+    }
+
+    /// Carries out what is decided, and stores the energy until now.
+    async fn stop(&mut self) -> io::Result<()> {
+        self.write_all().await?;
         if let Some(metering) = self.metering.as_mut().filter(|it| it.is_on()) {
             metering.stop().await;
         }
@@ -146,29 +173,50 @@ impl AgentLoop {
     }
 
     /// Also takes the inputs that have arrived since, so that they share this turn and its fsync.
-    fn take_waiting(&mut self, inbox: &mut Inbox) -> io::Result<()> {
+    fn take_waiting(&mut self, inbox: &mut Inbox) {
         for _ in 0..TURN_MAX {
             let Ok(input) = inbox.news.try_recv() else { break };
-            self.on(input)?;
+            self.on(input);
         }
         for _ in 0..TURN_MAX {
             // The opening of a session gets a turn of its own.
-            if self.leader.is_none() {
+            if self.leader.is_none() || self.is_session_new {
                 break;
             }
             let Ok(event) = inbox.session.try_recv() else { break };
-            self.on_session(event)?;
+            self.on_session(event);
+        }
+    }
+
+    async fn end_turn(&mut self) -> io::Result<()> {
+        if self.effects.changes_lease() {
+            return self.write_all().await;
+        }
+        self.begin_write();
+        // A journal in memory is written at once.
+        if let Some(messages) = self.effects.finish_write().now_or_never() {
+            self.send_all(messages?);
+            self.begin_write();
         }
         Ok(())
     }
 
-    fn end_turn(&mut self) -> io::Result<()> {
-        for report in self.effects.end_turn()? {
-            self.send(from_node::Body::Report(report));
+    /// Waits until all that is decided is written and carried out.
+    async fn write_all(&mut self) -> io::Result<()> {
+        self.begin_write();
+        while self.effects.is_writing() {
+            let messages = self.effects.finish_write().await?;
+            self.send_all(messages);
+            self.begin_write();
         }
-        self.turns.send_replace(());
-        let agent = &self.agent;
-        self.effects.compact(|| agent.lock().expect("no holder of this lock panics").snapshot())
+        Ok(())
+    }
+
+    fn begin_write(&mut self) {
+        let complete = |report: &mut Report| self.metering.iter().for_each(|metering| metering.complete(report));
+        let snapshot = || self.agent.lock().expect("no holder of this lock panics").snapshot();
+        let messages = self.effects.begin_write(complete, snapshot);
+        self.send_all(messages);
     }
 
     fn next_wake(&self) -> Duration {
@@ -186,43 +234,38 @@ impl AgentLoop {
         self.agent.lock().expect("no holder of this lock panics")
     }
 
-    fn on(&mut self, input: Input) -> io::Result<()> {
+    fn on(&mut self, input: Input) {
         let now = (self.settings.boot_clock_ms)();
         let ended = if let Input::StepExited { step, .. } = &input { Some(*step) } else { None };
         let actions = self.agent().on(input, now);
-        self.carry_out(actions)?;
+        self.carry_out(actions);
         if let Some(step) = ended {
-            self.steps.on_exit_recorded(step);
+            self.effects.add_exit(step);
         }
-        Ok(())
     }
 
-    fn carry_out(&mut self, actions: Vec<Action>) -> io::Result<()> {
-        self.effects.carry_out(actions)?;
+    fn carry_out(&mut self, actions: Vec<Action>) {
+        self.effects.add(actions);
         if self.effects.take_needs_session() {
             self.leader = None;
         }
-        Ok(())
     }
 
-    fn on_session(&mut self, event: SessionEvent) -> io::Result<()> {
+    fn on_session(&mut self, event: SessionEvent) {
         match event {
             SessionEvent::Opened { registered, leader } => self.on_opened(registered, leader),
-            SessionEvent::Closed => {
-                self.leader = None;
-                Ok(())
-            }
+            SessionEvent::Closed => self.leader = None,
             SessionEvent::BootOver => {
                 warn!(
                     "the cluster counts this node as switched off, and may run its jobs elsewhere: ending all of them"
                 );
-                self.on(Input::BootOver)
+                self.on(Input::BootOver);
             }
             SessionEvent::Message(message) => self.on_message(*message),
         }
     }
 
-    fn on_opened(&mut self, registered: Box<Registered>, leader: mpsc::Sender<FromNode>) -> io::Result<()> {
+    fn on_opened(&mut self, registered: Box<Registered>, leader: mpsc::Sender<FromNode>) {
         info!("registered as node {} with epoch {}", registered.node, registered.epoch);
         if let Some(set) = registered.witnesses.as_ref().filter(|set| !set.witnesses.is_empty()) {
             let names: Vec<&str> = set.witnesses.iter().map(|witness| witness.name.as_str()).collect();
@@ -232,42 +275,41 @@ impl AgentLoop {
         self.drained.send_replace(false);
         self.heartbeat_ms = registered.heartbeat_ms;
         let wants_attempts = registered.wants_attempts;
-        self.on(Input::Registered(registered))?;
-        self.end_turn()?;
+        self.on(Input::Registered(registered));
+        let mut opening = Vec::new();
         if wants_attempts {
             let parts = self.agent().attempts_to_adopt((self.settings.boot_clock_ms)());
-            parts.into_iter().for_each(|part| self.send(from_node::Body::Adopt(part)));
+            opening.extend(parts.into_iter().map(from_node::Body::Adopt));
         }
         let attempts = self.agent().inventory();
-        self.send(from_node::Body::Inventory(Inventory { attempts }));
+        opening.push(from_node::Body::Inventory(Inventory { attempts }));
+        self.effects.open_session(opening);
         self.repeat_reports();
-        self.send_heartbeat()
+        self.is_session_new = true;
     }
 
-    fn on_message(&mut self, message: ToNode) -> io::Result<()> {
+    fn on_message(&mut self, message: ToNode) {
         match message.body {
             Some(to_node::Body::Order(order)) => self.on_order(order),
             Some(to_node::Body::Ack(ack)) => {
                 if !ack.stale.is_empty() {
                     info!("report {} changed nothing: {}", ack.seq, ack.stale);
                 }
-                self.on(Input::Acked { seq: ack.seq })
+                self.on(Input::Acked { seq: ack.seq });
             }
             Some(to_node::Body::HeartbeatAck(mut ack)) => {
                 let logging = ack.logging.take().unwrap_or_default();
                 log::change(level_number(&logging.level), &logging.flags);
                 self.acked_seq = self.acked_seq.max(ack.seq);
-                self.on(Input::HeartbeatAcked(Box::new(ack)))
+                self.on(Input::HeartbeatAcked(Box::new(ack)));
             }
             Some(to_node::Body::Registered(registered)) => self.on(Input::Registered(Box::new(registered))),
             Some(to_node::Body::Drained(drained)) => {
                 self.drained.send_replace(drained);
-                Ok(())
             }
             Some(to_node::Body::Redirect(_) | to_node::Body::Refused(_)) => {
                 // Closes the session. The next one finds the leader.
                 self.leader = None;
-                Ok(())
             }
             // The session handles these.
             Some(
@@ -276,24 +318,29 @@ impl AgentLoop {
                 | to_node::Body::Challenge(_)
                 | to_node::Body::CredentialNeeded(_),
             )
-            | None => Ok(()),
+            | None => {}
         }
     }
 
-    fn on_order(&mut self, order: Box<Order>) -> io::Result<()> {
+    fn on_order(&mut self, order: Box<Order>) {
         debug!(target: "flag::Agent", job = %self.agent().job_text(&order), order = %order.kind(), "Agent");
-        self.on(Input::Order(order))
+        if self.effects.is_full() {
+            // The leader repeats the order.
+            let why = format!("job={}: too much waits for the spool", self.agent().job_text(&order));
+            return self.carry_out(vec![Action::Refuse { why }]);
+        }
+        self.on(Input::Order(order));
     }
 
-    fn send_heartbeat(&mut self) -> io::Result<()> {
+    fn send_heartbeat(&mut self) {
         if self.leader.is_none() {
-            return Ok(());
+            return;
         }
         self.heartbeats += 1;
         // The agent learns of it before it is sent, because the node's lease counts from here.
-        self.on(Input::Beat { seq: self.heartbeats })?;
+        self.on(Input::Beat { seq: self.heartbeats });
         let load = self.steps.load();
-        let reading = self.metering.as_mut().and_then(Metering::reading);
+        let reading = self.metering.as_ref().and_then(Metering::reading);
         let heartbeat = Heartbeat {
             seq: self.heartbeats,
             acked_seq: self.acked_seq,
@@ -314,7 +361,6 @@ impl AgentLoop {
         if !attempts.is_empty() {
             self.send(from_node::Body::Inventory(Inventory { attempts }));
         }
-        Ok(())
     }
 
     fn repeat_reports(&mut self) {
@@ -322,17 +368,18 @@ impl AgentLoop {
             return;
         }
         let reports = self.agent().unacknowledged((self.settings.boot_clock_ms)());
-        for report in reports {
-            self.send(from_node::Body::Report(report));
+        self.effects.add(reports.into_iter().map(|report| Action::Report(Box::new(report))).collect());
+    }
+
+    fn send_all(&mut self, messages: Vec<from_node::Body>) {
+        for body in messages {
+            self.send(body);
         }
     }
 
     /// Sends if there is a session with room. Otherwise a later session repeats the message.
-    fn send(&mut self, mut body: from_node::Body) {
+    fn send(&mut self, body: from_node::Body) {
         let Some(leader) = &self.leader else { return };
-        if let (from_node::Body::Report(report), Some(metering)) = (&mut body, &mut self.metering) {
-            metering.complete(report);
-        }
         if leader.try_send(FromNode { body: Some(body) }).is_err() {
             warn!("too many messages wait for the leader: closing the session");
             self.leader = None;

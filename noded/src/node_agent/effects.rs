@@ -1,39 +1,44 @@
-//! Carries out what the agent decided in one turn: records are written first, actions follow in order, reports come last.
+//! Carries out what the agent decided: records are written first, actions follow in order, reports come last.
 //!
 //! Attempts, steps and exits are written before their effect, so that they survive the death of this daemon. They are synced before
 //! they are reported to the leader, once for everything that came in together. The leader's authority and the registration are synced
 //! before they are acted upon. A power cut needs no more: it ends all processes with the kernel, and the next boot id proves that.
+//!
+//! The spool can hang, so no call here waits for it. What is decided during a write goes into the next batch. Only a renewal of
+//! the lease overtakes the batches, unless one of them changes the lease (docs/adr/0069).
 
+use std::collections::BTreeSet;
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use muster_model::agent::{Action, Record, record};
-use muster_proto::wire::{Report, RunHelpers};
-use prost::Message;
+use muster_model::agent::{Action, Record, StepKey};
+use muster_proto::wire::{Report, RunHelpers, from_node};
 use tokio::sync::watch;
 use tracing::{error, info, warn};
 
-use crate::journal::JournalStore;
+use super::batch::Batch;
+use super::journal_writer::JournalWriter;
 use crate::session::Witnesses;
 use crate::supervisors::{Ending, Steps};
 
-/// The journal is compacted when it has this many bytes: some thousand records, or few of a job with long texts.
-const COMPACT_BYTES: usize = 4 * 1024 * 1024;
+/// Where the other parts of the daemon learn what has been carried out.
+pub(super) struct Announcements {
+    pub(super) helper_orders: watch::Sender<RunHelpers>,
+    /// The steps that the agent knows, but whose start waits for the journal. The API is also woken after each turn.
+    pub(super) waiting_steps: watch::Sender<BTreeSet<StepKey>>,
+    /// Whether the journal has the lease and the witnesses that the agent would name in a Hello.
+    pub(super) is_lease_stored: watch::Sender<bool>,
+}
 
 pub(super) struct Effects {
     steps: Arc<dyn Steps>,
-    journal: Arc<dyn JournalStore>,
+    journal: JournalWriter,
     witnesses: Witnesses,
-    helper_orders: watch::Sender<RunHelpers>,
-    journal_bytes: usize,
-    compact_at: usize,
-    /// Records were written and not synced yet.
-    is_unsynced: bool,
-    /// Unsynced records have to be synced before the next action.
-    must_sync: bool,
-    /// Reports of this turn, which wait for the sync.
-    reports: Vec<Report>,
+    announcements: Announcements,
+    /// Its records are being written.
+    writing: Option<Batch>,
+    next: Batch,
     /// The agent has to register again.
     needs_session: bool,
     refused_orders: u64,
@@ -44,21 +49,17 @@ pub(super) struct Effects {
 impl Effects {
     pub(super) fn new(
         steps: Arc<dyn Steps>,
-        journal: Arc<dyn JournalStore>,
+        journal: JournalWriter,
         witnesses: Witnesses,
-        helper_orders: watch::Sender<RunHelpers>,
-        records: &[Vec<u8>],
+        announcements: Announcements,
     ) -> Self {
         Self {
             steps,
             journal,
             witnesses,
-            helper_orders,
-            journal_bytes: bytes_of(records),
-            compact_at: COMPACT_BYTES,
-            is_unsynced: false,
-            must_sync: false,
-            reports: Vec::new(),
+            announcements,
+            writing: None,
+            next: Batch::default(),
             needs_session: false,
             refused_orders: 0,
             reboot_ms: 0,
@@ -70,25 +71,34 @@ impl Effects {
         self.refused_orders
     }
 
-    pub(super) fn carry_out(&mut self, actions: Vec<Action>) -> io::Result<()> {
-        let mut records = Vec::new();
+    /// Carries out what needs no record, and adds the rest to the next batch.
+    pub(super) fn add(&mut self, actions: Vec<Action>) {
         for action in actions {
-            match action {
-                Action::Journal(record) => {
-                    self.must_sync |= is_about_authority(&record);
-                    records.push(record.encode_to_vec());
+            match &action {
+                Action::KeepLease { .. } | Action::AskWitnesses { .. } if !self.changes_lease() => self.act(action),
+                Action::RegisterAgain | Action::Refuse { .. } => self.act(action),
+                Action::StartStep { step, .. } | Action::StartExtern { step, .. } => {
+                    self.announcements.waiting_steps.send_if_modified(|steps| steps.insert(*step));
+                    self.next.add(action);
                 }
-                Action::Report(report) => self.reports.push(*report),
-                action => {
-                    self.write(&mut records)?;
-                    if self.must_sync {
-                        self.sync()?;
-                    }
-                    self.act(action);
-                }
+                _ => self.next.add(action),
             }
         }
-        self.write(&mut records)
+        self.announce_lease();
+    }
+
+    /// The exit of `step` is among the records that were added.
+    pub(super) fn add_exit(&mut self, step: StepKey) {
+        self.next.exits.push(step);
+    }
+
+    /// The first messages of a new session. They replace those that still wait for an earlier one.
+    pub(super) fn open_session(&mut self, opening: Vec<from_node::Body>) {
+        if let Some(writing) = &mut self.writing {
+            writing.opening.clear();
+            writing.reports.clear();
+        }
+        self.next.opening = opening;
     }
 
     /// Whether the agent decided to register again since this was called last.
@@ -96,52 +106,73 @@ impl Effects {
         std::mem::take(&mut self.needs_session)
     }
 
-    /// Syncs if that is necessary, and returns the reports that may be sent now.
-    pub(super) fn end_turn(&mut self) -> io::Result<Vec<Report>> {
-        if self.must_sync || (self.is_unsynced && !self.reports.is_empty()) {
-            self.sync()?;
-        }
-        Ok(std::mem::take(&mut self.reports))
+    /// Whether so much waits for the journal that the agent must get no more orders.
+    pub(super) fn is_full(&self) -> bool {
+        self.next.is_full()
     }
 
-    /// Replaces a long journal by a snapshot.
-    pub(super) fn compact(&mut self, snapshot: impl FnOnce() -> Vec<Record>) -> io::Result<()> {
-        if self.journal_bytes < self.compact_at {
-            return Ok(());
+    /// Whether a change of the lease waits for the journal.
+    pub(super) fn changes_lease(&self) -> bool {
+        self.next.changes_lease || self.writing.as_ref().is_some_and(|batch| batch.changes_lease)
+    }
+
+    pub(super) fn is_writing(&self) -> bool {
+        self.writing.is_some()
+    }
+
+    /// Begins to write the next batch, unless a write is under way. Returns the messages that may be sent now.
+    pub(super) fn begin_write(
+        &mut self,
+        complete_report: impl FnMut(&mut Report),
+        snapshot: impl FnOnce() -> Vec<Record>,
+    ) -> Vec<from_node::Body> {
+        if self.is_writing() {
+            return Vec::new();
         }
-        let snapshot: Vec<Vec<u8>> = snapshot().iter().map(Message::encode_to_vec).collect();
-        match self.journal.replace(&snapshot) {
-            Err(e) if matches!(e.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded) => {
-                warn!("the journal cannot be compacted now: {e}");
-                self.compact_at = self.journal_bytes + COMPACT_BYTES / 4;
-                return Ok(());
+        let mut batch = std::mem::take(&mut self.next);
+        if batch.needs_no_write() {
+            return self.carry_out(batch);
+        }
+        batch.reports.values_mut().for_each(complete_report);
+        self.journal.begin(std::mem::take(&mut batch.records), batch.survives(), snapshot);
+        self.writing = Some(batch);
+        Vec::new()
+    }
+
+    /// Waits for the write that is under way, carries out its actions, and returns the messages that may be sent now.
+    /// Nothing is lost if this is cancelled.
+    pub(super) async fn finish_write(&mut self) -> io::Result<Vec<from_node::Body>> {
+        self.journal.ended().await?;
+        let batch = self.writing.take().expect("a write that ends has begun");
+        Ok(self.carry_out(batch))
+    }
+
+    fn carry_out(&mut self, batch: Batch) -> Vec<from_node::Body> {
+        let Batch { actions, exits, mut opening, reports, .. } = batch;
+        let mut started = Vec::new();
+        for action in actions {
+            if let Action::StartStep { step, .. } | Action::StartExtern { step, .. } = &action {
+                started.push(*step);
             }
-            replaced => replaced?,
+            self.act(action);
         }
-        self.journal_bytes = bytes_of(&snapshot);
-        self.compact_at = COMPACT_BYTES.max(2 * self.journal_bytes);
-        Ok(())
+        for step in exits {
+            self.steps.on_exit_recorded(step);
+        }
+        self.announcements.waiting_steps.send_modify(|steps| steps.retain(|step| !started.contains(step)));
+        self.announce_lease();
+        opening.extend(reports.into_values().map(from_node::Body::Report));
+        opening
     }
 
-    fn write(&mut self, records: &mut Vec<Vec<u8>>) -> io::Result<()> {
-        if records.is_empty() {
-            return Ok(());
-        }
-        self.journal.append(records)?;
-        self.is_unsynced = true;
-        self.journal_bytes += bytes_of(records);
-        records.clear();
-        Ok(())
-    }
-
-    fn sync(&mut self) -> io::Result<()> {
-        (self.must_sync, self.is_unsynced) = (false, false);
-        self.journal.sync()
+    fn announce_lease(&self) {
+        let is_stored = !self.changes_lease();
+        self.announcements.is_lease_stored.send_if_modified(|was| std::mem::replace(was, is_stored) != is_stored);
     }
 
     fn act(&mut self, action: Action) {
         match action {
-            Action::Journal(_) | Action::Report(_) => unreachable!("the caller collects them"),
+            Action::Journal(_) | Action::Report(_) => unreachable!("the batch keeps them apart"),
             Action::RunProlog { attempt, prepare } => self.steps.prolog(attempt, *prepare),
             Action::StartStep { step, launch } => self.steps.start(step, *launch),
             Action::StartExtern { step, prepare } => self.steps.start_extern(step, *prepare),
@@ -155,7 +186,7 @@ impl Effects {
             Action::VerifyEmpty { attempt } => self.steps.verify_empty(attempt),
             Action::RunEpilog { attempt, prepare } => self.steps.epilog(attempt, *prepare),
             Action::Clean { attempt } => self.steps.clean(attempt),
-            Action::RunHelpers(order) => drop(self.helper_orders.send_replace(order)),
+            Action::RunHelpers(order) => drop(self.announcements.helper_orders.send_replace(order)),
             Action::Reboot { issued_ms, features } => {
                 if std::mem::replace(&mut self.reboot_ms, issued_ms) != issued_ms {
                     self.steps.reboot(features);
@@ -182,18 +213,5 @@ impl Effects {
                 warn!("refused: {why}");
             }
         }
-    }
-}
-
-fn bytes_of(records: &[Vec<u8>]) -> usize {
-    records.iter().map(Vec::len).sum()
-}
-
-/// Whom this node obeys and who it is has to survive a power cut.
-fn is_about_authority(record: &Record) -> bool {
-    match &record.body {
-        Some(record::Body::FencingToken(_) | record::Body::Registration(_) | record::Body::Boot(_)) => true,
-        Some(record::Body::Witnesses(_)) => true,
-        Some(record::Body::Attempt(_) | record::Body::Forgotten(_)) | None => false,
     }
 }

@@ -19,13 +19,13 @@ const CREDENTIAL_FAILURES_MIN: u32 = 12;
 
 /// Starts the checks, and returns the current problem, or an empty text. The first check is over when this returns, and a
 /// single failure counts in it. So a restart of the daemon does not lift a drain.
-pub(crate) fn start(
+pub(crate) async fn start(
     platform: Platform,
     credentials: Arc<dyn Credentials>,
     steps: Arc<dyn Steps>,
 ) -> watch::Receiver<String> {
     let (problem, told) = watch::channel(String::new());
-    let since_start = check_node(&platform, &*steps).err();
+    let since_start = check_node(&platform, &*steps).await.err();
     tell(since_start.as_deref().unwrap_or_default(), &problem);
     tokio::spawn(check_loop(platform, credentials, steps, problem, since_start));
     told
@@ -43,7 +43,7 @@ async fn check_loop(
     let (mut credentials, mut node) = (HealthState::after(CREDENTIAL_FAILURES_MIN), HealthState::default());
     while !problem.is_closed() {
         credentials.add(check.run().await);
-        let checked = check_node(&platform, &*steps);
+        let checked = check_node(&platform, &*steps).await;
         if checked.is_ok() {
             since_start = None;
         }
@@ -55,8 +55,11 @@ async fn check_loop(
     }
 }
 
-fn check_node(platform: &Platform, steps: &dyn Steps) -> Result<(), String> {
-    platform.net.certificate_problem().map_or_else(|| steps.check(), Err)
+async fn check_node(platform: &Platform, steps: &dyn Steps) -> Result<(), String> {
+    if let Some(problem) = platform.net.certificate_problem() {
+        return Err(problem);
+    }
+    steps.check().await
 }
 
 /// Reports only the beginning and the end of a problem to the leader, not changes of its text.

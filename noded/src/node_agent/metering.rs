@@ -13,6 +13,7 @@ use tokio::sync::{Notify, mpsc, watch};
 
 use super::ledger_file::LedgerFile;
 use crate::settings::{Meters, Samples, Settings};
+use crate::supervisors::Steps;
 
 /// How long the start or end of a job or step waits for the meters of energy.
 const SAMPLE_WAIT_MAX: Duration = Duration::from_millis(500);
@@ -38,14 +39,14 @@ impl Metering {
     /// Continues the stored ledger, or begins one with `new_id`. `None`: the node has no meters.
     pub(super) fn start(
         settings: Arc<Settings>,
+        steps: Arc<dyn Steps>,
         ledger: watch::Sender<Ledger>,
         new_id: impl Fn() -> u64,
     ) -> Option<Self> {
         let meters = settings.meters.clone()?;
-        let file = LedgerFile::new(meters.store());
-        ledger.send_replace(Ledger(
-            file.load().unwrap_or_else(|| EnergyLedger { id: new_id().max(1), ..Default::default() }),
-        ));
+        let (file, stored) = LedgerFile::open(steps, meters.store());
+        ledger
+            .send_replace(Ledger(stored.unwrap_or_else(|| EnergyLedger { id: new_id().max(1), ..Default::default() })));
         let (wanted, (sampled, samples)) = (Arc::new(Notify::new()), mpsc::channel(1));
         tokio::spawn(sample_loop(meters.clone(), wanted.clone(), sampled));
         let (is_late, sampled_ms, has_new_meters, inlet_celsius) = Default::default();
@@ -109,7 +110,7 @@ impl Metering {
     /// Counts the energy up to a stop of the daemon, which may be that of the machine.
     pub(super) async fn stop(&mut self) {
         self.sample_now().await;
-        self.file.sync();
+        self.file.sync(&self.ledger.borrow());
     }
 
     async fn sample_now(&mut self) {
@@ -125,17 +126,21 @@ impl Metering {
 
     fn change(&mut self, change: impl FnOnce(&mut Ledger, u64)) {
         self.ledger.send_modify(|ledger| change(ledger, (self.settings.boot_clock_ms)()));
-        self.file.write(&self.ledger.borrow().0);
+        self.file.write(&self.ledger.borrow());
     }
 
-    /// For a heartbeat. `None`: not known yet.
-    pub(super) fn reading(&mut self) -> Option<NodeReading> {
-        let energy = self.ledger.borrow().reading(None).inspect(|_| self.file.sync());
+    /// For a heartbeat, which does not wait for the spool. So it may have the energy of the heartbeat before. `None`: not known yet.
+    pub(super) fn reading(&self) -> Option<NodeReading> {
+        let mut energy = None;
+        if self.is_on() {
+            self.file.sync(&self.ledger.borrow());
+            energy = Some(self.file.synced_reading()?);
+        }
         self.sampled_ms.map(|_| NodeReading { energy, inlet_celsius: self.inlet_celsius, ..NodeReading::default() })
     }
 
-    /// Adds the energy of a step or attempt that has ended.
-    pub(super) fn complete(&mut self, report: &mut Report) {
+    /// Adds the energy of a step or attempt that has ended. The report must wait for the next write of the journal.
+    pub(super) fn complete(&self, report: &mut Report) {
         let ledger = self.ledger.borrow();
         let complete_exit = |it: &mut RecordStepExit| {
             let attempt = AttemptKey { sluid: it.sluid, attempt: it.attempt };
@@ -146,7 +151,10 @@ impl Metering {
         } else if let Some(Body::Released(released)) = &mut report.body {
             released.exit.iter_mut().for_each(complete_exit);
             let attempt = AttemptKey { sluid: released.sluid, attempt: released.attempt };
-            released.energy = ledger.reading(Some(attempt)).inspect(|_| self.file.sync());
+            released.energy = ledger.reading(Some(attempt));
+            if released.energy.is_some() {
+                self.file.sync(&ledger);
+            }
         }
     }
 }

@@ -7,10 +7,12 @@
 //! ```
 
 mod agent_loop;
+mod batch;
 mod effects;
 mod feature_calls;
 mod health;
 mod health_program;
+mod journal_writer;
 mod ledger_file;
 mod metering;
 mod noded;

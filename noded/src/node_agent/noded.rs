@@ -1,5 +1,6 @@
 //! Starts the parts of a node daemon and connects them.
 
+use std::collections::BTreeSet;
 use std::io;
 use std::sync::{Arc, Mutex};
 
@@ -13,8 +14,9 @@ use tokio::task::JoinHandle;
 use tracing::error;
 
 use super::agent_loop::{AgentLoop, Inbox};
-use super::effects::Effects;
+use super::effects::{Announcements, Effects};
 use super::health_program::HealthProgram;
+use super::journal_writer::JournalWriter;
 use super::metering::Metering;
 use super::{feature_calls, health};
 use crate::api::NodeApi;
@@ -92,7 +94,8 @@ impl Noded {
 
         let (settings, start_ms) = (Arc::new(settings), (platform.wall_ms)());
         let (stop, stopped) = watch::channel(false);
-        let (turns, after_turn) = watch::channel(());
+        let (waiting_steps, after_turn) = watch::channel(BTreeSet::new());
+        let (is_lease_stored, lease_stored) = watch::channel(true);
         let (contact_ms, contacts) = watch::channel(0);
         let api = NodeApi::new(
             settings.clone(),
@@ -104,7 +107,8 @@ impl Noded {
             contacts,
         );
         let (restart, summons) = (api.restart.clone(), api.summons.subscribe());
-        let metering = Metering::start(settings.clone(), api.ledger.clone(), || platform.random.next_u64());
+        let metering =
+            Metering::start(settings.clone(), steps.clone(), api.ledger.clone(), || platform.random.next_u64());
         let address = open_api(api, &settings, &platform, stopped.clone()).await?;
 
         let (is_drained, drained) = watch::channel(false);
@@ -112,7 +116,7 @@ impl Noded {
         let program =
             HealthProgram { steps: steps.clone(), agent: agent.clone(), wall_ms, node_name, drained, is_new_boot };
         let problem = match settings.checks_health {
-            true => health::start(platform.clone(), credentials.clone(), steps.clone()),
+            true => health::start(platform.clone(), credentials.clone(), steps.clone()).await,
             false => watch::channel(String::new()).1,
         };
         let witnesses = Witnesses {
@@ -133,6 +137,8 @@ impl Noded {
             start_ms,
             registered_generation: Default::default(),
             config_copy: ConfigCopy::open(settings.config_store.clone()),
+            steps: steps.clone(),
+            is_lease_stored: lease_stored,
         };
         let session = LeaderSession { introduction, events, contact_ms, summons };
         tokio::spawn(async move {
@@ -141,9 +147,11 @@ impl Noded {
         });
 
         let (helper_orders, features) = feature_calls::start(steps.clone());
-        let effects = Effects::new(steps.clone(), journal, witnesses, helper_orders, &loaded.records);
+        let journal = JournalWriter::new(steps.clone(), journal, &loaded.records);
+        let announcements = Announcements { helper_orders, waiting_steps, is_lease_stored };
+        let effects = Effects::new(steps.clone(), journal, witnesses, announcements);
         let inbox = Inbox { news: news_inbox, session: session_inbox, features };
-        let mut agent_loop = AgentLoop::new(settings, agent.clone(), steps, effects, turns, problem, net, is_drained);
+        let mut agent_loop = AgentLoop::new(settings, agent.clone(), steps, effects, problem, net, is_drained);
         agent_loop.metering = metering;
         let running = tokio::spawn(agent_loop.run(actions, ended, inbox, stopped));
         Ok(Self { address, restart, agent, stop, running })

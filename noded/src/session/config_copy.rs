@@ -3,7 +3,7 @@
 //!
 //! The daemon starts with it. A node without a complete copy says that it has none.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use muster_proto::durable::ConfigFiles;
 use muster_proto::wire::{FencingToken, Registered, StoredConfig};
@@ -11,6 +11,7 @@ use prost::Message;
 use tracing::warn;
 
 use crate::journal::JournalStore;
+use crate::supervisors::{NewestWrite, SpoolWork};
 
 /// The version and the files of the copy in `store`. An unreadable one counts as none.
 pub fn stored_config(store: &dyn JournalStore) -> Option<(u64, ConfigFiles)> {
@@ -21,7 +22,8 @@ pub fn stored_config(store: &dyn JournalStore) -> Option<(u64, ConfigFiles)> {
 /// The files are in a store of one record, their version is in memory.
 pub(crate) struct ConfigCopy {
     store: Arc<dyn JournalStore>,
-    version: Mutex<Option<StoredConfig>>,
+    version: Arc<Mutex<Option<StoredConfig>>>,
+    waiting: NewestWrite<Registered>,
 }
 
 impl ConfigCopy {
@@ -32,16 +34,16 @@ impl ConfigCopy {
             Default::default()
         });
         let version = loaded.records.first().and_then(|bytes| version_of(&Registered::decode(&bytes[..]).ok()?));
-        Self { store, version: Mutex::new(version) }
+        Self { store, version: Arc::new(Mutex::new(version)), waiting: NewestWrite::default() }
     }
 
     /// Cluster, generation and version of the copy.
     pub(crate) fn version(&self) -> Option<StoredConfig> {
-        self.lock().clone()
+        self.version.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Takes the files out of a registration and stores them, if there are any.
-    pub(crate) fn update(&self, registered: &mut Registered) {
+    /// Takes the files out of a registration and stores them, if there are any. It does not wait for the spool.
+    pub(crate) fn update(&self, registered: &mut Registered, use_spool: impl FnOnce(SpoolWork)) {
         let Some(files) = registered.config.take() else { return };
         let fencing_token = registered.fencing_token.clone().unwrap_or_default();
         let record = Registered {
@@ -51,15 +53,15 @@ impl ConfigCopy {
             cluster: registered.cluster.clone(),
             ..Registered::default()
         };
-        let stored = self.store.replace(&[record.encode_to_vec()]);
-        if let Err(e) = &stored {
-            warn!("cannot store the configuration, and will ask for it again: {e}");
-        }
-        *self.lock() = stored.ok().and_then(|()| version_of(&record));
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Option<StoredConfig>> {
-        self.version.lock().unwrap_or_else(PoisonError::into_inner)
+        let (store, version) = (self.store.clone(), self.version.clone());
+        let write = move |record: Registered| {
+            let stored = store.replace(&[record.encode_to_vec()]);
+            if let Err(e) = &stored {
+                warn!("cannot store the configuration, and will ask for it again: {e}");
+            }
+            *version.lock().unwrap_or_else(PoisonError::into_inner) = stored.ok().and_then(|()| version_of(&record));
+        };
+        self.waiting.put(|_| record, write, use_spool);
     }
 }
 
@@ -96,21 +98,33 @@ mod tests {
         let open = || ConfigCopy::open(Arc::new(FileJournal::open(&dir.path().join("config")).unwrap()));
         let first = open();
         assert_eq!(first.version(), None);
-        first.update(&mut registered(3));
+        first.update(&mut registered(3), |work| work());
         assert_eq!((first.version(), open().version()), (prepared(3), prepared(3)));
-        first.update(&mut Registered { config: None, ..registered(4) });
+        first.update(&mut Registered { config: None, ..registered(4) }, |work| work());
         assert_eq!(first.version(), prepared(3), "a version without files does not replace the copy");
-        first.update(&mut registered(4));
+        first.update(&mut registered(4), |work| work());
         assert_eq!(open().version(), prepared(4));
+    }
+
+    #[test]
+    fn while_the_spool_hangs_only_the_newest_version_waits_and_none_counts_as_stored() {
+        let config = ConfigCopy::open(Arc::new(MemoryJournal::default()));
+        let mut waiting = Vec::new();
+        for version in 3..=5 {
+            config.update(&mut registered(version), |work| waiting.push(work));
+        }
+        assert_eq!((waiting.len(), config.version()), (1, None));
+        waiting.remove(0)();
+        assert_eq!(config.version(), prepared(5));
     }
 
     #[test]
     fn a_copy_that_cannot_be_written_or_read_is_none() {
         let store = MemoryJournal::default();
         let config = ConfigCopy::open(Arc::new(store.clone()));
-        config.update(&mut registered(3));
+        config.update(&mut registered(3), |work| work());
         store.make_fail(true);
-        config.update(&mut registered(4));
+        config.update(&mut registered(4), |work| work());
         assert_eq!(config.version(), None);
         store.make_fail(false);
         store.replace(&[b"\xff\xff".to_vec()]).unwrap();

@@ -9,11 +9,13 @@ use muster_model::agent::{Agent, AttemptRow};
 use muster_proto::durable::{KnownAttempt, RegisterNode};
 use muster_proto::wire::{Claim, Hello, Registered, from_node};
 use prost::Message;
+use tokio::sync::watch;
 use tracing::warn;
 
 use super::config_changes::change_config;
 use super::config_copy::ConfigCopy;
 use crate::settings::Settings;
+use crate::supervisors::Steps;
 
 /// How long the session waits for a new version to be in force. No heartbeat leaves during that time.
 const CONFIG_WAIT_MAX: Duration = Duration::from_secs(3);
@@ -28,6 +30,9 @@ pub(crate) struct Introduction {
     pub(crate) address: String,
     pub(crate) start_ms: u64,
     pub(crate) config_copy: ConfigCopy,
+    pub(crate) steps: Arc<dyn Steps>,
+    /// Whether the journal has the agent's lease and witnesses.
+    pub(crate) is_lease_stored: watch::Receiver<bool>,
     pub(crate) resume_key: ResumeKey,
     /// The generation of the cluster in which this process was last registered.
     pub(crate) registered_generation: Mutex<Option<u64>>,
@@ -36,15 +41,15 @@ pub(crate) struct Introduction {
 impl Introduction {
     /// A Hello with a credential for the controller at `address`.
     pub(super) async fn hello(&self, address: &str) -> Result<from_node::Body, CredentialError> {
-        let hello = self.content();
+        let hello = self.content().await;
         let claim = self.claim(address, hello.cluster_id.clone());
         let signed = seal(&self.credentials, hello.encode_to_vec(), claim).await?;
         Ok(from_node::Body::Hello(signed))
     }
 
     /// A Hello without a credential, to be signed with `resume_key`.
-    pub(super) fn resumption(&self) -> Bytes {
-        self.content().encode_to_vec().into()
+    pub(super) async fn resumption(&self) -> Bytes {
+        self.content().await.encode_to_vec().into()
     }
 
     /// Whether a report waits for a leader.
@@ -74,10 +79,15 @@ impl Introduction {
                 );
             }
         }
-        self.config_copy.update(registered);
+        self.config_copy.update(registered, |work| self.steps.use_spool(work));
     }
 
-    fn content(&self) -> Hello {
+    async fn content(&self) -> Hello {
+        // The leader relies on the lease and the witnesses that a Hello names, also after a restart of this daemon.
+        if self.is_lease_stored.clone().wait_for(|is_stored| *is_stored).await.is_err() {
+            // The daemon ends.
+            return std::future::pending().await;
+        }
         let settings = &self.settings;
         let (newest, attempts, lease_ms, takes_any_lease, witnesses) = {
             let agent = self.agent.lock().expect("no holder of this lock panics");

@@ -63,7 +63,7 @@ impl Introduction {
             .max_decoding_message_size(NODE_MESSAGE_BYTES_MAX);
         let (up, frames) = mpsc::channel(UP_WAITING_MAX);
         // Only a registration tells the state that the reports which follow are late.
-        let mut resumption = (next.may_resume && !self.has_news()).then(|| self.resumption());
+        let mut resumption = if next.may_resume && !self.has_news() { Some(self.resumption().await) } else { None };
         match &resumption {
             Some(hello) => send(&up, from_node::Body::Resume(hello.clone())).await?,
             None => self.register(address, &up, next).await?,

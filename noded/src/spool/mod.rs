@@ -10,7 +10,7 @@
 //! SPOOL/job00012.2/slurm_script                       of the second attempt
 //! ```
 //!
-//! May wait: the daemon depends on its spool, which must be on a local disk. If that hangs, the node counts as lost.
+//! May wait: the daemon uses it before its session begins, and then only on the spool's thread.
 
 mod directory;
 mod format;

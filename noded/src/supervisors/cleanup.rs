@@ -1,4 +1,6 @@
 //! Ending what is left of attempts and steps from outside of their supervisors.
+//!
+//! May wait: it runs on the spool's thread.
 
 use std::time::Duration;
 

@@ -2,21 +2,22 @@
 
 use std::io;
 use std::path::PathBuf;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock, RwLock};
 use std::time::Duration;
 
-use muster_model::agent::{AttemptKey, Input, NO_END, StepKey};
+use muster_model::agent::{AttemptKey, Input, StepKey};
 use muster_proto::durable::GresFound;
 use tracing::{error, warn};
 
 use super::job_names::JobNames;
 use super::leases::Leases;
 use super::steps::News;
+use super::stored_lease::StoredLease;
 use super::watchdog::{WatchdogProblem, WatchdogSettings};
 use crate::broadcast::Writers;
 use crate::containment::ConfinementRules;
 use crate::hooks::Hooks;
+use crate::host::since_boot_ms;
 use crate::namespace::JobDirectory;
 use crate::spool::room::Shares;
 use crate::spool::{Spool, paths, step_directory};
@@ -62,6 +63,7 @@ pub(super) struct Context {
     pub(super) shares: Shares,
     pub(super) names: JobNames,
     pub(super) leases: Leases,
+    pub(super) stored_lease: StoredLease,
     pub(super) watchdog: WatchdogProblem,
     /// The sweep holds it alone: it would take a namespace that is being made for a stale one.
     pub(super) namespace_sweep: tokio::sync::RwLock<()>,
@@ -69,8 +71,6 @@ pub(super) struct Context {
     /// The spool's id, for the marker of its processes.
     mark: String,
     news: OnceLock<News>,
-    /// For new supervisors. 0: the node has no lease.
-    lease_until_ms: AtomicU64,
 }
 
 impl Context {
@@ -82,12 +82,12 @@ impl Context {
             shares: Shares::default(),
             names: JobNames::default(),
             leases: Leases::default(),
+            stored_lease: StoredLease::default(),
             watchdog: WatchdogProblem::default(),
             namespace_sweep: Default::default(),
             settings: RwLock::new(Arc::new(settings)),
             mark: spool.id.iter().map(|byte| format!("{byte:02x}")).collect(),
             news: OnceLock::new(),
-            lease_until_ms: AtomicU64::new(0),
         }
     }
 
@@ -106,13 +106,13 @@ impl Context {
     }
 
     pub(super) fn set_lease(&self, until_ms: u64) {
-        self.lease_until_ms.store(if until_ms == NO_END { 0 } else { until_ms }, Ordering::Relaxed);
+        self.stored_lease.renew(until_ms, since_boot_ms());
         self.leases.renew(&self.mark, until_ms);
     }
 
     /// The end of the lease, if steps live that have to end with it.
     pub(super) fn lease_of_steps_ms(&self) -> Option<u64> {
-        Some(self.lease_until_ms.load(Ordering::Relaxed)).filter(|until_ms| *until_ms != 0 && self.leases.has_steps())
+        Some(self.stored_lease.until_ms()).filter(|until_ms| *until_ms != 0 && self.leases.has_steps())
     }
 
     pub(super) fn set_news(&self, news: News) {
@@ -133,6 +133,8 @@ impl Context {
     }
 
     /// Removes the files of a step.
+    ///
+    /// Blocks: they are in the spool.
     pub(super) fn remove_files(&self, step: StepKey) {
         match step_directory::remove(&self.spool, step) {
             // The end of the step and that of its attempt both remove them.
@@ -144,6 +146,8 @@ impl Context {
     }
 
     /// The steps that have a directory. Waits until the spool can be read: an empty list would mean that nothing lives.
+    ///
+    /// Blocks: it reads the spool.
     pub(super) async fn steps(&self) -> Vec<StepKey> {
         let mut is_logged = false;
         loop {
@@ -158,6 +162,8 @@ impl Context {
     }
 
     /// Those of one attempt.
+    ///
+    /// Blocks: it reads the spool.
     pub(super) async fn steps_of(&self, attempt: AttemptKey) -> impl Iterator<Item = StepKey> {
         self.steps().await.into_iter().filter(move |step| step.attempt == attempt)
     }
@@ -166,8 +172,10 @@ impl Context {
         &self.mark
     }
 
-    /// The launch file of a step, without what it runs.
-    pub(super) fn launch(&self, step: StepKey) -> Launch {
+    /// The launch file of a step, without what it runs. `lease_until_ms` is that of the time at which the step was ordered.
+    ///
+    /// Blocks: it looks at the job's namespace in the spool.
+    pub(super) fn launch_file(&self, step: StepKey, lease_until_ms: u64) -> Launch {
         let settings = self.settings();
         Launch {
             sluid: step.attempt.sluid,
@@ -192,7 +200,7 @@ impl Context {
             unkillable_s: settings.unkillable_s,
             host_name: rustix::system::uname().nodename().to_string_lossy().into_owned(),
             mark: self.mark.clone(),
-            lease_until_ms: self.lease_until_ms.load(Ordering::Relaxed),
+            lease_until_ms,
         }
     }
 }

@@ -89,7 +89,7 @@ impl JobNamespace<'_> {
 /// Removes the namespace and its files, if the attempt has any.
 pub(super) async fn remove(context: &Context, attempt: AttemptKey) {
     let directory = JobDirectory::of(&context.spool, attempt);
-    // May wait: it looks at a link in the spool.
+    // May wait: it runs on the spool's thread.
     if directory.exists() {
         let _no_sweep = context.namespace_sweep.read().await;
         let _ = in_base_path(attempt, move || directory.remove()).await;

@@ -1,23 +1,29 @@
-//! [`Steps`] with real processes.
+//! [`Steps`] with real processes. Its calls hand their work to the spool's thread, and never touch the spool themselves.
 
 use std::collections::BTreeMap;
 use std::io;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
 
 use bytes::Bytes;
+use muster_channel::outside::Resident;
 use muster_channel::{BoxFuture, BoxStream, outside};
 use muster_dialect::conf::HealthCheck;
 use muster_model::agent::{AttemptKey, FoundStep, Input, StepKey, SupervisorState};
 use muster_proto::durable::{Measure, RecordFeatures};
 use muster_proto::wire::{BroadcastDone, BroadcastStart, LaunchStep, PidInfo, PrepareAttempt, Trouble};
+use tokio::net::UnixStream;
 use tokio::sync::mpsc;
-use tracing::{Instrument, Span, debug, error, info, warn};
+use tokio::time::timeout;
+use tracing::{Instrument, Span, debug, info, warn};
 
 use super::context::{Context, StepSettings};
 use super::namespaces::{self, JobNamespace};
-use super::steps::{Ending, News, Steps};
+use super::newest_write::NewestWrite;
+use super::steps::{Ending, News, SpoolWork, Steps};
 use super::{cleanup, watch};
+use crate::broadcast;
 use crate::containment::{daemon_children, orphaned_steps};
 use crate::hooks::{Hook, HookContext};
 use crate::host::{self, Load, shortage};
@@ -28,23 +34,34 @@ use crate::step_protocol::messages::{End, Launch, Signal, ToStep, to_step};
 
 /// Orders that wait for one supervisor.
 const ORDERS_WAITING_MAX: usize = 256;
+/// How long a check of the node's health waits for the spool.
+const CHECK_WAIT_MAX: Duration = Duration::from_secs(5);
 
 /// The supervisors of this node. Clones share them.
 #[derive(Clone)]
 pub struct Supervisors {
     context: Arc<Context>,
+    spool_thread: Resident,
+    lease_write: Arc<NewestWrite<()>>,
     /// Where orders go, for each supervisor that is watched.
     orders: Arc<Mutex<BTreeMap<StepKey, mpsc::Sender<ToStep>>>>,
 }
 
 impl Supervisors {
     /// Those that work in `spool`.
-    #[must_use]
-    pub fn new(spool: &Spool, settings: StepSettings) -> Self {
+    ///
+    /// # Errors
+    /// The spool's thread cannot be started.
+    pub fn new(spool: &Spool, settings: StepSettings) -> io::Result<Self> {
         if let Err(e) = daemon_children::adopt_orphans() {
             warn!("processes of killed supervisors may not be found: {e}");
         }
-        Self { context: Arc::new(Context::new(spool, settings)), orders: Arc::default() }
+        Ok(Self {
+            context: Arc::new(Context::new(spool, settings)),
+            spool_thread: Resident::start("SlurmdSpoolDir", &spool.path.to_string_lossy())?,
+            lease_write: Arc::default(),
+            orders: Arc::default(),
+        })
     }
 
     /// Applies a new configuration to everything that is started from now on.
@@ -60,19 +77,32 @@ impl Supervisors {
         super::Watchdog::start(self.context.clone())
     }
 
-    fn watch(&self, step: StepKey, launch: Option<Launch>) {
+    /// `launch` makes the launch file. `None`: the supervisor runs already.
+    fn watch(&self, step: StepKey, launch: impl FnOnce(&Context) -> Option<Launch> + Send + 'static) {
         let (orders, waiting) = mpsc::channel(ORDERS_WAITING_MAX);
         self.orders().insert(step, orders);
+        self.context.stored_lease.on_ordered(step);
         let supervisors = self.clone();
-        Self::spawn(self.context.names.of_step(step), async move {
-            watch::watch(&supervisors.context, step, launch, waiting).await;
+        self.spawn(self.context.names.of_step(step), async move {
+            watch::watch(&supervisors.context, step, launch(&supervisors.context), waiting).await;
             supervisors.orders().remove(&step);
         });
     }
 
-    /// What `work` logs names the job.
-    fn spawn(job: Span, work: impl Future<Output = ()> + Send + 'static) {
-        tokio::spawn(work.instrument(job));
+    /// Starts a task on the spool's thread. What it logs names the job.
+    fn spawn(&self, job: Span, work: impl Future<Output = ()> + Send + 'static) {
+        self.spool_thread.spawn(work.instrument(job));
+    }
+
+    /// Asks a supervisor. Without an answer in time, the result is empty.
+    async fn ask<T: Send + 'static>(
+        &self,
+        question: impl Future<Output = io::Result<Vec<T>>> + Send + 'static,
+    ) -> Vec<T> {
+        match timeout(step_socket::ANSWER_MAX, self.spool_thread.call(question)).await {
+            Ok(Ok(Ok(answer))) => answer,
+            _ => Vec::new(),
+        }
     }
 
     fn order(&self, step: StepKey, body: to_step::Body) {
@@ -93,7 +123,7 @@ impl Supervisors {
     fn run_hook(&self, hook: Hook, attempt: AttemptKey, prepare: PrepareAttempt) {
         let context = self.context.clone();
         context.names.learn(attempt, prepare.facts.as_ref());
-        Self::spawn(context.names.of_attempt(attempt), async move {
+        self.spawn(context.names.of_attempt(attempt), async move {
             if hook == Hook::Epilog && !context.writers.of(attempt).is_empty() {
                 // A job without steps may still have files that are being written.
                 cleanup::end_attempt(&context, attempt).await;
@@ -118,7 +148,36 @@ impl Supervisors {
         });
     }
 
+    /// All steps that an earlier run of this daemon may have begun.
+    ///
+    /// Blocks: it reads the spool.
+    async fn find_all(self) -> Vec<FoundStep> {
+        let mut found = Vec::new();
+        for step in self.context.steps().await {
+            if step_directory::has_never_begun(&self.context.directory(step)) {
+                self.context.remove_files(step);
+            }
+            // A directory that is left would prevent a second start.
+            if !matches!(self.context.directory(step).try_exists(), Ok(false)) {
+                found.push(self.find(step));
+            }
+        }
+        if self.context.is_new_spool {
+            orphaned_steps::end_all(&self.context.spool).await;
+        }
+        for step in orphaned_steps::supervised(&self.context.spool) {
+            // The step has begun, because its supervisor runs. Its directory was removed by hand.
+            if !found.iter().any(|known| known.step == step) {
+                found.push(FoundStep { step, found: SupervisorState::Lost });
+            }
+        }
+        tokio::spawn(namespaces::sweep(self.context.clone()));
+        found
+    }
+
     /// How far a step is that was started by an earlier run of this daemon.
+    ///
+    /// Blocks: it reads the spool.
     fn find(&self, step: StepKey) -> FoundStep {
         let dir = self.context.directory(step);
         if let Some(launch) = step_directory::launch(&dir) {
@@ -137,7 +196,7 @@ impl Supervisors {
                 if let Ok(Some(guard)) = step_directory::session(&dir) {
                     self.context.leases.add(step, guard);
                 }
-                self.watch(step, None);
+                self.watch(step, |_| None);
                 SupervisorState::Lives
             }
         };
@@ -148,55 +207,48 @@ impl Supervisors {
 impl Steps for Supervisors {
     fn open(&self, news: News) -> BoxFuture<'_, Vec<FoundStep>> {
         self.context.set_news(news);
-        Box::pin(async move {
-            let mut found = Vec::new();
-            for step in self.context.steps().await {
-                if step_directory::has_never_begun(&self.context.directory(step)) {
-                    self.context.remove_files(step);
-                }
-                // A directory that is left would prevent a second start.
-                // May wait: it looks into the spool, before the session begins.
-                if !matches!(self.context.directory(step).try_exists(), Ok(false)) {
-                    found.push(self.find(step));
-                }
-            }
-            if self.context.is_new_spool {
-                orphaned_steps::end_all(&self.context.spool).await;
-            }
-            for step in orphaned_steps::supervised(&self.context.spool) {
-                // The step has begun, because its supervisor runs. Its directory was removed by hand.
-                if !found.iter().any(|known| known.step == step) {
-                    found.push(FoundStep { step, found: SupervisorState::Lost });
-                }
-            }
-            tokio::spawn(namespaces::sweep(self.context.clone()));
-            found
-        })
+        Box::pin(async { self.spool_thread.call(self.clone().find_all()).await.expect("it is closed only later") })
+    }
+
+    fn close(&self) -> BoxFuture<'_, ()> {
+        Box::pin(self.spool_thread.stop())
+    }
+
+    fn use_spool(&self, work: SpoolWork) {
+        self.spool_thread.run(work);
     }
 
     fn lease_until_ms(&self) -> u64 {
+        // May wait: there is no session yet.
         lease_file::read(&self.context.spool, &host::boot_id()).unwrap_or(0)
     }
 
     fn keep_lease(&self, until_ms: u64) {
         self.context.set_lease(until_ms);
-        if let Err(e) = lease_file::write(&self.context.spool, &host::boot_id(), until_ms) {
-            error!("cannot write the renewed lease; a restart of this daemon would end its steps early: {e}");
-        }
+        let context = self.context.clone();
+        // May wait: it runs on the spool's thread.
+        let write = move |()| context.stored_lease.write_lease_file(&context.spool);
+        self.lease_write.put(|_| (), write, |work| self.use_spool(work));
     }
 
     fn start(&self, step: StepKey, launch: LaunchStep) {
         self.context.names.learn(step.attempt, launch.facts.as_ref());
-        let order = Some(Box::new(launch));
-        let launch = Launch { order, ..self.context.launch(step) };
-        self.watch(step, Some(self.context.settings().confinement.apply(launch)));
+        let lease_until_ms = self.context.stored_lease.until_ms();
+        self.watch(step, move |context| {
+            // May wait: it runs on the spool's thread.
+            let launch = Launch { order: Some(Box::new(launch)), ..context.launch_file(step, lease_until_ms) };
+            Some(context.settings().confinement.apply(launch))
+        });
     }
 
     fn start_extern(&self, step: StepKey, prepare: PrepareAttempt) {
         self.context.names.learn(step.attempt, prepare.facts.as_ref());
-        let prepare = Some(Box::new(prepare));
-        let launch = Launch { prepare, ..self.context.launch(step) };
-        self.watch(step, Some(self.context.settings().confinement.apply_to_extern(launch)));
+        let lease_until_ms = self.context.stored_lease.until_ms();
+        self.watch(step, move |context| {
+            // May wait: it runs on the spool's thread.
+            let launch = Launch { prepare: Some(Box::new(prepare)), ..context.launch_file(step, lease_until_ms) };
+            Some(context.settings().confinement.apply_to_extern(launch))
+        });
     }
 
     fn notify(&self, step: StepKey, text: String) {
@@ -219,7 +271,7 @@ impl Steps for Supervisors {
     fn kill(&self, step: StepKey) {
         self.order(step, to_step::Body::Kill(true));
         let dir = self.context.directory(step);
-        Self::spawn(self.context.names.of_step(step), async move { watch::kill_if_hung(&dir).await });
+        self.spawn(self.context.names.of_step(step), async move { watch::kill_if_hung(&dir).await });
     }
 
     fn prolog(&self, attempt: AttemptKey, prepare: PrepareAttempt) {
@@ -261,7 +313,7 @@ impl Steps for Supervisors {
 
     fn verify_empty(&self, attempt: AttemptKey) {
         let context = self.context.clone();
-        Self::spawn(context.names.of_attempt(attempt), async move {
+        self.spawn(context.names.of_attempt(attempt), async move {
             cleanup::end_attempt(&context, attempt).await;
             context.report(Input::ContainmentEmpty { attempt }).await;
         });
@@ -269,8 +321,9 @@ impl Steps for Supervisors {
 
     fn clean(&self, attempt: AttemptKey) {
         let context = self.context.clone();
-        Self::spawn(context.names.of_attempt(attempt), async move {
+        self.spawn(context.names.of_attempt(attempt), async move {
             // A supervisor that still keeps output for srun loses its files, not its connection.
+            // May wait: it runs on the spool's thread.
             context.steps_of(attempt).await.for_each(|step| context.remove_files(step));
             // No epilog has run if the site turned namespaces off while the job ran.
             namespaces::remove(&context, attempt).await;
@@ -280,27 +333,36 @@ impl Steps for Supervisors {
 
     fn on_exit_recorded(&self, step: StepKey) {
         let context = self.context.clone();
-        Self::spawn(context.names.of_step(step), async move { cleanup::remove_ended(&context, step).await });
+        self.spawn(context.names.of_step(step), async move { cleanup::remove_ended(&context, step).await });
     }
 
     fn attach(&self, step: StepKey) -> BoxFuture<'_, io::Result<BoxStream>> {
-        Box::pin(async move {
-            let is_watched = || self.orders().contains_key(&step);
-            let stream = watch::attach(&self.context.directory(step), is_watched).await?;
+        let supervisors = self.clone();
+        let connect = async move {
+            let is_watched = || supervisors.orders().contains_key(&step);
+            watch::attach(&supervisors.context.directory(step), is_watched).await?.into_std()
+        };
+        Box::pin(async {
+            // The stream moves to the caller's runtime, so that output flows while the spool hangs.
+            let stream = UnixStream::from_std(self.spool_thread.call(connect).await??)?;
             Ok(Box::new(stream) as BoxStream)
         })
     }
 
     fn pids(&self, step: StepKey, job_id: u32) -> BoxFuture<'_, Vec<PidInfo>> {
+        let dir = self.context.directory(step);
         Box::pin(async move {
-            let mut pids = step_socket::list_pids(&self.context.directory(step)).await.unwrap_or_default();
+            // May wait: it runs on the spool's thread.
+            let mut pids = self.ask(async move { step_socket::list_pids(&dir).await }).await;
             pids.iter_mut().for_each(|pid| pid.job_id = job_id);
             pids
         })
     }
 
     fn measure(&self, step: StepKey) -> BoxFuture<'_, Vec<Measure>> {
-        Box::pin(async move { step_socket::measure(&self.context.directory(step)).await.unwrap_or_default() })
+        let dir = self.context.directory(step);
+        // May wait: it runs on the spool's thread.
+        Box::pin(self.ask(async move { step_socket::measure(&dir).await }))
     }
 
     fn broadcast(
@@ -309,19 +371,30 @@ impl Steps for Supervisors {
         start: BroadcastStart,
         data: mpsc::Receiver<Bytes>,
     ) -> BoxFuture<'_, BroadcastDone> {
-        Box::pin(async move {
-            let settings = self.context.settings();
+        let context = self.context.clone();
+        let write = async move {
+            let settings = context.settings();
             let attempt = AttemptKey { sluid: start.sluid, attempt: start.attempt };
-            let namespace = JobDirectory::of(&self.context.spool, attempt).handle();
-            self.context.writers.write(&settings.program, &user, &namespace, start, data).await
-        })
+            let namespace = JobDirectory::of(&context.spool, attempt).handle();
+            context.writers.write(&settings.program, &user, &namespace, start, data).await
+        };
+        Box::pin(async { self.spool_thread.call(write).await.unwrap_or_else(|e| broadcast::not_written(&e)) })
     }
 
-    fn check(&self) -> Result<(), String> {
-        self.context.settings().confinement.check()?;
-        self.context.watchdog.check()?;
-        shortage::check().map_err(|e| format!("cannot start processes: {e}"))?;
-        room::check(&self.context.spool)
+    fn check(&self) -> BoxFuture<'_, Result<(), String>> {
+        let context = self.context.clone();
+        let check = async move {
+            context.settings().confinement.check()?;
+            context.watchdog.check()?;
+            shortage::check().map_err(|e| format!("cannot start processes: {e}"))?;
+            room::check(&context.spool)
+        };
+        Box::pin(async {
+            match timeout(CHECK_WAIT_MAX, self.spool_thread.call(check)).await {
+                Ok(Ok(checked)) => checked,
+                _ => Err(format!("SlurmdSpoolDir {} does not answer", self.context.spool.display())),
+            }
+        })
     }
 
     fn late_kill(&self) -> Option<String> {

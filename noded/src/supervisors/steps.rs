@@ -18,6 +18,9 @@ use crate::job_user::JobUser;
 /// Where results go: `PrologEnded`, `StepStarted`, `StepExited`, `ContainmentEmpty`, `EpilogEnded`.
 pub type News = mpsc::Sender<Input>;
 
+/// Work that reads or writes the spool.
+pub type SpoolWork = Box<dyn FnOnce() + Send>;
+
 /// How to end a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Ending {
@@ -35,6 +38,14 @@ pub struct Ending {
 pub trait Steps: Send + Sync + 'static {
     /// Has to be called first, and once. Returns all steps that may have begun. Later results go to `news`.
     fn open(&self, news: News) -> BoxFuture<'_, Vec<FoundStep>>;
+    /// Has to be called last. Returns when the work of [`use_spool`](Self::use_spool) is done, and no supervisor is half started.
+    fn close(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async {})
+    }
+    /// Runs `work` where it may wait for the spool, in the order of the calls. Simulated nodes have their spool in memory.
+    fn use_spool(&self, work: SpoolWork) {
+        work();
+    }
     /// The last end of the node's lease that [`keep_lease`](Self::keep_lease) was called with in this boot; 0 if it was not called.
     fn lease_until_ms(&self) -> u64;
     /// Sets the instant of the boot-time clock at which supervisors end their steps by themselves, whether or not this daemon lives.
@@ -100,8 +111,8 @@ pub trait Steps: Send + Sync + 'static {
     ///
     /// # Errors
     /// The reason, as text for an administrator.
-    fn check(&self) -> Result<(), String> {
-        Ok(())
+    fn check(&self) -> BoxFuture<'_, Result<(), String>> {
+        Box::pin(async { Ok(()) })
     }
 
     /// A drain reason, once a step was killed so long after the end of the lease that its job may have run twice.

@@ -1,6 +1,6 @@
 //! One supervisor from its start to the end of its step.
 //!
-//! May wait: it uses the spool, on which the daemon depends.
+//! May wait: it runs on the spool's thread.
 
 use std::fs::{self, File};
 use std::io;
@@ -18,7 +18,7 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep};
 use tracing::{debug, info, warn};
 
-use super::context::{Context, StepSettings};
+use super::context::Context;
 use super::{cleanup, spawn};
 use crate::containment::orphaned_steps;
 use crate::host::{launch_error, own_program, shortage};
@@ -54,6 +54,8 @@ pub(super) async fn watch(context: &Context, step: StepKey, launch: Option<Launc
         warn!("{}", exit.error.escape_debug());
     }
     context.leases.on_exit(step, &exit);
+    context.stored_lease.on_exit(step);
+    context.stored_lease.write_lease_file(&context.spool);
     let is_empty = exit.empty;
     // A process that writes a file for the job belongs to the job.
     let exit = StepExit { empty: is_empty && context.writers.of(step.attempt).is_empty(), ..exit };
@@ -151,10 +153,10 @@ async fn start(context: &Context, step: StepKey, launch: &Launch) -> Result<Unix
     own_program::answers(&context.settings().program, shortage::START_WAIT_MAX).await.map_err(unanswered)?;
     let no_room = |e: ShareExceeded| LaunchError { why: e.to_string(), ..LaunchError::default() };
     context.shares.take(&context.spool, step, launch).map_err(no_room)?;
-    let (settings, dir) = (context.settings(), context.directory(step));
+    let dir = context.directory(step);
     let started = shortage::retry(shortage::START_WAIT_MAX, || {
         room::check_for(&context.spool, launch)?;
-        start_in(&settings, &dir, launch).inspect_err(|e| {
+        start_in(context, &dir, launch).inspect_err(|e| {
             // Otherwise the next try would find the directory of this one.
             if e.kind() != io::ErrorKind::AlreadyExists {
                 let _ = fs::remove_dir_all(&dir);
@@ -167,14 +169,17 @@ async fn start(context: &Context, step: StepKey, launch: &Launch) -> Result<Unix
 }
 
 /// Returns the connection with the supervisor, and the pid of its guard.
-fn start_in(settings: &StepSettings, dir: &Path, launch: &Launch) -> io::Result<(UnixStream, i32)> {
+fn start_in(context: &Context, dir: &Path, launch: &Launch) -> io::Result<(UnixStream, i32)> {
     let lock: File = step_directory::create(dir, launch)?;
     // Reserves room for the pid. A full disk must be noticed before the supervisor runs.
     lock.write_all_at(b" ", 0)?;
     let flags = SocketFlags::CLOEXEC | SocketFlags::NONBLOCK;
     let (own, its) = socketpair(AddressFamily::UNIX, SocketType::STREAM, flags, None)?;
     let own = UnixStream::from_std(own.into())?;
-    let pid = spawn::supervisor(settings, dir, [lock.as_fd(), its.as_fd(), step_socket::listen(dir)?.as_fd()])?;
+    let listener = step_socket::listen(dir)?;
+    // If the spool has hung since the order, the lease in the launch file is outdated.
+    context.stored_lease.write_lease_file(&context.spool);
+    let pid = spawn::supervisor(&context.settings(), dir, [lock.as_fd(), its.as_fd(), listener.as_fd()])?;
     // It is the session of the tasks too, and identifies them if the supervisor is killed. The step runs in any case.
     if let Err(e) = lock.write_all_at(pid.to_string().as_bytes(), 0) {
         warn!("{}: cannot write the pid of the supervisor: {e}", dir.display());

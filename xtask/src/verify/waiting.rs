@@ -42,6 +42,12 @@ const PATHS: &[(&str, &str)] = &[
     ("Group", "from_name"),
     ("Group", "from_gid"),
     ("thread", "sleep"),
+    // The modules of a node's spool.
+    ("exit_record", "*"),
+    ("lease_file", "*"),
+    ("room", "*"),
+    ("step_directory", "*"),
+    ("step_socket", "*"),
 ];
 /// Methods that can wait, as `.NAME()`.
 const METHODS: &[&str] = &[
@@ -204,11 +210,12 @@ impl<'a> Source<'a> {
         ranges
     }
 
-    /// A lane is a `static`, or a variable or field with the name `lane`.
+    /// A lane is a `static`, or a variable or field with the name `lane`. `spool_thread` is the resident lane of a node.
     fn is_lane_call(&self, at: usize) -> bool {
         let receiver = self.text_before(at, 2);
         let is_static = receiver.starts_with(char::is_uppercase) && !receiver.contains(char::is_lowercase);
-        matches!(self.text(at), "call" | "io") && self.text_before(at, 1) == "." && (is_static || receiver == "lane")
+        let is_lane = is_static || matches!(receiver, "lane" | "spool_thread");
+        matches!(self.text(at), "call" | "io") && self.text_before(at, 1) == "." && is_lane
     }
 
     /// The statement `let NAME = …`, if the argument that ends at `end` is only a name.

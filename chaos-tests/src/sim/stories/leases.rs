@@ -28,11 +28,36 @@ pub(super) const NEXT_LEADER: Story = Story {
     ..LEASED
 };
 
-/// The spool of a node with work hangs, and noded with it: the supervisors end the work.
-pub(super) const HUNG_SPOOL: Story = Story {
-    name: "lease-of-a-node-whose-spool-hangs",
+/// The daemon of a node with work hangs: the supervisors end the work.
+pub(super) const HUNG_DAEMON: Story = Story {
+    name: "lease-of-a-node-whose-daemon-hangs",
     seed: 6,
-    faults: &[fault(1_500, 12_000, What::HangSpool(0))],
+    faults: &[fault(1_500, 12_000, What::HangNoded(0))],
+    must_reach: &["hung node daemons", "nodes lost", PROVEN_BY_TIME],
+    ..LEASED
+};
+
+/// The spools of nodes with work hang for longer than the lease, and leaders die in that time. No work ends.
+pub(super) const HUNG_SPOOL: Story = Story {
+    name: "lease-renewed-while-spools-hang",
+    seed: 6,
+    faults: &[
+        fault(1_500, 12_000, What::HangSpool(0)),
+        fault(2_500, 9_000, What::HangSpool(1)),
+        fault(4_000, 400, What::CrashLeader),
+        fault(8_000, 400, What::CrashLeader),
+    ],
+    must_reach: &["hung spools", "leader crashes"],
+    must_not_reach: &[LEASES_OVER, PROVEN_BY_TIME, "nodes lost"],
+    ..LEASED
+};
+
+/// Starts of steps wait for spools that hang, and the nodes are cut off until their jobs run elsewhere. The network heals
+/// before the spools do. These steps must not get a renewed lease.
+pub(super) const HUNG_SPOOL_CUT_OFF: Story = Story {
+    name: "lease-ends-while-starts-wait-for-the-spool",
+    seed: 6,
+    faults: &[fault(100, 13_500, What::HangSpool(0)), fault(1_500, 10_500, What::CutNode(0))],
     must_reach: &["hung spools", "nodes lost", PROVEN_BY_TIME],
     ..LEASED
 };

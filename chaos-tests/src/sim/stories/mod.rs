@@ -91,7 +91,7 @@ pub(super) struct Devices {
 }
 
 /// All stories.
-pub const ALL: [&Story; 45] = [
+pub const ALL: [&Story; 47] = [
     &a_clock_put_right_as_others_are_asked::STORY,
     &a_damaged_log::STORY,
     &a_leader_ahead_of_its_time::STORY,
@@ -122,7 +122,9 @@ pub const ALL: [&Story; 45] = [
     &leases::NO_QUORUM,
     &leases::RENEWED,
     &leases::FENCED,
+    &leases::HUNG_DAEMON,
     &leases::HUNG_SPOOL,
+    &leases::HUNG_SPOOL_CUT_OFF,
     &leaders_die_at_each_step_of_a_fence::REQUESTED,
     &leaders_die_at_each_step_of_a_fence::CALLED,
     &leaders_die_at_each_step_of_a_fence::STRUCK,

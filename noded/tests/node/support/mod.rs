@@ -301,7 +301,7 @@ impl Place {
             watchdog: None,
         };
         let journal = Arc::new(FileJournal::open(&spool.journal()).unwrap().with_room());
-        let steps: Arc<dyn Steps> = Arc::new(Supervisors::new(&spool, steps));
+        let steps: Arc<dyn Steps> = Arc::new(Supervisors::new(&spool, steps).unwrap());
         let noded = Noded::start(settings, platform, credentials(), steps, journal).await.unwrap();
         Node { noded, _spool: spool }
     }

@@ -1,0 +1,72 @@
+//! The agent's decisions that wait for one write of the journal.
+
+use std::collections::BTreeMap;
+
+use muster_model::agent::{Action, Record, StepKey, record};
+use muster_proto::wire::{Report, from_node};
+use prost::Message;
+
+use super::journal_writer::Survives;
+
+/// A batch with so many bytes of records takes no more orders. It grows for as long as the spool hangs.
+const BATCH_BYTES_MAX: usize = 16 * 1024 * 1024;
+/// The same for its actions.
+const BATCH_ACTIONS_MAX: usize = 16 * 1024;
+
+#[derive(Default)]
+pub(super) struct Batch {
+    pub(super) records: Vec<Vec<u8>>,
+    bytes: usize,
+    /// A record says whom this node obeys, or who it is.
+    has_authority: bool,
+    /// The lease has run out, or has another length or other witnesses. It must not be renewed before this is written.
+    pub(super) changes_lease: bool,
+    pub(super) actions: Vec<Action>,
+    /// Steps whose exits are among the records.
+    pub(super) exits: Vec<StepKey>,
+    /// What a new session is told before the reports.
+    pub(super) opening: Vec<from_node::Body>,
+    /// Reports by their numbers, so that a repeated one waits only once.
+    pub(super) reports: BTreeMap<u64, Report>,
+}
+
+impl Batch {
+    pub(super) fn add(&mut self, action: Action) {
+        match action {
+            Action::Journal(record) => self.add_record(&record),
+            Action::Report(report) => drop(self.reports.insert(report.seq, *report)),
+            // The agent repeats it until the step has ended.
+            Action::Kill { .. } if self.actions.contains(&action) => {}
+            action => {
+                self.changes_lease |= matches!(action, Action::LeaseOver { .. });
+                self.actions.push(action);
+            }
+        }
+    }
+
+    fn add_record(&mut self, record: &Record) {
+        match &record.body {
+            Some(record::Body::Registration(_) | record::Body::Witnesses(_) | record::Body::Boot(_)) => {
+                self.has_authority = true;
+                self.changes_lease = true;
+            }
+            Some(record::Body::FencingToken(_)) => self.has_authority = true,
+            Some(record::Body::Attempt(_) | record::Body::Forgotten(_)) | None => {}
+        }
+        self.bytes += record.encoded_len();
+        self.records.push(record.encode_to_vec());
+    }
+
+    /// Whether the batch has nothing to write, and no message that needs a sync.
+    pub(super) fn needs_no_write(&self) -> bool {
+        self.records.is_empty() && self.reports.is_empty()
+    }
+
+    pub(super) fn is_full(&self) -> bool {
+        self.bytes >= BATCH_BYTES_MAX || self.actions.len() >= BATCH_ACTIONS_MAX
+    }
+
+    pub(super) fn survives(&self) -> Survives {
+        if self.has_authority || !self.reports.is_empty() { Survives::PowerCut } else { Survives::DeathOfDaemon }
+    }
+}
