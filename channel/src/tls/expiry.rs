@@ -1,5 +1,4 @@
-//! Warns once a day of certificates that expire soon. Also checks the files every hour: a node may keep its session for weeks, and
-//! without a handshake nothing else notices renewed files.
+//! Warns once a day of certificates that expire soon. It reads no file, and looks at the certificates that are in use.
 
 use std::sync::Arc;
 use std::time::Duration;
