@@ -43,7 +43,16 @@ pub(in crate::conf) fn check_ports(config: &Config, at: Place, findings: &mut Fi
     }
 }
 
-/// For a list that is handed to code which does not know the rows.
-pub(in crate::conf) fn drop_wrong_values(key: &str, words: &mut BTreeMap<String, String>) {
-    words.retain(|name, value| find(key, name).is_none_or(|word| word.takes.accepts(value)));
+/// The code of TLS does not know the rows. A wrong value never gives less protection than the one that was meant.
+pub(in crate::conf) fn settle_tls_words(words: &mut BTreeMap<String, String>) {
+    words.retain(|name, value| {
+        if find("TLSParameters", name).is_none_or(|word| word.takes.accepts(value)) {
+            return true;
+        }
+        if name == "muster_clients" {
+            "mutual".clone_into(value);
+            return true;
+        }
+        false
+    });
 }

@@ -7,7 +7,7 @@ mod check;
 mod rows;
 mod word_type;
 
-pub(super) use check::{check_ports, check_values, drop_wrong_values};
+pub(super) use check::{check_ports, check_values, settle_tls_words};
 pub use rows::*;
 pub use word_type::WordType;
 

@@ -137,7 +137,7 @@ pub const ALL: &[Word] = &[
     word("TLSParameters", "load_system_certificates", Flag, "", "It only causes a warning."),
     word("TLSParameters", "muster_client_cert_file", Text, "", "The certificate of a user. `%n` is the user.").if_wrong(Some("the default is used")),
     word("TLSParameters", "muster_client_cert_key_file", Text, "", "Its key.").if_wrong(Some("the default is used")),
-    word("TLSParameters", "muster_clients", Choice(&["plain", "tls", "mutual"]), "tls", "Whether commands use TLS, and whether they need a certificate."),
+    word("TLSParameters", "muster_clients", Choice(&["plain", "tls", "mutual"]), "tls", "Whether commands use TLS, and whether they need a certificate.").if_wrong(Some("the strictest value, mutual, is used")),
     word("TLSParameters", "muster_migrate", Choice(&["accept", "dial"]), "", "The step of introducing TLS."),
     word("TLSParameters", "slurmd_cert_file", Text, "slurmd_cert.pem", "The certificate of a node."),
     word("TLSParameters", "slurmd_cert_key_file", Text, "slurmd_cert_key.pem", "Its key."),

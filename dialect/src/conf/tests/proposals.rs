@@ -94,8 +94,12 @@ fn a_stored_value_that_no_daemon_could_start_with_is_not_used() {
     for value in ["682O", "6817"] {
         assert_eq!(with(&parameters::REPLICA_PORT, value).config.unwrap().replica_port(), 6820);
     }
-    let config = stored("TLSParameters=muster_clients=perhaps,muster_migrate=dial", &[]).config.unwrap();
-    assert_eq!(config.tls_parameters.keys().collect::<Vec<_>>(), ["muster_migrate"]);
+}
+
+#[test]
+fn a_stored_wrong_word_of_tls_gives_the_strictest_value() {
+    let config = stored("TLSParameters=muster_clients=mutal,muster_migrate=dail", &[]).config.unwrap();
+    assert_eq!(Vec::from_iter(config.tls_parameters), [("muster_clients".to_owned(), "mutual".to_owned())]);
 }
 
 #[test]
