@@ -3,12 +3,14 @@
 //! There is no sandbox, so a script can block or end its process. A daemon must run it only in a [`worker`].
 //! This crate knows no job: records come as values, and the [`Host`] answers all other questions.
 
+mod check;
 mod constants;
 mod host;
 mod script;
 mod values;
 pub mod worker;
 
+pub use check::{CLI_FILTER_FUNCTIONS, check_script};
 pub use constants::BUFFER_BUSY;
 pub use host::{Host, Level, Question};
-pub use script::{Script, Source, check_syntax};
+pub use script::{Script, Source};

@@ -88,13 +88,8 @@ impl Script {
     }
 }
 
-/// Runs nothing of the script.
-pub fn check_syntax(path: &str, text: &str) -> Result<(), String> {
-    compile(&Lua::new(), path, text).map(drop)
-}
-
 /// As in a file that Lua loads, a first line with `#` is a comment.
-fn compile(lua: &Lua, path: &str, text: &str) -> Result<Function, String> {
+pub(crate) fn compile(lua: &Lua, path: &str, text: &str) -> Result<Function, String> {
     let text = text.trim_start_matches('\u{feff}');
     // The space also keeps Lua from taking the text for compiled code.
     let start: &[u8] = if text.starts_with('#') { b"--" } else { b" " };

@@ -6,6 +6,7 @@ use crate::oracle::racks::rack_of;
 use crate::oracle::site::{EPILOG, FEED, PROLOG, RESUME, SUSPEND};
 use muster_channel::Names;
 use muster_controller::{Group, User, UserTable};
+use muster_dialect::conf::extensions::{BURST_BUFFER, Extension, JOB_SUBMIT};
 use muster_dialect::conf::{NodeKeys, node_keys};
 use muster_proto::durable::{ConfigFile, ConfigFiles, Hardware};
 
@@ -250,13 +251,18 @@ impl Shape {
             files.push(ConfigFile { path: "fence.conf".into(), text: words + &fences });
         }
         if self.site {
-            let extensions =
-                [("job_submit.lua", ""), ("burst_buffer.lua", ""), ("burst_buffer.conf", "PollInterval=1")];
-            files.extend(extensions.map(|(path, text)| ConfigFile { path: path.into(), text: text.into() }));
+            files.extend([&JOB_SUBMIT, &BURST_BUFFER].map(empty_script));
+            files.push(ConfigFile { path: "burst_buffer.conf".into(), text: "PollInterval=1".into() });
         }
         files.extend(self.racks.then(|| ConfigFile { path: "topology.yaml".into(), text: self.topology() }));
         ConfigFiles { files }
     }
+}
+
+/// A script that passes the check of the configuration. The simulation never runs it.
+fn empty_script(extension: &Extension) -> ConfigFile {
+    let text = extension.functions.iter().map(|name| format!("function {name}() end\n")).collect();
+    ConfigFile { path: extension.name.into(), text }
 }
 
 /// The hardware that every node reports.

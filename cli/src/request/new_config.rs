@@ -34,7 +34,7 @@ pub(crate) fn read_files(path: &str, base: &ConfigText) -> Parsed {
 
 /// Reads the files whose root is `path` as a new version, without a cluster.
 pub(crate) fn read_proposal(path: &str) -> Parsed {
-    conf::parse(&Disk, path).proposed(None, muster_lua::check_syntax)
+    conf::parse(&Disk, path).proposed(None, muster_lua::check_script)
 }
 
 pub(crate) fn parse_version(version: &ConfigText) -> Parsed {
@@ -61,7 +61,7 @@ pub(crate) async fn apply_files(
         );
         return apply_version(reach, reporter, &base, base.files.clone().unwrap_or_default(), request.why).await;
     }
-    let own = read_files(path, &base).proposed(Some(&parse_version(&base)), muster_lua::check_syntax);
+    let own = read_files(path, &base).proposed(Some(&parse_version(&base)), muster_lua::check_script);
     if own.config.is_none() {
         let text = "the files have errors, and nothing has changed".to_owned();
         return Err(Refusal { error: errno::SLURM_ERROR, filter: Default::default(), before: own.errors(), text });

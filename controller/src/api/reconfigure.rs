@@ -102,7 +102,7 @@ fn undone(files: &[(String, String)], rows: &[ConfigRow], same_files: &[String])
 pub(super) fn check(files: &ConfigFiles, controller: &ControllerContext) -> Result<String, Refusal> {
     let cluster = controller.cluster();
     let in_force = controller.member().and_then(|member| member.config()).map(|it| config::parse(&it.files));
-    let parsed = config::parse(files).proposed(in_force.as_ref(), muster_lua::check_syntax);
+    let parsed = config::parse(files).proposed(in_force.as_ref(), muster_lua::check_script);
     let (errors, notes) = config::diagnostics(&parsed.diagnostics);
     let Some(found) = parsed.config.filter(|_| errors.is_empty()) else {
         return Err(refused(errors));

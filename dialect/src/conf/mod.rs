@@ -103,7 +103,7 @@ pub use oci::OciConf;
 pub use partitions::{Allow, OverSubscribe, PartitionConf, PartitionState};
 pub use power::{POWER_EXCLUSIONS, PowerConf, PowerTimes};
 pub use proof::{HEARTBEAT_MS_MAX, Proof, heartbeat_ms};
-pub use proposal::CheckSyntax;
+pub use proposal::CheckScript;
 pub use relocate::relocate;
 pub use retention::{PurgeAge, Records, Retention};
 pub use secrets::{HIDDEN_PASSWORD, public_files};

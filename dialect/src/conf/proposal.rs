@@ -6,19 +6,19 @@
 use super::extensions::{BUFFER_CONF, ExtensionFile, FEATURE_HELPERS, JOB_CONTAINER, TOPOLOGY_YAML};
 use super::{BufferConf, Diagnostic, FeatureHelpers, JobContainerFile, Parsed, Severity, file_name};
 
-/// Compiles the Lua script with this path and text, and runs nothing of it.
-pub type CheckSyntax = fn(&str, &str) -> Result<(), String>;
+/// Finds the faults that a Lua script shows without being run.
+pub type CheckScript = fn(&ExtensionFile) -> Result<(), String>;
 
 impl Parsed {
     /// The same files as a new version: each fault is an error, and then there is no `config`.
     /// A fault that the version `in_force` has too stays a warning, so that it does not block other changes.
     #[must_use]
-    pub fn proposed(mut self, in_force: Option<&Parsed>, check_syntax: CheckSyntax) -> Self {
-        let known = in_force.map(|version| version.faults(check_syntax)).unwrap_or_default();
+    pub fn proposed(mut self, in_force: Option<&Parsed>, check_script: CheckScript) -> Self {
+        let known = in_force.map(|version| version.faults(check_script)).unwrap_or_default();
         let is_known = |fault: &Diagnostic| {
             known.iter().any(|it| it.refusal == fault.refusal && file_name(&it.file) == file_name(&fault.file))
         };
-        let faults = self.faults(check_syntax);
+        let faults = self.faults(check_script);
         self.diagnostics.retain(|found| found.refusal.is_none());
         for mut fault in faults {
             if !is_known(&fault) {
@@ -32,23 +32,26 @@ impl Parsed {
     }
 
     /// What a new version must not have, as warnings.
-    pub fn faults(&self, check_syntax: CheckSyntax) -> Vec<Diagnostic> {
+    pub fn faults(&self, check_script: CheckScript) -> Vec<Diagnostic> {
         let mut faults: Vec<_> = self.diagnostics.iter().filter(|found| found.refusal.is_some()).cloned().collect();
         let Some(config) = &self.config else { return faults };
         for file in &config.extensions {
-            faults.extend(check_file(file, check_syntax).err().map(|why| fault(&file.path, why)));
+            faults.extend(check_file(file, check_script).err().map(|why| fault(&file.path, why)));
+        }
+        let root = self.files.first().map_or("", |(path, _)| path);
+        if let Some(Err(why)) = config.feed().map(|feed| feed.check()) {
+            faults.push(fault(root, why));
         }
         if let Err(why) = config.check_topologies() {
-            let root = self.files.first().map_or("", |(path, _)| path);
             faults.push(fault(config.extension(&TOPOLOGY_YAML).map_or(root, |file| &file.path), why));
         }
         faults
     }
 }
 
-fn check_file(file: &ExtensionFile, check_syntax: CheckSyntax) -> Result<(), String> {
+fn check_file(file: &ExtensionFile, check_script: CheckScript) -> Result<(), String> {
     match file.extension {
-        it if it.name.ends_with(".lua") => check_syntax(&file.path, &file.text),
+        it if it.name.ends_with(".lua") => check_script(file),
         it if *it == BUFFER_CONF => BufferConf::parse(&file.path, &file.text).map(drop),
         it if *it == JOB_CONTAINER => JobContainerFile::parse(&file.text).map(drop),
         it if *it == FEATURE_HELPERS => FeatureHelpers::parse(file).map(drop),

@@ -6,14 +6,14 @@ use std::rc::Rc;
 use muster_dialect::conf::Source as _;
 use muster_dialect::conf::extensions::CLI_FILTER;
 use muster_fields::script::ScriptValue;
-use muster_lua::{Host, Level, Question, Script, Source};
+use muster_lua::{CLI_FILTER_FUNCTIONS, Host, Level, Question, Script, Source};
 
 use super::options::{Options, environment_json};
 use crate::connect::{Disk, Reporter, Site};
 
-const SETUP_DEFAULTS: &str = "slurm_cli_setup_defaults";
-const PRE_SUBMIT: &str = "slurm_cli_pre_submit";
-const POST_SUBMIT: &str = "slurm_cli_post_submit";
+const SETUP_DEFAULTS: &str = CLI_FILTER_FUNCTIONS[0];
+const PRE_SUBMIT: &str = CLI_FILTER_FUNCTIONS[1];
+const POST_SUBMIT: &str = CLI_FILTER_FUNCTIONS[2];
 
 /// Its functions return whether the command may go on.
 pub(super) struct LuaFilter {
@@ -35,7 +35,7 @@ impl LuaFilter {
             None => Site::required_file(CLI_FILTER.name)?,
         };
         let Some((path, text)) = file else { return Ok(None) };
-        let functions = [SETUP_DEFAULTS, PRE_SUBMIT, POST_SUBMIT].map(String::from).into();
+        let functions = CLI_FILTER_FUNCTIONS.map(String::from).into();
         let source = Source { path, text, cluster: site.config.cluster_name.clone(), functions };
         let reporter = options.borrow().reporter;
         let host = Rc::new(CommandHost { options: options.clone(), reporter, drops_writes: Cell::new(false) });

@@ -71,7 +71,7 @@ fn parse(files: &[(String, String)]) -> Result<Checked, Problem> {
     if names_too_many_nodes(files) {
         return Err(wrong("text", format!("Expected at most {NODES_MAX} nodes")));
     }
-    let parsed = conf::parse(&Stored(files), MAIN_FILE).proposed(None, muster_lua::check_syntax);
+    let parsed = conf::parse(&Stored(files), MAIN_FILE).proposed(None, muster_lua::check_script);
     let (nodes, partitions) = parsed.config.map(|config| (config.nodes.len(), config.partitions.len())).unzip();
     let finding = |Diagnostic { severity, file, line, column, message, .. }| Finding {
         severity: severity.as_str(),

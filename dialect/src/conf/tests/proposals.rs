@@ -1,5 +1,6 @@
 //! Typed words, and the difference between a stored version and a new one.
 
+use crate::conf::extensions::ExtensionFile;
 use crate::conf::parameters::{self, ALL, Word, WordType};
 use crate::conf::{Kind, Parsed, Source, Stored, Support, global_keys, parse};
 
@@ -10,12 +11,12 @@ fn stored(lines: &str, others: &[(&str, &str)]) -> Parsed {
     parse(&Stored(&files), "/e/slurm.conf")
 }
 
-fn check_syntax(_: &str, text: &str) -> Result<(), String> {
-    if text == "broken" { Err("no Lua".to_owned()) } else { Ok(()) }
+fn check_script(file: &ExtensionFile) -> Result<(), String> {
+    if file.text == "broken" { Err("no Lua".to_owned()) } else { Ok(()) }
 }
 
 fn errors(parsed: Parsed) -> String {
-    let proposed = parsed.proposed(None, check_syntax);
+    let proposed = parsed.proposed(None, check_script);
     assert_eq!(proposed.config.is_some(), proposed.errors().is_empty());
     proposed.errors().join("\n")
 }
@@ -103,9 +104,24 @@ fn a_stored_wrong_word_of_tls_gives_the_strictest_value() {
 }
 
 #[test]
+fn a_place_that_the_receiver_of_the_feed_cannot_use_is_refused() {
+    let with_place = |plugin, place| stored(&format!("JobCompType=jobcomp/{plugin}\nJobCompLoc={place}"), &[]);
+    for place in ["h", "h:9200/slurm/_doc", "HTTPS://me:***@h/i/_create?a=b", "http://[::1]/i", "http://[::1]:9200"] {
+        assert_eq!(errors(with_place("elasticsearch", place)), "", "{place}");
+    }
+    for place in ["/var/log/jobs", "ftp://h/i", "http://", "http://h:92OO/i", "http://h:/i", "http://me:a^b@h/i"] {
+        assert!(errors(with_place("elasticsearch", place)).contains("JobCompLoc must be a URL"), "{place}");
+    }
+    for plugin in ["filetxt", "script"] {
+        assert!(with_place(plugin, "jobs").config.is_some(), "a stored version stays valid");
+        assert!(errors(with_place(plugin, "jobs")).ends_with("JobCompLoc must be an absolute path"), "{plugin}");
+    }
+}
+
+#[test]
 fn a_fault_that_is_in_force_does_not_block_another_change() {
     let in_force = with(&parameters::LUA_SECONDS, "abc");
-    let passes = |lines| stored(lines, &[]).proposed(Some(&in_force), check_syntax).config.is_some();
+    let passes = |lines| stored(lines, &[]).proposed(Some(&in_force), check_script).config.is_some();
     assert!(passes("KillWait=7\nSlurmctldParameters=muster_lua_seconds=abc"));
     assert!(!passes("SlurmctldParameters=muster_lua_seconds=abd"));
 }

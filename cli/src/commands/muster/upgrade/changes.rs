@@ -5,7 +5,7 @@
 
 use std::path::Path;
 
-use muster_dialect::conf::extensions::{CLI_FILTER, PLUGSTACK};
+use muster_dialect::conf::extensions::{CLI_FILTER, ExtensionFile, PLUGSTACK};
 use muster_dialect::conf::late_settings::{self, LateSetting};
 use muster_dialect::conf::{Config, Parsed, Source, file_name};
 use muster_proto::wire::{ListReplicas, reply, request};
@@ -56,10 +56,13 @@ impl Changes {
     }
 }
 
-/// Why the file of a setting cannot be used. The first of the `versions` is this host's own.
+/// Why a setting or its file cannot be used. The first of the `versions` is this host's own.
 fn trial(setting: &LateSetting, versions: &[Parsed; 2]) -> Option<String> {
+    if setting.name == "JobCompType" {
+        return versions.iter().filter_map(Parsed::readable).find_map(|config| config.feed()?.check().err());
+    }
     let file = setting.file?;
-    let mut faults = versions.iter().flat_map(|version| version.faults(muster_lua::check_syntax));
+    let mut faults = versions.iter().flat_map(|version| version.faults(muster_lua::check_script));
     if let Some(fault) = faults.find(|fault| file_name(&fault.file) == file.name) {
         return fault.refusal;
     }
@@ -84,5 +87,5 @@ fn read_cli_filter(config: &Config) -> Result<(), String> {
     }
     let Some(path) = config.cli_filter_path() else { return Site::required_file(CLI_FILTER.name).map(drop) };
     let text = Disk.read(&path).map_err(|why| format!("cannot read {path}: {why}"))?;
-    muster_lua::check_syntax(&path, &text)
+    muster_lua::check_script(&ExtensionFile { extension: &CLI_FILTER, path, text })
 }
