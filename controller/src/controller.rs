@@ -265,8 +265,9 @@ fn check_health(controller: &Arc<ControllerContext>) -> impl Future<Output = ()>
         pause,
     };
     let of_host = checks.run(controller.health.clone(), pause);
+    let fallback = controller.follow_fallback();
     async move {
-        tokio::join!(of_host, site.run());
+        tokio::join!(of_host, site.run(), fallback);
     }
 }
 

@@ -53,4 +53,4 @@ pub use services::mail::{Mail, MailProg, Mailer, NoMail};
 pub use services::priority;
 pub use services::program::{Processes, ProgramCall, ProgramError, ProgramKind, Programs};
 pub use services::users::{Group, GroupNames, NameService, User, UserTable, Users, UsersError};
-pub use settings::{ReadFiles, Settings, Timers, advertised_address};
+pub use settings::{Fallback, ReadFiles, Settings, Timers, TryStart, advertised_address};

@@ -7,6 +7,7 @@ use std::time::Duration;
 use muster_dialect::conf::HEARTBEAT_MS_MAX;
 use muster_model::cluster::FEATURE_LEVEL_MAX;
 use muster_proto::durable::ConfigFiles;
+use muster_proto::wire::Need;
 use muster_raft_store::StoreKind;
 use tokio::runtime::Handle;
 
@@ -63,6 +64,24 @@ pub struct Settings {
     pub snapshot_every: Option<u64>,
     /// The newest feature level that this program supports. `None`: its own. Tests of rolling upgrades set an older one.
     pub feature_level_max: Option<u32>,
+    /// Tries a new version before it is proposed. `None`: nothing is tried.
+    pub try_start: Option<TryStart>,
+    /// `None`: this controller uses the settings of authentication and TLS that its configuration has.
+    pub fallback: Option<Fallback>,
+}
+
+/// Checks that this controller could start with the files of a version. It may block. The error is for the operator.
+pub type TryStart = Arc<dyn Fn(&ConfigFiles) -> Result<(), String> + Send + Sync>;
+
+/// The controller runs with the authentication and TLS of its last start, because it cannot use those of its stored version.
+#[derive(Clone)]
+pub struct Fallback {
+    /// The cause, and what to do.
+    pub why: String,
+    /// What the controller lacks, if the stored version may ask for more protection. It then serves no user.
+    pub lacks: Option<Need>,
+    /// Whether the files of a version ask for the settings that are used.
+    pub is_ended_by: Arc<dyn Fn(&ConfigFiles) -> bool + Send + Sync>,
 }
 
 impl Settings {

@@ -32,6 +32,17 @@ pub struct DaemonAuth<'a> {
 }
 
 impl DaemonAuth<'_> {
+    /// Checks that this host has what the method of `AuthType` needs: the key, or munge's library.
+    ///
+    /// Blocks: it reads the key, or loads the library.
+    pub(crate) fn check_method(self) -> Result<(), CredentialError> {
+        if self.signs_with_key {
+            Signer::new(self.keys).map(drop).map_err(unavailable)
+        } else {
+            Munge::load(self.munge_socket).map(drop)
+        }
+    }
+
     /// If the key is used, a task of the current runtime signs for the commands of this host from now on.
     ///
     /// # Errors

@@ -24,6 +24,7 @@ mod material;
 mod net;
 mod parameters;
 mod pinned;
+mod protection;
 mod server_verifier;
 mod site;
 mod validity;
@@ -38,6 +39,7 @@ pub use material::Tls;
 pub use net::{HandshakeFailed, TlsNet};
 pub use parameters::{Migration, TlsWords};
 pub(crate) use pinned::PinnedNet;
+pub use protection::{Protected, ProtectedDaemon, Protection};
 pub use site::TlsSite;
 pub use web_certificate::WebCertificate;
 

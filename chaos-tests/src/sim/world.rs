@@ -182,6 +182,8 @@ impl World {
             // Frequent enough that runs include purges, and followers that need a snapshot.
             snapshot_every: (!shape.crowd).then_some(SNAPSHOT_EVERY),
             feature_level_max: self.shape.upgrades().then(|| self.changes.level(&name)),
+            try_start: None,
+            fallback: None,
         };
         let users = Arc::new(site::users(&self.shape));
         let credentials = Arc::new(self.munged[&name].clone());

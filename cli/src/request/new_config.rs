@@ -1,7 +1,7 @@
 //! From files to a new version of the configuration: for `scontrol reconfigure` and `muster config`.
 
-use muster_channel::{CallError, Home};
-use muster_dialect::conf::{self, LOCAL_KEYS, Parsed, Statements, file_name};
+use muster_channel::{CallError, Home, NoAuth};
+use muster_dialect::conf::{self, Diagnostic, LOCAL_KEYS, Parsed, Severity, Statements, file_name};
 use muster_dialect::errno;
 use muster_fields::own::{HostFiles, same_files};
 use muster_proto::durable::ConfigFiles;
@@ -34,7 +34,23 @@ pub(crate) fn read_files(path: &str, base: &ConfigText) -> Parsed {
 
 /// Reads the files whose root is `path` as a new version, without a cluster.
 pub(crate) fn read_proposal(path: &str) -> Parsed {
-    conf::parse(&Disk, path).proposed(None, muster_lua::check_script)
+    let mut parsed = conf::parse(&Disk, path).proposed(None, muster_lua::check_script);
+    if let Some(config) = &parsed.config
+        && config.auth_type == "auth/none"
+        && let Err(message) = NoAuth::check_loopback(&config.daemon_addresses())
+    {
+        let file = path.to_owned();
+        parsed.diagnostics.push(Diagnostic {
+            severity: Severity::Error,
+            file,
+            line: 0,
+            column: 0,
+            message,
+            refusal: None,
+        });
+        parsed.partial = parsed.config.take();
+    }
+    parsed
 }
 
 pub(crate) fn parse_version(version: &ConfigText) -> Parsed {

@@ -44,6 +44,8 @@ pub(crate) async fn start(directory: &Path, lines: &str) -> Result<Controller> {
         random_seed: None,
         snapshot_every: None,
         feature_level_max: None,
+        try_start: None,
+        fallback: None,
     };
     let user = |name: &str, uid| User {
         uid,

@@ -38,6 +38,7 @@ mod serve;
 mod server;
 mod shutdown;
 mod snapshot;
+mod start_trial;
 mod step;
 mod submit;
 mod transfer;

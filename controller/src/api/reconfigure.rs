@@ -7,6 +7,7 @@ use muster_proto::durable::{ApplyConfig, ConfigFiles, ConfigRow, command};
 use muster_proto::wire::Reconfigure;
 
 use super::call::{ApiResult, Call, done};
+use super::start_trial::check_start;
 use crate::config;
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::request::{Refusal, Visibility};
@@ -36,6 +37,7 @@ impl Call<'_> {
             && let (Some(new), Some(known)) = (config::parse(&files).config, self.member.config())
         {
             self.check_controller_lines(&new, &known.conf).await.map_err(refused)?;
+            check_start(self.controller, &files, &new, &known.conf).await.map_err(refused)?;
         }
         check_users(&files, self.controller, self.member).await?;
         let base_version = self.check_base(&files, &request).await?;

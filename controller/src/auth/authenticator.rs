@@ -148,6 +148,12 @@ impl Authenticator {
 
     /// Where the site has certificates, the connection must belong to the user or replica that the credential names.
     async fn check_peer(&self, peer: &Peer, speaker: &Speaker) -> Result<(), Refusal> {
+        if let Some(restriction) = &*self.health.restriction.borrow()
+            && !self.administrators.is_admin(speaker.uid)
+        {
+            let why = format!("controller {} serves only administrators: {}", self.controller, restriction.why);
+            return Err(CredentialError::Unavailable(why).into());
+        }
         let refused = |why: PeerRefused| {
             add_one(&self.counters.refused_credentials);
             Refusal::with(errno::SLURM_PROTOCOL_AUTHENTICATION_ERROR, why.to_string())

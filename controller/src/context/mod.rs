@@ -6,6 +6,7 @@
 
 mod admin_hosts;
 mod controller;
+mod fallback;
 mod peers;
 mod replica;
 mod web_addresses;

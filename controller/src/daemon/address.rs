@@ -2,7 +2,7 @@
 //!
 //! May wait: it runs before the controller serves.
 
-use std::net::{IpAddr, TcpListener, ToSocketAddrs};
+use std::net::TcpListener;
 
 pub(super) use muster_dialect::address::join;
 use muster_dialect::conf::parameters::REPLICA_PORT;
@@ -18,30 +18,45 @@ pub(super) fn replica(config: &Config, host: &ControlHost) -> String {
     join(&host.addr, config.replica_port())
 }
 
-/// The Raft port of this controller. If it cannot listen on the port of the stored version, it takes `own_port`, that of its
-/// own files. Otherwise it could never start again: only a running controller learns of a newer version.
-pub(super) fn own_replica(
-    config: &Config,
+/// Replaces each port of the stored version on which this controller cannot listen by that of its `own` files. Otherwise it
+/// could never start again: only a running controller learns of a newer version. Returns the Raft port.
+pub(super) fn settle_ports(
+    config: &mut Config,
+    own: &Config,
     host: &ControlHost,
-    own_port: u16,
     keeps_privileges: bool,
     warnings: &mut Vec<String>,
-) -> String {
-    let (port, stored) = (config.replica_port(), replica(config, host));
-    if port == own_port {
-        return stored;
-    }
-    let why = if config.has_word(&REPLICA_PORT) && config.word_number(&REPLICA_PORT) != Some(port) {
-        format!("{} is wrong", REPLICA_PORT.name)
-    } else if !keeps_privileges && port < first_unprivileged_port() {
-        format!("SlurmUser may not listen on port {port}")
-    } else if let Err(why) = TcpListener::bind(&stored) {
-        format!("cannot listen on {stored}: {why}")
-    } else {
-        return stored;
+) -> u16 {
+    let mut warn = |why: String, port: u16| {
+        warnings.push(format!("{why}: this controller uses port {port}, as its own files say"));
     };
-    warnings.push(format!("{why}: this controller uses port {own_port}, as its own files say"));
-    join(&host.addr, own_port)
+    if config.slurmctld_ports.0 != own.slurmctld_ports.0
+        && let Err(why) = try_listen(host, config.slurmctld_ports.0, keeps_privileges)
+    {
+        warn(why, own.slurmctld_ports.0);
+        config.slurmctld_ports = own.slurmctld_ports;
+    }
+    let port = config.replica_port();
+    if port == own.replica_port() {
+        return port;
+    }
+    let is_wrong = config.has_word(&REPLICA_PORT) && config.word_number(&REPLICA_PORT) != Some(port);
+    let tried = if is_wrong {
+        Err(format!("{} is wrong", REPLICA_PORT.name))
+    } else {
+        try_listen(host, port, keeps_privileges)
+    };
+    let Err(why) = tried else { return port };
+    warn(why, own.replica_port());
+    own.replica_port()
+}
+
+fn try_listen(host: &ControlHost, port: u16, keeps_privileges: bool) -> Result<(), String> {
+    if !keeps_privileges && port < first_unprivileged_port() {
+        return Err(format!("SlurmUser may not listen on port {port}"));
+    }
+    let address = join(&host.addr, port);
+    TcpListener::bind(&address).map(drop).map_err(|why| format!("cannot listen on {address}: {why}"))
 }
 
 fn first_unprivileged_port() -> u16 {
@@ -49,33 +64,7 @@ fn first_unprivileged_port() -> u16 {
     text.trim().parse().unwrap_or(1024)
 }
 
-/// Whether all addresses of `host` are loopback addresses.
-pub(super) fn is_loopback(host: &str) -> bool {
-    let host = host.trim_start_matches('[').trim_end_matches(']');
-    if let Ok(ip) = host.parse::<IpAddr>() {
-        return ip.is_loopback();
-    }
-    let found = (host, 0).to_socket_addrs().map(Iterator::collect::<Vec<_>>).unwrap_or_default();
-    !found.is_empty() && found.iter().all(|address| address.ip().is_loopback())
-}
-
 /// The host of `host:port`.
 pub(super) fn host_of(address: &str) -> &str {
     address.rsplit_once(':').map_or(address, |(host, _)| host)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_loopback_addresses_count_as_loopback() {
-        for yes in ["127.0.0.1", "127.3.2.1", "::1", "[::1]", "localhost"] {
-            assert!(is_loopback(yes), "{yes}");
-        }
-        for no in ["0.0.0.0", "10.1.2.3", "::", "no-such-host.invalid"] {
-            assert!(!is_loopback(no), "{no}");
-        }
-        assert_eq!(host_of("[::1]:6817"), "[::1]");
-    }
 }

@@ -1,56 +1,103 @@
-//! Which authentication is used.
+//! Which authentication and which certificates are used. See [`Protection`].
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use anyhow::{Result, bail};
-use muster_channel::{Credentials, DaemonAuth, KeyFiles, NoAuth, RunFolder};
-use muster_dialect::conf::Config;
-use nix::unistd::{getegid, geteuid};
+use anyhow::{Result, anyhow};
+use muster_channel::tls::{Protected, ProtectedDaemon, Protection, Role};
+use muster_channel::{KeyFiles, Platform, RunFolder};
+use muster_controller::{Fallback, TryStart, read_config};
+use muster_dialect::conf::{self, Config, Parsed};
+use muster_proto::durable::ConfigFiles;
+use muster_proto::wire::Need;
 
-use super::address::{host_of, is_loopback};
 use super::plan::Plan;
+use super::start_config::is_copy;
 
-/// As `AuthType` says. `auth/none` needs loopback addresses.
-pub(super) async fn credentials(plan: &Plan) -> Result<Arc<dyn Credentials>> {
-    let config = &plan.config;
-    if config.auth_type == "auth/none" {
-        check_loopback(config, &[&plan.listen, &plan.replica_listen])?;
+/// Reads the files as SlurmUser, who must also be able to read renewed ones.
+pub(super) async fn protect(plan: &Plan, platform: &Platform) -> Result<Protected> {
+    let wanted = protection_of(&plan.config);
+    let own = own_files(plan).map(|own| own.readable().map(protection_of));
+    // May wait: the controller does not serve yet.
+    let earlier = own.and_then(|own| wanted.fallback(own, &record(plan)));
+    let daemon = daemon(&plan.config, &plan.name, &plan.conf_path, vec![&plan.listen, &plan.replica_listen]);
+    let protected = wanted.protect(&daemon, earlier, platform).await.map_err(|why| anyhow!(why))?;
+    if protected.credentials.name() == "auth/none" {
         tracing::warn!("AuthType=auth/none: every client that can connect may claim any identity");
-        return Ok(Arc::new(NoAuth::new(geteuid().as_raw(), getegid().as_raw())));
     }
-    let auth = DaemonAuth {
-        signs_with_key: config.signs_with_key(),
-        accepts_both: config.accepts_both(),
-        munge_socket: config.auth_info.get("socket").map(Path::new),
-        keys: KeyFiles::beside(&plan.conf_path).owned_by(&config.slurm_user),
-        folder: run_folder(plan),
-    };
-    Ok(auth.start().await?)
+    Ok(protected)
 }
 
-/// Only root can make a folder in /run. If this fails, [`credentials`] reports it.
+/// The file with the settings of the last start.
+pub(super) fn record(plan: &Plan) -> PathBuf {
+    plan.state_dir.join("protection")
+}
+
+/// `None`: the settings of the plan are used.
+pub(super) fn fallback(plan: &Plan, protected: &Protected) -> Option<Fallback> {
+    let why = format!(
+        "{}. This controller keeps the authentication and TLS of its last start: \
+         run \"muster config rollback\", or correct the cause and restart it",
+        protected.fault.as_ref()?
+    );
+    tracing::error!("{why}");
+    let (wanted, used) = (protection_of(&plan.config), protected.protection.clone());
+    let need = if wanted.has_tls_of(&used) { Need::Authentication } else { Need::Certificates };
+    let lacks = wanted.may_exceed(&used).then_some(need);
+    let own = own_files(plan)?;
+    let is_ended_by = move |files: &ConfigFiles| {
+        conf::on_host(&files.texts(), &own).config.is_some_and(|config| protection_of(&config) == used)
+    };
+    Some(Fallback { why, lacks, is_ended_by: Arc::new(is_ended_by) })
+}
+
+pub(super) fn try_start(plan: &Plan) -> TryStart {
+    let (name, path) = (plan.name.clone(), plan.conf_path.clone());
+    let listen = [plan.listen.clone(), plan.replica_listen.clone()];
+    Arc::new(move |files| {
+        // May wait: the caller runs it in a lane.
+        let own = if is_copy(&path) { Parsed::NONE } else { read_config(&path) };
+        let Some(config) = conf::on_host(&files.texts(), &own).config else { return Ok(()) };
+        protection_of(&config).check_for(&daemon(&config, &name, &path, vec![&listen[0], &listen[1]]))
+    })
+}
+
+/// Only root can make a folder in /run. If this fails, [`protect`] reports it.
 pub(super) fn prepare_run_folder(plan: &Plan) {
     if plan.config.accepts_key() {
-        let _ = run_folder(plan).make(Some(plan.user.uid.as_raw()));
+        let _ = run_folder(&plan.config, &plan.name).make(Some(plan.user.uid.as_raw()));
     }
 }
 
-fn run_folder(plan: &Plan) -> RunFolder {
-    RunFolder::of(&plan.config.cluster_name, "controller", &plan.name)
+/// The host's own files, if the controller starts with a stored version. A copy of a version has nothing local.
+fn own_files(plan: &Plan) -> Option<Parsed> {
+    let own = plan.beside_stored.as_ref()?;
+    Some(if is_copy(&plan.conf_path) { Parsed::NONE } else { own.clone() })
 }
 
-fn check_loopback(config: &Config, listen: &[&str]) -> Result<()> {
-    let controllers = config.slurmctld_hosts.iter().map(|host| host.addr.as_str());
-    let nodes = config.nodes.iter().map(|node| node.addr.as_str());
-    let listen = listen.iter().map(|address| host_of(address));
-    let platform: Vec<&str> =
-        controllers.chain(listen).chain(nodes).filter(|host| !is_loopback(host)).take(4).collect();
-    if platform.is_empty() {
-        return Ok(());
+fn protection_of(config: &Config) -> Protection {
+    Protection {
+        auth_type: config.auth_type.clone(),
+        accepts_both: config.accepts_both(),
+        auth_info: config.auth_info.clone(),
+        tls_type: config.tls_type.clone(),
+        tls_parameters: config.tls_parameters.clone(),
     }
-    bail!(
-        "AuthType=auth/none checks no identities, so it is allowed on loopback addresses only. These are not: {}",
-        platform.join(", ")
-    )
+}
+
+fn daemon<'a>(config: &'a Config, name: &'a str, slurm_conf: &'a Path, listen: Vec<&'a str>) -> ProtectedDaemon<'a> {
+    ProtectedDaemon {
+        role: Role::Replica,
+        name,
+        cluster: &config.cluster_name,
+        slurm_conf,
+        keys: KeyFiles::beside(slurm_conf).owned_by(&config.slurm_user),
+        folder: run_folder(config, name),
+        listen,
+        others: config.daemon_addresses(),
+    }
+}
+
+fn run_folder(config: &Config, name: &str) -> RunFolder {
+    RunFolder::of(&config.cluster_name, "controller", name)
 }

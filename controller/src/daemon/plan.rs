@@ -10,12 +10,12 @@ use std::path::PathBuf;
 use anyhow::{Context, Result};
 use muster_channel::{Home, link_flags, listen_host};
 use muster_controller::Timers;
-use muster_dialect::conf::{Config, ControlHost};
+use muster_dialect::conf::{Config, ControlHost, Parsed};
 use muster_proto::durable::ConfigFiles;
 use nix::fcntl::OFlag;
 
 use super::flags::Flags;
-use super::start_config::{StartConfig, state_dir};
+use super::start_config::{StartConfig, is_copy, state_dir};
 use super::user::SlurmUser;
 use super::{address, name, root_settings, timers};
 
@@ -24,6 +24,8 @@ pub(super) struct Plan {
     pub(super) conf_path: PathBuf,
     pub(super) files: ConfigFiles,
     pub(super) config: Config,
+    /// See [`StartConfig`].
+    pub(super) beside_stored: Option<Parsed>,
     /// About the configuration, for the log.
     pub(super) warnings: Vec<String>,
     pub(super) name: String,
@@ -42,21 +44,23 @@ impl Plan {
         let conf_path = flags.conf_path();
         // Absolute, because the daemon changes its directory and reads the file again.
         let conf_path = std::path::absolute(&conf_path).with_context(|| conf_path.display().to_string())?;
-        let StartConfig { files, mut config, own_replica_port, mut warnings } = StartConfig::read(&conf_path, flags)?;
+        let StartConfig { files, mut config, beside_stored, mut warnings } = StartConfig::read(&conf_path, flags)?;
         let home = Home::of_host();
         home.check_format_for(&conf_path, &config.cluster_name)?;
-        if conf_path == home.conf_copy() && nix::unistd::geteuid().is_root() {
+        if is_copy(&conf_path) && nix::unistd::geteuid().is_root() {
             warnings.extend(root_settings::pin(&home, &mut config)?);
         }
         let user = SlurmUser::find(&config.slurm_user)?;
-        let host = name::find(&config, flags.name.as_deref())?;
-        let own = ControlHost { addr: listen_host(&host.addr).to_owned(), ..host.clone() };
-        let listen = flags.listen.clone().unwrap_or_else(|| address::client(&config, &own));
+        let host = name::find(&config, flags.name.as_deref())?.clone();
+        let listening = ControlHost { addr: listen_host(&host.addr).to_owned(), ..host.clone() };
         let keeps_privileges = user.uid.is_root() || !nix::unistd::geteuid().is_root();
-        let replica_listen = match &flags.replica_listen {
-            Some(address) => address.clone(),
-            None => address::own_replica(&config, &own, own_replica_port, keeps_privileges, &mut warnings),
+        let replica_port = match beside_stored.as_ref().and_then(Parsed::readable) {
+            Some(own) => address::settle_ports(&mut config, own, &listening, keeps_privileges, &mut warnings),
+            None => config.replica_port(),
         };
+        let listen = flags.listen.clone().unwrap_or_else(|| address::client(&config, &listening));
+        let replica_listen =
+            flags.replica_listen.clone().unwrap_or_else(|| address::join(&listening.addr, replica_port));
         let state_dir = state_dir(&config, flags)?;
         let others = config.slurmctld_hosts.iter().filter(|other| other.name != host.name);
         let replica_address = |other: &ControlHost| (other.name.clone(), address::replica(&config, other));
@@ -68,6 +72,7 @@ impl Plan {
             timers: timers::of(&config),
             conf_path,
             files,
+            beside_stored,
             warnings,
             listen,
             replica_listen,

@@ -7,6 +7,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, anyhow};
 use muster_channel::Platform;
 use muster_channel::outside::Lane;
+use muster_channel::tls::Protected;
 use muster_controller::{Controller, MailProg, NameService, ProcessAgents, Settings, priority, read_config};
 use muster_model::config::InForce;
 use muster_raft_store::StoreKind;
@@ -27,16 +28,16 @@ const COMPARE_MAX: Duration = Duration::from_secs(30);
 
 /// Serves until a signal ends it (`Ok`), or the replica cannot continue.
 pub(super) fn serve(plan: Plan, pid_file: PidFile, record: Option<StateRecord>, ready: impl FnOnce()) -> Result<()> {
-    let platform = Platform::real();
-    let tls = tls::load(&plan, &platform)?;
-    let platform = platform.with_tls(tls.as_ref());
     let (raft, stop_raft) = own_thread("raft", || {}, priority::reset)?;
     let (listings, stop_listings) = own_thread("listings", lower_priority, || {})?;
     let workers = std::thread::available_parallelism().map_or(2, |cores| cores.get().clamp(2, WORKERS_MAX));
     let mut builder = Builder::new_multi_thread();
     let runtime = builder.worker_threads(workers).thread_name("worker").enable_all().build().context("threads")?;
     let served = runtime.block_on(async {
-        let credentials = auth::credentials(&plan).await?;
+        let protected = auth::protect(&plan, &Platform::real()).await?;
+        let fallback = auth::fallback(&plan, &protected);
+        let Protected { protection, credentials, tls, .. } = protected;
+        let platform = Platform::real().with_tls(tls.as_ref());
         let home = tls.as_ref().and_then(|tls| tls.home().cloned());
         if let Some(tls) = tls {
             tokio::spawn(tls::renew_loop(tls.clone(), plan.config.controller_addresses()));
@@ -44,12 +45,13 @@ pub(super) fn serve(plan: Plan, pid_file: PidFile, record: Option<StateRecord>, 
             tokio::spawn(tls.watch());
         }
         let controller = Controller::start(
-            Settings { home, ..settings(&plan, raft, listings) },
+            Settings { home, fallback, ..settings(&plan, raft, listings) },
             platform,
             credentials,
             Arc::new(NameService::default()),
         )
         .await?;
+        protection.record_start(&auth::record(&plan));
         follow_signals(controller, record, &plan, ready).await
     });
     drop((stop_raft, stop_listings));
@@ -83,6 +85,8 @@ fn settings(plan: &Plan, raft: Handle, listings: Handle) -> Settings {
         random_seed: None,
         snapshot_every: None,
         feature_level_max: None,
+        try_start: Some(auth::try_start(plan)),
+        fallback: None,
     }
 }
 

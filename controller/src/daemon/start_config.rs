@@ -2,22 +2,26 @@
 //!
 //! May wait: it runs before the controller serves.
 
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, bail};
+use muster_channel::Home;
 use muster_controller::{read_config, stored_config};
 use muster_dialect::conf::{self, Config, Parsed};
 use muster_proto::durable::ConfigFiles;
+use nix::unistd::User;
 
 use super::flags::Flags;
 use super::name;
+use super::user::SlurmUser;
 
 /// See the module.
 pub(super) struct StartConfig {
     pub(super) files: ConfigFiles,
     pub(super) config: Config,
-    /// The port between controllers by the host's own files.
-    pub(super) own_replica_port: u16,
+    /// The host's own files, if `files` are a stored version. `None`: they are the host's own.
+    pub(super) beside_stored: Option<Parsed>,
     /// For the log.
     pub(super) warnings: Vec<String>,
 }
@@ -33,25 +37,45 @@ impl StartConfig {
             bail!("the configuration cannot be used:\n{}", own.errors().join("\n"));
         };
         let warnings = own.diagnostics.iter().map(ToString::to_string).collect();
-        Ok(Self { files: own.files.into_iter().collect(), own_replica_port: config.replica_port(), config, warnings })
+        Ok(Self { files: own.files.into_iter().collect(), beside_stored: None, config, warnings })
     }
 
     fn stored(own: &Parsed, path: &Path, flags: &Flags) -> Option<Self> {
         let local = own.readable()?;
-        let (version, files) = stored_config(&state_dir(local, flags).ok()?)?;
+        let directory = state_dir(local, flags).ok()?;
+        let (version, files) = stored_config(&directory)?;
         let parsed = conf::on_host(&files.texts(), own);
         let mut config = parsed.config.filter(|config| config.cluster_name == local.cluster_name)?;
         // root opens these files and becomes this user. SlurmUser can write the copy, and must not choose them.
         config.slurmctld_log_file.clone_from(&local.slurmctld_log_file);
         config.slurmctld_pid_file.clone_from(&local.slurmctld_pid_file);
-        if local.setting("SlurmUser").is_some() {
-            config.slurm_user.clone_from(&local.slurm_user);
-        }
         config.state_save_location.clone_from(&local.state_save_location);
         let mut warnings: Vec<String> = parsed.diagnostics.iter().map(ToString::to_string).collect();
+        let names_user = local.setting("SlurmUser").is_some();
+        if names_user {
+            config.slurm_user.clone_from(&local.slurm_user);
+        }
+        if (!names_user || is_copy(path))
+            && let Err(why) = SlurmUser::find(&config.slurm_user)
+            && let Some(owner) = owner_of(&directory)
+        {
+            warnings.push(format!("{why:#}. This controller runs as {owner}, as it did before"));
+            config.slurm_user = owner;
+        }
         warnings.extend(difference(own, path, version, &files));
-        Some(Self { files, config, own_replica_port: local.replica_port(), warnings })
+        Some(Self { files, config, beside_stored: Some(own.clone()), warnings })
     }
+}
+
+/// Whether this slurm.conf is the copy of a version that `muster join` has stored.
+pub(super) fn is_copy(path: &Path) -> bool {
+    path == Home::of_host().conf_copy()
+}
+
+/// Each start gives the state directory to the user that the controller becomes.
+fn owner_of(directory: &Path) -> Option<String> {
+    let uid = std::fs::metadata(directory).ok()?.uid();
+    Some(User::from_uid(uid.into()).ok()??.name)
 }
 
 /// The directory of this controller's store.

@@ -13,16 +13,11 @@ use super::plan::Plan;
 
 const RENEW_EVERY: Duration = Duration::from_secs(3600);
 
-/// Reads them as SlurmUser, who must also be able to read renewed ones.
-pub(super) fn load(plan: &Plan, platform: &Platform) -> Result<Option<Arc<Tls>>> {
-    site(plan, &[plan.user.uid.as_raw()]).daemon(Role::Replica, &plan.name, platform).context("TLS cannot be used")
-}
-
 /// After a restore, this host may have the files of another controller. They include the key of the cluster's authority.
 ///
 /// Blocks: it reads and writes the certificate.
 pub(super) fn take_own_name(plan: &Plan) -> Result<()> {
-    let Some(home) = site(plan, &[]).home().filter(|home| home.authority_key().exists()) else { return Ok(()) };
+    let Some(home) = site(plan).home().filter(|home| home.authority_key().exists()) else { return Ok(()) };
     let failed = "the snapshot was restored, but this controller has no certificate";
     let _locked = home.lock().context(failed)?;
     if rename_controller(&home, &plan.name, plan.config.controller_addresses(), (Platform::real().wall_ms)() / 1000)
@@ -33,13 +28,13 @@ pub(super) fn take_own_name(plan: &Plan) -> Result<()> {
     Ok(())
 }
 
-fn site<'a>(plan: &'a Plan, owners: &'a [u32]) -> TlsSite<'a> {
+fn site(plan: &Plan) -> TlsSite<'_> {
     TlsSite {
         tls_type: &plan.config.tls_type,
         parameters: &plan.config.tls_parameters,
         slurm_conf: &plan.conf_path,
         cluster: &plan.config.cluster_name,
-        owners,
+        owners: &[],
     }
 }
 

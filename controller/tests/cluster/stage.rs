@@ -84,6 +84,8 @@ pub(crate) fn settings(name: &str, disk: &MemoryDisk, controllers: Vec<String>) 
         random_seed: None,
         snapshot_every: None,
         feature_level_max: None,
+        try_start: None,
+        fallback: None,
     }
 }
 

@@ -1,10 +1,16 @@
-//! The settings of `auth/slurm`.
+//! The settings of `auth/slurm` and `auth/none`.
 
 use super::Config;
 
 pub(super) const AUTH_SLURM: &str = "auth/slurm";
 
 impl Config {
+    /// The addresses of all controllers and nodes. `auth/none` is allowed only if all of them are loopback addresses.
+    pub fn daemon_addresses(&self) -> Vec<&str> {
+        let controllers = self.slurmctld_hosts.iter().map(|host| host.addr.as_str());
+        controllers.chain(self.nodes.iter().map(|node| node.addr.as_str())).collect()
+    }
+
     /// Whether credentials are made with slurm.key.
     pub fn signs_with_key(&self) -> bool {
         self.auth_type == AUTH_SLURM

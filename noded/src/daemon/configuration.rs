@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 use anyhow::{Context, Result, anyhow, bail};
-use muster_channel::{Credentials, DaemonAuth, KeyFiles, Names, NoAuth, RunFolder};
+use muster_channel::Names;
+use muster_channel::tls::Protection;
 use muster_dialect::address;
 use muster_dialect::conf::{self, Config, FeatureHelpers, NodeConf, Parsed, Severity};
 use muster_model::agent::AgentOptions;
@@ -22,6 +23,8 @@ use tracing::warn;
 
 use super::dynamic;
 use super::flags::Flags;
+use super::follower::is_copy;
+use super::protection::protection_of;
 
 /// How long srun has to attach to a step, and to come back to it, milliseconds.
 const ATTACH_WAIT_MS: u64 = 60_000;
@@ -37,6 +40,9 @@ pub(super) struct Configuration {
     pub(super) spool: PathBuf,
     pub(super) pid_file: PathBuf,
     pub(super) log: Option<PathBuf>,
+    pub(super) protection: Protection,
+    /// By this host's own files, if the daemon starts with a stored version. `None` also if they are a copy of one.
+    pub(super) own_protection: Option<Protection>,
     pub(super) warnings: Vec<String>,
     /// The version of the cluster's configuration that these settings are from; 0: from this host's own files.
     pub(super) version: u64,
@@ -86,6 +92,7 @@ impl Configuration {
     /// running daemon learns of a newer one.
     pub(super) fn at_start(&self, version: u64, files: &ConfigFiles, own: &Parsed, flags: &Flags) -> Result<Self> {
         let mut stored = self.under(version, files, own, flags)?;
+        stored.own_protection = own.readable().map(protection_of);
         let (address, own_address) = (stored.listen(flags), self.listen(flags));
         if address != own_address
             && let Err(why) = std::net::TcpListener::bind(&address)
@@ -102,13 +109,31 @@ impl Configuration {
         let spool = flags.spool.clone().unwrap_or_else(|| fill(&config.slurmd_spool_dir));
         let pid_file = flags.pid_file.clone().unwrap_or_else(|| fill(&config.slurmd_pid_file));
         let log = flags.log.clone().or_else(|| config.slurmd_log_file.as_deref().map(fill));
-        let path = path.to_owned();
-        Self { config, path, node, spool, pid_file, log, warnings, version: 0, program, devices: OnceLock::new() }
+        Self {
+            protection: protection_of(&config),
+            own_protection: None,
+            config,
+            path: path.to_owned(),
+            node,
+            spool,
+            pid_file,
+            log,
+            warnings,
+            version: 0,
+            program,
+            devices: OnceLock::new(),
+        }
+    }
+
+    /// Whether a version of the cluster has chosen this setting, and not the host's `own` files.
+    pub(super) fn is_from_cluster<T: PartialEq>(&self, own: &Self, setting: fn(&Self) -> &T) -> bool {
+        is_copy(&self.path) || setting(self) != setting(own)
     }
 
     /// Settings that differ in `newer` and need a restart of this daemon.
     pub(super) fn needs_restart(&self, newer: &Self, flags: &Flags) -> Vec<&'static str> {
         let (old, new) = (&self.config, &newer.config);
+        let (used, wanted) = (&self.protection, &newer.protection);
         let changed = [
             ("NodeAddr or Port", self.listen(flags) != newer.listen(flags)),
             ("SlurmctldHost or SlurmctldPort", self.controllers(flags) != newer.controllers(flags)),
@@ -117,11 +142,11 @@ impl Configuration {
             ("SlurmUser", old.slurm_user != new.slurm_user),
             ("gres.conf", devices::lines_of(old, &self.node.name) != devices::lines_of(new, &self.node.name)),
             ("TmpFS", old.tmp_fs != new.tmp_fs),
-            ("AuthType", old.auth_type != new.auth_type),
-            ("AuthAltTypes", old.accepts_both() != new.accepts_both()),
-            ("AuthInfo", old.auth_info != new.auth_info),
-            ("TLSType", old.tls_type != new.tls_type),
-            ("TLSParameters", old.tls_parameters != new.tls_parameters),
+            ("AuthType", used.auth_type != wanted.auth_type),
+            ("AuthAltTypes", used.accepts_both != wanted.accepts_both),
+            ("AuthInfo", used.auth_info != wanted.auth_info),
+            ("TLSType", used.tls_type != wanted.tls_type),
+            ("TLSParameters", used.tls_parameters != wanted.tls_parameters),
         ];
         changed.into_iter().filter(|(_, changed)| *changed).map(|(name, _)| name).collect()
     }
@@ -148,28 +173,6 @@ impl Configuration {
 
     pub(super) fn plugins(&self) -> NodePlugins {
         NodePlugins { program: self.program.clone(), plugstack: Plugstack::of(&self.config, &self.path) }
-    }
-
-    /// As `AuthType` says.
-    pub(super) async fn credentials(&self, listen: &str) -> Result<Arc<dyn Credentials>> {
-        let config = &self.config;
-        if config.auth_type == "auth/none" {
-            if !is_loopback(listen) {
-                bail!("AuthType=auth/none is for loopback only, and this node listens on {listen}");
-            }
-            let (uid, gid) = (rustix::process::geteuid().as_raw(), rustix::process::getegid().as_raw());
-            return Ok(Arc::new(NoAuth::new(uid, gid)));
-        }
-        let is_fetched = self.path == muster_channel::Home::of_host().conf_copy();
-        let keys = if is_fetched { KeyFiles::of_host() } else { KeyFiles::beside(&self.path) };
-        let auth = DaemonAuth {
-            signs_with_key: config.signs_with_key(),
-            accepts_both: config.accepts_both(),
-            munge_socket: config.auth_info.get("socket").map(Path::new),
-            keys: keys.owned_by(&config.slurm_user),
-            folder: RunFolder::of(&config.cluster_name, "node", &self.node.name),
-        };
-        Ok(auth.start().await?)
     }
 
     pub(super) fn listen(&self, flags: &Flags) -> String {
@@ -346,9 +349,4 @@ pub(super) fn host_name() -> String {
 
 pub(super) fn short_host_name() -> String {
     host_name().split('.').next().unwrap_or_default().to_owned()
-}
-
-fn is_loopback(listen: &str) -> bool {
-    let host = listen.rsplit_once(':').map_or(listen, |(host, _)| host).trim_matches(['[', ']']);
-    host == "localhost" || host.parse::<std::net::IpAddr>().is_ok_and(|address| address.is_loopback())
 }

@@ -189,7 +189,7 @@ impl ConfigFollower for Follower {
 }
 
 /// What `muster join` and `--conf-server` store is a copy of a version, and has nothing local.
-fn is_copy(path: &Path) -> bool {
+pub(super) fn is_copy(path: &Path) -> bool {
     path == Home::of_host().conf_copy()
 }
 

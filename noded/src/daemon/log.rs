@@ -8,7 +8,8 @@ use muster_dialect::conf::logging::level_number;
 use super::configuration::Configuration;
 use super::flags::Flags;
 
-pub(super) fn start(configuration: &Configuration, flags: &Flags) -> Result<()> {
+/// A file that a version of the cluster names does not keep the daemon from starting. `own`: by this host's own files.
+pub(super) fn start(configuration: &mut Configuration, own: &Configuration, flags: &Flags) -> Result<()> {
     let options = Options {
         program: "muster-noded",
         file: configuration.log.as_deref(),
@@ -18,7 +19,14 @@ pub(super) fn start(configuration: &Configuration, flags: &Flags) -> Result<()> 
         level: level(&configuration.config),
         flags: &configuration.config.log_flags(),
     };
-    log::open(options).context("log file")?;
+    if let Err(why) = log::open(options) {
+        if !configuration.is_from_cluster(own, |it| &it.log) {
+            return Err(why).context("log file");
+        }
+        log::open(Options { file: None, ..options }).context("log")?;
+        tracing::warn!("cannot open SlurmdLogFile, so this daemon logs as without that key: {why}");
+        configuration.log = None;
+    }
     if flags.change_directory {
         log::enter_directory(&configuration.spool);
     }

@@ -9,10 +9,10 @@ mod hardware_line;
 mod joined;
 mod log;
 mod pam;
+mod protection;
 mod restart;
 mod run;
 mod sackd;
-mod tls;
 
 pub(crate) use pam::main as pam;
 pub(crate) use run::main;

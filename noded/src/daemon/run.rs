@@ -10,6 +10,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail};
 use muster_channel::Platform;
 use muster_channel::outside::Lane;
+use muster_channel::tls::Protected;
 use muster_model::agent::AgentOptions;
 use muster_noded::containment::protect_daemon;
 use muster_noded::journal::FileJournal;
@@ -26,7 +27,7 @@ use super::configuration::{Configuration, config_store, slurm_conf};
 use super::flags::{Command, Flags, version};
 use super::follower::{Follower, OwnFiles, Progress};
 use super::restart::{Invocation, is_restarted};
-use super::{hangs, hardware_line, joined, log, tls};
+use super::{hangs, hardware_line, joined, log, protection};
 
 /// A daemon without a journal could not remember what it did.
 const JOURNAL_FAILED: &str =
@@ -97,17 +98,23 @@ fn run(flags: &Flags) -> Result<()> {
     }
     // After the fork, because the lock belongs to the open file that the child keeps.
     let spool = Spool::open(&own.configuration.spool, &platform.random)?;
-    let (configuration, progress) = own.start_with(&spool, flags)?;
-    log::start(&configuration, flags)?;
+    let own_files = own.configuration.clone();
+    let (mut configuration, progress) = own.start_with(&spool, flags)?;
+    log::start(&mut configuration, &own_files, flags)?;
     protect_daemon();
     for warning in &configuration.warnings {
         warn!("{warning}");
     }
-    write_pid_file(&configuration.pid_file)?;
+    if let Err(why) = write_pid_file(&configuration.pid_file) {
+        if !configuration.is_from_cluster(&own_files, |it| &it.pid_file) {
+            return Err(why);
+        }
+        warn!("{why:#}: this daemon runs without one");
+    }
     let mut runtime = tokio::runtime::Builder::new_current_thread();
     // Health checks use a thread more often than that, so it stays while jobs use up all processes.
     let runtime = runtime.enable_all().thread_keep_alive(THREAD_IDLE).build()?;
-    let ran = runtime.block_on(serve(&configuration, progress, flags, platform, &spool));
+    let ran = runtime.block_on(serve(&mut configuration, progress, flags, platform, &spool));
     let restarts = matches!(ran, Ok(Stop::Restart));
     if !restarts {
         let path = configuration.pid_file.clone();
@@ -118,7 +125,7 @@ fn run(flags: &Flags) -> Result<()> {
 }
 
 async fn serve(
-    configuration: &Configuration,
+    configuration: &mut Configuration,
     progress: Progress,
     flags: &Flags,
     platform: Platform,
@@ -127,10 +134,7 @@ async fn serve(
     reap_inherited();
     tokio::spawn(hangs::log_loop());
     let mut settings = configuration.settings(flags, spool)?;
-    let credentials = configuration.credentials(&settings.listen).await?;
-    if credentials.name() == "auth/none" {
-        warn!("AuthType=auth/none: any user of this host can act as any other");
-    }
+    let Protected { credentials, tls, .. } = protection::protect(configuration, &settings.listen, &platform).await?;
     let journal = Arc::new(FileJournal::open(&spool.journal()).context("the node's journal")?.with_room());
     let supervisors = Supervisors::new(spool, configuration.step_settings()).context("the thread of the spool")?;
     let _watchdog = supervisors.start_watchdog().context("the thread of the watchdog")?;
@@ -148,11 +152,11 @@ async fn serve(
     info!("{} as node {} of cluster {}", version(), settings.node_name, settings.cluster);
     let controllers = settings.controllers.join(", ");
     let steps: Arc<dyn Steps> = Arc::new(supervisors.clone());
-    let tls = tls::load(configuration, &platform)?;
     if tls.as_ref().is_some_and(|tls| tls.home().is_some()) {
         tokio::spawn(joined::renew_loop(settings.controllers.clone()));
     }
     let mut noded = Noded::start(settings, platform.with_tls(tls.as_ref()), credentials, steps, journal).await?;
+    configuration.protection.record_start(&protection::record(configuration));
     if let Some(tls) = tls {
         tokio::spawn(tls.watch());
     }

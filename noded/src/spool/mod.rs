@@ -4,6 +4,7 @@
 //! SPOOL/format                                        the version of all this
 //! SPOOL/journal  node_key  spool_id  config  lock     private to the daemon
 //! SPOOL/journal.new  config.new                       the next version of these files
+//! SPOOL/protection                                    the authentication and TLS of the last start
 //! SPOOL/lease                                         the end of the node's lease, for supervisors
 //! SPOOL/steps/UID.ATTEMPT.STEP/{launch,lock,socket,exit,log}
 //! SPOOL/job00012/slurm_script                         readable for the job's user, in a directory of root

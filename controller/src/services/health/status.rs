@@ -14,6 +14,8 @@ use super::troubles::Troubles;
 pub(crate) struct Health {
     /// What hangs or keeps failing. The controller may still serve.
     pub(crate) troubles: Troubles,
+    /// Set while this controller has less protection than its configuration asks for. It then serves only administrators.
+    pub(crate) restriction: watch::Sender<Option<Problem>>,
     states: Mutex<BTreeMap<Need, HealthState>>,
     /// Why credentials cannot be checked now.
     no_credentials: watch::Sender<Option<String>>,
@@ -26,7 +28,8 @@ impl Health {
             let why = state.why()?.to_owned();
             Some(Problem { need: (*need).into(), why })
         };
-        self.states().iter().filter_map(problem).collect()
+        let restriction = self.restriction.borrow().clone();
+        self.states().iter().filter_map(problem).chain(restriction).collect()
     }
 
     /// The worst problem.
