@@ -26,3 +26,9 @@ done
 must_api bob GET jobs "" --compressed --http2-prior-knowledge -D headers
 expect "21 null" "$(got '"\(.jobs | length) \(.page)"')"
 expect_match 'HTTP/2 200.*content-encoding: gzip.*' "$(<headers)"
+
+# A header of gRPC never leads to its status, which is HTTP 200.
+api bob DELETE job/21 "" -H 'grpc-timeout: 1n'
+expect 400 "$STATUS" grpc-timeout
+http GET "$API/jobs" -H 'Content-Type: application/grpc'
+expect 415 "$STATUS" application/grpc

@@ -8,6 +8,25 @@ pub(super) fn is_grpc(headers: &HeaderMap) -> bool {
     headers.get(header::CONTENT_TYPE).is_some_and(|kind| kind.as_bytes().starts_with(b"application/grpc"))
 }
 
+/// Refuses a request that is not gRPC and has a header of gRPC, by which a lower layer would answer it with a status of gRPC.
+///
+/// tonic reads `grpc-timeout` before any layer can remove it. So this answer must be ready at once, before that time can pass.
+pub(super) fn refuse_grpc_headers(headers: &HeaderMap, port_has_grpc: bool) -> Option<Response<Body>> {
+    let mut response = if is_grpc(headers) {
+        if port_has_grpc {
+            return None;
+        }
+        refusal(StatusCode::UNSUPPORTED_MEDIA_TYPE, "this port serves the REST API, and no gRPC")
+    } else if headers.contains_key("grpc-timeout") {
+        refusal(StatusCode::BAD_REQUEST, "the header grpc-timeout is only for gRPC: remove it")
+    } else {
+        return None;
+    };
+    // The peer has not proved its user. HTTP/2 has no such header, and hyper leaves it out there.
+    response.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
+    Some(response)
+}
+
 /// An error in the form of the REST API.
 pub(super) fn refusal(status: StatusCode, why: &str) -> Response<Body> {
     let error = serde_json::json!({ "description": why, "error": status.canonical_reason() });

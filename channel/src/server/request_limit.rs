@@ -10,7 +10,7 @@ use tonic::Status;
 use tonic::body::Body;
 use tonic::codegen::{Service, http};
 
-use super::plain_http::{is_grpc, refusal, without_grpc_status};
+use super::plain_http::{is_grpc, refusal, refuse_grpc_headers, without_grpc_status};
 use crate::connections::connection::UnderWay;
 use crate::connections::refusal::TOO_MANY_REQUESTS;
 use crate::connections::shares::Holder;
@@ -18,7 +18,10 @@ use crate::peers::peer::Peer;
 
 /// Counts the requests of a service.
 #[derive(Clone)]
-pub(super) struct LimitedRequests<S>(pub(super) S);
+pub(super) struct LimitedRequests<S> {
+    pub(super) inner: S,
+    pub(super) port_has_grpc: bool,
+}
 
 impl<S> Service<http::Request<Body>> for LimitedRequests<S>
 where
@@ -31,16 +34,19 @@ where
     type Future = BoxFuture<'static, Result<Self::Response, S::Error>>;
 
     fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), S::Error>> {
-        self.0.poll_ready(cx)
+        self.inner.poll_ready(cx)
     }
 
     fn call(&mut self, request: http::Request<Body>) -> Self::Future {
+        if let Some(refused) = refuse_grpc_headers(request.headers(), self.port_has_grpc) {
+            return std::future::ready(Ok(refused)).boxed();
+        }
         let connection = request.extensions().get::<Peer>().and_then(Peer::connection).cloned();
         let speaks_grpc = is_grpc(request.headers());
         let is_http_1 = request.version() < http::Version::HTTP_2;
         // The service that was found ready goes with the request.
-        let next = self.0.clone();
-        let mut inner = std::mem::replace(&mut self.0, next);
+        let next = self.inner.clone();
+        let mut inner = std::mem::replace(&mut self.inner, next);
         async move {
             let under_way = match &connection {
                 None => None,
@@ -134,7 +140,11 @@ mod tests {
     async fn status(connection: &Arc<Connection>, path: &str) -> StatusCode {
         let peer = Peer::plain("10.0.0.1:1".to_owned()).on(connection.clone());
         let request = http::Request::get(path).extension(peer).body(Body::empty()).unwrap();
-        LimitedRequests(AfterProof(connection.clone())).call(request).await.unwrap().status()
+        LimitedRequests { inner: AfterProof(connection.clone()), port_has_grpc: true }
+            .call(request)
+            .await
+            .unwrap()
+            .status()
     }
 
     #[tokio::test(start_paused = true)]

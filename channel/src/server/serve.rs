@@ -67,8 +67,11 @@ pub async fn serve_for(
     let files = if listener.takes_files() { files_max() } else { usize::MAX };
     accepting.spawn(accept_loop(listener, ConnectionLimits::new(files), accepted));
     let limit = PartialMessageLimit::of_server();
+    let port_has_grpc = matches!(kind, PortKind::Own);
+    let limited =
+        move |inner| LimitedRequests { inner: LimitedMessages { inner, limit: limit.clone() }, port_has_grpc };
     Server::builder()
-        .layer(tower::layer::layer_fn(move |inner| LimitedRequests(LimitedMessages { inner, limit: limit.clone() })))
+        .layer(tower::layer::layer_fn(limited))
         // For monitoring (Prometheus, load balancers) on the same port.
         .accept_http1(true)
         .max_concurrent_streams(STREAMS_PER_CONNECTION_MAX)
