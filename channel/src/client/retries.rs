@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use muster_proto::wire::{Age, Failure, Ping, Signed, reply, request};
+use tokio::time::error::Elapsed;
 use tokio::time::{Instant, timeout};
 use tonic::transport::Channel;
 
@@ -27,7 +28,11 @@ const LEADERS_NAMED_MAX: usize = 9;
 pub struct Client {
     pub(super) transport: Transport,
     tokens: Arc<SessionTokens>,
+    still_serves: Option<StillServes>,
 }
+
+/// Whether the controller at this address is known to be at work, when a try has waited for so long.
+type StillServes = Arc<dyn Fn(&str, Duration) -> bool + Send + Sync>;
 
 /// A request on its way to an answer.
 pub struct Question {
@@ -61,7 +66,7 @@ impl Question {
 impl Client {
     /// A client of the cluster that `options` describe.
     pub fn new(platform: Platform, credentials: Arc<dyn Credentials>, options: ClientOptions) -> Self {
-        Self { transport: Transport::new(platform, credentials, options), tokens: Arc::default() }
+        Self { transport: Transport::new(platform, credentials, options), tokens: Arc::default(), still_serves: None }
     }
 
     /// The same client with the names of controllers. A controller without a known name costs one more request.
@@ -90,6 +95,14 @@ impl Client {
     #[must_use]
     pub fn without_giving_up(mut self) -> Self {
         Arc::make_mut(&mut self.transport.options).give_up = Duration::MAX;
+        self
+    }
+
+    /// The same client for a caller that has other news of the controllers. A try whose time is over gets the same time again
+    /// if `still_serves` says so of its address and of the time that it has waited.
+    #[must_use]
+    pub fn waiting_while(mut self, still_serves: impl Fn(&str, Duration) -> bool + Send + Sync + 'static) -> Self {
+        self.still_serves = Some(Arc::new(still_serves));
         self
     }
 
@@ -266,7 +279,7 @@ impl Client {
             None => transport.sign(address, &question.encoded).await?,
         };
         signed.age_ms = Some(question.age_ms(transport.now()));
-        let answer = timeout(transport.options.one_try, unary::call(channel.clone(), signed.clone())).await;
+        let answer = self.within_try(address, unary::call(channel.clone(), signed.clone())).await;
         if let Ok(Ok(reply)) = &answer
             && let Some(reply::Body::Failure(Failure { session_is_void: true, .. })) = &reply.get_ref().body
         {
@@ -278,6 +291,17 @@ impl Client {
             Ok(Ok(reply)) => {
                 transport.keep(address, channel);
                 Ok(Outcome::of(reply.into_inner(), &transport.names))
+            }
+        }
+    }
+
+    async fn within_try<T>(&self, address: &str, call: impl Future<Output = T>) -> Result<T, Elapsed> {
+        let began = Instant::now();
+        let mut call = Box::pin(call);
+        loop {
+            let answer = timeout(self.transport.options.one_try, &mut call).await;
+            if answer.is_ok() || !self.still_serves.as_ref().is_some_and(|it| it(address, began.elapsed())) {
+                return answer;
             }
         }
     }

@@ -5,5 +5,6 @@
 mod blocking_call;
 mod credentials;
 mod service;
+mod slow_answers;
 mod snapshot;
 mod tls;

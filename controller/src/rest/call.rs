@@ -10,6 +10,7 @@ use muster_fields::Problem;
 use muster_fields::json::{Document, Selection, Version};
 use muster_fields::records::PackedJobs;
 use muster_fields::request::Warnings;
+use muster_proto::durable::ReplicaRow;
 use muster_proto::wire::{Signed, Watch, WebToken, reply, request};
 use prost::Message;
 use serde::de::DeserializeOwned;
@@ -28,7 +29,8 @@ const GIVE_UP: Duration = Duration::from_secs(10);
 /// After this time without an answer, another controller is asked.
 const ONE_TRY: Duration = Duration::from_secs(4);
 
-/// The same for this controller, which notices by itself when it has lost the quorum. Slow disks and long listings need the time.
+/// The same for this controller, which notices by itself when it has lost the quorum, and for a leader that it hears.
+/// Slow disks, slow filters and long listings need the time.
 const OWN_TRY: Duration = Duration::from_secs(60);
 
 /// Between two tries to open a watch.
@@ -61,7 +63,8 @@ impl RestCall {
     /// Asks this controller, and then the leader with the same request id. `failed`: the description of an error.
     pub(super) async fn ask(&self, body: request::Body, failed: &str) -> Result<reply::Body, Problem> {
         let client = self.client(ONE_TRY);
-        let skips_own_try = matches!(body, request::Body::Submit(_)) && self.hears_other_leader();
+        // This controller would only name that leader, and would not wait for an election.
+        let skips_own_try = matches!(body, request::Body::Submit(_)) && heard_leader(&self.controller).is_some();
         let mut question = match self.key.as_ref().and_then(|key| Some((key.next_id(&body)?, key.content_hash))) {
             Some((id, content_hash)) => client.keyed_question(body, id, content_hash),
             None => client.question(body),
@@ -86,14 +89,13 @@ impl RestCall {
     }
 
     async fn forward(&self, client: Client, question: Question, failed: &str) -> Result<reply::Body, Problem> {
+        // A repeat would wait behind all other requests for the site's filters again.
+        let controller = self.controller.clone();
+        let client = client.waiting_while(move |address, waited| {
+            waited < OWN_TRY && heard_leader(&controller).is_some_and(|leader| leader.client_address == address)
+        });
         let client = self.connections.lend(self.uid, client);
         Box::pin(client.ask(question)).await.map_err(|error| problem_of_call(error, failed))
-    }
-
-    /// Then this controller would only name that leader to a change, and would not wait for an election.
-    fn hears_other_leader(&self) -> bool {
-        self.controller.other_leader().is_some()
-            && self.controller.member().is_some_and(|member| !member.local.replica.is_leader_late())
     }
 
     /// For a request with `packed`. An older controller may not know that field.
@@ -194,6 +196,14 @@ impl RestCall {
     pub(super) fn now_ms(&self) -> u64 {
         self.controller.member().map_or_else(|| (self.controller.platform.wall_ms)(), |member| member.now_ms())
     }
+}
+
+/// The leader, if that is another controller whose heartbeats arrive. A leader whose workers hang stops leading.
+fn heard_leader(controller: &ControllerContext) -> Option<ReplicaRow> {
+    if controller.member()?.local.replica.is_leader_late() {
+        return None;
+    }
+    controller.other_leader()
 }
 
 pub(super) fn problem_of(refusal: Refusal, failed: &str) -> Problem {
