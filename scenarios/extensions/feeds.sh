@@ -11,7 +11,8 @@ feed() { name_feed "$@" && must scontrol reconfigure; }
 end_job() { must scancel "$(new_job "${2:-alice}" -H -J "$1" --wrap true)"; }
 # A record may be repeated after a failover.
 received() { sort -u "$RECORDS/$1" | paste -sd/; }
-backlog_and_dropped() { curl -s http://127.0.0.1:6817/metrics | awk '/^muster_feed_/ { print $2 + 0 }' | xargs; }
+backlog_and_dropped() { curl -s http://127.0.0.1:6817/metrics | awk '/^muster_feed_(backlog|dropped)/ { print $2 + 0 }' | xargs; }
+conflicts() { curl -s 'http://127.0.0.[1-3]:6817/metrics' | awk '/^muster_feed_conflicts/ { sum += $2 } END { print sum }'; }
 
 run sacct -c
 expect_part 'Slurm job completion is disabled' "$ERR"
@@ -88,6 +89,8 @@ end_job 'c"'
 await 30 '*not delivered*invalid peer certificate*backlog=1*' cat "$DIR"/log/c?.out
 cp server.pem "$SSL_CERT_FILE"
 await 60 '0 1' backlog_and_dropped
+# A leader that is killed forgets its count.
+[ -n "${SCENARIO_KILL_LEADER:-}" ] || expect_match '[1-9]' "$(conflicts)" "answers 409"
 expect "/slurm/_create/plain-TAG-SLUID-1 Basic $(printf me:top@secret | base64) c\" 1=1,2=100,4=1,5=1" "$(received posts)"
 expect_match '.*HASH_VAL *= Match.*JobCompLoc *= https://me:\*\*\*@127.*' "$(as alice scontrol show config)"
 shown_to_user() { as alice sh -c 'scontrol --json show config; muster config show; muster config show 8; muster audit' 2>&1; }

@@ -32,8 +32,11 @@ impl Call<'_> {
         if request.position.is_none() {
             self.record(description, 0, "").await;
         }
-        let purged = purge_part(self.controller, self.member, &plan, request.position.unwrap_or_default()).await?;
-        Ok(reply::Body::Purged(purged))
+        let part = purge_part(self.controller, self.member, &plan, request.position.unwrap_or_default()).await?;
+        match part.damage {
+            Some(why) => Err(Refusal::with(errno::ESLURM_INTERNAL, why)),
+            None => Ok(reply::Body::Purged(part.purged)),
+        }
     }
 
     pub(super) async fn load_archive(&self, part: ArchivePart) -> ApiResult {

@@ -78,6 +78,13 @@ impl Figures {
         page.gauge("muster_watches", "Open watch streams.", self.watches as f64)?;
         let help = "Memory of answers that are being built or not read yet. The limit is 1 GiB.";
         page.gauge("muster_answer_bytes", help, self.answer_bytes as f64)?;
+        let help = "Records of jobs for which Elasticsearch answered 409, because it had their id already.";
+        page.counter("muster_feed_conflicts", help, self.feed_conflicts)?;
+        page.counter(
+            "muster_mails_failed",
+            "Mails that this controller could not send, and has dropped.",
+            self.failed_mails,
+        )?;
         page.counter("muster_elections_won", "How often this controller was elected.", self.elections_won)?;
         page.counter("muster_leader_changes", "How often it heard of another leader.", self.leader_changes)?;
         page.histogram("muster_schedule_cycle_seconds", "Scheduling cycles.", &self.scheduling_cycles)?;

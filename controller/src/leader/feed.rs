@@ -6,12 +6,13 @@
 use std::time::Duration;
 
 use futures::FutureExt;
+use muster_model::cluster::Table;
 use muster_proto::durable::{AdvanceFeed, command::Body};
 use tokio::time::Instant;
 
 use super::term::Term;
 use crate::purge::Disk;
-use crate::request::Refusal;
+use crate::request::{Refusal, damage_text};
 use crate::services::feed::Receiver;
 use crate::services::health::Witness;
 use crate::services::program::ProgramKind;
@@ -54,7 +55,12 @@ pub(super) async fn run(term: Term) {
         for pass in [Pass::New, Pass::Failed] {
             match sender.advance(pass).boxed().await {
                 Ok(had_records) => has_worked |= had_records,
-                Err(why) => tracing::warn!(?why, "the completion feed cannot advance"),
+                Err(why) => {
+                    tracing::warn!(?why, "the completion feed cannot advance");
+                    if let Some(cause) = why.internal_cause() {
+                        sender.record(Err(format!("the completion feed cannot advance: {cause}")));
+                    }
+                }
             }
         }
         if !has_worked {
@@ -120,22 +126,28 @@ impl Sender {
                 break;
             }
             command.tried = position + 1;
-            let (Some(receiver), Some(record)) = (&mut self.receiver, view.record(&row)) else {
+            let Some(receiver) = &mut self.receiver else {
                 command.dropped.push(position);
                 continue;
             };
+            // The row stays, because another controller may have a good copy.
+            let Some(record) = view.record(&row) else {
+                failure = Some(damage_text(Table::Feed, &position.to_be_bytes()));
+                continue;
+            };
+            let controller = &self.term.controller;
             let is_too_old = record.job.now_ms.saturating_sub(record.job.row.end_ms) > RECORD_AGE_MS_MAX;
-            match receiver.deliver(&*self.term.controller.settings.programs, &record).await {
+            match receiver.deliver(&*controller.settings.programs, &record, &controller.counters).await {
                 Ok(()) => command.delivered.push(position),
                 Err(_) if is_too_old => command.dropped.push(position),
-                Err(why) => failure = Some((record.job.id(), one_line(why))),
+                Err(why) => failure = Some(format!("job {}: {}", record.job.id(), one_line(why))),
             }
         }
         if pass == Pass::Failed {
             self.plan_retry(&command, failure.is_some());
         }
-        if let Some((job, why)) = failure {
-            tracing::warn!(%job, why, backlog = self.backlog(), "a record of the completion feed was not delivered");
+        if let Some(why) = failure {
+            tracing::warn!(why, backlog = self.backlog(), "a record of the completion feed was not delivered");
             self.record(Err(format!("{} records of the completion feed wait: {why}", self.backlog())));
         } else if pass == Pass::Failed {
             self.record(Ok(()));

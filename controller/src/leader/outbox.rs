@@ -5,8 +5,8 @@ use muster_proto::durable::{FinishOutbox, OutboxRow, command};
 
 use super::term::Term;
 use crate::services::health::Witness;
-use crate::services::mail_text;
 use crate::services::program::ProgramKind;
+use crate::services::{add_one, mail_text};
 
 /// Mails that are sent before the next ones are chosen.
 const TOGETHER_MAX: usize = 64;
@@ -26,12 +26,13 @@ pub(super) async fn run(term: Term) {
     }
 }
 
-/// A mail that cannot be sent is dropped.
+/// A mail that cannot be sent is counted, named as a trouble, and dropped. A repeat would fill the outbox of each site without a mail program.
 async fn send(term: &Term, row: &OutboxRow) {
     let program = term.member.config().map(|config| config.conf.mail_prog.clone()).unwrap_or_default();
     let Some(mail) = term.member.local.read(|cluster| mail_text::compose(cluster, row)) else { return };
     let sent = term.controller.settings.mailer.send(&program, &mail).await;
     if let Err(why) = &sent {
+        add_one(&term.controller.counters.failed_mails);
         tracing::warn!(job = %term.job_text(row.sluid), why, "a mail was not sent");
     }
     let sent = sent.map_err(|why| format!("a mail was not sent: {why}"));

@@ -12,5 +12,5 @@ mod plan;
 
 pub(crate) use disk::Disk;
 pub(crate) use load::load;
-pub(crate) use part::purge_part;
+pub(crate) use part::{PurgedPart, purge_part};
 pub(crate) use plan::Plan;

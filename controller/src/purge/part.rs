@@ -12,12 +12,20 @@ use super::archive;
 use super::disk::{Disk, feed_position};
 use super::plan::{Plan, Sweep};
 use crate::context::{ControllerContext, ReplicaContext};
-use crate::request::{Refusal, damaged_row, decode_row};
+use crate::request::{Refusal, damage_text};
 
 /// Rows of a sweep that are read for one part.
 const EXAMINED_MAX: usize = 256;
 /// A part takes no further run or step when it has so many rows. Apply needs a few milliseconds for them.
 const ROWS_MAX: usize = 2_000;
+
+/// The result of one part.
+#[derive(Default)]
+pub(crate) struct PurgedPart {
+    pub(crate) purged: Purged,
+    /// Names the first row that cannot be decoded. Such a row is neither archived nor deleted.
+    pub(crate) damage: Option<String>,
+}
 
 /// Purges what `plan` takes of the next rows from `position` on. If it fails, it can be repeated.
 pub(crate) async fn purge_part(
@@ -25,9 +33,9 @@ pub(crate) async fn purge_part(
     member: &ReplicaContext,
     plan: &Plan,
     position: PurgePosition,
-) -> Result<Purged, Refusal> {
-    let Some(sweep) = plan.sweeps.get(position.sweep as usize) else { return Ok(Purged::default()) };
-    let mut part = Part { disk: Disk(member), rows: Vec::new() };
+) -> Result<PurgedPart, Refusal> {
+    let Some(sweep) = plan.sweeps.get(position.sweep as usize) else { return Ok(PurgedPart::default()) };
+    let mut part = Part { disk: Disk(member), rows: Vec::new(), damage: None };
     let meta = part.disk.caught_up().await?;
     let next = match part.fill(sweep, sweep.range.from.as_slice().max(&position.key[..])).await? {
         Some(key) => PurgePosition { key: key.into(), ..position },
@@ -40,12 +48,13 @@ pub(crate) async fn purge_part(
         purged.records = part.rows.iter().filter(|row| row.table != Table::HistoryIndex).count() as u32;
         part.disk.commit(deletion(&meta, sweep.range.table, &part.rows)).await?;
     }
-    Ok(purged)
+    Ok(PurgedPart { purged, damage: part.damage })
 }
 
 struct Part<'m> {
     disk: Disk<'m>,
     rows: Vec<Row>,
+    damage: Option<String>,
 }
 
 impl Part<'_> {
@@ -56,8 +65,10 @@ impl Part<'_> {
         let next = read.last().filter(|_| read.len() == EXAMINED_MAX).map(|(last, _)| [&last[..], &[0]].concat());
         let mut found = Vec::new();
         for (key, value) in read {
-            if sweep.takes(&key, &value).map_err(|_| damaged_row(table, &key))? && self.may_go(table, &key) {
-                found.push((key, value));
+            match sweep.takes(&key, &value) {
+                Ok(true) if self.may_go(table, &key) => found.push((key, value)),
+                Ok(_) => {}
+                Err(_) => self.leave_damaged(table, &key),
             }
         }
         if !matches!(table, Table::History | Table::HistoryIndex) {
@@ -90,7 +101,10 @@ impl Part<'_> {
             return Ok(true);
         };
         // Only the row itself says which rows of the index belong to it.
-        let job: JobRow = decode_row(Table::History, key, &value)?;
+        let Ok(job) = JobRow::decode(&value[..]) else {
+            self.leave_damaged(Table::History, key);
+            return Ok(true);
+        };
         if !self.take_all(Table::StepHistory, &[&sluid.to_be_bytes()[..], &attempt.to_be_bytes()].concat())? {
             return Ok(false);
         }
@@ -127,6 +141,10 @@ impl Part<'_> {
         let are_all = rows.len() < ROWS_MAX;
         rows.into_iter().for_each(|(key, value)| self.take(table, key, value));
         Ok(are_all)
+    }
+
+    fn leave_damaged(&mut self, table: Table, key: &[u8]) {
+        self.damage.get_or_insert_with(|| damage_text(table, key));
     }
 
     fn take(&mut self, table: Table, key: Vec<u8>, value: Vec<u8>) {

@@ -16,5 +16,5 @@ pub(crate) use caller::{Caller, TokenKey, peer_of};
 pub(crate) use kind::Kind;
 pub(crate) use read_only::only_reads;
 pub(crate) use refusal::{EAGAIN, Refusal};
-pub(crate) use stored_row::{damaged_row, decode_row};
+pub(crate) use stored_row::{damage_text, damaged_row, decode_row};
 pub(crate) use visibility::{Viewer, Visibility};

@@ -80,6 +80,14 @@ impl Refusal {
         Self::with(error, message)
     }
 
+    /// The text of a fault of this controller, such as a row that cannot be read. `None`: it is another kind of refusal.
+    pub(crate) fn internal_cause(&self) -> Option<&str> {
+        match self {
+            Self::Failed(failure) if failure.error == errno::ESLURM_INTERNAL.code => Some(&failure.message),
+            Self::Failed(_) | Self::Redirect(_) | Self::OutcomeUnknown(_) => None,
+        }
+    }
+
     /// The reply to the client. Only an unknown outcome becomes a gRPC status.
     pub(crate) fn into_reply(self) -> Result<Reply, Status> {
         match self {

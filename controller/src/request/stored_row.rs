@@ -13,9 +13,13 @@ pub(crate) fn decode_row<M: Message + Default>(table: Table, key: &[u8], value: 
 
 /// The error for a row that does not have the form of its table.
 pub(crate) fn damaged_row(table: Table, key: &[u8]) -> Refusal {
-    let why = format!(
+    Refusal::with(errno::ESLURM_INTERNAL, damage_text(table, key))
+}
+
+/// Names such a row, and says what to do.
+pub(crate) fn damage_text(table: Table, key: &[u8]) -> String {
+    format!(
         "the row \"{}\" of the table {table:?} is damaged on this controller: ask another one, and replace this controller's store",
         key.escape_ascii()
-    );
-    Refusal::with(errno::ESLURM_INTERNAL, why)
+    )
 }

@@ -43,6 +43,10 @@ pub(crate) struct Counters {
     pub(crate) resumed_sessions: AtomicU64,
     /// Watches that had to resume because their client read too slowly.
     pub(crate) slow_watches: AtomicU64,
+    /// Records of the completion feed that the index had already. A failover causes a few.
+    pub(crate) feed_conflicts: AtomicU64,
+    /// Mails that were not sent.
+    pub(crate) failed_mails: AtomicU64,
     /// How often this controller was elected.
     pub(crate) elections_won: AtomicU64,
     /// How often a new leader was seen.

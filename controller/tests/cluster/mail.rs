@@ -5,14 +5,15 @@ use std::sync::Arc;
 
 use futures::future::join_all;
 use muster_channel::{BoxFuture, Client};
-use muster_controller::{Mail, Mailer, Settings};
+use muster_controller::{Mail, MailProg, Mailer, Settings};
 use muster_dialect::mail::END;
 use muster_proto::durable::CancelJobs;
 use muster_proto::wire::request;
 use muster_raft_store::MemoryDisk;
 use tokio::sync::watch;
 
-use crate::stage::{ALICE, BOB, batch, call, client, found, settings, soon, start_with};
+use crate::http::get;
+use crate::stage::{ALICE, BOB, batch, call, client, files, found, settings, soon, start_with};
 
 /// The leader sends this many mails at a time.
 const TOGETHER: usize = 64;
@@ -82,4 +83,20 @@ async fn the_next_leader_repeats_only_the_mail_that_was_being_sent() {
     let sent = soon(ids.subscribe().wait_for(|ids| ids.len() >= 9)).await.unwrap().clone();
     assert_eq!(sent.iter().map(|id| id - sent[0]).collect::<Vec<_>>(), [0, 1, 2, 3, 4, 5, 5, 6, 7]);
     next.stop().await;
+}
+
+#[tokio::test]
+async fn a_mail_whose_program_cannot_start_is_counted_and_named() {
+    let mut files = files();
+    files.files[0].text.push_str("MailProg=/nonexistent/mail\n");
+    let settings = Settings { files, mailer: Arc::new(MailProg), ..settings("a", &MemoryDisk::new(1), Vec::new()) };
+    let controller = start_with(settings).await;
+    found(&controller).await;
+    cause_mails(&client(ALICE, &controller), ALICE, 2).await;
+    let is_shown = |page: &str| {
+        page.contains("\nmuster_mails_failed_total 2\n")
+            && page.contains("muster_trouble_seconds{subject=\"MailProg\"}")
+    };
+    soon(async { while !is_shown(&get(&controller, "/metrics").await.1) {} }).await;
+    controller.stop().await;
 }

@@ -18,6 +18,8 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
+use crate::services::{Counters, add_one};
+
 /// A longer answer of Elasticsearch is left out of the log.
 const ANSWER_BYTES_MAX: usize = 8 * 1024;
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_');
@@ -31,23 +33,22 @@ pub(super) struct Elasticsearch {
     url: Uri,
     /// Kept while it works. After a failure the system's authorities are read again.
     tls: Option<TlsConnector>,
-    /// Answers 409. A failover causes a few.
-    conflicts: u64,
 }
 
 impl Elasticsearch {
+    /// `url` has passed [`muster_dialect::conf::Feed::check`].
     pub(super) fn parse(url: &str) -> Result<Self, String> {
         if url.contains(&format!(":{HIDDEN_PASSWORD}@")) {
             return Err(format!(
                 "JobCompLoc has {HIDDEN_PASSWORD} in place of its password: \"muster config show\" has it"
             ));
         }
-        let url = if url.contains("://") { url.parse() } else { format!("http://{url}").parse() };
-        let server = url.ok().map(|url| Self { url, tls: None, conflicts: 0 }).filter(Self::is_valid);
-        server.ok_or_else(|| "JobCompLoc must be a URL such as http://host:9200/slurm/_doc".to_owned())
+        let url = if url.contains("://") { url.parse() } else { format!("http://{url}").parse::<Uri>() };
+        let url = url.map_err(|why| format!("JobCompLoc is no valid URL: {why}"))?;
+        Ok(Self { url, tls: None })
     }
 
-    pub(super) fn post<'a>(&'a mut self, record: &'a Completion) -> BoxFuture<'a, Result<()>> {
+    pub(super) fn post<'a>(&'a mut self, record: &'a Completion, counters: &'a Counters) -> BoxFuture<'a, Result<()>> {
         Box::pin(async move {
             let (status, answer) = exchange(self.connect().await?, self.request(record)?).await?;
             let has_it_already = status == StatusCode::CONFLICT && self.takes_id();
@@ -55,21 +56,11 @@ impl Elasticsearch {
                 bail!("the server answers {status}: {answer}");
             }
             if has_it_already {
-                self.conflicts += 1;
-                tracing::warn!(
-                    id = record.id(),
-                    count = self.conflicts,
-                    "the index has a document with this id already"
-                );
+                add_one(&counters.feed_conflicts);
+                tracing::warn!(id = record.id(), "the index has a document with this id already");
             }
             Ok(())
         })
-    }
-
-    fn is_valid(&self) -> bool {
-        let host = self.url.host().unwrap_or_default();
-        let has_valid_port = self.url.port().is_some() || self.login_and_address().1 == host;
-        matches!(self.url.scheme_str(), Some("http" | "https")) && !host.is_empty() && has_valid_port
     }
 
     fn login_and_address(&self) -> (&str, &str) {

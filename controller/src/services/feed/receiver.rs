@@ -17,6 +17,7 @@ use muster_model::config::InForce;
 use nix::fcntl::OFlag;
 
 use super::elasticsearch::Elasticsearch;
+use crate::services::Counters;
 use crate::services::program::{ProgramCall, ProgramKind, Programs};
 use crate::services::script::{NoObjects, Worker};
 
@@ -25,15 +26,13 @@ const DELIVERY_MAX: Duration = Duration::from_secs(60);
 
 static FILE: Lane = Lane::new(ProgramKind::Feed.key(), 8);
 
-/// Whether `JobCompLoc` has the form that its plug-in needs.
+/// Whether `JobCompLoc` can be used. Files that only users read may have a hidden password, and those of a version may not.
 pub(crate) fn check(feed: &Feed) -> Result<(), String> {
-    match feed {
-        Feed::File(path) | Feed::Program(path) if !path.starts_with('/') => {
-            Err("JobCompLoc must be an absolute path".to_owned())
-        }
-        Feed::Elasticsearch(url) => Elasticsearch::parse(url).map(drop),
-        Feed::File(_) | Feed::Program(_) | Feed::Lua => Ok(()),
+    feed.check()?;
+    if let Feed::Elasticsearch(url) = feed {
+        Elasticsearch::parse(url)?;
     }
+    Ok(())
 }
 
 /// The receiver of one version of the configuration.
@@ -50,7 +49,12 @@ impl Receiver {
     }
 
     /// The error is for the log.
-    pub(crate) async fn deliver(&mut self, programs: &dyn Programs, record: &Completion) -> Result<(), String> {
+    pub(crate) async fn deliver(
+        &mut self,
+        programs: &dyn Programs,
+        record: &Completion,
+        counters: &Counters,
+    ) -> Result<(), String> {
         check(&self.feed)?;
         match self.feed.clone() {
             Feed::File(path) => {
@@ -73,7 +77,7 @@ impl Receiver {
             Feed::Lua => self.call_script(programs, record).await,
             Feed::Elasticsearch(url) => {
                 let server = self.server.get_or_insert(Elasticsearch::parse(&url)?);
-                let posted = tokio::time::timeout(DELIVERY_MAX, server.post(record)).await;
+                let posted = tokio::time::timeout(DELIVERY_MAX, server.post(record, counters)).await;
                 posted.map_err(|_| "the server does not answer")?.map_err(|why| format!("{why:#}"))
             }
         }
