@@ -28,3 +28,18 @@ await 20 '*c1:*make room*' muster snapshot list
 expect '' "$(find "$BACKUP/new" -type f -size +0)"
 rm "$BACKUP/other"
 await 20 '?*' files
+
+# A new cluster with the same names neither counts nor deletes the snapshots of the old one.
+unset SCENARIO_KILL_LEADER
+for name in "${CONTROLLERS[@]}"; do
+  kill -9 "$(cat "$DIR/run/$name.pid")"
+  until_true 60 "the end of $name" is_gone "$name" || exit 1
+done
+old=("$BACKUP"/new/plain-c1-*.snapshot)
+rm -r "$DIR"/state/*
+start_controller c1
+must muster init
+await 20 '?*' files
+first=$(files | head -1)
+eventually 20 test ! -e "$first" || fail "the new cluster's first snapshot to be deleted" "$(ls "$BACKUP/new")"
+for file in "${old[@]}"; do [ -e "$file" ] || wrong "$file of the old cluster was deleted"; done

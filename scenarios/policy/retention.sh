@@ -52,6 +52,7 @@ expect_whole
 
 sed -i '/^Purge/d' "$SLURM_CONF"
 must scontrol reconfigure
+expect_match 'archive/pol_archive_[^ ]*\.[0-9a-f]{16}' "$(compgen -G 'archive/*' | head -1)" "the name has a part of the cluster's id"
 for file in archive/* pol_archive_*; do must sacctmgr archive load file="$file"; done
 expect "$before" "$(history | grep -v "^$new|")"
 must sacctmgr archive load "$file"

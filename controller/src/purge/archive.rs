@@ -35,7 +35,9 @@ pub(super) async fn append(
     let hour =
         jiff::Timestamp::from_millisecond(meta.cluster_ms.cast_signed()).unwrap_or_default().strftime("%Y-%m-%dT%HZ");
     // A file has one leadership. So no part follows one that a crash has cut, also in a shared directory.
-    let leadership = format!("{}.{}.{}", controller.name(), meta.generation, member.local.leadership().term);
+    // A new cluster of the same name counts its generations and terms from 1 again.
+    let tag = meta.cluster_id.last_chunk().copied().map_or(0, u64::from_be_bytes);
+    let leadership = format!("{}.{}.{}.{tag:016x}", controller.name(), meta.generation, member.local.leadership().term);
     let path = Path::new(directory).join(format!("{}_archive_{hour}_{leadership}", meta.cluster_name));
     let shown = format!("{}:{}", controller.name(), path.display());
     let part = encode(&ArchivePart { cluster_id: meta.cluster_id, rows });

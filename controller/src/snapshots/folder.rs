@@ -1,4 +1,5 @@
-//! The files of one controller: `CLUSTER-CONTROLLER-20261225T180000Z.snapshot`. Other files in the directory are left alone.
+//! The files of one controller: `CLUSTER-CONTROLLER-20261225T180000Z.snapshot`. Other files in the directory are left alone,
+//! also those of an earlier cluster with the same names.
 //!
 //! May wait: the saver uses it only in its lanes.
 
@@ -11,7 +12,8 @@ use jiff::Timestamp;
 use jiff::civil::DateTime;
 use jiff::tz::Offset;
 use muster_proto::wire::SnapshotFile;
-use muster_raft_store::Room;
+use muster_raft_store::{Room, snapshot_cluster_id};
+use nix::fcntl::OFlag;
 
 const TIME_FORMAT: &str = "%Y%m%dT%H%M%SZ.snapshot";
 /// Synced after this many bytes. If all were written back at once, the log on the same disk would have to wait.
@@ -22,6 +24,7 @@ pub(super) struct Folder {
     pub(super) directory: PathBuf,
     /// `CLUSTER-CONTROLLER-`
     pub(super) prefix: String,
+    pub(super) cluster_id: [u8; 16],
 }
 
 /// A snapshot that is being written. It is deleted unless it is finished.
@@ -38,7 +41,9 @@ impl Folder {
         let mut files = Vec::new();
         for entry in fs::read_dir(&self.directory)? {
             let entry = entry?;
-            if let Some(saved_s) = self.time_in(&entry.file_name().to_string_lossy()) {
+            if let Some(saved_s) = self.time_in(&entry.file_name().to_string_lossy())
+                && self.is_of_this_cluster(&entry.path())
+            {
                 let (path, bytes) = (entry.path().to_string_lossy().into_owned(), entry.metadata()?.len());
                 files.push(SnapshotFile { path, saved_s, bytes });
             }
@@ -50,6 +55,12 @@ impl Folder {
     fn time_in(&self, name: &str) -> Option<u64> {
         let time = DateTime::strptime(TIME_FORMAT, name.strip_prefix(&self.prefix)?).ok()?;
         u64::try_from(Offset::UTC.to_timestamp(time).ok()?.as_second()).ok()
+    }
+
+    /// A file that cannot be read may be the only backup of another cluster. A pipe in its place does not block.
+    fn is_of_this_cluster(&self, path: &Path) -> bool {
+        let file = File::options().read(true).custom_flags(OFlag::O_NONBLOCK.bits()).open(path);
+        file.is_ok_and(|file| snapshot_cluster_id(file).is_ok_and(|id| id == self.cluster_id))
     }
 
     /// Only its owner may read it: it has all users' scripts and environments. A link in its place is not followed.
@@ -65,6 +76,10 @@ impl Folder {
     pub(super) fn finish(&self, part: PartFile, saved_s: u64, count: usize) -> io::Result<PathBuf> {
         let time = Timestamp::from_second(saved_s.cast_signed()).map_err(io::Error::other)?;
         let path = self.directory.join(format!("{}{}", self.prefix, time.strftime(TIME_FORMAT)));
+        if path.exists() && !self.is_of_this_cluster(&path) {
+            let why = format!("{} exists, and is no snapshot of this cluster", path.display());
+            return Err(io::Error::new(io::ErrorKind::AlreadyExists, why));
+        }
         part.file.sync_all()?;
         fs::rename(&part.path, &path)?;
         File::open(&self.directory)?.sync_all()?;

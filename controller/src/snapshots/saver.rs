@@ -45,7 +45,8 @@ pub(crate) async fn run(controller: Arc<ControllerContext>) {
         next_s = now_s + RETRY_S;
         if let Some(schedule) = &schedule {
             let prefix = format!("{}-{}-", controller.cluster(), controller.name());
-            let folder = Arc::new(Folder { directory: schedule.directory.clone(), prefix });
+            let cluster_id = member.local.identity.cluster_id;
+            let folder = Arc::new(Folder { directory: schedule.directory.clone(), prefix, cluster_id });
             let wait_s = keep_up(&member, &folder, schedule, now_s).await.unwrap_or_else(|why| {
                 list.problem = format!("{}: {why}", schedule.directory.display());
                 if why.kind() == io::ErrorKind::TimedOut { LIST_MAX.as_secs() } else { schedule.interval_s }

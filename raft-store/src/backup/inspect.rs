@@ -60,6 +60,15 @@ pub fn inspect(source: impl Read) -> Result<SnapshotInfo, BackupError> {
 }
 
 /// Reads the header.
+/// The id of the cluster that has saved a snapshot. Only the beginning is read.
+///
+/// # Errors
+/// That part cannot be read, is damaged, or is of another format.
+pub fn snapshot_cluster_id(source: impl Read) -> Result<[u8; 16], BackupError> {
+    let (header, _) = begin(&mut Chunks::open(source)?)?;
+    cluster_id(&header)
+}
+
 pub(super) fn begin<R: Read>(chunks: &mut Chunks<R>) -> Result<(Header, SnapshotLoader), BackupError> {
     SnapshotLoader::begin(&chunks.next()?).map_err(BackupError::Snapshot)
 }

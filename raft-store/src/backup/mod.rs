@@ -28,7 +28,7 @@ use crate::errors::OpenError;
 use crate::identity::Identity;
 
 pub use convert::{Conversion, Converter, convert_snapshot, convert_store};
-pub use inspect::{SnapshotInfo, inspect};
+pub use inspect::{SnapshotInfo, inspect, snapshot_cluster_id};
 pub use recover::{Recovered, recover, survivor};
 pub use restore::{Restored, restore};
 pub use save::SavedSnapshot;
