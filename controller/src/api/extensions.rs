@@ -3,7 +3,6 @@
 use muster_dialect::conf::extensions::{self, ExtensionFile};
 use muster_dialect::conf::{Config, late_settings};
 use muster_dialect::errno;
-use muster_model::cluster::Feature;
 use muster_proto::durable::ConfigFiles;
 
 use crate::config;
@@ -25,20 +24,8 @@ pub(super) async fn check(
     if let Some(feed) = new.feed().filter(|feed| in_force.as_ref().and_then(|it| it.conf.feed()).as_ref() != Some(feed))
     {
         feed::check(&feed).map_err(refused)?;
-        if in_force.is_some() && level < Some(Feature::CompletionFeed.level()) {
-            warnings += &format!("\nwarning: JobCompType needs feature level {}", Feature::CompletionFeed.level());
-        }
     }
     warnings.extend(new.check_topologies().ok().flatten().map(|why| format!("\nwarning: {why}")));
-    let needs_level = new.extension(&extensions::TOPOLOGY_YAML).is_some()
-        || new.partitions.iter().any(|it| it.exclusive_topo)
-        || new.nodes.iter().any(|it| it.topology.is_some());
-    if in_force.is_some() && level < Some(Feature::Topologies.level()) && needs_level {
-        warnings += &format!(
-            "\nwarning: topology.yaml, Topology and Exclusive=TOPO need feature level {}",
-            Feature::Topologies.level()
-        );
-    }
     for extension in extensions::ALL.iter().filter(|it| new.uses(it)) {
         let (name, old) = (extension.name, in_force.as_ref().and_then(|it| it.conf.extension(extension)));
         match new.extension(extension) {
@@ -62,20 +49,9 @@ pub(super) async fn check(
             }
             None => {}
         }
-        let needed = if *extension == extensions::BURST_BUFFER {
-            Feature::BurstBuffers.level()
-        } else {
-            Feature::SubmitFilters.level()
-        };
-        if in_force.is_some() && level < Some(needed) && !extension.functions.is_empty() {
-            warnings += &format!("\nwarning: {name} needs feature level {needed}: run \"muster upgrade status\"");
-        }
     }
-    if in_force.is_some() && level < Some(Feature::PrivateTmp.level()) && new.uses(&extensions::JOB_CONTAINER) {
-        warnings += &format!("\nwarning: a private /tmp needs feature level {}", Feature::PrivateTmp.level());
-    }
-    if in_force.is_some() && level < Some(Feature::FeatureHelpers.level()) && new.uses(&extensions::FEATURE_HELPERS) {
-        warnings += &format!("\nwarning: NodeFeaturesPlugins needs feature level {}", Feature::FeatureHelpers.level());
+    if let Some(level) = level.filter(|_| in_force.is_some()) {
+        warnings.extend(level_warnings(&new, level));
     }
     let buffers = controller.member().map_or(0, |member| member.local.read(|cluster| cluster.jobs.buffers().count()));
     if buffers != 0 && new.extension(&extensions::BURST_BUFFER).is_none() {
@@ -84,24 +60,36 @@ pub(super) async fn check(
     Ok(warnings)
 }
 
-/// Loads the scripts in force that begin to act when the feature level rises `from` one `to` another.
-pub(super) async fn try_late_scripts(controller: &ControllerContext, from: u32, to: u32) -> Result<(), Refusal> {
-    let Some(in_force) = controller.member().and_then(|member| member.config()) else { return Ok(()) };
-    let late: Vec<_> = late_settings::after(from).filter(|it| it.level <= to).filter_map(|it| it.file).collect();
-    for extension in late {
-        let Some(file) = in_force.conf.extension(extension) else { continue };
-        if let Err(why) = check_file(controller, file, &in_force.conf).await {
-            let why = format!("{} would begin to act, and the leader cannot load it: {why}", file.extension.name);
-            return Err(Refusal::with(errno::SLURM_ERROR, why));
-        }
-    }
-    Ok(())
+/// One for each setting that does not act yet at this feature level.
+fn level_warnings(config: &Config, level: u32) -> impl Iterator<Item = String> {
+    let waiting = late_settings::after(level).filter(|it| !it.acts_at_once && it.is_set(config));
+    waiting.map(|it| format!("\nwarning: {} needs feature level {}: run \"muster upgrade status\"", it.name, it.level))
 }
 
 /// Loads a script of the controllers. All that needs no controller was checked with the files.
-async fn check_file(controller: &ControllerContext, file: &ExtensionFile, config: &Config) -> Result<(), String> {
+pub(super) async fn check_file(
+    controller: &ControllerContext,
+    file: &ExtensionFile,
+    config: &Config,
+) -> Result<(), String> {
     if !file.extension.functions.is_empty() {
         Worker::start(&*controller.settings.programs, file, config).await?;
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_setting_above_the_level_gets_a_warning() {
+        let text = "ClusterName=c\nSlurmctldHost=a\nJobCompType=jobcomp/filetxt\nNamespaceType=namespace/tmpfs\n";
+        let files: ConfigFiles = [("/e/slurm.conf".to_owned(), text.to_owned())].into_iter().collect();
+        let config = config::parse(&files).config.unwrap();
+        let warnings = |level| level_warnings(&config, level).collect::<String>();
+        let of_feed = "\nwarning: JobCompType needs feature level 8: run \"muster upgrade status\"";
+        let of_tmp = "\nwarning: job_container.conf needs feature level 9: run \"muster upgrade status\"";
+        assert_eq!([7, 8, 9].map(warnings), [format!("{of_feed}{of_tmp}"), of_tmp.to_owned(), String::new()]);
+    }
 }
