@@ -2,6 +2,8 @@
 # A controller that lacks a program or a module of the site is named, and does not lead. No job pays for a missing prolog.
 # docs/operating/site-programs.md: A controller that lacks a program
 . "$(dirname "$0")/../lib/scenario.sh"
+# The leader must leave by itself.
+unset SCENARIO_KILL_LEADER
 
 # Each controller has its own $DIR/site.
 start_controller() {
@@ -10,6 +12,7 @@ start_controller() {
   start "$1" unshare --mount sh -c 'mount --bind "$0" "$1" && shift && exec "$@"' "$DIR/hosts/$1" "$DIR/site" \
     "$BIN/muster-controller" -D --name "$1" --pidfile "$DIR/run/$1.self.pid"
 }
+other_leader() { leader | grep -vx "$1"; }
 duties() { muster doctor --no-jobs | grep ' duties '; }
 start_site plain PrologSlurmctld=/run/scenario/site/prolog
 
@@ -37,5 +40,13 @@ function slurm_job_modify() return slurm.SUCCESS end
 LUA
 echo JobSubmitPlugins=lua >>"$SLURM_CONF"
 must scontrol reconfigure
-rm "$DIR/hosts/c2/rules.lua"
-await 60 "FAILED   duties        c2: job_submit.lua, for *rules*" duties
+
+# The leader loses the module. Another controller takes over, and accepts jobs.
+await 60 '' duties
+until_true 60 "a leader" find_leader || exit 1
+lacking=$LEADER
+rm "$DIR/hosts/$lacking/rules.lua"
+await 60 "FAILED   duties        $lacking: job_submit.lua, for *rules*" duties
+await 60 'c?' other_leader "$lacking"
+await 30 '*this leader cannot serve, and hands leadership over*rules*' cat "$DIR/log/$lacking.out"
+submit alice -H
