@@ -1,6 +1,6 @@
 //! `--help` and `--usage`, from the tables of options: each option with its value and what it does, in Slurm's layout.
 
-use muster_dialect::options::{Opt, Table, Takes};
+use muster_dialect::options::{Opt, Support, Table, Takes};
 
 use super::plugins;
 
@@ -8,8 +8,6 @@ use super::plugins;
 const TEXT_COLUMN: usize = 30;
 /// Longest line, where words allow it.
 const COLUMNS: usize = 80;
-/// A note that is not in the table.
-const FOOTNOTE: &str = "Options that this version does not have say so when they are used.\n";
 
 /// The operands, besides options.
 fn operands(command: &str) -> &'static str {
@@ -49,22 +47,30 @@ pub(crate) fn help(table: &Table) -> String {
     of(&["help", "usage"]).for_each(|opt| line(opt, &mut out));
     out.push_str("\nOther options:\n");
     of(&["version"]).for_each(|opt| line(opt, &mut out));
-    out.push('\n');
-    out.push_str(FOOTNOTE);
     if matches!(table.command, "sacctmgr" | "scontrol") {
-        out.push_str(&format!("Commands are listed by \"{} help\".\n", table.command));
+        out.push_str(&format!("\nCommands are listed by \"{} help\".\n", table.command));
     }
     out
 }
 
-/// `--usage`: letters without a value first, then each option that has one.
+/// What an option does. If it is refused or has no effect, the text says so, with the reason.
+pub(crate) fn explanation(opt: &Opt) -> String {
+    match opt.support {
+        Support::Acts => opt.about.to_owned(),
+        Support::Refused(why) => format!("{} (not supported: {why})", opt.about),
+        Support::Met(why) => format!("{} (no effect: {why})", opt.about),
+    }
+}
+
+/// `--usage`: letters without a value first, then each option that has one. Refused options are left out.
 pub(crate) fn usage(table: &Table) -> String {
-    let letters: String = listed(table).filter(|opt| opt.takes == Takes::No).filter_map(|opt| opt.short).collect();
+    let accepted = || listed(table).filter(|opt| opt.refusal().is_none());
+    let letters: String = accepted().filter(|opt| opt.takes == Takes::No).filter_map(|opt| opt.short).collect();
     let mut words = Vec::new();
     if !letters.is_empty() {
         words.push(format!("[-{letters}]"));
     }
-    words.extend(listed(table).filter_map(brief));
+    words.extend(accepted().filter_map(brief));
     words.extend(Some(operands(table.command)).filter(|text| !text.is_empty()).map(str::to_owned));
     let start = format!("Usage: {}", table.command);
     let indent = start.len() + 1;
@@ -97,7 +103,7 @@ fn line(opt: &Opt, out: &mut String) {
     };
     let head = format!("  {short}--{}{value}", opt.long);
     let head = format!("{head:<width$}", width = TEXT_COLUMN - 1);
-    let words: Vec<String> = opt.about.split(' ').map(str::to_owned).collect();
+    let words: Vec<String> = explanation(opt).split(' ').map(str::to_owned).collect();
     fill(&head, &words, TEXT_COLUMN, out);
 }
 
@@ -120,7 +126,7 @@ fn fill(head: &str, words: &[String], indent: usize, out: &mut String) {
 #[cfg(test)]
 mod tests {
     use muster_dialect::options::tables::{
-        SACCT, SBCAST, SCANCEL, SCONTROL, SDIAG, SINFO, SPRIO, SQUEUE, SREPORT, SSHARE,
+        OTHERS, SACCT, SBCAST, SCANCEL, SCONTROL, SDIAG, SINFO, SPRIO, SQUEUE, SREPORT, SSHARE,
     };
     use muster_fields::request::{SALLOC, SBATCH, SRUN};
 
@@ -137,6 +143,26 @@ mod tests {
                 assert_eq!(opt.value.is_empty(), opt.takes == Takes::No, "{name}");
             }
         }
+    }
+
+    #[test]
+    fn help_marks_exactly_the_options_that_are_refused_or_have_no_effect() {
+        for table in OTHERS.iter().chain([&*SALLOC, &*SBATCH, &*SRUN]) {
+            let text = help(table).split_whitespace().collect::<Vec<_>>().join(" ");
+            let mut marked = 0;
+            for opt in listed(table) {
+                let expected = match opt.support {
+                    Support::Acts => continue,
+                    Support::Refused(why) => format!(" {} (not supported: {why})", opt.about),
+                    Support::Met(why) => format!(" {} (no effect: {why})", opt.about),
+                };
+                assert!(text.contains(&expected), "{} --{}", table.command, opt.long);
+                marked += 1;
+            }
+            let marks = text.matches("(not supported: ").count() + text.matches("(no effect: ").count();
+            assert_eq!(marks, marked, "{}", table.command);
+        }
+        assert!(!usage(&SBATCH).contains("--thread-spec") && usage(&SBATCH).contains("--mem-update"));
     }
 
     #[test]

@@ -38,7 +38,7 @@ pub(crate) use allocation::{Granted, Signals, ended, give_back, obtain};
 pub(crate) use client_side::ClientSide;
 pub(crate) use draft::{Draft, Source};
 pub(crate) use finish::{Command, directory};
-pub(crate) use help::{help, synopsis, usage};
+pub(crate) use help::{explanation, help, synopsis, usage};
 pub(crate) use input::{from_environment, variables_of};
 pub(crate) use line::split_line;
 pub(crate) use report::report;

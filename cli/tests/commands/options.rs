@@ -172,6 +172,9 @@ const LATER: &[(&str, &str)] = &[
     ("srun --x11", "when the job has its nodes"),
 ];
 
+/// Options without effect whose value is sent all the same, so that listings can show it.
+const ONLY_SHOWN: &[&str] = &["delay-boot", "gpu-freq", "mcs-label", "network"];
+
 #[test]
 fn each_option_has_an_effect_or_is_refused() {
     let (directory, requests) = cluster();
@@ -196,6 +199,7 @@ fn each_option_has_an_effect_or_is_refused() {
             );
             wrong.extend(contradiction(opt, &effect).map(|what| format!("{name}: {what}: {effect}")));
             let shown = match opt.support {
+                Support::Met(_) if ONLY_SHOWN.contains(&opt.long) => effect,
                 Support::Met(why) => format!("(as it is: {why})"),
                 Support::Acts | Support::Refused(_) => effect,
             };
@@ -212,6 +216,7 @@ fn contradiction(opt: &Opt, effect: &str) -> Option<&'static str> {
     match opt.support {
         Support::Acts if effect.is_empty() => Some("it has no effect"),
         Support::Refused(_) if effect != "refused" => Some("its table says that it is refused"),
+        Support::Met(_) if ONLY_SHOWN.contains(&opt.long) => effect.is_empty().then_some("it is not sent"),
         Support::Met(_) if !effect.is_empty() => Some("its table says that it changes nothing"),
         Support::Acts | Support::Refused(_) | Support::Met(_) => None,
     }

@@ -13,6 +13,9 @@ pub(super) const ALLOC: u8 = 2;
 pub(super) const RUN: u8 = 4;
 pub(super) const ALL: u8 = BATCH | ALLOC | RUN;
 
+/// Why an option has no effect, although its value goes into the job's record.
+pub(super) const ONLY_SHOWN: &str = "the value is only stored and shown";
+
 /// Variables of srun that sbatch and salloc read too.
 const SHARED_VARIABLES: [&str; 2] = ["SLURM_CLUSTERS", "SLURM_HINT"];
 

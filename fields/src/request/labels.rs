@@ -5,7 +5,7 @@ use muster_dialect::options::Opt;
 use muster_dialect::options::Takes::Required;
 use muster_proto::durable::{JobField, JobSpec};
 
-use super::field::{ALL, Input, RequestField, option};
+use super::field::{ALL, Input, ONLY_SHOWN, RequestField, option};
 use super::json_form::JsonForm;
 use super::option_error::OptionError;
 
@@ -38,7 +38,7 @@ pub(super) const FIELDS: &[RequestField] = &[
         .json("mail_user", JsonForm::Text)
         .text(|job| &mut job.notify.mail_user)
         .update(&["MailU[ser]"], JobField::MailUser),
-    option(ALL, Opt::long("mcs-label", Required).about("label", "label of multi-category security"))
+    option(ALL, Opt::long("mcs-label", Required).about("label", "label of multi-category security").met(ONLY_SHOWN))
         .json("mcs_label", JsonForm::Text)
         .text(|job| &mut job.mcs_label),
     option(ALL, Opt::short('p', "partition", Required).about("names", "partition of the job"))

@@ -5,14 +5,14 @@ use muster_dialect::options::Takes::{No, Required};
 use muster_dialect::time::TimeLimit;
 use muster_proto::durable::JobSpec;
 
-use super::field::{ALL, Input, RUN, RequestField, option};
+use super::field::{ALL, Input, ONLY_SHOWN, RUN, RequestField, option};
 use super::option_error::{OptionError, number};
 
 const FREQUENCIES: [&str; 5] = ["low", "medium", "high", "highm1", "verbose"];
 const PROFILES: [&str; 7] = ["all", "none", "energy", "task", "lustre", "filesystem", "network"];
 
 pub(super) const FIELDS: &[RequestField] = &[
-    option(ALL, Opt::long("gpu-freq", Required).about("[type=]value", "frequency of the GPUs; only shown"))
+    option(ALL, Opt::long("gpu-freq", Required).about("[type=]value", "frequency of the GPUs").met(ONLY_SHOWN))
         .variables(&["SBATCH_GPU_FREQ", "SALLOC_GPU_FREQ", "SLURM_GPU_FREQ"])
         .parsed(gpu_frequency),
     option(

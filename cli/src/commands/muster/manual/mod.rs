@@ -17,7 +17,7 @@ use super::told;
 use crate::connect::os_error;
 
 pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("manuals", |it| run(it.operand()))
-    .about("DIR", "write man pages and shell completions, as in /usr/share")];
+    .about("DIR", "write man pages and shell completions, in the layout of /usr/share")];
 
 /// Writes the files in the layout of /usr/share.
 fn run(dir: &str) -> u8 {
@@ -48,6 +48,8 @@ fn write(path: &Path, text: &str) -> io::Result<()> {
 
 #[cfg(test)]
 mod tests {
+    use muster_dialect::options::Support;
+
     use super::*;
 
     fn command(name: &str) -> Command {
@@ -87,5 +89,24 @@ mod tests {
         let (built, refused) = page.split_once(".SH NOT SUPPORTED").unwrap();
         assert!(refused.contains("\\-\\-batch") && !built.contains("\\-\\-batch"));
         assert!(Command::all().iter().all(|command| !command.summary.is_empty()));
+    }
+
+    #[test]
+    fn the_pages_mark_each_option_that_is_refused_or_has_no_effect() {
+        for command in Command::all() {
+            let page = roff::page(&command);
+            for opt in command.options().chain(command.refused()) {
+                let mark = match opt.support {
+                    Support::Acts => continue,
+                    Support::Refused(why) => format!("{} (not supported: {why})", opt.about),
+                    Support::Met(why) => format!("{} (no effect: {why})", opt.about),
+                };
+                assert!(page.contains(&roff::text(&mark)), "{} --{}", command.name, opt.long);
+            }
+        }
+        let sbatch = command("sbatch");
+        for name in ["mem-update", "profile", "delay-boot", "mcs-label"] {
+            assert!(sbatch.options().any(|opt| opt.long == name && matches!(opt.support, Support::Met(_))), "{name}");
+        }
     }
 }

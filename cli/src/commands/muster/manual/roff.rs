@@ -3,6 +3,7 @@
 use muster_dialect::options::{Opt, Takes};
 
 use super::command::{Command, Verb, spellings};
+use crate::request::explanation;
 
 const END: &str = "\
 .SH SEE ALSO
@@ -20,13 +21,7 @@ pub(super) fn page(command: &Command) -> String {
     page += &format!(".SH SYNOPSIS\n.B {name}\n{}\n", text(synopsis));
     page += &section("OPTIONS", command.options().map(option).collect());
     page += &section("COMMANDS", command.verbs.iter().map(verb).collect());
-    let refused: Vec<String> = command.refused().filter_map(|opt| spellings(opt).pop()).map(|it| text(&it)).collect();
-    if !refused.is_empty() {
-        page += &section(
-            "NOT SUPPORTED",
-            format!("This version refuses these options of Slurm:\n{}\n", refused.join(",\n")),
-        );
-    }
+    page += &section("NOT SUPPORTED", command.refused().map(option).collect());
     page + END
 }
 
@@ -55,7 +50,7 @@ fn option(opt: &Opt) -> String {
         Takes::Required => format!("=\\fI{}\\fR", text(opt.value)),
         Takes::Optional => format!("[=\\fI{}\\fR]", text(opt.value)),
     };
-    format!(".TP\n{}{value}\n{}\n", names.join(", "), text(opt.about))
+    format!(".TP\n{}{value}\n{}\n", names.join(", "), text(&explanation(opt)))
 }
 
 /// Text that roff prints as it is.
