@@ -45,6 +45,8 @@ mod usage_sums;
 mod walk;
 mod watch;
 mod why;
+mod why_ended;
+mod why_limit;
 mod why_reserved;
 mod will_run;
 mod withheld;

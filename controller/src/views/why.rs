@@ -1,20 +1,22 @@
-//! `muster why`: why a job waits, in sentences.
+//! `muster why`: why a job waits or has failed, in sentences.
 
 use std::sync::Arc;
 
 use muster_dialect::state::Reason;
 use muster_dialect::time::TimeLimit;
 use muster_dialect::{errno, hostlist};
-use muster_model::accounting::{Accounting, Group};
+use muster_model::accounting::Accounting;
 use muster_model::cluster::{Cluster, Job, is_ending};
-use muster_model::policy::limit::Exceeded;
-use muster_model::policy::topology;
+use muster_model::policy::{Denial, topology};
 use muster_model::sched::{Cause, Limits, Remedy, Standing};
-use muster_proto::durable::{JobTarget, NodePhase};
+use muster_proto::durable::{HoldKind, JobTarget, NodePhase};
 use muster_proto::wire::JobWhy;
 use tokio::runtime::Handle;
 use tokio::task::JoinSet;
 
+use super::dependency;
+use super::why_ended::cause_of_end;
+use super::why_limit::limit_text;
 use super::why_reserved::reserved;
 use crate::context::ReplicaContext;
 use crate::request::Refusal;
@@ -36,8 +38,9 @@ pub(crate) async fn why(
     let answer = JobWhy { job_id: job.row.job_id, state: job.status().long().to_owned(), ..JobWhy::default() };
     let of_buffers = member.local.read(|cluster| super::buffers::causes(cluster, &job));
     if !job.is_startable() {
+        let of_end = Vec::from_iter(member.local.read(|cluster| cause_of_end(cluster, &job)));
         let of_nodes = member.local.read(|cluster| awaited_nodes(cluster, &job));
-        return Ok(JobWhy { causes: [of_nodes, of_buffers].concat(), ..answer });
+        return Ok(JobWhy { causes: [of_end, of_nodes, of_buffers].concat(), ..answer });
     }
     let (searcher, job_asked) = (member.clone(), job.clone());
     let mut standing = standing.clone().lock_owned().await;
@@ -57,7 +60,7 @@ pub(crate) async fn why(
         runtime,
     );
     let why = search.join_next().await.and_then(Result::ok).ok_or_else(Refusal::any_controller)?;
-    let mut causes = [causes(&why.cause, &accounting), of_buffers].concat();
+    let mut causes = [causes(member, &why.cause, &job, &accounting), of_buffers].concat();
     if why.cause == Cause::Resources {
         let named = why.watts.as_ref().map(super::power::shortfall_text).or_else(|| obstacle(&job));
         let is_general = named.is_none();
@@ -121,10 +124,10 @@ fn awaited_nodes(cluster: &Cluster, job: &Job) -> Vec<String> {
     ending.into_iter().chain(lost).collect()
 }
 
-fn causes(cause: &Cause, accounting: &Accounting) -> Vec<String> {
+fn causes(member: &ReplicaContext, cause: &Cause, job: &Job, accounting: &Accounting) -> Vec<String> {
     match cause {
         Cause::Nothing => vec!["It starts in a moment.".to_owned()],
-        Cause::Itself(denial) => vec![format!("The job itself has to wait: {denial}.")],
+        Cause::Itself(denial) => vec![own_cause(member, *denial, job)],
         Cause::Partitions(denials) => {
             denials.iter().map(|(name, denial)| format!("Partition {name} does not admit it: {denial}.")).collect()
         }
@@ -133,37 +136,34 @@ fn causes(cause: &Cause, accounting: &Accounting) -> Vec<String> {
     }
 }
 
-fn limit_text(it: &Exceeded, accounting: &Accounting) -> String {
-    let amount = |value: u64| match &it.resource {
-        Some(name) if it.is_time => format!("{} {name}-minutes", value / 60),
-        Some(name) => format!("{name}={value}"),
-        None if it.is_time => format!("{} minutes", value / 60),
-        None => format!("{value} jobs"),
-    };
-    let who = group_name(it.group, accounting);
-    if it.reason == Reason::QosUsageThreshold {
-        let [present, limit] = [it.present, it.limit].map(|millionths| millionths as f64 / 1e6);
-        return format!("{who} has a fair share of {present}, and the QOS needs {limit} ({}).", it.reason);
+/// Why the job waits although resources may be free.
+fn own_cause(member: &ReplicaContext, denial: Denial, job: &Job) -> String {
+    let id = job.row.job_id;
+    let terms = || dependency::open_text(member, job).unwrap_or_else(|| dependency::text(job));
+    match denial {
+        Denial::Held => hold_text(job),
+        Denial::Dependency if job.spec().dependency.is_some() => format!("It waits for other jobs: {}.", terms()),
+        Denial::DependencyNever if job.spec().dependency.is_some() => format!(
+            "Its dependency can never be satisfied: {}. Cancel it, or remove the dependency with \
+             \"scontrol update JobId={id} Dependency=\".",
+            terms()
+        ),
+        Denial::BeginTime => "Its begin time has not come.".to_owned(),
+        _ => format!("It has to wait, because {denial}."),
     }
-    let (limit, present, with_job) = (amount(it.limit), amount(it.present), amount(it.with_job));
-    format!("{who} may have {limit}, has {present}, and would have {with_job} with this job ({}).", it.reason)
 }
 
-fn group_name(group: Group, accounting: &Accounting) -> String {
-    let qos = |id: u32| {
-        let qos = accounting.qos.values().find(|qos| qos.row.qos == id);
-        qos.map_or_else(String::new, |qos| qos.row.name.clone())
-    };
-    match group {
-        Group::Association(id) => match accounting.associations.get(&id).map(|it| &it.row) {
-            Some(row) if row.user.is_empty() => format!("Account {}", row.account),
-            Some(row) => format!("User {} in account {}", row.user, row.account),
-            None => "The association".to_owned(),
-        },
-        Group::Qos(id) => format!("QOS {}", qos(id)),
-        Group::QosUser(id, _) => format!("The user in QOS {}", qos(id)),
-        Group::QosAccount(id, _) => format!("The account in QOS {}", qos(id)),
+/// The record says who may release the job, and not who has held it.
+fn hold_text(job: &Job) -> String {
+    if !job.is_held() {
+        return "Another component of its heterogeneous job is held, or has not ended its last run.".to_owned();
     }
+    let who = if job.row.hold() == HoldKind::User { &job.spec().identity.user_name } else { "An administrator" };
+    let detail = match job.row.reason_detail.as_str() {
+        "" => String::new(),
+        detail => format!(" ({detail})"),
+    };
+    format!("It is held{detail}. {who} can let it start with \"scontrol release {}\".", job.row.job_id)
 }
 
 fn remedy_text(remedy: &Remedy, job: &Job) -> String {
@@ -174,8 +174,17 @@ fn remedy_text(remedy: &Remedy, job: &Job) -> String {
             format!("a time limit of {} or less: {update} TimeLimit={}", limit.short(), seconds / 60)
         }
         Remedy::Size(nodes, tasks) => {
-            format!("{nodes} nodes and {tasks} tasks: {update} NumNodes={nodes} NumTasks={tasks}")
+            let size = format!("{} and {}", counted(*nodes, "node"), counted(*tasks, "task"));
+            format!("{size}: {update} NumNodes={nodes} NumTasks={tasks}")
         }
         Remedy::Partition(name) => format!("partition {name}: {update} Partition={name}"),
+    }
+}
+
+/// `1 node` or `2 nodes`.
+pub(super) fn counted(count: impl Into<u64>, noun: &str) -> String {
+    match count.into() {
+        1 => format!("1 {noun}"),
+        count => format!("{count} {noun}s"),
     }
 }

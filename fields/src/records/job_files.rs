@@ -29,9 +29,23 @@ impl Job {
     }
 
     pub(super) fn expanded_file(&self, stream: Stream) -> Value<'static> {
+        self.expanded_name(stream).map_or(Value::Absent, made)
+    }
+
+    /// The paths that the node opens for a batch job: its output, then its error and input files if the user named them.
+    pub fn opened_files(&self) -> Vec<String> {
+        let named =
+            [Stream::Err, Stream::In].into_iter().filter(|stream| !self.given_and_default(*stream).0.is_empty());
+        let mut paths: Vec<String> =
+            std::iter::once(Stream::Out).chain(named).filter_map(|stream| self.expanded_name(stream)).collect();
+        paths.dedup();
+        paths
+    }
+
+    fn expanded_name(&self, stream: Stream) -> Option<String> {
         let (row, spec) = (&self.row, &self.spec);
         let name = match self.given_and_default(stream) {
-            ("", "") => return Value::Absent,
+            ("", "") => return None,
             ("", name) | (name, _) => name,
         };
         let array = (row.array_job_id != 0).then(|| (row.array_job_id, row.array_task.unwrap_or(NO_TASK)));
@@ -42,7 +56,7 @@ impl Job {
             name: &spec.name,
             restarts: row.restarts,
         };
-        made(pattern::show(name, &spec.exec.work_dir, &job, &self.info.batch_host))
+        Some(pattern::show(name, &spec.exec.work_dir, &job, &self.info.batch_host))
     }
 
     /// Standard error has no file of its own unless it was given one.
