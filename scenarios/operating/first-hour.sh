@@ -30,7 +30,7 @@ must on n1 muster join "$FOR_NODES"
 expect "unchanged: this host has joined cluster plain as node n1 already" "$OUT"
 expect "$daemon" "$(cat "$DIR/run/n1.pid")" "the daemon is not restarted"
 must on c1 muster init
-expect_part "is founded already" "$OUT"
+expect_part "already exists" "$OUT"
 
 # Nodes follow a new configuration by themselves, login hosts with `muster renew`.
 sed -i 's/^KillWait=.*/KillWait=9/' "$DIR/hosts/c1/slurm/plain.conf"
@@ -40,7 +40,7 @@ must on login muster renew
 expect "configuration version 2: renewed; certificates: unchanged" "$OUT"
 expect KillWait=9 "$(grep KillWait "$DIR/hosts/login/home/conf/plain.conf")"
 
-await 30 "*ok       jobs          n\[1-4\]: a test job has run*failed: 0, warnings: 0" on login muster doctor
+await 30 "*warning  fencing *ok       jobs          n\[1-4\]: a test job has run*failed: 0, warnings: 1" on login muster doctor
 nagios() { on login muster doctor --nagios --no-jobs "$@" 2>/dev/null | paste -sd/ | tr '\n' ' ' && echo "${PIPESTATUS[0]}"; }
 await 30 'MUSTER OK: all checks pass ? failed=0;;0;0 warnings=0;0;;0 time=*s;;;0 0' nagios
 expect_match 'MUSTER UNKNOWN: [^/]* 3' "$(nagios --wait 1)"

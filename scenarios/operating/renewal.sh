@@ -11,7 +11,7 @@ need openssl
 install_hosts
 must muster init --prepare --name c1
 start_controller c1
-refused "The cluster is not founded yet: muster init" muster status
+refused "The cluster does not exist yet. Create it with: muster init" muster status
 found_cluster
 must on n1 muster join "$FOR_NODES"
 

@@ -6,7 +6,7 @@
 unpack 2
 start_controllers
 level() { muster upgrade status --json | jq .feature_level; }
-all_know_more() { muster upgrade status | grep -q 'every replica knows level'; }
+all_know_more() { muster upgrade status | grep -q 'every controller supports level'; }
 eventually 30 all_know_more || fail "a newer level" "$(muster upgrade status)"
 old=$(level)
 

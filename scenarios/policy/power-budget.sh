@@ -35,10 +35,10 @@ expect 'r1=600 site=1200' "$(planned)"
 submit bob -t10 --node-watts=50
 await_reason "$JOB" PowerNotAvail
 expect 50 "$(shown job "$JOB" Watts)"
-expect_part 'It needs 50 W of the power budget site, of which running jobs and those before it leave 0 W.' "$(muster why "$JOB")"
+expect_part 'It needs 50 W, but the power budget "site" has 0 W free.' "$(muster why "$JOB")"
 must muster power set site --budget 5k
 must scontrol reconfigure
-expect_part 'power budget r1,' "$(muster why "$JOB")"
+expect_part 'power budget "r1"' "$(muster why "$JOB")"
 inlet n4 15
 await 20 'RUNNING n4' queued "$JOB" '%T %N'
 cancel_all
@@ -46,7 +46,7 @@ cancel_all
 must muster power set low --partition low --budget 300
 submit alice -p low -G1 -t10 --node-watts=1
 await_reason "$JOB" PowerNotAvail
-expect_part 'It needs 400 W of the power budget low, which has only 300 W for jobs.' "$(muster why "$JOB")"
+expect_part 'It needs 400 W, but the power budget "low" has only 300 W for all jobs together.' "$(muster why "$JOB")"
 must muster power set peak --budget 0 --start now+1hour --end now+2hours
 submit alice -c4 -G2 -t30
 await 15 'RUNNING n4' queued "$JOB" '%T %N'
@@ -58,14 +58,15 @@ await_state "$JOB" RUNNING
 before=$(muster power show)
 refused '--budget takes whole watts' set site --budget 5000M
 refused 'Invalid node name' set x --nodes n9 --budget 1
-refused 'no block or switch' set x --rack r9 --budget 1
-refused 'no node has this feature' set x --feature none --budget 1
+refused 'no block or switch named r9' set x --rack r9 --budget 1
+refused 'no node has the feature none' set x --feature none --budget 1
+expect 1 "$(wc -l <<<"$ERR")" "no line of Slurm follows"
 refused 'only one of' set x --rack r1 --nodes n1 --budget 1
 refused 'a name has' set 'a b' --budget 1
 refused 'needs a budget' set x
 refused 'a name of its own' set site --end now+1hour
 refused 'in the future' set x --budget 1 --end 2020-01-01
-refused 'no such rule' delete x
+refused 'no power rule is named x' delete x
 run as alice muster power delete site
 expect_part 'Invalid user id' "$ERR"
 expect "$before" "$(muster power show)"

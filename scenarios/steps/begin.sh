@@ -19,7 +19,7 @@ expect COMPLETED "$(job_state "$l")" "the past"
 m=$(new_job alice --begin=2035-02-03T04:05:06 --wrap true)
 await_reason "$m" BeginTime
 expect 2035-02-03T04:05:06 "$(shown job "$m" StartTime)"
-expect_part "start before 2035-02-03T04:05:06" "$(muster why "$m")"
+expect_part "It can start at 2035-02-03T04:05:06 at the earliest" "$(muster why "$m")"
 scontrol update jobid="$j" starttime=now
 await_end "$j"
 expect COMPLETED "$(job_state "$j")" "starttime=now"

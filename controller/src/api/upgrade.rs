@@ -22,13 +22,14 @@ impl Call<'_> {
         // This replica's row may still have the level of a newer program that was downgraded.
         let all = all.min(self.controller.settings.feature_level());
         if all <= now {
-            return Ok(done(format!("feature level {now} is in force, and not every replica knows a newer one"), 0, 0));
+            let message = format!("nothing to finish: feature level {now} is the newest that all controllers support");
+            return Ok(done(message, 0, 0));
         }
         self.try_late_settings(now, all).await.map_err(|why| Refusal::with(errno::SLURM_ERROR, why))?;
         // The caller was checked above, so the leader proposes this as its own command.
         let raise = command::Body::RaiseFeatureLevel(RaiseFeatureLevel { level: all });
         let answer = answer_of(self.member.proposer.propose_as_leader(raise).await.map_err(Refusal::from)?)?;
-        Ok(done(format!("feature level {all} is in force: older programs cannot come back"), 1, answer.version))
+        Ok(done(format!("feature level {all} is in force: you can no longer downgrade"), 1, answer.version))
     }
 
     /// Tries the settings in force that begin to act when the feature level rises `from` one `to` another.

@@ -29,11 +29,11 @@ pub(crate) fn power_rules(member: &ReplicaContext, caller: &Caller) -> Result<Po
 }
 
 pub(super) fn shortfall_text(Shortfall { budget, needed, left }: &Shortfall) -> String {
-    let rest = match budget.left(0) {
-        most if most < *needed => format!("which has only {most} W for jobs"),
-        _ => format!("of which running jobs and those before it leave {left} W"),
+    let available = match budget.left(0) {
+        most if most < *needed => format!("only {most} W for all jobs together"),
+        _ => format!("{left} W free"),
     };
-    format!("It needs {needed} W of the power budget {}, {rest}. See \"muster power show\".", budget.name)
+    format!("It needs {needed} W, but the power budget \"{}\" has {available}. See \"muster power show\".", budget.name)
 }
 
 /// Slurm has no state for a node that is too hot, so listings show it as drained.

@@ -125,15 +125,15 @@ pub fn remarks(list: Option<&ReplicaList>, lines: &[Replica]) -> Vec<String> {
     if list.is_some() && voters > 0 {
         let needed = voters / 2 + 1;
         let more = match answers.checked_sub(needed) {
-            None => "no majority: nothing can be changed".to_owned(),
-            Some(0) => "none more may fail".to_owned(),
+            None => "that is no majority, so nothing can be changed".to_owned(),
+            Some(0) => "no further controller may fail".to_owned(),
             Some(spare) => format!("{spare} more may fail"),
         };
         remarks.push(format!("{answers} of {voters} voters answer: {more}."));
     }
     for name in lines.iter().filter(|line| line.role == "distrusted").map(|line| &line.name) {
         remarks.push(format!(
-            "{name} no longer has what it had synced: its disk loses data. Give it another one: muster replica replace {name}"
+            "{name} has lost data that it had synced, so its disk is unreliable. Replace the disk, and run: muster replica replace {name}"
         ));
     }
     for line in lines.iter().filter(|line| line.disk_full) {
@@ -296,7 +296,7 @@ mod tests {
         let told: Vec<_> = lines.iter().map(|line| (line.name.as_str(), line.role.as_str(), line.leader)).collect();
         assert_eq!(told[..2], [("a", "leader", true), ("b", "waits to be admitted", false)]);
         assert_eq!(told[2..], [("c", "unreachable", false), ("d", "removed", false)]);
-        assert_eq!(remarks(Some(&list), &lines), ["1 of 1 voters answer: none more may fail."]);
+        assert_eq!(remarks(Some(&list), &lines), ["1 of 1 voters answer: no further controller may fail."]);
     }
 
     #[test]
@@ -309,7 +309,7 @@ mod tests {
         };
         let list = ReplicaList { replicas: vec![info("a"), info("b"), info("c")], ..ReplicaList::default() };
         let lines = merge(Some(&list), &[("a".to_owned(), "h:1".to_owned(), Answer::Pong(Pong::default()))]);
-        assert_eq!(remarks(Some(&list), &lines), ["2 of 3 voters answer: none more may fail."]);
+        assert_eq!(remarks(Some(&list), &lines), ["2 of 3 voters answer: no further controller may fail."]);
     }
 
     #[test]
@@ -324,7 +324,7 @@ mod tests {
         let list = ReplicaList { replicas, ..ReplicaList::default() };
         let lines: Vec<Replica> = list.replicas.iter().map(of_replica).collect();
         let told = remarks(Some(&list), &lines);
-        assert_eq!(told[0], "2 of 3 voters answer: none more may fail.");
+        assert_eq!(told[0], "2 of 3 voters answer: no further controller may fail.");
         assert!(told[1].ends_with("muster replica replace c"), "{told:?}");
     }
 }

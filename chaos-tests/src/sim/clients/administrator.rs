@@ -111,7 +111,7 @@ async fn until_done(world: &World, client: &Client, body: request::Body, what: &
             world.trace.event(&format!("{what}: {}", shown(&told)));
             return true;
         }
-        // "in force, and not every replica knows a newer one" is a success too.
+        // "nothing to finish" is a success too.
         if matches!(body, request::Body::FinishUpgrade(_)) && told.is_ok() {
             return false;
         }

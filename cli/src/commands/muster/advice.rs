@@ -27,9 +27,9 @@ pub(super) fn without_leader(seen: &[(&str, &Answer)]) -> Vec<String> {
     let founded = pongs.iter().any(|pong| !pong.cluster_id.is_empty());
     if !pongs.is_empty() && !founded {
         steps.push(match pongs.len() == seen.len() {
-            true => "The cluster is not founded yet: muster init".to_owned(),
+            true => "The cluster does not exist yet. Create it with: muster init".to_owned(),
             // The controllers that do not answer may have the state of an existing cluster.
-            false => "If this cluster is new, found it when all controllers run: muster init".to_owned(),
+            false => "If this cluster is new, start all controllers, and then create it with: muster init".to_owned(),
         });
     }
     if steps.is_empty() {
@@ -86,7 +86,7 @@ mod tests {
             ([munge(), none(), member()], &["a refuses", "No answer from b: start the controller there"]),
             ([none(), none(), none()], &["No answer from a, b, c: start the controller there"]),
             ([none(), none(), member()], &["No answer from a, b: start the controller there"]),
-            ([empty(), empty(), empty()], &["not founded yet: muster init"]),
+            ([empty(), empty(), empty()], &["does not exist yet. Create it with: muster init"]),
             ([empty(), none(), none()], &["No answer from b, c", "If this cluster is new"]),
             ([empty(), member(), none()], &["No answer from c"]),
             ([member(), member(), member()], &["ask again", "muster_replica_port"]),

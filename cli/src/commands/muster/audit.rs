@@ -16,12 +16,12 @@ use super::{REPORTER, print, told, with_site};
 use crate::connect::{Reach, Refusal, block_on, local, now_ms, unexpected, zone};
 
 pub(super) const SUBCOMMANDS: &[Subcommand] =
-    &[Subcommand::new("audit", run).about("", "who changed what, when, and from which host").options(&[
-        valued("user", "NAMES", "only what these users did"),
-        valued("job", "IDS", "only what was done to these jobs"),
-        valued("since", "TIME", "as sacct takes it, such as 2026-12-24T18:00 or now-2hours"),
+    &[Subcommand::new("audit", run).about("", "show who changed what, when, and from which host").options(&[
+        valued("user", "NAMES", "show only the actions of these users"),
+        valued("job", "IDS", "show only the actions on these jobs"),
+        valued("since", "TIME", "the start of the period, such as 2026-12-24T18:00 or now-2hours"),
         valued("until", "TIME", "the end of the period"),
-        valued("limit", "N|all", "only the newest entries: 100 by default, all with --since"),
+        valued("limit", "N|all", "show only the newest N entries (default: 100, or all with --since)"),
         JSON,
     ])];
 

@@ -17,8 +17,8 @@ use crate::connect::{Reach, Refusal, block_on, local, unexpected};
 pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("drain", run)
     .about("NODES|ALL", "give nodes no new jobs, and show the jobs that they still have")
     .options(&[
-        valued("why", "TEXT", "the reason of the nodes. Without it, they keep the one that they have"),
-        flag("wait", "return when no job is left"),
+        valued("why", "TEXT", "the reason that sinfo -R shows. Without it, the nodes keep their reason"),
+        flag("wait", "wait until no job is left on the nodes"),
     ])];
 
 /// The reason of nodes that have none, without `--why`.

@@ -8,9 +8,9 @@ use crate::connect::{Refusal, user_id};
 use crate::request::purge::purge;
 
 pub(super) const SUBCOMMANDS: &[Subcommand] =
-    &[Subcommand::new("erase-user", run).about("NAME", "delete what the history has about a user").options(&[
-        valued("uid", "UID", "the number of a user whom this host no longer knows"),
-        flag("yes", "do it. It cannot be undone"),
+    &[Subcommand::new("erase-user", run).about("NAME", "delete a user's jobs and usage from the history").options(&[
+        valued("uid", "UID", "the user's uid, if this host no longer knows the name"),
+        flag("yes", "confirm the deletion, which cannot be undone"),
     ])];
 
 fn run(arguments: &Arguments<'_>) -> u8 {

@@ -7,27 +7,29 @@ use muster_proto::wire::{ListFences, PlanFence, reply, request};
 
 use super::command_line::{Arguments, JSON, Subcommand, flag, valued};
 use super::fence_text::{as_json, as_text, plan_text};
-use super::{REPORTER, print, told, with_site};
+use super::{REPORTER, UNEXPECTED_ANSWER, print, report_refusal, told, with_site};
 use crate::connect::{Refusal, block_on};
 
-const WHY: Opt = valued("why", "TEXT", "the reason, for the history");
+const WHY: Opt = valued("why", "TEXT", "the reason, which is kept in the history");
 
 pub(super) const SUBCOMMANDS: &[Subcommand] = &[
     Subcommand::new("fence", |it| with_reason(it, fence))
-        .about("NODE", "switch a DOWN node off by its fence agents")
+        .about("NODE", "power off a DOWN node with its fence agents")
         .exit_codes("with --dry-run, 1 if the node has no device, or one of them fails")
         .options(&[
             WHY,
-            flag("force", "ignore the guard against a storm of fence operations"),
-            flag("dry-run", "say what would be done, and ask the devices for the state of the power"),
+            flag("force", "fence the node even if the storm guard (MaxFences) would stop it"),
+            flag("dry-run", "show what would be done, and ask the fence devices whether the node is on"),
         ]),
     Subcommand::new("fence cancel", |it| with_reason(it, cancel))
-        .about("NODE", "call a fence operation off")
+        .about("NODE", "cancel a fence operation")
         .options(&[WHY]),
     Subcommand::new("fence list", |it| list(false, it.json()))
-        .about("", "open fence operations, and which nodes keep a lease")
+        .about("", "list open fence operations, and which nodes keep a lease")
         .options(&[JSON]),
-    Subcommand::new("fence history", |it| list(true, it.json())).about("", "all fence operations").options(&[JSON]),
+    Subcommand::new("fence history", |it| list(true, it.json()))
+        .about("", "list open fence operations, and the last 1,000 that have ended")
+        .options(&[JSON]),
 ];
 
 fn with_reason(arguments: &Arguments<'_>, work: fn(&Arguments<'_>, &str) -> u8) -> u8 {
@@ -48,7 +50,7 @@ fn fence(arguments: &Arguments<'_>, why: &str) -> u8 {
 fn cancel(arguments: &Arguments<'_>, why: &str) -> u8 {
     let name = arguments.operand();
     let body = request::Body::CancelFence(CancelFence { name: name.to_owned(), why: why.to_owned() });
-    change(body, &format!("the fence operation of {name} is called off"), name)
+    change(body, &format!("the fence operation of {name} is cancelled"), name)
 }
 
 /// `otherwise`: the message if the cluster sends none.
@@ -58,7 +60,7 @@ fn change(body: request::Body, otherwise: &str, name: &str) -> u8 {
         Ok(_) => print(&format!("{otherwise}\n")),
         Err(error) => {
             let refusal = Refusal::of(&error, "whether it was carried out");
-            refusal.report(REPORTER, &format!("{name}: {}", refusal.text))
+            report_refusal(&refusal, &format!("{name}: {}", refusal.text))
         }
     })
 }
@@ -66,7 +68,7 @@ fn change(body: request::Body, otherwise: &str, name: &str) -> u8 {
 fn list(history: bool, json: bool) -> u8 {
     with_site(|_, reach| match block_on(reach.client.call(request::Body::ListFences(ListFences { history }))) {
         Ok(reply::Body::Fences(list)) => print(&if json { as_json(&list) } else { as_text(&list) }),
-        Ok(_) => told("an answer of another kind"),
+        Ok(_) => told(UNEXPECTED_ANSWER),
         Err(error) => {
             let refusal = Refusal::of(&error, "the fence operations");
             refusal.report(REPORTER, &refusal.text)
@@ -84,10 +86,10 @@ fn plan(name: &str, force: bool) -> u8 {
                     !plan.steps.is_empty() && plan.steps.iter().all(|step| ["on", "off"].contains(&&step.state[..]));
                 print(&plan_text(name, &plan)) | u8::from(!works)
             }
-            Ok(_) => told("an answer of another kind"),
+            Ok(_) => told(UNEXPECTED_ANSWER),
             Err(error) => {
                 let refusal = Refusal::of(&error, "the plan");
-                refusal.report(REPORTER, &format!("{name}: {}", refusal.text))
+                report_refusal(&refusal, &format!("{name}: {}", refusal.text))
             }
         }
     })

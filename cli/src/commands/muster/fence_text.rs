@@ -25,7 +25,7 @@ pub(super) fn as_text(list: &FenceList) -> String {
         out.push_str(&format!("Nodes that keep a lease: {}\n", list.leased));
     }
     if !list.unleased.is_empty() {
-        out.push_str(&format!("Nodes that keep none, so that time proves nothing of them: {}\n", list.unleased));
+        out.push_str(&format!("Nodes without a lease, whose jobs need another proof of death: {}\n", list.unleased));
     }
     if !list.lost.is_empty() {
         out.push_str(&format!(
@@ -55,7 +55,8 @@ pub(super) fn as_text(list: &FenceList) -> String {
             format!("{age_s}s"),
             by,
             row.why.clone(),
-            row.word.clone(),
+            // The stored text has to stay, because all controllers must write the same rows.
+            row.word.replacen("called off by", "cancelled by", 1),
         ]);
     }
     out.push_str(&aligned(&rows));
@@ -137,7 +138,9 @@ mod tests {
         let leases = FenceList { proof: "lease".into(), leased: "n[1-3]".into(), ..FenceList::default() };
         assert!(as_text(&leases).ends_with("\nProofOfDeath is lease\nNodes that keep a lease: n[1-3]\n"));
         let without = FenceList { unleased: "n4".into(), ..leases };
-        assert!(as_text(&without).ends_with("n[1-3]\nNodes that keep none, so that time proves nothing of them: n4\n"));
+        assert!(
+            as_text(&without).ends_with("n[1-3]\nNodes without a lease, whose jobs need another proof of death: n4\n")
+        );
         assert!(as_json(&without).contains("\"unleased\": \"n4\""));
     }
 

@@ -20,14 +20,14 @@ const FOUND_WITHIN: Duration = Duration::from_secs(30);
 const PAUSE: Duration = Duration::from_millis(100);
 
 pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("init", |it| with_configuration(|site| run(site, it)))
-    .about("", "create the cluster that slurm.conf describes, and print its join lines")
+    .about("", "create the cluster that slurm.conf describes, and print how other hosts join")
     .options(&[
-        valued("name", "NAME", "the SlurmctldHost of this host, if that is not found by the host's name"),
-        flag("prepare", "without the unit: only make the authority. Then start muster-controller, and run muster init"),
+        valued("name", "NAME", "this host's name in SlurmctldHost, if it differs from the host name"),
+        flag("prepare", "without systemd: only create the CA. Then start muster-controller, and run muster init again"),
     ])
     .details(
         "\
-Where muster-controller.service is installed, it first makes the cluster's certificate authority and starts the unit.",
+Where muster-controller.service is installed, it first creates the cluster's certificate authority (CA) and starts the unit.",
     )];
 
 fn run(site: &Site, arguments: &Arguments<'_>) -> u8 {
@@ -38,7 +38,7 @@ fn run(site: &Site, arguments: &Arguments<'_>) -> u8 {
     let errors = read_proposal(files.root()).errors();
     let is_founded = || site.reach(REPORTER).is_ok_and(|reach| block_on(founded(site, &reach)).is_some());
     if !errors.is_empty() && !is_founded() {
-        return told(&format!("no cluster was founded, because the files have errors:\n{}", errors.join("\n")));
+        return told(&format!("no cluster was created, because the files have errors:\n{}", errors.join("\n")));
     }
     if only_prepare {
         return match founder::prepare(site, &files, name) {
@@ -62,7 +62,7 @@ fn found_and_invite(site: &Site, reach: &Reach, files: ConfigFiles, name: &str) 
     if let Some(pong) = block_on(founded(site, reach)) {
         let hint = if invites { "\"muster token create\" prints a line with which other hosts join\n" } else { "" };
         return print(&format!(
-            "cluster {} is founded already ({})\n{hint}",
+            "cluster {} already exists ({})\n{hint}",
             site.config.cluster_name,
             hex(&pong.cluster_id)
         ));
@@ -82,14 +82,17 @@ async fn found(site: &Site, reach: &Reach, files: ConfigFiles, own_name: &str) -
     let init = InitCluster { files: Some(files), cluster_id: id.to_vec().into() };
     let only = only(site, reach, &address);
     if let Err(error) = only.call(request::Body::InitCluster(init)).await {
-        let refusal = Refusal::of(&error, "whether the cluster was founded");
+        let refusal = Refusal::of(&error, "whether the cluster was created");
         return refusal.report(REPORTER, &format!("{controller} ({address}): {}", refusal.text));
     }
     if !leads(&only).await {
-        REPORTER.error(&format!("cluster {name} is founded, but no leader serves after {} s", LEADER_WITHIN.as_secs()));
+        REPORTER.error(&format!(
+            "cluster {name} was created, but has no leader after {} s: see \"muster status\"",
+            LEADER_WITHIN.as_secs()
+        ));
         return 1;
     }
-    print(&format!("cluster {name} is founded ({}); {controller} serves\n", hex(&id)))
+    print(&format!("cluster {name} was created ({}); {controller} serves\n", hex(&id)))
 }
 
 /// Any controller that belongs to a cluster already.

@@ -1,4 +1,4 @@
-//! `muster`: commands that Slurm does not have. They found the cluster, manage its controllers and configuration
+//! `muster`: commands that Slurm does not have. They create the cluster, manage its controllers and configuration
 //! versions, and confirm that a node is dead.
 
 mod adopt;
@@ -37,44 +37,54 @@ mod watch_text;
 mod web;
 mod why;
 
+use muster_dialect::errno;
+
 use self::command_line::{Arguments, JSON, Subcommand, help, without_effect};
-use crate::connect::{Reach, Reporter, Site, to_stdout};
+use crate::connect::{Reach, Refusal, Reporter, Site, to_stdout};
 use crate::request::version;
 
 const REPORTER: Reporter = Reporter { program: "muster", verbosity: 0 };
+/// The error if a controller answers another request than the one that was sent.
+const UNEXPECTED_ANSWER: &str = "the controller sent an unexpected answer: compare the versions in \"muster status\"";
 
-/// All subcommands, in the order of `muster --help`.
-const SUBCOMMANDS: &[&[Subcommand]] = &[
-    adopt::SUBCOMMANDS,
-    init::SUBCOMMANDS,
-    joining::join::SUBCOMMANDS,
-    joining::token::SUBCOMMANDS,
-    joining::renew::SUBCOMMANDS,
-    doctor::SUBCOMMANDS,
-    replica::SUBCOMMANDS,
-    clock::SUBCOMMANDS,
-    watch::SUBCOMMANDS,
-    audit::SUBCOMMANDS,
-    why::SUBCOMMANDS,
-    web::SUBCOMMANDS,
-    upgrade::SUBCOMMANDS,
-    drain::SUBCOMMANDS,
-    node::SUBCOMMANDS,
-    power::SUBCOMMANDS,
-    snapshot::SUBCOMMANDS,
-    import::SUBCOMMANDS,
-    erase_user::SUBCOMMANDS,
-    fence::SUBCOMMANDS,
-    pki::SUBCOMMANDS,
-    simulate::SUBCOMMANDS,
-    config::SUBCOMMANDS,
-    submit_filter::SUBCOMMANDS,
-    dev::SUBCOMMANDS,
-    links::SUBCOMMANDS,
-    manual::SUBCOMMANDS,
-    &[Subcommand::new("version", |_| print(&format!("{}\n", version::MUSTER)))
-        .about("", "print Muster's own version")
-        .options(&[without_effect(JSON)])],
+const VERSION: &[Subcommand] = &[Subcommand::new("version", |_| print(&format!("{}\n", version::MUSTER)))
+    .about("", "print Muster's own version")
+    .options(&[without_effect(JSON)])];
+
+/// All subcommands, under the headings and in the order of `muster --help`.
+const SECTIONS: &[(&str, &[&[Subcommand]])] = &[
+    ("For users", &[why::SUBCOMMANDS, watch::SUBCOMMANDS, web::SUBCOMMANDS, VERSION]),
+    (
+        "Daily work",
+        &[
+            replica::STATUS,
+            doctor::SUBCOMMANDS,
+            drain::SUBCOMMANDS,
+            audit::SUBCOMMANDS,
+            power::SUBCOMMANDS,
+            erase_user::SUBCOMMANDS,
+        ],
+    ),
+    ("Configuration", &[config::SUBCOMMANDS, submit_filter::SUBCOMMANDS, simulate::SUBCOMMANDS]),
+    (
+        "Installation",
+        &[
+            dev::SUBCOMMANDS,
+            adopt::SUBCOMMANDS,
+            init::SUBCOMMANDS,
+            joining::join::SUBCOMMANDS,
+            joining::token::SUBCOMMANDS,
+            joining::renew::SUBCOMMANDS,
+            import::SUBCOMMANDS,
+            pki::SUBCOMMANDS,
+            links::SUBCOMMANDS,
+            manual::SUBCOMMANDS,
+        ],
+    ),
+    ("Upgrades", &[upgrade::SUBCOMMANDS]),
+    ("Controllers", &[replica::SUBCOMMANDS, clock::SUBCOMMANDS]),
+    ("Failed nodes", &[node::SUBCOMMANDS, fence::SUBCOMMANDS]),
+    ("Backup", &[snapshot::SUBCOMMANDS]),
 ];
 
 /// Runs the command with the words after its name.
@@ -104,6 +114,18 @@ fn help_of(group: &str) -> u8 {
 fn told(text: &str) -> u8 {
     REPORTER.error(text);
     1
+}
+
+/// Reports a refusal of the cluster, with `line` as the last line. The cluster uses two of Slurm's error numbers for refusals
+/// that Slurm does not have. Slurm's texts for them would mislead, so the cluster's own explanation replaces `line`.
+fn report_refusal(refusal: &Refusal, line: &str) -> u8 {
+    let is_generic = [errno::ESLURM_NOT_SUPPORTED, errno::ESLURM_INVALID_NODE_STATE].contains(&refusal.error);
+    match refusal.before.split_last() {
+        Some((explanation, before)) if is_generic => {
+            Refusal { before: before.to_vec(), ..refusal.clone() }.report(REPORTER, explanation)
+        }
+        _ => refusal.report(REPORTER, line),
+    }
 }
 
 fn print(text: &str) -> u8 {

@@ -8,28 +8,29 @@ use muster_proto::wire::change_replica::Change;
 use muster_proto::wire::{ChangeReplica, TransferLeader, reply, request};
 
 use super::command_line::{Arguments, JSON, Subcommand};
-use super::{REPORTER, print, replicas, told, with_site};
+use super::{REPORTER, UNEXPECTED_ANSWER, print, replicas, told, with_site};
 use crate::connect::{Reach, Refusal, block_on};
 
 /// Between two looks at a change that is under way.
 const PAUSE: Duration = Duration::from_millis(250);
 
+pub(super) const STATUS: &[Subcommand] = &[Subcommand::new("status", list)
+    .about("", "show the controllers, and which of them is the leader")
+    .exit_codes("1 if no leader answers")
+    .options(&[JSON])];
+
 pub(super) const SUBCOMMANDS: &[Subcommand] = &[
-    Subcommand::new("status", list)
-        .about("", "the controllers, and which of them leads")
-        .exit_codes("1 if no leader answers")
-        .options(&[JSON]),
-    Subcommand::new("replica list", list).about("", "the same as muster status").options(&[JSON]),
+    Subcommand::new("replica list", list).about("", "show the controllers, as muster status does").options(&[JSON]),
     Subcommand::new("replica add", |it| with_site(|_, reach| block_on(add(reach, it.operand()))))
-        .about("NAME", "wait until the controller NAME of slurm.conf is admitted and votes"),
+        .about("NAME", "wait until a new controller of slurm.conf has joined and votes"),
     Subcommand::new("replica remove", |it| {
         with_site(|_, reach| u8::from(block_on(change(reach, it.operand(), Change::Remove)).is_none()))
     })
-    .about("NAME", "take a controller out. Refused if too few of the others answer"),
+    .about("NAME", "remove a controller, if a majority of the others responds"),
     Subcommand::new("replica replace", |it| with_site(|_, reach| block_on(replace(reach, it.operand()))))
-        .about("NAME", "give the place of a dead controller to a new, empty one"),
+        .about("NAME", "replace a dead controller with a new, empty one of the same name"),
     Subcommand::new("replica transfer", |it| transfer(it.operand()))
-        .about("[NAME]", "hand leadership over, for example before maintenance"),
+        .about("[NAME]", "make another controller the leader, for example before maintenance"),
 ];
 
 fn list(arguments: &Arguments<'_>) -> u8 {
@@ -76,11 +77,11 @@ async fn ask(reach: &Reach, name: &str, change: Change) -> Option<(bool, String)
             Some((done.count > 0, done.message))
         }
         Ok(_) => {
-            REPORTER.error("the answer is not one to this request");
+            REPORTER.error(UNEXPECTED_ANSWER);
             None
         }
         Err(error) => {
-            let refusal = Refusal::of(&error, "whether the replicas were changed");
+            let refusal = Refusal::of(&error, "whether the controllers were changed");
             let _code = refusal.report(REPORTER, &refusal.text);
             None
         }
@@ -91,7 +92,7 @@ fn transfer(to: &str) -> u8 {
     with_site(|_, reach| {
         match block_on(reach.client.call(request::Body::TransferLeader(TransferLeader { to: to.to_owned() }))) {
             Ok(reply::Body::Done(done)) => print(&format!("{}\n", done.message)),
-            Ok(_) => told("the answer is not one to this request"),
+            Ok(_) => told(UNEXPECTED_ANSWER),
             Err(error) => {
                 let refusal = Refusal::of(&error, "whether leadership was handed over");
                 refusal.report(REPORTER, &refusal.text)

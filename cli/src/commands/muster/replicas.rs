@@ -31,7 +31,7 @@ pub(super) fn run(site: &Site, reach: &Reach, json: bool) -> u8 {
             return code;
         }
         if !seen.iter().any(|(_, answer)| matches!(answer, Answer::NotAsked(_))) {
-            REPORTER.error("no leader answers: what is shown is what each controller knows itself");
+            REPORTER.error("no leader answers, so the table shows only what each controller knows itself");
         }
         advice::without_leader(&seen).iter().for_each(|line| REPORTER.bare(line));
         1
@@ -154,7 +154,7 @@ mod tests {
         assert_eq!(told, [(Some(0), "-"), (Some(2), "now"), (Some(7), "3.2s ago")]);
         assert_eq!(
             remarks(Some(&list), &lines),
-            ["2 of 3 voters answer: none more may fail.", "Versions differ: 1, 2."]
+            ["2 of 3 voters answer: no further controller may fail.", "Versions differ: 1, 2."]
         );
     }
 }

@@ -18,13 +18,13 @@ use crate::connect::Site;
 const TRACE_BYTES_MAX: usize = 1 << 30;
 
 pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("simulate", run)
-    .about("TRACE", "how long the jobs of a trace would wait with another configuration")
+    .about("TRACE", "estimate how long the jobs of a trace would wait with another configuration")
     .options(&[
-        valued("conf", "FILE", "another slurm.conf than the usual one"),
-        valued("with", "CHANGES", "a setting to compare with. May be repeated"),
-        valued("sacctmgr", "COMMAND", "a command for all settings, for example \"load FILE\". May be repeated"),
-        valued("power", "COMMAND", "a command of \"muster power\" for all settings. May be repeated"),
-        valued("html", "FILE", "write a page with charts, too"),
+        valued("conf", "FILE", "use this slurm.conf instead of the usual one"),
+        valued("with", "CHANGES", "compare with a configuration that has these changes. May be repeated"),
+        valued("sacctmgr", "COMMAND", "run this sacctmgr command in every simulation, for example \"load FILE\". May be repeated"),
+        valued("power", "COMMAND", "run this \"muster power\" command in every simulation. May be repeated"),
+        valued("html", "FILE", "also write a page with charts"),
         JSON,
     ])
     .details(

@@ -18,28 +18,28 @@ use crate::connect::{Reach, Refusal, block_on};
 
 pub(super) const SUBCOMMANDS: &[Subcommand] = &[
     Subcommand::new("snapshot save", |it| with_site(|_, reach| block_on(save(reach, Path::new(it.operand())))))
-        .about("FILE", "the whole state of the cluster as a file, while it runs"),
+        .about("FILE", "save the whole state of the running cluster in a file"),
     Subcommand::new("snapshot list", |_| with_site(|site, reach| block_on(snapshot_lists::list(site, reach))))
-        .about("", "the scheduled snapshots of each controller")
+        .about("", "list the scheduled snapshots of each controller")
         .exit_codes("1 if a controller has a problem or no schedule, or does not answer"),
     Subcommand::new("snapshot inspect", |it| controller(&["--inspect", it.operand()]))
-        .about("FILE", "what such a file holds, and whether it is whole"),
+        .about("FILE", "show a snapshot's contents and verify its checksums"),
     Subcommand::new("snapshot restore", |it| controller(&[&["--restore"], &it.operands[..]].concat()))
-        .about("FILE [OPTIONS...]", "continue the cluster from such a file")
+        .about("FILE [OPTIONS...]", "restore the cluster from a snapshot")
         .details(
             "\
 Run it on the host of a controller whose directory is empty. OPTIONS are those of muster-controller, such as:
-  --config host|snapshot  whose files come into force. Needed if the host's have nodes that the snapshot lacks
-  --name NAME             the SlurmctldHost of this host, if that is not found by the host's name
-  -f FILE                 another slurm.conf than the usual one",
+  --config host|snapshot  which configuration to use. Needed if the host's has nodes that the snapshot lacks
+  --name NAME             this host's name in SlurmctldHost, if it differs from the host name
+  -f FILE                 use this slurm.conf instead of the usual one",
         )
         .passes_options(),
     Subcommand::new("snapshot adopted", |_| with_site(|_, reach| block_on(snapshot_lists::adopted(reach))))
-        .about("", "after a restore: the jobs that began after the snapshot, and the nodes that are silent"),
+        .about("", "after a restore: list newer jobs that nodes have reported, and nodes that have not reported"),
     Subcommand::new("snapshot resume", |it| {
         with_site(|_, reach| block_on(snapshot_lists::resume(reach, it.value("why").unwrap_or_default())))
     })
-    .about("", "after a restore: start older jobs although a silent node may run them")
+    .about("", "after a restore: stop waiting for nodes that have not reported. A job may then run twice")
     .options(&[valued("why", "TEXT", "how you know that this is safe")])
     .required(&["why"]),
 ];
@@ -97,7 +97,7 @@ async fn write(reach: &Reach, path: &Path) -> Result<u64, String> {
             Err(Stopped::BrokenOff) => {}
         }
         if io::stderr().is_terminal() {
-            REPORTER.info("the controller went away: the snapshot begins anew at another one");
+            REPORTER.info("the controller stopped answering, so the snapshot starts again at another one");
         }
         saving.again().await.map_err(refused)?;
         file.set_len(0).and_then(|()| file.rewind()).map_err(failed)?;

@@ -11,9 +11,9 @@ use crate::connect::refusal::{Refusal, unexpected};
 use crate::connect::{Site, block_on};
 
 pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("filter test", test)
-    .about("FILE [OPTIONS...]", "what this job_submit.lua would change or refuse")
+    .about("FILE [OPTIONS...]", "show what this job_submit.lua would change or refuse")
     .options(&[Opt::long("last", Takes::Required)
-        .about("N", "try the last N jobs that the leader has got, as their users sent them")])
+        .about("N", "test with the last N jobs that the leader has received, as their users submitted them")])
     .exit_codes("1 if the script does not load, or fails for a job")
     .details(
         "\

@@ -13,13 +13,13 @@ use super::{REPORTER, told, with_site};
 use crate::connect::{Reach, Refusal, block_on, to_stdout};
 
 pub(super) const SUBCOMMANDS: &[Subcommand] =
-    &[Subcommand::new("watch", run).about("", "what changes, as it changes").options(&[
+    &[Subcommand::new("watch", run).about("", "print changes of jobs, steps and nodes as they happen").options(&[
         valued("since", "INDEX", "continue after this entry of the log"),
         flag("jobs", "show jobs, which is the default"),
         flag("steps", "show steps"),
         flag("nodes", "show nodes"),
-        valued("job", "IDS", "only these jobs"),
-        valued("user", "NAMES", "only the jobs of these users"),
+        valued("job", "IDS", "show only these jobs"),
+        valued("user", "NAMES", "show only the jobs of these users"),
         JSON,
     ])];
 

@@ -1,4 +1,4 @@
-//! `muster why JOBID`: why a job does not start, when it should, and what would let it start now.
+//! `muster why JOBID`: why a job waits or has failed, when it should start, and what would let it start now.
 
 use muster_dialect::jobid::JobSpec;
 use muster_fields::own::Why;
@@ -7,11 +7,11 @@ use muster_proto::wire::{JobWhy, WhyJob, reply, request};
 use serde_json::json;
 
 use super::command_line::{JSON, Subcommand};
-use super::{REPORTER, print, told, with_site};
+use super::{REPORTER, UNEXPECTED_ANSWER, print, told, with_site};
 use crate::connect::{Refusal, block_on, local};
 
 pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("why", |it| run(it.operand(), it.json()))
-    .about("JOBID", "why a job does not start, and what would let it start now")
+    .about("JOBID", "explain why a job waits or has failed, and what would let it start now")
     .options(&[JSON])];
 
 fn run(word: &str, json: bool) -> u8 {
@@ -20,7 +20,7 @@ fn run(word: &str, json: bool) -> u8 {
     with_site(|_, reach| match block_on(reach.client.call(body)) {
         Ok(reply::Body::JobWhy(why)) if json => print(&format!("{:#}\n", json!(Why::from(why)))),
         Ok(reply::Body::JobWhy(why)) => print(&as_text(&why)),
-        Ok(_) => told("unexpected answer"),
+        Ok(_) => told(UNEXPECTED_ANSWER),
         Err(error) => {
             let refusal = Refusal::of(&error, "");
             refusal.report(REPORTER, &format!("{word}: {}", refusal.text))
@@ -42,7 +42,7 @@ fn as_text(why: &JobWhy) -> String {
         true => {
             lines.push(format!("It starts at {start} at the latest, if all running jobs use their whole time limits."))
         }
-        false => lines.push(format!("It cannot be planned to start before {start}.")),
+        false => lines.push(format!("It can start at {start} at the earliest.")),
     }
     if !why.remedies.is_empty() {
         lines.push("It would start now with".to_owned());

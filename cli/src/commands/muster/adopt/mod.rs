@@ -19,11 +19,11 @@ use crate::connect::{Reach, Site, block_on, os_error};
 use crate::request::new_config::{apply_files, read_proposal};
 
 pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("adopt", run)
-    .about("DIR", "use the files of a Slurm site, and say what of them is kept, enforced or ignored")
+    .about("DIR", "take over the configuration files of a Slurm site, and report which settings work")
     .exit_codes("1 if a row is ERROR, or is NOT ENFORCED without --force")
     .options(&[
-        flag("dry-run", "only say it"),
-        flag("force", "use the files also if Muster lets in what Slurm keeps out"),
+        flag("dry-run", "show the report and change nothing"),
+        flag("force", "continue although some restrictions are not enforced"),
         JSON,
     ])];
 
@@ -40,9 +40,9 @@ fn run(arguments: &Arguments<'_>) -> u8 {
     let advice = parsed.readable().map(|config| advice::of(config, &parsed.files)).unwrap_or_default();
     let printed = print(&if json { report::as_json(&verdicts, &advice) } else { report::as_text(&verdicts, &advice) });
     match verdicts.first().map(|gravest| gravest.effect) {
-        Some(Effect::Error) => told("the files cannot be used: mend the rows marked ERROR"),
+        Some(Effect::Error) => told("the files cannot be used: fix the rows marked ERROR"),
         Some(Effect::NotEnforced) if !force => told(
-            "Muster would let in what Slurm keeps out: replace the rows marked NOT ENFORCED, or accept them with --force",
+            "Muster does not enforce some restrictions of these files: replace the rows marked NOT ENFORCED, or accept them with --force",
         ),
         _ if dry_run => printed,
         _ => adopt(&root).map_or_else(|why| told(&why), |()| printed),
@@ -107,7 +107,7 @@ fn adopt(root: &str) -> Result<(), String> {
         REPORTER.info(&format!("the files were copied to {}", home.conf_copy().display()));
     }
     REPORTER
-        .info(&format!("cluster {name} does not answer yet: \"muster init\" on this host founds it with these files"));
+        .info(&format!("cluster {name} does not answer yet: \"muster init\" on this host creates it with these files"));
     Ok(())
 }
 

@@ -29,7 +29,7 @@ impl<'a> Arguments<'a> {
         let named = || group.iter().filter_map(|it| Some((*it, after_name(it, &plain)?)));
         let fitting = named().filter(|(it, operands)| it.takes_operands(operands.len()));
         let Some((subcommand, operands)) = fitting.min_by_key(|(_, operands)| operands.len()) else {
-            let meant = named().map(|(it, _)| it).filter(|it| !it.about.is_empty()).max_by_key(|it| it.name.len());
+            let meant = named().map(|(it, _)| it).filter(|it| it.is_listed()).max_by_key(|it| it.name.len());
             return Err(usage(&meant.map_or_else(|| group.clone(), |it| vec![it])));
         };
         let arguments = Self { subcommand, operands: operands.to_vec(), options };
@@ -112,7 +112,7 @@ fn find(group: &[&'static Subcommand], name: &str) -> Option<&'static Opt> {
 }
 
 fn usage(subcommands: &[&Subcommand]) -> String {
-    let listed = subcommands.iter().filter(|it| !it.about.is_empty());
+    let listed = subcommands.iter().filter(|it| it.is_listed());
     listed.map(|it| format!("usage: muster {}", it.synopsis())).collect::<Vec<_>>().join("\n")
 }
 

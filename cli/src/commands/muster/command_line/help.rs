@@ -2,6 +2,7 @@
 
 use muster_dialect::options::Support;
 
+use super::super::SECTIONS;
 use super::Subcommand;
 use super::subcommand::spelling;
 
@@ -9,14 +10,21 @@ use super::subcommand::spelling;
 const HEAD_WIDTH: usize = 34;
 /// Width of the first column of a list of options.
 const OPTION_WIDTH: usize = 18;
+const FOOTER: &str = "\
+Slurm's commands work under their own names, and as \"muster sbatch\", \"muster squeue\" and so on.
+\"muster COMMAND --help\" shows the options of a command.
+";
 
-/// A line for each subcommand.
+/// A line for each subcommand, grouped by subject.
 pub(in super::super) fn overview() -> String {
-    let rows = Subcommand::listed().map(|it| (it.head(), it.about));
-    let rows =
-        rows.chain([("sbatch, srun, salloc, scancel, …".to_owned(), "Slurm's commands, as under their own names")]);
-    let lines: String = rows.map(|(head, about)| format!("  {head:HEAD_WIDTH$}  {about}\n")).collect();
-    format!("Usage: muster COMMAND\n\n{lines}\n\"muster COMMAND --help\" has the options of a command.\n")
+    let mut text = "Usage: muster COMMAND\n".to_owned();
+    for (heading, tables) in SECTIONS {
+        text += &format!("\n{heading}:\n");
+        for subcommand in tables.iter().copied().flatten().filter(|it| it.is_listed()) {
+            text += &format!("  {:HEAD_WIDTH$}  {}\n", subcommand.head(), subcommand.about);
+        }
+    }
+    text + "\n" + FOOTER
 }
 
 /// The subcommands that begin with this word, each with its options.
@@ -41,4 +49,19 @@ fn of_subcommand(subcommand: &Subcommand) -> String {
         text.extend(subcommand.details.lines().map(|line| format!("  {line}").trim_end().to_owned() + "\n"));
     }
     text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_overview_has_each_subcommand_once_under_a_heading() {
+        let text = overview();
+        assert!(text.starts_with("Usage: muster COMMAND\n\nFor users:\n  why JOBID "), "{text}");
+        assert!(text.contains("\n\nBackup:\n  snapshot save FILE "), "{text}");
+        let rows: Vec<&str> = text.lines().filter_map(|line| line.strip_prefix("  ")).collect();
+        let heads: Vec<&str> = rows.iter().filter_map(|row| row.split("  ").next()).collect();
+        assert_eq!(heads, Subcommand::listed().map(Subcommand::head).collect::<Vec<_>>());
+    }
 }

@@ -69,11 +69,16 @@ impl Subcommand {
 
     /// The subcommands that help lists, in its order.
     pub(in super::super) fn listed() -> impl Iterator<Item = &'static Self> + Clone {
-        Self::all().filter(|it| !it.about.is_empty())
+        Self::all().filter(|it| it.is_listed())
+    }
+
+    /// Whether help lists it. It does not list other spellings of a subcommand.
+    pub(super) fn is_listed(&self) -> bool {
+        !self.about.is_empty()
     }
 
     pub(super) fn all() -> impl Iterator<Item = &'static Self> + Clone {
-        super::super::SUBCOMMANDS.iter().copied().flatten()
+        super::super::SECTIONS.iter().flat_map(|(_, tables)| tables.iter().copied().flatten())
     }
 
     pub(super) fn group(&self) -> &'static str {

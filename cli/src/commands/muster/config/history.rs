@@ -8,7 +8,7 @@ use serde_json::json;
 
 use super::super::table::aligned;
 use super::{print, print_difference, refused};
-use crate::connect::{Reach, Refusal, local, unexpected};
+use crate::connect::{Reach, Refusal, local, unexpected, user_name};
 use crate::request::new_config::in_force;
 
 /// All versions that are kept, oldest first.
@@ -68,7 +68,7 @@ fn as_hash_table(versions: &[ConfigVersionInfo]) -> String {
 fn as_table(versions: &[ConfigVersionInfo]) -> String {
     let mut rows = vec![["VERSION", "APPLIED", "BY", "FROM", "WHY"].map(str::to_owned).to_vec()];
     for it in versions {
-        let by = if it.by_user.is_empty() { it.by_uid.to_string() } else { it.by_user.clone() };
+        let by = if it.by_user.is_empty() { user_name(it.by_uid) } else { it.by_user.clone() };
         let from = match (&it.host[..], &it.source[..]) {
             ("", _) => "-".to_owned(),
             (host, "") => host.to_owned(),

@@ -14,35 +14,35 @@ use super::{REPORTER, print, told, with_site};
 use crate::connect::{Reach, Refusal, Site, block_on};
 use crate::request::new_config::{apply_files, apply_version, in_force, read_files, read_proposal, texts};
 
-const WHY: Opt = valued("why", "TEXT", "the reason, for the history");
+const WHY: Opt = valued("why", "TEXT", "the reason, which is kept in the history");
 
 pub(super) const SUBCOMMANDS: &[Subcommand] = &[
     Subcommand::new("config show", |it| {
         let version = it.operands.first().copied().filter(|version| *version != "0");
         with_cluster(async |reach| history::show(reach, version).await)
     })
-    .about("[VERSION]", "the configuration in force, or an older version"),
+    .about("[VERSION]", "print the configuration in force, or an older version"),
     Subcommand::new("config", list).options(&[JSON]),
     Subcommand::new("config history", list)
-        .about("", "all versions: who applied them, when, from where and why")
+        .about("", "list the last 64 versions: who applied them, when, from where and why")
         .options(&[JSON]),
     Subcommand::new("config versions", |it| with_cluster(async |reach| history::list_hashes(reach, it.json()).await))
-        .about("", "the same versions with their hashes")
+        .about("", "list the last 64 versions with their hashes")
         .options(&[JSON]),
     Subcommand::new("config check", |it| check(&file(it)))
-        .about("[FILE]", "errors, and keys without effect, in this host's slurm.conf or in FILE")
+        .about("[FILE]", "find errors and keys without effect in this host's slurm.conf, or in FILE")
         .exit_codes("1 if there is an error, or a restriction that is not enforced"),
     Subcommand::new("config diff", |it| with_cluster(async |reach| diff(reach, &file(it)).await))
-        .about("[FILE]", "what apply would change, and what scontrol has changed")
+        .about("[FILE]", "show what config apply would change, and what scontrol has changed")
         .exit_codes("1 if there is a difference, 2 if the files have errors"),
     Subcommand::new("config diff", |it| {
         with_cluster(async |reach| history::diff(reach, it.operands[0], it.operands[1]).await)
     })
-    .about("VERSION VERSION", "what differs between two versions")
+    .about("VERSION VERSION", "show what differs between two versions")
     .exit_codes("1 if there is a difference"),
     Subcommand::new("config apply", |it| with_cluster(async |reach| apply(reach, it).await))
-        .about("[FILE]", "put the files in force")
-        .options(&[WHY, flag("force", "also if they undo a newer version")]),
+        .about("[FILE]", "put this host's slurm.conf, or FILE, and the files beside it in force")
+        .options(&[WHY, flag("force", "apply the files even if they undo a newer version")]),
     Subcommand::new("config edit", |it| {
         let (name, why) = (it.operands.first().copied(), it.value("why").map(str::to_owned));
         with_cluster(async |reach| edit::run(reach, name, why).await)
@@ -53,8 +53,8 @@ pub(super) const SUBCOMMANDS: &[Subcommand] = &[
         .about("VERSION", "put the files of an older version in force again")
         .options(&[WHY]),
     Subcommand::new("config drift", |it| with_cluster(async |reach| drift::run(reach, it.json()).await))
-        .about("", "hosts whose own files differ, and daemons that need a restart")
-        .exit_codes("1 if there are some")
+        .about("", "list hosts whose own files differ, and daemons that need a restart")
+        .exit_codes("1 if a host or a daemon is listed")
         .options(&[JSON]),
 ];
 

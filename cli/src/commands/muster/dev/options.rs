@@ -7,9 +7,9 @@ use super::super::command_line::{Arguments, Subcommand, valued};
 pub(in super::super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("dev", super::run)
     .about("", "run a private cluster on this machine until Ctrl-C")
     .options(&[
-        valued("dir", "DIR", "a new or empty folder for configuration, state and logs, which is kept"),
-        valued("controllers", "N", "1, 3 or 5 (1)"),
-        valued("nodes", "N", "1 to 64 (2). Each offers 8 CPUs and 16000 MB, whatever this machine has"),
+        valued("dir", "DIR", "keep configuration, state and logs in this new or empty folder"),
+        valued("controllers", "N", "the number of controllers: 1, 3 or 5 (default: 1)"),
+        valued("nodes", "N", "the number of nodes: 1 to 64 (default: 2). Each claims 8 CPUs and 16000 MB"),
     ])
     .details(
         "\

@@ -51,7 +51,7 @@ fn check_needs(findings: &mut Findings, name: &str, pong: &Pong) {
         let (check, advice) = match problem.need() {
             Need::Authentication => (Check::Munge, MUNGE_ADVICE),
             Need::Certificates => (Check::Certificates, "run \"muster renew\" there"),
-            Need::NameService => (Check::Names, "mend the look-up of users there"),
+            Need::NameService => (Check::Names, "fix the look-up of users there"),
             Need::Clock => (Check::Clocks, "set the clock there"),
             Need::Disk => (Check::Disks, "free space at StateSaveLocation"),
             // Each of its causes is among the troubles.
@@ -71,7 +71,7 @@ fn check_troubles(findings: &mut Findings, host: &str, troubles: &[Trouble]) {
         let advice = if *is_hang {
             "bring back the server of that path, or change the setting"
         } else {
-            "mend it on that host: docs/operating/monitor.md, What hangs or keeps failing"
+            "fix it on that host: docs/operating/monitor.md, What hangs or keeps failing"
         };
         findings.add(Check::Duties, level, host, &format!("{subject}, for {lasted_s} s: {why}"), advice);
     }

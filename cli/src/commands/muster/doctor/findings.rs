@@ -39,6 +39,8 @@ struct Finding {
     level: Level,
     what: String,
     advice: String,
+    /// Whether `--nagios` counts it.
+    is_monitored: bool,
 }
 
 /// The hosts of each finding.
@@ -49,7 +51,23 @@ impl Findings {
     pub(super) fn add(&mut self, check: Check, level: Level, host: &str, what: &str, advice: &str) {
         // Texts come from other hosts.
         let what = what.chars().map(|letter| if letter.is_control() { ' ' } else { letter }).collect();
-        self.0.entry(Finding { check, level, what, advice: advice.to_owned() }).or_default().insert(host.to_owned());
+        self.insert(Finding { check, level, what, advice: advice.to_owned(), is_monitored: true }, host);
+    }
+
+    /// A warning about a setup that a site may have chosen. `--nagios` leaves it out, because it would be an alert for ever.
+    pub(super) fn warn_of_choice(&mut self, check: Check, host: &str, what: &str, advice: &str) {
+        let finding = Finding {
+            check,
+            level: Level::Warning,
+            what: what.to_owned(),
+            advice: advice.to_owned(),
+            is_monitored: false,
+        };
+        self.insert(finding, host);
+    }
+
+    fn insert(&mut self, finding: Finding, host: &str) {
+        self.0.entry(finding).or_default().insert(host.to_owned());
     }
 
     pub(super) fn ok(&mut self, check: Check, host: &str, what: &str) {
@@ -66,7 +84,7 @@ impl Findings {
 
     pub(super) fn as_text(&self) -> String {
         let mut text = String::new();
-        for (Finding { check, level, what, advice }, hosts) in &self.0 {
+        for (Finding { check, level, what, advice, .. }, hosts) in &self.0 {
             let level = if *level == Level::Failed { "FAILED".to_owned() } else { word(level) };
             text.push_str(&format!("{level:<8} {:<13} {}: {what}\n", word(check), folded(hosts)));
             if !advice.is_empty() {
@@ -78,13 +96,14 @@ impl Findings {
 
     /// The exit code and the line of a plug-in of Nagios. Its performance data follow the only `|`.
     pub(super) fn as_check(&self, took: Duration) -> (u8, String) {
-        let (failed, warnings) = (self.count(Level::Failed), self.count(Level::Warning));
+        let of_level = |level| self.0.iter().filter(move |(it, _)| it.level == level && it.is_monitored);
+        let failed = of_level(Level::Failed).count();
+        let warnings = of_level(Level::Warning).count();
         let (code, state) = match (failed, warnings) {
             (0, 0) => (0, "OK"),
             (0, _) => (1, "WARNING"),
             _ => (2, "CRITICAL"),
         };
-        let of_level = |level| self.0.iter().filter(move |(it, _)| it.level == level);
         let problems = of_level(Level::Failed).chain(of_level(Level::Warning));
         let problems = problems.map(|(it, hosts)| format!("{} {}: {}", word(&it.check), folded(hosts), it.what));
         let mut summary = if code == 0 { "all checks pass".to_owned() } else { Vec::from_iter(problems).join(", ") };

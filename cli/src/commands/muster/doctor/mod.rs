@@ -26,7 +26,7 @@ pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("doctor", run)
     .exit_codes("1 if a check fails. Warnings do not count. With --nagios: 1 warning, 2 critical, 3 unknown")
     .options(&[
         flag("no-jobs", "run no test jobs"),
-        valued("wait", "SECONDS", "how long all test jobs together may take (60)"),
+        valued("wait", "SECONDS", "how long all test jobs together may take (default: 60)"),
         flag("nagios", "print one line with performance data, as a check of Nagios or Zabbix"),
         JSON,
     ])

@@ -1,4 +1,4 @@
-//! Says in which case a job of this cluster can run twice at the same time.
+//! Says in which case a job of this cluster can run twice at the same time, or has to wait for an administrator.
 
 use muster_dialect::conf::Proof;
 use muster_proto::wire::FenceList;
@@ -6,6 +6,11 @@ use muster_proto::wire::FenceList;
 use super::findings::{Check, Findings, Level};
 
 pub(super) fn check(findings: &mut Findings, list: &FenceList) {
+    if list.proof.is_empty() && !list.configured {
+        let what = "jobs of a dead node wait until it returns, or until you run \"muster node confirm-dead\"";
+        let advice = "name fence agents in fence.conf, or choose a ProofOfDeath: docs/operating/failed-nodes.md";
+        return findings.warn_of_choice(Check::Fencing, "cluster", what, advice);
+    }
     let (level, what, advice) = match list.proof.as_str() {
         "" => (Level::Ok, "a job runs again only after proof that its node is off", ""),
         proof if proof == Proof::Timeout.shown() => (
@@ -31,12 +36,23 @@ mod tests {
     fn each_proof_that_can_fail_is_named() {
         let first_line = |proof: Option<Proof>, has_watchdog| {
             let (mut findings, proof) = (Findings::default(), proof.map_or("", |proof| proof.shown()).to_owned());
-            check(&mut findings, &FenceList { proof, has_watchdog, ..FenceList::default() });
+            check(&mut findings, &FenceList { proof, has_watchdog, configured: true, ..FenceList::default() });
             findings.as_text().lines().next().unwrap().to_owned()
         };
         assert!(first_line(None, false).starts_with("ok       fencing       cluster: a job runs again only"));
         assert!(first_line(Some(Proof::Timeout), true).starts_with("warning  fencing       cluster: a job runs twice"));
         assert!(first_line(Some(Proof::Witness), false).starts_with("warning  fencing       cluster: a job can run"));
         assert!(first_line(Some(Proof::Lease), true).ends_with("paused virtual machine"));
+    }
+
+    #[test]
+    fn a_cluster_without_any_proof_gets_a_warning_that_changes_no_exit_code() {
+        let mut findings = Findings::default();
+        check(&mut findings, &FenceList::default());
+        assert!(findings.as_text().starts_with("warning  fencing       cluster: jobs of a dead node wait"));
+        assert!(!findings.has_failed());
+        let (code, line) = findings.as_check(std::time::Duration::ZERO);
+        assert_eq!(code, 0);
+        assert!(line.starts_with("MUSTER OK: all checks pass | failed=0;;0;0 warnings=0;"), "{line}");
     }
 }

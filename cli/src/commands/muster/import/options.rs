@@ -12,13 +12,13 @@ pub(in super::super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("impor
     .about("", "take over accounts, usage and job history of a Slurm site")
     .options(&[
         valued("via", "PREFIX", "put this before Slurm's commands, for example \"ssh root@old\""),
-        valued("bin", "DIR", "the folder of Slurm's commands, where they run"),
+        valued("bin", "DIR", "the folder that has Slurm's commands, on the host where they run"),
         valued("export", "DIR", "write what the commands print into a new folder. This needs no Muster cluster"),
-        valued("from", "DIR", "read such a folder"),
+        valued("from", "DIR", "import from a folder that --export has written"),
         valued(
             "since",
             "TIME",
-            "only jobs that ended since then: by default all, or since a week before the last import",
+            "import only jobs that ended since then (default: all, or from a week before the last import)",
         ),
         flag("delete", "delete accounts, associations and QOS that Slurm does not have"),
         flag("dry-run", "change nothing, and print the summary"),

@@ -53,7 +53,10 @@ pub(in super::super) fn prepare(site: &Site, files: &ConfigFiles, name: &str) ->
     }
     store(&home, &Enrollment { cluster: cluster.clone(), enrolled, keys, void_token: None })?;
     if home.has_authority_of(cluster) {
-        REPORTER.info(&format!("made the cluster's authority; keep a copy of {}", home.path().join("pki").display()));
+        REPORTER.info(&format!(
+            "created the cluster's certificate authority; keep a copy of {}",
+            home.path().join("pki").display()
+        ));
     }
     Ok(true)
 }

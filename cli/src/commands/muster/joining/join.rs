@@ -17,9 +17,9 @@ use crate::connect::{Site, block_on};
 pub(in super::super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("join", |it| report(run(it)))
     .about("[TOKEN]", "get this host's configuration and certificates, and start its daemon")
     .options(&[
-        valued("token-file", "FILE", "instead of TOKEN, which other users of this host can see in the list of processes"),
-        valued("name", "NAME", "the NodeName or SlurmctldHost of this host, if that is not found by the host's name"),
-        flag("no-start", "only store the files"),
+        valued("token-file", "FILE", "read the token from FILE, so that other users cannot see it in the list of processes"),
+        valued("name", "NAME", "this host's name in NodeName or SlurmctldHost, if it differs from the host name"),
+        flag("no-start", "store the files, and do not start the daemon"),
     ])
     .details("TOKEN is what muster init or muster token create printed; - reads it from standard input. The command may be repeated.")];
 

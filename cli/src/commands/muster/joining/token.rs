@@ -9,33 +9,33 @@ use muster_proto::join_token::{hash_of, id_of};
 use muster_proto::wire::{JoinTokenList, ListJoinTokens, reply, request};
 use serde_json::json;
 
-use super::super::REPORTER;
 use super::super::command_line::{Arguments, JSON, Subcommand, valued};
 use super::super::table::aligned;
+use super::super::{REPORTER, UNEXPECTED_ANSWER};
 use super::report;
 use crate::connect::{Reach, Site, block_on, local};
 
 pub(in super::super) const SUBCOMMANDS: &[Subcommand] = &[
     Subcommand::new("token create", |it| report(run_create(it)))
-        .about("node|controller", "print a line with which other hosts join. Run it on a controller")
+        .about("node|controller", "print a command with which other hosts join. Run this on a controller")
         .options(&[
             valued(
                 "ttl",
                 "TIME",
-                "as a job's time limit: 30 (minutes), 12:00:00, 7-0, or UNLIMITED for diskless nodes",
+                "how long the token is valid: 30 (minutes), 12:00:00, 7-0, or UNLIMITED for diskless nodes",
             ),
-            valued("nodes", "NAMES", "only these nodes get a certificate with it"),
+            valued("nodes", "NAMES", "let only these nodes join with the token"),
         ])
         .details(
             "\
-A token for nodes and login hosts is valid for 24 hours by default, and one for controllers for 2 hours. The latter
-gives the key of the authority.",
+A token for nodes and login hosts is valid for 24 hours by default, and one for controllers for 2 hours. A token
+for controllers gives access to the key of the certificate authority (CA), so keep it secret.",
         ),
     Subcommand::new("token list", |it| report(list(it.json())))
-        .about("", "the tokens for muster join")
+        .about("", "list the tokens for muster join")
         .options(&[JSON]),
     Subcommand::new("token revoke", |it| report(revoke(it.operand())))
-        .about("ID", "let no further host join with this token. Hosts that have joined stay"),
+        .about("ID", "revoke a token. Hosts that have joined with it stay"),
 ];
 
 const NODE_TTL_S: u64 = 24 * 3600;
@@ -58,7 +58,7 @@ impl Wish {
         let mut wish = Self::of(match arguments.operand() {
             "node" => JoinRole::Node,
             "controller" => JoinRole::Controller,
-            other => return Err(format!("{other}: not node or controller")),
+            other => return Err(format!("{other} is not a role: give node or controller")),
         });
         if let Some(time) = arguments.value("ttl") {
             let seconds = parse_seconds(time).ok().filter(|seconds| *seconds != Some(0));
@@ -80,7 +80,7 @@ fn run_create(arguments: &Arguments<'_>) -> Result<String, String> {
 fn list(json: bool) -> Result<String, String> {
     match ask(request::Body::ListJoinTokens(ListJoinTokens {}))? {
         reply::Body::JoinTokens(list) => Ok(if json { as_json(&list) } else { as_text(&list) }),
-        _ => Err("the answer is not one to this request".to_owned()),
+        _ => Err(UNEXPECTED_ANSWER.to_owned()),
     }
 }
 

@@ -14,7 +14,7 @@ pub(super) enum PkiError {
     File { path: PathBuf, why: io::Error },
     #[error(transparent)]
     Tls(#[from] TlsError),
-    #[error("{0}: exists already; \"muster pki renew\" makes it anew")]
+    #[error("{0}: exists already; \"muster pki renew\" renews it")]
     Exists(PathBuf),
     #[error("{0:?} cannot be named in a certificate: letters, digits, \".\", \"_\" and \"-\" can")]
     Name(String),

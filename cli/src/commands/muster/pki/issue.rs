@@ -30,8 +30,9 @@ impl Pki<'_> {
 
     /// For these.
     pub(super) fn issue(&self, role: &str, names: &[&str]) -> Result<u8, PkiError> {
-        let role =
-            Role::from_word(role).ok_or_else(|| PkiError::Usage(format!("{role}: not replica, node or client")))?;
+        let role = Role::from_word(role).ok_or_else(|| {
+            PkiError::Usage(format!("{role} is not a role: give replica (for a controller), node or client"))
+        })?;
         let authority = self.authority()?;
         for list in names {
             let names = hostlist::parse(list).map_err(|why| PkiError::Usage(format!("{list}: {why}")))?;

@@ -10,29 +10,31 @@ use super::super::help_of;
 use super::error::PkiError;
 use super::run;
 
-const DIR: Opt = valued("dir", "DIR", "by default that of ca_cert_file in slurm.conf, else pki beside slurm.conf");
-const DAYS: Opt = valued("days", "N", "the validity: by default 10 years for the authority, and 1 year for others");
-const WITHIN: Opt = valued("within", "DAYS", "what ends so soon is due (30)");
-const ALL: Opt = flag("all", "everything is due");
+const DIR: Opt =
+    valued("dir", "DIR", "the folder of the certificates (default: that of ca_cert_file, else pki beside slurm.conf)");
+const DAYS: Opt =
+    valued("days", "N", "how long new certificates are valid (default: 10 years for the CA, 1 year for others)");
+const WITHIN: Opt = valued("within", "DAYS", "renew certificates that expire within this many days (default: 30)");
+const ALL: Opt = flag("all", "renew all certificates");
 /// The options of the subcommands that make new certificates.
 const MAKING: &[Opt] = &[DIR, DAYS, without_effect(WITHIN), without_effect(ALL), without_effect(JSON)];
 
 pub(in super::super) const SUBCOMMANDS: &[Subcommand] = &[
     Subcommand::new("pki", |_| help_of("pki")),
     Subcommand::new("pki help", |_| help_of("pki")),
-    Subcommand::new("pki init", run).about("", "make the certificate authority of this cluster").options(MAKING),
+    Subcommand::new("pki init", run).about("", "create the certificate authority (CA) of this cluster").options(MAKING),
     Subcommand::new("pki issue all", run)
-        .about("", "make the certificates that controllers and nodes of slurm.conf lack")
+        .about("", "create the certificates that controllers and nodes of slurm.conf lack")
         .options(MAKING),
     Subcommand::new("pki issue", run)
-        .about("ROLE NAMES...", "make certificates of a role: replica, node (n[1-4]) or client (users)")
+        .about("ROLE NAMES...", "create certificates for a ROLE: replica (controllers), node or client (users)")
         .options(MAKING),
     Subcommand::new("pki renew", run)
-        .about("", "make anew what is due, and the authority's certificate with it")
+        .about("", "renew certificates that expire soon, and the CA certificate")
         .options(&[DIR, DAYS, WITHIN, ALL, without_effect(JSON)]),
     Subcommand::new("pki status", run)
-        .about("", "the certificates, and when they end")
-        .exit_codes("1 if one ends within 30 days")
+        .about("", "list the certificates, and when they expire")
+        .exit_codes("1 if a certificate expires within 30 days")
         .options(&[DIR, JSON, without_effect(DAYS), without_effect(WITHIN), without_effect(ALL)]),
 ];
 

@@ -15,7 +15,7 @@ impl Pki<'_> {
         // The CA must be valid longer than the certificates that it signs, so it is renewed first.
         if due(Certificate::read(&ca, &owners())?.ends_s) {
             self.renew_authority()?;
-            inform(&format!("{}: made anew with the same key; put it on every host", ca.display()));
+            inform(&format!("{}: renewed with the same key; put it on every host", ca.display()));
         }
         let authority = self.authority()?;
         let (mut made, mut left) = (0u32, 0u32);
@@ -26,10 +26,10 @@ impl Pki<'_> {
                 continue;
             };
             self.make(&authority, &identity, self.owner(&identity))?;
-            inform(&format!("{identity}: made anew"));
+            inform(&format!("{identity}: renewed"));
             made += 1;
         }
-        inform(&format!("{made} made anew, {left} left as they are"));
+        inform(&format!("{made} renewed, {left} unchanged"));
         Ok(0)
     }
 

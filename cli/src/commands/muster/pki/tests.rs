@@ -61,7 +61,7 @@ fn daemons_take_what_was_made_for_them() {
     assert!(pki(&site, "init").unwrap_err().contains("exists already"));
     assert!(pki(&site, "issue node n1").unwrap_err().contains("exists already"));
     assert_eq!(pki(&site, "issue node n3").unwrap_err(), "no node n3 in slurm.conf");
-    assert!(pki(&site, "issue king n1").unwrap_err().starts_with("king: not replica, node or client"));
+    assert!(pki(&site, "issue king n1").unwrap_err().starts_with("king is not a role"));
     let certificate = Certificate::read(&dir.path().join("node/n1_cert.pem"), &[0, geteuid().as_raw()]).unwrap();
     assert_eq!(certificate.identity, Identity::new("c", Role::Node, "n1"));
 }

@@ -89,7 +89,7 @@ fn next(survey: &Survey) -> String {
     } else if let Some(nodes) = names(&NodeProgram::is_outdated) {
         format!("run \"muster upgrade nodes\": a new program is installed on {nodes}")
     } else if list.replicas.iter().all(|it| it.feature_level > list.feature_level) {
-        "run \"muster upgrade finish\". After that no program can go back".to_owned()
+        "run \"muster upgrade finish\". After that you cannot downgrade".to_owned()
     } else {
         "no upgrade is under way. To begin one, install the new packages on a follower and restart it".to_owned()
     }

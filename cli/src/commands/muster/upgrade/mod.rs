@@ -18,23 +18,23 @@ use changes::Changes;
 
 pub(super) const SUBCOMMANDS: &[Subcommand] = &[
     Subcommand::new("upgrade check", |it| with_site(|site, reach| block_on(check::run(site, reach, it.json()))))
-        .about("", "whether it is safe to upgrade now, which versions run, and the next step")
+        .about("", "show whether it is safe to upgrade now, which versions run, and the next step")
         .exit_codes("1 if it is not safe")
         .options(&[JSON]),
     Subcommand::new("upgrade nodes", |it| match nodes::Rollout::read(it) {
         Ok(rollout) => with_site(|_, reach| block_on(rollout.run(reach))),
         Err(why) => told(&why),
     })
-    .about("[NODES]", "restart node daemons into the installed program. Their jobs continue")
+    .about("[NODES]", "restart node daemons with the newly installed program. Their jobs continue")
     .options(&[
-        valued("batch", "N", "how many nodes restart at a time (1)"),
-        valued("timeout", "SECONDS", "how long a node may take to come back (60)"),
-        flag("force", "also restart nodes that run the installed program"),
+        valued("batch", "N", "how many nodes restart at a time (default: 1)"),
+        valued("timeout", "SECONDS", "how long a node may take to come back (default: 60)"),
+        flag("force", "also restart nodes that already run the installed program"),
     ]),
     Subcommand::new("upgrade status", |it| {
         with_site(|_, reach| status::ask(reach, request::Body::ListReplicas(ListReplicas {}), it.json()))
     })
-    .about("", "versions and feature levels of the controllers")
+    .about("", "show the versions and feature levels of the controllers")
     .options(&[JSON]),
     Subcommand::new("upgrade finish", |_| with_site(|_, reach| finish(reach)))
         .about("", "enable the new feature level. After this you cannot downgrade"),

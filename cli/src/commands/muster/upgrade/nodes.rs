@@ -57,7 +57,7 @@ impl Rollout {
         let obstacles = obstacles(&survey, &wanted);
         if !obstacles.is_empty() {
             obstacles.iter().for_each(|why| REPORTER.error(why));
-            return told("no node was restarted. Mend this, or name the other nodes");
+            return told("no node was restarted. Fix these problems, or name only the other nodes");
         }
         if !survey.absent.is_empty() {
             print(&format!("left out, because they do not respond: {}\n", hostlist::fold_sorted(&survey.absent)));

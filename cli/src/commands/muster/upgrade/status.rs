@@ -7,7 +7,7 @@ use muster_proto::wire::{ReplicaList, reply, request};
 use serde_json::json;
 
 use super::super::table::aligned;
-use super::super::{REPORTER, print, told};
+use super::super::{REPORTER, UNEXPECTED_ANSWER, print, told};
 use crate::connect::{Reach, Refusal, block_on};
 
 pub(super) fn ask(reach: &Reach, body: request::Body, json: bool) -> u8 {
@@ -15,7 +15,7 @@ pub(super) fn ask(reach: &Reach, body: request::Body, json: bool) -> u8 {
         Ok(reply::Body::Replicas(list)) if json => print(&as_json(&list)),
         Ok(reply::Body::Replicas(list)) => print(&status(&list)),
         Ok(reply::Body::Done(done)) => print(&format!("{}\n", done.message)),
-        Ok(_) => told("the answer is not one to this request"),
+        Ok(_) => told(UNEXPECTED_ANSWER),
         Err(error) => {
             let refusal = Refusal::of(&error, "whether the upgrade was finished");
             refusal.report(REPORTER, &refusal.text)
@@ -24,7 +24,7 @@ pub(super) fn ask(reach: &Reach, body: request::Body, json: bool) -> u8 {
 }
 
 fn status(list: &ReplicaList) -> String {
-    let mut rows = vec![["NAME", "VERSION", "KNOWS LEVEL"].map(str::to_owned).to_vec()];
+    let mut rows = vec![["NAME", "VERSION", "SUPPORTS LEVEL"].map(str::to_owned).to_vec()];
     for it in &list.replicas {
         rows.push(vec![it.name.clone(), it.version.clone(), it.feature_level.to_string()]);
     }
@@ -35,10 +35,12 @@ fn status(list: &ReplicaList) -> String {
         list.replicas.iter().filter(|it| it.feature_level < most).map(|it| it.name.as_str()).collect();
     let next = match () {
         () if all > now => format!(
-            "every replica knows level {all}: \"muster upgrade finish\" puts it in force; then no program can go back"
+            "every controller supports level {all}: \"muster upgrade finish\" enables it. After that you cannot downgrade"
         ),
-        () if most > now => format!("under way: {} cannot follow to level {most} yet", behind.join(", ")),
-        () => "nothing is under way".to_owned(),
+        () if most > now => {
+            format!("an upgrade is under way: level {most} is not supported yet by {}", behind.join(", "))
+        }
+        () => "no upgrade is under way".to_owned(),
     };
     format!("{}feature level {now} is in force; {next}\n", aligned(&rows))
 }
@@ -73,10 +75,13 @@ mod tests {
     #[test]
     fn an_upgrade_is_told_from_its_beginning_to_its_end() {
         let last = |levels: &[u32]| status(&list(levels)).lines().last().expect("a line").to_owned();
-        assert_eq!(last(&[1, 1, 1]), "feature level 1 is in force; nothing is under way");
-        assert_eq!(last(&[2, 1, 1]), "feature level 1 is in force; under way: b, c cannot follow to level 2 yet");
-        assert!(last(&[2, 2, 2]).contains("every replica knows level 2: \"muster upgrade finish\""));
+        assert_eq!(last(&[1, 1, 1]), "feature level 1 is in force; no upgrade is under way");
+        assert_eq!(
+            last(&[2, 1, 1]),
+            "feature level 1 is in force; an upgrade is under way: level 2 is not supported yet by b, c"
+        );
+        assert!(last(&[2, 2, 2]).contains("every controller supports level 2: \"muster upgrade finish\""));
         assert!(as_json(&list(&[2, 1, 1])).contains("\"all_know_level\": 1"));
-        assert!(status(&list(&[2, 1, 1])).starts_with("NAME  VERSION  KNOWS LEVEL\na     0.2      2\n"));
+        assert!(status(&list(&[2, 1, 1])).starts_with("NAME  VERSION  SUPPORTS LEVEL\na     0.2      2\n"));
     }
 }
