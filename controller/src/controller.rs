@@ -39,7 +39,7 @@ pub enum StartError {
     #[error("{0}")]
     Superseded(String),
     /// The store belongs to a replica with another name.
-    #[error("the store belongs to replica {found}, this controller is {name}")]
+    #[error("the store belongs to controller {found}, but this controller is {name}")]
     AnotherName {
         /// The name in the store.
         found: String,

@@ -63,7 +63,7 @@ tests:
           - exp_labels: {cluster: main, severity: critical}
             exp_annotations:
               summary: >-
-                The completion feed has dropped records. Mend its receiver; "sacct" still has the jobs.
+                The completion feed has dropped records. Fix its receiver; "sacct" still has the jobs.
   - interval: 1m
     input_series:
       - {series: 'muster_time_ahead_seconds{cluster="main",instance="c1"}', values: 0x5 3600x40}

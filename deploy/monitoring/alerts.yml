@@ -34,7 +34,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: >-
-            The completion feed has dropped records. Mend its receiver; "sacct" still has the jobs.
+            The completion feed has dropped records. Fix its receiver; "sacct" still has the jobs.
       - alert: MusterTimeAhead
         expr: min by (cluster) (muster_time_ahead_seconds) > 60
         for: 5m

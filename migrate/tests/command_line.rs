@@ -11,7 +11,7 @@ fn a_wrong_command_line_is_refused_by_its_cause_and_writes_nothing() {
         ("", "name a store or a snapshot. Try \"muster-migrate --help\""),
         ("--fast empty", "invalid option '--fast'"),
         ("missing", "missing was not converted: No such file or directory (os error 2)"),
-        ("empty", "empty was not converted: empty: holds no replica of any cluster"),
+        ("empty", "empty was not converted: empty: holds no state of any cluster"),
         (
             "text",
             "text was not converted: a snapshot needs the name of a new file: muster-migrate SNAPSHOT NEW_SNAPSHOT",

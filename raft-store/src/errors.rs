@@ -28,8 +28,8 @@ pub enum OpenError {
     /// Durable data is missing or wrong. This replica may have forgotten a vote or an acknowledged entry, so it must
     /// not vote again.
     #[error(
-        "{path}: damaged: {why}. This replica must never vote again. If the other controllers are a majority, move \
-         the directory aside: the controller then joins as a new replica"
+        "{path}: damaged: {why}. This store must never be used again. If the other controllers are a majority, move \
+         the directory aside: the controller then joins as a new one"
     )]
     Damaged {
         /// The damaged file or directory.

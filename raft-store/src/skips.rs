@@ -87,7 +87,7 @@ impl SkipMark {
              both, or empty the state directory of the one that is wrong"
         );
         if self.logged.lock().unwrap_or_else(PoisonError::into_inner).insert(peer) {
-            tracing::error!(why, "a replica was refused");
+            tracing::error!(why, "a controller was refused");
         }
         why
     }

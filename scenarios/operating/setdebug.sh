@@ -28,7 +28,7 @@ await 15 '3 flags="Agent"' last_change n1
 await 15 '5 flags=""' last_change n2
 
 submit alice -w n1 --array 7 --wrap true
-await 15 1 lines n1 "step{job=${JOB}_7 step=batch}: the step ended with status 0x0"
+await 15 1 lines n1 "step{job=${JOB}_7 step=batch}: the step ended with exit code 0"
 await 15 '[1-9]*' lines n1 "Agent job=${JOB}_7 order=PrepareAttempt"
 await 15 '[1-9]*' lines 'c?' "TraceJobs job=${JOB}_7 state=COMPLETED"
 await 15 '[1-9]*' lines 'c?' "Steps job=${JOB}_7 step=batch"

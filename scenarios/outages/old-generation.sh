@@ -18,4 +18,4 @@ expect "$JOB" "$(squeue -h -o %i)" "the accepted job"
 kill_daemons c3
 run timeout 20 muster-controller -D --name c1
 expect 1 "$RC" "the exit code without any other controller"
-expect_part "replica c1 was removed from the cluster by a recovery or a restore" "$ERR"
+expect_part "controller c1 was removed from the cluster by a recovery or a restore" "$ERR"

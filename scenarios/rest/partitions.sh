@@ -31,6 +31,8 @@ expect_error 422 2000
 
 api "$ROOT" POST new/node '{"node_conf": "NodeName=d1 State=CLOUD"}'
 expect_error 422 2169
+run scontrol create NodeName=d1 State=CLOUD
+expect_part "to allow dynamic nodes, set MaxNodeCount in slurm.conf" "$ERR"
 api "$ROOT" DELETE node/n1
 expect_error 422 2028
 api "$ROOT" DELETE node/zz

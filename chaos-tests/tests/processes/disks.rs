@@ -13,7 +13,7 @@ fn a_controller_refuses_the_store_of_another() {
     site.kill("c2");
     let foreign = site.path("state/proc/c2");
     let said = site.fails("muster-controller", &["-D", "--name", "c1", "--state-dir", &foreign.display().to_string()]);
-    assert!(said.contains("the store belongs to replica c2, this controller is c1"), "{said}");
+    assert!(said.contains("the store belongs to controller c2, but this controller is c1"), "{said}");
 }
 
 #[test]

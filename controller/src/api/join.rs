@@ -69,7 +69,7 @@ impl Call<'_> {
             return Ok(());
         }
         let name = &request.name;
-        let why = format!("another controller answers as replica {name}: two of one name cannot be admitted");
+        let why = format!("another controller already answers as {name}: two controllers cannot have the same name");
         Err(Refusal::with(errno::SLURM_ERROR, why))
     }
 }

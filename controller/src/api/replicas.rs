@@ -102,9 +102,9 @@ impl Call<'_> {
         match retired.iter().any(|replica| self.member.local.replica.is_member(*replica)) {
             true => Err(Refusal::busy(format!("{name} is retired, and still a member"))),
             false if retired.is_empty() => {
-                Err(Refusal::with(errno::SLURM_ERROR, format!("no replica is named {name}")))
+                Err(Refusal::with(errno::SLURM_ERROR, format!("no controller is named {name}")))
             }
-            false => Ok(done(format!("{name} is no replica any more"), 1, 0)),
+            false => Ok(done(format!("{name} has been removed already"), 1, 0)),
         }
     }
 

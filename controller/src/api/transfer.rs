@@ -16,10 +16,12 @@ impl Call<'_> {
         if to.is_empty() {
             self.record(audit::transfer(to), 0, "").await;
             let taken = self.member.hand_over().await;
-            let taken = taken.ok_or_else(|| refused("no other replica votes, is up to date and took over"))?;
+            let taken = taken.ok_or_else(|| {
+                refused("no other controller took over: one must have a vote and be up to date. See \"muster status\"")
+            })?;
             return Ok(handed_to(&self.member.name_of(taken)));
         }
-        let target = self.replica_named(to).ok_or_else(|| refused(format!("no replica is named {to}")))?.replica;
+        let target = self.replica_named(to).ok_or_else(|| refused(format!("no controller is named {to}")))?.replica;
         if target == self.member.local.identity.replica {
             return Ok(done(format!("{to} leads already"), 0, 0));
         }

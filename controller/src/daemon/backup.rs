@@ -8,7 +8,7 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 use muster_dialect::conf::{SISTERS, extensions, file_name};
-use muster_dialect::hostlist;
+use muster_dialect::{date, hostlist};
 use muster_model::cluster::{Cluster, setting_beyond};
 use muster_proto::durable::ConfigFiles;
 use muster_raft_store::{ENTRY_BYTES_MAX, StoreKind};
@@ -30,7 +30,7 @@ pub(super) fn inspect(file: &Path) -> Result<()> {
     println!("cluster     {} ({})", info.cluster_name, hex(&info.cluster_id));
     println!("generation  {}", info.generation);
     println!("entry       {} of term {}", info.index, info.term);
-    println!("time        {} (seconds since the epoch)", info.cluster_ms / 1_000);
+    println!("time        {}", date::iso((info.cluster_ms / 1_000).cast_signed(), &muster_channel::time_zone()));
     println!("digest      {:032x}", info.digest);
     for (table, count) in &info.rows {
         println!("rows        {count:>10} {table}");

@@ -28,10 +28,10 @@ Usage: muster-controller [OPTIONS]
   --log-format text|json
 Instead of running the controller:
   --inspect FILE           Show what a snapshot of `muster snapshot save` contains.
-  --restore FILE           Restore a snapshot into the empty state directory, as the only replica of the cluster.
+  --restore FILE           Restore a snapshot into the empty state directory, as the only controller of the cluster.
                            A following --config host puts this host's files in force, and --config snapshot does not. One of
                            them is needed if the files have nodes that the snapshot lacks.
-  --recover                After a majority of the replicas was lost for good: show what this store contains, and what may be lost
+  --recover                After a majority of the controllers was lost for good: show what this store contains, and what may be lost
                            if the cluster continues with it alone. --recover --accept-loss does it.
   --skip-entry INDEX       If a log entry crashes every controller that applies it: show the entry, and how to continue without it.
                            --skip-entry INDEX --accept-loss does it.

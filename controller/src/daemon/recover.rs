@@ -1,4 +1,4 @@
-//! `--recover`: the cluster continues with this replica alone, after a majority was lost for good.
+//! `--recover`: the cluster continues with this controller alone, after a majority was lost for good.
 //!
 //! May wait: it runs in place of the daemon.
 
@@ -9,14 +9,14 @@ use super::plan::Plan;
 use super::store::{hex, own_store, running_controllers, sole_voter};
 
 const MAY_BE_LOST: &str = "\
-With --recover the cluster continues with this replica alone, in a new generation. Do that only if a majority of the replicas is
-lost for good.
-  What may be lost: everything that the lost replicas acknowledged and this one never received.
-  Which replica to use: run --recover on each host that still has a store. Use the store whose log ends in the highest term. If there
+With --recover the cluster continues with this controller alone, in a new generation. Do that only if a majority of the
+controllers is lost for good.
+  What may be lost: everything that the lost controllers acknowledged and this one never received.
+  Which controller to use: run --recover on each host that still has a store. Use the store whose log ends in the highest term. If there
   are several, use the one that ends at the highest entry.
-  Before: make sure that none of the other replicas runs. Two of them would continue as the old cluster.
+  Before: make sure that none of the other controllers runs. Two of them would continue as the old cluster.
   Afterwards: empty the state directories of the others, and remove their /var/lib/muster/controller.state. They are
-  admitted again as new replicas.
+  admitted again as new controllers.
   Ids that may have been assigned since then are skipped. Nodes obey only the new generation.
 To do it, add --accept-loss";
 
@@ -27,7 +27,7 @@ pub(super) fn explain(plan: &Plan) -> Result<()> {
     println!("{}", describe(plan, &found));
     for address in running_controllers(plan) {
         println!(
-            "A controller runs at {address}. If it is a replica, check first whether the majority is really lost."
+            "A controller runs at {address}. If it belongs to this cluster, check first whether the majority is really lost."
         );
     }
     bail!(MAY_BE_LOST)
@@ -42,7 +42,7 @@ pub(super) fn recover(plan: &Plan) -> Result<()> {
     println!("{}", describe(plan, &survivor(&store)?));
     let recovered = muster_raft_store::recover(&store, &sole_voter(plan))?;
     println!(
-        "The cluster continues with this replica alone, in generation {}. What others acknowledged after that entry is lost.\n\
+        "The cluster continues with this controller alone, in generation {}. What others acknowledged after that entry is lost.\n\
          Next: start this controller, empty the state directories of the others ({}), remove their \
          /var/lib/muster/controller.state, and start them.\n\
          Then \"muster snapshot adopted\" lists the jobs that began after that entry",

@@ -43,7 +43,7 @@ impl StateRecord {
         if !recorded.is_empty() && entries.all(|entry| entry.file_name() == "lost+found") {
             bail!(
                 "{dir} is empty, but this controller had its state in {}. Is the disk mounted? If the state is lost for \
-                 good, remove {} and start again: the controller then joins as a new replica",
+                 good, remove {} and start again: the controller then joins as a new one",
                 recorded.trim_end(),
                 path.display()
             );

@@ -65,7 +65,7 @@ impl Figures {
         let help = "For how long a path, a program or a duty has hung or failed; only while it does.";
         page.labelled("muster_trouble_seconds", help, MetricType::Gauge, &troubles)?;
         let member = f64::from(u8::from(self.member.is_some()));
-        page.gauge("muster_member", "1: it is a replica of the cluster; 0: it waits to be admitted.", member)?;
+        page.gauge("muster_member", "1: this controller belongs to the cluster; 0: it waits to be admitted.", member)?;
         page.gauge(
             "muster_calls_under_way",
             "Requests of clients in progress, without long polls.",
@@ -130,7 +130,7 @@ fn of_raft(member: &MemberFigures, page: &mut Page) -> Result<(), Error> {
         role("candidate", Role::Candidate),
         role("learner", Role::Learner),
     ];
-    page.labelled("muster_raft_role", "1 for what this replica is.", MetricType::Gauge, &roles)?;
+    page.labelled("muster_raft_role", "1 for the role of this controller.", MetricType::Gauge, &roles)?;
     let flag = |on: bool| f64::from(u8::from(on));
     page.gauge("muster_raft_leads", "1: it leads, and a quorum answered within the lease.", flag(member.leads))?;
     page.gauge("muster_raft_leader_known", "1: it knows of a leader.", flag(member.knows_leader))?;

@@ -23,7 +23,7 @@ pub(super) async fn end_when_removed(controller: Arc<ControllerContext>, member:
         if ((before && isolated) || refused) && request.send().await.is_some_and(|joined| joined.retired) {
             let name = controller.name();
             controller.fail(format!(
-                "replica {name} was removed from the cluster, and its store is not admitted again: to add {name} again, empty its \
+                "controller {name} was removed from the cluster, and its store is not admitted again: to add {name} again, empty its \
                  directory under StateSaveLocation, remove /var/lib/muster/controller.state, and start it"
             ));
             return;

@@ -84,7 +84,7 @@ fn write_marker(directory: &Path, generation: u64) -> io::Result<()> {
 fn reason(own: &Identity, newer: u64) -> String {
     let (name, generation) = (&own.name, own.generation);
     format!(
-        "replica {name} was removed from the cluster by a recovery or a restore: its store is of generation \
+        "controller {name} was removed from the cluster by a recovery or a restore: its store is of generation \
          {generation}, and the cluster has {newer}. To add {name} again, move its directory under StateSaveLocation \
          aside, remove /var/lib/muster/controller.state, and start it"
     )

@@ -32,7 +32,7 @@ async fn give_way(term: &Term, worst: Need, logged: Need) -> Need {
         if logged != worst {
             tracing::warn!(
                 why,
-                "this leader cannot serve, but keeps leading: no other replica is up to date and in better health"
+                "this leader cannot serve, but keeps leading: no other controller is up to date and in better health"
             );
         }
         return worst;

@@ -107,14 +107,14 @@ impl SharedBackoff {
             tracing::warn!(
                 replica,
                 why,
-                "a replica refuses this one, or is refused by it: retrying with growing pauses"
+                "another controller refuses this one, or is refused by it: retrying with growing pauses"
             );
         }
     }
 
     pub(super) fn accepted(&self) {
         if self.get().accepted(Instant::now()) {
-            tracing::info!(replica = self.replica, "a replica that refused this one accepts it again");
+            tracing::info!(replica = self.replica, "a controller that refused this one accepts it again");
         }
     }
 

@@ -44,11 +44,11 @@ impl RaftServer {
     /// Authenticates another replica. Returns its token.
     async fn open_channel(&self, signed: &Signed, peer: &Peer) -> Result<Bytes, Failure> {
         check_certificate(peer, None)?;
-        let member = self.controller.member().ok_or_else(|| refused("not a replica of any cluster yet"))?;
+        let member = self.controller.member().ok_or_else(|| refused("this controller belongs to no cluster yet"))?;
         let audience = frame::audience(member.local.identity.replica);
         let speaker = self.controller.auth.verify(signed, &audience).await.map_err(|why| refused(&why.to_string()))?;
         if !self.controller.auth.administrators.is_admin(speaker.uid) {
-            return Err(refused("only root and SlurmUser may run a replica"));
+            return Err(refused("only root and SlurmUser may run a controller"));
         }
         let request = OpenReplica::decode(&signed.request[..]).map_err(|_| refused("not an OpenReplica message"))?;
         check_request(&member, &request)?;
@@ -63,7 +63,7 @@ impl RaftServer {
 
     /// Checks that `frame` comes from the replica that it names, and is for this one.
     fn admit(&self, frame: &RaftFrame, peer: &Peer) -> Result<Arc<ReplicaContext>, Failure> {
-        let member = self.controller.member().ok_or_else(|| refused("not a replica of any cluster yet"))?;
+        let member = self.controller.member().ok_or_else(|| refused("this controller belongs to no cluster yet"))?;
         let identity = &member.local.identity;
         if !self.tokens.is_valid(&frame.token, frame.from, peer.name()) {
             add_one(&self.controller.counters.refused_frames);
@@ -72,11 +72,11 @@ impl RaftServer {
         let ours = frame.cluster_id[..] == identity.cluster_id && frame.generation == identity.generation;
         if !ours || frame.to != identity.replica {
             add_one(&self.controller.counters.refused_frames);
-            return Err(refused("a frame for another replica, cluster or generation"));
+            return Err(refused("the message is for another controller, cluster or generation"));
         }
         if was_removed(&member, frame.from) {
             add_one(&self.controller.counters.refused_frames);
-            return Err(refused("a retired replica"));
+            return Err(refused("the sender was removed from the cluster"));
         }
         keep_connection(peer)?;
         Ok(member)
@@ -143,21 +143,21 @@ fn claimed_id(signed: &Signed) -> u64 {
 fn check_request(member: &ReplicaContext, request: &OpenReplica) -> Result<(), Failure> {
     let identity = &member.local.identity;
     if request.cluster_id[..] != identity.cluster_id {
-        return Err(refused("a replica of another cluster"));
+        return Err(refused("the sender is a controller of another cluster"));
     }
     if request.generation != identity.generation {
         return Err(refused(&format!("generation {}, here it is {}", request.generation, identity.generation)));
     }
     if request.to != identity.replica {
-        return Err(refused("meant for another replica"));
+        return Err(refused("the connection is meant for another controller"));
     }
     member.local.read(|cluster| match cluster.replicas.get(&request.from) {
-        Some(row) if row.retired => Err(refused("a retired replica")),
+        Some(row) if row.retired => Err(refused("the sender was removed from the cluster")),
         Some(row) if row.store_id != request.store_id => Err(refused("its store is not the one that was admitted")),
         Some(_) => Ok(()),
         // It may have been admitted by entries that this replica has not received yet.
         None if request.from >= cluster.meta().next_replica => Ok(()),
-        None => Err(refused("not a replica of this cluster")),
+        None => Err(refused("the sender is not a controller of this cluster")),
     })
 }
 
@@ -193,9 +193,14 @@ impl Replica for RaftServer {
                 let replica = claimed_id(request.get_ref());
                 match self.controller.member() {
                     Some(_) => {
-                        tracing::warn!(replica, address = peer.address, why = failure.message, "a replica was refused")
+                        tracing::warn!(
+                            replica,
+                            address = peer.address,
+                            why = failure.message,
+                            "a controller was refused"
+                        )
                     }
-                    None => tracing::debug!(replica, why = failure.message, "a replica was refused"),
+                    None => tracing::debug!(replica, why = failure.message, "a controller was refused"),
                 }
                 let newer_generation = prove_newer(&self.controller, request.get_ref(), &peer).await;
                 ReplicaOpened { token: Bytes::new(), failure: Some(failure), newer_generation }

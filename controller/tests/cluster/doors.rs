@@ -298,10 +298,13 @@ async fn only_replicas_of_this_cluster_pass_the_replica_door() {
         OpenReplica { cluster_id: cluster_id.to_vec().into(), generation: 1, from: 2, to: 1, ..Default::default() };
     let other_cluster = OpenReplica { cluster_id: vec![9; 16].into(), ..good.clone() };
     let posing = OpenReplica { from: 1, store_id: vec![9; 16].into(), ..good.clone() };
-    assert_eq!(open(ALICE, good.clone()).await.unwrap(), "only root and SlurmUser may run a replica");
-    assert_eq!(open(0, other_cluster).await.unwrap(), "a replica of another cluster");
+    assert_eq!(open(ALICE, good.clone()).await.unwrap(), "only root and SlurmUser may run a controller");
+    assert_eq!(open(0, other_cluster).await.unwrap(), "the sender is a controller of another cluster");
     assert_eq!(open(0, posing).await.unwrap(), "its store is not the one that was admitted");
-    assert_eq!(open(0, OpenReplica { to: 7, ..good.clone() }).await.unwrap(), "meant for another replica");
+    assert_eq!(
+        open(0, OpenReplica { to: 7, ..good.clone() }).await.unwrap(),
+        "the connection is meant for another controller"
+    );
     assert_eq!(open(0, OpenReplica { generation: 2, ..good }).await.unwrap(), "generation 2, here it is 1");
     let frame = RaftFrame {
         kind: 1,

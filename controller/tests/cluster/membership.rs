@@ -84,7 +84,7 @@ async fn a_cluster_grows_from_one_to_three_to_five_and_back_while_jobs_are_submi
     let mut cluster = Cluster::of_one().await;
     let alone = client_of(0, cluster.addresses());
     let (_, why) = refused(&alone, request::Body::TransferLeader(TransferLeader::default())).await;
-    assert_eq!(why, "no other replica votes, is up to date and took over");
+    assert_eq!(why, "no other controller took over: one must have a vote and be up to date. See \"muster status\"");
     for (name, disk) in [("b", 2), ("c", 3)] {
         cluster.grow(name, disk).await;
         submit(&client_of(ALICE, cluster.addresses()), name).await;
@@ -100,11 +100,11 @@ async fn a_cluster_grows_from_one_to_three_to_five_and_back_while_jobs_are_submi
     for name in ["a", "d"] {
         let (so, message) = cluster.change(name, Change::Remove).await;
         // The second text answers a request that the client had to repeat.
-        let texts = [format!("{name} is removed"), format!("{name} is no replica any more")];
+        let texts = [format!("{name} is removed"), format!("{name} has been removed already")];
         assert!(so && texts.iter().any(|text| message.starts_with(text)), "{message}");
         let removed = &cluster.running.iter().find(|(known, _)| known == name).expect("it runs").1;
         let why = soon(removed.failed()).await;
-        assert!(why.starts_with(&format!("replica {name} was removed from the cluster")), "{why}");
+        assert!(why.starts_with(&format!("controller {name} was removed from the cluster")), "{why}");
         cluster.stop_one(name).await;
         submit(&client_of(ALICE, cluster.addresses()), name).await;
     }
@@ -123,7 +123,7 @@ async fn what_would_lose_the_majority_is_refused_and_the_dead_can_be_replaced() 
     let (_, why) = refused(&root, body("b", Change::Replace)).await;
     assert_eq!(why, "b answers: stop its controller first, or remove it");
     let (_, why) = refused(&root, body("x", Change::Remove)).await;
-    assert_eq!(why, "no replica is named x");
+    assert_eq!(why, "no controller is named x");
     let (_, why) = refused(&root, body("x", Change::Add)).await;
     assert!(why.starts_with("no SlurmctldHost line of the configuration in force names x:"), "{why}");
     let (_, why) = refused(&client_of(ALICE, cluster.addresses()), body("b", Change::Remove)).await;

@@ -195,7 +195,7 @@ async fn a_store_of_another_replica_is_refused() {
         std::sync::Arc::new(crate::stage::users()),
     );
     let why = soon(started).await.err().expect("another's store").to_string();
-    assert_eq!(why, "the store belongs to replica a, this controller is b");
+    assert_eq!(why, "the store belongs to controller a, but this controller is b");
     let again = start_with(settings("a", &disk, Vec::new())).await;
     assert!(again.cluster_id().is_some());
     again.stop().await;

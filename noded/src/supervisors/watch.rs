@@ -9,6 +9,7 @@ use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::time::Duration;
 
+use muster_dialect::exit_code::{ExitCode, OUT_OF_MEMORY};
 use muster_dialect::step::StepId;
 use muster_model::agent::{Input, StepKey};
 use muster_proto::durable::StepExit;
@@ -49,7 +50,7 @@ pub(super) async fn watch(context: &Context, step: StepKey, launch: Option<Launc
             StepExit { empty: matches!(context.directory(step).try_exists(), Ok(false)), ..failure.exit(step) }
         }
     };
-    info!("the step ended with status {:#x}", exit.wait_status);
+    info!("the step ended {}", how_it_ended(exit.wait_status));
     if exit.error.contains("spank: ") {
         warn!("{}", exit.error.escape_debug());
     }
@@ -62,6 +63,14 @@ pub(super) async fn watch(context: &Context, step: StepKey, launch: Option<Launc
     context.report(Input::StepExited { step, exit }).await;
     if is_empty {
         step_directory::shrink(&context.spool, step);
+    }
+}
+
+fn how_it_ended(wait_status: u32) -> String {
+    match ExitCode::from_wait_status(wait_status.cast_signed()) {
+        _ if wait_status == OUT_OF_MEMORY => "because it ran out of memory".to_owned(),
+        ExitCode { code, signal: 0 } => format!("with exit code {code}"),
+        ExitCode { signal, .. } => format!("with signal {signal}"),
     }
 }
 

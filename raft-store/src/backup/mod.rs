@@ -47,7 +47,7 @@ pub enum BackupError {
         path: PathBuf,
     },
     /// The store never belonged to a replica.
-    #[error("{path}: holds no replica of any cluster")]
+    #[error("{path}: holds no state of any cluster")]
     NoReplica {
         /// The store.
         path: PathBuf,

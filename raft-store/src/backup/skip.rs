@@ -61,7 +61,7 @@ fn found(store: &dyn Store, index: u64) -> Result<(SkippableEntry, Option<LogRec
     if store.rows().applied()?.is_some_and(|applied| applied.at.index >= index) {
         return Err(BackupError::NotSkipped(format!(
             "entry {index} is applied here already. If the others skipped it, empty {}: this controller then joins as a \
-             new replica",
+             new one",
             store.path().display()
         )));
     }

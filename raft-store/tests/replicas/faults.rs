@@ -70,9 +70,9 @@ async fn a_log_that_ends_before_what_was_acknowledged_is_damaged() {
     let Err(error @ OpenError::Damaged { .. }) = reopen(&disk).await else { panic!("opened") };
     assert_eq!(
         error.to_string(),
-        "memory: damaged: the log ends at entry 11, although entry 12 was acknowledged. This replica must never vote \
+        "memory: damaged: the log ends at entry 11, although entry 12 was acknowledged. This store must never be used \
          again. If the other controllers are a majority, move the directory aside: the controller then joins as a new \
-         replica"
+         one"
     );
 }
 
