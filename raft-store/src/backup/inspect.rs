@@ -59,7 +59,6 @@ pub fn inspect(source: impl Read) -> Result<SnapshotInfo, BackupError> {
     })
 }
 
-/// Reads the header.
 /// The id of the cluster that has saved a snapshot. Only the beginning is read.
 ///
 /// # Errors
@@ -69,6 +68,7 @@ pub fn snapshot_cluster_id(source: impl Read) -> Result<[u8; 16], BackupError> {
     cluster_id(&header)
 }
 
+/// Reads the header.
 pub(super) fn begin<R: Read>(chunks: &mut Chunks<R>) -> Result<(Header, SnapshotLoader), BackupError> {
     SnapshotLoader::begin(&chunks.next()?).map_err(BackupError::Snapshot)
 }
