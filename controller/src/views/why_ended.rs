@@ -109,7 +109,9 @@ mod tests {
 
     #[test]
     fn a_failed_launch_names_the_files_that_may_be_the_cause() {
-        let failed = |status, change| text(JobState::Failed, Reason::JobLaunchFailure, status, change).unwrap();
+        let failed = |status, change: fn(&mut JobSpec)| {
+            text(JobState::Failed, Reason::JobLaunchFailure, status, change).unwrap()
+        };
         assert_eq!(
             failed(53, |_| {}),
             "Its output file /home/alice/slurm-8.out could not be opened on n1. \
