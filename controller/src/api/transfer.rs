@@ -1,6 +1,7 @@
 //! Hands leadership over on request, for example before maintenance.
 
 use muster_dialect::errno;
+use muster_fields::own::tell_problems;
 
 use super::audit;
 use super::call::{ApiResult, Call, done};
@@ -45,7 +46,8 @@ impl Call<'_> {
         }
         let problems = self.member.peer_health.problems(target).unwrap_or_default();
         if health::severity(health::worst(&problems)) > health::severity(self.controller.health.worst()) {
-            return Err(refused(format!("{name} cannot serve: {}; {stays}", health::reasons(&problems))));
+            let told = tell_problems(name, &problems).unwrap_or_default();
+            return Err(refused(format!("{told}; {stays}")));
         }
         Ok(())
     }

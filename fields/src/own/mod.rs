@@ -16,6 +16,6 @@ pub use configuration::{ConfigVersion, HostFiles, differing, same_files};
 pub use fence::{FENCE_WHY_BYTES_MAX, Fence, Fences, fence_request};
 pub use job_usage::{JobUsage, NodeMeasures};
 pub use limits::{LimitSources, UserLimit};
-pub use status::{Answer, ControllerAnswer, QUIET_MS, Replica, Status, hex, remarks};
+pub use status::{Answer, ControllerAnswer, QUIET_MS, Replica, Status, hex, remarks, tell_problems};
 pub use topology::{Topology, nodes_below, topologies_in_force};
 pub use why::Why;

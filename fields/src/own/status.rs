@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use muster_proto::wire::{Pong, Problem, ReplicaInfo, ReplicaList};
+use muster_proto::wire::{Need, Pong, Problem, ReplicaInfo, ReplicaList};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -48,6 +48,9 @@ pub struct Replica {
     disk_full: bool,
     /// What keeps it from serving; empty: nothing.
     problems: String,
+    /// The same as a sentence for operators.
+    #[serde(skip)]
+    problems_told: Option<String>,
 }
 
 /// The answer of one controller to this host.
@@ -142,8 +145,8 @@ pub fn remarks(list: Option<&ReplicaList>, lines: &[Replica]) -> Vec<String> {
             "{name}: the disk for its state is full, {mib} MiB are left. Jobs are taken while a majority has room."
         ));
     }
-    for line in lines.iter().filter(|line| !line.problems.is_empty()) {
-        remarks.push(format!("{} cannot serve: {}.", line.name, line.problems));
+    for told in lines.iter().filter_map(|line| line.problems_told.as_ref()) {
+        remarks.push(format!("{told}."));
     }
     if let Some(ahead_s @ 1..) = list.map(|list| list.time_ahead_s) {
         remarks.push(format!("Cluster time is {ahead_s} s ahead. If the clocks are right, run: muster clock correct"));
@@ -153,6 +156,16 @@ pub fn remarks(list: Option<&ReplicaList>, lines: &[Replica]) -> Vec<String> {
         remarks.push(format!("Versions differ: {}.", versions.into_iter().collect::<Vec<_>>().join(", ")));
     }
     remarks
+}
+
+/// Says what the problems of the controller `name` mean. One that lacks only programs of the site still serves.
+pub fn tell_problems(name: &str, problems: &[Problem]) -> Option<String> {
+    if problems.is_empty() {
+        return None;
+    }
+    let serves = problems.iter().all(|problem| problem.need() == Need::SitePrograms);
+    let what = if serves { "cannot run a program or script of the site" } else { "cannot serve" };
+    Some(format!("{name} {what}: {}", reasons(problems)))
 }
 
 fn merge(list: Option<&ReplicaList>, pongs: &[ControllerAnswer]) -> Vec<Replica> {
@@ -191,6 +204,7 @@ fn merge(list: Option<&ReplicaList>, pongs: &[ControllerAnswer]) -> Vec<Replica>
             disk_free_bytes: 0,
             disk_full: false,
             problems: pong.map(|pong| reasons(&pong.problems)).unwrap_or_default(),
+            problems_told: pong.and_then(|pong| tell_problems(name, &pong.problems)),
         });
     }
     // As slurm.conf has them, others last.
@@ -238,6 +252,7 @@ fn of_replica(info: &ReplicaInfo) -> Replica {
         disk_free_bytes: info.disk_free_bytes,
         disk_full: info.disk_full,
         problems: reasons(&info.problems),
+        problems_told: tell_problems(&info.name, &info.problems),
     }
 }
 

@@ -3,7 +3,8 @@
 //! It never suggests to destroy state. Forced recovery is for lost disks, which this command
 //! cannot detect: see docs/operating/backup.md.
 
-use muster_proto::wire::Pong;
+use muster_fields::own::tell_problems;
+use muster_proto::wire::{Need, Pong};
 
 use super::ping::Answer;
 
@@ -45,9 +46,9 @@ pub(super) fn without_leader(seen: &[(&str, &Answer)]) -> Vec<String> {
 fn problem(name: &str, answer: &Answer) -> Option<String> {
     match answer {
         Answer::Refused(why) => Some(format!("{name} refuses: {why}")),
-        Answer::Pong(pong) if !pong.problems.is_empty() => {
-            let reasons: Vec<&str> = pong.problems.iter().map(|problem| problem.why.as_str()).collect();
-            Some(format!("{name} cannot serve: {}", reasons.join("; ")))
+        // A missing program of the site keeps no controller from leading.
+        Answer::Pong(pong) if pong.problems.iter().any(|problem| problem.need() != Need::SitePrograms) => {
+            tell_problems(name, &pong.problems)
         }
         _ => answer.silence_explained(name),
     }
@@ -55,7 +56,7 @@ fn problem(name: &str, answer: &Answer) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use muster_proto::wire::{Need, Problem};
+    use muster_proto::wire::Problem;
 
     use super::*;
 

@@ -56,6 +56,7 @@ impl Health {
             return;
         }
         match state.why() {
+            Some(why) if need == Need::SitePrograms => tracing::error!(why, "{}", describe(need)),
             Some(why) => tracing::error!(why, "this controller cannot serve: {}", describe(need)),
             None => tracing::info!("solved: {}", describe(need)),
         }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use muster_dialect::hostlist;
-use muster_fields::own::Status;
+use muster_fields::own::{Status, tell_problems};
 use muster_proto::wire::{ReplicaInfo, ReplicaList};
 use serde_json::json;
 
@@ -64,7 +64,7 @@ fn obstacle(it: &ReplicaInfo, list: &ReplicaList) -> Option<String> {
         }
         _ if !is_leader && lag > UPGRADE_LAG_MAX => format!("{name} lacks {lag} log entries: wait until it has them"),
         _ if it.disk_full => format!("{name} has a full disk: make room in StateSaveLocation"),
-        _ => format!("{name} cannot serve: {}", it.problems.first()?.why),
+        _ => tell_problems(name, &it.problems)?,
     })
 }
 
@@ -160,7 +160,7 @@ fn as_json(survey: &Survey, changes: &[String], obstacles: &[String]) -> String 
 #[cfg(test)]
 mod tests {
     use muster_proto::durable::NodeRow;
-    use muster_proto::wire::{DaemonProgram, Problem};
+    use muster_proto::wire::{DaemonProgram, Need, Problem};
 
     use super::*;
 
@@ -219,5 +219,9 @@ mod tests {
         assert!(with(|it| it.disk_full = true).starts_with("b has a full disk"));
         let problem = |it: &mut ReplicaInfo| it.problems.push(Problem { why: "no munge".into(), ..Problem::default() });
         assert_eq!(with(problem), "b cannot serve: no munge");
+        let lacks_program = |it: &mut ReplicaInfo| {
+            it.problems.push(Problem { need: Need::SitePrograms.into(), why: "SuspendProgram: gone".into() });
+        };
+        assert_eq!(with(lacks_program), "b cannot run a program or script of the site: SuspendProgram: gone");
     }
 }
