@@ -54,6 +54,18 @@ tests:
                 muster_snapshot_dir hangs or keeps failing on c1. "muster doctor --no-jobs" says why.
   - interval: 1m
     input_series:
+      - {series: 'muster_node_trouble_seconds{cluster="main",instance="c1",subject="TaskProlog"}', values: 0+60x45}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: MusterNodePathFails, exp_alerts: []}
+      - eval_time: 40m
+        alertname: MusterNodePathFails
+        exp_alerts:
+          - exp_labels: {cluster: main, severity: warning, subject: TaskProlog}
+            exp_annotations:
+              summary: >-
+                TaskProlog hangs, is slow or fails on a node. "muster doctor --no-jobs" says where and why.
+  - interval: 1m
+    input_series:
       - {series: 'muster_feed_dropped_total{cluster="main",instance="c1"}', values: 0x5 1+1x40}
     alert_rule_test:
       - {eval_time: 5m, alertname: MusterFeedDropsRecords, exp_alerts: []}

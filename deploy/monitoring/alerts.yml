@@ -29,6 +29,12 @@ groups:
         annotations:
           summary: >-
             {{ $labels.subject }} hangs or keeps failing on {{ $labels.instance }}. "muster doctor --no-jobs" says why.
+      - alert: MusterNodePathFails
+        expr: max by (cluster, subject) (muster_node_trouble_seconds) > 300
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ $labels.subject }} hangs, is slow or fails on a node. "muster doctor --no-jobs" says where and why.
       - alert: MusterFeedDropsRecords
         expr: max by (cluster) (increase(muster_feed_dropped_total[30m])) > 0
         labels: {severity: critical}

@@ -74,6 +74,8 @@ pub(super) struct MemberFigures {
     pub(super) time_ahead_s: u64,
     pub(super) node_sessions: usize,
     pub(super) refused_orders: u64,
+    /// For each subject that is in trouble on a node, the longest time in seconds.
+    pub(super) node_troubles: BTreeMap<String, u64>,
     pub(super) frames_waiting: usize,
     pub(super) job_waits: usize,
     pub(super) jobs: usize,
@@ -213,6 +215,7 @@ impl MemberFigures {
             time_ahead_s: member.proposer.time_ahead_s(),
             node_sessions: member.sessions.count(),
             refused_orders: member.heartbeats.refused_orders(),
+            node_troubles: member.heartbeats.longest_troubles(),
             frames_waiting: member.sessions.frames_waiting(),
             job_waits: member.waiters.count(),
             jobs,

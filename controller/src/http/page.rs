@@ -212,6 +212,10 @@ fn of_cluster(member: &MemberFigures, page: &mut Page) -> Result<(), Error> {
     page.gauge("muster_node_sessions", "Nodes connected to this leader.", member.node_sessions as f64)?;
     let help = "Orders that connected nodes did not obey since their daemons started: of an older leader, or for another epoch.";
     page.gauge("muster_node_refused_orders", help, member.refused_orders as f64)?;
+    let troubles: Vec<_> =
+        member.node_troubles.iter().map(|(subject, seconds)| ("subject", subject.clone(), *seconds as f64)).collect();
+    let help = "The longest time for which a path or a program has hung, been slow or failed on a node; at the leader.";
+    page.labelled("muster_node_trouble_seconds", help, MetricType::Gauge, &troubles)?;
     page.gauge("muster_orders_waiting", "Orders on their way to nodes.", member.frames_waiting as f64)?;
     page.gauge("muster_job_waits", "Jobs that clients wait for here.", member.job_waits as f64)?;
     page.gauge("muster_generation", "Rises with each restore or forced recovery.", member.generation as f64)?;

@@ -9,8 +9,10 @@ use muster_proto::durable::NodeReading;
 use muster_proto::wire::{Heartbeat, Trouble};
 use tokio::time::Instant;
 
-/// Troubles that are kept of one node. The oldest come first, and an operator needs no more to find the cause.
-const TROUBLES_MAX: usize = 16;
+/// Troubles that are kept of one node, and subjects in the metrics. It is enough for every key that names a path.
+const TROUBLES_MAX: usize = 64;
+/// The troubles of a node that has been silent for longer are left out of the metrics. It may be switched off.
+const TROUBLES_AGE_MAX: Duration = Duration::from_secs(600);
 
 /// The last heartbeat of a node.
 #[derive(Clone, Copy, Debug)]
@@ -70,7 +72,7 @@ struct Heartbeats {
     refusals: BTreeMap<u32, String>,
     /// The newest reading of each node that has, or had, meters.
     readings: BTreeMap<u32, Arc<NodeReading>>,
-    /// What hangs on each node on which anything does.
+    /// What hangs, is slow or fails, for each node on which anything does.
     troubles: BTreeMap<u32, Vec<Trouble>>,
     /// When this leadership began. Earlier heartbeats do not count. `None`: this controller does not lead.
     leading_since: Option<Instant>,
@@ -120,9 +122,24 @@ impl NodeHeartbeats {
         }
     }
 
-    /// What hung on `node` at its last heartbeat.
+    /// The troubles of `node` at its last heartbeat.
     pub(crate) fn troubles(&self, node: u32) -> Vec<Trouble> {
         self.lock().troubles.get(&node).cloned().unwrap_or_default()
+    }
+
+    /// For each subject, the longest time for which it has been in trouble on a node, seconds.
+    pub(crate) fn longest_troubles(&self) -> BTreeMap<String, u64> {
+        let all = self.lock();
+        let mut longest: BTreeMap<String, u64> = BTreeMap::new();
+        let is_heard = |node| all.nodes.get(node).is_some_and(|heartbeat| heartbeat.at.elapsed() < TROUBLES_AGE_MAX);
+        for trouble in all.troubles.iter().filter(|(node, _)| is_heard(*node)).flat_map(|(_, troubles)| troubles) {
+            if let Some(seconds) = longest.get_mut(&trouble.subject) {
+                *seconds = trouble.lasted_s.max(*seconds);
+            } else if longest.len() < TROUBLES_MAX {
+                longest.insert(trouble.subject.clone(), trouble.lasted_s);
+            }
+        }
+        longest
     }
 
     pub(crate) fn reading_received(&self, reading: NodeReading) {
