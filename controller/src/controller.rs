@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use muster_channel::outside::Thing;
 use muster_channel::{Credentials, Listener, Platform, PortKind, serve_for};
 use muster_dialect::conf::Config;
 use muster_model::config::InForce;
@@ -12,6 +13,7 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tonic::service::Routes;
 
+use crate::auth::token_key_things;
 use crate::context::{ControllerContext, ControllerParts};
 use crate::services::health::{HealthChecks, SiteChecks, Situation};
 use crate::services::users::Users;
@@ -130,6 +132,11 @@ impl Controller {
         let is_on_disk = matches!(controller.settings.store, StoreKind::Disk(_));
         let snapshots = is_on_disk.then(|| tokio::spawn(snapshots::run(controller.clone())));
         Ok(Self { controller, stop, serving, joining, health, snapshots, token_keys })
+    }
+
+    /// Adds files of the daemon to this controller's regular trials.
+    pub fn try_regularly(&self, things: Vec<Thing>) {
+        self.controller.health.troubles.trials.add_permanent(things);
     }
 
     /// `host:port` of the client port, as others reach it.
@@ -258,10 +265,12 @@ fn check_health(controller: &Arc<ControllerContext>) -> impl Future<Output = ()>
         let member = observed.member()?;
         Some(Situation { config: member.config()?, leads: member.leads() })
     });
+    let own_key = controller.auth.web_tokens.own_key.clone();
     let site = SiteChecks {
         programs: controller.settings.programs.clone(),
         health: controller.health.clone(),
         situation,
+        token_keys: Box::new(move |config| token_key_things(config, own_key.as_deref())),
         pause,
     };
     let of_host = checks.run(controller.health.clone(), pause);

@@ -9,8 +9,7 @@ mod running;
 use std::path::Path;
 use std::time::Duration;
 
-use muster_channel::outside::Lane;
-use muster_channel::programs;
+use muster_channel::outside::{Lane, PATH, programs};
 use muster_dialect::conf::{FeatureHelpers, HealthCheck, JobContainer, NamespaceScript};
 use muster_dialect::hook_variables;
 use muster_dialect::variables::{Node, gpus};
@@ -26,7 +25,6 @@ pub use plugin_host::host_plugins;
 pub use plugins::NodePlugins;
 use running::{Deadline, quiet, run, wait};
 
-const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 /// Before each variable whose name comes from the job. So its user cannot set `LD_PRELOAD` or `PATH`.
 const CONTROL_PREFIX: &str = "SPANK_";
 

@@ -24,8 +24,8 @@ until_true 30 "the job" test -e runs || exit 1
 kill -STOP "$(cat "$DIR/run/share.pid")"
 submit alice -w n2 --no-requeue --wrap true
 await 30 "*HealthCheckProgram: $SHARE/nhc has not answered*" cat "$DIR/log/n1.out"
-await 30 "*n2: Prolog: $SHARE/prolog.? does not answer*" muster doctor --no-jobs
-# hang_seconds: how long the health program of the first node in the list has hung.
+await 30 "*n\[1-4\]: Prolog: $SHARE/prolog.? does not answer*" muster doctor --no-jobs
+# hang_seconds: how long the health program has hung.
 hang_seconds() { muster doctor --no-jobs | sed -n 's/.*HealthCheckProgram: .*, for \([0-9]*\) s/\1/p' | head -1; }
 outlasts_lease() { [ "$(hang_seconds)" -gt 21 ] 2>/dev/null; }
 until_true 40 "a hang that is longer than the lease" outlasts_lease

@@ -17,6 +17,7 @@ use tracing_subscriber::{Layer, Registry, fmt, reload};
 use super::outputs::{Lines, LogFile, Outputs, Stderr};
 use super::queue::Entry;
 use super::verbosity::Verbosity;
+use crate::outside::Thing;
 
 /// Longest wait for each output when the process ends.
 const FLUSH_MAX: Duration = Duration::from_secs(2);
@@ -108,6 +109,11 @@ fn edit(change: impl FnOnce(&mut Verbosity)) {
 fn file() -> Option<&'static LogFile> {
     let (file, _) = OUTPUTS.get()?.file.as_ref()?;
     Some(file)
+}
+
+/// The log file for the daemon's trials, if there is one. `key` is its key in slurm.conf.
+pub fn thing(key: &'static str) -> Option<Thing> {
+    Some(file()?.thing(key))
 }
 
 /// SIGUSR2: continues in a new file, after the old one was renamed.

@@ -15,4 +15,4 @@ mod outputs;
 mod queue;
 mod verbosity;
 
-pub use daemon::{Options, change, configure, enter_directory, fatal, flush, give_to, open, reopen};
+pub use daemon::{Options, change, configure, enter_directory, fatal, flush, give_to, open, reopen, thing};

@@ -13,6 +13,7 @@ use tracing::{Level, Metadata, info, warn};
 use tracing_subscriber::fmt::MakeWriter;
 
 use super::queue::{Entry, Queue};
+use crate::outside::{Thing, check_folder};
 use crate::symlinks::link_flags;
 
 /// The facility `daemon` of syslog(3).
@@ -117,6 +118,8 @@ fn without_time(line: &[u8]) -> &[u8] {
 pub(super) struct LogFile {
     path: PathBuf,
     file: Mutex<File>,
+    /// The rest of the first line that could not be written. Later lines are dropped until it is.
+    unwritten: Mutex<Vec<u8>>,
 }
 
 impl LogFile {
@@ -124,7 +127,7 @@ impl LogFile {
     pub(super) fn open(path: &Path) -> io::Result<Self> {
         // If this fails, the error of the file says why.
         let _ = path.parent().map(std::fs::create_dir_all);
-        Ok(Self { path: std::path::absolute(path)?, file: Mutex::new(append_to(path)?) })
+        Ok(Self { path: std::path::absolute(path)?, file: Mutex::new(append_to(path)?), unwritten: Mutex::default() })
     }
 
     pub(super) fn start_thread(self) -> io::Result<(Arc<Self>, Arc<Queue>)> {
@@ -136,12 +139,28 @@ impl LogFile {
 
     fn write(&self, entry: Entry) {
         match entry {
-            Entry::Line(line) => _ = self.lock().write_all(&line),
+            Entry::Line(line) => _ = self.append(&line),
             Entry::Reopen => match self.reopen() {
                 Ok(()) => info!("the log was reopened"),
                 Err(why) => warn!("cannot reopen the log: {why}"),
             },
         }
+    }
+
+    /// The trial writes only what a failed write has left over. So it sees the end of a failure also if nothing is logged.
+    pub(super) fn thing(&'static self, key: &'static str) -> Thing {
+        Thing::at(key, &self.path, move |path| {
+            self.append(&[])?;
+            check_folder(self.directory().unwrap_or(path))
+        })
+    }
+
+    fn append(&self, line: &[u8]) -> io::Result<()> {
+        let mut unwritten = self.unwritten.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut file = self.lock();
+        write_out(&mut file, &mut unwritten)?;
+        unwritten.extend_from_slice(line);
+        write_out(&mut file, &mut unwritten)
     }
 
     /// If the new file cannot be created, the log continues in the old one.
@@ -157,6 +176,19 @@ impl LogFile {
     pub(super) fn lock(&self) -> MutexGuard<'_, File> {
         self.file.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+/// Removes from `bytes` what it has written.
+fn write_out(file: &mut File, bytes: &mut Vec<u8>) -> io::Result<()> {
+    while !bytes.is_empty() {
+        match file.write(bytes) {
+            Ok(0) => return Err(io::ErrorKind::WriteZero.into()),
+            Ok(count) => drop(bytes.drain(..count)),
+            Err(why) if why.kind() == io::ErrorKind::Interrupted => {}
+            Err(why) => return Err(why),
+        }
+    }
+    Ok(())
 }
 
 /// Does not follow links of other users, because the log directory may belong to SlurmUser.
@@ -181,6 +213,20 @@ mod tests {
         log.reopen().unwrap();
         log.lock().write_all(b"two\n").unwrap();
         assert_eq!([old, path].map(|file| fs::read_to_string(file).unwrap()), ["one\n", "two\n"]);
+    }
+
+    #[test]
+    fn a_failed_write_is_an_error_until_its_line_is_written() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("log");
+        let log = LogFile::open(&path).unwrap();
+        *log.lock() = File::open(&path).unwrap();
+        for line in ["first\n", "dropped\n", ""] {
+            assert!(log.append(line.as_bytes()).is_err(), "{line:?}");
+        }
+        log.reopen().unwrap();
+        log.append(&[]).unwrap();
+        assert_eq!(fs::read_to_string(path).unwrap(), "first\n");
     }
 
     #[test]

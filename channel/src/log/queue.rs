@@ -5,12 +5,10 @@ use std::io;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use crate::outside::RunningCall;
+use crate::outside::{HANGS_AFTER, RunningCall};
 
 /// Lines that wait for one output, bytes. Further ones are dropped and counted.
 const WAITING_BYTES_MAX: usize = 4 << 20;
-/// A write that has not returned after this time is listed as a hang.
-const HANGS_AFTER: Duration = Duration::from_secs(3);
 
 /// One piece of work for the thread of an output.
 pub(super) enum Entry {

@@ -6,8 +6,6 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use muster_proto::wire::Trouble;
-
 static CALLS: Mutex<BTreeMap<u64, Call>> = Mutex::new(BTreeMap::new());
 static NEXT_NUMBER: AtomicU64 = AtomicU64::new(0);
 
@@ -41,22 +39,13 @@ impl fmt::Display for Hang {
     }
 }
 
-impl From<Hang> for Trouble {
-    fn from(hang: Hang) -> Self {
-        Self {
-            subject: hang.subject.to_owned(),
-            why: format!("{} does not answer", hang.target),
-            lasted_s: hang.lasted.as_secs(),
-            is_hang: true,
-        }
-    }
-}
-
 /// Keeps a call in the list until it is dropped.
-pub(crate) struct RunningCall(u64);
+#[derive(Debug)]
+pub struct RunningCall(u64);
 
 impl RunningCall {
-    pub(crate) fn begin(subject: &'static str, target: String, hangs_after: Duration) -> Self {
+    /// The call is listed as a hang of `target` when it has lasted for `hangs_after`.
+    pub fn begin(subject: &'static str, target: String, hangs_after: Duration) -> Self {
         let number = NEXT_NUMBER.fetch_add(1, Ordering::Relaxed);
         calls().insert(number, Call { subject, target, began: Instant::now(), hangs_after });
         Self(number)

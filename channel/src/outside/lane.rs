@@ -12,7 +12,7 @@ use tokio::sync::{Semaphore, oneshot};
 use super::hangs::RunningCall;
 
 /// A call that has not returned after this time is listed as a hang, unless its lane has another time.
-pub(super) const HANGS_AFTER: Duration = Duration::from_secs(3);
+pub const HANGS_AFTER: Duration = Duration::from_secs(3);
 /// Calls of one lane that run at once for one target. A path that hangs then leaves threads for the other paths.
 const THREADS_PER_TARGET_MAX: usize = 4;
 

@@ -8,14 +8,29 @@
 //!
 //! A call that has passed its deadline is not undone. It may still take effect when the outside answers again.
 //!
+//! [`Trials`] finds a fault before a job does. A daemon gives it a [`Thing`] for each path of its configuration, and reports the
+//! [`Finding`]s.
+//!
 //! May wait: only on the threads of the lanes, never on that of a caller.
 
+mod finding;
+mod folders;
 mod hangs;
 mod lane;
+mod patterns;
 mod program;
 mod resident;
+mod startable;
+mod thing;
+mod trials;
 
-pub(crate) use hangs::RunningCall;
-pub use hangs::{Hang, hangs};
-pub use lane::{Lane, Unanswered};
+pub use finding::{Fault, Finding, FindingsLog};
+pub(crate) use folders::check_folder;
+pub use folders::{check_by_writing, check_writable, nearest_folder};
+pub use hangs::{Hang, RunningCall, hangs};
+pub use lane::{HANGS_AFTER, Lane, Unanswered};
+pub use patterns::{is_pattern, matching, programs};
 pub use resident::Resident;
+pub use startable::{PATH, check_library};
+pub use thing::{TRIAL_PAUSE, Thing};
+pub use trials::{SLOW_CALLS_MIN, SLOW_FROM, Trials};

@@ -21,7 +21,7 @@ use super::files::{FileError, Secrecy, Stamp, read_guarded};
 use super::parameters::{Migration, TlsWords};
 use super::server_verifier::ServerVerifier;
 use super::validity::ends_at_s;
-use crate::outside::Lane;
+use crate::outside::{Lane, Thing};
 use crate::peers::identity::{ExpectedPeer, Identity, Role};
 use crate::peers::peer::Rules;
 use crate::platform::WallClock;
@@ -114,6 +114,17 @@ impl Tls {
             }
             Err(why) => tracing::warn!("new certificates are not used, the older ones are: {why}"),
         }
+    }
+
+    /// The files for the daemon's trials. They are tried together, because they have to fit each other.
+    pub fn thing(self: &Arc<Self>) -> Thing {
+        let paths = files(&self.words, &self.own).into_iter().flatten();
+        let paths: Vec<String> = paths.map(|path| path.display().to_string()).collect();
+        let tls = self.clone();
+        Thing::new("TLSParameters", paths.join(" or "), move || {
+            // May wait: a trial runs in a lane.
+            read(&tls.words, &tls.own, &tls.owners).map(drop).map_err(|why| why.to_string())
+        })
     }
 
     /// Sets the runtime for handshakes. Each takes a millisecond of computing, which would delay other work of a runtime such as Raft's. Has an

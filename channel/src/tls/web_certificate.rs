@@ -10,7 +10,7 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use super::error::TlsError;
 use super::files::{Secrecy, Stamp, read_guarded};
 use super::material::{HTTP1, HTTP2, REFRESH_MAX};
-use crate::outside::Lane;
+use crate::outside::{Lane, Thing};
 
 static FILES: Lane = Lane::new("the certificate of the REST API", 1);
 
@@ -32,6 +32,19 @@ impl WebCertificate {
         let files = [cert, key].map(Path::to_owned);
         let (targets, stamps) = resolve(&files);
         Ok(Self { stamps: Mutex::new(stamps), config: Mutex::new(load(&targets)?), files })
+    }
+
+    /// The two files for the daemon's trials. They are tried together, because they have to fit each other.
+    pub fn thing(cert: &Path, key: &Path) -> Thing {
+        let mut target = cert.display().to_string();
+        if key != cert {
+            target += &format!(" or {}", key.display());
+        }
+        let files = [cert, key].map(Path::to_owned);
+        Thing::new("muster_rest_cert", target, move || {
+            // May wait: a trial runs in a lane.
+            load(&resolve(&files).0).map(drop).map_err(|why| why.to_string())
+        })
     }
 
     /// While the files are being replaced, or their file system hangs, the old pair stays in use.

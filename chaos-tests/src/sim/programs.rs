@@ -65,10 +65,6 @@ impl Programs for SimPrograms {
         Box::pin(async move { Ok(vec![pattern.into()]) })
     }
 
-    fn try_start<'a>(&'a self, _: ProgramKind, _: &'a str) -> BoxFuture<'a, Result<(), String>> {
-        Box::pin(async { Ok(()) })
-    }
-
     fn interpreter(&self) -> BoxFuture<'_, std::io::Result<Box<dyn Interpreter>>> {
         let interpreter = super::scripts::SimInterpreter { oracle: self.oracle.clone(), random: self.random.clone() };
         Box::pin(async { Ok(Box::new(interpreter) as Box<dyn Interpreter>) })

@@ -12,4 +12,5 @@ pub(crate) use administrators::Administrators;
 pub(crate) use authenticator::Authenticator;
 pub(crate) use session_tokens::SessionTokens;
 pub(crate) use token_files::WebTokens;
+pub(crate) use token_keys::token_key_things;
 pub(crate) use web_tokens::Login;

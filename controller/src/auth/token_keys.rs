@@ -1,6 +1,6 @@
 //! Reads the keys of JSON web tokens from the files that `AuthAltParameters` names.
 //!
-//! May wait: only `WebTokens::read_files` reads the keys.
+//! May wait: only `WebTokens::read_files` and the trials read the keys.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -9,6 +9,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use jsonwebtoken::DecodingKey;
+use muster_channel::outside::Thing;
 use muster_dialect::conf::Config;
 use serde_json::Value as Json;
 
@@ -33,15 +34,61 @@ pub(super) struct TokenKeys {
 impl TokenKeys {
     /// `own_key`: that of `muster init`, which counts if the site has none. `Err`: a text for the administrator.
     pub(super) fn read(config: &Config, own_key: Option<&Path>) -> Result<Self, String> {
-        let named =
-            |word: &str| config.auth_alt_parameters.get(word).filter(|_| config.has_auth_jwt()).map(PathBuf::from);
-        let of_site = Path::new(&config.state_save_location).join(DEFAULT_SECRET);
-        let own_key = own_key.filter(|_| !(config.has_auth_jwt() && of_site.exists()));
-        let default = || named("jwks").is_none().then(|| own_key.map_or(of_site, Path::to_owned));
-        let public = named("jwks").map(|path| read(&path, OTHERS_WRITE, public_keys)).transpose()?;
-        let secret = named("jwt_key").or_else(default).map(|path| read(&path, OTHERS_ALL, secret)).transpose()?;
+        let public = named(config, "jwks").map(|path| read_public(&path)).transpose()?;
+        let secret = match named(config, "jwt_key") {
+            Some(path) => Some(read_secret(&path)?),
+            None if public.is_some() => None,
+            None => Some(read_secret(default_secret(&site_secret(config), config.has_auth_jwt(), own_key))?),
+        };
         Ok(Self { secret, public: public.unwrap_or_default() })
     }
+}
+
+/// The files of the keys, for the controller's trials.
+pub(crate) fn token_key_things(config: &Config, own_key: Option<&Path>) -> Vec<Thing> {
+    let mut things = Vec::new();
+    if !config.takes_web_tokens(own_key.is_some()) {
+        return things;
+    }
+    if let Some(path) = named(config, "jwks") {
+        things.push(Thing::new("jwks", path.display().to_string(), move || read_public(&path).map(drop)));
+    }
+    if let Some(path) = named(config, "jwt_key") {
+        things.push(Thing::new("jwt_key", path.display().to_string(), move || read_secret(&path).map(drop)));
+    }
+    if things.is_empty() {
+        let of_site = site_secret(config);
+        let has_auth_jwt = config.has_auth_jwt();
+        let own_key = own_key.map(Path::to_owned);
+        things.push(Thing::new("jwt_key", "its default file", move || {
+            read_secret(default_secret(&of_site, has_auth_jwt, own_key.as_deref())).map(drop)
+        }));
+    }
+    things
+}
+
+fn named(config: &Config, word: &str) -> Option<PathBuf> {
+    config.auth_alt_parameters.get(word).filter(|_| config.has_auth_jwt()).map(PathBuf::from)
+}
+
+fn site_secret(config: &Config) -> PathBuf {
+    Path::new(&config.state_save_location).join(DEFAULT_SECRET)
+}
+
+/// The file that counts if the configuration names none.
+fn default_secret<'a>(of_site: &'a Path, has_auth_jwt: bool, own_key: Option<&'a Path>) -> &'a Path {
+    match own_key {
+        Some(own_key) if !(has_auth_jwt && of_site.exists()) => own_key,
+        _ => of_site,
+    }
+}
+
+fn read_public(path: &Path) -> Result<BTreeMap<String, DecodingKey>, String> {
+    read(path, OTHERS_WRITE, public_keys)
+}
+
+fn read_secret(path: &Path) -> Result<Vec<u8>, String> {
+    read(path, OTHERS_ALL, secret)
 }
 
 /// `forbidden`: bits that the file's mode must not have.

@@ -8,6 +8,7 @@ use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 
 use muster_channel::link_flags;
+use muster_channel::outside::Thing;
 use muster_dialect::conf::Config;
 
 use super::flags::Flags;
@@ -26,6 +27,11 @@ impl PidFile {
                 Self(None)
             }
         }
+    }
+
+    /// The file for the controller's trials, if it was written.
+    pub(super) fn thing(&self) -> Option<Thing> {
+        Some(Thing::folder_of("SlurmctldPidFile", self.0.as_ref()?))
     }
 }
 

@@ -39,7 +39,10 @@ pub(super) fn serve(plan: Plan, pid_file: PidFile, record: Option<StateRecord>, 
         let Protected { protection, credentials, tls, .. } = protected;
         let platform = Platform::real().with_tls(tls.as_ref());
         let home = tls.as_ref().and_then(|tls| tls.home().cloned());
+        let mut own_files = Vec::from_iter(muster_channel::log::thing("SlurmctldLogFile"));
+        own_files.extend(pid_file.thing());
         if let Some(tls) = tls {
+            own_files.push(tls.thing());
             tokio::spawn(tls::renew_loop(tls.clone(), plan.config.controller_addresses()));
             tls.handshakes_on(Handle::current());
             tokio::spawn(tls.watch());
@@ -52,6 +55,7 @@ pub(super) fn serve(plan: Plan, pid_file: PidFile, record: Option<StateRecord>, 
         )
         .await?;
         protection.record_start(&auth::record(&plan));
+        controller.try_regularly(own_files);
         follow_signals(controller, record, &plan, ready).await
     });
     drop((stop_raft, stop_listings));

@@ -137,7 +137,12 @@ impl Sender {
             };
             let controller = &self.term.controller;
             let is_too_old = record.job.now_ms.saturating_sub(record.job.row.end_ms) > RECORD_AGE_MS_MAX;
-            match receiver.deliver(&*controller.settings.programs, &record, &controller.counters).await {
+            let sent = Instant::now();
+            let result = receiver.deliver(&*controller.settings.programs, &record, &controller.counters).await;
+            if let (Ok(()), Some(server)) = (&result, receiver.server_name()) {
+                controller.health.troubles.record_answer(ProgramKind::Feed.key(), server, sent.elapsed());
+            }
+            match result {
                 Ok(()) => command.delivered.push(position),
                 Err(_) if is_too_old => command.dropped.push(position),
                 Err(why) => failure = Some(format!("job {}: {}", record.job.id(), one_line(why))),

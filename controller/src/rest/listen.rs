@@ -1,10 +1,12 @@
 //! The sockets of the REST API, and the files that it reads while it runs.
 
+use std::io;
+use std::os::unix::fs::FileTypeExt;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use muster_channel::outside::Lane;
+use muster_channel::outside::{Lane, Thing};
 use muster_channel::tls::{WebCertificate, listen_for_browsers};
 use muster_channel::{Listener, Net, Tcp, listen_unix};
 
@@ -24,6 +26,9 @@ pub(crate) async fn listeners(controller: &ControllerContext) -> Vec<Box<dyn Lis
     }
     if let Some(path) = config.rest_socket() {
         opened.push(listen_unix(Path::new(path)).await.map_err(|why| format!("{path}: {why}")));
+        // May wait: a trial runs in a lane.
+        let socket = Thing::at("muster_rest_socket", path, |path| check_socket(path));
+        controller.health.troubles.trials.add_permanent([socket]);
     }
     if !opened.is_empty() && !config.takes_web_tokens(has_own_key) {
         tracing::error!("the REST API refuses every request: it needs AuthAltTypes=auth/jwt");
@@ -44,10 +49,16 @@ async fn listen_tcp(controller: &ControllerContext, port: Result<u16, String>) -
     let Some((cert, key)) = controller.local_config.rest_certificate() else {
         return controller.platform.net.listen(&address).await.map_err(failed);
     };
+    controller.health.troubles.trials.add_permanent([WebCertificate::thing(Path::new(cert), Path::new(key))]);
     // May wait: this runs once, when the controller starts.
     let certificate = WebCertificate::read(Path::new(cert), Path::new(key)).map_err(|why| why.to_string())?;
     let plain = Tcp.listen(&address).await.map_err(failed)?;
     listen_for_browsers(plain, certificate, controller.platform.wall_ms.clone()).map_err(failed)
+}
+
+/// Blocks: it looks at the file.
+fn check_socket(path: &Path) -> io::Result<()> {
+    if std::fs::metadata(path)?.file_type().is_socket() { Ok(()) } else { Err(io::Error::other("it is no socket")) }
 }
 
 /// Reads the keys that the configuration in force names, again and again.

@@ -20,7 +20,6 @@ pub(crate) mod program;
 mod reservations;
 pub(crate) mod scratch;
 pub(crate) mod script;
-mod startable;
 pub(crate) mod users;
 pub(crate) mod worker_pool;
 

@@ -6,7 +6,8 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use muster_channel::BoxFuture;
-use muster_channel::outside::{Lane, hangs};
+pub(super) use muster_channel::outside::PATH;
+use muster_channel::outside::{self, Lane};
 use muster_dialect::conf::Config;
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
@@ -14,17 +15,12 @@ use tokio::process::{Child, Command};
 use tokio::time::{Instant, timeout};
 
 use super::interpreter::{Interpreter, WorkerProcess};
-use super::startable;
 
-/// `PATH` of the site's programs.
-pub(super) const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 /// Longest value of a variable, bytes. The kernel refuses 128 KiB with the name.
 const VALUE_BYTES_MAX: usize = 127 * 1024;
 
 /// A file system that takes longer to start a program, or to list a directory of programs, hangs.
 pub(super) const START_MAX: Duration = Duration::from_secs(10);
-/// The same for a trial, which reads less.
-const TRIAL_MAX: Duration = Duration::from_secs(5);
 /// Threads for one kind of program. Three paths can hang before a fourth has to wait.
 const THREADS_MAX: usize = 16;
 
@@ -133,9 +129,6 @@ pub trait Programs: Send + Sync + 'static {
     fn matching<'a>(&'a self, kind: ProgramKind, pattern: &'a str)
     -> BoxFuture<'a, Result<Vec<PathBuf>, ProgramError>>;
 
-    /// Checks that each of those programs could be started. The error names the path.
-    fn try_start<'a>(&'a self, kind: ProgramKind, pattern: &'a str) -> BoxFuture<'a, Result<(), String>>;
-
     /// Starts a worker for a Lua script.
     fn interpreter(&self) -> BoxFuture<'_, io::Result<Box<dyn Interpreter>>>;
 
@@ -161,28 +154,14 @@ impl Programs for Processes {
     ) -> BoxFuture<'a, Result<Vec<PathBuf>, ProgramError>> {
         Box::pin(async move {
             let owned = pattern.to_owned();
-            if !startable::is_pattern(pattern) {
+            if !outside::is_pattern(pattern) {
                 return Ok(vec![owned.into()]);
             }
             let lane = kind.lane();
-            match lane.io(pattern, START_MAX, move || startable::matching(&owned)).await {
+            match lane.io(pattern, START_MAX, move || outside::matching(&owned)).await {
                 Ok(paths) => Ok(paths),
                 Err(why) if why.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
                 Err(why) => Err(ProgramError::NotStarted(format!("{pattern}: {why}"))),
-            }
-        })
-    }
-
-    fn try_start<'a>(&'a self, kind: ProgramKind, pattern: &'a str) -> BoxFuture<'a, Result<(), String>> {
-        Box::pin(async move {
-            let owned = pattern.to_owned();
-            let lane = kind.lane();
-            let checked = lane.call(pattern, TRIAL_MAX, move || startable::check(&owned)).await;
-            match checked {
-                // The trial has only waited for its turn, behind many starts.
-                Err(_) if !hangs().iter().any(|hang| hang.subject == kind.key()) => Ok(()),
-                Err(why) => Err(why.to_string()),
-                Ok(result) => result,
             }
         })
     }

@@ -21,14 +21,14 @@ const NEW: u32 = 2;
 struct Site {
     disks: Vec<MemoryDisk>,
     running: Vec<Controller>,
-    /// The controller on whose host no program of the site can be started.
+    /// The controller that tries the programs of the site, and so finds a missing one.
     lacks_programs: Option<usize>,
 }
 
-/// A host that lacks every program.
-struct NoPrograms;
+/// A host whose programs are not tried, so that it seems to have them all.
+struct AllPrograms;
 
-impl Programs for NoPrograms {
+impl Programs for AllPrograms {
     fn run<'a>(&'a self, call: ProgramCall<'a>) -> BoxFuture<'a, Result<(), ProgramError>> {
         Processes.run(call)
     }
@@ -41,8 +41,8 @@ impl Programs for NoPrograms {
         Processes.matching(kind, pattern)
     }
 
-    fn try_start<'a>(&'a self, _: ProgramKind, pattern: &'a str) -> BoxFuture<'a, Result<(), String>> {
-        Box::pin(async move { Err(format!("{pattern} is missing")) })
+    fn is_simulated(&self) -> bool {
+        true
     }
 
     fn interpreter(&self) -> BoxFuture<'_, io::Result<Box<dyn Interpreter>>> {
@@ -75,8 +75,8 @@ impl Site {
     async fn start(&self, at: usize, level: u32) -> Controller {
         let mut settings = settings(NAMES[at], &self.disks[at], self.addresses());
         settings.feature_level_max = Some(level);
-        if self.lacks_programs == Some(at) {
-            settings.programs = Arc::new(NoPrograms);
+        if self.lacks_programs != Some(at) {
+            settings.programs = Arc::new(AllPrograms);
         }
         start_with(settings).await
     }
@@ -209,7 +209,7 @@ async fn an_upgrade_is_not_finished_while_a_follower_lacks_a_program_that_would_
     let level = Feature::CompletionFeed.level();
     let mut site = Site::old().await;
     let mut files = files();
-    files.files[0].text.push_str("JobCompType=jobcomp/script\nJobCompLoc=/bin/true\n");
+    files.files[0].text.push_str("JobCompType=jobcomp/script\nJobCompLoc=/nonexistent/feed\n");
     let request = Reconfigure { files: Some(files), force: true, ..Reconfigure::default() };
     call(&client_of(0, site.addresses()), request::Body::Reconfigure(request)).await;
     site.lacks_programs = Some(2);
@@ -218,8 +218,8 @@ async fn an_upgrade_is_not_finished_while_a_follower_lacks_a_program_that_would_
     }
     soon(async { while site.list().await.replicas.iter().all(|it| it.problems.is_empty()) {} }).await;
     let (root, finish) = (client_of(0, site.addresses()), || request::Body::FinishUpgrade(FinishUpgrade {}));
-    let cause = "c cannot run a program or script of the site: JobCompLoc: /bin/true is missing";
-    soon(async { while !refused(&root, finish()).await.1.ends_with(cause) {} }).await;
+    let cause = "c cannot run a program or script of the site: JobCompLoc: /nonexistent/feed: No such file";
+    soon(async { while !refused(&root, finish()).await.1.contains(cause) {} }).await;
     assert_eq!(site.list().await.feature_level, OLD);
 
     site.lacks_programs = None;

@@ -242,7 +242,7 @@ impl Configuration {
     }
 
     /// The leader has not checked a file of this host. With errors in it, the node has no helpers.
-    fn feature_helpers(&self) -> FeatureHelpers {
+    pub(super) fn feature_helpers(&self) -> FeatureHelpers {
         let parsed = self.config.extension(&conf::extensions::FEATURE_HELPERS).map(FeatureHelpers::parse);
         parsed.and_then(|it| it.inspect_err(|why| warn!("{why}")).ok()).unwrap_or_default()
     }

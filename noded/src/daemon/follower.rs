@@ -23,7 +23,7 @@ use tracing::{error, info, warn};
 
 use super::configuration::{Configuration, config_store, host_name, read_own_files};
 use super::flags::Flags;
-use super::log;
+use super::{log, trials};
 
 /// Between two looks at plugstack.conf.
 const PLUGSTACK_PAUSE: Duration = Duration::from_secs(1);
@@ -151,7 +151,10 @@ impl ConfigFollower for Follower {
         log::reconfigure(&newer.config);
         self.supervisors.reconfigure(newer.step_settings());
         self.plugins.send_replace(Some(newer.plugins()));
-        self.meters.send_replace(newer.meters());
+        let meters = newer.meters();
+        // May wait: this runs in the lane of the configuration.
+        trials::configure(&newer, &meters);
+        self.meters.send_replace(meters);
         let needs_restart = self.started.needs_restart(&newer, &self.flags);
         let keys = needs_restart.join(", ");
         self.progress().needs_restart = needs_restart;

@@ -4,7 +4,6 @@ mod configuration;
 mod dynamic;
 mod flags;
 mod follower;
-mod hangs;
 mod hardware_line;
 mod joined;
 mod log;
@@ -13,6 +12,7 @@ mod protection;
 mod restart;
 mod run;
 mod sackd;
+mod trials;
 
 pub(crate) use pam::main as pam;
 pub(crate) use run::main;

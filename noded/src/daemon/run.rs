@@ -27,7 +27,7 @@ use super::configuration::{Configuration, config_store, slurm_conf};
 use super::flags::{Command, Flags, version};
 use super::follower::{Follower, OwnFiles, Progress};
 use super::restart::{Invocation, is_restarted};
-use super::{hangs, hardware_line, joined, log, protection};
+use super::{hardware_line, joined, log, protection, trials};
 
 /// A daemon without a journal could not remember what it did.
 const JOURNAL_FAILED: &str =
@@ -132,7 +132,7 @@ async fn serve(
     spool: &Spool,
 ) -> Result<Stop> {
     reap_inherited();
-    tokio::spawn(hangs::log_loop());
+    tokio::spawn(muster_noded::host::log_troubles_loop());
     let mut settings = configuration.settings(flags, spool)?;
     let Protected { credentials, tls, .. } = protection::protect(configuration, &settings.listen, &platform).await?;
     let journal = Arc::new(FileJournal::open(&spool.journal()).context("the node's journal")?.with_room());
@@ -152,6 +152,8 @@ async fn serve(
     info!("{} as node {} of cluster {}", version(), settings.node_name, settings.cluster);
     let controllers = settings.controllers.join(", ");
     let steps: Arc<dyn Steps> = Arc::new(supervisors.clone());
+    // May wait: there is no session yet.
+    trials::start(configuration, &follower.meters.borrow(), tls.as_ref());
     if tls.as_ref().is_some_and(|tls| tls.home().is_some()) {
         tokio::spawn(joined::renew_loop(settings.controllers.clone()));
     }

@@ -2,6 +2,7 @@
 
 mod hardware;
 mod identity;
+mod troubles;
 
 pub(crate) mod launch_error;
 pub(crate) mod own_program;
@@ -11,6 +12,8 @@ pub(crate) mod topology;
 
 pub use hardware::{Load, discover};
 pub use identity::{boot_clock, boot_id, boot_ms, machine_hash};
+pub use troubles::{TRIALS, log_troubles_loop};
 
 pub(crate) use hardware::{load, memory_mib};
 pub(crate) use identity::{read_boot_id, since_boot_ms};
+pub(crate) use troubles::troubles;

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use muster_channel::outside::Lane;
+use muster_channel::outside::{Lane, Thing};
 use muster_channel::{BoxFuture, read_configuration};
 use muster_dialect::conf::{ACCT_GATHER_CONF, Config, EnergyConf, InletSensor, NodeConf};
 use muster_model::energy::{MeterValue, Sample};
@@ -30,6 +30,8 @@ static METERS: Lane = Lane::new("meters", 1).hangs_after(Duration::from_secs(10)
 pub struct MeterSettings {
     energy: EnergyConf,
     inlet: Option<InletSensor>,
+    /// Why the last sample had no inlet temperature.
+    inlet_failure: watch::Sender<Option<String>>,
     node_cpus: u32,
 }
 
@@ -49,7 +51,20 @@ impl MeterSettings {
         if let Some(InletSensor::File(path)) = &mut inlet {
             *path = path.replace("%n", &node.name);
         }
-        Self { energy, inlet, node_cpus: node.cpus }
+        Self { energy, inlet, inlet_failure: watch::Sender::new(None), node_cpus: node.cpus }
+    }
+
+    /// The file of the inlet temperature, for the node's trials. A read would wake the sensor, so the trial only looks
+    /// for the file, and reports what the last sample has found in it.
+    #[must_use]
+    pub fn inlet_thing(&self) -> Option<Thing> {
+        let Some(InletSensor::File(path)) = self.inlet.clone() else { return None };
+        let failure = self.inlet_failure.subscribe();
+        Some(Thing::new("muster_inlet", path.clone(), move || {
+            // May wait: a trial runs in a lane.
+            std::fs::metadata(&path).map_err(|why| format!("{path}: {why}"))?;
+            failure.borrow().clone().map_or(Ok(()), Err)
+        }))
     }
 
     fn is_on(&self) -> bool {
@@ -148,6 +163,7 @@ impl Reader {
             Some(InletSensor::Dcmi) | None => bmc.inlet_millidegrees,
         };
         let inlet = inlet.map(|it| it.and_then(plausible)).transpose();
+        settings.inlet_failure.send_replace(inlet.clone().err());
         let failures: BTreeSet<String> =
             meters.iter().filter_map(|it| it.as_ref().err()).chain(inlet.as_ref().err()).cloned().collect();
         failures.difference(&self.failures).for_each(|why| warn!("a meter gives no reading: {why}"));

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use muster_channel::outside::Resident;
-use muster_channel::{BoxFuture, BoxStream, outside};
+use muster_channel::{BoxFuture, BoxStream};
 use muster_dialect::conf::HealthCheck;
 use muster_model::agent::{AttemptKey, FoundStep, Input, StepKey, SupervisorState};
 use muster_proto::durable::{Measure, RecordFeatures};
@@ -402,7 +402,7 @@ impl Steps for Supervisors {
     }
 
     fn troubles(&self) -> Vec<Trouble> {
-        outside::hangs().into_iter().map(Trouble::from).collect()
+        crate::host::troubles()
     }
 
     fn program(&self) -> Option<PathBuf> {

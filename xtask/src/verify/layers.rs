@@ -34,7 +34,7 @@ const LAYERS: &[(&str, &str)] = &[
     ),
     (
         "channel/src",
-        "connections, descriptors, files, groups, names, outside, programs, session_tokens, symlinks, time_zone, x11 \
+        "connections, descriptors, files, groups, names, outside, session_tokens, symlinks, time_zone, x11 \
          ← credentials, log, peers ← home, network ← platform, server, slurm_key ← client, tls ← joining",
     ),
     ("fields/src", "key, note, value ← request ← field ← records ← accounts ← json, own, script, text ← completion"),

@@ -63,6 +63,11 @@ impl Elasticsearch {
         })
     }
 
+    /// Names the server without its password.
+    pub(super) fn name(&self) -> String {
+        format!("the server {}", self.login_and_address().1)
+    }
+
     fn login_and_address(&self) -> (&str, &str) {
         let authority = self.url.authority().map_or("", |it| it.as_str());
         authority.rsplit_once('@').unwrap_or(("", authority))

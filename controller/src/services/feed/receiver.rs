@@ -7,7 +7,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use muster_channel::outside::Lane;
+use muster_channel::outside::{HANGS_AFTER, Lane, RunningCall};
 use muster_dialect::conf::Feed;
 use muster_dialect::conf::extensions::JOB_COMPLETION;
 use muster_dialect::raw;
@@ -48,6 +48,11 @@ impl Receiver {
         Some(Self { feed: config.conf.feed()?, config, worker: None, server: None })
     }
 
+    /// The name of the server that has been sent a record, if the receiver is one.
+    pub(crate) fn server_name(&self) -> Option<String> {
+        self.server.as_ref().map(Elasticsearch::name)
+    }
+
     /// The error is for the log.
     pub(crate) async fn deliver(
         &mut self,
@@ -77,6 +82,7 @@ impl Receiver {
             Feed::Lua => self.call_script(programs, record).await,
             Feed::Elasticsearch(url) => {
                 let server = self.server.get_or_insert(Elasticsearch::parse(&url)?);
+                let _running = RunningCall::begin(ProgramKind::Feed.key(), server.name(), HANGS_AFTER);
                 let posted = tokio::time::timeout(DELIVERY_MAX, server.post(record, counters)).await;
                 posted.map_err(|_| "the server does not answer")?.map_err(|why| format!("{why:#}"))
             }

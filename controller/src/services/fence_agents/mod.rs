@@ -8,3 +8,4 @@ mod process;
 
 pub use agent::{FenceAction, FenceAgents, FenceCall, FenceSaid, NoAgents};
 pub use process::ProcessAgents;
+pub(crate) use process::password_thing;

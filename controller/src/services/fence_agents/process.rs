@@ -19,7 +19,7 @@ use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
 use muster_channel::BoxFuture;
-use muster_channel::outside::Lane;
+use muster_channel::outside::{Lane, Thing};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
 use tokio::process::Command;
 
@@ -50,6 +50,13 @@ impl FenceAgents for ProcessAgents {
             }
         })
     }
+}
+
+/// A `PasswordFile` for the controller's trials.
+pub(crate) fn password_thing(path: &str) -> Thing {
+    let file = path.to_owned();
+    // May wait: a trial runs in a lane.
+    Thing::at("PasswordFile", path, move |_| password(&file).map(drop))
 }
 
 async fn run(call: &FenceCall, limit: Duration) -> Result<FenceSaid, String> {

@@ -1,60 +1,107 @@
-//! Tries whether this host can start the programs and load the scripts that a configuration gives to controllers.
+//! The programs, scripts, files and folders that a configuration gives to controllers, as things for the trials.
 //!
 //! No program is run. A script is loaded in a worker of its own, and none of its functions is called.
 
 use std::collections::BTreeSet;
+use std::io::{self, ErrorKind};
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
 
-use futures::future::join_all;
+use muster_channel::outside::{Fault, Finding, TRIAL_PAUSE, Thing, check_writable, nearest_folder};
 use muster_dialect::conf::extensions::{self, ExtensionFile};
 use muster_dialect::conf::{Config, Feed};
+use muster_model::config::InForce;
 
+use crate::services::fence_agents::password_thing;
 use crate::services::program::{ProgramKind, Programs, reboot_program};
-use crate::services::script::Worker;
+use crate::services::script::{Worker, one_line};
 
 /// Many sites send no mail, and have no such program.
 const DEFAULT_MAIL_PROG: &str = "/bin/mail";
+/// A program whose trial has waited for so long cannot be started.
+const TRIAL_MAX: Duration = Duration::from_secs(5);
+/// Pause between two trials of a script. Each starts a process and runs the script's top level.
+const SCRIPTS_PAUSE: Duration = Duration::from_secs(15);
+/// The same pause while a script cannot be loaded.
+const FAILED_SCRIPTS_PAUSE: Duration = Duration::from_secs(3);
+/// Each node may have its own `PasswordFile`. The pause between two trials grows by this time for each.
+const PAUSE_PER_PASSWORD: Duration = Duration::from_millis(100);
 
-/// A program that cannot be started, or a script that cannot be loaded.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct SiteFailure {
-    /// The key of the configuration, or the name of the script.
-    pub(crate) key: &'static str,
-    /// It names the path.
-    pub(crate) why: String,
-}
-
-impl SiteFailure {
-    /// Whether a controller without this failure should lead instead.
-    pub(crate) fn is_needed(&self) -> bool {
-        self.key != ProgramKind::Mail.key()
+/// Whether the finding says that the thing cannot be used now.
+pub(super) fn is_failure(finding: &Finding) -> bool {
+    match finding.fault {
+        Fault::Fails(_) => true,
+        Fault::Hangs => finding.lasted >= TRIAL_MAX,
+        Fault::IsSlow(_) => false,
     }
 }
 
-/// Tries all programs at the same time, so that one which hangs does not delay the others.
-pub(crate) async fn try_programs(programs: &dyn Programs, config: &Config) -> Vec<SiteFailure> {
-    let trials = configured(config).into_iter().map(|(kind, pattern)| try_pattern(programs, kind, pattern));
-    join_all(trials).await.into_iter().flatten().collect()
+/// The keys of the programs and scripts without which a controller should leave the lead to another one.
+pub(super) fn needed_keys(config: &Config) -> Vec<&'static str> {
+    let kinds = configured(config).into_iter().map(|(kind, _)| kind).filter(|kind| *kind != ProgramKind::Mail);
+    let mut keys: Vec<&str> = kinds.map(ProgramKind::key).collect();
+    keys.dedup();
+    keys.extend(script_files(config).map(|file| file.extension.name));
+    keys
 }
 
-/// Loads all scripts at the same time.
-pub(crate) async fn try_scripts(programs: &dyn Programs, config: &Config) -> Vec<SiteFailure> {
-    let mut trials = Vec::new();
-    for extension in extensions::ALL {
-        if !extension.functions.is_empty() && config.uses(extension) {
-            trials.extend(config.extension(extension).map(|file| try_script(programs, file, config)));
-        }
+/// Leadership depends on programs, so they are tried with the `pause` of the health checks.
+pub(super) fn programs(config: &Config, pause: Duration) -> Vec<Thing> {
+    configured(config).into_iter().map(|(kind, pattern)| Thing::program(kind.key(), &pattern).every(pause)).collect()
+}
+
+pub(super) fn scripts(programs: &Arc<dyn Programs>, config: &Arc<InForce>) -> Vec<Thing> {
+    script_files(&config.conf).map(|file| script(programs.clone(), file.clone(), config.clone())).collect()
+}
+
+/// Nothing is written, because these folders are often shared. The duty that uses one reports a write that fails.
+pub(super) fn files(config: &Config) -> Vec<Thing> {
+    let mut things = passwords(config);
+    if let Some(Feed::File(path)) = config.feed() {
+        // May wait: a trial runs in a lane.
+        things.push(Thing::at(ProgramKind::Feed.key(), path, |path| check_output(path)));
     }
-    join_all(trials).await.into_iter().flatten().collect()
+    if let Some(schedule) = &config.snapshots {
+        // May wait: a trial runs in a lane.
+        things.push(Thing::at("muster_snapshot_dir", &schedule.directory, |it| check_writable(nearest_folder(it)?)));
+    }
+    if !config.retention.archived.is_empty() {
+        // May wait: a trial runs in a lane. The final dot makes a file in place of the folder an error.
+        things.push(Thing::at("ArchiveDir", &config.retention.directory, |it| check_writable(&it.join("."))));
+    }
+    things
 }
 
-async fn try_pattern(programs: &dyn Programs, kind: ProgramKind, pattern: String) -> Option<SiteFailure> {
-    let why = programs.try_start(kind, &pattern).await.err()?;
-    Some(SiteFailure { key: kind.key(), why })
+fn script_files(config: &Config) -> impl Iterator<Item = &ExtensionFile> {
+    let used = extensions::ALL.iter().filter(|extension| !extension.functions.is_empty() && config.uses(extension));
+    used.filter_map(|extension| config.extension(extension))
 }
 
-async fn try_script(programs: &dyn Programs, file: &ExtensionFile, config: &Config) -> Option<SiteFailure> {
-    let why = Worker::try_load(programs, file, config).await.err()?;
-    Some(SiteFailure { key: file.extension.name, why })
+fn script(programs: Arc<dyn Programs>, file: ExtensionFile, config: Arc<InForce>) -> Thing {
+    let thing = Thing::bounded(file.extension.name, file.path.clone(), move || {
+        let programs = programs.clone();
+        let file = file.clone();
+        let config = config.clone();
+        Box::pin(async move { Worker::try_load(&*programs, &file, &config.conf).await.map_err(one_line) })
+    });
+    thing.every(SCRIPTS_PAUSE).after_failure(FAILED_SCRIPTS_PAUSE)
+}
+
+fn passwords(config: &Config) -> Vec<Thing> {
+    let paths: BTreeSet<&String> = config.fence.devices.iter().filter_map(|it| it.password_file.as_ref()).collect();
+    let pause = TRIAL_PAUSE.max(PAUSE_PER_PASSWORD.mul_f64(paths.len() as f64));
+    paths.into_iter().map(|path| password_thing(path).every(pause)).collect()
+}
+
+/// Checks a file that is created when it is first written.
+///
+/// Blocks: it asks the file system.
+fn check_output(path: &Path) -> io::Result<()> {
+    match check_writable(path) {
+        Err(why) if why.kind() == ErrorKind::NotFound => check_writable(path.parent().unwrap_or(path)),
+        result => result,
+    }
 }
 
 fn configured(config: &Config) -> BTreeSet<(ProgramKind, String)> {

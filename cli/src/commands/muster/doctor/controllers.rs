@@ -10,6 +10,8 @@ use super::findings::{Check, Findings, Level};
 const CLOCK_WARN_S: u64 = 5;
 /// munge refuses credentials at 300 s.
 const CLOCK_FAIL_S: u64 = 60;
+/// No job and no record depends on these, so their troubles are only warnings.
+const MINOR_SUBJECTS: [&str; 4] = ["MailProg", "SlurmctldPidFile", "SlurmdPidFile", "strigger"];
 
 /// What each controller says about itself. They were asked between the two times of `asked_s`, by this host's clock.
 pub(super) fn check_answers(findings: &mut Findings, pinged: &[ControllerAnswer], asked_s: (u64, u64)) {
@@ -65,16 +67,20 @@ fn check_needs(findings: &mut Findings, name: &str, pong: &Pong) {
 }
 
 fn check_troubles(findings: &mut Findings, host: &str, troubles: &[Trouble]) {
-    for Trouble { subject, why, lasted_s, is_hang } in troubles {
-        // No job and no record depends on these.
-        let level = if ["MailProg", "strigger"].contains(&subject.as_str()) { Level::Warning } else { Level::Failed };
-        let advice = if *is_hang {
-            "bring back the server of that path, or change the setting"
-        } else {
-            "fix it on that host: docs/operating/monitor.md, What hangs or keeps failing"
-        };
-        findings.add(Check::Duties, level, host, &format!("{subject}, for {lasted_s} s: {why}"), advice);
+    for trouble in troubles {
+        let Trouble { subject, why, lasted_s, .. } = trouble;
+        add_trouble(findings, Check::Duties, host, trouble, &format!("{subject}, for {lasted_s} s: {why}"));
     }
+}
+
+pub(super) fn add_trouble(findings: &mut Findings, check: Check, host: &str, trouble: &Trouble, what: &str) {
+    let level = if MINOR_SUBJECTS.contains(&trouble.subject.as_str()) { Level::Warning } else { Level::Failed };
+    let advice = if trouble.is_hang {
+        "check the server of that path, or change the setting"
+    } else {
+        "fix it on that host: docs/operating/monitor.md, What hangs or keeps failing"
+    };
+    findings.add(check, level, host, what, advice);
 }
 
 /// What the leader says about them.

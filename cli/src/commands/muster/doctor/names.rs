@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use futures::StreamExt;
+use muster_channel::outside::SLOW_FROM;
 use muster_dialect::address;
 use muster_proto::durable::NodeBase;
 use muster_proto::wire::NodeInfo;
@@ -33,16 +34,21 @@ pub(super) async fn check(findings: &mut Findings, site: &Site, nodes: &[NodeInf
     let deadline = Instant::now() + RESOLVED_WITHIN;
     let look_up = async |(name, address): (String, String)| {
         // A look-up cannot be cancelled, so none begins after the deadline.
-        let found = match Instant::now() < deadline {
+        let began = Instant::now();
+        let found = match began < deadline {
             true => timeout_at(deadline, tokio::net::lookup_host(address)).await.ok(),
             false => None,
         };
-        (name, found.map(|found| found.is_ok()))
+        (name, found.map(|found| found.is_ok()), began.elapsed())
     };
     let mut results = futures::stream::iter(hosts).map(look_up).buffer_unordered(AT_ONCE);
     let advice = "add it to DNS or /etc/hosts, or give its address in slurm.conf";
-    while let Some((name, found)) = results.next().await {
+    while let Some((name, found, took)) = results.next().await {
         match found {
+            Some(true) if took >= SLOW_FROM => {
+                let what = "the look-up of its address is slow";
+                findings.add(Check::Names, Level::Warning, &name, what, "check the name servers of this host");
+            }
             Some(true) => findings.ok(Check::Names, &name, "the address resolves"),
             Some(false) => findings.add(Check::Names, Level::Failed, &name, "the address does not resolve", advice),
             None => findings.add(Check::Names, Level::Failed, &name, "the name service is too slow", advice),

@@ -1,12 +1,15 @@
 //! The checks of nodes, from what they have told the leader.
 
-use muster_proto::durable::{NodeBase, NodeRow, power::State};
-use muster_proto::wire::{NodeInfo, NodeList, PowerRuleList};
+use std::collections::BTreeMap;
 
-use super::controllers::{MUNGE_ADVICE, check_certificates, check_clock, check_version};
+use muster_proto::durable::{NodeBase, NodeRow, power::State};
+use muster_proto::wire::{NodeInfo, NodeList, PowerRuleList, Trouble};
+
+use super::controllers::{MUNGE_ADVICE, add_trouble, check_certificates, check_clock, check_version};
 use super::findings::{Check, Findings, Level};
 
 pub(super) fn check(findings: &mut Findings, list: &NodeList, version: &str) {
+    let mut troubled: BTreeMap<_, Vec<(&str, &Trouble)>> = BTreeMap::new();
     for node in &list.nodes {
         let Some(row) = node.row.as_ref().filter(|row| row.base() != NodeBase::Future) else { continue };
         match obstacle(row) {
@@ -18,14 +21,7 @@ pub(super) fn check(findings: &mut Findings, list: &NodeList, version: &str) {
             continue;
         }
         for trouble in &node.troubles {
-            let what = format!("{}: {}, for {} s", trouble.subject, trouble.why, trouble.lasted_s);
-            findings.add(
-                Check::Nodes,
-                Level::Failed,
-                &row.name,
-                &what,
-                "check that file system or service on the node",
-            );
+            troubled.entry((&trouble.subject, &trouble.why)).or_default().push((&row.name, trouble));
         }
         check_version(findings, &row.name, &row.version, version);
         // A new leader knows neither before the node's next heartbeat.
@@ -33,6 +29,18 @@ pub(super) fn check(findings: &mut Findings, list: &NodeList, version: &str) {
             check_clock(findings, &row.name, ahead_ms.unsigned_abs() / 1000);
             check_certificates(findings, &row.name, node.certificates_end_s, list.now_ms / 1000);
         }
+    }
+    for nodes in troubled.values() {
+        add_shared_trouble(findings, nodes);
+    }
+}
+
+/// Nodes with the same trouble share a line, which has the longest duration. Each has noticed it at another time.
+fn add_shared_trouble(findings: &mut Findings, nodes: &[(&str, &Trouble)]) {
+    let lasted_s = nodes.iter().map(|(_, trouble)| trouble.lasted_s).max().unwrap_or_default();
+    for (name, trouble) in nodes {
+        let what = format!("{}: {}, for {lasted_s} s", trouble.subject, trouble.why);
+        add_trouble(findings, Check::Nodes, name, trouble, &what);
     }
 }
 
@@ -92,6 +100,10 @@ pub(super) fn check_power_rules(findings: &mut Findings, list: &PowerRuleList) {
 mod tests {
     use super::*;
 
+    fn missing_prolog(lasted_s: u64) -> Trouble {
+        Trouble { subject: "Prolog".into(), why: "/share/prolog: gone".into(), lasted_s, is_hang: false }
+    }
+
     #[test]
     fn each_fault_of_a_node_is_told_under_its_check() {
         let node = |name: &str, change: fn(&mut NodeInfo, &mut NodeRow)| {
@@ -110,6 +122,8 @@ mod tests {
             node("n6", |_, row| row.not_responding = true),
             node("n7", |_, row| row.not_responding = true),
             node("n8", |_, row| (row.drain, row.reason) = (true, "new fan".into())),
+            node("p1", |info, _| info.troubles = vec![missing_prolog(40)]),
+            node("p2", |info, _| info.troubles = vec![missing_prolog(33)]),
         ];
         let mut findings = Findings::default();
         check(&mut findings, &NodeList { nodes, ..NodeList::default() }, "2");
@@ -121,12 +135,13 @@ mod tests {
                 "FAILED   clocks        n2: differs by 120 s",
                 "warning  certificates  n3: expires in 3 days",
                 "warning  versions      n4: 1, and the leader has 2",
+                "FAILED   nodes         p[1-2]: Prolog: /share/prolog: gone, for 40 s",
                 "FAILED   nodes         n[6-7]: does not answer",
                 "warning  nodes         n8: out of service: new fan",
                 "FAILED   devices       n5: gres/gpu count reported lower than configured (0 < 4)",
-                "failed: 3, warnings: 3",
+                "failed: 4, warnings: 3",
             ]
         );
-        assert!(text.contains("ok       nodes         n[1-4]: in service\n"), "{text}");
+        assert!(text.contains("ok       nodes         n[1-4],p[1-2]: in service\n"), "{text}");
     }
 }

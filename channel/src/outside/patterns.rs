@@ -1,5 +1,7 @@
 //! Finds the programs that `Prolog`, `PrologSlurmctld` and the like name.
 
+use std::io;
+use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 
 /// Programs that one pattern may match.
@@ -22,4 +24,22 @@ pub fn programs(pattern: &str) -> Vec<PathBuf> {
     found.sort();
     found.truncate(PROGRAMS_MAX);
     found
+}
+
+/// Like [`programs`], but a directory that cannot be read is an error.
+///
+/// Blocks: it reads the directory of a pattern with a `*`.
+pub fn matching(pattern: &str) -> io::Result<Vec<PathBuf>> {
+    if is_pattern(pattern)
+        && let Some(directory) = Path::new(pattern).parent()
+    {
+        std::fs::read_dir(directory)?;
+    }
+    Ok(programs(pattern))
+}
+
+/// Only a `*` in the last part of a path stands for other names.
+#[must_use]
+pub fn is_pattern(path: &str) -> bool {
+    Path::new(path).file_name().is_some_and(|name| name.as_bytes().contains(&b'*'))
 }
