@@ -13,13 +13,14 @@ use super::blocking_call::{CallResult, call};
 use super::outcome::{CallError, Outcome};
 use super::race::Race;
 use super::retries::{Client, Question};
+use crate::network::SlowLookUp;
 
 /// After this time without an answer the request is repeated. The usual stack needs as long to notice that its peer is gone.
 const ANSWER_MAX: Duration = Duration::from_secs(10);
 
 impl Client {
     /// Asks each controller at most once, and the leader that one of them names. Returns `None` if there is no plain answer, if the network
-    /// is not plain TCP, or if making a credential would block: then [`Client::ask`] goes on.
+    /// is not plain TCP, if the name service is slow, or if making a credential would block: then [`Client::ask`] goes on.
     ///
     /// # Errors
     /// See [`CallError`]. A refused request was not carried out.
@@ -31,7 +32,11 @@ impl Client {
         for turn in 0..=self.controllers().len() {
             let times_named = u32::from(next.is_some());
             let preferred = next.take().unwrap_or_else(|| self.transport.nth(turn));
-            let Some((address, stream)) = self.transport.race(&preferred, times_named).run_blocking() else { continue };
+            let (address, stream) = match self.transport.race(&preferred, times_named).run_blocking() {
+                Ok(Some(connected)) => connected,
+                Ok(None) => continue,
+                Err(SlowLookUp) => break,
+            };
             match self.try_blocking(address, stream, question)?.or_redirect(|| false)? {
                 Outcome::Answer(reply::Body::Failure(failure), _) => return Err(CallError::Refused(failure)),
                 Outcome::Answer(body, _) => return Ok(Some(body)),
@@ -52,7 +57,8 @@ impl Client {
         match self.send_blocking(address, stream, question)? {
             Outcome::Renamed(name) if self.transport.names.learn(address, &name) => {
                 let again = Race { preferred: address, all: &[], times_named: 0 }.run_blocking();
-                again.map_or(Ok(Outcome::NotSent), |(_, stream)| self.send_blocking(address, stream, question))
+                let Ok(Some((_, stream))) = again else { return Ok(Outcome::NotSent) };
+                self.send_blocking(address, stream, question)
             }
             outcome => Ok(outcome),
         }

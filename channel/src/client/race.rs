@@ -13,7 +13,7 @@ use rustix::io::Errno;
 use rustix::net::{AddressFamily, SocketFlags, SocketType};
 
 use super::transport::CONNECT;
-use crate::network::{BoxStream, Net, connect_within, look_up_blocking};
+use crate::network::{BoxStream, Net, SlowLookUp, connect_within, look_up_blocking};
 
 /// For a controller that is asked because it is next in `slurm.conf`.
 const HEAD_START: Duration = Duration::from_millis(40);
@@ -54,26 +54,29 @@ impl<'a> Race<'a> {
         attempts.filter_map(std::future::ready).next().await
     }
 
-    /// The same with plain TCP on this thread.
+    /// The same with plain TCP on this thread. It ends at the first name that is slow to look up, because only [`Race::run`]
+    /// can wait for several look-ups and connections at once.
     ///
     /// Blocks: it waits for the name service and the network.
-    pub(super) fn run_blocking(&self) -> Option<(&'a str, TcpStream)> {
-        let mut attempts = begin(self.preferred);
+    pub(super) fn run_blocking(&self) -> Result<Option<(&'a str, TcpStream)>, SlowLookUp> {
+        let mut attempts = begin(self.preferred)?;
         let first = first_connected(&mut attempts, self.head_start());
         if first.is_some() || attempts.is_empty() {
-            return first;
+            return Ok(first);
         }
-        attempts.extend(self.others().flat_map(begin));
-        first_connected(&mut attempts, CONNECT)
+        for other in self.others() {
+            attempts.extend(begin(other)?);
+        }
+        Ok(first_connected(&mut attempts, CONNECT))
     }
 }
 
 /// Starts a connection to each IP address of `address`.
 ///
 /// Blocks: it asks the name service.
-fn begin(address: &str) -> Vec<(&str, TcpStream)> {
-    let found = look_up_blocking(address).into_iter().flatten();
-    found.filter_map(|place| Some((address, begin_at(place).ok()?))).collect()
+fn begin(address: &str) -> Result<Vec<(&str, TcpStream)>, SlowLookUp> {
+    let found = look_up_blocking(address)?.into_iter();
+    Ok(found.filter_map(|place| Some((address, begin_at(place).ok()?))).collect())
 }
 
 fn begin_at(place: SocketAddr) -> io::Result<TcpStream> {

@@ -6,7 +6,7 @@ mod tcp;
 mod unix;
 
 pub use look_up::look_up;
-pub(crate) use look_up::{connect_within, look_up_blocking};
+pub(crate) use look_up::{SlowLookUp, connect_within, look_up_blocking};
 pub use net::{BoxFuture, BoxStream, Listener, Net};
 pub use tcp::{Tcp, listen_host};
 pub(crate) use unix::bind_unix;
