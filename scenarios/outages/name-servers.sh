@@ -21,10 +21,23 @@ spoil_name_servers missing
 run muster status
 expect_part 'c1 was not asked: cannot look up the address of c1' "$ERR"
 
+# Without any name server, each command fails and names the look-up. They run beside the rest.
+silence_name_servers
+failing=()
+for command in 'sbatch --wrap true' 'srun true' 'scancel 1 2' 'scontrol show node'; do
+  # shellcheck disable=SC2086 # it has several words
+  RES_OPTIONS='' timeout -s KILL 55 $command 2>"${command%% *}.err" &
+  failing+=($!)
+done
+
 # These commands need no name server.
 sed 's/^SlurmctldHost=c\(.\)$/&(127.0.0.\1)/' "$SLURM_CONF" >"$DIR/etc/addresses.conf"
 export SLURM_CONF=$DIR/etc/addresses.conf
-silence_name_servers
 kill_daemons c2
 submit alice -N4 --wrap true
 await_state "$JOB" COMPLETED
+
+wait "${failing[@]}"
+for file in *.err; do
+  expect_match "${file%.err}: error: (the name service: the look-up|cannot look up the address) of c[1-3].*connect failure.*" "$(<"$file")"
+done

@@ -12,7 +12,7 @@ use muster_dialect::errno;
 use muster_proto::wire::{Failure, reply, request};
 use tokio::runtime::Runtime;
 
-use super::stale;
+use super::{Reporter, stale};
 
 /// How long controllers that never answered are tried.
 const NEVER_REACHED: Duration = Duration::from_secs(20);
@@ -47,6 +47,8 @@ pub(crate) struct Client {
     failed: Arc<Mutex<Option<String>>>,
     patience: Duration,
     program: String,
+    /// Prints why no controller was reached. Without it, that cause is the message of the error.
+    reporter: Option<Reporter>,
     /// Shows this host's certificate. It is made for the first request that only admin hosts may send.
     as_host: Option<Arc<LazyLock<Option<Client>, MakeClient>>>,
 }
@@ -61,12 +63,17 @@ impl Client {
         let platform = Platform { net, ..platform.clone() };
         let program = options.program.clone();
         let inner = muster_channel::Client::new(platform, credentials, options);
-        Self { inner, reached, failed, patience: NEVER_REACHED, program, as_host: None }
+        Self { inner, reached, failed, patience: NEVER_REACHED, program, reporter: None, as_host: None }
     }
 
     /// As the channel's.
     pub(crate) fn with_names(self, names: Names) -> Self {
         Self { inner: self.inner.with_names(names), ..self }
+    }
+
+    /// For Slurm's commands, most of which print only Slurm's text of an error.
+    pub(super) fn with_reporter(self, reporter: Reporter) -> Self {
+        Self { reporter: Some(reporter), ..self }
     }
 
     /// `make` returns `None` if this user cannot show a certificate of the host.
@@ -94,7 +101,7 @@ impl Client {
         };
         let (answer, age) = tokio::select! {
             answer = self.inner.call_stale(body) => answer?,
-            () = self.never_reached() => return Err(self.unreachable()),
+            why = self.not_reached() => return Err(why),
         };
         stale::tell(reporter, &age);
         Ok(answer)
@@ -131,7 +138,7 @@ impl Client {
     async fn ask(&self, question: Question) -> Result<reply::Body, CallError> {
         tokio::select! {
             answer = self.inner.ask(question) => answer,
-            () = self.never_reached() => Err(self.unreachable()),
+            why = self.not_reached() => Err(why),
         }
     }
 
@@ -154,7 +161,7 @@ impl Client {
         let client = self.as_host();
         tokio::select! {
             saving = client.inner.save_snapshot() => saving,
-            () = client.never_reached() => Err(client.unreachable()),
+            why = client.not_reached() => Err(why),
         }
     }
 
@@ -166,7 +173,13 @@ impl Client {
     /// Resolves when no controller was ever reached.
     pub(crate) async fn not_reached(&self) -> CallError {
         self.never_reached().await;
-        self.unreachable()
+        match (self.unreachable(), self.reporter) {
+            (CallError::Refused(failure), Some(reporter)) => {
+                reporter.error(&failure.message);
+                CallError::Unreachable
+            }
+            (error, _) => error,
+        }
     }
 
     /// `host:port` of every controller.

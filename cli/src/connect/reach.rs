@@ -60,6 +60,9 @@ impl Site {
         reporter.debug(&format!("cluster {cluster}, controllers {}", options.controllers.join(" ")));
         reporter.debug(&format!("credentials are made by {}", credentials.name()));
         let mut client = Client::new(&platform, credentials.clone(), options.clone()).with_names(self.names());
+        if reporter.program != "muster" {
+            client = client.with_reporter(reporter);
+        }
         if tls::wants_own_authority(self) {
             let (credentials, names) = (credentials.clone(), self.names());
             client = client.with_host_certificate(Box::new(move || {

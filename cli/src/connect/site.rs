@@ -4,10 +4,11 @@
 //! `muster join` has stored. Includes and sister files are also read from disk here, and parsed by `dialect`.
 
 use std::io::{self, IsTerminal};
+use std::net::{SocketAddr, UdpSocket};
 use std::sync::Once;
 
 use muster_channel::tls::TlsError;
-use muster_channel::{CredentialError, Names};
+use muster_channel::{CredentialError, Names, look_up};
 use muster_dialect::address;
 use muster_dialect::conf::{self, Config};
 use thiserror::Error;
@@ -200,15 +201,20 @@ impl Site {
     }
 
     /// This host's address as the cluster sees it: that of the way to the first controller that has one.
-    pub(crate) fn own_address(&self) -> Option<String> {
-        let towards = |address: &str, any: &str| {
-            let socket = std::net::UdpSocket::bind(any).ok()?;
+    pub(crate) async fn own_address(&self) -> Option<String> {
+        let towards = |places: &[SocketAddr], any: &str| {
+            let socket = UdpSocket::bind(any).ok()?;
             // Nothing is sent: this asks for the route.
-            socket.connect(address).ok()?;
+            socket.connect(places).ok()?;
             Some(socket.local_addr().ok()?.ip().to_string())
         };
-        let controllers = self.controllers();
-        controllers.iter().find_map(|(_, address)| towards(address, "0.0.0.0:0").or_else(|| towards(address, "[::]:0")))
+        for (_, address) in self.controllers() {
+            let Ok(places) = look_up(&address).await else { continue };
+            if let Some(own) = towards(&places, "0.0.0.0:0").or_else(|| towards(&places, "[::]:0")) {
+                return Some(own);
+            }
+        }
+        None
     }
 
     /// A number in `SchedulerParameters`.
@@ -244,8 +250,8 @@ mod tests {
         assert_eq!(error.to_string(), "cannot read /no/such/slurm.conf: No such file or directory");
     }
 
-    #[test]
-    fn controllers_are_reached_at_their_address_and_port() {
+    #[tokio::test]
+    async fn controllers_are_reached_at_their_address_and_port() {
         let dir = tempfile::tempdir().expect("a directory");
         let path = dir.path().join("slurm.conf");
         let text = "ClusterName=c\nSlurmctldHost=a(127.0.0.1)\nSlurmctldHost=b\nSlurmctldPort=7001\nAuthType=auth/none\n\
@@ -254,7 +260,7 @@ mod tests {
         let site = Site::read_from(&path.to_string_lossy(), conf::parse_globals).expect("it is valid");
         let expected = [("a".to_owned(), "127.0.0.1:7001".to_owned()), ("b".to_owned(), "b:7001".to_owned())];
         assert_eq!(site.controllers(), expected);
-        assert_eq!(site.own_address(), Some("127.0.0.1".to_owned()));
+        assert_eq!(site.own_address().await, Some("127.0.0.1".to_owned()));
         assert_eq!(site.files.len(), 1);
     }
 }

@@ -159,7 +159,7 @@ impl StepDraft {
         }
         Ok(Self {
             further: Vec::new(),
-            environment: launch.name(&spec, environment(draft, here, &spec, inside, site)),
+            environment: launch.name(&spec, environment(draft, here, &spec, inside)),
             launch,
             spec,
             streams,
@@ -193,6 +193,15 @@ impl StepDraft {
     /// This step and the further ones.
     pub(super) fn parts(&self) -> impl Iterator<Item = &Self> {
         [self].into_iter().chain(self.further.iter().map(|(_, step)| step))
+    }
+
+    /// Tells the tasks of all parts the address of this host.
+    pub(super) fn set_launch_address(&mut self, address: &str) {
+        self.environment.set("SLURM_LAUNCH_NODE_IPADDR", address);
+        self.environment.set("SLURM_SRUN_COMM_HOST", address);
+        for (_, part) in &mut self.further {
+            part.set_launch_address(address);
+        }
     }
 
     /// Whether tasks and nodes follow from the job that it runs in.
@@ -367,7 +376,7 @@ fn check_pty(spec: &mut StepSpec) {
 }
 
 /// The environment of the tasks. The node adds variables about the job, the step and the task.
-fn environment(draft: &Draft, here: &Here, spec: &StepSpec, inside: &Inside, site: &Site) -> Variables {
+fn environment(draft: &Draft, here: &Here, spec: &StepSpec, inside: &Inside) -> Variables {
     let mine = Variables::of_this_process();
     let mut out = mine.exported(&draft.client.export.clone().unwrap_or_default());
     draft.name_options(&mut out);
@@ -382,10 +391,6 @@ fn environment(draft: &Draft, here: &Here, spec: &StepSpec, inside: &Inside, sit
         && spec.distribution.is_empty()
     {
         out.set("SLURM_DISTRIBUTION", usual_distribution(spec, nodes.unwrap_or(1)));
-    }
-    if let Some(address) = site.own_address() {
-        out.set("SLURM_LAUNCH_NODE_IPADDR", address.as_str());
-        out.set("SLURM_SRUN_COMM_HOST", address);
     }
     if spec.label {
         out.set("SLURM_LABELIO", "1");

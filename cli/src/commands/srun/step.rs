@@ -99,7 +99,7 @@ async fn run_of(
         return (failed(), FAILED);
     }
     let made = tokio::select! {
-        made = make(&reach.client, &mut step, of, reporter) => made,
+        made = make(site, &reach.client, &mut step, of, reporter) => made,
         signal = signals.deadly() => {
             reporter.error(&format!("Cancelled pending job step with signal {signal}"));
             return (failed(), FAILED);
@@ -169,7 +169,17 @@ async fn request_for(client: &Client, step: &mut StepDraft, of: JobRef) -> Resul
 }
 
 /// Asks until there is room, unless the user wants it now or never.
-async fn make(client: &Client, step: &mut StepDraft, of: JobRef, reporter: Reporter) -> Result<StepMade, Refusal> {
+async fn make(
+    site: &Site,
+    client: &Client,
+    step: &mut StepDraft,
+    of: JobRef,
+    reporter: Reporter,
+) -> Result<StepMade, Refusal> {
+    // Not earlier: without a name service, the request for an allocation has to fail first.
+    if let Some(address) = site.own_address().await {
+        step.set_launch_address(&address);
+    }
     let mut wanted = request_for(client, step, of).await?;
     for (sluid, part) in &mut step.further {
         wanted.components.push(request_for(client, part, JobRef { sluid: *sluid, ..of }).await?);
