@@ -59,7 +59,7 @@ pub(super) fn serve(plan: Plan, pid_file: PidFile, record: Option<StateRecord>, 
         follow_signals(controller, record, &plan, ready).await
     });
     drop((stop_raft, stop_listings));
-    drop(pid_file);
+    runtime.block_on(pid_file.remove());
     served
 }
 
