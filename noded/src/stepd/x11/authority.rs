@@ -38,12 +38,12 @@ impl Authority {
         let mut options = OpenOptions::new();
         let mut file = options.append(true).create(true).create_new(!self.is_shared).mode(0o600).open(&self.path)?;
         let entry = self.entry(cookie);
-        if self.is_shared { self.xauth(["merge", "-"], &entry) } else { file.write_all(&entry) }
+        if self.is_shared { self.merge(&entry) } else { file.write_all(&entry) }
     }
 
     pub(super) fn remove(&self) -> io::Result<()> {
         match self.is_shared {
-            true => self.xauth(["remove", &format!("{}/unix:{}", self.host, self.display)], &[]),
+            true => self.xauth(["remove", &format!("{}/unix:{}", self.host, self.display)], &[]).map(drop),
             false => fs::remove_file(&self.path),
         }
     }
@@ -58,12 +58,23 @@ impl Authority {
         entry
     }
 
-    fn xauth(&self, command: [&str; 2], input: &[u8]) -> io::Result<()> {
+    /// xauth exits with 0 also if it cannot write the file, for example over a quota. It then only prints a message.
+    fn merge(&self, entry: &[u8]) -> io::Result<()> {
+        let message = self.xauth(["merge", "-"], entry)?;
+        if message.is_empty() || fs::read(&self.path)?.windows(entry.len()).any(|bytes| bytes == entry) {
+            return Ok(());
+        }
+        Err(io::Error::other(message))
+    }
+
+    /// Returns what xauth has printed to its standard error.
+    fn xauth(&self, command: [&str; 2], input: &[u8]) -> io::Result<String> {
         let (stdin, mut writer) = io::pipe()?;
         writer.write_all(input)?;
         drop(writer);
         let ran = Command::new("xauth").args(["-q", "-f", &self.path]).args(command).env_clear().stdin(stdin).output();
         let ran = ran.map_err(|e| io::Error::other(format!("cannot run xauth: {e}")))?;
-        if ran.status.success() { Ok(()) } else { Err(io::Error::other(String::from_utf8_lossy(&ran.stderr).trim())) }
+        let message = String::from_utf8_lossy(&ran.stderr).trim().to_owned();
+        if ran.status.success() { Ok(message) } else { Err(io::Error::other(message)) }
     }
 }
