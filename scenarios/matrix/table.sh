@@ -17,7 +17,7 @@ read_row() {
 faults() {
   case $KIND:$FAULTS in
     none:*) ;;
-    output:all | folder:all | place:all) echo hangs slow missing full read-only ;;
+    output:all | folder:all | place:all | scratch:all) echo hangs slow missing full read-only ;;
     *:all) echo hangs slow missing garbage ;;
     *) echo "$FAULTS" ;;
   esac

@@ -12,8 +12,11 @@ case $KIND in
   *) THING=$SHARE/site/thing ;;
 esac
 
+. "$MATRIX/surroundings.sh"
+
 make_thing() {
   install -m 666 /dev/null "$CALLS"
+  make_surroundings || return
   case $KIND in
     name) use_name_servers ;;
     server) start_server ;;
@@ -31,9 +34,12 @@ make_file() {
     secret) make_secret "$STORED" ;;
     jwks) make_jwks ;;
     certificate) make_certificate ;;
-    folder) mkdir -m 1777 "$STORED" ;;
+    pki) cp -a "$PKI" "$STORED" ;;
+    runtime) put_program "$STORED" "echo >>$CALLS; exec $RUNC \"\$@\"" ;;
+    plugins) mkdir "$STORED" && cc -shared -fPIC -o "$STORED/trace.so" "$SCENARIOS/lib/spank.c" ;;
+    folder | scratch) mkdir -m 1777 "$STORED" ;;
     place) mkdir "$STORED" && cp -a "$DIR"/dev/gpu? "$STORED" ;;
-    output | pidfile) ;;
+    output | pidfile | socket) ;;
     *) wrong "the table has the unknown kind $KIND" ;;
   esac
 }
@@ -73,8 +79,17 @@ break_thing() {
     *:missing) mv "$SHARE_SERVER"/{site,away} && touch "$SHARE_SERVER/site" ;;
     *:full) ! cat /dev/zero >"$SHARE_SERVER/filler" 2>/dev/null ;;
     *:read-only) mount -o remount,ro "$SHARE_SERVER" ;;
-    *:garbage) cp -p "$STORED" "$DIR/whole" && printf '\177ELF\0\377(garbage\n' >"$STORED" ;;
+    *:garbage) spoil_files ;;
   esac
+}
+
+# The thing is a file, or a folder of files. They are overwritten in place.
+spoil_files() {
+  local file
+  cp -a "$SHARE_SERVER/site" "$DIR/whole" || return
+  while read -r file; do
+    printf '\177ELF\0\377(garbage\n' >"$file"
+  done < <(find "$STORED" -type f)
 }
 
 heal_thing() {
@@ -87,15 +102,17 @@ heal_thing() {
     *:missing) rm "$SHARE_SERVER/site" && mv "$SHARE_SERVER"/{away,site} ;;
     *:full) rm "$SHARE_SERVER/filler" ;;
     *:read-only) mount -o remount,rw "$SHARE_SERVER" ;;
-    *:garbage) cat "$DIR/whole" >"$STORED" ;;
+    *:garbage) cp -r "$DIR/whole/." "$SHARE_SERVER/site" ;;
   esac
 }
 
 # Prints a text that changes with each use of the thing. Fails for the kinds that are only read.
 trace_of_use() {
   case $KIND in
-    program | module | server) wc -l <"$CALLS" ;;
+    program | module | server | runtime | plugins) wc -l <"$CALLS" ;;
     output | folder) find "$SHARE_SERVER/site" -type f -printf '%p %s %T@\n' ;;
+    # Its users remove their files again.
+    scratch) stat -c %y "$STORED" ;;
     *) return 1 ;;
   esac
 }
@@ -106,6 +123,8 @@ names_thing() {
   case $KIND in
     name) grep -qiE 'resolve|DNS|look.?up|name serv' ;;
     module) grep -qF -e "$key" -e "$THING" -e "$(grep -oE '[a-z_]+\.lua' <<<"$CONFIGURATION")" ;;
+    # Slurm's message has the file of the plug-in without its folder.
+    plugins) grep -qF -e "${key%/*}" -e trace.so ;;
     *) grep -qF -e "${key%/*}" -e "$THING" ;;
   esac
 }

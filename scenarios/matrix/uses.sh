@@ -4,6 +4,8 @@
 # A command that waits for a thing that hangs must not stop the cell.
 bounded() { timeout -k 1 40 "$@" </dev/null; }
 
+AS_BOB=(setpriv --reuid bob --regid bob --init-groups)
+
 use_thing() {
   case $USE in
     time | snapshot) ;;
@@ -13,6 +15,10 @@ use_thing() {
     step) bounded srun -J use -w n1 true ;;
     device) bounded srun -J use -w n1 --gres=gpu:1 true ;;
     broadcast) bounded srun -J use -w n1 --bcast /bin/true ;;
+    buffer) bounded "${AS_BOB[@]}" srun -J use -w n1 --bb='#BB_LUA' true ;;
+    container) bounded "${AS_BOB[@]}" srun -J use -w n1 --container "$WORK/bundle" /bin/cat /mark ;;
+    x11) DISPLAY=:7 XAUTHORITY=$WORK/cookies bounded "${AS_BOB[@]}" srun -J use -w n1 --x11 true ;;
+    purge) purge_old_job ;;
     reconfigure) reconfigure ;;
     reboot) reboot_node ;;
     power) power_up ;;
@@ -20,6 +26,8 @@ use_thing() {
     fence) bounded muster fence n2 --dry-run ;;
     token) ask_with_token ;;
     https) bounded curl -sS --noproxy '*' --cacert cert -o /dev/null https://127.0.0.1:6830/ ;;
+    socket) bounded curl -sS --unix-socket "$THING" -o /dev/null http://localhost/ ;;
+    shutdown) shut_down_once && bounded srun -J use -w n1 true ;;
     failover) fail_over_once && bounded srun -J use -w n1 true ;;
     *) wrong "the table has the unknown use $USE" ;;
   esac
@@ -27,6 +35,14 @@ use_thing() {
 
 reconfigure() {
   echo "# $EPOCHREALTIME" >>"$SLURM_CONF"
+  bounded scontrol reconfigure
+}
+
+# The leader purges when an age changes. The load gives it a job that is older than each of these ages.
+purge_old_job() {
+  bounded sacctmgr archive load "$WORK"/old/* || return
+  sed -i '/^PurgeJobAfter=/d' "$SLURM_CONF"
+  echo "PurgeJobAfter=$((1 + SECONDS % 47))hours" >>"$SLURM_CONF"
   bounded scontrol reconfigure
 }
 
@@ -55,4 +71,14 @@ fail_over_once() {
   [ ! -e failed-over ] || return 0
   touch failed-over
   kill_daemons "$FIRST_LEADER"
+}
+
+# A controller removes its pid file when it ends. If it does not end, each later use fails too.
+shut_down_once() {
+  if [ ! -e failed-over ]; then
+    touch failed-over
+    kill "$(<"$DIR/run/$FIRST_LEADER.pid")"
+    eventually 6 is_gone "$FIRST_LEADER" || echo "$FIRST_LEADER has not ended after SIGTERM" >stuck
+  fi
+  ! cat stuck 2>/dev/null
 }

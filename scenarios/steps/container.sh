@@ -1,14 +1,13 @@
 #!/bin/bash
 # With --container, tasks and batch scripts run in an OCI bundle, through the runtime of oci.conf and as their user.
 # oci.conf(5); containers.html.
+# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-need runc busybox
-as_nobody=(setpriv --reuid 65534 --regid 65534 --clear-groups)
-"${as_nobody[@]}" unshare -rmpf --mount-proc true 2>/dev/null || need "user namespaces"
+. "$SCENARIOS/lib/containers.sh"
+need_containers
 start_site steps
 
-as alice sh -c 'mkdir -p bundle/rootfs/bin && cd bundle && runc spec --rootless && echo inside >rootfs/mark &&
-  cp "$(command -v busybox)" rootfs/bin && for name in sh cat sleep; do ln -s busybox rootfs/bin/$name; done'
+make_bundle alice
 expect_part "Container support is not configured" "$(as alice srun -w n1 --container bundle true 2>&1)"
 
 runc="runc --rootless=true --root=$WORK/runc" id=%n.%u.%j.%s.%t
