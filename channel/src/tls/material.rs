@@ -93,7 +93,7 @@ impl Tls {
 
     /// Reads the files again if they have changed, unless their file system hangs.
     pub(super) async fn refresh(self: Arc<Self>) {
-        let target = self.words.ca.display().to_string();
+        let target = self.target();
         // The lane reports a hang, and the older certificates stay in use.
         let _ = FILES.call(target, REFRESH_MAX, move || self.reload()).await;
     }
@@ -118,13 +118,18 @@ impl Tls {
 
     /// The files for the daemon's trials. They are tried together, because they have to fit each other.
     pub fn thing(self: &Arc<Self>) -> Thing {
-        let paths = files(&self.words, &self.own).into_iter().flatten();
-        let paths: Vec<String> = paths.map(|path| path.display().to_string()).collect();
         let tls = self.clone();
-        Thing::new("TLSParameters", paths.join(" or "), move || {
+        Thing::new("TLSParameters", self.target(), move || {
             // May wait: a trial runs in a lane.
             read(&tls.words, &tls.own, &tls.owners).map(drop).map_err(|why| why.to_string())
         })
+    }
+
+    /// How the files are named when they hang. It is not known which of them does.
+    fn target(&self) -> String {
+        let paths = files(&self.words, &self.own).into_iter().flatten();
+        let paths: Vec<String> = paths.map(|path| path.display().to_string()).collect();
+        paths.join(" or ")
     }
 
     /// Sets the runtime for handshakes. Each takes a millisecond of computing, which would delay other work of a runtime such as Raft's. Has an
