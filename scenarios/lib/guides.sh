@@ -1,7 +1,8 @@
 # Follows the examples of the guides. A scenario sources this file after scenario.sh, and calls read_guides.
 #
 # A block of the type `console` has commands and their output. The reader types the commands after "$ ", and alice those
-# after "alice$ ". /etc/slurm stands for the scenario's own folder. MUSTER_RENEW=1 writes the output into the pages.
+# after "alice$ ". /etc/slurm and /var/lib/muster/state stand for the scenario's own folders.
+# MUSTER_RENEW=1 writes the output into the pages.
 # shellcheck shell=bash
 
 # read_guides FOLDER USER: the pages are in this folder of docs/, and USER is their reader.
@@ -18,30 +19,48 @@ block() {
     is_wanted' "$GUIDES/$1.md" | sed "s|/etc/slurm/|$DIR/etc/|g"
 }
 
+# install_script PAGE NAME: saves the script whose second line is "# /etc/slurm/NAME".
+install_script() {
+  local script
+  script=$(sed -n "\|^# /etc/slurm/$2\$|,/^\`\`\`/p" "$GUIDES/$1.md" | sed "\$d; s|/etc/slurm/|$DIR/etc/|g")
+  [ -n "$script" ] || wrong "$1.md has no script $2"
+  printf '%s\n' '#!/bin/sh' "$script" | install /dev/stdin "$DIR/etc/$2"
+}
+
 # add_settings PAGE REGEX: adds the lines of that block to slurm.conf, and puts them in force. Each replaces the line
-# with the same key.
+# with the same key, or the line of the same node or partition.
 add_settings() {
-  local lines line
+  local lines line start
   lines=$(block "$1" "$2")
   [ -n "$lines" ] || wrong "$1.md has no block that begins with $2"
   while IFS= read -r line; do
-    [[ $line == NodeSet=* || $line == PartitionName=* ]] || sed -i "/^${line%%=*}=/d" "$DIR"/etc/*.conf
+    start=${line%%=*}=
+    if [[ $line =~ ^(NodeName|NodeSet|PartitionName)= ]]; then start="${line%% *} "; fi
+    sed -i "/^$start/d" "$DIR"/etc/*.conf
     echo "$line" >>"$SLURM_CONF"
   done <<<"$lines"
   must scontrol reconfigure
 }
 
 # Dates and times differ from run to run. A new job can have the reason Priority for 30 s before it gets Resources.
-comparable() { sed -E 's/[0-9]{4}-[0-9]{2}-[0-9]{2}/DATE/g; s/[0-9]+(:[0-9]{2})+/TIME/g; s/\(Priority\)/(Resources)/'; }
+# A scenario puts commands of sed for what else differs into VARYING.
+comparable() {
+  sed -E -e 's/[0-9]{4}-[0-9]{2}-[0-9]{2}/DATE/g; s/[0-9]+(:[0-9]{2})+/TIME/g; s/\(Priority\)/(Resources)/' -e "${VARYING:-}"
+}
 
-# typed LINE: prints what the command after the prompt prints, without blanks at the ends of lines.
+# typed LINE: prints what the command after the prompt prints, without blanks at the ends of lines. On a busy
+# machine srun also says that it waits, which is left out.
 typed() {
   local user=${1%%\$ *} command=${1#*\$ }
-  as "${user:-$READER}" bash -c "${command//\/etc\/slurm\//$DIR/etc/}" 2>&1 </dev/null | sed "s|$DIR/etc/|/etc/slurm/|g; s/ *$//"
+  as "${user:-$READER}" bash -c "${command//\/etc\/slurm\//$DIR/etc/}" 2>&1 </dev/null |
+    sed -E "s|$DIR/etc/|/etc/slurm/|g; s|$DIR/state/|/var/lib/muster/state/|g; s/ *$//" |
+    sed -E "/^srun: job [0-9]+ (queued and waiting|has been allocated)/d"
 }
 
 # These commands change nothing, so they can be repeated until the cluster has caught up.
-is_query() { [[ ${1#*\$ } =~ ^(squeue|sinfo|sacct\ |sprio|curl|scontrol\ show|muster\ why|muster\ power\ show) ]]; }
+QUERIES='squeue|sinfo|sacct |sprio|sshare|curl|ls |tail |grep |scontrol show'
+QUERIES+='|muster (why|status|power show|fence history|snapshot (list|adopted))'
+is_query() { [[ ${1#*\$ } =~ ^($QUERIES) ]]; }
 
 prints() { [ "$(typed "$1" | comparable)" = "$2" ]; }
 
@@ -57,11 +76,19 @@ check_example() {
   fi
 }
 
-# renew_example LINE: prints the command and its output. No expected text tells when a query is ready, so it pauses.
+# renew_example LINE OUTPUT: prints the command and its output. The old output stays if it would pass the comparison.
+# Nothing tells when the new output of a query is ready, so it waits for some time.
 renew_example() {
-  if is_query "$1"; then sleep 3; fi
+  local wanted got
+  wanted=$(printf %s "$2" | comparable)
+  if is_query "$1"; then eventually 3 prints "$1" "$wanted"; fi
+  got=$(typed "$1")
   echo "$1"
-  typed "$1"
+  if [ "$(comparable <<<"$got")" = "$wanted" ]; then
+    printf %s "$2"
+  elif [ -n "$got" ]; then
+    echo "$got"
+  fi
 }
 
 # transcript PAGE HEADING: runs the console blocks between this heading and the next, and compares their output.
@@ -80,7 +107,7 @@ transcript() {
     fi
     if [ -n "$command" ]; then
       count=$((count + 1))
-      if [ -n "${MUSTER_RENEW:-}" ]; then renew_example "$command" >&3; else check_example "$command" "$output" "$1.md"; fi
+      if [ -n "${MUSTER_RENEW:-}" ]; then renew_example "$command" "$output" >&3; else check_example "$command" "$output" "$1.md"; fi
     fi
     command=$line
     output=''
