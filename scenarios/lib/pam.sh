@@ -1,4 +1,4 @@
-# Logins through libpam, with the lines of docs/operating/nodes.md.
+# Logins through libpam, with the lines of docs/operating/confinement.md.
 # shellcheck shell=bash
 
 # install_pam OPTION...: the service "login" asks `muster-noded pam`.

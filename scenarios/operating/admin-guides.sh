@@ -4,13 +4,16 @@
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/rest.sh"
 . "$(dirname "$0")/../lib/guides.sh"
+need cc
 start_site policy AuthAltTypes=auth/jwt "AuthAltParameters=jwt_key=$KEY" SlurmctldParameters=muster_rest_port=6830
 read_guides operating root
+mount -t tmpfs srv /srv
 export URL no_proxy='*'
 
 add_settings accounts AccountingStorageType
 must bash -ec "$(block accounts 'sacctmgr -i add account')"
 transcript accounts 'Use it'
+transcript accounts 'Fair share'
 
 add_settings scheduling PriorityWeightAge
 transcript scheduling 'Set the priorities'
@@ -35,6 +38,37 @@ transcript extensions 'Write and try a filter'
 add_settings extensions JobSubmitPlugins
 transcript extensions 'Put the filter in force'
 
+transcript accounts Limits
+cancel_all
+transcript accounts 'Licenses of a server'
+
+must bash -ec "$(block scheduling 'sacct -a')"
+# The trace gets a past: for ten hours, a job of two nodes and 80 minutes comes every half hour.
+sed -i '2,$d' jobs
+for id in {1..20}; do
+  time=$((1790000000 + id * 1800))
+  echo "$id|alice|lattice|normal|main|$time|$time|4800|120|2|16|cpu=16,mem=1600M,node=2" >>"jobs"
+done
+transcript scheduling 'What if?'
+
+block extensions 'const char plugin_name' >hello.c
+must bash -ec "$(block extensions 'cc -shared')"
+block extensions required >"$DIR/etc/plugstack.conf"
+must scontrol reconfigure
+transcript extensions 'Load a plug-in'
+rm "$DIR/etc/hello.so"
+transcript extensions 'When a plug-in fails'
+: >"$DIR/etc/plugstack.conf"
+
+block extensions 'function slurm_cli_setup' >"$DIR/etc/cli_filter.lua"
+echo CliFilterPlugins=lua >>"$SLURM_CONF"
+must scontrol reconfigure
+transcript extensions 'Filters in the commands'
+
+mkdir /srv/shared
+add_settings extensions JobCompType=jobcomp/filetxt
+transcript extensions 'Completion feeds'
+
 add_settings pods MaxNodeCount
 transcript pods 'Nodes that run only pods'
 
@@ -51,3 +85,12 @@ signature=$(printf %s "$header.$claims" | openssl dgst -sha256 -binary -sign pro
 export PROVIDER_TOKEN=$header.$claims.$signature
 add_settings rest 'AuthAltParameters=.*jwks'
 transcript rest 'Single sign-on'
+
+read_guides using alice
+VARYING='s/#login=.*/#login=/; s/127.0.0.[1-3]/ADDRESS/' transcript web 'Log in'
+
+read_guides operating root
+echo MinJobAge=2 >>"$SLURM_CONF"
+add_settings accounts PurgeJobAfter
+await 20 '' squeue -h -t all
+VARYING='s/^[0-9]+ records/N records/' transcript accounts 'Erase a user'

@@ -18,6 +18,7 @@ edit() { on "$1" env EDITOR="sed -i '\$a $2'" muster config edit; }
 elsewhere="run this on the host of a controller"
 refused "$elsewhere" edit n1 EpilogSlurmctld=/bin/true
 refused "$elsewhere" on n1 muster snapshot save "$WORK/snapshot"
+expect "$(grep '^muster: error' "$SCENARIOS/../docs/operating/security.md")" "$ERR" "the example of the guide"
 refused "$elsewhere" on n1 muster replica remove c1
 refused "$elsewhere" on n1 muster upgrade finish
 must on n1 scontrol update NodeName=n2 State=drain Reason=test

@@ -1,6 +1,6 @@
 #!/bin/bash
 # A login gets the limits of its job, and what it leaves behind ends with the job.
-# pam_slurm_adopt's guide; docs/operating/nodes.md.
+# pam_slurm_adopt's guide; docs/operating/confinement.md.
 . "$(dirname "$0")/../lib/scenario.sh"
 need_controllers memory devices
 start_site confined PrologFlags=Contain

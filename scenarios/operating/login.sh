@@ -1,7 +1,7 @@
 #!/bin/bash
 # Users log in only where they have a job, also while no daemon answers. Root and listed groups always may. The login
 # ends with the job.
-# pam_slurm_adopt's guide; docs/operating/nodes.md.
+# pam_slurm_adopt's guide; docs/operating/confinement.md.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain PrologFlags=Contain
 install_pam -N n1 --allow-group carol

@@ -1,7 +1,7 @@
 #!/bin/bash
 # The kernel cuts the name of a process after 15 bytes, also inside a character. Such a process is measured and killed
 # like any other, also when its supervisor is gone.
-# proc(5); docs/operating/nodes.md
+# proc(5); docs/operating/confinement.md
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain
 cp /bin/sleep моделирование

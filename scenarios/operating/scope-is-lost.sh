@@ -1,6 +1,6 @@
 #!/bin/bash
 # On a host with systemd, the process that keeps the node's scope is killed, or the scope is stopped. Jobs run as before.
-# docs/operating/nodes.md
+# docs/operating/confinement.md
 . "$(dirname "$0")/../lib/expect.sh"
 . "$(dirname "$0")/../../deploy/lib/hosts.sh"
 WHY="it needs systemd"

@@ -2,11 +2,17 @@
 # A step that needs more than its memory is killed within the limit. It is OUT_OF_MEMORY, and the node stays healthy.
 # cgroup.conf(5) ConstrainRAMSpace. Texts and exit codes are those of Slurm 22.05.
 . "$(dirname "$0")/../lib/scenario.sh"
+. "$(dirname "$0")/../lib/guides.sh"
 need_controllers memory
 start_site confined
 
 eat() { echo "dd if=/dev/zero of=/dev/null bs=$1M count=1 status=none"; }
 result() { sacct -nP -j "$1" -o state,exitcode | paste -sd' '; }
+
+# The example of the guide. The node's line can come before or after that of srun, and is checked below.
+read_guides operating root
+confine ConstrainRAMSpace=yes ConstrainSwapSpace=yes
+VARYING='/oom_kill event/d' transcript confinement 'Limit cores, memory and devices'
 
 for plugin in $(cgroup_plugins); do
   confine CgroupPlugin="$plugin" ConstrainRAMSpace=yes ConstrainSwapSpace=yes

@@ -1,6 +1,6 @@
 #!/bin/bash
 # A node that cannot confine jobs as the site asks runs none, and says why.
-# docs/operating/nodes.md.
+# docs/operating/confinement.md.
 . "$(dirname "$0")/../lib/scenario.sh"
 need_controllers memory
 start_site confined

@@ -1,6 +1,6 @@
 #!/bin/bash
 # A suspended job is frozen, a job has a limited number of processes, and nothing outlives a job or its supervisor.
-# slurm.conf(5) ProctrackType, JobAcctGatherType; docs/operating/nodes.md.
+# slurm.conf(5) ProctrackType, JobAcctGatherType; docs/operating/confinement.md.
 . "$(dirname "$0")/../lib/scenario.sh"
 need_controllers memory pids
 start_site confined

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Tasks get no descriptor, capability or variable of the node daemon.
-# docs/operating/nodes.md.
+# docs/operating/confinement.md.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

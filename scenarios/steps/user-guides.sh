@@ -31,10 +31,14 @@ transcript first-jobs 'Output and result'
 await 15 '' squeue -h
 transcript waiting 'Why does my job wait?'
 cancel_all
+transcript waiting 'Change a job'
+await 15 '' squeue -h
 
 follow resources
-expect '0 / 0 / 0,1 / 1' "$(grep -xE '[01,]+' <<<"$OUT" | sort | one_line)" GPUs
-expect 2 "$(grep -c ' mask 0x' <<<"$ERR")" binding
+for heading in 'See what the nodes have' 'Cores and memory' GPUs Nodes Binding; do
+  await 15 idle sinfo -h -o %T
+  VARYING='s/\[[0-9]+\]: mask 0x[0-9a-f]+/PID AND MASK/' transcript resources "$heading"
+done
 
 # The programs that the reader brings.
 mpicc.openmpi -o hello-mpi "$SCENARIOS/steps/mpi.c" || wrong "mpicc.openmpi fails"
@@ -44,12 +48,10 @@ echo 'import os; print("train {RANK}/{WORLD_SIZE} {LOCAL_RANK}".format(**os.envi
 printf '%s\n' '#!/bin/sh' 'touch "$1"; until [ -e a ] && [ -e b ]; do sleep 0.1; done; echo "solved $1"' >solve
 chmod +x solve
 follow parallel-jobs
-printed() { grep -hE "^($1)" ./*.out | sort | one_line; }
-expect '0/4 sum 6 / 1/4 sum 6 / 2/4 sum 6 / 3/4 sum 6' "$(printed './. sum')"
-expect 'train 0/4 0 / train 1/4 1 / train 2/4 0 / train 3/4 1' "$(printed train)"
-expect 'solved a / solved a / solved b / solved b' "$(printed solved)"
-expect 'client / client / server' "$(printed 'client|server')"
+for heading in MPI 'PyTorch and JAX' 'Steps in the background' 'Heterogeneous jobs'; do transcript parallel-jobs "$heading"; done
+expect 'solved a / solved a / solved b / solved b' "$(sort slurm-*.[01].out | one_line)" "the output of the steps"
 
 follow waiting
-expect_match '.*begin time.*\(BeginTime\).*nightly.sh' "$OUT"
+expect_match '.*begin time.*\(BeginTime\).*' "$OUT"
+transcript waiting 'Jobs that repeat'
 await 15 '' squeue -h

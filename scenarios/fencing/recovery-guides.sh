@@ -1,0 +1,70 @@
+#!/bin/bash
+# The examples of the guides on failures print what the guides show.
+# docs/operating/: failed-nodes.md, controllers.md, backup.md, security.md, and the status in install.md
+. "$(dirname "$0")/../lib/scenario.sh"
+. "$(dirname "$0")/../lib/guides.sh"
+. "$(dirname "$0")/../lib/fencing.sh"
+unset SCENARIO_KILL_LEADER
+start_machines 2 || exit 1
+read_guides operating root
+mount -t tmpfs srv /srv
+mkdir /srv/backup
+
+# Ids, positions in the log, sizes, ages and the leader differ from run to run, and with them the widths of columns.
+NUMBERS='s/[0-9a-f]{32}/ID/; s/\b[0-9]+\b/N/g; s/ +/ /g'
+STATUS="/^(Cluster|NAME|c[1-3]) /{ s/leader +\*|follower/voter/; s/[0-9.]+ ?m?s ago| - / now /; $NUMBERS }"
+
+stop_controllers() {
+  local name
+  for name; do kill -9 "$(cat "$DIR/run/$name.pid")"; done
+  for name; do until_true 60 "the end of $name" is_gone "$name" || exit 1; done
+}
+
+VARYING=$STATUS transcript install 'See that it works'
+VARYING=$STATUS transcript controllers 'See the state of the controllers'
+stop_controllers c3
+VARYING=$STATUS transcript controllers 'When one has failed'
+rm -r "$DIR/state/machines/c3"
+start_controller c3
+VARYING='/^muster: c3 /d' transcript controllers 'Replace a failed controller or a lost disk'
+must muster replica transfer c1
+transcript controllers "Maintenance on a controller's host"
+
+# While the leader waits for n1, there is time for the certificates.
+run_writer
+machine n1 off
+transcript security 'Set up TLS with files'
+VARYING=$NUMBERS transcript security 'Renew the certificates'
+await 30 'down\*' sinfo -h -n n1 -o %T
+transcript failed-nodes 'See that a node is lost'
+transcript failed-nodes 'Confirm that a node is off'
+cancel "$JOB"
+machine n1 on
+
+start_bmc 2
+block failed-nodes NodeName >"$DIR/etc/fence.conf"
+must scontrol reconfigure
+await 10 on bmc_power n2
+transcript failed-nodes fence.conf
+VARYING='s/, closing//; s/ [0-9]+s / AGE /; s/ +/ /g' transcript failed-nodes 'Fence a node by hand'
+machine n2 on
+
+add_settings backup SlurmctldParameters
+VARYING="s/[0-9]+T[0-9]+Z/TIME/; $NUMBERS" transcript backup 'Scheduled snapshots'
+VARYING=$NUMBERS transcript backup 'Save a snapshot'
+submit root -w n1 -J later
+await_state "$JOB" RUNNING
+stop_controllers c1 c2 c3
+VARYING=$NUMBERS transcript backup 'Loss of a majority'
+rm -r "$DIR"/state/*
+VARYING=$NUMBERS transcript backup 'Restore a snapshot'
+for name in c1 c2 c3; do start_controller $name; done
+until_true 60 "the controllers" do_all_vote || exit 1
+transcript backup 'Jobs after a restore'
+
+# The other lines for fence.conf are accepted.
+block failed-nodes 'NodeName=.*Level=1' | sed 's/1-99/1-2/' >"$DIR/etc/fence.conf"
+block failed-nodes ProofOfDeath >>"$DIR/etc/fence.conf"
+must muster config check
+
+transcript controllers 'Remove a controller'
