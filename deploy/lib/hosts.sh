@@ -63,6 +63,9 @@ connect_host() {
   ip -n "$1" -batch - <<<"addr add $2/24 dev eth0"$'\nlink set eth0 up\nlink set lo up'
 }
 
+# set_system NAME FOLDER: this host sees the files of another system than the other hosts. Call it before power_on.
+set_system() { mkdir -p "$HOSTS/$1" && ln -s "$2" "$HOSTS/$1/system"; }
+
 # power_on NAME: returns when systemd has started everything.
 power_on() {
   mkdir -p "$HOSTS/$1"/{disk,work,root} "$HOSTS_CGROUP/$1"
@@ -108,8 +111,9 @@ on() {
 # The first process of a host.
 boot_host() {
   set -e
-  local host=$HOSTS/$1
-  mount -t overlay -o "lowerdir=$HOSTS/root,upperdir=$host/disk,workdir=$host/work" disk "$host/root"
+  local host=$HOSTS/$1 system=$HOSTS/root
+  if [ -e "$host/system" ]; then system=$host/system; fi
+  mount -t overlay -o "lowerdir=$system,upperdir=$host/disk,workdir=$host/work" disk "$host/root"
   cd "$host/root"
   [ -e "$host/disk/etc/hostname" ] || clean_image "$1"
   [ -s etc/machine-id ] || tr -d - </proc/sys/kernel/random/uuid >etc/machine-id
