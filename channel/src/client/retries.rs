@@ -279,7 +279,7 @@ impl Client {
             None => transport.sign(address, &question.encoded).await?,
         };
         signed.age_ms = Some(question.age_ms(transport.now()));
-        let answer = self.within_try(address, unary::call(channel.clone(), signed.clone())).await;
+        let answer = self.within_try(address, Box::pin(unary::call(channel.clone(), signed.clone()))).await;
         if let Ok(Ok(reply)) = &answer
             && let Some(reply::Body::Failure(Failure { session_is_void: true, .. })) = &reply.get_ref().body
         {
@@ -295,9 +295,8 @@ impl Client {
         }
     }
 
-    async fn within_try<T>(&self, address: &str, call: impl Future<Output = T>) -> Result<T, Elapsed> {
+    async fn within_try<T>(&self, address: &str, mut call: impl Future<Output = T> + Unpin) -> Result<T, Elapsed> {
         let began = Instant::now();
-        let mut call = Box::pin(call);
         loop {
             let answer = timeout(self.transport.options.one_try, &mut call).await;
             if answer.is_ok() || !self.still_serves.as_ref().is_some_and(|it| it(address, began.elapsed())) {

@@ -149,13 +149,14 @@ pub(crate) fn client_of(uid: u32, controllers: Vec<String>) -> Client {
     Client::new(Platform::real(), credentials(uid), options)
 }
 
+/// The call is boxed, because a debug build keeps each future of a test on the stack.
 pub(crate) async fn call(client: &Client, body: request::Body) -> reply::Body {
-    soon(client.call(body)).await.unwrap_or_else(|why| panic!("refused: {why:?}"))
+    soon(Box::pin(client.call(body))).await.unwrap_or_else(|why| panic!("refused: {why:?}"))
 }
 
 /// Error number and text of a refusal.
 pub(crate) async fn refused(client: &Client, body: request::Body) -> (u32, String) {
-    match soon(client.call(body)).await {
+    match soon(Box::pin(client.call(body))).await {
         Err(muster_channel::CallError::Refused(failure)) => (failure.error, failure.message),
         other => panic!("not refused: {other:?}"),
     }
