@@ -13,7 +13,7 @@ use tracing::{Level, Metadata, info, warn};
 use tracing_subscriber::fmt::MakeWriter;
 
 use super::queue::{Entry, Queue};
-use crate::outside::{Thing, check_folder};
+use crate::outside::{Thing, check_folder, check_room};
 use crate::symlinks::link_flags;
 
 /// The facility `daemon` of syslog(3).
@@ -151,7 +151,10 @@ impl LogFile {
     pub(super) fn thing(&'static self, key: &'static str) -> Thing {
         Thing::at(key, &self.path, move |path| {
             self.append(&[])?;
-            check_folder(self.directory().unwrap_or(path))
+            // Neither check enters the folder: root may have opened the file, in a folder that SlurmUser cannot enter.
+            let folder = self.directory().unwrap_or(path);
+            check_folder(folder)?;
+            check_room(folder)
         })
     }
 

@@ -30,6 +30,13 @@ pub fn nearest_folder(path: &Path) -> io::Result<&Path> {
 /// Blocks: it asks the file system.
 pub fn check_writable(path: &Path) -> io::Result<()> {
     access(path, Access::WRITE_OK)?;
+    check_room(path)
+}
+
+/// Checks that the file system of `path` has a free block for this daemon.
+///
+/// Blocks: it asks the file system.
+pub(crate) fn check_room(path: &Path) -> io::Result<()> {
     let space = statvfs(path)?;
     let free_blocks = if rustix::process::geteuid().is_root() { space.f_bfree } else { space.f_bavail };
     // Some file systems count no blocks at all.

@@ -25,8 +25,8 @@ mod thing;
 mod trials;
 
 pub use finding::{Fault, Finding, FindingsLog};
-pub(crate) use folders::check_folder;
 pub use folders::{check_by_writing, check_writable, nearest_folder};
+pub(crate) use folders::{check_folder, check_room};
 pub use hangs::{Hang, RunningCall, hangs};
 pub use lane::{HANGS_AFTER, Lane, Unanswered};
 pub use patterns::{is_pattern, matching, programs};
