@@ -12,15 +12,17 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::finding::{Fault, Finding};
 use super::hangs::hangs;
-use super::lane::{HANGS_AFTER, Lane};
+use super::lane::{HANGS_AFTER, Lane, Unanswered};
 use super::thing::{Check, Thing};
 
-/// A thing is slow if [`SLOW_CALLS_MIN`] calls in a row take so long.
+/// A call that takes so long is late.
 pub const SLOW_FROM: Duration = Duration::from_secs(1);
-/// A single late answer says little about a thing.
+/// A thing is slow after so many late calls. A single one says little.
 pub const SLOW_CALLS_MIN: u32 = 3;
 /// A trial that takes longer is repeated, to find out whether the thing is slow.
-const QUICK_MAX: Duration = Duration::from_millis(100);
+const QUICK_MAX: Duration = Duration::from_millis(250);
+/// The repetitions end after so many calls in a row that were not late. A busy server often answers a few at once.
+const TIMELY_CALLS_MIN: u32 = 4;
 /// The pause before that repetition.
 const REPEAT_PAUSE: Duration = Duration::from_millis(500);
 /// Findings that are listed for one key. A key can name thousands of files, which must not crowd out the other keys.
@@ -172,49 +174,56 @@ impl State {
 async fn trial_loop(mut followed: watch::Receiver<Thing>, state: Arc<State>) {
     loop {
         let thing = followed.borrow_and_update().clone();
-        let pause = match examine(&thing, &state).await {
-            Some(Fault::Fails(_)) => thing.pause_after_failure,
-            Some(Fault::Hangs | Fault::IsSlow(_)) | None => thing.pause,
-        };
+        let mut pause = thing.pause;
+        // A host without a thread to spare has learned nothing about the thing.
+        if let Ok(fault) = examine(&thing, &state).await {
+            if matches!(fault, Some(Fault::Fails(_))) {
+                pause = thing.pause_after_failure;
+            }
+            state.record(fault);
+        }
         if let Ok(Err(_)) = timeout(pause, followed.changed()).await {
             return;
         }
     }
 }
 
-/// Records and returns the fault of the thing. A healthy thing is checked once.
-async fn examine(thing: &Thing, state: &Arc<State>) -> Option<Fault> {
-    let mut fault = None;
-    let mut total = Duration::ZERO;
-    for count in 1..=SLOW_CALLS_MIN {
-        // A host without a thread to spare has learned nothing about the thing.
+/// Returns the fault of the thing. A healthy thing is checked once.
+async fn examine(thing: &Thing, state: &Arc<State>) -> Result<Option<Fault>, Unanswered> {
+    let mut late_calls = 0;
+    let mut late_total = Duration::ZERO;
+    let mut timely_in_a_row = 0;
+    loop {
         let (result, took) = check_once(thing, state).await?;
         if let Err(why) = result {
-            fault = Some(Fault::Fails(why));
-            break;
+            return Ok(Some(Fault::Fails(why)));
         }
         state.end_failure();
-        if took < QUICK_MAX {
-            break;
+        if took >= SLOW_FROM {
+            late_calls += 1;
+            late_total += took;
+            timely_in_a_row = 0;
+        } else {
+            timely_in_a_row += 1;
         }
-        total += took;
-        if count < SLOW_CALLS_MIN {
-            sleep(REPEAT_PAUSE).await;
-        } else if total / count >= SLOW_FROM {
-            fault = Some(Fault::IsSlow(total / count));
+        if late_calls == SLOW_CALLS_MIN {
+            return Ok(Some(Fault::IsSlow(late_total / late_calls)));
         }
+        let is_quick_at_once = late_calls == 0 && timely_in_a_row == 1 && took < QUICK_MAX;
+        if is_quick_at_once || timely_in_a_row == TIMELY_CALLS_MIN {
+            return Ok(None);
+        }
+        sleep(REPEAT_PAUSE).await;
     }
-    state.record(fault.clone());
-    fault
 }
 
 /// Returns the result with the time that the check took. The wait for a thread does not count.
-async fn check_once(thing: &Thing, state: &Arc<State>) -> Option<(Result<(), String>, Duration)> {
+async fn check_once(thing: &Thing, state: &Arc<State>) -> Result<(Result<(), String>, Duration), Unanswered> {
     match thing.check.clone() {
         Check::Bounded(check) => {
             let began = Instant::now();
             let result = check().await;
-            Some((result, began.elapsed()))
+            Ok((result, began.elapsed()))
         }
         Check::Blocking(check) => {
             let state = state.clone();
@@ -225,7 +234,7 @@ async fn check_once(thing: &Thing, state: &Arc<State>) -> Option<(Result<(), Str
                 state.observed().running_since = None;
                 (result, began.elapsed())
             };
-            LANE.call(thing.key, Duration::MAX, timed).await.ok()
+            LANE.call(thing.key, Duration::MAX, timed).await
         }
     }
 }
@@ -278,7 +287,8 @@ mod tests {
         sleep(9 * SECOND).await;
         assert_eq!(faults(&trials), []);
         behaviour.send_replace((2 * SECOND, true));
-        sleep(10 * SECOND).await;
+        // The next trial begins after 14 s, and its three calls with their pauses take 7 s.
+        sleep(Duration::from_millis(11_500)).await;
         assert_eq!(faults(&trials), [("Prolog", Fault::IsSlow(2 * SECOND), 0)]);
         behaviour.send_replace((Duration::ZERO, true));
         sleep(10 * SECOND).await;
