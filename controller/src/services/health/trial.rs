@@ -8,7 +8,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use muster_channel::outside::{Fault, Finding, TRIAL_PAUSE, Thing, check_writable, nearest_folder};
+use muster_channel::outside::{Fault, Finding, TRIAL_PAUSE, Thing, check_by_writing, check_writable, nearest_folder};
 use muster_dialect::conf::extensions::{self, ExtensionFile};
 use muster_dialect::conf::{Config, Feed};
 use muster_model::config::InForce;
@@ -55,7 +55,7 @@ pub(super) fn scripts(programs: &Arc<dyn Programs>, config: &Arc<InForce>) -> Ve
     script_files(&config.conf).map(|file| script(programs.clone(), file.clone(), config.clone())).collect()
 }
 
-/// Nothing is written, because these folders are often shared. The duty that uses one reports a write that fails.
+/// The feed and the snapshots soon report a write that fails. The next archive may be weeks away, so only that trial writes.
 pub(super) fn files(config: &Config) -> Vec<Thing> {
     let mut things = passwords(config);
     if let Some(Feed::File(path)) = config.feed() {
@@ -67,8 +67,8 @@ pub(super) fn files(config: &Config) -> Vec<Thing> {
         things.push(Thing::at("muster_snapshot_dir", &schedule.directory, |it| check_writable(nearest_folder(it)?)));
     }
     if !config.retention.archived.is_empty() {
-        // May wait: a trial runs in a lane. The final dot makes a file in place of the folder an error.
-        things.push(Thing::at("ArchiveDir", &config.retention.directory, |it| check_writable(&it.join("."))));
+        // May wait: a trial runs in a lane.
+        things.push(Thing::at("ArchiveDir", &config.retention.directory, |it| check_by_writing(it)));
     }
     things
 }
