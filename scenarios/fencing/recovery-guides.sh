@@ -1,6 +1,7 @@
 #!/bin/bash
-# The examples of the guides on failures print what the guides show.
-# docs/operating/: failed-nodes.md, controllers.md, backup.md, security.md, and the status in install.md
+# The examples of the guides on failures, upgrades, monitoring and the configuration print what the guides show.
+# docs/operating/: failed-nodes.md, controllers.md, backup.md, security.md, upgrade.md, monitor.md, configure.md,
+# and the status in install.md
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/guides.sh"
 . "$(dirname "$0")/../lib/fencing.sh"
@@ -13,6 +14,8 @@ mkdir /srv/backup
 # Ids, positions in the log, sizes, ages and the leader differ from run to run, and with them the widths of columns.
 NUMBERS='s/[0-9a-f]{32}/ID/; s/\b[0-9]+\b/N/g; s/ +/ /g'
 STATUS="/^(Cluster|NAME|c[1-3]) /{ s/leader +\*|follower/voter/; s/[0-9.]+ ?m?s ago| - / now /; $NUMBERS }"
+# The guides call this host mgmt1.
+HOST="s/\b$HOSTNAME\b/mgmt1/; s/ +/ /g"
 
 stop_controllers() {
   local name
@@ -22,8 +25,19 @@ stop_controllers() {
 
 VARYING=$STATUS transcript install 'See that it works'
 VARYING=$STATUS transcript controllers 'See the state of the controllers'
+# "muster upgrade check" lists the controllers in the order in which they have joined.
+VARYING='s/^c[1-3] +(leader|follower) +/VOTER /' transcript upgrade 'Check that it is safe'
+VARYING='s/time=[0-9.]+s/SECONDS/' transcript monitor 'Nagios and Zabbix'
+
+transcript configure 'Change the configuration'
+VARYING=$HOST transcript configure 'Go back to an older version'
+VARYING=$HOST transcript configure 'A stale base'
+transcript configure 'Hosts whose files differ or have errors'
+sed -i /^PartitionName=short/d "$SLURM_CONF"
+
 stop_controllers c3
 VARYING=$STATUS transcript controllers 'When one has failed'
+VARYING='/^c[12] +(leader|follower) /d' transcript upgrade 'When it is not safe'
 rm -r "$DIR/state/machines/c3"
 start_controller c3
 VARYING='/^muster: c3 /d' transcript controllers 'Replace a failed controller or a lost disk'
@@ -39,6 +53,9 @@ await 30 'down\*' sinfo -h -n n1 -o %T
 transcript failed-nodes 'See that a node is lost'
 transcript failed-nodes 'Confirm that a node is off'
 cancel "$JOB"
+VARYING=$HOST transcript monitor Audit
+await 30 idle sinfo -h -n n2 -o %T
+transcript monitor 'Check the cluster'
 machine n1 on
 
 start_bmc 2
@@ -54,7 +71,9 @@ VARYING="s/[0-9]+T[0-9]+Z/TIME/; $NUMBERS" transcript backup 'Scheduled snapshot
 VARYING=$NUMBERS transcript backup 'Save a snapshot'
 submit root -w n1 -J later
 await_state "$JOB" RUNNING
-stop_controllers c1 c2 c3
+stop_controllers c1 c2
+VARYING=$NUMBERS transcript monitor 'Read without a majority'
+stop_controllers c3
 VARYING=$NUMBERS transcript backup 'Loss of a majority'
 rm -r "$DIR"/state/*
 VARYING=$NUMBERS transcript backup 'Restore a snapshot'

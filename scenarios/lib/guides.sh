@@ -59,7 +59,7 @@ typed() {
 
 # These commands change nothing, so they can be repeated until the cluster has caught up.
 QUERIES='squeue|sinfo|sacct |sprio|sshare|curl|ls |tail |grep |scontrol show'
-QUERIES+='|muster (why|status|power show|fence history|snapshot (list|adopted))'
+QUERIES+='|muster (why|status|doctor --nagios|upgrade check|config drift|power show|fence history|snapshot (list|adopted))'
 is_query() { [[ ${1#*\$ } =~ ^($QUERIES) ]]; }
 
 prints() { [ "$(typed "$1" | comparable)" = "$2" ]; }
