@@ -25,8 +25,7 @@ stop_controllers() {
 
 VARYING=$STATUS transcript install 'See that it works'
 VARYING=$STATUS transcript controllers 'See the state of the controllers'
-# "muster upgrade check" lists the controllers in the order in which they have joined.
-VARYING='s/^c[1-3] +(leader|follower) +/VOTER /' transcript upgrade 'Check that it is safe'
+VARYING='s/ +(leader|follower) +/ VOTER /' transcript upgrade 'Check that it is safe'
 VARYING='s/time=[0-9.]+s/SECONDS/' transcript monitor 'Nagios and Zabbix'
 
 transcript configure 'Change the configuration'

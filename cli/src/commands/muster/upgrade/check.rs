@@ -25,7 +25,7 @@ pub(super) async fn run(site: &Site, reach: &Reach, json: bool) -> u8 {
         Ok(survey) => survey,
         Err(why) => return told(&format!("not safe to upgrade: {why}. See \"muster status\"")),
     };
-    mark_unreachable(site, reach, &mut survey.replicas).await;
+    align_with_status(site, reach, &mut survey.replicas).await;
     let changes = match Changes::from_level(reach, survey.replicas.feature_level).await {
         Ok(changes) => changes,
         Err(refusal) => return told(&format!("not safe to upgrade: {}. See \"muster status\"", refusal.text)),
@@ -36,8 +36,9 @@ pub(super) async fn run(site: &Site, reach: &Reach, json: bool) -> u8 {
     print(&text) | u8::from(!obstacles.is_empty())
 }
 
-/// `muster status` also asks each controller itself, and so knows of a failure before the leader does.
-async fn mark_unreachable(site: &Site, reach: &Reach, list: &mut ReplicaList) {
+/// `muster status` also asks each controller itself, and so knows of a failure before the leader does. It lists
+/// the controllers in the order of `slurm.conf`.
+async fn align_with_status(site: &Site, reach: &Reach, list: &mut ReplicaList) {
     let (newer, pinged) = replicas::survey(site, reach).await;
     let status = Status::new(&site.config.cluster_name, newer.as_ref(), &pinged);
     for line in status.replicas.iter().filter(|line| line.role == "unreachable") {
@@ -45,6 +46,7 @@ async fn mark_unreachable(site: &Site, reach: &Reach, list: &mut ReplicaList) {
             replica.role.clone_from(&line.role);
         }
     }
+    list.replicas.sort_by_key(|it| status.replicas.iter().position(|line| line.name == it.name));
 }
 
 fn obstacles(survey: &Survey) -> Vec<String> {
