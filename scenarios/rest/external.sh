@@ -15,6 +15,7 @@ must_api "$ROOT" GET partition/kube
 line='NodeName=k1 CPUs=4 RealMemory=900 Features=kube State=External Gres=gpu:1 GresConf=name=gpu,count=1,file=/dev/null'
 must_api "$ROOT" POST new/node "{\"node_conf\": \"$line\"}"
 expect '["IDLE","EXTERNAL","DYNAMIC_NORM"]' "$(field node/k1 '.nodes[0].state')"
+expect '[]' "$(muster config drift --json | jq -c .silent)" "the hosts that should have a daemon and do not answer"
 must_api "$ROOT" POST node/k1 '{"state": ["DRAIN"], "reason": "cordoned"}'
 
 # The scheduler submits a job for a pod, changes it while it waits, and reads its nodes.

@@ -42,8 +42,8 @@ impl Call<'_> {
     async fn of_nodes(&self) -> Result<HostConfigList, Refusal> {
         self.require_current_leader().await?;
         let nodes: Vec<(u32, String)> = self.member.local.read(|cluster| {
-            let configured = cluster.nodes.iter().filter(|node| !node.row.removed);
-            configured.map(|node| (node.index(), node.name().to_owned())).collect()
+            let with_daemon = cluster.nodes.iter().filter(|node| !node.row.removed && !node.row.external);
+            with_daemon.map(|node| (node.index(), node.name().to_owned())).collect()
         });
         let config = self.member.config();
         let ask = |node| {

@@ -53,7 +53,7 @@ pub(super) const SUBCOMMANDS: &[Subcommand] = &[
         .about("VERSION", "put the files of an older version in force again")
         .options(&[WHY]),
     Subcommand::new("config drift", |it| with_cluster(async |reach| drift::run(reach, it.json()).await))
-        .about("", "list hosts whose own files differ, and daemons that need a restart")
+        .about("", "list hosts whose own files differ, and nodes whose daemon needs a restart")
         .exit_codes("1 if a host or a daemon is listed")
         .options(&[JSON]),
 ];
