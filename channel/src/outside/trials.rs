@@ -172,11 +172,13 @@ impl State {
 
 /// Ends when the thing is no longer configured.
 async fn trial_loop(mut followed: watch::Receiver<Thing>, state: Arc<State>) {
+    let mut was_slow = false;
     loop {
         let thing = followed.borrow_and_update().clone();
         let mut pause = thing.pause;
         // A host without a thread to spare has learned nothing about the thing.
-        if let Ok(fault) = examine(&thing, &state).await {
+        if let Ok(fault) = examine(&thing, &state, was_slow).await {
+            was_slow = matches!(fault, Some(Fault::IsSlow(_)));
             if matches!(fault, Some(Fault::Fails(_))) {
                 pause = thing.pause_after_failure;
             }
@@ -188,8 +190,8 @@ async fn trial_loop(mut followed: watch::Receiver<Thing>, state: Arc<State>) {
     }
 }
 
-/// Returns the fault of the thing. A healthy thing is checked once.
-async fn examine(thing: &Thing, state: &Arc<State>) -> Result<Option<Fault>, Unanswered> {
+/// Returns the fault of the thing. A healthy thing is checked once, but one quick answer does not clear a slow thing.
+async fn examine(thing: &Thing, state: &Arc<State>, was_slow: bool) -> Result<Option<Fault>, Unanswered> {
     let mut late_calls = 0;
     let mut late_total = Duration::ZERO;
     let mut timely_in_a_row = 0;
@@ -209,7 +211,7 @@ async fn examine(thing: &Thing, state: &Arc<State>) -> Result<Option<Fault>, Una
         if late_calls == SLOW_CALLS_MIN {
             return Ok(Some(Fault::IsSlow(late_total / late_calls)));
         }
-        let is_quick_at_once = late_calls == 0 && timely_in_a_row == 1 && took < QUICK_MAX;
+        let is_quick_at_once = !was_slow && late_calls == 0 && timely_in_a_row == 1 && took < QUICK_MAX;
         if is_quick_at_once || timely_in_a_row == TIMELY_CALLS_MIN {
             return Ok(None);
         }
@@ -291,8 +293,22 @@ mod tests {
         sleep(Duration::from_millis(11_500)).await;
         assert_eq!(faults(&trials), [("Prolog", Fault::IsSlow(2 * SECOND), 0)]);
         behaviour.send_replace((Duration::ZERO, true));
-        sleep(10 * SECOND).await;
+        sleep(12 * SECOND).await;
         assert_eq!(faults(&trials), []);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_slow_thing_stays_slow_after_one_quick_answer() {
+        let behaviour = watch::Sender::new((2 * SECOND, true));
+        let trials = Trials::new();
+        trials.configure(vec![controlled("Prolog", "/a", &behaviour)]);
+        sleep(8 * SECOND).await;
+        behaviour.send_replace((Duration::ZERO, true));
+        // The next trial begins after 17 s. Only its first call is quick.
+        sleep(Duration::from_millis(9_200)).await;
+        behaviour.send_replace((2 * SECOND, true));
+        sleep(SECOND).await;
+        assert_eq!(faults(&trials), [("Prolog", Fault::IsSlow(2 * SECOND), 11)]);
     }
 
     #[tokio::test(start_paused = true)]
