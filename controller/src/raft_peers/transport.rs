@@ -117,6 +117,10 @@ impl PeerTransport {
 
     /// Sets the addresses that the state has now.
     pub(crate) fn set_addresses(&self, addresses: BTreeMap<u64, PeerAddress>) {
+        // Followers need each other when the leader fails, and the name service may fail together with it.
+        for peer in addresses.values() {
+            self.platform.net.look_up_ahead(&peer.address);
+        }
         self.addresses().stored = addresses;
     }
 
