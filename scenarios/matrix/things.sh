@@ -75,12 +75,18 @@ break_thing() {
     server:*) stop_server && start_server "$FAULT" ;;
     *:hangs) hang_share ;;
     *:slow) slow_share 2 ;;
-    # A file takes the place of the folder, so that no daemon can make the folder again.
-    *:missing) mv "$SHARE_SERVER"/{site,away} && touch "$SHARE_SERVER/site" ;;
+    *:missing) replace_folder_by_file ;;
     *:full) ! cat /dev/zero >"$SHARE_SERVER/filler" 2>/dev/null ;;
-    *:read-only) mount -o remount,ro "$SHARE_SERVER" ;;
+    # The kernel refuses this while a daemon has a file open for writing.
+    *:read-only) eventually 10 mount -o remount,ro "$SHARE_SERVER" ;;
     *:garbage) spoil_files ;;
   esac
+}
+
+# A file takes the place of the folder, so that no daemon can make the folder again. The share waits between the two steps.
+replace_folder_by_file() {
+  hang_share
+  mv "$SHARE_SERVER"/{site,away} && touch "$SHARE_SERVER/site" && wake_share
 }
 
 # The thing is a file, or a folder of files. They are overwritten in place.
