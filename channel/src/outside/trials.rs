@@ -173,6 +173,9 @@ impl State {
 /// Ends when the thing is no longer configured.
 async fn trial_loop(mut followed: watch::Receiver<Thing>, state: Arc<State>) {
     let mut was_slow = false;
+    // A new configuration does not put the regular trial off. Its own trial follows other uses of the thing, and so
+    // tends to come just when a slow server answers.
+    let mut pause_began = None;
     loop {
         let thing = followed.borrow_and_update().clone();
         let mut pause = thing.pause;
@@ -184,8 +187,11 @@ async fn trial_loop(mut followed: watch::Receiver<Thing>, state: Arc<State>) {
             }
             state.record(fault);
         }
-        if let Ok(Err(_)) = timeout(pause, followed.changed()).await {
-            return;
+        let paused = pause_began.get_or_insert_with(Instant::now).elapsed();
+        match timeout(pause.saturating_sub(paused), followed.changed()).await {
+            Ok(Ok(())) => {}
+            Ok(Err(_)) => return,
+            Err(_) => pause_began = None,
         }
     }
 }
@@ -309,6 +315,19 @@ mod tests {
         behaviour.send_replace((2 * SECOND, true));
         sleep(SECOND).await;
         assert_eq!(faults(&trials), [("Prolog", Fault::IsSlow(2 * SECOND), 11)]);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_new_configuration_does_not_put_the_regular_trial_off() {
+        let behaviour = watch::Sender::new((Duration::ZERO, true));
+        let trials = Trials::new();
+        for _ in 0..2 {
+            trials.configure(vec![controlled("Prolog", "/a", &behaviour)]);
+            sleep(4 * SECOND).await;
+        }
+        behaviour.send_replace((Duration::ZERO, false));
+        sleep(3 * SECOND).await;
+        assert_eq!(faults(&trials), [("Prolog", Fault::Fails("gone".to_owned()), 1)]);
     }
 
     #[tokio::test(start_paused = true)]
