@@ -75,12 +75,12 @@ impl Thing {
         if !path.starts_with('/') {
             return None;
         }
-        Some(Self::at(key, path, move |path| check_for_anybody(path)))
+        Some(Self::at(key, path, check_for_anybody))
     }
 
     /// A folder that has to exist.
     pub fn folder(key: &'static str, path: impl Into<PathBuf>) -> Self {
-        Self::at(key, path, move |path| check_folder(path))
+        Self::at(key, path, check_folder)
     }
 
     /// A file of which only the folder has to exist.

@@ -27,7 +27,7 @@ pub(crate) async fn listeners(controller: &ControllerContext) -> Vec<Box<dyn Lis
     if let Some(path) = config.rest_socket() {
         opened.push(listen_unix(Path::new(path)).await.map_err(|why| format!("{path}: {why}")));
         // May wait: a trial runs in a lane.
-        let socket = Thing::at("muster_rest_socket", path, |path| check_socket(path));
+        let socket = Thing::at("muster_rest_socket", path, check_socket);
         controller.health.troubles.trials.add_permanent([socket]);
     }
     if !opened.is_empty() && !config.takes_web_tokens(has_own_key) {

@@ -60,7 +60,7 @@ pub(super) fn files(config: &Config) -> Vec<Thing> {
     let mut things = passwords(config);
     if let Some(Feed::File(path)) = config.feed() {
         // May wait: a trial runs in a lane.
-        things.push(Thing::at(ProgramKind::Feed.key(), path, |path| check_output(path)));
+        things.push(Thing::at(ProgramKind::Feed.key(), path, check_output));
     }
     if let Some(schedule) = &config.snapshots {
         // May wait: a trial runs in a lane.
@@ -68,7 +68,7 @@ pub(super) fn files(config: &Config) -> Vec<Thing> {
     }
     if !config.retention.archived.is_empty() {
         // May wait: a trial runs in a lane.
-        things.push(Thing::at("ArchiveDir", &config.retention.directory, |it| check_by_writing(it)));
+        things.push(Thing::at("ArchiveDir", &config.retention.directory, check_by_writing));
     }
     things
 }
