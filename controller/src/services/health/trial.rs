@@ -60,7 +60,7 @@ pub(super) fn files(config: &Config) -> Vec<Thing> {
     let mut things = passwords(config);
     if let Some(Feed::File(path)) = config.feed() {
         // May wait: a trial runs in a lane.
-        things.push(Thing::at(ProgramKind::Feed.key(), path, check_output));
+        things.push(Thing::at(ProgramKind::Feed.key(), path, check_feed_file));
     }
     if let Some(schedule) = &config.snapshots {
         // May wait: a trial runs in a lane.
@@ -94,14 +94,15 @@ fn passwords(config: &Config) -> Vec<Thing> {
     paths.into_iter().map(|path| password_thing(path).every(pause)).collect()
 }
 
-/// Checks a file that is created when it is first written.
+/// The file is created when it is first written. The error names the feed, because it stands for the feed's own failure.
 ///
 /// Blocks: it asks the file system.
-fn check_output(path: &Path) -> io::Result<()> {
-    match check_writable(path) {
+fn check_feed_file(path: &Path) -> io::Result<()> {
+    let checked = match check_writable(path) {
         Err(why) if why.kind() == ErrorKind::NotFound => check_writable(path.parent().unwrap_or(path)),
         result => result,
-    }
+    };
+    checked.map_err(|why| io::Error::new(why.kind(), format!("cannot write the completion feed: {why}")))
 }
 
 fn configured(config: &Config) -> BTreeSet<(ProgramKind, String)> {
