@@ -98,22 +98,32 @@ fn rows_damaged_under_a_running_controller_end_it_when_they_are_read_and_the_oth
     eventually("it has applied the submit", || c3_has_job(&site));
     // A stop flushes the rows into files. Rows that come from the log after the start would be read from memory.
     let store = site.path("state/proc/c3");
-    eventually("it has started with the script in a file", || {
-        site.stop("c3");
-        let is_flushed = fs::metadata(largest_rows(&store)).expect("it is ours").len() > 16_000;
-        site.start_controller("c3");
-        eventually("it serves again", || c3_has_job(&site));
-        is_flushed
-    });
-    let damaged = largest_rows(&store);
-    // In place, so that the process with the open file sees it.
-    let file = fs::File::options().write(true).open(&damaged).expect("it is ours");
-    file.write_all_at(&[0xa5; 64], 16).expect("it is ours");
+    let restart_and_damage = |site: &mut Site| {
+        eventually("it has started with the script in a file", || {
+            site.stop("c3");
+            let is_flushed = fs::metadata(largest_rows(&store)).expect("it is ours").len() > 16_000;
+            site.start_controller("c3");
+            eventually("it serves again", || c3_has_job(site));
+            is_flushed
+        });
+        let damaged = largest_rows(&store);
+        // In place, so that the process with the open file sees it.
+        if let Ok(file) = fs::File::options().write(true).open(&damaged) {
+            file.write_all_at(&[0xa5; 64], 16).expect("it is ours");
+        }
+        damaged
+    };
 
+    let mut damaged = restart_and_damage(&mut site);
     eventually("it reads the script, and ends", || {
         let answer = script_of_c3(&site);
         assert!(answer.is_empty() || answer.trim_end() == script.trim_end(), "a damaged script was served");
-        site.daemon("c3").child.try_wait().expect("it is ours").is_some()
+        let has_ended = site.daemon("c3").child.try_wait().expect("it is ours").is_some();
+        // After a start, RocksDB rewrites each new file once. It may have read this one just before the damage.
+        if !answer.is_empty() && !has_ended && !damaged.exists() {
+            damaged = restart_and_damage(&mut site);
+        }
+        has_ended
     });
     assert!(!site.daemon("c3").ends().success());
     let said = site.daemon("c3").said();
