@@ -70,3 +70,18 @@ impl Batch {
         if self.has_authority || !self.reports.is_empty() { Survives::PowerCut } else { Survives::DeathOfDaemon }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A step whose start waits for the spool would otherwise begin under a new lease, while its job runs elsewhere.
+    #[test]
+    fn the_end_of_the_lease_holds_up_renewals_and_other_actions_do_not() {
+        let mut batch = Batch::default();
+        batch.add(Action::RegisterAgain);
+        assert!(!batch.changes_lease);
+        batch.add(Action::LeaseOver { attempts: 1 });
+        assert!(batch.changes_lease, "a renewal may overtake the end of the lease");
+    }
+}
