@@ -3,10 +3,10 @@
 . "$SCENARIOS/lib/containers.sh"
 
 PKI=/run/scenario/etc/pki
-RUNC='runc --rootless=true --root=/run/scenario/work/runc'
 
 # It runs before the configuration of the row is written, and may add to it.
 make_surroundings() {
+  RUNC="runc --rootless=true --root=$WORK/runc"
   case $KIND:$USE in
     pki:*) make_pki && add_other_tls_files ;;
     plugins:*) need cc ;;
