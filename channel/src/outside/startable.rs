@@ -156,7 +156,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("prolog");
         let pattern = format!("{}/*", folder.path().display());
-        // The last two columns are the reasons for the daemon and for anybody.
+        // Each row ends with two expected errors: if the daemon starts the program, and if a job's user does.
         for (text, mode, for_daemon, for_anybody) in [
             ("#!/bin/sh -e\n", 0o755, None, None),
             ("#! /usr/bin/env sh\n", 0o755, None, None),
