@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tokio::sync::{Semaphore, mpsc, oneshot};
 
-use super::hangs::RunningCall;
+use super::hangs::{RunningCall, hangs};
 use super::lane::HANGS_AFTER;
 
 /// Calls that wait for the thread. Further callers wait for a place, and leave nothing behind when they give up.
@@ -77,6 +77,11 @@ impl Resident {
             }
         });
         receiver.await.map_err(|_| io::Error::other("the daemon is stopping"))
+    }
+
+    /// Whether work has waited for so long that it is listed as a hang.
+    pub fn hangs(&self) -> bool {
+        hangs().iter().any(|hang| hang.subject == self.subject && hang.target == *self.target)
     }
 
     /// Finishes the work of [`Resident::run`], and ends each task where it awaits something.

@@ -56,12 +56,18 @@ impl Agent {
         self.registration.lease_ms
     }
 
+    /// The lease that a leader last asked for, or else the current one, ms.
+    #[must_use]
+    pub fn lease_wanted_ms(&self) -> u64 {
+        self.lease.wanted_ms.unwrap_or(self.kept_ms())
+    }
+
     /// The lease to report on registration: the requested one, or 0 while a step lives that does not obey it.
     #[must_use]
     pub fn lease_to_say_ms(&self) -> u64 {
         let steps = self.attempts.values().flat_map(|row| &row.steps);
         let obeyed = steps.filter(|step| step.exit.is_none()).all(|step| step.leased);
-        if obeyed { self.lease.wanted_ms.unwrap_or(self.kept_ms()) } else { 0 }
+        if obeyed { self.lease_wanted_ms() } else { 0 }
     }
 
     /// Whether this node has neither a lease nor work, and has not been told yet which lease to keep.

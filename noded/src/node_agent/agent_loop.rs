@@ -265,7 +265,7 @@ impl AgentLoop {
         }
     }
 
-    fn on_opened(&mut self, registered: Box<Registered>, leader: mpsc::Sender<FromNode>) {
+    fn on_opened(&mut self, mut registered: Box<Registered>, leader: mpsc::Sender<FromNode>) {
         info!("registered as node {} with epoch {}", registered.node, registered.epoch);
         if let Some(set) = registered.witnesses.as_ref().filter(|set| !set.witnesses.is_empty()) {
             let names: Vec<&str> = set.witnesses.iter().map(|witness| witness.name.as_str()).collect();
@@ -275,6 +275,10 @@ impl AgentLoop {
         self.drained.send_replace(false);
         self.heartbeat_ms = registered.heartbeat_ms;
         let wants_attempts = registered.wants_attempts;
+        // A node that has said that it takes any lease must take the one on record.
+        if registered.lease_ms == self.agent().lease_to_say_ms() {
+            registered.lease_wanted_ms = self.lease_to_take_ms(registered.lease_wanted_ms);
+        }
         self.on(Input::Registered(registered));
         let mut opening = Vec::new();
         if wants_attempts {
@@ -286,6 +290,13 @@ impl AgentLoop {
         self.effects.open_session(opening);
         self.repeat_reports();
         self.is_session_new = true;
+    }
+
+    /// Another lease has to be stored before the next heartbeat. So the node keeps its lease while its spool hangs. That is
+    /// safe, because the leader waits for the longer of the lease on record and the one that it wants.
+    fn lease_to_take_ms(&self, wanted_ms: u64) -> u64 {
+        let present_ms = self.agent().lease_wanted_ms();
+        if wanted_ms != present_ms && self.steps.is_spool_hanging() { present_ms } else { wanted_ms }
     }
 
     fn on_message(&mut self, message: ToNode) {
@@ -301,6 +312,9 @@ impl AgentLoop {
                 let logging = ack.logging.take().unwrap_or_default();
                 log::change(level_number(&logging.level), &logging.flags);
                 self.acked_seq = self.acked_seq.max(ack.seq);
+                ack.lease_wanted_ms = self.lease_to_take_ms(ack.lease_wanted_ms);
+                // Another registration could not name the new witnesses yet.
+                ack.witnesses_outdated &= !self.effects.changes_witnesses();
                 self.on(Input::HeartbeatAcked(Box::new(ack)));
             }
             Some(to_node::Body::Registered(registered)) => self.on(Input::Registered(Box::new(registered))),

@@ -19,8 +19,10 @@ pub(super) struct Batch {
     bytes: usize,
     /// A record says whom this node obeys, or who it is.
     has_authority: bool,
-    /// The lease has run out, or has another length or other witnesses. It must not be renewed before this is written.
+    /// The lease has run out, or has another length. It must not be renewed before this is written.
     pub(super) changes_lease: bool,
+    /// The node has other witnesses. It may ask them at once, but no Hello may name them before this is written.
+    pub(super) changes_witnesses: bool,
     pub(super) actions: Vec<Action>,
     /// Steps whose exits are among the records.
     pub(super) exits: Vec<StepKey>,
@@ -46,7 +48,11 @@ impl Batch {
 
     fn add_record(&mut self, record: &Record) {
         match &record.body {
-            Some(record::Body::Registration(_) | record::Body::Witnesses(_) | record::Body::Boot(_)) => {
+            Some(record::Body::Witnesses(_)) => {
+                self.has_authority = true;
+                self.changes_witnesses = true;
+            }
+            Some(record::Body::Registration(_) | record::Body::Boot(_)) => {
                 self.has_authority = true;
                 self.changes_lease = true;
             }
@@ -83,5 +89,14 @@ mod tests {
         assert!(!batch.changes_lease);
         batch.add(Action::LeaseOver { attempts: 1 });
         assert!(batch.changes_lease, "a renewal may overtake the end of the lease");
+    }
+
+    #[test]
+    fn other_witnesses_hold_up_no_renewal() {
+        let mut batch = Batch::default();
+        let body = Some(record::Body::Witnesses(Default::default()));
+        batch.add(Action::Journal(Box::new(Record { next_seq: 1, body })));
+        assert!(batch.changes_witnesses && !batch.changes_lease);
+        assert!(batch.survives() == Survives::PowerCut);
     }
 }

@@ -27,8 +27,10 @@ pub(super) struct Announcements {
     pub(super) helper_orders: watch::Sender<RunHelpers>,
     /// The steps that the agent knows, but whose start waits for the journal. The API is also woken after each turn.
     pub(super) waiting_steps: watch::Sender<BTreeSet<StepKey>>,
-    /// Whether the journal has the lease and the witnesses that the agent would name in a Hello.
+    /// Whether the journal has the lease that the agent would name in a Hello.
     pub(super) is_lease_stored: watch::Sender<bool>,
+    /// Whether it has the agent's witnesses.
+    pub(super) are_witnesses_stored: watch::Sender<bool>,
 }
 
 pub(super) struct Effects {
@@ -116,6 +118,11 @@ impl Effects {
         self.next.changes_lease || self.writing.as_ref().is_some_and(|batch| batch.changes_lease)
     }
 
+    /// Whether other witnesses wait for the journal.
+    pub(super) fn changes_witnesses(&self) -> bool {
+        self.next.changes_witnesses || self.writing.as_ref().is_some_and(|batch| batch.changes_witnesses)
+    }
+
     pub(super) fn is_writing(&self) -> bool {
         self.writing.is_some()
     }
@@ -168,6 +175,7 @@ impl Effects {
     fn announce_lease(&self) {
         let is_stored = !self.changes_lease();
         self.announcements.is_lease_stored.send_if_modified(|was| std::mem::replace(was, is_stored) != is_stored);
+        self.announcements.are_witnesses_stored.send_replace(!self.changes_witnesses());
     }
 
     fn act(&mut self, action: Action) {

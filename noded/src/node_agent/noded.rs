@@ -96,6 +96,7 @@ impl Noded {
         let (stop, stopped) = watch::channel(false);
         let (waiting_steps, after_turn) = watch::channel(BTreeSet::new());
         let (is_lease_stored, lease_stored) = watch::channel(true);
+        let (are_witnesses_stored, witnesses_stored) = watch::channel(true);
         let (contact_ms, contacts) = watch::channel(0);
         let api = NodeApi::new(
             settings.clone(),
@@ -139,6 +140,7 @@ impl Noded {
             config_copy: ConfigCopy::open(settings.config_store.clone()),
             steps: steps.clone(),
             is_lease_stored: lease_stored,
+            are_witnesses_stored: witnesses_stored,
         };
         let session = LeaderSession { introduction, events, contact_ms, summons };
         tokio::spawn(async move {
@@ -148,7 +150,7 @@ impl Noded {
 
         let (helper_orders, features) = feature_calls::start(steps.clone());
         let journal = JournalWriter::new(steps.clone(), journal, &loaded.records);
-        let announcements = Announcements { helper_orders, waiting_steps, is_lease_stored };
+        let announcements = Announcements { helper_orders, waiting_steps, is_lease_stored, are_witnesses_stored };
         let effects = Effects::new(steps.clone(), journal, witnesses, announcements);
         let inbox = Inbox { news: news_inbox, session: session_inbox, features };
         let mut agent_loop = AgentLoop::new(settings, agent.clone(), steps, effects, problem, net, is_drained);

@@ -31,8 +31,10 @@ pub(crate) struct Introduction {
     pub(crate) start_ms: u64,
     pub(crate) config_copy: ConfigCopy,
     pub(crate) steps: Arc<dyn Steps>,
-    /// Whether the journal has the agent's lease and witnesses.
+    /// Whether the journal has the agent's lease.
     pub(crate) is_lease_stored: watch::Receiver<bool>,
+    /// Whether it has the agent's witnesses.
+    pub(crate) are_witnesses_stored: watch::Receiver<bool>,
     pub(crate) resume_key: ResumeKey,
     /// The generation of the cluster in which this process was last registered.
     pub(crate) registered_generation: Mutex<Option<u64>>,
@@ -94,6 +96,8 @@ impl Introduction {
             let attempts = agent.attempts().map(known_attempt).collect();
             (agent.newest().clone(), attempts, agent.lease_to_say_ms(), agent.takes_any_lease(), agent.witnesses())
         };
+        // If a Hello names no witnesses, the cluster keeps both the old and the new ones on record.
+        let witnesses = if *self.are_witnesses_stored.borrow() { witnesses } else { None };
         let stored_config = self.config_copy.version();
         let registration = RegisterNode {
             name: settings.node_name.clone(),

@@ -218,6 +218,10 @@ impl Steps for Supervisors {
         self.spool_thread.run(work);
     }
 
+    fn is_spool_hanging(&self) -> bool {
+        self.spool_thread.hangs()
+    }
+
     fn lease_until_ms(&self) -> u64 {
         // May wait: there is no session yet.
         lease_file::read(&self.context.spool, &host::boot_id()).unwrap_or(0)

@@ -46,6 +46,11 @@ pub trait Steps: Send + Sync + 'static {
     fn use_spool(&self, work: SpoolWork) {
         work();
     }
+    /// Whether work of [`use_spool`](Self::use_spool) has waited for some seconds.
+    fn is_spool_hanging(&self) -> bool {
+        false
+    }
+
     /// The last end of the node's lease that [`keep_lease`](Self::keep_lease) was called with in this boot; 0 if it was not called.
     fn lease_until_ms(&self) -> u64;
     /// Sets the instant of the boot-time clock at which supervisors end their steps by themselves, whether or not this daemon lives.
