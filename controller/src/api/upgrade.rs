@@ -1,5 +1,6 @@
 //! The end of a rolling upgrade: puts the newest feature level in force that all replicas support.
 
+use muster_dialect::conf::Feed;
 use muster_dialect::conf::late_settings::{self, LateSetting};
 use muster_dialect::errno;
 use muster_proto::durable::{RaiseFeatureLevel, command};
@@ -9,6 +10,7 @@ use super::call::{ApiResult, Call, done};
 use super::change::answer_of;
 use super::extensions::check_file;
 use crate::request::Refusal;
+use crate::services::health::try_feed_file;
 
 impl Call<'_> {
     /// Apply checks the replicas' levels again. The level in force never falls.
@@ -44,6 +46,11 @@ impl Call<'_> {
                     file.extension.name
                 ));
             }
+        }
+        if let Some(Feed::File(path)) = config.feed()
+            && late.iter().any(|it| it.name == "JobCompType")
+        {
+            try_feed_file(path).await.map_err(|why| format!("JobCompType would begin to act, and the leader {why}"))?;
         }
         match late.into_iter().find(|it| runs_on_controllers(it)) {
             Some(setting) => {

@@ -17,4 +17,5 @@ mod troubles;
 pub(crate) use checks::HealthChecks;
 pub(crate) use site::{SiteChecks, Situation};
 pub(crate) use status::{Health, describe, reasons, severity, worst};
+pub(crate) use trial::try_feed_file;
 pub(crate) use troubles::Witness;
