@@ -33,6 +33,7 @@ mod symlinks;
 mod time_zone;
 
 pub mod joining;
+pub mod last_start;
 pub mod log;
 pub mod outside;
 pub mod tls;

@@ -14,6 +14,7 @@ use muster_dialect::conf::{Config, ControlHost, Parsed};
 use muster_proto::durable::ConfigFiles;
 use nix::fcntl::OFlag;
 
+use super::address::FallbackPorts;
 use super::flags::Flags;
 use super::start_config::{StartConfig, is_copy, state_dir};
 use super::user::SlurmUser;
@@ -34,6 +35,7 @@ pub(super) struct Plan {
     pub(super) advertise: Option<String>,
     pub(super) controllers: Vec<String>,
     pub(super) replica_addresses: BTreeMap<String, String>,
+    pub(super) replica_port: u16,
     pub(super) state_dir: PathBuf,
     pub(super) user: SlurmUser,
     pub(super) timers: Timers,
@@ -54,18 +56,24 @@ impl Plan {
         let host = name::find(&config, flags.name.as_deref())?.clone();
         let listening = ControlHost { addr: listen_host(&host.addr).to_owned(), ..host.clone() };
         let keeps_privileges = user.uid.is_root() || !nix::unistd::geteuid().is_root();
-        let replica_port = match beside_stored.as_ref().and_then(Parsed::readable) {
-            Some(own) => address::settle_ports(&mut config, own, &listening, keeps_privileges, &mut warnings),
+        let state_dir = state_dir(&config, flags)?;
+        let fallback = if is_copy(&conf_path) {
+            FallbackPorts::of_last_start(&state_dir)
+        } else {
+            beside_stored.as_ref().and_then(Parsed::readable).map(FallbackPorts::of_own_files)
+        };
+        let replica_port = match &fallback {
+            Some(fallback) => address::settle_ports(&mut config, fallback, &listening, keeps_privileges, &mut warnings),
             None => config.replica_port(),
         };
         let listen = flags.listen.clone().unwrap_or_else(|| address::client(&config, &listening));
         let replica_listen =
             flags.replica_listen.clone().unwrap_or_else(|| address::join(&listening.addr, replica_port));
-        let state_dir = state_dir(&config, flags)?;
         let others = config.slurmctld_hosts.iter().filter(|other| other.name != host.name);
         let replica_address = |other: &ControlHost| (other.name.clone(), address::replica(&config, other));
         Ok(Self {
             replica_addresses: others.clone().map(replica_address).collect(),
+            replica_port,
             name: host.name.clone(),
             advertise: advertise(&listen, &host.addr),
             controllers: others.map(|other| address::client(&config, other)).collect(),

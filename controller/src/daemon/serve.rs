@@ -55,6 +55,7 @@ pub(super) fn serve(plan: Plan, pid_file: PidFile, record: Option<StateRecord>, 
         )
         .await?;
         protection.record_start(&auth::record(&plan));
+        super::address::record_ports(&plan.state_dir, plan.config.slurmctld_ports, plan.replica_port);
         controller.try_regularly(own_files);
         follow_signals(controller, record, &plan, ready).await
     });

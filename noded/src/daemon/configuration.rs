@@ -7,6 +7,7 @@ use std::sync::{Arc, OnceLock};
 
 use anyhow::{Context, Result, anyhow, bail};
 use muster_channel::Names;
+use muster_channel::last_start;
 use muster_channel::tls::Protection;
 use muster_dialect::address;
 use muster_dialect::conf::{self, Config, FeatureHelpers, NodeConf, Parsed, Severity};
@@ -29,6 +30,9 @@ use super::protection::protection_of;
 /// How long srun has to attach to a step, and to come back to it, milliseconds.
 const ATTACH_WAIT_MS: u64 = 60_000;
 const RESUME_WAIT_MS: u64 = 30_000;
+
+/// In the spool: the address and the port of the last start.
+const ADDRESS_FILE: &str = "address";
 
 /// The settings of this node, from a configuration and the flags.
 #[derive(Clone)]
@@ -93,15 +97,32 @@ impl Configuration {
     pub(super) fn at_start(&self, version: u64, files: &ConfigFiles, own: &Parsed, flags: &Flags) -> Result<Self> {
         let mut stored = self.under(version, files, own, flags)?;
         stored.own_protection = own.readable().map(protection_of);
-        let (address, own_address) = (stored.listen(flags), self.listen(flags));
-        if address != own_address
+        let mut fallback = stored.clone();
+        let mut source = "This host's own files say";
+        fallback.node.addr.clone_from(&self.node.addr);
+        fallback.node.port = self.node.port;
+        // The files of a host that has joined are only a copy of the version.
+        if is_copy(&self.path)
+            && let Some((addr, port)) = last_start::read(&self.spool.join(ADDRESS_FILE))
+        {
+            fallback.node.addr = addr;
+            fallback.node.port = port;
+            source = "Its last start used";
+        }
+        let address = stored.listen(flags);
+        let other_address = fallback.listen(flags);
+        if address != other_address
             && let Err(why) = std::net::TcpListener::bind(&address)
         {
-            stored.warnings.push(format!("cannot listen on {address}: {why}. This host's own files say {own_address}"));
-            stored.node.addr.clone_from(&self.node.addr);
-            stored.node.port = self.node.port;
+            fallback.warnings.push(format!("cannot listen on {address}: {why}. {source} {other_address}"));
+            return Ok(fallback);
         }
         Ok(stored)
+    }
+
+    /// Records the address on which the daemon has begun to listen.
+    pub(super) fn record_address(&self) {
+        last_start::record(&self.spool.join(ADDRESS_FILE), &(&self.node.addr, self.node.port));
     }
 
     fn of(config: Config, node: NodeConf, warnings: Vec<String>, path: &Path, flags: &Flags, program: PathBuf) -> Self {

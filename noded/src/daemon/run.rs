@@ -159,6 +159,7 @@ async fn serve(
     }
     let mut noded = Noded::start(settings, platform.with_tls(tls.as_ref()), credentials, steps, journal).await?;
     configuration.protection.record_start(&protection::record(configuration));
+    configuration.record_address();
     if let Some(tls) = tls {
         tokio::spawn(tls.watch());
     }

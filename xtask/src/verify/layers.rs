@@ -35,7 +35,7 @@ const LAYERS: &[(&str, &str)] = &[
     (
         "channel/src",
         "connections, descriptors, files, groups, names, outside, session_tokens, symlinks, time_zone, x11 \
-         ← credentials, log, peers ← home, network ← platform, server, slurm_key ← client, tls ← joining",
+         ← credentials, log, peers ← home, network ← last_start, platform, server, slurm_key ← client, tls ← joining",
     ),
     ("fields/src", "key, note, value ← request ← field ← records ← accounts ← json, own, script, text ← completion"),
     ("cli/src", "connect ← listing, request ← commands"),
