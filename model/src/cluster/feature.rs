@@ -94,6 +94,7 @@ features! {
     NodeSetsInLists = 10, "`scontrol` takes node sets in lists of nodes.";
     ArrayResults = 11, "A dependency on an array counts the tasks that were purged from this level on.";
     ClusterInRecordId = 11, "The id of a completion record has a part of the cluster's own id.";
+    PreemptedComponents = 11, "A job that preempts a heterogeneous job waits for all components that it needs.";
 }
 
 impl Feature {

@@ -10,6 +10,7 @@
 use muster_dialect::step::StepId;
 use muster_proto::durable::{Claim, EndCause, PendingSignal, Preempt, WarnSignal};
 
+use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
@@ -70,6 +71,11 @@ impl Cluster {
         if attempt.preempted_ms != 0 {
             return true;
         }
+        // The preemption of another component has ended it.
+        if attempt.cause() == EndCause::Preempted && self.has(Feature::PreemptedComponents) {
+            self.mark_preempted(sluid, victim.row.requeue_pending, 0);
+            return true;
+        }
         let Some(running) = self.party(&victim).filter(|_| can_wait(attempt) && !is_ending(attempt)) else {
             return false;
         };
@@ -84,13 +90,22 @@ impl Cluster {
     }
 
     fn end_preempted(&mut self, victim: &Job, requeue: bool, grace_s: u32) {
-        let (sluid, now, own_signal) = (victim.sluid(), self.now_ms(), self.user_signal(victim));
+        let (sluid, own_signal) = (victim.sluid(), self.user_signal(victim));
         let grace_s = match own_signal {
             // A suspended job could not use the time.
             _ if victim.running_attempt().is_none() => 0,
             Some(_) => grace_s.max(SIGNAL_GRACE_S),
             None => grace_s,
         };
+        self.mark_preempted(sluid, requeue, grace_s);
+        match grace_s {
+            0 => self.end_work(sluid, Ending { requeue, ..Ending::of(EndCause::Preempted) }),
+            _ => self.warn(victim, own_signal.unwrap_or(WarnSignal { signal: SIGTERM, ..WarnSignal::default() })),
+        }
+    }
+
+    fn mark_preempted(&mut self, sluid: u64, requeue: bool, grace_s: u32) {
+        let now = self.now_ms();
         self.edit_job(sluid, |row| {
             if let Some(attempt) = row.attempts.last_mut() {
                 attempt.preempted_ms = now;
@@ -98,10 +113,6 @@ impl Cluster {
                 attempt.preempt_requeues = requeue;
             }
         });
-        match grace_s {
-            0 => self.end_work(sluid, Ending { requeue, ..Ending::of(EndCause::Preempted) }),
-            _ => self.warn(victim, own_signal.unwrap_or(WarnSignal { signal: SIGTERM, ..WarnSignal::default() })),
-        }
     }
 
     /// With `send_user_signal`: the job's `--signal`, unless its time has come already.
