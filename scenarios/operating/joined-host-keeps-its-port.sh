@@ -1,7 +1,6 @@
 #!/bin/bash
 # A host that has joined has no files of its own. If it cannot listen on a stored port, it uses that of its last start.
 # docs/operating/configure.md
-export SCENARIO_CONTROLLERS=c1
 # shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 unset SCENARIO_KILL_LEADER
@@ -19,14 +18,12 @@ eventually 20 test -e held || fail "a port in use" "none"
 sed -i 's/7001-7004/7001,7002,7003,7101/' "$DIR/hosts/c1/slurm/plain.conf"
 echo SlurmctldParameters=muster_replica_port=7100 >>"$DIR/hosts/c1/slurm/slurm.conf"
 must on c1 scontrol reconfigure
-for name in c1 n4; do
-  eventually 20 grep -rqs port=7100 "$DIR/hosts/$name/home" || fail "the new version on $name" "an older one"
+for folder in state/plain/c2 hosts/n4/spool; do
+  eventually 20 grep -rqs port=7100 "$DIR/$folder" || fail "the new version in $folder" "an older one"
 done
 
-# The first controller now has only the copy too.
-mv "$DIR/hosts/c1/slurm/slurm.conf" "$DIR/hosts/c1/slurm/moved"
-must on c1 systemctl restart muster-controller.service
+must on c2 systemctl restart muster-controller.service
 must on n4 systemctl restart muster-noded.service
-await 20 '*cannot listen on *:7100*at its last start*' cat "$DIR/log/c1.out"
+await 20 '*cannot listen on *:7100*at its last start*' cat "$DIR/log/c2.out"
 await 20 '*cannot listen on *:7101*Its last start used*' cat "$DIR/log/n4.out"
 must on n4 srun -w n4 true
