@@ -17,6 +17,7 @@ fn main() {
         "durable/buffer.proto",
         "durable/command.proto",
         "durable/energy.proto",
+        "durable/recovery.proto",
         "durable/history.proto",
         "durable/joining.proto",
         "durable/import.proto",
@@ -68,6 +69,10 @@ fn main() {
         .boxed(".muster.durable.NodeRow.feature_state")
         .boxed(".muster.durable.NodeRow.energy")
         .boxed(".muster.durable.Attempt.asked_size")
+        .boxed(".muster.durable.Attempt.interruption")
+        .boxed(".muster.durable.JobRow.recovery")
+        .boxed(".muster.durable.NodeRow.fault_record")
+        .boxed(".muster.durable.OutboxRow.interruption")
         // The queue of each session has room for 32 messages from the start.
         .boxed(".muster.wire.ToNode.body.order")
         .compile_fds(set)

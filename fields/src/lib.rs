@@ -14,6 +14,7 @@ mod value;
 
 pub mod accounts;
 pub mod completion;
+pub mod interruption;
 pub mod json;
 mod note;
 pub mod own;

@@ -119,7 +119,9 @@ fn obey(data: &[u8]) {
             Some(to_node::Body::Order(order)) => Input::Order(order),
             Some(to_node::Body::Ack(ack)) => Input::Acked { seq: ack.seq },
             Some(to_node::Body::HeartbeatAck(ack)) => Input::HeartbeatAcked(Box::new(ack)),
-            Some(to_node::Body::NewConfig(_) | to_node::Body::AskHostConfig(_)) => Input::Tick,
+            Some(to_node::Body::NewConfig(_) | to_node::Body::AskHostConfig(_) | to_node::Body::Knock(_)) => {
+                Input::Tick
+            }
             Some(to_node::Body::Challenge(_) | to_node::Body::CredentialNeeded(_)) => Input::Tick,
             Some(to_node::Body::Refused(_) | to_node::Body::Redirect(_) | to_node::Body::Drained(_)) | None => {
                 Input::Tick

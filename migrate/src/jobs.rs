@@ -65,6 +65,9 @@ fn job_spec(old: old::JobSpec) -> JobSpec {
     JobSpec {
         burst_buffer: None,
         expedite: false,
+        auto_resume: false,
+        hang_timeout_s: 0,
+        max_restarts: None,
         awaits_release: false,
         defaults: None,
         tuning: None,

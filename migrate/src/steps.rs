@@ -16,6 +16,7 @@ pub(crate) fn step(old: old::StepRecord, user: u32) -> StepRecord {
         batch_only: signal.batch_only,
         nodes_left: positions(&old.nodes, |part| signal.nodes_left.contains(&part.node)).into(),
         by_uid: signal.by_uid,
+        tells_restart: false,
         text: String::new(),
     };
     let progress = StepProgress {

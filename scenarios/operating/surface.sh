@@ -154,6 +154,7 @@ config diff 1 2
 config drift --json
 drain n3 --why test --wait
 LINES
+printf 'start_s\tend_s\tnode\n600\t900\tn1\n' >faults.tsv
 must scontrol update NodeName=n4 State=DOWN Reason=test
 run_lines <<'LINES'
 fence n4 --dry-run
@@ -162,6 +163,8 @@ fence list --json
 fence cancel n4 --why test
 fence history --json
 node confirm-dead n4 --why test
+node faults n4 --json
+simulate --faults faults.tsv --nodes 4 --job-nodes 2 --json
 config rollback 1 --why test
 config edit plain.conf --why test
 audit --json --user root --since now-1hours --until now+1hours --limit 9

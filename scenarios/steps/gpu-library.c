@@ -1,12 +1,13 @@
-/* Stands in for NVML and for ROCm SMI in gpu-autodetect.sh and energy.sh.
+/* Stands in for NVML and for ROCm SMI in gpu-autodetect.sh, gpu-faults.sh and energy.sh.
  * NVML: four GPUs, listed against the order of their PCI buses. A handle is the bus. Buses 1 and 3 are linked, and bus 4
  * has two MIG devices, with the handles 101 and 102. ROCm SMI: two GPUs. */
 #include <stdint.h>
 #include <stdio.h>
+#include <unistd.h>
 
 typedef uintptr_t device;
 typedef struct { char legacy[16]; unsigned domain, bus, device, id, subsystem; char text[32]; } pci;
-enum { OK, NOT_SUPPORTED = 3, NOT_FOUND = 6 };
+enum { OK, NOT_SUPPORTED = 3, NOT_FOUND = 6, TIMEOUT = 10, GPU_IS_LOST = 15 };
 
 int nvmlInit_v2(void) { return OK; }
 int nvmlShutdown(void) { return OK; }
@@ -29,6 +30,28 @@ int nvmlDeviceGetUUID(device any, char *text, unsigned size) {
 int nvmlDeviceGetName(device any, char *text, unsigned size) {
   snprintf(text, size, "NVIDIA A100-SXM4-40GB%s", any > 100 ? " MIG 3g.20gb" : "");
   return OK;
+}
+
+/* Files in /run/scenario are the faults of the GPU on bus 3: `xid` has the number of one event, and `lost` and `driver-hangs`
+ * last while they exist. */
+typedef struct { device gpu; uint64_t type, data; unsigned gpu_instance, compute_instance; } event;
+int nvmlEventSetCreate(void **set) { *set = set; return OK; }
+int nvmlEventSetFree(void *set) { return OK; }
+int nvmlDeviceRegisterEvents(device gpu, uint64_t types, void *set) { return OK; }
+int nvmlEventSetWait_v2(void *set, event *found, unsigned wait_ms) {
+  unsigned xid = 0;
+  FILE *file = fopen("/run/scenario/xid", "r");
+  if (!file) return TIMEOUT;
+  int count = fscanf(file, "%u", &xid);
+  fclose(file);
+  if (count != 1) return TIMEOUT;
+  unlink("/run/scenario/xid");
+  *found = (event){.gpu = 3, .type = 8, .data = xid};
+  return OK;
+}
+int nvmlDeviceGetMemoryInfo(device gpu, uint64_t bytes[3]) {
+  while (!access("/run/scenario/driver-hangs", F_OK)) usleep(100000);
+  return gpu == 3 && !access("/run/scenario/lost", F_OK) ? GPU_IS_LOST : OK;
 }
 
 int rsmi_init(uint64_t flags) { return OK; }

@@ -1,5 +1,5 @@
 //! A cluster that exists only in memory. It has the state and the commands of a real one, so every rule holds as it does
-//! there. Its nodes never fail, and obey at once.
+//! there. Its nodes obey at once, unless they are silent.
 
 use std::collections::BTreeSet;
 
@@ -27,6 +27,8 @@ pub struct VirtualCluster {
     pub now_ms: u64,
     /// Whether changed rows are encoded and hashed, as a controller does. Only benchmarks want this cost.
     pub encodes_rows: bool,
+    /// Indexes of the nodes that report nothing.
+    pub(crate) silent: BTreeSet<u32>,
     state: Cluster,
     /// Jobs that changed since the nodes last looked, by sluid.
     changed: BTreeSet<u64>,
@@ -39,7 +41,13 @@ impl VirtualCluster {
     /// The errors of the configuration, as text.
     pub fn new(files: &ConfigFiles) -> Result<Self, String> {
         let config = InForce::parse(1, files).map_err(|errors| errors.join("; "))?;
-        let mut new = Self { now_ms: BEGIN_MS, encodes_rows: false, state: Cluster::new(), changed: BTreeSet::new() };
+        let mut new = Self {
+            now_ms: BEGIN_MS,
+            encodes_rows: false,
+            silent: BTreeSet::new(),
+            state: Cluster::new(),
+            changed: BTreeSet::new(),
+        };
         new.request(Body::FoundCluster(FoundCluster {
             cluster_id: vec![1; 16].into(),
             cluster_name: config.conf.cluster_name.clone(),
@@ -48,7 +56,7 @@ impl VirtualCluster {
             feature_level: FEATURE_LEVEL_MAX,
         }))?;
         let present = config.conf.nodes.iter().filter(|node| node.state != ConfiguredState::Future);
-        new.apply(present.map(|node| registration(&node.name)).collect());
+        new.apply(present.map(|node| registration(&node.name, "boot")).collect());
         Ok(new)
     }
 
@@ -114,10 +122,14 @@ impl VirtualCluster {
     }
 
     /// The script of a running job ends.
-    pub fn end(&mut self, sluid: u64) {
+    pub fn end(&mut self, sluid: u64, wait_status: u32) {
         let Some(attempt) = self.state.jobs.get(sluid).and_then(|job| job.live_attempt()) else { return };
-        let Some(&AttemptNode { node, epoch, .. }) = attempt.nodes.first() else { return };
-        let (attempt, step_id, exit) = (attempt.number, StepId::BATCH.0, StepExit::default());
+        let Some(&AttemptNode { node, epoch, .. }) = attempt.nodes.first().filter(|it| !self.silent.contains(&it.node))
+        else {
+            return;
+        };
+        let (attempt, step_id, exit) =
+            (attempt.number, StepId::BATCH.0, StepExit { wait_status, ..StepExit::default() });
         self.apply(vec![Body::RecordStepExit(RecordStepExit { sluid, attempt, node, epoch, step_id, exit })]);
     }
 
@@ -127,7 +139,8 @@ impl VirtualCluster {
         while let Some(sluid) = self.changed.pop_first() {
             all.insert(sluid);
             let Some(attempt) = self.state.jobs.get(sluid).and_then(|job| job.live_attempt()) else { continue };
-            let reports: Vec<Body> = attempt.nodes.iter().filter_map(|it| report(sluid, attempt, it)).collect();
+            let answering = attempt.nodes.iter().filter(|it| !self.silent.contains(&it.node));
+            let reports: Vec<Body> = answering.filter_map(|it| report(sluid, attempt, it)).collect();
             if !reports.is_empty() {
                 self.apply(reports);
             }
@@ -155,11 +168,11 @@ impl VirtualCluster {
 }
 
 /// Without hardware, the node has what is configured.
-fn registration(name: &str) -> Body {
+pub(crate) fn registration(name: &str, boot_id: &str) -> Body {
     Body::RegisterNode(RegisterNode {
         name: name.to_owned(),
         machine: blob::name(name.as_bytes()).to_vec().into(),
-        boot_id: "boot".into(),
+        boot_id: boot_id.into(),
         spool_id: vec![1; 16].into(),
         ..RegisterNode::default()
     })

@@ -10,6 +10,7 @@
 
 mod accounts;
 mod cluster;
+mod faults;
 mod figures;
 mod page;
 mod run;
@@ -19,6 +20,7 @@ mod table;
 mod trace;
 
 pub use cluster::VirtualCluster;
+pub use faults::{FaultReport, FaultTrace, FaultTraceError, Workload, replay_faults};
 pub use figures::{Figures, Group, Power, Report, Waits};
 pub use page::page;
 pub use run::{JobRun, Progress, Runs, simulate, simulate_all};

@@ -47,7 +47,7 @@ pub struct JobRun {
     pub backfill: bool,
 }
 
-/// Counts the jobs that were submitted, in all settings.
+/// Counts the jobs that were submitted, or the faults that have begun, in all settings.
 #[derive(Debug, Default)]
 pub struct Progress(AtomicUsize);
 
@@ -55,6 +55,10 @@ impl Progress {
     /// Jobs so far.
     pub fn jobs(&self) -> usize {
         self.0.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn add_one(&self) {
+        self.0.fetch_add(1, Ordering::Relaxed);
     }
 }
 
@@ -85,7 +89,7 @@ pub fn simulate(setting: &Setting, trace: &Trace, progress: &Progress) -> Runs {
         let mut has_news = simulation.pass_until(now_s);
         while let Some((at, _)) = coming.next_if(|(_, job)| job.submit_s <= now_s) {
             simulation.submit(at);
-            progress.0.fetch_add(1, Ordering::Relaxed);
+            progress.add_one();
             has_news = true;
         }
         while has_news {
@@ -169,7 +173,7 @@ impl<'a> Simulation<'a> {
         while let Some((_, sluid)) = self.ends.first().copied().filter(|(at, _)| *at <= now_s) {
             self.ends.pop_first();
             self.live.remove(&sluid);
-            self.cluster.end(sluid);
+            self.cluster.end(sluid, 0);
             has_news = true;
         }
         has_news |= self.cluster.run_timers();

@@ -4,6 +4,9 @@ use std::future::Future;
 use std::io;
 use std::pin::Pin;
 use std::sync::Arc;
+use std::time::Duration;
+
+use muster_proto::wire::knocked::Answer;
 
 use tokio::io::{AsyncRead, AsyncWrite};
 
@@ -25,6 +28,11 @@ pub trait Net: Send + Sync + 'static {
     fn connect(&self, address: &str) -> BoxFuture<'static, io::Result<BoxStream>>;
     /// Begins to find the host of `address`, so that a later connection does not depend on the name service.
     fn look_up_ahead(&self, _address: &str) {}
+    /// Tries whether the host of `address` is alive. It is if it accepts or refuses a connection in this time.
+    fn knock(&self, _address: &str, _within: Duration) -> BoxFuture<'static, Answer> {
+        Box::pin(async { Answer::Unknown })
+    }
+
     /// Whether connections are plain TCP. A command may then open them itself.
     fn is_plain_tcp(&self) -> bool {
         false

@@ -2,7 +2,9 @@
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, ToSocketAddrs};
+use std::time::Duration;
 
+use muster_proto::wire::knocked::Answer;
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 
 use super::look_up::{look_up, look_up_ahead};
@@ -29,6 +31,23 @@ impl Net for Tcp {
 
     fn look_up_ahead(&self, address: &str) {
         look_up_ahead(address);
+    }
+
+    fn knock(&self, address: &str, within: Duration) -> BoxFuture<'static, Answer> {
+        let address = address.to_owned();
+        Box::pin(async move {
+            // A name service that fails says nothing about the host.
+            let Ok(addresses) = look_up(&address).await else { return Answer::Unknown };
+            match tokio::time::timeout(within, TcpStream::connect(&addresses[..])).await {
+                Ok(Ok(_)) => Answer::Answered,
+                Ok(Err(why)) => match why.kind() {
+                    io::ErrorKind::ConnectionRefused | io::ErrorKind::ConnectionReset => Answer::Answered,
+                    io::ErrorKind::HostUnreachable | io::ErrorKind::TimedOut => Answer::Silent,
+                    _ => Answer::Unknown,
+                },
+                Err(_) => Answer::Silent,
+            }
+        })
     }
 
     fn is_plain_tcp(&self) -> bool {

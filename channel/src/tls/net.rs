@@ -43,6 +43,14 @@ impl Net for TlsNet {
         })
     }
 
+    fn knock(
+        &self,
+        address: &str,
+        within: std::time::Duration,
+    ) -> BoxFuture<'static, muster_proto::wire::knocked::Answer> {
+        self.inner.knock(address, within)
+    }
+
     fn look_up_ahead(&self, address: &str) {
         self.inner.look_up_ahead(address);
     }

@@ -83,6 +83,8 @@ pub(super) struct MemberFigures {
     pub(super) active: usize,
     pub(super) leases: LeaseFigures,
     pub(super) counters: durable::Counters,
+    /// By the number of the `FaultKind`.
+    pub(super) lost_node_ms: std::collections::BTreeMap<i32, u64>,
     pub(super) feed: durable::FeedCounts,
     pub(super) generation: u64,
     pub(super) feature_level: u32,
@@ -223,6 +225,7 @@ impl MemberFigures {
             active,
             leases: LeaseFigures::take(member, leads),
             counters: meta.counters.unwrap_or_default(),
+            lost_node_ms: meta.lost_node_ms.clone(),
             feed: meta.feed.unwrap_or_default(),
             generation: meta.generation,
             feature_level: meta.feature_level,

@@ -235,6 +235,11 @@ fn of_cluster(member: &MemberFigures, page: &mut Page) -> Result<(), Error> {
     page.counter("muster_jobs_cancelled", "In the whole cluster, since sdiag -r.", counters.cancelled)?;
     page.counter("muster_jobs_failed", "In the whole cluster, since sdiag -r.", counters.failed)?;
     page.counter("muster_jobs_backfilled", "Since the cluster was created.", counters.backfilled)?;
+    let lost = muster_fields::interruption::KINDS.map(|(kind, name)| {
+        ("cause", name.to_owned(), seconds_of_ms(member.lost_node_ms.get(&kind.into()).copied().unwrap_or(0)))
+    });
+    let help = "The time for which interrupted jobs stood still, times their nodes. Since the cluster was created.";
+    page.labelled("muster_lost_node_seconds", help, MetricType::Counter, &lost)?;
     page.counter("muster_fences_confirmed", "Nodes that were seen switched off.", counters.fences_confirmed)?;
     page.counter("muster_fence_calls_failed", "Calls of fence agents that failed.", counters.fence_calls_failed)?;
     let held_back = "Fences that waited for MaxFences or for a quorum of controllers.";

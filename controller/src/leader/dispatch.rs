@@ -121,14 +121,16 @@ fn key(wanted: &NodeOrder) -> Key {
             (sluid, attempt, 9, step.into(), time_limit_s.into())
         }
         // The node counts from its own start, so the key has no time.
-        NodeOrder::UpdateAttempt { sluid, attempt, time_limit_s, grace_s, suspended } => {
-            limit_key(sluid, attempt, time_limit_s, grace_s, suspended)
+        NodeOrder::UpdateAttempt { sluid, attempt, time_limit_s, grace_s, suspended, hang_timeout_s } => {
+            let limits = u64::from(hang_timeout_s) << 32 | u64::from(time_limit_s);
+            limit_key(sluid, attempt, limits, grace_s, suspended)
         }
     }
 }
 
-fn limit_key(sluid: u64, attempt: u32, time_limit_s: u32, grace_s: u32, suspended: bool) -> Key {
-    (sluid, attempt, LIMIT, u64::from(time_limit_s), u64::from(grace_s) << 1 | u64::from(suspended))
+/// `limits` has the time limit in its lower half, and `--hang-timeout` in its upper one.
+fn limit_key(sluid: u64, attempt: u32, limits: u64, grace_s: u32, suspended: bool) -> Key {
+    (sluid, attempt, LIMIT, limits, u64::from(grace_s) << 1 | u64::from(suspended))
 }
 
 /// Whether `key` is the time limit of an attempt for which orders are still wanted.
@@ -162,7 +164,7 @@ fn serve(term: &Term, sent: &mut BTreeMap<u32, SentOrders>, shared: &mut SharedF
         // The order to hold contains the time limit too.
         let limit = match (&wanted, &draft.body) {
             (NodeOrder::PrepareAttempt { sluid, attempt }, order::Body::PrepareAttempt(prepare)) => {
-                Some(limit_key(*sluid, *attempt, prepare.time_limit_s, prepare.grace_s, false))
+                Some(limit_key(*sluid, *attempt, prepare.time_limit_s.into(), prepare.grace_s, false))
             }
             _ => None,
         };

@@ -12,8 +12,8 @@ use super::hand_config;
 use super::hand_over_backoff::HandOverBackoff;
 use super::term::Term;
 use super::{
-    buffers, calls, crontabs, dispatch, feed, fence, give_way, liveness, membership, old_history, outbox, readings,
-    retention, schedule, standby, summon, time, timers, work,
+    buffers, calls, crontabs, dispatch, feed, fence, give_way, hangs, liveness, membership, old_history, outbox,
+    readings, retention, schedule, silence, standby, summon, time, timers, work,
 };
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::propose::leader_command;
@@ -89,6 +89,8 @@ fn start(term: &Term, standing: Standing) -> JoinSet<()> {
     duties.spawn(dispatch::run(term.clone()));
     duties.spawn(hand_config::run(term.clone()));
     duties.spawn(liveness::run(term.clone()));
+    duties.spawn(silence::run(term.clone()));
+    duties.spawn(hangs::run(term.clone()));
     duties.spawn(summon::run(term.clone()));
     duties.spawn(fence::run(term.clone()));
     duties.spawn(time::run(term.clone()));

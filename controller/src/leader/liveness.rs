@@ -9,7 +9,7 @@
 use std::time::Duration;
 
 use muster_dialect::conf::{Proof, heartbeat_ms};
-use muster_model::cluster::{Cluster, NOT_RESPONDING, Node};
+use muster_model::cluster::{Cluster, Feature, NOT_RESPONDING, Node};
 use muster_proto::durable::{LoseNode, NodeBase, ProveNodeDead, ReturnNode, SuspectNode, command};
 use tokio::time::Instant;
 
@@ -84,17 +84,36 @@ fn timeout_s(term: &Term) -> u32 {
 fn due(term: &Term, limit: Duration, listened: Duration) -> Vec<command::Body> {
     let nodes: Vec<_> = term.member.local.read(|cluster| cluster.nodes.iter().cloned().collect());
     let now_ms = term.member.now_ms();
-    let judged = nodes.iter().filter(|node| is_judged(node)).filter_map(|node| {
-        let (heard, silence) = term.member.heartbeats.silence(node.index())?;
-        // The time of its sleep does not count.
-        let awake = Duration::from_millis(now_ms.saturating_sub(node.power().awake_ms));
-        let silence = if node.row.not_responding { silence } else { silence.min(awake) };
+    let level = term.member.local.read(|cluster| cluster.meta().feature_level);
+    let mut due = Vec::new();
+    for node in nodes.iter().filter(|node| is_judged(node)) {
+        let Some((heard, silence)) = term.member.heartbeats.silence(node.index()) else { continue };
+        let silence = silence_in_service(node, silence, now_ms);
         // First, because a node that is lost keeps the reason "Not responding".
-        let is_silent = !limit.is_zero() && silence.min(listened) >= limit / 3;
-        let refusal = is_silent.then(|| term.member.heartbeats.refusal(node.index())).flatten();
-        Some([refusal.and_then(|why| drain_refused(node, &why)), judge(node, silence, listened, limit, heard)])
-    });
-    judged.flatten().flatten().collect()
+        if !limit.is_zero() && silence.min(listened) >= limit / 3 {
+            due.extend(term.member.heartbeats.refusal(node.index()).and_then(|why| drain_refused(node, &why)));
+        }
+        // A node that was set DOWN has to be lost too if it falls silent. Otherwise it would never be fenced.
+        let is_lost = node.row.base() == NodeBase::Down
+            && (silence < limit || !term.member.local.read(|cluster| cluster.has_unlost_work(node)));
+        let mut verdict = judge(node, Hearing { heard, silence, listened, is_lost }, limit);
+        if let Some(command::Body::LoseNode(lose)) = &mut verdict
+            && Feature::JobRecovery.is_in(level)
+        {
+            lose.silent_ms = silence.as_millis() as u64;
+        }
+        due.extend(verdict);
+    }
+    due
+}
+
+/// A sleep does not count as silence. Nor does the time before a registration, which is committed before the session opens.
+fn silence_in_service(node: &Node, silence: Duration, now_ms: u64) -> Duration {
+    if node.row.not_responding {
+        return silence;
+    }
+    let since_ms = node.power().awake_ms.max(node.row.registered_ms);
+    silence.min(Duration::from_millis(now_ms.saturating_sub(since_ms)))
 }
 
 /// Lost nodes that have been silent for long enough to prove that their work has ended. The previous leader may have renewed their
@@ -115,16 +134,32 @@ fn is_judged(node: &Node) -> bool {
     node.row.epoch != 0 && !node.row.boot_id.is_empty() && !node.row.removed && !node.row.fencing && node.is_awake()
 }
 
+/// What the leader knows about one node.
+#[derive(Clone, Copy)]
+struct Hearing {
+    /// It was heard in this term.
+    heard: bool,
+    silence: Duration,
+    /// For how long this leader could have heard any node.
+    listened: Duration,
+    /// It is DOWN, and no job counts on it.
+    is_lost: bool,
+}
+
 /// `SlurmdTimeout=0` never declares a node down.
-fn judge(node: &Node, silence: Duration, listened: Duration, limit: Duration, heard: bool) -> Option<command::Body> {
+fn judge(node: &Node, hearing: Hearing, limit: Duration) -> Option<command::Body> {
     let (index, epoch) = (node.index(), node.row.epoch);
-    let lost = node.row.base() == NodeBase::Down;
+    let Hearing { heard, silence, listened, is_lost } = hearing;
     if silence < limit / 3 || limit.is_zero() {
-        let back = heard && node.row.not_responding;
+        // A node that was lost early has been silent for less than a third of the limit, and has not returned.
+        let back = heard
+            && node.row.not_responding
+            && silence < Duration::from_millis(heartbeat_ms(limit.as_secs() as u32).into());
         return back.then_some(command::Body::ReturnNode(ReturnNode { node: index, epoch }));
     }
-    if silence.min(listened) >= limit && !lost {
-        return Some(command::Body::LoseNode(LoseNode { node: index, epoch, why: NOT_RESPONDING.to_owned() }));
+    if silence.min(listened) >= limit && !is_lost {
+        let why = NOT_RESPONDING.to_owned();
+        return Some(command::Body::LoseNode(LoseNode { node: index, epoch, why, ..LoseNode::default() }));
     }
     if listened >= limit / 3 && !node.row.not_responding {
         return Some(command::Body::SuspectNode(SuspectNode { node: index, epoch }));
@@ -143,6 +178,30 @@ mod tests {
     fn node(base: NodeBase, not_responding: bool) -> Node {
         let row = NodeRow { node: 4, epoch: 9, base: base.into(), not_responding, ..NodeRow::default() };
         Node { row, line: Default::default(), free: Default::default(), allocations: Default::default() }
+    }
+
+    fn judge(
+        node: &Node,
+        silence: Duration,
+        listened: Duration,
+        limit: Duration,
+        heard: bool,
+    ) -> Option<command::Body> {
+        super::judge(node, Hearing { heard, silence, listened, is_lost: node.row.base() == NodeBase::Down }, limit)
+    }
+
+    #[test]
+    fn the_silence_of_a_node_counts_from_its_first_registration_and_not_from_the_beginning_of_the_term() {
+        let mut new = node(NodeBase::Up, false);
+        new.row.registered_ms = 900_000;
+        assert_eq!(silence_in_service(&new, LIMIT * 3, 900_025), Duration::from_millis(25));
+    }
+
+    #[test]
+    fn a_node_that_was_lost_early_returns_only_when_it_is_heard_again() {
+        let lost = node(NodeBase::Down, true);
+        assert_eq!(judge(&lost, Duration::from_secs(16), LIMIT, LIMIT, true), None);
+        assert!(matches!(judge(&lost, Duration::from_secs(1), LIMIT, LIMIT, true), Some(command::Body::ReturnNode(_))));
     }
 
     #[test]

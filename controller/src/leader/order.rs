@@ -9,6 +9,7 @@ use bytes::Bytes;
 use muster_dialect::step::StepId;
 use muster_dialect::tres::{GPU, MPS, is_part_of_gpu};
 use muster_dialect::{cpus_per_node, hostlist};
+use muster_fields::interruption::{self, story};
 use muster_model::cluster::dispatch::{NodeOrder, launched_when_prepared};
 use muster_model::cluster::{BlobKey, Cluster, Job, began_ms};
 use muster_model::resources::{BitSet, UNLIMITED, array, gres_kind};
@@ -69,8 +70,13 @@ pub(super) fn draft(cluster: &Cluster, shared: &mut SharedFacts, node: u32, want
             launch(cluster, shared, job, placed, node, step)
         }
         NodeOrder::Signal { sluid, attempt, step, signal_id, signal, batch_only } => {
-            let pending = &cluster.jobs.get(sluid)?.step(step)?.progress.signals;
-            let text = pending.iter().find(|pending| pending.id == signal_id)?.text.clone();
+            let job = cluster.jobs.get(sluid)?;
+            let pending = job.step(step)?.progress.signals.iter().find(|pending| pending.id == signal_id)?;
+            let text = if pending.tells_restart {
+                story(job.row.recovery.as_ref()?.last.as_ref()?)
+            } else {
+                pending.text.clone()
+            };
             let signal = SignalTasks { step_id: step, signal_id, signal, batch_only, all_steps: false, text };
             Some(plain(sluid, attempt, order::Body::SignalTasks(signal)))
         }
@@ -84,13 +90,21 @@ pub(super) fn draft(cluster: &Cluster, shared: &mut SharedFacts, node: u32, want
         NodeOrder::EndAttempt { sluid, attempt, cause } => {
             let row = &cluster.jobs.get(sluid)?.row;
             let (wait_status, derived_exit) = (row.exit_status, row.derived_exit);
-            let end = EndAttempt { cause: cause.into(), kill_wait_s, wait_status, derived_exit };
+            let notice = row.attempts.last().and_then(notice_of_end).unwrap_or_default();
+            let end = EndAttempt { cause: cause.into(), kill_wait_s, wait_status, derived_exit, notice };
             Some(plain(sluid, attempt, order::Body::EndAttempt(end)))
         }
-        NodeOrder::UpdateAttempt { sluid, attempt, time_limit_s, grace_s, suspended } => {
-            Some(plain(sluid, attempt, order::Body::UpdateAttempt(UpdateAttempt { time_limit_s, grace_s, suspended })))
+        NodeOrder::UpdateAttempt { sluid, attempt, time_limit_s, grace_s, suspended, hang_timeout_s } => {
+            let update = UpdateAttempt { time_limit_s, grace_s, suspended, hang_timeout_s };
+            Some(plain(sluid, attempt, order::Body::UpdateAttempt(update)))
         }
     }
+}
+
+/// The line that tells the job's output why the run is ended.
+fn notice_of_end(attempt: &Attempt) -> Option<String> {
+    let interruption = attempt.interruption.as_deref().filter(|it| it.ended_ms != 0)?;
+    Some(format!("This run is ended because {}.", interruption::cause(interruption)))
 }
 
 fn plain(sluid: u64, attempt: u32, body: order::Body) -> Draft {

@@ -108,7 +108,7 @@ async fn cycle(term: &Term, estimated: &mut Estimated, standing: &mut Standing) 
     term.controller.counters.scheduling_cycles.add(took);
     let wall_ms = (term.controller.platform.wall_ms)();
     term.controller.counters.last_cycle_ms.store(wall_ms, std::sync::atomic::Ordering::Relaxed);
-    if plan.placements.is_empty() && plan.waiting_jobs.is_empty() && plan.preempts.is_empty() {
+    if plan.placements.is_empty() && plan.waiting_jobs.is_empty() && plan.preempts.is_empty() && plan.moves.is_empty() {
         return Cycle { took, again: false };
     }
     trace_backfill(term, &plan);

@@ -6,11 +6,13 @@ use std::time::Duration;
 
 use muster_model::cluster::Unvouched;
 use muster_proto::durable::NodeReading;
-use muster_proto::wire::{Heartbeat, Trouble};
+use muster_proto::wire::{Heartbeat, QuietTime, Trouble};
 use tokio::time::Instant;
 
 /// Troubles that are kept of one node, and subjects in the metrics. It is enough for every key that names a path.
 const TROUBLES_MAX: usize = 64;
+/// Jobs of one node whose progress is watched: one for each thread of a large node.
+const QUIET_TIMES_MAX: usize = 1_024;
 /// The troubles of a node that has been silent for longer are left out of the metrics. It may be switched off.
 const TROUBLES_AGE_MAX: Duration = Duration::from_secs(600);
 
@@ -58,6 +60,12 @@ struct Testimony {
     unvouched_ms: u64,
 }
 
+/// A time in which a job made no progress on a node.
+pub(crate) struct Quiet {
+    pub(crate) from_ago: Duration,
+    pub(crate) until_ago: Duration,
+}
+
 /// See the module.
 #[derive(Debug, Default)]
 pub(crate) struct NodeHeartbeats(Mutex<Heartbeats>);
@@ -74,6 +82,8 @@ struct Heartbeats {
     readings: BTreeMap<u32, Arc<NodeReading>>,
     /// What hangs, is slow or fails, for each node on which anything does.
     troubles: BTreeMap<u32, Vec<Trouble>>,
+    /// For each node with a job that has a `--hang-timeout`: when its last heartbeat arrived, and what that said.
+    quiet_times: BTreeMap<u32, (Instant, Vec<QuietTime>)>,
     /// When this leadership began. Earlier heartbeats do not count. `None`: this controller does not lead.
     leading_since: Option<Instant>,
 }
@@ -111,6 +121,7 @@ impl NodeHeartbeats {
     pub(crate) fn heartbeat_received(&self, node: u32, heartbeat: &Heartbeat) {
         let Heartbeat { load_hundredths, free_mem_mib, refused_orders, clock_ms, certificates_end_s, .. } = *heartbeat;
         let troubles: Vec<Trouble> = heartbeat.troubles.iter().take(TROUBLES_MAX).cloned().collect();
+        let quiet_times: Vec<QuietTime> = heartbeat.quiet_times.iter().take(QUIET_TIMES_MAX).copied().collect();
         let at = Instant::now();
         let clock = (clock_ms != 0).then_some((clock_ms, at));
         let heartbeat = NodeHeartbeat { at, load_hundredths, free_mem_mib, refused_orders, clock, certificates_end_s };
@@ -120,6 +131,19 @@ impl NodeHeartbeats {
         if !troubles.is_empty() {
             all.troubles.insert(node, troubles);
         }
+        all.quiet_times.remove(&node);
+        if !quiet_times.is_empty() {
+            all.quiet_times.insert(node, (at, quiet_times));
+        }
+    }
+
+    /// The last time in which `node` has seen no progress of this attempt. `None`: it has not said so.
+    pub(crate) fn quiet_time(&self, node: u32, sluid: u64, attempt: u32) -> Option<Quiet> {
+        let all = self.lock();
+        let (arrived, times) = all.quiet_times.get(&node)?;
+        let time = times.iter().find(|time| time.sluid == sluid && time.attempt == attempt)?;
+        let until_ago = arrived.elapsed().saturating_add(Duration::from_millis(time.age_ms));
+        Some(Quiet { from_ago: until_ago.saturating_add(Duration::from_millis(time.quiet_ms)), until_ago })
     }
 
     /// The troubles of `node` at its last heartbeat.
@@ -190,6 +214,7 @@ impl NodeHeartbeats {
         all.unvouched.retain(|node, _| exists(*node));
         all.troubles.retain(|node, _| exists(*node));
         all.refusals.retain(|node, _| exists(*node));
+        all.quiet_times.retain(|node, _| exists(*node));
     }
 
     /// This controller no longer leads.

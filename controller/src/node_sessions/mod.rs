@@ -5,6 +5,7 @@
 mod config_hash;
 mod greetings;
 mod heartbeats;
+mod interval;
 mod outbound;
 mod pace;
 mod refusal;
@@ -13,6 +14,7 @@ mod sessions;
 pub(crate) use config_hash::ConfigHash;
 pub(crate) use greetings::Greetings;
 pub(crate) use heartbeats::NodeHeartbeats;
+pub(crate) use interval::heartbeat_ms;
 pub(crate) use outbound::{Outbound, message};
 pub(crate) use pace::Pace;
 pub(crate) use refusal::drain_refused;

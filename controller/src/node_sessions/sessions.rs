@@ -2,16 +2,22 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use muster_model::config::InForce;
-use muster_proto::wire::{AskHostConfig, HostConfig, NewConfig, Order, to_node};
+use muster_proto::wire::knocked::Answer;
+use muster_proto::wire::{AskHostConfig, HostConfig, Knock, Knocked, NewConfig, Order, to_node};
 use prost::Message;
-use tokio::sync::{Notify, watch};
+use tokio::sync::{Notify, oneshot, watch};
 
 use super::outbound::{Outbound, message};
 
 /// Bytes of what a node says about its files. A longer answer counts as none.
 const HOST_CONFIG_BYTES_MAX: usize = 16 * 1024;
+
+/// Where each answer goes, by the node that tries a host, and the node of that host. All sessions share it, because the loss of
+/// one node makes others register again with new witnesses, and their answers then come in new sessions.
+type Knocks = Arc<Mutex<BTreeMap<(u32, u32), oneshot::Sender<Answer>>>>;
 
 /// The session of one registered node.
 #[derive(Clone, Debug)]
@@ -27,6 +33,8 @@ pub(crate) struct NodeLink {
     config_version: Arc<Mutex<u64>>,
     /// The node's last answer about its own files.
     host_config: Arc<watch::Sender<HostConfig>>,
+    node: u32,
+    knocks: Knocks,
     outbound: Outbound,
     ended: Arc<watch::Sender<bool>>,
 }
@@ -34,6 +42,7 @@ pub(crate) struct NodeLink {
 /// See the module.
 #[derive(Debug, Default)]
 pub(crate) struct NodeSessions {
+    knocks: Knocks,
     sessions: Mutex<OpenSessions>,
     /// A node has opened a session, and may need orders.
     pub(crate) arrived: Notify,
@@ -76,6 +85,27 @@ impl NodeLink {
         self.outbound.try_send(message(to_node::Body::AskHostConfig(AskHostConfig {}))).then_some(answers)
     }
 
+    /// Asks this node whether the host of another one answers `within` this time.
+    pub(crate) async fn knock(&self, node: u32, address: &str, within: Duration) -> Answer {
+        let (sender, answer) = oneshot::channel();
+        self.knocks.lock().expect("no holder of this lock panics").insert((self.node, node), sender);
+        let knock = Knock { node, address: address.to_owned(), within_ms: within.as_millis() as u32 };
+        self.outbound.try_send(message(to_node::Body::Knock(knock)));
+        let answer = tokio::time::timeout(within * 2, answer).await;
+        self.knocks.lock().expect("no holder of this lock panics").remove(&(self.node, node));
+        answer.ok().and_then(Result::ok).unwrap_or(Answer::Unknown)
+    }
+
+    /// The node has answered [`NodeLink::knock`].
+    pub(crate) fn on_knocked(&self, knocked: Knocked) {
+        if let Some(sender) =
+            self.knocks.lock().expect("no holder of this lock panics").remove(&(self.node, knocked.node))
+        {
+            // Fails if the answer is too late.
+            let _ = sender.send(knocked.answer());
+        }
+    }
+
     /// The node has answered [`NodeLink::ask_host_config`].
     pub(crate) fn on_host_config(&self, answer: HostConfig) {
         if answer.encoded_len() <= HOST_CONFIG_BYTES_MAX {
@@ -102,8 +132,18 @@ impl NodeSessions {
         let number = open.last_number;
         open.newcomers.insert(node);
         let (config_version, host_config) = (Arc::new(Mutex::new(config_version)), Arc::default());
-        let link =
-            NodeLink { number, epoch, feature_level, heartbeat_ms, config_version, host_config, outbound, ended };
+        let link = NodeLink {
+            number,
+            epoch,
+            feature_level,
+            heartbeat_ms,
+            config_version,
+            host_config,
+            node,
+            knocks: self.knocks.clone(),
+            outbound,
+            ended,
+        };
         if let Some(older) = open.links.insert(node, link) {
             older.ended.send_replace(true);
         }

@@ -1,12 +1,13 @@
 //! Records the result of a node's health check.
 
-use muster_model::cluster::{HEALTH_CHECK, Node};
-use muster_proto::durable::{RecordNodeHealth, command};
+use muster_model::cluster::{Feature, HEALTH_CHECK, Node};
+use muster_proto::durable::{GpuHealth, RecordGpuHealth, RecordNodeHealth, command};
 
 use super::answer::RegisteredNode;
 use super::holder::silent_epoch;
 use crate::context::ControllerContext;
 use crate::node_sessions::drain_refused;
+use crate::propose::leader_command;
 
 /// Proposes the result if the state does not have it yet. A lost proposal is repeated with the next heartbeat.
 pub(super) fn record(registered_node: &RegisteredNode, problem: &str) {
@@ -18,6 +19,21 @@ pub(super) fn record(registered_node: &RegisteredNode, problem: &str) {
     let member = registered_node.member.clone();
     // In the background, so that the node's reports do not wait for it.
     tokio::spawn(async move { member.proposer.propose_as_leader(body).await.ok() });
+}
+
+/// Proposes the health of the node's GPUs if the state does not have it yet. It is queued before the node's next report, so the
+/// fault is known when a job that it has ended releases the node.
+pub(super) async fn record_gpus(registered_node: &RegisteredNode, health: GpuHealth) {
+    let RegisteredNode { member, node, epoch, .. } = registered_node;
+    let is_new = member.local.read(|cluster| {
+        let is_known = cluster.nodes.get(*node).is_none_or(|node| node.has_gpu_health(&health));
+        !is_known && Feature::JobRecovery.is_in(cluster.meta().feature_level)
+    });
+    if is_new {
+        let body = command::Body::RecordGpuHealth(RecordGpuHealth { node: *node, epoch: *epoch, health: Some(health) });
+        // A lost proposal is repeated with the next heartbeat.
+        let _ = member.proposer.enqueue(leader_command(body)).await;
+    }
 }
 
 /// Drains a node that is refused. If its previous machine may still answer, the leader's liveness loop decides that later.

@@ -156,6 +156,7 @@ impl Session {
             }
             from_node::Body::Adopt(report) => adoption::record(&self.registered_node, report).await,
             from_node::Body::HostConfig(answer) => member.sessions.link(*node).map(|link| link.on_host_config(answer)),
+            from_node::Body::Knocked(answer) => member.sessions.link(*node).map(|link| link.on_knocked(answer)),
             from_node::Body::Hello(_) | from_node::Body::Resume(_) | from_node::Body::ResumeProof(_) => None,
         }
     }
@@ -178,6 +179,7 @@ impl Session {
         let RegisteredNode { member, node, term, .. } = &self.registered_node;
         member.heartbeats.heartbeat_received(*node, &heartbeat);
         health::record(&self.registered_node, &heartbeat.problem);
+        health::record_gpus(&self.registered_node, heartbeat.gpus.unwrap_or_default()).await;
         heartbeat.reading.into_iter().for_each(|reading| readings::keep(&self.registered_node, reading));
         let drained = member.local.read(|cluster| cluster.nodes.get(*node).is_some_and(|node| node.row.drain));
         if std::mem::replace(&mut self.drained, drained) != drained {

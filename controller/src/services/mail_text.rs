@@ -7,6 +7,7 @@ use muster_dialect::printable::printable;
 use muster_dialect::state::JobState;
 use muster_dialect::time::long;
 use muster_dialect::variables::Variable;
+use muster_fields::interruption::story;
 use muster_model::cluster::Cluster;
 use muster_proto::durable::{ArrayMailRow, JobRow, MailFacts, OutboxRow};
 
@@ -18,6 +19,12 @@ pub(crate) fn compose(cluster: &Cluster, row: &OutboxRow) -> Option<Mail> {
     let mut all = cluster.hook_variables(job);
     all.extend(variables(&job.row, facts));
     all.extend(config.files.files.first().map(|file| ("SLURM_CONF", file.path.clone())));
+    let mut subject = subject(&job.row, &job.spec().name, facts);
+    if let Some(interruption) = &row.interruption {
+        // Slurm's part of the subject stays as programs expect it.
+        subject += &format!(". {}", story(interruption));
+        all.push(("MUSTER_INTERRUPTION", story(interruption)));
+    }
     let qualified = |to: &str| match &config.conf.mail_domain {
         Some(domain) if !to.contains('@') => format!("{to}@{domain}"),
         _ => to.to_owned(),
@@ -25,7 +32,7 @@ pub(crate) fn compose(cluster: &Cluster, row: &OutboxRow) -> Option<Mail> {
     Some(Mail {
         id: row.id,
         to: row.text.split(',').map(qualified).collect::<Vec<_>>().join(","),
-        subject: subject(&job.row, &job.spec().name, facts),
+        subject,
         variables: all.into_iter().map(|(name, value)| (name.to_owned(), value)).collect(),
     })
 }

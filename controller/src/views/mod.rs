@@ -46,6 +46,7 @@ mod walk;
 mod watch;
 mod why;
 mod why_ended;
+mod why_interrupted;
 mod why_limit;
 mod why_reserved;
 mod will_run;

@@ -4,6 +4,7 @@ use muster_dialect::errno;
 use muster_dialect::hostlist;
 use muster_dialect::state::JobState;
 use muster_model::cluster::{Cluster, Job};
+use muster_proto::durable::NodePhase;
 use muster_proto::wire::{JobNodes, JobNow, NodeAddresses, StepNow, StepPlace};
 
 use super::context::DisplayContext;
@@ -23,7 +24,7 @@ pub(crate) fn job_now(member: &ReplicaContext, sluid: u64, job_id: u32, until_en
         return JobNow { sluid, job_id, known: false, ..JobNow::default() };
     };
     let context = DisplayContext::of(member);
-    let reached = if until_ended { job.state().is_finished() } else { has_started(&job) };
+    let reached = if until_ended { job.state().is_finished() && !job.has_provisional_end() } else { has_started(&job) };
     JobNow { sluid: job.sluid(), job_id: job.row.job_id, job: Some(info(&context, &job)), reached, nodes, known: true }
 }
 
@@ -45,7 +46,29 @@ pub(crate) fn step_now(member: &ReplicaContext, sluid: u64, step_id: u32) -> Ste
     let Some(job) = member.local.read(|cluster| cluster.jobs.get(sluid).cloned()) else { return StepNow::default() };
     let context = DisplayContext::of(member);
     let Some(record) = job.step(step_id).map(|step| job.step_record(step)) else { return StepNow::default() };
-    StepNow { known: true, reached: step::has_ended(&record), step: Some(step::info(&context, &job, record)) }
+    let failed_nodes = member.local.read(|cluster| failed_nodes(cluster, &job));
+    StepNow {
+        known: true,
+        reached: step::has_ended(&record),
+        step: Some(step::info(&context, &job, record)),
+        failed_nodes,
+    }
+}
+
+/// The nodes that the job has lost. If proof of a node's death will come, srun learns of it only then. Otherwise the script
+/// would start its next step beside tasks that may still run.
+fn failed_nodes(cluster: &Cluster, job: &Job) -> Vec<String> {
+    let mut names = Vec::new();
+    for part in job.live_attempt().into_iter().flat_map(|attempt| &attempt.nodes) {
+        if !matches!(part.phase(), NodePhase::Lost | NodePhase::ProvenDead) {
+            continue;
+        }
+        let Some(node) = cluster.nodes.get(part.node) else { continue };
+        if part.phase() == NodePhase::ProvenDead || !cluster.expects_proof(node) {
+            names.push(node.name().to_owned());
+        }
+    }
+    names
 }
 
 /// Whether `PrivateData` hides the job from the caller. The caller then gets the same answer as for an unknown job.

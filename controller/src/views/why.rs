@@ -16,6 +16,7 @@ use tokio::task::JoinSet;
 
 use super::dependency;
 use super::why_ended::cause_of_end;
+use super::why_interrupted::interruptions;
 use super::why_limit::limit_text;
 use super::why_reserved::reserved;
 use crate::context::ReplicaContext;
@@ -37,10 +38,11 @@ pub(crate) async fn why(
     let (job, readiness, limits, accounting) = found.ok_or_else(|| Refusal::slurm(errno::ESLURM_INVALID_JOB_ID))?;
     let answer = JobWhy { job_id: job.row.job_id, state: job.status().long().to_owned(), ..JobWhy::default() };
     let of_buffers = member.local.read(|cluster| super::buffers::causes(cluster, &job));
+    let of_faults = member.local.read(|cluster| interruptions(cluster, &job));
     if !job.is_startable() {
         let of_end = Vec::from_iter(member.local.read(|cluster| cause_of_end(cluster, &job)));
         let of_nodes = member.local.read(|cluster| awaited_nodes(cluster, &job));
-        return Ok(JobWhy { causes: [of_end, of_nodes, of_buffers].concat(), ..answer });
+        return Ok(JobWhy { causes: [of_end, of_faults, of_nodes, of_buffers].concat(), ..answer });
     }
     let (searcher, job_asked) = (member.clone(), job.clone());
     let mut standing = standing.clone().lock_owned().await;
@@ -71,6 +73,7 @@ pub(crate) async fn why(
         causes.splice(..0, reserved.sentences);
         causes.extend(member.local.read(|cluster| of_topologies(cluster, &job)));
     }
+    causes.extend(of_faults);
     Ok(JobWhy {
         causes,
         ahead: why.ahead,

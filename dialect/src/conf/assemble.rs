@@ -77,6 +77,7 @@ impl Parts {
             max_job_id: globals.number("MaxJobId"),
             max_step_count: globals.number("MaxStepCount"),
             max_tasks_per_node: globals.number("MaxTasksPerNode"),
+            max_batch_requeue: globals.number("MaxBatchRequeue"),
             def_mem: partitions::memory(&globals.fields, "DefMemPerCPU", "DefMemPerNode", findings),
             max_mem: partitions::memory(&globals.fields, "MaxMemPerCPU", "MaxMemPerNode", findings),
             job_requeue: globals.number("JobRequeue") != 0,

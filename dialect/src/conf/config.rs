@@ -87,6 +87,8 @@ pub struct Config {
     pub max_job_id: u32,
     pub max_step_count: u32,
     pub max_tasks_per_node: u32,
+    /// `MaxBatchRequeue`: so many short runs in a row are followed by another, if the job has `--auto-resume`.
+    pub max_batch_requeue: u32,
     pub def_mem: Option<MemoryPer>,
     pub max_mem: Option<MemoryPer>,
     pub job_requeue: bool,

@@ -49,6 +49,8 @@ pub struct FenceConf {
     pub proof: Proof,
     /// Whether the file asks for a proof that needs a feature level. The default only takes effect at that level.
     pub names_proof: bool,
+    /// The site has agents, and has witnesses only by default. Older feature levels give it none.
+    pub is_implied_beside_agents: bool,
     /// `LeaseSec`: time for which a node keeps its work without a renewal; 0: nodes keep no leases.
     pub lease_s: u32,
     /// `WatchdogDevice`: resets a node whose work outlives its lease.
@@ -88,6 +90,7 @@ impl Default for FenceConf {
             agent_dir: "/usr/sbin".to_owned(),
             proof: Proof::Certain,
             names_proof: false,
+            is_implied_beside_agents: false,
             lease_s: 0,
             watchdog: None,
             devices: Vec::new(),
@@ -128,8 +131,9 @@ impl FenceConf {
 pub(super) fn read(lines: &[Vec<Pair>], known: &Nodes, slurmd_timeout_s: u32, findings: &mut Findings) -> FenceConf {
     let is_device = |pairs: &&Vec<Pair>| pairs.iter().any(|pair| pair.key.eq_ignore_ascii_case("NodeName"));
     let global: Vec<Pair> = lines.iter().filter(|pairs| !is_device(pairs)).flatten().cloned().collect();
-    let implied = Proof::implied(lines.iter().any(|pairs| is_device(&pairs)), known.in_files, slurmd_timeout_s);
-    let mut conf = read_global(&global, implied, slurmd_timeout_s, findings);
+    let has_agents = lines.iter().any(|pairs| is_device(&pairs));
+    let implied = Proof::implied(known.in_files, slurmd_timeout_s);
+    let mut conf = read_global(&global, implied, has_agents, slurmd_timeout_s, findings);
     for pairs in lines.iter().filter(is_device) {
         let fields = Fields::read("fence.conf", pairs, NODE, findings);
         let names = fields.text("NodeName").and_then(|text| hosts::expand(text, fields.place("NodeName"), findings));
@@ -146,14 +150,23 @@ pub(super) fn read(lines: &[Vec<Pair>], known: &Nodes, slurmd_timeout_s: u32, fi
     conf
 }
 
-fn read_global(pairs: &[Pair], implied: Proof, slurmd_timeout_s: u32, findings: &mut Findings) -> FenceConf {
+fn read_global(
+    pairs: &[Pair],
+    implied: Proof,
+    has_agents: bool,
+    slurmd_timeout_s: u32,
+    findings: &mut Findings,
+) -> FenceConf {
     let fields = Fields::read("fence.conf", pairs, GLOBAL, findings);
     let defaults = FenceConf::default();
     let number = |key: &str, default: u32| fields.number_u32(key).unwrap_or(default);
+    let implied =
+        if !has_agents || proof::may_imply_leases(&fields, slurmd_timeout_s) { implied } else { Proof::Certain };
     let (proof, lease_s) = proof::read(&fields, implied, slurmd_timeout_s, findings);
     let conf = FenceConf {
         proof,
         names_proof: proof != Proof::Certain && fields.text("ProofOfDeath").is_some(),
+        is_implied_beside_agents: has_agents && proof == Proof::Witness && fields.text("ProofOfDeath").is_none(),
         lease_s,
         watchdog: fields.text("WatchdogDevice").map(str::to_owned),
         auto: fields.boolean("FenceAuto").unwrap_or(defaults.auto),

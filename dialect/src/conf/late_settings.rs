@@ -4,6 +4,7 @@
 
 use super::Config;
 use super::extensions::{self, Extension};
+use super::parameters::{GPU_FAULTS, SUSPECT_NODES};
 
 /// One row.
 pub struct LateSetting {
@@ -56,6 +57,9 @@ const ALL: &[LateSetting] = &[
     key("Topology of nodes", 10, |config| config.nodes.iter().any(|it| it.topology.is_some())),
     key("Exclusive=TOPO", 10, |config| config.partitions.iter().any(|it| it.exclusive_topo)),
     key("AcctGatherEnergyType", 10, |config| config.plugins("AcctGatherEnergyType").iter().any(|it| it != "none")),
+    key("witnesses beside fence agents", 11, |config| config.fence.is_implied_beside_agents),
+    key("muster_gpu_faults", 11, |config| config.has_word(&GPU_FAULTS)),
+    key("muster_suspect_nodes", 11, |config| config.has_word(&SUSPECT_NODES)),
 ];
 
 const fn key(name: &'static str, level: u32, is_set: fn(&Config) -> bool) -> LateSetting {

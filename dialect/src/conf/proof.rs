@@ -11,7 +11,7 @@ const LEASE_HEARTBEATS_MIN: u32 = 4;
 
 /// Shortest default of `LeaseSec`: enough for a restart of noded, and for a reboot of a switch.
 const LEASE_DEFAULT_S: u32 = 300;
-/// From this size on, each node has five witnesses, and `witness` is the default of a site without fence agents.
+/// From this size on, each node has five witnesses, and `witness` is the default.
 const WITNESS_DEFAULT_NODES: usize = 6;
 
 /// `ProofOfDeath`.
@@ -49,10 +49,21 @@ impl Proof {
     }
 
     /// The proof of a site that names none.
-    pub(super) fn implied(has_agents: bool, nodes: usize, slurmd_timeout_s: u32) -> Self {
+    pub(super) fn implied(nodes: usize, slurmd_timeout_s: u32) -> Self {
         let has_witnesses = nodes >= WITNESS_DEFAULT_NODES && slurmd_timeout_s != 0;
-        if has_witnesses && !has_agents { Proof::Witness } else { Proof::Certain }
+        if has_witnesses { Proof::Witness } else { Proof::Certain }
     }
+}
+
+/// Whether a site with fence agents can get leases without asking for them. Its files must stay valid, and a watchdog that
+/// they name must not begin to reset nodes.
+pub(super) fn may_imply_leases(fields: &Fields, slurmd_timeout_s: u32) -> bool {
+    let is_long_enough = fields.number_u32("LeaseSec").is_none_or(|lease_s| lease_s >= least_lease_s(slurmd_timeout_s));
+    is_long_enough && fields.text("WatchdogDevice").is_none()
+}
+
+fn least_lease_s(slurmd_timeout_s: u32) -> u32 {
+    (heartbeat_ms(slurmd_timeout_s) * LEASE_HEARTBEATS_MIN).div_ceil(1_000)
 }
 
 /// A node counts as not responding after a third of `SlurmdTimeout`, so it sends at least two heartbeats in that time.
@@ -99,7 +110,7 @@ pub(super) fn read(fields: &Fields, implied: Proof, slurmd_timeout_s: u32, findi
 
 fn check_length(fields: &Fields, lease_s: u32, slurmd_timeout_s: u32, findings: &mut Findings) {
     let beat_ms = heartbeat_ms(slurmd_timeout_s);
-    let least_s = (beat_ms * LEASE_HEARTBEATS_MIN).div_ceil(1_000);
+    let least_s = least_lease_s(slurmd_timeout_s);
     if lease_s < least_s {
         let why =
             format!("nodes speak every {beat_ms} ms, and {LEASE_HEARTBEATS_MIN} times in a lease: {least_s} at least");

@@ -272,7 +272,7 @@ const JOB: &[Field<Job>] = &[
         .history("StdOut", 20)
         .history_json("stdout", Text, 0),
     letter('V', "SubmitTime", "SUBMIT_TIME", |j| time(j.row.submit_ms)).usual().json("submit_time", Set),
-    name("system_comment", "SYSTEM_COMMENT", |j| text(&j.row.system_comment))
+    name("system_comment", "SYSTEM_COMMENT", super::job_values::system_comment)
         .or("(null)")
         .json("system_comment", Text)
         .history("SystemComment", 15)

@@ -162,3 +162,15 @@ pub(super) fn before_suspension_ms(attempt: &Attempt) -> u64 {
 pub(super) fn failed_node(job: &Job) -> Value<'_> {
     job.row.attempts.last().map_or(Value::Absent, |attempt| text(&attempt.failed_node))
 }
+
+/// For a job that has asked to recover, it tells of the interruptions, unless an administrator has set it.
+pub(super) fn system_comment(job: &Job) -> Value<'_> {
+    let has_asked = job.spec.expedite || job.spec.auto_resume || job.spec.hang_timeout_s != 0;
+    if !has_asked || !job.row.system_comment.is_empty() {
+        return text(&job.row.system_comment);
+    }
+    match crate::interruption::stories(&job.row).join(" ") {
+        stories if stories.is_empty() => Value::Absent,
+        stories => Value::Text(stories.into()),
+    }
+}

@@ -3,11 +3,17 @@
 use muster_dialect::cpu_frequency::CpuFrequency;
 use muster_dialect::options::Opt;
 use muster_dialect::options::Takes::{No, Optional, Required};
+use muster_dialect::time::parse_seconds;
 use muster_proto::durable::{JobField, JobSpec, UpdateJob};
 
 use super::field::{ALL, BATCH, Input, RUN, RequestField, option, put};
 use super::json_form::JsonForm;
 use super::option_error::OptionError;
+
+/// Progress is reported with heartbeats, so a shorter time could not be kept.
+const HANG_TIMEOUT_S_MIN: u32 = 5;
+/// The largest `--max-restarts`. Each run has a record in the history.
+const RESTARTS_MAX: u32 = 10_000;
 
 pub(super) const FIELDS: &[RequestField] = &[
     option(ALL, Opt::long("acctg-freq", Required).about("type=seconds", "how often usage is sampled, by type of data"))
@@ -31,6 +37,18 @@ pub(super) const FIELDS: &[RequestField] = &[
             job.array.get_or_insert_default().max_running = limit
         })
     }),
+    option(
+        BATCH | RUN,
+        Opt::long("auto-resume", Optional).about("0|1", "start the script again after a failure, on the same nodes"),
+    )
+    .parsed(auto_resume),
+    option(ALL, Opt::long("hang-timeout", Required).about("time", "end the run if it shows no progress for this time"))
+        .parsed(hang_timeout),
+    option(
+        BATCH,
+        Opt::long("max-restarts", Required).about("number", "how often --auto-resume starts the script again"),
+    )
+    .parsed(max_restarts),
     option(ALL, Opt::short('D', "chdir", Required).about("directory", "directory in which the job works"))
         .variables(&["SLURM_REMOTE_CWD", "SLURM_WORKING_DIR"])
         .update_with(&["Wo[rkDir]"], |update, input| {
@@ -113,6 +131,45 @@ fn open_mode(job: &mut JobSpec, input: &Input<'_>) -> Result<(), OptionError> {
         _ => return Err(OptionError::Specification("open-mode")),
     };
     Ok(())
+}
+
+fn auto_resume(job: &mut JobSpec, input: &Input<'_>) -> Result<(), OptionError> {
+    job.auto_resume = match input.text() {
+        "" | "1" => true,
+        "0" => false,
+        other => {
+            return Err(invalid(
+                input,
+                &format!("\"{other}\" is neither 0 nor 1. --max-restarts sets a number of restarts"),
+            ));
+        }
+    };
+    Ok(())
+}
+
+fn hang_timeout(job: &mut JobSpec, input: &Input<'_>) -> Result<(), OptionError> {
+    let seconds = parse_seconds(input.text()).ok().flatten().and_then(|seconds| u32::try_from(seconds).ok());
+    let Some(seconds) = seconds.filter(|seconds| *seconds == 0 || *seconds >= HANG_TIMEOUT_S_MIN) else {
+        let why = format!(
+            "\"{}\" is not a time of at least {HANG_TIMEOUT_S_MIN} seconds, such as 10 (minutes) or 0:30",
+            input.text()
+        );
+        return Err(invalid(input, &why));
+    };
+    job.hang_timeout_s = seconds;
+    Ok(())
+}
+
+fn max_restarts(job: &mut JobSpec, input: &Input<'_>) -> Result<(), OptionError> {
+    let Some(count) = input.text().parse().ok().filter(|count| *count <= RESTARTS_MAX) else {
+        return Err(invalid(input, &format!("\"{}\" is not a number from 0 to {RESTARTS_MAX}", input.text())));
+    };
+    job.max_restarts = Some(count);
+    Ok(())
+}
+
+fn invalid(input: &Input<'_>, why: &str) -> OptionError {
+    OptionError::Usage(format!("Invalid --{} specification: {why}", input.name))
 }
 
 fn no_kill(job: &mut JobSpec, input: &Input<'_>) -> Result<(), OptionError> {

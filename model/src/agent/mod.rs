@@ -39,6 +39,7 @@ mod row;
 mod suspension;
 #[cfg(test)]
 mod tests;
+mod watched;
 mod witness;
 
 pub use action::Action;
@@ -47,3 +48,4 @@ pub use key::{AttemptKey, StepKey};
 pub use lease::NO_END;
 pub use machine::{Agent, AgentOptions};
 pub use row::{AttemptRow, EndingRow, ForgottenRow, Phase, Record, ReportRow, StepRow, record};
+pub use watched::WatchedAttempt;

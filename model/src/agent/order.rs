@@ -1,5 +1,6 @@
 //! Orders of the leader. A repeated order starts nothing, and is answered by the same report.
 
+use muster_dialect::step::StepId;
 use muster_proto::durable::ArrayTask;
 use muster_proto::wire::{self, order};
 
@@ -64,6 +65,7 @@ impl Agent {
                 if let Some(facts) = self.attempts.get_mut(&key).and_then(|row| row.prepare.as_mut()?.facts.as_mut()) {
                     (facts.wait_status, facts.derived_exit) = (end.wait_status, end.derived_exit);
                 }
+                self.tell_cause(key, end.notice, out);
                 let ending = EndingRow { cause: end.cause, kill_wait_s: end.kill_wait_s, at_once: false };
                 self.on_end_attempt(key, ending, now, out)
             }
@@ -197,6 +199,15 @@ impl Agent {
         Ok(())
     }
 
+    /// Has the line written into the output of the batch script, if that still runs here and is not being ended.
+    fn tell_cause(&self, key: AttemptKey, text: String, out: &mut Vec<Action>) {
+        let Some(row) = self.attempts.get(&key).filter(|row| row.phase() == Phase::Prepared) else { return };
+        let runs_script = row.steps.iter().any(|step| step.step == StepId::BATCH.0 && step.exit.is_none());
+        if runs_script && !text.is_empty() {
+            out.push(Action::Notify { step: step_key(key, StepId::BATCH.0), text });
+        }
+    }
+
     fn on_end_attempt(
         &mut self,
         key: AttemptKey,
@@ -250,7 +261,12 @@ impl Agent {
         out: &mut Vec<Action>,
     ) -> Result<(), &'static str> {
         let row = self.attempts.get_mut(&key).ok_or("a time limit for an attempt that is not here")?;
-        if (row.time_limit_s, row.grace_s) != (limit.time_limit_s, limit.grace_s) {
+        let mut has_other_timeout = false;
+        if let Some(spec) = row.prepare.as_mut().and_then(|prepare| prepare.spec.as_mut()) {
+            has_other_timeout =
+                std::mem::replace(&mut spec.hang_timeout_s, limit.hang_timeout_s) != limit.hang_timeout_s;
+        }
+        if has_other_timeout || (row.time_limit_s, row.grace_s) != (limit.time_limit_s, limit.grace_s) {
             (row.time_limit_s, row.grace_s) = (limit.time_limit_s, limit.grace_s);
             out.push(self.journal_attempt(key));
         }

@@ -267,8 +267,14 @@ fn a_longer_limit_told_later_holds() {
 
 #[test]
 fn a_suspension_stops_the_time_limit_and_outlasts_a_restart() {
-    let set =
-        |suspended| order(order::Body::UpdateAttempt(wire::UpdateAttempt { time_limit_s: 60, grace_s: 0, suspended }));
+    let set = |suspended| {
+        order(order::Body::UpdateAttempt(wire::UpdateAttempt {
+            time_limit_s: 60,
+            grace_s: 0,
+            suspended,
+            hang_timeout_s: 0,
+        }))
+    };
     let told = |suspended| [Action::Suspend { step: STEP, suspended }];
     let restarted = |agent: &Agent, now_ms| {
         let found = vec![FoundStep { step: STEP, found: SupervisorState::Lives }];

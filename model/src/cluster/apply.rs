@@ -183,6 +183,8 @@ impl Cluster {
             Body::RecordFeatures(command) => outcome_of(self.record_features(command)),
             Body::RecordReadings(command) => outcome_of(self.record_readings(command)),
             Body::RecordNodeHealth(command) => outcome_of(self.record_node_health(command)),
+            Body::RecordGpuHealth(command) => outcome_of(self.record_gpu_health(command)),
+            Body::EndHungJob(command) => outcome_of(self.end_hung_job(command)),
             Body::ConfirmNodeDead(command) => outcome_of(self.confirm_node_dead(origin, command)),
             Body::ProveNodeDead(command) => outcome_of(self.prove_node_dead(command)),
             Body::UpdateNode(command) => outcome_of(self.update_node(origin, command)),

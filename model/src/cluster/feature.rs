@@ -95,6 +95,9 @@ features! {
     ArrayResults = 11, "A dependency on an array counts the tasks that were purged from this level on.";
     ClusterInRecordId = 11, "The id of a completion record has a part of the cluster's own id.";
     PreemptedComponents = 11, "A job that preempts a heterogeneous job waits for all components that it needs.";
+    WitnessesBesideAgents = 11, "A site with fence agents has witnesses by default, as other sites do.";
+    JobRecovery = 11,
+        "A bad exit is judged when all nodes have answered, nodes remember their faults, and jobs can resume by themselves.";
 }
 
 impl Feature {

@@ -51,6 +51,7 @@ pub use commands::job::filtered::{job_needs_privilege, update_needs_privilege};
 pub use commands::node::health::{HEALTH_CHECK, PLUGIN_FAILED, REFUSED};
 pub use commands::node::proof::{Leases, Provable, Unvouched};
 pub use commands::plan::commit::{PLACEMENTS_MAX, PREEMPTS_MAX, WAITING_JOBS_MAX};
+pub use commands::plan::moves::MOVES_MAX;
 pub use commands::plan::preempt::VICTIMS_MAX;
 pub use commands::plan::turns::TURNS_MAX;
 pub use commands::step::layout::TASKS_ON_NODE_MAX;
@@ -78,6 +79,7 @@ pub use tables::job::{
 pub use tables::node::{NOT_RESPONDING, Node, WAS_DELETED};
 pub use tables::recent::{Changed, Recent};
 pub use tables::requests::{REMEMBERED_REQUESTS_MAX, RETENTION_MS, RequestId, VALIDITY_MS_MAX};
+pub use tables::restart::{KEPT_NODES_MS_MAX, RestartStage, is_fault_of_node, keeps_nodes_until_ms};
 pub use tables::specs::InternedSpec;
 pub use tables::step::{Step, settle};
 pub use tables::watts::WattsInUse;

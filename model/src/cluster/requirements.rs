@@ -51,6 +51,9 @@ pub(super) fn requirements(body: &Body) -> Requirements {
         | Body::FinishOutbox(_) => (CommandSource::Leader, AdminLevel::Operator, FIRST_LEVEL),
         Body::RecordFeatures(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::FeatureHelpers.level()),
         Body::RecordReadings(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::Energy.level()),
+        Body::RecordGpuHealth(_) | Body::EndHungJob(_) => {
+            (CommandSource::Leader, AdminLevel::Operator, Feature::JobRecovery.level())
+        }
         Body::ProveNodeDead(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::ProofOfDeath.level()),
         Body::BeginStageIn(_) | Body::FinishBufferCall(_) => {
             (CommandSource::Leader, AdminLevel::Operator, Feature::BurstBuffers.level())

@@ -316,7 +316,7 @@ impl Scene {
 
     pub(crate) fn lose(&mut self, node: u32) -> Outcome {
         let epoch = self.cluster.nodes.get(node).map_or(0, |node| node.row.epoch);
-        self.lead(Body::LoseNode(LoseNode { node, epoch, why: String::new() }))
+        self.lead(Body::LoseNode(LoseNode { node, epoch, ..LoseNode::default() }))
     }
 
     pub(crate) fn cancel(&mut self, user: u32, job_id: u32) -> Outcome {

@@ -98,6 +98,14 @@ impl Availability {
         self.plans.push(plan);
     }
 
+    /// Takes one planned start back.
+    pub(super) fn withdraw(&mut self, plan: Planned) {
+        if let Some(at) = self.plans.iter().position(|other| *other == plan) {
+            self.plans.remove(at);
+            self.set(self.line.clone(), self.falls);
+        }
+    }
+
     /// Forgets planned starts. Those with at least the precedence `keep` stay.
     pub(super) fn forget_plans(&mut self, keep: Option<Precedence>) {
         self.plans.retain(|plan| keep.is_some_and(|least| plan.precedence >= least));

@@ -14,6 +14,7 @@
 mod claims;
 mod contend;
 mod het;
+mod restarts;
 mod time_min;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -58,6 +59,7 @@ impl Standing {
     /// Until [`Standing::follow`] brings the result, the plan counts as carried out.
     pub fn plan(&mut self, limits: &Limits) -> CommitPlan {
         self.pool.pass_until(seconds(self.now_ms));
+        self.restarts.retain(|_, restart| !restart.has_lapsed(self.now_ms));
         let opened = std::mem::take(&mut self.opened) | self.pass_reservations() | self.has_claims();
         if opened {
             self.queue.rise_to(self.priorities.risen(self.now_ms));
@@ -89,10 +91,13 @@ impl Standing {
             started: BTreeMap::new(),
             placements: Vec::new(),
             preempts: Vec::new(),
+            moves: Vec::new(),
+            restarting: BTreeSet::new(),
             contention: Contention::new(&self.running, &self.claims, self.priorities.scale()),
             reasons: Reasons::default(),
             considered: BTreeSet::new(),
         };
+        cycle.serve_restarts(&self.queue, &self.restarts);
         cycle.serve_claims(&self.queue);
         let is_unfinished = stands && cycle.known.contest.is_unfinished;
         match stands {
@@ -111,11 +116,11 @@ impl Standing {
         }
         immediate.into_iter().for_each(|sluid| cycle.reasons.note(sluid, PendingReason::of(Reason::Priority)));
         let reasons = cycle.reasons_of_waiting();
-        let Cycle { placements, preempts, considered, .. } = cycle;
+        let Cycle { placements, preempts, moves, considered, .. } = cycle;
         self.opened = placements.len() >= limits.max_placements;
         let waiting_jobs = self.news(&reasons, limits);
         self.expect(&placements);
-        CommitPlan { waiting_jobs, placements, preempts, pass_us: 0, considered: considered.len() as u32 }
+        CommitPlan { waiting_jobs, placements, preempts, moves, pass_us: 0, considered: considered.len() as u32 }
     }
 }
 
@@ -139,6 +144,10 @@ struct Cycle<'s> {
     started: BTreeMap<u64, u32>,
     placements: Vec<Placement>,
     preempts: Vec<Preempt>,
+    /// Jobs that leave a failing node.
+    moves: Vec<u64>,
+    /// Jobs that were served as restarts, and are not considered again.
+    restarting: BTreeSet<u64>,
     contention: Contention<'s>,
     reasons: Reasons,
     /// Jobs that were considered.
@@ -321,7 +330,7 @@ impl Cycle<'_> {
 
     fn may_start(&self, sluid: u64, job: &Job) -> bool {
         let has_room = job.array.as_ref().is_none_or(|array| self.started(sluid) < array.room);
-        has_room && self.is_left(sluid, job)
+        has_room && self.is_left(sluid, job) && !self.restarting.contains(&sluid)
     }
 
     /// Starts the job or the next task of the array, or returns why it cannot start.

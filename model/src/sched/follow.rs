@@ -173,6 +173,7 @@ impl Standing {
             || self.begins.first().is_some_and(|(at, _)| *at <= now_ms)
             || self.is_reservation_due(now_ms)
             || self.has_budget_ended(now_ms)
+            || self.are_kept_nodes_due(now_ms)
     }
 
     fn has_budget_ended(&self, now_ms: u64) -> bool {
@@ -271,6 +272,7 @@ impl Standing {
         let parts = job.and_then(|job| job.live_attempt()).into_iter().flat_map(|attempt| &attempt.nodes);
         let nodes = parts.filter(|part| !node_is_over(part)).filter_map(|part| inventory.position_of(part.node));
         self.put_running(sluid, running, nodes);
+        self.put_restart(sluid, job.map(Arc::as_ref));
         match record.as_ref().is_some_and(|record| record.is_polled) {
             true => self.polled.insert(sluid),
             false => self.polled.remove(&sluid),

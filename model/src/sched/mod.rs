@@ -17,6 +17,7 @@
 //! | `cycle`, `known` | one scheduling cycle, and what it leaves for the next one |
 //! | `prepared`, `start_now`, `class_plan`, `block_plan`, `shape` | where a job can start now, and where and when later |
 //! | `het` | heterogeneous jobs |
+//! | `restart` | jobs that start again on their own nodes after a fault |
 //! | `scopes` | the nodes that jobs of a partition or a reservation may get |
 //! | `contender`, `contest`, `candidates`, `preempt`, `share` | jobs that preempt others or share their cores |
 //! | `pending_reason`, `never`, `reserved_reason`, `refusals` | why a job waits |
@@ -53,6 +54,7 @@ mod refusals;
 mod requests;
 mod reserved;
 mod reserved_reason;
+mod restart;
 mod scopes;
 mod shape;
 mod share;

@@ -436,6 +436,16 @@ impl Pool {
         self.planned.insert(position);
     }
 
+    /// Undoes [`Pool::plan`].
+    pub(super) fn withdraw(&mut self, position: u32, reservation: u32, plan: Planned) {
+        self.nodes[position as usize].for_jobs_of_mut(reservation).withdraw(plan);
+    }
+
+    /// Whether this job has resources on the node.
+    pub(super) fn has_part_of(&self, position: u32, sluid: u64) -> bool {
+        self.nodes[position as usize].parts.iter().any(|part| part.job.sluid == sluid)
+    }
+
     /// Whether reservations have a part of the node, now or later.
     pub(super) fn is_reserved(&self, position: u32) -> bool {
         self.reserved.contains(position)

@@ -1,5 +1,6 @@
 //! A class of jobs in one of its partitions, with everything that decides where such a job could run.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -61,6 +62,22 @@ impl Prepared {
     /// For another class with the same request.
     pub(super) fn for_class(&self, class: &Arc<JobClass>, partition: &InventoryPartition) -> Self {
         Self { class: class.clone(), time_limit_s: partition::time_limit_s(class, &partition.rules), ..self.clone() }
+    }
+
+    /// The same job, which also needs the nodes at the positions `required`, and does not take those at `excluded` unless it names them.
+    pub(super) fn with_nodes(&self, required: &[u32], excluded: &[u32]) -> Self {
+        let joined = |own: &[u32], more: &[u32]| {
+            let all: BTreeSet<u32> = own.iter().chain(more).copied().collect();
+            all.into_iter().collect()
+        };
+        let excluded: Vec<u32> =
+            excluded.iter().copied().filter(|position| !self.request.required.contains(position)).collect();
+        let mut changed = self.clone();
+        changed.request.excluded = joined(&self.request.excluded, &excluded);
+        if self.only.is_none() {
+            changed.request.required = joined(&self.request.required, required);
+        }
+        changed
     }
 
     /// When the job runs if it starts then.

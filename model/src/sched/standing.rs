@@ -27,6 +27,7 @@ use crate::sched::queue::{Place, Queue, Rank, Scope, Tier, course_of, queue_numb
 use crate::sched::refusals::Refusals;
 use crate::sched::requests::Requests;
 use crate::sched::reserved::next_change;
+use crate::sched::restart::Restart;
 use crate::sched::scopes::Scopes;
 use crate::sched::timeline::Time;
 
@@ -119,6 +120,8 @@ pub struct Standing {
     pub(super) polled: BTreeSet<u64>,
     /// Of waiting jobs for which others were preempted, by sluid.
     pub(super) claims: BTreeMap<u64, Claim>,
+    /// Jobs that keep their nodes after a fault, by sluid.
+    pub(super) restarts: BTreeMap<u64, Restart>,
     /// What priorities depend on.
     pub(super) priorities: Priorities,
     /// The sum of each class that was looked at, by its number.
@@ -334,14 +337,14 @@ impl Standing {
         self.pool.licenses.free = free;
     }
 
-    /// Whether resources are kept for jobs that preempt, or were in the last cycle. Each cycle does that anew.
+    /// Whether resources are kept for jobs that preempt or restart, or were in the last cycle. Each cycle does that anew.
     pub(super) fn has_claims(&self) -> bool {
-        !self.claims.is_empty() || !self.known.contest.claimants.is_empty()
+        !self.claims.is_empty() || !self.restarts.is_empty() || !self.known.contest.claimants.is_empty()
     }
 
     /// Whether there is no job that could start, and no reason to write.
     pub fn has_nothing_to_do(&self) -> bool {
-        self.jobs.is_empty() && self.untold.is_empty()
+        self.jobs.is_empty() && self.untold.is_empty() && self.restarts.is_empty()
     }
 
     /// The reasons that rows do not show yet: those in `found`, and those of jobs that cannot start whatever is free.

@@ -294,6 +294,7 @@ impl Configuration {
             node_name: self.node.name.clone(),
             slurm_conf: self.path.to_string_lossy().into_owned(),
             gres: self.devices().to_vec(),
+            fatal_xids: self.config.fatal_xids(),
             program: self.program.clone(),
             hooks,
             attach_wait_ms: ATTACH_WAIT_MS,

@@ -138,6 +138,7 @@ async fn serve(
     let journal = Arc::new(FileJournal::open(&spool.journal()).context("the node's journal")?.with_room());
     let supervisors = Supervisors::new(spool, configuration.step_settings()).context("the thread of the spool")?;
     let _watchdog = supervisors.start_watchdog().context("the thread of the watchdog")?;
+    tokio::spawn(supervisors.clone().watch_gpus());
     if flags.clean_start {
         // May wait: there is no session yet.
         clean(&*journal, &spool.path)?;

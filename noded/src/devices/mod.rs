@@ -5,14 +5,17 @@
 //! nvml, rsmi ──┘        └─► launch files: the variables and the device files of a step
 //! ```
 //!
-//! Devices are looked for once, when the daemon starts. A vendor's library is unloaded after that, unless it measures energy.
+//! Devices are looked for once, when the daemon starts. A vendor's library is unloaded after that, unless it measures energy
+//! or reports faults.
 //!
-//! May wait: it runs before the session begins, or in the lane of the configuration or of the meters.
+//! May wait: it runs before the session begins, or in the lane of the configuration, of the meters or of the faults.
 
 mod files;
 mod gpu_meters;
+mod gpu_watch;
 mod inventory;
 mod nvml;
+mod nvml_faults;
 mod report;
 mod rsmi;
 mod vendor;
@@ -22,3 +25,4 @@ pub use report::lines;
 
 pub(crate) use files::files_of_others;
 pub(crate) use gpu_meters::GpuMeters;
+pub(crate) use gpu_watch::GpuWatch;

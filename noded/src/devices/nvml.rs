@@ -17,7 +17,7 @@ const MIG_MINORS: &str = "/proc/driver/nvidia-caps/mig-minors";
 const VARIABLES: u32 = 1;
 
 /// `nvmlDevice_t`
-type Handle = *mut c_void;
+pub(super) type Handle = *mut c_void;
 
 /// `nvmlPciInfo_t`
 #[repr(C)]
@@ -54,7 +54,7 @@ fn logged<T>(result: Result<T, String>) -> Option<T> {
 }
 
 /// The initialised library.
-pub(super) struct Nvml(Library);
+pub(super) struct Nvml(pub(super) Library);
 
 impl Nvml {
     pub(super) fn open() -> Result<Self, String> {
@@ -80,15 +80,22 @@ impl Nvml {
         Ok((pci.address, gpu))
     }
 
+    /// A GPU with its device file.
+    pub(super) fn with_file(&self, index: u32) -> Result<(Handle, String), String> {
+        let (_, gpu) = self.gpu(index)?;
+        Ok((gpu, format!("/dev/nvidia{}", self.number("nvmlDeviceGetMinorNumber", gpu)?)))
+    }
+
     /// The device file of a GPU, and what it has used. GPUs before Volta know only their power.
     pub(super) fn meter(&self, index: u32) -> Result<(String, MeterValue), String> {
-        let (function, (_, gpu), mut millijoules) = ("nvmlDeviceGetTotalEnergyConsumption", self.gpu(index)?, 0_u64);
+        let (gpu, file) = self.with_file(index)?;
+        let (function, mut millijoules) = ("nvmlDeviceGetTotalEnergyConsumption", 0_u64);
         // SAFETY: as in `gpu`.
         let value = match unsafe { call!(self.0, function, gpu => Handle, &mut millijoules => &mut u64) } {
             Ok(()) => MeterValue::Counter { microjoules: millijoules.saturating_mul(1_000), range_uj: 0 },
             Err(_) => MeterValue::Milliwatts(self.number("nvmlDeviceGetPowerUsage", gpu)?.into()),
         };
-        Ok((format!("/dev/nvidia{}", self.number("nvmlDeviceGetMinorNumber", gpu)?), value))
+        Ok((file, value))
     }
 
     /// The GPU itself, or its MIG devices.

@@ -24,13 +24,21 @@ pub(super) fn open(names: &[&str]) -> Result<Library, String> {
     library.ok_or_else(|| format!("cannot load {}", names[0]))
 }
 
-/// Calls a function that returns 0 for success. It needs an `unsafe` block, and the types of the vendor's header.
+/// Calls a function, and gives its status. `None`: the library lacks it. It needs an `unsafe` block, and the types of the vendor's header.
+macro_rules! status_of {
+    ($library:expr, $name:expr $(, $value:expr => $type:ty)*) => {
+        $library.get::<unsafe extern "C" fn($($type),*) -> u32>($name.as_bytes()).ok().map(|it| it($($value),*))
+    };
+}
+pub(super) use status_of;
+
+/// The same for a function that returns 0 for success.
 macro_rules! call {
     ($library:expr, $name:expr $(, $value:expr => $type:ty)*) => {
-        match $library.get::<unsafe extern "C" fn($($type),*) -> u32>($name.as_bytes()).map(|it| it($($value),*)) {
-            Ok(0) => Ok(()),
-            Ok(code) => Err(format!("{} failed with error {code}", $name)),
-            Err(_) => Err(format!("the library has no {}", $name)),
+        match $crate::devices::vendor::status_of!($library, $name $(, $value => $type)*) {
+            Some(0) => Ok(()),
+            Some(code) => Err(format!("{} failed with error {code}", $name)),
+            None => Err(format!("the library has no {}", $name)),
         }
     };
 }

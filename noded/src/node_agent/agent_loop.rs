@@ -11,7 +11,7 @@ use futures::future::OptionFuture;
 use muster_channel::{Net, log};
 use muster_dialect::conf::logging::level_number;
 use muster_model::agent::{Action, Agent, Input, StepKey};
-use muster_proto::durable::RecordFeatures;
+use muster_proto::durable::{GpuHealth, RecordFeatures};
 use muster_proto::wire::{FromNode, Heartbeat, Inventory, Order, Registered, Report, ToNode, from_node, to_node};
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
@@ -19,6 +19,7 @@ use tracing::{debug, info, warn};
 
 use super::effects::Effects;
 use super::metering::Metering;
+use super::progress::Progress;
 use crate::session::SessionEvent;
 use crate::settings::Settings;
 use crate::supervisors::Steps;
@@ -59,6 +60,9 @@ pub(super) struct AgentLoop {
     net: Arc<dyn Net>,
     /// As the leader said last.
     drained: watch::Sender<bool>,
+    progress: Progress,
+    /// `None`: this node has no GPUs to watch.
+    gpu_health: Option<watch::Receiver<GpuHealth>>,
     pub(super) metering: Option<Metering>,
 }
 
@@ -73,6 +77,8 @@ impl AgentLoop {
         drained: watch::Sender<bool>,
     ) -> Self {
         Self {
+            progress: Progress::new(agent.clone(), steps.clone()),
+            gpu_health: steps.gpu_health(),
             settings,
             agent,
             steps,
@@ -128,6 +134,10 @@ impl AgentLoop {
             tokio::select! {
                 biased;
                 messages = self.effects.finish_write() => self.send_all(messages?),
+                // Before the news, so that the leader knows of a fault before a job that it has ended releases the node.
+                Some(Ok(())) = OptionFuture::from(self.gpu_health.as_mut().map(watch::Receiver::changed)) => {
+                    self.send_heartbeat();
+                }
                 Some(input) = inbox.news.recv() => self.on(input),
                 Some(report) = inbox.features.recv() => self.send(from_node::Body::Features(report)),
                 event = inbox.session.recv() => match event {
@@ -329,6 +339,7 @@ impl AgentLoop {
             Some(
                 to_node::Body::NewConfig(_)
                 | to_node::Body::AskHostConfig(_)
+                | to_node::Body::Knock(_)
                 | to_node::Body::Challenge(_)
                 | to_node::Body::CredentialNeeded(_),
             )
@@ -353,6 +364,7 @@ impl AgentLoop {
         self.heartbeats += 1;
         // The agent learns of it before it is sent, because the node's lease counts from here.
         self.on(Input::Beat { seq: self.heartbeats });
+        self.progress.follow();
         let load = self.steps.load();
         let reading = self.metering.as_ref().and_then(Metering::reading);
         let heartbeat = Heartbeat {
@@ -366,6 +378,8 @@ impl AgentLoop {
             problem: self.problem.borrow().clone(),
             reading,
             troubles: self.steps.troubles(),
+            gpus: self.gpu_health.as_ref().map(|health| health.borrow().clone()),
+            quiet_times: self.progress.quiet_times(),
             // The session adds the clock.
             ..Heartbeat::default()
         };

@@ -16,5 +16,6 @@ mod journal_writer;
 mod ledger_file;
 mod metering;
 mod noded;
+mod progress;
 
 pub use noded::{Noded, StartError};

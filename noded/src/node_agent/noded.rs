@@ -142,7 +142,7 @@ impl Noded {
             is_lease_stored: lease_stored,
             are_witnesses_stored: witnesses_stored,
         };
-        let session = LeaderSession { introduction, events, contact_ms, summons };
+        let session = LeaderSession { introduction, events, contact_ms, summons, to_leader: watch::Sender::default() };
         tokio::spawn(async move {
             program.start().await;
             session.session_loop().await;

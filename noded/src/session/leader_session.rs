@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use muster_channel::outside::Lane;
 use muster_proto::wire::{
-    FencingToken, FromNode, NewConfig, Registered, SessionRedirect, Summons, ToNode, from_node, to_node,
+    FencingToken, FromNode, Knock, Knocked, NewConfig, Registered, SessionRedirect, Summons, ToNode, from_node, to_node,
 };
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, timeout_at};
@@ -53,6 +53,8 @@ pub(crate) struct LeaderSession {
     pub(crate) contact_ms: watch::Sender<u64>,
     /// Calls of new leaders. One ends any wait for another controller.
     pub(crate) summons: watch::Receiver<Summons>,
+    /// The newest session, for answers that may outlast the session of their question.
+    pub(crate) to_leader: watch::Sender<Option<mpsc::WeakSender<FromNode>>>,
 }
 
 impl LeaderSession {
@@ -199,6 +201,7 @@ impl LeaderSession {
         silence: Duration,
         registered: &Registered,
     ) -> SessionEnd {
+        self.to_leader.send_replace(Some(up.downgrade()));
         let mut silent_until = Instant::now() + silence;
         loop {
             tokio::select! {
@@ -206,7 +209,7 @@ impl LeaderSession {
                     let Ok(Ok(Some(message))) = message else { return SessionEnd::Closed };
                     silent_until = Instant::now() + silence;
                     self.contact_ms.send_replace((self.introduction.platform.wall_ms)());
-                    let Some(message) = self.follow_config(message, registered, &up).await else { continue };
+                    let Some(message) = self.answer_itself(message, registered, &up).await else { continue };
                     if self.events.send(SessionEvent::Message(Box::new(message))).await.is_err() {
                         return SessionEnd::AgentGone;
                     }
@@ -225,8 +228,8 @@ impl LeaderSession {
         }
     }
 
-    /// Handles the messages about the configuration. Returns any other message, for the node agent.
-    async fn follow_config(
+    /// Handles the messages about the configuration and about other hosts. Returns any other message, for the node agent.
+    async fn answer_itself(
         &self,
         message: ToNode,
         registered: &Registered,
@@ -246,8 +249,22 @@ impl LeaderSession {
                     up.upgrade()?.try_send(answer).ok()
                 });
             }
+            Some(to_node::Body::Knock(knock)) => self.knock(&knock),
             body => return Some(ToNode { body }),
         }
         None
+    }
+
+    /// Tries the host of another node, and tells the leader whether it answers.
+    fn knock(&self, knock: &Knock) {
+        let (node, within) = (knock.node, Duration::from_millis(knock.within_ms.into()));
+        let knocking = self.introduction.platform.net.knock(&knock.address, within);
+        let mut to_leader = self.to_leader.subscribe();
+        tokio::spawn(async move {
+            let knocked = Knocked { node, answer: knocking.await.into() };
+            let is_open = |up: &Option<mpsc::WeakSender<FromNode>>| up.as_ref().is_some_and(|up| up.strong_count() > 0);
+            let up = timeout_at(Instant::now() + within, to_leader.wait_for(is_open)).await.ok()?.ok()?.clone()?;
+            up.upgrade()?.try_send(FromNode { body: Some(from_node::Body::Knocked(knocked)) }).ok()
+        });
     }
 }

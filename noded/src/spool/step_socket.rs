@@ -51,6 +51,14 @@ pub(crate) async fn measure(dir: &Path) -> io::Result<Vec<Measure>> {
     Ok(timeout(ANSWER_MAX, ask_pids(dir, to_step::Body::Measure(true))).await??.measures)
 }
 
+/// For how long the step has made no progress.
+pub(crate) async fn quiet_time(dir: &Path) -> io::Result<Duration> {
+    match timeout(ANSWER_MAX, ask(dir, to_step::Body::AskQuiet(true))).await?? {
+        from_step::Body::QuietMs(quiet_ms) => Ok(Duration::from_millis(quiet_ms)),
+        _ => Err(io::ErrorKind::InvalidData.into()),
+    }
+}
+
 /// Makes a process a part of the extern step; `None` only asks whether that is possible.
 pub(crate) async fn adopt(dir: &Path, pid: Option<u32>) -> io::Result<()> {
     match timeout(ANSWER_MAX, ask(dir, to_step::Body::Adopt(pid.unwrap_or(0)))).await?? {

@@ -112,6 +112,7 @@ fn to_step() -> Vec<Sample> {
         sample("Measure", Body::Measure(true)),
         sample("ListPids", Body::ListPids(true)),
         sample("Adopt", Body::Adopt(41)),
+        sample("AskQuiet", Body::AskQuiet(true)),
     ]
 }
 
@@ -126,6 +127,7 @@ fn from_step() -> Vec<Sample> {
         sample("Tasks", Body::Tasks(tasks)),
         sample("Pids", Body::Pids(pids())),
         sample("Adopted", Body::Adopted("r".into())),
+        sample("QuietMs", Body::QuietMs(7)),
     ]
 }
 

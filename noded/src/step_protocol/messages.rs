@@ -135,7 +135,7 @@ impl Launch {
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct ToStep {
     /// The content.
-    #[prost(oneof = "to_step::Body", tags = "1, 2, 3, 4, 5, 6, 7, 8, 200, 220, 460")]
+    #[prost(oneof = "to_step::Body", tags = "1, 2, 3, 4, 5, 6, 7, 8, 200, 220, 460, 11000")]
     pub body: Option<to_step::Body>,
 }
 
@@ -179,6 +179,9 @@ pub mod to_step {
         /// Make this process of a login a part of the extern step. 0: only ask whether that is possible.
         #[prost(uint32, tag = "460")]
         Adopt(u32),
+        /// Ask for how long the step has made no progress.
+        #[prost(bool, tag = "11000")]
+        AskQuiet(bool),
     }
 }
 
@@ -214,7 +217,7 @@ pub struct End {
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct FromStep {
     /// The content.
-    #[prost(oneof = "from_step::Body", tags = "1, 2, 3, 4, 460")]
+    #[prost(oneof = "from_step::Body", tags = "1, 2, 3, 4, 460, 11000")]
     pub body: Option<from_step::Body>,
 }
 
@@ -240,6 +243,9 @@ pub mod from_step {
         /// The answer to `Adopt`: why it is refused; empty: it is done.
         #[prost(string, tag = "460")]
         Adopted(String),
+        /// The answer to `AskQuiet`.
+        #[prost(uint64, tag = "11000")]
+        QuietMs(u64),
     }
 }
 

@@ -69,6 +69,10 @@ async fn serve(state: Rc<StepState>, stream: UnixStream, number: u64) {
             let body = Some(from_step::Body::Adopted(state.adopt(pid).err().unwrap_or_default()));
             let _ = write_frame(&mut writer, &FromStep { body }).await;
         }
+        Some(to_step::Body::AskQuiet(_)) => {
+            let body = Some(from_step::Body::QuietMs(state.progress.quiet_time(&state).as_millis() as u64));
+            let _ = write_frame(&mut writer, &FromStep { body }).await;
+        }
         Some(to_step::Body::Measure(_)) => {
             super::usage::sample(&state);
             answer(writer, Pids { measures: super::usage::so_far(&state).measures, ..Pids::default() }).await;

@@ -29,6 +29,7 @@ mod mpi;
 mod narration;
 mod observer;
 mod plan;
+mod progress;
 mod start;
 mod state;
 mod stdio;

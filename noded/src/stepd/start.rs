@@ -18,6 +18,7 @@ use tracing::{error, error_span};
 use super::guard::{Charge, guarded};
 use super::lease::Lease;
 use super::plan::Plan;
+use super::progress;
 use super::state::StepState;
 use super::{connection, supervise, usage};
 use crate::containment::cgroup::service;
@@ -104,7 +105,7 @@ fn run(inheritance: Inheritance) -> io::Result<()> {
 
 async fn supervise(Inheritance { launch, lease, lock, connection, listener }: Inheritance) -> io::Result<()> {
     let (connection, listener) = (UnixStream::from_std(connection.into())?, UnixListener::from_std(listener.into())?);
-    let plan = match Plan::of(&launch) {
+    let mut plan = match Plan::of(&launch) {
         Ok(plan) => plan,
         Err(e) => return exit_record::write(Path::new("."), &not_started(e.to_string())),
     };
@@ -115,6 +116,9 @@ async fn supervise(Inheritance { launch, lease, lock, connection, listener }: In
     // This process serves one step, on one thread.
     let _job = launch.facts().map(|facts| error_span!("job", job = %facts.job_text()).entered());
     let state = StepState::new(launch, lease, title, is_batch);
+    if let Some((plan, file)) = plan.as_mut().zip(state.progress.file.clone()) {
+        plan.environment.insert(progress::VARIABLE.into(), file.into());
+    }
     let accepting = tokio::task::spawn_local(connection::accept_loop(state.clone(), listener, connection));
     tokio::task::spawn_local(supervise::end_with_lease(state.clone()));
     if state.launch.sample_s != 0 {
@@ -122,6 +126,7 @@ async fn supervise(Inheritance { launch, lease, lock, connection, listener }: In
     }
     let ran = supervise::run(&state, plan.as_ref()).await;
     supervise::end_all(&state).await;
+    state.progress.remove_file();
     ran?;
     // Nothing of the step lives any more. An explicit unlock is needed because the guard shares the lock.
     flock(&lock, FlockOperation::Unlock)?;

@@ -15,6 +15,7 @@ use tracing::warn;
 
 use super::lease::Lease;
 use super::narration;
+use super::progress::Progress;
 use super::stdio::exchange::Exchange;
 use super::stdio::input::Inputs;
 use super::stdio::outbox::Outbox;
@@ -68,6 +69,7 @@ pub(crate) struct StepState {
     pub(crate) inputs: Inputs,
     pub(crate) outputs: TaskOutputs,
     pub(crate) plugins: Plugins,
+    pub(crate) progress: Progress,
     /// Only the extern step has any.
     logins: Logins,
     /// Only the extern step opens it.
@@ -110,6 +112,7 @@ impl StepState {
     pub(crate) fn new(launch: Launch, lease: Option<Lease>, title: String, is_batch: bool) -> Rc<Self> {
         Rc::new(Self {
             exchange: launch.spec().filter(|spec| spec.attached && !spec.mpi.is_empty()).map(|_| Rc::default()),
+            progress: Progress::of(&launch),
             launch,
             lease,
             title,

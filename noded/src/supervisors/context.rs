@@ -16,6 +16,7 @@ use super::stored_lease::StoredLease;
 use super::watchdog::{WatchdogProblem, WatchdogSettings};
 use crate::broadcast::Writers;
 use crate::containment::ConfinementRules;
+use crate::devices::GpuWatch;
 use crate::hooks::Hooks;
 use crate::host::since_boot_ms;
 use crate::namespace::JobDirectory;
@@ -35,6 +36,8 @@ pub struct StepSettings {
     pub slurm_conf: String,
     /// The devices of this node.
     pub gres: Vec<GresFound>,
+    /// The Xid errors that take the node out of service. `None`: its GPUs are not watched.
+    pub fatal_xids: Option<Vec<u32>>,
     /// The node daemon's own program, which is the supervisor too.
     pub program: PathBuf,
     /// Prolog, epilog and their likes.
@@ -65,6 +68,7 @@ pub(super) struct Context {
     pub(super) leases: Leases,
     pub(super) stored_lease: StoredLease,
     pub(super) watchdog: WatchdogProblem,
+    pub(super) gpus: GpuWatch,
     /// The sweep holds it alone: it would take a namespace that is being made for a stale one.
     pub(super) namespace_sweep: tokio::sync::RwLock<()>,
     settings: RwLock<Arc<StepSettings>>,
@@ -84,6 +88,7 @@ impl Context {
             leases: Leases::default(),
             stored_lease: StoredLease::default(),
             watchdog: WatchdogProblem::default(),
+            gpus: GpuWatch::default(),
             namespace_sweep: Default::default(),
             settings: RwLock::new(Arc::new(settings)),
             mark: spool.id.iter().map(|byte| format!("{byte:02x}")).collect(),
@@ -98,6 +103,11 @@ impl Context {
 
     pub(super) fn set_settings(&self, settings: StepSettings) {
         *self.settings.write().expect("no holder of this lock panics") = Arc::new(settings);
+    }
+
+    pub(super) async fn check_gpus(&self) {
+        let settings = self.settings();
+        self.gpus.check(&settings.gres, settings.fatal_xids.as_deref()).await;
     }
 
     /// `UnkillableStepTimeout`.

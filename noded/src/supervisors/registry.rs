@@ -11,7 +11,7 @@ use muster_channel::outside::Resident;
 use muster_channel::{BoxFuture, BoxStream};
 use muster_dialect::conf::HealthCheck;
 use muster_model::agent::{AttemptKey, FoundStep, Input, StepKey, SupervisorState};
-use muster_proto::durable::{Measure, RecordFeatures};
+use muster_proto::durable::{GpuHealth, Measure, RecordFeatures};
 use muster_proto::wire::{BroadcastDone, BroadcastStart, LaunchStep, PidInfo, PrepareAttempt, Trouble};
 use tokio::net::UnixStream;
 use tokio::sync::mpsc;
@@ -25,6 +25,7 @@ use super::steps::{Ending, News, SpoolWork, Steps};
 use super::{cleanup, watch};
 use crate::broadcast;
 use crate::containment::{daemon_children, orphaned_steps};
+use crate::devices::GpuWatch;
 use crate::hooks::{Hook, HookContext};
 use crate::host::{self, Load, shortage};
 use crate::job_user::JobUser;
@@ -69,6 +70,14 @@ impl Supervisors {
         self.context.set_settings(settings);
     }
 
+    /// Checks the node's GPUs for as long as the daemon runs, whenever the configuration asks for that.
+    pub async fn watch_gpus(self) {
+        loop {
+            self.context.check_gpus().await;
+            tokio::time::sleep(GpuWatch::PAUSE).await;
+        }
+    }
+
     /// Feeds the hardware watchdog whenever one is configured.
     ///
     /// # Errors
@@ -95,13 +104,13 @@ impl Supervisors {
     }
 
     /// Asks a supervisor. Without an answer in time, the result is empty.
-    async fn ask<T: Send + 'static>(
+    async fn ask<T: Default + Send + 'static>(
         &self,
-        question: impl Future<Output = io::Result<Vec<T>>> + Send + 'static,
-    ) -> Vec<T> {
+        question: impl Future<Output = io::Result<T>> + Send + 'static,
+    ) -> T {
         match timeout(step_socket::ANSWER_MAX, self.spool_thread.call(question)).await {
             Ok(Ok(Ok(answer))) => answer,
-            _ => Vec::new(),
+            _ => T::default(),
         }
     }
 
@@ -319,6 +328,8 @@ impl Steps for Supervisors {
         let context = self.context.clone();
         self.spawn(context.names.of_attempt(attempt), async move {
             cleanup::end_attempt(&context, attempt).await;
+            // A fault of a GPU may have ended the job.
+            context.check_gpus().await;
             context.report(Input::ContainmentEmpty { attempt }).await;
         });
     }
@@ -367,6 +378,16 @@ impl Steps for Supervisors {
         let dir = self.context.directory(step);
         // May wait: it runs on the spool's thread.
         Box::pin(self.ask(async move { step_socket::measure(&dir).await }))
+    }
+
+    fn quiet_time(&self, step: StepKey) -> BoxFuture<'_, Option<Duration>> {
+        let dir = self.context.directory(step);
+        // May wait: it runs on the spool's thread.
+        Box::pin(self.ask(async move { step_socket::quiet_time(&dir).await.map(Some) }))
+    }
+
+    fn gpu_health(&self) -> Option<tokio::sync::watch::Receiver<GpuHealth>> {
+        Some(self.context.gpus.subscribe())
     }
 
     fn broadcast(

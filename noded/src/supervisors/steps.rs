@@ -3,14 +3,15 @@
 
 use std::io;
 use std::path::PathBuf;
+use std::time::Duration;
 
 use bytes::Bytes;
 use muster_channel::{BoxFuture, BoxStream};
 use muster_dialect::conf::HealthCheck;
 use muster_model::agent::{AttemptKey, FoundStep, Input, StepKey};
-use muster_proto::durable::{EndCause, Measure, RecordFeatures};
+use muster_proto::durable::{EndCause, GpuHealth, Measure, RecordFeatures};
 use muster_proto::wire::{BroadcastDone, BroadcastStart, LaunchStep, PidInfo, PrepareAttempt, Trouble};
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 
 use crate::host::Load;
 use crate::job_user::JobUser;
@@ -103,6 +104,16 @@ pub trait Steps: Send + Sync + 'static {
     fn measure(&self, _step: StepKey) -> BoxFuture<'_, Vec<Measure>> {
         Box::pin(async { Vec::new() })
     }
+    /// For how long a step with a `--hang-timeout` has made no progress. `None`: that is not known.
+    fn quiet_time(&self, _step: StepKey) -> BoxFuture<'_, Option<Duration>> {
+        Box::pin(async { None })
+    }
+
+    /// What is noticed about the node's GPUs, from now on.
+    fn gpu_health(&self) -> Option<watch::Receiver<GpuHealth>> {
+        None
+    }
+
     /// Writes a file as the user.
     fn broadcast(
         &self,

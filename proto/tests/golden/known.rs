@@ -34,6 +34,7 @@ known! {
         JobNotice
         AdvanceFeed BeginStageIn Buffer BufferRequest FinishBufferCall FeedCounts ArchivePart EditHistory SetTimeBack StoredRow TimeCorrections
         AuditRow Logging QueueTimes RecordAudit SetLogging
+        EndHungJob FaultRecord FirstFailure GpuHealth Interruption NodeFault QuickFailure RecordGpuHealth Recovery
         ReservedNode SharePeak HetStep UpdateStep AskedSize Defaults Tuning
         AdmitReplica Allocation Answer ApplyConfig ArraySpec Attempt AttemptNode Batch BeginFenceCall
         BeginGeneration BlobRef BlobRow CancelFence CancelJobs Command CommitPlan ConfigFile ConfigFiles
@@ -55,6 +56,7 @@ known! {
         Timing UpdatePartition Usage WaitingJob WarnSignal WorkRow
     }
     wire {
+        Knock Knocked QuietTime
         AccountingList AccountingPlan AssociationInfo JobWhy LimitUse ListAccounting WhyJob
         AccountPlace ListPriorities ListShares PriorityFactor PriorityInfo PriorityList PriorityWeights ReportUsage
         ShareInfo ShareList UsageReport UsageTotal ListRecords RecordList

@@ -48,6 +48,7 @@ fn value(field: &FieldDescriptor) -> Value {
 
 fn map_key(field: &FieldDescriptor) -> MapKey {
     match field.kind() {
+        Kind::Int32 => MapKey::I32(1),
         Kind::Uint32 => MapKey::U32(1),
         Kind::Uint64 => MapKey::U64(1),
         _ => MapKey::String("key".to_owned()),

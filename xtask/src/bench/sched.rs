@@ -110,7 +110,7 @@ pub(crate) fn run(size: &Sched) -> Result<()> {
     accepted.map_err(Error::msg)?;
     let first_reading = site.settle()?;
     let ended = running.iter().step_by(running.len().div_ceil(size.events).max(1)).map(|sluid| {
-        site.cluster.end(*sluid);
+        site.cluster.end(*sluid, 0);
         site.cycle(false)
     });
     let ended = ended.collect::<Result<Vec<_>>>()?;

@@ -37,7 +37,10 @@ const LAYERS: &[(&str, &str)] = &[
         "connections, descriptors, files, groups, names, outside, session_tokens, symlinks, time_zone, x11 \
          ← credentials, log, peers ← home, network ← last_start, platform, server, slurm_key ← client, tls ← joining",
     ),
-    ("fields/src", "key, note, value ← request ← field ← records ← accounts ← json, own, script, text ← completion"),
+    (
+        "fields/src",
+        "interruption, key, note, value ← request ← field ← records ← accounts ← json, own, script, text ← completion",
+    ),
     ("cli/src", "connect ← listing, request ← commands"),
     (
         "cli/src/commands/sacctmgr",

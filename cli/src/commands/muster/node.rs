@@ -11,10 +11,13 @@ use crate::connect::{Refusal, block_on};
 /// Longest reason that is kept, bytes.
 const WHY_BYTES_MAX: usize = 1024;
 
-pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("node confirm-dead", confirm_dead)
-    .about("NODE", "confirm that a node is off, so that its jobs may run elsewhere")
-    .options(&[valued("why", "TEXT", "how you know that it is off. This is stored with your name")])
-    .required(&["why"])];
+pub(super) const SUBCOMMANDS: &[Subcommand] = &[
+    Subcommand::new("node confirm-dead", confirm_dead)
+        .about("NODE", "confirm that a node is off, so that its jobs may run elsewhere")
+        .options(&[valued("why", "TEXT", "how you know that it is off. This is stored with your name")])
+        .required(&["why"]),
+    super::node_faults::SUBCOMMAND,
+];
 
 fn confirm_dead(arguments: &Arguments<'_>) -> u8 {
     let (name, why) = (arguments.operand(), arguments.value("why").unwrap_or_default());

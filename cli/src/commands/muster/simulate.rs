@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use muster_channel::{OddBytes, read_text, time_zone};
 use muster_proto::durable::{ConfigFile, ConfigFiles};
-use muster_simulate::{Progress, Report, Runs, Setting, Trace, page, simulate_all, table};
+use muster_simulate::{Progress, Report, Setting, Trace, page, simulate_all, table};
 
 use super::command_line::{Arguments, JSON, Subcommand, valued};
 use super::{power, print, told};
@@ -43,7 +43,9 @@ sacct -a -X -P -S now-30days \\
   --format=JobID,User,Account,QOS,Partition,Submit,Eligible,ElapsedRaw,TimelimitRaw,AllocNodes,AllocCPUS,ReqTRES > jobs
 muster simulate jobs --with \"PriorityWeightFairshare=10000\" --with \"sacctmgr modify account a set GrpJobs=50\" \\
   --with \"NodeName=new[1-20] CPUs=64 RealMemory=256000; PartitionName=batch Nodes=n[1-100],new[1-20]\"",
-    )];
+    ),
+    super::simulate_faults::SUBCOMMAND,
+];
 
 /// Settings that are compared at most.
 const SETTINGS_MAX: usize = 20;
@@ -84,7 +86,8 @@ fn answer(asked: &Asked, json: bool) -> Result<String, String> {
     let site = asked.conf.map_or_else(Site::read_all, Site::read_all_from).map_err(|error| error.to_string())?;
     let settings = asked.changes.iter().map(|changes| setting(&site, &trace, asked, changes));
     let settings = settings.collect::<Result<Vec<_>, _>>()?;
-    let runs = simulate_with_progress(&settings, &trace);
+    let runs =
+        with_progress(settings.len() * trace.jobs.len(), "jobs", |progress| simulate_all(&settings, &trace, progress));
     let report = Report::new(&trace, &settings, &runs);
     if let Some(path) = asked.html {
         let page = page(&trace, &report, &runs).ok_or("the charts could not be drawn")?;
@@ -117,7 +120,7 @@ fn setting(site: &Site, trace: &Trace, asked: &Asked, changes: &str) -> Result<S
     Setting::sacctmgr_commands(changes).try_fold(setting, manage)
 }
 
-fn text_of(path: &str) -> Result<String, String> {
+pub(super) fn text_of(path: &str) -> Result<String, String> {
     let read = |from: &mut dyn Read| read_text(from, TRACE_BYTES_MAX, OddBytes::Anywhere);
     let text = match path {
         "-" => read(&mut io::stdin()),
@@ -126,21 +129,21 @@ fn text_of(path: &str) -> Result<String, String> {
     text.map_err(|error| format!("{path}: {error}"))
 }
 
-fn simulate_with_progress(settings: &[Setting], trace: &Trace) -> Vec<Runs> {
+/// Shows on a terminal how many of `all` are done.
+pub(super) fn with_progress<T>(all: usize, unit: &str, work: impl FnOnce(&Progress) -> T) -> T {
     let (progress, (done, is_done)) = (Progress::default(), channel());
-    let all = settings.len() * trace.jobs.len();
     thread::scope(|scope| {
         let progress = &progress;
         if io::stderr().is_terminal() {
             scope.spawn(move || {
                 while is_done.recv_timeout(PROGRESS_EVERY) == Err(RecvTimeoutError::Timeout) {
-                    eprint!("\r{} of {all} jobs", progress.jobs());
+                    eprint!("\r{} of {all} {unit}", progress.jobs());
                 }
                 eprint!("\r\x1b[K");
             });
         }
-        let runs = simulate_all(settings, trace, progress);
+        let result = work(progress);
         drop::<std::sync::mpsc::Sender<()>>(done);
-        runs
+        result
     })
 }

@@ -346,7 +346,17 @@ impl Console {
         }
         if due(self.give_up_at) {
             self.reporter.error("Timed out waiting for job step to complete");
+            self.report_silent_nodes();
             self.left = true;
+        }
+    }
+
+    fn report_silent_nodes(&self) {
+        let silent = self.places.iter().zip(&self.over).filter(|(_, is_over)| !**is_over);
+        let names: Vec<&str> = silent.map(|((_, place), _)| place.node.as_str()).collect();
+        if !names.is_empty() {
+            let nodes = muster_dialect::hostlist::fold(&names);
+            self.reporter.error(&format!("StepId={} has not ended on {nodes}, which may have failed", self.name()));
         }
     }
 

@@ -314,6 +314,10 @@ impl Link {
         // Controllers may all be away while the node is there: it must not wait for them.
         let answer = timeout(ASK_WITHIN, client.call(request::Body::WaitStep(wait))).await;
         let Ok(Ok(reply::Body::StepNow(now))) = answer else { return None };
+        // With `--no-kill` the job goes on, and the step would never end by itself.
+        if now.failed_nodes.contains(&self.place.node) {
+            return Some(StepOutcome { node_failed: true, wait_status: 0 });
+        }
         let step = now.step.and_then(|info| info.step?.progress).unwrap_or_default();
         if now.known && !now.reached && step.state() != StepState::Ended {
             return None;

@@ -133,6 +133,8 @@ impl StepDraft {
         fill(&mut spec, draft, command, here, site);
         request_devices(&mut spec, draft, inside)?;
         let is_inside = *inside != Inside::Nothing;
+        spec.auto_resume = draft.job.auto_resume;
+        spec.hang_timeout_s = draft.job.hang_timeout_s;
         if !is_inside && !spec.distribution.starts_with("arbitrary") {
             // The list has chosen the nodes of the job, and may have been a pool.
             spec.nodes.clear();

@@ -1,11 +1,11 @@
-//! Fences and reboots nodes.
+//! Lists the faults of nodes, and fences and reboots nodes.
 
 use muster_fields::Problem;
-use muster_fields::own::{FENCE_WHY_BYTES_MAX, Fences, fence_request};
+use muster_fields::own::{FENCE_WHY_BYTES_MAX, Fences, NodeFaults, fence_request};
 use muster_proto::durable::{CancelFence, RebootNodes, reboot::Next};
 use muster_proto::wire::reply::Body as Reply;
 use muster_proto::wire::request::Body;
-use muster_proto::wire::{FencePlanStep, ListFences, PlanFence};
+use muster_proto::wire::{FencePlanStep, ListFences, ListNodes, PlanFence};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -83,6 +83,14 @@ pub(super) struct Reboot {
 enum NextState {
     Resume,
     Down,
+}
+
+pub(super) async fn faults(call: &mut RestCall) -> Result<Answer, Problem> {
+    let question = ListNodes { names: call.whole_parameters("nodes").last().unwrap_or_default().to_owned() };
+    let Reply::Nodes(list) = call.ask(Body::ListNodes(question), "Unable to query nodes").await? else {
+        return Err(unexpected());
+    };
+    Ok(Answer::own(&NodeFaults::of(&list)))
 }
 
 pub(super) async fn fences(call: &mut RestCall) -> Result<Answer, Problem> {

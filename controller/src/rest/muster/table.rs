@@ -22,6 +22,10 @@ operation!(GET "muster/usage" accounts::usage, "List the usage of accounts by ho
 operation!(GET "muster/audit" audit::list, "List who changed what").query(&[
 ("users", "Only what these users did."), ("job_id", "Only what was done to these jobs."), ("since", "Seconds since the epoch."), UNTIL,
 ("before", "The value of continue_before in the previous page."), ("max_entries", "The size of a page: 100 by default, and never more than 1,000.")]).own_answer::<audit::AuditPage>().list("entries"),
+operation!(GET "muster/faults" nodes::faults, "List the last faults of nodes")
+    .query(&[("nodes", "A host list. Without it: all nodes.")])
+    .own_answer::<muster_fields::own::NodeFaults>()
+    .list("faults"),
 operation!(GET "muster/fences" nodes::fences, "List the fence operations").query(&[("history", "true: also those that are over.")]).own_answer::<nodes::Fencing>().list("fences"),
 operation!(GET "muster/fence/{node_name}/plan" nodes::plan_fence, "Ask the fence devices of a node for their state").query(&[("force", "true: ignore the guard against a storm of fence operations.")]).own_answer::<nodes::FencePlan>(),
 operation!(POST "muster/fence/{node_name}" nodes::fence, "Switch a DOWN node off").own_body::<nodes::FenceOptions>().own_answer::<Changed>(),

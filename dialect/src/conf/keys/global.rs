@@ -114,7 +114,7 @@ pub(in crate::conf) const GLOBAL: &[Key] = &[
     acted("MailDomain", Text, ""),
     acted("MailProg", Text, "/bin/mail"),
     acted("MaxArraySize", Number(U32), "1001"),
-    inert("MaxBatchRequeue", Number(U32), "5"),
+    acted("MaxBatchRequeue", Number(U32), "5"),
     inert("MaxDBDMsgs", Number(U32), ""),
     acted("MaxJobCount", Number(U32), "10000"),
     acted("MaxJobId", Number(U32), "67043328"),

@@ -281,6 +281,9 @@ pub(super) const SLURMCTLD: &[&str] = &[
     // Ours: where replicas reach each other.
     "muster_lua_seconds",
     "muster_replica_port",
+    // Ours: which faults take a node out of service.
+    "muster_gpu_faults",
+    "muster_suspect_nodes",
     // Ours: where the controllers serve the REST API.
     "muster_rest_cert",
     "muster_rest_key",

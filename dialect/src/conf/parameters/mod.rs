@@ -57,6 +57,15 @@ impl Config {
         self.written(word).is_some()
     }
 
+    /// The Xid errors that take a node out of service. `None`: nodes do not watch their GPUs.
+    pub fn fatal_xids(&self) -> Option<Vec<u32>> {
+        if !self.has_word(&GPU_FAULTS) {
+            return None;
+        }
+        let list = self.word(&GPU_FAULTS).filter(|list| !list.is_empty()).unwrap_or(rows::FATAL_XIDS);
+        Some(list.split('+').filter_map(|number| number.parse().ok()).collect())
+    }
+
     /// The port between controllers. It is never the port of the clients.
     pub fn replica_port(&self) -> u16 {
         /// Default distance from the port of the clients.

@@ -2,10 +2,14 @@
 
 use super::Word;
 use super::WordType::{
-    self, AbsolutePath, Choice, Flag, FlagOrNumber, Hosts, Number, Port, PortOrNone, PortRange, Sensor, Text, Time, Url,
+    self, AbsolutePath, Choice, Flag, FlagOrNumber, FlagOrNumbers, Hosts, Number, Port, PortOrNone, PortRange, Sensor,
+    Text, Time, Url,
 };
 
 const COUNT: WordType = WordType::COUNT;
+
+/// The errors that NVIDIA's catalog of Xids ascribes to the GPU, its memory or its links, and that need a reset.
+pub(super) const FATAL_XIDS: &str = "48+62+64+74+79+95+119+120+140";
 
 #[rustfmt::skip]
 pub const BF_INTERVAL: Word = word("SchedulerParameters", "bf_interval", COUNT, "30", "Seconds between two cycles that estimate starts.");
@@ -27,6 +31,12 @@ pub const QUEUE_DEPTH: Word = word("SchedulerParameters", "default_queue_depth",
 pub const JOBS_PER_HOUR: Word = word("SchedulerParameters", "jobs_per_user_per_hour", Number(0, u64::MAX), "0", "The limit of `job_submit/throttle`. 0: none.");
 #[rustfmt::skip]
 pub const ELECTION_MS: Word = word("SlurmctldParameters", "muster_election_ms", Number(400, 60_000), "400", "The shortest time-out of an election, in milliseconds.");
+#[rustfmt::skip]
+pub const EXPEDITED_REQUEUE: Word = word("SlurmctldParameters", "enable_expedited_requeue", Flag, "", "Jobs may ask for `--requeue=expedite` and `--auto-resume`.");
+#[rustfmt::skip]
+pub const GPU_FAULTS: Word = word("SlurmctldParameters", "muster_gpu_faults", FlagOrNumbers, FATAL_XIDS, "A node is set to FAIL if it loses a GPU, or has one of these Xid errors. The default holds if the word has no value.");
+#[rustfmt::skip]
+pub const SUSPECT_NODES: Word = word("SlurmctldParameters", "muster_suspect_nodes", Flag, "", "A node is drained if jobs of several users fail there at once, and succeed elsewhere.");
 #[rustfmt::skip]
 pub const LUA_SECONDS: Word = word("SlurmctldParameters", "muster_lua_seconds", Number(1, 65_535), "8", "Seconds for one call of a submit filter, and for loading a script.");
 #[rustfmt::skip]
@@ -99,11 +109,12 @@ pub const ALL: &[Word] = &[
     word("SlurmctldParameters", "cloud_dns", Flag, "", "Cloud nodes are reached by their names."),
     word("SlurmctldParameters", "cloud_reg_addrs", Flag, "", "A cloud node is reached at the address from which it registers."),
     word("SlurmctldParameters", "enable_configless", Flag, "", "Hosts may fetch the configuration from a controller."),
-    word("SlurmctldParameters", "enable_expedited_requeue", Flag, "", "Jobs may ask for `--requeue=expedite`."),
+    EXPEDITED_REQUEUE,
     word("SlurmctldParameters", "idle_on_node_suspend", Flag, "", "A node loses its drain or down state when it is powered down."),
     word("SlurmctldParameters", "muster_admin_hosts", Hosts, "", "The hosts from which root may change the cluster itself.").if_wrong(Some("a wrong list names no admin host")),
     word("SlurmctldParameters", "muster_diskless_nodes", Flag, "", "munge alone proves the name of a node."),
     ELECTION_MS,
+    GPU_FAULTS,
     LUA_SECONDS,
     REPLICA_PORT,
     word("SlurmctldParameters", "muster_rest_cert", Text, "", "The file with the certificate of the REST API."),
@@ -114,6 +125,7 @@ pub const ALL: &[Word] = &[
     word("SlurmctldParameters", "muster_snapshot_count", Number(1, 10_000), "24", "Scheduled snapshots that each controller keeps.").if_wrong(None),
     word("SlurmctldParameters", "muster_snapshot_dir", AbsolutePath, "", "The directory of scheduled snapshots.").if_wrong(None),
     word("SlurmctldParameters", "muster_snapshot_interval", Time, "60", "The time between two scheduled snapshots.").if_wrong(None),
+    SUSPECT_NODES,
     word("SlurmctldParameters", "power_save_interval", COUNT, "", "Muster needs no value: it acts as soon as a node is due."),
     POWER_SAVE_MIN_INTERVAL,
     word("SlurmctldParameters", "preempt_send_user_signal", Flag, "", "The older form of `send_user_signal`."),

@@ -13,6 +13,8 @@ pub enum WordType {
     /// The least and the largest value.
     Number(u64, u64),
     FlagOrNumber,
+    /// Without a value, or with numbers that have `+` between them.
+    FlagOrNumbers,
     Port,
     PortOrNone,
     PortRange,
@@ -39,6 +41,7 @@ impl WordType {
             Self::Flag => value.is_empty(),
             Self::Number(least, most) => value.parse().is_ok_and(|number: u64| (least..=most).contains(&number)),
             Self::FlagOrNumber => value.is_empty() || Self::COUNT.accepts(value),
+            Self::FlagOrNumbers => value.is_empty() || value.split('+').all(|number| Self::COUNT.accepts(number)),
             Self::Port => port(value).is_some(),
             Self::PortOrNone => port(value).is_some() || value.eq_ignore_ascii_case("none"),
             Self::PortRange => {
@@ -66,6 +69,7 @@ impl fmt::Display for WordType {
             Self::Number(least, u64::MAX) => write!(f, "a number of at least {least}"),
             Self::Number(least, most) => write!(f, "a number from {least} to {most}"),
             Self::FlagOrNumber => f.write_str("a number, or a word without a value"),
+            Self::FlagOrNumbers => f.write_str("numbers with + between them, or a word without a value"),
             Self::Port => f.write_str("a port from 1 to 65535"),
             Self::PortOrNone => f.write_str("a port from 1 to 65535, or none"),
             Self::PortRange => f.write_str("a range of ports, such as 12000-12999"),

@@ -39,7 +39,7 @@ fn without_the_file_no_node_can_be_fenced() {
 }
 
 #[test]
-fn witnesses_are_the_default_of_six_nodes_without_agents() {
+fn witnesses_are_the_default_of_six_nodes() {
     let proof = |more: &str, fence: &str| {
         let read = read(&[("/e/slurm.conf", &format!("{SLURM}{more}")), ("/e/fence.conf", fence)]);
         let conf = read.config.expect("it has no errors").fence;
@@ -52,7 +52,9 @@ fn witnesses_are_the_default_of_six_nodes_without_agents() {
     assert_eq!(proof("", "ProofOfDeath=witness"), (Proof::Witness, 300, true));
     assert_eq!(proof("NodeName=n5", ""), certain);
     assert_eq!(proof(six, "ProofOfDeath=certain"), certain);
-    assert_eq!(proof(six, "NodeName=n1 Agent=a"), certain);
+    assert_eq!(proof(six, "NodeName=n1 Agent=a"), (Proof::Witness, 300, false));
+    assert_eq!(proof(six, "WatchdogDevice=/dev/watchdog\nNodeName=n1 Agent=a"), certain);
+    assert_eq!(proof(six, "LeaseSec=1\nNodeName=n1 Agent=a"), certain);
     assert_eq!(proof(&format!("{six}SlurmdTimeout=0"), ""), certain);
 }
 

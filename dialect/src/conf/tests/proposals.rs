@@ -35,6 +35,7 @@ fn samples(takes: WordType) -> (String, Vec<String>) {
             return (most.to_string(), [beyond.to_vec(), vec!["1O".to_owned(), String::new()]].concat());
         }
         WordType::Flag => ("", &["no"]),
+        WordType::FlagOrNumbers => ("48+79", &["4O", "48+", "48:79"]),
         WordType::FlagOrNumber => ("", &["x"]),
         WordType::Port | WordType::PortOrNone => ("7000", &["682O", "0", "65536", ""]),
         WordType::PortRange => ("7-8", &["8-7", "7"]),

@@ -74,6 +74,13 @@ impl Cluster {
             Body::LoseNode(it) => of("lose-node").node(self, it.node).why(&it.why),
             Body::ReturnNode(it) => of("return-node").node(self, it.node),
             Body::ProveNodeDead(it) => of("prove-dead").node(self, it.node),
+            Body::RecordGpuHealth(it) => {
+                let health = it.health.clone().unwrap_or_default();
+                of("gpu-health")
+                    .node(self, it.node)
+                    .optional("lost", Some(&health.lost))
+                    .optional("error", Some(&health.error))
+            }
             Body::RecordNodeHealth(it) => of("node-health").node(self, it.node).optional("problem", Some(&it.problem)),
             Body::AdvancePower(command) => site::power(self, command)?,
 
@@ -113,6 +120,7 @@ impl Cluster {
             | Body::EditHistory(_)
             | Body::RecordFeatures(_)
             | Body::RecordReadings(_)
+            | Body::EndHungJob(_)
             | Body::AdvanceFeed(_)
             | Body::BeginStageIn(_)
             | Body::FinishBufferCall(_)

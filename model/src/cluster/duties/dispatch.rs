@@ -109,6 +109,8 @@ pub enum NodeOrder {
         grace_s: u32,
         /// Whether its processes are stopped.
         suspended: bool,
+        /// `--hang-timeout`, seconds; 0: none.
+        hang_timeout_s: u32,
     },
 }
 
@@ -174,6 +176,7 @@ fn orders_of(cluster: &Cluster, job: &Job, attempt: &Attempt, part: &AttemptNode
                 time_limit_s: job.time_limit_s().unwrap_or(UNLIMITED),
                 grace_s: cluster.grace_s(job),
                 suspended: is_suspended(attempt),
+                hang_timeout_s: job.spec().hang_timeout_s,
             });
         }
         // The job has given the node back.

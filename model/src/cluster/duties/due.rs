@@ -62,6 +62,9 @@ impl Cluster {
         if attempt.is_some_and(|attempt| attempt.preempt_end_ms <= now_ms) {
             return Some(EndCause::Preempted);
         }
+        if job.leaves_ms().is_some_and(|at| at <= now_ms) {
+            return Some(EndCause::NodeFail);
+        }
         let limit = self.ends_by_ms(job).into_iter().chain(job.stepless_ends_ms()).min();
         limit.filter(|at| *at <= now_ms).map(|_| EndCause::Timeout)
     }
@@ -84,8 +87,9 @@ impl Cluster {
             if job.state() == JobState::Pending {
                 self.end_pending(*sluid, JobState::Deadline, None, Reason::Deadline);
             } else {
-                let requeue =
+                let is_put_back =
                     cause == EndCause::Preempted && job.newest_attempt().is_some_and(|it| it.preempt_requeues);
+                let requeue = is_put_back || (cause == EndCause::NodeFail && job.may_requeue());
                 self.end_work(*sluid, Ending { requeue, ..Ending::of(cause) });
                 if gone {
                     self.edit_job(*sluid, |row| row.reason = u32::from(Reason::InactiveLimit.code()));

@@ -3,8 +3,10 @@
 use muster_dialect::conf::Proof;
 use muster_proto::durable::{FenceRow, FenceState, NodeBase, NodePhase};
 
+use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::reboot::is_rebooting;
 use crate::cluster::tables::cluster::Cluster;
+use crate::cluster::tables::node::Node;
 
 /// One duty.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -101,7 +103,16 @@ impl Cluster {
 
     /// What counts as proof of death, from the configuration in force.
     pub fn proof_of_death(&self) -> Proof {
-        self.fence_conf().map_or(Proof::Certain, |conf| conf.proof)
+        match self.fence_conf() {
+            Some(conf) if !conf.is_implied_beside_agents || self.has(Feature::WitnessesBesideAgents) => conf.proof,
+            Some(_) | None => Proof::Certain,
+        }
+    }
+
+    /// Whether the leader will get proof of this node's death without an administrator.
+    pub fn expects_proof(&self, node: &Node) -> bool {
+        let is_fenced = self.fence_conf().is_some_and(|conf| conf.auto) && !self.fence_levels(node.name()).is_empty();
+        is_fenced || (self.proof_of_death().has_leases() && node.row.lease_ms != 0)
     }
 
     pub(crate) fn fence_window_ms(&self) -> u64 {

@@ -16,6 +16,7 @@ use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::history::history_rows_naming;
 use crate::cluster::tables::job::{Job, is_ending};
+use crate::cluster::tables::restart::is_expedited;
 
 /// Time after which a requeued job may start again, ms, as in Slurm.
 pub const REQUEUE_DELAY_MS: u64 = 121_000;
@@ -34,11 +35,22 @@ pub(crate) struct Ending {
     pub(crate) at_ms: Option<u64>,
     /// The result is unknown: no mail is sent, and the job is not counted as failed.
     pub(crate) is_unknown: bool,
+    /// A node may still turn out to be the cause. The end is counted and mailed when that is decided.
+    pub(crate) is_provisional: bool,
 }
 
 impl Ending {
     pub(crate) fn of(cause: EndCause) -> Self {
-        Self { cause, wait_status: 0, by_uid: None, requeue: false, hold: false, at_ms: None, is_unknown: false }
+        Self {
+            cause,
+            wait_status: 0,
+            by_uid: None,
+            requeue: false,
+            hold: false,
+            at_ms: None,
+            is_unknown: false,
+            is_provisional: false,
+        }
     }
 }
 
@@ -52,13 +64,14 @@ impl Cluster {
         let now = self.now_ms();
         self.charge_until(sluid, ending.at_ms.unwrap_or(now));
         self.edit_job(sluid, |row| mark_ended(row, ending, now));
-        if !ending.is_unknown {
+        self.on_work_interrupted(sluid);
+        if !ending.is_unknown && !ending.is_provisional {
             self.announce_end(sluid, ending);
         }
         self.events.push(Event::ScheduleAgain);
     }
 
-    fn announce_end(&mut self, sluid: u64, ending: Ending) {
+    pub(super) fn announce_end(&mut self, sluid: u64, ending: Ending) {
         let counters = self.counters();
         match ending.cause {
             EndCause::Exited if ending.wait_status == 0 => counters.completed += 1,
@@ -106,18 +119,27 @@ impl Cluster {
 
     /// If no node has resources of the newest attempt any more, the job is over or pending again.
     pub(crate) fn finish_attempt(&mut self, sluid: u64) {
-        let Some(job) = self.jobs.get(sluid).filter(|job| job.live_attempt().is_none()).cloned() else { return };
+        if self.jobs.get(sluid).is_none_or(|job| job.live_attempt().is_some()) {
+            return;
+        }
+        self.settle_bad_exit(sluid);
+        self.close_interruption(sluid);
+        self.judge_nodes(sluid);
+        let Some(job) = self.jobs.get(sluid).cloned() else { return };
         let newest = job.newest_attempt();
         let Some(number) = newest.map(|attempt| attempt.number) else { return };
         self.write_history(&job, number);
         self.call_epilog(sluid);
         if job.row.requeue_pending {
             drop(job);
+            self.prepare_restart(sluid);
             self.set_steps_aside(sluid);
             let delay_ms = self.requeue_delay_ms();
             self.edit_job_and_spec(sluid, |row, spec| make_pending_again(row, spec, delay_ms));
             self.restart_age(sluid);
             self.hold_after_later_run(sluid);
+        } else {
+            self.forget_restarts(sluid);
         }
         self.on_job_over(sluid);
         self.free_corresponding(sluid);
@@ -174,6 +196,7 @@ impl Cluster {
     pub(super) fn end_own_wait(&mut self, sluid: u64, state: JobState, by_uid: Option<u32>, reason: Reason) {
         let now = self.now_ms();
         let Some(job) = self.jobs.get(sluid).cloned().filter(|job| job.state() == JobState::Pending) else { return };
+        self.settle_bad_exit(sluid);
         self.edit_job(sluid, |row| {
             row.state = state.code();
             row.end_ms = if row.requeue_pending { row.end_ms } else { now };
@@ -218,6 +241,7 @@ fn mark_ended(row: &mut JobRow, ending: Ending, now: u64) {
     let end_ms = ending.at_ms.unwrap_or(now);
     attempt.end_ms = end_ms;
     attempt.wait_status = ending.wait_status;
+    attempt.is_provisional = ending.is_provisional;
     if attempt.suspended_since_ms != 0 {
         attempt.suspended_ms += end_ms.saturating_sub(attempt.suspended_since_ms);
         attempt.suspended_since_ms = 0;
@@ -276,14 +300,12 @@ fn restore_asked(row: &mut JobRow, spec: &mut JobSpec) {
 }
 
 pub(super) fn make_pending_again(row: &mut JobRow, spec: &mut JobSpec, delay_ms: u64) {
+    row.expediting = is_expedited(row, spec);
     restore_asked(row, spec);
     row.requeue_pending = false;
     row.restarts += 1;
     row.submit_ms = row.end_ms;
-    // A requeue on request is not expedited: users could ask for it themselves.
-    let is_forced =
-        |it: &Attempt| matches!(it.cause(), EndCause::NodeFail | EndCause::Preempted | EndCause::LaunchFailed);
-    row.expediting = spec.expedite && row.hold() == HoldKind::None && row.attempts.last().is_some_and(is_forced);
+
     let begin_ms = match row.attempts.last_mut() {
         Some(attempt) if attempt.begin_is_updated => {
             attempt.begin_is_updated = false;

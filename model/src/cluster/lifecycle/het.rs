@@ -11,7 +11,7 @@ use crate::cluster::tables::job::{Job, is_ending};
 impl Cluster {
     /// Ends the work of the live attempt. If it is already ending, the first cause stays.
     pub(crate) fn end_work(&mut self, sluid: u64, ending: Ending) {
-        let Some((job, attempt)) = self.placed(sluid).filter(|(_, attempt)| !is_ending(attempt)) else { return };
+        let Some((_, attempt)) = self.placed(sluid).filter(|(_, attempt)| !is_ending(attempt)) else { return };
         // A victim that leaves within its grace time is preempted, whatever its exit status.
         let is_victim = (1..=ending.at_ms.unwrap_or(u64::MAX)).contains(&attempt.preempted_ms)
             && self.has(Feature::PreemptedInGraceTime);
@@ -21,6 +21,8 @@ impl Cluster {
             }
             _ => ending,
         };
+        let ending = self.judge_ending(sluid, ending);
+        let Some((job, attempt)) = self.placed(sluid) else { return };
         if !job.is_het() || !ends_all(job, attempt, ending) {
             return self.end_own_work(sluid, ending);
         }

@@ -1,9 +1,9 @@
 //! Which events of jobs and arrays cause a mail: `--mail-type` of sbatch(1).
 
 use muster_dialect::exit_code::ExitCode;
-use muster_dialect::mail::{ARRAY_TASKS, BEGIN, END, FAIL, STAGE_OUT, TIME_LIMIT};
+use muster_dialect::mail::{ARRAY_TASKS, BEGIN, END, FAIL, REQUEUE, STAGE_OUT, TIME_LIMIT};
 use muster_dialect::state::JobState;
-use muster_proto::durable::{ArrayMailRow, MailFacts, OutboxRow};
+use muster_proto::durable::{ArrayMailRow, Interruption, MailFacts, OutboxRow};
 
 use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::mail::{USER_MAILS_MAX, is_recipient};
@@ -74,10 +74,23 @@ impl Cluster {
         let seconds = now.saturating_sub(since_ms) / 1_000;
         let facts = Some(MailFacts { event, state: row.state, wait_status: row.exit_status, seconds, array });
         let text = if notify.mail_user.is_empty() { &user.user_name } else { &notify.mail_user }.clone();
+        let interruption = if array.is_none() { interruption_for(job, event).cloned().map(Box::new) } else { None };
         let id = self.meta.next_outbox;
         self.meta.next_outbox += 1;
-        self.outbox.add(OutboxRow { id, facts, text, sluid: row.sluid, user: user.uid }, &mut self.changed);
+        self.outbox
+            .add(OutboxRow { id, facts, text, sluid: row.sluid, user: user.uid, interruption }, &mut self.changed);
     }
+}
+
+/// The interruption that has caused the event, or that has ended with it.
+fn interruption_for(job: &Job, event: u32) -> Option<&Interruption> {
+    let attempt = job.newest_attempt()?;
+    if event == BEGIN {
+        let last = job.row.recovery.as_ref()?.last.as_ref()?;
+        return (job.recovers() && last.attempt + 1 == attempt.number).then_some(last);
+    }
+    let is_caused = matches!(event, END | FAIL | REQUEUE) && job.state() != JobState::Cancelled;
+    attempt.interruption.as_deref().filter(|_| is_caused)
 }
 
 fn has_failed(job: &Job) -> bool {

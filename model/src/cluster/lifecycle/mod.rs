@@ -21,6 +21,7 @@ mod mail_events;
 pub(crate) mod node_loss;
 mod periods;
 pub(crate) mod reboot;
+pub(crate) mod recovery;
 mod requeue;
 pub(crate) mod reserved_nodes;
 mod reserved_time;

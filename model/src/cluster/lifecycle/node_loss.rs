@@ -35,7 +35,10 @@ impl Cluster {
     pub(crate) fn end_for_node_failure(&mut self, sluid: u64, index: u32) {
         let Some(job) = self.jobs.get(sluid).cloned() else { return };
         let Some(attempt) = job.live_attempt() else { return };
-        if is_ending(attempt) || has_returned(attempt, index) {
+        if is_ending(attempt) {
+            return self.overrule_bad_exit(sluid, index);
+        }
+        if has_returned(attempt, index) {
             return;
         }
         let is_first = attempt.nodes.first().is_some_and(|part| part.node == index);
@@ -50,6 +53,7 @@ impl Cluster {
                 row.attempts.last_mut().into_iter().for_each(|it| it.failed_node.clone_from(&name))
             });
         }
+        self.blame_node(sluid, index);
         let requeue = job.may_requeue();
         self.end_work(sluid, Ending { requeue, ..Ending::of(EndCause::NodeFail) });
     }

@@ -25,6 +25,8 @@ pub(crate) struct JobIndex {
     /// Those of `startable` that name alternatives.
     pub(crate) undecided: BTreeSet<u64>,
     pub(crate) active: BTreeSet<u64>,
+    /// The jobs of `active` whose nodes or progress the leader watches closely.
+    pub(crate) watched: BTreeSet<u64>,
     /// Records that have a burst buffer, or wait for one.
     pub(crate) buffers: BTreeSet<(BufferDuty, u64)>,
     /// (end ms, sluid) of records that are over.
@@ -59,6 +61,7 @@ pub(crate) struct IndexKeys {
     planned: bool,
     undecided: bool,
     active: bool,
+    watched: bool,
     buffer: Option<BufferDuty>,
     ended_ms: Option<u64>,
     due_ms: Option<u64>,
@@ -87,6 +90,7 @@ impl IndexKeys {
             planned: startable && !row.estimated_nodes.is_empty(),
             undecided: startable && job.spec().alternatives.is_some(),
             active: live.is_some(),
+            watched: job.is_watched(),
             buffer: job.buffer_duty(),
             ended_ms: job.is_over().then_some(row.end_ms),
             due_ms: due_ms(job),
@@ -127,7 +131,10 @@ fn due_ms(job: &Job) -> Option<u64> {
     let running = job.live_attempt().filter(|attempt| attempt.end_ms == 0 && attempt.preempt_end_ms != 0);
     let preempted = running.map(|attempt| attempt.preempt_end_ms);
     let limit = job.next_mark().map(|mark| mark.at_ms).or_else(|| job.limit_ends_ms());
-    [limit, deadline, job.stepless_ends_ms(), preempted, switch_wait_ends_ms(job)].into_iter().flatten().min()
+    [limit, deadline, job.stepless_ends_ms(), preempted, job.leaves_ms(), switch_wait_ends_ms(job)]
+        .into_iter()
+        .flatten()
+        .min()
 }
 
 /// All records of an array have the sluid of the array, because its tasks do not wait for each other. Nor do components.
@@ -159,6 +166,9 @@ impl JobIndex {
         self.undecided.extend(keys.undecided.then_some(sluid));
         if keys.active {
             self.active.insert(sluid);
+        }
+        if keys.watched {
+            self.watched.insert(sluid);
         }
         self.buffers.extend(keys.buffer.map(|duty| (duty, sluid)));
         self.ended.extend(keys.ended_ms.map(|at| (at, sluid)));
@@ -201,6 +211,7 @@ impl JobIndex {
         self.startable.remove(&sluid);
         self.undecided.remove(&sluid);
         self.active.remove(&sluid);
+        self.watched.remove(&sluid);
         if let Some(duty) = keys.buffer {
             self.buffers.remove(&(duty, sluid));
         }

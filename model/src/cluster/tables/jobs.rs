@@ -173,6 +173,19 @@ impl JobTable {
         self.index.active.iter().filter_map(|sluid| self.rows.get(sluid))
     }
 
+    /// The active jobs that have asked for a quick restart, or have a `--hang-timeout`.
+    pub fn watched(&self) -> impl Iterator<Item = &Arc<Job>> {
+        self.index.watched.iter().filter_map(|sluid| self.get(*sluid))
+    }
+
+    /// The records of a user that were created up to `count` places before or after this one.
+    pub(crate) fn of_user_around(&self, user: u32, sluid: u64, count: usize) -> impl Iterator<Item = &Arc<Job>> {
+        let own = self.index.by_user.get(&user).into_iter();
+        let near =
+            own.flat_map(move |own| own.range(..sluid).rev().take(count).chain(own.range(sluid + 1..).take(count)));
+        near.filter_map(|sluid| self.get(*sluid))
+    }
+
     /// The same, after `sluid`.
     pub fn active_after(&self, sluid: u64) -> impl Iterator<Item = &Arc<Job>> {
         let later = self.index.active.range((Bound::Excluded(sluid), Bound::Unbounded));

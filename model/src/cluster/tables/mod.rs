@@ -21,6 +21,7 @@ pub mod recent;
 pub mod records;
 pub mod requests;
 pub mod reservations;
+pub mod restart;
 pub mod rows;
 
 mod accounting;

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use muster_dialect::conf::ConfiguredState;
-use muster_proto::durable::{GresFound, NodeAllocation, NodeBase, NodeRow, Power, power::State};
+use muster_proto::durable::{GresFound, NodeAllocation, NodeBase, NodeFault, NodeRow, Power, power::State};
 
 use crate::config::NodeLine;
 use crate::resources::{NodeFree, NodeTotal};
@@ -91,6 +91,18 @@ impl Node {
             && self.power().state() != State::PoweringDown
             && !self.is_changing_features()
             && !self.is_too_hot()
+            && self.lost_gpu().is_none()
+    }
+
+    /// The GPU that it has lost since its daemon started, in the words of the node.
+    pub fn lost_gpu(&self) -> Option<&str> {
+        let lost = &self.row.fault_record.as_ref()?.gpus.as_ref()?.lost;
+        (!lost.is_empty()).then_some(lost)
+    }
+
+    /// Its last faults, oldest first.
+    pub fn faults(&self) -> &[NodeFault] {
+        self.row.fault_record.as_ref().map_or(&[], |record| &record.faults)
     }
 
     /// Whether it has to cool before it gets new jobs. A node that is powered down could not report that it has.

@@ -43,6 +43,7 @@ mod proof;
 mod properties;
 mod reboots;
 mod records;
+mod recovery;
 mod refusals;
 mod requests;
 mod resize;

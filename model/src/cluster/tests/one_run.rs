@@ -169,7 +169,7 @@ fn no_kill_goes_on_without_the_lost_node() {
 fn a_loss_that_names_an_older_epoch_is_void() {
     let mut scene = Scene::up();
     let sluid = scene.run(batch(), &[(1, 1)]);
-    let lose = muster_proto::durable::LoseNode { node: 1, epoch: 99, why: String::new() };
+    let lose = muster_proto::durable::LoseNode { node: 1, epoch: 99, ..Default::default() };
     assert!(matches!(scene.lead(Body::LoseNode(lose)), Outcome::Stale(_)));
     assert_eq!(scene.long_state(sluid), "RUNNING");
 }

@@ -176,7 +176,12 @@ fn a_registration_needs_no_log_entry_only_if_it_would_change_nothing() {
         scene.cluster.nodes.get(node).unwrap().row.epoch
     }
     fn lose(scene: &mut Scene, node: u32) {
-        scene.lead(Body::LoseNode(LoseNode { node, epoch: epoch(scene, node), why: "gone".into() }));
+        scene.lead(Body::LoseNode(LoseNode {
+            node,
+            epoch: epoch(scene, node),
+            why: "gone".into(),
+            ..LoseNode::default()
+        }));
     }
     let changes: [(&str, fn(&mut Scene, &mut RegisterNode)); 12] = [
         ("nothing", |_, _| ()),

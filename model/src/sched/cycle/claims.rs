@@ -16,17 +16,18 @@ use crate::sched::start_now::Found;
 impl Cycle<'_> {
     pub(super) fn serve_claims(&mut self, queue: &Queue) {
         let claims = self.contention.claims.iter();
-        let mut left: Vec<(Turn, &Claim)> =
-            claims.filter_map(|(sluid, claim)| Some((self.turn_of(queue, *sluid, claim)?, claim))).collect();
+        let mut left: Vec<(Turn, &Claim)> = claims
+            .filter_map(|(sluid, claim)| Some((self.turn_of(queue, *sluid, claim.allocation.as_ref()?)?, claim)))
+            .collect();
         left.retain(|(turn, claim)| self.start_claimed(*turn, claim).is_none());
         left.retain(|(turn, claim)| self.keep_claimed(*turn, claim).is_none());
         // What was freed is not enough any more, or further jobs have to be suspended.
         left.into_iter().for_each(|(turn, _)| drop(self.look_at(turn)));
     }
 
-    /// The job in the partition and reservation of its claim. `None`: it may not start there any more.
-    fn turn_of<'q>(&self, queue: &'q Queue, sluid: u64, claim: &Claim) -> Option<Turn<'q>> {
-        let (job, allocation) = (self.jobs.get(&sluid)?, claim.allocation.as_ref()?);
+    /// The job in the partition and reservation of this allocation. `None`: it may not start there any more.
+    pub(super) fn turn_of<'q>(&self, queue: &'q Queue, sluid: u64, allocation: &Allocation) -> Option<Turn<'q>> {
+        let job = self.jobs.get(&sluid)?;
         let reservation = self.pool.reservations.get(&allocation.reservation).map_or(0, |it| it.row.id);
         let is_there =
             |it: &Turn| it.place.scope.partition == allocation.partition && it.place.scope.reservation == reservation;
@@ -72,6 +73,13 @@ impl Cycle<'_> {
         allocation: &Allocation,
     ) -> Result<(), Denial> {
         self.accounts.start(&prepared.class, allocation, partition, &self.inventory, self.now_ms)?;
+        self.withhold(turn.sluid, prepared, allocation);
+        self.reasons.note(turn.sluid, PendingReason::of(Reason::Resources));
+        Ok(())
+    }
+
+    /// No other job gets these resources.
+    pub(super) fn withhold(&mut self, sluid: u64, prepared: &Prepared, allocation: &Allocation) {
         let until = self.pool.now.saturating_add(prepared.time_limit_s);
         for part in &allocation.nodes {
             let Some(position) = self.inventory.position_of(part.node) else { continue };
@@ -87,8 +95,6 @@ impl Cycle<'_> {
         self.pool.licenses.plan(0, until, &prepared.request.licenses);
         let draw = self.pool.draw(prepared, allocation);
         self.pool.watts.plan(0..until, &draw, Precedence::Claim);
-        self.known.contest.claimants.insert(turn.sluid);
-        self.reasons.note(turn.sluid, PendingReason::of(Reason::Resources));
-        Ok(())
+        self.known.contest.claimants.insert(sluid);
     }
 }

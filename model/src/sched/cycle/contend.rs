@@ -3,6 +3,7 @@
 //! All such jobs are considered, wherever they are in the queue. A job suspends others rather than share cores, and shares
 //! cores rather than end others. The work of a cycle is bounded; the next cycle goes on from there.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -62,7 +63,40 @@ impl<'s> Contention<'s> {
         self.claims.get(&turn.sluid).map_or_else(queued, |claim| claim.priority)
     }
 
-    fn preempt(&mut self, pool: &mut Pool, job: &Contender<'_>, contest: &mut Contest) -> Result<Room<'s>, Found> {
+    /// Room for the job `sluid`, which restarts. What its own attempt still has counts as free, and is no victim.
+    pub(super) fn room_for_restart(
+        &mut self,
+        pool: &mut Pool,
+        job: &Contender<'_>,
+        sluid: u64,
+        may_preempt: bool,
+        contest: &mut Contest,
+    ) -> Option<Room<'s>> {
+        let own = self.running.get(&sluid).map(|own| &**own);
+        let found = if may_preempt {
+            self.preempt(pool, job, own, contest)
+        } else {
+            let leaving = own.map(|own| (sluid, own)).into_iter().collect();
+            Search::new(pool, job, Precedence::Plain, &mut self.work).run(&Candidates::default(), &leaving)
+        };
+        let mut room = found.ok()?;
+        room.victims.retain(|victim| victim.sluid != sluid);
+        Some(room)
+    }
+
+    /// Whether this job was preempted, in this cycle or before.
+    pub(super) fn is_leaving(&self, sluid: u64) -> bool {
+        self.arranged.as_ref().is_some_and(|running| running.leaving.contains_key(&sluid))
+    }
+
+    /// `own`: the last attempt of the job, if it still has resources.
+    fn preempt(
+        &mut self,
+        pool: &mut Pool,
+        job: &Contender<'_>,
+        own: Option<&'s Running>,
+        contest: &mut Contest,
+    ) -> Result<Room<'s>, Found> {
         let precedence = precedence(job.rules, job.prepared, &pool.inventory);
         if precedence == Precedence::Plain {
             return Err(Found::TooFew(job.demand.nothing()));
@@ -76,7 +110,11 @@ impl<'s> Contention<'s> {
         if candidates.in_order.is_empty() && candidates.suspended.is_empty() && running.leaving.is_empty() {
             return Err(Found::TooFew(job.demand.nothing()));
         }
-        Search::new(pool, job, precedence, &mut self.work).run(candidates, &running.leaving)
+        let mut leaving = Cow::Borrowed(&running.leaving);
+        if let Some(own) = own {
+            leaving.to_mut().insert(own.sluid, own);
+        }
+        Search::new(pool, job, precedence, &mut self.work).run(candidates, &leaving)
     }
 }
 
@@ -126,7 +164,7 @@ impl<'s> Cycle<'s> {
                 return self.add_placement(turn, job, prepared, partition, room.allocation);
             }
             Some(room) if self.keep(turn, prepared, partition, &room.allocation).is_ok() => {
-                self.end_victims(turn, room)
+                self.end_victims(turn.sluid, room)
             }
             Some(_) => drop(self.known.at_limit.insert((turn.class, turn.place.number))),
             None => {}
@@ -151,7 +189,7 @@ impl<'s> Cycle<'s> {
             return None;
         }
         let preempted = match has_licenses || rules.settings.reclaims_licenses {
-            true => self.contention.preempt(self.pool, &job, contest),
+            true => self.contention.preempt(self.pool, &job, None, contest),
             false => Err(Found::TooFew(demand.licenses())),
         };
         let withheld = if self.limits.max_jobs_backfill == 0 { &self.known.awaited } else { &BitSet::default() };
@@ -171,13 +209,13 @@ impl<'s> Cycle<'s> {
     }
 
     /// If there are too many for one decision, the others follow when these are gone.
-    fn end_victims(&mut self, turn: Turn, mut room: Room<'s>) {
+    pub(super) fn end_victims(&mut self, sluid: u64, mut room: Room<'s>) {
         room.victims.truncate(VICTIMS_MAX);
         if let Some(running) = &mut self.contention.arranged {
             running.leaving.extend(room.victims.iter().map(|victim| (victim.sluid, *victim)));
         }
         let victims = room.victims.iter().map(|victim| victim.sluid).collect();
-        self.preempts.push(Preempt { sluid: turn.sluid, victims, allocation: Some(room.allocation) });
+        self.preempts.push(Preempt { sluid, victims, allocation: Some(room.allocation) });
     }
 }
 

@@ -70,6 +70,11 @@ impl Outbox {
         self.added.notify_waiters();
     }
 
+    /// The number of frames that were added.
+    pub(crate) fn last_seq(&self) -> u64 {
+        self.last_seq.get()
+    }
+
     fn keep_recent(&self, frame: FromTasks, size: usize) {
         let (mut recent, mut bytes) = (self.recent.borrow_mut(), self.recent_bytes.get() + size);
         recent.push_back((frame, size));

@@ -89,6 +89,7 @@ impl NodeSessions for Door {
         tokio::spawn(async move {
             while let Some(Ok(frame)) = up.next().await {
                 match frame.body.unwrap() {
+                    from_node::Body::Knocked(_) => unreachable!("this leader does not ask"),
                     from_node::Body::Hello(signed) => {
                         let hello = Hello::decode(&signed.request[..]).unwrap();
                         let registration = hello.registration.clone().unwrap();
@@ -288,6 +289,7 @@ impl Place {
             boot_clock_ms: host::boot_clock(),
         };
         let steps = StepSettings {
+            fatal_xids: None,
             gres: Vec::new(),
             node_name: "n1".into(),
             slurm_conf: "/etc/slurm/slurm.conf".into(),

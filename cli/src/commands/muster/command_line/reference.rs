@@ -50,7 +50,16 @@ fn the_page_has_the_help_of_each_subcommand() {
 fn json_tables(group: &str, surface: &str) -> String {
     let mut tables: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for it in Subcommand::listed().filter(|it| it.group() == group && it.acting().any(|opt| opt.long == "json")) {
-        tables.entry(json_rows(it.name, surface)).or_default().push(format!("`{} --json`", it.name));
+        // Two forms of one subcommand differ in whether they have operands.
+        let is_a_form = Subcommand::listed().filter(|other| other.name == it.name).count() > 1;
+        let (name, title) = match it.required.first() {
+            Some(option) if is_a_form && it.operands.is_empty() => {
+                (format!("{}:", it.name), format!("{} --{option}", it.name))
+            }
+            _ if is_a_form => (format!("{} ", it.name), it.name.to_owned()),
+            _ => (it.name.to_owned(), it.name.to_owned()),
+        };
+        tables.entry(json_rows(&name, surface)).or_default().push(format!("`{title} --json`"));
     }
     tables
         .iter()
@@ -73,5 +82,5 @@ fn json_rows(name: &str, surface: &str) -> String {
 }
 
 fn facts<'a>(start: &str, surface: &'a str) -> Vec<&'a str> {
-    surface.lines().filter_map(|line| Some(line.strip_prefix(start)?.split_once(": ")?.1)).collect()
+    surface.lines().filter_map(|line| line.starts_with(start).then_some(line.split_once(": ")?.1)).collect()
 }

@@ -18,16 +18,6 @@ use crate::resources::{JobClass, UNLIMITED};
 const ALTERNATES_MAX: usize = 64;
 
 impl Cluster {
-    /// `--requeue=expedite` needs the consent of the site.
-    pub(super) fn check_expedite(&self, spec: &JobSpec) -> Result<(), Refusal> {
-        let allows = |parameter| self.config().is_some_and(|it| it.conf.slurmctld_parameters.contains_key(parameter));
-        if !spec.expedite || allows("enable_expedited_requeue") {
-            Ok(())
-        } else {
-            Err(errno::ESLURM_NOT_SUPPORTED.into())
-        }
-    }
-
     /// Brings node lists into canonical form, which names each node once.
     pub(crate) fn canonicalise(&self, request: &mut Request) -> Result<(), Refusal> {
         let inventory = self.inventory();

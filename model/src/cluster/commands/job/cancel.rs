@@ -123,6 +123,10 @@ impl Cluster {
             self.edit_buffer(sluid, |buffer| buffer.hurry = true);
         }
         if job.state().is_finished() {
+            if command.step_id.is_none() && !is_signal(command) {
+                // A node that turns out to be lost must not bring back a job that its user has cancelled.
+                self.settle_bad_exit(sluid);
+            }
             return if hurries { Ok(()) } else { Err(errno::ESLURM_ALREADY_DONE.into()) };
         }
         if let Some(comment) = &command.admin_comment {

@@ -11,6 +11,7 @@ pub(crate) mod filtered;
 mod het;
 pub(crate) mod hold;
 mod notify;
+mod recovery;
 mod requeue;
 mod reservations;
 mod resize;

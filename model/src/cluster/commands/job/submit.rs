@@ -37,7 +37,7 @@ impl Cluster {
         self.follow_alternates(&mut spec);
         let partitions = self.choose_partitions(&mut spec)?;
         spec.alternatives = None;
-        self.check_expedite(&spec)?;
+        self.check_recovery(&spec)?;
         self.take_license_list(&mut spec)?;
         self.take_qos_list(&mut spec, &partitions)?;
         self.complete_accounting(&mut spec, &partitions)?;
@@ -124,7 +124,8 @@ impl Cluster {
         }
         if spec.requeue.is_none() {
             let default = self.settings().is_none_or(|settings| settings.job_requeue);
-            spec.requeue = Some(default && (spec.kind() == JobKind::Batch || spec.request.external));
+            spec.requeue =
+                Some((default || spec.auto_resume) && (spec.kind() == JobKind::Batch || spec.request.external));
         }
         Ok(())
     }

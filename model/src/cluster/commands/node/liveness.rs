@@ -1,14 +1,16 @@
 //! `SuspectNode`, `LoseNode`, `ReturnNode`, `ConfirmNodeDead`: whether a node answers.
 
 use muster_dialect::errno;
-use muster_proto::durable::{ConfirmNodeDead, LoseNode, NodeBase, NodePhase, NodeRow, Origin, ReturnNode, SuspectNode};
+use muster_proto::durable::{
+    ConfirmNodeDead, FaultKind, LoseNode, NodeBase, NodePhase, NodeRow, Origin, ReturnNode, SuspectNode,
+};
 
 use crate::cluster::command_result::{CommandResult, Refusal, ReportResult, done, require_admin, stale};
 use crate::cluster::lifecycle::reboot::is_down_for_reboot;
 use crate::cluster::outcome::Outcome;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
-use crate::cluster::tables::node::{NOT_RESPONDING, clear_reason};
+use crate::cluster::tables::node::{NOT_RESPONDING, Node, clear_reason};
 
 impl Cluster {
     pub(crate) fn check_epoch(&self, node: u32, epoch: u64) -> Result<(), Outcome> {
@@ -18,6 +20,12 @@ impl Cluster {
             Some(_) => Err(stale("the node's epoch has changed")),
             None => Err(stale("no such node")),
         }
+    }
+
+    /// Whether a job still counts on this node, although it may be DOWN already. If it is silent, it has to be lost.
+    pub fn has_unlost_work(&self, node: &Node) -> bool {
+        let mut parts = node.allocations.keys().filter(|sluid| !self.is_external(**sluid));
+        parts.any(|sluid| self.live_part(*sluid, node.index()).is_some_and(|part| part.phase() != NodePhase::Lost))
     }
 
     /// Listings show the node with "*". It gets no new work.
@@ -32,8 +40,13 @@ impl Cluster {
         self.check_epoch(command.node, command.epoch)?;
         let now = self.now_ms();
         let why = if command.why.is_empty() { NOT_RESPONDING } else { &command.why };
+        self.note_fault_since(command.node, FaultKind::Silence, "", now.saturating_sub(command.silent_ms));
         self.edit_node(command.node, |row| {
             row.not_responding = true;
+            let is_early = command.early_ms != 0 && row.base() != NodeBase::Down;
+            if let Some(record) = &mut row.fault_record {
+                record.returns_until_ms = if is_early { now.saturating_add(command.early_ms) } else { 0 };
+            }
             if row.base() != NodeBase::Down {
                 row.set_base(NodeBase::Down);
                 if row.reason.is_empty() || !row.drain {
@@ -62,10 +75,10 @@ impl Cluster {
             return Err(stale("it is being fenced"));
         }
         let service = self.settings().map_or(0, |settings| settings.return_to_service);
+        let now = self.now_ms();
         self.edit_node(command.node, |row| {
             row.not_responding = false;
-            let lost = row.reason == NOT_RESPONDING;
-            if row.base() == NodeBase::Down && !is_down_for_reboot(row) && (service == 2 || (service == 1 && lost)) {
+            if row.base() == NodeBase::Down && !is_down_for_reboot(row) && returns_to_service(row, service, now) {
                 row.set_base(NodeBase::Up);
                 if !row.drain {
                     clear_reason(row);
@@ -109,4 +122,12 @@ impl Cluster {
             self.events.push(Event::ScheduleAgain);
         }
     }
+}
+
+/// Whether a DOWN node that answers again is put back into service. `service` is `ReturnToService`. If the node was lost early
+/// for the sake of its jobs, it returns as long as `SlurmdTimeout` would not have set it DOWN.
+pub(super) fn returns_to_service(row: &NodeRow, service: u8, now_ms: u64) -> bool {
+    let is_in_time = row.fault_record.as_ref().is_some_and(|record| now_ms < record.returns_until_ms);
+    let was_lost = row.reason == NOT_RESPONDING || (is_in_time && row.drain);
+    service == 2 || (was_lost && (service == 1 || is_in_time))
 }

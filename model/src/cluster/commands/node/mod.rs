@@ -3,6 +3,7 @@
 mod configured;
 mod dynamic;
 mod features;
+mod gpu_health;
 pub(crate) mod gres;
 pub(crate) mod health;
 mod liveness;

@@ -12,10 +12,11 @@
 //! | same; any for a cloud node | any, after power saving | any | new epoch, also for the attempts that wait for it |
 
 use muster_dialect::errno;
-use muster_proto::durable::{Answer, Hardware, NodeBase, NodePhase, RegisterNode};
+use muster_proto::durable::{Answer, FaultKind, Hardware, NodeBase, NodePhase, RegisterNode};
 
 use crate::cluster::bounds;
 use crate::cluster::command_result::{CommandResult, Refusal, done};
+use crate::cluster::commands::node::liveness::returns_to_service;
 use crate::cluster::commands::node::proof::OUTLIVED;
 use crate::cluster::commands::node::{succession, topology};
 use crate::cluster::feature::Feature;
@@ -71,6 +72,9 @@ impl Cluster {
         match kinship {
             _ if wakes => self.wake(index, epoch, command),
             Kinship::NewBoot => {
+                if !first && node.row.reboot.is_none() && node.row.base() == NodeBase::Up {
+                    self.note_fault(index, FaultKind::Reboot, "");
+                }
                 self.continue_after_reboot(index, epoch);
                 self.prove_dead(index, epoch, "the machine has booted since");
             }
@@ -189,6 +193,9 @@ impl Cluster {
                 });
                 continue;
             }
+            if unproven == 0 {
+                self.note_fault(index, FaultKind::GaveUp, "its spool was lost");
+            }
             unproven += 1;
             self.end_for_node_failure(sluid, index);
             self.set_phase(sluid, index, NodePhase::Lost, "the node's spool was lost");
@@ -231,11 +238,13 @@ impl Cluster {
         let service = self.settings().map_or(0, |settings| settings.return_to_service);
         let now = self.now_ms();
         self.edit_node(index, |row| {
-            let lost = row.reason == crate::cluster::tables::node::NOT_RESPONDING;
+            if rebooted && let Some(record) = &mut row.fault_record {
+                record.returns_until_ms = 0;
+            }
             match row.base() {
                 NodeBase::Unknown | NodeBase::Future => row.set_base(NodeBase::Up),
                 NodeBase::Down if is_down_for_reboot(row) => {}
-                NodeBase::Down if service == 2 || (service == 1 && lost) => {
+                NodeBase::Down if returns_to_service(row, service, now) => {
                     row.set_base(NodeBase::Up);
                     if !row.drain {
                         clear_reason(row);

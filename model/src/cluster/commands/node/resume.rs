@@ -6,6 +6,7 @@ use muster_dialect::state::NodeUpdate;
 use muster_proto::durable::NodeRow;
 
 use crate::cluster::command_result::{CommandResult, done};
+use crate::cluster::lifecycle::recovery::bad_nodes::MAY_FAIL_JOBS;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::node::Node;
@@ -22,7 +23,8 @@ impl Cluster {
 
     /// A node stays drained if Muster has found a fault on it since.
     pub(crate) fn resume_due_nodes(&mut self) -> CommandResult {
-        let due = self.nodes_to_resume(self.now_ms()).map(|node| (node.index(), node.row.drain_auto.is_empty()));
+        let is_sound = |row: &NodeRow| row.drain_auto.is_empty() || row.drain_auto.starts_with(MAY_FAIL_JOBS);
+        let due = self.nodes_to_resume(self.now_ms()).map(|node| (node.index(), is_sound(&node.row)));
         for (index, is_sound) in due.collect::<Vec<_>>() {
             self.edit_node(index, |row| row.resume_after = None);
             if is_sound && self.check_wish(index, Some(NodeUpdate::Resume)).is_ok() {

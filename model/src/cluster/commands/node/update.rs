@@ -5,13 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use muster_dialect::state::NodeUpdate;
 use muster_dialect::{errno, hostlist};
 use muster_proto::durable::power::{Request, State};
-use muster_proto::durable::{NodeBase, Origin, PartitionRow, ResumeAfter, UpdateNode, UpdatePartition};
+use muster_proto::durable::{FaultKind, NodeBase, Origin, PartitionRow, ResumeAfter, UpdateNode, UpdatePartition};
 
 use super::gres::lowered_counts;
 use super::topology::{check_places, check_topology};
 use crate::cluster::command_result::{CommandResult, Refusal, done, require_admin};
 use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::reboot::{forget_reboot, is_rebooting};
+use crate::cluster::lifecycle::recovery::bad_nodes::MAY_FAIL_JOBS;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::node::clear_reason;
@@ -101,6 +102,12 @@ impl Cluster {
     /// Checks that the node's current state allows the change.
     pub(super) fn check_wish(&self, index: u32, wish: Option<NodeUpdate>) -> Result<(), Refusal> {
         let Some(node) = self.nodes.get(index) else { return Ok(()) };
+        if let Some(lost) = node.lost_gpu()
+            && matches!(wish, Some(NodeUpdate::Resume | NodeUpdate::Idle))
+        {
+            let why = format!("{}: {lost}. Repair the node, and reboot it or restart muster-noded there", node.name());
+            return Err(Refusal::new(errno::ESLURM_INVALID_NODE_STATE, why));
+        }
         let (row, down) = (&node.row, node.row.base() == NodeBase::Down);
         let goes_off = node.power().state() == State::PoweringDown || node.power().request() == Request::Down;
         let allowed = match wish {
@@ -144,6 +151,10 @@ impl Cluster {
                 row.reason.clone_from(reason);
                 row.reason_uid = origin.uid;
                 row.reason_ms = now;
+                // The end of a pause must not resume a node that an operator has taken out.
+                if row.drain_auto.starts_with(MAY_FAIL_JOBS) {
+                    row.resume_after = None;
+                }
                 row.drain_auto.clear();
             }
             if let Some(after_s) = command.resume_after_s {
@@ -172,6 +183,7 @@ impl Cluster {
         if wish == Some(NodeUpdate::Resume) {
             self.forget_heat(index);
         }
+        self.note_wish_as_fault(index, wish);
         self.edit_node(index, |row| match wish {
             Some(NodeUpdate::Drain) => {
                 (row.drain, row.fail) = (true, false);
@@ -203,13 +215,29 @@ impl Cluster {
         match wish {
             // The node may still answer. Its jobs are ended there as usual, and their resources wait for its report.
             Some(NodeUpdate::Down) => self.fail_jobs_on(index),
-            Some(NodeUpdate::Resume | NodeUpdate::Idle) => self.resume_power(index),
+            Some(NodeUpdate::Fail) => self.leave_failing_node(index),
+            Some(NodeUpdate::Drain) => self.stay_on_node(index),
+            Some(NodeUpdate::Resume | NodeUpdate::Idle) => {
+                self.stay_on_node(index);
+                self.resume_power(index);
+            }
             Some(NodeUpdate::PowerUp) => self.request_power(index, Request::Up),
             Some(NodeUpdate::PowerDown) => self.request_power(index, Request::Down),
             Some(NodeUpdate::PowerDownAsap) => self.request_power(index, Request::DownAsap),
             Some(NodeUpdate::PowerDownForce) => self.request_power(index, Request::DownForce),
             _ => {}
         }
+    }
+
+    fn note_wish_as_fault(&mut self, index: u32, wish: Option<NodeUpdate>) {
+        let Some(row) = self.nodes.get(index).map(|node| &node.row) else { return };
+        let kind = match wish {
+            Some(NodeUpdate::Down) if row.base() != NodeBase::Down => FaultKind::Down,
+            Some(NodeUpdate::Fail) if !row.fail => FaultKind::Failing,
+            _ => return,
+        };
+        let reason = row.reason.clone();
+        self.note_fault(index, kind, &reason);
     }
 
     pub(crate) fn update_partition(&mut self, origin: &Origin, command: &UpdatePartition) -> CommandResult {

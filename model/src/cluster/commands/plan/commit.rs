@@ -4,6 +4,7 @@ use muster_dialect::state::{JobState, Reason};
 use muster_proto::durable::{Allocation, Attempt, AttemptNode, CommitPlan, HoldKind, NodePhase, Placement, WaitingJob};
 
 use crate::accounting::Owner;
+use crate::cluster::commands::plan::moves::MOVES_MAX;
 use crate::cluster::commands::plan::nodes::NodesFor;
 use crate::cluster::commands::plan::time_limit::placed_class;
 use crate::cluster::lifecycle::ending::clear_plan;
@@ -46,6 +47,9 @@ impl Cluster {
             components.for_each(|sluid| self.note_waiting_job(sluid, waiting_job));
         }
         plan.preempts.iter().take(PREEMPTS_MAX).for_each(|decision| self.preempt(decision));
+        for sluid in plan.moves.iter().take(MOVES_MAX) {
+            self.begin_move(*sluid);
+        }
         self.resume_on(left);
         self.count_plan(plan);
         if !refused.is_empty() {

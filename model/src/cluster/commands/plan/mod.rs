@@ -2,6 +2,7 @@
 
 pub(crate) mod commit;
 mod het;
+pub(crate) mod moves;
 mod nodes;
 pub(crate) mod preempt;
 mod time_limit;

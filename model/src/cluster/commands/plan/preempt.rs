@@ -15,6 +15,7 @@ use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{Job, began_ms, can_wait, is_ending};
+use crate::cluster::tables::restart::RestartStage;
 use crate::config::{Partition, PreemptMode};
 use crate::policy::preemption::Party;
 
@@ -29,7 +30,10 @@ const SIGNAL_GRACE_S: u32 = 1;
 impl Cluster {
     /// Checks the decision against the newest state. Victims that are gone, or may not be preempted, are left out.
     pub(super) fn preempt(&mut self, decision: &Preempt) {
-        let Some(job) = self.jobs.get(decision.sluid).filter(|job| job.is_startable()).cloned() else { return };
+        let needs_nodes = |job: &Job| {
+            job.is_startable() || matches!(job.restart_stage(), Some(RestartStage::Moving | RestartStage::Ending))
+        };
+        let Some(job) = self.jobs.get(decision.sluid).filter(|job| needs_nodes(job)).cloned() else { return };
         let inventory = self.inventory();
         let allocation =
             decision.allocation.as_ref().filter(|it| job.interned().class.partitions.contains(&it.partition));
@@ -40,7 +44,8 @@ impl Cluster {
         let waiting = self.waiting_party(&job, &partition.rules);
         let victims = decision.victims.iter().take(VICTIMS_MAX).copied();
         let victims: Vec<u64> = victims.filter(|victim| self.make_leave(*victim, waiting)).collect();
-        if !victims.is_empty() {
+        // For a job that restarts, the scheduler keeps the resources without a claim.
+        if !victims.is_empty() && job.is_startable() {
             let claim = Claim { allocation: allocation.cloned(), victims, priority: waiting.priority };
             self.edit_claim(decision.sluid, Some(Box::new(claim)));
             self.events.push(Event::ScheduleAgain);
@@ -124,7 +129,7 @@ impl Cluster {
     }
 
     /// Signals the steps of `srun`, or only the batch script.
-    fn warn(&mut self, victim: &Job, warn: WarnSignal) {
+    pub(super) fn warn(&mut self, victim: &Job, warn: WarnSignal) {
         let is_meant = |step: &StepId| if warn.batch_only { *step == StepId::BATCH } else { step.is_normal() };
         for step in victim.steps().live().map(|step| StepId(step.id())).filter(is_meant) {
             for signal in [SIGCONT, warn.signal] {

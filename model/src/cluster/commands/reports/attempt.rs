@@ -7,7 +7,7 @@ use muster_dialect::mail;
 use muster_dialect::state::{JobState, Reason};
 use muster_dialect::step::StepId;
 use muster_proto::durable::{
-    Attempt, AttemptNode, EndCause, NodePhase, RecordPrepared, RecordRefused, RecordReleased, RecordStepExit,
+    Attempt, AttemptNode, EndCause, FaultKind, NodePhase, RecordPrepared, RecordRefused, RecordReleased, RecordStepExit,
 };
 
 use crate::cluster::command_result::{ReportResult, done, stale};
@@ -102,6 +102,7 @@ impl Cluster {
             row.state = JobState::Running.code();
         });
         self.make_first_steps(sluid);
+        self.note_resumed(sluid);
         self.send_mail(sluid, mail::BEGIN);
         if self.preempt_rules().settings.is_on() {
             // From now on it may be preempted.
@@ -116,10 +117,11 @@ impl Cluster {
         }
         let unlaunched = (!is_ending(attempt) && !has_returned(attempt, report.node)).then(|| job.clone());
         if report.prolog_failed {
+            self.note_fault(report.node, FaultKind::Launch, "Prolog error");
             self.drain_by_itself(report.node, "Prolog error");
         }
         if let Some(job) = unlaunched {
-            self.end_unlaunched(&job, 0, true);
+            self.end_unlaunched(&job, report.node, 0, true);
         }
         if report.tombstone {
             self.set_phase(report.sluid, report.node, NodePhase::Released, &report.why);
@@ -128,12 +130,15 @@ impl Cluster {
     }
 
     /// The node could not start the job. The job is requeued if it may be, and held, so that it
-    /// does not drain the next node too.
-    pub(crate) fn end_unlaunched(&mut self, job: &Job, wait_status: u32, may_hold: bool) {
+    /// does not drain the next node too. With `--auto-resume`, `MaxBatchRequeue` limits that instead.
+    pub(crate) fn end_unlaunched(&mut self, job: &Job, node: u32, wait_status: u32, may_hold: bool) {
+        if job.recovers() {
+            self.blame_node(job.sluid(), node);
+        }
         let again = job.may_requeue();
         let no_hold =
             self.config().is_some_and(|it| it.conf.scheduler_parameters.contains_key("nohold_on_prolog_fail"));
-        let hold = again && may_hold && !no_hold;
+        let hold = again && may_hold && !no_hold && !job.spec().auto_resume;
         let ending = Ending { wait_status, requeue: again, hold, ..Ending::of(EndCause::LaunchFailed) };
         self.end_work(job.sluid(), ending);
         if hold {
@@ -155,6 +160,7 @@ impl Cluster {
             return Ok(done());
         }
         let (requeue, ending) = (job.may_requeue(), is_ending(attempt) || has_returned(attempt, report.node));
+        let recovers = job.recovers();
         if let Some(reading) = &report.energy {
             self.count_energy([(report.node, reading)].into_iter());
         }
@@ -164,8 +170,16 @@ impl Cluster {
         if report.kill_failed {
             return Ok(done());
         }
+        if !report.drain_reason.is_empty() {
+            self.note_fault(report.node, FaultKind::Epilog, &report.drain_reason);
+            if recovers {
+                self.overrule_bad_exit(report.sluid, report.node);
+            }
+        }
         if !ending {
             // The node released the attempt without an order to end it: its processes are gone.
+            self.note_fault(report.node, FaultKind::GaveUp, "");
+            self.blame_node(report.sluid, report.node);
             self.end_work(report.sluid, Ending { requeue, ..Ending::of(EndCause::NodeFail) });
         }
         self.set_phase(report.sluid, report.node, NodePhase::Released, "");

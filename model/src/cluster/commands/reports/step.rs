@@ -2,7 +2,9 @@
 
 use muster_dialect::exit_code::OUT_OF_MEMORY;
 use muster_dialect::step::StepId;
-use muster_proto::durable::{EndCause, RecordSignalled, RecordStepExit, RecordStepStarted, StepProgress, StepState};
+use muster_proto::durable::{
+    EndCause, FaultKind, RecordSignalled, RecordStepExit, RecordStepStarted, StepProgress, StepState,
+};
 use muster_proto::measures::add_usage;
 
 use crate::cluster::command_result::{ReportResult, done, stale};
@@ -64,8 +66,10 @@ impl Cluster {
         left.remove(position);
         let (last, ending) = (left.is_empty(), is_ending(attempt));
         if !report.exit.drain_reason.is_empty() {
+            self.note_fault(report.node, FaultKind::Launch, &report.exit.drain_reason);
             self.drain_by_itself(report.node, &report.exit.drain_reason);
         }
+        self.note_failed_step(sluid, step_id, report.node, report.exit.wait_status);
         let now = self.now_ms();
         let end_ms = if report.exit.end_ms == 0 { now } else { report.exit.end_ms.min(now) };
         self.edit_step(sluid, step_id, |step, _| {
@@ -99,7 +103,7 @@ impl Cluster {
         }
         if !report.exit.drain_reason.is_empty() {
             let is_plugin = self.has(Feature::Spank) && report.exit.drain_reason == PLUGIN_FAILED;
-            return self.end_unlaunched(&job, status, !is_plugin);
+            return self.end_unlaunched(&job, report.node, status, !is_plugin);
         }
         let cause = match () {
             () if report.exit.timed_out => EndCause::Timeout,

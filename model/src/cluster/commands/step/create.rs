@@ -91,6 +91,7 @@ impl Cluster {
         self.keep_step_blobs(made.user, command, &spec)?;
         self.add_step(command.sluid, made, StepProgress::default());
         self.forget_old_step(command.sluid, ENDED_STEPS_MAX);
+        self.take_recovery_of_step(command.sluid, &spec);
         let job_id = self.jobs.get(command.sluid).map_or(0, |job| job.row.job_id);
         Ok(Answer { sluid: command.sluid, job_id, step_id: spec.step_id, ..done() })
     }
@@ -113,6 +114,7 @@ impl Cluster {
         let mut spec = command.spec.clone().unwrap_or_default();
         spec.het = None;
         check(STEP, &spec)?;
+        self.check_recovery_of_step(job, &spec)?;
         let (wanted, excluded) = (std::mem::take(&mut spec.nodes), std::mem::take(&mut spec.excluded_nodes));
         if job.steps().live_count() + planning.steps as usize >= LIVE_STEPS_MAX {
             return Err(Refusal::new(errno::ESLURM_NODES_BUSY, "the job has as many live steps as it may have"));

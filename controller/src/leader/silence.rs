@@ -1,0 +1,149 @@
+//! Loses a silent node before `SlurmdTimeout`, if all of its jobs have asked for a quick restart (docs/adr/0070).
+//!
+//! Missing heartbeats alone prove little: the daemon may be restarting, or this leader may have stood still. So other nodes
+//! try to connect to the node first. If its host accepts or refuses a connection, it lives, and `SlurmdTimeout` applies.
+//! A lost node's jobs still run again only after proof.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use futures::future::join_all;
+use futures::stream::FuturesUnordered;
+use futures::{FutureExt, StreamExt};
+use muster_model::cluster::{Cluster, Feature, NOT_RESPONDING, Node};
+use muster_proto::durable::{LoseNode, command};
+use muster_proto::wire::knocked::Answer;
+use tokio::time::sleep;
+
+use super::term::Term;
+use crate::node_sessions::{NodeLink, heartbeat_ms};
+
+/// Heartbeats that a node has to miss.
+const MISSED_BEATS: u32 = 3;
+/// The time that a host has to answer. Linux repeats the first packet of a connection after one second.
+const KNOCK: Duration = Duration::from_secs(2);
+/// Nodes that are asked. Two of them have to find the host silent, unless the cluster has only one other node.
+const PEERS_MAX: usize = 3;
+const SILENT_PEERS_MIN: usize = 2;
+/// So many nodes may be silent at once even if `MaxFences` is lower.
+const TOGETHER_MIN: usize = 3;
+
+/// This loop looks so many times as often as the leader's others, because each of its pauses delays a restart.
+const LOOKS_AS_OFTEN: u32 = 4;
+
+/// The times of the configuration in force.
+#[derive(Clone, Copy)]
+struct Limits {
+    beat: Duration,
+    slurmd_timeout: Duration,
+    /// If more nodes are silent, the network has probably failed.
+    together: usize,
+}
+
+struct Suspect {
+    index: u32,
+    epoch: u64,
+    address: String,
+}
+
+/// Each suspect is examined on its own, so that it does not wait for the answers about another.
+pub(super) async fn run(term: Term) {
+    let mut examinations = FuturesUnordered::new();
+    let mut examined = BTreeSet::new();
+    loop {
+        tokio::select! {
+            biased;
+            Some(index) = examinations.next() => {
+                examined.remove(&index);
+            }
+            () = sleep(term.controller.settings.timers.look_again / LOOKS_AS_OFTEN) => {
+                let Some(limits) = limits(&term) else { continue };
+                let suspects = term.member.local.read(|cluster| suspects(&term, cluster, limits));
+                for suspect in suspects.into_iter().filter(|suspect| examined.insert(suspect.index)) {
+                    let index = suspect.index;
+                    examinations.push(examine(&term, suspect, limits).map(move |()| index));
+                }
+            }
+        }
+    }
+}
+
+/// `None`: no node is lost early.
+fn limits(term: &Term) -> Option<Limits> {
+    let config = term.member.config().filter(|config| config.conf.slurmd_timeout_s != 0)?;
+    Some(Limits {
+        beat: Duration::from_millis(heartbeat_ms(term.controller.settings.timers.heartbeat, &config.conf).into()),
+        slurmd_timeout: Duration::from_secs(config.conf.slurmd_timeout_s.into()),
+        together: TOGETHER_MIN.max(config.conf.fence.max_fences as usize),
+    })
+}
+
+fn silence_of(term: &Term, node: u32) -> Duration {
+    term.member.heartbeats.silence(node).map_or(Duration::ZERO, |(_, silence)| silence)
+}
+
+/// The nodes are asked so early that their answers are there when the last heartbeat is missed.
+fn suspects(term: &Term, cluster: &Cluster, limits: Limits) -> Vec<Suspect> {
+    if !Feature::JobRecovery.is_in(cluster.meta().feature_level) {
+        return Vec::new();
+    }
+    let overdue = (limits.beat * MISSED_BEATS).saturating_sub(KNOCK).max(limits.beat * 3 / 2);
+    let is_silent = |node: &Node| node.row.epoch != 0 && node.is_awake() && silence_of(term, node.index()) >= overdue;
+    let mut silent = BTreeSet::new();
+    for attempt in cluster.jobs.watched().filter(|job| job.recovers()).filter_map(|job| job.live_attempt()) {
+        silent.extend(attempt.nodes.iter().map(|part| part.node).filter(|node| silence_of(term, *node) >= overdue));
+    }
+    let has_asked =
+        |node: &Node| node.allocations.keys().all(|sluid| cluster.jobs.get(*sluid).is_some_and(|job| job.recovers()));
+    let mut suspects = Vec::new();
+    for node in silent.into_iter().filter_map(|index| cluster.nodes.get(index)) {
+        if is_silent(node) && !node.row.fencing && has_asked(node) && cluster.has_unlost_work(node) {
+            suspects.push(Suspect { index: node.index(), epoch: node.row.epoch, address: node.address() });
+        }
+    }
+    let in_service =
+        || cluster.nodes.iter().filter(|node| node.is_reachable() && !node.row.removed && !node.row.external);
+    if !suspects.is_empty() && in_service().filter(|node| is_silent(node)).count() > limits.together {
+        suspects.clear();
+    }
+    suspects
+}
+
+async fn examine(term: &Term, suspect: Suspect, limits: Limits) {
+    let peers = peers_of(term, suspect.index, limits);
+    let answers = join_all(peers.iter().map(|peer| peer.knock(suspect.index, &suspect.address, KNOCK))).await;
+    tracing::debug!(node = suspect.index, ?answers, "other nodes have tried the host of a silent node");
+    let silent = answers.iter().filter(|answer| **answer == Answer::Silent).count();
+    if answers.contains(&Answer::Answered) || silent < peers.len().clamp(1, SILENT_PEERS_MIN) {
+        // Many more connections would fill the backlog of a daemon that hangs, and its host would then seem silent.
+        return sleep(limits.beat).await;
+    }
+    let missed = limits.beat * MISSED_BEATS;
+    sleep(missed.saturating_sub(silence_of(term, suspect.index)).min(KNOCK)).await;
+    let silence = silence_of(term, suspect.index);
+    if silence < missed {
+        return;
+    }
+    tracing::warn!(
+        node = suspect.index,
+        "a node has missed its heartbeats, and other nodes get no answer from its host"
+    );
+    let lose = LoseNode {
+        node: suspect.index,
+        epoch: suspect.epoch,
+        why: NOT_RESPONDING.to_owned(),
+        silent_ms: silence.as_millis() as u64,
+        early_ms: limits.slurmd_timeout.saturating_sub(silence).as_millis() as u64,
+    };
+    // The next round derives it again.
+    let _ = term.member.proposer.propose_as_leader(command::Body::LoseNode(lose)).await;
+}
+
+/// The nearest nodes that send heartbeats. They are the most likely to share a job and a network with the suspect.
+fn peers_of(term: &Term, suspect: u32, limits: Limits) -> Vec<NodeLink> {
+    let mut nodes = term.member.sessions.nodes();
+    nodes.sort_by_key(|node| node.abs_diff(suspect));
+    let heard = nodes.into_iter().filter(|node| *node != suspect && silence_of(term, *node) < limits.beat * 3 / 2);
+    let links = heard.filter_map(|node| term.member.sessions.link(node));
+    links.filter(|link| Feature::JobRecovery.is_in(link.feature_level)).take(PEERS_MAX).collect()
+}

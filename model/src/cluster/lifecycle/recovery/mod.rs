@@ -1,0 +1,15 @@
+//! Jobs that recover from faults by themselves (docs/adr/0070).
+//!
+//! ```text
+//! fault of a node ──► the attempt gets an Interruption ──► its work ends ──► over on all nodes ──► the next attempt
+//! bad exit ─────────► provisional ──► a node turns out to be at fault ──┘
+//! ```
+//!
+//! Nothing here frees a node or proves a death: the next attempt still begins only when the last one is over everywhere.
+//! Each entry checks [`Feature::JobRecovery`](crate::cluster::feature::Feature::JobRecovery), or needs a field of its level.
+
+pub(crate) mod faults;
+mod verdict;
+
+pub(crate) mod bad_nodes;
+mod restarts;

@@ -1,0 +1,174 @@
+//! Whose fault it is that an attempt ends.
+//!
+//! When a node dies, the other ranks often notice before the cluster does, and the script exits with an error. So a bad exit is
+//! provisional until every node has released the attempt. If one of them is lost instead, the cause becomes NODE_FAIL.
+
+use muster_dialect::state::{JobState, Reason};
+use muster_dialect::step::StepId;
+use muster_proto::durable::{Attempt, EndCause, FaultKind, FirstFailure, Interruption};
+
+use crate::cluster::feature::Feature;
+use crate::cluster::lifecycle::ending::Ending;
+use crate::cluster::tables::cluster::Cluster;
+use crate::cluster::tables::job::{Job, has_returned, is_ending};
+use crate::cluster::tables::restart::is_fault_of_node;
+
+/// Wait statuses of tasks that were ended because another task had failed.
+const ENDED_BY_SRUN: [u32; 2] = [9, 15];
+
+impl Cluster {
+    /// The work of the live attempt is about to end. Returns how it ends in view of its nodes and its options.
+    pub(crate) fn judge_ending(&mut self, sluid: u64, ending: Ending) -> Ending {
+        let Some(job) = self.jobs.get(sluid).cloned() else { return ending };
+        let Some(attempt) = job.live_attempt() else { return ending };
+        if !self.has(Feature::JobRecovery) || ending.is_unknown || job.is_external() {
+            return ending;
+        }
+        let is_bad = is_bad_exit(ending);
+        // A script that was told to leave may exit with 0 after its checkpoint.
+        let has_left = attempt.leaves_ms != 0 && ending.cause == EndCause::Exited;
+        let is_on_bad_node = attempt.interruption.as_deref().is_some_and(is_fault_of_node);
+        if is_on_bad_node && (is_bad || has_left) {
+            return Ending { cause: EndCause::NodeFail, requeue: job.may_requeue(), ..ending };
+        }
+        if !is_bad {
+            let is_of_node = matches!(ending.cause, EndCause::NodeFail | EndCause::LaunchFailed);
+            if attempt.interruption.is_some() && !is_of_node {
+                self.forget_interruption(sluid);
+            }
+            return ending;
+        }
+        let resumes = job.spec().auto_resume && job.may_requeue();
+        if resumes && attempt.interruption.is_none() {
+            self.interrupt(sluid, self.bad_exit(attempt, ending.wait_status));
+        }
+        let is_provisional = attempt.nodes.len() > 1 || job.is_het() || job.recovers();
+        Ending { is_provisional, requeue: ending.requeue || (resumes && job.has_restarts_left()), ..ending }
+    }
+
+    fn bad_exit(&self, attempt: &Attempt, wait_status: u32) -> Interruption {
+        let node = first_failed_node(attempt).and_then(|index| self.nodes.get(index));
+        let exit = muster_dialect::exit_code::ExitCode::from_wait_status(wait_status.cast_signed());
+        Interruption {
+            kind: FaultKind::Exit.into(),
+            node: node.map(|node| node.name().to_owned()).unwrap_or_default(),
+            detail: exit.to_string(),
+            began_ms: self.now_ms(),
+            ..Interruption::default()
+        }
+    }
+
+    /// A node has reported that a step of srun failed there.
+    pub(crate) fn note_failed_step(&mut self, sluid: u64, step_id: u32, node: u32, wait_status: u32) {
+        let Some((job, attempt)) = self.placed(sluid) else { return };
+        let is_wanted = job.spec().auto_resume || self.suspects_nodes();
+        let is_first = attempt.first_failure.is_none_or(|first| first.step_id != step_id);
+        if wait_status == 0 || !is_wanted || !is_first || is_ending(attempt) || !StepId(step_id).is_normal() {
+            return;
+        }
+        let was_ended = job.step(step_id).is_some_and(|step| step.progress.cause() != EndCause::None);
+        if was_ended && ENDED_BY_SRUN.contains(&wait_status) {
+            return;
+        }
+        self.edit_job(sluid, |row| {
+            if let Some(attempt) = row.attempts.last_mut() {
+                attempt.first_failure = Some(FirstFailure { step_id, node });
+            }
+        });
+    }
+
+    /// This node has a fault, and has not released the attempt. If that has had a bad exit, the node is the cause.
+    pub(crate) fn overrule_bad_exit(&mut self, sluid: u64, index: u32) {
+        let Some((job, attempt)) = self.placed(sluid) else { return };
+        if !attempt.is_provisional || has_returned(attempt, index) {
+            return;
+        }
+        if !job.recovers() && !self.was_at_work(job, attempt, index) {
+            return;
+        }
+        let requeue = self.jobs.components(job).all(|component| component.may_requeue());
+        let components = job.components();
+        self.blame_node(sluid, index);
+        self.name_failed_node(sluid);
+        for component in components {
+            let was_provisional = self.jobs.get(component).is_some_and(|job| job.has_provisional_end());
+            if was_provisional {
+                self.end_as_node_failure(component);
+            }
+            if requeue {
+                self.requeue_finished(component);
+            }
+            self.settle_bad_exit(component);
+        }
+    }
+
+    /// Whether the node had failed before the script did. A node that fails while it cleans up does not bring a job back.
+    fn was_at_work(&self, job: &Job, attempt: &Attempt, index: u32) -> bool {
+        let is_in_step = job.steps().on_node(index).any(|(_, step)| StepId(step.id()).is_normal());
+        let fault = self.fault_under(job.sluid(), index);
+        is_in_step || fault.is_some_and(|fault| fault.kind() == FaultKind::Silence && fault.at_ms <= attempt.end_ms)
+    }
+
+    fn end_as_node_failure(&mut self, sluid: u64) {
+        self.edit_job(sluid, |row| {
+            if let Some(attempt) = row.attempts.last_mut() {
+                attempt.set_cause(EndCause::NodeFail);
+            }
+            if !row.requeue_pending {
+                row.state = JobState::NodeFail.code();
+                row.reason = u32::from(Reason::NodeDown.code());
+            }
+        });
+    }
+
+    /// Sets `FailedNode` of an attempt that a node has interrupted.
+    pub(crate) fn name_failed_node(&mut self, sluid: u64) {
+        let interruption = self.jobs.get(sluid).and_then(|job| job.newest_attempt()?.interruption.as_deref());
+        let Some(name) = interruption.filter(|it| is_fault_of_node(it)).map(|it| it.node.clone()) else { return };
+        self.edit_job(sluid, |row| {
+            if let Some(attempt) = row.attempts.last_mut() {
+                attempt.failed_node = name;
+            }
+        });
+    }
+
+    /// Makes a provisional end final, and only now counts it and sends its mail.
+    pub(crate) fn settle_bad_exit(&mut self, sluid: u64) {
+        let Some(job) = self.jobs.get(sluid).filter(|job| job.has_provisional_end()) else { return };
+        let Some(attempt) = job.newest_attempt() else { return };
+        let ending = Ending {
+            wait_status: attempt.wait_status,
+            requeue: job.row.requeue_pending,
+            ..Ending::of(attempt.cause())
+        };
+        self.edit_job(sluid, |row| {
+            if let Some(attempt) = row.attempts.last_mut() {
+                attempt.is_provisional = false;
+            }
+        });
+        self.announce_end(sluid, ending);
+    }
+}
+
+/// The only node of the attempt, or the one whose tasks failed first.
+pub(super) fn first_failed_node(attempt: &Attempt) -> Option<u32> {
+    match &attempt.nodes[..] {
+        [only] => Some(only.node),
+        _ => attempt.first_failure.map(|first| first.node),
+    }
+}
+
+fn is_bad_exit(ending: Ending) -> bool {
+    match ending.cause {
+        // A requeue has a status only if `RequeueExit` has asked for it.
+        EndCause::Exited | EndCause::Requeued => ending.wait_status != 0,
+        EndCause::OutOfMemory => true,
+        EndCause::None
+        | EndCause::Cancelled
+        | EndCause::Timeout
+        | EndCause::NodeFail
+        | EndCause::LaunchFailed
+        | EndCause::Preempted
+        | EndCause::Deadline => false,
+    }
+}

@@ -1,0 +1,107 @@
+//! What follows from a job's record about its restart after a fault (docs/adr/0070).
+//!
+//! The nodes that are kept for a job are not stored. They are those of its newest attempt, which stays in the record until
+//! the next one begins.
+
+use muster_proto::durable::{Attempt, EndCause, FaultKind, HoldKind, Interruption, JobRow, JobSpec};
+
+use crate::cluster::tables::job::{Job, is_ending, is_suspended};
+use crate::resources::UNLIMITED;
+
+/// How long after the end of its work a job keeps its nodes. After that it is only the first in the queue.
+pub const KEPT_NODES_MS_MAX: u64 = 10 * 60 * 1_000;
+
+/// How far a job is that starts again on the nodes of its last attempt.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RestartStage {
+    /// It runs on a failing node, and leaves it when a replacement is free.
+    Moving,
+    /// It has had a bad exit, and starts again only if a node turns out to be the cause.
+    Undecided,
+    /// It starts again when its attempt is over on all nodes.
+    Ending,
+    /// It waits for nodes.
+    Waiting,
+}
+
+impl Job {
+    /// Whether it has asked for a quick restart after a fault, and can have one.
+    pub fn recovers(&self) -> bool {
+        (self.spec().expedite || self.spec().auto_resume) && self.may_requeue()
+    }
+
+    /// Whether the leader watches its nodes or its progress closely.
+    pub(crate) fn is_watched(&self) -> bool {
+        (self.recovers() || self.spec().hang_timeout_s != 0) && self.live_attempt().is_some()
+    }
+
+    /// Whether its bad exit may still be put down to a node.
+    pub fn has_provisional_end(&self) -> bool {
+        self.newest_attempt().is_some_and(|attempt| attempt.is_provisional)
+    }
+
+    /// `None`: no nodes are kept for it.
+    pub fn restart_stage(&self) -> Option<RestartStage> {
+        let attempt = self.newest_attempt()?;
+        // Components start only together, and cores that several jobs share cannot be kept for one.
+        if !self.recovers() || self.is_held() || self.is_het() || attempt.core_mates != 0 {
+            return None;
+        }
+        if attempt.is_provisional && !self.row.requeue_pending {
+            return Some(RestartStage::Undecided);
+        }
+        attempt.interruption.as_ref()?;
+        if !is_ending(attempt) {
+            return (!is_suspended(attempt)).then_some(RestartStage::Moving);
+        }
+        if self.row.requeue_pending {
+            return is_expedited(&self.row, self.spec()).then_some(RestartStage::Ending);
+        }
+        (self.is_startable() && self.row.expediting).then_some(RestartStage::Waiting)
+    }
+
+    /// The nodes that its next attempt should not get, by index.
+    pub fn avoided_nodes(&self) -> &[u32] {
+        self.row.recovery.as_ref().map_or(&[], |recovery| &recovery.avoided)
+    }
+
+    /// Whether it has run for its `--hang-timeout` without a suspension, and no step has begun or ended in that time.
+    pub fn may_hang(&self, now_ms: u64) -> bool {
+        let timeout_ms = u64::from(self.spec().hang_timeout_s) * 1_000;
+        let Some(attempt) = self.running_attempt().filter(|_| timeout_ms != 0) else { return false };
+        let is_old = |at_ms: u64| at_ms.saturating_add(timeout_ms) <= now_ms;
+        is_old(attempt.start_ms.max(attempt.resumed_ms))
+            && self.steps().all().all(|step| is_old(step.progress.start_ms.max(step.progress.end_ms)))
+    }
+
+    /// When the live attempt ends in order to leave a failing node.
+    pub(crate) fn leaves_ms(&self) -> Option<u64> {
+        let attempt = self.live_attempt()?;
+        (attempt.leaves_ms != 0 && !is_ending(attempt)).then_some(attempt.leaves_ms)
+    }
+}
+
+/// Until when the nodes of this attempt are kept for the next one.
+pub fn keeps_nodes_until_ms(attempt: &Attempt) -> u64 {
+    if is_ending(attempt) { attempt.end_ms.saturating_add(KEPT_NODES_MS_MAX) } else { u64::MAX }
+}
+
+/// Whether the job is first in the queue after its newest attempt. A requeue on request is not expedited, because users could
+/// ask for it themselves. They can also cause a bad exit, so that is expedited only until all runs together have had the time limit.
+pub(crate) fn is_expedited(row: &JobRow, spec: &JobSpec) -> bool {
+    let Some(attempt) = row.attempts.last() else { return false };
+    if row.hold() != HoldKind::None {
+        return false;
+    }
+    if matches!(attempt.cause(), EndCause::NodeFail | EndCause::Preempted | EndCause::LaunchFailed) {
+        return spec.expedite || spec.auto_resume;
+    }
+    let limit_ms = u64::from(spec.timing.time_limit_s.unwrap_or(UNLIMITED)) * 1_000;
+    let has_time_left = row.recovery.as_ref().is_some_and(|recovery| recovery.ran_ms < limit_ms);
+    spec.auto_resume && attempt.interruption.is_some() && has_time_left
+}
+
+/// Whether a node was the cause, and not the job itself.
+pub fn is_fault_of_node(interruption: &Interruption) -> bool {
+    !matches!(interruption.kind(), FaultKind::Hang | FaultKind::Exit)
+}

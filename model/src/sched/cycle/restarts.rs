@@ -1,0 +1,233 @@
+//! The very first part of a cycle: jobs that restart after a fault keep their healthy nodes, and get the others before any job
+//! of the queue.
+//!
+//! A job looks for room as soon as its work has ended, as if its old attempt were gone. So free nodes are kept and other jobs are
+//! preempted while the proof of a node's death is awaited.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use muster_dialect::state::Reason;
+use muster_proto::durable::Allocation;
+
+use super::Cycle;
+use crate::cluster::{MOVES_MAX, RestartStage};
+use crate::inventory::InventoryPartition;
+use crate::sched::availability::{Planned, Precedence};
+use crate::sched::class_plan::{ClassPlan, Opening};
+use crate::sched::contender::Contender;
+use crate::sched::pending_reason::PendingReason;
+use crate::sched::pool::{Fate, Running, Trial};
+use crate::sched::preempt::Room;
+use crate::sched::prepared::Prepared;
+use crate::sched::queue::{Queue, Turn};
+use crate::sched::restart::Restart;
+use crate::sched::shape::Shape;
+use crate::sched::start_now::Found;
+use crate::sched::timeline::NEVER;
+
+impl<'s> Cycle<'s> {
+    /// All nodes are kept first, so that no job takes those of another as its replacement.
+    pub(super) fn serve_restarts(&mut self, queue: &Queue, restarts: &BTreeMap<u64, Restart>) {
+        for (sluid, restart) in restarts {
+            self.keep_own_nodes(*sluid, restart);
+        }
+        let decided = restarts.iter().filter(|(_, restart)| restart.stage != RestartStage::Undecided);
+        // Each search looks at a whole partition. The others keep their nodes, and get their turn when these have started.
+        for (at, (sluid, restart)) in decided.enumerate() {
+            if at < MOVES_MAX && self.has_room() {
+                self.free_own_nodes(*sluid, restart);
+                self.serve_restart(queue, *sluid, restart);
+            } else {
+                self.restarting.insert(*sluid);
+            }
+        }
+    }
+
+    /// `None`: the job cannot restart here now, and is planned like any other.
+    fn serve_restart(&mut self, queue: &Queue, sluid: u64, restart: &Restart) -> Option<()> {
+        let scopes = self.scopes.clone();
+        let partition = scopes.get(&restart.place.scope)?;
+        let mut turn = None;
+        if restart.stage == RestartStage::Waiting {
+            let own = self.turn_of(queue, sluid, &restart.allocation)?;
+            self.is_within_limits(own, partition).ok()?;
+            turn = Some(own);
+        }
+        let anywhere = self.without_avoided(restart, partition)?;
+        let healthy: Vec<u32> = self.healthy_parts(restart).into_iter().map(|(position, _)| position).collect();
+        // If no block has a replacement beside the healthy nodes, the job takes other nodes.
+        let wishes = [anywhere.with_nodes(&healthy, &[]), anywhere];
+        let mut found = None;
+        for may_preempt in [false, true] {
+            for prepared in &wishes {
+                if found.is_none() {
+                    found =
+                        self.room_for(sluid, restart, prepared, partition, may_preempt).map(|room| (prepared, room));
+                }
+            }
+        }
+        match found {
+            Some((prepared, room)) => self.take_room(sluid, restart, turn, prepared, partition, room)?,
+            None => self.wait_for_replacement(sluid, restart, &wishes[1], partition, &healthy),
+        }
+        self.restarting.insert(sluid);
+        Some(())
+    }
+
+    /// The positions of the attempt's nodes that the job may get again, with what is kept on each.
+    fn healthy_parts(&self, restart: &Restart) -> Vec<(u32, Planned)> {
+        if restart.until_ms <= self.now_ms {
+            return Vec::new();
+        }
+        let mut parts = Vec::new();
+        for part in restart.allocation.nodes.iter().filter(|part| !restart.avoided.contains(&part.node)) {
+            let Some(position) = self.inventory.position_of(part.node) else { continue };
+            if self.pool.nodes[position as usize].usable {
+                let amounts = self.pool.counted.taken(part);
+                parts.push((
+                    position,
+                    Planned { span: (0, NEVER), amounts, capped_cpus: 0, precedence: Precedence::Claim },
+                ));
+            }
+        }
+        parts
+    }
+
+    /// What the old attempt has not released needs no plan. A release is followed by a cycle.
+    fn keep_own_nodes(&mut self, sluid: u64, restart: &Restart) {
+        for (position, plan) in self.healthy_parts(restart) {
+            if !self.pool.has_part_of(position, sluid) {
+                self.pool.plan(position, restart.place.scope.reservation, plan);
+            }
+        }
+        self.known.contest.claimants.insert(sluid);
+    }
+
+    fn free_own_nodes(&mut self, sluid: u64, restart: &Restart) {
+        for (position, plan) in self.healthy_parts(restart) {
+            if !self.pool.has_part_of(position, sluid) {
+                self.pool.withdraw(position, restart.place.scope.reservation, plan);
+            }
+        }
+        self.known.contest.claimants.remove(&sluid);
+    }
+
+    /// The job's request without the nodes that it avoids, unless it could never run then.
+    fn without_avoided(&mut self, restart: &Restart, partition: &InventoryPartition) -> Option<Prepared> {
+        let whole = Prepared::new(self.pool, &restart.class, &restart.place.scope, partition).ok()?;
+        let is_here = |node: &&u32| partition.rules.nodes.contains(node);
+        let positions = restart.avoided.iter().filter(is_here).filter_map(|node| self.inventory.position_of(*node));
+        let avoided: Vec<u32> = positions.filter(|position| self.pool.nodes[*position as usize].usable).collect();
+        if avoided.is_empty() {
+            return Some(whole);
+        }
+        let avoiding = whole.with_nodes(&[], &avoided);
+        let usable = &self.known.nodes_of(self.pool, &whole.scope, partition).usable;
+        let can_run = Shape::of(self.pool, &avoiding, &partition.positions, usable).is_some();
+        Some(if can_run { avoiding } else { whole })
+    }
+
+    /// Where the job could start if its old attempt were gone.
+    fn room_for(
+        &mut self,
+        sluid: u64,
+        restart: &Restart,
+        prepared: &Prepared,
+        partition: &InventoryPartition,
+        may_preempt: bool,
+    ) -> Option<Room<'s>> {
+        let demand = &restart.place.demand;
+        if restart.stage == RestartStage::Waiting && !may_preempt {
+            let open = &self.known.nodes_of(self.pool, &prepared.scope, partition).open;
+            let found = self.pool.find_accepted((prepared, partition), demand, open, self.now_ms);
+            let Found::Nodes(allocation) = found else { return None };
+            return self.pool.has_licenses(prepared).then_some(Room { allocation, victims: Vec::new() });
+        }
+        let rules = self.accounts.preempt_rules();
+        let job = Contender { prepared, partition, demand, rules, priority: restart.priority, now_ms: self.now_ms };
+        self.contention.room_for_restart(self.pool, &job, sluid, may_preempt, &mut self.known.contest)
+    }
+
+    fn take_room(
+        &mut self,
+        sluid: u64,
+        restart: &Restart,
+        turn: Option<Turn>,
+        prepared: &Prepared,
+        partition: &InventoryPartition,
+        room: Room<'s>,
+    ) -> Option<()> {
+        let is_free = room.victims.is_empty();
+        match turn {
+            Some(turn) if is_free => {
+                let job = self.jobs.get(&sluid)?;
+                return self.add_placement(turn, job, prepared, partition, room.allocation).ok();
+            }
+            Some(turn) => self.keep(turn, prepared, partition, &room.allocation).ok()?,
+            // The old attempt still counts for the job's limits.
+            None => self.withhold(sluid, prepared, &self.not_yet_own(sluid, &room.allocation)),
+        }
+        if restart.stage == RestartStage::Moving && is_free && !restart.is_leaving {
+            self.moves.push(sluid);
+        }
+        if room.victims.iter().any(|victim| !self.contention.is_leaving(victim.sluid)) {
+            self.end_victims(sluid, room);
+        }
+        Some(())
+    }
+
+    /// The allocation without the nodes that the old attempt still has.
+    fn not_yet_own(&self, sluid: u64, allocation: &Allocation) -> Allocation {
+        let mut rest = allocation.clone();
+        rest.nodes
+            .retain(|part| self.inventory.position_of(part.node).is_some_and(|at| !self.pool.has_part_of(at, sluid)));
+        rest
+    }
+
+    /// The missing nodes get a planned start, so other jobs may use them until then. The healthy ones stay idle.
+    fn wait_for_replacement(
+        &mut self,
+        sluid: u64,
+        restart: &Restart,
+        prepared: &Prepared,
+        partition: &InventoryPartition,
+        healthy: &[u32],
+    ) {
+        let opening = self.earliest_restart(sluid, restart, prepared, partition);
+        self.keep_own_nodes(sluid, restart);
+        if let Some(opening) = &opening {
+            let own: crate::resources::BitSet = healthy.iter().copied().collect();
+            let nodes = opening.nodes.iter().copied().filter(|(position, _)| !own.contains(*position)).collect();
+            self.keep_free(prepared, &Opening { start: opening.start, nodes });
+        }
+        if restart.stage == RestartStage::Waiting {
+            let lacks_licenses = !self.pool.has_licenses(prepared);
+            let mut reason = PendingReason::of(if lacks_licenses { Reason::Licenses } else { Reason::Resources });
+            self.estimate(&mut reason, opening);
+            self.reasons.note(sluid, reason);
+        }
+    }
+
+    fn earliest_restart(
+        &mut self,
+        sluid: u64,
+        restart: &Restart,
+        prepared: &Prepared,
+        partition: &InventoryPartition,
+    ) -> Option<Opening> {
+        let rules = self.accounts.preempt_rules();
+        let demand = &restart.place.demand;
+        let job = Contender { prepared, partition, demand, rules, priority: restart.priority, now_ms: self.now_ms };
+        let fate = |other: &Running| if other.sluid == sluid { Fate::Ends } else { Fate::Stays };
+        let mut trial = Trial::new();
+        for position in self.contention.running.get(&sluid).iter().flat_map(|own| &own.positions) {
+            trial.insert(*position, self.pool.try_node(*position, &job.newcomer(0), Some(Precedence::Plain), fate));
+        }
+        let usable = &self.known.nodes_of(self.pool, &prepared.scope, partition).usable;
+        let mut plan = ClassPlan::new(Arc::new(prepared.clone()));
+        self.pool.during(&mut trial, |pool| {
+            if plan.update(pool, partition, usable) { plan.earliest(pool, pool.now) } else { None }
+        })
+    }
+}

@@ -1,0 +1,75 @@
+//! A job that starts again on the nodes of its last attempt (docs/adr/0070). It is planned before its attempt is over, so it
+//! need not be in the queue.
+
+use std::sync::Arc;
+
+use muster_proto::durable::Allocation;
+
+use crate::cluster::{Job as Record, RestartStage, keeps_nodes_until_ms};
+use crate::resources::JobClass;
+use crate::sched::queue::{Place, Scope};
+use crate::sched::standing::Standing;
+
+#[derive(Clone, Debug)]
+pub(super) struct Restart {
+    pub(super) stage: RestartStage,
+    /// It has got its signal to leave a failing node.
+    pub(super) is_leaving: bool,
+    pub(super) class: Arc<JobClass>,
+    /// The partition and the reservation of its last attempt.
+    pub(super) place: Place,
+    /// What that attempt had.
+    pub(super) allocation: Allocation,
+    /// Until when it is kept, ms.
+    pub(super) until_ms: u64,
+    /// Indexes of the nodes that the job gets only if it could not run without them.
+    pub(super) avoided: Vec<u32>,
+    /// As users see it.
+    pub(super) priority: u32,
+}
+
+impl Restart {
+    /// Whether the job is planned like any other from this time on.
+    pub(super) fn has_lapsed(&self, now_ms: u64) -> bool {
+        let avoids_nodes = self.stage == RestartStage::Waiting && !self.avoided.is_empty();
+        self.until_ms <= now_ms && !avoids_nodes
+    }
+}
+
+impl Standing {
+    /// Replaces what is known about the restart of a job. `None`: it has no record.
+    pub(super) fn put_restart(&mut self, sluid: u64, job: Option<&Record>) {
+        match job.and_then(|job| self.restart_of(job)) {
+            Some(restart) => self.restarts.insert(sluid, restart),
+            None => self.restarts.remove(&sluid),
+        };
+    }
+
+    /// Whether nodes that are kept for a job become free between the last reading and this time.
+    pub(super) fn are_kept_nodes_due(&self, now_ms: u64) -> bool {
+        self.restarts.values().any(|restart| self.now_ms < restart.until_ms && restart.until_ms <= now_ms)
+    }
+
+    fn restart_of(&mut self, job: &Record) -> Option<Restart> {
+        let stage = job.restart_stage()?;
+        let attempt = job.newest_attempt()?;
+        let allocation = attempt.allocation.as_ref()?;
+        let class = job.interned().class.clone();
+        let reservation = match allocation.reservation.as_str() {
+            "" => 0,
+            name => self.pool.reservations.get(name)?.row.id,
+        };
+        let scope = Scope { partition: allocation.partition.clone(), reservation };
+        let place = self.places_of(&class).ok()?.into_iter().find(|place| place.scope == scope)?;
+        Some(Restart {
+            stage,
+            is_leaving: attempt.leaves_ms != 0,
+            class,
+            place,
+            allocation: allocation.clone(),
+            until_ms: keeps_nodes_until_ms(attempt),
+            avoided: job.avoided_nodes().to_vec(),
+            priority: job.priority(&self.priorities, self.now_ms),
+        })
+    }
+}
