@@ -87,6 +87,7 @@ impl Simulator {
             &["--restore"],
             &["--witnesses"],
             &["--bad-day", "--leases"],
+            &["--training", "--fencing", "--leases"],
         ];
         let turn = seed / (KINDS.len() as u64 + 1);
         let (replicas, nodes) = (plan.replicas.to_string(), plan.nodes.to_string());
@@ -189,10 +190,10 @@ mod tests {
         let stories = vec!["one".to_owned(), "two".to_owned()];
         let simulator = Simulator { program: String::new(), stories, states: String::new() };
         let plan = Plan { minutes: 1, jobs: 1, replicas: 5, nodes: 50, from: None };
-        let runs: Vec<String> = (0..32).map(|seed| simulator.arguments(&plan, seed).join(" ")).collect();
+        let runs: Vec<String> = (0..34).map(|seed| simulator.arguments(&plan, seed).join(" ")).collect();
         assert_eq!(runs[0], "--replicas 5 --nodes 50 0");
         assert_eq!(runs[3], "--fencing --changes --replicas 5 --nodes 50 3");
-        assert_eq!([&runs[15], &runs[31]], ["--story one 15", "--story two 31"]);
+        assert_eq!([&runs[16], &runs[33]], ["--story one 16", "--story two 33"]);
     }
 
     #[test]

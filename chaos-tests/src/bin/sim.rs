@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::process::{Command, ExitCode, Stdio};
 
 use anyhow::{Context, Result, bail};
-use muster_chaos_tests::sim::{Heard, Report, STATES, STORIES, Shape, Story, run};
+use muster_chaos_tests::sim::{Heard, Report, STATES, STORIES, Shape, Story, Training, run};
 use tracing_subscriber::Layer;
 use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::util::SubscriberInitExt;
@@ -19,6 +19,7 @@ const USAGE: &str = "usage: sim [SIZE] [--calm] [--again N] [--brief] SEED | sim
   --site: programs, a filter, a feed, power saving, reservations, triggers, a crontab, heterogeneous jobs, an import; no other kind.
   --dynamic: all nodes but two (three with --racks) register themselves, are deleted, and return.
   --racks: nodes are in two blocks, and jobs have segments or a block alone.
+  --training: at least five nodes, and a job that recovers by itself; only with --fencing, --leases or --witnesses.
   --gangs: jobs share cores, and take turns.
   --crowd: no jobs; thousands of --nodes register, and return after the leader's death. With --bad-day they restart then.
   --restore: all controllers lose their disks, and an older snapshot is restored; no other kind.
@@ -75,6 +76,7 @@ fn parse() -> Result<Wanted> {
             "--dynamic" => wanted.shape.dynamic = true,
             "--racks" => wanted.shape.racks = true,
             "--gangs" => wanted.shape.gangs = true,
+            "--training" => wanted.shape = wanted.shape.with_training(Training::Resumes),
             "--crowd" => wanted.shape.crowd = true,
             "--restore" => wanted.shape.restore = true,
             "--leases" => wanted.shape.leases = true,
@@ -98,6 +100,10 @@ fn parse() -> Result<Wanted> {
     if wanted.shape.racks && (wanted.shape.changes || wanted.shape.gangs || wanted.shape.accounts) {
         bail!("--racks does not go with --changes, --gangs or --accounts");
     }
+    let goes_with_training = |kind: &&str| ["--training", "--fencing", "--leases", "--witnesses"].contains(kind);
+    if wanted.shape.training.is_some() && !kinds.iter().all(goes_with_training) {
+        bail!("--training goes only with --fencing, --leases and --witnesses");
+    }
     // A seed on the command line replaces the story's own.
     if wanted.numbers.is_empty() {
         wanted.numbers.extend(wanted.story_seed);
@@ -118,6 +124,7 @@ fn kinds(shape: &Shape) -> Vec<&'static str> {
         (shape.dynamic, "--dynamic"),
         (shape.racks, "--racks"),
         (shape.gangs, "--gangs"),
+        (shape.training.is_some(), "--training"),
         (shape.restore, "--restore"),
         (shape.crowd, "--crowd"),
     ];

@@ -17,6 +17,7 @@ mod p7_honest_reads;
 mod p8_same_state;
 mod p9_fast_failover;
 mod racks;
+mod recovery;
 mod site_features;
 mod usage_counted_once;
 mod within_power_budget;
@@ -109,6 +110,7 @@ pub fn breaches(seen: &Seen, states: &[FinalState]) -> Vec<String> {
             ("P10 always-on", p10_always_on::check(seen)),
             ("honest-status", honest_status::check(seen)),
             ("racks", racks::check(seen, states)),
+            ("recovery", recovery::check(seen, states)),
             ("site-features", site_features::check(seen, states)),
             ("burst-buffers", burst_buffers::check(seen, states)),
             ("usage-counted-once", usage_counted_once::check(seen, states)),

@@ -14,12 +14,15 @@ pub(super) fn check(seen: &Seen) -> Vec<String> {
     found
 }
 
-/// Scripts that were ended although their users did not request it, their time limit had not passed, and
+/// Scripts that were ended although they did not hang, their users did not request it, their time limit had not passed, and
 /// none of their nodes had failed.
 fn touched(seen: &Seen) -> Vec<String> {
     let mut found = Vec::new();
     for run in seen.runs.iter().filter(|run| run.step == BATCH && run.ended_with.is_none()) {
         let Some(over_ms) = run.over_ms.filter(|_| !seen.endable.contains(&run.sluid)) else { continue };
+        if seen.training.sluid == Some(run.sluid) && seen.training.hung.contains(&run.attempt) {
+            continue;
+        }
         // The start may have been observed late, if all replicas were down.
         let passed = |limit: &Limit| limit.passes_ms.min(run.began_ms + limit.ms) <= over_ms;
         if seen.limits.get(&(run.sluid, run.attempt)).is_some_and(passed) {

@@ -7,6 +7,7 @@ pub mod accounts;
 pub mod racks;
 mod registers;
 pub mod site;
+pub mod training;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -162,6 +163,8 @@ pub struct Seen {
     pub restored_ms: Option<u64>,
     /// Empty without `--site`.
     pub site: site::SiteSeen,
+    /// Empty without `--training`.
+    pub training: training::TrainingSeen,
     /// Daemons that ended by themselves although they had no fault.
     pub ended: Vec<String>,
 }

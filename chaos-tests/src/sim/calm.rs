@@ -23,6 +23,9 @@ impl What {
             | What::WipeSpool(node)
             | What::HangNoded(node)
             | What::HangSpool(node)
+            | What::SilentNode(node)
+            | What::LoseGpu(node)
+            | What::BreakNode(node)
             | What::IsolateLeaderWith(node)
             | What::Rejoin(node) => Some(node),
             _ => None,
@@ -31,7 +34,11 @@ impl What {
 
     /// Whether the fault affects controllers, or their network.
     pub(super) fn disturbs_controllers(self) -> bool {
-        self.node().is_none() || matches!(self, What::IsolateLeaderWith(_))
+        match self {
+            What::IsolateLeaderWith(_) => true,
+            What::HangScript | What::FailScript => false,
+            _ => self.node().is_none(),
+        }
     }
 
     /// Whether the fault is over at once, except that a controller is down for a while.

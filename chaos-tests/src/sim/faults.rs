@@ -3,6 +3,7 @@
 use super::bad_day;
 use super::chance::{Dice, mixed};
 use super::site::Shape;
+use super::training;
 
 /// One fault. It ends after `for_ms`, or when everything is healed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -106,6 +107,16 @@ pub(crate) enum What {
     HangSpool(usize),
     /// All controllers restart with another Raft port, and keep it.
     MoveControllers,
+    /// A node's host answers no packet and closes no connection. Its processes continue.
+    SilentNode(usize),
+    /// A node loses a GPU for good.
+    LoseGpu(usize),
+    /// Every job fails at once on this node, for good.
+    BreakNode(usize),
+    /// The script of the job that recovers makes no more progress.
+    HangScript,
+    /// That script exits with 1, as it does when its ranks have lost one of theirs.
+    FailScript,
 }
 
 impl What {
@@ -155,6 +166,11 @@ impl What {
             What::HangNoded(_) => "hung node daemons",
             What::HangSpool(_) => "hung spools",
             What::MoveControllers => "moves of all controllers",
+            What::SilentNode(_) => "silent nodes",
+            What::LoseGpu(_) => "lost GPUs",
+            What::BreakNode(_) => "nodes that fail every job",
+            What::HangScript => "hung scripts",
+            What::FailScript => "failed scripts",
         }
     }
 }
@@ -196,6 +212,7 @@ pub(crate) fn plan(seed: u64, shape: &Shape) -> Vec<Fault> {
         faults.extend(plan_downgrades(seed, shape));
     }
     faults.extend(plan_broken_links(seed, shape));
+    faults.extend(training::plan(seed, shape));
     if shape.restore {
         // A node that has booted since cannot say what it ran.
         faults.retain(|fault| !matches!(fault.what, What::RebootNode(_)));

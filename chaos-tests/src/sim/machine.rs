@@ -3,13 +3,15 @@
 //! A process is a record with its end time, and needs no thread. So it continues while noded is down, like a real step
 //! with its supervisor, and dies with the machine. Its exit record is on disk as soon as it ends.
 
-use muster_proto::durable::StepExit;
+use muster_dialect::step::StepId;
+use muster_proto::durable::{GpuHealth, StepExit};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use muster_model::agent::{AttemptKey, FoundStep, NO_END, StepKey, SupervisorState};
 use muster_noded::JournalStore;
 use muster_noded::journal::MemoryJournal;
+use tokio::sync::watch;
 
 use super::clock::EPOCH_MS;
 use super::trace::Trace;
@@ -21,6 +23,8 @@ const KILLED: u32 = 9;
 const KILL_MS: u64 = 1;
 /// Wait status of a process that SIGTERM ended.
 const TERMINATED: u32 = 15;
+/// Wait status of a process that exits with 1.
+const FAILED: u32 = 0x100;
 
 /// The behaviour of a process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -44,16 +48,23 @@ pub(crate) struct Machine {
     pub(crate) config: MemoryJournal,
     /// Its ledger of energy.
     pub(crate) ledger: MemoryJournal,
+    /// What noded notices about its GPUs.
+    pub(crate) gpus: watch::Sender<GpuHealth>,
     state: Arc<Mutex<State>>,
     oracle: Oracle,
     trace: Trace,
 }
 
+#[derive(Default)]
 struct State {
     boots: u32,
     booted_ms: u64,
     spools: u8,
     is_spool_hung: bool,
+    /// The host answers no packet.
+    is_silent: bool,
+    /// Every process fails at once.
+    is_broken: bool,
     /// End of the node's lease as noded last saved it, virtual ms, and the boot.
     lease: Option<(u32, u64)>,
     processes: BTreeMap<StepKey, Process>,
@@ -66,6 +77,8 @@ struct Process {
     ends_ms: u64,
     /// While it is stopped: the rest of its run time, virtual ms.
     left_ms: Option<u64>,
+    /// Since when it makes no progress, virtual ms.
+    hung_ms: Option<u64>,
     status: u32,
     ended_by_others: bool,
     /// Its supervisor ends it at this time, unless the lease was renewed.
@@ -86,13 +99,13 @@ enum Over {
 impl Machine {
     /// Powered on at virtual time 0.
     pub(crate) fn new(name: &str, oracle: &Oracle, trace: &Trace) -> Self {
-        let state =
-            State { boots: 1, booted_ms: 0, spools: 1, is_spool_hung: false, lease: None, processes: BTreeMap::new() };
+        let state = State { boots: 1, spools: 1, ..State::default() };
         Self {
             name: name.to_owned(),
             journal: MemoryJournal::default(),
             config: MemoryJournal::default(),
             ledger: MemoryJournal::default(),
+            gpus: watch::Sender::default(),
             state: Arc::new(Mutex::new(state)),
             oracle: oracle.clone(),
             trace: trace.clone(),
@@ -110,6 +123,19 @@ impl Machine {
 
     pub(crate) fn set_spool_hung(&self, is_hung: bool) {
         self.state().is_spool_hung = is_hung;
+    }
+
+    pub(crate) fn is_silent(&self) -> bool {
+        self.state().is_silent
+    }
+
+    pub(crate) fn set_silent(&self, is_silent: bool) {
+        self.state().is_silent = is_silent;
+    }
+
+    /// From now on, every process that starts here fails at once.
+    pub(crate) fn break_down(&self) {
+        self.state().is_broken = true;
     }
 
     /// Id of the spool directory.
@@ -174,6 +200,7 @@ impl Machine {
             seen.runs.push(run);
             seen.runs.len() - 1
         };
+        let work = if self.state().is_broken { Work { run_ms: 1, status: FAILED, ..work } } else { work };
         let (ends_ms, status, stubborn) = (now_ms + work.run_ms, work.status, work.stubborn);
         let (ended_by_others, lease_over, over) = (false, false, Over::No);
         let process = Process {
@@ -181,6 +208,7 @@ impl Machine {
             stubborn,
             ends_ms,
             left_ms: None,
+            hung_ms: None,
             status,
             ended_by_others,
             lease_ms,
@@ -188,6 +216,36 @@ impl Machine {
             over,
         };
         self.state().processes.insert(step, process);
+    }
+
+    /// The job's script, if it runs here and is not being ended.
+    pub(crate) fn script_of(&self, sluid: u64, now_ms: u64) -> Option<StepKey> {
+        self.settle(now_ms);
+        let state = self.state();
+        let mut running = state.processes.iter().filter(|(_, it)| it.over == Over::No && !it.ended_by_others);
+        running.find(|(step, _)| (step.attempt.sluid, step.step) == (sluid, StepId::BATCH.0)).map(|(step, _)| *step)
+    }
+
+    /// The step makes no more progress, and never ends by itself.
+    pub(crate) fn hang(&self, step: StepKey, now_ms: u64) {
+        if let Some(process) = self.state().processes.get_mut(&step) {
+            process.ends_ms = u64::MAX;
+            process.hung_ms = Some(now_ms);
+        }
+    }
+
+    /// The step exits with 1.
+    pub(crate) fn fail(&self, step: StepKey, now_ms: u64) {
+        if let Some(process) = self.state().processes.get_mut(&step) {
+            process.ends_ms = now_ms;
+            process.status = FAILED;
+        }
+    }
+
+    /// For how long the step has made no progress, virtual ms.
+    pub(crate) fn quiet_ms(&self, step: StepKey, now_ms: u64) -> u64 {
+        let hung_ms = self.state().processes.get(&step).and_then(|process| process.hung_ms);
+        hung_ms.map_or(0, |hung_ms| now_ms.saturating_sub(hung_ms))
     }
 
     /// Stops a step or lets it continue, unless it is being ended.

@@ -43,14 +43,16 @@ mod stories;
 mod storm;
 mod strikes;
 mod trace;
+mod training;
 mod watch;
 mod world;
 
 pub use bmc::Manner;
 pub use heard::Heard;
-pub use net::SimNet;
+
 pub use run::{Report, run};
 pub use site::Shape;
 pub use states::STATES;
 pub use stories::{ALL as STORIES, Story};
 pub use trace::Trace;
+pub use training::Training;

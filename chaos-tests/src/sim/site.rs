@@ -2,6 +2,7 @@
 
 use super::changes::Changes;
 use super::stories::Story;
+use super::training::{self, Training};
 use crate::oracle::racks::rack_of;
 use crate::oracle::site::{EPILOG, FEED, PROLOG, RESUME, SUSPEND};
 use muster_channel::Names;
@@ -89,6 +90,8 @@ pub struct Shape {
     pub crowd: bool,
     /// Whether all controllers lose their disks, and an older snapshot is restored.
     pub restore: bool,
+    /// A job that recovers by itself.
+    pub training: Option<Training>,
 }
 
 impl Default for Shape {
@@ -114,6 +117,7 @@ impl Default for Shape {
             gangs: false,
             crowd: false,
             restore: false,
+            training: None,
         }
     }
 }
@@ -125,7 +129,15 @@ impl Shape {
         let nodes = if story.gangs { 2 } else { Self::default().nodes };
         let (accounts, gangs) = (story.accounts, story.gangs);
         let shape = Self { replicas, nodes, fencing, leases, accounts, gangs, story: Some(story), ..Self::default() };
+        let shape = story.training.map_or(shape, |training| shape.with_training(training));
         if story.witnesses { shape.with_witnesses() } else { shape }
+    }
+
+    /// The same with a job that recovers by itself, and with nodes to spare for it.
+    #[must_use]
+    pub fn with_training(self, training: Training) -> Self {
+        let submits = if matches!(training, Training::Stream(_)) { 0 } else { self.submits };
+        Self { training: Some(training), nodes: self.nodes.max(training::NODES_MIN), submits, ..self }
     }
 
     /// The same with `ProofOfDeath=witness`, and with enough nodes for five witnesses each.
@@ -223,6 +235,7 @@ impl Shape {
     pub(crate) fn files(&self, changes: &Changes) -> ConfigFiles {
         let hosts: String = changes.members().iter().map(|name| format!("SlurmctldHost={name}\n")).collect();
         let timeout_s = match (self.crowd, self.bad_day) {
+            (false, _) if self.training.is_some() => training::SLURMD_TIMEOUT_S,
             (false, _) => SLURMD_TIMEOUT_S,
             (true, true) => 2 * SLURMD_TIMEOUT_S,
             (true, false) => 300,
@@ -242,10 +255,12 @@ impl Shape {
         let text = if self.dynamic { format!("{text}MaxNodeCount={}\n", self.nodes) } else { text };
         let text = if self.accounts { text + ACCOUNTING } else { text };
         let text = if self.site { text + &self.site_conf() } else { text };
+        let text = if self.training.is_some() { text + training::CONF } else { text };
         let mut files = vec![ConfigFile { path: "slurm.conf".into(), text }];
         let leases = self.leases && changes.has_new_words();
         let proof = if self.witnesses { "witness" } else { "lease" };
-        let words = if leases { format!("ProofOfDeath={proof} LeaseSec={LEASE_S}\n") } else { String::new() };
+        let lease_s = if self.training.is_some() { training::LEASE_S } else { LEASE_S };
+        let words = if leases { format!("ProofOfDeath={proof} LeaseSec={lease_s}\n") } else { String::new() };
         let fences = if self.fencing { self.fence_conf() } else { String::new() };
         if self.fencing || leases {
             files.push(ConfigFile { path: "fence.conf".into(), text: words + &fences });

@@ -28,6 +28,17 @@ pub(super) const PREEMPTED: &str = "runs preempted";
 /// Running jobs had exactly what a limit allows.
 pub(super) const LIMITS_REACHED: &str = "limits reached";
 
+/// A job restarted, because a silent node was lost before `SlurmdTimeout`.
+pub(super) const EARLY_RESTARTS: &str = "restarts before SlurmdTimeout";
+/// A job left a node that had lost a GPU.
+pub(super) const RESTARTS_FOR_GPUS: &str = "restarts after a lost GPU";
+/// A job restarted after its `--hang-timeout`.
+pub(super) const RESTARTS_AFTER_HANGS: &str = "restarts after a hang";
+/// A job restarted after a bad exit that was its own.
+pub(super) const RESTARTS_AFTER_EXITS: &str = "restarts after a bad exit";
+/// A node was drained, because jobs failed only there.
+pub(super) const DRAINED_FOR_FAILURES: &str = "nodes drained for failed jobs";
+
 /// Stories that did not reach their subject under another seed. Not a state to be reached.
 pub(super) const UNTOLD: &str = "stories not told under a seed of another's";
 
@@ -84,6 +95,17 @@ pub const STATES: &[&str] = &[
     // With leases.
     LEASES_OVER,
     PROVEN_BY_TIME,
+    // With a job that recovers.
+    "failed scripts",
+    "hung scripts",
+    "lost GPUs",
+    "nodes that fail every job",
+    "silent nodes",
+    DRAINED_FOR_FAILURES,
+    EARLY_RESTARTS,
+    RESTARTS_AFTER_EXITS,
+    RESTARTS_AFTER_HANGS,
+    RESTARTS_FOR_GPUS,
     // With a restore.
     "jobs cancelled after a restore",
     "restores",

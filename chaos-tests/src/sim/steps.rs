@@ -13,9 +13,9 @@ use bytes::Bytes;
 use muster_channel::{BoxFuture, BoxStream, Random};
 use muster_model::agent::{AttemptKey, FoundStep, Input, NO_END, StepKey, SupervisorState};
 use muster_noded::{Ending, JobUser, Load, News, SpoolWork, Steps};
-use muster_proto::durable::EndCause;
+use muster_proto::durable::{EndCause, GpuHealth};
 use muster_proto::wire::{BroadcastDone, BroadcastStart, LaunchStep, PidInfo, PrepareAttempt};
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 
 use super::clock::now_ms;
 use super::machine::{Machine, Work};
@@ -212,6 +212,14 @@ impl Steps for SimSteps {
 
     fn broadcast(&self, _: JobUser, _: BroadcastStart, _: mpsc::Receiver<Bytes>) -> BoxFuture<'_, BroadcastDone> {
         Box::pin(std::future::ready(BroadcastDone { message: "not simulated".into(), error: 1 }))
+    }
+
+    fn quiet_time(&self, step: StepKey) -> BoxFuture<'_, Option<Duration>> {
+        Box::pin(std::future::ready(Some(Duration::from_millis(self.machine.quiet_ms(step, now_ms())))))
+    }
+
+    fn gpu_health(&self) -> Option<watch::Receiver<GpuHealth>> {
+        Some(self.machine.gpus.subscribe())
     }
 
     fn load(&self) -> Load {

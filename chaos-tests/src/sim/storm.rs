@@ -34,6 +34,7 @@ pub(super) enum Undo {
     ClockBack(String, i64),
     StartMunged(String),
     HealSpool(String),
+    Answer(String),
     Nothing,
 }
 
@@ -224,6 +225,7 @@ impl Storm {
             Undo::ReplaceDisk(name) => self.replace_disk(sim, now_ms, name),
             Undo::NormalDisk(name) => self.world.disks[name].set_sync_ms(0),
             Undo::HealSpool(name) => self.world.machines[name].set_spool_hung(false),
+            Undo::Answer(name) => self.world.machines[name].set_silent(false),
             Undo::StartMunged(name) => self.world.munged[name].set_dead(false),
             Undo::ClockBack(name, ms) => {
                 self.world.skews[name].fetch_sub(*ms, Ordering::Relaxed);

@@ -75,6 +75,19 @@ impl Storm {
                 self.world.machines[&self.node(node)].set_spool_hung(true);
                 vec![Undo::HealSpool(self.node(node))]
             }
+            What::SilentNode(node) => {
+                self.world.machines[&self.node(node)].set_silent(true);
+                vec![hold(sim, self.everybody_but(&self.node(node))), Undo::Answer(self.node(node))]
+            }
+            What::LoseGpu(node) => {
+                self.world.machines[&self.node(node)].gpus.send_modify(|health| health.lost = "GPU 0 is lost".into());
+                vec![Undo::Nothing]
+            }
+            What::BreakNode(node) => {
+                self.world.machines[&self.node(node)].break_down();
+                vec![Undo::Nothing]
+            }
+            What::HangScript | What::FailScript => self.strike_script(now_ms, what),
             What::MoveControllers => {
                 self.world.replica_port.fetch_add(1, Ordering::Relaxed);
                 self.strike(sim, now_ms, What::CrashAll)

@@ -10,6 +10,7 @@ use muster_raft_store::{Replica, Role};
 use super::proof::Proofs;
 use super::seats::{Committed, attempt, look};
 use super::states::OLD_PROGRAMS_SERVED;
+use super::training::watch::TrainingWatch;
 use super::world::World;
 use crate::oracle::Limit;
 
@@ -38,6 +39,7 @@ pub(crate) struct Watch {
     /// Since when there is no leader.
     leaderless_ms: Option<u64>,
     proofs: Proofs,
+    training: TrainingWatch,
     /// All attempts that were in an applied state.
     pub(crate) committed: Committed,
     /// Violations.
@@ -64,6 +66,7 @@ impl Watch {
             came_back: BTreeMap::new(),
             leaderless_ms: None,
             proofs: Proofs::new(world),
+            training: TrainingWatch::default(),
             committed: Committed::new(),
             breaches: BTreeSet::new(),
             reached: BTreeMap::new(),
@@ -92,6 +95,7 @@ impl Watch {
             self.note_log(&name, &replica);
             self.note_fences(&replica);
             self.note_changes(&name, &replica);
+            self.note_training(now_ms, &replica);
             let rarely = self.looks.is_multiple_of(CHECK_EVERY);
             self.breaches.extend(self.proofs.look(now_ms, &replica, rarely));
             if rarely {
@@ -103,6 +107,16 @@ impl Watch {
 
     fn count(&mut self, what: &'static str) {
         *self.reached.entry(what).or_default() += 1;
+    }
+
+    fn note_training(&mut self, now_ms: u64, replica: &Replica) {
+        if self.world.shape.training.is_none() || !replica.leadership().borrow().leads() {
+            return;
+        }
+        let oracle = self.world.oracle.clone();
+        let reached =
+            look(replica, |cluster| self.training.look(cluster, &mut oracle.seen().training, now_ms, LOOK_MS));
+        reached.into_iter().for_each(|what| self.count(what));
     }
 
     /// Replicas at the same index must always have the same state.

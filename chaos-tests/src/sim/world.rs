@@ -137,7 +137,8 @@ impl World {
         let own = || Arc::new(AtomicI64::new(skew_ms(self.seed, host) + self.shape.clock_ahead_ms()));
         let skew = self.skews.get(host).cloned().unwrap_or_else(own);
         let random = self.random(host, start);
-        Platform { net: Arc::new(SimNet), wall_ms: clock::wall(skew), random, free_memory_mib: Arc::new(|| None) }
+        let net = Arc::new(SimNet { machines: self.machines.clone() });
+        Platform { net, wall_ms: clock::wall(skew), random, free_memory_mib: Arc::new(|| None) }
     }
 
     fn random(&self, host: &str, start: u64) -> Random {

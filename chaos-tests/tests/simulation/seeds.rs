@@ -75,6 +75,12 @@ fn jobs_keep_to_their_racks_while_nodes_come_and_go() {
 }
 
 #[test]
+fn a_job_that_asks_for_it_recovers_from_every_fault() {
+    let said = twice(first_seed(), &["--training", "--leases"]) + &once(first_seed(), &["--training", "--fencing"]);
+    assert!(count(&said, "silent nodes") > 0, "{said}");
+}
+
+#[test]
 fn a_thousand_nodes_return_without_log_entries_and_none_is_lost_in_a_storm() {
     let said = once(first_seed(), &["--crowd", "--nodes", "1000"]);
     assert!(count(&said, "return: log entries") <= 10, "{said}");

@@ -19,6 +19,7 @@ mod scaler;
 mod site;
 mod status;
 mod submitter;
+mod trainer;
 mod wishes;
 mod writer;
 
@@ -97,11 +98,13 @@ pub(crate) async fn run(world: World, stage: Stage) -> turmoil::Result {
         (0..world.shape.submitters).map(|at| tokio::spawn(submitter::run(world.clone(), at))).collect();
     // These rely on what was acknowledged.
     if !world.shape.restore {
-        users.extend([
-            tokio::spawn(writer::run_user(world.clone())),
-            tokio::spawn(writer::run_operator(world.clone())),
-            tokio::spawn(repeater::run(world.clone())),
-        ]);
+        users.push(tokio::spawn(writer::run_user(world.clone())));
+        users.push(match world.shape.training {
+            Some(training) => tokio::spawn(trainer::run(world.clone(), training)),
+            // It drains nodes, which then would not be kept for a job.
+            None => tokio::spawn(writer::run_operator(world.clone())),
+        });
+        users.push(tokio::spawn(repeater::run(world.clone())));
     }
     users.extend([
         tokio::spawn(administrator::run(world.clone())),

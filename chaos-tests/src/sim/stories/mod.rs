@@ -5,6 +5,7 @@
 
 mod a_clock_put_right_as_others_are_asked;
 mod a_damaged_log;
+mod a_job_that_recovers;
 mod a_leader_ahead_of_its_time;
 mod a_leader_dies_and_nothing_else;
 mod a_leader_restarted_on_old_state;
@@ -39,6 +40,7 @@ mod witnesses;
 use super::bmc::Manner;
 use super::faults::{Fault, What};
 use super::moment::{Moment, Step};
+use super::training::Training;
 
 /// See the module.
 #[derive(Debug, PartialEq, Eq)]
@@ -61,6 +63,8 @@ pub struct Story {
     pub(super) accounts: bool,
     /// Whether there are power budgets.
     pub(super) budgets: bool,
+    /// A job that recovers by itself.
+    pub(super) training: Option<Training>,
     /// Faults, in order of time.
     pub(super) faults: &'static [Fault],
     /// More faults, which begin when the condition is true.
@@ -91,9 +95,17 @@ pub(super) struct Devices {
 }
 
 /// All stories.
-pub const ALL: [&Story; 47] = [
+pub const ALL: [&Story; 55] = [
     &a_clock_put_right_as_others_are_asked::STORY,
     &a_damaged_log::STORY,
+    &a_job_that_recovers::SILENT_NODE,
+    &a_job_that_recovers::SILENT_NODE_WITHOUT_BMC,
+    &a_job_that_recovers::RANKS_NOTICE_FIRST,
+    &a_job_that_recovers::GPU_AND_HANG,
+    &a_job_that_recovers::DAEMONS_RESTART,
+    &a_job_that_recovers::HOPELESS,
+    &a_job_that_recovers::BAD_NODE,
+    &a_job_that_recovers::ONE_USER,
     &a_leader_ahead_of_its_time::STORY,
     &a_leader_dies_and_nothing_else::STORY,
     &a_leader_restarted_on_old_state::STORY,
@@ -152,6 +164,7 @@ const PLAIN: Story = Story {
     gangs: false,
     accounts: false,
     budgets: false,
+    training: None,
     faults: &[],
     then: None,
     repeats: false,

@@ -1,0 +1,64 @@
+//! Looks at a replica's state for what has become of the job, and of nodes that fail jobs.
+
+use std::collections::BTreeSet;
+
+use muster_model::cluster::{Cluster, Job};
+use muster_proto::durable::{FaultKind, Interruption};
+
+use super::{JOB_NODES, SLURMD_TIMEOUT_S};
+use crate::oracle::training::TrainingSeen;
+use crate::sim::states;
+
+#[derive(Default)]
+pub(in crate::sim) struct TrainingWatch {
+    /// What was counted, with the number of its attempt or its node.
+    counted: BTreeSet<(u32, &'static str)>,
+}
+
+impl TrainingWatch {
+    /// Looks at the leader's state, which is `every_ms` later than at the last look. Returns the states that are new.
+    pub(in crate::sim) fn look(
+        &mut self,
+        cluster: &Cluster,
+        seen: &mut TrainingSeen,
+        now_ms: u64,
+        every_ms: u64,
+    ) -> Vec<&'static str> {
+        let mut reached = Vec::new();
+        for node in cluster.nodes.iter() {
+            if node.faults().iter().any(|fault| fault.kind() == FaultKind::FailedJobs) {
+                seen.drained.insert(node.name().to_owned());
+                reached.push((node.index(), states::DRAINED_FOR_FAILURES));
+            }
+        }
+        if let Some(job) = seen.sluid.and_then(|sluid| cluster.jobs.get(sluid)) {
+            if let Some(last) = job.row.recovery.as_ref().and_then(|recovery| recovery.last.as_ref()) {
+                seen.ended_as_hung.extend((last.kind() == FaultKind::Hang).then_some(last.attempt));
+                reached.extend(state_of(last).map(|state| (last.attempt, state)));
+            }
+            if waits_beside_idle_nodes(cluster, job) {
+                match seen.needless_waits.last_mut().filter(|(_, to_ms)| *to_ms + every_ms >= now_ms) {
+                    Some((_, to_ms)) => *to_ms = now_ms,
+                    None => seen.needless_waits.push((now_ms, now_ms)),
+                }
+            }
+        }
+        reached.into_iter().filter(|it| self.counted.insert(*it)).map(|(_, state)| state).collect()
+    }
+}
+
+fn state_of(interruption: &Interruption) -> Option<&'static str> {
+    let noticed_ms = interruption.ended_ms.saturating_sub(interruption.began_ms);
+    match interruption.kind() {
+        FaultKind::Silence if noticed_ms < u64::from(SLURMD_TIMEOUT_S) * 1_000 => Some(states::EARLY_RESTARTS),
+        FaultKind::Gpu => Some(states::RESTARTS_FOR_GPUS),
+        FaultKind::Hang => Some(states::RESTARTS_AFTER_HANGS),
+        FaultKind::Exit => Some(states::RESTARTS_AFTER_EXITS),
+        _ => None,
+    }
+}
+
+fn waits_beside_idle_nodes(cluster: &Cluster, job: &Job) -> bool {
+    let idle = cluster.nodes.iter().filter(|node| node.is_usable() && node.allocations.is_empty());
+    job.newest_attempt().is_some() && job.is_startable() && idle.count() >= JOB_NODES as usize
+}
