@@ -8,6 +8,8 @@
 
 MACHINE=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/machine
 SLURMD_TIMEOUT=10
+# More lines of slurm.conf, which stand before those of the nodes.
+MACHINES_CONF=''
 # A line of fence.conf. On a busy host an agent may not finish in time.
 RETRY='FenceRetry=2 FenceRetryMax=2'
 # The keys of a line of fence.conf for the BMCs. Without power_wait=0 the agent sleeps for two seconds after each order.
@@ -81,9 +83,21 @@ TaskPlugin=task/none
 SlurmdTimeout=$SLURMD_TIMEOUT
 ReturnToService=2
 $(tls_lines)
+$MACHINES_CONF
 NodeName=n[1-$1] NodeAddr=10.77.0.[11-$((10 + $1))] CPUs=1
 PartitionName=debug Nodes=n[1-$1] Default=YES
 CONF
+}
+
+# add_gpus COUNT: before start_machines. Each machine gets a GPU, which is the file $DIR/dev/gpu-NODE.
+add_gpus() {
+  local i
+  mkdir -p "$DIR/dev"
+  MACHINES_CONF+=$'\nGresTypes=gpu\nNodeName=DEFAULT Gres=gpu:1'
+  for ((i = 1; i <= $1; i++)); do
+    ln -s /dev/full "$DIR/dev/gpu-n$i"
+    echo "NodeName=n$i Name=gpu File=$DIR/dev/gpu-n$i"
+  done >"$DIR/etc/gres.conf"
 }
 
 make_machine() {
