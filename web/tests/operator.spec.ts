@@ -43,6 +43,17 @@ test("an administrator drains and resumes a list of nodes", async ({ page }) => 
   expect(sh("sinfo -hR")).toBe("");
 });
 
+test("a job and its node name the fault that has ended it", async ({ page }) => {
+  const job = sh("batch alice -w n4 --no-requeue");
+  await eventually(`job_state ${job}`).toBe("RUNNING");
+  sh("scontrol update NodeName=n4 State=DOWN Reason=smoke");
+  await logIn(page, "root", `jobs/${job}`);
+  await expect(card(page, "What happened")).toContainText("node n4 was set DOWN (smoke)");
+  await visit(page, "nodes/n4");
+  await expect(card(page, "Last faults")).toContainText("was set DOWN (smoke)");
+  sh("scontrol update NodeName=n4 State=RESUME");
+});
+
 test("an operator makes and deletes a reservation", async ({ page }) => {
   await logIn(page, "carol", "reservations");
   const fields = { Name: "course", "Nodes, or how many": "n[3-4]", Minutes: "90", Users: "alice, bob" };

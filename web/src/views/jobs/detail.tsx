@@ -29,6 +29,7 @@ const TEXTS = {
   resv_name: "Reservation",
   comment: "Comment",
   admin_comment: "Administrator's comment",
+  failed_node: "Failed node",
   command: "Command",
   current_working_directory: "Directory",
   stdout_expanded: "Output",
@@ -77,6 +78,7 @@ function QueuedJob({ id, job, page }: { id: string; job: FullJob } & Paged) {
       ) : (
         !isArray && <JobUsage key={job.job_state[0]} id={id} isLive={isLive} />
       )}
+      {!isArray && !isIn(job, "PENDING") && wasInterrupted(job) && <Interruptions id={id} />}
       <Card title="Details">
         <Facts of={factsOf(job)} />
       </Card>
@@ -123,6 +125,20 @@ function Why({ id, reason }: { id: string; reason: string }) {
           </>
         )}
       </Loaded>
+    </Card>
+  );
+}
+
+const wasInterrupted = (job: FullJob) => job.restart_cnt > 0 || isIn(job, "NODE_FAIL", "FAILED");
+
+function Interruptions({ id }: { id: string }) {
+  const causes = useQuery<Explanation>(muster(["job", id, "why"]), "jobs").data?.causes ?? [];
+  if (!causes.length) return null;
+  return (
+    <Card title="What happened">
+      {causes.map((cause) => (
+        <p class="note amber">{cause}</p>
+      ))}
     </Card>
   );
 }

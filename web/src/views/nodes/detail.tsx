@@ -9,6 +9,7 @@ import { link } from "../../parts/route";
 import { Table } from "../../parts/table";
 import { BRIEF_COLUMNS, idOf, type Job, JOB_FIELDS } from "../jobs/job";
 import { FenceAction, NodeActions } from "./actions";
+import { NodeFaults } from "./faults";
 import { Allocation, gpuCount, type Node, NodeState } from "./node";
 
 interface FullNode extends Node {
@@ -78,6 +79,7 @@ export function NodeDetail({ name }: { name: string }) {
                 </>
               )}
             </Loaded>
+            <NodeFaults name={name} />
             <Card title="Details">
               <Facts of={factsOf(node)} />
             </Card>
