@@ -24,7 +24,7 @@ PACKAGES_TEST+=(runc busybox-static)
 # Scenarios read the pages of metrics. They also need promtool: see need_promtool.
 PACKAGES_TEST+=(curl)
 # deploy/lint.
-PACKAGES_TEST+=(git shellcheck python3 pyflakes3)
+PACKAGES_TEST+=(git shellcheck python3 pyflakes3 mypy)
 # The scenario of the public surface reads JSON.
 PACKAGES_TEST+=(jq)
 # A C module for the scripts of a site.
