@@ -8,20 +8,16 @@ need cc
 start_site plain 'PartitionName=all Nodes=ALL' SlurmctldParameters=muster_gpu_faults \
   'NodeName=g1 NodeAddr=127.0.0.1 Port=7009 CPUs=4 RealMemory=8000'
 cc -shared -fPIC -o libnvidia-ml.so.1 "$SCENARIOS/steps/gpu-library.c" || exit 1
-mount -t tmpfs devices /dev/shm
 mkdir devices && mount --rbind /dev devices && mount -t tmpfs dev /dev || exit 1
 ln -s "$WORK"/devices/* /dev/
 mknod -m 666 /dev/nvidia1 c 1 7
 sed -i 's/^NodeName=g1 .*/& Gres=gpu:1/' "$SLURM_CONF"
 echo 'NodeName=g1 Name=gpu File=/dev/nvidia1' >>"$DIR/etc/gres.conf"
 must scontrol reconfigure
-restart() {
-  LD_LIBRARY_PATH=$WORK restart_node g1
-  await 15 'idle none' state
-}
 state() { sinfo -h -p all -n g1 -o '%T %E'; }
 await 10 "*needs a restart*" muster config drift
-restart
+LD_LIBRARY_PATH=$WORK restart_node g1
+await 15 'idle none' state
 
 echo 13 >"$DIR/xid"
 await 15 '*Xid 13, which is not in muster_gpu_faults*' cat "$DIR/log/g1.out"
