@@ -49,7 +49,7 @@ machine n1 off
 transcript security 'Set up TLS with files'
 VARYING=$NUMBERS transcript security 'Renew the certificates'
 await 30 'down\*' sinfo -h -n n1 -o %T
-transcript failed-nodes 'See that a node is lost'
+VARYING='s/took [0-9]+ s/took N s/' transcript failed-nodes 'See that a node is lost'
 transcript failed-nodes 'Confirm that a node is off'
 cancel "$JOB"
 VARYING=$HOST transcript monitor Audit
