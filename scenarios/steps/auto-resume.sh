@@ -17,7 +17,8 @@ echo SlurmctldParameters=enable_expedited_requeue >>"$SLURM_CONF"
 must scontrol reconfigure
 
 resuming() { new_job alice --auto-resume "$@"; }
-hung=$(resuming -o hung.out --hang-timeout=0:05 --wrap '[ -n "$SLURM_RESTART_COUNT" ] || srun sleep 1000')
+hung=$(resuming -o hung.out --hang-timeout=0:05 \
+  --wrap '[ -n "$SLURM_RESTART_COUNT" ] || srun sleep 1000; until grep -q "Run 1" hung.out; do touch $MUSTER_PROGRESS_FILE; sleep 0.2; done')
 watched=(--hang-timeout=0:08 -o 'lively-%j.out')
 prints=$(new_job alice "${watched[@]}" --wrap 'for i in $(seq 30); do echo $i; sleep 0.5; done')
 step_prints=$(new_job alice "${watched[@]}" -N2 --wrap 'srun sh -c "for i in \$(seq 30); do [ \$SLURM_PROCID = 0 ] || echo; sleep 0.5; done"')
