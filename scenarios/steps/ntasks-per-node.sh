@@ -7,8 +7,8 @@ start_site steps
 
 expect "0:n1:0 1:n1:1 2:n2:0 3:n2:1 4:n3:0 5:n3:1" "$(layout -N3 --ntasks-per-node=2)" "-N3 --ntasks-per-node=2"
 expect "0:n1:0 1:n1:1 2:n1:2 3:n2:0 4:n2:1 5:n2:2 6:n3:0 7:n3:1" "$(layout -n8 --ntasks-per-node=3)" "-n8 --ntasks-per-node=3"
-expect "0:n1:0 1:n1:1 2:n1:2 3:n1:3 4:n2:0" "$(layout -N2 -n5 --ntasks-per-node=3)" "-N2 -n5 --ntasks-per-node=3"
-expect "srun: warning: can't honor --ntasks-per-node set to 3 which doesn't match the requested tasks 5 with the number of requested nodes 2. Ignoring --ntasks-per-node." "$(grep -v -e 'queued and waiting' -e 'has been allocated' .err)" "its warning"
+expect "0:n1:0 1:n1:1 2:n1:2 3:n2:0 4:n2:1" "$(layout -N2 -n5 --ntasks-per-node=3)" "-N2 -n5 --ntasks-per-node=3"
+expect "" "$(grep -v -e 'queued and waiting' -e 'has been allocated' .err)" "its warnings"
 j=$(new_job alice -N2 --ntasks-per-node=3 -o out --wrap 'echo $SLURM_NTASKS $SLURM_NTASKS_PER_NODE $SLURM_TASKS_PER_NODE; srun bash -c "echo \$SLURMD_NODENAME" | sort | uniq -c | xargs')
 await_end "$j"
 expect "6 3 3(x2)~3 n1 3 n2~" "$(tr '\n' '~' <out)" "sbatch -N2 --ntasks-per-node=3"

@@ -76,28 +76,8 @@ pub(super) fn draft(parsed: &Parsed, variables: &Variables, inside: &Inside) -> 
         draft.choose_cpus()?;
     }
     launch::complete(&mut draft, &parsed.operands)?;
-    reconcile_tasks(&mut draft);
+    sizing::reconcile_tasks(&mut draft);
     Ok(draft)
-}
-
-/// Decides between `--ntasks` and `--ntasks-per-node` if they do not agree.
-fn reconcile_tasks(draft: &mut Draft) {
-    let is_given = |name| draft.is_given(name, Source::CommandLine);
-    let replaces_tasks = is_given("ntasks-per-node") && !is_given("ntasks");
-    let request = &mut draft.job.request;
-    let (tasks, per_node, nodes) = (request.ntasks, request.ntasks_per_node, request.min_nodes);
-    if replaces_tasks {
-        (request.ntasks, request.ntasks_set) = (0, false);
-    } else if tasks > per_node
-        && request.max_nodes <= nodes
-        && ![0, tasks].contains(&nodes.min(tasks).saturating_mul(per_node))
-    {
-        crate::connect::Reporter::new("srun").bare(&format!(
-            "srun: warning: can't honor --ntasks-per-node set to {per_node} which doesn't match the requested tasks \
-             {tasks} with the number of requested nodes {nodes}. Ignoring --ntasks-per-node."
-        ));
-        request.ntasks_per_node = 0;
-    }
 }
 
 /// A step, and what is known of it before it is made.
@@ -189,6 +169,17 @@ impl StepDraft {
             self.spec.min_nodes = if self.nodes == 0 { nodes } else { self.nodes };
             self.spec.ntasks = rule.tasks(&self.spec, granted);
         }
+        self
+    }
+
+    /// From outside of its job, a step inherits no size. It has one task on each node that its options leave.
+    pub(super) fn sized_from_outside(mut self, granted: &Granted) -> Self {
+        if self.rule.is_some() {
+            return self.sized_by(granted);
+        }
+        self.spec.min_nodes = sizing::nodes_left(&self.spec, &granted.info.nodes);
+        self.spec.max_nodes = 0;
+        self.spec.ntasks = self.spec.min_nodes.saturating_mul(self.spec.ntasks_per_node.max(1));
         self
     }
 

@@ -1,9 +1,13 @@
-//! Options that size a step by the cores and GPUs of its job. Source: srun(1).
+//! Options that size a step by the nodes, cores and GPUs of its job. Sources: srun(1), and the answers that `deploy/sweep` compares.
 
+use std::collections::BTreeSet;
+
+use muster_dialect::hostlist;
 use muster_dialect::tres::GPU;
 use muster_fields::request::gpu_count;
 use muster_proto::durable::{NodeAllocation, StepSizing, StepSpec};
 
+use crate::connect::Reporter;
 use crate::request::{Draft, Granted, Source};
 
 /// Without `--ntasks`: how the number of tasks follows from the allocation.
@@ -57,6 +61,42 @@ fn usable_cpus(spec: &StepSpec, node: &NodeAllocation) -> u32 {
         .into_iter()
         .filter(|cpus| *cpus != 0)
         .fold(node.task_cpus(), |most, cpus| most.min(cores.saturating_mul(cpus)))
+}
+
+/// Decides between `--ntasks` and `--ntasks-per-node` if they do not agree.
+pub(super) fn reconcile_tasks(draft: &mut Draft) {
+    let is_given = |name| draft.is_given(name, Source::CommandLine);
+    // The tasks of the job were meant for all of its nodes.
+    let replaces_tasks = is_given("nodes") && !is_given("ntasks");
+    let request = &mut draft.job.request;
+    let (tasks, per_node) = (request.ntasks, request.ntasks_per_node);
+    let nodes = request.max_nodes.max(request.min_nodes);
+    if per_node == 0 || nodes == 0 {
+        return;
+    }
+    if replaces_tasks {
+        request.ntasks = 0;
+        request.ntasks_set = false;
+    } else if tasks > nodes.saturating_mul(per_node) {
+        Reporter::new("srun").bare(&format!(
+            "srun: warning: can't honor --ntasks-per-node set to {per_node} which doesn't match the requested tasks \
+             {tasks} with the maximum number of requested nodes {nodes}. Ignoring --ntasks-per-node."
+        ));
+        request.ntasks_per_node = 0;
+    }
+}
+
+/// How many nodes a step gets that names no number of nodes or tasks. `of_job` is a host list.
+pub(super) fn nodes_left(spec: &StepSpec, of_job: &str) -> u32 {
+    let names = |list: &str| hostlist::parse(list).unwrap_or_default().into_iter().collect::<BTreeSet<_>>();
+    let count = if !spec.nodes.is_empty() {
+        names(&spec.nodes).len()
+    } else if spec.ntasks_per_node != 0 {
+        1
+    } else {
+        names(of_job).difference(&names(&spec.excluded_nodes)).count().saturating_sub(spec.relative as usize)
+    };
+    u32::try_from(count).unwrap_or(u32::MAX).max(1)
 }
 
 /// Completes a step that has its devices. In a job of its own, most of these options have already sized the job.

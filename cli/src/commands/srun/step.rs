@@ -63,7 +63,7 @@ pub(super) async fn run_inside(
     }
     if !step.is_sized() {
         match job_now(&reach.client, job_id).await {
-            Ok(now) => step = step.sized_by(&granted(job_id, now)),
+            Ok(now) => step = step.sized_from_outside(&granted(job_id, now)),
             Err(refusal) => return expired(job_id, &refusal, reporter),
         }
     }
