@@ -37,6 +37,9 @@ static NAMESPACE_SCRIPTS: Lane = Lane::new("job_container.conf", STARTS_MAX);
 static HEALTH_CHECK: Lane = Lane::new("HealthCheckProgram", STARTS_MAX);
 static REBOOT: Lane = Lane::new("RebootProgram", 1);
 
+/// With `PrologFlags=Serial`, a prolog or an epilog runs only while it holds this. The others wait in the order of their arrival.
+static TURN: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
+
 type Variables = Vec<(String, String)>;
 
 /// The site's programs, as configured.
@@ -54,6 +57,8 @@ pub struct Hooks {
     pub prolog: Vec<String>,
     /// `Epilog`, in the same form.
     pub epilog: Vec<String>,
+    /// `PrologFlags=Serial`.
+    pub is_serial: bool,
     /// `PrologTimeout`.
     pub prolog_timeout_s: Option<u32>,
     /// `EpilogTimeout`.
@@ -119,8 +124,8 @@ impl HookContext<'_> {
         node.identity().into_iter().chain([("PATH", PATH.to_owned())]).map(owned).collect()
     }
 
-    /// Runs the programs line by line, and those of one pattern by name. Stops at the first that fails, and returns the node's
-    /// drain reason.
+    /// Runs the programs line by line, and those of one pattern in the reverse order of their names, as Slurm does. Stops at the
+    /// first that fails, and returns the node's drain reason.
     pub(crate) async fn run(&self, hook: Hook, prepare: &PrepareAttempt) -> Result<(), String> {
         let (patterns, timeout_s, name, callback) = match hook {
             Hook::Prolog => (&self.hooks.prolog, self.hooks.prolog_timeout_s, "Prolog", Callback::JobProlog),
@@ -133,12 +138,13 @@ impl HookContext<'_> {
             warn!("{name} {what}: {why}");
             format!("{name} error")
         };
+        let _turn = if self.hooks.is_serial { Some(TURN.lock().await) } else { None };
         let ran = self.hooks.plugins.run(callback, prepare, &variables, limit).await;
         ran.map_err(|why| failed("of SPANK plug-ins", why))?;
         for pattern in patterns {
             let copy = pattern.clone();
             let found = shortage::call(lane, pattern, limit, move || programs(&copy)).await;
-            for program in found.map_err(|why| failed(pattern, why.to_string()))? {
+            for program in found.map_err(|why| failed(pattern, why.to_string()))?.into_iter().rev() {
                 let ran = run(lane, &program, &variables, limit).await;
                 ran.map_err(|why| failed(&program.to_string_lossy(), why))?;
                 info!("{} succeeded", program.display());

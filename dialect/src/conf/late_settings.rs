@@ -58,6 +58,7 @@ const ALL: &[LateSetting] = &[
     key("Exclusive=TOPO", 10, |config| config.partitions.iter().any(|it| it.exclusive_topo)),
     key("AcctGatherEnergyType", 10, |config| config.plugins("AcctGatherEnergyType").iter().any(|it| it != "none")),
     key("witnesses beside fence agents", 11, |config| config.fence.is_implied_beside_agents),
+    key("PrologFlags=Serial", 11, |config| config.scripts.prolog_flags.serial).at_once(),
     key("muster_gpu_faults", 11, |config| config.has_word(&GPU_FAULTS)),
     key("muster_suspect_nodes", 11, |config| config.has_word(&SUSPECT_NODES)),
 ];

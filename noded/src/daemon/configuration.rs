@@ -281,6 +281,7 @@ impl Configuration {
             node_cpus: self.node.cpus,
             prolog: scripts.prolog.clone(),
             epilog: scripts.epilog.clone(),
+            is_serial: scripts.prolog_flags.serial,
             prolog_timeout_s: scripts.prolog_timeout_s,
             epilog_timeout_s: scripts.epilog_timeout_s,
             task_prolog: scripts.task_prolog.clone(),

@@ -144,7 +144,9 @@ impl Supervisors {
             if hook == Hook::Epilog {
                 namespace.end().await;
             }
-            let failure = match site.run(hook, &prepare).await {
+            let ran = site.run(hook, &prepare).await;
+            let has_prolog_failed = hook == Hook::Prolog && ran.is_err();
+            let failure = match ran {
                 Ok(()) if hook == Hook::Prolog => namespace.create().await.err(),
                 ran => ran.err(),
             };
@@ -154,6 +156,10 @@ impl Supervisors {
                     Hook::Epilog => Input::EpilogEnded { attempt, failure },
                 })
                 .await;
+            if has_prolog_failed {
+                // It takes back what the prolog has set up. The node is being drained, so the result changes nothing.
+                let _ = site.run(Hook::Epilog, &prepare).await;
+            }
         });
     }
 
