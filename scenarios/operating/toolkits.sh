@@ -37,7 +37,7 @@ run_on_node() {
 }
 
 start_cluster slinky
-run_on_node -Z --conf-server localhost:6817 --conf Features=dyn
+run_on_node -Z --conf-server localhost:6817 --conf 'Features=dyn Topology='
 
 start_cluster cyclecloud
 cp "$SLURM_CONF" "$DIR/hosts/n1/slurm"

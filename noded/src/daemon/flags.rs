@@ -85,7 +85,9 @@ impl Flags {
                 Short('v') => flags.verbose = flags.verbose.saturating_add(1),
                 Short('Z') => flags.dynamic = true,
                 Long("conf") => {
-                    flags.node_keys = node_keys(&parser.value()?.string()?).map_err(|why| format!("--conf: {why}"))?
+                    flags.node_keys = node_keys(&parser.value()?.string()?).map_err(|why| format!("--conf: {why}"))?;
+                    // Slinky's operator writes the key also for a node without a topology.
+                    flags.node_keys.retain(|key, value| key != "Topology" || !value.is_empty());
                 }
                 Long("conf-server") => flags.conf_server = Some(parser.value()?.string()?),
                 Long("token-file") => flags.token_file = Some(parser.value()?.into()),
