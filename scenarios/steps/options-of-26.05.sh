@@ -15,6 +15,8 @@ submit bob -w n3 --exclusive
 await_state "$JOB" RUNNING
 await 15 "JOBID*$JOB*" env SLURMD_NODENAME=n3 scontrol listjobs
 expect RUNNING "$(squeue -h --only-job-state -j "$JOB" -o %T)"
+must squeue -h --only-job-state -j 99999
+expect "" "$OUT$ERR" "the state of an unknown job"
 expect "$JOB|" "$(as alice squeue -h --notme -o %i)|$(as bob squeue -h --notme -o %i)"
 output -N1 -w 'n[3-4]' --wrap 'printenv SLURM_JOB_NODELIST'
 expect n4 "$OUT" "a node of a pool"

@@ -53,7 +53,12 @@ impl Refusal {
                 error: errno::SLURM_ERROR,
                 filter: FilterNote::default(),
                 before: Vec::new(),
-                text: format!("no answer for {}; {subject} is unknown", minutes(waited.as_secs())),
+                // Tools look for Slurm's words, and take any other error to mean that the job is gone.
+                text: format!(
+                    "{}\nno answer for {}; {subject} is unknown",
+                    errno::SLURM_PROTOCOL_SOCKET_IMPL_TIMEOUT.text(),
+                    minutes(waited.as_secs())
+                ),
             },
             CallError::Credential(why) => Self {
                 error: errno::ESLURM_AUTH_CRED_INVALID,
@@ -112,7 +117,11 @@ impl Refusal {
 }
 
 fn minutes(seconds: u64) -> String {
-    if seconds.is_multiple_of(60) { format!("{} minutes", seconds / 60) } else { format!("{seconds} seconds") }
+    match seconds {
+        60 => "a minute".to_owned(),
+        _ if seconds.is_multiple_of(60) => format!("{} minutes", seconds / 60),
+        _ => format!("{seconds} seconds"),
+    }
 }
 
 /// An answer of another kind than the question's: a controller that is not ours.
@@ -156,9 +165,12 @@ mod tests {
     }
 
     #[test]
-    fn an_unknown_outcome_says_so() {
+    fn an_unknown_outcome_says_so_after_the_words_of_slurm() {
         let refusal = Refusal::of(&CallError::Unknown(GIVE_UP), "whether the job was submitted");
-        assert_eq!(refusal.text, "no answer for 10 minutes; whether the job was submitted is unknown");
+        assert_eq!(
+            refusal.text,
+            "Socket timed out on send/recv operation\nno answer for 10 minutes; whether the job was submitted is unknown"
+        );
     }
 
     #[test]

@@ -31,8 +31,11 @@ pub(super) fn complete(request: &mut Request) -> Result<(), OptionError> {
     if request.options().ntasks_per_gpu != 0 {
         return count_tasks_of_gpus(request, job.max(node.saturating_mul(request.min_nodes.max(1).into())));
     }
-    if let (mib @ 1.., [0, 0, 0, 0]) = (request.mem_per_gres_mib, [job, node, socket, task]) {
-        return refuse(&format!("Requested mem_per_tres=gres:gpu:{mib} but did not request any GPU."));
+    let for_each_gpu = [("cpus", u64::from(request.options().cpus_per_gpu)), ("mem", request.mem_per_gres_mib)];
+    if [job, node, socket, task] == [0; 4]
+        && let Some((what, amount)) = for_each_gpu.into_iter().find(|(_, amount)| *amount != 0)
+    {
+        return refuse(&format!("Requested {what}_per_tres=gres/gpu:{amount} but did not request any GPU."));
     }
     if socket != 0 {
         count_sockets(request, node, socket)?;
@@ -198,7 +201,8 @@ mod tests {
             ("--gpus-per-node=1 --gpus-per-task=2 -n1", "--gpus >= --gpus-per-task"),
             ("--gpus-per-node=2 --gpus-per-task=1 --ntasks-per-node=1 -n2", "differ from --ntasks-per-node"),
             ("-G1 -N2", "--gpus < -N"),
-            ("--mem-per-gpu=300", "did not request any GPU"),
+            ("--mem-per-gpu=300", "mem_per_tres=gres/gpu:300 but did not request any GPU"),
+            ("--cpus-per-gpu=1", "cpus_per_tres=gres/gpu:1 but did not request any GPU"),
             ("-n3 --ntasks-per-gpu=2", "multiple of --ntasks-per-gpu"),
             ("--gpus-per-socket=1 -n1", "requires --sockets-per-node"),
             ("--gpus-per-socket=1 --gpus-per-node=2 --sockets-per-node=1", "differ from --sockets-per-node"),

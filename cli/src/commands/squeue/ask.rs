@@ -52,8 +52,8 @@ async fn jobs(reach: &Reach, query: &ListQuery, options: Options<'_>, listing: &
         ..ListJobs::default()
     };
     let packed = reach.client.packed_jobs(question, &reach.cluster).await?;
-    // A single unknown id is an error. Among several ids it is ignored.
-    if packed.is_empty() && query.jobs.len() == 1 && query.users.is_empty() {
+    // A single unknown id is an error. Among several ids, and with --only-job-state, it is ignored.
+    if packed.is_empty() && query.jobs.len() == 1 && query.users.is_empty() && !query.is_only_state {
         return Err(Refusal::of_failure(errno::ESLURM_INVALID_JOB_ID.code, ""));
     }
     let lines = Lines { packed, query, listing, expands_patterns: options.parsed.has("expand-patterns") };
