@@ -161,7 +161,7 @@ async fn start_task(
         Some(reports) => match reports.next().await {
             Report::Refused(wait_status, why) => return Err(StartFailure::of_job(wait_status, why)),
             Report::Ready(Some(handle)) => {
-                *state.error_file.borrow_mut() = Some(ErrorFile { handle, user: plan.user.clone() });
+                state.set_error_file(ErrorFile { handle, user: plan.user.clone() });
             }
             Report::Ready(None) | Report::Died => {}
         },

@@ -77,7 +77,7 @@ pub(crate) struct StepState {
     /// Only a step with `--mpi` has it.
     pub(crate) exchange: Option<Rc<Exchange>>,
     /// Standard error of the first task, if that is a file.
-    pub(crate) error_file: RefCell<Option<ErrorFile>>,
+    error_file: RefCell<Option<ErrorFile>>,
     /// The process that writes a notice into that file. It belongs to the step, and is not ended with the tasks.
     notice_writer: Cell<Option<i32>>,
     /// Lines for the next writer. There is one at a time.
@@ -248,7 +248,8 @@ impl StepState {
             return;
         }
         match self.is_batch {
-            true => self.notify_user(&format!("{}{text}", notice::prefix())),
+            // The script may not have opened its output yet.
+            true => self.add_to_error_file(&format!("{}{text}", notice::prefix())),
             false => self.outbox.push(from_tasks::Body::Notice(format!("srun: {text}"))),
         }
     }
@@ -258,6 +259,16 @@ impl StepState {
         if self.error_file.borrow().is_none() {
             return self.outbox.push(from_tasks::Body::Notice(line.to_owned()));
         }
+        self.add_to_error_file(line);
+    }
+
+    /// The first task has opened its standard error. The notices that have waited for it are written now.
+    pub(crate) fn set_error_file(&self, file: ErrorFile) {
+        self.error_file.replace(Some(file));
+        self.write_notices();
+    }
+
+    fn add_to_error_file(&self, line: &str) {
         self.waiting_notices.borrow_mut().extend([line, "\n"]);
         self.write_notices();
     }
