@@ -75,7 +75,7 @@ pub fn read_optional_configuration(path: impl AsRef<Path>) -> io::Result<Option<
     }
 }
 
-/// A file like slurm.conf. As in Slurm, blanks may follow the `\` that continues a line.
+/// A file like slurm.conf. As in Slurm, blanks and a comment may follow the `\` that continues a line.
 ///
 /// # Errors
 /// As [`read_text`].
@@ -86,13 +86,20 @@ pub fn read_configuration(path: impl AsRef<Path>) -> io::Result<String> {
     if path.as_ref().extension().is_some_and(|it| it == "lua") {
         return read_text_file(path, OddBytes::Anywhere);
     }
-    let text = read_text_file(path, OddBytes::InComments)?;
-    let line = |line: &str| {
-        let content = line.trim_end();
-        let has_blanks = line[content.len()..].starts_with([' ', '\t']);
-        if has_blanks && content.ends_with('\\') { format!("{content}\n") } else { line.to_owned() }
-    };
-    Ok(text.split_inclusive('\n').map(line).collect())
+    let text = read_text_file(&path, OddBytes::InComments)?;
+    if path.as_ref().extension().is_some_and(|it| it == "yaml") {
+        return Ok(text);
+    }
+    Ok(text.split_inclusive('\n').map(without_tail).collect())
+}
+
+/// A continued line without what follows its `\`. Any other line stays as it is.
+fn without_tail(line: &str) -> String {
+    let backslashes = |text: &str| text.len() - text.trim_end_matches('\\').len();
+    let comment = line.match_indices('#').map(|(at, _)| at).find(|at| backslashes(&line[..*at]).is_multiple_of(2));
+    let content = line[..comment.unwrap_or(line.len())].trim_end();
+    let has_tail = line[content.len()..].starts_with([' ', '\t']);
+    if has_tail && !backslashes(content).is_multiple_of(2) { format!("{content}\n") } else { line.to_owned() }
 }
 
 /// Opens a file for a job's output, and makes the directories above it that are missing.
@@ -125,6 +132,16 @@ mod tests {
         assert_eq!(read(b"a=1 # \xe4\xe4 \xe4\n").unwrap(), "a=1 # ää ä\n");
         assert_eq!(read(b"# old\ra=1\r").unwrap(), "# old\na=1\n");
         assert_eq!(read_text(&b"caf\xe9"[..], 100, OddBytes::Anywhere).unwrap(), "café");
+    }
+
+    #[test]
+    fn blanks_and_a_comment_may_follow_the_backslash_of_a_continued_line() {
+        for line in ["a=1 \\ \n", "a=1 \\\t# one\n", "a=1 \\ # one \\\r\n"] {
+            assert_eq!(without_tail(line), "a=1 \\\n", "{line}");
+        }
+        for line in ["a=1 # one \\ \n", "a=\\#1 \n", "a=1\\\\ # one\n", "a=1 \\\r\n"] {
+            assert_eq!(without_tail(line), line);
+        }
     }
 
     #[test]
