@@ -95,12 +95,18 @@ fn job(columns: &Columns, fields: &[&str], zone: &TimeZone) -> Option<TraceJob> 
         limit_s: get(&["TimelimitRaw"]).and_then(limit).or_else(|| duration_s(get(&["Timelimit"])?)),
         nodes: number(&["AllocNodes", "NNodes", "ReqNodes"]).unwrap_or(0),
         mem_mib: of_tres("mem").and_then(|mem| memory::parse_mib(mem).ok()).unwrap_or(0),
-        gpus: of_tres("gres/gpu").and_then(|count| count.parse().ok()).unwrap_or(0),
+        gpus: of_tres("gres/gpu").and_then(|count| count.parse().ok()).unwrap_or_else(|| typed_gpus(tres)),
         partition: text("Partition"),
         account: text("Account"),
         user: text("User"),
         qos: text("QOS"),
     })
+}
+
+/// The sum of entries such as `gres/gpu:a100=2`.
+fn typed_gpus(tres: &str) -> u64 {
+    let count = |entry: &str| entry.strip_prefix("gres/gpu:")?.rsplit_once('=')?.1.parse().ok();
+    tres.split(',').filter_map(count).fold(0, u64::saturating_add)
 }
 
 /// A date, or seconds since 1970 as `SLURM_TIME_FORMAT=%s` gives them. Of an hour that comes twice, the first is meant.

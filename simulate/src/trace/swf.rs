@@ -2,11 +2,14 @@
 
 use super::{TraceError, TraceJob, lines};
 
+/// Some archives have columns of their own behind these.
+const FIELDS: usize = 18;
+
 pub(super) fn read(text: &str) -> Result<(Vec<TraceJob>, usize), TraceError> {
     let (mut jobs, mut left_out) = (Vec::new(), 0);
     for (at, line) in lines(text).filter(|(_, line)| !line.trim_start().starts_with(';')) {
         let number = |word: &str| word.parse().map_err(|_| TraceError::Line(at, format!("{word:?} is no number")));
-        match job(&line.split_whitespace().map(number).collect::<Result<Vec<_>, _>>()?) {
+        match job(&line.split_whitespace().take(FIELDS).map(number).collect::<Result<Vec<_>, _>>()?) {
             Some(job) => jobs.push(job),
             None => left_out += 1,
         }
