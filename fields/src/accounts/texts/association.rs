@@ -39,6 +39,9 @@ fn modified(cluster: &str, effect: &AccountingEffect) -> String {
 /// `  C = pol        A = physics    U = alice    `
 pub fn deleted(cluster: &str, effect: &AccountingEffect) -> String {
     let AccountingEffect { account, user, .. } = effect;
+    if user.is_empty() {
+        return modified(cluster, effect);
+    }
     format!("  C = {cluster:<10} A = {account:<10} U = {user:<9}{}\n", partition(effect))
 }
 

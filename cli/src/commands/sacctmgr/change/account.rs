@@ -2,10 +2,10 @@
 
 use muster_fields::accounts::texts::account::added_text;
 use muster_fields::accounts::texts::{association, lines};
-use muster_fields::accounts::{Conditions, Key, select};
+use muster_fields::accounts::{Conditions, Directory, Key, select};
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::accounting_effect::Kind;
-use muster_proto::durable::{AssociationFilter, ModifyAccounts};
+use muster_proto::durable::{AccountingEffect, AssociationFilter, AssociationRow, ModifyAccounts, ModifyUsers};
 
 use super::super::parse;
 use super::super::parse::account::CONDITIONS;
@@ -14,9 +14,12 @@ use super::super::parse::statement::Statement;
 use super::super::parse::word::Word;
 use super::super::session::Session;
 use super::super::stop::Stop;
+use super::members;
 
 const OF_ACCOUNTS: [Key; 6] =
     [Key::Names, Key::Descriptions, Key::Organizations, Key::Parents, Key::DefaultQos, Key::Qos];
+/// With one of these, `delete` is about associations.
+const OF_ASSOCIATIONS: [Key; 6] = [Key::Clusters, Key::Parents, Key::Users, Key::Partitions, Key::DefaultQos, Key::Qos];
 
 pub(in super::super) fn add(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let change = parse::account::add(words, session.cluster())?;
@@ -41,9 +44,21 @@ pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Resu
     let of_account = change.description.is_some() || change.organization.is_some();
     let of_associations = change.settings.is_some() || change.parent.is_some() || change.reset_usage;
     let nothing = association::nothing_modified("account", of_account, of_associations);
-    let accounts = named(session, &conditions, &nothing)?;
-    change.filter = Some(AssociationFilter { accounts, ..AssociationFilter::default() });
-    let plan = session.plan(vec![Change::ModifyAccounts(change)], "")?;
+    let changes = if conditions.names_any(&[Key::Users]) && !of_account && change.parent.is_none() {
+        let directory = session.directory()?;
+        let of_users =
+            ModifyUsers { settings: change.settings, reset_usage: change.reset_usage, ..ModifyUsers::default() };
+        let each = |filter| Change::ModifyUsers(ModifyUsers { filter: Some(filter), ..of_users.clone() });
+        members::filters(&directory, &chosen(&directory, &conditions)).into_iter().map(each).collect()
+    } else {
+        let accounts = named(session, &conditions, &nothing)?;
+        change.filter = Some(AssociationFilter { accounts, ..AssociationFilter::default() });
+        vec![Change::ModifyAccounts(change)]
+    };
+    if changes.is_empty() {
+        return Err(Stop::told(nothing));
+    }
+    let plan = session.plan(changes, "")?;
     if plan.effects.all.is_empty() {
         return Err(Stop::told(nothing));
     }
@@ -56,8 +71,11 @@ pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Resu
 
 pub(in super::super) fn delete(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let conditions = read_conditions(words, CONDITIONS, Key::Names)?;
-    if !conditions.names_any(&OF_ACCOUNTS) {
+    if !conditions.names_any(&OF_ACCOUNTS) && !conditions.names_any(&[Key::Users, Key::Partitions]) {
         return Err(Stop::no_conditions());
+    }
+    if conditions.names_any(&OF_ASSOCIATIONS) {
+        return delete_associations(session, &conditions);
     }
     let accounts = named(session, &conditions, " Nothing deleted")?;
     let filter = AssociationFilter { accounts: accounts.clone(), ..AssociationFilter::default() };
@@ -70,6 +88,36 @@ pub(in super::super) fn delete(session: &Session, words: &[Word]) -> Result<(), 
         true => Err(Stop::told(" Nothing deleted")),
         false => plan.commit(&format!(" Deleting accounts...\n{}", lines(&deleted))),
     }
+}
+
+/// An account goes with its own association.
+fn delete_associations(session: &Session, conditions: &Conditions) -> Result<(), Stop> {
+    let directory = session.directory()?;
+    let rows = chosen(&directory, conditions);
+    if rows.is_empty() {
+        return Err(Stop::told(" Nothing deleted"));
+    }
+    let accounts: Vec<String> = rows.iter().filter(|row| row.user.is_empty()).map(|row| row.account.clone()).collect();
+    let of_others: Vec<AssociationRow> = rows.iter().filter(|row| !accounts.contains(&row.account)).cloned().collect();
+    let of_whole =
+        accounts.iter().flat_map(|name| directory.members(name)).map(|member| AssociationRow::clone(&member.row));
+    let rows: Vec<AssociationRow> = of_whole.chain(of_others.iter().cloned()).collect();
+    let whole =
+        Some(AssociationFilter { accounts, ..AssociationFilter::default() }).filter(|it| !it.accounts.is_empty());
+    let single = members::filters(&directory, &of_others).into_iter().map(Change::DeleteUsers);
+    let plan = session.plan(whole.map(Change::DeleteAccounts).into_iter().chain(single).collect(), "")?;
+    let line = |AssociationRow { account, user, partition, parent, .. }| {
+        association::deleted(
+            &directory.cluster,
+            &AccountingEffect { account, user, partition, parent, ..AccountingEffect::default() },
+        )
+    };
+    plan.commit(&format!(" Deleting account associations...\n{}", rows.into_iter().map(line).collect::<String>()))
+}
+
+fn chosen(directory: &Directory, conditions: &Conditions) -> Vec<AssociationRow> {
+    let accounts = select::accounts(directory, conditions);
+    members::chosen(directory, conditions, |row| accounts.binary_search_by(|it| it.name.cmp(&row.account)).is_ok())
 }
 
 /// The accounts that match. Without conditions none is named, which means all. `none`: printed if none matches.

@@ -4,6 +4,7 @@ pub(super) mod account;
 pub(super) mod cluster;
 pub(super) mod coordinator;
 pub(super) mod job;
+mod members;
 pub(super) mod qos;
 pub(super) mod resource;
 pub(super) mod user;

@@ -14,10 +14,13 @@ use super::super::parse::user::CONDITIONS;
 use super::super::parse::word::Word;
 use super::super::session::Session;
 use super::super::stop::Stop;
+use super::members;
 use crate::connect::user_id;
 
 /// Conditions on users that only a listing can answer.
 const OF_USERS: [Key; 3] = [Key::AdminLevels, Key::DefaultAccounts, Key::DefaultWckeys];
+/// Likewise, on their associations.
+const OF_ASSOCIATIONS: [Key; 3] = [Key::Qos, Key::DefaultQos, Key::Parents];
 const ADDING_DENIED: &str = " error: Problem adding user associations: Access/permission denied (Only \
     admins/operators/coordinators can add accounts)";
 
@@ -76,7 +79,7 @@ fn leave_out_unknown(directory: &Directory, change: &mut AddUsers) -> String {
 }
 
 pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Result<(), Stop> {
-    let mut change = parse::user::modify(&statement.settings)?;
+    let change = parse::user::modify(&statement.settings)?;
     let is_reset_only = change == ModifyUsers { reset_usage: true, ..ModifyUsers::default() };
     let conditions = read_conditions(&statement.conditions, CONDITIONS, Key::Names)?;
     if change.reset_usage && !conditions.names_any(&[Key::Accounts]) {
@@ -85,8 +88,8 @@ pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Resu
     let of_associations = change.settings.is_some() || change.reset_usage;
     let of_user = ModifyUsers { settings: None, reset_usage: false, ..change.clone() } != ModifyUsers::default();
     let nothing = association::nothing_modified("user", of_user, of_associations);
-    change.filter = Some(filter(session, &conditions, &nothing)?);
-    let plan = session.plan(vec![Change::ModifyUsers(change)], "")?;
+    let each = |filter| Change::ModifyUsers(ModifyUsers { filter: Some(filter), ..change.clone() });
+    let plan = session.plan(filters(session, &conditions, &nothing)?.into_iter().map(each).collect(), "")?;
     if plan.effects.all.is_empty() {
         return Err(Stop::told(nothing));
     }
@@ -101,15 +104,21 @@ pub(in super::super) fn delete(session: &Session, words: &[Word]) -> Result<(), 
     let conditions = read_conditions(words, CONDITIONS, Key::Names)?;
     if !conditions.names_any(&[Key::Names, Key::Accounts, Key::Partitions, Key::Wckeys])
         && !conditions.names_any(&OF_USERS)
+        && !conditions.names_any(&OF_ASSOCIATIONS)
     {
         return Err(Stop::no_conditions());
     }
-    let filter = filter(session, &conditions, " Nothing deleted")?;
+    let filters = filters(session, &conditions, " Nothing deleted")?;
     if conditions.names_any(&[Key::Wckeys]) {
-        return delete_wckeys(session, filter.users, conditions.of(Key::Wckeys));
+        return delete_wckeys(
+            session,
+            filters.into_iter().flat_map(|it| it.users).collect(),
+            conditions.of(Key::Wckeys),
+        );
     }
-    let is_whole = filter.accounts.is_empty() && filter.partitions.is_empty();
-    let plan = session.plan(vec![Change::DeleteUsers(filter)], "")?;
+    let is_whole = !conditions.names_any(&[Key::Clusters])
+        && filters.iter().all(|it| it.accounts.is_empty() && it.partitions.is_empty());
+    let plan = session.plan(filters.into_iter().map(Change::DeleteUsers).collect(), "")?;
     let mut users = plan.effects.names(Kind::User);
     users.sort();
     if plan.effects.all.is_empty() {
@@ -138,9 +147,16 @@ fn delete_wckeys(session: &Session, users: Vec<String>, wckeys: &[String]) -> Re
 }
 
 /// What the cluster looks for. `none`: printed if no user matches.
-fn filter(session: &Session, conditions: &Conditions, none: &str) -> Result<AssociationFilter, Stop> {
+fn filters(session: &Session, conditions: &Conditions, none: &str) -> Result<Vec<AssociationFilter>, Stop> {
+    if conditions.names_any(&OF_ASSOCIATIONS) {
+        let directory = session.directory()?;
+        let users = select::users(&directory, conditions);
+        let rows =
+            members::chosen(&directory, conditions, |row| users.binary_search_by(|it| it.name.cmp(&row.user)).is_ok());
+        return if rows.is_empty() { Err(Stop::told(none)) } else { Ok(members::filters(&directory, &rows)) };
+    }
     if conditions.has(Key::Qos) {
-        return Err(Stop::not_built("QOS= as a condition of a change"));
+        return Err(Stop::error("sacctmgr: error: QOS= as a condition needs a name"));
     }
     if !conditions.takes(Key::Clusters, &session.site.config.cluster_name) {
         return Err(Stop::told(none));
@@ -153,5 +169,5 @@ fn filter(session: &Session, conditions: &Conditions, none: &str) -> Result<Asso
         }
     }
     let of = |key| conditions.of(key).to_vec();
-    Ok(AssociationFilter { users, accounts: of(Key::Accounts), partitions: of(Key::Partitions) })
+    Ok(vec![AssociationFilter { users, accounts: of(Key::Accounts), partitions: of(Key::Partitions) }])
 }

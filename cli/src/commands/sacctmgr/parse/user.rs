@@ -19,6 +19,8 @@ pub(in super::super) const CONDITIONS: &[Known] = &[
     (Key::DefaultAccounts, "defaultaccount", 8),
     (Key::DefaultWckeys, "defaultwckey", 8),
     (Key::Partitions, "partitions", 1),
+    (Key::Parents, "parent", 4),
+    (Key::DefaultQos, "defaultqos", 8),
     (Key::Wckeys, "wckeys", 1),
     (Key::Qos, "qoslevel", 1),
 ];
