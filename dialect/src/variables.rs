@@ -238,11 +238,12 @@ pub fn gpus(indices: &str) -> Vec<Variable> {
     names.map(|name| (name, indices.to_owned())).collect()
 }
 
-/// The way from the top of the tree to a node. `switches`: `top.s1`.
+/// The way from the top of the topology to a node. It has either `switches`, such as `top.s1`, or a `block`.
 #[must_use]
-pub fn topology(switches: &str, node: &str) -> Vec<Variable> {
-    let above: Vec<&str> = switches.split_terminator('.').collect();
-    let pattern = "switch.".repeat(above.len()) + "node";
+pub fn topology(switches: &str, block: &str, node: &str) -> Vec<Variable> {
+    let (above, kind): (Vec<&str>, _) =
+        if block.is_empty() { (switches.split_terminator('.').collect(), "switch.") } else { (vec![block], "block.") };
+    let pattern = kind.repeat(above.len()) + "node";
     vec![("SLURM_TOPOLOGY_ADDR", [&above[..], &[node]].concat().join(".")), ("SLURM_TOPOLOGY_ADDR_PATTERN", pattern)]
 }
 

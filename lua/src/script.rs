@@ -20,6 +20,8 @@ pub struct Source {
     pub path: String,
     pub text: String,
     pub cluster: String,
+    /// `muster_lua_version`. Empty: the script may be for any version.
+    pub version: String,
     /// The script must define them.
     pub functions: Vec<String>,
 }
@@ -42,8 +44,12 @@ impl Script {
     }
 
     fn load_after(prelude: &'static str, source: &Source, host: Rc<dyn Host>) -> Result<Self, String> {
-        let script = Self::prepare(prelude, source, host).map_err(message)?;
-        script.run(compile(&script.lua, &source.path, &source.text)?, Vec::new())?;
+        let (script, prepared) = Self::prepare(prelude, source, host).map_err(message)?;
+        // The text as it is gives the messages about its syntax.
+        compile(&script.lua, &source.path, &source.text)?;
+        let name = format!("@{}", source.path);
+        let code: BString = prepared.call((name.as_str(), BString::from(code_of(&source.text)))).map_err(message)?;
+        script.run(script.lua.load(code.to_vec()).set_name(name).into_function().map_err(message)?, Vec::new())?;
         match source.functions.iter().find(|name| script.function(name).is_err()) {
             Some(name) => Err(format!("{}: the function {name} is missing", source.path)),
             None => Ok(script),
@@ -71,7 +77,8 @@ impl Script {
         }
     }
 
-    fn prepare(prelude: &'static str, source: &Source, host: Rc<dyn Host>) -> mlua::Result<Self> {
+    /// Also returns the function of `leniency.lua`.
+    fn prepare(prelude: &'static str, source: &Source, host: Rc<dyn Host>) -> mlua::Result<(Self, Function)> {
         // SAFETY: this allows C modules and `debug`. The script is the site's, and is trusted with this process.
         let lua = unsafe { Lua::unsafe_new() };
         lua.set_memory_limit(MEMORY_BYTES_MAX)?;
@@ -80,21 +87,27 @@ impl Script {
         constants::add_to(&slurm)?;
         lua.globals().set("slurm", slurm)?;
         let own = |text: &'static str| lua.load(text).set_name("=muster");
-        own(include_str!("leniency.lua")).call::<()>((source.text.as_str(), std::env::consts::ARCH))?;
+        own(include_str!("bit32.lua")).exec()?;
+        let joining: Function = own(include_str!("joining.lua")).call(())?;
+        let prepared =
+            own(include_str!("leniency.lua")).call((source.version.as_str(), std::env::consts::ARCH, joining))?;
         let (remote, protected): (Function, Function) = own(include_str!("slurm.lua")).call(native(&lua)?)?;
         own(prelude).call::<()>(native(&lua)?)?;
         lua.set_named_registry_value(REMOTE, remote)?;
-        Ok(Self { lua, protected })
+        Ok((Self { lua, protected }, prepared))
     }
 }
 
-/// As in a file that Lua loads, a first line with `#` is a comment.
 pub(crate) fn compile(lua: &Lua, path: &str, text: &str) -> Result<Function, String> {
+    lua.load(code_of(text)).set_name(format!("@{path}")).into_function().map_err(message)
+}
+
+/// As in a file that Lua loads, a first line with `#` is a comment.
+fn code_of(text: &str) -> Vec<u8> {
     let text = text.trim_start_matches('\u{feff}');
     // The space also keeps Lua from taking the text for compiled code.
     let start: &[u8] = if text.starts_with('#') { b"--" } else { b" " };
-    let code = [start, &muster_dialect::raw::bytes(text)].concat();
-    lua.load(code).set_name(format!("@{path}")).into_function().map_err(message)
+    [start, &muster_dialect::raw::bytes(text)].concat()
 }
 
 /// The functions that `slurm.lua` builds on.
@@ -149,8 +162,18 @@ mod tests {
 
     /// The first result of a function with this body, or its error.
     fn result(body: &str) -> String {
+        result_in("", body)
+    }
+
+    fn result_in(version: &str, body: &str) -> String {
         let text = format!("#!/usr/bin/lua\r\nfunction f(job) {body} end");
-        let source = Source { path: "/e/s.lua".into(), text, cluster: "c".into(), functions: vec!["f".into()] };
+        let source = Source {
+            path: "/e/s.lua".into(),
+            text,
+            cluster: "c".into(),
+            version: version.into(),
+            functions: vec!["f".into()],
+        };
         let job = ScriptValue::Remote { name: "job".into(), known: vec![("qos".into(), ScriptValue::Nil)] };
         let results = Script::load(&source, Rc::new(Refusing)).and_then(|script| script.call("f", vec![job]));
         results.map_or_else(|why| why, |results| serde_json::Value::from(&results[0]).to_string())
@@ -169,13 +192,36 @@ mod tests {
             ("return {table.maxn({[7] = 1, a = 2}), ('%d'):format('1.5')}", r#"[7,"1"]"#),
             ("table, debug = 1, 2 return ('%s'):format(getfenv().table)", r#""1""#),
             ("return job.qos", "null"),
+            ("return 'gpu:' .. 8 / 4 .. [[..]] .. '\\'..' .. 1.5 --[[ .. ]] .. 2 ^ 3", r#""gpu:2..'..1.58""#),
+            ("return (function(...) return 4 / 2 .. ... end)('x')", r#""2x""#),
+            (
+                "return {bit32.band(6, 3), bit32.bnot(0), bit32.arshift(2 ^ 31, 4), bit32.lrotate(2 ^ 31, 1)}",
+                "[2,4294967295,4160749568,1]",
+            ),
         ] {
             assert_eq!(result(body), wanted, "{body}");
         }
     }
 
     #[test]
+    fn the_version_of_the_site_decides_what_differs() {
+        let body = "return {'' .. 4 / 2, tostring(4 / 2), os.execute('true'), (os.execute('exit 1')) or false}";
+        assert_eq!(result_in("5.1", body), r#"["2","2",0,256]"#);
+        assert_eq!(result_in("5.3", body), r#"["2.0","2.0",true,false]"#);
+    }
+
+    #[test]
+    fn a_module_is_treated_like_the_script() {
+        let module = "return {os.execute(\"true\") == true, \"\" .. 4 / 2}";
+        let write =
+            format!("local path = os.tmpname() local file = io.open(path, 'w') file:write([[{module}]]) file:close()");
+        let body = format!("{write} package.path = path local found = require('any') os.remove(path) return found");
+        assert_eq!(result(&body), r#"[true,"2"]"#);
+    }
+
+    #[test]
     fn an_error_names_the_line_of_the_script() {
+        assert_eq!(result("return 1 / 2 .. job.qos"), "/e/s.lua:2: attempt to concatenate a nil value");
         assert_eq!(result("job.x = 1"), "/e/s.lua:2: no job.x");
         assert_eq!(result("return slurm.ESLURM_TYPO"), "/e/s.lua:2: no slurm.ESLURM_TYPO");
         assert_eq!(result("x = = 1"), "/e/s.lua:2: unexpected symbol near '='");

@@ -38,6 +38,7 @@ pub(crate) fn step(old: old::StepRecord, user: u32) -> StepRecord {
         cores: old.cores,
         mem_mib: old.mem_mib,
         gres: old.gres,
+        first_task: None,
     };
     let nodes = old.nodes.into_iter().map(part).collect();
     StepRecord { spec: old.spec.map(step_spec), user, nodes, progress: Some(progress) }

@@ -43,7 +43,7 @@ pub use job_user::JobUser;
 pub use journal::JournalStore;
 pub use node_agent::{Noded, StartError};
 pub use session::{change_config, stored_config};
-pub use settings::{ConfigFollower, Meters, Samples, Settings};
+pub use settings::{ConfigFollower, Meters, NodeLabels, Samples, Settings};
 pub use step_protocol::{FRAME_BYTES_MAX, read_frame, write_frame};
 pub use stepd::main as supervise;
 pub use supervisors::{Ending, News, SpoolWork, Steps};

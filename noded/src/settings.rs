@@ -50,6 +50,17 @@ pub struct Samples {
     pub inlet_millidegrees: Option<i32>,
 }
 
+/// What the command line says about the node. `None`: the cluster keeps what it has.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct NodeLabels {
+    /// `--extra`.
+    pub extra: Option<String>,
+    /// `--instance-id`.
+    pub instance_id: Option<String>,
+    /// `--instance-type`.
+    pub instance_type: Option<String>,
+}
+
 /// They do not change while it runs.
 #[derive(Clone)]
 pub struct Settings {
@@ -59,6 +70,8 @@ pub struct Settings {
     pub node_name: String,
     /// `-Z`: the line with which the cluster creates this node. Empty: it must exist.
     pub dynamic_keys: NodeKeys,
+    /// They are set when the daemon starts.
+    pub labels: NodeLabels,
     /// `host:port` of every controller.
     pub controllers: Vec<String>,
     /// Names of the controllers, as far as they are known.

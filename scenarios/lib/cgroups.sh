@@ -26,4 +26,4 @@ write_for_node() {
 # confine LINE...: the new cgroup.conf.
 confine() { write_for_node cgroup.conf "$@"; }
 
-await_no_cgroups() { await 20 '' find /sys/fs/cgroup -type d -name 'muster_n1*'; }
+await_no_cgroups() { await 20 '' find /sys/fs/cgroup -type d \( -name slurm_n1 -o -name n1_slurmstepd.scope \); }

@@ -28,9 +28,12 @@ eventually 20 here /home/muster init
 here systemd-run -q --unit noded /home/muster-noded -D -f /home/slurm.conf
 await 20 idle here /home/sinfo -ho %T
 
-expect_job() { expect_match '0::.*/muster-n1.scope/.*/task_0' "$(here timeout 30 /home/srun grep ^0: /proc/self/cgroup 2>&1)" "$1"; }
+# Jobs have a scope of their own only on a host without version 1.
+scopes=(muster-n1.scope)
+here test -d /sys/fs/cgroup/unified || scopes+=(slurmstepd.scope)
+expect_job() { expect_match "0::.*/${scopes[-1]}/.*/task_0" "$(here timeout 30 /home/srun grep ^0: /proc/self/cgroup 2>&1)" "$1"; }
 expect_job "at first"
-here systemctl stop muster-n1.scope
+here systemctl stop "${scopes[@]}"
 expect_job "after the scope was stopped"
 here pkill -x muster-scope || fail "a process muster-scope" none
 expect_job "after its process was killed"
@@ -38,5 +41,5 @@ expect_job "after its process was killed"
 # The scope outlives its process here, because a step is in it.
 here /home/srun pkill -x muster-scope
 expect_job "after a step has killed its process"
-expect 1 "$(here pgrep -cx muster-scope -r S)"
+expect ${#scopes[@]} "$(here pgrep -cx muster-scope -r S)"
 expect idle "$(here /home/sinfo -ho %T)"

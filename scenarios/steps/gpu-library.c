@@ -77,3 +77,12 @@ int nvmlDeviceGetTotalEnergyConsumption(device gpu, uint64_t *mj) { return count
 int nvmlDeviceGetPowerUsage(device gpu, unsigned *mw) { *mw = 50000; return OK; }
 int rsmi_dev_energy_count_get(uint32_t gpu, uint64_t *ticks, float *uj, uint64_t *ns) { *uj = 12.5; return counter(128 + gpu, 80000, ticks); }
 int rsmi_dev_power_ave_get(uint32_t gpu, uint32_t sensor, uint64_t *uw) { *uw = 50000000; return OK; }
+
+/* AMD SMI. One socket has both GPUs, whose handles are 1 and 2. */
+int amdsmi_init(uint64_t flags) { return OK; }
+int amdsmi_shut_down(void) { return OK; }
+int amdsmi_get_socket_handles(uint32_t *count, uintptr_t *all) { *count = 1; all[0] = 9; return OK; }
+int amdsmi_get_processor_handles(uintptr_t socket, uint32_t *count, uintptr_t *all) { *count = 2; all[0] = 1; all[1] = 2; return OK; }
+int amdsmi_get_gpu_enumeration_info(uintptr_t gpu, uint32_t *info) { return rsmi_dev_drm_render_minor_get(gpu - 1, info); }
+int amdsmi_get_gpu_bdf_id(uintptr_t gpu, uint64_t *id) { return rsmi_dev_pci_id_get(gpu - 1, id); }
+int amdsmi_get_gpu_asic_info(uintptr_t gpu, char *info) { return rsmi_dev_brand_get(gpu - 1, info, 256); }

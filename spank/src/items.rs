@@ -16,6 +16,8 @@ pub struct Job {
     pub uid: u32,
     pub gid: u32,
     pub id: u32,
+    /// `None` in the commands.
+    pub restarts: Option<u32>,
 }
 
 pub struct Step {
@@ -38,7 +40,7 @@ pub struct Node {
     pub job_mem_mib: u64,
     pub step_cores: Vec<u32>,
     pub step_mem_mib: u64,
-    pub restarts: u32,
+
     pub array_job_id: u32,
     pub array_task: Option<u32>,
 }
@@ -99,7 +101,7 @@ impl Host {
             26 => U64(node?.job_mem_mib),
             27 => Text(ranges(&node?.step_cores)),
             28 => U64(node?.step_mem_mib),
-            29 => U32(node?.restarts),
+            29 => U32(job.ok().and_then(|job| job.restarts).ok_or(node.err().unwrap_or(ESPANK_NOT_AVAIL))?),
             30 => U32(node?.array_job_id),
             31 => U32(node?.array_task.unwrap_or(NO_VAL)),
             _ => return Err(ESPANK_BAD_ARG),

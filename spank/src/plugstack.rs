@@ -76,6 +76,8 @@ fn entries(
         return Err(unreadable(format!("more than {DEPTH_MAX} levels of include")));
     }
     let (text, mut found) = (text.map_or_else(|| read(path), Ok).map_err(unreadable)?, Vec::new());
+    // Some editors end lines with CR alone.
+    let text = if text.contains('\n') { text.to_string() } else { text.replace('\r', "\n") };
     for (number, line) in (1..).zip(text.trim_start_matches('\u{feff}').lines()) {
         let place = format!("{}:{number}", path.display());
         let words: Vec<_> = line.split('#').next().unwrap_or_default().split_whitespace().map(str::to_owned).collect();

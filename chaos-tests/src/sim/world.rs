@@ -228,6 +228,7 @@ impl World {
             admins: vec![0, SLURM_UID],
             config_store: Arc::new(machine.config.clone()),
             dynamic_keys: self.shape.dynamic_keys(&name),
+            labels: Default::default(),
             meters: self.shape.accounts.then(|| Arc::new(machine.clone()) as _),
             checks_health: true,
             boot_clock_ms: clock::since_boot(booted_ms),

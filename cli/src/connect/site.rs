@@ -181,6 +181,9 @@ impl Site {
             self.report_unknown_cluster(clusters, reporter);
             return Err(1);
         }
+        for unknown in clusters.split(',').filter(|name| !name.is_empty() && !self.is_meant(name)) {
+            reporter.error(&format!("No cluster '{unknown}' known by database."));
+        }
         let is_bare = reporter.program == "scontrol" || ["noheader", "json", "yaml"].iter().any(|it| parsed.has(it));
         (is_bare || super::to_stdout(&format!("CLUSTER: {}\n", self.config.cluster_name))).then_some(()).ok_or(1)
     }

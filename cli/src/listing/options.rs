@@ -92,6 +92,11 @@ impl<'a> Options<'a> {
         let parsed = self.parsed;
         let [header, ended, separated] = [!parsed.has("noheader"), parsed.has("parsable"), parsed.has("parsable2")];
         if let Some(name) = format.unknown.first() {
+            if let Some(kind) =
+                ["Req", "Alloc"].into_iter().find(|kind| name.eq_ignore_ascii_case(&format!("{kind}GRES")))
+            {
+                return Err(QueryError::Fatal(format!("{kind}GRES has been removed, please use {kind}TRES")));
+            }
             return Err(QueryError::Value(format!("Invalid field requested: \"{name}\"")));
         }
         if ended || separated {

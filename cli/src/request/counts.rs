@@ -16,7 +16,12 @@ impl Draft {
             JobKind::Alloc => "salloc",
             JobKind::Batch | JobKind::Unspecified => "sbatch",
         });
+        let reporter = Reporter { verbosity: -i8::from(self.client.quiet), ..reporter };
         self.take_task_hosts()?;
+        self.hints_without_effect().for_each(|hint| reporter.info(&format!("warning: {hint} has no effect")));
+        if self.is_given("thread-spec", Source::Default) {
+            reporter.error("Ignoring --thread-spec: only whole cores are set aside, with --core-spec");
+        }
         if self.job.request.core_spec != 0 && !site.config.allows_core_spec() {
             reporter.error("Ignoring -S since it's not allowed by configuration (AllowSpecResourcesUsage = No)");
         }
@@ -33,6 +38,15 @@ impl Draft {
         }
         count_required_nodes(&mut self.job.request)?.iter().for_each(|warning| reporter.info(warning));
         Ok(())
+    }
+
+    /// Values of options that ask for a binding which Muster does not make. The job runs without it.
+    fn hints_without_effect(&self) -> impl Iterator<Item = String> {
+        let value = |name: &str| self.values.get(name).and_then(Option::as_deref).unwrap_or_default();
+        let sharing = value("gres-flags").split(',').filter(|flag| flag.eq_ignore_ascii_case("one-task-per-sharing"));
+        let is_other = |item: &&str| !item.is_empty() && !item.starts_with("gres/gpu:") && !item.ends_with(":none");
+        let others = value("tres-bind").split('+').filter(is_other);
+        sharing.map(|flag| format!("--gres-flags={flag}")).chain(others.map(|item| format!("--tres-bind={item}")))
     }
 
     /// Of `--cpus-per-task` and `--cpus-per-gpu`, a filter's wins, then one on the command line. A default loses.

@@ -162,7 +162,7 @@ mod tests {
             let marks = text.matches("(not supported: ").count() + text.matches("(no effect: ").count();
             assert_eq!(marks, marked, "{}", table.command);
         }
-        assert!(!usage(&SBATCH).contains("--thread-spec") && usage(&SBATCH).contains("--mem-update"));
+        assert!(!usage(&SBATCH).contains("--container-id") && usage(&SBATCH).contains("--mem-update"));
     }
 
     #[test]

@@ -96,7 +96,7 @@ pub(crate) fn before_tasks(step: &StepMade, command: &[String]) -> Result<(), u8
     let Some(stack) = Stack::loaded() else { return Ok(()) };
     let before = Variables::of_this_process();
     let (node_count, task_count) = (step.places.len() as u32, step.places.iter().map(|place| place.tasks).sum());
-    host().job = Some(Job { uid: getuid().as_raw(), gid: getgid().as_raw(), id: step.job_id });
+    host().job = Some(Job { uid: getuid().as_raw(), gid: getgid().as_raw(), id: step.job_id, restarts: None });
     host().step = Some(Step { id: step.step_id, node_count, task_count, argv: command.to_vec() });
     host().environment = before.iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
     let called = stack.call(Callback::LocalUserInit);

@@ -47,7 +47,7 @@ pub(super) fn apply(draft: &mut Draft, given: GivenOption<'_>) -> Result<bool, O
 }
 
 fn binding(text: &str) -> Result<String, OptionError> {
-    GpuBind::parse(text).map(|_| text.to_owned()).map_err(|error| OptionError::Refused(error.to_string()))
+    GpuBind::parse(text).map(|_| text.to_owned()).map_err(|error| OptionError::Usage(error.to_string()))
 }
 
 /// `--tres-bind` in the form of `--gpu-bind`. Tasks always see all of their step's other resources.
@@ -56,20 +56,19 @@ fn tres_binding(text: &str) -> Result<String, OptionError> {
     for item in text.split('+') {
         match item.strip_prefix("gres/").and_then(|item| item.split_once(':')) {
             Some((GPU, bind)) if GpuBind::parse(bind).is_ok() => bind.clone_into(&mut of_gpus),
-            Some((_, "none")) => {}
-            Some((name, _)) if name != GPU => return Err(OptionError::NotBuilt(format!("tres-bind={item}"))),
+            Some((name, _)) if name != GPU => {}
             _ => return Err(OptionError::Submission(errno::ESLURM_INVALID_TRES)),
         }
     }
     Ok(of_gpus)
 }
 
-/// `--accel-bind` in the form of `--gpu-bind`.
+/// `--accel-bind` in the form of `--gpu-bind`. Tasks are not bound to network ports.
 fn accel_binding(letters: &str) -> Result<String, OptionError> {
     match ['g', 'v', 'n'].map(|letter| letters.contains(letter)) {
-        [true, false, false] => Ok("closest".to_owned()),
-        [true, true, false] => Ok(format!("{}closest", GpuBind::VERBOSE)),
+        [true, false, _] => Ok("closest".to_owned()),
+        [true, true, _] => Ok(format!("{}closest", GpuBind::VERBOSE)),
         [false, false, false] => Err(OptionError::Specification("accel-bind")),
-        _ => Err(OptionError::NotBuilt(format!("accel-bind={letters}"))),
+        [false, ..] => Ok(String::new()),
     }
 }

@@ -120,7 +120,7 @@ fn labels_and_rules_are_kept() {
 #[test]
 fn what_is_not_built_is_refused_by_name_from_every_source() {
     assert_eq!(draft(&[], &["--cluster-constraint=x"], &[]), Err(OptionError::NotBuilt("cluster-constraint".into())));
-    assert_eq!(draft(&[("SBATCH_THREAD_SPEC", "1")], &[], &[]), Err(OptionError::NotBuilt("thread-spec".into())));
+    assert_eq!(draft(&[("SBATCH_CONTAINER_ID", "1")], &[], &[]), Err(OptionError::NotBuilt("container-id".into())));
     assert_eq!(OptionError::NotBuilt("x".into()).to_string(), "--x: not supported by this version");
 }
 

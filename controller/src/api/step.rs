@@ -79,7 +79,8 @@ impl Call<'_> {
         spec.exec.environment = reference.or(spec.exec.environment);
         let (program, reference) = self.store_blob(owner, long, Purpose::Step).await?;
         spec.program = reference;
-        Ok(CreateStep { sluid, spec: Some(spec), environment, program, components: Vec::new() })
+        let knows_first_task = request.knows_first_task && self.has(Feature::TopologyRanks);
+        Ok(CreateStep { sluid, spec: Some(spec), environment, program, components: Vec::new(), knows_first_task })
     }
 
     fn step_made(&self, sluid: u64, step_id: u32) -> Result<StepMade, Refusal> {

@@ -12,6 +12,7 @@ mod flags;
 mod log;
 mod name;
 mod notify;
+mod own_files;
 mod pid_file;
 mod plan;
 mod recover;

@@ -1,15 +1,11 @@
 //! The running daemon: its runtimes and its signals.
 
-use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
 use muster_channel::Platform;
-use muster_channel::outside::Lane;
 use muster_channel::tls::Protected;
 use muster_controller::{Controller, MailProg, NameService, ProcessAgents, Settings, priority, read_config};
-use muster_model::config::InForce;
 use muster_raft_store::StoreKind;
 use tokio::runtime::{Builder, Handle};
 use tokio::signal::unix::{SignalKind, signal};
@@ -19,12 +15,10 @@ use super::auth;
 use super::pid_file::PidFile;
 use super::plan::Plan;
 use super::state_record::StateRecord;
-use super::{start_config, tls};
+use super::{own_files, tls};
 
 /// Threads of requests and duties.
 const WORKERS_MAX: usize = 8;
-/// A file system that takes longer for the configuration hangs.
-const COMPARE_MAX: Duration = Duration::from_secs(30);
 
 /// Serves until a signal ends it (`Ok`), or the replica cannot continue.
 pub(super) fn serve(plan: Plan, pid_file: PidFile, record: Option<StateRecord>, ready: impl FnOnce()) -> Result<()> {
@@ -142,19 +136,15 @@ async fn follow_signals(
     ready();
     loop {
         tokio::select! {
-                    why = controller.failed() => return ended(controller, why),
-                    () = controller.until_member(), if record.is_some() => record.take().map_or((), StateRecord::write),
-                    () = controller.until_shutdown() => break,
-                    _ = terminate.recv() => break,
-                    _ = interrupt.recv() => break,
-                    _ = user2.recv() => muster_channel::log::reopen(),
-                    _ = hang_up.recv() => {
-                        muster_channel::log::reopen();
-                        if let Some(config) = controller.config() {
-         tokio::spawn(compare_files(config, plan.conf_path.clone()));
+            why = controller.failed() => return ended(controller, why),
+            () = controller.until_member(), if record.is_some() => record.take().map_or((), StateRecord::write),
+            () = controller.until_shutdown() => break,
+            () = own_files::filter_loop(&plan.conf_path, || controller.config()) => {}
+            _ = terminate.recv() => break,
+            _ = interrupt.recv() => break,
+            _ = user2.recv() => muster_channel::log::reopen(),
+            _ = hang_up.recv() => on_hang_up(&controller, plan),
         }
-                    }
-                }
     }
     tracing::info!("stopping");
     if let Some(why) = controller.stuck() {
@@ -164,21 +154,18 @@ async fn follow_signals(
     Ok(())
 }
 
-/// SIGHUP puts nothing in force: logrotate sends it too, whatever this host's files say at that moment.
-async fn compare_files(config: Arc<InForce>, path: PathBuf) {
-    static OWN_FILES: Lane = Lane::new("slurm.conf", 1);
-    tracing::info!(version = config.version, "SIGHUP: the configuration in force stays");
-    let target = path.display().to_string();
-    let compare = move || start_config::difference(&read_config(&path), &path, config.version, &config.files);
-    let lines = OWN_FILES.call(target, COMPARE_MAX, compare).await;
-    for line in lines.unwrap_or_else(|why| vec![why.to_string()]) {
-        tracing::warn!("{line}");
-    }
-}
-
 /// The process ends with an open store: RocksDB asserts when a file that failed is closed, and an entry that is being applied cannot be
 /// interrupted.
 fn ended(controller: Controller, why: String) -> Result<()> {
     std::mem::forget(controller);
     Err(anyhow!(why))
+}
+
+/// SIGHUP puts nothing in force: logrotate sends it too, whatever this host's files say at that moment.
+fn on_hang_up(controller: &Controller, plan: &Plan) {
+    muster_channel::log::reopen();
+    if let Some(config) = controller.config() {
+        tracing::info!(version = config.version, "SIGHUP: the configuration in force stays");
+        tokio::spawn(own_files::compare(config, plan.conf_path.clone()));
+    }
 }

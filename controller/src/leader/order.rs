@@ -213,13 +213,19 @@ fn facts(cluster: &Cluster, shared: &mut SharedFacts, job: &Job, attempt: &Attem
     let here = (0..).zip(allocations(attempt)).find(|(_, share)| share.node == node);
     let Some((node_position, share)) = here else { return of_all };
     let inventory = cluster.inventory();
-    let topology = inventory.layout.cluster_default().and_then(|it| inventory.topologies.get(&it.name));
-    let switches = topology.and_then(|it| Some(it.switches_above(inventory.position_of(node)?)));
+    let topology = inventory.default_topology().zip(inventory.position_of(node));
+    let (switches, block) = match topology {
+        Some((blocks, position)) if blocks.has_blocks() => ("", blocks.path_to(position)),
+        Some((tree, position)) => (tree.path_to(position), ""),
+        None => ("", ""),
+    };
     AttemptFacts {
         start_ms: began_ms(attempt),
         gres: gres_text(share),
         mps_of_gpu: mps_of_gpu(cluster, share).unwrap_or(0),
-        switches: switches.unwrap_or_default().to_owned(),
+        switches: switches.to_owned(),
+        block: block.to_owned(),
+        imex_channel: attempt.nodes.get(node_position as usize).map_or(0, |part| part.imex_channel),
         node_cpus: share.task_cpus(),
         node_mem_mib: share.mem_mib,
         node_cores: share.cores.clone(),

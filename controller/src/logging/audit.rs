@@ -54,16 +54,18 @@ fn log(row: &AuditRow) {
     let origin = row.origin.clone().unwrap_or_default();
     let filled = |text: String| Some(text).filter(|text| !text.is_empty());
     tracing::info!(
-        number = row.number,
-        user = %row.actor(),
-        uid = row.uid(),
-        host = filled(origin.host),
-        address = filled(origin.address).map(tracing::field::display),
-        action = %row.action,
-        job = filled(row.job_list()).map(tracing::field::display),
-        outcome = %row.outcome(),
-        why = row.why(|error| SlurmError::new(error).text()),
-        detail = filled(row.detail.clone()),
-        "audit"
-    );
+            number = row.number,
+            user = %row.actor(),
+            uid = row.uid(),
+            host = filled(origin.host),
+            address = filled(origin.address).map(tracing::field::display),
+            action = %row.action,
+            job = filled(row.job_list()).map(tracing::field::display),
+            // Slurm's name, for `grep JobId=12`.
+    JobId = filled(row.job_list()).map(tracing::field::display),
+    outcome = %row.outcome(),
+            why = row.why(|error| SlurmError::new(error).text()),
+            detail = filled(row.detail.clone()),
+            "audit"
+        );
 }

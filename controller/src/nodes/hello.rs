@@ -81,6 +81,9 @@ pub(super) async fn register(
         if !Feature::DynamicNodes.is_in(level) && !registration.dynamic_keys.is_empty() {
             return Err(refused(&format!("-Z needs feature level {}", Feature::DynamicNodes.level()), true));
         }
+        if !Feature::DaemonLabels.is_in(level) {
+            (registration.extra, registration.instance_id, registration.instance_type) = (None, None, None);
+        }
         if !Feature::ResumedSessions.is_in(level) {
             registration.resume_key.clear();
             registration.takes_any_lease = false;

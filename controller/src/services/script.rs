@@ -77,6 +77,7 @@ impl Worker {
             path: file.path.clone(),
             text: file.text.clone(),
             cluster: config.cluster_name.clone(),
+            version: config.word(&muster_dialect::conf::parameters::LUA_VERSION).unwrap_or_default().to_owned(),
             functions: file.extension.functions.iter().map(ToString::to_string).collect(),
         };
         let mut worker = Self { interpreter: Some(interpreter), name, log_lines };

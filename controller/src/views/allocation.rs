@@ -6,7 +6,7 @@ use muster_dialect::hostlist;
 use muster_dialect::jobid::print_ids;
 use muster_dialect::step::StepId;
 use muster_model::cluster::{Job, Node};
-use muster_model::resources::BitSet;
+use muster_model::resources::{BitSet, GresFree, gres_kind};
 use muster_proto::durable::{Attempt, GresAllocation, NodeAllocation};
 use muster_proto::wire::NodeDetail;
 use std::sync::Arc;
@@ -67,7 +67,12 @@ fn detail(nodes: &Nodes, share: &NodeAllocation, (used_cores, used_mem_mib): (u3
         nodes: String::new(),
         cpu_ids: print_ids(&cpus, CPU_IDS_BYTES_MAX),
         mem_mib: share.mem_mib,
-        gres: share.gres.iter().map(gres_detail).collect::<Vec<_>>().join(","),
+        gres: share
+            .gres
+            .iter()
+            .map(|gres| gres_detail(gres, total.and_then(|total| total.gres.get(&gres_kind(gres)))))
+            .collect::<Vec<_>>()
+            .join(","),
         cpus: share.cpus,
         cores: share.cores.clone(),
         sockets: total.map_or(0, |total| total.sockets),
@@ -79,8 +84,11 @@ fn detail(nodes: &Nodes, share: &NodeAllocation, (used_cores, used_mem_mib): (u3
 }
 
 /// "gpu:a100:2(IDX:0-1)"
-fn gres_detail(gres: &GresAllocation) -> String {
+fn gres_detail(gres: &GresAllocation, pool: Option<&GresFree>) -> String {
     let kind = if gres.r#type.is_empty() { String::new() } else { format!(":{}", gres.r#type) };
+    if let Some(parts) = pool.and_then(|pool| super::node_gres::parts_of_gpus(pool, [gres].into_iter())) {
+        return format!("{}{kind}:{}({parts})", gres.name, gres.count);
+    }
     let indices: Vec<u32> = BitSet::from_bytes(&gres.indices).iter().collect();
     let indices =
         if indices.is_empty() { String::new() } else { format!("(IDX:{})", print_ids(&indices, CPU_IDS_BYTES_MAX)) };

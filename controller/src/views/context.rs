@@ -20,6 +20,8 @@ pub(super) struct DisplayContext {
     pub(super) inventory: Arc<Inventory>,
     pub(super) now_ms: u64,
     pub(super) accounting: Arc<Accounting>,
+    /// `MailDomain`.
+    pub(super) mail_domain: String,
     accounts: AccountState,
     local: Arc<LocalReplica>,
     factors: ByClass<Option<ClassPriority>>,
@@ -31,8 +33,18 @@ impl DisplayContext {
         let now_ms = member.now_ms();
         let (inventory, accounting, accounts) =
             member.local.read(|cluster| (cluster.inventory(), cluster.accounting.clone(), cluster.account_state()));
+        let mail_domain = member
+            .local
+            .read(|cluster| cluster.config().and_then(|it| it.conf.mail_domain.clone()))
+            .unwrap_or_default();
         let (local, factors, limits) = (member.local.clone(), ByClass::default(), ByClass::default());
-        Self { nodes: nodes(member), inventory, now_ms, accounting, accounts, local, factors, limits }
+        Self { nodes: nodes(member), inventory, now_ms, accounting, mail_domain, accounts, local, factors, limits }
+    }
+
+    /// That of the job's entry in a crontab. This reads the state, so the caller must not hold it.
+    pub(super) fn cron_schedule(&self, job: &Job) -> String {
+        let read = || self.local.read(|cluster| cluster.crontabs.schedule_of(job).map(str::to_owned));
+        job.spec().cron.then(read).flatten().unwrap_or_default()
     }
 
     /// As users see it.

@@ -39,6 +39,8 @@ pub(super) fn info(context: &DisplayContext, job: &Job) -> JobInfo {
         names_memory: request.mem_per_node_mib.is_some() || request.mem_per_cpu_mib.is_some(),
         select_type: attempt.map_or_else(String::new, |_| select_type(context.inventory.select)),
         dependency: dependency::text(job),
+        cron_schedule: context.cron_schedule(job),
+        mail_domain: context.mail_domain.clone(),
         preempt_eligible_ms: context.preempt_eligible_ms(job),
         ..derived(context, job, &tres)
     }

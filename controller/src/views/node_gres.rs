@@ -4,6 +4,7 @@ use muster_dialect::conf::NodeGres;
 use muster_dialect::jobid::print_ids;
 use muster_model::cluster::Node;
 use muster_model::resources::{BitSet, GresFree, GresKind, gres_kind};
+use muster_proto::durable::GresAllocation;
 
 /// `gpu:a100:2(S:0-1)`: with the sockets near the devices, if these are known.
 pub(super) fn configured(node: &Node) -> String {
@@ -30,9 +31,14 @@ pub(super) fn used(node: &Node) -> String {
             count += gres.count;
             indices.add(&BitSet::from_bytes(&gres.indices));
         }
+        if let Some(parts) =
+            parts_of_gpus(pool, node.allocations.values().flat_map(|it| &it.gres).filter(|gres| gres_kind(gres) == *of))
+        {
+            return format!("{}:{count}({parts})", [&of.name[..], &of.kind].join(":").trim_end_matches(':'));
+        }
         let indices = if indices.is_empty() { "N/A".to_owned() } else { ranges(&indices) };
         match of.kind.as_str() {
-            "" if pool.indices.is_empty() && pool.shares.is_none() => format!("{}:{count}", of.name),
+            "" if pool.indices.is_empty() => format!("{}:{count}", of.name),
             "" => format!("{}:{count}(IDX:{indices})", of.name),
             kind => format!("{}:{kind}:{count}(IDX:{indices})", of.name),
         }
@@ -43,6 +49,18 @@ pub(super) fn used(node: &Node) -> String {
     let mut all: Vec<_> = node.total().gres.iter().collect();
     all.sort_by_key(|(of, _)| place(of));
     all.into_iter().map(item).collect::<Vec<_>>().join(",")
+}
+
+/// `2/4,0/4`: what is held of each GPU, and what it has. `None`: the pool is no `shard` or `mps`.
+pub(super) fn parts_of_gpus<'a>(
+    pool: &GresFree,
+    held: impl Iterator<Item = &'a GresAllocation> + Clone,
+) -> Option<String> {
+    let part = |(gpu, all): (&u32, &u64)| {
+        let of_gpu = held.clone().filter(|it| BitSet::from_bytes(&it.indices).contains(*gpu));
+        format!("{}/{all}", of_gpu.map(|it| it.count).sum::<u64>())
+    };
+    Some(pool.shares.as_ref()?.free.iter().map(part).collect::<Vec<_>>().join(","))
 }
 
 fn ranges(numbers: &BitSet) -> String {

@@ -37,7 +37,7 @@ fn places(cluster: &Cluster, job: &Job) -> Vec<StepPlace> {
     let allocations = job.live_attempt().into_iter().flat_map(allocation::allocations);
     let place = |share: &muster_proto::durable::NodeAllocation| {
         let node = cluster.nodes.get(share.node)?;
-        Some(StepPlace { node: node.name().to_owned(), address: node.address(), tasks: share.tasks })
+        Some(StepPlace { node: node.name().to_owned(), address: node.address(), tasks: share.tasks, first_task: None })
     };
     allocations.filter_map(place).collect()
 }

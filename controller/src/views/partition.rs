@@ -107,6 +107,7 @@ fn keys(context: &DisplayContext, partition: &Partition) -> BTreeMap<String, Str
         ("DisableRootJobs", yes(partition.disable_root_jobs)),
         ("ExclusiveUser", yes(partition.exclusive_user)),
         ("GraceTime", partition.grace_s.to_string()),
+        ("PowerDownOnIdle", yes(partition.power_down_on_idle)),
         ("PreemptMode", context.preempt_mode(partition).to_string()),
         ("QoS", if partition.qos.is_empty() { "N/A".to_owned() } else { partition.qos.clone() }),
         ("Hidden", yes(partition.hidden)),

@@ -73,7 +73,12 @@ fn cpus(nodes: &Nodes, place: &StepNode) -> u32 {
 pub(crate) fn step_places(cluster: &Cluster, step: &Step) -> Vec<StepPlace> {
     let place = |place: &StepNode| {
         let node = cluster.nodes.get(place.node)?;
-        Some(StepPlace { node: node.name().to_owned(), address: node.address(), tasks: place.tasks })
+        Some(StepPlace {
+            node: node.name().to_owned(),
+            address: node.address(),
+            tasks: place.tasks,
+            first_task: place.first_task,
+        })
     };
     step.nodes().iter().filter_map(place).collect()
 }

@@ -110,7 +110,8 @@ async fn the_owner_changes_a_job_that_is_only_on_disk_and_others_cannot() {
         change(Change::ModifyJobs(ModifyJobs { jobs, amendments }))
     };
     let comment = |text: &str| Field::Comment(text.to_owned());
-    refused(&alice, modify(ALICE, comment("too early"))).await;
+    refused(&root, modify(ALICE, Field::DerivedExit(1))).await;
+    call(&alice, modify(ALICE, comment("while it waits"))).await;
     call(&alice, request::Body::CancelJobs(CancelJobs { user: Some(ALICE), ..CancelJobs::default() })).await;
     soon(async { while !jobs(&root).await.is_empty() {} }).await;
     call(&alice, modify(ALICE, comment("old"))).await;

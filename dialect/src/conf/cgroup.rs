@@ -19,6 +19,8 @@ pub struct CgroupConf {
     /// autodetect, cgroup/v1, cgroup/v2 or disabled.
     pub plugin: String,
     pub mountpoint: String,
+    /// In version 2, the group of a job is named by its id, and not by its SLUID.
+    pub job_id_paths: bool,
     pub ignore_systemd: bool,
     pub ignore_systemd_on_failure: bool,
     /// The slice of systemd that has the jobs.
@@ -45,7 +47,7 @@ const fn key(name: &'static str, kind: Kind, default: &'static str, support: Sup
 pub(super) const CGROUP: &[Key] = &[
     key("AllowedRAMSpace", Text, "100", Support::Acted),
     key("AllowedSwapSpace", Text, "0", Support::Acted),
-    key("CgroupJobIdPaths", Bool, "no", Support::Inert),
+    key("CgroupJobIdPaths", Bool, "no", Support::Acted),
     key("CgroupMountpoint", Text, "/sys/fs/cgroup", Support::Acted),
     key("CgroupPlugin", Choice(&["autodetect", "cgroup/v1", "cgroup/v2", "disabled"]), "autodetect", Support::Acted),
     key("CgroupSlice", Text, "system.slice", Support::Acted),
@@ -100,6 +102,7 @@ pub(super) fn read(lines: &[Vec<Pair>], is_used: bool, findings: &mut Findings) 
         constrain_swap_space: yes("ConstrainSwapSpace"),
         plugin: text("CgroupPlugin", "autodetect"),
         mountpoint: text("CgroupMountpoint", "/sys/fs/cgroup"),
+        job_id_paths: yes("CgroupJobIdPaths"),
         ignore_systemd: yes("IgnoreSystemd"),
         ignore_systemd_on_failure: yes("IgnoreSystemdOnFailure"),
         slice: text("CgroupSlice", "system.slice"),

@@ -44,6 +44,8 @@ pub struct SelectParameters {
     pub least_loaded_nodes: bool,
     /// `CR_PACK_NODES`: fill nodes instead of spreading tasks.
     pub pack_nodes: bool,
+    /// `CR_NO_DIST_TOPO_BLOCK`
+    pub ranks_ignore_topology: bool,
     /// `CR_ONE_TASK_PER_CORE`.
     pub one_task_per_core: bool,
     /// `CR_CORE_DEFAULT_DIST_BLOCK`.

@@ -55,7 +55,8 @@ impl Fields {
                 // Sites have their own plug-ins, and those of older versions.
                 Remark::Error(why)
                     if (key.support == Support::Inert
-                        || ["AcctGatherEnergyType", "BurstBufferType", "JobCompType"].contains(&key.name))
+                        || ["AcctGatherEnergyType", "BurstBufferType", "JobCompType", "SwitchType"]
+                            .contains(&key.name))
                         && matches!(key.kind, Kind::Plugin(..) | Kind::Plugins(..)) =>
                 {
                     findings.warn(pair.value_at, why)

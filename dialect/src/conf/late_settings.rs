@@ -2,9 +2,11 @@
 //!
 //! The table is here because the commands need it also while the controllers are old.
 
-use super::Config;
 use super::extensions::{self, Extension};
-use super::parameters::{GPU_FAULTS, SUSPECT_NODES};
+use super::parameters::{
+    BLOCK_AS_NODE_RANK, EXTRA_CONSTRAINTS, GPU_FAULTS, NODE_MEMORY_PERCENT, SUSPECT_NODES, SWITCH_AS_NODE_RANK,
+};
+use super::{Config, OciConf};
 
 /// One row.
 pub struct LateSetting {
@@ -61,6 +63,12 @@ const ALL: &[LateSetting] = &[
     key("PrologFlags=Serial", 11, |config| config.scripts.prolog_flags.serial).at_once(),
     key("muster_gpu_faults", 11, |config| config.has_word(&GPU_FAULTS)),
     key("muster_suspect_nodes", 11, |config| config.has_word(&SUSPECT_NODES)),
+    key("node_reg_mem_percent", 11, |config| config.has_word(&NODE_MEMORY_PERCENT)),
+    key("PowerDownOnIdle", 11, |config| config.partitions.iter().any(|it| it.power_down_on_idle)),
+    key("extra_constraints", 11, |config| config.has_word(&EXTRA_CONSTRAINTS)),
+    key("TopologyParam", 11, |config| config.has_word(&BLOCK_AS_NODE_RANK) || config.has_word(&SWITCH_AS_NODE_RANK)),
+    key("switch/nvidia_imex", 11, |config| config.imex_channels().is_some()),
+    key("the filters of oci.conf", 11, |config| config.oci.as_ref().is_some_and(OciConf::has_filters)).at_once(),
 ];
 
 const fn key(name: &'static str, level: u32, is_set: fn(&Config) -> bool) -> LateSetting {

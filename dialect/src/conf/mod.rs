@@ -213,6 +213,7 @@ fn read_all(scope: Scope, library: &mut Library<'_>, mut lines: Lines, findings:
     let top = Place { file: 0, line: 1, column: 1 };
     let globals = globals::Globals::read(&lines.globals, top, findings);
     parameters::check_values(&globals, findings);
+    parameters::report_switch_words(&globals, findings);
     let gres_types = globals.list("GresTypes");
     let slurmd_port = u16::try_from(globals.number("SlurmdPort")).unwrap_or_default();
     let around = Surroundings { slurmd_port, gres_types: &gres_types };
@@ -248,6 +249,7 @@ fn read_all(scope: Scope, library: &mut Library<'_>, mut lines: Lines, findings:
     parameters::settle_tls_words(&mut config.tls_parameters);
     if scope == Scope::Everything {
         job_container::report(&config, |key| places.of_setting(key), findings);
+        config.report_unknown_topology_keys(findings);
         power::settle(&mut config, |key| places.of_setting(key), findings);
     }
     config

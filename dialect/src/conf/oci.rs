@@ -20,6 +20,15 @@ pub struct OciConf {
     /// What ends each variable in the file of `CreateEnvFile`; `None`: there is no such file.
     pub variable_end: Option<char>,
     pub ignores_config_json: bool,
+    /// This and the next: extended regular expressions for the `NAME=value` that containers and the runtime do not get.
+    pub env_exclude: String,
+    pub runtime_env_exclude: String,
+}
+
+impl OciConf {
+    pub(super) fn has_filters(&self) -> bool {
+        !self.env_exclude.is_empty() || !self.runtime_env_exclude.is_empty()
+    }
 }
 
 const fn key(name: &'static str, kind: Kind, support: Support) -> Key {
@@ -32,13 +41,13 @@ pub(super) const OCI: &[Key] = &[
     key("DebugFlags", List, Support::Inert),
     key("DisableCleanup", Bool, Support::Inert),
     key("DisableHooks", List, Support::InertGuard),
-    key("EnvExclude", Text, Support::InertGuard),
+    key("EnvExclude", Text, Support::Acted),
     key("FileDebug", Text, Support::Inert),
     key("IgnoreFileConfigJson", Bool, Support::Acted),
     key("MountSpoolDir", Text, Support::Inert),
     key("RunTimeCreate", Text, Support::Acted),
     key("RunTimeDelete", Text, Support::Acted),
-    key("RunTimeEnvExclude", Text, Support::InertGuard),
+    key("RunTimeEnvExclude", Text, Support::Acted),
     key("RunTimeKill", Text, Support::Acted),
     key("RunTimeQuery", Text, Support::Acted),
     key("RunTimeRun", Text, Support::Acted),
@@ -67,6 +76,8 @@ pub(super) fn read(lines: &[Vec<Pair>], findings: &mut Findings) -> Option<OciCo
         kill: text("RunTimeKill"),
         delete: text("RunTimeDelete"),
         container_path: text("ContainerPath"),
+        env_exclude: text("EnvExclude"),
+        runtime_env_exclude: text("RunTimeEnvExclude"),
         variable_end: match fields.text("CreateEnvFile") {
             Some("newline" | "true") => Some('\n'),
             Some("null") => Some('\0'),

@@ -108,6 +108,7 @@ pub struct PartitionConf {
     pub priority_tier: u32,
     pub priority_job_factor: u32,
     pub over_subscribe: OverSubscribe,
+    pub power_down_on_idle: bool,
     pub exclusive_user: bool,
     pub exclusive_topo: bool,
     /// `None`: the default one.
@@ -234,6 +235,7 @@ fn partition(
         priority_tier: fields.number_u32("PriorityTier").or(priority).unwrap_or(1),
         priority_job_factor: fields.number_u32("PriorityJobFactor").or(priority).unwrap_or(1),
         over_subscribe,
+        power_down_on_idle: yes("PowerDownOnIdle"),
         exclusive_user: yes("ExclusiveUser") || exclusive == "USER",
         exclusive_topo: exclusive == "TOPO",
         topology: text("Topology"),

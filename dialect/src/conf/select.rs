@@ -40,6 +40,7 @@ pub(super) fn read(globals: &Globals, findings: &mut Findings) -> (SelectType, S
         memory: consumed.ends_with("MEMORY"),
         least_loaded_nodes: has("CR_LLN"),
         pack_nodes: has("CR_PACK_NODES"),
+        ranks_ignore_topology: has("CR_NO_DIST_TOPO_BLOCK"),
         one_task_per_core: has("CR_ONE_TASK_PER_CORE"),
         core_default_dist_block: has("CR_CORE_DEFAULT_DIST_BLOCK"),
     };

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::config::Config;
+use super::diagnostics::{Findings, Place};
 use super::extensions::TOPOLOGY_YAML;
 use super::topology::{Switch, TopologyConf, connect};
 use super::topology_yaml;
@@ -74,9 +75,23 @@ impl Config {
         places.into_iter().try_for_each(|places| all.check_places(places)).map(|()| None)
     }
 
+    /// Whether topology.yaml has an unknown key, or a value that had to be converted.
+    pub fn has_converted_topologies(&self) -> bool {
+        self.extension(&TOPOLOGY_YAML)
+            .is_some_and(|file| topology_yaml::parse(&file.text).is_ok_and(|it| it.is_converted))
+    }
+
+    pub(super) fn report_unknown_topology_keys(&self, findings: &mut Findings) {
+        let Some(file) = self.extension(&TOPOLOGY_YAML) else { return };
+        let at = Place { file: findings.open(&file.path), line: 0, column: 0 };
+        for key in BTreeSet::from_iter(topology_yaml::parse(&file.text).unwrap_or_default().unknown_keys) {
+            findings.warn(at, format!("the unknown key {key} is ignored"));
+        }
+    }
+
     fn yaml_topologies(&self) -> Result<Option<Topologies>, String> {
         let Some(file) = self.extension(&TOPOLOGY_YAML) else { return Ok(None) };
-        let list = topology_yaml::parse(&file.text).map_err(|why| format!("{}: {why}", file.path))?;
+        let list = topology_yaml::parse(&file.text).map_err(|why| format!("{}: {why}", file.path))?.list;
         Ok((!list.is_empty()).then_some(Topologies { list }))
     }
 }

@@ -1,5 +1,7 @@
 //! `topology.yaml`: several topologies, each with a name. Source: topology.yaml(5).
 
+mod leniency;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
@@ -16,6 +18,32 @@ const LISTED_NAMES_MAX: usize = 1 << 20;
 /// Ends the fault of a file that Slurm accepts.
 pub(super) const NOT_SUPPORTED: &str = "is not supported by this version";
 pub(super) const REFUSED_KEYS: [&str; 3] = ["ring", "torus3d", "alpha_step_rank"];
+
+/// The keys that act, each with its path.
+pub(super) const KEYS: [&str; 13] = [
+    "topology",
+    "cluster_default",
+    "flat",
+    "tree",
+    "block",
+    "tree.switches",
+    "tree.switches[].switch",
+    "tree.switches[].children",
+    "tree.switches[].nodes",
+    "block.block_sizes",
+    "block.blocks",
+    "block.blocks[].block",
+    "block.blocks[].nodes",
+];
+
+#[derive(Debug, Default)]
+pub(super) struct TopologyFile {
+    /// In the order of the file.
+    pub(super) list: Vec<NamedTopology>,
+    /// It has a form that programs before feature level 11 refuse.
+    pub(super) is_converted: bool,
+    pub(super) unknown_keys: Vec<String>,
+}
 
 /// `scontrol show topoconf` writes the kinds that a topology does not have as `{}`.
 #[derive(Deserialize)]
@@ -66,11 +94,31 @@ struct BlockEntry {
     nodes: Option<String>,
 }
 
-/// The topologies in the order of the file. `Err`: the first fault.
-pub(super) fn parse(text: &str) -> Result<Vec<NamedTopology>, String> {
-    let entries: Option<Vec<Entry>> =
-        serde_saphyr::from_str(text.trim_start_matches('\u{feff}')).map_err(|why| why.without_snippet().to_string())?;
-    let entries = entries.unwrap_or_default();
+/// `Err`: the first fault.
+pub(super) fn parse(text: &str) -> Result<TopologyFile, String> {
+    let text = text.trim_start_matches('\u{feff}');
+    let entries = serde_saphyr::from_str::<Option<Vec<Entry>>>(text).map_err(|why| why.without_snippet().to_string());
+    match entries.and_then(|entries| topologies(&entries.unwrap_or_default())) {
+        Ok(list) => Ok(TopologyFile { list, ..TopologyFile::default() }),
+        // Only the strict reader names the line of a fault.
+        Err(why) => converted(text).unwrap_or(Err(why)),
+    }
+}
+
+/// `None`: no conversion gives the text the strict form.
+fn converted(text: &str) -> Option<Result<TopologyFile, String>> {
+    let mut file = crate::loose::Loose::parse(text)?;
+    let unknown_keys = leniency::make_strict(&mut file);
+    let entries: Vec<Entry> = serde_saphyr::from_str(&file.to_string()).ok()?;
+    let with_hint = |why| match unknown_keys.first() {
+        Some(key) => format!("{why}; the key {key} is unknown"),
+        None => why,
+    };
+    let list = topologies(&entries).map_err(with_hint);
+    Some(list.map(|list| TopologyFile { list, is_converted: true, unknown_keys }))
+}
+
+fn topologies(entries: &[Entry]) -> Result<Vec<NamedTopology>, String> {
     if entries.len() > TOPOLOGIES_MAX {
         return Err(format!("there are more than {TOPOLOGIES_MAX} topologies"));
     }
@@ -156,10 +204,10 @@ mod tests {
 
     #[test]
     fn a_file_may_be_empty_or_saved_on_windows() {
-        assert_eq!(["", "# none\n", "---\n"].map(|text| parse(text).unwrap().len()), [0; 3]);
+        assert_eq!(["", "# none\n", "---\n"].map(|text| parse(text).unwrap().list.len()), [0; 3]);
         let text =
             "\u{feff}---\r\n- topology: t\r\n  block:\r\n    blocks:\r\n    - block: 1\r\n      nodes: n[1-2]\r\n";
-        assert_eq!(parse(text).unwrap()[0].conf.block_sizes, [2]);
+        assert_eq!(parse(text).unwrap().list[0].conf.block_sizes, [2]);
     }
 
     #[test]

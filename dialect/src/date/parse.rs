@@ -77,6 +77,9 @@ impl<'a> Reader<'a> {
         if self.word_ahead("now") {
             return self.read_now();
         }
+        if self.word_ahead("uts") {
+            return self.read_epoch();
+        }
         while self.at < self.text.len() {
             match self.text[self.at] {
                 c if c.is_ascii_whitespace() || c == b'-' || c == b'T' => self.at += 1,
@@ -85,6 +88,12 @@ impl<'a> Reader<'a> {
             }
         }
         self.combine()
+    }
+
+    /// `uts1798640116`
+    fn read_epoch(self) -> Result<EpochSeconds, Failed> {
+        let digits = std::str::from_utf8(&self.text[self.at + 3..]).map_err(|_| self.at)?;
+        digits.trim_end().parse().ok().filter(|seconds| (0..=latest()).contains(seconds)).ok_or(self.at)
     }
 
     /// `now`, `now+3`, `now + 3 days`.

@@ -46,7 +46,7 @@ pub enum DistributionError {
 }
 
 impl Distribution {
-    /// In any case. `*` is the default of its level: block for nodes, cyclic within.
+    /// In any case. `*` is the default of its level: block for nodes, cyclic for sockets, and that of sockets for cores.
     pub fn parse(text: &str) -> Result<Self, DistributionError> {
         let lower = text.to_ascii_lowercase();
         let mut parts = lower.split(',');
@@ -91,7 +91,10 @@ impl Distribution {
             _ => return Err(DistributionError::Invalid),
         });
         self.sockets = levels.next().map(inner).transpose()?;
-        self.cores = levels.next().map(inner).transpose()?;
+        self.cores = match levels.next() {
+            Some("*") => self.sockets,
+            word => word.map(inner).transpose()?,
+        };
         if levels.next().is_some() { Err(DistributionError::Invalid) } else { Ok(()) }
     }
 }

@@ -43,7 +43,11 @@ fn devices(list: &str) -> Json {
 }
 
 fn device(item: &str) -> Option<Json> {
-    let (counted, index) = item.trim_end_matches(')').split_once("(IDX:").unwrap_or((item, ""));
+    let (counted, which) = item.trim_end_matches(')').split_once('(').unwrap_or((item, ""));
+    // Parts of GPUs have what is used of each GPU instead: `0/4,2/4`.
+    let shared = || which.split(',').position(|it| !it.starts_with("0/")).filter(|_| which.contains('/'));
+    let index =
+        which.strip_prefix("IDX:").map(str::to_owned).or_else(|| Some(shared()?.to_string())).unwrap_or_default();
     let (named, count) = counted.rsplit_once(':')?;
     let (name, kind) = named.split_once(':').unwrap_or((named, ""));
     Some(json!({ "name": name, "type": kind, "count": count.parse::<u64>().ok()?, "index": index }))

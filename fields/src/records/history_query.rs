@@ -68,7 +68,7 @@ impl RunQuery {
             names: self.names.clone(),
             max_rows: 0,
             duplicates: self.duplicates,
-            only_eligible: self.jobs.is_empty(),
+            only_eligible: self.jobs.is_empty() && self.filter.states.is_empty(),
             packed: false,
         }
     }
@@ -86,7 +86,10 @@ impl RunQuery {
         let period_ms = self.start_ms..=if self.end_ms == 0 { u64::MAX } else { self.end_ms };
         let names_it = |id: &JobSpec| id.job.saturating_add(id.het.unwrap_or(0)) == job.row.job_id;
         let is_wanted = match self.jobs.is_empty() {
-            true => was_eligible(job, &period_ms),
+            // A question by state also finds a job that was cancelled before it became eligible.
+            true => {
+                was_eligible(job, &period_ms) || (!self.filter.states.is_empty() && job.status().base.is_finished())
+            }
             false => self.whole_het_jobs != Some(false) || job.row.het_job_id == 0 || self.jobs.iter().any(names_it),
         };
         is_wanted && self.filter.takes(job, &period_ms)
@@ -116,9 +119,10 @@ impl RunQuery {
     }
 }
 
-/// As they were submitted; tasks of an array together.
+/// As they were submitted; tasks of an array together, and those that still wait last.
 pub(super) fn place(job: &Job) -> (u64, u64, u64) {
-    (job.row.submit_ms, job.order(), job.row.sluid)
+    let is_rest = job.row.array_job_id != 0 && job.row.array_task.is_none();
+    (job.row.submit_ms, job.order() | if is_rest { u32::MAX.into() } else { 0 }, job.row.sluid)
 }
 
 /// A time in one of sacct's forms, as seen at `now_ms`.

@@ -196,6 +196,9 @@ impl Job {
             _ if self.row.reason == u32::from(Reason::BeginTime.code()) && self.row.estimated_start_ms == 0 => {
                 self.row.eligible_ms
             }
+            _ if self.is_pending() && self.row.estimated_start_ms == 0 && self.spec.timing.begin_ms > self.now_ms => {
+                self.spec.timing.begin_ms
+            }
             _ => self.row.estimated_start_ms,
         }
     }

@@ -253,8 +253,8 @@ const JOB: &[Field<Job>] = &[
         .json("sockets_per_node", Optional),
     none("SPerBoard", "SOCKETS_PER_BOARD").or("0").json("sockets_per_board", Number),
     letter('S', "StartTime", "START_TIME", |j| time(j.start_ms())).usual().json("start_time", Set),
-    letter('T', "State", "STATE", |j| Value::Ranked(j.status().code().into(), j.status().long().into())).usual(),
-    letter('t', "StateCompact", "ST", |j| Value::Ranked(j.status().code().into(), j.status().compact().into())).usual(),
+    letter('T', "State", "STATE", |j| Value::Text(j.status().long().into())).usual(),
+    letter('t', "StateCompact", "ST", |j| Value::Text(j.status().compact().into())).usual(),
     name("StdErr", "STDERR", |j| j.file(Stream::Err))
         .or("(null)")
         .json("standard_error", Text)
@@ -359,6 +359,9 @@ pub(crate) const OTHERS: &[Field<Job>] = &[
     name("MailUser", "", |j| if j.spec.notify.mail_types == 0 { Value::Absent } else { mail_user(j) }),
     name("MinMemoryCPU", "", |j| j.spec.request.mem_per_cpu_mib.map_or(Value::Absent, Value::Mib))
         .json("memory_per_cpu", Optional),
+    name("MinMemoryTRES", "", |j| {
+        Some(j.spec.request.mem_per_gres_mib).filter(|mib| *mib != 0).map_or(Value::Absent, Value::Mib)
+    }),
     name("NtasksPerTRES", "", |j| asked(j.spec.request.options().ntasks_per_gpu))
         .json("tasks_per_tres", Set)
         .shown("NtasksPerTRES"),
@@ -372,17 +375,21 @@ pub(crate) const OTHERS: &[Field<Job>] = &[
     name("Scheduler", "", |j| text(if j.row.backfilled { "Backfill" } else { "Main" })),
     name("SecsPreSuspend", "", |j| number(j.shown_attempt().map_or(0, |it| before_suspension_ms(it) / 1000)))
         .json("pre_sus_time", Set),
-    name("StdErr-expanded", "", |j| j.expanded_file(Stream::Err)).json("stderr_expanded", Text),
-    name("StdIn-expanded", "", |j| j.expanded_file(Stream::In)).json("stdin_expanded", Text),
-    name("StdOut-expanded", "", |j| j.expanded_file(Stream::Out)).json("stdout_expanded", Text),
-    name("SubmitLine", "", |j| text(&j.spec.submit_line)).json("submit_line", Text),
+    name("StdErr-expanded", "", |j| j.expanded_file(Stream::Err)).json("stderr_expanded", Text).since(43),
+    name("StdIn-expanded", "", |j| j.expanded_file(Stream::In)).json("stdin_expanded", Text).since(43),
+    name("StdOut-expanded", "", |j| j.expanded_file(Stream::Out)).json("stdout_expanded", Text).since(43),
+    name("SubmitLine", "", |j| text(&j.spec.submit_line)).json("submit_line", Text).since(44),
+    name("CrontabSpec", "", |j| text(&j.info.cron_schedule)).json("cron", Text),
     name("Watts", "", |j| asked(j.spec.request.options().watts)),
     name("SuspendTime", "", |j| time(j.shown_attempt().map_or(0, suspend_time_ms)))
         .or("None")
         .json("suspend_time", Set),
+    name("HasNodes", "", |j| if j.shown_attempt().is_some() { Value::Text("".into()) } else { Value::Absent }),
     name("IsBatch", "", |j| if j.spec.kind() == JobKind::Batch { Value::Text("".into()) } else { Value::Absent }),
 ];
 
 pub(super) fn mail_user(job: &Job) -> Value<'_> {
-    text(if job.spec.notify.mail_user.is_empty() { &job.spec.identity.user_name } else { &job.spec.notify.mail_user })
+    let (given, domain) = (&job.spec.notify.mail_user, &job.info.mail_domain);
+    let user = if given.is_empty() { &job.spec.identity.user_name } else { given };
+    if domain.is_empty() || user.contains('@') { text(user) } else { made(format!("{user}@{domain}")) }
 }

@@ -34,7 +34,6 @@ pub(crate) const FIELDS: &[Field<Job>] = &[
     empty("cpu_frequency_governor", Optional),
     key("cpu_frequency_maximum", Optional, |j| kilohertz(j, |it| it.max)),
     key("cpu_frequency_minimum", Optional, |j| kilohertz(j, |it| it.min)),
-    empty("cron", Text),
     key("failed_node", Text, failed_node),
     key("flags", Words, |j| flags(j, false)).until(44),
     key("flags", Words, |j| flags(j, true)).since(45),

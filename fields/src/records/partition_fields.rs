@@ -66,7 +66,8 @@ pub(crate) const FIELDS: &[Field<Line>] = &[
     field("", |p| {
         words([(p.is_default, "DEFAULT")].into_iter().chain(FLAGS.map(|(name, flag)| (is(p, name, "YES"), flag))))
     })
-    .json("flags", Words),
+    .json("flags", Words)
+    .since(45),
     field("", |p| text(if is_forced(p) { "force" } else { "" })).json("maximums/oversubscribe/flags", Words),
     field("", |p| jobs_on_a_core(p, 1)).json("maximums/oversubscribe/jobs", Number).until(44),
     field("", |p| jobs_on_a_core(p, 0)).json("maximums/oversubscribe/jobs", Number).since(45),

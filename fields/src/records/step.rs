@@ -136,6 +136,11 @@ pub(crate) const OTHERS: &[Field<Step>] = &[
     name("", "", frequency).json("cpu/frequency/governor", Optional),
     name("", "", frequency).json("cpu/frequency/max", Optional),
     name("", "", frequency).json("cpu/frequency/min", Optional),
+    name("TresPerStep", "", |s| match gres(&s.spec.tres_per_step) {
+        _ if !StepId(s.spec.step_id).is_normal() => Value::Absent,
+        Value::Text(more) => made(format!("cpu:{},{more}", s.spec.ntasks * s.spec.cpus_per_task.max(1))),
+        _ => made(format!("cpu:{}", s.spec.ntasks * s.spec.cpus_per_task.max(1))),
+    }),
     name("ResvPorts", "", |s| made(s.spec.ports_text())).or("(null)").json("reserved_ports", Text),
     name("", "", |s| made(format!("{}.{}", s.info.job_id, StepId(s.spec.step_id)))).json("id", Text),
     name("", "", |s| made(sluid(s.info.sluid))).json("sluid", Text),

@@ -8,6 +8,7 @@ use muster_proto::durable::{JobField, JobSpec, Sharing, UpdateJob};
 use super::array::array_spec;
 use super::counts::{complete, count_required_nodes};
 use super::field::{Input, RequestField};
+use super::further_members;
 use super::json_form::{JsonForm, OptionValue};
 use super::member::{Member, Warnings};
 use super::option_error::OptionError;
@@ -17,13 +18,11 @@ use crate::note::Problem;
 
 /// Members that Slurm has and Muster does not. A job that needs one is refused.
 const UNSUPPORTED: &str = "allocation_node_list allocation_node_port batch_features cluster_constraint clusters \
-    container container_id container_type cpu_binding cpu_binding_flags cpus_per_tres crontab delay_boot distribution_plane_size \
-    end_time hetjob_group immediate job_id maximum_cpus memory_binding memory_binding_type memory_per_tres minimum_boards_per_node \
-    minimum_cpus minimum_sockets_per_board required_switches reserve_ports rlimits site_factor spank_environment \
-    step_id tasks_per_board thread_specification tres_bind wait_for_switch x11 x11_magic_cookie x11_target_host x11_target_port";
+    container_id container_type crontab end_time hetjob_group immediate job_id maximum_cpus minimum_boards_per_node minimum_cpus \
+    minimum_sockets_per_board reserve_ports site_factor step_id tasks_per_board x11 x11_magic_cookie x11_target_host x11_target_port";
 /// Members that only tune, and have no effect.
-const WITHOUT_EFFECT: [&str; 5] =
-    ["memory_update_delay", "memory_update_margin", "profile", "tres_freq", "wait_all_nodes"];
+const WITHOUT_EFFECT: &str = "cpu_binding cpu_binding_flags memory_binding memory_binding_type memory_update_delay \
+    memory_update_margin profile thread_specification tres_freq wait_all_nodes";
 /// The words of `flags` and `shared`, each with its option and the value of that.
 const FLAGS: &[(&str, &str, Option<&str>)] = &[
     ("CONSOLIDATE_SEGMENTS", "consolidate-segments", None),
@@ -179,7 +178,10 @@ impl Reader<'_> {
                 self.set(member, option("mail-type"), Some(&words))?;
             }
             "flags" | "shared" => member.texts(warnings)?.iter().try_for_each(|word| self.set_flag(member, word))?,
-            key if WITHOUT_EFFECT.contains(&key) => {}
+            key if WITHOUT_EFFECT.split_whitespace().any(|known| known == key) => {}
+            // `distribution_plane_size` says it all.
+            "distribution" if member.value.as_str().is_some_and(|it| it.eq_ignore_ascii_case("plane")) => {}
+            _ if !member.is_empty() && further_members::read(&mut job.spec, member, warnings)? => {}
             key => match by_json_key(key) {
                 Some(row) => self.read_row(member, row)?,
                 None if UNSUPPORTED.split_whitespace().any(|known| known == key) => {

@@ -117,7 +117,8 @@ fn set_flag(request: &mut Request, flag: &str) -> Result<(), OptionError> {
         "disable-binding" => request.options_mut().set_gres_binding(GresBinding::Disabled),
         // Both always hold: each task can open all devices of its step, and several may use one shared GPU.
         "allow-task-sharing" | "multiple-tasks-per-sharing" => {}
-        "one-task-per-sharing" => return Err(OptionError::NotBuilt(format!("gres-flags={flag}"))),
+        // The commands warn that it has no effect.
+        "one-task-per-sharing" => {}
         _ => return Err(OptionError::Specification("gres-flags")),
     }
     Ok(())

@@ -8,6 +8,7 @@ mod counts;
 mod dependency;
 mod description;
 mod field;
+mod further_members;
 mod gpu_counts;
 mod gres;
 mod hint;

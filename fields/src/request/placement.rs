@@ -103,6 +103,7 @@ pub(super) const FIELDS: &[RequestField] = &[
         .switches(&["SBATCH_USE_MIN_NODES", "SALLOC_USE_MIN_NODES", "SLURM_USE_MIN_NODES"])
         .flag(|job| &mut job.request.options_mut().use_min_nodes),
     option(ALL, Opt::long("node-watts", Required).exact().about("n", "power drawn on each node, for budgets"))
+        .json("node_watts", JsonForm::Count)
         .parsed(|job, input| count("node-watts", input.text()).map(|watts| job.request.options_mut().watts = watts)),
 ];
 

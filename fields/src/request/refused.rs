@@ -43,7 +43,7 @@ pub(super) const FIELDS: &[RequestField] = &[
         RUN,
         Opt::long("debugger-test", No)
             .about("", "act as under a debugger")
-            .refused("there is no interface for debuggers"),
+            .refused("start srun under the debugger itself"),
     ),
     option(
         ALLOC,
@@ -73,11 +73,4 @@ pub(super) const FIELDS: &[RequestField] = &[
             .about("names", "resources of the hierarchy to use")
             .refused("there are no hierarchical resources"),
     ),
-    option(
-        ALL,
-        Opt::long("thread-spec", Required)
-            .about("n", "threads to set aside for the system")
-            .refused("only whole cores are set aside, with --core-spec"),
-    )
-    .variables(&["SBATCH_THREAD_SPEC", "SALLOC_THREAD_SPEC", "SLURM_THREAD_SPEC"]),
 ];

@@ -41,13 +41,16 @@ pub(super) const FIELDS: &[RequestField] = &[
         BATCH | RUN,
         Opt::long("auto-resume", Optional).about("0|1", "start the script again after a failure, on the same nodes"),
     )
+    .json("auto_resume", JsonForm::Flag)
     .parsed(auto_resume),
     option(ALL, Opt::long("hang-timeout", Required).about("time", "end the run if it shows no progress for this time"))
+        .json("hang_timeout", JsonForm::Text)
         .parsed(hang_timeout),
     option(
         BATCH,
         Opt::long("max-restarts", Required).about("number", "how often --auto-resume starts the script again"),
     )
+    .json("max_restarts", JsonForm::Number)
     .parsed(max_restarts),
     option(ALL, Opt::short('D', "chdir", Required).about("directory", "directory in which the job works"))
         .variables(&["SLURM_REMOTE_CWD", "SLURM_WORKING_DIR"])

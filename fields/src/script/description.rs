@@ -2,7 +2,7 @@
 
 use muster_proto::durable::{JobField, JobKind, JobSpec, UpdateJob};
 
-use super::description_fields::{DescriptionField, FIELDS, Setter};
+use super::description_fields::{DescriptionField, FIELDS, Setter, set_options};
 use super::value::ScriptValue::{self, Integer};
 use super::value::{INFINITE, NO_VAL, NO_VAL64};
 use crate::request::{OptionError, complete, count_required_nodes};
@@ -71,6 +71,9 @@ impl JobDescription {
 
     /// As in Slurm, a number field takes digits and cuts a fraction, and a text field takes a number.
     pub fn write(&mut self, name: &str, value: &ScriptValue) -> Result<(), WriteError> {
+        if name == "muster_options" && self.is_new() {
+            return self.write_options(value).ok_or(WriteError::Invalid);
+        }
         let row = FIELDS.iter().find(|row| row.name == name).ok_or(WriteError::Ignored)?;
         let (old, mut spec) = (self.value(row), self.spec.clone());
         let number = value.number().filter(|it| it.is_finite());
@@ -116,6 +119,15 @@ impl JobDescription {
 
     pub fn into_update(self) -> UpdateJob {
         UpdateJob { spec: Some(self.spec), ..self.update.unwrap_or_default() }
+    }
+
+    /// Through this field a filter sets the options of sbatch that have no field of their own.
+    fn write_options(&mut self, line: &ScriptValue) -> Option<()> {
+        let (before, mut spec) = (Vec::from_iter(self.fields()), self.spec.clone());
+        set_options(&mut spec, &line.as_text().filter(|it| !it.contains('\0'))?)?;
+        self.spec = spec;
+        FIELDS.iter().zip(before).for_each(|(row, (_, old))| self.note_change(row, &old));
+        Some(())
     }
 
     fn value(&self, row: &DescriptionField) -> ScriptValue {
@@ -175,10 +187,22 @@ mod tests {
     }
 
     #[test]
+    fn each_option_of_the_job_can_be_written_through_one_field() {
+        let mut job = new_job();
+        assert_eq!(job.write("muster_options", &"--auto-resume --distribution=cyclic --qos=long".into()), Ok(()));
+        assert_eq!((job.spec.auto_resume, &job.spec.request.distribution[..]), (true, "cyclic"));
+        assert_eq!(read(&job, "qos"), "long".into());
+        assert!(job.changes.iter().any(|change| change.name == "qos"));
+        // The command carries these out, before a filter sees the job.
+        assert_eq!(job.write("muster_options", &"--wait".into()), Err(WriteError::Invalid));
+    }
+
+    #[test]
     fn each_field_reads_as_it_was_written() {
         for row in FIELDS {
             let value = match (&row.set, row.name) {
                 (Setter::ReadOnly, _) => continue,
+                (_, "hang_timeout") => Integer(60),
                 (Setter::Number(_), _) => Integer(1),
                 (_, "dependency") => "afterok:3".into(),
                 (_, "array_inx") => "1-9:2%3".into(),

@@ -7,7 +7,7 @@ use muster_proto::durable::{GresBinding, JobField, JobKind, JobSpec, Sharing, Ta
 use super::job_record::memory;
 use super::value::ScriptValue::{self, Flag, Float, Integer, Nil};
 use super::value::{INFINITE, MEM_PER_CPU, NICE_OFFSET, NO_VAL, NO_VAL16, NO_VAL64};
-use crate::request::{Input, array_spec, by_option, tres_per_task};
+use crate::request::{Input, SBATCH, array_spec, by_option, gpu_count, tres_per_task};
 
 /// The bits of `bitflags`. Only the first seven act.
 pub const BIT_FLAGS: [(&str, u8); 13] = [
@@ -158,6 +158,11 @@ pub(super) static FIELDS: &[DescriptionField] = &[
     number!("immediate", 0, Unspecified, |j| u32::from(j.timing.immediate).into(), |j, n| put(&mut j.timing.immediate, n > Some(0))),
     number!("requeue", NO_VAL16, Requeue, |j| j.requeue.map(u32::from).into(), |j, n| put(&mut j.requeue, n.map(|n| n != 0))),
     number!("reboot", NO_VAL16, Reboot, |j| count(j.reboot), |j, n| if n > Some(0) { by_row(j, "reboot", "") } else { put(&mut j.reboot, 0_u32) }),
+    number!("delay_boot", NO_VAL, Unspecified, timing.delay_boot_s),
+    number!("auto_resume", 0, Unspecified, |j| count(j.auto_resume), |j, n| put(&mut j.auto_resume, n > Some(0))),
+    number!("hang_timeout", 0, Unspecified, |j| count(j.hang_timeout_s), |j, n| by_row(j, "hang-timeout", &format!("0:{}", n.unwrap_or(0)))),
+    number!("max_restarts", NO_VAL, Unspecified, |j| j.max_restarts.into(),
+        |j, n| n.map_or(put(&mut j.max_restarts, None), |n| by_row(j, "max-restarts", &n.to_string()))),
     number!("bitflags", 0, Unspecified, bit_flags, set_bit_flags),
 
     number!("time_limit", NO_VAL, TimeLimit, |j| j.timing.time_limit_s.map_or(Nil, ScriptValue::minutes), |j, n| put(&mut j.timing.time_limit_s, n.map(limit_s))),
@@ -183,7 +188,7 @@ pub(super) static FIELDS: &[DescriptionField] = &[
     read_only!("network", Nil, |j| ScriptValue::text(&j.network)),
     read_only!("ntasks_per_core", Integer(NO_VAL16), |j| count(j.request.ntasks_per_core)),
     read_only!("req_context", Nil, |j| j.exec.task_options.as_ref().map_or(Nil, |it| ScriptValue::text(&it.requested_context))),
-    read_only!("tres_bind", Nil, |j| labelled("gres/gpu:", j.tuning.as_ref().map(|it| &it.gpu_bind).filter(|it| !it.is_empty()))),
+    read_only!("tres_bind", Nil, gpu_binding),
     read_only!("tres_freq", Nil, |j| labelled("gpu:", j.tuning.as_ref().map(|it| &it.gpu_frequency).filter(|it| !it.is_empty()))),
     read_only!("batch_features", Nil), read_only!("clusters", Nil), read_only!("thread_spec", Nil),
     read_only!("boards_per_node", Integer(0)), read_only!("end_time", Integer(0)), read_only!("ntasks_per_board", Integer(0)),
@@ -193,6 +198,22 @@ pub(super) static FIELDS: &[DescriptionField] = &[
 
 fn put<T>(place: &mut T, value: impl TryInto<T>) -> Option<()> {
     value.try_into().ok().map(|value| *place = value)
+}
+
+/// `--gpus-per-task` implies one.
+fn gpu_binding(job: &JobSpec) -> ScriptValue {
+    let given = job.tuning.as_ref().map(|it| it.gpu_bind.clone()).filter(|it| !it.is_empty());
+    let per_task = Some(gpu_count(&job.request.tres_per_task)).filter(|gpus| *gpus != 0);
+    labelled("gres/gpu:", given.or(per_task.map(|gpus| format!("per_task:{gpus}"))))
+}
+
+/// Options of sbatch, each as `--name` or `--name=value`.
+pub(super) fn set_options(job: &mut JobSpec, line: &str) -> Option<()> {
+    line.split_whitespace().try_for_each(|word| {
+        let word = word.strip_prefix("--")?;
+        let (name, value) = word.split_once('=').unwrap_or((word, ""));
+        by_row(job, SBATCH.options.iter().find(|option| option.long == name)?.long, value)
+    })
 }
 
 fn by_row(job: &mut JobSpec, option: &'static str, text: &str) -> Option<()> {

@@ -12,6 +12,7 @@ const SHOW: &str = "\
 JobId={JobID}< ArrayJobId={ArrayJobID} ArrayTaskId={ArrayTaskID}>< ArrayTaskThrottle={ArrayTaskThrottle}>\
 < HetJobId={HetJobID} HetJobOffset={HetJobOffset}> JobName={Name:(null)}
 <HetJobIdSet={HetJobIDSet}>
++SLUID={SLUID}
 UserId={UserName:(null)}({UserID}) GroupId={GroupName:(null)}({GroupID}) MCS_label={MCSLabel}
 Priority={PriorityLong} Nice={Nice} Account={Account} QOS={QOS}< WCKey={WCKey}>
 JobState={State} Reason={Reason-word} Dependency={Dependency}
@@ -21,7 +22,7 @@ RunTime={TimeUsed} TimeLimit={TimeLimit} TimeMin={MinTime}
 SubmitTime={SubmitTime:Unknown} EligibleTime={EligibleTime:Unknown}
 AccrueTime={AccrueTime:Unknown}
 <ResizeTime={ResizeTime}>
-<CronJob={CronJob}>
+<CronJob={CronJob}>< CrontabSpec=\"{CrontabSpec}\">
 StartTime={StartTime:Unknown} EndTime={EndTime:Unknown} Deadline={Deadline}
 <PreemptEligibleTime={PreemptEligibleTime} PreemptTime={PreemptTime:None}>
 SuspendTime={SuspendTime} SecsPreSuspend={SecsPreSuspend} LastSchedEval={LastSchedEval:Unknown} Scheduler={Scheduler}
@@ -35,11 +36,12 @@ ReqB:S:C:T=0:0:{Cores}:{Threads}
 ReqTRES={ReqTRES:}
 AllocTRES={AllocTRES}
 Socks/Node={Sockets} NtasksPerN:B:S:C={NTPerNode}:0:{NTPerSocket:*}:{NTPerCore:*} CoreSpec={CoreSpec:*}
-+JOB_GRES={JobGres:(null)}";
++<{HasNodes}JOB_GRES={JobGres:(null)}>";
 
 /// Below the nodes of `--details`.
 const SHOW_REST: &str = "\
-MinCPUsNode={MinCpus} <MinMemoryCPU={MinMemoryCPU}|MinMemoryNode={MinMemory}> MinTmpDiskNode={MinTmpDisk}
+MinCPUsNode={MinCpus} <MinMemoryCPU={MinMemoryCPU}|MinMemoryTRES={MinMemoryTRES}|MinMemoryNode={MinMemory}> \
+MinTmpDiskNode={MinTmpDisk}
 Features={Feature} DelayBoot={DelayBoot}
 <Prefer={Prefer}>
 <Reservation={Reservation}>
@@ -91,7 +93,14 @@ Nodes={NodeCount} CPUs={CPUs} Tasks={NumTasks} Name={Name} Network=(null)
 TRES={TRES}
 ResvPorts={ResvPorts}
 CPUFreqReq=Default< Dist={Dist}>
-SrunHost:Pid={SrunHost}:{SrunPid}";
+SrunHost:Pid={SrunHost}:{SrunPid}
+<TresBind={tres-bind}>
+<TresPerStep={TresPerStep}>
+<TresPerNode={tres-per-node}>
+<TresPerTask={tres-per-task}>
+<StdErr={StdErr}>
+<StdIn={StdIn}>
+<StdOut={StdOut}>";
 
 /// `scontrol show step`.
 pub fn show_step(step: &Step, form: &Form) -> String {

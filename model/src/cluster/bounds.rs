@@ -118,6 +118,12 @@ pub(crate) const REGISTRATION: &[Bound<RegisterNode>] = &[
         it.hardware.as_ref().map_or(0, prost::Message::encoded_len)
     }),
     bound!("resume key of a node", 32, "an Ed25519 key", |it| it.resume_key.len()),
+    bound!(
+        "--extra, --instance-id and --instance-type of a node",
+        8 * 1024,
+        "written with each change of the node",
+        |it| { [&it.extra, &it.instance_id, &it.instance_type].into_iter().flatten().map(String::len).sum() }
+    ),
     bound!("witnesses of a node", 8 * 1024, "five names and addresses", |it| {
         it.witnesses.as_ref().map_or(0, prost::Message::encoded_len)
     }),

@@ -98,6 +98,15 @@ features! {
     WitnessesBesideAgents = 11, "A site with fence agents has witnesses by default, as other sites do.";
     JobRecovery = 11,
         "A bad exit is judged when all nodes have answered, nodes remember their faults, and jobs can resume by themselves.";
+    TopologyRanks = 11, "`TopologyParam` acts, and the ranks of a step follow its switches or blocks.";
+    ConvertedTopologies = 11, "`topology.yaml` may have unknown keys, and values of another type.";
+    NodeMemoryPercent = 11, "`node_reg_mem_percent` acts, and a cloud node needs only 90 % of its `RealMemory`.";
+    PowerDownOnIdle = 11, "`PowerDownOnIdle` acts.";
+    ExtraConstraints = 11, "`extra_constraints` acts.";
+    DaemonLabels = 11, "A node takes `--extra`, `--instance-id` and `--instance-type` of its daemon.";
+    ImexChannels = 11, "`switch/nvidia_imex` acts.";
+    TimeFromLimits = 11, "A job without a time limit gets one from `GrpWall`, and with `DenyOnLimit` from limits of minutes.";
+    NotesOfLiveJobs = 11, "`sacctmgr modify job` changes the comments of a job that has not ended.";
 }
 
 impl Feature {

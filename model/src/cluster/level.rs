@@ -16,6 +16,7 @@ pub fn setting_beyond(config: &Config, level: u32) -> Option<String> {
         ("WatchdogDevice", config.fence.watchdog.is_some(), Feature::Watchdog),
         ("a Purge or Archive key", config.retention.is_named, Feature::Retention),
         ("AuthType=auth/slurm", config.signs_with_key(), Feature::SlurmKey),
+        ("this form of topology.yaml", config.has_converted_topologies(), Feature::ConvertedTopologies),
     ];
     let (name, _, needed) = settings.into_iter().find(|(_, is_set, needed)| *is_set && !needed.is_in(level))?;
     Some(format!("{name} needs feature level {}", needed.level()))

@@ -52,6 +52,7 @@ impl Partition {
             "exclusive" => self.exclusive_topo = text.eq_ignore_ascii_case("TOPO"),
             "topology" => text.clone_into(&mut self.topology),
             "hidden" => self.hidden = yes(text),
+            "powerdownonidle" => self.power_down_on_idle = yes(text),
             "lln" => self.least_loaded = yes(text),
             "reqresv" => self.requires_reservation = yes(text),
             "allowgroups" => self.allow_groups = names(text),

@@ -73,6 +73,8 @@ pub struct Partition {
     pub least_loaded: bool,
     /// `Hidden`
     pub hidden: bool,
+    /// `PowerDownOnIdle`
+    pub power_down_on_idle: bool,
     /// `ReqResv`
     pub requires_reservation: bool,
     /// `OverTimeLimit` of the partition, ms. `None`: not set; `Some(None)`: unlimited.
@@ -135,6 +137,7 @@ impl Partition {
             grace_s: conf.grace_time_s,
             least_loaded: conf.lln,
             hidden: conf.hidden,
+            power_down_on_idle: conf.power_down_on_idle,
             requires_reservation: conf.req_resv,
             over_time_limit_ms: conf.over_time_limit.map(|limit| limit.seconds().map(|seconds| seconds * 1_000)),
             def_mem_per_node_mib,
@@ -197,6 +200,7 @@ impl Partition {
             grace_s: 0,
             least_loaded: false,
             hidden: false,
+            power_down_on_idle: false,
             requires_reservation: false,
             over_time_limit_ms: None,
             def_mem_per_node_mib: 0,

@@ -67,6 +67,7 @@ impl Ledger {
                 portion(interval.microjoules, now_ms.saturating_sub(account.since_ms), interval.length_ms);
             account.microjoules = account.microjoules.saturating_add(portion(in_its_time, part, whole));
             account.is_estimate |= interval.is_estimate || part < whole;
+            account.is_metered = true;
         }
     }
 
@@ -135,7 +136,9 @@ fn key(account: &EnergyAccount) -> (AttemptKey, Option<u32>) {
 }
 
 fn energy(account: &EnergyAccount) -> Energy {
-    Energy { joules: account.microjoules / MICROJOULES_IN_JOULE, is_estimate: account.is_estimate }
+    // Counters that stand still under a job have measured nothing.
+    let is_estimate = account.is_estimate || (account.is_metered && account.microjoules == 0);
+    Energy { joules: account.microjoules / MICROJOULES_IN_JOULE, is_estimate }
 }
 
 fn watts(milliwatts: u64) -> u32 {

@@ -1,12 +1,14 @@
 //! The parts of the cluster that rarely change, for the scheduler and for submit: nodes, node
 //! types, partitions, selection rules.
 
+mod extras;
 mod node_types;
 mod nodes_and_partitions;
 mod power;
 mod priority_rules;
 mod topology;
 
+pub(crate) use extras::Extras;
 pub use node_types::NodeType;
 pub use nodes_and_partitions::{Inventory, InventoryNode, InventoryPartition, MemorySetting, Select, Unit};
 pub(crate) use power::selected_nodes;

@@ -13,6 +13,7 @@ use muster_dialect::tres::{GPU, TresName};
 use muster_proto::durable::Allocation;
 
 use crate::config::{InForce, Partition};
+use crate::inventory::extras::Extras;
 use crate::inventory::node_types::{NodeType, NodeTypes};
 use crate::inventory::power::PowerRules;
 use crate::inventory::priority_rules::PriorityRules;
@@ -186,6 +187,7 @@ pub struct Inventory {
     pub helpers: Option<FeatureHelpers>,
     /// Positions of the nodes that take only external jobs, ascending.
     pub external: Arc<[u32]>,
+    pub(crate) extras: Extras,
     /// Positions by node name.
     pub positions: BTreeMap<String, u32>,
     resolved: ResolvedLists,
@@ -229,6 +231,7 @@ impl Inventory {
             topologies: BTreeMap::new(),
             helpers: None,
             external: Arc::default(),
+            extras: Extras::default(),
             resolved: ResolvedLists::default(),
         };
         let topologies =
@@ -286,6 +289,11 @@ impl Inventory {
             max_memory: max_memory.or(self.max_memory),
             rules,
         }
+    }
+
+    /// The cluster's default topology. `None`: it is flat.
+    pub fn default_topology(&self) -> Option<&Arc<Topology>> {
+        self.topologies.get(&self.layout.cluster_default()?.name)
     }
 
     /// Whether jobs of this user may have inactive features activated.

@@ -18,7 +18,7 @@ pub struct Topology {
     pub(crate) is_strict: bool,
     /// By leaf: the positions of its nodes, ascending.
     members: Vec<Vec<u32>>,
-    /// For a tree, by leaf: the switches from the top down to it.
+    /// By leaf: the switches from the top down to it, or the name of the block.
     paths: Vec<String>,
 }
 
@@ -98,11 +98,17 @@ impl Topology {
         let all: Vec<usize> = (0..conf.blocks.len()).collect();
         let widths = conf.block_sizes.iter().map(|size| (size / base) as usize).chain([usize::MAX]);
         let levels = widths.map(|width| all.chunks(width).map(<[usize]>::to_vec).collect()).collect();
-        Self { levels, block_sizes: conf.block_sizes.clone(), ..Self::default() }
+        let paths = conf.blocks.iter().map(|(name, _)| name.clone()).collect();
+        Self { levels, block_sizes: conf.block_sizes.clone(), paths, ..Self::default() }
     }
 
-    /// The switches above the node at `position`, from the top: `top.s1`. Empty: none.
-    pub fn switches_above(&self, position: u32) -> &str {
+    /// Whether its leaves are blocks.
+    pub fn has_blocks(&self) -> bool {
+        !self.block_sizes.is_empty()
+    }
+
+    /// The switches above the node at `position`, from the top, as in `top.s1`, or its block. Empty: none.
+    pub fn path_to(&self, position: u32) -> &str {
         self.paths.get(self.leaf_of[position as usize]).map_or("", String::as_str)
     }
 }

@@ -25,7 +25,9 @@ const FEATURE_NAMES_MAX: usize = 128;
 
 /// `Ok` if the job could run in one of its partitions with all nodes idle and up.
 pub fn feasible(inventory: &Inventory, spec: &JobSpec) -> Result<(), Denial> {
-    let class = JobClass::of(spec);
+    let mut class = JobClass::of(spec);
+    // The `Extra` of nodes changes often, so the job waits for it.
+    class.request.placement_options.iter_mut().for_each(|options| options.extra_constraint.clear());
     check_names(inventory, &class.request, &spec.identity)?;
     let mut first_error = None;
     for name in &class.partitions {

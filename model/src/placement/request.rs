@@ -85,6 +85,8 @@ pub(crate) struct ResourceRequest {
     pub(crate) required: Arc<[u32]>,
     /// Node positions, ascending.
     pub(crate) excluded: Arc<[u32]>,
+    /// Its `--extra` chooses nodes.
+    pub(crate) has_extra_constraint: bool,
     pub(crate) whole: bool,
     pub(crate) user_exclusive: bool,
     pub(crate) contiguous: bool,
@@ -211,6 +213,7 @@ impl ResourceRequest {
             prefer,
             required,
             excluded,
+            has_extra_constraint: !options.extra_constraint.is_empty(),
             whole: takes_whole_nodes(request, rules, inventory.select),
             user_exclusive: takes_user_nodes(request, rules),
             contiguous: request.contiguous,

@@ -107,6 +107,9 @@ pub enum Denial {
     /// No number of nodes that the job takes is a multiple of `--segment`.
     #[error("--segment does not fit the job size: node count must be evenly divisible by segment size")]
     SegmentSize,
+    /// With `extra_constraints`, `--extra` is no constraint.
+    #[error("Invalid extra constraints specification")]
+    Extra,
     /// With `--segment`, no nodes are added to those of `-w`.
     #[error("with a segment size, the node list must have at least the requested number of nodes")]
     SegmentNodes,
@@ -205,6 +208,7 @@ impl Denial {
             Denial::License => errno::ESLURM_INVALID_LICENSES,
             Denial::NodeName => errno::ESLURM_INVALID_NODE_NAME,
             Denial::NodesNotInPartition => errno::ESLURM_REQUESTED_NODES_NOT_IN_PARTITION,
+            Denial::Extra => errno::ESLURM_INVALID_EXTRA,
             Denial::SegmentSize | Denial::SegmentNodes => errno::ESLURM_REQUESTED_NODE_CONFIG_UNAVAILABLE,
             Denial::LicensesTaken
             | Denial::AllocationSize
@@ -255,6 +259,7 @@ impl Denial {
             | Denial::Feature
             | Denial::PreferredFeature
             | Denial::Gres
+            | Denial::Extra
             | Denial::NodeName
             | Denial::SegmentSize
             | Denial::SegmentNodes

@@ -10,6 +10,7 @@ use crate::accounting::{Accounting, FairShares, Group, JobLoad, Loads, ONE, Owne
 use crate::inventory::{Inventory, InventoryPartition};
 use crate::policy::limit_in_force::{LimitInForce, Part, is_time};
 use crate::policy::limit_reason::{number_reason, tres_reason};
+use crate::policy::memory::{Memory, memory};
 use crate::policy::partition::time_limit_s;
 use crate::policy::tres::{allocated, billing, requested};
 use crate::policy::{Denial, takes_whole_nodes};
@@ -53,13 +54,18 @@ impl Demand {
         }
     }
 
-    /// The same with the CPUs that it gets beyond its request, if it takes whole nodes.
+    /// The same with the CPUs and their memory that it gets beyond its request, if it takes whole nodes.
     pub fn least_granted(class: &JobClass, partition: &InventoryPartition, inventory: &Inventory) -> Self {
         let mut least = Self::least(class, partition, inventory);
         if takes_whole_nodes(&class.request, &partition.rules, inventory.select) && class.request.core_spec == 0 {
             let cpus = u64::from(partition.least_node.0.min(partition.rules.max_cpus_per_node.unwrap_or(u32::MAX)));
             least.on_node.cpus = least.on_node.cpus.max(cpus);
             least.tres.cpus = least.tres.cpus.max(cpus * least.tres.nodes);
+            if let Memory::PerCpu(mib) = memory(&class.request, partition.default_memory, inventory) {
+                let on_node_mib = mib.saturating_mul(cpus).min(partition.least_node.1);
+                least.on_node.mem_mib = least.on_node.mem_mib.max(on_node_mib);
+                least.tres.mem_mib = least.tres.mem_mib.max(on_node_mib.saturating_mul(least.tres.nodes));
+            }
         }
         least
     }
@@ -289,6 +295,24 @@ impl<'a> LimitCheck<'a> {
     /// `MaxWall` in force, seconds: the time limit of jobs that name none.
     pub fn wall_limit_s(&self, owner: &Owner) -> Option<u64> {
         self.number(owner, Kind::MaxWallPerJob)
+    }
+
+    /// The smallest `GrpWall` in force, seconds. `None` also if it is 0, which lets no job run.
+    pub(crate) fn group_wall_s(&self, owner: &Owner) -> Option<u64> {
+        let steps = numbers([Kind::GrpWall]);
+        self.in_force(owner, &steps, &steps).iter().map(|it| it.limit).min().filter(|limit_s| *limit_s != 0)
+    }
+
+    /// The longest whole minutes for which all limits of minutes allow these resources, seconds. It is one minute at least.
+    pub(crate) fn longest_by_minutes_s(&self, owner: &Owner, tres: &Tres) -> Option<u64> {
+        let limits = self.in_force(owner, QOS_STEPS, ASSOCIATION_STEPS);
+        let longest_s = |it: &LimitInForce| it.limit.checked_div(tres.amount(it.resource?));
+        limits
+            .iter()
+            .filter(|it| is_time(it.kind))
+            .filter_map(longest_s)
+            .min()
+            .map(|seconds| (seconds / 60).max(1) * 60)
     }
 
     /// `MinPrioThreshold`: the least priority of jobs for which nodes are kept free.

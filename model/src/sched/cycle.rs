@@ -89,6 +89,7 @@ impl Standing {
             never: &mut self.never,
             plans: &mut self.class_plans,
             started: BTreeMap::new(),
+            throttled: BTreeMap::new(),
             placements: Vec::new(),
             preempts: Vec::new(),
             moves: Vec::new(),
@@ -142,6 +143,8 @@ struct Cycle<'s> {
     plans: &'s mut BTreeMap<(u64, usize), ClassPlan>,
     /// Started tasks of each job.
     started: BTreeMap<u64, u32>,
+    /// Started tasks of each array that has a throttle, by its id.
+    throttled: BTreeMap<u32, u32>,
     placements: Vec<Placement>,
     preempts: Vec<Preempt>,
     /// Jobs that leave a failing node.
@@ -329,7 +332,8 @@ impl Cycle<'_> {
     }
 
     fn may_start(&self, sluid: u64, job: &Job) -> bool {
-        let has_room = job.array.as_ref().is_none_or(|array| self.started(sluid) < array.room);
+        let has_room =
+            job.throttle.is_none_or(|it| self.throttled.get(&it.array_job_id).is_none_or(|count| *count < it.room));
         has_room && self.is_left(sluid, job) && !self.restarting.contains(&sluid)
     }
 
@@ -439,6 +443,9 @@ impl Cycle<'_> {
         let started = self.started.entry(sluid).or_default();
         let array_task = job.array.as_ref().and_then(|array| nth(&array.tasks, *started));
         *started += 1;
+        if let Some(throttle) = job.throttle {
+            *self.throttled.entry(throttle.array_job_id).or_default() += 1;
+        }
         self.placements.push(Placement {
             sluid,
             array_task,

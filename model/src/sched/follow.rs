@@ -356,6 +356,7 @@ fn waiting(priorities: &Priorities, class: Option<i64>, now_ms: u64, record: &Jo
         further: Vec::new(),
         readiness: record.readiness,
         tasks: record.job.is_array().then(|| row.pending_tasks.clone()),
+        array_job_id: row.array_job_id,
         immediate: record.job.spec().timing.immediate,
         shown: Shown {
             reason: row.reason,

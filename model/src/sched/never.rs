@@ -71,7 +71,11 @@ fn why_never(pool: &Pool, prepared: &Prepared, partition: &InventoryPartition) -
         return PendingReason::of(Reason::Resources);
     }
     if choice::choose(request, &pool.inventory, &all).is_none() {
-        return PendingReason::of(Reason::BadConstraints);
+        return PendingReason::of(if request.has_extra_constraint {
+            Reason::Constraints
+        } else {
+            Reason::BadConstraints
+        });
     }
     let unusable = |position: &u32| !pool.nodes[*position as usize].usable;
     let mut missing: Vec<u32> = request.required.iter().copied().filter(unusable).collect();

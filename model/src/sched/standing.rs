@@ -48,6 +48,8 @@ pub(crate) struct Waiting {
     pub readiness: Readiness,
     /// For an array: tasks without a record of their own.
     pub tasks: Option<Vec<TaskRange>>,
+    /// Of the array that the record is or belongs to; 0: none.
+    pub array_job_id: u32,
     /// Whether it is cancelled if it cannot start at once.
     pub immediate: bool,
     /// What its row shows.
@@ -60,6 +62,7 @@ pub(super) struct Job {
     pub(super) rank: Rank,
     pub(super) class: u64,
     pub(super) array: Option<Box<Array>>,
+    pub(super) throttle: Option<Throttle>,
     pub(super) immediate: bool,
     /// What its row shows; `None`: that it waits for its turn.
     shown: Option<Box<Shown>>,
@@ -67,9 +70,11 @@ pub(super) struct Job {
 
 impl Job {
     fn new(rank: Rank, class: u64, job: Waiting) -> Self {
-        let array = job.tasks.map(|tasks| Box::new(Array { tasks, room: job.readiness.array_room }));
+        let array = job.tasks.map(|tasks| Box::new(Array { tasks }));
+        let room = job.readiness.array_room;
+        let throttle = (room != u32::MAX).then_some(Throttle { array_job_id: job.array_job_id, room });
         let shown = (job.shown != Shown::usual()).then(|| Box::new(job.shown));
-        Self { rank, class, array, immediate: job.immediate, shown }
+        Self { rank, class, array, throttle, immediate: job.immediate, shown }
     }
 
     pub(super) fn shown(&self) -> Shown {
@@ -81,7 +86,13 @@ impl Job {
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Array {
     pub(super) tasks: Vec<TaskRange>,
-    /// How many more may run at the same time.
+}
+
+/// The `%N` of an array. It also holds for the tasks that wait in records of their own, for example after a requeue.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) struct Throttle {
+    pub(super) array_job_id: u32,
+    /// How many more tasks may run at the same time.
     pub(super) room: u32,
 }
 

@@ -94,6 +94,7 @@ impl World {
         let job = self.job(sluid, priority, flags);
         job.tasks = Some(vec![TaskRange { first: 1, last: tasks, step: 1 }]);
         job.readiness.array_room = room;
+        job.array_job_id = sluid as u32;
     }
 
     /// Adds a running job that uses `cores` of `node` until `end_s` seconds from now.
@@ -196,6 +197,7 @@ fn partition(text: &str, index: &BTreeMap<String, u32>) -> Partition {
     let number = |key: &str| keys.get(key).map(|value| value.parse::<u32>().unwrap());
     Partition {
         name: name.into(),
+        power_down_on_idle: false,
         order: 0,
         nodes,
         state: keys.get("State").map_or(PartitionState::Up, |s| PartitionState::parse(s).unwrap()),

@@ -4,12 +4,13 @@ use std::time::Duration;
 use std::{fs, io};
 
 use muster_dialect::conf::{CgroupConf, Config, NodeConf};
-use muster_dialect::step::StepId;
+
 use muster_model::resources::BitSet;
 use muster_proto::durable::StepNode;
 use muster_proto::wire::AttemptFacts;
 use tracing::{info, warn};
 
+use super::cgroup::layout::Layout;
 use super::cgroup::{CPUACCT, CPUSET, DEVICES, FREEZER, MEMORY, PIDS, mounts};
 use crate::devices::files_of_others;
 use crate::host::shortage;
@@ -27,6 +28,7 @@ pub(super) struct CgroupRules {
     /// `task/cgroup`. Without it, groups only track and count.
     constrains: bool,
     pub(super) hierarchies: Vec<Hierarchy>,
+    layout: Layout,
     processors: Vec<Processor>,
     node_mib: u64,
     /// Processes and threads that the kernel allows.
@@ -52,13 +54,14 @@ impl CgroupRules {
         ];
         let needed: Vec<&str> = needs.into_iter().filter_map(|(name, is_needed)| is_needed.then_some(name)).collect();
         let welcome = (constrains && conf.job_pids.is_none()).then_some(PIDS);
-        let find = || mounts::find(&conf, &node.name, &needed, welcome.as_slice());
+        let layout = Layout::of(config, node);
+        let find = || mounts::find(&conf, &node.name, &layout.scope(), &needed, welcome.as_slice());
         let hierarchies = shortage::retry_blocking(FIND_WAIT_MAX, find)?;
         for Hierarchy { base, is_unified, controllers } in &hierarchies {
             info!("cgroup v{} in {base}: {}", 1 + u8::from(*is_unified), controllers.join(", "));
         }
         let (processors, node_mib) = (processors.to_vec(), node.real_memory_mib);
-        let rules = Self { conf, constrains, hierarchies, processors, node_mib, host_pids: host_pids() };
+        let rules = Self { conf, constrains, hierarchies, layout, processors, node_mib, host_pids: host_pids() };
         match rules.probe() {
             // No step runs unconfined: each fails if its own groups cannot be made.
             Err(e) if shortage::is_shortage(&e) => warn!("cannot make a cgroup on trial now: {e}"),
@@ -68,27 +71,29 @@ impl CgroupRules {
     }
 
     pub(super) fn of_step(&self, launch: &Launch, facts: Option<&AttemptFacts>, place: &StepNode) -> Cgroups {
-        let (job_id, job_mib) = facts.map_or((0, 0), |facts| (facts.job_id, facts.node_mem_mib));
+        let job_mib = facts.map_or(0, |facts| facts.node_mem_mib);
         // Jobs leave a tenth of the host's processes to the system, and one job leaves half of them to others.
         let node_pids = self.host_pids.map(|pids| pids / 10 * 9);
         let job_pids = self.conf.job_pids.or(self.host_pids.map(|pids| pids / 2));
-        let groups = vec![
-            Group {
-                name: format!("muster_{}_{:.8}", launch.node_name, launch.mark),
-                pids: node_pids,
-                ..Group::default()
-            },
-            Group { pids: job_pids, ..self.group(format!("job_{job_id}"), job_mib) },
-            self.group(format!("step_{}", StepId(launch.step)), place.mem_mib),
-        ];
         let cores = BitSet::from_bytes(&place.cores);
+        let job_cores = facts
+            .map(|facts| BitSet::from_bytes(&facts.node_cores))
+            .filter(|all| cores.iter().all(|core| all.contains(core)));
+        let job_cpus = job_cores.map(|cores| self.cpus(|core| cores.contains(core))).unwrap_or_default();
+        let names = self.layout.names(&self.conf, &self.hierarchies, launch);
+        let groups = [
+            nested(names.node, Group { pids: node_pids, ..Group::default() }),
+            nested(names.job, Group { pids: job_pids, cpus: job_cpus, ..self.with_memory(job_mib) }),
+            nested(names.step, self.with_memory(place.mem_mib)),
+        ]
+        .concat();
         let denies = self.constrains && self.conf.constrain_devices;
         let denied_files = if denies { files_of_others(&launch.gres, &place.gres) } else { Vec::new() };
         self.cgroups(groups, |core| cores.contains(core), denied_files)
     }
 
     fn probe(&self) -> io::Result<()> {
-        let group = self.group(format!("muster_probe_{:08x}", rand::random::<u32>()), 0);
+        let group = Group { name: format!("muster_probe_{:08x}", rand::random::<u32>()), ..self.with_memory(0) };
         let cgroups = self.cgroups(vec![group], |_| true, vec!["/dev/null".to_owned()]);
         let made = cgroups.create(1);
         cgroups.remove();
@@ -96,18 +101,28 @@ impl CgroupRules {
     }
 
     fn cgroups(&self, groups: Vec<Group>, has_core: impl Fn(u32) -> bool, denied_files: Vec<String>) -> Cgroups {
-        let cpus: BitSet = self.processors.iter().filter(|it| has_core(it.core)).map(|it| it.host_number).collect();
         let swappiness = self.conf.swappiness.filter(|_| self.conf.constrain_swap_space);
-        Cgroups { hierarchies: self.hierarchies.clone(), groups, cpus: cpus.iter().collect(), denied_files, swappiness }
+        Cgroups { hierarchies: self.hierarchies.clone(), groups, cpus: self.cpus(has_core), denied_files, swappiness }
     }
 
-    fn group(&self, name: String, allocated_mib: u64) -> Group {
+    fn cpus(&self, has_core: impl Fn(u32) -> bool) -> Vec<u32> {
+        let cpus: BitSet = self.processors.iter().filter(|it| has_core(it.core)).map(|it| it.host_number).collect();
+        cpus.iter().collect()
+    }
+
+    fn with_memory(&self, allocated_mib: u64) -> Group {
         // `RealMemory` is 1 if it is not configured, which says nothing about the host.
         let node_mib = if self.node_mib > 1 { self.node_mib } else { crate::host::memory_mib() };
         let limits = self.constrains.then(|| memory_limits(&self.conf, allocated_mib, node_mib));
         let (memory_bytes, swap_bytes) = limits.unwrap_or_default();
-        Group { name, memory_bytes, swap_bytes, pids: None }
+        Group { memory_bytes, swap_bytes, ..Group::default() }
     }
+}
+
+/// Groups with these names, each inside the one before. The last one has the limits.
+fn nested(mut names: Vec<String>, limits: Group) -> Vec<Group> {
+    let last = names.pop().map(|name| Group { name, ..limits });
+    names.into_iter().map(|name| Group { name, ..Group::default() }).chain(last).collect()
 }
 
 /// Memory, and swap in addition to it; bytes. A job without allocated memory may use that of the node.

@@ -19,7 +19,7 @@ const LOGIN_PROCESSES_MAX: usize = 65_536;
 pub(crate) struct Logins {
     /// Those that were seen last. They stay known when their parent ends.
     known: RefCell<Vec<Process>>,
-    /// The cgroups are made with the first login, because most jobs have none.
+    /// If the cgroups could not be made at the start of the step, the next login tries again.
     has_cgroups: Cell<bool>,
 }
 
@@ -32,13 +32,18 @@ impl Logins {
             return Err(io::Error::other(format!("its logins have {LOGIN_PROCESSES_MAX} processes")));
         }
         if let Some(cgroups) = cgroups {
-            if !self.has_cgroups.get() {
-                cgroups.create(1)?;
-                self.has_cgroups.set(true);
-            }
+            self.make_cgroups(cgroups)?;
             cgroups.adopt(pid)?;
         }
         self.known.borrow_mut().push(process);
+        Ok(())
+    }
+
+    pub(crate) fn make_cgroups(&self, cgroups: &Cgroups) -> io::Result<()> {
+        if !self.has_cgroups.get() {
+            cgroups.create(1)?;
+            self.has_cgroups.set(true);
+        }
         Ok(())
     }
 

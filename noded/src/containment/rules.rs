@@ -48,7 +48,7 @@ impl ConfinementRules {
         let leaves: Vec<_> = supervisor_variable.iter().flat_map(|(_, paths)| std::env::split_paths(paths)).collect();
         let hierarchies = cgroups.iter().flatten().next().map_or(&[][..], |rules| &rules.hierarchies);
         Self {
-            scopes: Scopes::of(&config.cgroup, &node.name, hierarchies, &leaves),
+            scopes: Scopes::of(&config.cgroup, hierarchies, &leaves),
             problem: cgroups.as_ref().err().cloned().inspect(|problem| error!("{problem}")),
             cgroups: cgroups.unwrap_or_default(),
             affinity: binds.then(|| affinity(config, node, processors)),
@@ -141,9 +141,32 @@ fn xauthority_directory(config: &Config, node: &NodeConf) -> String {
 }
 
 fn runtime(oci: OciConf, tmp_fs: &str) -> Runtime {
-    let OciConf { run, create, query, start, kill, delete, container_path, variable_end, ignores_config_json } = oci;
+    let OciConf {
+        run,
+        create,
+        query,
+        start,
+        kill,
+        delete,
+        container_path,
+        variable_end,
+        ignores_config_json,
+        env_exclude,
+        runtime_env_exclude,
+    } = oci;
     let cleanup = [kill, delete].into_iter().filter(|command| !command.is_empty()).collect();
     let directory = if container_path.is_empty() { tmp_fs.to_owned() } else { container_path };
     let variable_end = variable_end.map(String::from).unwrap_or_default();
-    Runtime { run, create, query, start, cleanup, directory, variable_end, ignores_config_json }
+    Runtime {
+        run,
+        create,
+        query,
+        start,
+        cleanup,
+        directory,
+        variable_end,
+        ignores_config_json,
+        env_exclude,
+        runtime_env_exclude,
+    }
 }

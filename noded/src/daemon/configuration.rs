@@ -241,6 +241,7 @@ impl Configuration {
             cluster: config.cluster_name.clone(),
             node_name: self.node.name.clone(),
             dynamic_keys: dynamic::line(flags),
+            labels: flags.labels.clone(),
             controllers: self.controllers(flags),
             names: Names::of(self.named_controllers()),
             listen: self.listen(flags),

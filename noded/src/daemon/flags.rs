@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use lexopt::Arg::{Long, Short};
 use lexopt::ValueExt;
 use muster_dialect::conf::{NodeKeys, node_keys};
+use muster_noded::NodeLabels;
 
 const HELP: &str = "\
 Usage: muster-noded [OPTIONS]
@@ -25,6 +26,8 @@ Usage: muster-noded [OPTIONS]
   -Z                      register as a dynamic node, which needs no line in slurm.conf
       --conf SETTINGS     with -Z: keys of a NodeName line, such as 'Features=a Gres=gpu:2'; for a cloud node: Topology
       --conf-server LIST  HOST[:PORT],... of controllers: fetch the configuration from there (or SLURM_CONF_SERVER)
+      --extra TEXT        the node's Extra, which SchedulerParameters=extra_constraints reads
+      --instance-id ID, --instance-type TYPE   what the node is called at its cloud provider
       --token-file FILE   fetch configuration and certificate with this token of muster token create
       --listen HOST:PORT  address for srun and sbcast (default: address and port of the NodeName line)
       --spool DIR         instead of SlurmdSpoolDir
@@ -48,6 +51,7 @@ pub(super) struct Flags {
     pub(super) node_name: Option<String>,
     pub(super) dynamic: bool,
     pub(super) node_keys: NodeKeys,
+    pub(super) labels: NodeLabels,
     pub(super) verbose: u8,
     pub(super) listen: Option<String>,
     pub(super) spool: Option<PathBuf>,
@@ -89,6 +93,9 @@ impl Flags {
                     // Slinky's operator writes the key also for a node without a topology.
                     flags.node_keys.retain(|key, value| key != "Topology" || !value.is_empty());
                 }
+                Long("extra") => flags.labels.extra = Some(parser.value()?.string()?),
+                Long("instance-id") => flags.labels.instance_id = Some(parser.value()?.string()?),
+                Long("instance-type") => flags.labels.instance_type = Some(parser.value()?.string()?),
                 Long("conf-server") => flags.conf_server = Some(parser.value()?.string()?),
                 Long("token-file") => flags.token_file = Some(parser.value()?.into()),
                 Long("listen") => flags.listen = Some(parser.value()?.string()?),

@@ -53,6 +53,7 @@ pub(crate) fn main() -> ExitCode {
     // The plugins of hwloc find devices, which is not needed here, and leave megabytes of libraries in memory.
     // SAFETY: no thread was started yet.
     unsafe { std::env::set_var("HWLOC_PLUGINS_PATH", "") };
+    super::restart::keep_name();
     // May wait: there is no session yet.
     let flags = match Flags::parse(lexopt::Parser::from_env()) {
         Ok(Command::Run(flags)) => flags,

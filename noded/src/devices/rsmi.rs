@@ -1,9 +1,10 @@
-//! `AutoDetect=rsmi`: AMD's GPUs. Source: the API reference of ROCm SMI.
+//! `AutoDetect=rsmi`: AMD's GPUs. Sources: the API references of ROCm SMI and of its successor, AMD SMI.
 
 use libloading::Library;
 use muster_model::energy::MeterValue;
 use muster_proto::durable::Device;
 
+use super::nvml::Handle;
 use super::vendor::{self, Detected, GPUS_MAX, call};
 
 /// `RSMI_IOLINK_TYPE_XGMI`
@@ -11,10 +12,29 @@ const XGMI: u32 = 2;
 /// `ROCR_VISIBLE_DEVICES` alone.
 const VARIABLES: u32 = 1 << 2;
 
+/// `AMDSMI_INIT_AMD_GPUS`
+const INIT_GPUS: u64 = 1 << 1;
+const ROCM_SMI: &[&str] =
+    &["librocm_smi64.so", "librocm_smi64.so.1", "librocm_smi64.so.7", "/opt/rocm/lib/librocm_smi64.so"];
+const AMD_SMI: &[&str] = &["libamd_smi.so", "libamd_smi.so.26", "/opt/rocm/lib/libamd_smi.so"];
+
+/// Room for a structure of AMD SMI, of which only the first member is read. They grow from version to version.
+type Record = [u64; 1_024];
+
+/// Calls the function of the open library for a GPU. ROCm SMI takes its index, and AMD SMI its handle.
+macro_rules! of_gpu {
+    ($smi:expr, $names:expr, $index:expr $(, $value:expr => $type:ty)*) => {
+        match &$smi.handles {
+            None => call!($smi.library, $names[0], $index => u32 $(, $value => $type)*),
+            Some(all) => call!($smi.library, $names[1], all[$index as usize] => Handle $(, $value => $type)*),
+        }
+    };
+}
+
 /// In the order of the library.
 pub(super) fn detect() -> Result<Vec<Detected>, String> {
     let rsmi = Rsmi::open()?;
-    let (library, count) = (&rsmi.0, rsmi.count()?);
+    let (library, count) = (&rsmi, rsmi.count()?);
     let left_out = |why: &String| tracing::warn!("AutoDetect=rsmi: a GPU is left out: {why}");
     let found: Vec<(u32, Detected)> =
         (0..count).filter_map(|at| Some((at, gpu(library, at).inspect_err(left_out).ok()?))).collect();
@@ -28,79 +48,138 @@ pub(super) fn detect() -> Result<Vec<Detected>, String> {
 }
 
 /// The initialised library.
-pub(super) struct Rsmi(Library);
+pub(super) struct Rsmi {
+    library: Library,
+    /// Only AMD SMI has them.
+    handles: Option<Vec<Handle>>,
+}
 
 impl Rsmi {
     pub(super) fn open() -> Result<Self, String> {
-        let library = vendor::open(&["librocm_smi64.so", "librocm_smi64.so.1", "/opt/rocm/lib/librocm_smi64.so"])?;
-        // SAFETY: the type is that of rocm_smi.h.
-        unsafe { call!(library, "rsmi_init", 0 => u64) }?;
-        Ok(Self(library))
+        match vendor::open(ROCM_SMI) {
+            // SAFETY: the type is that of rocm_smi.h.
+            Ok(library) => unsafe { call!(library, "rsmi_init", 0 => u64) }.map(|()| Self { library, handles: None }),
+            Err(why) => Self::open_successor(vendor::open(AMD_SMI).map_err(|next| format!("{why}; {next}"))?),
+        }
+    }
+
+    fn open_successor(library: Library) -> Result<Self, String> {
+        // SAFETY: the type is that of amdsmi.h.
+        unsafe { call!(library, "amdsmi_init", INIT_GPUS => u64) }?;
+        let mut smi = Self { library, handles: Some(Vec::new()) };
+        // SAFETY: the types are those of amdsmi.h, and `listed` gives the length of its buffer.
+        let sockets = listed(|count, to| unsafe {
+            call!(smi.library, "amdsmi_get_socket_handles", count => &mut u32, to => *mut Handle)
+        })?;
+        for socket in sockets {
+            // SAFETY: likewise.
+            let gpus = listed(|count, to| unsafe {
+                call!(smi.library, "amdsmi_get_processor_handles", socket => Handle, count => &mut u32, to => *mut Handle)
+            })?;
+            smi.handles.get_or_insert_default().extend(gpus);
+        }
+        Ok(smi)
     }
 
     pub(super) fn count(&self) -> Result<u32, String> {
+        if let Some(handles) = &self.handles {
+            return Ok(handles.len() as u32);
+        }
         let mut count = 0;
         // SAFETY: the type is that of rocm_smi.h.
-        unsafe { call!(self.0, "rsmi_num_monitor_devices", &mut count => &mut u32) }.map(|()| count.min(GPUS_MAX))
+        unsafe { call!(self.library, "rsmi_num_monitor_devices", &mut count => &mut u32) }.map(|()| count.min(GPUS_MAX))
     }
 
     /// The device file of a GPU, and what it has used. Some GPUs know only their power.
     pub(super) fn meter(&self, index: u32) -> Result<(String, MeterValue), String> {
-        Ok((device_file(&self.0, index)?, self.counter(index).or_else(|_| self.power(index))?))
+        Ok((device_file(self, index)?, self.counter(index).or_else(|_| self.power(index))?))
     }
 
     fn counter(&self, index: u32) -> Result<MeterValue, String> {
-        let (name, mut ticks, mut tick_uj, mut ns) = ("rsmi_dev_energy_count_get", 0_u64, 0_f32, 0);
-        // SAFETY: the types are those of rocm_smi.h.
-        unsafe {
-            call!(self.0, name, index => u32, &mut ticks => &mut u64, &mut tick_uj => &mut f32, &mut ns => &mut u64)
-        }?;
+        let names = ["rsmi_dev_energy_count_get", "amdsmi_get_energy_count"];
+        let (mut ticks, mut tick_uj, mut ns) = (0_u64, 0_f32, 0);
+        // SAFETY: the types are those of both headers.
+        unsafe { of_gpu!(self, names, index, &mut ticks => &mut u64, &mut tick_uj => &mut f32, &mut ns => &mut u64) }?;
+        // The library reports success for a GPU without a counter.
+        if ticks == u64::MAX {
+            return Err("the GPU has no counter".to_owned());
+        }
         Ok(MeterValue::Counter { microjoules: (ticks as f64 * f64::from(tick_uj)) as u64, range_uj: 0 })
     }
 
+    /// Only with ROCm SMI: the structure of AMD SMI has changed its members.
     fn power(&self, index: u32) -> Result<MeterValue, String> {
         let mut microwatts = 0;
         // SAFETY: the types are those of rocm_smi.h.
-        unsafe { call!(self.0, "rsmi_dev_power_ave_get", index => u32, 0 => u32, &mut microwatts => &mut u64) }?;
+        unsafe { call!(self.library, "rsmi_dev_power_ave_get", index => u32, 0 => u32, &mut microwatts => &mut u64) }?;
         Ok(MeterValue::Milliwatts(microwatts / 1_000))
+    }
+
+    /// Empty if the library does not know it.
+    fn brand(&self, index: u32) -> String {
+        let mut record: Record = [0; _];
+        let to = record.as_mut_ptr();
+        // SAFETY: the types are those of both headers. `amdsmi_asic_info_t` begins with the name, of 256 bytes.
+        let _ = unsafe {
+            match &self.handles {
+                None => call!(self.library, "rsmi_dev_brand_get", index => u32, to => *mut u64, 256 => u32),
+                Some(all) => {
+                    call!(self.library, "amdsmi_get_gpu_asic_info", all[index as usize] => Handle, to => *mut u64)
+                }
+            }
+        };
+        vendor::text(&record.iter().flat_map(|word| word.to_ne_bytes()).collect::<Vec<_>>())
     }
 }
 
 impl Drop for Rsmi {
     fn drop(&mut self) {
+        let name = if self.handles.is_some() { "amdsmi_shut_down" } else { "rsmi_shut_down" };
         // SAFETY: it has no arguments.
-        let _ = unsafe { call!(self.0, "rsmi_shut_down") };
+        let _ = unsafe { call!(self.library, name) };
     }
 }
 
-fn device_file(library: &Library, index: u32) -> Result<String, String> {
-    let mut minor = 0;
-    // SAFETY: the types are those of rocm_smi.h.
-    unsafe { call!(library, "rsmi_dev_drm_render_minor_get", index => u32, &mut minor => &mut u32) }?;
-    Ok(format!("/dev/dri/renderD{minor}"))
+/// `fill` gets the room in its buffer, and writes how much of it is used.
+fn listed(fill: impl FnOnce(&mut u32, *mut Handle) -> Result<(), String>) -> Result<Vec<Handle>, String> {
+    let (mut count, mut handles) = (GPUS_MAX, vec![Handle::default(); GPUS_MAX as usize]);
+    fill(&mut count, handles.as_mut_ptr())?;
+    handles.truncate(count as usize);
+    Ok(handles)
 }
 
-fn gpu(library: &Library, index: u32) -> Result<Detected, String> {
-    let (mut pci, mut brand) = (0, [0; 256]);
-    // SAFETY: the types are those of rocm_smi.h, and the length is that of the buffer.
-    unsafe {
-        call!(library, "rsmi_dev_pci_id_get", index => u32, &mut pci => &mut u64)?;
-        // Without its brand, a GPU has no type.
-        let _ = call!(library, "rsmi_dev_brand_get", index => u32, brand.as_mut_ptr() => *mut u8, 256 => u32);
-    }
+fn device_file(smi: &Rsmi, index: u32) -> Result<String, String> {
+    let names = ["rsmi_dev_drm_render_minor_get", "amdsmi_get_gpu_enumeration_info"];
+    let mut record = [0_u32; size_of::<Record>() / 4];
+    // SAFETY: the types are those of both headers. `amdsmi_enumeration_info_t` begins with this number.
+    unsafe { of_gpu!(smi, names, index, record.as_mut_ptr() => *mut u32) }?;
+    Ok(format!("/dev/dri/renderD{}", record[0]))
+}
+
+fn gpu(smi: &Rsmi, index: u32) -> Result<Detected, String> {
+    let mut pci = 0;
+    // SAFETY: the types are those of both headers.
+    unsafe { of_gpu!(smi, ["rsmi_dev_pci_id_get", "amdsmi_get_gpu_bdf_id"], index, &mut pci => &mut u64) }?;
     let device = Device {
-        r#type: vendor::type_of(&vendor::text(&brand)),
-        files: vec![device_file(library, index)?],
+        r#type: vendor::type_of(&smi.brand(index)),
+        files: vec![device_file(smi, index)?],
         variables: VARIABLES,
         ..Device::default()
     };
     Ok(Detected { device, cpus: cpus(pci), uuid: String::new() })
 }
 
-fn are_linked(library: &Library, from: u32, to: u32) -> bool {
-    let (function, mut hops, mut kind) = ("rsmi_topo_get_link_type", 0, 0);
-    // SAFETY: the types are those of rocm_smi.h. If it fails, both numbers stay 0.
-    let _ = unsafe { call!(library, function, from => u32, to => u32, &mut hops => &mut u64, &mut kind => &mut u32) };
+fn are_linked(smi: &Rsmi, from: u32, to: u32) -> bool {
+    let (names, mut hops, mut kind) = (["rsmi_topo_get_link_type", "amdsmi_topo_get_link_type"], 0, 0);
+    // SAFETY: the types are those of both headers. If it fails, both numbers stay 0.
+    let _ = unsafe {
+        match &smi.handles {
+            None => of_gpu!(smi, names, from, to => u32, &mut hops => &mut u64, &mut kind => &mut u32),
+            Some(all) => {
+                of_gpu!(smi, names, from, all[to as usize] => Handle, &mut hops => &mut u64, &mut kind => &mut u32)
+            }
+        }
+    };
     (hops, kind) == (1, XGMI)
 }
 

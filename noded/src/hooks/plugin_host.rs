@@ -24,7 +24,8 @@ pub fn host_plugins(words: [String; 3]) -> ExitCode {
 /// The environment is that of a prolog.
 fn for_job(plugstack: &Plugstack, callback: Callback) -> Result<(), Failure> {
     let number = |name: &str| std::env::var(format!("SLURM_JOB_{name}")).ok()?.parse().ok();
-    let job = || Some(Job { uid: number("UID")?, gid: number("GID")?, id: number("ID")? });
+    let job =
+        || Some(Job { uid: number("UID")?, gid: number("GID")?, id: number("ID")?, restarts: number("RESTART_COUNT") });
     let given =
         std::env::vars().filter_map(|(name, value)| Some((name.strip_prefix(CONTROL_PREFIX)?.to_owned(), value)));
     host().job = job();

@@ -154,9 +154,7 @@ impl Reader {
         let mut meters = if rapl { rapl::samples() } else { Vec::new() };
         meters.extend(bmc.milliwatts.filter(|_| ipmi).map(|answer| answer.map(of_bmc)));
         if gpu {
-            meters.extend(self.gpus.samples())
-        } else {
-            self.gpus.unload()
+            meters.extend(self.gpus.samples());
         }
         let inlet = match &settings.inlet {
             Some(InletSensor::File(path)) => Some(millidegrees_in(path)),

@@ -2,7 +2,8 @@
 //!
 //! May wait: it reads only files of the kernel.
 
-use std::io;
+use std::fs::File;
+use std::io::{self, BufRead, BufReader};
 use std::path::Path;
 
 use muster_model::energy::{MeterValue, Sample};
@@ -29,6 +30,17 @@ fn sample(zone: &str) -> io::Result<Option<Sample>> {
     if !name.starts_with("package-") && name.trim() != "dram" {
         return Ok(None);
     }
+    // Each die of AMD shows the counter of its whole socket. Those of Intel have their own.
+    if name.trim().split_once("-die-").is_some_and(|(_, die)| die != "0") && is_amd() {
+        return Ok(None);
+    }
     let value = MeterValue::Counter { microjoules: number("energy_uj")?, range_uj: number("max_energy_range_uj")? };
     Ok(Some(Sample { meter: zone.to_owned(), gpus: None, value }))
+}
+
+fn is_amd() -> bool {
+    let lines =
+        File::open("/proc/cpuinfo").into_iter().flat_map(|file| BufReader::new(file).lines().map_while(Result::ok));
+    let vendor = lines.take(8).find(|line| line.starts_with("vendor_id"));
+    vendor.is_some_and(|line| line.ends_with("AuthenticAMD") || line.ends_with("HygonGenuine"))
 }

@@ -6,11 +6,13 @@
 //! May wait: the daemon calls it in a lane, or on the spool's thread.
 
 mod directory;
+mod imex;
 mod login;
 mod mounts;
 mod order;
 mod removal;
 
 pub(crate) use directory::{JobDirectory, remove_unlinked};
+pub(crate) use imex::show_imex_channel;
 pub(crate) use login::share_with_login;
 pub(crate) use mounts::enter;

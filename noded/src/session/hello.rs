@@ -102,6 +102,9 @@ impl Introduction {
         let registration = RegisterNode {
             name: settings.node_name.clone(),
             dynamic_keys: settings.dynamic_keys.clone(),
+            extra: settings.labels.extra.clone(),
+            instance_id: settings.labels.instance_id.clone(),
+            instance_type: settings.labels.instance_type.clone(),
             machine: settings.machine.clone().into(),
             boot_id: settings.boot_id.clone(),
             spool_id: settings.spool_id.clone().into(),

@@ -33,7 +33,7 @@ pub struct Cgroups {
     /// One with version 2, several with version 1.
     #[prost(message, repeated, tag = "1")]
     pub hierarchies: Vec<Hierarchy>,
-    /// The groups of node, job and step, each inside the one before.
+    /// The groups from that of the node to that of the step, each inside the one before.
     #[prost(message, repeated, tag = "2")]
     pub groups: Vec<Group>,
     /// The processors of the step, by the kernel's numbers.
@@ -76,6 +76,9 @@ pub struct Group {
     /// Processes and threads.
     #[prost(uint64, optional, tag = "4")]
     pub pids: Option<u64>,
+    /// The processors of a job. They confine nothing, because each step has its own: tools read them.
+    #[prost(uint32, repeated, tag = "11000")]
+    pub cpus: Vec<u32>,
 }
 
 /// The node as slurm.conf describes it, and the site's defaults for binding.
@@ -145,4 +148,10 @@ pub struct Runtime {
     /// `IgnoreFileConfigJson`.
     #[prost(bool, tag = "8")]
     pub ignores_config_json: bool,
+    /// `EnvExclude`.
+    #[prost(string, tag = "11000")]
+    pub env_exclude: String,
+    /// `RunTimeEnvExclude`.
+    #[prost(string, tag = "11001")]
+    pub runtime_env_exclude: String,
 }

@@ -84,10 +84,27 @@ fn confinement() -> Vec<Sample> {
             swappiness: Some(5),
         }),
         Sample::of(&Hierarchy { base: "b".into(), is_unified: true, controllers: vec!["c".into()] }),
-        Sample::of(&Group { name: "n".into(), memory_bytes: Some(2), swap_bytes: Some(3), pids: Some(4) }),
+        Sample::of(&Group {
+            name: "n".into(),
+            memory_bytes: Some(2),
+            swap_bytes: Some(3),
+            pids: Some(4),
+            cpus: vec![5],
+        }),
         Sample::of(&Affinity { processors, counts_cores: true, default_bind, fallback_bind, fills_sockets: true }),
         Sample::of(&Processor { number: 1, host_number: 2, core: 3, socket: 4, domain: 5 }),
-        Sample::of(&Runtime { run, create, query, start, cleanup, directory, variable_end, ignores_config_json: true }),
+        Sample::of(&Runtime {
+            run,
+            create,
+            query,
+            start,
+            cleanup,
+            directory,
+            variable_end,
+            ignores_config_json: true,
+            env_exclude: "e".into(),
+            runtime_env_exclude: "r".into(),
+        }),
     ]
 }
 
@@ -118,7 +135,7 @@ fn to_step() -> Vec<Sample> {
 
 fn from_step() -> Vec<Sample> {
     use from_step::Body;
-    let started = from_tasks::Body::TaskStarted(TaskStarted { task: 1 });
+    let started = from_tasks::Body::TaskStarted(TaskStarted { task: 1, ..TaskStarted::default() });
     let tasks = FromTasks { seq: 9, body: Some(started), input_taken: 4 };
     let sample = |name, body| Sample::alternative(name, &FromStep { body: Some(body) });
     vec![

@@ -124,6 +124,7 @@ async fn send_stages(state: Rc<StepState>, mut writer: Writer) {
 /// srun's connection. A newer one replaces it.
 async fn own(state: &Rc<StepState>, reader: Reader, writer: Writer, attach: AttachStep, number: u64) {
     state.plugins.late_variables.replace(attach.variables);
+    state.debugger.stops_tasks.set(attach.stops_tasks);
     state.owner.set(number);
     state.owner_lost.set(None);
     state.outbox.acknowledge(attach.resume_after);

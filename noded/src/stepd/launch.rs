@@ -19,7 +19,7 @@ use super::task::error_file::ErrorFile;
 use super::task::plugins::{PluginError, take_messages};
 use super::task::start_report::{self, Report};
 use super::tasks::Task;
-use super::{mpi, narration};
+use super::{debugger, mpi, narration};
 use crate::host::{launch_error, shortage};
 use crate::spool::script;
 use crate::step_protocol::messages::EXIT_CODE_1;
@@ -79,6 +79,10 @@ pub(super) async fn start_tasks(state: &Rc<StepState>, context: &TaskContext<'_>
     }
     if let Some(cgroups) = state.launch.cgroups() {
         cgroups.create(context.plan.tasks.len()).map_err(|e| StartFailure::of_node("cannot make cgroups", &e))?;
+    }
+    // Before plug-ins copy it into a container. A job's own namespace is entered later, by each task.
+    if state.launch.namespace.is_empty() {
+        context.enclosure.show_imex_channel().map_err(|e| StartFailure::of_job(EXIT_CODE_1, e))?;
     }
     let started = state.plugins.start(&state.launch, Some(context.plan));
     // Plug-ins may have taken long.
@@ -144,6 +148,9 @@ async fn start_task(
     // These ends belong to the task alone: the supervisor has to notice when the task closes them.
     drop((streams, reporter));
     let Some(pid) = forked else { return Ok(()) };
+    if context.stops_at_exec {
+        state.debugger.on_forked(pid.as_raw());
+    }
     context.mpi.release(task.local);
     state.narrate(|| narration::started(task.global, pid.as_raw()));
     connect(state, task.global, ends, readers);
@@ -166,6 +173,7 @@ async fn start_task(
             Report::Ready(None) | Report::Died => {}
         },
     }
+    debugger::until_stopped(state).await;
     state.on_task_started();
     Ok(())
 }

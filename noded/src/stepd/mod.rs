@@ -20,6 +20,7 @@
 
 mod connection;
 mod cpu_frequency;
+mod debugger;
 mod epilog;
 mod guard;
 mod launch;

@@ -194,6 +194,9 @@ fn task_ids(order: &LaunchStep) -> Result<Vec<u32>, PlanError> {
     if order.place.as_ref().is_some_and(|place| place.tasks > TASKS_ON_NODE_MAX) {
         return Err(PlanError::TooMany);
     }
+    if let Some((first, count)) = order.place.as_ref().and_then(|place| Some((place.first_task?, place.tasks))) {
+        return Ok((first..first.saturating_add(count)).collect());
+    }
     let distribution = order.spec.as_ref().map_or("", |spec| &spec.distribution);
     let counts = cpus_per_node::parse(&order.step_tasks).unwrap_or_default();
     Ok(tasks_of(turn(distribution), &counts, order.step_position as usize))

@@ -30,6 +30,7 @@ use crate::step_protocol::messages::{EXIT_CODE_1, Launch};
 /// node daemon, and standard error the socket on which the supervisor listens. All are inherited. `dir` is absolute. To be called
 /// before any thread exists.
 pub fn main(dir: &Path) -> ExitCode {
+    let _ = nix::sys::prctl::set_name(c"slurmstepd");
     service::leave();
     match read_launch(dir) {
         Ok((launch, charge)) => guarded(charge, |lease| logged(dir, || prepare(dir, launch, lease).and_then(run))),

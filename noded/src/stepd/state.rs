@@ -13,6 +13,7 @@ use tokio::task::JoinHandle;
 use tokio::time::{Duration, Instant, sleep};
 use tracing::warn;
 
+use super::debugger::Debugger;
 use super::lease::Lease;
 use super::narration;
 use super::progress::Progress;
@@ -70,6 +71,7 @@ pub(crate) struct StepState {
     pub(crate) outputs: TaskOutputs,
     pub(crate) plugins: Plugins,
     pub(crate) progress: Progress,
+    pub(crate) debugger: Debugger,
     /// Only the extern step has any.
     logins: Logins,
     /// Only the extern step opens it.
@@ -123,6 +125,7 @@ impl StepState {
             inputs: Inputs::default(),
             outputs: TaskOutputs::default(),
             plugins: Plugins::default(),
+            debugger: Debugger::default(),
             logins: Logins::default(),
             display: Display::default(),
             error_file: RefCell::default(),
@@ -147,6 +150,9 @@ impl StepState {
     /// Reaps dead children, orphans of tasks included. Returns whether anything of the step lives.
     pub(crate) fn reap(self: &Rc<Self>) -> bool {
         own_step::reap(|pid, status, used| {
+            if self.debugger.on_changed(pid, status) {
+                return;
+            }
             // The guard may have killed it while this process was blocked.
             if self.is_past_lease() {
                 self.on_lease_ended();
@@ -178,6 +184,13 @@ impl StepState {
         }
     }
 
+    /// Makes the cgroups of the extern step. They keep the job's group, with its counters, between its other steps.
+    pub(crate) fn hold_job_cgroups(&self) {
+        if let Some(Err(e)) = self.launch.cgroups().map(|cgroups| self.logins.make_cgroups(cgroups)) {
+            warn!("{}: cannot make cgroups: {e}", self.title);
+        }
+    }
+
     /// The living processes of adopted logins.
     pub(crate) fn logins(&self) -> Vec<Process> {
         self.logins.members(self.launch.cgroups())
@@ -191,7 +204,10 @@ impl StepState {
 
     /// The task that was forked last has opened its files.
     pub(crate) fn on_task_started(&self) {
-        self.tasks.on_started().into_iter().for_each(|body| self.outputs.report(&self.outbox, body));
+        self.tasks
+            .on_started(&self.launch.host_name)
+            .into_iter()
+            .for_each(|body| self.outputs.report(&self.outbox, body));
     }
 
     /// How the step ended.

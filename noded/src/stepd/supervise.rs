@@ -13,7 +13,7 @@ use tokio::time::{Duration, Instant, sleep, sleep_until, timeout};
 use tracing::{debug, error, warn};
 
 use super::launch::{self, StartFailure};
-use super::plan::Plan;
+use super::plan::{Plan, TaskEnd};
 use super::state::{Stage, StepState};
 use super::task::child::TaskContext;
 use super::task::enclosure::Enclosure;
@@ -44,6 +44,7 @@ const OWN_KILL_WAIT_S: u32 = 30;
 pub(super) async fn run(state: &Rc<StepState>, plan: Option<&Plan>) -> io::Result<()> {
     let record = match plan {
         None => {
+            state.hold_job_cgroups();
             if let Err(e) = state.plugins.start(&state.launch, None) {
                 warn!("{}: {e}", state.title);
             }
@@ -194,8 +195,11 @@ async fn run_tasks(state: &Rc<StepState>, plan: &Plan) -> io::Result<StepExit> {
         Err((wait_status, why)) => return Ok(exit(wait_status, &why)),
     };
     let is_unbuffered = launch.spec().is_some_and(|spec| spec.unbuffered);
+    // A container's runtime, or the process that waits for children, would be in the way of the debugger.
+    let is_plain = enclosure.container.is_none() && plan.task_end == TaskEnd::WithProgram;
     let mut context = TaskContext {
         plan,
+        stops_at_exec: state.debugger.stops_tasks.get() && is_plain,
         enclosure,
         node_name: &launch.node_name,
         task_prolog: &launch.task_prolog,

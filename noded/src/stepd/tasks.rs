@@ -57,11 +57,11 @@ impl Tasks {
     }
 
     /// The task that was forked last has opened its files. Returns what to tell srun. The task may have ended already.
-    pub(super) fn on_started(&self) -> Vec<from_tasks::Body> {
+    pub(super) fn on_started(&self, host: &str) -> Vec<from_tasks::Body> {
         let mut tasks = self.0.borrow_mut();
         let Some(task) = tasks.last_mut() else { return Vec::new() };
         task.is_started = true;
-        let started = TaskStarted { task: task.global };
+        let started = TaskStarted { task: task.global, pid: task.pid as u32, host: host.to_owned() };
         let exited = task.status.map(|status| exited(task.global, status));
         [from_tasks::Body::TaskStarted(started)].into_iter().chain(exited).collect()
     }

@@ -6,6 +6,7 @@ use std::os::fd::{AsRawFd, BorrowedFd};
 use std::os::unix::ffi::{OsStrExt, OsStringExt};
 use std::path::Path;
 
+use muster_dialect::step::StepId;
 use nix::libc;
 use nix::spawn::{PosixSpawnAttr, PosixSpawnFileActions, PosixSpawnFlags, posix_spawn};
 use nix::sys::signal::SigSet;
@@ -18,13 +19,22 @@ use tracing::warn;
 
 use super::context::StepSettings;
 use crate::containment::{daemon_children, unprotect};
+use crate::step_protocol::messages::Launch;
 
 /// Starts `program stepd DIR`. `streams` become its standard input, output and error: the locked file, its end of the connection, and
 /// the socket on which it listens.
-pub(crate) fn supervisor(settings: &StepSettings, dir: &Path, streams: [BorrowedFd<'_>; 3]) -> io::Result<i32> {
+pub(crate) fn supervisor(
+    settings: &StepSettings,
+    launch: &Launch,
+    dir: &Path,
+    streams: [BorrowedFd<'_>; 3],
+) -> io::Result<i32> {
     let program = settings.program.as_path();
     let text = |text: &OsStr| CString::new(text.as_bytes()).map_err(io::Error::other);
-    let arguments = [text(program.as_os_str())?, c"stepd".to_owned(), text(dir.as_os_str())?];
+    // Health checks and exporters know a step's supervisor by the start of this title.
+    let job_id = launch.facts().map_or(0, |facts| facts.job_id);
+    let title = format!("slurmstepd: [{job_id}.{}] {}", StepId(launch.step), program.display());
+    let arguments = [text(title.as_ref())?, c"stepd".to_owned(), text(dir.as_os_str())?];
     let variable = |(mut name, value): (std::ffi::OsString, std::ffi::OsString)| {
         name.push("=");
         name.push(value);

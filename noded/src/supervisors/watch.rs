@@ -188,7 +188,7 @@ fn start_in(context: &Context, dir: &Path, launch: &Launch) -> io::Result<(UnixS
     let listener = step_socket::listen(dir)?;
     // If the spool has hung since the order, the lease in the launch file is outdated.
     context.stored_lease.write_lease_file(&context.spool);
-    let pid = spawn::supervisor(&context.settings(), dir, [lock.as_fd(), its.as_fd(), listener.as_fd()])?;
+    let pid = spawn::supervisor(&context.settings(), launch, dir, [lock.as_fd(), its.as_fd(), listener.as_fd()])?;
     // It is the session of the tasks too, and identifies them if the supervisor is killed. The step runs in any case.
     if let Err(e) = lock.write_all_at(pid.to_string().as_bytes(), 0) {
         warn!("{}: cannot write the pid of the supervisor: {e}", dir.display());

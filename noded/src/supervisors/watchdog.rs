@@ -13,8 +13,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use nix::libc::c_int;
-use tracing::{error, info};
+use nix::libc::{self, c_int};
+use tracing::{error, info, warn};
 
 use super::context::Context;
 use crate::host::since_boot_ms;
@@ -26,7 +26,12 @@ const TIMEOUT_PART: u32 = 10;
 /// The reset comes so long after the end of the lease, plus a twentieth of the lease. The leader waits for a tenth.
 const GRACE_MS: u64 = 2_000;
 
+/// `WDIOF_MAGICCLOSE`
+const MAGIC_CLOSE: u32 = 0x0100;
+
 nix::ioctl_readwrite!(set_timeout, b'W', 6, c_int);
+// `watchdog_info` has 40 bytes, and begins with the flags.
+nix::ioctl_read!(get_support, b'W', 0, [u32; 10]);
 
 /// `WatchdogDevice`, and the lease that it guards.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -125,6 +130,8 @@ impl Device {
         // The driver has written the time-out that the hardware can do.
         let timeout_ms = u64::from(timeout_s.unsigned_abs()) * 1_000;
         info!("the watchdog {} guards this node's lease, with a time-out of {timeout_s} s", settings.device);
+        warn_if_closing_stops(&file, &settings.device);
+        lock_memory();
         Ok(Self { file, settings: settings.clone(), timeout_ms, is_starved: false })
     }
 
@@ -141,6 +148,22 @@ impl Device {
 impl Drop for Device {
     fn drop(&mut self) {
         disarm(&self.file);
+    }
+}
+
+fn warn_if_closing_stops(file: &File, device: &str) {
+    let mut about = [0; 10];
+    // SAFETY: WDIOC_GETSUPPORT writes one `watchdog_info`.
+    if unsafe { get_support(file.as_raw_fd(), &raw mut about) }.is_ok() && about[0] & MAGIC_CLOSE == 0 {
+        warn!("the watchdog {device} stops when this daemon is killed, unless its module has the option nowayout");
+    }
+}
+
+/// If jobs made this daemon wait for its pages, a node with a valid lease would be reset.
+fn lock_memory() {
+    // SAFETY: the call touches no memory.
+    if unsafe { libc::mlockall(libc::MCL_CURRENT | libc::MCL_ONFAULT) } != 0 {
+        warn!("cannot lock the memory of this daemon for the watchdog: {}", io::Error::last_os_error());
     }
 }
 

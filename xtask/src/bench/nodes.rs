@@ -213,6 +213,7 @@ fn settings(config: &Config, platform: &Platform, number: usize) -> Settings {
         config_follower: None,
         config_store: Arc::new(MemoryJournal::default()),
         dynamic_keys: Default::default(),
+        labels: Default::default(),
         meters: None,
         checks_health: false,
         boot_clock_ms: Arc::new(move || boot.elapsed().as_millis() as u64),

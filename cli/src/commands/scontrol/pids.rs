@@ -30,7 +30,11 @@ pub(super) fn run(control: &Control, words: &[String]) -> u8 {
     let pids = match block_on(ask(&local, &filter)) {
         Ok(pids) => pids,
         Err(why) if why == errno::ESLURM_INVALID_JOB_ID.text() => {
-            return control.fail(&format!("JobId={} does not exist on node {}.", filter.job_id, local.node.name));
+            let id = filter.job_id;
+            let what = filter
+                .step_id
+                .map_or(format!("JobId={id}"), |step| format!("StepId={id}.{}", muster_dialect::step::StepId(step)));
+            return control.fail(&format!("{what} does not exist on node {}.", local.node.name));
         }
         Err(why) => return control.fail(&why),
     };

@@ -39,6 +39,7 @@ fn carry_out(words: &[String]) -> Result<(), u8> {
     let crontab = Crontab { user, site, reach, reporter };
     match (["e", "l", "r"].map(|option| parsed.has(option)), &parsed.operands[..]) {
         ([false, false, false], [path]) => crontab.install(&read(path, reporter)?),
+        ([false, false, false], []) if has_piped_input() => crontab.install(&read("-", reporter)?),
         ([_, false, false], []) => edit::run(&crontab),
         ([false, true, false], []) => crontab.list(),
         ([false, false, true], []) => crontab.install(""),
@@ -79,6 +80,13 @@ impl Crontab {
         let answer = block_on(self.reach.client.call(body)).map_err(|error| Refusal::of(&error, "whether it was done"));
         answer.map_err(|refusal| refusal.report(self.reporter, &refusal.text))
     }
+}
+
+/// A device such as /dev/null does not count: it would remove the crontab.
+fn has_piped_input() -> bool {
+    use rustix::fs::{FileType, fstat};
+    fstat(std::io::stdin())
+        .is_ok_and(|about| matches!(FileType::from_raw_mode(about.st_mode), FileType::Fifo | FileType::RegularFile))
 }
 
 /// `-` is standard input.

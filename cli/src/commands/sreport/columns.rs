@@ -22,6 +22,8 @@ pub(super) enum Take {
     Time(usize),
     /// Nothing measures it.
     Energy,
+    /// The sum of the row's usages.
+    Total,
     /// All usages of the row as a part of the cluster.
     Part,
 }
@@ -143,7 +145,7 @@ pub(super) fn size_columns(conditions: &Conditions) -> Vec<Column<ReportColumn>>
         sizes.get(at).map_or_else(|| format!(">= {from} CPUs"), |next| format!("{from}-{} CPUs", next - 1))
     };
     let all = (0..=sizes.len()).map(|at| column(&title(at), 13, Take::Time(at)));
-    all.chain([column("% of cluster", 12, Take::Part)]).collect()
+    all.chain([column("Total Count", 11, Take::Total), column("% of cluster", 12, Take::Part)]).collect()
 }
 
 fn column(header: &str, width: usize, take: Take) -> Column<ReportColumn> {

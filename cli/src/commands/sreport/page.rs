@@ -167,6 +167,7 @@ fn cell(query: &ReportQuery, cluster: &str, column: &ReportColumn, line: &Line<'
         Take::TresCount => "0".to_owned(),
         Take::Energy => units.text(joules(row), line.total_joules),
         Take::Time(at) => units.text(amount(&row.used[at], line.tres), line.total),
+        Take::Total => units.text(line.total, line.total),
         Take::Part => Units::PERCENT.text(line.total, of_lines),
     }
 }

@@ -14,6 +14,7 @@ use tokio::time::{Instant, sleep_until, timeout};
 use super::ending::{EndSignal, end_step, until_end_is_known};
 use super::interrupt::{Action, Interrupt};
 use super::links::Links;
+use super::mpir::ProcessTable;
 use super::node::{Control, Event, Role, StepOutcome};
 use super::output::Printer;
 use super::prepare::StepDraft;
@@ -40,6 +41,7 @@ pub(super) struct Console {
     places: Vec<(usize, StepPlace)>,
     step: StepDraft,
     tasks: Tasks,
+    process_table: ProcessTable,
     keys: Interrupt,
     over: Vec<bool>,
     controls: Vec<mpsc::Sender<Control>>,
@@ -73,7 +75,11 @@ impl Console {
             tasks.append(Tasks::of(&made.places, &part.spec.distribution), places.len());
             places.extend(made.places.iter().map(|place| (at, place.clone())));
         }
+        let program = |(made, part): (&Arc<StepMade>, &StepDraft)| {
+            (part.spec.exec.args[0].clone(), made.places.iter().map(|place| place.tasks as usize).sum())
+        };
         Self {
+            process_table: ProcessTable::new(parts.iter().zip(step.parts()).map(program).collect()),
             reach: reach.clone(),
             reporter,
             tasks,
@@ -210,7 +216,12 @@ impl Console {
                     self.end(EndSignal::AtOnce);
                 }
             }
-            from_tasks::Body::TaskStarted(started) => self.tasks.on_started(started.task),
+            from_tasks::Body::TaskStarted(started) => {
+                self.tasks.on_started(started.task);
+                if self.process_table.on_started(started) {
+                    self.to_nodes(&Control::Signal(Signal::SIGCONT as u32));
+                }
+            }
             from_tasks::Body::TaskExited(exited) => {
                 printer.finish(exited.task);
                 if self.tasks.on_exited(exited.task, exited.wait_status) {

@@ -62,16 +62,12 @@ fn assign(lines: &[Parsed], size: usize, mut next: usize) -> Result<Vec<(usize, 
         let invalid = |text| OptionError::Refused(format!("Invalid --het-group value: {text}"));
         let offsets =
             named.map(|text| ArraySpec::parse(text, COMPONENTS_MAX).map_err(|_| invalid(text))).transpose()?;
-        for offset in offsets.map_or(vec![next], |it| it.ids.into_iter().map(|id| id as usize).collect()) {
-            if offset > last {
-                return Err(OptionError::Refused(match named {
-                    Some(_) => format!("Requested het-group offset exceeds highest hetjob index ({offset} > {last})"),
-                    None => format!(
-                        "Attempt to run a job step with het group value of {offset}, but the job allocation has \
-                         maximum value of {last}"
-                    ),
-                }));
-            }
+        let offsets = offsets.map_or(vec![next], |it| it.ids.into_iter().map(|id| id as usize).collect());
+        if let Some(highest) = offsets.iter().max().filter(|highest| **highest > last) {
+            let text = format!("Attempt to run a job step with het group value of {highest}");
+            return Err(OptionError::Refused(format!("{text}, but the job allocation has maximum value of {last}")));
+        }
+        for offset in offsets {
             parts.push((offset, line));
             // In a job without components, all parts run in that job.
             next = if size == 1 { 0 } else { offset + 1 };
@@ -112,6 +108,14 @@ impl HetRun<'_> {
             if shares_job && !line.has("nodes") {
                 // It has not asked for the nodes of the whole job.
                 step.warnings.clear();
+            }
+            let taken: u32 = steps.iter().map(|(_, step): &(_, StepDraft)| step.spec.min_nodes.max(1)).sum();
+            if shares_job && taken >= job.node_count() {
+                let (wanted, size) = (step.spec.min_nodes.max(1), job.node_count());
+                let text = format!("Allocation failure of {wanted} nodes: job size of {size}");
+                return Err(refuse(OptionError::Refused(format!(
+                    "{text}, already allocated {taken} nodes to previous components."
+                ))));
             }
             steps.push((job, if step.is_sized() { step } else { step.sized_by(job) }));
             drafts.push(draft);

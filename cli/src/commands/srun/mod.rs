@@ -19,6 +19,7 @@ mod interrupt;
 mod launch;
 pub(super) mod links;
 mod mpi;
+mod mpir;
 mod multi_prog;
 pub(super) mod node;
 pub(super) mod output;

@@ -29,6 +29,8 @@ pub(super) fn list() -> u8 {
 pub(super) fn choose(spec: &mut StepSpec, default: &str) -> Result<(), OptionError> {
     let name = std::mem::take(&mut spec.mpi);
     let kind = match name.as_str() {
+        // Intel MPI loads the library that this names. Slurm's needs no server, but ours does.
+        "" if names_pmi_library() => MpiType::Pmi2,
         "" => MpiType::parse(default).unwrap_or(MpiType::None),
         "cray_shasta" => return Err(OptionError::NotBuilt(format!("mpi={name}"))),
         name => MpiType::parse(name).ok_or_else(|| unknown(name))?,
@@ -37,6 +39,10 @@ pub(super) fn choose(spec: &mut StepSpec, default: &str) -> Result<(), OptionErr
         (spec.mpi, spec.mpi_is_default) = (kind.name().to_owned(), name.is_empty());
     }
     Ok(())
+}
+
+fn names_pmi_library() -> bool {
+    std::env::var("I_MPI_PMI_LIBRARY").is_ok_and(|path| path.contains("libpmi.so"))
 }
 
 fn unknown(name: &str) -> OptionError {

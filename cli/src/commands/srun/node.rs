@@ -300,6 +300,7 @@ impl Link {
             resume_after: self.seen,
             observe: self.role == Role::Observer,
             mpi: self.role == Role::Mpi,
+            stops_tasks: super::mpir::is_debugged(),
             variables: crate::request::plugins::late_variables(),
             ..AttachStep::default()
         };

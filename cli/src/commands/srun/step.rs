@@ -162,6 +162,7 @@ async fn request_for(client: &Client, step: &mut StepDraft, of: JobRef) -> Resul
         job_id: of.job_id,
         array_task: None,
         components: Vec::new(),
+        knows_first_task: true,
         sluid: of.sluid,
         spec: Some(step.spec.clone()),
         environment: environment.into(),

@@ -1,6 +1,7 @@
 //! The state of each task, and srun's messages about them.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use muster_dialect::distribution::{each_turn, turn};
 use muster_dialect::exit_code::{ExitCode, OUT_OF_MEMORY};
@@ -33,15 +34,19 @@ struct Task {
 pub(crate) struct Tasks(BTreeMap<u32, Task>);
 
 impl Tasks {
-    /// As they were placed, and numbered by `--distribution`.
+    /// As they were placed, and numbered by the topology or by `--distribution`.
     pub(crate) fn of(places: &[StepPlace], distribution: &str) -> Self {
         let counts: Vec<u32> = places.iter().map(|place| place.tasks).collect();
         let mut tasks = BTreeMap::new();
-        each_turn(turn(distribution), &counts, |position, ids| {
+        let mut add = |position: usize, ids: Range<u32>| {
             let node = &places[position].node;
             let task = || Task { node: node.clone(), position, state: State::Starting, told: false };
             tasks.extend(ids.map(|id| (id, task())));
-        });
+        };
+        match places.iter().map(|place| place.first_task).collect::<Option<Vec<u32>>>() {
+            Some(firsts) => firsts.into_iter().enumerate().for_each(|(at, first)| add(at, first..first + counts[at])),
+            None => each_turn(turn(distribution), &counts, add),
+        }
         Self(tasks)
     }
 

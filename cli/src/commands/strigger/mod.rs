@@ -27,6 +27,7 @@ fn carry_out(words: &[String]) -> Result<u8, u8> {
             return Ok(u8::from(!to_stdout(&list::print(&all.triggers, &query, !parsed.has("noheader")))));
         }
         Ok(reply::Body::Done(done)) if query.mode == Mode::Set || done.count > 0 || parsed.has("quiet") => {
+            reporter.verbose(&confirmation(&query));
             return Ok(0);
         }
         Ok(reply::Body::Done(_)) => "No such process".to_owned(),
@@ -38,6 +39,15 @@ fn carry_out(words: &[String]) -> Result<u8, u8> {
     };
     reporter.bare(&format!("{function}: {why}"));
     Err(1)
+}
+
+fn confirmation(query: &Query) -> String {
+    match (query.mode, query.job_id(), query.user) {
+        (Mode::Set, ..) => "trigger set".to_owned(),
+        (_, Some(job), _) => format!("triggers for job {job} cleared"),
+        (_, _, Some(user)) => format!("triggers for user {user} cleared"),
+        _ => format!("trigger {} cleared", query.id.unwrap_or(0)),
+    }
 }
 
 /// The request, and the name under which Slurm reports its failure.

@@ -36,7 +36,8 @@ impl LuaFilter {
         };
         let Some((path, text)) = file else { return Ok(None) };
         let functions = CLI_FILTER_FUNCTIONS.map(String::from).into();
-        let source = Source { path, text, cluster: site.config.cluster_name.clone(), functions };
+        let version = site.config.word(&muster_dialect::conf::parameters::LUA_VERSION).unwrap_or_default().to_owned();
+        let source = Source { path, text, version, cluster: site.config.cluster_name.clone(), functions };
         let reporter = options.borrow().reporter;
         let host = Rc::new(CommandHost { options: options.clone(), reporter, drops_writes: Cell::new(false) });
         Ok(Some(Self { script: Script::load_cli_filter(&source, host.clone())?, host }))

@@ -101,7 +101,7 @@ pub(in crate::conf) const PARTITION: &[Key] = &[
     acted("Nodes", Text, ""),
     acted("OverSubscribe", Text, ""),
     acted("OverTimeLimit", Number(U16), ""),
-    inert("PowerDownOnIdle", Bool, ""),
+    acted("PowerDownOnIdle", Bool, ""),
     acted_words("PreemptMode", Flags(words::PREEMPT_MODE), "", &["CANCEL", "OFF", "PRIORITY", "REQUEUE", "SUSPEND"]),
     // Before 15.08 one key stood for both of the next two.
     acted("Priority", Count(PRIORITY_MAX), ""),

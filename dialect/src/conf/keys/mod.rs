@@ -1,11 +1,12 @@
 //! Tables of the keys in slurm.conf: name, kind of value, default, and whether this version uses them.
 //!
-//! When Muster begins to use a key, change its row to [`Support::Acted`] in the same commit. Keys that Slurm does not
-//! have need a table of their own here (`own.rs`). There is none yet.
+//! When Muster begins to use a key, change its row to [`Support::Acted`] in the same commit, and take it out of
+//! [`without_effect`].
 
 mod global;
 mod in_use;
 mod lines;
+pub(super) mod without_effect;
 pub(super) mod words;
 
 use std::cmp::Ordering;

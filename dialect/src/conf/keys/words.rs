@@ -12,6 +12,8 @@ pub(super) const AUTH_ALT: &[&str] = &[
     // Ours: `aud` and `iss` of the tokens of an identity provider.
     "muster_audience",
     "muster_issuer",
+    // Ours: the domain that such tokens have behind the names of users.
+    "muster_user_domain",
     "use_jwt_client_ids",
     "use_jwt_client_ids_only",
     "userclaimfield",
@@ -278,8 +280,10 @@ pub(super) const SLURMCTLD: &[&str] = &[
     "muster_diskless_nodes",
     // Ours: the shortest election time-out.
     "muster_election_ms",
-    // Ours: where replicas reach each other.
+    // Ours: how the site's scripts run.
     "muster_lua_seconds",
+    "muster_lua_version",
+    // Ours: where replicas reach each other.
     "muster_replica_port",
     // Ours: which faults take a node out of service.
     "muster_gpu_faults",

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::{ALL, REPLICA_PORT, REST_PORT, find};
 use crate::conf::Config;
-use crate::conf::diagnostics::{Findings, Place};
+use crate::conf::diagnostics::{Findings, NOT_ACTED_ON, Place};
 use crate::conf::globals::Globals;
 
 pub(in crate::conf) fn check_values(globals: &Globals, findings: &mut Findings) {
@@ -25,6 +25,16 @@ pub(in crate::conf) fn check_values(globals: &Globals, findings: &mut Findings) 
 }
 
 /// Two daemons or services of one host cannot listen on the same port.
+/// The other words of `SwitchParameters` belong to Slingshot, and some of them have names of any form.
+pub(in crate::conf) fn report_switch_words(globals: &Globals, findings: &mut Findings) {
+    const KEY: &str = "SwitchParameters";
+    let is_other = |word: &String| !crate::conf::keys::has_word(&[super::IMEX_CHANNELS.name], word);
+    let others: Vec<String> = globals.list(KEY).into_iter().filter(is_other).collect();
+    if !others.is_empty() {
+        findings.note(globals.fields.place(KEY), format!("{KEY}={} {NOT_ACTED_ON}", others.join(",")));
+    }
+}
+
 pub(in crate::conf) fn check_ports(config: &Config, at: Place, findings: &mut Findings) {
     let is_of_controller = |addr: &str| config.slurmctld_hosts.iter().any(|host| host.addr == addr);
     for word in [REPLICA_PORT, REST_PORT] {

@@ -7,7 +7,7 @@ mod check;
 mod rows;
 mod word_type;
 
-pub(super) use check::{check_ports, check_values, settle_tls_words};
+pub(super) use check::{check_ports, check_values, report_switch_words, settle_tls_words};
 pub use rows::*;
 pub use word_type::WordType;
 
@@ -64,6 +64,12 @@ impl Config {
         }
         let list = self.word(&GPU_FAULTS).filter(|list| !list.is_empty()).unwrap_or(rows::FATAL_XIDS);
         Some(list.split('+').filter_map(|number| number.parse().ok()).collect())
+    }
+
+    /// The number of IMEX channels. `None`: jobs get none.
+    pub fn imex_channels(&self) -> Option<u32> {
+        let is_on = self.plugins("SwitchType").iter().any(|name| name == "nvidia_imex");
+        self.word_number(&IMEX_CHANNELS).filter(|_| is_on)
     }
 
     /// The port between controllers. It is never the port of the clients.

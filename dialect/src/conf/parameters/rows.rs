@@ -40,6 +40,20 @@ pub const SUSPECT_NODES: Word = word("SlurmctldParameters", "muster_suspect_node
 #[rustfmt::skip]
 pub const LUA_SECONDS: Word = word("SlurmctldParameters", "muster_lua_seconds", Number(1, 65_535), "8", "Seconds for one call of a submit filter, and for loading a script.");
 #[rustfmt::skip]
+pub const LUA_VERSION: Word = word("SlurmctldParameters", "muster_lua_version", Choice(&["5.1", "5.3", "5.4"]), "", "The version of Lua for which the site's scripts were written. Without it, Muster guesses.");
+#[rustfmt::skip]
+pub const NODE_MEMORY_PERCENT: Word = word("SlurmctldParameters", "node_reg_mem_percent", Number(1, 100), "", "The part of `RealMemory` that a node must have. The default is 100, and 90 for cloud nodes.");
+#[rustfmt::skip]
+pub const EXTRA_CONSTRAINTS: Word = word("SchedulerParameters", "extra_constraints", Flag, "", "`--extra` chooses nodes by their `Extra`.");
+#[rustfmt::skip]
+pub const IMEX_CHANNELS: Word = word("SwitchParameters", "imex_channel_count", Number(1, 1 << 20), "2048", "The IMEX channels of `switch/nvidia_imex`.");
+#[rustfmt::skip]
+pub const BLOCK_AS_NODE_RANK: Word = word("TopologyParam", "BlockAsNodeRank", Flag, "", "The nodes of a job are ordered by their blocks.");
+#[rustfmt::skip]
+pub const SWITCH_AS_NODE_RANK: Word = word("TopologyParam", "SwitchAsNodeRank", Flag, "", "The nodes of a job are ordered by their leaf switches.");
+#[rustfmt::skip]
+pub const USER_DOMAIN: Word = word("AuthAltParameters", "muster_user_domain", Text, "", "In these tokens, `NAME@DOMAIN` with this domain means the user `NAME`.");
+#[rustfmt::skip]
 pub const REPLICA_PORT: Word = word("SlurmctldParameters", "muster_replica_port", Port, "", "The port between controllers. The default is `SlurmctldPort` + 3.");
 #[rustfmt::skip]
 pub const REST_PORT: Word = word("SlurmctldParameters", "muster_rest_port", PortOrNone, "", "The port of the REST API. The default is 6830 if `muster init` has made a key for tokens.").if_wrong(Some("the REST API has no port"));
@@ -65,6 +79,7 @@ pub const ALL: &[Word] = &[
     word("AuthAltParameters", "max_token_lifespan", COUNT, "", "The longest life of a token that a user asks for, in seconds.").if_wrong(Some("users get no token")),
     word("AuthAltParameters", "muster_audience", Text, "", "The audience that the tokens of an identity provider must name."),
     word("AuthAltParameters", "muster_issuer", Text, "", "The issuer that these tokens must name."),
+    USER_DOMAIN,
     word("AuthAltParameters", "userclaimfield", Text, "", "A further claim that may hold the name of the user."),
     word("AuthInfo", "socket", Text, "", "The socket of munge."),
     word("AuthInfo", "use_client_ids", Flag, "", "With `auth/slurm`, the names and groups of a user come from the host of the command."),
@@ -96,6 +111,7 @@ pub const ALL: &[Word] = &[
     word("SchedulerParameters", "disable_hetjob_steps", Flag, "", "No step may span several components of a heterogeneous job."),
     word("SchedulerParameters", "enable_hetjob_steps", Flag, "", "Steps may span them, which is the default."),
     word("SchedulerParameters", "enable_user_top", Flag, "", "Users may run `scontrol top`."),
+    EXTRA_CONSTRAINTS,
     JOBS_PER_HOUR,
     word("SchedulerParameters", "max_script_size", Number(0, u64::MAX), "4194304", "The largest batch script, in bytes."),
     word("SchedulerParameters", "max_switch_wait", Number(0, u64::MAX), "300", "The longest wait for `--switches`, in seconds."),
@@ -116,6 +132,7 @@ pub const ALL: &[Word] = &[
     ELECTION_MS,
     GPU_FAULTS,
     LUA_SECONDS,
+    LUA_VERSION,
     REPLICA_PORT,
     word("SlurmctldParameters", "muster_rest_cert", Text, "", "The file with the certificate of the REST API."),
     word("SlurmctldParameters", "muster_rest_key", Text, "", "The file with its key."),
@@ -126,6 +143,7 @@ pub const ALL: &[Word] = &[
     word("SlurmctldParameters", "muster_snapshot_dir", AbsolutePath, "", "The directory of scheduled snapshots.").if_wrong(None),
     word("SlurmctldParameters", "muster_snapshot_interval", Time, "60", "The time between two scheduled snapshots.").if_wrong(None),
     SUSPECT_NODES,
+    NODE_MEMORY_PERCENT,
     word("SlurmctldParameters", "power_save_interval", COUNT, "", "Muster needs no value: it acts as soon as a node is due."),
     POWER_SAVE_MIN_INTERVAL,
     word("SlurmctldParameters", "preempt_send_user_signal", Flag, "", "The older form of `send_user_signal`."),
@@ -137,6 +155,7 @@ pub const ALL: &[Word] = &[
     RL_TABLE_SIZE,
     word("SlurmdParameters", "config_overrides", Flag, "", "Less hardware than configured does not drain a node."),
     word("SlurmdParameters", "muster_inlet", Sensor, "", "Where a node reads its inlet temperature.").if_wrong(Some("no temperature is read")),
+    IMEX_CHANNELS,
     word("TaskPluginParam", "Autobind", Text, "", "The binding of tasks if no other one fits: `cores`, `sockets` or `threads`."),
     word("TaskPluginParam", "Cores", Flag, "", "Tasks are bound to cores by default."),
     word("TaskPluginParam", "None", Flag, "", "Tasks are not bound by default."),
@@ -153,6 +172,8 @@ pub const ALL: &[Word] = &[
     word("TLSParameters", "muster_migrate", Choice(&["accept", "dial"]), "", "The step of introducing TLS."),
     word("TLSParameters", "slurmd_cert_file", Text, "slurmd_cert.pem", "The certificate of a node."),
     word("TLSParameters", "slurmd_cert_key_file", Text, "slurmd_cert_key.pem", "Its key."),
+    BLOCK_AS_NODE_RANK,
+    SWITCH_AS_NODE_RANK,
     word("X11Parameters", "home_xauthority", Flag, "", "The cookie of X11 is written to `~/.Xauthority`."),
 ];
 

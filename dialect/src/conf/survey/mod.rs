@@ -8,6 +8,7 @@ mod other_files;
 pub use other_files::{OTHER_FILES, other_file};
 
 use super::diagnostics::{Diagnostic, Findings, NOT_ACTED_ON, NOT_ENFORCED, Severity};
+use super::keys::without_effect::{Consequence, consequence};
 use super::keys::{self, Support};
 use super::lexer::{self, Line, Pair};
 use super::source::file_name;
@@ -20,7 +21,9 @@ pub enum Effect {
     Error,
     /// Slurm keeps jobs or users out by it, and Muster lets them in.
     NotEnforced,
-    /// It has no effect.
+    /// It has no effect, and so jobs or nodes behave otherwise than in Slurm.
+    Differs,
+    /// It has no effect, and that does no harm.
     Ignored,
     /// It restricts jobs or users as in Slurm.
     Enforced,
@@ -79,7 +82,7 @@ const RESTRICTIONS: &[&str] = &[
 
 /// The verdicts on all keys in slurm.conf, its includes and its sister files, sorted, each once.
 pub fn of_keys(parsed: &Parsed) -> Vec<Verdict> {
-    let mut verdicts: Vec<Verdict> = parsed.diagnostics.iter().map(of_finding).collect();
+    let mut verdicts: Vec<Verdict> = parsed.diagnostics.iter().flat_map(of_finding).collect();
     for (path, text) in
         parsed.files.iter().filter(|(path, _)| super::extensions::of_path(path, &parsed.files[0].0).is_none())
     {
@@ -93,23 +96,36 @@ pub fn of_keys(parsed: &Parsed) -> Vec<Verdict> {
     verdicts
 }
 
-fn of_finding(found: &Diagnostic) -> Verdict {
+/// A finding about several words gives a verdict for each.
+fn of_finding(found: &Diagnostic) -> Vec<Verdict> {
     let (file, message) = (file_name(&found.file).to_owned(), &found.message);
-    let named = |effect, end| Some((effect, message.strip_suffix(end)?.trim_end().to_owned()));
+    let named = |effect, end| Some((effect, message.strip_suffix(end)?.trim_end()));
     if let Some((effect, what)) = named(Effect::Ignored, NOT_ACTED_ON).or(named(Effect::NotEnforced, NOT_ENFORCED)) {
-        return Verdict { effect, file, remark: String::new(), what };
+        return match what.split_once('=') {
+            Some((key, words)) => words.split(',').map(|word| without_effect(effect, &file, key, Some(word))).collect(),
+            None => vec![without_effect(effect, &file, what, None)],
+        };
     }
     let (effect, remark) = match found.severity {
         Severity::Error => (Effect::Error, format!("line {}: {message}", found.line)),
-        _ if ["ignored", "not supported", "no effect", "the default is used"]
-            .iter()
-            .any(|words| message.contains(words)) =>
-        {
+        _ if message.contains("not supported") => (Effect::Differs, message.clone()),
+        _ if ["ignored", "no effect", "the default is used"].iter().any(|words| message.contains(words)) => {
             (Effect::Ignored, message.clone())
         }
         _ => (Effect::Kept, message.clone()),
     };
-    Verdict { effect, file, remark, what: String::new() }
+    vec![Verdict { effect, file, remark, what: String::new() }]
+}
+
+/// `least`: the effect if the setting does no harm.
+fn without_effect(least: Effect, file: &str, key: &str, word: Option<&str>) -> Verdict {
+    let (effect, remark) = match consequence(key, word).or_else(|| consequence(key, None)) {
+        Some(Consequence::Differs(how)) => (least.min(Effect::Differs), how),
+        Some(Consequence::Harmless(why)) => (least, why),
+        None => (least, ""),
+    };
+    let what = word.map_or_else(|| key.to_owned(), |word| format!("{key}={word}"));
+    Verdict { effect, file: file.to_owned(), remark: remark.replace('`', ""), what }
 }
 
 /// `None`: a finding says what becomes of the pair.
@@ -134,11 +150,19 @@ fn of_pair(pair: &Pair, line: &[Pair], path: &str, findings: &[Diagnostic]) -> O
             }
             Effect::Kept
         }
-        _ if findings.iter().filter(is_here).any(|found| row.is_none() || of_finding(found).effect != Effect::Kept) => {
+        _ if findings
+            .iter()
+            .filter(is_here)
+            .flat_map(of_finding)
+            .any(|it| row.is_none() || it.effect != Effect::Kept) =>
+        {
             return None;
         }
-        // It has its default value.
-        Some(Support::Inert | Support::InertGuard) => Effect::Ignored,
+
+        Some(Support::Inert | Support::InertGuard) => {
+            let remark = "it has its default value".to_owned();
+            return Some(Verdict { effect: Effect::Ignored, file: file_name(path).to_owned(), remark, what });
+        }
         Some(Support::Acted) | None => Effect::Kept,
     };
     let restricts = effect == Effect::Kept && row.is_some_and(|key| RESTRICTIONS.contains(&key.name));
@@ -165,19 +189,22 @@ mod tests {
     #[test]
     fn each_key_gets_the_effect_that_the_tables_give_it() {
         let conf = "ClusterName=c\nSlurmctldHost=a\nUsePAM=yes\nMailDomian=x\nCacheGroups=0\n\
-                    schedulerparameters=bf_window=9,defer\nNodeName=n1\nPartitionName=p Nodes=n1 AllowGroups=g MaxCPUsPerSocket=2\n";
+                    schedulerparameters=bf_window=9,defer,max_array_tasks=9\nSwitchType=switch/hpe_slingshot\nNodeName=n1\nPartitionName=p Nodes=n1 AllowGroups=g MaxCPUsPerSocket=2\n";
         let files =
             [("/e/slurm.conf".to_owned(), conf.to_owned()), ("/e/cgroup.conf".into(), "ConstrainCores=yes".into())];
         let verdicts = of_keys(&parse(&Stored(&files), "/e/slurm.conf"));
         let of = |effect| {
             let found = verdicts.iter().filter(|it| it.effect == effect);
             found
-                .map(|it| format!("{}{}", it.what, it.remark.split(' ').next().unwrap_or_default()))
+                .map(|it| {
+                    it.what.split(' ').chain(it.remark.split(' ')).find(|word| !word.is_empty()).unwrap().to_owned()
+                })
                 .collect::<Vec<_>>()
         };
         assert_eq!(of(Effect::Error), ["line"]);
         assert_eq!(of(Effect::NotEnforced), ["MaxCPUsPerSocket", "UsePAM"]);
-        assert_eq!(of(Effect::Ignored), ["ConstrainCores=yes", "SchedulerParameters=defer", "CacheGroups"]);
+        assert_eq!(of(Effect::Differs), ["SchedulerParameters=max_array_tasks=9", "SwitchType=hpe_slingshot"]);
+        assert_eq!(of(Effect::Ignored), ["ConstrainCores=yes", "CacheGroups", "SchedulerParameters=defer"]);
         assert_eq!(of(Effect::Enforced), ["AllowGroups"]);
         let kept =
             ["ClusterName", "NodeName", "Nodes", "PartitionName", "SchedulerParameters=bf_window=9", "SlurmctldHost"];

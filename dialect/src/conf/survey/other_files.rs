@@ -57,6 +57,9 @@ pub fn other_file(name: &str, text: &str, config: &Config) -> Vec<Verdict> {
         "slurmdbd.conf" => pairs(text).map(|pair| verdict(of_slurmdbd(&pair, config))).collect(),
         "resources.yaml" => whole(Effect::NotEnforced, "hierarchical resources are not counted"),
         "namespace.yaml" => whole(Effect::NotEnforced, "use namespace/tmpfs and job_container.conf"),
+        "knl_generic.conf" | "mpi.conf" | "scrun.lua" if pairs(text).next().is_some() => {
+            whole(Effect::Differs, "the file is not read, so its settings do not hold")
+        }
         _ => whole(Effect::Ignored, "the file is not read"),
     }
 }
@@ -76,7 +79,8 @@ fn of_slurmdbd(pair: &Pair, config: &Config) -> (Effect, &'static str, String) {
         "privatedata" => (Effect::NotEnforced, "add its words to the same key of slurm.conf"),
         "disablecoorddbd" if is_on => (Effect::NotEnforced, "coordinators can change accounts"),
         "trackwckey" => (Effect::Ignored, "the same key of slurm.conf counts"),
-        "defaultqos" | "allownodefacct" | "maxquerytimerange" | "parameters" => (Effect::Ignored, ""),
+        "defaultqos" => (Effect::Differs, "a new cluster has the QOS normal: set another with sacctmgr"),
+        "maxquerytimerange" => (Effect::Differs, "users may ask for any period"),
         _ if Retention::is_key(&key) => (Effect::Ignored, "the same key of slurm.conf counts"),
         _ => (Effect::Ignored, "there is no slurmdbd and no database"),
     };

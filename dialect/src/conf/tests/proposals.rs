@@ -57,7 +57,9 @@ fn the_rows_are_exactly_the_words_that_act() {
             acting.extend(words.iter().map(|name| (key.name, *name)));
         }
     }
-    assert_eq!(ALL.iter().map(|word| (word.key, word.name)).collect::<Vec<_>>(), acting);
+    // This key takes the words of any switch plug-in.
+    let rows = ALL.iter().filter(|word| word.key != "SwitchParameters");
+    assert_eq!(rows.map(|word| (word.key, word.name)).collect::<Vec<_>>(), acting);
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! The tables of keys in docs/reference/configuration.md. `MUSTER_RENEW=1 cargo test -p muster-dialect reference` writes them.
 
+use crate::conf::keys::without_effect::Consequence;
 use crate::conf::{FENCE_KEYS, FenceKey, Key, Severity, Support};
 use crate::conf::{burst_buffer, energy, parameters, topology_yaml};
 use crate::conf::{cgroup, gres, job_container, keys, node_features, obsolete, oci, topology, unsupported};
@@ -34,6 +35,8 @@ fn slurm_conf() -> String {
     key_table("## slurm.conf", keys::GLOBAL)
         + &lines.concat()
         + &words()
+        + &without_effect("### Without effect, and harmless", "why", false)
+        + &without_effect("### Without effect, and different from Slurm", "what changes", true)
         + &table("### Values that are not supported", ["value", "result"], unsupported)
         + &table("### Obsolete keys", ["key", "is"], obsolete)
 }
@@ -43,6 +46,17 @@ fn words() -> String {
         [code(word.key), code(word.name), word.takes.to_string(), code(word.default), word.help.to_owned()]
     };
     table("### Words that act", ["in", "word", "is", "default", "meaning"], parameters::ALL.iter().map(row))
+}
+
+fn without_effect(heading: &str, column: &str, differs: bool) -> String {
+    let row = |(names, consequence): &(&str, Consequence)| match (consequence, differs) {
+        (Consequence::Harmless(text), false) | (Consequence::Differs(text), true) => {
+            let names: Vec<String> = names.split(' ').map(|name| code(&name.replace(',', ", "))).collect();
+            Some([names.join("; "), (*text).to_owned()])
+        }
+        _ => None,
+    };
+    table(heading, ["keys and words", column], keys::without_effect::ROWS.iter().filter_map(row))
 }
 
 fn other_files() -> String {
@@ -57,23 +71,10 @@ fn other_files() -> String {
         + &table("## topology.yaml", ["key", "acts"], topology_yaml_rows())
 }
 
-/// The parser names the keys of a place when it finds an unknown one there.
 fn topology_yaml_rows() -> impl Iterator<Item = [String; 2]> {
-    let places = [
-        ("", "x: 1"),
-        ("tree.", "tree: {x: 1}"),
-        ("tree.switches[].", "tree: {switches: [{x: 1}]}"),
-        ("block.", "block: {x: 1}"),
-        ("block.blocks[].", "block: {blocks: [{x: 1}]}"),
-    ];
-    let keys = places.into_iter().flat_map(|(path, entry)| {
-        let error = topology_yaml::parse(&format!("- {entry}")).unwrap_err();
-        let (_, names) = error.split_once("expected").expect(&error);
-        names.split('`').skip(1).step_by(2).map(|name| format!("{path}{name}")).collect::<Vec<_>>()
-    });
-    let acted = keys.filter(|key| !topology_yaml::REFUSED_KEYS.contains(&key.as_str()));
+    let acted = topology_yaml::KEYS.into_iter();
     acted
-        .map(|key| [code(&key), "yes".into()])
+        .map(|key| [code(key), "yes".into()])
         .chain(topology_yaml::REFUSED_KEYS.map(|key| [code(key), "refused".into()]))
 }
 
@@ -96,6 +97,7 @@ fn effect(name: &str, support: Support) -> String {
         Support::Acted if name == "ArchiveScript" => "refused".to_owned(),
         Support::Acted if name == "NamespaceType" => "only `tmpfs`".to_owned(),
         Support::Acted => "yes".to_owned(),
+        Support::ActedWords([]) => "no".to_owned(),
         Support::ActedWords(words) => {
             format!("only {}", words.iter().copied().filter(is_supported).map(code).collect::<Vec<_>>().join(", "))
         }

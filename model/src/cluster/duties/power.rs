@@ -22,6 +22,8 @@ pub(crate) struct PowerDue {
     /// (sluid, node): attempts that have ended before the node woke.
     pub(crate) release: Vec<(u64, u32)>,
     pub(crate) suspend: Vec<u32>,
+    /// They were to be suspended after their job, and power saving has been turned off since.
+    pub(crate) spared: Vec<u32>,
     /// `SuspendTimeout` has passed.
     pub(crate) off: Vec<u32>,
     pub(crate) resume: Vec<u32>,
@@ -52,6 +54,7 @@ impl Cluster {
                 State::On | State::PoweringUp if node.row.unreported && (self.awaits_nodes() || !wants_down(power)) => {
                 }
                 _ if conf.is_on() && may_suspend(node) && (wants_down(power) || is_idle()) => due.suspend.push(index),
+                _ if !conf.is_on() && power.request() == Request::DownOnIdle => due.spared.push(index),
                 State::PoweringUp if has_passed(awaited_since_ms, times.resume_timeout_s()) => due.late.push(index),
                 State::PoweredDown if self.is_to_be_resumed(node) => due.resume.push(index),
                 State::On | State::PoweringUp | State::PoweredDown => {}
@@ -60,6 +63,7 @@ impl Cluster {
         due.suspend.truncate(self.room(Kind::Suspend, conf.suspend_rate, now_ms, |power| power.suspended_ms));
         due.resume.truncate(self.room(Kind::Resume, conf.resume_rate, now_ms, |power| power.resumed_ms));
         due.release.truncate(POWER_CHANGES_MAX);
+        due.spared.truncate(POWER_CHANGES_MAX);
         due.off.truncate(POWER_CHANGES_MAX);
         due.late.truncate(POWER_CHANGES_MAX);
         due

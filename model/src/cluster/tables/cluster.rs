@@ -3,11 +3,13 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
 
+use muster_dialect::conf::parameters::EXTRA_CONSTRAINTS;
 use muster_proto::durable::{
     AdoptionRow, ArrayMailRow, ConfigRow, Counters, JoinTokenRow, MetaRow, PowerRule, ReplicaRow, TriggerRow, WorkRow,
 };
 
 use crate::accounting::{AccountPriorities, Accounting, AgeQueue, Loads, Periods, Usages, fair_shares};
+use crate::cluster::feature::Feature;
 use crate::cluster::level::FEATURE_LEVEL_MAX;
 use crate::cluster::tables::blobs::BlobTable;
 use crate::cluster::tables::calls::CallTable;
@@ -27,7 +29,7 @@ use crate::cluster::tables::reservations::ReservationTable;
 use crate::cluster::tables::rows::Rows;
 use crate::cluster::tables::watts::WattsInUse;
 use crate::config::{InForce, Settings};
-use crate::inventory::{Inventory, InventoryNode, PowerRules, PriorityRules};
+use crate::inventory::{Extras, Inventory, InventoryNode, PowerRules, PriorityRules};
 use crate::policy::priority::Priorities;
 use crate::resources::licenses::FreeLicenses;
 
@@ -201,6 +203,11 @@ impl Cluster {
         self.account_priorities.take();
     }
 
+    /// Whether `--extra` chooses nodes.
+    pub(crate) fn has_extra_constraints(&self) -> bool {
+        self.has(Feature::ExtraConstraints) && self.config().is_some_and(|it| it.conf.has_word(&EXTRA_CONSTRAINTS))
+    }
+
     /// Called when the configuration, partitions or nodes have changed.
     pub(crate) fn forget_inventory(&mut self) {
         self.inventory.take();
@@ -226,6 +233,10 @@ impl Cluster {
             self.node_places().as_ref(),
         );
         inventory.helpers = self.feature_helpers().cloned();
+        if self.has_extra_constraints() {
+            let present = self.nodes.iter().filter(|node| !node.row.removed);
+            inventory.extras = Extras::of(present.map(|node| node.row.extra.as_deref().unwrap_or_default()));
+        }
         let external = self.nodes.iter().filter(|node| node.row.external);
         inventory.external = external.filter_map(|node| inventory.position_of(node.index())).collect();
         inventory.licenses.extend(self.accounting.server_licenses());

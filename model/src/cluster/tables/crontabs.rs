@@ -32,6 +32,11 @@ impl CrontabTable {
         self.get(user).into_iter().flat_map(|row| &row.entries).filter(|entry| entry.over)
     }
 
+    /// The times of the entry that repeats a job: `5 4 * * *`.
+    pub fn schedule_of(&self, job: &Job) -> Option<&str> {
+        self.entry_of(job).map(|(row, at)| row.entries[at].schedule.as_str())
+    }
+
     /// The crontab that repeats a job, and the position of its entry.
     pub(crate) fn entry_of(&self, job: &Job) -> Option<(&CrontabRow, usize)> {
         let row = job.spec().cron.then(|| self.get(job.spec().identity.uid))??;

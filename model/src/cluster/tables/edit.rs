@@ -230,6 +230,7 @@ impl Cluster {
 
     /// Changes a node's record, if it exists.
     pub(crate) fn edit_node(&mut self, index: u32, change: impl FnOnce(&mut NodeRow)) {
+        let chooses_by_extra = self.has_extra_constraints();
         let Some(shared) = self.nodes.rows.get_mut(&index) else { return };
         let node = Arc::make_mut(shared);
         let of_site = |row: &NodeRow| {
@@ -237,7 +238,8 @@ impl Cluster {
                 .feature_state
                 .as_ref()
                 .map(|it| [&it.changeable, &it.available, &it.rebootless, &it.active].map(Vec::clone));
-            (row.removed, row.weight, row.features.clone(), row.active_features.clone(), lists, row.topology.clone())
+            let labels = [&row.features, &row.active_features, &row.topology].map(Option::clone);
+            (row.removed, row.weight, labels, lists, chooses_by_extra.then(|| row.extra.clone()))
         };
         let before = of_site(&node.row);
         let conditions = triggers::conditions(node);

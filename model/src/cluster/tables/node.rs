@@ -4,7 +4,8 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use muster_dialect::conf::ConfiguredState;
-use muster_proto::durable::{GresFound, NodeAllocation, NodeBase, NodeFault, NodeRow, Power, power::State};
+use muster_proto::durable::power::{Request, State};
+use muster_proto::durable::{GresFound, NodeAllocation, NodeBase, NodeFault, NodeRow, Power};
 
 use crate::config::NodeLine;
 use crate::resources::{NodeFree, NodeTotal};
@@ -89,6 +90,7 @@ impl Node {
             && row.base() == NodeBase::Up
             && !(row.drain || row.fail || row.maint || row.not_responding || row.removed || row.fencing)
             && self.power().state() != State::PoweringDown
+            && !(self.power().request() == Request::DownOnIdle && self.allocations.is_empty())
             && !self.is_changing_features()
             && !self.is_too_hot()
             && self.lost_gpu().is_none()

@@ -225,5 +225,5 @@ pub(crate) fn batch_step(allocation: &NodeAllocation) -> (StepSpec, StepNode) {
 pub(crate) fn one_task_on(allocation: &NodeAllocation) -> StepNode {
     let (node, cores, mem_mib, gres) =
         (allocation.node, allocation.cores.clone(), allocation.mem_mib, allocation.gres.clone());
-    StepNode { node, tasks: 1, cores, mem_mib, gres }
+    StepNode { node, tasks: 1, cores, mem_mib, gres, first_task: None }
 }

@@ -66,7 +66,7 @@ fn a_node_moves_only_to_places_that_can_exist() {
         assert!(!moves(&mut scene, "n2", wrong), "{wrong}");
     }
     assert!(moves(&mut scene, "n2", "racks:b,fabric:top:row:s2"));
-    assert_eq!(scene.reloaded().inventory().topologies["fabric"].switches_above(1), "top.row.s2");
+    assert_eq!(scene.reloaded().inventory().topologies["fabric"].path_to(1), "top.row.s2");
     let sluid = scene.submit(on_nodes(2));
     assert_eq!(scene.place(sluid, &[(0, 1), (1, 1)]).unwrap_err(), MISFIT);
     assert_eq!(scene.place(sluid, &[(1, 1), (2, 1)]), Ok(()));

@@ -24,14 +24,13 @@ const KEEPER_SCRIPT: &str = r#"printf %s "$0" >/proc/$$/comm; exec >/dev/null 2>
 /// Rounds of moving processes out of a group. They may fork meanwhile.
 const MOVE_ROUNDS_MAX: usize = 10;
 
-/// The node's scope in the hierarchy at `root`. It is made if it does not exist. `None` where systemd is not to be asked.
-pub(super) fn scope(conf: &CgroupConf, node: &str, root: &Path) -> io::Result<Option<PathBuf>> {
+/// The scope `unit` in the hierarchy at `root`. It is made if it does not exist. `None` where systemd is not to be asked.
+pub(super) fn scope(conf: &CgroupConf, unit: &str, root: &Path) -> io::Result<Option<PathBuf>> {
     if conf.ignore_systemd || !Path::new("/run/systemd/system").exists() || !rustix::process::geteuid().is_root() {
         return Ok(None);
     }
-    let unit = unit(node);
-    let group = root.join(slice_path(&conf.slice)).join(&unit);
-    match keep(&group, &unit, &conf.slice) {
+    let group = root.join(slice_path(&conf.slice)).join(unit);
+    match keep(&group, &conf.slice) {
         Ok(()) => Ok(Some(group)),
         Err(e) if conf.ignore_systemd_on_failure => {
             warn!("systemd did not make {unit}, so jobs run in the cgroup of this daemon: {e}");
@@ -42,8 +41,15 @@ pub(super) fn scope(conf: &CgroupConf, node: &str, root: &Path) -> io::Result<Op
     }
 }
 
+/// The scope of the node's supervisors. The limit on the processes of jobs does not reach it.
 pub(super) fn unit(node: &str) -> String {
     format!("muster-{node}.scope")
+}
+
+/// Whether the group is a scope of supervisors or of jobs, and not the one in which this daemon was started.
+pub(super) fn is_own_scope(group: &Path) -> bool {
+    let name = group.file_name().unwrap_or_default().to_string_lossy();
+    name.ends_with("slurmstepd.scope") || (name.starts_with("muster-") && name.ends_with(".scope"))
 }
 
 /// Whether the scope exists, and stays when its last step ends.
@@ -54,7 +60,8 @@ pub(super) fn has_keeper(scope: &Path) -> bool {
 }
 
 /// Makes the scope if it is missing, and gives it a keeper if it has none.
-pub(super) fn keep(scope: &Path, unit: &str, slice: &str) -> io::Result<()> {
+pub(super) fn keep(scope: &Path, slice: &str) -> io::Result<()> {
+    let unit = &scope.file_name().unwrap_or_default().to_string_lossy();
     // systemd may remove a scope without a keeper at any moment.
     if has_keeper(scope) || (scope.exists() && start_keeper(scope).is_ok()) { Ok(()) } else { start_scope(unit, slice) }
 }

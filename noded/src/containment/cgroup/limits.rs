@@ -35,6 +35,9 @@ impl Cgroups {
                 (true, false) => limit_memory_v1(&path, group, self.swappiness)?,
                 (false, _) => {}
             }
+            if hierarchy.has(CPUSET) && !group.cpus.is_empty() {
+                write(&path, "cpuset.cpus", list(&group.cpus))?;
+            }
             if let Some(pids) = group.pids.filter(|_| hierarchy.has(PIDS)) {
                 write(&path, "pids.max", pids)?;
             }
@@ -45,10 +48,14 @@ impl Cgroups {
     fn restrict_step(&self, hierarchy: &Hierarchy) -> io::Result<()> {
         let step = self.of_step(hierarchy);
         if hierarchy.has(CPUSET) {
-            write(&step, "cpuset.cpus", self.cpus.iter().map(u32::to_string).collect::<Vec<_>>().join(","))?;
+            write(&step, "cpuset.cpus", list(&self.cpus))?;
         }
         if hierarchy.has(DEVICES) { devices::deny(&step, hierarchy.is_unified, &self.denied_files) } else { Ok(()) }
     }
+}
+
+fn list(cpus: &[u32]) -> String {
+    cpus.iter().map(u32::to_string).collect::<Vec<_>>().join(",")
 }
 
 /// A new cpuset of version 1 is empty, and takes no process. It gets what its parent has.

@@ -1,10 +1,11 @@
 //! Control groups of version 1, version 2, or both.
 //!
 //! ```text
-//! BASE/muster_NODE_SPOOL/job_12/step_0/task_3      in each hierarchy
-//!      │                 │      │      └── counters: memory, processor time, OOM kills
-//!      │                 │      └── memory, swap, cores, devices; freeze, kill
-//!      │                 └── memory, swap, pids
+//! BASE/slurm/uid_1000/job_12/step_0/task_3          version 1, in each hierarchy
+//! BASE/slurmstepd.scope/SLUID/step_0/user/task_3    version 2
+//!      │                │            │    └── counters: memory, processor time, OOM kills
+//!      │                │            └── memory, swap, cores, devices; freeze, kill
+//!      │                └── memory, swap, pids
 //!      └── pids
 //! ```
 //!
@@ -15,6 +16,7 @@ mod counters;
 mod delegation;
 mod devices;
 mod files;
+pub(super) mod layout;
 mod limits;
 pub(super) mod mounts;
 pub(super) mod scopes;

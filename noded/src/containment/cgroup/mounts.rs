@@ -1,26 +1,35 @@
 //! Chooses a hierarchy for each controller: version 2 where that has it, else version 1.
 //!
-//! So a hybrid host kills, freezes and filters devices by version 2, and limits by version 1. Groups are made below the
-//! daemon's own, or in a scope of systemd.
+//! So a hybrid host kills, freezes and filters devices by version 2. It limits and counts by version 1, where exporters
+//! look. Groups are made at the top of version 1, in a scope of systemd, or below the daemon's own.
 
 use std::io;
 use std::path::{Path, PathBuf};
 
 use muster_dialect::conf::CgroupConf;
 
-use super::{DELEGATED, delegation, files, service};
+use super::{CPUACCT, DELEGATED, delegation, files, service};
 use crate::step_protocol::confinement::Hierarchy;
 
 /// The hierarchies for all `needed` controllers, and for those of `welcome` that the host has.
-pub(crate) fn find(conf: &CgroupConf, node: &str, needed: &[&str], welcome: &[&str]) -> io::Result<Vec<Hierarchy>> {
+/// `scope`: the name of the jobs' group in version 2.
+pub(crate) fn find(
+    conf: &CgroupConf,
+    node: &str,
+    scope: &str,
+    needed: &[&str],
+    welcome: &[&str],
+) -> io::Result<Vec<Hierarchy>> {
     let (mount, own) = (Path::new(&conf.mountpoint), std::fs::read_to_string("/proc/self/cgroup")?);
     let allows = |plugin| conf.plugin == "autodetect" || conf.plugin == plugin;
-    let unified = if allows("cgroup/v2") { unified_base(conf, node, &own)? } else { None };
+    let unified = if allows("cgroup/v2") { unified_base(conf, node, scope, &own)? } else { None };
     let mut found: Vec<Hierarchy> = Vec::new();
     for controller in needed.iter().chain(welcome) {
-        let in_unified = unified.clone().filter(|base| offers(base, controller));
+        let in_legacy = legacy_base(mount, &own, controller).filter(|_| allows("cgroup/v1"));
+        let is_for_tools = *controller == CPUACCT && in_legacy.is_some();
+        let in_unified = unified.clone().filter(|base| offers(base, controller) && !is_for_tools);
         let is_unified = in_unified.is_some();
-        match in_unified.or_else(|| own_group(mount, &own, controller).filter(|_| allows("cgroup/v1"))) {
+        match in_unified.or(in_legacy) {
             Some(base) => add(&mut found, &base, is_unified, controller),
             None if needed.contains(controller) => {
                 let (mount, plugin) = (&conf.mountpoint, &conf.plugin);
@@ -33,15 +42,21 @@ pub(crate) fn find(conf: &CgroupConf, node: &str, needed: &[&str], welcome: &[&s
     Ok(found)
 }
 
-fn unified_base(conf: &CgroupConf, node: &str, own: &str) -> io::Result<Option<PathBuf>> {
+/// Only root may write to the top.
+fn legacy_base(mount: &Path, own: &str, controller: &str) -> Option<PathBuf> {
+    let group = own_group(mount, own, controller)?;
+    if rustix::process::geteuid().is_root() { mount.join(controller).canonicalize().ok() } else { Some(group) }
+}
+
+fn unified_base(conf: &CgroupConf, node: &str, scope: &str, own: &str) -> io::Result<Option<PathBuf>> {
     let mount = Path::new(&conf.mountpoint);
     if !mount.join("cgroup.controllers").exists() {
         let hybrid = mount.join("unified");
         let is_of_service = hybrid.exists() && service::unit().is_some();
-        let scope = is_of_service.then(|| delegation::scope(conf, node, &hybrid).ok().flatten());
+        let scope = is_of_service.then(|| delegation::scope(conf, &delegation::unit(node), &hybrid).ok().flatten());
         return Ok(scope.flatten().or_else(|| own_group(&hybrid, own, "")));
     }
-    Ok(delegation::scope(conf, node, mount)?.or_else(|| own_group(mount, own, "").map(delegation::without_leaf)))
+    Ok(delegation::scope(conf, scope, mount)?.or_else(|| own_group(mount, own, "").map(delegation::without_leaf)))
 }
 
 fn offers(base: &Path, controller: &str) -> bool {

@@ -37,7 +37,7 @@ pub(crate) fn prepare(conf: &CgroupConf, node: &str) -> io::Result<Option<(OsStr
     let roots = TRACKING.map(|name| Path::new(&conf.mountpoint).join(name));
     let mut groups: Vec<PathBuf> = Vec::new();
     for root in roots.iter().filter(|root| root.join("cgroup.procs").exists()) {
-        let Some(scope) = delegation::scope(conf, node, root)? else { return Ok(None) };
+        let Some(scope) = delegation::scope(conf, &delegation::unit(node), root)? else { return Ok(None) };
         let leaf = scope.join(delegation::LEAF);
         files::make(&leaf)?;
         groups.push(leaf);

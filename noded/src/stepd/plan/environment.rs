@@ -39,7 +39,7 @@ pub(crate) fn of_step(launch: &Launch, order: &LaunchStep, task_ids: &[u32]) -> 
     set_all(&mut env, job_variables::job(&job, &facts).for_tasks());
     set_all(&mut env, node.variables());
     env.extend(x11_variables(launch, attempt));
-    set_all(&mut env, variables::topology(&facts.switches, &launch.node_name));
+    set_all(&mut env, variables::topology(&facts.switches, &facts.block, &launch.node_name));
     StepGpus::of(launch, order).name_all(&mut env);
     add_all(&mut env, variables::submission(&job.exec.work_dir, &job.alloc_host));
     variables::LAUNCHERS.into_iter().for_each(|(name, value)| add(&mut env, name, value));

@@ -25,6 +25,7 @@ use super::{login, notice, opening};
 use crate::containment::unprotect_task;
 use crate::host::shortage;
 use crate::step_protocol::messages::EXIT_CODE_1;
+use crate::stepd::debugger;
 use crate::stepd::plan::environment::Environment;
 use crate::stepd::plan::{Plan, TaskEnd, TaskPlan, environment};
 use crate::stepd::stdio::files::{Descriptor, TaskStreams};
@@ -42,6 +43,8 @@ const PROLOG_LINES_MAX: usize = 10_000;
 pub(crate) struct TaskContext<'a> {
     pub(crate) plan: &'a Plan,
     pub(crate) enclosure: Enclosure<'a>,
+    /// For a debugger.
+    pub(crate) stops_at_exec: bool,
     pub(crate) node_name: &'a str,
     pub(crate) mpi: MpiAccess,
     pub(crate) plugins: &'a Plugins,
@@ -202,6 +205,9 @@ fn run(context: &TaskContext<'_>, task: &TaskPlan, argv: &[String]) -> i32 {
             notice::print(&format!("{}TaskProlog failed status=1", notice::prefix()));
             return LAUNCH_FAILED;
         }
+    }
+    if let Some(Err(errno)) = context.stops_at_exec.then(debugger::stop_at_exec) {
+        return fail(&format!("cannot stop the task for the debugger: {}", errno.desc()));
     }
     let Some(container) = &context.enclosure.container else { return execute(argv, &env) };
     let ran = container.run(task.global, argv, &env);

@@ -284,6 +284,7 @@ impl Place {
             config_store: Arc::new(FileJournal::open(&spool.config()).unwrap()),
             admins: vec![0],
             dynamic_keys: Default::default(),
+            labels: Default::default(),
             meters: None,
             checks_health: true,
             boot_clock_ms: host::boot_clock(),

@@ -92,7 +92,7 @@ impl Supervisor {
             send(&mut stream, 1, output(encode(mpi_message::Body::Fence(part)))).await?;
             let _again = self.fence_bytes.set(joined_bytes(&mut stream).await?);
         } else {
-            send(&mut stream, 1, Body::TaskStarted(TaskStarted { task })).await?;
+            send(&mut stream, 1, Body::TaskStarted(TaskStarted { task, ..TaskStarted::default() })).await?;
             let line = format!("{}\n", self.fence_bytes.wait().await);
             send(&mut stream, 2, output(line.into())).await?;
             send(&mut stream, 3, Body::TaskExited(TaskExited { task, wait_status: 0 })).await?;

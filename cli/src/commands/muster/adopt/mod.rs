@@ -20,10 +20,10 @@ use crate::request::new_config::{apply_files, read_proposal};
 
 pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("adopt", run)
     .about("DIR", "take over the configuration files of a Slurm site, and report which settings work")
-    .exit_codes("1 if a row is ERROR, or is NOT ENFORCED without --force")
+    .exit_codes("1 if a row is ERROR, or is NOT ENFORCED or DIFFERS without --force")
     .options(&[
         flag("dry-run", "show the report and change nothing"),
-        flag("force", "continue although some restrictions are not enforced"),
+        flag("force", "continue although some restrictions are not enforced, or jobs would behave otherwise"),
         JSON,
     ])];
 
@@ -43,6 +43,9 @@ fn run(arguments: &Arguments<'_>) -> u8 {
         Some(Effect::Error) => told("the files cannot be used: fix the rows marked ERROR"),
         Some(Effect::NotEnforced) if !force => told(
             "Muster does not enforce some restrictions of these files: replace the rows marked NOT ENFORCED, or accept them with --force",
+        ),
+        Some(Effect::Differs) if !force => told(
+            "jobs or nodes would behave otherwise than in Slurm: remove the settings marked DIFFERS, or accept them with --force",
         ),
         _ if dry_run => printed,
         _ => adopt(&root).map_or_else(|why| told(&why), |()| printed),

@@ -13,6 +13,7 @@ fn word(effect: Effect) -> &'static str {
     match effect {
         Effect::Error => "ERROR",
         Effect::NotEnforced => "NOT ENFORCED",
+        Effect::Differs => "DIFFERS",
         Effect::Ignored => "ignored",
         Effect::Enforced => "enforced",
         Effect::Kept => "kept",

@@ -1,4 +1,5 @@
 //! `modify job`: comments, the derived exit code and the workload key of jobs that have ended.
+//! Those that have not ended take only comments.
 
 use muster_dialect::jobid::JobSpec;
 use muster_fields::accounts::{Conditions, Key};
@@ -35,7 +36,9 @@ pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Resu
     if amendments.is_empty() {
         return Err(Stop::nothing_to_set());
     }
-    let jobs = finished_jobs(session, &conditions)?;
+    let is_note = |it: &JobAmendment| !matches!(it.field, Some(Field::Wckey(_) | Field::DerivedExit(_)));
+    let mut jobs = jobs(session, &conditions)?;
+    jobs.retain(|job| job.status().base.is_finished() || amendments.iter().all(is_note));
     if jobs.is_empty() {
         return Err(Stop::told(" Nothing modified"));
     }
@@ -71,7 +74,7 @@ fn amendment(word: &Word) -> Result<JobAmendment, Stop> {
 }
 
 /// Without ids and without a start, those of today, as in sacct.
-fn finished_jobs(session: &Session, conditions: &Conditions) -> Result<Vec<Job>, Stop> {
+fn jobs(session: &Session, conditions: &Conditions) -> Result<Vec<Job>, Stop> {
     let ids = conditions.of(Key::Ids).join(",");
     let (ids, default_ms) = match conditions.has(Key::Ids) {
         true => {
@@ -90,9 +93,7 @@ fn finished_jobs(session: &Session, conditions: &Conditions) -> Result<Vec<Job>,
     let reach = session.reach()?;
     let list = block_on(reach.client.history(question))?;
     let is_meant = |job: &Job| {
-        job.status().base.is_finished()
-            && conditions.takes(Key::Clusters, &reach.cluster)
-            && conditions.takes(Key::Wckeys, &job.spec.policy.wckey)
+        conditions.takes(Key::Clusters, &reach.cluster) && conditions.takes(Key::Wckeys, &job.spec.policy.wckey)
     };
     Ok(Job::all(list.jobs, list.now_ms, &reach.cluster).into_iter().filter(is_meant).collect())
 }

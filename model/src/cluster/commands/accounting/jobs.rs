@@ -6,6 +6,7 @@ use muster_proto::durable::{ModifyJobs, job_amendment::Field};
 use super::draft::Draft;
 use crate::cluster::budget::RECORDS_AT_ONCE_MAX;
 use crate::cluster::command_result::Refusal;
+use crate::cluster::feature::Feature;
 use crate::cluster::tables::history::NOTE_BYTES_MAX;
 
 /// Jobs that a user changes with one command. Each change stays on disk, so a short request may not cause many.
@@ -30,7 +31,9 @@ impl Draft<'_> {
         }
         for job in &change.jobs {
             let is_live = self.cluster.jobs.get(job.sluid).is_some_and(|job| !job.state().is_finished());
-            if is_live || job.sluid >= self.cluster.meta.next_sluid {
+            let are_notes = fields().all(|field| !matches!(field, Field::Wckey(_) | Field::DerivedExit(_)));
+            let is_too_early = is_live && !(are_notes && self.cluster.has(Feature::NotesOfLiveJobs));
+            if is_too_early || job.sluid >= self.cluster.meta.next_sluid {
                 return Err(errno::ESLURM_JOB_NOT_FINISHED.into());
             }
             self.amendments.extend(fields().map(|field| (*job, field.clone())));

@@ -8,6 +8,7 @@ use muster_proto::durable::JobSpec;
 
 use crate::accounting::{Association, Group, NORMAL_QOS, Owner, Qos};
 use crate::cluster::command_result::Refusal;
+use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::config::Partition;
 use crate::policy::limit::Demand;
@@ -70,14 +71,26 @@ impl Cluster {
         if enforce && !is_known { Err(errno::ESLURM_INVALID_WCKEY.into()) } else { Ok(()) }
     }
 
-    /// A job without a time limit gets `MaxWall`, if the partition has no default.
+    /// A job without a time limit gets the longest one that its limits allow, if the partition has no default.
     fn limit_by_wall(&self, spec: &mut JobSpec, partitions: &[Arc<Partition>]) {
         let Some(first) = partitions.first().filter(|first| first.default_time_s.is_none()) else { return };
         if spec.timing.time_limit_s.is_none() {
-            let owner = Owner::of(&JobClass::of(spec), &first.name);
-            let wall_s = self.limit_check().wall_limit_s(&owner).and_then(|wall_s| u32::try_from(wall_s).ok());
+            let wall_s = self.longest_time_s(&JobClass::of(spec), first).and_then(|wall_s| u32::try_from(wall_s).ok());
             spec.timing.time_limit_s = wall_s.map(|wall_s| wall_s.min(first.max_time_s.unwrap_or(u32::MAX)));
         }
+    }
+
+    fn longest_time_s(&self, class: &JobClass, rules: &Partition) -> Option<u64> {
+        let (owner, check, inventory) = (Owner::of(class, &rules.name), self.limit_check(), self.borrow_inventory());
+        let wall_s = check.wall_limit_s(&owner);
+        if !self.has(Feature::TimeFromLimits) {
+            return wall_s;
+        }
+        let denies = owner.qos(&self.accounting).any(|qos| qos.has(QosFlag::DenyOnLimit));
+        let least =
+            inventory.partitions.get(&rules.name).filter(|_| denies).map(|it| Demand::least(class, it, inventory));
+        let of_minutes = least.and_then(|least| check.longest_by_minutes_s(&owner, &least.tres));
+        [wall_s, check.group_wall_s(&owner), of_minutes].into_iter().flatten().min()
     }
 
     /// Limits of submitted jobs, and with `DenyOnLimit` all that the job breaks by itself.

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use muster_dialect::errno;
+use muster_dialect::extra::ExtraConstraint;
 use muster_dialect::state::JobState;
 use muster_proto::durable::{Answer, Defaults, HoldKind, JobKind, JobRow, JobSpec, Origin, SubmitJob};
 
@@ -242,7 +243,20 @@ impl Cluster {
         if self.has(Feature::Topologies) && segment_size != spec.request.options().segment_size {
             spec.request.options_mut().segment_size = segment_size;
         }
+        self.take_extra_constraint(spec)?;
         check_segments(spec, self.borrow_inventory())
+    }
+
+    /// The scheduler reads only the request of a job, so a constraint in `--extra` is copied there.
+    pub(super) fn take_extra_constraint(&self, spec: &mut JobSpec) -> Result<(), Denial> {
+        let text = if self.has_extra_constraints() { spec.extra.as_str() } else { "" };
+        if !text.is_empty() && ExtraConstraint::parse(text).is_none() {
+            return Err(Denial::Extra);
+        }
+        if text != spec.request.options().extra_constraint {
+            text.clone_into(&mut spec.request.options_mut().extra_constraint);
+        }
+        Ok(())
     }
 
     /// The stored part of the priority. Never 0, because that means held.

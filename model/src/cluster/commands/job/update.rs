@@ -201,6 +201,11 @@ impl Cluster {
         let mut spec = self.changed_spec(&job, changes)?;
         bounds::check(bounds::JOB, &spec)?;
         self.check_changed_policy(changes, &job, &mut spec)?;
+        let may_move = changes.has(JobField::Extra) && job.state() == JobState::Pending;
+        if may_move {
+            self.take_extra_constraint(&mut spec)?;
+        }
+        let has_new_constraint = may_move && self.has_extra_constraints();
         spec.defaults.iter_mut().for_each(|defaults| forget_defaults(defaults, changes));
         if spec.request != *job.request() {
             self.spread_memory(&mut spec);
@@ -224,7 +229,7 @@ impl Cluster {
         if waits || is_timed_anew {
             self.refresh_dependency(sluid);
         }
-        if changes.until() != Until::Purged && !job.state().is_finished() {
+        if has_new_constraint || (changes.until() != Until::Purged && !job.state().is_finished()) {
             self.events.push(Event::ScheduleAgain);
         }
         Ok(())

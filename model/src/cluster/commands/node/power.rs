@@ -12,10 +12,13 @@
 use muster_dialect::conf::{PowerConf, PowerTimes};
 use muster_dialect::{errno, hostlist};
 use muster_proto::durable::power::{Request, State};
-use muster_proto::durable::{AdvancePower, CallRow, NodeBase, NodePhase, NodeRow, Power, RegisterNode, call_row::Kind};
+use muster_proto::durable::{
+    AdvancePower, Allocation, CallRow, NodeBase, NodePhase, NodeRow, Power, RegisterNode, call_row::Kind,
+};
 
 use crate::cluster::command_result::{CommandResult, Refusal, done};
 use crate::cluster::commands::node::health::REFUSED;
+use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::reboot::forget_reboot;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
@@ -32,6 +35,7 @@ impl Cluster {
             self.set_phase(sluid, index, NodePhase::Released, "the node was powered down");
         }
         self.suspend_nodes(&due.suspend, &config.conf.power);
+        due.spared.into_iter().for_each(|index| self.edit_node(index, end_request));
         due.off.into_iter().for_each(|index| self.power_off(index));
         self.resume_nodes(&due.resume, &config.conf.power);
         self.give_up_nodes(&due.late, &config.conf.power);
@@ -161,6 +165,22 @@ impl Cluster {
         });
         if request == Request::DownForce {
             self.fail_jobs_on(index);
+        }
+    }
+
+    /// `PowerDownOnIdle`: the nodes of a job that was just placed are suspended as soon as they are empty.
+    pub(crate) fn power_down_after(&mut self, allocation: &Allocation) {
+        let saves = self.config().is_some_and(|config| config.conf.power.is_on());
+        let is_wanted = self.partitions.get(&allocation.partition).is_some_and(|it| it.power_down_on_idle);
+        if !(saves && is_wanted && self.has(Feature::PowerDownOnIdle)) {
+            return;
+        }
+        for part in &allocation.nodes {
+            let is_open =
+                |node: &Node| !node.row.external && matches!(node.power().request(), Request::None | Request::Up);
+            if self.nodes.get(part.node).is_some_and(|node| is_open(node)) {
+                self.edit_node(part.node, |row| row.power.get_or_insert_default().set_request(Request::DownOnIdle));
+            }
         }
     }
 

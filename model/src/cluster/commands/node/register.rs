@@ -11,6 +11,7 @@
 //! | same | same, while the node is being fenced | | refused until the fence is over |
 //! | same; any for a cloud node | any, after power saving | any | new epoch, also for the attempts that wait for it |
 
+use muster_dialect::conf::parameters::NODE_MEMORY_PERCENT;
 use muster_dialect::errno;
 use muster_proto::durable::{Answer, FaultKind, Hardware, NodeBase, NodePhase, RegisterNode};
 
@@ -36,6 +37,8 @@ const SHORTAGE: &str = "Low ";
 const DEVICE_SHORTAGE: &str = "gres/";
 const SPOOL_LOST: &str = "Spool lost while jobs ran; reboot the node";
 const KILL_FAILED: &str = "Kill task failed";
+/// The default of `node_reg_mem_percent` for cloud nodes.
+const CLOUD_MEMORY_PERCENT: u64 = 90;
 
 impl Cluster {
     /// Returns the node's index in `count`, and its epoch in `version`.
@@ -83,6 +86,9 @@ impl Cluster {
         }
         self.note_registration(index, command);
         self.note_dynamic_address(&node, command);
+        if wakes || node.row.start_ms != command.start_ms {
+            self.note_labels(index, command);
+        }
         if places.is_some() {
             self.edit_node(index, |row| row.topology = places);
         }
@@ -176,6 +182,20 @@ impl Cluster {
         });
     }
 
+    /// An option that the daemon lacks leaves what `scontrol` has set.
+    fn note_labels(&mut self, index: u32, command: &RegisterNode) {
+        let labels = [&command.extra, &command.instance_id, &command.instance_type];
+        if labels.iter().all(|label| label.is_none()) {
+            return;
+        }
+        self.edit_node(index, |row| {
+            for (label, field) in labels.into_iter().zip([&mut row.extra, &mut row.instance_id, &mut row.instance_type])
+            {
+                *field = label.clone().or(field.take());
+            }
+        });
+    }
+
     /// With a new spool, the node has lost its journal. Attempts that it found running continue under its new
     /// epoch. The others wait for proof.
     fn settle_new_spool(&mut self, index: u32, epoch: u64, command: &RegisterNode) {
@@ -218,7 +238,14 @@ impl Cluster {
 
     fn lack_of(&self, node: &Node, found: &Hardware) -> Option<String> {
         let tolerant = self.settings().is_some_and(|settings| settings.config_overrides);
-        shortage(node, found).filter(|_| !tolerant).or_else(|| node.line.missing_devices())
+        shortage(node, found, self.memory_percent(node)).filter(|_| !tolerant).or_else(|| node.line.missing_devices())
+    }
+
+    /// The part of its `RealMemory` that the node must have.
+    fn memory_percent(&self, node: &Node) -> u64 {
+        let Some(config) = self.config().filter(|_| self.has(Feature::NodeMemoryPercent)) else { return 100 };
+        let default = if node.is_cloud() { CLOUD_MEMORY_PERCENT } else { 100 };
+        config.conf.word_number(&NODE_MEMORY_PERCENT).unwrap_or(default)
     }
 
     /// After a change of the configuration: drains the nodes that lack devices now, and no longer the others.
@@ -292,7 +319,7 @@ fn kinship(node: &Node, command: &RegisterNode) -> Kinship {
     }
 }
 
-fn shortage(node: &Node, found: &Hardware) -> Option<String> {
+fn shortage(node: &Node, found: &Hardware, memory_percent: u64) -> Option<String> {
     let total = node.total();
     let configured = total.sockets * total.cores_per_socket * total.threads_per_core;
     let real = found.sockets * found.cores_per_socket * found.threads_per_core;
@@ -304,9 +331,9 @@ fn shortage(node: &Node, found: &Hardware) -> Option<String> {
         return Some("Low CPUs".to_owned());
     }
     let configured_mib = total.mem_mib + node.line.spec_mem_mib;
-    if found.real_memory_mib < configured_mib {
+    if found.real_memory_mib.saturating_mul(100) < configured_mib.saturating_mul(memory_percent) {
         return Some(format!(
-            "Low RealMemory (reported:{} < 100.00% of configured:{configured_mib})",
+            "Low RealMemory (reported:{} < {memory_percent}.00% of configured:{configured_mib})",
             found.real_memory_mib
         ));
     }

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use muster_dialect::extra::NodeExtra;
 use muster_dialect::state::NodeUpdate;
 use muster_dialect::{errno, hostlist};
 use muster_proto::durable::power::{Request, State};
@@ -21,10 +22,11 @@ use crate::config::Partition;
 /// `NodeAddr` or `NodeHostname` that scontrol sets, bytes: the length of a DNS name.
 const HOST_NAME_BYTES_MAX: usize = 253;
 /// The keys of a partition that scontrol may change only from a feature level on.
-const NEWER_KEYS: [(&str, Feature); 4] = [
+const NEWER_KEYS: [(&str, Feature); 5] = [
     ("allocnodes", Feature::AllocNodes),
     ("alternate", Feature::AlternatePartitions),
     ("exclusive", Feature::Topologies),
+    ("powerdownonidle", Feature::PowerDownOnIdle),
     ("topology", Feature::Topologies),
 ];
 
@@ -50,6 +52,9 @@ impl Cluster {
         let ids = instances("InstanceId", command.instance_id.as_deref(), indexes.len())?;
         let types = instances("InstanceType", command.instance_type.as_deref(), indexes.len())?;
         let gres_counts = self.gres_counts(&indexes, command)?;
+        if self.has_extra_constraints() && command.extra.as_deref().is_some_and(|it| NodeExtra::parse(it).is_none()) {
+            return Err(errno::ESLURM_INVALID_EXTRA.into());
+        }
         if let Some((config, places)) = self.config().zip(command.topology.as_ref()) {
             check_places(config, places)?;
         }

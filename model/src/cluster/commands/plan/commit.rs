@@ -76,7 +76,8 @@ impl Cluster {
         crate::cluster::testing::check_planted(job)?;
         let allocation = placement.allocation.as_ref().ok_or("no allocation")?;
         self.may_start(job, &placed_class(job, placement), allocation)
-            .map_err(|denial| denial.describe(&self.inventory()))
+            .map_err(|denial| denial.describe(&self.inventory()))?;
+        self.imex_channels(job.spec(), allocation).map(drop)
     }
 
     fn may_start(&self, job: &Job, class: &JobClass, allocation: &Allocation) -> Result<(), Denial> {
@@ -135,13 +136,18 @@ impl Cluster {
         };
         let terms = Attempt { asked_limit_s: self.set_time_limit(sluid, placement), ..terms };
         let now = self.now_ms();
-        let allocation = placement.allocation.clone().unwrap_or_default();
+        let mut allocation = placement.allocation.clone().unwrap_or_default();
+        self.rank_nodes(&mut allocation);
+        let channels = self.jobs.get(sluid).and_then(|job| self.imex_channels(job.spec(), &allocation).ok());
+        let channels = channels.unwrap_or_default().into_iter().chain(std::iter::repeat(0));
         let terms = Attempt { node_names: self.nodes.transient_names(&allocation), ..terms };
         let billing = self.billing(sluid, &allocation);
         let nodes: Vec<AttemptNode> = allocation
             .nodes
             .iter()
-            .map(|share| AttemptNode {
+            .zip(channels)
+            .map(|(share, imex_channel)| AttemptNode {
+                imex_channel,
                 node: share.node,
                 phase: NodePhase::Placed.into(),
                 epoch: self.nodes.get(share.node).map_or(0, |node| node.row.epoch),
@@ -164,6 +170,7 @@ impl Cluster {
             row.backfilled = placement.backfill;
             row.eligible_ms = if row.eligible_ms == 0 { now } else { row.eligible_ms };
         });
+        placement.allocation.iter().for_each(|allocation| self.power_down_after(allocation));
         self.request_features(sluid);
         self.place_batch_step(sluid);
         self.call_prolog(sluid);

@@ -1,6 +1,7 @@
 //! Plans of the scheduler.
 
 pub(crate) mod commit;
+mod fabric;
 mod het;
 pub(crate) mod moves;
 mod nodes;

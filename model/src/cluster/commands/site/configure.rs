@@ -110,6 +110,9 @@ impl Cluster {
             self.rebuild_partitions();
             self.events.push(Event::ScheduleAgain);
         }
+        if self.has_extra_constraints() {
+            self.forget_inventory();
+        }
         if self.feature_helpers().is_some() {
             self.forget_inventory();
             self.follow_feature_helpers(false);

@@ -140,6 +140,9 @@ impl Cluster {
             return Err(errno::ESLURM_REQUESTED_NODE_CONFIG_UNAVAILABLE.into());
         }
         self.check_tasks_per_node(&nodes)?;
+        if command.knows_first_task {
+            self.rank_by_topology(job, &spec, &mut nodes);
+        }
         spec.ports = self.choose_ports(job, &spec, &nodes)?;
         Ok(StepRecord { spec: Some(spec), nodes, user: job.spec().identity.uid, progress: None })
     }

@@ -65,7 +65,8 @@ impl Cluster {
         let mut spec = part.spec.clone().unwrap_or_default();
         let taken = self.fold_nodes(earlier.iter().flat_map(|step| &step.nodes).map(|place| place.node));
         spec.excluded_nodes = format!("{taken},{}", spec.excluded_nodes).trim_matches(',').to_owned();
-        let command = CreateStep { sluid: part.sluid, spec: Some(spec), ..CreateStep::default() };
+        let (sluid, knows_first_task) = (part.sluid, part.knows_first_task);
+        let command = CreateStep { sluid, spec: Some(spec), knows_first_task, ..CreateStep::default() };
         let step = self.plan_step(origin, &command, planning)?;
         if StepId(step_id_of(&step)).is_normal() { Ok(step) } else { Err(errno::ESLURM_STEP_LIMIT.into()) }
     }

@@ -5,5 +5,6 @@ mod devices;
 mod het;
 pub(crate) mod layout;
 mod ports;
+mod ranks;
 mod room;
 mod update;

@@ -95,7 +95,14 @@ impl<'a> Room<'a> {
             false => self.cores(spec, want, tasks, of_gpus, &gres).ok_or(errno::ESLURM_TOO_MANY_REQUESTED_CPUS)?,
         };
         let mem_mib = self.memory_mib(spec, cpus.max(of_gpus), gpus)?;
-        Ok(StepNode { node: self.allocation.node, tasks, cores: cores.to_bytes().into(), mem_mib, gres })
+        Ok(StepNode {
+            node: self.allocation.node,
+            tasks,
+            cores: cores.to_bytes().into(),
+            mem_mib,
+            gres,
+            first_task: None,
+        })
     }
 
     /// As many cores as the tasks need, and at least `least_cpus`.

@@ -18,6 +18,7 @@ use nix::sys::wait::{WaitPidFlag, WaitStatus, waitpid};
 use nix::unistd::{Pid, getuid};
 
 use super::bundle::{Bundle, CONFIG};
+use super::exclusion::without_matches;
 use crate::step_protocol::confinement::Runtime;
 use crate::step_protocol::messages::Launch;
 use crate::stepd::plan::environment::Environment;
@@ -47,7 +48,8 @@ impl<'a> Container<'a> {
     /// Replaces this process by the runtime, or returns the exit code of the container.
     pub(crate) fn run(&self, task: u32, argv: &[String], env: &Environment) -> Result<i32> {
         let (directory, mut letters) = self.letters(task);
-        let root = self.write_files(&directory, argv, env)?;
+        let root = self.write_files(&directory, argv, &without_matches(env, &self.runtime.env_exclude)?)?;
+        let env = &without_matches(env, &self.runtime.runtime_env_exclude)?;
         letters.extend([('r', vec![root.to_string_lossy().into_owned()]), ('@', argv.to_vec())]);
         let command = |pattern| shell(pattern, &letters, env);
         if !self.runtime.run.is_empty() {
@@ -68,7 +70,9 @@ impl<'a> Container<'a> {
     /// Removes what is left of a task's container. Commands fail if the runtime has done that already.
     pub(crate) fn remove(&self, task: u32, env: &Environment) {
         let (directory, letters) = self.letters(task);
-        self.runtime.cleanup.iter().for_each(|pattern| _ = shell(pattern, &letters, env).status());
+        if let Ok(env) = without_matches(env, &self.runtime.runtime_env_exclude) {
+            self.runtime.cleanup.iter().for_each(|pattern| _ = shell(pattern, &letters, &env).status());
+        }
         let _ = fs::remove_dir_all(directory);
     }
 

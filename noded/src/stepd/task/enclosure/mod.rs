@@ -9,6 +9,7 @@ mod bundle;
 mod container;
 mod cpu_binding;
 mod dealing;
+mod exclusion;
 mod step;
 
 pub(crate) use step::Enclosure;

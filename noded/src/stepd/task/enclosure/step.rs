@@ -23,6 +23,8 @@ pub(crate) struct Enclosure<'a> {
     cgroups: Option<&'a Cgroups>,
     binding: Option<Binding>,
     pub(crate) namespace: &'a str,
+    /// 0: none.
+    imex_channel: u32,
     labels: [Option<SecurityLabel<'a>>; 2],
     pub(crate) container: Option<Container<'a>>,
 }
@@ -42,14 +44,25 @@ impl<'a> Enclosure<'a> {
         let context = launch.job().map(|job| job.selinux_context()).filter(|context| !context.is_empty());
         let profile = confinement.and_then(|it| it.apparmor_profile.as_deref());
         let labels = [context.map(SecurityLabel::SeLinux), profile.map(SecurityLabel::AppArmor)];
-        Ok(Self { cgroups: launch.cgroups(), binding, namespace: &launch.namespace, labels, container })
+        let imex_channel = launch.facts().map_or(0, |facts| facts.imex_channel);
+        Ok(Self { cgroups: launch.cgroups(), binding, namespace: &launch.namespace, imex_channel, labels, container })
+    }
+
+    /// Lets this process, and those that it starts, see the job's IMEX channel and no other.
+    pub(crate) fn show_imex_channel(&self) -> std::io::Result<()> {
+        if self.imex_channel == 0 {
+            return Ok(());
+        }
+        let shown = crate::namespace::show_imex_channel(self.imex_channel);
+        shown.map_err(|e| std::io::Error::other(format!("cannot make IMEX channel {}: {e}", self.imex_channel)))
     }
 
     /// Puts this process into the cgroups and the namespace of a task. To be called after the fork, before it becomes the user.
     pub(crate) fn enter(&self, task: &TaskPlan) -> std::io::Result<()> {
         let entered = self.cgroups.map_or(Ok(()), |cgroups| cgroups.enter(task.local));
         entered.map_err(|e| std::io::Error::other(format!("cannot enter the cgroups of the step: {e}")))?;
-        crate::namespace::enter(self.namespace)
+        crate::namespace::enter(self.namespace)?;
+        if self.namespace.is_empty() { Ok(()) } else { self.show_imex_channel() }
     }
 
     /// Gives the step's security labels to all programs that this process starts. The error is a line for the user.

@@ -24,7 +24,7 @@ pub(super) fn describe(launch: &Launch, plan: Option<&Plan>) {
         Some(Program::ByTask(..)) | None => spec.map(|spec| spec.exec.args.clone()).unwrap_or_default(),
     };
     let (user, mut host) = (JobUser::of(job), host());
-    host.job = Some(Job { uid: user.uid, gid: user.gid, id: facts.job_id });
+    host.job = Some(Job { uid: user.uid, gid: user.gid, id: facts.job_id, restarts: Some(facts.restarts) });
     host.step = Some(Step { id: launch.step, node_count, task_count: counts.iter().sum(), argv });
     let mut node = Node {
         position: of_srun.map_or(0, |order| order.step_position),
@@ -49,7 +49,7 @@ fn resources(facts: &AttemptFacts, place: Option<&StepNode>) -> Node {
         job_mem_mib: facts.node_mem_mib,
         step_cores: cores(place.map_or(&facts.node_cores[..], |place| &place.cores[..])),
         step_mem_mib: place.map(|place| place.mem_mib).filter(|mib| *mib != 0).unwrap_or(facts.node_mem_mib),
-        restarts: facts.restarts,
+
         array_job_id: if facts.array_task.is_some() { facts.array_job_id } else { facts.job_id },
         array_task: facts.array_task,
         ..Node::default()

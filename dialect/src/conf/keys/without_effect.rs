@@ -1,0 +1,162 @@
+//! What it means for a site that a key or a word has no effect in Muster.
+//!
+//! A row names keys, words as `Key=word`, and with `Key=*` the words of a key that no other row has. A test holds that
+//! each key and word without effect has a row. `muster adopt` stops at those that differ.
+
+use Consequence::{Differs, Harmless};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::conf) enum Consequence {
+    /// Jobs and nodes behave as in Slurm. The text says why.
+    Harmless(&'static str),
+    /// The text says what changes.
+    Differs(&'static str),
+}
+
+/// Names are separated by blanks, and the words of one key by commas.
+#[rustfmt::skip]
+pub(in crate::conf) const ROWS: &[(&str, Consequence)] = &[
+    ("AccountingStorageBackupHost AccountingStorageHost AccountingStorageParameters AccountingStoragePass AccountingStoragePort MaxDBDMsgs SlurmctldParameters=max_dbd_msg_action", Harmless("there is no slurmdbd and no database")),
+    ("AuthInfo=cred_expire,ttl HashPlugin CommunicationParameters=block_null_hash", Harmless("Muster's credentials have their own hash and lifetime")),
+    ("BatchStartTimeout EioTimeout EpilogMsgTime MessageTimeout TCPTimeout SlurmctldTimeout CommunicationParameters=host_unreach_retry_count,keepaliveinterval,keepaliveprobes,keepalivetime SchedulerParameters=step_retry_count,step_retry_time", Harmless("messages are repeated until they arrive, and failover needs no time-out")),
+    ("BcastAddr TopologyParam=RoutePart,RouteTree", Harmless("files and messages reach the nodes by their `NodeAddr`")),
+    ("CertgenParameters CertgenType CertmgrParameters CertmgrType TLSParameters=*", Harmless("Muster issues its own certificates")),
+    ("CommunicationParameters=DisableIPv4,EnableIPv6,NoAddrCache,NoCtldInAddrAny,NoInAddrAny,getnameinfo_cache_timeout SlurmctldParameters=validate_nodeaddr_threads", Harmless("daemons use the configured addresses, of either family, and look names up again")),
+    ("SlurmctldAddr", Harmless("commands and nodes find the leader by themselves")),
+    ("SrunPortRange", Harmless("`srun` opens no port")),
+    ("DebugFlags DebugFlags=* FileDebug LogTimeFormat SlurmctldSyslogDebug SlurmdSyslogDebug SlurmSchedLogFile SlurmSchedLogLevel StdIODebug SyslogDebug DisableCleanup", Harmless("it only shapes Slurm's logs, or serves to debug Slurm")),
+    ("HttpParserType UrlParserType PrEpParameters PrEpPlugins SlurmctldParameters=conmgr_connect_timeout,conmgr_max_connections,conmgr_quiesce_timeout,conmgr_read_timeout,conmgr_threads,conmgr_use_poll,conmgr_wait_write_delay,conmgr_write_timeout,enable_async_reply,enable_stepmgr,no_quick_restart,rl_log_freq SlurmdParameters=conmgr_connect_timeout,conmgr_max_connections,conmgr_quiesce_timeout,conmgr_read_timeout,conmgr_threads,conmgr_use_poll,conmgr_wait_write_delay,conmgr_write_timeout LaunchParameters=slurmstepd_memlock,slurmstepd_memlock_all SystemdTimeout", Harmless("it tunes the inside of Slurm's daemons")),
+    ("SchedulerParameters=batch_sched_delay,bb_array_stage_cnt,bf_allow_magnetic_slot,bf_hetjob_immediate,bf_hetjob_prio,bf_max_job_array_resv,bf_max_job_assoc,bf_max_job_part,bf_max_job_start,bf_max_job_user,bf_max_job_user_part,bf_max_time,bf_node_space_size,bf_one_resv_per_job,bf_running_job_reserve,bf_window_linear,bf_yield_interval,bf_yield_rpc_cnt,bf_yield_sleep,build_queue_timeout,correspond_after_task_cnt,defer,defer_batch,max_rpc_cnt,max_sched_time,no_backup_scheduling,partition_job_depth,sched_interval,sched_max_job_start,sched_min_interval DependencyParameters=max_depend_depth", Harmless("it limits the work of Slurm's scheduler. Muster's considers all jobs, whenever something changes")),
+    ("CompleteWait SchedulerParameters=bf_busy_nodes,bf_min_age_reserve,bf_topopt_enable,bf_topopt_iterations,pack_serial_at_end,reduce_completing_frag SelectTypeParameters=LL_SHARED_GRES TopologyParam=TopoMaxSizeUnroll", Harmless("it only chooses among places and times that suit the job")),
+    ("SchedulerParameters=salloc_wait_nodes,sbatch_wait_nodes PrologFlags=DeferBatch,NoHold", Harmless("a job always starts when all its nodes are ready")),
+    ("SchedulerParameters=max_submit_line_size", Harmless("a long line is cut, and its job runs")),
+    
+    ("GroupUpdateForce GroupUpdateTime LaunchParameters=disable_send_gids", Harmless("the leader looks up the groups when a job is submitted")),
+    ("SlurmctldParameters=reconfig_on_restart", Harmless("nodes always have the configuration that is in force")),
+    ("ArchiveJobEnv ArchiveJobScript ArchiveSuspend PurgeJobEnvAfter PurgeJobScriptAfter PurgeSuspendAfter", Harmless("these records are purged with their job")),
+    ("DependencyParameters=disable_remote_singleton FederationParameters", Harmless("there are no federations")),
+    ("JobCompHost JobCompParams JobCompPass JobCompPassScript JobCompPort JobCompUser", Harmless("the feeds that Muster has need only `JobCompLoc`")),
+    ("JobAcctGatherParams=DisableGPUAcct", Harmless("the use of GPUs is not measured")),
+    ("JobAcctGatherFrequency", Harmless("tasks are sampled at their own interval, and energy at `AcctGatherNodeFreq`")),
+    ("MCSParameters PriorityParameters PrioritySiteFactorParameters SwitchParameters", Harmless("it belongs to a plug-in, which has its own row")),
+    ("EnableControllers", Harmless("a node that lacks a controller takes no job, and says so")),
+    ("LaunchParameters=mpir_use_nodeaddr", Harmless("a debugger gets the host name of each task")),
+    ("LaunchParameters=mem_sort,cray_net_exclusive,lustre_no_flush CommunicationParameters=CheckGhalQuiesce SchedulerParameters=no_env_cache,requeue_setup_env_fail SelectTypeParameters=OTHER_CONS_RES,OTHER_CONS_TRES SwitchType=generic", Harmless("it serves hardware or plug-ins that Slurm has dropped")),
+    ("SrunArgs SrunPath", Harmless("it belongs to `scrun`")),
+
+    ("AccountingStorageExternalHost", Differs("no other database gets the cluster's jobs")),
+    ("AcctGatherEnergyType=*", Differs("this source of energy is not read")),
+    ("AcctGatherFilesystemType AcctGatherInterconnectType AcctGatherProfileType", Differs("these measurements and profiles are not collected")),
+    ("AuthAltParameters=use_jwt_client_ids,use_jwt_client_ids_only", Differs("the identity in a token is not read: the controllers must know the user")),
+    ("BurstBufferType=*", Differs("jobs get no such burst buffers")),
+    ("CommunicationParameters=disable_http SlurmctldHttpAuthParameters SlurmdHttpAuthParameters", Differs("controllers answer their HTTP pages to every client")),
+    ("CpuBind", Differs("tasks are bound as `TaskPluginParam` says")),
+    ("CpuFreqDef GpuFreqDef LaunchParameters=batch_step_set_cpu_freq,interactive_step_set_cpu_freq", Differs("only `srun --cpu-freq` changes a frequency")),
+    ("CpuSpecList RestrictedCoresPerGPU TaskPluginParam=SlurmdSpecOverride", Differs("jobs get these cores too")),
+    ("DataParserParameters", Differs("`--json` has the newest version unless it names another")),
+    ("DisableHooks", Differs("all hooks of a container's bundle run")),
+    ("EnableExtraControllers", Differs("the cgroups of jobs lack these controllers")),
+    ("InactiveLimit", Differs("an allocation whose `salloc` is lost stays until its time limit")),
+    ("JobAcctGatherParams=NoShared,UsePss,no_file_cache", Differs("memory is measured as the resident set, with shared pages")),
+    ("JobCompType=*", Differs("no records are sent there")),
+    ("JobSubmitPlugins=*", Differs("this plug-in does not see the jobs")),
+    ("LaunchParameters=enable_nss_slurm", Differs("nodes need another source for the names of users and groups")),
+    ("LaunchParameters=srun_exclusive_allocation", Differs("`srun --exclusive` implies `--exact`")),
+    ("LaunchParameters=ulimit_pam_adopt", Differs("adopted logins keep their own limit of resident memory")),
+    ("LicenseParameters", Differs("licenses are counted in the default way")),
+    ("MaxCPUsPerSocket", Differs("jobs of the partition may take all CPUs of a socket")),
+    ("MCSPlugin", Differs("jobs with different labels share nodes")),
+    ("MountSpoolDir", Differs("a container does not see the files of its task")),
+    ("MpiParams=disable_slurm_hydra_bootstrap", Differs("jobs get the variables that let Hydra start through `srun`")),
+    ("NodeFeaturesPlugins=*", Differs("only `helpers.conf` changes features")),
+    ("Parameters SlurmdParameters=allow_ecores,l3cache_as_socket,numa_node_as_socket SchedulerParameters=Ignore_NUMA", Differs("a node has the sockets and all the cores of its hardware, which decides how tasks are bound")),
+    ("PowerAction Location Program", Differs("only `SuspendProgram`, `ResumeProgram` and `RebootProgram` run")),
+    ("PreemptParameters=suspend_grace_time", Differs("a suspended job gets no SIGTSTP first")),
+    ("PrioritySiteFactorPlugin", Differs("site factors come only from `scontrol update`")),
+    ("PrologFlags=ForceRequeueOnFail SchedulerParameters=requeue_on_resume_failure", Differs("a job with `--no-requeue` fails then")),
+    ("PrologFlags=RunInJob", Differs("prologs and epilogs run outside of the job's cgroups")),
+    ("PropagatePrioProcess", Differs("tasks have the nice value of the node daemon")),
+    ("ResvEpilog ResvProlog SlurmctldPrimaryOffProg SlurmctldPrimaryOnProg UnkillableStepProgram", Differs("this program is not run")),
+    ("SchedulerParameters=allow_zero_lic,ignore_constraint_validation,ignore_prefer_validation", Differs("a job is refused if it names what the cluster does not have")),
+    ("SchedulerParameters=assoc_limit_stop", Differs("other jobs pass one that waits for a limit")),
+    ("SchedulerParameters=delay_boot", Differs("a job does not wait for nodes that need no reboot")),
+    ("SchedulerParameters=disable_job_shrink", Differs("users may shrink their jobs")),
+    ("SchedulerParameters=max_array_tasks", Differs("only `MaxArraySize` limits an array")),
+    ("SchedulerParameters=spec_cores_first", Differs("the last cores are set aside")),
+    ("SchedulerParameters=time_min_as_soft_limit", Differs("a job ends at the limit with which it was started")),
+    ("ScronParameters=explicit_scancel", Differs("`scancel` ends the job of a crontab without `--cron`")),
+    ("SelectTypeParameters", Differs("the partition allocates as the cluster does")),
+    ("SelectTypeParameters=ENFORCE_BINDING_GRES", Differs("a job gets only cores near its GPUs if it has `--gres-flags=enforce-binding`")),
+    ("SelectTypeParameters=MULTIPLE_SHARING_GRES_PJ,ONE_TASK_PER_SHARING_GRES", Differs("a job has parts of one GPU on a node, which all its tasks share")),
+    ("SignalChildrenProcesses", Differs("the setting does not decide which processes of a step get a signal")),
+    ("SlurmctldParameters=allow_user_triggers,disable_triggers", Differs("SlurmUser may set triggers, and no other user")),
+    ("SlurmctldParameters=max_powered_nodes", Differs("any number of nodes may be powered up")),
+    ("SlurmctldParameters=user_resv_delete", Differs("users may delete only reservations with the flag `USER_DELETE`")),
+    ("SlurmdParameters=contain_spank", Differs("plug-ins run outside of the job's namespace, unless it has `EntireStepInNS`")),
+    ("SlurmdParameters=shutdown_on_reboot", Differs("the node daemon runs `RebootProgram`, and does not end")),
+    ("SwitchType=cray_aries,hpe_slingshot", Differs("steps get no network id, so MPI between nodes fails where the fabric needs one")),
+    ("TaskPluginParam=OOMKillStep", Differs("only a step with `--oom-kill-step` ends when one task runs out of memory")),
+    ("TaskPluginParam=SlurmdOffSpec", Differs("the daemons may run on the cores that are set aside")),
+    ("TopologyParam=Dragonfly", Differs("a job gets as few leaf switches as possible")),
+    ("TopologyParam=TopoOptional", Differs("every job needs one switch above all its nodes")),
+    ("UsePAM", Differs("jobs start without a session of PAM, and so without its limits")),
+    ("VSizeFactor", Differs("the virtual memory of jobs has no limit")),
+];
+
+/// For a key, or for one of its words. The word may have a value.
+pub(in crate::conf) fn consequence(key: &str, word: Option<&str>) -> Option<Consequence> {
+    let Some(word) = word else { return find(|name| name == key) };
+    let words_of = |name: &'static str| name.split_once('=').filter(|(own, _)| *own == key).map(|(_, words)| words);
+    let has_word = |name| words_of(name).is_some_and(|words| super::has_word(&Vec::from_iter(words.split(',')), word));
+    find(has_word).or_else(|| find(|name| words_of(name) == Some("*")))
+}
+
+fn find(is_wanted: impl Fn(&'static str) -> bool) -> Option<Consequence> {
+    ROWS.iter().find(|(names, _)| names.split(' ').any(&is_wanted)).map(|(_, consequence)| *consequence)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::{GLOBAL, Key, NODE, PARTITION, POWER_ACTION, Support};
+    use super::*;
+    use crate::conf::{Kind, cgroup, oci};
+
+    /// Each as its key and its word.
+    fn without_effect() -> Vec<(&'static str, Option<&'static str>)> {
+        let of_key = |key: &'static Key| match (key.support, key.kind) {
+            (Support::Inert | Support::InertGuard, _) => vec![(key.name, None)],
+            (
+                Support::ActedWords(acted),
+                Kind::Flags(all) | Kind::Options(all) | Kind::Plugin(_, all) | Kind::Plugins(_, all),
+            ) => {
+                let others = all.iter().filter(|word| **word != "none" && !acted.contains(word));
+                others.map(|word| (key.name, Some(*word))).collect()
+            }
+            _ => Vec::new(),
+        };
+        let tables = [GLOBAL, NODE, PARTITION, POWER_ACTION, cgroup::CGROUP, oci::OCI];
+        // GANG and WITHIN are words of the cluster, which Slurm ignores in a partition too.
+        tables.into_iter().flatten().filter(|key| key.name != "PreemptMode").flat_map(of_key).collect()
+    }
+
+    #[test]
+    fn each_key_and_word_without_effect_has_a_row() {
+        let mut missing = without_effect();
+        missing.retain(|(key, word)| consequence(key, *word).is_none());
+        assert_eq!(missing, []);
+    }
+
+    #[test]
+    fn no_row_names_what_acts() {
+        let inert = without_effect();
+        for name in ROWS.iter().flat_map(|(names, _)| names.split(' ')) {
+            let is_inert = match name.split_once('=') {
+                Some((key, "*")) => inert.iter().any(|(own, word)| *own == key && word.is_some()),
+                Some((key, words)) => words.split(',').all(|word| inert.contains(&(key, Some(word)))),
+                // The readers of these two report the words that have no effect.
+                None => inert.contains(&(name, None)) || ["JobAcctGatherFrequency", "SwitchParameters"].contains(&name),
+            };
+            assert!(is_inert, "{name}");
+        }
+    }
+}

@@ -1,0 +1,33 @@
+#!/bin/bash
+# A plug-in gets the same count of restarts in job_prolog and in the step, and has the plain list of libslurm.
+# spank(8): S_SLURM_RESTART_COUNT
+. "$(dirname "$0")/../lib/scenario.sh"
+. "$(dirname "$0")/../lib/spank.sh"
+start_site plain
+cc -shared -fPIC -o "$BIN/count.so" -x c - <<'C' || exit 1
+#include <stdio.h>
+const char plugin_name[] = "count", plugin_type[] = "spank";
+int spank_get_item(void *, int, ...), slurm_list_count(void *);
+void *slurm_list_create(void *), slurm_list_append(void *, void *), *slurm_list_iterator_create(void *), *slurm_list_next(void *);
+static int note(void *spank, char *path, char *where) {
+  unsigned count = 99;
+  void *list = slurm_list_create(NULL);
+  slurm_list_append(list, where);
+  spank_get_item(spank, 29, &count);
+  FILE *file = fopen(path, "a");
+  fprintf(file, "%s=%u\n", (char *)slurm_list_next(slurm_list_iterator_create(list)), count);
+  return fclose(file) || slurm_list_count(list) != 1;
+}
+int slurm_spank_job_prolog(void *spank, int count, char **words) { return note(spank, words[0], "prolog"); }
+int slurm_spank_task_init(void *spank, int count, char **words) { return note(spank, words[0], "task"); }
+C
+plugstack "required $BIN/count.so $RECORDS/trace"
+: >"$RECORDS/trace"
+
+submit alice --requeue --wrap 'sleep 100'
+await 20 '*task=0' cat "$RECORDS/trace"
+must scontrol requeue "$JOB"
+await_state "$JOB" PENDING
+must scontrol update "JobId=$JOB" StartTime=now
+await 20 '*task=1' cat "$RECORDS/trace"
+expect "prolog=0 task=0 prolog=1 task=1" "$(xargs <"$RECORDS/trace")"
