@@ -22,6 +22,9 @@ for version in 1.1 2; do
   must_api "$TOKEN" GET nodes "" "--http$version" -D headers
   expect_part "HTTP/$version 200" "$(<headers)"
 done
+must_api "$TOKEN" GET nodes "" --tls-max 1.2
+http GET /readyz
+expect 200 "$STATUS" "where a load balancer looks"
 must muster web
 expect_match 'https://c[123].example.org/#login=.*' "$OUT"
 

@@ -15,10 +15,11 @@ write_site_files() {
   local modulus
   (umask 077 && head -c 32 /dev/urandom >"$KEY")
   openssl genrsa -out provider.pem 2048 2>/dev/null
-  modulus=$(openssl rsa -in provider.pem -noout -modulus | cut -d= -f2 | basenc -d --base16 | base64url)
+  # With a zero byte before it and with padding, as some providers write it.
+  modulus=$(openssl rsa -in provider.pem -noout -modulus | sed 's/.*=/00/' | basenc -d --base16 | basenc -w0 --base64url)
   echo "{\"keys\": [{\"kty\": \"RSA\", \"kid\": \"one\", \"e\": \"AQAB\", \"n\": \"$modulus\"}]}" >"$JWKS"
 }
-start_rest_site "AuthAltParameters=jwt_key=$KEY,jwks=$JWKS,muster_audience=hpc,max_token_lifespan=900"
+start_rest_site "AuthAltParameters=jwt_key=$KEY,jwks=$JWKS,muster_audience=hpc,max_token_lifespan=900,muster_user_domain=example.org"
 
 must as alice scontrol token
 ALICE=${OUT#SLURM_JWT=}
@@ -39,8 +40,10 @@ must_api root POST node/n1 '{"state": ["DRAIN"], "reason": "disk"}'
 expect "drained disk" "$(sinfo -h -n n1 -o '%T %E')"
 
 END=$((EPOCHSECONDS + 900))
-must_api "$(signed RS256 "{\"sun\":\"bob\",\"exp\":$END,\"aud\":\"hpc\"}" -sign provider.pem)" GET nodes
+must_api "$(signed RS256 "{\"sun\":\"bob@example.org\",\"exp\":$END,\"aud\":\"hpc\"}" -sign provider.pem)" GET nodes
 expect bob "$(got .meta.client.user)"
+api "$(signed 'RS256","crit":["x"],"x":"y' "{\"sun\":\"bob\",\"exp\":$END,\"aud\":\"hpc\"}" -sign provider.pem)" GET nodes
+expect_error 511 1007 "an extension that must be understood"
 for claims in "\"sun\":\"bob\",\"exp\":$END" '"sun":"bob","exp":1,"aud":"hpc"' "\"sun\":\"nosuch\",\"exp\":$END,\"aud\":\"hpc\""; do
   api "$(signed RS256 "{$claims}" -sign provider.pem)" GET nodes
   expect_error 511 1007 "$claims"

@@ -105,7 +105,11 @@ impl Authenticator {
             add_one(&self.counters.refused_credentials);
             Refusal::with(errno::SLURM_PROTOCOL_AUTHENTICATION_ERROR, why)
         };
-        let name = self.web_tokens.rules().user_of(&token.token, (self.wall_ms)() / 1_000).map_err(refused)?;
+        let name = self.web_tokens.rules().user_of(&token.token, (self.wall_ms)() / 1_000);
+        if name == Err(super::web_tokens::NO_KEY) {
+            add_one(&self.counters.unknown_token_keys);
+        }
+        let name = name.map_err(refused)?;
         let owner = self.users.by_name(&name).await?.ok_or_else(|| refused("the token's user does not exist"))?;
         if token.user.is_empty() || token.user == owner.name {
             return Ok(owner);

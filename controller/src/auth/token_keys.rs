@@ -8,6 +8,7 @@ use std::io::Read;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
+use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
 use jsonwebtoken::DecodingKey;
 use muster_channel::outside::Thing;
 use muster_dialect::conf::Config;
@@ -119,15 +120,24 @@ fn secret(bytes: Vec<u8>) -> Result<Vec<u8>, String> {
 fn public_keys(bytes: Vec<u8>) -> Result<BTreeMap<String, DecodingKey>, String> {
     let text = muster_channel::read_text(&bytes[..], bytes.len(), muster_channel::OddBytes::Anywhere);
     let set: Json = serde_json::from_str(&text.map_err(|why| why.to_string())?).map_err(|why| why.to_string())?;
-    let is_rs256 = |key: &&Json| key["kty"] == "RSA" && key["alg"].as_str().is_none_or(|name| name == "RS256");
+    let is_rs256 = |key: &&Json| {
+        key["kty"] == "RSA" && key["use"] != "enc" && key["alg"].as_str().is_none_or(|name| name == "RS256")
+    };
     let by_id = |key: &Json| {
         let text = |name: &str| key[name].as_str().ok_or(format!("a key has no {name}"));
-        let public = DecodingKey::from_rsa_components(text("n")?, text("e")?).map_err(|why| why.to_string())?;
+        let public = DecodingKey::from_rsa_raw_components(&number(text("n")?)?, &number(text("e")?)?);
         Ok((text("kid")?.to_owned(), public))
     };
     let keys = set["keys"].as_array().into_iter().flatten().filter(is_rs256).map(by_id);
     let keys = keys.collect::<Result<BTreeMap<_, _>, String>>()?;
     if keys.is_empty() { Err("it has no key for RS256".to_owned()) } else { Ok(keys) }
+}
+
+/// Some providers pad the text, use the other alphabet of base64, or begin the number with a zero byte.
+fn number(text: &str) -> Result<Vec<u8>, String> {
+    let plain = text.trim_end_matches('=').replace('+', "-").replace('/', "_");
+    let bytes = BASE64_URL_SAFE_NO_PAD.decode(plain).map_err(|why| format!("a key is not base64: {why}"))?;
+    Ok(bytes.into_iter().skip_while(|byte| *byte == 0).collect())
 }
 
 #[cfg(test)]

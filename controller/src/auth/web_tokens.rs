@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
+use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
 use jsonwebtoken::{Algorithm, DecodingKey, EncodingKey, Header, Validation};
 use muster_dialect::conf::Config;
 use serde_json::{Value as Json, json};
@@ -18,6 +19,8 @@ const CLOCK_SKEW_S: f64 = 60.0;
 
 /// How long a link of `muster web` works.
 const LINK_S: u64 = 120;
+/// After a provider has changed its keys, all tokens get this answer until the file `jwks` is renewed.
+pub(super) const NO_KEY: &str = "this controller has no key for the token";
 const LOGIN_USER: &str = "muster_login";
 const LOGIN_END: &str = "muster_login_end";
 
@@ -95,7 +98,11 @@ impl TokenRules {
             self.check_provider(&claims)?;
         }
         let names = ["sun", "username"].into_iter().chain(self.parameters.get("userclaimfield").map(String::as_str));
-        names.filter_map(|name| claims[name].as_str()).map(str::to_owned).next().ok_or("the token names no user")
+        let name = names.filter_map(|name| claims[name].as_str()).next().ok_or("the token names no user")?;
+        let is_own = |domain: &str| {
+            self.parameters.get("muster_user_domain").is_some_and(|own| own.eq_ignore_ascii_case(domain))
+        };
+        Ok(name.rsplit_once('@').filter(|(_, domain)| is_own(domain)).map_or(name, |(user, _)| user).to_owned())
     }
 
     fn signed_claims(&self, token: &str) -> Result<SignedClaims, &'static str> {
@@ -113,7 +120,10 @@ impl TokenRules {
             Algorithm::RS256 => header.kid.and_then(|id| self.keys.public.get(&id).cloned()),
             _ => return Err("the token's algorithm is neither HS256 nor RS256"),
         };
-        let key = key.ok_or("this controller has no key for the token")?;
+        let key = key.ok_or(NO_KEY)?;
+        if has_critical_extension(token) {
+            return Err("the token needs an extension that is not supported");
+        }
         // The claims are checked here, with the platform's clock.
         let mut validation = Validation::new(header.alg);
         (validation.validate_exp, validation.validate_aud) = (false, false);
@@ -133,6 +143,14 @@ impl TokenRules {
             _ => Ok(()),
         }
     }
+}
+
+/// RFC 7515, 4.1.11: such a token is invalid for a receiver that knows no extension.
+fn has_critical_extension(token: &str) -> bool {
+    let header = token.split('.').next().and_then(|text| BASE64_URL_SAFE_NO_PAD.decode(text).ok());
+    header
+        .and_then(|bytes| serde_json::from_slice::<Json>(&bytes).ok())
+        .is_some_and(|header| header.get("crit").is_some())
 }
 
 fn check_times(claims: &Json, now_s: f64) -> Result<(), &'static str> {

@@ -30,7 +30,7 @@ pub(super) struct Figures {
     pub(super) kinds: Vec<(Kind, Count)>,
     /// By uid, and the sum of all others. `None`: hidden by `PrivateData`.
     pub(super) users: Option<(Vec<RpcStat>, u64)>,
-    pub(super) refused: [(&'static str, u64); 5],
+    pub(super) refused: [(&'static str, u64); 6],
     pub(super) stale_reports: u64,
     pub(super) resumed_sessions: u64,
     pub(super) slow_watches: u64,
@@ -114,6 +114,7 @@ impl Figures {
             users: privacy::shows_users(controller).then(|| most_frequent(counters.by_user())),
             refused: [
                 ("credential", now(&counters.refused_credentials)),
+                ("token_key", now(&counters.unknown_token_keys)),
                 ("garbage", now(&counters.garbage)),
                 ("busy", now(&counters.refused_busy)),
                 ("budget", now(&counters.refused_budget)),

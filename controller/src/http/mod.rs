@@ -18,4 +18,4 @@ mod pages;
 mod privacy;
 mod site;
 
-pub(crate) use pages::add_pages;
+pub(crate) use pages::{HealthPages, add_pages};

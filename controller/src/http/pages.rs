@@ -74,6 +74,22 @@ async fn site_metrics(State(shared): State<Arc<Shared>>, Path(name): Path<String
     (StatusCode::OK, [(header::CONTENT_TYPE, page::CONTENT_TYPE)], shared.site.get(&shared.controller, page).await)
 }
 
+/// The same two checks for the port of the REST API, where a load balancer looks by default.
+#[derive(Default)]
+pub(crate) struct HealthPages(Coalescer<Answer>);
+
+impl HealthPages {
+    /// `None`: the path is another one.
+    pub(crate) async fn get(&self, controller: &ControllerContext, path: &str) -> Option<Response> {
+        let found = match path {
+            "/healthz" => answer(health::lives(controller)),
+            "/readyz" => self.0.get(async { answer(health::serves(controller).await) }).await,
+            _ => return None,
+        };
+        Some(found.into_response())
+    }
+}
+
 async fn healthz(State(shared): State<Arc<Shared>>) -> Answer {
     answer(health::lives(&shared.controller))
 }

@@ -48,6 +48,7 @@ struct RestServer {
     requests: Shares,
     bodies: Shares,
     long_answers: Shares,
+    health: crate::http::HealthPages,
 }
 
 /// How the answer to a request is written.
@@ -66,7 +67,14 @@ struct Output {
 pub(crate) fn routes(controller: Arc<ControllerContext>) -> Routes {
     let (requests, bodies) = (Shares::new(REQUESTS_MAX, REQUESTS_RESERVED), Shares::new(BODIES_BYTES_MAX, 0));
     let long_answers = Shares::new(LONG_ANSWERS_MAX, LONG_ANSWERS_MAX / 4);
-    let server = RestServer { controller, connections: Arc::default(), requests, bodies, long_answers };
+    let server = RestServer {
+        controller,
+        connections: Arc::default(),
+        requests,
+        bodies,
+        long_answers,
+        health: Default::default(),
+    };
     Router::new().fallback(handle).with_state(Arc::new(server)).into()
 }
 
@@ -79,6 +87,7 @@ async fn handle(State(server): State<Arc<RestServer>>, request: Request) -> Resp
             .await
             .unwrap_or_else(|_| plain(StatusCode::SERVICE_UNAVAILABLE, "This controller is stopping.")),
         None if head.method == Method::OPTIONS && !permission.is_empty() => StatusCode::NO_CONTENT.into_response(),
+        None if let Some(page) = server.health.get(&server.controller, head.uri.path()).await => page,
         None => web::file(&server.controller, &head, accepts_gzip(&head.headers))
             .unwrap_or_else(|| plain(StatusCode::NOT_FOUND, "Unable to find requested URL endpoint.")),
     };

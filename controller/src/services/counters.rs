@@ -25,6 +25,8 @@ pub(crate) struct Counters {
     since_ms: AtomicU64,
     /// Credentials that were refused.
     pub(crate) refused_credentials: AtomicU64,
+    /// Those of them that were tokens for which there is no key.
+    pub(crate) unknown_token_keys: AtomicU64,
     /// Messages that could not be decoded.
     pub(crate) garbage: AtomicU64,
     /// Requests refused because too many were in progress.
