@@ -37,6 +37,8 @@ PACKAGES_TEST+=(systemd dbus logrotate binutils)
 PACKAGES_TEST+=(chromium)
 # Scenarios build and run MPI programs.
 PACKAGES_TEST+=(mpich libmpich-dev openmpi-bin libopenmpi-dev libpmix2 libpmi2-0-dev)
+# A debugger of srun.
+PACKAGES_TEST+=(gdb)
 
 # need_packages NAME...: installs missing packages. Without root, prints the command and exits.
 need_packages() {

@@ -10,6 +10,8 @@ use serde_json::Value;
 const ALLOWED: &[(&str, &[&str])] = &[
     ("muster-dialect", &[]),
     ("muster-proto", &[]),
+    ("muster-pmi", &[]),
+    ("muster-drmaa", &[]),
     ("muster-fields", &["muster-dialect", "muster-proto"]),
     ("muster-lua", &["muster-dialect", "muster-fields"]),
     ("muster-spank", &["muster-dialect"]),
