@@ -1,13 +1,18 @@
 # What each package contains, in both formats. Sourced by deploy/release.
 # shellcheck shell=bash disable=SC2034 # formats.sh reads the tables
 
-# Only muster-client has files that Slurm has too, so the others can be installed while Slurm still runs.
-PACKAGES=(muster muster-controller muster-node muster-client)
+# The first three have no file that Slurm has too, so they can be installed while Slurm still runs.
+PACKAGES=(muster muster-controller muster-node muster-client muster-slurmctld muster-slurmd muster-libs)
 declare -A SUMMARY=(
   [muster]="workload manager that behaves like Slurm: the command muster"
   [muster-controller]="workload manager that behaves like Slurm: the controller"
   [muster-node]="workload manager that behaves like Slurm: the node daemon"
-  [muster-client]="workload manager that behaves like Slurm: sbatch, srun and the others")
+  [muster-client]="workload manager that behaves like Slurm: sbatch, srun and the others"
+  [muster-slurmctld]="workload manager that behaves like Slurm: the controller under the name slurmctld"
+  [muster-slurmd]="workload manager that behaves like Slurm: the node daemon under the name slurmd"
+  [muster-libs]="workload manager that behaves like Slurm: libdrmaa, libpmi and libpmi2")
+# The package that each one needs, if that is not muster.
+declare -A BASE=([muster-slurmctld]=muster-controller [muster-slurmd]=muster-node [muster-libs]=muster-client)
 declare -A UNIT=([muster]=muster-renew.timer [muster-controller]=muster-controller.service
   [muster-node]="muster-noded.service muster-sackd.service")
 DESCRIPTION="Muster schedules jobs on a cluster. It has the commands and the configuration of
@@ -41,10 +46,15 @@ fill_trees() {
     ln -s muster "$WORK/muster-client/usr/bin/$name"
     put_manuals muster-client "$name"
   done
+  put_slurms_name slurmctld muster-controller
+  put muster-slurmctld usr/lib/systemd/system "$here/systemd/slurmdbd.service"
+  put_slurms_name slurmd muster-noded
+  put_library "$programs/libdrmaa.so" libdrmaa.so.1 libdrmaa.so
+  put_library "$programs/libpmi.so" libpmi.so.0 libpmi.so libpmi2.so.0 libpmi2.so
   put_notices muster muster-cli
   put_notices muster-controller muster-controller muster-migrate
   put_notices muster-node muster-noded
-  put_notices muster-client
+  for name in muster-{client,slurmctld,slurmd,libs}; do put_notices "$name"; done
   find "$WORK"/*/usr/share/man -type f -exec gzip -9n {} +
 }
 
@@ -61,6 +71,22 @@ put_program() {
   install -D -t "$WORK/$1/$2" "$3"
   # Most of a development build is debug information.
   [ "$COMPRESSION" != none ] || strip "$WORK/$1/$2/${3##*/}"
+}
+
+# put_slurms_name NAME DAEMON: the program and its unit get that name too, and the process has it.
+put_slurms_name() {
+  local tree=$WORK/muster-$1/usr
+  mkdir -p "$tree"/{sbin,"lib/systemd/system/$2.service.d"}
+  ln -s "$2" "$tree/sbin/$1"
+  ln -s "$2.service" "$tree/lib/systemd/system/$1.service"
+  printf '%s\n' '[Service]' 'ExecStart=' "ExecStart=/usr/sbin/$1 -D \$OPTIONS" >"$tree/lib/systemd/system/$2.service.d/$1.conf"
+}
+
+# put_library FILE NAME LINK...
+put_library() {
+  local folder=$WORK/muster-libs/usr/lib64 link
+  install -D -m 644 "$1" "$folder/$2"
+  for link in "${@:3}"; do ln -s "$2" "$folder/$link"; done
 }
 
 put_manuals() {

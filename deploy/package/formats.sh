@@ -8,7 +8,9 @@ after_install() {
 }
 before_removal() { echo "systemctl disable --now ${UNIT[$1]} 2>/dev/null || systemctl disable ${UNIT[$1]} 2>/dev/null || true"; }
 
-program_of() { find "$WORK/$1"/usr/*bin -type f; }
+has_units() { [ -d "$WORK/$1/usr/lib/systemd" ]; }
+
+program_of() { find "$WORK/$1/usr" -type f \( -path '*bin/*' -o -name '*.so.*' \); }
 
 # needed_glibc PROGRAM: the newest version among its symbols.
 needed_glibc() { readelf -V "$1" | grep -oP 'GLIBC_\K[0-9.]+' | sort -V | tail -n 1; }
@@ -19,7 +21,7 @@ other_libraries() {
 }
 
 deb_relations() {
-  local program library depends=("muster (= $VERSION-$REVISION)")
+  local program library depends=("${BASE[$1]:-muster} (= $VERSION-$REVISION)")
   [ "$1" != muster ] || depends=(munge libmunge2 passwd)
   for program in $(program_of "$1"); do
     depends+=("libc6 (>= $(needed_glibc "$program"))")
@@ -30,6 +32,12 @@ deb_relations() {
     muster) echo "Recommends: logrotate" ;;
     muster-node) printf '%s\n' "Recommends: libhwloc15" "Suggests: muster-client, libpmix2" ;;
     muster-client) printf '%s\n' "Conflicts: slurm-client, slurm-smd-client" "Provides: slurm-client" ;;
+    muster-slurmctld) echo "Conflicts: slurmctld, slurmdbd, slurm-smd-slurmctld, slurm-smd-slurmdbd" ;;
+    muster-slurmd) echo "Conflicts: slurmd, slurm-smd-slurmd" ;;
+    muster-libs)
+      echo "Conflicts: libpmi0, libpmi0-dev, libpmi2-0, libpmi2-0-dev, slurm-smd-libpmi0, slurm-smd-libpmi2-0, slurm-drmaa1, slurm-drmaa-dev"
+      echo "Provides: libpmi0, libpmi2-0"
+      ;;
   esac
 }
 
@@ -39,6 +47,7 @@ make_deb() {
   arch=${arch/aarch64/arm64}
   cp -al "$WORK/$name" "$tree"
   [ ! -d "$tree/usr/share/zsh" ] || mv "$tree"/usr/share/zsh/{site-functions,vendor-completions}
+  [ ! -d "$tree/usr/lib64" ] || { mkdir -p "$tree/usr/lib" && mv "$tree/usr/lib64" "$tree/usr/lib/$2-linux-gnu"; }
   mkdir "$tree/DEBIAN"
   cat >"$tree/DEBIAN/control" <<CONTROL
 Package: $name
@@ -54,11 +63,9 @@ Description: ${SUMMARY[$name]}
 CONTROL
   (cd "$tree" && find usr -type f -exec md5sum {} + | sort -k 2 >DEBIAN/md5sums)
   [ ! -d "$tree/etc" ] || find "$tree/etc" -type f -printf '/etc/%P\n' | sort >"$tree/DEBIAN/conffiles"
-  if [ -n "${UNIT[$name]:-}" ]; then
-    deb_script configure after_install "$name" >"$tree/DEBIAN/postinst"
-    deb_script remove before_removal "$name" >"$tree/DEBIAN/prerm"
-    chmod 755 "$tree"/DEBIAN/{postinst,prerm}
-  fi
+  if has_units "$name"; then deb_script configure after_install "$name" >"$tree/DEBIAN/postinst"; fi
+  if [ -n "${UNIT[$name]:-}" ]; then deb_script remove before_removal "$name" >"$tree/DEBIAN/prerm"; fi
+  find "$tree/DEBIAN" -name 'p*' -exec chmod 755 {} +
   dpkg-deb --root-owner-group -Z"$COMPRESSION" --build "$tree" "$OUT" >/dev/null
 }
 
@@ -68,7 +75,7 @@ deb_script() { printf '#!/bin/sh\nset -e\n[ "$1" = %s ] || exit 0\n%s\n' "$1" "$
 
 rpm_relations() {
   local program
-  if [ "$1" = muster ]; then echo "Requires: munge"; else echo "Requires: muster = $VERSION-$REVISION"; fi
+  if [ "$1" = muster ]; then echo "Requires: munge"; else echo "Requires: ${BASE[$1]:-muster} = $VERSION-$REVISION"; fi
   for program in $(program_of "$1"); do
     echo "Requires: glibc >= $(needed_glibc "$program")"
     other_libraries "$program" | sed 's/.*/Requires: &()(64bit)/'
@@ -77,6 +84,9 @@ rpm_relations() {
     muster) printf '%s\n' "Requires(post): shadow-utils" "Recommends: logrotate" ;;
     muster-node) printf '%s\n' "Recommends: hwloc-libs" "Suggests: muster-client" ;;
     muster-client) echo "Conflicts: slurm, slurm-ohpc" ;;
+    muster-slurmctld) echo "Conflicts: slurm-slurmctld, slurm-slurmdbd, slurm-slurmctld-ohpc, slurm-slurmdbd-ohpc" ;;
+    muster-slurmd) echo "Conflicts: slurm-slurmd, slurm-slurmd-ohpc" ;;
+    muster-libs) echo "Conflicts: slurm-libpmi, slurm-libpmi-ohpc, slurm-drmaa" ;;
   esac
 }
 
@@ -90,8 +100,8 @@ make_rpm() {
       "License: Apache-2.0" "Packager: $MAINTAINER" "AutoReqProv: no"
     rpm_relations "$name"
     printf '%s\n' %description "$DESCRIPTION" %install "cp -a '$WORK/$name/.' %{buildroot}"
-    [ -z "${UNIT[$name]:-}" ] ||
-      printf '%s\n' %post "$(after_install "$name")" %preun '[ "$1" = 0 ] || exit 0' "$(before_removal "$name")"
+    ! has_units "$name" || printf '%s\n' %post "$(after_install "$name")"
+    [ -z "${UNIT[$name]:-}" ] || printf '%s\n' %preun '[ "$1" = 0 ] || exit 0' "$(before_removal "$name")"
     printf '%s\n' %files '%defattr(-,root,root)'
     find "$WORK/$name" \( ! -type d -printf '/%P\n' \) -o \( -path '*/usr/share/*muster*' -printf '%%dir /%P\n' \) |
       sed 's,^/etc/,%config(noreplace) &,'
