@@ -1,6 +1,6 @@
 //! The next step for a job, from its state and that of its pods.
 
-use crate::muster::ExternalJob;
+use crate::muster::{ExternalJob, JobRecord};
 use crate::pod::Pod;
 
 #[derive(Debug, PartialEq, Eq)]
@@ -15,17 +15,23 @@ pub enum Action {
     Release(u8),
 }
 
-/// `pods`: those that still exist, of the `size` with which the job was submitted.
-pub fn next(job: &ExternalJob, pods: &[&Pod], size: usize) -> Action {
-    let has = |word: &str| job.state.iter().any(|it| it == word);
+/// Whether a job has ended without a fault of its pods, and without the wish of a person or a limit.
+pub fn is_disrupted(job: &ExternalJob, record: &JobRecord) -> bool {
+    record.is_withdrawn || ["PREEMPTED", "NODE_FAIL", "BOOT_FAIL"].into_iter().any(|word| job.has_state(word))
+}
+
+/// `pods`: those of the record that still exist.
+pub fn next(job: &ExternalJob, record: &JobRecord, pods: &[&Pod]) -> Action {
+    let has = |word: &str| job.has_state(word);
     let has_ended = !["PENDING", "RUNNING", "SUSPENDED"].into_iter().any(has);
-    let is_whole = pods.len() == size && !pods.iter().any(|pod| pod.is_being_deleted());
+    let is_whole = pods.len() == record.pod_uids.len() && !pods.iter().any(|pod| pod.is_being_deleted());
     let (are_over, are_bound) = (pods.iter().all(|pod| pod.is_over()), pods.iter().all(|pod| pod.is_bound()));
     match () {
         () if has_ended && !are_over => Action::DeletePods,
         () if has("COMPLETING") && are_over => Action::Release(0),
         () if has_ended => Action::None,
-        () if !is_whole && (are_over || !are_bound) => Action::Cancel,
+        () if record.is_withdrawn => Action::Cancel,
+        () if !is_whole && (are_over || !(are_bound || record.has_replacements)) => Action::Cancel,
         () if are_over => Action::Release(pods.iter().filter_map(|pod| pod.exit_code()).fold(0, u8::max)),
         () if job.state == ["RUNNING"] && are_bound => Action::None,
         () if job.state == ["RUNNING"] => Action::Bind,
@@ -72,7 +78,8 @@ mod tests {
         ] {
             let job = ExternalJob { state: state.split(' ').map(Into::into).collect(), ..ExternalJob::default() };
             let pods: Vec<Pod> = phases.split_whitespace().map(pod).collect();
-            assert_eq!(next(&job, &Vec::from_iter(&pods), 2), action, "{state}: {phases}");
+            let record = JobRecord { pod_uids: vec![String::new(); 2], ..JobRecord::default() };
+            assert_eq!(next(&job, &record, &Vec::from_iter(&pods)), action, "{state}: {phases}");
         }
     }
 }

@@ -36,6 +36,9 @@ const NUMBERS: [(&str, &str); 4] = [
 /// The bridge submits as an administrator, so the cluster does not check these.
 const PRIVILEGED: [&str; 3] = ["group-id", "priority", "user-id"];
 
+/// The resources that several jobs on a node can have. Muster counts all but the last one.
+const SHAREABLE: [&str; 5] = ["cpu", "memory", "nvidia.com/gpu", "amd.com/gpu", "ephemeral-storage"];
+
 /// Without their prefix. Each is removed when it is read.
 type Annotations<'a> = BTreeMap<&'a str, &'a str>;
 
@@ -70,6 +73,11 @@ pub fn describe(
     add_cpus_and_memory(&mut job, pods, &mut all)?;
     let has_gpus = add_gres(&mut job, pods, all.remove("gres"))?;
     let is_exclusive: bool = all.remove("exclusive").map_or(Ok(true), str::parse).context("exclusive")?;
+    if let Some(name) =
+        pods.iter().flat_map(|pod| pod.resources()).find(|name| !is_exclusive && !SHAREABLE.contains(name))
+    {
+        bail!("{name} is not counted, so the pod needs whole nodes");
+    }
     job["shared"] = json!(is_exclusive.then_some(["none"]));
     match all.keys().next() {
         Some(key) => bail!("{PREFIX}{key} is not supported"),

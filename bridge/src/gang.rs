@@ -21,7 +21,8 @@ pub fn missing<'a>(job: &Job, member: &Pod, all: impl Iterator<Item = &'a Pod>) 
     usize::try_from(wanted(job)).unwrap_or(0).saturating_sub(present)
 }
 
-fn key(pod: &Pod) -> (&str, &str) {
+/// Pods of one gang have the same.
+pub fn key(pod: &Pod) -> (&str, &str) {
     (&pod.namespace, pod.owning_job().map_or(&pod.uid, |owner| &owner.uid))
 }
 

@@ -1,18 +1,20 @@
 //! `muster-bridge`: schedules pods of Kubernetes as external jobs (docs/adr/0065).
 //!
-//! It keeps nothing from one round to the next, and never takes a failed read for an empty list.
+//! It keeps only a copy of pods and nodes from one round to the next, and never takes a failed read for an empty list.
 //! `round` reads both systems through `muster` and `kubernetes`. The other modules decide, and do no I/O.
 
 mod action;
 mod description;
 mod gang;
 mod kubernetes;
+mod mirror;
 mod muster;
 mod nodes;
 mod options;
 mod pod;
 mod quantity;
 mod round;
+mod submission;
 
 use anyhow::Result;
 use tokio::signal::unix::{SignalKind, signal};

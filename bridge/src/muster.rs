@@ -38,13 +38,30 @@ pub struct NodeTasks {
 }
 
 /// The `AdminComment` of a job, which its user cannot change. This format is stored: only add fields with defaults.
-#[derive(Deserialize, Serialize)]
+#[derive(Clone, Default, Deserialize, Serialize)]
 pub struct JobRecord {
     /// Keeps the jobs of different Kubernetes clusters and scheduler names apart.
     pub bridge: String,
     pub pod_uids: Vec<String>,
     /// It has GPUs, and not whole nodes.
     pub shares_gpu_nodes: bool,
+    /// The bridge has cancelled the job, or is about to. The pods that were not bound are no longer in `pod_uids`.
+    #[serde(default)]
+    pub is_withdrawn: bool,
+    /// A pod has taken the place of one that failed.
+    #[serde(default)]
+    pub has_replacements: bool,
+}
+
+impl ExternalJob {
+    pub fn has_state(&self, word: &str) -> bool {
+        self.state.iter().any(|it| it == word)
+    }
+
+    /// The node of each pod.
+    pub fn places(&self) -> impl Iterator<Item = &String> {
+        self.nodes.iter().flat_map(|node| std::iter::repeat_n(&node.name, node.tasks))
+    }
 }
 
 #[derive(Deserialize)]
@@ -103,6 +120,11 @@ impl Muster {
     pub async fn exclude(&self, job: &ExternalJob, nodes: &str) -> Result<()> {
         let request = Request::post(format!("{SLURM}/job/{}", job.sluid));
         self.call(request, Some(json!({ "excluded_nodes": [nodes] }))).await.map(drop)
+    }
+
+    pub async fn store(&self, job: &ExternalJob, record: &JobRecord) -> Result<()> {
+        let request = Request::post(format!("{SLURM}/job/{}", job.sluid));
+        self.call(request, Some(json!({ "admin_comment": serde_json::to_string(record)? }))).await.map(drop)
     }
 
     pub async fn cancel(&self, job: &ExternalJob) -> Result<()> {

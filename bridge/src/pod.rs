@@ -1,9 +1,11 @@
 //! The facts about a pod that matter for its job.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use anyhow::Result;
 use k8s_openapi::api::core::v1::{self as core, PodCondition, PodSpec, PodStatus, ResourceRequirements};
+use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
 
 use crate::quantity::thousandths;
@@ -60,7 +62,26 @@ impl Pod {
     }
 
     pub fn has_job_label(&self) -> bool {
-        self.metadata.labels.as_ref().is_some_and(|labels| labels.contains_key(JOB_ID_LABEL))
+        self.job_label().is_some()
+    }
+
+    pub fn job_label(&self) -> Option<&String> {
+        self.metadata.labels.as_ref()?.get(JOB_ID_LABEL)
+    }
+
+    /// The names of its persistent volume claims.
+    pub fn claims(&self) -> impl Iterator<Item = String> {
+        self.spec.volumes.iter().flatten().filter_map(|volume| match &volume.persistent_volume_claim {
+            Some(claim) => Some(claim.claim_name.clone()),
+            None => volume.ephemeral.as_ref().map(|_| format!("{}-{}", self.name, volume.name)),
+        })
+    }
+
+    /// The names of all resources that it asks for.
+    pub fn resources(&self) -> BTreeSet<&str> {
+        let containers = self.spec.init_containers.iter().flatten().chain(&self.spec.containers);
+        let all = containers.flat_map(|it| &it.resources).chain(&self.spec.resources);
+        all.flat_map(|it| it.limits.iter().chain(&it.requests)).flatten().map(|(name, _)| name.as_str()).collect()
     }
 
     /// The highest among its containers. `None`: it has not ended.
@@ -82,8 +103,22 @@ impl Pod {
         self.metadata.owner_references.iter().flatten().find(|it| it.api_version == "batch/v1" && it.kind == "Job")
     }
 
-    /// The most that it uses at a time, in thousandths. Init containers run in turn, beside the sidecars before them.
+    /// The most that it uses at a time, in thousandths.
     pub fn need(&self, resource: &str) -> Result<u128> {
+        self.peak(resource, |it| [&it.limits, &it.requests])
+    }
+
+    /// What the kubelet sets aside for it, in thousandths.
+    pub fn request(&self, resource: &str) -> u128 {
+        self.peak(resource, |it| [&it.requests, &it.limits]).unwrap_or(0)
+    }
+
+    /// Init containers run in turn, beside the sidecars before them. The first of `lists` with the resource counts.
+    fn peak(&self, resource: &str, lists: Lists) -> Result<u128> {
+        let amount = |of: &Option<ResourceRequirements>, name: &str| {
+            let found = of.iter().flat_map(lists).flatten().find_map(|list| list.get(name));
+            found.map_or(Ok(0), |quantity| thousandths(&quantity.0))
+        };
         let (mut running, mut peak) = (0, amount(&self.spec.resources, resource)?);
         for container in self.spec.init_containers.iter().flatten() {
             let own = amount(&container.resources, resource)?;
@@ -114,8 +149,4 @@ impl Pod {
     }
 }
 
-/// The limit, or else the request.
-fn amount(resources: &Option<ResourceRequirements>, name: &str) -> Result<u128> {
-    let mut lists = resources.iter().flat_map(|it| it.limits.iter().chain(&it.requests));
-    lists.find_map(|list| list.get(name)).map_or(Ok(0), |quantity| thousandths(&quantity.0))
-}
+type Lists = fn(&ResourceRequirements) -> [&Option<BTreeMap<String, Quantity>>; 2];

@@ -2,33 +2,29 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
-use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 
 use anyhow::Result;
-use k8s_openapi::jiff::Timestamp;
 use muster_dialect::hostlist;
-use serde_json::json;
 use tokio::sync::OnceCell;
 
 use crate::action::{self, Action};
-use crate::description::{Description, describe};
-use crate::gang;
 use crate::kubernetes::Kubernetes;
-use crate::muster::{ExternalJob, JobRecord, Muster, Refused};
+use crate::muster::{ExternalJob, JobRecord, Muster};
 use crate::nodes::Nodes;
 use crate::options::Options;
 use crate::pod::Pod;
 
 /// The reason in the condition of a pod that got no job.
-const REFUSED: &str = "Refused";
-/// Such a pod is tried again after this time: the limits and nodes of the cluster change.
-const RETRY_S: u64 = 30;
+pub const REFUSED: &str = "Refused";
 
-struct Round<'a> {
-    options: &'a Options,
-    muster: &'a Muster,
-    kubernetes: &'a Kubernetes,
-    pods: BTreeMap<String, Pod>,
+/// That of a pod that has a job, or gets one at once.
+const QUEUED: &str = "Queued";
+
+pub struct Round<'a> {
+    pub options: &'a Options,
+    pub muster: &'a Muster,
+    pub kubernetes: &'a Kubernetes,
+    pub pods: BTreeMap<String, Pod>,
     /// Read only if a pod waits.
     nodes: OnceCell<Nodes>,
 }
@@ -36,7 +32,8 @@ struct Round<'a> {
 pub async fn run(options: &Options, muster: &Muster, kubernetes: &Kubernetes) -> Result<()> {
     // In this order, a pod that a job names is either in the list or gone.
     let jobs = muster.jobs(&kubernetes.identity).await?;
-    let round = Round { options, muster, kubernetes, pods: kubernetes.pods().await?, nodes: OnceCell::new() };
+    let named: Vec<&String> = jobs.iter().flat_map(|(_, record)| &record.pod_uids).collect();
+    let round = Round { options, muster, kubernetes, pods: kubernetes.pods(&named).await?, nodes: OnceCell::new() };
     let mut unclaimed: BTreeMap<&String, &Pod> = round.pods.iter().collect();
     for (job, record) in &jobs {
         // A second job for the same pods finds none, and is cancelled.
@@ -59,13 +56,15 @@ pub fn report(subject: impl Display, error: &anyhow::Error) {
 
 impl Round<'_> {
     async fn advance(&self, job: &ExternalJob, record: &JobRecord, pods: &[&Pod]) -> Result<()> {
-        match action::next(job, pods, record.pod_uids.len()) {
+        match action::next(job, record, pods) {
             Action::None => Ok(()),
             Action::Wait => self.wait(job, record, pods).await,
             Action::Bind => self.bind(job, record, pods).await,
-            Action::Cancel => self.cancel(job, "its pods were deleted, or have started without it").await,
+            Action::Cancel => {
+                self.withdraw(job, record, pods, QUEUED, "its pods were deleted, or have started without it").await
+            }
             Action::DeletePods => {
-                self.delete(pods, &format!("job {} is {}", job.job_id, job.state.join("+"))).await;
+                self.end_pods(job, record, pods).await;
                 Ok(())
             }
             Action::Release(exit_code) => {
@@ -88,16 +87,26 @@ impl Round<'_> {
     /// A binding cannot be undone, so all of them are tried before the first is made.
     async fn bind(&self, job: &ExternalJob, record: &JobRecord, pods: &[&Pod]) -> Result<()> {
         let nodes = self.nodes().await?;
-        let mut places = job.nodes.iter().flat_map(|node| std::iter::repeat_n(&node.name, node.tasks));
-        let unbound = pods.iter().map(|pod| (pod, places.next())).filter(|(pod, _)| !pod.is_bound());
-        let targets: Option<Vec<_>> =
-            unbound.map(|(pod, name)| Some((pod, nodes.target(name?, pod, record)?))).collect();
-        let Some(targets) = targets else { return self.cancel(job, "its nodes cannot take its pods").await };
+        let placed =
+            record.pod_uids.iter().zip(job.places()).filter_map(|(uid, name)| Some((self.pods.get(uid)?, name)));
+        let mut targets: Vec<(&Pod, &str)> = Vec::new();
+        for (pod, name) in placed.filter(|(pod, _)| !pod.is_bound() && pod.is_active()) {
+            let Some(node) = nodes.target(name, pod, record) else {
+                return self.withdraw(job, record, pods, QUEUED, &format!("{name} cannot take its pods")).await;
+            };
+            targets.push((pod, node));
+            let there = self.pods.values().filter(|it| it.spec.node_name.as_deref() == Some(node) && !it.is_over());
+            let all: Vec<&Pod> =
+                there.chain(targets.iter().filter(|(_, to)| *to == node).map(|(pod, _)| *pod)).collect();
+            if let Some(resource) = nodes.lack(name, &all) {
+                return self.withdraw(job, record, pods, REFUSED, &format!("{name} has too little {resource}")).await;
+            }
+        }
         self.label(job, pods).await?;
         for (pod, node) in &targets {
             match self.kubernetes.bind(pod, node, true).await {
                 Err(kube::Error::Api(status)) if matches!(status.code, 400 | 403 | 422) => {
-                    return self.cancel(job, &status.message).await;
+                    return self.withdraw(job, record, pods, REFUSED, &status.message).await;
                 }
                 result => result?,
             }
@@ -109,64 +118,41 @@ impl Round<'_> {
         Ok(())
     }
 
-    async fn on_unclaimed(&self, mut pods: BTreeMap<&String, &Pod>) -> Result<()> {
-        // Another bridge may have submitted a job between the two lists.
-        let jobs = self.muster.jobs(&self.kubernetes.identity).await?;
-        for uid in jobs.iter().flat_map(|(_, record)| &record.pod_uids) {
-            pods.remove(uid);
-        }
-        let (orphans, new): (Vec<&Pod>, Vec<&Pod>) = pods.into_values().partition(|pod| pod.has_job_label());
-        self.delete(&orphans, "its job has left the queue").await;
-        let gangs = gang::gangs(new.into_iter().filter(|pod| !pod.is_bound() && !pod.is_gated()));
-        for gang in gangs.iter().filter(|gang| !was_just_refused(gang[0])) {
-            if let Err(why) = self.enqueue(gang).await {
-                report(gang[0], &why);
-            }
-        }
-        Ok(())
-    }
-
-    async fn enqueue(&self, gang: &[&Pod]) -> Result<()> {
-        let owner = self.kubernetes.job_of(gang[0]).await?;
-        if owner.as_ref().is_some_and(|job| gang::missing(job, gang[0], self.pods.values()) > 0) {
-            return self.explain_wait(gang, "its Job has not created all pods").await;
-        }
-        let workload = owner.as_ref().map_or(&gang[0].metadata, |job| &job.metadata);
-        let namespace = self.kubernetes.namespace_of(gang[0]).await?;
-        let why = match describe(gang, workload, &namespace.metadata, self.options) {
-            Err(why) => format!("{why:#}"),
-            Ok(description) => match self.submit(gang, description).await {
-                Ok(()) => return Ok(()),
-                Err(why) => why.downcast::<Refused>()?.0,
-            },
-        };
-        for pod in gang {
-            self.kubernetes.explain(pod, REFUSED, &why).await?;
-        }
-        Ok(())
-    }
-
-    async fn submit(&self, gang: &[&Pod], Description { mut job, shares_gpu_nodes }: Description) -> Result<()> {
-        let pod_uids = gang.iter().map(|pod| pod.uid.clone()).collect();
-        let record = JobRecord { bridge: self.kubernetes.identity.clone(), pod_uids, shares_gpu_nodes };
-        job["admin_comment"] = serde_json::to_string(&record)?.into();
-        job["excluded_nodes"] = json!([hostlist::fold_sorted(&self.nodes().await?.excluded(gang, &record))]);
-        // A refusal changes the pod's version, so the next try does not get the stored answer.
-        let content = (job.to_string(), &gang[0].metadata.resource_version);
-        let job_id = self.muster.submit(job, BuildHasherDefault::<DefaultHasher>::new().hash_one(content)).await?;
-        eprintln!("submitted job {job_id} for {}, pods: {}", gang[0], gang.len());
-        Ok(())
-    }
-
-    async fn cancel(&self, job: &ExternalJob, why: &str) -> Result<()> {
+    /// Cancels the job. Its pods that are not bound leave it first, so they stay, and get a new job.
+    async fn withdraw(
+        &self,
+        job: &ExternalJob,
+        record: &JobRecord,
+        pods: &[&Pod],
+        reason: &str,
+        why: &str,
+    ) -> Result<()> {
         eprintln!("cancelling job {}: {why}", job.job_id);
+        let mut record = JobRecord { is_withdrawn: true, ..record.clone() };
+        for pod in pods.iter().filter(|pod| !pod.is_bound() && pod.is_active()) {
+            // This fails if the pod was bound meanwhile.
+            self.kubernetes.explain(pod, reason, &format!("job {} was cancelled: {why}", job.job_id)).await?;
+            record.pod_uids.retain(|uid| *uid != pod.uid);
+        }
+        self.muster.store(job, &record).await?;
         self.muster.cancel(job).await
     }
 
+    /// After a disruption, a Job of Kubernetes creates its pods again. After `scancel` or a time limit it must not.
+    async fn end_pods(&self, job: &ExternalJob, record: &JobRecord, pods: &[&Pod]) {
+        let is_disrupted = action::is_disrupted(job, record);
+        if let Some(pod) = pods.iter().find(|pod| pod.is_active() && !is_disrupted)
+            && let Err(error) = self.kubernetes.suspend_job_of(pod).await
+        {
+            report(format!("suspending the Job of {pod}"), &error);
+        }
+        self.delete(pods, &format!("job {} is {}", job.job_id, job.state.join("+")), is_disrupted).await;
+    }
+
     /// A pod that cannot be deleted does not keep the others alive.
-    async fn delete(&self, pods: &[&Pod], why: &str) {
+    pub async fn delete(&self, pods: &[&Pod], why: &str, is_disrupted: bool) {
         for pod in pods.iter().filter(|pod| pod.is_active()) {
-            match self.kubernetes.delete(pod).await {
+            match self.kubernetes.delete(pod, is_disrupted.then_some(why)).await {
                 Ok(()) => eprintln!("deleting {pod}: {why}"),
                 Err(error) => report(pod, &error),
             }
@@ -175,28 +161,23 @@ impl Round<'_> {
 
     async fn label(&self, job: &ExternalJob, pods: &[&Pod]) -> Result<()> {
         for pod in pods.iter().filter(|pod| !pod.has_job_label()) {
-            self.kubernetes.label(pod, job.job_id).await?;
+            self.kubernetes.label(pod, Some(job.job_id)).await?;
         }
         Ok(())
     }
 
-    async fn explain_wait(&self, pods: &[&Pod], message: &str) -> Result<()> {
+    pub async fn explain_wait(&self, pods: &[&Pod], message: &str) -> Result<()> {
         for pod in pods {
             if pod.scheduling_condition().and_then(|it| it.message.as_deref()) != Some(message) {
-                self.kubernetes.explain(pod, "Queued", message).await?;
+                self.kubernetes.explain(pod, QUEUED, message).await?;
             }
         }
         Ok(())
     }
 
-    async fn nodes(&self) -> Result<&Nodes> {
-        let read = async || Ok(Nodes::new(self.muster.nodes().await?, self.kubernetes.nodes().await?));
+    pub async fn nodes(&self) -> Result<&Nodes> {
+        let read =
+            async || Ok(Nodes::new(self.muster.nodes().await?, self.kubernetes.nodes(), self.kubernetes.other_pods()));
         self.nodes.get_or_try_init(read).await
     }
-}
-
-fn was_just_refused(pod: &Pod) -> bool {
-    let refusal = pod.scheduling_condition().filter(|it| it.reason.as_deref() == Some(REFUSED));
-    let time = refusal.and_then(|it| it.last_probe_time.as_ref());
-    time.is_some_and(|time| time.0.as_second().abs_diff(Timestamp::now().as_second()) < RETRY_S)
 }

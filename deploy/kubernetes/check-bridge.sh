@@ -162,6 +162,49 @@ check_ends() {
   scontrol update partition=debug state=up
 }
 
+# pair NAME COMMAND [FILTER]: a Job of two pods that share the node. FILTER of jq changes the Job.
+pair() {
+  pod_json "$1" 0 "$2" exclusive=false |
+    jq '{apiVersion: "batch/v1", kind: "Job", metadata, spec: {parallelism: 2, completions: 2, backoffLimit: 0, template: {spec}}}' |
+    jq "${3:-.}" | kubectl create -f -
+}
+await_running() { await 60 'Running Running' kubectl get pods -l "job-name=$1" -o 'jsonpath={.items[?(@.status.phase!="Failed")].status.phase}'; }
+
+check_pods_that_stay() {
+  local forever='trap exit TERM; sleep 900 & wait' first
+  step "a pod whose job starts on a node that cannot take it gets a new job"
+  kill_bridge; scontrol update partition=debug state=down; start_bridge
+  pod patient 0 true; await_message patient 'job * is pending: *'
+  kill_bridge; kubectl cordon kube; scontrol update partition=debug state=up; await_queued patient RUNNING
+  start_bridge; await_record patient 'CANCELLED*'; kubectl uncordon kube
+  await 60 Succeeded kubectl get pod patient -o 'jsonpath={.status.phase}'
+
+  step "a preempted Job that ignores disruptions comes back, and a cancelled one is suspended"
+  pair trainer "$forever" '.spec.podFailurePolicy.rules = [{action: "Ignore", onPodConditions: [{type: "DisruptionTarget"}]}]'
+  await_running trainer
+  sbatch -W -p urgent --exclusive -o /dev/null --wrap true
+  await_running trainer
+  scancel -n trainer
+  await 30 true kubectl get job trainer -o 'jsonpath={.spec.suspend}'
+  await_queued trainer ''
+
+  step "the replacement of a pod takes its place in the running job"
+  pair ranks "$forever" '.spec.backoffLimit = 3'; await_running ranks
+  first=$(squeue -hn ranks -o %i)
+  kubectl delete "$(kubectl get pods -l job-name=ranks -o name | head -n 1)"; await_running ranks
+  expect "$first" "$(squeue -hn ranks -o %i)"
+  kubectl delete job ranks; await_queued ranks ''
+
+  step "what the kubelet could not start is refused"
+  pod_json sliced 0 true | jq '.spec.containers[0].resources.limits["nvidia.com/mig-1g.5gb"] = "1"' | kubectl create -f -
+  pod_json sharing 0 true exclusive=false | jq '.spec.containers[0].resources.limits["rdma/hca"] = "1"' | kubectl create -f -
+  pod_json claiming 0 true | jq '.spec.volumes += [{name: "data", persistentVolumeClaim: {claimName: "data"}}]' | kubectl create -f -
+  await_message sliced 'no node has enough nvidia.com/mig-1g.5gb'
+  await_message sharing 'rdma/hca is not counted*'
+  await_message claiming 'the claim data has no volume*'
+  kubectl delete pod sliced sharing claiming
+}
+
 check_silent_kubelet() {
   step "a Job on two nodes keeps them while one kubelet is silent"
   kubectl create -f - <<<'{"apiVersion": "v1", "kind": "Node", "metadata": {"name": "n2"}}'
@@ -194,5 +237,6 @@ check_bridge() {
   await_record overdue TIMEOUT
   await 30 '' squeue -h
   await 30 '*daemon|[1-9]*' sshare -anPo user,rawusage
+  check_pods_that_stay
   check_silent_kubelet
 }
