@@ -35,6 +35,10 @@ service:
   # The address of each Service, as in the SlurmctldHost lines. If the list is empty, Kubernetes chooses them.
   addresses: []
   annotations: {}
+  # More annotations for the Service of one controller, such as its address: {"0": {metallb.io/loadBalancerIPs: 192.0.2.10}}
+  annotationsByNumber: {}
+  # Cluster would hide the addresses of nodes from the controllers.
+  externalTrafficPolicy: Local
 
 # Each controller has a volume of its own. Its sync time is the time of a submit: choose local SSDs.
 storage:
@@ -59,6 +63,7 @@ tolerations: []
 #       replicas: 4    # leave it out if `kubectl scale` or an autoscaler sets the number
 #       conf: CPUs=8 RealMemory=30000 Features=cpu
 #       resources: {limits: {cpu: 8, memory: 32Gi}}
+# At a pod's memory limit the kernel may kill all its jobs: see "Compute nodes in Kubernetes" in docs/operating/install.md.
 nodeSets: {}
 # A Secret with the line of `muster token create node --ttl UNLIMITED` under the name token. The pods wait for it.
 nodeTokenSecret: ""
