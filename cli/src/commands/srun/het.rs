@@ -64,6 +64,10 @@ fn assign(lines: &[Parsed], size: usize, mut next: usize) -> Result<Vec<(usize, 
             named.map(|text| ArraySpec::parse(text, COMPONENTS_MAX).map_err(|_| invalid(text))).transpose()?;
         let offsets = offsets.map_or(vec![next], |it| it.ids.into_iter().map(|id| id as usize).collect());
         if let Some(highest) = offsets.iter().max().filter(|highest| **highest > last) {
+            if offsets.len() == 1 && lines.len() == 1 {
+                let text = "Requested het-group offset exceeds highest hetjob index";
+                return Err(OptionError::Refused(format!("{text} ({highest} > {last})")));
+            }
             let text = format!("Attempt to run a job step with het group value of {highest}");
             return Err(OptionError::Refused(format!("{text}, but the job allocation has maximum value of {last}")));
         }

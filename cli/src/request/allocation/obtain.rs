@@ -46,6 +46,7 @@ pub(crate) async fn obtain(
     reporter: Reporter,
 ) -> Result<Granted, Denied> {
     let partitions = job.policy.partitions.clone();
+    let is_heterogeneous = !components.is_empty();
     let submitted = match submit(client, job, components).await {
         Ok(submitted) => submitted,
         Err(error) => {
@@ -61,7 +62,7 @@ pub(crate) async fn obtain(
     let waiting =
         Waiting { client, submitted: &submitted, reporter, immediate, is_now_or_never, began: Instant::now() };
     tokio::select! {
-        outcome = waiting.started() => outcome,
+        outcome = waiting.started(is_heterogeneous) => outcome,
         signal = signals.deadly() => Err(waiting.interrupted(signal).await),
     }
 }
@@ -75,14 +76,18 @@ async fn submit(client: &Client, job: JobSpec, components: Vec<JobSpec>) -> Resu
 }
 
 impl Waiting<'_> {
-    async fn started(&self) -> Result<Granted, Denied> {
+    /// In Slurm a heterogeneous job always waits first, and wrappers expect the lines about that.
+    async fn started(&self, is_heterogeneous: bool) -> Result<Granted, Denied> {
         let mut told = false;
         let mut patience_ms = AT_ONCE_MS;
         loop {
             let now = self.ask(patience_ms).await?;
             match stage(&now) {
                 Stage::Runs => {
-                    if told {
+                    if is_heterogeneous && !told {
+                        self.announce(&now);
+                    }
+                    if told || is_heterogeneous {
                         self.reporter.info(&format!("job {} has been allocated resources", self.submitted.job_id));
                     }
                     return Ok(self.granted(now));
