@@ -112,8 +112,8 @@ impl Figures {
         }
         let refused: Vec<_> =
             self.refused.iter().map(|(why, count)| ("why", (*why).to_owned(), *count as f64)).collect();
-        let help = "Refusals: credential, garbage (invalid message), busy (too many at once), budget (the user's limit), \
-                    replica_frame (from another cluster or generation).";
+        let help = "Refusals: credential, token_key (those of them for which no key is known), garbage (invalid message), \
+                    busy (too many at once), budget (the user's limit), replica_frame (from another cluster or generation).";
         page.labelled("muster_refused", help, MetricType::Counter, &refused)?;
         page.counter("muster_stale_reports", "Late reports of nodes.", self.stale_reports)?;
         page.counter("muster_resumed_sessions", "Sessions of nodes that needed no log entry.", self.resumed_sessions)?;
