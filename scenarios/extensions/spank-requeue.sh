@@ -21,13 +21,13 @@ static int note(void *spank, char *path, char *where) {
 int slurm_spank_job_prolog(void *spank, int count, char **words) { return note(spank, words[0], "prolog"); }
 int slurm_spank_task_init(void *spank, int count, char **words) { return note(spank, words[0], "task"); }
 C
-plugstack "required $BIN/count.so $RECORDS/trace"
-: >"$RECORDS/trace"
+install -m 666 /dev/null "$RECORDS/counts"
+plugstack "required $BIN/count.so $RECORDS/counts"
 
 submit alice --requeue --wrap 'sleep 100'
-await 20 '*task=0' cat "$RECORDS/trace"
+await 20 '*task=0' cat "$RECORDS/counts"
 must scontrol requeue "$JOB"
 await_state "$JOB" PENDING
 must scontrol update "JobId=$JOB" StartTime=now
-await 20 '*task=1' cat "$RECORDS/trace"
-expect "prolog=0 task=0 prolog=1 task=1" "$(xargs <"$RECORDS/trace")"
+await 20 '*task=1' cat "$RECORDS/counts"
+expect "prolog=0 task=0 prolog=1 task=1" "$(xargs <"$RECORDS/counts")"

@@ -90,11 +90,13 @@ start_controllers() {
   until_true 60 "the controllers" do_all_vote || exit 1
 }
 
-# expect_listings FORMAT: the recorded ones. The script FORMAT/corrections.sed has the results that were wrong then.
+# expect_listings FORMAT: the recorded ones. The script FORMAT/corrections.sed has the results that were wrong then,
+# and the one beside this file those of all formats.
 expect_listings() {
   local corrections=$FORMATS/$1/corrections.sed
   [ -e "$corrections" ] || corrections=/dev/null
-  expect '' "$(diff <(sed -E -f "$corrections" "$FORMATS/$1/listings") <("list_format_${1//-/_}") | head -n 9)" \
+  expect '' "$(diff <(sed -E -f "$corrections" "$FORMATS/$1/listings" | sed -E -f "$FORMATS/corrections.sed") \
+    <("list_format_${1//-/_}") | head -n 9)" \
     "differences from the recorded listings"
 }
 
