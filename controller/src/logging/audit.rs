@@ -61,11 +61,11 @@ fn log(row: &AuditRow) {
             address = filled(origin.address).map(tracing::field::display),
             action = %row.action,
             job = filled(row.job_list()).map(tracing::field::display),
-            // Slurm's name, for `grep JobId=12`.
-    JobId = filled(row.job_list()).map(tracing::field::display),
     outcome = %row.outcome(),
             why = row.why(|error| SlurmError::new(error).text()),
             detail = filled(row.detail.clone()),
+            // Slurm's name, for `grep JobId=12`.
+    JobId = filled(row.job_list()).map(tracing::field::display),
             "audit"
         );
 }
