@@ -139,6 +139,8 @@ pub(crate) const OTHERS: &[Field<Step>] = &[
     name("TresPerStep", "", |s| match gres(&s.spec.tres_per_step) {
         _ if !StepId(s.spec.step_id).is_normal() => Value::Absent,
         Value::Text(more) => made(format!("cpu:{},{more}", s.spec.ntasks * s.spec.cpus_per_task.max(1))),
+        // Slurm notes the CPUs only of a step with generic resources.
+        _ if s.spec.tres_per_node.is_empty() && !s.spec.tres_per_task.contains("gres") => Value::Absent,
         _ => made(format!("cpu:{}", s.spec.ntasks * s.spec.cpus_per_task.max(1))),
     }),
     name("ResvPorts", "", |s| made(s.spec.ports_text())).or("(null)").json("reserved_ports", Text),
