@@ -3,7 +3,7 @@
 # With SWEEP_ANSWERS=FILE, it writes the answers of all cases, or of those of SWEEP_SUBJECTS, into that file.
 # It takes a minute.
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/rest.sh"
+. "$(dirname "$0")/../lib/rest.sh"
 need python3
 start_site sweep AuthAltTypes=auth/jwt "AuthAltParameters=jwt_key=$KEY" SlurmctldParameters=muster_rest_port=6830
 sweep() { SWEEP_URL=$URL python3 -B "$SCENARIOS/sweep/sweep.py" "$@"; }

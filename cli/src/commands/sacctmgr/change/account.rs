@@ -101,7 +101,8 @@ fn delete_associations(session: &Session, conditions: &Conditions) -> Result<(),
     let of_others: Vec<AssociationRow> = rows.iter().filter(|row| !accounts.contains(&row.account)).cloned().collect();
     let of_whole =
         accounts.iter().flat_map(|name| directory.members(name)).map(|member| AssociationRow::clone(&member.row));
-    let rows: Vec<AssociationRow> = of_whole.chain(of_others.iter().cloned()).collect();
+    let own = rows.iter().filter(|row| row.user.is_empty()).cloned();
+    let rows: Vec<AssociationRow> = own.chain(of_whole).chain(of_others.iter().cloned()).collect();
     let whole =
         Some(AssociationFilter { accounts, ..AssociationFilter::default() }).filter(|it| !it.accounts.is_empty());
     let single = members::filters(&directory, &of_others).into_iter().map(Change::DeleteUsers);
