@@ -9,9 +9,9 @@ use crate::figures::{Group, Power, Report, Waits};
 /// Groups of each kind that are shown: those with the most jobs.
 const GROUPS_MAX: usize = 12;
 
-/// Lines for a terminal: the settings, and the waits of each group.
+/// Lines for a terminal: the conclusion, the settings, and the waits of each group.
 pub fn table(report: &Report) -> String {
-    let mut text = format!("{} jobs", report.jobs);
+    let mut text = format!("{}\n{} jobs", conclusion(report), report.jobs);
     if report.left_out > 0 {
         let _ = write!(text, ", and {} that never ran or are not complete", report.left_out);
     }
@@ -51,6 +51,29 @@ pub fn table(report: &Report) -> String {
     text
 }
 
+/// A setting that leaves jobs out has short waits for the wrong reason. So it is best only if all others leave out as many.
+fn conclusion(report: &Report) -> String {
+    let Some(all) = report.groups.iter().find(|group| group.kind == "all") else { return String::new() };
+    let never = |waits: &Waits| report.jobs.saturating_sub(waits.jobs);
+    let mean = |waits: &Waits| short(waits.mean_s as u64);
+    let best = all.waits.iter().enumerate().min_by_key(|(_, waits)| (never(waits), waits.mean_s as u64));
+    let mut text = match (best, &all.waits[..]) {
+        (None, _) => return String::new(),
+        (Some((_, best)), _) if best.jobs == 0 => "No job could start.\n".to_owned(),
+        (_, [only]) => format!("Jobs wait {} on average, and {} at the longest.\n", mean(only), short(only.longest_s)),
+        (Some((0, first)), _) => {
+            format!("No change is better than (1), in which jobs wait {} on average.\n", mean(first))
+        }
+        (Some((at, best)), waits) => {
+            format!("({}) is best: jobs wait {} on average, against {} in (1).\n", at + 1, mean(best), mean(&waits[0]))
+        }
+    };
+    for (at, waits) in all.waits.iter().enumerate().filter(|(_, waits)| never(waits) != 0) {
+        let _ = writeln!(text, "In ({}), {} of the jobs never start. The waits leave them out.", at + 1, never(waits));
+    }
+    text
+}
+
 /// In the order of their names.
 fn largest<'r>(report: &'r Report, kind: &str) -> Vec<&'r Group> {
     let mut groups: Vec<(usize, &Group)> =
@@ -67,15 +90,16 @@ fn name(group: &Group) -> String {
 }
 
 fn row(name: String, at: usize, waits: &Waits) -> [String; 9] {
+    let if_any = |text: String| if waits.jobs == 0 { "-".to_owned() } else { text };
     [
         name,
         format!("({})", at + 1),
         waits.jobs.to_string(),
-        short(waits.mean_s as u64),
-        short(waits.median_s),
-        short(waits.p95_s),
-        short(waits.longest_s),
-        format!("{:.1}", waits.slowdown),
+        if_any(short(waits.mean_s as u64)),
+        if_any(short(waits.median_s)),
+        if_any(short(waits.p95_s)),
+        if_any(short(waits.longest_s)),
+        if_any(format!("{:.1}", waits.slowdown)),
         waits.starved.to_string(),
     ]
 }
