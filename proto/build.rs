@@ -22,6 +22,7 @@ fn main() {
         "durable/joining.proto",
         "durable/import.proto",
         "durable/power.proto",
+        "durable/profile.proto",
         "durable/program.proto",
         "durable/record.proto",
         "durable/reservation.proto",
@@ -70,6 +71,12 @@ fn main() {
         .boxed(".muster.durable.NodeRow.energy")
         .boxed(".muster.durable.Attempt.asked_size")
         .boxed(".muster.durable.Attempt.interruption")
+        .boxed(".muster.durable.Attempt.profile")
+        .boxed(".muster.durable.Attempt.launch_error")
+        .boxed(".muster.durable.Attempt.idle_gpus")
+        .boxed(".muster.durable.RecordReleased.profile")
+        .boxed(".muster.durable.StepProgress.first_failure")
+        .boxed(".muster.durable.StepExit.first_failure")
         .boxed(".muster.durable.JobRow.recovery")
         .boxed(".muster.durable.NodeRow.fault_record")
         .boxed(".muster.durable.OutboxRow.interruption")

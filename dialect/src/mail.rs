@@ -12,6 +12,8 @@ pub const STAGE_OUT: u32 = 1 << 8;
 /// A mail for each task, not for the array as a whole.
 pub const ARRAY_TASKS: u32 = 1 << 9;
 pub const INVALID_DEPEND: u32 = 1 << 10;
+/// The site's warning about idle GPUs. No `--mail-type` asks for it.
+pub const IDLE_GPUS: u32 = 1 << 30;
 /// The value of `ALL`: all events that happen only once.
 pub const ALL: u32 = BEGIN | END | FAIL | REQUEUE | STAGE_OUT | INVALID_DEPEND;
 

@@ -142,6 +142,7 @@ impl RowConverter {
             sluid: old.uid,
             user: job.map_or(0, |job| job.user),
             interruption: None,
+            warning: String::new(),
         }
     }
 
@@ -300,7 +301,14 @@ mod tests {
         let facts = MailFacts { event: mail::FAIL, wait_status: 0x0500, seconds: 8, ..MailFacts::default() };
         assert_eq!(
             converter.mail(old),
-            OutboxRow { id: 3, facts: Some(facts), text: "alice".into(), sluid: 7, user: 1_001, interruption: None }
+            OutboxRow {
+                id: 3,
+                facts: Some(facts),
+                text: "alice".into(),
+                sluid: 7,
+                user: 1_001,
+                ..OutboxRow::default()
+            }
         );
     }
 

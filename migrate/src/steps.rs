@@ -65,7 +65,7 @@ fn usage(nodes: &[old::StepNode]) -> Usage {
         let task = part.task_ids.first().copied().unwrap_or(0);
         let measures = amounts.into_iter().map(|(kind, amount)| of_task(kind, amount, task, at)).collect();
         let (user_us, system_us, out_of_memory) = (used.user_us, used.system_us, used.out_of_memory);
-        add_usage(&mut sum, &Usage { user_us, system_us, out_of_memory, measures, energy: None });
+        add_usage(&mut sum, &Usage { user_us, system_us, out_of_memory, measures, ..Usage::default() });
     }
     sum
 }

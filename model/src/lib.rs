@@ -16,5 +16,6 @@ pub mod energy;
 pub mod inventory;
 pub mod placement;
 pub mod policy;
+pub mod profile;
 pub mod resources;
 pub mod sched;

@@ -17,6 +17,7 @@
 
 mod api;
 mod broadcast;
+mod file_reading;
 mod hooks;
 mod job_user;
 mod job_variables;
@@ -37,6 +38,7 @@ pub mod step_protocol;
 pub mod supervisors;
 
 pub use broadcast::copy_as_user;
+pub use file_reading::read_as_user;
 pub use hooks::{Hooks, NodePlugins, host_plugins};
 pub use host::Load;
 pub use job_user::JobUser;

@@ -6,7 +6,7 @@ use std::ffi::OsString;
 use std::path::Path;
 use std::process::ExitCode;
 
-use muster_noded::{copy_as_user, host_plugins, supervise};
+use muster_noded::{copy_as_user, host_plugins, read_as_user, supervise};
 
 fn main() -> ExitCode {
     if let Err(e) = muster_channel::close_on_exec() {
@@ -18,6 +18,7 @@ fn main() -> ExitCode {
     let code = match arguments.get(1).and_then(|first| first.to_str()) {
         Some("stepd") if arguments.len() == 3 => supervise(Path::new(&arguments[2])),
         Some("copy-as-user") => copy_as_user(&arguments[2..]),
+        Some("read-as-user") => read_as_user(),
         Some("spank") if arguments.len() == 5 => host_plugins([2, 3, 4].map(|at| arguments[at].display().to_string())),
         Some("pam") => daemon::pam(),
         Some("sackd") => daemon::sackd(&arguments[2..]),

@@ -20,6 +20,7 @@ pub mod join_token;
 mod license;
 pub mod measures;
 pub mod mpi;
+pub mod profile;
 
 mod audit;
 mod job_text;

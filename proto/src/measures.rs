@@ -23,7 +23,13 @@ pub fn add_usage(sum: &mut Usage, more: &Usage) {
     sum.system_us = sum.system_us.saturating_add(more.system_us);
     sum.out_of_memory |= more.out_of_memory;
     sum.energy = Energy::sum([sum.energy, more.energy]);
-    more.measures.iter().for_each(|measure| add_measure(&mut sum.measures, measure));
+    more.measures.iter().chain(&more.gpu_measures).for_each(|measure| add_measure(&mut sum.measures, measure));
+}
+
+/// The processor time of a step on a node. Without cgroups, only its measures include the tasks that still run.
+pub fn cpu_ms(usage: &Usage) -> u64 {
+    let of_tasks = usage.measures.iter().find(|it| it.kind() == Kind::CpuMs).map_or(0, |it| it.total);
+    of_tasks.max(usage.user_us.saturating_add(usage.system_us) / 1_000)
 }
 
 /// Adds one quantity of other tasks. Unknown kinds are left out, so the list stays short whatever a node reports.

@@ -13,3 +13,11 @@ impl fmt::Display for TaskRange {
         }
     }
 }
+
+impl TaskRange {
+    /// The number of its tasks.
+    #[must_use]
+    pub fn count(&self) -> u64 {
+        self.last.checked_sub(self.first).map_or(0, |width| u64::from(width / self.step.max(1)) + 1)
+    }
+}

@@ -1,4 +1,4 @@
-/* Stands in for NVML and for ROCm SMI in gpu-autodetect.sh, gpu-faults.sh and energy.sh.
+/* Stands in for NVML and for ROCm SMI in the scenarios that have GPUs with a driver.
  * NVML: four GPUs, listed against the order of their PCI buses. A handle is the bus. Buses 1 and 3 are linked, and bus 4
  * has two MIG devices, with the handles 101 and 102. ROCm SMI: two GPUs. */
 #include <stdint.h>
@@ -49,9 +49,28 @@ int nvmlEventSetWait_v2(void *set, event *found, unsigned wait_ms) {
   *found = (event){.gpu = 3, .type = 8, .data = xid};
   return OK;
 }
+
+/* The file /run/scenario/load-MINOR has the load of a GPU in percent, and its used memory in MiB. Without the file the GPU
+ * has no such counters. NVML then answers NOT_SUPPORTED, as for a GPU with MIG. AMD SMI reports success, with all bits set. */
+static int load(unsigned minor, unsigned *percent, uint64_t *used) {
+  char path[32];
+  unsigned mib = 0;
+  snprintf(path, sizeof path, "/run/scenario/load-%u", minor);
+  FILE *file = fopen(path, "r");
+  if (!file) return NOT_SUPPORTED;
+  int found = fscanf(file, "%u %u", percent, &mib);
+  fclose(file);
+  *used = (uint64_t)mib << 20;
+  return found == 2 ? OK : NOT_FOUND;
+}
+static const uint64_t CAPACITY = 40ull << 30;
+int nvmlDeviceGetUtilizationRates(device gpu, unsigned rates[2]) { uint64_t used; return load(4 - gpu, rates, &used); }
 int nvmlDeviceGetMemoryInfo(device gpu, uint64_t bytes[3]) {
+  unsigned percent;
   while (!access("/run/scenario/driver-hangs", F_OK)) usleep(100000);
-  return gpu == 3 && !access("/run/scenario/lost", F_OK) ? GPU_IS_LOST : OK;
+  if (gpu == 3 && !access("/run/scenario/lost", F_OK)) return GPU_IS_LOST;
+  bytes[0] = CAPACITY;
+  return load(4 - gpu, &percent, &bytes[2]);
 }
 
 int rsmi_init(uint64_t flags) { return OK; }
@@ -86,3 +105,6 @@ int amdsmi_get_processor_handles(uintptr_t socket, uint32_t *count, uintptr_t *a
 int amdsmi_get_gpu_enumeration_info(uintptr_t gpu, uint32_t *info) { return rsmi_dev_drm_render_minor_get(gpu - 1, info); }
 int amdsmi_get_gpu_bdf_id(uintptr_t gpu, uint64_t *id) { return rsmi_dev_pci_id_get(gpu - 1, id); }
 int amdsmi_get_gpu_asic_info(uintptr_t gpu, char *info) { return rsmi_dev_brand_get(gpu - 1, info, 256); }
+int amdsmi_get_gpu_activity(uintptr_t gpu, uint32_t *engines) { uint64_t used; *engines = 0xffff; load(127 + gpu, engines, &used); return OK; }
+int amdsmi_get_gpu_memory_usage(uintptr_t gpu, uint32_t type, uint64_t *used) { unsigned percent; *used = ~0ull; load(127 + gpu, &percent, used); return OK; }
+int amdsmi_get_gpu_memory_total(uintptr_t gpu, uint32_t type, uint64_t *total) { *total = CAPACITY; return OK; }

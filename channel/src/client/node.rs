@@ -3,8 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use muster_proto::durable::Profile;
 use muster_proto::wire::node_client::NodeClient;
-use muster_proto::wire::{Claim, DaemonProgram, DaemonStatus, ListPids, PidList, Signed, UpgradeDaemon};
+use muster_proto::wire::{
+    Claim, DaemonProgram, DaemonStatus, FilePart, ListPids, PidList, ReadFilePart, ReadProfile, Signed, UpgradeDaemon,
+};
 use prost::Message;
 use tonic::transport::Channel;
 
@@ -41,6 +44,18 @@ impl NodeCaller<'_> {
     pub async fn list_pids(self, name: &str, address: &str, filter: &ListPids) -> Result<PidList, String> {
         let signed = self.sign(name, filter).await.map_err(|why| why.to_string())?;
         answer(name, self.client(name, address).list_pids(signed)).await
+    }
+
+    /// What an attempt has used on a node until now.
+    pub async fn profile(self, name: &str, address: &str, request: &ReadProfile) -> Result<Profile, String> {
+        let signed = self.sign(name, request).await.map_err(|why| why.to_string())?;
+        answer(name, self.client(name, address).get_profile(signed)).await
+    }
+
+    /// A part of a file on a node. Only root and SlurmUser may ask.
+    pub async fn file_part(self, name: &str, address: &str, request: &ReadFilePart) -> Result<FilePart, String> {
+        let signed = self.sign(name, request).await.map_err(|why| why.to_string())?;
+        answer(name, self.client(name, address).get_file_part(signed)).await
     }
 
     /// The state of a node daemon.

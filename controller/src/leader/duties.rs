@@ -12,8 +12,8 @@ use super::hand_config;
 use super::hand_over_backoff::HandOverBackoff;
 use super::term::Term;
 use super::{
-    buffers, calls, crontabs, dispatch, feed, fence, give_way, hangs, liveness, membership, old_history, outbox,
-    readings, retention, schedule, silence, standby, summon, time, timers, work,
+    buffers, calls, crontabs, dispatch, feed, fence, give_way, hangs, idle_gpus, liveness, membership, old_history,
+    outbox, readings, retention, schedule, silence, standby, summon, time, timers, work,
 };
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::propose::leader_command;
@@ -91,6 +91,7 @@ fn start(term: &Term, standing: Standing) -> JoinSet<()> {
     duties.spawn(liveness::run(term.clone()));
     duties.spawn(silence::run(term.clone()));
     duties.spawn(hangs::run(term.clone()));
+    duties.spawn(idle_gpus::run(term.clone()));
     duties.spawn(summon::run(term.clone()));
     duties.spawn(fence::run(term.clone()));
     duties.spawn(time::run(term.clone()));

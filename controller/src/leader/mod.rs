@@ -19,6 +19,7 @@ mod give_way;
 mod hand_config;
 mod hand_over_backoff;
 mod hangs;
+mod idle_gpus;
 mod liveness;
 mod membership;
 mod old_history;

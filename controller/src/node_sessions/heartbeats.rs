@@ -66,6 +66,26 @@ pub(crate) struct Quiet {
     pub(crate) until_ago: Duration,
 }
 
+/// By node: when its last heartbeat arrived, and the times that it had.
+#[derive(Debug, Default)]
+struct QuietTimes(BTreeMap<u32, (Instant, Vec<QuietTime>)>);
+
+impl QuietTimes {
+    fn replace(&mut self, node: u32, at: Instant, times: &[QuietTime]) {
+        self.0.remove(&node);
+        if !times.is_empty() {
+            self.0.insert(node, (at, times.iter().take(QUIET_TIMES_MAX).copied().collect()));
+        }
+    }
+
+    fn get(&self, node: u32, sluid: u64, attempt: u32) -> Option<Quiet> {
+        let (arrived, times) = self.0.get(&node)?;
+        let time = times.iter().find(|time| time.sluid == sluid && time.attempt == attempt)?;
+        let until_ago = arrived.elapsed().saturating_add(Duration::from_millis(time.age_ms));
+        Some(Quiet { from_ago: until_ago.saturating_add(Duration::from_millis(time.quiet_ms)), until_ago })
+    }
+}
+
 /// See the module.
 #[derive(Debug, Default)]
 pub(crate) struct NodeHeartbeats(Mutex<Heartbeats>);
@@ -82,8 +102,10 @@ struct Heartbeats {
     readings: BTreeMap<u32, Arc<NodeReading>>,
     /// What hangs, is slow or fails, for each node on which anything does.
     troubles: BTreeMap<u32, Vec<Trouble>>,
-    /// For each node with a job that has a `--hang-timeout`: when its last heartbeat arrived, and what that said.
-    quiet_times: BTreeMap<u32, (Instant, Vec<QuietTime>)>,
+    /// For the jobs with a `--hang-timeout`.
+    quiet_times: QuietTimes,
+    /// The same for the jobs whose GPUs are idle.
+    idle_gpus: QuietTimes,
     /// When this leadership began. Earlier heartbeats do not count. `None`: this controller does not lead.
     leading_since: Option<Instant>,
 }
@@ -120,8 +142,8 @@ impl NodeHeartbeats {
     /// A heartbeat of `node` arrived.
     pub(crate) fn heartbeat_received(&self, node: u32, heartbeat: &Heartbeat) {
         let Heartbeat { load_hundredths, free_mem_mib, refused_orders, clock_ms, certificates_end_s, .. } = *heartbeat;
+        let Heartbeat { quiet_times, idle_gpus, .. } = heartbeat;
         let troubles: Vec<Trouble> = heartbeat.troubles.iter().take(TROUBLES_MAX).cloned().collect();
-        let quiet_times: Vec<QuietTime> = heartbeat.quiet_times.iter().take(QUIET_TIMES_MAX).copied().collect();
         let at = Instant::now();
         let clock = (clock_ms != 0).then_some((clock_ms, at));
         let heartbeat = NodeHeartbeat { at, load_hundredths, free_mem_mib, refused_orders, clock, certificates_end_s };
@@ -131,19 +153,23 @@ impl NodeHeartbeats {
         if !troubles.is_empty() {
             all.troubles.insert(node, troubles);
         }
-        all.quiet_times.remove(&node);
-        if !quiet_times.is_empty() {
-            all.quiet_times.insert(node, (at, quiet_times));
-        }
+        all.quiet_times.replace(node, at, quiet_times);
+        all.idle_gpus.replace(node, at, idle_gpus);
     }
 
     /// The last time in which `node` has seen no progress of this attempt. `None`: it has not said so.
     pub(crate) fn quiet_time(&self, node: u32, sluid: u64, attempt: u32) -> Option<Quiet> {
-        let all = self.lock();
-        let (arrived, times) = all.quiet_times.get(&node)?;
-        let time = times.iter().find(|time| time.sluid == sluid && time.attempt == attempt)?;
-        let until_ago = arrived.elapsed().saturating_add(Duration::from_millis(time.age_ms));
-        Some(Quiet { from_ago: until_ago.saturating_add(Duration::from_millis(time.quiet_ms)), until_ago })
+        self.lock().quiet_times.get(node, sluid, attempt)
+    }
+
+    /// The last time in which all GPUs of this attempt on `node` were idle. `None`: it has not said so.
+    pub(crate) fn idle_time(&self, node: u32, sluid: u64, attempt: u32) -> Option<Quiet> {
+        self.lock().idle_gpus.get(node, sluid, attempt)
+    }
+
+    /// The SLUIDs of the jobs whose GPUs are idle on some node.
+    pub(crate) fn jobs_with_idle_gpus(&self) -> std::collections::BTreeSet<u64> {
+        self.lock().idle_gpus.0.values().flat_map(|(_, times)| times).map(|time| time.sluid).collect()
     }
 
     /// The troubles of `node` at its last heartbeat.
@@ -214,7 +240,8 @@ impl NodeHeartbeats {
         all.unvouched.retain(|node, _| exists(*node));
         all.troubles.retain(|node, _| exists(*node));
         all.refusals.retain(|node, _| exists(*node));
-        all.quiet_times.retain(|node, _| exists(*node));
+        all.quiet_times.0.retain(|node, _| exists(*node));
+        all.idle_gpus.0.retain(|node, _| exists(*node));
     }
 
     /// This controller no longer leads.

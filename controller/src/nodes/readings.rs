@@ -16,8 +16,27 @@ pub(super) fn keep(registered_node: &RegisteredNode, mut reading: NodeReading) {
     }
 }
 
-/// Removes the energy below its feature level, at which the whole report would be refused.
+/// Removes what the feature level does not allow yet, because the whole report would be refused.
 pub(super) fn limit_to_level(registered_node: &RegisteredNode, report: &mut Report) {
+    limit_energy(registered_node, report);
+    if registered_node.member.local.read(|cluster| cluster.has(Feature::JobProfiles)) {
+        return;
+    }
+    let step = match &mut report.body {
+        Some(Body::StepExit(step)) => Some(step),
+        Some(Body::Released(released)) => {
+            released.profile = None;
+            released.exit.as_mut()
+        }
+        _ => None,
+    };
+    if let Some(step) = step {
+        step.exit.first_failure = None;
+        step.exit.usage.gpu_measures.clear();
+    }
+}
+
+fn limit_energy(registered_node: &RegisteredNode, report: &mut Report) {
     let is_early = || registered_node.member.local.read(|cluster| !cluster.has(Feature::Energy));
     if let Some(Body::StepExit(step)) = &mut report.body {
         step.exit.usage.energy.take_if(|_| is_early());

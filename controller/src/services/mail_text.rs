@@ -25,6 +25,10 @@ pub(crate) fn compose(cluster: &Cluster, row: &OutboxRow) -> Option<Mail> {
         subject += &format!(". {}", story(interruption));
         all.push(("MUSTER_INTERRUPTION", story(interruption)));
     }
+    if !row.warning.is_empty() {
+        subject += &format!(". {}", row.warning);
+        all.push(("MUSTER_WARNING", row.warning.clone()));
+    }
     let qualified = |to: &str| match &config.conf.mail_domain {
         Some(domain) if !to.contains('@') => format!("{to}@{domain}"),
         _ => to.to_owned(),
@@ -77,6 +81,7 @@ fn event(facts: &MailFacts) -> String {
         STAGE_OUT => "Staged Out",
         REQUEUE => "Requeued",
         INVALID_DEPEND => "Invalid dependency",
+        muster_dialect::mail::IDLE_GPUS => "Idle GPUs",
         _ => "Reached time limit",
     };
     words.to_owned()

@@ -62,6 +62,7 @@ const ALL: &[LateSetting] = &[
     key("witnesses beside fence agents", 11, |config| config.fence.is_implied_beside_agents),
     key("PrologFlags=Serial", 11, |config| config.scripts.prolog_flags.serial).at_once(),
     key("muster_gpu_faults", 11, |config| config.has_word(&GPU_FAULTS)),
+    key("muster_idle_gpu_warn", 11, |config| config.has_word(&super::parameters::IDLE_GPU_WARN)),
     key("muster_suspect_nodes", 11, |config| config.has_word(&SUSPECT_NODES)),
     key("node_reg_mem_percent", 11, |config| config.has_word(&NODE_MEMORY_PERCENT)),
     key("PowerDownOnIdle", 11, |config| config.partitions.iter().any(|it| it.power_down_on_idle)),

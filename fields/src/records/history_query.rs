@@ -58,6 +58,7 @@ impl RunQuery {
             self.accounts.iter().flat_map(|name| [name.to_lowercase(), name.clone()]).collect();
         accounts.dedup();
         ListHistory {
+            in_detail: false,
             targets: self.jobs.iter().map(target).collect(),
             users: self.users.clone(),
             accounts,

@@ -21,6 +21,8 @@ pub(crate) enum Statistic {
 pub(crate) const IN: &[(&str, Kind)] = &[
     ("cpu", Kind::CpuMs),
     ("fs/disk", Kind::ReadBytes),
+    ("gres/gpumem", Kind::GpuMemoryBytes),
+    ("gres/gpuutil", Kind::GpuPercent),
     ("mem", Kind::ResidentBytes),
     ("pages", Kind::Pages),
     ("vmem", Kind::VirtualBytes),
@@ -65,8 +67,8 @@ impl Measurements<'_> {
 fn amount(kind: Kind, amount: u64) -> Value<'static> {
     match kind {
         Kind::CpuMs => seconds(amount / 1_000),
-        Kind::ResidentBytes | Kind::VirtualBytes => Value::Bytes(amount),
-        Kind::Pages => number(amount),
+        Kind::ResidentBytes | Kind::VirtualBytes | Kind::GpuMemoryBytes => Value::Bytes(amount),
+        Kind::Pages | Kind::GpuPercent => number(amount),
         Kind::ReadBytes | Kind::WrittenBytes => Value::Transferred(amount),
     }
 }

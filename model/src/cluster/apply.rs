@@ -185,6 +185,7 @@ impl Cluster {
             Body::RecordNodeHealth(command) => outcome_of(self.record_node_health(command)),
             Body::RecordGpuHealth(command) => outcome_of(self.record_gpu_health(command)),
             Body::EndHungJob(command) => outcome_of(self.end_hung_job(command)),
+            Body::ActOnIdleGpus(command) => outcome_of(self.act_on_idle_gpus(command)),
             Body::ConfirmNodeDead(command) => outcome_of(self.confirm_node_dead(origin, command)),
             Body::ProveNodeDead(command) => outcome_of(self.prove_node_dead(command)),
             Body::UpdateNode(command) => outcome_of(self.update_node(origin, command)),

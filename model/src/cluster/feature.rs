@@ -107,6 +107,8 @@ features! {
     ImexChannels = 11, "`switch/nvidia_imex` acts.";
     TimeFromLimits = 11, "A job without a time limit gets one from `GrpWall`, and with `DenyOnLimit` from limits of minutes.";
     NotesOfLiveJobs = 11, "`sacctmgr modify job` changes the comments of a job that has not ended.";
+    JobProfiles = 11, "A run keeps what it has used over time, and a job with idle GPUs can be warned and ended.";
+    CausesKept = 11, "A job remembers who has held it, why it could not be launched, and which task failed first.";
 }
 
 impl Feature {

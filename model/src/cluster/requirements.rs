@@ -54,6 +54,7 @@ pub(super) fn requirements(body: &Body) -> Requirements {
         Body::RecordGpuHealth(_) | Body::EndHungJob(_) => {
             (CommandSource::Leader, AdminLevel::Operator, Feature::JobRecovery.level())
         }
+        Body::ActOnIdleGpus(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::JobProfiles.level()),
         Body::ProveNodeDead(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::ProofOfDeath.level()),
         Body::BeginStageIn(_) | Body::FinishBufferCall(_) => {
             (CommandSource::Leader, AdminLevel::Operator, Feature::BurstBuffers.level())

@@ -9,17 +9,9 @@ pub const RANGES_MAX: usize = 10_000;
 /// Tasks of overlapping ranges that cannot be merged as ranges. Muster's commands merge them before they send them.
 const WRITTEN_OUT_MAX: u64 = 1_000;
 
-/// Number of tasks in one range.
-fn range_count(range: &TaskRange) -> u64 {
-    if range.last < range.first {
-        return 0;
-    }
-    u64::from((range.last - range.first) / range.step.max(1)) + 1
-}
-
 /// Number of tasks.
 pub fn count(ranges: &[TaskRange]) -> u64 {
-    ranges.iter().map(range_count).sum()
+    ranges.iter().map(TaskRange::count).sum()
 }
 
 /// Whether `task` is in `ranges`, which are canonical. Takes a binary search.
@@ -44,7 +36,7 @@ pub fn tasks(ranges: &[TaskRange]) -> impl Iterator<Item = u32> + '_ {
 
 /// The lowest task.
 pub fn lowest(ranges: &[TaskRange]) -> Option<u32> {
-    ranges.iter().filter(|range| range_count(range) > 0).map(|range| range.first).min()
+    ranges.iter().filter(|range| range.count() > 0).map(|range| range.first).min()
 }
 
 /// The highest task.
@@ -53,7 +45,7 @@ pub fn highest(ranges: &[TaskRange]) -> Option<u32> {
 }
 
 fn tasks_last(ranges: &[TaskRange]) -> impl Iterator<Item = u32> + '_ {
-    let filled = ranges.iter().filter(|range| range_count(range) > 0);
+    let filled = ranges.iter().filter(|range| range.count() > 0);
     filled.map(|range| range.last - (range.last - range.first) % range.step.max(1))
 }
 

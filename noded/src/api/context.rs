@@ -7,6 +7,7 @@ use std::time::Duration;
 use muster_channel::{Credentials, Expect, Holder, Peer, Platform, Speaker, verify};
 use muster_model::agent::{Agent, AttemptKey, Phase, StepKey};
 use muster_model::energy::Ledger;
+use muster_model::profile::Recorder;
 use muster_proto::wire::{Failure, Signed, Summons};
 use prost::Message;
 use tokio::sync::{Notify, Semaphore, watch};
@@ -52,6 +53,8 @@ pub(crate) struct NodeApi {
     pub(crate) summons: watch::Sender<Summons>,
     /// The energy of steps, which the node agent counts.
     pub(crate) ledger: watch::Sender<Ledger>,
+    /// What the jobs use, which the node agent samples.
+    pub(crate) recorder: Arc<Mutex<Recorder>>,
 }
 
 impl NodeApi {
@@ -81,6 +84,7 @@ impl NodeApi {
             restart,
             summons,
             ledger,
+            recorder: Arc::default(),
         }
     }
 
@@ -124,6 +128,10 @@ impl NodeApi {
 
     pub(super) fn agent(&self) -> MutexGuard<'_, Agent> {
         self.agent.lock().expect("no holder of this lock panics")
+    }
+
+    pub(super) fn recorder(&self) -> MutexGuard<'_, Recorder> {
+        self.recorder.lock().expect("no holder of this lock panics")
     }
 
     /// Whether the user may use the jobs of others.

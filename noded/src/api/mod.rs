@@ -9,6 +9,7 @@ mod attach;
 mod broadcast;
 mod client_certificate;
 mod context;
+mod job_view;
 mod pids;
 mod relay;
 mod request_limit;

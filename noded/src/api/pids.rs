@@ -28,7 +28,9 @@ impl NodeApi {
             if owner == Some(uid) || self.is_admin(uid) {
                 list.pids.extend(self.steps.pids(step, job).await);
                 if filter.with_measures {
-                    list.measures.extend(self.steps.measure(step).await);
+                    let measures = self.steps.measure(step).await;
+                    let of_gpus = self.recorder().gpu_measures(step, &measures);
+                    list.measures.extend(measures.into_iter().chain(of_gpus));
                     list.energy = self.ledger.borrow().of_step(step);
                 }
             } else if filter.job_id != 0 {

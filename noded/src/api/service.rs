@@ -1,10 +1,11 @@
 //! The service as gRPC has it. Each method has a file of its own.
 
 use muster_channel::{MESSAGE_BYTES_MAX, Peer};
+use muster_proto::durable::Profile;
 use muster_proto::wire::node_server::{Node, NodeServer};
 use muster_proto::wire::{
-    BroadcastChunk, BroadcastDone, DaemonProgram, DaemonStatus, FromRelay, FromTasks, PidList, Signed, Summoned,
-    ToRelay, ToTasks,
+    BroadcastChunk, BroadcastDone, DaemonProgram, DaemonStatus, FilePart, FromRelay, FromTasks, PidList, Signed,
+    Summoned, ToRelay, ToTasks,
 };
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::service::Routes;
@@ -57,6 +58,14 @@ impl Node for NodeApi {
 
     async fn upgrade(&self, request: Request<Signed>) -> Result<Response<DaemonProgram>, Status> {
         self.upgrade_daemon(&peer(&request)?, request.into_inner()).await.map(Response::new)
+    }
+
+    async fn get_profile(&self, request: Request<Signed>) -> Result<Response<Profile>, Status> {
+        self.profile(&peer(&request)?, request.into_inner()).await.map(Response::new)
+    }
+
+    async fn get_file_part(&self, request: Request<Signed>) -> Result<Response<FilePart>, Status> {
+        self.file_part(&peer(&request)?, request.into_inner()).await.map(Response::new)
     }
 
     async fn list_pids(&self, request: Request<Signed>) -> Result<Response<PidList>, Status> {

@@ -4,6 +4,7 @@ use std::ffi::{c_ulong, c_void};
 
 use libloading::Library;
 use muster_model::energy::MeterValue;
+use muster_model::profile::GpuLoad;
 use muster_proto::durable::Device;
 use tracing::warn;
 
@@ -28,6 +29,23 @@ struct PciInfo {
     address: [u32; 3],
     _ids: [u32; 2],
     _text: [u8; 32],
+}
+
+/// `nvmlUtilization_t`
+#[repr(C)]
+#[derive(Default)]
+struct Utilization {
+    gpu: u32,
+    _memory: u32,
+}
+
+/// `nvmlMemory_t`, in bytes. What is used includes what the driver keeps for itself.
+#[repr(C)]
+#[derive(Default)]
+struct Memory {
+    total: u64,
+    _free: u64,
+    used: u64,
 }
 
 /// In the order of their PCI addresses. A GPU that does not answer is left out.
@@ -96,6 +114,21 @@ impl Nvml {
             Err(_) => MeterValue::Milliwatts(self.number("nvmlDeviceGetPowerUsage", gpu)?.into()),
         };
         Ok((file, value))
+    }
+
+    /// The device file of a GPU, and what it does now. With MIG it has no load, and with unified memory no memory of its own.
+    pub(super) fn load(&self, index: u32) -> Result<(String, GpuLoad), String> {
+        let (gpu, file) = self.with_file(index)?;
+        let mut rates = Utilization::default();
+        let mut memory = Memory::default();
+        // SAFETY: as in `gpu`.
+        let of_rates =
+            unsafe { call!(self.0, "nvmlDeviceGetUtilizationRates", gpu => Handle, &mut rates => &mut Utilization) };
+        // SAFETY: as in `gpu`.
+        let of_memory = unsafe { call!(self.0, "nvmlDeviceGetMemoryInfo", gpu => Handle, &mut memory => &mut Memory) };
+        let percent = of_rates.ok().map(|()| rates.gpu);
+        let used_bytes = of_memory.ok().map(|()| memory.used);
+        Ok((file, vendor::plausible_load(percent, used_bytes, Some(memory.total))))
     }
 
     /// The GPU itself, or its MIG devices.

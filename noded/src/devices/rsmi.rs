@@ -2,6 +2,7 @@
 
 use libloading::Library;
 use muster_model::energy::MeterValue;
+use muster_model::profile::GpuLoad;
 use muster_proto::durable::Device;
 
 use super::nvml::Handle;
@@ -93,6 +94,26 @@ impl Rsmi {
     /// The device file of a GPU, and what it has used. Some GPUs know only their power.
     pub(super) fn meter(&self, index: u32) -> Result<(String, MeterValue), String> {
         Ok((device_file(self, index)?, self.counter(index).or_else(|_| self.power(index))?))
+    }
+
+    /// The device file of a GPU, and what it does now.
+    pub(super) fn load(&self, index: u32) -> Result<(String, GpuLoad), String> {
+        // ROCm SMI writes one number. AMD SMI writes an `amdsmi_engine_usage_t`, which begins with the same.
+        let names = ["rsmi_dev_busy_percent_get", "amdsmi_get_gpu_activity"];
+        let mut record = [0_u32; size_of::<Record>() / 4];
+        // SAFETY: the record has room for either.
+        let percent = unsafe { of_gpu!(self, names, index, record.as_mut_ptr() => *mut u32) }.ok().map(|()| record[0]);
+        let used = self.memory(["rsmi_dev_memory_usage_get", "amdsmi_get_gpu_memory_usage"], index);
+        let total = self.memory(["rsmi_dev_memory_total_get", "amdsmi_get_gpu_memory_total"], index);
+        Ok((device_file(self, index)?, vendor::plausible_load(percent, used, total)))
+    }
+
+    fn memory(&self, names: [&str; 2], index: u32) -> Option<u64> {
+        /// `RSMI_MEM_TYPE_VRAM` and `AMDSMI_MEM_TYPE_VRAM`
+        const VRAM: u32 = 0;
+        let mut bytes = 0;
+        // SAFETY: all callers name functions with these types.
+        unsafe { of_gpu!(self, names, index, VRAM => u32, &mut bytes => &mut u64) }.ok().map(|()| bytes)
     }
 
     fn counter(&self, index: u32) -> Result<MeterValue, String> {

@@ -3,6 +3,7 @@
 use std::ffi::CStr;
 
 use libloading::Library;
+use muster_model::profile::GpuLoad;
 use muster_proto::durable::Device;
 
 /// GPUs of one node that a library is asked about.
@@ -43,6 +44,16 @@ macro_rules! call {
     };
 }
 pub(super) use call;
+
+/// Leaves out what cannot be true. For a counter that a GPU lacks, some libraries report success and a value with all bits set.
+pub(super) fn plausible_load(percent: Option<u32>, used_bytes: Option<u64>, total_bytes: Option<u64>) -> GpuLoad {
+    let total_bytes = total_bytes.filter(|bytes| (1..u64::MAX).contains(bytes));
+    GpuLoad {
+        percent: percent.filter(|percent| *percent <= 100),
+        mem_mib: used_bytes.filter(|bytes| Some(*bytes) <= total_bytes).map(|bytes| bytes >> 20),
+        capacity_mib: total_bytes.map(|bytes| bytes >> 20),
+    }
+}
 
 /// The text that a function has written.
 pub(super) fn text(buffer: &[u8]) -> String {

@@ -20,6 +20,7 @@ use tracing::{debug, info, warn};
 use super::effects::Effects;
 use super::metering::Metering;
 use super::progress::Progress;
+use super::sampling::Sampling;
 use crate::session::SessionEvent;
 use crate::settings::Settings;
 use crate::supervisors::Steps;
@@ -64,6 +65,7 @@ pub(super) struct AgentLoop {
     /// `None`: this node has no GPUs to watch.
     gpu_health: Option<watch::Receiver<GpuHealth>>,
     pub(super) metering: Option<Metering>,
+    pub(super) sampling: Option<Sampling>,
 }
 
 impl AgentLoop {
@@ -92,6 +94,7 @@ impl AgentLoop {
             net,
             drained,
             metering: None,
+            sampling: None,
         }
     }
 
@@ -169,6 +172,7 @@ impl AgentLoop {
     /// Carries out what is decided, and stores the energy until now.
     async fn stop(&mut self) -> io::Result<()> {
         self.write_all().await?;
+        self.sampling.iter().for_each(Sampling::store);
         if let Some(metering) = self.metering.as_mut().filter(|it| it.is_on()) {
             metering.stop().await;
         }
@@ -223,7 +227,10 @@ impl AgentLoop {
     }
 
     fn begin_write(&mut self) {
-        let complete = |report: &mut Report| self.metering.iter().for_each(|metering| metering.complete(report));
+        let complete = |report: &mut Report| {
+            self.metering.iter().for_each(|metering| metering.complete(report));
+            self.sampling.iter().for_each(|sampling| sampling.complete(report));
+        };
         let snapshot = || self.agent.lock().expect("no holder of this lock panics").snapshot();
         let messages = self.effects.begin_write(complete, snapshot);
         self.send_all(messages);
@@ -380,6 +387,7 @@ impl AgentLoop {
             troubles: self.steps.troubles(),
             gpus: self.gpu_health.as_ref().map(|health| health.borrow().clone()),
             quiet_times: self.progress.quiet_times(),
+            idle_gpus: self.sampling.as_ref().map(Sampling::idle_gpus).unwrap_or_default(),
             // The session adds the clock.
             ..Heartbeat::default()
         };

@@ -17,5 +17,6 @@ mod ledger_file;
 mod metering;
 mod noded;
 mod progress;
+mod sampling;
 
 pub use noded::{Noded, StartError};

@@ -18,6 +18,7 @@ use super::effects::{Announcements, Effects};
 use super::health_program::HealthProgram;
 use super::journal_writer::JournalWriter;
 use super::metering::Metering;
+use super::sampling::Sampling;
 use super::{feature_calls, health};
 use crate::api::NodeApi;
 use crate::journal::JournalStore;
@@ -110,6 +111,10 @@ impl Noded {
         let (restart, summons) = (api.restart.clone(), api.summons.subscribe());
         let metering =
             Metering::start(settings.clone(), steps.clone(), api.ledger.clone(), || platform.random.next_u64());
+        let sampling = match steps.probes() {
+            Some(probes) => Some(Sampling::start(settings.clone(), agent.clone(), probes, api.recorder.clone()).await),
+            None => None,
+        };
         let address = open_api(api, &settings, &platform, stopped.clone()).await?;
 
         let (is_drained, drained) = watch::channel(false);
@@ -155,6 +160,7 @@ impl Noded {
         let inbox = Inbox { news: news_inbox, session: session_inbox, features };
         let mut agent_loop = AgentLoop::new(settings, agent.clone(), steps, effects, problem, net, is_drained);
         agent_loop.metering = metering;
+        agent_loop.sampling = sampling;
         let running = tokio::spawn(agent_loop.run(actions, ended, inbox, stopped));
         Ok(Self { address, restart, agent, stop, running })
     }

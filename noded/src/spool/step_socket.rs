@@ -51,6 +51,11 @@ pub(crate) async fn measure(dir: &Path) -> io::Result<Vec<Measure>> {
     Ok(timeout(ANSWER_MAX, ask_pids(dir, to_step::Body::Measure(true))).await??.measures)
 }
 
+/// What the tasks use now. A supervisor of an older version does not say.
+pub(crate) async fn load(dir: &Path) -> io::Result<Option<crate::step_protocol::messages::StepLoad>> {
+    Ok(timeout(ANSWER_MAX, ask_pids(dir, to_step::Body::Measure(true))).await??.load)
+}
+
 /// For how long the step has made no progress.
 pub(crate) async fn quiet_time(dir: &Path) -> io::Result<Duration> {
     match timeout(ANSWER_MAX, ask(dir, to_step::Body::AskQuiet(true))).await?? {

@@ -53,11 +53,14 @@ fn exit() -> StepExit {
         void: true,
         drain_reason,
         killed_ms: 9,
+        first_failure: None,
     }
 }
 
+const LOAD: super::messages::StepLoad = super::messages::StepLoad { cpu_ms: 1, resident_bytes: 2 };
+
 fn pids() -> Pids {
-    Pids { pids: vec![PidInfo { pid: 41, ..PidInfo::default() }], measures: vec![Default::default()] }
+    Pids { pids: vec![PidInfo { pid: 41, ..PidInfo::default() }], measures: vec![Default::default()], load: Some(LOAD) }
 }
 
 fn confinement() -> Vec<Sample> {
@@ -116,6 +119,7 @@ fn to_step() -> Vec<Sample> {
     let tasks = ToTasks { body: Some(to_tasks::Body::Input(Input { seq: 9, ..Input::default() })) };
     let sample = |name, body| Sample::alternative(name, &ToStep { body: Some(body) });
     vec![
+        Sample::of(&LOAD),
         Sample::of(&signal),
         Sample::of(&end),
         sample("Watch", Body::Watch(true)),

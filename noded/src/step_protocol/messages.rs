@@ -258,4 +258,18 @@ pub struct Pids {
     /// Only in the answer to `Measure`.
     #[prost(message, repeated, tag = "200")]
     pub measures: Vec<Measure>,
+    /// Only in the answer to `Measure`.
+    #[prost(message, optional, tag = "11000")]
+    pub load: Option<StepLoad>,
+}
+
+/// What all processes of a step use.
+#[derive(Clone, Copy, PartialEq, prost::Message)]
+pub struct StepLoad {
+    /// Processor time since the start of the step.
+    #[prost(uint64, tag = "1")]
+    pub cpu_ms: u64,
+    /// Memory at this moment.
+    #[prost(uint64, tag = "2")]
+    pub resident_bytes: u64,
 }

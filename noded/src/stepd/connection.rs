@@ -74,8 +74,7 @@ async fn serve(state: Rc<StepState>, stream: UnixStream, number: u64) {
             let _ = write_frame(&mut writer, &FromStep { body }).await;
         }
         Some(to_step::Body::Measure(_)) => {
-            super::usage::sample(&state);
-            answer(writer, Pids { measures: super::usage::so_far(&state).measures, ..Pids::default() }).await;
+            answer(writer, super::usage::measured_now(&state)).await;
         }
         _ => {}
     }

@@ -155,6 +155,7 @@ async fn start_task(
     state.narrate(|| narration::started(task.global, pid.as_raw()));
     connect(state, task.global, ends, readers);
     state.tasks.add(Task {
+        end_ms: 0,
         local: task.local,
         global: task.global,
         pid: pid.as_raw(),

@@ -4,8 +4,8 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 
 use muster_dialect::exit_code::OUT_OF_MEMORY;
-use muster_proto::durable::Measure;
 use muster_proto::durable::measure::Kind;
+use muster_proto::durable::{FailedTask, Measure};
 use muster_proto::measures::{add_measure, of_task};
 use muster_proto::wire::{PidInfo, TaskExited, TaskStarted, from_tasks};
 use nix::libc;
@@ -27,6 +27,8 @@ pub(super) struct Task {
     pub(super) status: Option<i32>,
     /// The highest amounts so far.
     pub(super) used: Consumption,
+    /// When it was reaped, by the wall clock; 0: it lives.
+    pub(super) end_ms: u64,
 }
 
 /// All of them, in the order in which they were forked.
@@ -56,6 +58,15 @@ impl Tasks {
         self.0.borrow().iter().map(|task| task.status.unwrap_or(libc::SIGKILL) as u32).max()
     }
 
+    /// The first task that ended badly.
+    pub(super) fn first_failure(&self) -> Option<FailedTask> {
+        let failure = |task: &Task| {
+            let wait_status = task.status.filter(|status| *status != 0)?.cast_unsigned();
+            Some(FailedTask { task: task.global, wait_status, end_ms: task.end_ms, node: 0 })
+        };
+        self.0.borrow().iter().filter_map(failure).min_by_key(|task| task.end_ms)
+    }
+
     /// The task that was forked last has opened its files. Returns what to tell srun. The task may have ended already.
     pub(super) fn on_started(&self, host: &str) -> Vec<from_tasks::Body> {
         let mut tasks = self.0.borrow_mut();
@@ -79,6 +90,7 @@ impl Tasks {
         // Without the bit for a core dump, as Slurm shows it.
         let status = if is_out_of_memory(task.local) { OUT_OF_MEMORY as i32 } else { status & !0x80 };
         task.status = Some(status);
+        task.end_ms = (muster_channel::Platform::real().wall_ms)();
         task.used.complete(used, supervisor_peak_bytes());
         task.is_started.then(|| exited(task.global, status))
     }

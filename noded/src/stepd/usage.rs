@@ -3,10 +3,12 @@
 use std::rc::Rc;
 
 use muster_proto::durable::Usage;
+use muster_proto::measures::cpu_ms;
 use tokio::time::{Duration, sleep};
 
 use super::state::{Stage, StepState};
 use crate::containment::own_step;
+use crate::step_protocol::messages::{Pids, StepLoad};
 
 /// The pause before the first sample. It doubles up to `JobAcctGatherFrequency`, so that short steps have samples too.
 const FIRST_PAUSE: Duration = Duration::from_millis(250);
@@ -22,9 +24,19 @@ pub(super) async fn sample_loop(state: Rc<StepState>) {
     }
 }
 
-/// Measures the tasks now.
-pub(super) fn sample(state: &Rc<StepState>) {
-    state.enforce_memory(state.tasks.sample(&own_step::members(), state.launch.cgroups()));
+/// Measures the tasks now. Returns the resident memory of the step, bytes.
+fn sample(state: &Rc<StepState>) -> u64 {
+    let resident_bytes = state.tasks.sample(&own_step::members(), state.launch.cgroups());
+    state.enforce_memory(resident_bytes);
+    resident_bytes
+}
+
+/// The answer to the node daemon's `Measure`.
+pub(super) fn measured_now(state: &Rc<StepState>) -> Pids {
+    let resident_bytes = sample(state);
+    let usage = so_far(state);
+    let load = StepLoad { cpu_ms: cpu_ms(&usage), resident_bytes };
+    Pids { measures: usage.measures, load: Some(load), ..Pids::default() }
 }
 
 /// What the step has used on this node. Tasks that still run count as of their last sample.

@@ -17,6 +17,7 @@ use super::watchdog::{WatchdogProblem, WatchdogSettings};
 use crate::broadcast::Writers;
 use crate::containment::ConfinementRules;
 use crate::devices::GpuWatch;
+use crate::file_reading::Readers;
 use crate::hooks::Hooks;
 use crate::host::since_boot_ms;
 use crate::namespace::JobDirectory;
@@ -50,6 +51,8 @@ pub struct StepSettings {
     pub unkillable_s: u32,
     /// Seconds between two samples of running tasks; 0: no samples.
     pub sample_s: u32,
+    /// Whether samples include the GPUs.
+    pub measures_gpus: bool,
     /// Cgroups, binding and containers.
     pub confinement: ConfinementRules,
     /// `None`: the node has no watchdog, or no lease.
@@ -62,6 +65,7 @@ pub(super) struct Context {
     pub(super) is_new_spool: bool,
     /// Files that are being written for jobs.
     pub(super) writers: Writers,
+    pub(super) readers: Readers,
     /// Room that steps take in the spool.
     pub(super) shares: Shares,
     pub(super) names: JobNames,
@@ -83,6 +87,7 @@ impl Context {
             spool: spool.path.clone(),
             is_new_spool: spool.fresh,
             writers: Writers::default(),
+            readers: Readers::default(),
             shares: Shares::default(),
             names: JobNames::default(),
             leases: Leases::default(),

@@ -10,6 +10,7 @@ mod job_names;
 mod leases;
 mod namespaces;
 mod newest_write;
+mod probes;
 mod registry;
 mod spawn;
 mod steps;
@@ -19,6 +20,7 @@ mod watchdog;
 
 pub use context::StepSettings;
 pub(crate) use newest_write::NewestWrite;
+pub use probes::Probes;
 pub use registry::Supervisors;
 pub use spawn::reap_inherited;
 pub use steps::{Ending, News, SpoolWork, Steps};

@@ -12,12 +12,15 @@ use muster_channel::{BoxFuture, BoxStream};
 use muster_dialect::conf::HealthCheck;
 use muster_model::agent::{AttemptKey, FoundStep, Input, StepKey, SupervisorState};
 use muster_proto::durable::{GpuHealth, Measure, RecordFeatures};
-use muster_proto::wire::{BroadcastDone, BroadcastStart, LaunchStep, PidInfo, PrepareAttempt, Trouble};
+use muster_proto::wire::{
+    BroadcastDone, BroadcastStart, FilePart, LaunchStep, PidInfo, PrepareAttempt, ReadFilePart, Trouble,
+};
 use tokio::net::UnixStream;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
 use tracing::{Instrument, Span, debug, info, warn};
 
+use super::Probes;
 use super::context::{Context, StepSettings};
 use super::namespaces::{self, JobNamespace};
 use super::newest_write::NewestWrite;
@@ -26,6 +29,7 @@ use super::{cleanup, watch};
 use crate::broadcast;
 use crate::containment::{daemon_children, orphaned_steps};
 use crate::devices::GpuWatch;
+use crate::file_reading::not_read;
 use crate::hooks::{Hook, HookContext};
 use crate::host::{self, Load, shortage};
 use crate::job_user::JobUser;
@@ -390,6 +394,16 @@ impl Steps for Supervisors {
         let dir = self.context.directory(step);
         // May wait: it runs on the spool's thread.
         Box::pin(self.ask(async move { step_socket::quiet_time(&dir).await.map(Some) }))
+    }
+
+    fn probes(&self) -> Option<Probes> {
+        Some(Probes { context: self.context.clone(), spool_thread: self.spool_thread.clone(), waiting: Arc::default() })
+    }
+
+    fn read_file(&self, request: ReadFilePart) -> BoxFuture<'_, FilePart> {
+        let context = self.context.clone();
+        let read = async move { context.readers.read(&context.settings().program, request).await };
+        Box::pin(async { self.spool_thread.call(read).await.unwrap_or_else(not_read) })
     }
 
     fn gpu_health(&self) -> Option<tokio::sync::watch::Receiver<GpuHealth>> {

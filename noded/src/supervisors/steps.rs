@@ -10,9 +10,13 @@ use muster_channel::{BoxFuture, BoxStream};
 use muster_dialect::conf::HealthCheck;
 use muster_model::agent::{AttemptKey, FoundStep, Input, StepKey};
 use muster_proto::durable::{EndCause, GpuHealth, Measure, RecordFeatures};
-use muster_proto::wire::{BroadcastDone, BroadcastStart, LaunchStep, PidInfo, PrepareAttempt, Trouble};
+use muster_proto::wire::{
+    BroadcastDone, BroadcastStart, FilePart, LaunchStep, PidInfo, PrepareAttempt, ReadFilePart, Trouble,
+};
 use tokio::sync::{mpsc, watch};
 
+use super::Probes;
+use crate::file_reading::not_read;
 use crate::host::Load;
 use crate::job_user::JobUser;
 
@@ -107,6 +111,16 @@ pub trait Steps: Send + Sync + 'static {
     /// For how long a step with a `--hang-timeout` has made no progress. `None`: that is not known.
     fn quiet_time(&self, _step: StepKey) -> BoxFuture<'_, Option<Duration>> {
         Box::pin(async { None })
+    }
+
+    /// The means to sample what jobs use. A simulated node has none.
+    fn probes(&self) -> Option<Probes> {
+        None
+    }
+
+    /// Reads a part of a file as the user that the request names.
+    fn read_file(&self, _request: ReadFilePart) -> BoxFuture<'_, FilePart> {
+        Box::pin(async { not_read("this node has no files") })
     }
 
     /// What is noticed about the node's GPUs, from now on.

@@ -34,6 +34,7 @@ known! {
         JobNotice
         AdvanceFeed BeginStageIn Buffer BufferRequest FinishBufferCall FeedCounts ArchivePart EditHistory SetTimeBack StoredRow TimeCorrections
         AuditRow Logging QueueTimes RecordAudit SetLogging
+        ActOnIdleGpus FailedTask GpuRecording IdleGpus LaunchError Profile ProfileInterval Recording Recordings StepRecording
         EndHungJob FaultRecord FirstFailure GpuHealth Interruption NodeFault QuickFailure RecordGpuHealth Recovery
         ReservedNode SharePeak HetStep UpdateStep AskedSize Defaults Tuning
         AdmitReplica Allocation Answer ApplyConfig ArraySpec Attempt AttemptNode Batch BeginFenceCall
@@ -56,7 +57,7 @@ known! {
         Timing UpdatePartition Usage WaitingJob WarnSignal WorkRow
     }
     wire {
-        Knock Knocked QuietTime
+        Knock Knocked QuietTime FilePart JobChange Mention ReadFilePart ReadProfile
         AccountingList AccountingPlan AssociationInfo JobWhy LimitUse ListAccounting WhyJob
         AccountPlace ListPriorities ListShares PriorityFactor PriorityInfo PriorityList PriorityWeights ReportUsage
         ShareInfo ShareList UsageReport UsageTotal ListRecords RecordList

@@ -11,7 +11,10 @@ use super::modules::{Arrow, ModulePath, Modules};
 /// `a ← b`: b may use a, and everything to the left of a. Names between two arrows do not use each other, nor do the
 /// two sides of a semicolon. In folders without a line here, subfolders may use each other, but not in a cycle.
 const LAYERS: &[(&str, &str)] = &[
-    ("model/src", "resources ← accounting, config ← inventory ← policy ← placement ← cluster ← sched; agent ← energy"),
+    (
+        "model/src",
+        "resources ← accounting, config ← inventory ← policy ← placement ← cluster ← sched; agent ← energy, profile",
+    ),
     (
         "model/src/cluster",
         "feature, meter, outcome ← level ← command_result, requirements ← tables ← bounds, budget ← lifecycle ← account_state ← duties ← audit ← check, commands ← apply",
@@ -29,7 +32,7 @@ const LAYERS: &[(&str, &str)] = &[
     ),
     (
         "noded/src",
-        "devices, host, job_user, job_variables, journal, mpi_server, namespace, step_protocol ← settings, spool ← containment ← broadcast, hooks \
+        "devices, host, job_user, job_variables, journal, mpi_server, namespace, step_protocol ← settings, spool ← containment ← broadcast, file_reading, hooks \
          ← meters, supervisors ← api, session ← node_agent, stepd ← daemon",
     ),
     (

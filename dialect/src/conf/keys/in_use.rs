@@ -54,6 +54,8 @@ pub(super) const SLURMCTLD: &[&str] = &[
     "muster_diskless_nodes",
     "muster_election_ms",
     "muster_gpu_faults",
+    "muster_idle_gpu_end",
+    "muster_idle_gpu_warn",
     "muster_lua_seconds",
     "muster_lua_version",
     "muster_replica_port",

@@ -36,7 +36,6 @@ pub(in crate::conf) const ROWS: &[(&str, Consequence)] = &[
     ("ArchiveJobEnv ArchiveJobScript ArchiveSuspend PurgeJobEnvAfter PurgeJobScriptAfter PurgeSuspendAfter", Harmless("these records are purged with their job")),
     ("DependencyParameters=disable_remote_singleton FederationParameters", Harmless("there are no federations")),
     ("JobCompHost JobCompParams JobCompPass JobCompPassScript JobCompPort JobCompUser", Harmless("the feeds that Muster has need only `JobCompLoc`")),
-    ("JobAcctGatherParams=DisableGPUAcct", Harmless("the use of GPUs is not measured")),
     ("JobAcctGatherFrequency", Harmless("tasks are sampled at their own interval, and energy at `AcctGatherNodeFreq`")),
     ("MCSParameters PriorityParameters PrioritySiteFactorParameters SwitchParameters", Harmless("it belongs to a plug-in, which has its own row")),
     ("EnableControllers", Harmless("a node that lacks a controller takes no job, and says so")),

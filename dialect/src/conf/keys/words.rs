@@ -287,6 +287,8 @@ pub(super) const SLURMCTLD: &[&str] = &[
     "muster_replica_port",
     // Ours: which faults take a node out of service.
     "muster_gpu_faults",
+    "muster_idle_gpu_end",
+    "muster_idle_gpu_warn",
     "muster_suspect_nodes",
     // Ours: where the controllers serve the REST API.
     "muster_rest_cert",

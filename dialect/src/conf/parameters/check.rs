@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{ALL, REPLICA_PORT, REST_PORT, find};
+use super::{ALL, DISABLE_GPU_ACCT, IDLE_GPU_END, IDLE_GPU_WARN, REPLICA_PORT, REST_PORT, Word, find};
 use crate::conf::Config;
 use crate::conf::diagnostics::{Findings, NOT_ACTED_ON, Place};
 use crate::conf::globals::Globals;
@@ -21,6 +21,20 @@ pub(in crate::conf) fn check_values(globals: &Globals, findings: &mut Findings) 
                 findings.warn(at, format!("{fault}: {result}"));
             }
         }
+    }
+    check_idle_gpus(globals, findings);
+}
+
+/// The rule for idle GPUs acts only on samples, and ends a job only after its warning.
+fn check_idle_gpus(globals: &Globals, findings: &mut Findings) {
+    let has = |word: &Word| globals.words(word.key).keys().any(|name| name.eq_ignore_ascii_case(word.name));
+    let has_samples = globals.text("JobAcctGatherType") != "jobacct_gather/none" && !has(&DISABLE_GPU_ACCT);
+    let at = globals.fields.place(IDLE_GPU_WARN.key);
+    if has(&IDLE_GPU_END) && !has(&IDLE_GPU_WARN) {
+        findings.warn(at, format!("{} has no effect without {}", IDLE_GPU_END.name, IDLE_GPU_WARN.name));
+    } else if has(&IDLE_GPU_WARN) && !has_samples {
+        let needs = "it needs a JobAcctGatherType, and no DisableGPUAcct";
+        findings.warn(at, format!("{} has no effect: {needs}", IDLE_GPU_WARN.name));
     }
 }
 

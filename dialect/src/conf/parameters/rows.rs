@@ -36,6 +36,12 @@ pub const EXPEDITED_REQUEUE: Word = word("SlurmctldParameters", "enable_expedite
 #[rustfmt::skip]
 pub const GPU_FAULTS: Word = word("SlurmctldParameters", "muster_gpu_faults", FlagOrNumbers, FATAL_XIDS, "A node is set to FAIL if it loses a GPU, or has one of these Xid errors. The default holds if the word has no value.");
 #[rustfmt::skip]
+pub const IDLE_GPU_WARN: Word = word("SlurmctldParameters", "muster_idle_gpu_warn", Number(1, 31_536_000), "", "The owner of a job is warned when none of its GPUs has had any load for so many seconds.");
+#[rustfmt::skip]
+pub const IDLE_GPU_END: Word = word("SlurmctldParameters", "muster_idle_gpu_end", Number(1, 31_536_000), "", "The job is cancelled if its GPUs stay idle for so many seconds after the warning of `muster_idle_gpu_warn`.");
+#[rustfmt::skip]
+pub const DISABLE_GPU_ACCT: Word = word("JobAcctGatherParams", "DisableGPUAcct", Flag, "", "The load and memory of GPUs are not measured.");
+#[rustfmt::skip]
 pub const SUSPECT_NODES: Word = word("SlurmctldParameters", "muster_suspect_nodes", Flag, "", "A node is drained if jobs of several users fail there at once, and succeed elsewhere.");
 #[rustfmt::skip]
 pub const LUA_SECONDS: Word = word("SlurmctldParameters", "muster_lua_seconds", Number(1, 65_535), "8", "Seconds for one call of a submit filter, and for loading a script.");
@@ -87,6 +93,7 @@ pub const ALL: &[Word] = &[
     word("BcastParameters", "DestDir", Text, "", "The directory for `srun --bcast` without a path."),
     word("BcastParameters", "send_libs", Flag, "", "The libraries of a program are sent with it."),
     word("DependencyParameters", "kill_invalid_depend", Flag, "", "A job whose dependency can never be satisfied is cancelled."),
+    DISABLE_GPU_ACCT,
     word("JobAcctGatherParams", "OverMemoryKill", Flag, "", "A step that uses more memory than it has asked for is killed."),
     word("LaunchParameters", "muster_apparmor_profile", Text, "", "The AppArmor profile of all tasks."),
     word("LaunchParameters", "test_exec", Flag, "", "`srun` checks on its own host that the program can be run."),
@@ -131,6 +138,8 @@ pub const ALL: &[Word] = &[
     word("SlurmctldParameters", "muster_diskless_nodes", Flag, "", "munge alone proves the name of a node."),
     ELECTION_MS,
     GPU_FAULTS,
+    IDLE_GPU_END,
+    IDLE_GPU_WARN,
     LUA_SECONDS,
     LUA_VERSION,
     REPLICA_PORT,

@@ -51,6 +51,7 @@ impl Cluster {
             Body::NotifyJob(it) => of("notify").targets(self, &it.target),
             Body::TopJobs(it) => of("top").targets(self, &it.targets),
             Body::EndAllocation(it) => of("end-allocation").job(self, it.sluid),
+            Body::ActOnIdleGpus(it) if it.ends => of("cancel-for-idle-gpus").job(self, it.sluid),
             Body::CreateStep(it) => of("create-step").job(self, it.sluid),
             Body::UpdateStep(it) => {
                 of("update-step").step(it.step_id).field("time_limit_s", it.time_limit_s).job(self, it.sluid)
@@ -121,6 +122,7 @@ impl Cluster {
             | Body::RecordFeatures(_)
             | Body::RecordReadings(_)
             | Body::EndHungJob(_)
+            | Body::ActOnIdleGpus(_)
             | Body::AdvanceFeed(_)
             | Body::BeginStageIn(_)
             | Body::FinishBufferCall(_)

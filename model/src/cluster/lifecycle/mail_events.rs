@@ -1,7 +1,7 @@
 //! Which events of jobs and arrays cause a mail: `--mail-type` of sbatch(1).
 
 use muster_dialect::exit_code::ExitCode;
-use muster_dialect::mail::{ARRAY_TASKS, BEGIN, END, FAIL, REQUEUE, STAGE_OUT, TIME_LIMIT};
+use muster_dialect::mail::{ARRAY_TASKS, BEGIN, END, FAIL, IDLE_GPUS, REQUEUE, STAGE_OUT, TIME_LIMIT};
 use muster_dialect::state::JobState;
 use muster_proto::durable::{ArrayMailRow, Interruption, MailFacts, OutboxRow};
 
@@ -58,10 +58,23 @@ impl Cluster {
         }
     }
 
+    /// Sends the site's warning about idle GPUs, whatever mail the job has requested.
+    pub(crate) fn send_warning_mail(&mut self, sluid: u64, warning: &str) {
+        if let Some(job) = self.jobs.get(sluid).cloned() {
+            self.add_mail(&job, IDLE_GPUS, None, warning.to_owned());
+        }
+    }
+
     fn post(&mut self, job: &Job, event: u32, array: Option<ArrayMailRow>) {
+        if job.spec().notify.mail_types & event != 0 {
+            self.add_mail(job, event, array, String::new());
+        }
+    }
+
+    fn add_mail(&mut self, job: &Job, event: u32, array: Option<ArrayMailRow>, warning: String) {
         let (row, notify, user) = (&job.row, &job.spec().notify, &job.spec().identity);
         let is_unsafe = self.has(Feature::AnyMailAddress) && !is_recipient(&notify.mail_user);
-        if notify.mail_types & event == 0 || is_unsafe || self.outbox.count_of(user.uid) >= USER_MAILS_MAX {
+        if is_unsafe || self.outbox.count_of(user.uid) >= USER_MAILS_MAX {
             return;
         }
         let now = self.now_ms();
@@ -77,8 +90,8 @@ impl Cluster {
         let interruption = if array.is_none() { interruption_for(job, event).cloned().map(Box::new) } else { None };
         let id = self.meta.next_outbox;
         self.meta.next_outbox += 1;
-        self.outbox
-            .add(OutboxRow { id, facts, text, sluid: row.sluid, user: user.uid, interruption }, &mut self.changed);
+        let mail = OutboxRow { id, facts, text, sluid: row.sluid, user: user.uid, interruption, warning };
+        self.outbox.add(mail, &mut self.changed);
     }
 }
 

@@ -38,6 +38,7 @@ mod oversubscription;
 mod past_usage;
 mod power;
 pub(crate) mod preemption;
+mod profiles;
 mod programs;
 mod proof;
 mod properties;

@@ -291,6 +291,7 @@ impl Place {
         };
         let steps = StepSettings {
             fatal_xids: None,
+            measures_gpus: false,
             gres: Vec::new(),
             node_name: "n1".into(),
             slurm_conf: "/etc/slurm/slurm.conf".into(),

@@ -5,6 +5,7 @@ use muster_proto::durable::{HoldKind, JobField, JobRow, Origin};
 
 use super::update_fields::Changes;
 use crate::cluster::command_result::is_admin;
+use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::hold::hold_as;
 use crate::cluster::tables::cluster::Cluster;
 use crate::policy::Readiness;
@@ -18,7 +19,11 @@ impl Cluster {
             (Some(true), _) | (None, Some(0)) => {
                 let kind = if by_user { HoldKind::User } else { HoldKind::Admin };
                 let by_admin = is_admin(origin);
-                self.edit_job(sluid, |row| hold(row, kind, by_admin));
+                let held_by = self.has(Feature::CausesKept).then_some(origin.uid);
+                self.edit_job(sluid, |row| {
+                    hold(row, kind, by_admin);
+                    row.held_by = held_by;
+                });
             }
             (Some(false), _) if held => {
                 let priority = self.first_priority();
@@ -38,6 +43,7 @@ impl Cluster {
         let now = self.now_ms();
         self.edit_job_and_spec(sluid, |row, spec| {
             row.set_hold(HoldKind::None);
+            row.held_by = None;
             row.special_exit = false;
             (row.priority, row.priority_fixed) = (priority, fixed);
             spec.policy.hold = false;

@@ -10,6 +10,7 @@ mod external;
 pub(crate) mod filtered;
 mod het;
 pub(crate) mod hold;
+mod idle_gpus;
 mod notify;
 mod recovery;
 mod requeue;

@@ -32,14 +32,19 @@ impl Cluster {
             let why = format!("the message must have 1 to {NOTICE_BYTES_MAX} bytes");
             return Err(Refusal::new(errno::ESLURM_PATHNAME_TOO_LONG, why));
         }
-        let (sluid, text) = (job.sluid(), printable(&command.text).into_owned());
-        match job.kind() {
+        self.notify(origin, job.sluid(), printable(&command.text).into_owned())?;
+        Ok(done())
+    }
+
+    /// Sends a line to the user of a running job.
+    pub(super) fn notify(&mut self, origin: &Origin, sluid: u64, text: String) -> Result<(), Refusal> {
+        match self.jobs.get(sluid).ok_or(errno::ESLURM_INVALID_JOB_ID)?.kind() {
             JobKind::Alloc if self.is_external(sluid) => return Err(errno::ESLURM_DISABLED.into()),
             JobKind::Batch => self.notify_step(origin, sluid, StepId::BATCH, text)?,
             JobKind::Run => self.notify_step(origin, sluid, StepId(0), text)?,
             JobKind::Alloc | JobKind::Unspecified => self.notify_allocation(sluid, text),
         }
-        Ok(done())
+        Ok(())
     }
 
     /// The line travels like a signal, but only to one node of the step.

@@ -121,6 +121,7 @@ impl Cluster {
             self.drain_by_itself(report.node, "Prolog error");
         }
         if let Some(job) = unlaunched {
+            self.note_launch_error(report.sluid, report.node, &report.why);
             self.end_unlaunched(&job, report.node, 0, true);
         }
         if report.tombstone {
@@ -169,6 +170,9 @@ impl Cluster {
         }
         if report.kill_failed {
             return Ok(done());
+        }
+        if let Some(profile) = &report.profile {
+            self.add_profile(report.sluid, profile);
         }
         if !report.drain_reason.is_empty() {
             self.note_fault(report.node, FaultKind::Epilog, &report.drain_reason);

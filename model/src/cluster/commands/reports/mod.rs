@@ -1,5 +1,6 @@
 //! Reports of nodes about attempts and steps.
 
 pub(crate) mod attempt;
+mod causes;
 mod external;
 pub(crate) mod step;

@@ -7,6 +7,7 @@ use muster_proto::durable::{
 };
 use muster_proto::measures::add_usage;
 
+use super::causes::note_failed_task;
 use crate::cluster::command_result::{ReportResult, done, stale};
 use crate::cluster::commands::node::health::PLUGIN_FAILED;
 use crate::cluster::feature::Feature;
@@ -101,6 +102,7 @@ impl Cluster {
         if !main || ending {
             return;
         }
+        self.note_launch_error(report.sluid, report.node, &report.exit.error);
         if !report.exit.drain_reason.is_empty() {
             let is_plugin = self.has(Feature::Spank) && report.exit.drain_reason == PLUGIN_FAILED;
             return self.end_unlaunched(&job, report.node, status, !is_plugin);
@@ -153,6 +155,9 @@ fn note_exit(step: &mut StepProgress, report: &RecordStepExit, position: u32, en
     step.started = with(&step.started, position, true);
     step.ended = with(&step.ended, position, true);
     add_usage(&mut step.usage, &report.exit.usage);
+    if let Some(task) = &report.exit.first_failure {
+        note_failed_task(step, task, position);
+    }
     for signal in &mut step.signals {
         signal.nodes_left = with(&signal.nodes_left, position, false);
     }
