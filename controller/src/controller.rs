@@ -60,7 +60,8 @@ pub struct Controller {
     /// Only for a store on disk.
     snapshots: Option<JoinHandle<()>>,
     /// Only with the REST API.
-    token_keys: Option<JoinHandle<()>>,
+    /// The loops that only the REST API needs.
+    of_rest: Vec<JoinHandle<()>>,
 }
 
 impl Controller {
@@ -125,13 +126,17 @@ impl Controller {
         ];
         let rest = rest::routes(controller.clone());
         let listeners = rest::listeners(&controller).await;
-        let token_keys = (!listeners.is_empty()).then(|| tokio::spawn(rest::follow_keys(controller.clone())));
+        let mut of_rest = Vec::new();
+        if !listeners.is_empty() {
+            of_rest.push(tokio::spawn(rest::follow_keys(controller.clone())));
+            of_rest.push(tokio::spawn(rest::sample_queue_loop(controller.clone())));
+        }
         for listener in listeners {
             serving.push(serve_port(&Handle::current(), &controller, PortKind::Web, listener, rest.clone(), &stop));
         }
         let is_on_disk = matches!(controller.settings.store, StoreKind::Disk(_));
         let snapshots = is_on_disk.then(|| tokio::spawn(snapshots::run(controller.clone())));
-        Ok(Self { controller, stop, serving, joining, health, snapshots, token_keys })
+        Ok(Self { controller, stop, serving, joining, health, snapshots, of_rest })
     }
 
     /// Adds files of the daemon to this controller's regular trials.
@@ -211,7 +216,7 @@ impl Controller {
     pub async fn stop(mut self) {
         self.joining.abort();
         self.health.abort();
-        self.snapshots.iter().chain(&self.token_keys).for_each(JoinHandle::abort);
+        self.snapshots.iter().chain(&self.of_rest).for_each(JoinHandle::abort);
         if let Some(member) = self.controller.member() {
             // If all controllers stop at once, no other one accepts it.
             if tokio::time::timeout(HAND_OVER, member.hand_over()).await.is_err() {

@@ -83,7 +83,7 @@ rpm_relations() {
   case $1 in
     muster) printf '%s\n' "Requires(post): shadow-utils" "Recommends: logrotate" ;;
     muster-node) printf '%s\n' "Recommends: hwloc-libs" "Suggests: muster-client" ;;
-    muster-client) echo "Conflicts: slurm, slurm-ohpc" ;;
+    muster-client) echo "Conflicts: slurm, slurm-ohpc, slurm-contribs, slurm-contribs-ohpc" ;;
     muster-slurmctld) echo "Conflicts: slurm-slurmctld, slurm-slurmdbd, slurm-slurmctld-ohpc, slurm-slurmdbd-ohpc" ;;
     muster-slurmd) echo "Conflicts: slurm-slurmd, slurm-slurmd-ohpc" ;;
     muster-libs) echo "Conflicts: slurm-libpmi, slurm-libpmi-ohpc, slurm-drmaa" ;;

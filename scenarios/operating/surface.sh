@@ -169,6 +169,7 @@ config rollback 1 --why test
 config edit plain.conf --why test
 audit --json --user root --since now-1hours --until now+1hours --limit 9
 audit --json --job 1
+waste --json --since now-1hours --until now+1hours --account none
 LINES
 # The command of --power is one word.
 must muster simulate trace --json --power 'set site --cpu-watts 100'

@@ -11,6 +11,7 @@ mod scancel;
 mod scontrol;
 mod scrontab;
 mod sdiag;
+mod seff;
 mod sinfo;
 mod sprio;
 mod squeue;
@@ -46,6 +47,7 @@ const VERBS: &[(&str, Verb)] = &[
     ("scontrol", scontrol::run),
     ("scrontab", scrontab::run),
     ("sdiag", sdiag::run),
+    ("seff", seff::run),
     ("sinfo", sinfo::run),
     ("sprio", sprio::run),
     ("squeue", squeue::run),

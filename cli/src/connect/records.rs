@@ -1,7 +1,9 @@
 //! Questions for records, each with the answer of its kind.
 
 use muster_channel::CallError;
-use muster_fields::records::PackedJobs;
+use muster_fields::own::JobRecords;
+use muster_fields::records::{Job, PackedJobs};
+use muster_proto::durable::JobTarget;
 use muster_proto::wire::{
     JobList, ListHistory, ListJobs, ListNodes, ListPartitions, ListPriorities, ListRecords, ListReservations,
     ListShares, ListSteps, NodeList, PartitionInfo, PriorityList, RecordList, ReportUsage, ReservationList, ShareInfo,
@@ -39,6 +41,12 @@ impl Client {
             Ok(reply::Body::Jobs(list)) => Ok(list),
             other => Err(refusal(other)),
         }
+    }
+
+    /// All that a job id means, from the queue and the history. `None`: there is no such job, or it is hidden.
+    pub(crate) async fn job_records(&self, target: &JobTarget, cluster: &str) -> Result<Option<JobRecords>, Refusal> {
+        let list = self.history(JobRecords::question(target)).await?;
+        Ok(JobRecords::of(target, Job::all(list.jobs, list.now_ms, cluster)))
     }
 
     pub(crate) async fn steps(&self, question: ListSteps) -> Result<StepList, Refusal> {

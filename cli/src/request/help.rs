@@ -18,6 +18,7 @@ fn operands(command: &str) -> &'static str {
         "scancel" => "[JOB_ID[_ARRAY_ID][.STEP_ID]...]",
         "sbcast" => "SOURCE DEST",
         "sattach" => "JOB_ID.STEP_ID",
+        "seff" => "JOB_ID[_ARRAY_ID]",
         "swait" => "[JOB_ID[_ARRAY_ID]]",
         "sacctmgr" | "scontrol" => "[COMMAND]",
         "sreport" => "TYPE REPORT [NAME=VALUE...]",

@@ -25,6 +25,7 @@ mod filter_test;
 mod host_configs;
 mod import;
 mod init;
+mod job_file;
 mod join;
 mod join_tokens;
 mod measure;

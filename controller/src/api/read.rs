@@ -128,12 +128,7 @@ impl Call<'_> {
             Body::ListAdoptions(_) => Reply::Adoptions(views::adoptions(member, caller)?),
             Body::ListFences(request) => Reply::Fences(views::fences(member, caller, &request)?),
             Body::WhyJob(request) => {
-                let target = request.target.unwrap_or_default();
-                if views::is_hidden_job(member, caller, target.sluid, target.job_id) {
-                    return Err(Refusal::slurm(errno::ESLURM_INVALID_JOB_ID));
-                }
-                let runtime = controller.settings.listing_handle();
-                Reply::JobWhy(views::why(self.member, &controller.why, &target, &runtime).await?)
+                Reply::JobWhy(views::why(controller, self.member, caller, &request.target.unwrap_or_default()).await?)
             }
             Body::ListAccounting(request) => Reply::Accounting(views::accounting(member, caller, &request)),
             Body::PlanAccounting(request) => {

@@ -46,6 +46,7 @@ pub(crate) struct ControllerContext {
     pub(crate) snapshots: watch::Sender<SnapshotList>,
     /// For `muster why`.
     pub(crate) why: Arc<tokio::sync::Mutex<Standing>>,
+    pub(crate) queue_samples: crate::services::queue_samples::QueueSamples,
     /// Held while a replica is removed: one at a time.
     pub(crate) removing: tokio::sync::Mutex<()>,
     /// `scontrol shutdown` has asked this controller to stop.
@@ -96,6 +97,7 @@ impl ControllerContext {
             joining: tokio::sync::Mutex::default(),
             snapshots: watch::Sender::default(),
             why: Arc::default(),
+            queue_samples: Default::default(),
             removing: tokio::sync::Mutex::default(),
             shutdown: tokio::sync::Notify::new(),
             member,

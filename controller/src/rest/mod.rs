@@ -35,4 +35,5 @@ mod slurm;
 mod slurmdb;
 
 pub(crate) use listen::{follow_keys, listeners};
+pub(crate) use muster::sample_queue_loop;
 pub(crate) use server::routes;

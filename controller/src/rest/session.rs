@@ -34,8 +34,10 @@ struct Session {
     user: String,
     /// The user's home directory.
     home: String,
-    /// user, operator or administrator. It says what a page should offer. Each request is checked by itself.
+    /// user, operator or administrator.
     role: &'static str,
+    /// What the user may do with the things of others.
+    may: Rights,
     cluster: String,
     /// The controller that answers.
     controller: String,
@@ -44,6 +46,19 @@ struct Session {
     standby_token: Option<String>,
     /// The end of the login, in seconds since the epoch.
     expires: Option<u64>,
+}
+
+/// It says what a page should offer. Each request is checked by itself.
+#[derive(Serialize, JsonSchema)]
+struct Rights {
+    /// Hold, release, requeue and cancel every job.
+    manage_jobs: bool,
+    /// The accounts for whose jobs the user may do the same, as their coordinator.
+    manage_jobs_of: Vec<String>,
+    /// Drain, resume and reboot nodes, set them down, and confirm that they are dead.
+    manage_nodes: bool,
+    /// Root and SlurmUser: fences, the configuration, the leadership, and the scripts and running steps of all jobs.
+    manage_cluster: bool,
 }
 
 /// For the operation that logs in, the code of a link becomes the token of its login.
@@ -60,11 +75,13 @@ async fn read(call: &mut RestCall) -> Result<Answer, Problem> {
     let (controller, login) = (&call.controller, login_of(&call.controller, &call.token));
     let user =
         controller.users.by_name(&call.user).await.map_err(|why| problem_of(why.into(), "Unable to find the user"))?;
+    let may = Rights::of(call);
     let standby = |login| controller.auth.web_tokens.rules().login_token(login, now_s(controller) + STANDBY_S);
     Ok(Answer::own(&Session {
         user: call.user.clone(),
         home: user.map(|user| user.home).unwrap_or_default(),
-        role: role(call),
+        role: may.role(),
+        may,
         cluster: controller.cluster().to_owned(),
         controller: controller.name().to_owned(),
         controllers: web_addresses(controller),
@@ -91,14 +108,25 @@ fn with_cookie(call: &RestCall, answer: Answer, token: &str, lifespan_s: u64) ->
     answer.header(header::SET_COOKIE, &cookie(call.controller.cluster(), token, lifespan_s, is_https))
 }
 
-fn role(call: &RestCall) -> &'static str {
-    let level = call.controller.member().map(|it| it.local.read(|cluster| cluster.accounting.admin_level(&call.user)));
-    if call.controller.auth.administrators.is_admin(call.uid) || level > Some(AdminLevel::Operator) {
-        "administrator"
-    } else if level == Some(AdminLevel::Operator) {
-        "operator"
-    } else {
-        "user"
+impl Rights {
+    fn of(call: &RestCall) -> Self {
+        let accounting = call.controller.member().map(|it| it.local.read(|cluster| cluster.accounting.clone()));
+        let level = accounting.as_ref().map(|it| it.admin_level(&call.user));
+        let is_root = call.controller.auth.administrators.is_admin(call.uid);
+        Self {
+            manage_jobs: is_root || level >= Some(AdminLevel::Operator),
+            manage_jobs_of: accounting.iter().flat_map(|it| it.coordinated(&call.user)).collect(),
+            manage_nodes: is_root || level > Some(AdminLevel::Operator),
+            manage_cluster: is_root,
+        }
+    }
+
+    fn role(&self) -> &'static str {
+        match (self.manage_nodes, self.manage_jobs) {
+            (true, _) => "administrator",
+            (false, true) => "operator",
+            (false, false) => "user",
+        }
     }
 }
 

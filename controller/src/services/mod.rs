@@ -17,6 +17,7 @@ pub(crate) mod mail;
 pub(crate) mod mail_text;
 pub mod priority;
 pub(crate) mod program;
+pub(crate) mod queue_samples;
 mod reservations;
 pub(crate) mod scratch;
 pub(crate) mod script;

@@ -41,7 +41,7 @@ pub(crate) async fn history(
     let context = DisplayContext::of(member);
     let mut found: BTreeMap<Run, Job> = BTreeMap::new();
     let (accounting, enforced) = member.local.read(|cluster| (cluster.accounting.clone(), cluster.enforced()));
-    for job in living.iter().filter(|job| !enforced.no_jobs && wanted(job)) {
+    for job in living.iter().filter(|job| (request.in_detail || !enforced.no_jobs) && wanted(job)) {
         let mut job = Job::clone(job);
         job.row.association = job.association(&accounting);
         found.insert((job.sluid(), job.run()), job);
@@ -65,9 +65,15 @@ pub(crate) async fn history(
     jobs.sort_by_key(|(job, _)| (job.row.submit_ms, job.row.job_id, job.row.array_task));
     let rows_max = if request.max_rows == 0 { usize::MAX } else { request.max_rows as usize };
     let list = JobList { index, now_ms: context.now_ms, ..JobList::default() };
+    let in_detail = request.in_detail;
     let rows = jobs.into_iter().take(rows_max).map(move |(job, steps)| {
         let steps = steps.into_iter().map(|step| with_resources(&context, &job, step)).collect();
-        with_imported(JobInfo { steps, ..info(&context, &job) })
+        let mut info = with_imported(JobInfo { steps, ..info(&context, &job) });
+        let shown = info.row.as_mut().and_then(|row| row.attempts.last_mut());
+        if in_detail && let Some((shown, stored)) = shown.zip(job.newest_attempt()) {
+            shown.profile.clone_from(&stored.profile);
+        }
+        info
     });
     Ok((rows, list))
 }

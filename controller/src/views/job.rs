@@ -98,6 +98,8 @@ pub(super) fn row(context: &DisplayContext, job: &Job) -> JobRow {
         ..job.row.clone()
     };
     row.attempts.drain(..row.attempts.len().saturating_sub(1));
+    // Only a listing with `in_detail` has the profile, which may be larger than the rest of the row.
+    row.attempts.iter_mut().for_each(|attempt| attempt.profile = None);
     row
 }
 

@@ -45,9 +45,11 @@ mod usage_sums;
 mod walk;
 mod watch;
 mod why;
-mod why_ended;
+
 mod why_interrupted;
 mod why_limit;
+mod why_own;
+mod why_privacy;
 mod why_reserved;
 mod will_run;
 mod withheld;

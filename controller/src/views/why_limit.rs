@@ -6,8 +6,26 @@ use muster_model::policy::limit::Exceeded;
 
 use super::why::counted;
 
-pub(super) fn limit_text(exceeded: &Exceeded, accounting: &Accounting) -> String {
-    sentence(&group_name(exceeded.group, accounting), exceeded)
+use crate::request::Visibility;
+
+pub(super) fn limit_text(exceeded: &Exceeded, accounting: &Accounting, usage: &Visibility) -> String {
+    let who = group_name(exceeded.group, accounting);
+    if exceeded.present != 0 && !shows_use(exceeded.group, accounting, usage) {
+        return format!("{who} has reached a limit ({}).", exceeded.reason);
+    }
+    sentence(&who, exceeded)
+}
+
+/// With `PrivateData=usage`, users learn only their own use, and coordinators that of their accounts.
+fn shows_use(group: Group, accounting: &Accounting, usage: &Visibility) -> bool {
+    let Some(viewer) = usage.viewer() else { return true };
+    match group {
+        Group::Association(id) => {
+            accounting.associations.get(&id).is_some_and(|it| usage.shows_member(&it.row.account, &it.row.user))
+        }
+        Group::QosUser(_, uid) => uid == viewer.uid,
+        Group::Qos(_) | Group::QosAccount(..) => false,
+    }
 }
 
 /// `who` has the limit.
@@ -36,7 +54,8 @@ fn sentence(who: &str, exceeded: &Exceeded) -> String {
     } else {
         format!("and would have {} with this job", amount(with_job))
     };
-    format!("{who} is limited to {} ({reason}), {usage}.", amount(limit))
+    let never = if with_job.saturating_sub(present) > limit { " So it can never start as it is." } else { "" };
+    format!("{who} is limited to {} ({reason}), {usage}.{never}", amount(limit))
 }
 
 /// The name in `sacctmgr` of a limit on the number of running jobs.
@@ -89,7 +108,7 @@ mod tests {
     fn a_limit_on_a_resource_says_whether_waiting_can_help() {
         let cpus = |present, with_job| text(Reason::AssocGrpCpuLimit, Some(TresName::Cpu), 8, present, with_job);
         let start = "Account demo is limited to cpu=8 (AssocGrpCpuLimit)";
-        assert_eq!(cpus(0, 9), format!("{start}, and this job alone needs cpu=9."));
+        assert_eq!(cpus(0, 9), format!("{start}, and this job alone needs cpu=9. So it can never start as it is."));
         assert_eq!(cpus(6, 10), format!("{start}, and would have cpu=10 with this job."));
         assert_eq!(cpus(8, 9), format!("{start}, and already has cpu=8."));
     }

@@ -4,11 +4,14 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use muster_dialect::{date, hostlist};
+use muster_fields::own::Mentions;
 use muster_model::cluster::{Cluster, Job, Node};
 use muster_model::config::Partition;
 use muster_model::policy::partition::time_limit_s;
 use muster_model::policy::reservation::Reservation;
 use muster_model::policy::reserved::Stay;
+
+use super::why_privacy::Privacy;
 
 /// For a job that waits for resources.
 pub(super) struct Reserved {
@@ -17,12 +20,23 @@ pub(super) struct Reserved {
     pub(super) are_nodes_in_use: bool,
 }
 
-pub(super) fn reserved(cluster: &Cluster, job: &Job, now_ms: u64) -> Reserved {
+pub(super) fn reserved(
+    cluster: &Cluster,
+    job: &Job,
+    now_ms: u64,
+    privacy: &Privacy,
+    mentions: &mut Mentions,
+) -> Reserved {
     let (class, all) = (&job.interned().class, cluster.reservations.in_force());
     let choices = all.choices(class, &cluster.accounting);
     let own = choices.first().copied().flatten().filter(|_| !class.reservation.is_empty()).map(|it| &**it);
     if let Some(own) = own.filter(|own| now_ms < own.window(now_ms).start && !own.is_open(now_ms)) {
-        let sentence = format!("Its reservation {} begins at {}.", own.row.name, local(own.window(now_ms).start));
+        let sentence = match privacy.shows_reservation(&own.row.name) {
+            true => {
+                format!("Its reservation {} begins at {}.", own.row.name, local(own.window(now_ms).start, mentions))
+            }
+            false => "Its reservation has not begun.".to_owned(),
+        };
         return Reserved { sentences: vec![sentence], are_nodes_in_use: false };
     }
     let partitions: Vec<_> = class.partitions.iter().filter_map(|name| cluster.partitions.get(name)).collect();
@@ -38,7 +52,14 @@ pub(super) fn reserved(cluster: &Cluster, job: &Job, now_ms: u64) -> Reserved {
             other.cores_on(node.index()).is_some() && other.keeps_out(own) && !node.free_for_jobs().cores.is_empty()
         };
         let kept: Vec<&str> = nodes.iter().filter(is_kept).map(|node| node.name()).collect();
-        (!kept.is_empty()).then(|| (other.window(now_ms).start, sentence(other, &hostlist::fold(&kept), now_ms)))
+        if kept.is_empty() {
+            return None;
+        }
+        if !privacy.shows_reservation(&other.row.name) {
+            return Some((u64::MAX, "Some of the nodes that it could use are reserved.".to_owned()));
+        }
+        let nodes = if privacy.shows_nodes { mentions.nodes(hostlist::fold(&kept)) } else { "some nodes".to_owned() };
+        Some((other.window(now_ms).start, sentence(other, &nodes, now_ms, mentions)))
     });
     Reserved {
         sentences: sentences.collect::<BTreeSet<_>>().into_iter().map(|(_, sentence)| sentence).collect(),
@@ -57,9 +78,9 @@ fn possible_nodes<'a>(cluster: &'a Cluster, job: &Job, partitions: &[&Arc<Partit
     nodes.filter(|node| required.contains(node.name()) || needs_others && !excluded.contains(node.name())).collect()
 }
 
-fn sentence(reservation: &Reservation, nodes: &str, now_ms: u64) -> String {
+fn sentence(reservation: &Reservation, nodes: &str, now_ms: u64, mentions: &mut Mentions) -> String {
     let (name, window) = (&reservation.row.name, reservation.window(now_ms));
-    let (start, end) = (local(window.start), local(window.end));
+    let (start, end) = (local(window.start, mentions), local(window.end, mentions));
     match reservation.is_active(now_ms) {
         true => format!("Reservation {name} keeps it from {nodes} until {end}."),
         false => {
@@ -70,7 +91,7 @@ fn sentence(reservation: &Reservation, nodes: &str, now_ms: u64) -> String {
     }
 }
 
-/// In this controller's time zone.
-fn local(ms: u64) -> String {
-    date::iso((ms / 1_000).cast_signed(), &muster_channel::time_zone())
+/// In this controller's time zone. The reader writes it in its own.
+fn local(ms: u64, mentions: &mut Mentions) -> String {
+    mentions.time(ms, date::iso((ms / 1_000).cast_signed(), &muster_channel::time_zone()))
 }

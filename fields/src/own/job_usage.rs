@@ -4,11 +4,13 @@ use std::collections::BTreeMap;
 
 use muster_dialect::exit_code::ExitCode;
 use muster_dialect::hostlist;
-use muster_proto::durable::{Energy, Measure, StepState, measure::Kind};
+use muster_proto::durable::{Energy, Measure, Profile, StepState, measure::Kind};
 use muster_proto::measures::add_measure;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::efficiency::{Advice, Efficiency, gpus, profile};
+use super::use_over_time::UseOverTime;
 use crate::records::{Job, Run};
 
 /// The newest run of a job. The use of a running step is known only with the parameter `live`. Null means not known.
@@ -20,6 +22,8 @@ pub struct JobUsage {
     cpus: u32,
     /// On all nodes together.
     mem_mib: u64,
+    /// The GPUs that it has for itself.
+    gpus: u64,
     /// Null: unlimited.
     time_limit_s: Option<u32>,
     elapsed_s: u64,
@@ -33,6 +37,10 @@ pub struct JobUsage {
     energy: Option<UsedEnergy>,
     /// Whether the job and all its steps have ended.
     is_complete: bool,
+    /// Null: no node has taken a sample.
+    over_time: Option<UseOverTime>,
+    /// What to request next time. Only for a job that has ended.
+    advice: Vec<Advice>,
     steps: Vec<StepUsage>,
 }
 
@@ -87,8 +95,12 @@ pub struct NodeMeasures {
 type LiveMeasures<'a> = BTreeMap<(u32, &'a str), &'a NodeMeasures>;
 
 impl JobUsage {
-    /// `job` comes from the history, which has the steps.
-    pub fn of(job: &Job, live: &[NodeMeasures]) -> Self {
+    /// `job` comes from the history, which has the steps. `live_profiles` are those of the nodes that still run it.
+    pub fn of(job: &Job, live: &[NodeMeasures], live_profiles: &[Profile]) -> Self {
+        let mut whole = Profile::default();
+        for part in profile(job).into_iter().chain(live_profiles) {
+            whole.add_nodes(part);
+        }
         let live = live.iter().map(|it| ((it.step_id, &*it.node), it)).collect();
         let steps: Vec<_> =
             Run::lines(job.clone(), false, |_| true).iter().filter_map(|run| StepUsage::of(run, &live)).collect();
@@ -98,6 +110,9 @@ impl JobUsage {
             state: job.status().base.long(),
             cpus: info.num_cpus,
             mem_mib: info.mem_mib,
+            gpus: gpus(job),
+            over_time: (!whole.intervals.is_empty()).then(|| UseOverTime::of(&whole, job.start_ms())),
+            advice: Efficiency::of(std::slice::from_ref(job)).advice,
             time_limit_s: Some(info.effective_time_limit_s).filter(|limit| *limit != u32::MAX),
             elapsed_s,
             allocated_cpu_s: elapsed_s.saturating_mul(info.num_cpus.into()),

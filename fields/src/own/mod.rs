@@ -4,20 +4,37 @@
 
 mod audit;
 mod configuration;
+pub mod doctor;
+mod efficiency;
 mod fence;
+mod holders;
+mod job_records;
 mod job_usage;
+mod job_view;
 mod limits;
+mod mentions;
 mod node_faults;
 mod status;
+#[cfg(test)]
+mod testing;
 mod topology;
+mod use_over_time;
+mod waste;
 mod why;
+mod why_ended;
 
 pub use audit::{AuditEntry, why_refused};
 pub use configuration::{ConfigVersion, HostFiles, differing, same_files};
+pub use efficiency::{Advice, Efficiency};
 pub use fence::{FENCE_WHY_BYTES_MAX, Fence, Fences, fence_request};
+pub use holders::{Holder, WaitsFor, holders};
+pub use job_records::JobRecords;
 pub use job_usage::{JobUsage, NodeMeasures};
+pub use job_view::JobView;
 pub use limits::{LimitSources, UserLimit};
+pub use mentions::Mentions;
 pub use node_faults::NodeFaults;
 pub use status::{Answer, ControllerAnswer, QUIET_MS, Replica, Status, hex, remarks, tell_problems};
 pub use topology::{Topology, nodes_below, topologies_in_force};
-pub use why::Why;
+pub use waste::{Waste, WasteRow};
+pub use why::{Why, explain, with_local_times};

@@ -32,6 +32,36 @@ impl Job {
         self.expanded_name(stream).map_or(Value::Absent, made)
     }
 
+    /// The file of a batch job's output. For the tasks of an array that wait, it keeps its patterns.
+    pub fn output_path(&self) -> Option<String> {
+        self.path_of(Stream::Out)
+    }
+
+    /// The same for its standard error, if that has a file of its own.
+    pub fn error_path(&self) -> Option<String> {
+        self.path_of(Stream::Err).filter(|path| Some(path) != self.output_path().as_ref())
+    }
+
+    fn path_of(&self, stream: Stream) -> Option<String> {
+        if self.row.array_job_id == 0 || self.row.array_task.is_some() {
+            return self.expanded_name(stream);
+        }
+        self.pattern_of(stream)
+    }
+
+    /// The output of all tasks of an array, with its patterns.
+    pub(crate) fn output_pattern(&self) -> Option<String> {
+        self.pattern_of(Stream::Out)
+    }
+
+    fn pattern_of(&self, stream: Stream) -> Option<String> {
+        match self.given_and_default(stream) {
+            ("", "") => None,
+            ("", name) | (name, _) if name.starts_with('/') => Some(name.to_owned()),
+            ("", name) | (name, _) => Some(format!("{}/{name}", self.spec.exec.work_dir)),
+        }
+    }
+
     /// The paths that the node opens for a batch job: its output, then its error and input files if the user named them.
     pub fn opened_files(&self) -> Vec<String> {
         let named =

@@ -5,24 +5,20 @@
 
 use std::sync::Arc;
 
+use muster_proto::wire::JobChange;
+
 use crate::accounting::Owner;
 use crate::cluster::Job as Record;
 use crate::policy::limit::{Demand as Taken, Exceeded};
 use crate::policy::{Denial, Readiness, partition};
 use crate::resources::JobClass;
 use crate::sched::class_plan::ClassPlan;
-use crate::sched::demand::Demand;
 use crate::sched::limits::Limits;
 use crate::sched::pool::Shortfall;
 use crate::sched::prepared::Prepared;
 use crate::sched::queue::Scope;
+use crate::sched::remedies::ClassAfter;
 use crate::sched::standing::Standing;
-use crate::sched::start_now::Found;
-
-/// Shorter time limits that are tried: each is half of the one before.
-const SHORTER_MAX: u32 = 16;
-/// The shortest one, seconds.
-const SHORTEST_S: u32 = 60;
 
 /// The answer.
 #[derive(Clone, Debug, PartialEq)]
@@ -39,7 +35,7 @@ pub struct Why {
     /// Whether the scheduler keeps resources free for this start.
     pub is_planned: bool,
     /// Changes with which it would start now.
-    pub remedies: Vec<Remedy>,
+    pub remedies: Vec<JobChange>,
 }
 
 /// See [`Why::cause`].
@@ -57,20 +53,9 @@ pub enum Cause {
     Resources,
 }
 
-/// A change of the job.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Remedy {
-    /// A time limit of so many seconds.
-    TimeLimit(u32),
-    /// So many nodes and tasks.
-    Size(u32, u32),
-    /// Another partition.
-    Partition(String),
-}
-
 impl Standing {
     /// Why a waiting job does not run. `readiness`: that of the record.
-    pub fn why(&mut self, job: &Record, readiness: &Readiness, limits: &Limits) -> Why {
+    pub fn why(&mut self, job: &Record, readiness: &Readiness, limits: &Limits, class_after: ClassAfter<'_>) -> Why {
         let plan = self.plan(&Limits { estimates: true, ..*limits });
         let class = &job.interned().class;
         let told = plan.waiting_jobs.iter().find(|waiting| waiting.sluid == job.sluid());
@@ -89,7 +74,7 @@ impl Standing {
             watts: self.pool.watts.shortfalls.get(&job.sluid()).cloned(),
             start_ms: begin_ms.or(start_ms.filter(|_| cause == Cause::Resources)),
             is_planned,
-            remedies: if can_start_later && !job.is_het() { self.remedies(class) } else { Vec::new() },
+            remedies: if can_start_later && !job.is_het() { self.remedies(class, class_after) } else { Vec::new() },
             cause,
         }
     }
@@ -111,7 +96,7 @@ impl Standing {
         self.exceeded(class, name).map_or(Cause::Resources, Cause::Limit)
     }
 
-    fn exceeded(&self, class: &JobClass, partition: &str) -> Option<Exceeded> {
+    pub(super) fn exceeded(&self, class: &JobClass, partition: &str) -> Option<Exceeded> {
         let inventory = &self.pool.inventory;
         let least = Taken::least_granted(class, inventory.partitions.get(partition)?, inventory);
         self.accounts.exceeded(&Owner::of(class, partition), &least, self.now_ms)
@@ -142,54 +127,6 @@ impl Standing {
         });
         starts.map(|opening| u64::from(opening.start) * 1_000).min()
     }
-
-    fn remedies(&self, class: &Arc<JobClass>) -> Vec<Remedy> {
-        let (inventory, own) = (&self.pool.inventory, class.partitions.first().cloned().unwrap_or_default());
-        let with = |change: &dyn Fn(&mut JobClass)| {
-            let mut changed = (**class).clone();
-            change(&mut changed);
-            Arc::new(changed)
-        };
-        let limit_s = inventory.partitions.get(&own).map_or(0, |it| partition::time_limit_s(class, &it.rules));
-        let shorter = (1..=SHORTER_MAX).map(|halvings| (limit_s >> halvings) / 60 * 60);
-        let shorter = shorter.take_while(|limit_s| *limit_s >= SHORTEST_S);
-        let time = shorter
-            .into_iter()
-            .find(|limit_s| self.would_start(&with(&|class| class.time_limit_s = Some(*limit_s)), &own));
-        let (nodes, tasks) = (class.request.min_nodes.max(1), class.request.ntasks.max(1));
-        let smaller = (1..u32::BITS).map(|halvings| (nodes >> halvings, tasks >> halvings));
-        let size = smaller.take_while(|(_, tasks)| *tasks != 0).map(|(nodes, tasks)| (nodes.max(1), tasks));
-        let size = size.into_iter().find(|(nodes, tasks)| {
-            let smaller = with(&|class| {
-                let request = &mut class.request;
-                (request.min_nodes, request.ntasks) = (*nodes, *tasks);
-                request.max_nodes = request.max_nodes.min(*nodes);
-            });
-            self.would_start(&smaller, &own)
-        });
-        let others = inventory.partitions.keys().filter(|name| !class.partitions.contains(name));
-        let others =
-            others.filter(|name| self.would_start(&with(&|class| class.partitions = vec![(*name).clone()]), name));
-        let time = time.map(Remedy::TimeLimit).into_iter();
-        let size = size.map(|(nodes, tasks)| Remedy::Size(nodes, tasks));
-        time.chain(size).chain(others.cloned().map(Remedy::Partition)).collect()
-    }
-
-    /// Whether such a job would start now, beside all that is planned.
-    fn would_start(&self, class: &Arc<JobClass>, name: &str) -> bool {
-        let found = || {
-            let partition = self.pool.inventory.partitions.get(name)?;
-            partition::admits_user(class, &partition.rules).ok()?;
-            partition::admits(class, partition, &self.pool.inventory, false).ok()?;
-            let scope = Scope { partition: name.to_owned(), reservation: 0 };
-            let prepared = Prepared::new(&self.pool, class, &scope, partition).ok()?;
-            let demand = Demand::of(&prepared, &self.pool)?;
-            let open = self.pool.nodes_of(partition).open;
-            let is_found = matches!(self.pool.find(&prepared, &demand, &open), Found::Nodes(_));
-            (is_found && self.pool.has_licenses(&prepared)).then_some(())
-        };
-        self.exceeded(class, name).is_none() && found().is_some()
-    }
 }
 
 #[cfg(test)]
@@ -211,7 +148,8 @@ mod tests {
 
     fn why(scene: &Scene, sluid: u64) -> Why {
         let record = scene.job(sluid);
-        Standing::of(&scene.cluster).why(record, &scene.cluster.readiness(record), &Limits::default())
+        let class_after = |update: &_| scene.cluster.class_after_update(record, update);
+        Standing::of(&scene.cluster).why(record, &scene.cluster.readiness(record), &Limits::default(), &class_after)
     }
 
     #[test]
@@ -225,8 +163,9 @@ mod tests {
         assert_eq!(first.start_ms, Some(1_600_000));
         let second = why(&scene, narrow);
         assert_eq!((&second.cause, second.ahead), (&Cause::Resources, 1));
-        let expected = [Remedy::TimeLimit(600), Remedy::Partition("debug".to_owned())];
-        assert_eq!(second.remedies, expected);
+        let shorter = JobChange { time_limit_minutes: 9, ..JobChange::default() };
+        let elsewhere = JobChange { partition: "debug".to_owned(), ..JobChange::default() };
+        assert_eq!(second.remedies, [shorter, elsewhere]);
     }
 
     #[test]

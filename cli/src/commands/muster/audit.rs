@@ -72,7 +72,7 @@ fn read(arguments: &Arguments<'_>, now_ms: u64) -> Result<Query, String> {
 }
 
 /// A time as `sacct -S` takes it.
-fn time_ms(option: &str, text: &str, now_ms: u64) -> Result<u64, String> {
+pub(super) fn time_ms(option: &str, text: &str, now_ms: u64) -> Result<u64, String> {
     let seconds = date::parse_past(text, (now_ms / 1_000).cast_signed(), &zone());
     let seconds = seconds.map_err(|_| format!("{option}: not a time: {text}. Try 2026-12-24T18:00 or now-2hours"))?;
     Ok(u64::try_from(seconds).unwrap_or(0).saturating_mul(1_000))

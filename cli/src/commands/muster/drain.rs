@@ -5,8 +5,9 @@ use std::io::IsTerminal;
 use std::time::Duration;
 
 use muster_dialect::hostlist;
+use muster_fields::own::{Holder, WaitsFor, holders};
 use muster_fields::records::{Job, Node};
-use muster_proto::durable::{NodePhase, UpdateNode};
+use muster_proto::durable::UpdateNode;
 use muster_proto::wire::{ListJobs, ListNodes, reply, request};
 
 use super::command_line::{Arguments, Subcommand, flag, valued};
@@ -116,55 +117,34 @@ fn names<'a>(nodes: impl Iterator<Item = &'a Node>) -> String {
 }
 
 /// A job that has resources on the drained nodes.
-struct Tenant {
-    id: String,
-    user: String,
-    state: &'static str,
-    /// Only the drained ones.
-    nodes: String,
-    /// Its time limit; `Err`: why no time is known.
-    end_ms: Result<u64, &'static str>,
-}
 
-async fn jobs_on(reach: &Reach, nodes: &[Node]) -> Result<Vec<Tenant>, Refusal> {
-    let by_index: BTreeMap<u32, &Node> = nodes.iter().map(|node| (node.row.node, node)).collect();
+async fn jobs_on(reach: &Reach, nodes: &[Node]) -> Result<Vec<Holder>, Refusal> {
+    let by_index = nodes.iter().map(|node| (node.row.node, node.row.name.clone())).collect();
     let list = reach.client.jobs(ListJobs::default()).await?;
-    let tenant = |job: &Job| {
-        let parts = job.row.attempts.last()?.nodes.iter().filter(|part| by_index.contains_key(&part.node));
-        let is_over = |phase| matches!(phase, NodePhase::Released | NodePhase::ProvenDead);
-        let parts: Vec<_> = parts.filter(|part| !is_over(part.phase())).collect();
-        let state = job.status().long();
-        let end_ms = match () {
-            () if parts.iter().any(|part| part.phase() == NodePhase::Lost) => Err("after proof: muster fence list"),
-            () if state == "SUSPENDED" => Err("not known while suspended"),
-            () if job.info.effective_time_limit_s == u32::MAX && !job.info.completing => Err("no time limit"),
-            () => Ok(job.end_ms()),
-        };
-        let nodes = names(parts.iter().map(|part| by_index[&part.node]));
-        let user = job.spec.identity.user_name.clone();
-        (!parts.is_empty()).then(|| Tenant { id: job.id(), user, state, nodes, end_ms })
-    };
-    let mut jobs: Vec<Tenant> = Job::all(list.jobs, list.now_ms, &reach.cluster).iter().filter_map(tenant).collect();
-    jobs.sort_by_key(|job| job.end_ms);
-    Ok(jobs)
+    Ok(holders(Job::all(list.jobs, list.now_ms, &reach.cluster).into_iter(), &by_index))
 }
 
-fn report(nodes: &str, jobs: &[Tenant]) -> String {
+fn report(nodes: &str, jobs: &[Holder]) -> String {
     let mut rows: Vec<Vec<String>> =
         vec![["JOBID", "USER", "STATE", "NODES", "ENDS AT THE LATEST"].map(String::from).into()];
     rows.extend(jobs.iter().map(|job| {
-        let end = job.end_ms.map_or_else(str::to_owned, local);
+        let end = match (job.end_ms, job.waits_for) {
+            (Some(end_ms), _) => local(end_ms),
+            (None, WaitsFor::Proof) => "after proof: muster fence list".to_owned(),
+            (None, WaitsFor::Resume) => "not known while suspended".to_owned(),
+            (None, _) => "no time limit".to_owned(),
+        };
         vec![job.id.clone(), job.user.clone(), job.state.to_owned(), job.nodes.clone(), end]
     }));
     format!("{nodes}: draining\n{}{}\n", aligned(&rows), summary(jobs))
 }
 
-fn summary(jobs: &[Tenant]) -> String {
+fn summary(jobs: &[Holder]) -> String {
     let users: BTreeSet<&str> = jobs.iter().map(|job| job.user.as_str()).collect();
     let count = |count: usize, word: &str| format!("{count} {word}{}", if count == 1 { "" } else { "s" });
-    let end = match jobs.iter().map(|job| job.end_ms).max() {
-        Some(Ok(end_ms)) => format!("the nodes are free at {} at the latest", local(end_ms)),
-        _ => format!("no end is known for {}", count(jobs.iter().filter(|job| job.end_ms.is_err()).count(), "job")),
+    let end = match jobs.last().and_then(|job| job.end_ms) {
+        Some(end_ms) => format!("the nodes are free at {} at the latest", local(end_ms)),
+        None => format!("no end is known for {}", count(jobs.iter().filter(|job| job.end_ms.is_none()).count(), "job")),
     };
     format!("{} of {} left; {end}", count(jobs.len(), "job"), count(users.len(), "user"))
 }

@@ -34,6 +34,7 @@ mod snapshot_lists;
 mod submit_filter;
 mod table;
 mod upgrade;
+mod waste;
 mod watch;
 mod watch_text;
 mod web;
@@ -56,8 +57,9 @@ const VERSION: &[Subcommand] = &[Subcommand::new("version", |_| print(&format!("
 /// All subcommands, under the headings and in the order of `muster --help`.
 const SECTIONS: &[(&str, &[&[Subcommand]])] = &[
     ("For users", &[why::SUBCOMMANDS, watch::SUBCOMMANDS, web::SUBCOMMANDS, VERSION]),
+    ("For group leaders", &[waste::SUBCOMMANDS]),
     (
-        "Daily work",
+        "For operators, daily work",
         &[
             replica::STATUS,
             doctor::SUBCOMMANDS,
@@ -67,9 +69,10 @@ const SECTIONS: &[(&str, &[&[Subcommand]])] = &[
             erase_user::SUBCOMMANDS,
         ],
     ),
-    ("Configuration", &[config::SUBCOMMANDS, submit_filter::SUBCOMMANDS, simulate::SUBCOMMANDS]),
+    ("For operators, failed nodes", &[node::SUBCOMMANDS, fence::SUBCOMMANDS]),
+    ("For administrators, configuration", &[config::SUBCOMMANDS, submit_filter::SUBCOMMANDS, simulate::SUBCOMMANDS]),
     (
-        "Installation",
+        "For administrators, installation",
         &[
             dev::SUBCOMMANDS,
             adopt::SUBCOMMANDS,
@@ -83,10 +86,9 @@ const SECTIONS: &[(&str, &[&[Subcommand]])] = &[
             manual::SUBCOMMANDS,
         ],
     ),
-    ("Upgrades", &[upgrade::SUBCOMMANDS]),
-    ("Controllers", &[replica::SUBCOMMANDS, clock::SUBCOMMANDS]),
-    ("Failed nodes", &[node::SUBCOMMANDS, fence::SUBCOMMANDS]),
-    ("Backup", &[snapshot::SUBCOMMANDS]),
+    ("For administrators, upgrades", &[upgrade::SUBCOMMANDS]),
+    ("For administrators, controllers", &[replica::SUBCOMMANDS, clock::SUBCOMMANDS]),
+    ("For administrators, backup", &[snapshot::SUBCOMMANDS]),
 ];
 
 /// Runs the command with the words after its name.
@@ -103,6 +105,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
             crate::connect::to_stderr(&help::overview());
             1
         }
+        ["help", command, ..] => print_help(command).unwrap_or_else(|| print(&help::overview())),
         ["--help" | "-h" | "help", ..] => print(&help::overview()),
         [group, ..] if words.iter().any(|word| matches!(*word, "--help" | "-h")) => help_of(group),
         _ => Arguments::read(&words).map_or_else(|why| told(&why), |arguments| (arguments.subcommand.run)(&arguments)),
@@ -110,7 +113,13 @@ pub(crate) fn run(words: &[String]) -> u8 {
 }
 
 fn help_of(group: &str) -> u8 {
-    help::of_group(group).map_or_else(|| told(&format!("no such command: {group}")), |text| print(&text))
+    print_help(group).unwrap_or_else(|| told(&format!("no such command: {group}")))
+}
+
+/// For a group of subcommands, or one of Slurm's commands. `None`: there is no such command.
+fn print_help(command: &str) -> Option<u8> {
+    let of_slurm = || super::by_name(command, &["--help".to_owned()]);
+    help::of_group(command).map(|text| print(&text)).or_else(of_slurm)
 }
 
 fn told(text: &str) -> u8 {

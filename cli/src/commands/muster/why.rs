@@ -1,14 +1,17 @@
 //! `muster why JOBID`: why a job waits or has failed, when it should start, and what would let it start now.
 
+use muster_channel::CallError;
+use muster_dialect::errno;
 use muster_dialect::jobid::JobSpec;
-use muster_fields::own::Why;
+use muster_fields::own::{Why, explain, with_local_times};
 use muster_fields::request::target;
+use muster_proto::durable::JobTarget;
 use muster_proto::wire::{JobWhy, WhyJob, reply, request};
 use serde_json::json;
 
 use super::command_line::{JSON, Subcommand};
-use super::{REPORTER, UNEXPECTED_ANSWER, print, told, with_site};
-use crate::connect::{Refusal, block_on, local};
+use super::{REPORTER, print, told, with_site};
+use crate::connect::{Reach, Refusal, block_on, local, unexpected, user_name};
 
 pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("why", |it| run(it.operand(), it.json()))
     .about("JOBID", "explain why a job waits or has failed, and what would let it start now")
@@ -16,16 +19,28 @@ pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("why", |it| run(
 
 fn run(word: &str, json: bool) -> u8 {
     let Ok(id) = JobSpec::parse(word) else { return told(&format!("Invalid job id specified: {word}")) };
-    let body = request::Body::WhyJob(WhyJob { target: Some(target(&id)) });
-    with_site(|_, reach| match block_on(reach.client.call(body)) {
-        Ok(reply::Body::JobWhy(why)) if json => print(&format!("{:#}\n", json!(Why::from(why)))),
-        Ok(reply::Body::JobWhy(why)) => print(&as_text(&why)),
-        Ok(_) => told(UNEXPECTED_ANSWER),
-        Err(error) => {
-            let refusal = Refusal::of(&error, "");
-            refusal.report(REPORTER, &format!("{word}: {}", refusal.text))
-        }
+    with_site(|_, reach| match block_on(ask(reach, &target(&id))) {
+        Ok(why) if json => print(&format!("{:#}\n", json!(Why::from(why)))),
+        Ok(why) => print(&as_text(&why)),
+        Err(refusal) => refusal.report(REPORTER, &format!("{word}: {}", refusal.text)),
     })
+}
+
+/// The queue knows why a job waits, and its records say how it has ended.
+async fn ask(reach: &Reach, target: &JobTarget) -> Result<JobWhy, Refusal> {
+    let of_queue = match reach.client.call(request::Body::WhyJob(WhyJob { target: Some(target.clone()) })).await {
+        Ok(reply::Body::JobWhy(why)) => Ok(why),
+        Ok(_) => return Err(Refusal::of(&unexpected(), "")),
+        Err(CallError::Refused(failure)) if failure.error == errno::ESLURM_INVALID_JOB_ID.code => {
+            Err(Refusal::of(&CallError::Refused(failure), ""))
+        }
+        Err(error) => return Err(Refusal::of(&error, "")),
+    };
+    let why = match reach.client.job_records(target, &reach.cluster).await? {
+        Some(records) => explain(of_queue.ok(), &records, records.canceller().map(user_name).as_deref()),
+        None => of_queue?,
+    };
+    Ok(with_local_times(why, local))
 }
 
 fn as_text(why: &JobWhy) -> String {

@@ -103,7 +103,7 @@ fn periods(call: &RestCall) -> Result<(Vec<u64>, u64), Problem> {
     Ok((starts_s[..count].to_vec(), starts_s[count]))
 }
 
-async fn report(call: &RestCall, start_s: u64, end_s: u64, tres: &String) -> Result<UsageReport, Problem> {
+pub(super) async fn report(call: &RestCall, start_s: u64, end_s: u64, tres: &String) -> Result<UsageReport, Problem> {
     let question = ReportUsage { start_s, end_s, ..ReportUsage::default() };
     match call.ask(Body::ReportUsage(question), "Unable to query usage").await? {
         Reply::UsageReport(report) if report.tres.contains(tres) => Ok(report),

@@ -91,7 +91,7 @@ pub(super) async fn hand_over(call: &mut RestCall) -> Result<Answer, Problem> {
 }
 
 /// `None`: no leader answers.
-async fn replicas(call: &RestCall) -> Result<Option<ReplicaList>, Problem> {
+pub(super) async fn replicas(call: &RestCall) -> Result<Option<ReplicaList>, Problem> {
     let asked = call.ask(Body::ListReplicas(ListReplicas {}), "Unable to query the controllers");
     match tokio::time::timeout(LEADER_WAIT_MAX, asked).await.ok().transpose()? {
         Some(Reply::Replicas(list)) => Ok(Some(list)),
@@ -100,12 +100,17 @@ async fn replicas(call: &RestCall) -> Result<Option<ReplicaList>, Problem> {
     }
 }
 
-async fn ask_one(client: &Client, name: String, address: String) -> (ControllerAnswer, Option<Timings>) {
+pub(super) async fn ping(client: &Client, name: String, address: String) -> ControllerAnswer {
     let answer = match client.call_one(&address, Body::Ping(Ping {})).await {
         Ok(Reply::Pong(pong)) => own::Answer::Pong(pong),
         Err(CallError::Refused(failure)) => own::Answer::Refused(failure.message),
         _ => own::Answer::None,
     };
+    (name, address, answer)
+}
+
+async fn ask_one(client: &Client, name: String, address: String) -> (ControllerAnswer, Option<Timings>) {
+    let (name, address, answer) = ping(client, name, address).await;
     let timings = if answer.pong().is_some() { timings(client, &address).await } else { None };
     ((name, address, answer), timings)
 }

@@ -1,7 +1,10 @@
-//! Why a job waits, and what it has used.
+//! One view of a job: its records, why it waits or has ended, and what it has used. Also the waste of all jobs.
 
+use muster_dialect::errno;
 use muster_fields::Problem;
-use muster_fields::own::{JobUsage, NodeMeasures, Why};
+use muster_fields::own::{JobRecords, JobUsage, JobView, Waste, Why, explain};
+use muster_fields::records::{Job, PackedJobs};
+use muster_proto::durable::JobTarget;
 use muster_proto::wire::reply::Body as Reply;
 use muster_proto::wire::request::Body;
 use muster_proto::wire::{JobNodes, ListHistory, WhyJob};
@@ -9,25 +12,81 @@ use muster_proto::wire::{JobNodes, ListHistory, WhyJob};
 use crate::api::ApiServer;
 use crate::rest::answer::Answer;
 use crate::rest::call::{RestCall, problem_of, unexpected};
+use crate::rest::query::{number, wrong};
 use crate::rest::slurm::{named_job, target_of};
 
+/// The period of the waste without `since`.
+const WASTE_S: u64 = 7 * 86_400;
+
+pub(super) async fn view(call: &mut RestCall) -> Result<Answer, Problem> {
+    let records = records(call).await?;
+    call.in_background(move || Answer::own(&JobView::from(&records))).await
+}
+
 pub(super) async fn why(call: &mut RestCall) -> Result<Answer, Problem> {
-    let question = WhyJob { target: Some(target_of(&call.name)?) };
-    let failed = format!("Unable to query JobId={}", call.name);
-    let Reply::JobWhy(why) = call.ask(Body::WhyJob(question), &failed).await? else { return Err(unexpected()) };
-    Ok(Answer::own(&Why::from(why)))
+    let records = records(call).await?;
+    let question = WhyJob { target: Some(target(call)?) };
+    let of_queue = match call.ask(Body::WhyJob(question), &format!("Unable to query JobId={}", call.name)).await {
+        Ok(Reply::JobWhy(why)) => Some(why),
+        Err(gone) if gone.error == errno::ESLURM_INVALID_JOB_ID => None,
+        other => return Err(other.err().unwrap_or_else(unexpected)),
+    };
+    let mut canceller = None;
+    if let Some(uid) = records.canceller() {
+        canceller = call.controller.users.by_uid(uid).await.ok().flatten().map(|user| user.name);
+    }
+    Ok(Answer::own(&Why::from(explain(of_queue, &records, canceller.as_deref()))))
 }
 
 pub(super) async fn usage(call: &mut RestCall) -> Result<Answer, Problem> {
-    let question = |targets| Body::ListHistory(ListHistory { targets, packed: true, ..ListHistory::default() });
+    let question =
+        |targets| Body::ListHistory(ListHistory { targets, packed: true, in_detail: true, ..ListHistory::default() });
     let job = named_job(call, question).await?;
-    let live = if call.flag("live")? { measure(call, job.row.sluid).await? } else { Vec::new() };
-    Ok(Answer::own(&JobUsage::of(&job, &live)))
+    if !call.flag("live")? {
+        return Ok(Answer::own(&JobUsage::of(&job, &[], &[])));
+    }
+    let failed = format!("Unable to measure JobId={}", call.name);
+    let signed = call.sign(Body::JobNodes(JobNodes { sluid: job.row.sluid, ..JobNodes::default() }), &failed).await?;
+    let live = ApiServer::new(call.controller.clone()).measure_here(&signed, &call.peer).await;
+    let live = live.map_err(|refusal| problem_of(refusal, &failed))?;
+    Ok(Answer::own(&JobUsage::of(&job, &live.measures, &live.profiles)))
 }
 
-async fn measure(call: &RestCall, sluid: u64) -> Result<Vec<NodeMeasures>, Problem> {
-    let failed = format!("Unable to measure JobId={}", call.name);
-    let signed = call.sign(Body::JobNodes(JobNodes { sluid, ..JobNodes::default() }), &failed).await?;
-    let answers = ApiServer::new(call.controller.clone()).measure_here(&signed, &call.peer).await;
-    answers.map_err(|refusal| problem_of(refusal, &failed))
+pub(super) async fn waste(call: &mut RestCall) -> Result<Answer, Problem> {
+    let until_ms = number::<u32>(call, "until")?.map_or(call.now_ms(), |seconds| u64::from(seconds) * 1_000);
+    let since_ms = number::<u32>(call, "since")?.map(|seconds| u64::from(seconds) * 1_000);
+    let since_ms = since_ms.unwrap_or(until_ms.saturating_sub(WASTE_S * 1_000));
+    if since_ms >= until_ms {
+        return Err(wrong("since", "Expected a time before \"until\""));
+    }
+    let accounts = call.parameters("accounts").map(str::to_lowercase).collect();
+    let question = ListHistory { accounts, packed: true, ..Waste::question(since_ms, until_ms) };
+    let jobs = call.ask_for_jobs(Body::ListHistory(question), "Unable to query jobs").await?;
+    let waste = call.in_background(move || with_all(&jobs, |jobs| Waste::of(jobs, since_ms, until_ms)));
+    Ok(Answer::own(&waste.await??))
+}
+
+/// All that the id in the path means.
+pub(super) async fn records(call: &RestCall) -> Result<JobRecords, Problem> {
+    let target = target(call)?;
+    let question = ListHistory { packed: true, ..JobRecords::question(&target) };
+    let jobs = call.ask_for_jobs(Body::ListHistory(question), &format!("Unable to query JobId={}", call.name)).await?;
+    let records = call.in_background(move || with_all(&jobs, |jobs| JobRecords::of(&target, jobs.collect())));
+    let missing = format!("There is no job {}, or you may not see it", call.name);
+    records.await??.ok_or_else(|| Problem::new(errno::ESLURM_INVALID_JOB_ID, missing, "#/job_id/"))
+}
+
+fn target(call: &RestCall) -> Result<JobTarget, Problem> {
+    let description = format!("{} is not a job id such as 12, 12_3 or 12+1", call.name);
+    target_of(&call.name).map_err(|problem| Problem::new(problem.error, description, "#/job_id/"))
+}
+
+/// Fails if a job of the list cannot be decoded.
+pub(super) fn with_all<T>(
+    jobs: &PackedJobs,
+    work: impl FnOnce(&mut dyn Iterator<Item = Job>) -> T,
+) -> Result<T, Problem> {
+    let mut failure = None;
+    let result = work(&mut jobs.jobs(&mut failure));
+    failure.map_or(Ok(result), |_| Err(unexpected()))
 }

@@ -6,9 +6,15 @@ mod change;
 mod check;
 mod configuration;
 mod controllers;
+mod doctor;
 mod external;
+mod job_files;
 mod jobs;
+mod node_jobs;
 mod nodes;
+mod queue_history;
 mod table;
+mod usage_tree;
 
+pub(crate) use queue_history::sample_queue_loop;
 pub(super) use table::OPERATIONS;

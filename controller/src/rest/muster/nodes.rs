@@ -2,7 +2,7 @@
 
 use muster_fields::Problem;
 use muster_fields::own::{FENCE_WHY_BYTES_MAX, Fences, NodeFaults, fence_request};
-use muster_proto::durable::{CancelFence, RebootNodes, reboot::Next};
+use muster_proto::durable::{CancelFence, ConfirmNodeDead, RebootNodes, reboot::Next};
 use muster_proto::wire::reply::Body as Reply;
 use muster_proto::wire::request::Body;
 use muster_proto::wire::{FencePlanStep, ListFences, ListNodes, PlanFence};
@@ -91,6 +91,20 @@ pub(super) async fn faults(call: &mut RestCall) -> Result<Answer, Problem> {
         return Err(unexpected());
     };
     Ok(Answer::own(&NodeFaults::of(&list)))
+}
+
+/// The operator's word that a lost node is off.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Confirmation {
+    /// How you know, for the audit.
+    why: String,
+}
+
+pub(super) async fn confirm_dead(call: &mut RestCall) -> Result<Answer, Problem> {
+    let Confirmation { why } = call.own_body()?;
+    let request = ConfirmNodeDead { name: call.name.clone(), why: check_reason(&why)?.to_owned() };
+    change(call, Body::ConfirmNodeDead(request), "Unable to confirm that the node is dead").await
 }
 
 pub(super) async fn fences(call: &mut RestCall) -> Result<Answer, Problem> {

@@ -1,9 +1,12 @@
 //! The operations below `/muster/v1`.
 
-use muster_fields::own::{JobUsage, Topology, Why};
+use muster_fields::own::{JobUsage, JobView, Topology, Waste, Why, doctor::Report};
 
 use super::change::Changed;
-use super::{accounts, audit, check, configuration, controllers, external, jobs, nodes};
+use super::{
+    accounts, audit, check, configuration, controllers, doctor, external, job_files, jobs, node_jobs, nodes,
+    queue_history, usage_tree,
+};
 use crate::rest::operation::{Operation, Parameter, operation};
 
 const UNTIL: Parameter = ("until", "Seconds since the epoch. The default is now.");
@@ -11,7 +14,43 @@ const UNTIL: Parameter = ("until", "Seconds since the epoch. The default is now.
 pub(in crate::rest) static OPERATIONS: &[Operation] = &[
 operation!(GET "muster/status" controllers::status, "Read the status of the controllers").own_answer::<controllers::Controllers>().list("replicas"),
 operation!(POST "muster/leader" controllers::hand_over, "Hand over leadership").own_body::<controllers::HandOver>().own_answer::<Changed>(),
-operation!(GET "muster/job/{job_id}/why" jobs::why, "Explain why a job waits").own_answer::<Why>(),
+operation!(GET "muster/doctor" doctor::findings, "Check the cluster as muster doctor does, without test jobs")
+    .own_answer::<Report>()
+    .list("findings"),
+operation!(GET "muster/queue-history" queue_history::history, "List the length of the queue during the last day")
+    .own_answer::<queue_history::QueueHistory>()
+    .list("samples"),
+operation!(GET "muster/job/{job_id}" jobs::view, "Read a job from the queue and the history, with its tasks, components and attempts")
+    .own_answer::<JobView>()
+    .list("jobs"),
+operation!(GET "muster/job/{job_id}/why" jobs::why, "Explain why a job waits, or how it has ended").own_answer::<Why>(),
+operation!(GET "muster/job/{job_id}/output" job_files::output, "Read a part of the output of a job")
+    .query(&[
+        ("stream", "output, which is the default, or error."),
+        ("start", "The first byte. Without it: the end of the file."),
+        ("length", "Bytes: 65,536 by default, and never more than 262,144."),
+    ])
+    .own_answer::<job_files::Output>(),
+operation!(GET "muster/job/{job_id}/script" job_files::script, "Read the script of a job").own_answer::<job_files::JobScript>(),
+operation!(GET "muster/waste" jobs::waste, "List what users and accounts were given, against what they used")
+    .query(&[("since", "Seconds since the epoch. The default gives 7 days."), UNTIL, ("accounts", "Only jobs of these accounts.")])
+    .own_answer::<Waste>()
+    .list("users"),
+operation!(GET "muster/usage/tree" usage_tree::tree, "List the usage of accounts and their users in one period")
+    .query(&[("since", "Seconds since the epoch. The default gives 30 days."), UNTIL, ("tres", "The resource. The default is cpu.")])
+    .own_answer::<usage_tree::UsageTree>()
+    .list("rows"),
+operation!(GET "muster/nodes/jobs" node_jobs::holders, "List the jobs that hold resources of nodes")
+    .query(&[("nodes", "A host list. Required.")])
+    .own_answer::<node_jobs::Holders>()
+    .list("jobs"),
+operation!(GET "muster/node/{node_name}/events" node_jobs::events, "List the times in which a node was out of service")
+    .query(&[("since", "Seconds since the epoch. The default gives 30 days.")])
+    .own_answer::<node_jobs::NodeEvents>()
+    .list("events"),
+operation!(POST "muster/node/{node_name}/confirm-dead" nodes::confirm_dead, "Confirm that a lost node is off, and release its jobs")
+    .own_body::<nodes::Confirmation>()
+    .own_answer::<Changed>(),
 operation!(GET "muster/job/{job_id}/usage" jobs::usage, "Read the steps of a job, and what they have used").query(&[("live", "true: ask the nodes about the running steps. Only for the job's owner, root and SlurmUser.")]).own_answer::<JobUsage>().list("steps"),
 operation!(GET "muster/external-jobs" external::list, "List the external jobs that were submitted with await_release").own_answer::<external::ExternalJobs>().list("jobs"),
 operation!(POST "muster/external-job/{job_id}/release" external::release, "End an external job, and free its resources").own_body::<external::Release>().own_answer::<Changed>(),

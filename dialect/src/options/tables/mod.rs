@@ -8,6 +8,7 @@ mod scancel;
 mod scontrol;
 mod scrontab;
 mod sdiag;
+mod seff;
 mod sinfo;
 mod sprio;
 mod squeue;
@@ -25,6 +26,7 @@ pub use scancel::SCANCEL;
 pub use scontrol::SCONTROL;
 pub use scrontab::SCRONTAB;
 pub use sdiag::SDIAG;
+pub use seff::SEFF;
 pub use sinfo::SINFO;
 pub use sprio::SPRIO;
 pub use squeue::SQUEUE;
@@ -38,6 +40,6 @@ use super::Table;
 
 /// Every table but those of sbatch, salloc and srun, which `muster_fields` has.
 pub const OTHERS: &[Table] = &[
-    SACCT, SACCTMGR, SATTACH, SBCAST, SCANCEL, SCONTROL, SCRONTAB, SDIAG, SINFO, SPRIO, SQUEUE, SREPORT, SSHARE, SSTAT,
-    STRIGGER, SWAIT,
+    SACCT, SACCTMGR, SATTACH, SBCAST, SCANCEL, SCONTROL, SCRONTAB, SDIAG, SEFF, SINFO, SPRIO, SQUEUE, SREPORT, SSHARE,
+    SSTAT, STRIGGER, SWAIT,
 ];

@@ -9,4 +9,5 @@ mod followed;
 mod placement;
 mod properties;
 mod reasons;
+mod remedies;
 mod reservations;

@@ -12,10 +12,10 @@ const HEAD_WIDTH: usize = 34;
 const OPTION_WIDTH: usize = 18;
 const FOOTER: &str = "\
 Slurm's commands work under their own names, and as \"muster sbatch\", \"muster squeue\" and so on.
-\"muster COMMAND --help\" shows the options of a command.
+\"muster help COMMAND\" shows the options of a command.
 ";
 
-/// A line for each subcommand, grouped by subject.
+/// A line for each subcommand, grouped by role and subject.
 pub(in super::super) fn overview() -> String {
     let mut text = "Usage: muster COMMAND\n".to_owned();
     for (heading, tables) in SECTIONS {
@@ -59,7 +59,7 @@ mod tests {
     fn the_overview_has_each_subcommand_once_under_a_heading() {
         let text = overview();
         assert!(text.starts_with("Usage: muster COMMAND\n\nFor users:\n  why JOBID "), "{text}");
-        assert!(text.contains("\n\nBackup:\n  snapshot save FILE "), "{text}");
+        assert!(text.contains("\n\nFor administrators, backup:\n  snapshot save FILE "), "{text}");
         let rows: Vec<&str> = text.lines().filter_map(|line| line.strip_prefix("  ")).collect();
         let heads: Vec<&str> = rows.iter().filter_map(|row| row.split("  ").next()).collect();
         assert_eq!(heads, Subcommand::listed().map(Subcommand::head).collect::<Vec<_>>());

@@ -2,20 +2,19 @@
 //!
 //! Every wait has a limit, so dead and busy hosts cannot hold the command up.
 
-mod controllers;
-mod findings;
 mod names;
-mod nodes;
-mod proof;
 mod test_jobs;
 
-pub(super) use self::nodes::sleeps;
+pub(super) use muster_fields::own::doctor::sleeps;
 
 use std::time::{Duration, Instant};
 
+use muster_channel::CallError;
+use muster_channel::tls::WARN_DAYS;
+use muster_dialect::errno;
+use muster_fields::own::doctor::{self, Check, Findings, Level, NoFences};
 use muster_proto::wire::{ListFences, ListNodes, ListPowerRules, ListReplicas, reply, request};
 
-use self::findings::{Check, Findings, Level};
 use super::command_line::{Arguments, JSON, Subcommand, flag, valued};
 use super::ping::{Answer, ping};
 use super::{print, told, with_site};
@@ -43,7 +42,8 @@ fn run(arguments: &Arguments<'_>) -> u8 {
         return as_check(arguments);
     }
     with_findings(arguments, |findings| {
-        let code = print(&if arguments.json() { findings.as_json() } else { findings.as_text() });
+        let as_json = || format!("{:#}\n", serde_json::json!(findings.report()));
+        let code = print(&if arguments.json() { as_json() } else { findings.as_text() });
         code.max(u8::from(findings.has_failed()))
     })
 }
@@ -76,14 +76,14 @@ fn with_findings(arguments: &Arguments<'_>, report: impl FnOnce(Findings) -> u8)
 }
 
 async fn examine(site: &Site, reach: &Reach, wait: Option<Duration>) -> Findings {
-    let mut findings = Findings::default();
+    let mut findings = Findings::new(WARN_DAYS);
     let asked_ms = now_ms();
     let pinged = ping(site, reach).await;
     if let Some((_, _, Answer::NotAsked(why))) = pinged.first() {
         findings.add(Check::Munge, Level::Failed, "this host", why, "start munged here (sackd with auth/slurm)");
         return findings;
     }
-    controllers::check_answers(&mut findings, &pinged, (asked_ms / 1000, now_ms() / 1000));
+    doctor::check_answers(&mut findings, &pinged, (asked_ms / 1000, now_ms() / 1000));
     let ask = async |body| tokio::time::timeout(ANSWER_WITHIN, reach.client.call(body)).await;
     let asked =
         (ask(request::Body::ListReplicas(ListReplicas {})), ask(request::Body::ListNodes(ListNodes::default())));
@@ -98,23 +98,18 @@ async fn examine(site: &Site, reach: &Reach, wait: Option<Duration>) -> Findings
             return findings;
         }
     };
-    // They have no daemon to check.
-    list.nodes.retain(|node| !node.row.as_ref().is_some_and(|row| row.external));
-    controllers::check_replicas(&mut findings, &pinged, &replicas);
-    let leader = replicas.replicas.iter().find(|replica| replica.role == "leader");
-    nodes::check(&mut findings, &list, leader.map_or("", |leader| &leader.version));
-    match ask(request::Body::ListFences(ListFences::default())).await {
-        Ok(Ok(reply::Body::Fences(fences))) => proof::check(&mut findings, &fences),
-        _ => findings.add(
-            Check::Fencing,
-            Level::Warning,
-            "cluster",
-            "not checked: no answer",
-            "run \"muster fence list\"",
-        ),
-    }
+    doctor::check_cluster(&mut findings, &pinged, &replicas, &mut list);
+    let answer = ask(request::Body::ListFences(ListFences::default())).await;
+    let fences = match &answer {
+        Ok(Ok(reply::Body::Fences(fences))) => Ok(fences),
+        Ok(Err(CallError::Refused(failure))) if failure.error == errno::ESLURM_ACCESS_DENIED.code => {
+            Err(NoFences::Denied)
+        }
+        _ => Err(NoFences::Silent),
+    };
+    doctor::check_fencing(&mut findings, fences);
     if let Ok(Ok(reply::Body::PowerRules(rules))) = ask(request::Body::ListPowerRules(ListPowerRules {})).await {
-        nodes::check_power_rules(&mut findings, &rules);
+        doctor::check_power_rules(&mut findings, &rules);
     }
     names::check(&mut findings, site, &list.nodes).await;
     if let Some(wait) = wait {

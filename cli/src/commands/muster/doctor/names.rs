@@ -9,8 +9,8 @@ use muster_proto::durable::NodeBase;
 use muster_proto::wire::NodeInfo;
 use tokio::time::{Instant, timeout_at};
 
-use super::findings::{Check, Findings, Level};
 use crate::connect::Site;
+use muster_fields::own::doctor::{Check, Findings, Level};
 
 /// For all look-ups together.
 const RESOLVED_WITHIN: Duration = Duration::from_secs(15);

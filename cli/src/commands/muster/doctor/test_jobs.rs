@@ -11,9 +11,9 @@ use tokio::process::Command;
 use tokio::time::{Instant, timeout};
 
 use super::super::REPORTER;
-use super::findings::{Check, Findings, Level};
-use super::nodes::serves;
 use crate::connect::Reach;
+use muster_fields::own::doctor::serves;
+use muster_fields::own::doctor::{Check, Findings, Level};
 
 const AT_ONCE: usize = 32;
 /// How long a test job waits for its node. The node had room a moment ago.

@@ -24,6 +24,7 @@ const SUMMARIES: &[(&str, &str)] = &[
     ("scontrol", "show and change jobs, nodes, partitions and the configuration"),
     ("scrontab", "edit the table of a user's periodic jobs"),
     ("sdiag", "show statistics of the scheduler"),
+    ("seff", "show what a job has used of what it requested"),
     ("sinfo", "show nodes and partitions"),
     ("sprio", "show the parts of the priorities of jobs"),
     ("squeue", "show jobs in the queue"),

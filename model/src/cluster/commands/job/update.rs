@@ -20,7 +20,7 @@ use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
 use crate::cluster::tables::loads::owner_of;
 use crate::policy::Denial;
-use crate::resources::UNLIMITED;
+use crate::resources::{JobClass, UNLIMITED};
 
 /// With these fields a coordinator could read and write files as the job's user. The name may be part of a path (`%x`).
 const PERSONAL: [JobField; 5] =
@@ -85,6 +85,22 @@ impl Cluster {
             self.store_work(origin, Body::UpdateJob(command.clone()), from)?;
         }
         Ok(Answer { count: targets.len() as u32, ..done() })
+    }
+
+    /// The class that a waiting job would have after its owner has sent this update. `None`: the update would be refused.
+    pub fn class_after_update(&self, job: &Job, update: &UpdateJob) -> Option<JobClass> {
+        let owner = &job.spec().identity;
+        let origin = Origin { uid: owner.uid, user_name: owner.user_name.clone(), ..Origin::default() };
+        let changes = &Changes::of(update).ok()?;
+        self.check_rights(&origin, changes, job).ok()?;
+        let mut spec = self.changed_spec(job, changes).ok()?;
+        check_timing(changes, &spec.timing, self.now_ms()).ok()?;
+        self.check_changed_request(job.request(), &spec).ok()?;
+        self.check_changed_policy(changes, job, &mut spec).ok()?;
+        if spec.request != *job.request() {
+            self.spread_memory(&mut spec);
+        }
+        Some(JobClass::of(&spec))
     }
 
     fn changed_spec(&self, job: &Job, changes: &Changes<'_>) -> Result<JobSpec, Refusal> {

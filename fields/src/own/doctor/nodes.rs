@@ -35,6 +35,16 @@ pub(super) fn check(findings: &mut Findings, list: &NodeList, version: &str) {
     }
 }
 
+/// Another system runs the work of this node, so it has no daemon to check.
+pub(super) fn check_external(findings: &mut Findings, row: &NodeRow) {
+    if row.drain || row.fail || row.base() == NodeBase::Down {
+        let what = format!("external, and out of service: {}", row.reason);
+        findings.add(Check::Nodes, Level::Warning, &row.name, &what, "check the system that runs its work");
+    } else {
+        findings.ok(Check::Nodes, &row.name, "external, and not tried");
+    }
+}
+
 /// Nodes with the same trouble share a line, which has the longest duration. Each has noticed it at another time.
 fn add_shared_trouble(findings: &mut Findings, nodes: &[(&str, &Trouble)]) {
     let lasted_s = nodes.iter().map(|(_, trouble)| trouble.lasted_s).max().unwrap_or_default();
@@ -45,12 +55,12 @@ fn add_shared_trouble(findings: &mut Findings, nodes: &[(&str, &Trouble)]) {
 }
 
 /// Whether the node can get a job. A test job must not resume nodes, which may cost money.
-pub(super) fn serves(row: &NodeRow) -> bool {
+pub fn serves(row: &NodeRow) -> bool {
     row.base() == NodeBase::Up && obstacle(row).is_none() && !sleeps(row)
 }
 
 /// Whether power saving has the node off, or on its way down or up.
-pub(crate) fn sleeps(row: &NodeRow) -> bool {
+pub fn sleeps(row: &NodeRow) -> bool {
     row.power.is_some_and(|power| power.state() != State::On)
 }
 
@@ -89,7 +99,7 @@ fn obstacle(row: &NodeRow) -> Option<(Check, Level, String, &'static str)> {
 }
 
 /// A rule loses its nodes when its rack, feature or partition gets another name.
-pub(super) fn check_power_rules(findings: &mut Findings, list: &PowerRuleList) {
+pub fn check_power_rules(findings: &mut Findings, list: &PowerRuleList) {
     for rule in list.rules.iter().filter(|info| info.nodes == 0).filter_map(|info| info.rule.as_ref()) {
         let what = format!("the power rule {} has no nodes", rule.name);
         findings.add(Check::Nodes, Level::Warning, "cluster", &what, "change or delete it with \"muster power\"");
@@ -125,7 +135,7 @@ mod tests {
             node("p1", |info, _| info.troubles = vec![missing_prolog(40)]),
             node("p2", |info, _| info.troubles = vec![missing_prolog(33)]),
         ];
-        let mut findings = Findings::default();
+        let mut findings = Findings::new(30);
         check(&mut findings, &NodeList { nodes, ..NodeList::default() }, "2");
         let text = findings.as_text();
         let told: Vec<&str> = text.lines().filter(|line| !line.starts_with(['o', ' '])).collect();

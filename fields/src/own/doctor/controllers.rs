@@ -1,9 +1,8 @@
 //! The checks of controllers, and those that nodes share with them.
 
-use muster_channel::tls::{DAY_S, WARN_DAYS};
 use muster_proto::wire::{Need, Pong, ReplicaList, Trouble};
 
-use super::super::ping::{Answer, ControllerAnswer};
+use super::super::{Answer, ControllerAnswer};
 use super::findings::{Check, Findings, Level};
 
 /// Logs of such hosts are hard to compare. The cluster's time accepts a jump of as much without asking.
@@ -14,7 +13,7 @@ const CLOCK_FAIL_S: u64 = 60;
 const MINOR_SUBJECTS: [&str; 4] = ["MailProg", "SlurmctldPidFile", "SlurmdPidFile", "strigger"];
 
 /// What each controller says about itself. They were asked between the two times of `asked_s`, by this host's clock.
-pub(super) fn check_answers(findings: &mut Findings, pinged: &[ControllerAnswer], asked_s: (u64, u64)) {
+pub fn check_answers(findings: &mut Findings, pinged: &[ControllerAnswer], asked_s: (u64, u64)) {
     for (name, address, answer) in pinged {
         match answer {
             Answer::Pong(pong) => {
@@ -138,13 +137,14 @@ pub(super) fn check_clock(findings: &mut Findings, host: &str, off_s: u64) {
 
 pub(super) fn check_certificates(findings: &mut Findings, host: &str, end_s: u64, now_s: u64) {
     let renew = "run \"muster renew\" there, or \"muster pki renew\" if slurm.conf names the files";
-    let (level, what, advice) = match end_s.checked_sub(now_s).map(|left_s| left_s / DAY_S) {
+    let warn_days = findings.certificate_warn_days;
+    let (level, what, advice) = match end_s.checked_sub(now_s).map(|left_s| left_s / 86_400) {
         _ if end_s == 0 => {
             (Level::Warning, "no TLS: traffic is not encrypted".to_owned(), "see docs/operating/security.md")
         }
         None => (Level::Failed, "expired".to_owned(), renew),
-        Some(days @ ..WARN_DAYS) => (Level::Warning, format!("expires in {days} days"), renew),
-        Some(_) => (Level::Ok, format!("valid for {WARN_DAYS} days or more"), ""),
+        Some(days) if days < warn_days => (Level::Warning, format!("expires in {days} days"), renew),
+        Some(_) => (Level::Ok, format!("valid for {warn_days} days or more"), ""),
     };
     findings.add(Check::Certificates, level, host, &what, advice);
 }

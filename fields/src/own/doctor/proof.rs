@@ -35,7 +35,7 @@ mod tests {
     #[test]
     fn each_proof_that_can_fail_is_named() {
         let first_line = |proof: Option<Proof>, has_watchdog| {
-            let (mut findings, proof) = (Findings::default(), proof.map_or("", |proof| proof.shown()).to_owned());
+            let (mut findings, proof) = (Findings::new(30), proof.map_or("", |proof| proof.shown()).to_owned());
             check(&mut findings, &FenceList { proof, has_watchdog, configured: true, ..FenceList::default() });
             findings.as_text().lines().next().unwrap().to_owned()
         };
@@ -47,7 +47,7 @@ mod tests {
 
     #[test]
     fn a_cluster_without_any_proof_gets_a_warning_that_changes_no_exit_code() {
-        let mut findings = Findings::default();
+        let mut findings = Findings::new(30);
         check(&mut findings, &FenceList::default());
         assert!(findings.as_text().starts_with("warning  fencing       cluster: jobs of a dead node wait"));
         assert!(!findings.has_failed());

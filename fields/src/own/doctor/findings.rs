@@ -4,14 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use muster_dialect::hostlist;
-use serde_json::json;
+use schemars::JsonSchema;
+use serde::Serialize;
 
 /// The findings in the line of `muster doctor --nagios`. Version 2 of NRPE cuts the whole line at 1 KiB.
 const SUMMARY_BYTES_MAX: usize = 800;
 
 /// In the order of the output.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Check {
+pub enum Check {
     Munge,
     Controllers,
     Clocks,
@@ -27,7 +28,7 @@ pub(super) enum Check {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Level {
+pub enum Level {
     Failed,
     Warning,
     Ok,
@@ -44,18 +45,45 @@ struct Finding {
 }
 
 /// The hosts of each finding.
-#[derive(Debug, Default)]
-pub(super) struct Findings(BTreeMap<Finding, BTreeSet<String>>);
+#[derive(Debug)]
+pub struct Findings {
+    hosts: BTreeMap<Finding, BTreeSet<String>>,
+    pub(super) certificate_warn_days: u64,
+}
+
+/// What `muster doctor` has found.
+#[derive(Serialize, JsonSchema)]
+pub struct Report {
+    /// No check has failed. Warnings do not count.
+    ok: bool,
+    findings: Vec<ReportedFinding>,
+}
+
+/// One finding, with all hosts that have it.
+#[derive(Serialize, JsonSchema)]
+struct ReportedFinding {
+    check: String,
+    /// failed, warning or ok.
+    level: String,
+    hosts: BTreeSet<String>,
+    what: String,
+    advice: String,
+}
 
 impl Findings {
-    pub(super) fn add(&mut self, check: Check, level: Level, host: &str, what: &str, advice: &str) {
+    /// A certificate that expires within so many days is a warning.
+    pub fn new(certificate_warn_days: u64) -> Self {
+        Self { hosts: BTreeMap::new(), certificate_warn_days }
+    }
+
+    pub fn add(&mut self, check: Check, level: Level, host: &str, what: &str, advice: &str) {
         // Texts come from other hosts.
         let what = what.chars().map(|letter| if letter.is_control() { ' ' } else { letter }).collect();
         self.insert(Finding { check, level, what, advice: advice.to_owned(), is_monitored: true }, host);
     }
 
     /// A warning about a setup that a site may have chosen. `--nagios` leaves it out, because it would be an alert for ever.
-    pub(super) fn warn_of_choice(&mut self, check: Check, host: &str, what: &str, advice: &str) {
+    pub fn warn_of_choice(&mut self, check: Check, host: &str, what: &str, advice: &str) {
         let finding = Finding {
             check,
             level: Level::Warning,
@@ -67,24 +95,24 @@ impl Findings {
     }
 
     fn insert(&mut self, finding: Finding, host: &str) {
-        self.0.entry(finding).or_default().insert(host.to_owned());
+        self.hosts.entry(finding).or_default().insert(host.to_owned());
     }
 
-    pub(super) fn ok(&mut self, check: Check, host: &str, what: &str) {
+    pub fn ok(&mut self, check: Check, host: &str, what: &str) {
         self.add(check, Level::Ok, host, what, "");
     }
 
-    pub(super) fn has_failed(&self) -> bool {
+    pub fn has_failed(&self) -> bool {
         self.count(Level::Failed) > 0
     }
 
     fn count(&self, level: Level) -> usize {
-        self.0.keys().filter(|finding| finding.level == level).count()
+        self.hosts.keys().filter(|finding| finding.level == level).count()
     }
 
-    pub(super) fn as_text(&self) -> String {
+    pub fn as_text(&self) -> String {
         let mut text = String::new();
-        for (Finding { check, level, what, advice, .. }, hosts) in &self.0 {
+        for (Finding { check, level, what, advice, .. }, hosts) in &self.hosts {
             let level = if *level == Level::Failed { "FAILED".to_owned() } else { word(level) };
             text.push_str(&format!("{level:<8} {:<13} {}: {what}\n", word(check), folded(hosts)));
             if !advice.is_empty() {
@@ -95,8 +123,8 @@ impl Findings {
     }
 
     /// The exit code and the line of a plug-in of Nagios. Its performance data follow the only `|`.
-    pub(super) fn as_check(&self, took: Duration) -> (u8, String) {
-        let of_level = |level| self.0.iter().filter(move |(it, _)| it.level == level && it.is_monitored);
+    pub fn as_check(&self, took: Duration) -> (u8, String) {
+        let of_level = |level| self.hosts.iter().filter(move |(it, _)| it.level == level && it.is_monitored);
         let failed = of_level(Level::Failed).count();
         let warnings = of_level(Level::Warning).count();
         let (code, state) = match (failed, warnings) {
@@ -112,9 +140,15 @@ impl Findings {
         (code, format!("MUSTER {state}: {} | {data}\n", summary.replace('|', "/")))
     }
 
-    pub(super) fn as_json(&self) -> String {
-        let row = |(it, hosts): (&Finding, &BTreeSet<String>)| json!({"check": word(&it.check), "level": word(&it.level), "hosts": hosts, "what": it.what, "advice": it.advice});
-        format!("{:#}\n", json!({"ok": !self.has_failed(), "findings": self.0.iter().map(row).collect::<Vec<_>>()}))
+    pub fn report(&self) -> Report {
+        let row = |(it, hosts): (&Finding, &BTreeSet<String>)| ReportedFinding {
+            check: word(&it.check),
+            level: word(&it.level),
+            hosts: hosts.clone(),
+            what: it.what.clone(),
+            advice: it.advice.clone(),
+        };
+        Report { ok: !self.has_failed(), findings: self.hosts.iter().map(row).collect() }
     }
 }
 

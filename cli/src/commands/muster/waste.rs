@@ -1,0 +1,78 @@
+//! `muster waste`: what users and accounts were given, against what they used.
+
+use muster_fields::own::{Waste, WasteRow};
+use muster_fields::records::Job;
+use muster_proto::wire::ListHistory;
+use serde_json::json;
+
+use super::audit::time_ms;
+use super::command_line::{Arguments, JSON, Subcommand, valued};
+use super::table::aligned;
+use super::{REPORTER, print, told, with_site};
+use crate::connect::{block_on, local, now_ms};
+
+pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("waste", run)
+    .about("", "compare what users and accounts were given with what they used, idle GPUs first")
+    .options(&[
+        valued("since", "TIME", "the start of the period, such as 2026-12-01 or now-30days (default: now-7days)"),
+        valued("until", "TIME", "the end of the period"),
+        valued("account", "NAMES", "count only the jobs of these accounts"),
+        JSON,
+    ])
+    .details("A run counts in the period in which it has ended. \"-\" means that nothing was measured.")];
+
+fn run(arguments: &Arguments<'_>) -> u8 {
+    let (since_ms, until_ms) = match period(arguments) {
+        Ok(period) => period,
+        Err(why) => return told(&why),
+    };
+    let accounts = arguments.values("account").flat_map(|list| list.split(',')).map(str::to_lowercase).collect();
+    let question = ListHistory { accounts, ..Waste::question(since_ms, until_ms) };
+    with_site(|_, reach| match block_on(reach.client.history(question)) {
+        Ok(list) => {
+            let waste = Waste::of(Job::all(list.jobs, list.now_ms, &reach.cluster).into_iter(), since_ms, until_ms);
+            print(&if arguments.json() { format!("{:#}\n", json!(waste)) } else { as_text(&waste) })
+        }
+        Err(refusal) => refusal.report(REPORTER, &refusal.text),
+    })
+}
+
+fn period(arguments: &Arguments<'_>) -> Result<(u64, u64), String> {
+    let now_ms = now_ms();
+    let since_ms = time_ms("--since", arguments.value("since").unwrap_or("now-7days"), now_ms)?;
+    let until_ms = arguments.value("until").map_or(Ok(now_ms), |text| time_ms("--until", text, now_ms))?;
+    if since_ms >= until_ms {
+        return Err("--since must be before --until".to_owned());
+    }
+    Ok((since_ms, until_ms))
+}
+
+fn as_text(waste: &Waste) -> String {
+    let period = format!("from {} until {}", local(waste.since_ms), local(waste.until_ms));
+    if waste.users.is_empty() {
+        return format!("No run has ended {period}.\n");
+    }
+    let tables = format!("{}\n{}", table("USER", &waste.users), table("ACCOUNT", &waste.accounts));
+    format!("Runs that ended {period}, in hours:\n\n{tables}")
+}
+
+fn table(title: &str, rows: &[WasteRow]) -> String {
+    let head = [title, "RUNS", "GPU", "GPU MEASURED", "GPU IDLE", "CPU", "CPU IDLE", "GIB", "GIB UNUSED", "WORST JOB"];
+    let hours = |hours: Option<f64>| hours.map_or_else(|| "-".to_owned(), |hours| format!("{hours:.1}"));
+    let mut lines = vec![head.map(String::from).to_vec()];
+    for row in rows {
+        lines.push(vec![
+            if row.name.is_empty() { "(none)".to_owned() } else { row.name.clone() },
+            row.runs.to_string(),
+            hours(Some(row.gpu_hours)),
+            hours(Some(row.measured_gpu_hours)),
+            hours(row.idle_gpu_hours),
+            hours(Some(row.cpu_hours)),
+            hours(row.idle_cpu_hours),
+            hours(Some(row.mem_gib_hours)),
+            hours(row.unused_mem_gib_hours),
+            row.worst_job.clone(),
+        ]);
+    }
+    aligned(&lines)
+}

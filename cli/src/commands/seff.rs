@@ -1,0 +1,152 @@
+//! `seff`: what a job has used of what it requested, in the lines that the manuals of sites show, and what to request next.
+
+use muster_dialect::jobid::JobSpec;
+use muster_dialect::options::tables::SEFF;
+use muster_dialect::printable::printable;
+use muster_dialect::time::long;
+use muster_fields::own::{Efficiency, JobRecords};
+use muster_fields::records::Job;
+use muster_fields::request::target;
+
+use crate::connect::{block_on, open, to_stderr, to_stdout};
+use crate::request::command_line;
+
+/// The exit code for a job that does not exist.
+const NOT_FOUND: u8 = 2;
+
+/// Runs the command with the words after its name.
+pub(crate) fn run(words: &[String]) -> u8 {
+    let (parsed, reporter) = match command_line::read(&SEFF, words) {
+        Ok(read) => read,
+        Err(code) => return code,
+    };
+    let id = match &parsed.operands[..] {
+        [word] => JobSpec::parse(word).ok().filter(|id| id.step.is_none()),
+        _ => None,
+    };
+    let Some(id) = id else {
+        reporter.error("give one job id, such as 12, 12_3 or 12+1");
+        return 1;
+    };
+    let Ok((_, reach)) = open(reporter) else { return 1 };
+    match block_on(reach.client.job_records(&target(&id), &reach.cluster)) {
+        Ok(Some(records)) => u8::from(!to_stdout(&report(&records))),
+        Ok(None) => {
+            to_stderr("Job not found.\n");
+            NOT_FOUND
+        }
+        Err(refusal) => refusal.report(reporter, &refusal.text),
+    }
+}
+
+/// The components of a heterogeneous job differ, so each has its own lines. The tasks of an array are summed up.
+fn report(records: &JobRecords) -> String {
+    if records.is_group() && records.is_array() {
+        let counts: Vec<String> = records.counts().iter().map(|(state, count)| format!("{count} {state}")).collect();
+        let ids = format!("Job ID: {0}\nArray Job ID: {0}_*", records.job_id());
+        return lines(&ids, &format!("{} ({})", records.state(), counts.join(", ")), records.members());
+    }
+    records.members().iter().map(of_job).collect::<Vec<_>>().join("\n")
+}
+
+fn of_job(job: &Job) -> String {
+    let mut ids = format!("Job ID: {}", job.row.job_id);
+    if job.row.array_job_id != 0 {
+        ids += &format!("\nArray Job ID: {}", job.id());
+    }
+    let state = job.status().base;
+    let exit =
+        if state.is_finished() { format!(" (exit code {})", job.row.exit_status >> 8 & 0xff) } else { String::new() };
+    lines(&ids, &format!("{}{exit}", state.long()), std::slice::from_ref(job))
+}
+
+fn lines(ids: &str, state: &str, jobs: &[Job]) -> String {
+    let job = jobs.iter().find(|job| !job.info.nodes.is_empty()).unwrap_or(&jobs[0]);
+    let owner = &job.spec.identity;
+    let mut lines = vec![
+        ids.to_owned(),
+        format!("Cluster: {}", job.cluster),
+        format!("User/Group: {}/{}", printable(&owner.user_name), printable(&owner.group_name)),
+        format!("State: {state}"),
+    ];
+    if job.info.num_cpus == 1 {
+        lines.push("Cores: 1".to_owned());
+    } else {
+        lines.push(format!("Nodes: {}", job.info.num_nodes));
+        lines.push(format!("Cores per node: {}", job.info.num_cpus / job.info.num_nodes.max(1)));
+    }
+    if job.info.nodes.is_empty() {
+        lines.push("Efficiency not available for jobs that have not started.".to_owned());
+        return lines.join("\n") + "\n";
+    }
+    let used = Efficiency::of(jobs);
+    lines.extend(of_cpus(&used));
+    lines.extend(of_memory(&used, job));
+    lines.extend(of_gpus(&used));
+    if jobs.iter().any(|job| !job.status().base.is_finished()) {
+        lines.push("WARNING: Efficiency statistics may be misleading for RUNNING jobs.".to_owned());
+    }
+    lines.extend(used.advice.iter().map(|it| format!("Next time: {}={}. {}", it.option, it.value, it.why)));
+    lines.join("\n") + "\n"
+}
+
+fn of_cpus(used: &Efficiency) -> [String; 3] {
+    let share = |ms: u64| percent(ms as f64 / 1_000.0, used.allocated_cpu_s as f64);
+    let efficiency = |ms| format!("{} of {} core-walltime", share(ms), long(used.allocated_cpu_s));
+    [
+        format!("CPU Utilized: {}", known(used.used_cpu_ms.map(|ms| long((ms + 500) / 1_000)))),
+        format!("CPU Efficiency: {}", known(used.used_cpu_ms.map(efficiency))),
+        format!("Job Wall-clock time: {}", long(used.elapsed_s)),
+    ]
+}
+
+fn of_memory(used: &Efficiency, job: &Job) -> [String; 2] {
+    let given = (job.info.mem_mib << 20) as f64;
+    let each = match job.spec.request.mem_per_cpu_mib {
+        Some(_) => format!("{}/core", size(given / f64::from(job.info.num_cpus.max(1)))),
+        None => format!("{}/node", size(given / f64::from(job.info.num_nodes.max(1)))),
+    };
+    let remark = if job.info.num_tasks > 1 { " (estimated maximum)" } else { "" };
+    let bytes = used.used_mem_bytes.map(|bytes| bytes as f64);
+    [
+        format!("Memory Utilized: {}", known(bytes.map(|bytes| size(bytes) + remark))),
+        format!(
+            "Memory Efficiency: {}",
+            known(bytes.map(|it| format!("{} of {} ({each})", percent(it, given), size(given))))
+        ),
+    ]
+}
+
+fn of_gpus(used: &Efficiency) -> Vec<String> {
+    if used.gpus == 0 {
+        return Vec::new();
+    }
+    let memory = |(peak_mib, capacity_mib): (u64, u64)| {
+        format!("{} of {} (the fullest GPU)", size((peak_mib << 20) as f64), size((capacity_mib << 20) as f64))
+    };
+    vec![
+        format!("GPUs: {}", used.gpus),
+        format!("GPU Efficiency: {}", known(used.gpu_load.map(|load| percent(load, 1.0)))),
+        format!("GPU Memory Utilized: {}", known(used.gpu_mem_mib.map(memory))),
+    ]
+}
+
+fn known(text: Option<String>) -> String {
+    text.unwrap_or_else(|| "unknown".to_owned())
+}
+
+fn percent(part: f64, whole: f64) -> String {
+    format!("{:.2}%", if whole > 0.0 { 100.0 * part / whole } else { 0.0 })
+}
+
+/// In powers of 1,024.
+fn size(bytes: f64) -> String {
+    let mut amount = bytes / f64::from(1 << 20);
+    for unit in ["MB", "GB", "TB"] {
+        if amount < 1_024.0 {
+            return format!("{amount:.2} {unit}");
+        }
+        amount /= 1_024.0;
+    }
+    format!("{amount:.2} PB")
+}

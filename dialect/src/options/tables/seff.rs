@@ -1,0 +1,14 @@
+//! Options of seff.
+
+use super::super::Takes::No;
+use super::super::{Opt, Table};
+
+pub const SEFF: Table = Table {
+    command: "seff",
+    options: &[
+        Opt::short('d', "debug", No).about("", "show the raw record").met("sacct shows the record"),
+        Opt::short('h', "help", No).about("", "show this text"),
+        Opt::long("usage", No).about("", "show the options in brief"),
+        Opt::short('v', "version", No).about("", "print the version"),
+    ],
+};

@@ -1,0 +1,46 @@
+//! The checks of `muster doctor` that need only answers of the controllers. The command and the web page both make them.
+
+mod controllers;
+mod findings;
+mod nodes;
+mod proof;
+
+use muster_proto::wire::{FenceList, NodeList, ReplicaList};
+
+pub use self::controllers::check_answers;
+pub use self::findings::{Check, Findings, Level, Report};
+pub use self::nodes::{check_power_rules, serves, sleeps};
+use super::ControllerAnswer;
+
+/// Why the fences are not known.
+pub enum NoFences {
+    /// Only root and SlurmUser may list them.
+    Denied,
+    /// The leader has not answered.
+    Silent,
+}
+
+/// Checks what the leader says about the controllers and the nodes. Removes the nodes without a daemon from `list`.
+pub fn check_cluster(
+    findings: &mut Findings,
+    pinged: &[ControllerAnswer],
+    replicas: &ReplicaList,
+    list: &mut NodeList,
+) {
+    controllers::check_replicas(findings, pinged, replicas);
+    for node in list.nodes.extract_if(.., |node| node.row.as_ref().is_some_and(|row| row.external)) {
+        nodes::check_external(findings, &node.row.unwrap_or_default());
+    }
+    let leader = replicas.replicas.iter().find(|replica| replica.role == "leader");
+    nodes::check(findings, list, leader.map_or("", |leader| &leader.version));
+}
+
+/// Checks what happens to the jobs of a dead node.
+pub fn check_fencing(findings: &mut Findings, fences: Result<&FenceList, NoFences>) {
+    let (what, advice) = match fences {
+        Ok(list) => return proof::check(findings, list),
+        Err(NoFences::Denied) => ("not checked: only root and SlurmUser may see it", "run this as root"),
+        Err(NoFences::Silent) => ("not checked: no answer", "run \"muster fence list\""),
+    };
+    findings.add(Check::Fencing, Level::Warning, "cluster", what, advice);
+}

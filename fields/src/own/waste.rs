@@ -1,0 +1,147 @@
+//! What users and accounts were given, against what they used.
+
+use std::collections::BTreeMap;
+
+use muster_proto::wire::ListHistory;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::efficiency::{gpus, profile, used_cpu_ms, used_mem_bytes};
+use crate::records::Job;
+
+const MS_IN_HOUR: f64 = 3_600_000.0;
+
+/// The runs that have ended in a period. The most idle GPU hours come first, and then the most idle CPU hours.
+#[derive(Serialize, JsonSchema)]
+pub struct Waste {
+    /// The beginning of the period.
+    pub since_ms: u64,
+    /// Its end.
+    pub until_ms: u64,
+    /// One row for each user.
+    pub users: Vec<WasteRow>,
+    /// One row for each account, without the accounts below it.
+    pub accounts: Vec<WasteRow>,
+}
+
+/// Use that was not measured counts as neither used nor idle. Null means that nothing was measured.
+#[derive(Default, Serialize, JsonSchema)]
+pub struct WasteRow {
+    /// The user or the account.
+    pub name: String,
+    /// Each attempt of a job, task or component is one run.
+    pub runs: u64,
+    /// Allocated.
+    pub gpu_hours: f64,
+    /// The part of `gpu_hours` whose load was measured.
+    pub measured_gpu_hours: f64,
+    /// The part of that in which the GPUs ran no kernel.
+    pub idle_gpu_hours: Option<f64>,
+    /// Allocated.
+    pub cpu_hours: f64,
+    /// The part of `cpu_hours` in which no task ran.
+    pub idle_cpu_hours: Option<f64>,
+    /// Allocated.
+    pub mem_gib_hours: f64,
+    /// The part of `mem_gib_hours` above the peak of each run.
+    pub unused_mem_gib_hours: Option<f64>,
+    /// The job with the most idle GPU hours, or else with the most idle CPU hours.
+    pub worst_job: String,
+    #[serde(skip)]
+    worst_hours: (f64, f64),
+}
+
+impl Waste {
+    /// The question whose answer [`Self::of`] takes.
+    pub fn question(since_ms: u64, until_ms: u64) -> ListHistory {
+        ListHistory {
+            start_ms: since_ms,
+            end_ms: until_ms,
+            duplicates: true,
+            in_detail: true,
+            ..ListHistory::default()
+        }
+    }
+
+    /// A run counts with its whole length, in the period in which it has ended.
+    pub fn of(jobs: impl Iterator<Item = Job>, since_ms: u64, until_ms: u64) -> Self {
+        let mut users: BTreeMap<String, WasteRow> = BTreeMap::new();
+        let mut accounts: BTreeMap<String, WasteRow> = BTreeMap::new();
+        let is_counted = |job: &Job| job.is_placed() && (since_ms.max(1)..until_ms).contains(&job.row.end_ms);
+        for job in jobs.filter(is_counted) {
+            users.entry(job.spec.identity.user_name.clone()).or_default().add(&job);
+            accounts.entry(job.spec.policy.account.clone()).or_default().add(&job);
+        }
+        Self { since_ms, until_ms, users: worst_first(users), accounts: worst_first(accounts) }
+    }
+}
+
+impl WasteRow {
+    fn add(&mut self, job: &Job) {
+        let hours = job.info.run_ms as f64 / MS_IN_HOUR;
+        let cpu_hours = hours * f64::from(job.info.num_cpus);
+        let mem_gib = job.info.mem_mib as f64 / 1_024.0;
+        let measured = profile(job).map(|it| it.total()).filter(|it| it.gpu_measured_ms != 0);
+        let idle_gpu_hours = measured.map(|it| it.gpu_measured_ms.saturating_sub(it.gpu_busy_ms) as f64 / MS_IN_HOUR);
+        let idle_cpu_hours = used_cpu_ms(job).map(|ms| (cpu_hours - ms as f64 / MS_IN_HOUR).max(0.0));
+        let unused_gib = used_mem_bytes(job).map(|bytes| (mem_gib - bytes as f64 / f64::from(1 << 30)).max(0.0));
+        self.runs += 1;
+        self.gpu_hours += hours * gpus(job) as f64;
+        self.measured_gpu_hours += measured.map_or(0.0, |it| it.gpu_measured_ms as f64 / MS_IN_HOUR);
+        self.cpu_hours += cpu_hours;
+        self.mem_gib_hours += hours * mem_gib;
+        add_known(&mut self.idle_gpu_hours, idle_gpu_hours);
+        add_known(&mut self.idle_cpu_hours, idle_cpu_hours);
+        add_known(&mut self.unused_mem_gib_hours, unused_gib.map(|gib| gib * hours));
+        let idle_hours = (idle_gpu_hours.unwrap_or(0.0), idle_cpu_hours.unwrap_or(0.0));
+        if idle_hours > self.worst_hours {
+            self.worst_hours = idle_hours;
+            self.worst_job = job.id();
+        }
+    }
+}
+
+fn add_known(sum: &mut Option<f64>, more: Option<f64>) {
+    if let Some(more) = more {
+        *sum.get_or_insert(0.0) += more;
+    }
+}
+
+fn worst_first(rows: BTreeMap<String, WasteRow>) -> Vec<WasteRow> {
+    let mut rows: Vec<WasteRow> = rows.into_iter().map(|(name, row)| WasteRow { name, ..row }).collect();
+    let more = |one: Option<f64>, other: Option<f64>| other.unwrap_or(0.0).total_cmp(&one.unwrap_or(0.0));
+    rows.sort_by(|a, b| more(a.idle_gpu_hours, b.idle_gpu_hours).then(more(a.idle_cpu_hours, b.idle_cpu_hours)));
+    rows
+}
+
+#[cfg(test)]
+mod tests {
+    use muster_dialect::state::JobState;
+    use muster_proto::durable::{Profile, ProfileInterval};
+
+    use super::super::testing::{add_step, ended};
+    use super::*;
+
+    #[test]
+    fn idle_gpus_come_first_and_unknown_use_is_no_waste() {
+        let of = |user: &str, change: fn(&mut Job)| {
+            ended(JobState::Completed, |job| {
+                job.spec.identity.user_name = user.to_owned();
+                job.info.run_ms = 3_600_000;
+                change(job);
+            })
+        };
+        let jobs = [
+            of("alice", |_| {}),
+            of("bob", |job| _ = add_step(job, 3_600, 1)),
+            of("carol", |job| {
+                let hour = ProfileInterval { gpu_measured_ms: 3_600_000, gpu_busy_ms: 900_000, ..Default::default() };
+                job.row.attempts[0].profile = Some(Box::new(Profile { intervals: vec![hour], ..Profile::of_node() }));
+            }),
+            of("dave", |job| job.row.end_ms = 0),
+        ];
+        let waste = Waste::of(jobs.into_iter(), 0, u64::MAX);
+        let rows: Vec<_> = waste.users.iter().map(|it| (&it.name[..], it.idle_gpu_hours, it.idle_cpu_hours)).collect();
+        assert_eq!(rows, [("carol", Some(0.75), None), ("bob", None, Some(3.0)), ("alice", None, None)]);
+    }
+}

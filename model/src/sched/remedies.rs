@@ -1,0 +1,105 @@
+//! The changes with which a waiting job would start now.
+//!
+//! Each one is tried as the update that its owner would send. So the advice cannot differ from what was tried.
+
+use std::sync::Arc;
+
+use muster_proto::durable::{JobField, JobSpec, UpdateJob};
+use muster_proto::wire::JobChange;
+
+use crate::policy::partition;
+use crate::resources::JobClass;
+use crate::sched::demand::Demand;
+use crate::sched::prepared::Prepared;
+use crate::sched::queue::Scope;
+use crate::sched::standing::Standing;
+use crate::sched::start_now::Found;
+
+/// Shorter time limits that are tried: each is half of the one before.
+const SHORTER_MAX: u32 = 16;
+
+/// Gives the class that the job would have after an update. `None`: the update would be refused.
+pub type ClassAfter<'a> = &'a dyn Fn(&UpdateJob) -> Option<JobClass>;
+
+/// The update that `scontrol update` sends for a change, without its target.
+#[must_use]
+pub fn update_of(change: &JobChange) -> UpdateJob {
+    let mut spec = JobSpec::default();
+    let mut fields = Vec::new();
+    if change.time_limit_minutes != 0 {
+        spec.timing.time_limit_s = Some(change.time_limit_minutes.saturating_mul(60));
+        fields.push(JobField::TimeLimit);
+    }
+    if change.nodes != 0 {
+        spec.request.min_nodes = change.nodes;
+        spec.request.max_nodes = change.nodes;
+        fields.extend([JobField::MinNodes, JobField::MaxNodes]);
+    }
+    if change.tasks != 0 {
+        spec.request.ntasks = change.tasks;
+        fields.push(JobField::Tasks);
+    }
+    if !change.partition.is_empty() {
+        spec.policy.partitions.clone_from(&change.partition);
+        fields.push(JobField::Partitions);
+    }
+    UpdateJob { fields: fields.into_iter().map(Into::into).collect(), spec: Some(spec), ..UpdateJob::default() }
+}
+
+impl Standing {
+    /// The longest time limit that helps, the largest size, and each other partition.
+    pub(super) fn remedies(&self, class: &JobClass, class_after: ClassAfter<'_>) -> Vec<JobChange> {
+        let helps = |change: &JobChange| class_after(&update_of(change)).is_some_and(|it| self.would_start(it));
+        let partitions = &self.pool.inventory.partitions;
+        let own = class.partitions.first().and_then(|name| partitions.get(name));
+        let limit_minutes = own.map_or(0, |it| partition::time_limit_s(class, &it.rules)) / 60;
+        let shorter = (1..=SHORTER_MAX).map(|halvings| limit_minutes >> halvings).take_while(|minutes| *minutes != 0);
+        let limit = |time_limit_minutes| JobChange { time_limit_minutes, ..JobChange::default() };
+        // A gap shrinks while the user reads the advice. So the limit must leave a minute of it free.
+        let lasts = |minutes: &u32| *minutes != 0 && helps(&limit(minutes + 1)) && helps(&limit(*minutes));
+        let time = shorter.flat_map(|minutes| [minutes, minutes - 1]).find(lasts).map(limit);
+        let size = smaller_sizes(class).into_iter().find(helps);
+        let others = partitions.keys().filter(|name| !class.partitions.contains(name));
+        let others = others.map(|name| JobChange { partition: name.clone(), ..JobChange::default() }).filter(helps);
+        time.into_iter().chain(size).chain(others).collect()
+    }
+
+    /// Whether such a job would start now in one of its partitions, beside all that is planned.
+    fn would_start(&self, class: JobClass) -> bool {
+        let class = Arc::new(class);
+        let fits = |name: &str| {
+            let partition = self.pool.inventory.partitions.get(name)?;
+            partition::admits_user(&class, &partition.rules).ok()?;
+            partition::admits(&class, partition, &self.pool.inventory, false).ok()?;
+            let scope = Scope { partition: name.to_owned(), reservation: 0 };
+            let prepared = Prepared::new(&self.pool, &class, &scope, partition).ok()?;
+            let demand = Demand::of(&prepared, &self.pool)?;
+            let open = self.pool.nodes_of(partition).open;
+            let is_found = matches!(self.pool.find(&prepared, &demand, &open), Found::Nodes(_));
+            (is_found && self.pool.has_licenses(&prepared)).then_some(())
+        };
+        // The trial is outside of all reservations, so it says nothing about a job that needs one.
+        class.reservation.is_empty()
+            && class.partitions.iter().any(|name| self.exceeded(&class, name).is_none() && fits(name).is_some())
+    }
+}
+
+/// Each is half of the one before. A number that the user has left open stays open.
+fn smaller_sizes(class: &JobClass) -> Vec<JobChange> {
+    let request = &class.request;
+    let has_nodes = request.min_nodes > 1 || request.max_nodes != 0;
+    let mut sizes = Vec::new();
+    for halvings in 1..u32::BITS {
+        let nodes = request.min_nodes >> halvings;
+        let tasks = request.ntasks >> halvings;
+        if nodes == 0 && tasks == 0 {
+            break;
+        }
+        sizes.push(JobChange {
+            nodes: if has_nodes { nodes.max(1) } else { 0 },
+            tasks: if request.ntasks > 1 { tasks.max(1) } else { 0 },
+            ..JobChange::default()
+        });
+    }
+    sizes
+}

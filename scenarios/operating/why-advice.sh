@@ -1,0 +1,54 @@
+#!/bin/bash
+# Each command that `muster why` prints lets the job start. An explanation names nothing that PrivateData hides.
+# docs/using/waiting.md
+# shellcheck source-path=SCRIPTDIR/..
+. "$(dirname "$0")/../lib/scenario.sh"
+start_site plain AccountingStorageType=accounting_storage/slurmdbd AccountingStorageEnforce=limits,qos \
+  PrivateData=reservations,usage 'PartitionName=short Nodes=n1 MaxTime=10' 'PartitionName=secret Nodes=n1 Hidden=YES'
+add_qos small MaxTRESPerUser=cpu=8
+add_account physics
+add_user alice,bob physics qos=small defaultqos=small
+why() { as alice muster why "$JOB"; }
+
+# follow_advice OPTION...: runs each command on a job of its own.
+follow_advice() {
+  local advice command
+  submit alice "$@"
+  await 15 '*would start now*' why
+  advice=$(why | sed -n 's/.*: scontrol update JobId=[0-9]* //p')
+  cancel "$JOB"
+  while read -r -a command; do
+    submit alice "$@"
+    must as alice scontrol update "JobId=$JOB" "${command[@]}"
+    await_state "$JOB" RUNNING
+    cancel "$JOB"
+  done <<<"$advice"
+}
+
+# A job that is larger than its limit.
+submit alice -n14
+expect_part 'So it can never start as it is.' "$(why)"
+cancel "$JOB"
+follow_advice -n14
+follow_advice -N4 -n16
+
+submit alice -p short -t 60
+expect_part 'its time limit is above that of the partition (it allows 00:10:00).' "$(why)"
+cancel "$JOB"
+
+# A reservation of another user begins soon.
+add_reservation course Users=bob Nodes='n[2-4]' StartTime=now+40minutes Duration=60
+follow_advice -N2 -t 120
+submit alice -N2 -t 120
+expect_part 'Some of the nodes that it could use are reserved.' "$(why)"
+expect '' "$(why | grep -E 'course|secret')" "hidden names"
+expect_part 'Reservation course has n[2-4]' "$(muster why "$JOB")"
+cancel "$JOB"
+
+# The use of the account is that of another user.
+manage modify account physics set GrpTRES=cpu=2
+submit bob -n2 -t 10
+await_state "$JOB" RUNNING
+submit alice -t 10
+expect_part 'Account physics has reached a limit (AssocGrpCpuLimit).' "$(why)"
+expect_part 'already has cpu=2' "$(muster why "$JOB")"
