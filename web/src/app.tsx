@@ -2,7 +2,7 @@
 import { useErrorBoundary, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { controllerName, loginProblem, outage, session, type Session } from "./api/connection";
 import { isLive } from "./api/events";
-import { isAdministrator, logOut } from "./api/session";
+import { logOut, may } from "./api/session";
 import { Overlays } from "./parts/action";
 import { Failure, Heading } from "./parts/layout";
 import { link, route } from "./parts/route";
@@ -57,7 +57,7 @@ function Sidebar({ cluster, user, role, standby_token }: Session) {
           <>
             {group && <small>{group}</small>}
             {views
-              .filter((view) => !view.isForAdministrators || isAdministrator())
+              .filter((view) => !view.needs || may(view.needs))
               .map(({ path, title, icon }) => (
                 <a href={link(path)} aria-current={path === route.value.segments[0] && "page"}>
                   <svg viewBox="0 0 16 16" aria-hidden>

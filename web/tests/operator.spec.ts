@@ -38,9 +38,12 @@ test("an administrator drains and resumes a list of nodes", async ({ page }) => 
   await attempt(page, "Drain", { Nodes: "n9", Reason: "cables" });
   await expectRefusal(page, "Invalid node name");
   await act(page, "Drain", { Nodes: "n[1-2],n4", Reason: "cables" });
-  await expect(row(page, "cables")).toHaveCount(3);
-  await act(page, "Resume", { Nodes: "n[1-2],n4" });
-  expect(sh("sinfo -hR")).toBe("");
+  await expect(row(page, "cables")).toHaveCount(2);
+  await button(page, "Resume").click();
+  await fill(page, { Nodes: "n[1-2],n4" });
+  await page.getByLabel("bad fan (n2)").check();
+  await button(page, "Resume nodes").click();
+  await eventually("sinfo -hR").toBe("");
 });
 
 test("a job and its node name the fault that has ended it", async ({ page }) => {

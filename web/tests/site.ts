@@ -29,7 +29,27 @@ export const card = (page: Page, name: string) => page.getByRole("region", { nam
 export const button = (page: Page, name: string) => page.getByRole("button", { name, exact: true });
 export const visit = (page: Page, view: string) => page.evaluate((hash) => void (location.hash = hash), `#/${view}`);
 
+/** The controller starts again at once. */
+export const killLeader = () => void sh("eventually 30 do_all_vote; kill_leader >/dev/null 2>&1");
+
+/** With SCREENSHOTS=FOLDER, saves the view as it looks wide, narrow and dark. */
+export async function picture(page: Page, name: string) {
+  if (!process.env.SCREENSHOTS) return;
+  const looks = [
+    ["narrow", 375, "light"],
+    ["dark", 1440, "dark"],
+    ["wide", 1440, "light"],
+  ] as const;
+  for (const [look, width, colorScheme] of looks) {
+    await page.setViewportSize({ width, height: 900 });
+    await page.emulateMedia({ colorScheme });
+    await page.waitForTimeout(300);
+    await page.screenshot({ path: `${process.env.SCREENSHOTS}/${name}-${look}.png`, fullPage: true });
+  }
+}
+
 export async function logIn(page: Page, user: string, view = "", controller = "c1") {
+  await page.goto("about:blank");
   const link = new URL(sh(`as ${user} muster web 2>/dev/null | grep -om1 'http[^ ]*'`));
   link.hostname = `127.0.0.${controller.slice(1)}`;
   await page.goto(link.href);

@@ -52,7 +52,6 @@ test("the owner sees what a running step uses, and which node does not answer", 
   sh("kill -STOP $(<$DIR/run/n2.pid)");
   await expect(page.getByText("Not measured: n2")).toBeVisible();
   sh("kill -CONT $(<$DIR/run/n2.pid)");
-  await page.goto("about:blank");
   await logIn(page, "bob", `jobs/${job}`);
   await expect(page.getByText("count only the steps that have ended")).toBeVisible();
   await expect(row(page, "sleep")).not.toContainText("iB");
@@ -82,7 +81,7 @@ test("cancelling a task leaves the rest of its array", async ({ page }) => {
   await logIn(page, "alice", `jobs/${array}`);
   await expect(card(page, "Tasks of the array")).toContainText("Pending 7");
   await page.getByRole("link", { name: `${array}_1` }).click();
-  await expect(page.getByRole("heading", { name: `Job ${array}_1` })).toBeVisible();
+  await expect(page.getByRole("heading", { name: `Job ${array}_1:` })).toBeVisible();
   await act(page, "Cancel");
   await eventually("squeue -hr | wc -l").toBe("8");
   await visit(page, `jobs/${array}`);

@@ -25,23 +25,35 @@ export class ApiError extends Error {
 
 export const messageOf = (error: unknown) => (error instanceof Error ? error.message : String(error));
 
-/** Each {set, infinite, number} becomes a number, Infinity or null. */
+/** Each {set, infinite, number} becomes a number, Infinity or null. Texts cannot change the direction of writing. */
 export async function readAnswer<T>(response: Response): Promise<T> {
   return withPlainNumbers(await response.json()) as T;
 }
 
 export async function readError(response: Response): Promise<ApiError> {
   const answer = (await response.json().catch(() => null)) as { errors?: Problem[] } | null;
-  const parts = new Set(answer?.errors?.flatMap((it) => [it.description, it.error, it.source]).filter(Boolean));
-  parts.delete("Unspecified error");
-  return new ApiError(response.status, [...parts].join(": ") || `The answer has HTTP status ${response.status}.`);
+  const text = [...new Set(answer?.errors?.map(textOf))].join(" ");
+  return new ApiError(response.status, readable(text) || `The answer has HTTP status ${response.status}.`);
 }
 
+/** A source such as "#/job/script/" is a place in the request. Its error is the parser's, and tells a user nothing. */
+function textOf({ description, error, source }: Problem) {
+  if (source === "#/users/") return "There is no user with this name.";
+  const isOfParser = source.startsWith("#/") && description !== "" && !description.startsWith("Unable to");
+  const parts = isOfParser || error === "Unspecified error" ? [description] : [description, error];
+  return [...new Set(parts.filter(Boolean))].join(": ") || error;
+}
+
+/** These characters reverse the text that follows them. */
+const readable = (text: string) => text.replace(/[\u202A-\u202E\u2066-\u2069]/g, "\uFFFD");
+
 function withPlainNumbers(value: unknown): unknown {
+  if (typeof value === "string") return readable(value);
   if (typeof value !== "object" || value === null) return value;
   const members = value as Record<string, unknown>;
   if (members.infinite === true) return Infinity;
   if (members.infinite === false) return members.set ? members.number : null;
-  for (const key of Object.keys(members)) members[key] = withPlainNumbers(members[key]);
+  // A script is submitted again as it is.
+  for (const key of Object.keys(members)) if (key !== "script") members[key] = withPlainNumbers(members[key]);
   return members;
 }

@@ -2,10 +2,20 @@
 import { signal } from "@preact/signals";
 import { ApiError, readAnswer, readError } from "./answer";
 
+export interface Rights {
+  manage_jobs: boolean;
+  /** The accounts that the user coordinates. */
+  manage_jobs_of: string[];
+  manage_nodes: boolean;
+  manage_cluster: boolean;
+}
+
 export interface Session {
   user: string;
   home: string;
   role: "user" | "operator" | "administrator";
+  /** A controller of an older version does not send it. */
+  may?: Rights;
   cluster: string;
   /** The controller that has served the page. Only it gets the cookie. */
   controller: string;

@@ -1,6 +1,6 @@
 // How long a query pauses before it asks again.
 import { type Paged, slurm } from "./paths";
-import { isAdministrator } from "./session";
+import { may } from "./session";
 
 const PAUSE_MS_MIN = 250;
 const PAUSE_MS_MAX = 5_000;
@@ -17,7 +17,7 @@ export function pauseMs(path: string, answer: unknown, tookMs: number) {
 
 /** The budget pays for all jobs, whatever the filter, unless that names a user. */
 function budgetMs(path: string, answer?: Partial<Paged>) {
-  if (isAdministrator() || !path.startsWith(`${slurm("jobs")}?`) || path.includes("filter=user_name")) return 0;
+  if (may("manage_cluster") || !path.startsWith(`${slurm("jobs")}?`) || path.includes("filter=user_name")) return 0;
   const total = answer?.page?.total ?? jobCount;
   jobCount = path.includes("filter=") ? Math.max(jobCount, total) : total;
   return jobCount / ROWS_PER_MS;

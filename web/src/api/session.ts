@@ -1,15 +1,19 @@
 // Logs in with the link of `muster web`, renews the standby token, and logs out.
 import { ApiError, messageOf, readAnswer } from "./answer";
-import { endSession, request, send, session, type Session } from "./connection";
+import { endSession, request, send, type Rights, session, type Session } from "./connection";
 import { muster } from "./paths";
 
 const RENEW_MS = 60_000;
 const LOGIN = "#login=";
+/** The link of `muster web` may open in another tab. So the view that was wanted waits in the browser's storage. */
+const WANTED_VIEW = "wanted-view";
+const WANTED_VIEW_MS_MAX = 15 * 60_000;
 
 export const userName = () => session.value?.user ?? "";
-/** Roles only choose what the page offers. The controllers check the rights. */
-export const isAdministrator = () => session.value?.role === "administrator";
-export const isOperator = () => isAdministrator() || session.value?.role === "operator";
+/** Rights only choose what the page offers. The controllers check them. */
+export const may = (right: Exclude<keyof Rights, "manage_jobs_of">) => session.value?.may?.[right] ?? false;
+export const mayControl = (user: string, account: string) =>
+  user === userName() || may("manage_jobs") || (session.value?.may?.manage_jobs_of.includes(account) ?? false);
 
 export function keepSession() {
   void logIn();
@@ -28,7 +32,7 @@ export async function logOut() {
 
 async function logIn() {
   const code = location.hash.startsWith(LOGIN) && location.hash.slice(LOGIN.length);
-  if (code) location.replace("#/");
+  if (code) location.replace(takeWantedView());
   try {
     const init = code ? { method: "POST", headers: { Authorization: `Bearer ${code}` } } : {};
     session.value = await readAnswer<Session>(await send("", muster("session"), init));
@@ -36,7 +40,14 @@ async function logIn() {
     if (!(error instanceof ApiError && error.needsLogin)) endSession(messageOf(error));
     else if (code) endSession("This link is not valid, or has expired.");
     else endSession(error.status === 401 ? "You are not logged in." : "The cluster does not accept your token.");
+    if (location.hash.length > "#/".length) localStorage.setItem(WANTED_VIEW, `${Date.now()} ${location.hash}`);
   }
+}
+
+function takeWantedView() {
+  const [, sinceMs, view = ""] = /^(\d+) (#\/.*)/.exec(localStorage.getItem(WANTED_VIEW) ?? "") ?? [];
+  localStorage.removeItem(WANTED_VIEW);
+  return Date.now() - Number(sinceMs) < WANTED_VIEW_MS_MAX ? view : "#/";
 }
 
 /** The banner shows a failure, and the token outlasts several of them. */

@@ -18,12 +18,15 @@ export interface Column<T> {
   isNumber?: boolean;
   /** Narrow screens hide it. */
   isMinor?: boolean;
+  /** Only very wide screens show it. A CSV file has it too. */
+  isExtra?: boolean;
 }
 
 type More<T> = Partial<Column<T>>;
 type NumberOf<T> = (row: T) => number | null;
 
 export const MINOR = { isMinor: true };
+export const EXTRA = { isExtra: true };
 
 export const text = <T,>(title: string, value: (row: T) => Value, more?: More<T>): Column<T> => ({
   title,

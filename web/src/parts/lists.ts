@@ -1,5 +1,20 @@
 // Slurm's host lists, and grouping.
 
+/** Whether a host list that a user has typed has this name. Its ranges may be of any length. */
+export function hasHost(list: string, name: string) {
+  return (list.match(/(?:[^,[]|\[[^\]]*\])+/g) ?? []).some((pattern) => matchesHost(pattern, name));
+}
+
+function matchesHost(pattern: string, name: string): boolean {
+  const [, prefix = "", ranges, rest = ""] = /^(.*?)\[(.*?)\](.*)$/.exec(pattern) ?? [];
+  if (!ranges) return pattern === name;
+  const [, digits, after = ""] = /^(\d+)(.*)/.exec(name.slice(prefix.length)) ?? [];
+  if (!name.startsWith(prefix) || !digits) return false;
+  const isIn = ([, first = "", last = first]: string[]) =>
+    +first <= +digits && +digits <= +last && digits === String(+digits).padStart(first.length, "0");
+  return [...ranges.matchAll(/(\d+)(?:-(\d+))?/g)].some(isIn) && matchesHost(rest, after);
+}
+
 /** "n[01-03,7],gpu1" gives each name. Only for lists that a controller has written. */
 export function expandHosts(list: string): string[] {
   return (list.match(/(?:[^,[]|\[[^\]]*\])+/g) ?? []).flatMap(expandHost);

@@ -1,11 +1,12 @@
 // A table of jobs that the controller filters and sorts. The page has only the rows around those in view.
 import { useState } from "preact/hooks";
+import { ApiError } from "../api/answer";
 import { request } from "../api/connection";
 import type { Paged, Parameters } from "../api/paths";
 import { type Refresh, useQuery } from "../api/query";
 import { Export } from "./export";
 import { plural } from "./format";
-import { Loaded } from "./layout";
+import { Empty, Loaded } from "./layout";
 import { parameter, setParameter } from "./route";
 import { Grid, type TableProps } from "./table";
 
@@ -15,18 +16,28 @@ interface PagedProps<T> extends Omit<TableProps<T>, "rows"> {
   path: (page: Parameters) => string;
   defaultOrder: string;
   refresh?: Refresh;
+  /** A field that differs in all rows. It breaks ties, so that pages fit together. */
+  unique?: string;
 }
 
-export function PagedTable<T>({ path, defaultOrder, refresh = "jobs", columns, empty }: PagedProps<T>) {
+export function PagedTable<T>({
+  path,
+  defaultOrder,
+  refresh = "jobs",
+  unique = "job_id",
+  columns,
+  empty,
+}: PagedProps<T>) {
   const [offset, setOffset] = useState(0);
   const order = parameter("sort") || defaultOrder;
-  // The id breaks ties, so that pages fit together.
-  const sort = order.endsWith("job_id") ? order : `${order},job_id`;
+  const sort = order.endsWith(unique) ? order : `${order},${unique}`;
   const query = useQuery<{ jobs: T[] } & Paged>(path({ sort, offset, limit: 3 * PAGE_ROWS }), refresh);
   const selection = path({ sort });
   const all = async () => (await request<{ jobs: T[] }>("GET", selection)).jobs;
   const onScroll = (row: number) => setOffset(Math.max(0, Math.floor(row / PAGE_ROWS) - 1) * PAGE_ROWS);
   const onOrder = (order: string) => setParameter("sort", order);
+  // A search for an id is answered with "not found".
+  if (query.error instanceof ApiError && query.error.status === 404) return <Empty>{empty}</Empty>;
   return (
     <Loaded query={query}>
       {({ jobs, page }) => (

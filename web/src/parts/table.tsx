@@ -112,7 +112,8 @@ function showCutText(event: MouseEvent) {
   if (cell) cell.title = cell.scrollWidth > cell.clientWidth ? cell.textContent : "";
 }
 
-const classOf = <T,>({ isNumber, isMinor }: Column<T>) => `${isNumber ? "number" : ""} ${isMinor ? "minor" : ""}`;
+const classOf = <T,>({ isNumber, isMinor, isExtra }: Column<T>) =>
+  `${isNumber ? "number" : ""} ${isMinor ? "minor" : ""} ${isExtra ? "extra" : ""}`;
 
 function compare(a: Value, b: Value) {
   return typeof a === "number" && typeof b === "number" ? a - b : COLLATOR.compare(String(a ?? ""), String(b ?? ""));

@@ -4,9 +4,11 @@ import { Accounts } from "./accounts/accounts";
 import { Limits } from "./accounts/limits";
 import { QosList } from "./accounts/qos";
 import { Usage } from "./accounts/usage";
+import { Waste } from "./accounts/waste";
 import { Audit } from "./cluster/audit";
 import { ConfigVersion, ConfigVersions } from "./cluster/config";
 import { Controllers } from "./cluster/controllers";
+import { Doctor } from "./cluster/doctor";
 import { Fences } from "./cluster/fences";
 import { Setup } from "./cluster/setup";
 import { Dashboard } from "./dashboard/dashboard";
@@ -27,12 +29,12 @@ interface Entry {
   View: FunctionComponent;
   /** Shows #/PATH/NAME. */
   Detail?: FunctionComponent<{ name: string }>;
-  isForAdministrators?: boolean;
+  /** The menu has the view only for a user with this right. */
+  needs?: "manage_jobs" | "manage_nodes" | "manage_cluster";
 }
 
 const RING = "M2 8a6 6 0 1 0 12 0A6 6 0 1 0 2 8";
 const SHEET = "M3 2h7l3 3v9H3z";
-const isForAdministrators = true;
 
 export const MENU: Record<string, Entry[]> = {
   "": [{ path: "", title: "Dashboard", View: Dashboard, icon: "M2 2h12v12H2zM2 6h12M7 6v8" }],
@@ -51,19 +53,21 @@ export const MENU: Record<string, Entry[]> = {
     { path: "accounts", title: "Accounts", View: Accounts, icon: "M2 3h7M4 3v10h10M4 8h8" },
     { path: "qos", title: "QOS", View: QosList, icon: "M2 5h12M2 11h12M6 3v4m4 2v4" },
     { path: "usage", title: "Usage", View: Usage, icon: "M2 2v12h12M5 10l3-4 2 2 4-4" },
+    { path: "waste", title: "Waste", View: Waste, icon: "M3 4h10M6 4V2h4v2M4 4l1 10h6l1-10" },
   ],
   Cluster: [
     { path: "controllers", title: "Controllers", View: Controllers, icon: "M6 2h4v4H6zM2 10h4v4H2zM10 10h4v4h-4z" },
-    { path: "fences", title: "Fences", View: Fences, isForAdministrators, icon: "M8 2v6M5 4a5.5 5.5 0 1 0 6 0" },
+    { path: "doctor", title: "Doctor", View: Doctor, needs: "manage_jobs", icon: `${RING}M5 8l2 2 4-4` },
+    { path: "fences", title: "Fences", View: Fences, needs: "manage_cluster", icon: "M8 2v6M5 4a5.5 5.5 0 1 0 6 0" },
     { path: "audit", title: "Audit", View: Audit, icon: "M8 2l5 2v5q-1 4-5 5-4-1-5-5V4z" },
     {
       path: "config",
       title: "Configuration",
       View: ConfigVersions,
       Detail: ConfigVersion,
-      isForAdministrators,
+      needs: "manage_cluster",
       icon: `${SHEET}M6 8h4M6 11h4`,
     },
-    { path: "setup", title: "New slurm.conf", View: Setup, isForAdministrators, icon: `${SHEET}M6 9h4M8 7v4` },
+    { path: "setup", title: "New slurm.conf", View: Setup, needs: "manage_nodes", icon: `${SHEET}M6 9h4M8 7v4` },
   ],
 };

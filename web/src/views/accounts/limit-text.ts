@@ -12,14 +12,20 @@ export function limitsOf(record: object, paths: Record<string, string>): string 
     .join(" · ");
 }
 
+const UNITS: Record<string, string> = { cpu: "CPU", mem: "MiB", energy: "Watt", "gres/gpu": "GPU", gpu: "GPU" };
+
+/** The unit of a resource times time, such as "CPU hours". */
+export const hoursOf = (tres: string) => `${UNITS[tres] ?? tres} hours`;
+
 export function amount(limit: string, tres: string | null, value: number | null) {
   if (limit.includes("Wall")) return minutes(value);
-  return tres === "mem" && !limit.includes("Mins") ? mebibytes(value) : count(value);
+  if (limit.includes("Mins") && tres && value !== null) return `${count(value / 60)} ${hoursOf(tres)}`;
+  return tres === "mem" ? mebibytes(value) : count(value);
 }
 
 function describe(name: string, limit: Limit): string[] {
   if (limit == null || limit === Infinity) return [];
   if (typeof limit === "number") return [`${name} ${amount(name, null, limit)}`];
-  const amounts = limit.map((it) => `${it.name || it.type}=${amount(name, it.type, it.count)}`);
+  const amounts = limit.map((it) => `${it.name || it.type}=${amount(name, it.name || it.type, it.count)}`);
   return amounts.length ? [`${name} ${amounts.join(", ")}`] : [];
 }

@@ -22,6 +22,7 @@ function scopeOf({ qos: QOS, account, user, partition }: Limit) {
     .join(", ");
 }
 
+const leftOf = ({ used, limit }: Limit) => (used === null ? null : Math.max(0, limit - used));
 const fullness = ({ used, limit }: Limit) => (limit ? (used ?? 0) / limit : 1);
 const fullestFirst = (limits: Limit[]) => [...limits].sort((a, b) => fullness(b) - fullness(a));
 
@@ -36,13 +37,26 @@ const LIMIT_COLUMNS: Column<Limit>[] = [
   text("Limit", (it) => `${it.name} ${it.tres ?? ""}`),
   text("Set for", scopeOf),
   { title: "Used", show: (it) => amount(it.name, it.tres, it.used), isNumber: true },
-  { title: "Allowed", show: (it) => amount(it.name, it.tres, it.limit), isNumber: true },
-  { title: "", show: meter, width: 16, ...MINOR },
+  { title: "Allowed", show: (it) => amount(it.name, it.tres, it.limit), isNumber: true, ...MINOR },
+  { title: "Left", show: (it) => amount(it.name, it.tres, leftOf(it)), isNumber: true },
+  { title: "Part used", show: meter, width: 16, ...MINOR },
 ];
 const SHARE_COLUMNS = [
   text<Share>("Account", (it) => `${it.parent} ${it.partition}`),
   ...shareColumns((it: Share) => it),
 ];
+
+/** The limits on the usage of the user's accounts and QOS. Shows nothing if there is none. */
+export function Budgets() {
+  const limits = useQuery<{ limits: Limit[] }>(muster("limits"), "seldom").data?.limits ?? [];
+  const budgets = limits.filter((it) => it.name === "GrpTRESMins" || it.name === "GrpWall");
+  if (!budgets.length) return null;
+  return (
+    <Card title="Budgets" aside="What counts against a budget decays, or is reset, as the site has chosen">
+      <Table columns={LIMIT_COLUMNS} rows={fullestFirst(budgets)} empty="" />
+    </Card>
+  );
+}
 
 export function Limits() {
   const user = parameter("user") || userName();

@@ -26,10 +26,13 @@ export function shareColumns<T>(shareOf: (row: T) => Share | undefined): Column<
   const factor = (it?: Share) =>
     it && isOfUser(it) && <Meter part={it.fairshare.factor} text={it.fairshare.factor?.toFixed(2)} tone="green" />;
   const style = { isNumber: true, width: 5 };
+  // Both are parts of the account above, which root does not have.
+  const part = (row: T, field: "shares_normalized" | "effective_usage") =>
+    percent(shareOf(row)?.parent ? shareOf(row)?.[field] : null);
   return [
     { title: "Shares", show: (row) => count(shareOf(row)?.shares), ...style, ...MINOR },
-    { title: "Entitled", show: (row) => percent(shareOf(row)?.shares_normalized), ...style },
-    { title: "Used", show: (row) => percent(shareOf(row)?.effective_usage), ...style },
+    { title: "Entitled, of parent", show: (row) => part(row, "shares_normalized"), ...style, width: 8 },
+    { title: "Used, of parent", show: (row) => part(row, "effective_usage"), ...style, width: 7 },
     { title: "Fair-share factor", show: (row) => factor(shareOf(row)), width: 10 },
   ];
 }

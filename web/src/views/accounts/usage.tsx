@@ -1,14 +1,25 @@
-// Usage by account over time.
+// Usage by account and user in any period, and what is left of the budgets.
 import { muster } from "../../api/paths";
 import { useQuery } from "../../api/query";
 import { Chart, SERIES_MAX } from "../../parts/chart";
 import { type Column, MINOR, number, text } from "../../parts/column";
 import { Export } from "../../parts/export";
-import { Select, Tabs } from "../../parts/filters";
+import { Search, Select } from "../../parts/filters";
 import { now, sum } from "../../parts/format";
 import { Card, Empty, Heading, Loaded, Meter } from "../../parts/layout";
+import { chosenPeriod, PeriodChoice } from "../../parts/period";
 import { parameter } from "../../parts/route";
 import { Table } from "../../parts/table";
+import { hoursOf } from "./limit-text";
+import { Budgets } from "./limits";
+
+/** An account with all accounts below it, or a user in one account. */
+interface Row {
+  account: string;
+  user: string | null;
+  depth: number;
+  used_s: number;
+}
 
 interface AccountUsage {
   account: string;
@@ -27,57 +38,83 @@ interface Report {
 }
 
 const HOUR_S = 3600;
-const periodOf = (days: number) => (days > 3 ? "day" : "hour");
+const DAY_S = 86_400;
+const DEFAULT_DAYS = 30;
+/** The API gives at most 100 periods. */
+const CHART_DAYS_MAX = 98;
+const periodOf = (lengthS: number) => (lengthS > 3 * DAY_S ? "day" : "hour");
 
-export function useUsage(days: number, tres?: string) {
-  const since = (Math.floor(now.peek() / HOUR_S) - days * 24) * HOUR_S;
-  return useQuery<Report>(muster("usage", { since, period: periodOf(days), tres }), "seldom");
+/** Asks nothing for a period that is too long for a chart. */
+export function useUsage(since: number, until?: number, tres?: string) {
+  const lengthS = (until ?? now.peek()) - since;
+  const path = muster("usage", { since, until, period: periodOf(lengthS), tres });
+  return useQuery<Report>(lengthS > 0 && lengthS <= CHART_DAYS_MAX * DAY_S && path, "seldom");
 }
 
 export function Usage() {
-  const days = Number(parameter("days")) || 30;
-  const query = useUsage(days, parameter("tres"));
-  const { accounts = [], tracked_tres = [], tres = "cpu" } = query.data ?? {};
-  const unit = `${{ cpu: "CPU", mem: "MiB", energy: "Watt", "gres/gpu": "GPU" }[tres] ?? tres} hours`;
-  const total = sum(accounts, (it) => it.total_s);
-  const columns: Column<AccountUsage>[] = [
+  const { since, until, first, last } = chosenPeriod(DEFAULT_DAYS);
+  const path = muster("usage/tree", { since, until, tres: parameter("tres") });
+  const tree = useQuery<{ tres: string; tracked_tres: string[]; rows: Row[] }>(path, "seldom");
+  const chart = useUsage(since, until, parameter("tres"));
+  const { tracked_tres = [], tres = "cpu" } = tree.data ?? {};
+  const rows = below(tree.data?.rows ?? [], parameter("account"));
+  const name = ({ account, user, depth }: Row) => (
+    <span class="branch" style={{ paddingLeft: `${depth - (rows[0]?.depth ?? 0)}rem` }}>
+      {user ?? <b>{account}</b>}
+    </span>
+  );
+  const used = number<Row>(hoursOf(tres), (it) => it.used_s / HOUR_S);
+  const columns: Column<Row>[] = [
+    { title: "Account or user", show: name },
+    { ...used, value: undefined },
+    {
+      title: `Part of ${rows[0]?.account}`,
+      show: (it) => <Meter part={it.used_s} whole={rows[0]?.used_s} />,
+      ...MINOR,
+    },
+  ];
+  const exported: Column<Row>[] = [
     text("Account", (it) => it.account),
-    text("Parent", (it) => it.parent, MINOR),
-    number(unit, (it) => it.total_s / HOUR_S),
-    { title: "Part of all usage", show: (it) => <Meter part={it.total_s} whole={total} /> },
+    text("User", (it) => it.user),
+    { ...used, title: `${used.title}, with sub-accounts` },
+    text("First day", () => first),
+    text("Last day", () => last),
   ];
   return (
     <>
       <Heading title="Usage">
+        <Search name="account" label="Account" />
         <Select name="tres" label="Resource" options={tracked_tres.map((name) => [name === "cpu" ? "" : name, name])} />
-        <Tabs
-          name="days"
-          label="Period"
-          options={[
-            ["2", "2 days"],
-            ["7", "7 days"],
-            ["", "30 days"],
-            ["90", "90 days"],
-          ]}
-        />
-        <Export name="usage" columns={columns} rows={() => accounts} />
+        <PeriodChoice defaultDays={DEFAULT_DAYS} />
+        <Export name={`usage-${first}-to-${last}`} columns={exported} rows={() => rows} />
       </Heading>
-      <Card title={`${unit} per ${periodOf(days)}`}>
-        <Loaded query={query}>{(report) => <UsageChart report={report} height={300} />}</Loaded>
+      <Budgets />
+      <Card title="By account and user" aside={`${first} to ${last}. An account includes its sub-accounts`}>
+        <Loaded query={tree}>{() => <Table columns={columns} rows={rows} empty={NO_USAGE} />}</Loaded>
       </Card>
-      {total > 0 && (
-        <Card>
-          <Table columns={columns} rows={accounts} empty="" />
+      {chart.data && chart.data.accounts.length > 0 && (
+        <Card title={`${hoursOf(tres)} per ${periodOf(until - since)}`} aside="Each account without its sub-accounts">
+          <UsageChart report={chart.data} height={260} />
         </Card>
       )}
     </>
   );
 }
 
+/** The rows of an account and of all below it. */
+function below(rows: Row[], account: string) {
+  if (!account) return rows;
+  const start = rows.findIndex((it) => !it.user && it.account === account.toLowerCase());
+  const end = rows.findIndex((it, at) => at > start && it.depth <= (rows[start]?.depth ?? 0));
+  return start < 0 ? [] : rows.slice(start, end < 0 ? undefined : end);
+}
+
+const NO_USAGE = "No usage in this period. An hour counts when it is over.";
+
 export function UsageChart({ report: { accounts, starts_s, end_s }, height }: { report: Report; height?: number }) {
-  if (!accounts.length) return <Empty>No usage in this period. An hour counts when it is over.</Empty>;
+  if (!accounts.length) return <Empty>{NO_USAGE}</Empty>;
   // A period that is not over would look like a drop.
-  const times = end_s > now.peek() ? starts_s.slice(0, -1) : starts_s;
+  const times = starts_s.filter((_, at) => (starts_s[at + 1] ?? end_s) <= now.peek());
   const line = (label: string, members: AccountUsage[]) => ({
     label,
     values: times.map((_, at) => sum(members, (it) => it.used_s[at] ?? 0) / HOUR_S),

@@ -2,7 +2,7 @@
 import { controllerName, request } from "../../api/connection";
 import { muster } from "../../api/paths";
 import { useQuery } from "../../api/query";
-import { isAdministrator } from "../../api/session";
+import { may } from "../../api/session";
 import { Action } from "../../parts/action";
 import { type Column, date, text } from "../../parts/column";
 import { bytes, count } from "../../parts/format";
@@ -114,7 +114,7 @@ function Controller({ replica, status }: { replica: Replica; status: Status }) {
   return (
     <Card title={name} aside={<Badge tone={TONES[role] ?? "red"} text={role} />}>
       <Facts of={facts} />
-      {isAdministrator() && role === "follower" && (
+      {may("manage_cluster") && role === "follower" && (
         <Action verb="Hand over leadership" object={`to ${name}`} run={handOver}>
           Jobs keep running. Changes wait until the new leader has taken over.
         </Action>

@@ -7,6 +7,7 @@ import { type Column, date, linked, MINOR, text } from "../../parts/column";
 import { Field, type Values } from "../../parts/form";
 import { duration } from "../../parts/format";
 import { Badge, Card, Facts, Heading, Loaded } from "../../parts/layout";
+import { NodeLinks } from "../../parts/links";
 import { link } from "../../parts/route";
 import { Table } from "../../parts/table";
 import type { Tone } from "../../parts/theme";
@@ -46,7 +47,7 @@ const COLUMNS: Column<Fence>[] = [
   text("Reason", (it) => it.why, MINOR),
   date("Proven off", (it) => it.off_ms / 1000, MINOR),
   text("Proof or last answer", (it) => it.latest),
-  { title: "", show: (it) => !it.ended_ms && <Cancel {...it} /> },
+  { title: "Actions", show: (it) => !it.ended_ms && <Cancel {...it} /> },
 ];
 
 export function Fences() {
@@ -56,6 +57,12 @@ export function Fences() {
       <Loaded query={useQuery<Fencing>(muster("fences", { history: true, sort: "-id" }), "often")}>
         {(it) => (
           <>
+            {it.lost && (
+              <p class="note amber">
+                The jobs of a lost node may still run there. They keep their resources until the node returns, or is
+                proven to be off. Open the node to fence it, or to confirm that it is off.
+              </p>
+            )}
             <Card title="Policy">
               <Facts
                 of={{
@@ -63,7 +70,7 @@ export function Fences() {
                   "Proof of death": it.proof,
                   "Storm guard":
                     it.configured && `${it.started} of ${it.max_fences} fences within ${duration(it.window_s)}`,
-                  "Lost nodes": it.lost || "None",
+                  "Lost nodes": it.lost ? <NodeLinks list={it.lost} /> : "None",
                 }}
               />
             </Card>

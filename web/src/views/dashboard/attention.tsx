@@ -1,7 +1,7 @@
 // What an operator should look at now, the most urgent first.
 import { muster } from "../../api/paths";
 import { useQuery } from "../../api/query";
-import { isAdministrator } from "../../api/session";
+import { may } from "../../api/session";
 import { plural } from "../../parts/format";
 import { Badge, Empty, Loaded } from "../../parts/layout";
 import { groupBy } from "../../parts/lists";
@@ -26,7 +26,7 @@ const STUCK = /NeverSatisfied|BadConstraints|^Invalid|^Partition(Config|\w+Limit
 
 export function Attention({ nodes, census }: { nodes?: Node[]; census?: Census }) {
   const status = useStatus();
-  const fences = useQuery<Fencing>(isAdministrator() && muster("fences"), "often").data?.fences ?? [];
+  const fences = useQuery<Fencing>(may("manage_cluster") && muster("fences"), "often").data?.fences ?? [];
   const findings = [
     ...(status.data ? problemsOf(status.data) : []).map((text): Finding => ({
       tone: "red",
@@ -35,6 +35,7 @@ export function Attention({ nodes, census }: { nodes?: Node[]; census?: Census }
       href: "#/controllers",
     })),
     ...fences.map((it): Finding => ({ tone: "red", kind: "fence", text: `${it.node}: ${it.state}`, href: "#/fences" })),
+    ...lostFindings(nodes ?? []),
     ...nodeFindings(nodes ?? []),
     ...jobFindings(census ?? []),
   ];
@@ -56,6 +57,22 @@ export function Attention({ nodes, census }: { nodes?: Node[]; census?: Census }
       }
     </Loaded>
   );
+}
+
+/** A node that is down keeps its jobs until it is proven to be off. */
+function lostFindings(nodes: Node[]): Finding[] {
+  const lost = nodes.filter(
+    ({ state, alloc_cpus }) => alloc_cpus > 0 && state.includes("DOWN") && state.includes("NOT_RESPONDING"),
+  );
+  const finding = (who: string, href: string): Finding => ({
+    tone: "red",
+    kind: "lost",
+    text: `Jobs wait for proof that ${who} off`,
+    href,
+  });
+  if (lost.length > REASONS_MAX)
+    return [finding(`${lost.length} nodes are`, link("nodes", { by: "table", state: "down" }))];
+  return lost.map(({ name }) => finding(`${name} is`, link(["nodes", name])));
 }
 
 function nodeFindings(nodes: Node[]): Finding[] {

@@ -2,7 +2,7 @@
 import { slurm } from "../../api/paths";
 import { useQuery } from "../../api/query";
 import { userName } from "../../api/session";
-import { count } from "../../parts/format";
+import { count, now } from "../../parts/format";
 import { Card, Heading, Loaded, Tile } from "../../parts/layout";
 import { link } from "../../parts/route";
 import { Table } from "../../parts/table";
@@ -37,6 +37,7 @@ export function Dashboard() {
         {tile("Pending jobs", "PENDING")}
         {nodes && <Allocation nodes={nodes} href="#/nodes" />}
       </div>
+      <OwnJobs user={userName()} />
       <div class="columns">
         <Card title="Nodes" aside={count(nodes?.length)}>
           <Loaded query={nodeQuery}>
@@ -52,10 +53,12 @@ export function Dashboard() {
           <Attention nodes={nodes} census={census.data} />
         </Card>
         <Card title="CPUs in use, by account" aside="Last two days">
-          <Loaded query={useUsage(2)}>{(report) => <UsageChart report={report} />}</Loaded>
+          <Loaded query={useUsage(Math.floor(now.peek() / 3600 - 48) * 3600)}>
+            {(report) => <UsageChart report={report} />}
+          </Loaded>
         </Card>
-        <Card title="Queue" aside="While this view is open">
-          <Loaded query={census}>{(it) => <QueueChart census={it} />}</Loaded>
+        <Card title="Queue" aside="Last day">
+          <QueueChart />
         </Card>
         <Card title="Partitions">
           <Partitions nodes={nodes} census={census.data} />
@@ -64,18 +67,18 @@ export function Dashboard() {
           <Loaded query={census}>{(it) => <Reasons census={it} />}</Loaded>
         </Card>
       </div>
-      <OwnJobs user={userName()} />
     </>
   );
 }
 
+/** It is left out for a user without jobs. */
 function OwnJobs({ user }: { user: string }) {
   const path = slurm("jobs", { filter: `user_name=${user}`, fields: JOB_FIELDS, sort: "-job_id", limit: OWN_JOBS_MAX });
+  const jobs = useQuery<{ jobs: Job[] }>(path, "jobs").data?.jobs ?? [];
+  if (!jobs.length) return null;
   return (
     <Card title="My newest jobs" aside={<a href={link("jobs", { user })}>All my jobs</a>}>
-      <Loaded query={useQuery<{ jobs: Job[] }>(path, "jobs")}>
-        {({ jobs }) => <Table columns={BRIEF_COLUMNS} rows={jobs} empty="You have no jobs." />}
-      </Loaded>
+      <Table columns={BRIEF_COLUMNS} rows={jobs} empty="" />
     </Card>
   );
 }

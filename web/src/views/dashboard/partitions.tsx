@@ -7,7 +7,7 @@ import { Badge, Loaded, Meter } from "../../parts/layout";
 import { groupBy } from "../../parts/lists";
 import { link } from "../../parts/route";
 import { Table } from "../../parts/table";
-import type { Node } from "../nodes/node";
+import { freeGpus, gpuCount, type Node } from "../nodes/node";
 import { type Census, countIn } from "./census";
 
 interface Partition {
@@ -22,6 +22,11 @@ export function Partitions({ nodes = [], census }: { nodes?: Node[]; census?: Ce
   const members = groupBy(nodes, (node) => node.partitions);
   const cpus = ({ name }: Partition, key: "cpus" | "alloc_cpus") => sum(members.get(name) ?? [], (node) => node[key]);
   const jobs = ({ name }: Partition) => census?.filter((it) => it.partitions.includes(name));
+  const gpus = ({ name }: Partition) => (
+    <a href={link("nodes", { by: "table", gpu: "*", search: name })}>
+      {count(sum(members.get(name) ?? [], (it) => freeGpus(it)))}
+    </a>
+  );
   const badge = (state: string) => <Badge tone={state === "UP" ? "green" : "amber"} text={state} />;
   const columns: Column<Partition>[] = [
     linked(
@@ -34,6 +39,9 @@ export function Partitions({ nodes = [], census }: { nodes?: Node[]; census?: Ce
     number("Time limit", (it) => it.maximums.time, minutes, MINOR),
     number("Running", (it) => countIn(jobs(it), "RUNNING")),
     number("Pending", (it) => countIn(jobs(it), "PENDING")),
+    ...(nodes.some((node) => node.gres && gpuCount(node.gres))
+      ? [{ title: "Free GPUs", show: gpus, isNumber: true }]
+      : []),
     {
       title: "CPUs allocated",
       show: (it) => <Meter part={cpus(it, "alloc_cpus")} whole={cpus(it, "cpus")} />,

@@ -1,31 +1,31 @@
 // The length of the queue over time, and why its jobs wait.
-import { useComputed } from "@preact/signals";
-import { isLive } from "../../api/events";
+import { muster } from "../../api/paths";
+import { useQuery } from "../../api/query";
 import { Chart } from "../../parts/chart";
-import { count, now } from "../../parts/format";
-import { Empty, Meter } from "../../parts/layout";
+import { count } from "../../parts/format";
+import { Empty, Loaded, Meter } from "../../parts/layout";
 import { groupBy } from "../../parts/lists";
 import { link } from "../../parts/route";
-import { type Census, countIn, inState, total } from "./census";
+import { type Census, inState, total } from "./census";
 
-const SAMPLE_S = 2;
-const SPAN_S_MAX = 3600;
+interface Sample {
+  time_s: number;
+  running: number;
+  pending: number;
+}
+
 const REASONS_MAX = 6;
 
-/** The controllers keep no such history. A time without a sample is a gap in the chart. */
-const samples = new Map<number, Record<"Running" | "Pending", number | null>>();
-
-export function QueueChart({ census }: { census: Census }) {
-  const end = useComputed(() => Math.floor(now.value / SAMPLE_S) * SAMPLE_S).value;
-  if (isLive.value) samples.set(end, { Running: countIn(census, "RUNNING"), Pending: countIn(census, "PENDING") });
-  for (const time of samples.keys()) if (time < end - SPAN_S_MAX) samples.delete(time);
-  const start = Math.min(end - SAMPLE_S, ...samples.keys());
-  const times = Array.from({ length: (end - start) / SAMPLE_S + 1 }, (_, at) => start + at * SAMPLE_S);
-  const line = (label: "Running" | "Pending") => ({
-    label,
-    values: times.map((it) => samples.get(it)?.[label] ?? null),
-  });
-  return <Chart times={times} series={[line("Running"), line("Pending")]} />;
+export function QueueChart() {
+  const chart = ({ samples }: { samples: Sample[] }) => {
+    if (samples.length < 2) return <Empty>This controller has just started. It takes a sample each minute.</Empty>;
+    const series = [
+      { label: "Running", values: samples.map((it) => it.running) },
+      { label: "Pending", values: samples.map((it) => it.pending) },
+    ];
+    return <Chart times={samples.map((it) => it.time_s)} series={series} />;
+  };
+  return <Loaded query={useQuery<{ samples: Sample[] }>(muster("queue-history"), "seldom")}>{chart}</Loaded>;
 }
 
 export function Reasons({ census }: { census: Census }) {

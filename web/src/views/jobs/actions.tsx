@@ -25,12 +25,14 @@ export function JobActions({
           A held job stays in the queue, and does not start until it is released.
         </Action>
       ) : (
-        <Action verb="Requeue" object={object} run={requeue} isDangerous>
-          Its processes end, and its script runs again from the beginning.
-        </Action>
+        states.includes("RUNNING") && (
+          <Action verb="Requeue" object={object} run={requeue} isDangerous>
+            Its processes end, and its script runs again from the beginning.
+          </Action>
+        )
       )}
       {states.some((state) => ACTIVE.includes(state)) && (
-        <Action verb="Cancel" object={object} run={() => cancel(id)} isDangerous>
+        <Action verb="Cancel" object={object} run={() => cancel([id])} isDangerous>
           Its processes end, and it leaves the queue.
         </Action>
       )}
@@ -39,7 +41,7 @@ export function JobActions({
 }
 
 /** Slurm's API answers 200 for a refused cancel, with the reason in `status`. */
-async function cancel(id: string) {
-  const { status } = await request<{ status: { error: { message: string } }[] }>("DELETE", slurm(["job", id]));
+export async function cancel(jobs: string[]) {
+  const { status } = await request<{ status: { error: { message: string } }[] }>("DELETE", slurm("jobs"), { jobs });
   if (status[0]) throw new Error(status[0].error.message);
 }

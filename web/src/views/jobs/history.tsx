@@ -1,16 +1,14 @@
 // Jobs as accounting has them, also after they have left the queue.
 import { useMemo } from "preact/hooks";
 import { type Parameters, slurmdb } from "../../api/paths";
-import { useQuery } from "../../api/query";
-import { type Column, date, linked, MINOR, number, text } from "../../parts/column";
+import { type Column, date, EXTRA, linked, MINOR, number, text } from "../../parts/column";
 import { filtersOf, Search, Select } from "../../parts/filters";
-import { duration, now } from "../../parts/format";
-import { Card, Empty, Facts, Heading, Loaded } from "../../parts/layout";
+import { count, duration, now } from "../../parts/format";
+import { Card, Heading } from "../../parts/layout";
 import { PagedTable } from "../../parts/paged-table";
 import { link, parameter } from "../../parts/route";
 import { END_OPTIONS, JobState } from "./job";
-import { OwnerTabs, searchCondition } from "./list";
-import { JobUsage } from "./usage";
+import { OwnerTabs, searched } from "./list";
 
 interface PastJob {
   job_id: number;
@@ -22,31 +20,41 @@ interface PastJob {
   nodes: string;
   state: { current: string[] };
   time: { start: number; end: number; elapsed: number };
+  tres: { allocated: { type: string; name: string; count: number }[] };
 }
 
-const fields = "job_id,array,name,user,account,partition,nodes,state.current,time.start,time.end,time.elapsed";
+const fields =
+  "job_id,array,name,user,account,partition,nodes,state.current,time.start,time.end,time.elapsed,tres.allocated";
+const allocated = (tres: string) => (job: PastJob) =>
+  job.tres.allocated.find((it) => (it.name || it.type) === tres)?.count ?? null;
 const idOf = ({ job_id, array }: PastJob) =>
   array.task_id === null ? `${job_id}` : `${array.job_id}_${array.task_id}`;
 
 const COLUMNS: Column<PastJob>[] = [
   linked("Job", idOf, (job) => link(["jobs", idOf(job)]), { sort: "job_id", width: 6.5 }),
   text("Name", (job) => job.name, { sort: "name" }),
-  text("State", (job) => job.state.current[0], { show: (job) => <JobState states={job.state.current} />, width: 7.5 }),
+  text("State", (job) => job.state.current[0], { show: (job) => <JobState states={job.state.current} />, width: 7.75 }),
   text("User", (job) => job.user, { ...MINOR, sort: "user", width: 6 }),
   text("Account", (job) => job.account, { ...MINOR, sort: "account", width: 7 }),
   text("Partition", (job) => job.partition, { ...MINOR, sort: "partition", width: 6 }),
-  date("Start", (job) => job.time.start, { ...MINOR, sort: "time.start" }),
+  date("Start", (job) => job.time.start, { ...EXTRA, sort: "time.start" }),
   date("End", (job) => job.time.end, { ...MINOR, sort: "time.end" }),
   number("Elapsed", (job) => job.time.elapsed, duration, { ...MINOR, sort: "time.elapsed", width: 6 }),
-  text("Nodes", (job) => job.nodes, MINOR),
+  text("Nodes", (job) => job.nodes, { ...MINOR, width: 8 }),
+  number("CPUs", allocated("cpu"), count, { ...MINOR, width: 4 }),
+  number("GPUs", allocated("gpu"), count, { ...MINOR, width: 4 }),
 ];
 
 export function History() {
   const days = Number(parameter("days")) || 1;
   const start_time = useMemo(() => Math.floor(now.peek() - days * 86400), [days]);
-  const filter = filtersOf({ state: "state.current=", account: "account=", search: searchCondition() });
+  const { id, filter: byName } = searched();
+  const filter = [...filtersOf({ state: "state.current=", account: "account=" }), ...byName];
   const users = parameter("user");
-  const path = (page: Parameters) => slurmdb("jobs", { start_time, users, skip_steps: true, fields, filter, ...page });
+  const path = (page: Parameters) =>
+    id
+      ? slurmdb(["job", id], { fields, filter, ...page })
+      : slurmdb("jobs", { start_time, users, skip_steps: true, fields, filter, ...page });
   return (
     <>
       <Heading title="History">
@@ -76,23 +84,6 @@ export function History() {
           empty="No job matches in this period."
         />
       </Card>
-    </>
-  );
-}
-
-export function PastJobDetail({ id }: { id: string }) {
-  const query = useQuery<{ jobs: PastJob[] }>(slurmdb(["job", id], { fields }), "seldom");
-  const job = query.data?.jobs.at(-1);
-  const facts = (job: PastJob) => Object.fromEntries(COLUMNS.map((it) => [it.title, (it.show ?? it.value)?.(job)]));
-  return (
-    <>
-      <Heading title={`Job ${id}`} />
-      <Card>
-        <Loaded query={query}>
-          {() => (job ? <Facts of={facts(job)} /> : <Empty>There is no such job, or you may not see it.</Empty>)}
-        </Loaded>
-      </Card>
-      {job && <JobUsage id={idOf(job)} />}
     </>
   );
 }

@@ -1,6 +1,6 @@
 // A job as lists show it.
-import { type Column, date, linked, MINOR, number, text } from "../../parts/column";
-import { count, minutes } from "../../parts/format";
+import { type Column, date, EXTRA, linked, MINOR, number, text } from "../../parts/column";
+import { count, duration, mebibytes, minutes, now } from "../../parts/format";
 import { Badge } from "../../parts/layout";
 import { link } from "../../parts/route";
 import type { Tone } from "../../parts/theme";
@@ -46,6 +46,16 @@ export const idOf = (job: Job) =>
 export const labelOf = (job: Job) => (job.array_task_string ? `${job.job_id}_[${job.array_task_string}]` : idOf(job));
 const gpusOf = (job: Job) => Number(/gres\/gpu[^=]*=(\d+)/.exec(job.tres_req_str)?.[1]) || null;
 
+function elapsedOf(job: Job) {
+  if (isIn(job, "PENDING") || !job.start_time) return null;
+  return Math.round(Math.min(now.peek(), job.end_time || Infinity) - job.start_time);
+}
+
+function memoryOf(job: Job) {
+  const [, amount, unit = "M"] = /mem=([\d.]+)([KMGTP])/.exec(job.tres_req_str) ?? [];
+  return amount ? Number(amount) * 1024 ** ("KMGTP".indexOf(unit) - 1) : null;
+}
+
 export function JobState({ states }: { states: string[] }) {
   const state = states.find((flag) => flag === "COMPLETING" || flag === "CONFIGURING") ?? states[0] ?? "";
   return <Badge tone={FAILURES.includes(state) ? "red" : (TONES[state] ?? "grey")} text={state} />;
@@ -57,14 +67,16 @@ export const COLUMNS = {
   state: text<Job>("State", (job) => job.job_state.join("+"), {
     show: (job) => <JobState states={job.job_state} />,
     sort: "job_state",
-    width: 7,
+    width: 7.75,
   }),
   user: text<Job>("User", (job) => job.user_name, { ...MINOR, sort: "user_name", width: 5 }),
-  account: text<Job>("Account", (job) => job.account, { ...MINOR, sort: "account", width: 5.5 }),
+  account: text<Job>("Account", (job) => job.account, { ...EXTRA, sort: "account", width: 5.5 }),
   partition: text<Job>("Partition", (job) => job.partition, { ...MINOR, sort: "partition", width: 5 }),
   cpus: number<Job>("CPUs", (job) => job.cpus, count, { ...MINOR, sort: "cpus", width: 4 }),
   gpus: number<Job>("GPUs", gpusOf, count, { ...MINOR, width: 3.5 }),
-  priority: number<Job>("Priority", (job) => job.priority, String, { ...MINOR, sort: "priority", width: 6.25 }),
+  memory: number<Job>("Memory", memoryOf, mebibytes, { ...MINOR, width: 5.25 }),
+  priority: number<Job>("Priority", (job) => job.priority, String, { ...EXTRA, sort: "priority", width: 6.25 }),
+  elapsed: number<Job>("Elapsed", elapsedOf, duration, { ...MINOR, width: 5 }),
   limit: number<Job>("Limit", (job) => job.time_limit, minutes, { ...MINOR, sort: "time_limit", width: 5 }),
   start: date<Job>("Start", (job) => job.start_time, { ...MINOR, sort: "start_time" }),
   where: text<Job>("Nodes or reason", (job) => (isIn(job, "PENDING") ? job.state_reason : job.nodes), MINOR),

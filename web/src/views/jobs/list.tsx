@@ -1,13 +1,18 @@
 // The live list of jobs.
 import { type Parameters, slurm } from "../../api/paths";
 import { userName } from "../../api/session";
+import { EXTRA } from "../../parts/column";
 import { filtersOf, Search, Select, Tabs } from "../../parts/filters";
 import { Card, Heading } from "../../parts/layout";
 import { PagedTable } from "../../parts/paged-table";
 import { parameter } from "../../parts/route";
 import { COLUMNS, END_OPTIONS, JOB_FIELDS } from "./job";
+import { CancelSelected, SELECT_COLUMN } from "./selection";
 
-const ALL_COLUMNS = Object.values(COLUMNS);
+const ALL_COLUMNS = [
+  SELECT_COLUMN,
+  ...Object.values({ ...COLUMNS, start: { ...COLUMNS.start, ...EXTRA }, where: { ...COLUMNS.where, width: 10 } }),
+];
 const CONDITIONS = {
   user: "user_name=",
   state: "job_state=",
@@ -28,16 +33,21 @@ export const OwnerTabs = () => (
   />
 );
 
-/** A number is a job id, and any other text a part of a name. */
-export const searchCondition = () => (/^\d+$/.test(parameter("search")) ? "job_id=" : "name~");
+/** An id means all tasks or components of its job. Any other text is a part of a name. */
+export function searched() {
+  const id = /^\d+([_+]\d+)?$/.exec(parameter("search").trim())?.[0];
+  return { id, filter: id ? [] : filtersOf({ search: "name~" }) };
+}
 
 export function Jobs() {
-  const filter = filtersOf({ ...CONDITIONS, search: searchCondition() });
-  const path = (page: Parameters) => slurm("jobs", { fields: JOB_FIELDS, filter, ...page });
-  const empty = filter.length ? "No job matches these filters." : "There are no jobs.";
+  const { id, filter: byName } = searched();
+  const filter = [...filtersOf(CONDITIONS), ...byName];
+  const path = (page: Parameters) => slurm(id ? ["job", id] : "jobs", { fields: JOB_FIELDS, filter, ...page });
+  const empty = filter.length || id ? "No job in the queue matches. History has older ones." : "There are no jobs.";
   return (
     <>
       <Heading title="Jobs">
+        <CancelSelected />
         <OwnerTabs />
         <a class="button primary blue" href="#/submit">
           Submit a job

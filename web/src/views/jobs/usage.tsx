@@ -2,10 +2,12 @@
 import { muster } from "../../api/paths";
 import { useQuery } from "../../api/query";
 import { type Column, MINOR, number, text } from "../../parts/column";
-import { bytes, count, duration, energy } from "../../parts/format";
-import { Card, Gauge, Loaded } from "../../parts/layout";
+import { bytes, count, duration, energy, NONE, percent } from "../../parts/format";
+import { Card, Gauge, Loaded, Meter, Tile } from "../../parts/layout";
+import { link } from "../../parts/route";
 import { Table } from "../../parts/table";
 import { JobState } from "./job";
+import { type OverTime, UseCharts } from "./over-time";
 
 interface Measures {
   cpus: number;
@@ -25,11 +27,32 @@ interface Step extends Measures {
   unmeasured_nodes?: string;
 }
 
+interface Advice {
+  option: string;
+  value: string;
+  amount: number;
+  why: string;
+}
+
 interface Usage extends Measures {
+  gpus: number;
+  over_time: OverTime | null;
+  advice: Advice[];
   time_limit_s: number | null;
   is_complete: boolean;
   steps: Step[];
 }
+
+/** The fields of the form "Submit" that take the amount of an advice. */
+const FIELDS: Record<string, string> = {
+  "--time": "time_limit",
+  "--mem": "memory_per_node",
+  "--mem-per-cpu": "memory_per_cpu",
+  "--cpus-per-task": "cpus_per_task",
+  "--ntasks": "tasks",
+  "--gpus": "tres_per_job",
+  "--gpus-per-node": "tres_per_node",
+};
 
 const cpuSeconds = ({ used_cpu_ms }: Measures) => used_cpu_ms && used_cpu_ms / 1000;
 const meanCpus = ({ used_cpu_ms, elapsed_s }: Measures) =>
@@ -54,7 +77,7 @@ const WITH_ENERGY = [
 ];
 
 /** `isLive`: the nodes are asked too. Until they answer, or if that is refused, the controller's own record shows. */
-export function JobUsage({ id, isLive = false }: { id: string; isLive?: boolean }) {
+export function JobUsage({ id, isLive, isOwn }: { id: string; isLive: boolean; isOwn: boolean }) {
   const live = useQuery<Usage>(isLive && muster(["job", id, "usage"], { live: true }), "often");
   const recorded = useQuery<Usage>(!live.data && muster(["job", id, "usage"]), "often");
   return (
@@ -65,7 +88,10 @@ export function JobUsage({ id, isLive = false }: { id: string; isLive?: boolean 
             <Gauge title="Time used" part={usage.elapsed_s} whole={usage.time_limit_s ?? Infinity} format={duration} />
             <Gauge title="CPUs used, on average" part={meanCpus(usage)} whole={usage.cpus} format={count} />
             <Gauge title="Peak memory" part={usage.used_mem_bytes} whole={usage.mem_mib * 2 ** 20} format={bytes} />
+            {usage.gpus > 0 && <GpuLoad {...usage} />}
           </div>
+          {usage.advice.length > 0 && <NextTime id={id} advice={usage.advice} isOwn={isOwn} />}
+          {usage.over_time && <UseCharts use={usage.over_time} cpus={usage.cpus} memMib={usage.mem_mib} />}
           {usage.energy && <p class="note grey">Energy used: {energyOf(usage)}</p>}
           {live.data && <Unmeasured steps={usage.steps} />}
           {!usage.is_complete && !live.data && (!isLive || !!live.error) && (
@@ -80,6 +106,52 @@ export function JobUsage({ id, isLive = false }: { id: string; isLive?: boolean 
         </>
       )}
     </Loaded>
+  );
+}
+
+function GpuLoad({ gpus, over_time: use }: Usage) {
+  const load = use?.mean_gpu_percent ?? null;
+  if (!use || load === null) {
+    return (
+      <Tile title="GPU load, on average" value={NONE}>
+        <small>Not measured</small>
+      </Tile>
+    );
+  }
+  return (
+    <Tile title="GPU load, on average" value={percent(load, 100)}>
+      <Meter
+        part={load}
+        whole={100}
+        text={`${use.idle_gpus} of ${gpus} idle`}
+        tone={use.idle_gpus ? "amber" : "blue"}
+      />
+      {use.measured_gpus < gpus && <small>{gpus - use.measured_gpus} not measured</small>}
+    </Tile>
+  );
+}
+
+function NextTime({ id, advice, isOwn }: { id: string; advice: Advice[]; isOwn: boolean }) {
+  const changes = advice.flatMap(({ option, amount }): [string, number][] =>
+    FIELDS[option] ? [[FIELDS[option], amount]] : [],
+  );
+  const again = (
+    <a class="button" href={link("submit", { from: id, ...Object.fromEntries(changes) })}>
+      Submit again with this advice
+    </a>
+  );
+  return (
+    <Card title="Next time" aside={isOwn && changes.length > 0 && again}>
+      {advice.map(({ option, value, why }) => (
+        <p class="note blue">
+          <b>
+            {option}={value}
+          </b>
+          {": "}
+          {why}
+        </p>
+      ))}
+    </Card>
   );
 }
 

@@ -1,10 +1,11 @@
-// Drain, resume, set down, reboot and fence.
+// Drain, resume, set down, reboot, fence, and the confirmation that a lost node is off.
 import { request } from "../../api/connection";
-import { muster, slurm } from "../../api/paths";
+import { muster } from "../../api/paths";
 import { useQuery } from "../../api/query";
 import { Action } from "../../parts/action";
 import { Field, type Values } from "../../parts/form";
 import { Loaded } from "../../parts/layout";
+import { Preview, resume, setState, takeOut } from "./service";
 
 interface Plan {
   obstacle: string | null;
@@ -13,41 +14,75 @@ interface Plan {
 
 const Reason = () => <Field label="Reason" name="reason" required />;
 
-/** Without `name`, each dialog asks for a host list. */
+/** `name` is a node, or the host list of a rack. Without it, each dialog asks for a host list. */
+export function DrainActions({ name, object = name ?? "nodes" }: { name?: string; object?: string }) {
+  return (
+    <>
+      <Action verb="Drain" object={object} run={takingOut("DRAIN", name)}>
+        Running jobs continue, and no new job starts.
+        <Preview list={name} />
+        <Reason />
+      </Action>
+      <Action verb="Resume" object={object} run={(values) => resume(values.nodes ?? name ?? "", values)}>
+        Jobs can start again.
+        <Preview list={name} isResume />
+      </Action>
+    </>
+  );
+}
+
 export function NodeActions({ name }: { name?: string }) {
   const object = name ?? "nodes";
-  const which = !name && <Field label="Nodes" name="nodes" required placeholder="n[1-4],gpu7" />;
-  const set =
-    (state: string) =>
-    ({ nodes = name, reason }: Values) =>
-      request("POST", slurm("nodes"), { name: [nodes], state: [state], reason });
   const reboot = ({ nodes = name, reason, asap }: Values) =>
     request("POST", muster("nodes/reboot"), { nodes, reason, asap: Boolean(asap) });
   return (
     <>
-      <Action verb="Drain" object={object} run={set("DRAIN")}>
-        Running jobs continue, and no new job starts.{which}
-        <Reason />
-      </Action>
-      <Action verb="Resume" object={object} run={set("RESUME")}>
-        Jobs can start again.{which}
-      </Action>
+      <DrainActions name={name} />
       <Action verb="Reboot" object={object} run={reboot} isDangerous>
-        A node reboots when its jobs have ended.{which}
+        A node reboots when its jobs have ended.
+        <Preview list={name} />
         <Reason />
         <Field label="Start no new job until then" name="asap" type="checkbox" defaultChecked />
       </Action>
-      <Action verb="Set down" object={object} run={set("DOWN")} isDangerous>
-        Running jobs end or are requeued.{which}
+      <Action verb="Set down" object={object} run={takingOut("DOWN", name)} isDangerous>
+        Running jobs end or are requeued.
+        <Preview list={name} />
         <Reason />
       </Action>
     </>
   );
 }
 
+/** The reason of a single node is replaced, because that is meant. */
+function takingOut(state: "DRAIN" | "DOWN", name = "") {
+  return ({ nodes = name, reason }: Values) => (/[[,]/.test(nodes) ? takeOut : setState)(nodes, state, reason);
+}
+
+const Confirmation = ({ name }: { name: string }) => (
+  <Field label={`Type ${name} to confirm`} name="confirmation" required />
+);
+
+function checkConfirmation(confirmation: string | undefined, name: string) {
+  if (confirmation !== name) throw new Error(`That is not the name of this node. Type ${name}.`);
+}
+
+export function ConfirmDeadAction({ name }: { name: string }) {
+  const confirm = async ({ confirmation, reason }: Values) => {
+    checkConfirmation(confirmation, name);
+    await request("POST", muster(["node", name, "confirm-dead"]), { why: reason });
+  };
+  return (
+    <Action verb="Release the jobs" object={`of ${name}`} run={confirm} isDangerous>
+      Do this only if you know that the node is off. If its jobs still run, they then run twice.
+      <Field label="How you know" name="reason" required />
+      <Confirmation name={name} />
+    </Action>
+  );
+}
+
 export function FenceAction({ name }: { name: string }) {
   const fence = async ({ confirmation, reason }: Values) => {
-    if (confirmation !== name) throw new Error(`That is not the name of this node. Type ${name}.`);
+    checkConfirmation(confirmation, name);
     await request("POST", muster(["fence", name]), { why: reason });
   };
   return (
@@ -55,7 +90,7 @@ export function FenceAction({ name }: { name: string }) {
       This cuts the node's power, without a shutdown. The node must be down.
       <FencePlan name={name} />
       <Reason />
-      <Field label={`Type ${name} to confirm`} name="confirmation" required />
+      <Confirmation name={name} />
     </Action>
   );
 }

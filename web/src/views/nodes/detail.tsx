@@ -1,15 +1,16 @@
 // One node, down to its cores and GPUs and the jobs that have them.
 import { slurm } from "../../api/paths";
 import { useQuery } from "../../api/query";
-import { isAdministrator } from "../../api/session";
+import { may } from "../../api/session";
 import { count, energy, mebibytes, time } from "../../parts/format";
 import { Card, Facts, Heading, Loaded } from "../../parts/layout";
 import { expandRanges } from "../../parts/lists";
 import { link } from "../../parts/route";
 import { Table } from "../../parts/table";
-import { BRIEF_COLUMNS, idOf, type Job, JOB_FIELDS } from "../jobs/job";
-import { FenceAction, NodeActions } from "./actions";
-import { NodeFaults } from "./faults";
+import { idOf, type Job, JOB_FIELDS } from "../jobs/job";
+import { ConfirmDeadAction, FenceAction, NodeActions } from "./actions";
+import { NodeEvents, NodeFaults } from "./faults";
+import { HOLDER_COLUMNS, useHolders } from "./holders";
 import { Allocation, gpuCount, type Node, NodeState } from "./node";
 
 interface FullNode extends Node {
@@ -44,19 +45,22 @@ const JOBS_MAX = 5_000;
 
 export function NodeDetail({ name }: { name: string }) {
   const query = useQuery<{ nodes: FullNode[] }>(slurm(["node", name]), "nodes");
-  const filter = ["job_state=RUNNING|SUSPENDED", `job_resources.nodes.allocation.name=${name}`];
+  const filter = ["job_state=RUNNING|SUSPENDED|COMPLETING", `job_resources.nodes.allocation.name=${name}`];
   const placed = useQuery<{ jobs: PlacedJob[] }>(
     slurm("jobs", { filter, fields: `${JOB_FIELDS},gres_detail,job_resources`, limit: JOBS_MAX }),
     "nodes",
   );
+  const holders = useHolders(name);
+  const waitsForProof = holders.data?.jobs.some((job) => job.waits_for === "proof");
   return (
     <Loaded query={query}>
       {({ nodes: [node] }) =>
         node && (
           <>
             <Heading title={`Node ${name}`} state={<NodeState node={node} />}>
-              {isAdministrator() && <NodeActions name={name} />}
-              {isAdministrator() && <FenceAction name={name} />}
+              {may("manage_nodes") && <NodeActions name={name} />}
+              {may("manage_cluster") && <FenceAction name={name} />}
+              {may("manage_nodes") && waitsForProof && <ConfirmDeadAction name={name} />}
             </Heading>
             {node.reason && (
               <p class="note amber">
@@ -69,17 +73,16 @@ export function NodeDetail({ name }: { name: string }) {
             <div class="tiles">
               <Allocation nodes={[node]} />
             </div>
-            <Loaded query={placed}>
-              {({ jobs }) => (
-                <>
-                  <Hardware node={node} jobs={jobs} />
-                  <Card title="Jobs">
-                    <Table columns={BRIEF_COLUMNS} rows={jobs} empty="No job that you may see runs here." />
-                  </Card>
-                </>
-              )}
-            </Loaded>
+            <Loaded query={placed}>{({ jobs }) => <Hardware node={node} jobs={jobs} />}</Loaded>
+            <Card title="Jobs">
+              <Loaded query={holders}>
+                {({ jobs }) => (
+                  <Table columns={HOLDER_COLUMNS} rows={jobs} empty="No job that you may see runs here." />
+                )}
+              </Loaded>
+            </Card>
             <NodeFaults name={name} />
+            <NodeEvents name={name} />
             <Card title="Details">
               <Facts of={factsOf(node)} />
             </Card>

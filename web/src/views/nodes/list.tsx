@@ -2,55 +2,77 @@
 import { useMemo } from "preact/hooks";
 import { muster } from "../../api/paths";
 import { useQuery } from "../../api/query";
-import { isAdministrator } from "../../api/session";
+import { may } from "../../api/session";
 import { type Column, linked, MINOR, number, text } from "../../parts/column";
 import { Export } from "../../parts/export";
 import { matchesSearch, Search, Select, Tabs } from "../../parts/filters";
-import { capitalized, count, mebibytes, plural } from "../../parts/format";
-import { Card, Empty, Failure, Heading, Loaded, Meter } from "../../parts/layout";
-import { expandHosts, groupBy } from "../../parts/lists";
+import { capitalized, count, mebibytes, plural, sum } from "../../parts/format";
+import { bounded, Card, Empty, Failure, Heading, Loaded, Meter } from "../../parts/layout";
+import { expandHosts, groupBy, hasHost } from "../../parts/lists";
 import { link, parameter } from "../../parts/route";
 import { Table } from "../../parts/table";
-import { NodeActions } from "./actions";
+import { DrainActions, NodeActions } from "./actions";
 import { MapLegend, NodeMap, pitchFor } from "./map";
-import { conditionOf, CONDITIONS, gpuCount, type Node, NodeState, useNodes } from "./node";
+import { conditionOf, CONDITIONS, freeGpus, gpuCount, gpusIn, type Node, NodeState, useNodes } from "./node";
+import { DrainProgress } from "./progress";
 
-interface Topology {
-  groups: { name: string; level: number; nodes: string }[];
+interface Switch {
+  name: string;
+  level: number;
+  nodes: string;
 }
 
 const MAP_SIZE = { areaPx: 300_000, pitchMin: 10 };
 const NO_MATCH = "No node matches these filters.";
 const STATES = CONDITIONS.map(({ name }): [string, string] => [name, capitalized(name)]);
 
+/** The value of the filter "gpu" for a free GPU of any type. */
+const ANY_TYPE = "*";
+const typesOf = (node: Node) => gpusIn(node.gres).flatMap((it) => it.type || []);
+
 const COLUMNS: Column<Node>[] = [
   linked(
     "Node",
     (node) => node.name,
     (node) => link(["nodes", node.name]),
+    { width: 7 },
   ),
-  text("State", (node) => node.state.join("+"), { show: (node) => <NodeState node={node} /> }),
+  text("State", (node) => node.state.join("+"), { show: (node) => <NodeState node={node} />, width: 10 }),
   text("CPUs allocated", (node) => node.alloc_cpus, {
     show: (node) => <Meter part={node.alloc_cpus} whole={node.cpus} />,
+    width: 7.5,
   }),
-  number("CPUs", (node) => node.cpus, count, MINOR),
-  number("Memory", (node) => node.real_memory, mebibytes, MINOR),
-  number("GPUs", (node) => gpuCount(node.gres) || null, count, MINOR),
-  text("Partitions", (node) => node.partitions.join(", "), MINOR),
+  number("CPUs", (node) => node.cpus, count, { ...MINOR, width: 3.5 }),
+  number("Memory", (node) => node.real_memory, mebibytes, { ...MINOR, width: 5.5 }),
+  number("GPUs", (node) => gpuCount(node.gres) || null, count, { ...MINOR, width: 3.5 }),
+  number("Free GPUs", (node) => (gpuCount(node.gres) ? freeGpus(node) : null), count, { width: 5 }),
+  text("GPU type", (node) => typesOf(node).join(", "), { ...MINOR, width: 5.5 }),
+  text("Partitions", (node) => node.partitions.join(", "), { ...MINOR, width: 7 }),
   text("Reason", (node) => node.reason, MINOR),
 ];
 
 export function Nodes() {
   const query = useNodes();
   const state = parameter("state");
+  const gpu = parameter("gpu");
+  const all = query.data?.nodes ?? [];
+  const wantsSwitches = parameter("by") === "switch" || parameter("search") !== "";
+  const topology = useQuery<{ groups: Switch[] }>(wantsSwitches && muster("topology"), "seldom");
+  const leaves = useMemo(
+    () => groupBy(topology.data?.groups ?? [], (it) => (it.level ? [] : expandHosts(it.nodes))),
+    [topology.data],
+  );
+  const switchesOf = (node: Node) => leaves.get(node.name)?.map((it) => it.name) ?? [];
   const matches = (node: Node) =>
     (!state || conditionOf(node).name === state) &&
-    matchesSearch(node.name, node.reason, node.gres, ...node.partitions);
-  const nodes = query.data?.nodes.filter(matches) ?? [];
+    (!gpu || freeGpus(node, gpu === ANY_TYPE ? undefined : gpu) > 0) &&
+    (matchesSearch(node.name, node.reason, node.gres, ...node.partitions, ...switchesOf(node)) ||
+      hasHost(parameter("search"), node.name));
+  const nodes = all.filter(matches);
   return (
     <>
       <Heading title="Nodes">
-        {isAdministrator() && <NodeActions />}
+        {may("manage_nodes") && <NodeActions />}
         <Export name="nodes" columns={COLUMNS} rows={() => nodes} />
       </Heading>
       <div class="row filters">
@@ -64,9 +86,12 @@ export function Nodes() {
             ["table", "Table"],
           ]}
         />
-        <Search name="search" label="Name, partition or reason" />
+        <Search name="search" label="Name, rack, partition or reason" />
+        <FreeGpus nodes={all} />
         <Select name="state" label="State" options={[["", "Any state"], ...STATES]} />
       </div>
+      {may("manage_nodes") && <DrainProgress nodes={all} />}
+      {parameter("by") === "switch" && <Failure error={topology.error} />}
       <Loaded query={query}>
         {() =>
           parameter("by") === "table" ? (
@@ -74,7 +99,7 @@ export function Nodes() {
               <Table columns={COLUMNS} rows={nodes} empty={NO_MATCH} />
             </Card>
           ) : (
-            <Groups nodes={nodes} by={parameter("by")} />
+            <Groups nodes={nodes} by={parameter("by")} switches={topology.data?.groups} switchesOf={switchesOf} />
           )
         }
       </Loaded>
@@ -82,13 +107,37 @@ export function Nodes() {
   );
 }
 
-function Groups({ nodes, by }: { nodes: Node[]; by: string }) {
-  const { data, error } = useQuery<Topology>(by === "switch" && muster("topology"), "seldom");
-  const leaves = useMemo(() => groupBy(data?.groups ?? [], (it) => (it.level ? [] : expandHosts(it.nodes))), [data]);
-  if (by === "switch" && !data) return <Failure error={error} />;
+/** Each choice says how many GPUs are free now. */
+function FreeGpus({ nodes }: { nodes: Node[] }) {
+  const withGpus = nodes.filter((node) => gpuCount(node.gres) > 0);
+  if (!withGpus.length) return null;
+  const option = (type?: string): [string, string] => [
+    type ?? ANY_TYPE,
+    `Free ${type ?? "GPU"}: ${count(sum(withGpus, (node) => freeGpus(node, type)))}`,
+  ];
+  const types = [...new Set(withGpus.flatMap(typesOf))];
+  return (
+    <Select
+      name="gpu"
+      label="Free GPU"
+      options={[["", "With or without a free GPU"], option(), ...types.map(option)]}
+    />
+  );
+}
+
+interface GroupsProps {
+  nodes: Node[];
+  by: string;
+  switches?: Switch[];
+  switchesOf: (node: Node) => string[];
+}
+
+function Groups({ nodes, by, switches, switchesOf }: GroupsProps) {
+  if (by === "switch" && !switches) return null;
+  const hostLists = new Map(by === "switch" ? switches?.map((it) => [it.name, it.nodes]) : []);
   const groups = groupBy(nodes, (node) => {
     if (by === "state") return [capitalized(conditionOf(node).name)];
-    if (by === "switch") return leaves.get(node.name)?.map((it) => it.name) ?? ["Not in the topology"];
+    if (by === "switch") return switchesOf(node).length ? switchesOf(node) : ["Not in the topology"];
     return node.partitions.length ? node.partitions : ["In no partition"];
   });
   // Switches have squares of one size, so that they can be compared. Other groups share the area equally.
@@ -102,6 +151,14 @@ function Groups({ nodes, by }: { nodes: Node[]; by: string }) {
         {ordered.map(([name, members]) => (
           <Card key={name} title={name} aside={plural(members.length, "node")}>
             <NodeMap nodes={members} pitch={pitch(members)} />
+            {hostLists.has(name) && (
+              <footer class="row">
+                <small>{bounded(hostLists.get(name))}</small>
+                <span class="row">
+                  {may("manage_nodes") && <DrainActions name={hostLists.get(name)} object={name} />}
+                </span>
+              </footer>
+            )}
           </Card>
         ))}
       </div>

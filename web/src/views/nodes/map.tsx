@@ -1,11 +1,11 @@
-// Nodes as squares on a canvas. A square fills with its allocated CPUs, and other states have a mark.
+// Nodes as squares on a canvas. A square fills with its allocated CPUs or GPUs, and other states have a mark.
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { capitalized, count, plural } from "../../parts/format";
 import { useWidth } from "../../parts/layout";
 import { groupBy } from "../../parts/lists";
 import { link } from "../../parts/route";
 import { colour, theme } from "../../parts/theme";
-import { conditionOf, CONDITIONS, gpuCount, type Node } from "./node";
+import { conditionOf, CONDITIONS, fullness, gpuCount, type Node } from "./node";
 
 /** `pitch` is the distance between squares in CSS pixels. */
 interface MapProps {
@@ -118,7 +118,7 @@ function Squares({ nodes, pitch, columns }: MapProps & { columns: number }) {
 /** Draws into a square of 10. */
 function drawSquare(pen: CanvasRenderingContext2D, node: Node) {
   const { tone, mark } = conditionOf(node);
-  const share = mark ? 1 : node.alloc_cpus / node.cpus;
+  const share = mark ? 1 : fullness(node);
   // A mixed node must look neither empty nor full.
   const level = share > 0 && share < 1 ? 1.5 + 6 * share : 10 * share;
   pen.fillStyle = colour(tone);

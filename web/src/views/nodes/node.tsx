@@ -58,10 +58,25 @@ export const NodeState = ({ node }: { node: Node }) => (
   <Badge tone={conditionOf(node).tone} text={node.state.join(", ")} />
 );
 
-/** Counts the GPUs of "gpu:a100:4(S:0-1),gpu:2,nic:1". */
-export function gpuCount(gres: string) {
-  return gres ? sum([...gres.matchAll(/(?:^|,)gpu:(?:[^:,]+?:)??(\d+)(?=\(|,|$)/g)], (match) => Number(match[1])) : 0;
+/** The GPUs of "gpu:a100:4(S:0-1),gpu:2,nic:1". Those without a type have the empty one. */
+export function gpusIn(gres: string) {
+  const matches = gres ? [...gres.matchAll(/(?:^|,)gpu:(?:([^:,]+?):)??(\d+)(?=\(|,|$)/g)] : [];
+  return matches.map(([, type = "", count]) => ({ type: type === "(null)" ? "" : type, count: Number(count) }));
 }
+
+/** Without `type`, all GPUs count. */
+export const gpuCount = (gres: string, type?: string) =>
+  sum(gpusIn(gres), (it) => (type === undefined || it.type === type ? it.count : 0));
+
+/** The GPUs that a job could get now: the node is in service, and has a CPU left. */
+export function freeGpus(node: Node, type?: string) {
+  const isOpen = node.gres && ["idle", "mixed"].includes(conditionOf(node).name) && node.alloc_cpus < node.cpus;
+  return isOpen ? gpuCount(node.gres, type) - gpuCount(node.gres_used, type) : 0;
+}
+
+/** A node is as full as its CPUs or its GPUs, whichever are fuller. */
+export const fullness = (node: Node) =>
+  Math.max(node.alloc_cpus / node.cpus, gpuCount(node.gres_used) / (gpuCount(node.gres) || 1));
 
 /** Tiles for what is allocated of these nodes. */
 export function Allocation({ nodes, href }: { nodes: Node[]; href?: string }) {

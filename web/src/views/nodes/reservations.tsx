@@ -2,7 +2,7 @@
 import { request } from "../../api/connection";
 import { slurm } from "../../api/paths";
 import { useQuery } from "../../api/query";
-import { isOperator } from "../../api/session";
+import { may } from "../../api/session";
 import { Action } from "../../parts/action";
 import { type Column, date, MINOR, text } from "../../parts/column";
 import { Field, type Values } from "../../parts/form";
@@ -33,13 +33,13 @@ const COLUMNS: Column<Reservation>[] = [
   text("Users", (it) => it.users, MINOR),
   text("Accounts", (it) => it.accounts, MINOR),
   text("Flags", (it) => it.flags.join(", "), MINOR),
-  { title: "", show: (it) => isOperator() && <Delete {...it} />, isNumber: true },
+  { title: "Actions", show: (it) => may("manage_jobs") && <Delete {...it} />, isNumber: true },
 ];
 
 export function Reservations() {
   return (
     <>
-      <Heading title="Reservations">{isOperator() && <Reserve />}</Heading>
+      <Heading title="Reservations">{may("manage_jobs") && <Reserve />}</Heading>
       <Card>
         <Loaded query={useReservations()}>
           {({ reservations }) => <Table columns={COLUMNS} rows={reservations} empty="There are no reservations." />}

@@ -1,0 +1,41 @@
+import { expect } from "@playwright/test";
+import { act, button, card, downloaded, eventually, killLeader, logIn, picture, row, sh, test, visit } from "./site";
+
+test("usage includes sub-accounts and equals sreport, and a member sees only the own", async ({ page }) => {
+  await logIn(page, "alice", "usage?days=2&account=physics");
+  await expect(card(page, "Budgets")).toContainText("1,000 CPU hours");
+  killLeader();
+  await expect(row(page, "bob")).toBeVisible();
+  await picture(page, "usage");
+  const [head, ...lines] = (await downloaded(page, "Export CSV")).trim().replaceAll('"', "").split("\r\n");
+  expect(head).toBe("Account,User,CPU hours, with sub-accounts,First day,Last day");
+  const cells = lines.map((line) => line.split(","));
+  const report = "sreport -t seconds -nP cluster AccountUtilizationByUser start=11:00 end=12:00 accounts=physics";
+  expect(cells.map(([account, user, hours]) => `${account}|${user}|${Math.round(Number(hours) * 3600)}`)).toEqual(
+    sh(`${report} format=account,login,used`).split("\n"),
+  );
+  await page.getByLabel("Period").selectOption({ label: "From … to …" });
+  await page.getByLabel("First day").fill("2020-01-01");
+  await page.getByLabel("Last day").fill("2020-12-31");
+  await expect(card(page, "By account and user")).toContainText(/2020-01-01 to 2020-12-31.*No usage/);
+  await logIn(page, "bob", "usage?days=2");
+  await expect(card(page, "By account and user")).toContainText("bob");
+  await expect(card(page, "By account and user")).not.toContainText("alice");
+});
+
+test("a coordinator sees the waste of the group, and holds a member's job", async ({ page }) => {
+  const job = sh("batch bob -A lattice --begin=now+1hour");
+  await logIn(page, "alice", "waste");
+  await expect(row(page, "bob")).toBeVisible();
+  await visit(page, `jobs/${job}`);
+  killLeader();
+  await act(page, "Hold");
+  await eventually(`queued ${job} %r`).toContain("JobHeld");
+  await expect(card(page, "Why it waits")).toContainText("It is held by alice");
+  const own = sh("batch alice -H");
+  await logIn(page, "bob", `jobs/${own}`);
+  await expect(page.getByRole("alert")).toContainText("or you may not see it");
+  await expect(button(page, "Cancel")).toHaveCount(0);
+  await visit(page, "waste");
+  await expect(page.getByRole("row")).toHaveText([/Name/, /bob/]);
+});
