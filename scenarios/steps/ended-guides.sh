@@ -1,0 +1,14 @@
+#!/bin/bash
+# The examples of the guides about jobs that have ended run as they are written.
+# docs/using/ended.md, docs/using/efficiency.md
+# shellcheck source-path=SCRIPTDIR/..
+. "$(dirname "$0")/../lib/scenario.sh"
+. "$(dirname "$0")/../lib/guides.sh"
+start_site plain
+read_guides using alice
+
+VARYING='s|in /.*/slurm-|in slurm-|' transcript ended 'Why has my job failed?'
+VARYING='s/[0-9]+\.[0-9]+/AMOUNT/g; s/used [0-9]+M/used AMOUNT/' transcript efficiency 'One job: seff'
+sed -n '/^```sh$/,/^```$/{/^```/!p}' "$GUIDES/efficiency.md" >examples
+must as alice bash -eu examples
+expect_match '.*10\.batch .*USER +RUNS +GPU .*alice +10 .*' "$OUT"
