@@ -6,6 +6,8 @@ interface Problem {
   source: string;
 }
 
+const MAY_REVERSE = /[\u202A-\u202E\u2066-\u2069]|\\u20[26]/;
+
 export class ApiError extends Error {
   constructor(
     readonly status: number,
@@ -27,7 +29,9 @@ export const messageOf = (error: unknown) => (error instanceof Error ? error.mes
 
 /** Each {set, infinite, number} becomes a number, Infinity or null. Texts cannot change the direction of writing. */
 export async function readAnswer<T>(response: Response): Promise<T> {
-  return withPlainNumbers(await response.json()) as T;
+  const text = await response.text();
+  // Few answers have such a character, and one search costs less than one for each text.
+  return withPlainNumbers(JSON.parse(text, MAY_REVERSE.test(text) ? withReadableTexts : undefined)) as T;
 }
 
 export async function readError(response: Response): Promise<ApiError> {
@@ -47,13 +51,15 @@ function textOf({ description, error, source }: Problem) {
 /** These characters reverse the text that follows them. */
 const readable = (text: string) => text.replace(/[\u202A-\u202E\u2066-\u2069]/g, "\uFFFD");
 
+/** A script is submitted again as it is. */
+const withReadableTexts = (key: string, value: unknown) =>
+  typeof value === "string" && key !== "script" ? readable(value) : value;
+
 function withPlainNumbers(value: unknown): unknown {
-  if (typeof value === "string") return readable(value);
   if (typeof value !== "object" || value === null) return value;
   const members = value as Record<string, unknown>;
   if (members.infinite === true) return Infinity;
   if (members.infinite === false) return members.set ? members.number : null;
-  // A script is submitted again as it is.
-  for (const key of Object.keys(members)) if (key !== "script") members[key] = withPlainNumbers(members[key]);
+  for (const key of Object.keys(members)) members[key] = withPlainNumbers(members[key]);
   return members;
 }

@@ -58,7 +58,7 @@ export function Dashboard() {
           </Loaded>
         </Card>
         <Card title="Queue" aside="Last day">
-          <QueueChart />
+          <Loaded query={census}>{() => <QueueChart />}</Loaded>
         </Card>
         <Card title="Partitions">
           <Partitions nodes={nodes} census={census.data} />

@@ -56,7 +56,8 @@ export function Nodes() {
   const state = parameter("state");
   const gpu = parameter("gpu");
   const all = query.data?.nodes ?? [];
-  const wantsSwitches = parameter("by") === "switch" || parameter("search") !== "";
+  const search = parameter("search");
+  const wantsSwitches = parameter("by") === "switch" || search !== "";
   const topology = useQuery<{ groups: Switch[] }>(wantsSwitches && muster("topology"), "seldom");
   const leaves = useMemo(
     () => groupBy(topology.data?.groups ?? [], (it) => (it.level ? [] : expandHosts(it.nodes))),
@@ -66,8 +67,9 @@ export function Nodes() {
   const matches = (node: Node) =>
     (!state || conditionOf(node).name === state) &&
     (!gpu || freeGpus(node, gpu === ANY_TYPE ? undefined : gpu) > 0) &&
-    (matchesSearch(node.name, node.reason, node.gres, ...node.partitions, ...switchesOf(node)) ||
-      hasHost(parameter("search"), node.name));
+    (!search ||
+      matchesSearch(node.name, node.reason, node.gres, ...node.partitions, ...switchesOf(node)) ||
+      hasHost(search, node.name));
   const nodes = all.filter(matches);
   return (
     <>
@@ -109,7 +111,7 @@ export function Nodes() {
 
 /** Each choice says how many GPUs are free now. */
 function FreeGpus({ nodes }: { nodes: Node[] }) {
-  const withGpus = nodes.filter((node) => gpuCount(node.gres) > 0);
+  const withGpus = nodes.filter((node) => node.gres && gpuCount(node.gres) > 0);
   if (!withGpus.length) return null;
   const option = (type?: string): [string, string] => [
     type ?? ANY_TYPE,

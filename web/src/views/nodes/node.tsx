@@ -27,6 +27,8 @@ export interface Condition {
 }
 
 const fields = "name,state,reason,partitions,cpus,alloc_cpus,real_memory,alloc_memory,gres,gres_used";
+/** Thousands of nodes have only a few different lists. */
+const parsedGres = new Map<string, { type: string; count: number }[]>();
 const IDLE: Condition = { name: "idle", tone: "green", flags: [] };
 
 /** The first that matches counts. */
@@ -60,8 +62,12 @@ export const NodeState = ({ node }: { node: Node }) => (
 
 /** The GPUs of "gpu:a100:4(S:0-1),gpu:2,nic:1". Those without a type have the empty one. */
 export function gpusIn(gres: string) {
-  const matches = gres ? [...gres.matchAll(/(?:^|,)gpu:(?:([^:,]+?):)??(\d+)(?=\(|,|$)/g)] : [];
-  return matches.map(([, type = "", count]) => ({ type: type === "(null)" ? "" : type, count: Number(count) }));
+  const known = parsedGres.get(gres);
+  if (known) return known;
+  const matches = [...gres.matchAll(/(?:^|,)gpu:(?:([^:,]+?):)??(\d+)(?=\(|,|$)/g)];
+  const gpus = matches.map(([, type = "", count]) => ({ type: type === "(null)" ? "" : type, count: Number(count) }));
+  parsedGres.set(gres, gpus);
+  return gpus;
 }
 
 /** Without `type`, all GPUs count. */
@@ -76,7 +82,7 @@ export function freeGpus(node: Node, type?: string) {
 
 /** A node is as full as its CPUs or its GPUs, whichever are fuller. */
 export const fullness = (node: Node) =>
-  Math.max(node.alloc_cpus / node.cpus, gpuCount(node.gres_used) / (gpuCount(node.gres) || 1));
+  Math.max(node.alloc_cpus / node.cpus, node.gres ? gpuCount(node.gres_used) / (gpuCount(node.gres) || 1) : 0);
 
 /** Tiles for what is allocated of these nodes. */
 export function Allocation({ nodes, href }: { nodes: Node[]; href?: string }) {
