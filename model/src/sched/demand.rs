@@ -41,7 +41,7 @@ impl Demand {
         let request = &prepared.request;
         let mut serves = DefaultHasher::new();
         prepared.capacities.iter().map(Option::is_some).collect::<Vec<_>>().hash(&mut serves);
-        (&request.required, &request.excluded, &request.licenses).hash(&mut serves);
+        (&request.required, prepared.names_its_nodes(), &request.excluded, &request.licenses).hash(&mut serves);
         request.only_block_rule().iter().for_each(|rule| rule.family().hash(&mut serves));
         let mut pattern = DefaultHasher::new();
         request.only_block_rule().map(|rule| rule.pattern).hash(&mut pattern);

@@ -83,6 +83,15 @@ fn nodes_that_are_down_are_named() {
 }
 
 #[test]
+fn a_job_that_is_too_large_for_its_node_does_not_stop_one_that_may_take_more_nodes() {
+    let mut world = World::golden();
+    world.job(1, 100, "-N1 -n5 -w n2");
+    world.job(2, 90, "-N2 -w n2");
+    let plan = world.standing().plan(&Limits::default());
+    assert_eq!(plan.placements.iter().map(|it| it.sluid).collect::<Vec<_>>(), [2]);
+}
+
+#[test]
 fn a_job_that_waits_for_its_nodes_leaves_others_theirs() {
     let mut world = World::golden();
     world.runs(9, "n1", 0b1111, 60);
