@@ -52,3 +52,30 @@ await_state "$JOB" RUNNING
 submit alice -t 10
 expect_part 'Account physics has reached a limit (AssocGrpCpuLimit).' "$(why)"
 expect_part 'already has cpu=2' "$(muster why "$JOB")"
+cancel_all
+
+# The commands for a held job, and for a dependency that has failed.
+failed=$(batch alice -t 10 --wrap false)
+for option in --hold "--dependency=afterok:$failed"; do
+  submit alice -t 10 "$option"
+  await 30 '*"scontrol *' why
+  must as alice sh -c "$(why | grep -o '"scontrol [^"]*' | tr -d '"')"
+  await_state "$JOB" RUNNING
+  cancel "$JOB"
+done
+
+# Random jobs on a cluster that other random jobs fill.
+manage modify account physics set GrpTRES=cpu=-1
+RANDOM=${PROPTEST_RNG_SEED:-1}
+for _ in 1 2 3 4; do
+  submit bob -t 30 -n $((1 + RANDOM % 6))
+  await_state "$JOB" RUNNING
+  options=(-t $((5 + RANDOM % 90)) -n $((4 + RANDOM % 12)))
+  [ $((RANDOM % 2)) -eq 0 ] || options+=(-N4)
+  submit alice "${options[@]}"
+  advice=$(why)
+  cancel "$JOB"
+  if [[ $advice == *'would start now'* ]]; then follow_advice "${options[@]}"; fi
+  cancel_all
+  await 30 '' squeue -h
+done

@@ -10,6 +10,7 @@ use muster_proto::wire::JobChange;
 use crate::policy::partition;
 use crate::resources::JobClass;
 use crate::sched::demand::Demand;
+use crate::sched::limits::Limits;
 use crate::sched::prepared::Prepared;
 use crate::sched::queue::Scope;
 use crate::sched::standing::Standing;
@@ -17,6 +18,8 @@ use crate::sched::start_now::Found;
 
 /// Shorter time limits that are tried: each is half of the one before.
 const SHORTER_MAX: u32 = 16;
+/// Up to this length of the queue, a plan confirms each change. The plan needs a copy of the queue.
+const CONFIRMED_JOBS_MAX: usize = 20_000;
 
 /// Gives the class that the job would have after an update. `None`: the update would be refused.
 pub type ClassAfter<'a> = &'a dyn Fn(&UpdateJob) -> Option<JobClass>;
@@ -48,8 +51,15 @@ pub fn update_of(change: &JobChange) -> UpdateJob {
 
 impl Standing {
     /// The longest time limit that helps, the largest size, and each other partition.
-    pub(super) fn remedies(&self, class: &JobClass, class_after: ClassAfter<'_>) -> Vec<JobChange> {
-        let helps = |change: &JobChange| class_after(&update_of(change)).is_some_and(|it| self.would_start(it));
+    pub(super) fn remedies(
+        &self,
+        sluid: u64,
+        class: &JobClass,
+        limits: &Limits,
+        class_after: ClassAfter<'_>,
+    ) -> Vec<JobChange> {
+        let starts = |class: Arc<JobClass>| self.would_fit(&class) && self.is_confirmed(sluid, &class, limits);
+        let helps = |change: &JobChange| class_after(&update_of(change)).map(Arc::new).is_some_and(starts);
         let partitions = &self.pool.inventory.partitions;
         let own = class.partitions.first().and_then(|name| partitions.get(name));
         let limit_minutes = own.map_or(0, |it| partition::time_limit_s(class, &it.rules)) / 60;
@@ -64,15 +74,23 @@ impl Standing {
         time.into_iter().chain(size).chain(others).collect()
     }
 
-    /// Whether such a job would start now in one of its partitions, beside all that is planned.
-    fn would_start(&self, class: JobClass) -> bool {
-        let class = Arc::new(class);
+    /// A changed job also changes the plan: another job can get its planned start, or it gets one in another of its partitions.
+    fn is_confirmed(&self, sluid: u64, class: &Arc<JobClass>, limits: &Limits) -> bool {
+        if self.jobs.len() > CONFIRMED_JOBS_MAX {
+            return true;
+        }
+        let Some(mut trial) = self.with_class(sluid, class) else { return false };
+        trial.plan(limits).placements.iter().any(|placement| placement.sluid == sluid)
+    }
+
+    /// Whether such a job fits now in one of its partitions, beside all that is planned.
+    fn would_fit(&self, class: &Arc<JobClass>) -> bool {
         let fits = |name: &str| {
             let partition = self.pool.inventory.partitions.get(name)?;
-            partition::admits_user(&class, &partition.rules).ok()?;
-            partition::admits(&class, partition, &self.pool.inventory, false).ok()?;
+            partition::admits_user(class, &partition.rules).ok()?;
+            partition::admits(class, partition, &self.pool.inventory, false).ok()?;
             let scope = Scope { partition: name.to_owned(), reservation: 0 };
-            let prepared = Prepared::new(&self.pool, &class, &scope, partition).ok()?;
+            let prepared = Prepared::new(&self.pool, class, &scope, partition).ok()?;
             let demand = Demand::of(&prepared, &self.pool)?;
             let open = self.pool.nodes_of(partition).open;
             let is_found = matches!(self.pool.find(&prepared, &demand, &open), Found::Nodes(_));
@@ -80,7 +98,7 @@ impl Standing {
         };
         // The trial is outside of all reservations, so it says nothing about a job that needs one.
         class.reservation.is_empty()
-            && class.partitions.iter().any(|name| self.exceeded(&class, name).is_none() && fits(name).is_some())
+            && class.partitions.iter().any(|name| self.exceeded(class, name).is_none() && fits(name).is_some())
     }
 }
 

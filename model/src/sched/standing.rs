@@ -31,6 +31,9 @@ use crate::sched::restart::Restart;
 use crate::sched::scopes::Scopes;
 use crate::sched::timeline::Time;
 
+/// The number of a class that no job of the cluster has.
+const TRIAL_CLASS: u64 = u64::MAX >> 2;
+
 /// A waiting job, or an array with tasks that have not started.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Waiting {
@@ -226,6 +229,19 @@ impl Standing {
         self.queue.insert(class, rank);
         self.jobs.insert(sluid, Job::new(rank, class, job));
         self.new.insert(sluid);
+    }
+
+    /// A copy in which a waiting job has another request, and the same priority. `None`: no partition admits that.
+    pub(super) fn with_class(&self, sluid: u64, class: &Arc<JobClass>) -> Option<Self> {
+        let job = self.jobs.get(&sluid)?;
+        let number = queue_number(TRIAL_CLASS, course_of(job.class));
+        let mut copy = self.clone();
+        copy.leave(Some(job.clone()));
+        copy.admit_class(number, class).ok()?;
+        copy.queue.insert(number, job.rank);
+        copy.jobs.insert(sluid, Job { class: number, ..job.clone() });
+        copy.opened = true;
+        Some(copy)
     }
 
     /// A job leaves the queue. If it had a planned start, others may use its time.

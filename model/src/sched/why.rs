@@ -74,7 +74,11 @@ impl Standing {
             watts: self.pool.watts.shortfalls.get(&job.sluid()).cloned(),
             start_ms: begin_ms.or(start_ms.filter(|_| cause == Cause::Resources)),
             is_planned,
-            remedies: if can_start_later && !job.is_het() { self.remedies(class, class_after) } else { Vec::new() },
+            remedies: if can_start_later && !job.is_het() {
+                self.remedies(job.sluid(), class, limits, class_after)
+            } else {
+                Vec::new()
+            },
             cause,
         }
     }
