@@ -22,7 +22,7 @@ must scancel "$cancelled"
 await 90 '' squeue -h -t all
 
 expect "Job $array is FAILED. / Of its 4 tasks: 3 COMPLETED, 1 FAILED. / \
-Task ${array}_3 did not complete. It ended with exit code 1. See its output in /dev/null." "$(why "$array")"
+Task ${array}_3 did not complete. It ended with exit code 1. Submit it with an --output other than /dev/null to see why." "$(why "$array")"
 expect_part "It could not be started on n1: Could not open stdout file /proc/nope/out: No such file or directory. Check" \
   "$(why "$unwritten")"
 expect_part "In step 0, task 1 on n3 failed first: it ended with exit code 7." "$(why "$task")"

@@ -1,6 +1,6 @@
 #!/bin/bash
 # A node reads the output of a job with the rights of the user who asks, in bounded parts. A file system that hangs blocks
-# nothing else. docs/using/ended.md
+# nothing else. The view of a job has all its records. docs/using/ended.md
 # shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/rest.sh"
@@ -36,3 +36,13 @@ must srun -w n2 true
 expect oops "$(JOB=$readable output alice .text stream=error)" "another file meanwhile"
 kill -CONT "$(cat "$DIR/run/share.pid")"
 await 20 shared output root .text
+
+# The view of a job has its earlier attempts, and that of an array its tasks.
+submit alice -w n2
+await_state "$JOB" RUNNING
+must scontrol requeue "$JOB"
+await_restart "$JOB"
+api alice GET "job/$JOB"
+expect 'RUNNING REQUEUED n2' "$(got '"\(.state) \(.earlier_attempts[] | "\(.state) \(.nodes)")"')"
+submit alice -a 1-9:2%1
+await 15 '{"PENDING":4,"RUNNING":1} 1-9:2%1' eval "api alice GET job/$JOB && got '\"\(.counts) \(.request.array)\"'"

@@ -20,5 +20,5 @@ expect "second third" "$(xargs <a)" "append"
 j=$(new_job alice -o a/x --wrap 'true')
 await_end "$j"
 expect "FAILED 0:53" "$(job_state "$j") $(shown job "$j" ExitCode)" "a file in place of a directory"
-expect_part "Its output file $WORK/a/x could not be opened on n1." "$(as alice muster why "$j")" "muster why"
+expect_part "on n1: Could not open stdout file $WORK/a/x: Not a directory." "$(as alice muster why "$j")" "muster why"
 expect "$WORK/slurm-N.out" "$(shown job "$(new_job alice --hold --wrap true)" StdOut | sed 's/-[0-9]*\./-N./')" "StdOut"

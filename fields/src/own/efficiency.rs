@@ -4,7 +4,7 @@ use muster_dialect::memory::print_mib;
 use muster_dialect::state::JobState;
 use muster_dialect::time::{UNLIMITED_S, long};
 use muster_dialect::tres::GPU;
-use muster_proto::durable::{EndCause, Profile, StepProgress, measure::Kind};
+use muster_proto::durable::{Attempt, EndCause, Profile, StepProgress, measure::Kind};
 use muster_proto::measures::cpu_ms;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -191,11 +191,16 @@ fn was_out_of_memory(job: &Job) -> bool {
 }
 
 pub(super) fn profile(job: &Job) -> Option<&Profile> {
-    job.shown_attempt()?.profile.as_deref()
+    attempt_of_run(job)?.profile.as_deref()
+}
+
+/// A job that waits again still has the attempt of its last run, which has a record of its own.
+fn attempt_of_run(job: &Job) -> Option<&Attempt> {
+    job.attempt().filter(|_| !job.is_pending() || job.is_requeued_run())
 }
 
 pub(super) fn gpus(job: &Job) -> u64 {
-    let nodes = job.shown_attempt().and_then(|it| it.allocation.as_ref()).into_iter().flat_map(|it| &it.nodes);
+    let nodes = attempt_of_run(job).and_then(|it| it.allocation.as_ref()).into_iter().flat_map(|it| &it.nodes);
     nodes.flat_map(|node| &node.gres).filter(|gres| gres.name == GPU).map(|gres| gres.count).sum()
 }
 

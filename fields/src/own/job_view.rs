@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use muster_dialect::exit_code::ExitCode;
-use muster_dialect::state::JobState;
+
 use muster_dialect::time::UNLIMITED_S;
 use muster_proto::durable::{HoldKind, JobKind};
 use schemars::JsonSchema;
@@ -11,6 +11,7 @@ use serde::Serialize;
 
 use super::job_records::JobRecords;
 use crate::records::Job;
+use crate::request::ranges;
 
 /// A job, a whole array, or a heterogeneous job. For the last two, the facts are those of the first member.
 #[derive(Serialize, JsonSchema)]
@@ -99,7 +100,7 @@ impl From<&JobRecords> for JobView {
             counts: records.counts(),
             member_of: (parent != 0 && !records.is_group()).then_some(parent),
             facts: Facts { is_held: records.members().iter().any(is_held), ..facts(first, kind == "array") },
-            request: request(first, kind == "array"),
+            request: request(first, tasks(records)),
             jobs: records.members().iter().enumerate().map(member).collect(),
             earlier_attempts: earlier.iter().enumerate().map(member).collect(),
         }
@@ -145,22 +146,39 @@ fn is_held(job: &Job) -> bool {
 }
 
 fn member((position, job): (usize, &Job)) -> Member {
-    let is_over = job.status().base.is_finished();
-    let has_run = job.is_placed() && job.status().base != JobState::Pending;
+    let is_over = job.status().base.is_finished() || job.is_requeued_run();
+    let has_run = job.is_placed() && (is_over || !job.is_pending());
     Member {
         position,
         id: job.id(),
-        state: job.status().long(),
-        reason: if job.is_pending() { job.reason().into_owned() } else { String::new() },
+        state: if job.is_requeued_run() { "REQUEUED" } else { job.status().long() },
+        reason: if job.is_pending() && !is_over { job.reason().into_owned() } else { String::new() },
         nodes: job.info.nodes.clone(),
         start_ms: has_run.then(|| job.start_ms()),
         end_ms: is_over.then_some(job.row.end_ms),
         elapsed_s: job.info.run_ms / 1_000,
-        exit_code: is_over.then(|| ExitCode::from_wait_status(job.row.exit_status.cast_signed()).to_string()),
+        exit_code: job
+            .status()
+            .base
+            .is_finished()
+            .then(|| ExitCode::from_wait_status(job.row.exit_status.cast_signed()).to_string()),
     }
 }
 
-fn request(job: &Job, is_array: bool) -> BTreeMap<&'static str, String> {
+/// The value of `--array`. The history does not keep it, so it is made from the records of the tasks.
+fn tasks(records: &JobRecords) -> String {
+    let Some(array) = &records.first().spec.array else { return String::new() };
+    let mut ids = Vec::new();
+    for job in records.members() {
+        let waiting = job.row.pending_tasks.iter().flat_map(|it| (it.first..=it.last).step_by(it.step.max(1) as usize));
+        ids.extend(waiting.chain(job.row.array_task));
+    }
+    ids.sort_unstable();
+    let list = ranges(&ids).iter().map(ToString::to_string).collect::<Vec<_>>().join(",");
+    if array.max_running == 0 || !records.is_group() { list } else { format!("{list}%{}", array.max_running) }
+}
+
+fn request(job: &Job, array: String) -> BTreeMap<&'static str, String> {
     let (spec, request) = (&job.spec, &job.spec.request);
     let defaults = spec.defaults.unwrap_or_default();
     let given = |is_given: bool, value: &dyn ToString| if is_given { value.to_string() } else { String::new() };
@@ -170,14 +188,6 @@ fn request(job: &Job, is_array: bool) -> BTreeMap<&'static str, String> {
     let nodes = match (request.min_nodes, request.max_nodes) {
         (least, most) if most > least => format!("{least}-{most}"),
         (least, most) => given(least > 1 || most != 0, &least),
-    };
-    let array = match (&spec.array, job.row.array_task) {
-        (_, Some(task)) if !is_array => task.to_string(),
-        (Some(array), _) => {
-            let ranges: Vec<String> = array.ranges.iter().map(ToString::to_string).collect();
-            ranges.join(",") + &given(array.max_running != 0, &format!("%{}", array.max_running))
-        }
-        (None, _) => String::new(),
     };
     let all = [
         ("name", spec.name.clone()),

@@ -74,7 +74,11 @@ fn end(job: &Job, canceller: Option<&str>, steps: &[&RunStep], mentions: &mut Me
                 .to_owned()
         }
         JobState::Cancelled => cancelled(job, canceller),
-        JobState::Failed | JobState::Timeout => format!("It has failed for the reason {}.", job.reason()),
+        JobState::Timeout => format!(
+            "It was ended before its own time limit, for the reason {}. Check the limits of its account and QOS, and its reservation.",
+            job.reason()
+        ),
+        JobState::Failed => format!("It has failed for the reason {}. Ask an administrator.", job.reason()),
         _ => return None,
     };
     Some(text)
@@ -95,6 +99,9 @@ fn hint(job: &Job, exit: ExitCode) -> String {
         _ => "",
     };
     match job.error_path().or_else(|| job.output_path()) {
+        Some(path) if path == "/dev/null" => {
+            format!("{of_shell} Submit it with an --output other than /dev/null to see why.")
+        }
         Some(path) => format!("{of_shell} See its output in {path}."),
         None => format!("{of_shell} See its output."),
     }
@@ -149,10 +156,10 @@ fn cancelled(job: &Job, canceller: Option<&str>) -> String {
     }
     let owner = &job.spec.identity;
     match job.row.cancelled_by {
-        _ if job.row.reason == u32::from(Reason::DependencyNeverSatisfied.code()) => format!(
-            "It was cancelled, because its dependency can never be satisfied: {}. Submit it again when that job has succeeded.",
-            job.spec.dependency_text
-        ),
+        _ if job.row.reason == u32::from(Reason::DependencyNeverSatisfied.code()) => {
+            "It was cancelled, because a job that it depends on has not ended as required. See that job first."
+                .to_owned()
+        }
         _ if !job.row.cancelled_by_set && job.row.reason != 0 => {
             format!("It was cancelled for the reason {}.", job.reason())
         }

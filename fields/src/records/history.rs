@@ -194,10 +194,15 @@ impl Job {
     /// `CANCELLED by 1000` names the user. Accounting has no COMPLETING, so such a job shows only its base state.
     pub(crate) fn run_state(&self) -> Value<'static> {
         match self.status().base {
-            JobState::Pending if self.row.requeue_pending && has_begun(&self.row) => Value::Text("REQUEUED".into()),
+            _ if self.is_requeued_run() => Value::Text("REQUEUED".into()),
             JobState::Cancelled if self.row.cancelled_by_set => made(format!("CANCELLED by {}", self.row.cancelled_by)),
             base => Value::Text(base.long().into()),
         }
+    }
+
+    /// Whether the record is of a run that has ended, after which the job waits again.
+    pub(crate) fn is_requeued_run(&self) -> bool {
+        self.is_pending() && self.row.requeue_pending && has_begun(&self.row)
     }
 
     /// All that the steps used.
