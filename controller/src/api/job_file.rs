@@ -26,7 +26,9 @@ impl ApiServer {
         job: &Job,
         part: ReadFilePart,
     ) -> Result<(String, FilePart), Refusal> {
-        let (caller, _) = self.authenticate(signed, peer).await?;
+        let (mut caller, _) = self.authenticate(signed, peer).await?;
+        // This request is never forwarded, so the connection is the caller's own.
+        caller.private = peer.is_private();
         let member = self.controller.member().ok_or_else(Refusal::any_controller)?;
         let request = self.with_reader(&caller, job, part).await?;
         let not_read = |error: String| FilePart { error, ..FilePart::default() };
