@@ -46,6 +46,7 @@ python3 "$SCENARIOS/lib/check-answers" "$URL" "$(token root)" "$PATH_NAMES" >dif
 200 DELETE $DB/qos/low
 404 GET /muster/v1/job/999/why
 200 GET /muster/v1/job/4/why
+200 GET /muster/v1/job/6/script
 200 GET /muster/v1/limits?user=alice
 200 POST /muster/v1/config/check {"text": "NoSuchKey=1"}
 END
