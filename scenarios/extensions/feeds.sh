@@ -101,6 +101,11 @@ must muster config drift
 run scontrol reconfigure
 expect_part 'JobCompLoc has *** in place of its password' "$ERR"
 
+feed elasticsearch https://ApiKey:a2V5%3D@127.0.0.1:9200/slurm/_create
+end_job keyed
+await 30 '*ApiKey a2V5= keyed *' received posts
+await 20 '0 1' backlog_and_dropped
+
 feed script /bin/false
 end_job d
 feed none

@@ -22,6 +22,10 @@ use crate::services::{Counters, add_one};
 
 /// A longer answer of Elasticsearch is left out of the log.
 const ANSWER_BYTES_MAX: usize = 8 * 1024;
+/// After the answer 429. Without it, a server that is too busy would get each new record at once.
+const BUSY_PAUSE: Duration = Duration::from_secs(1);
+/// With this name in the URL, the password is the encoded API key.
+const API_KEY_LOGIN: &str = "ApiKey:";
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_');
 
 static AUTHORITIES: Lane = Lane::new("JobCompLoc", 1);
@@ -52,6 +56,9 @@ impl Elasticsearch {
         Box::pin(async move {
             let (status, answer) = exchange(self.connect().await?, self.request(record)?).await?;
             let has_it_already = status == StatusCode::CONFLICT && self.takes_id();
+            if status == StatusCode::TOO_MANY_REQUESTS {
+                tokio::time::sleep(BUSY_PAUSE).await;
+            }
             if !status.is_success() && !has_it_already {
                 bail!("the server answers {status}: {answer}");
             }
@@ -88,7 +95,10 @@ impl Elasticsearch {
             .header(header::CONNECTION, "close")
             .header(header::CONTENT_TYPE, "application/json")
             .header("idempotency-key", id);
-        if !login.is_empty() {
+        if let Some(key) = login.strip_prefix(API_KEY_LOGIN) {
+            let key = percent_decode_str(key).decode_utf8_lossy();
+            request = request.header(header::AUTHORIZATION, format!("ApiKey {key}"));
+        } else if !login.is_empty() {
             let login: Vec<u8> = percent_decode_str(login).chain((!login.contains(':')).then_some(b':')).collect();
             request = request.header(header::AUTHORIZATION, format!("Basic {}", BASE64_STANDARD.encode(login)));
         }
