@@ -25,7 +25,9 @@ usage: cargo xtask COMMAND
   bench filter            the rate of sbatch with and without a job_submit.lua of 100 lines
   bench rest [OPTION]...  submits and lists by the REST API, and jobs that start beside them; --against and --rounds as above
   bench steps [OPTION]... srun with binding and cgroups, and the memory on a node; --against and --rounds as above
-  bench flood [OPTION]... what clients that poll cost those who work
+    bench tasks [OPTION]... a tiny script as a task of an array and as a step, beside xargs and HyperQueue; --against and --rounds as above
+    --tasks N            of each kind (1000)
+bench flood [OPTION]... what clients that poll cost those who work
     --pollers N          that list the queue each second (1000)
     --jobs N             in the queue (1000)
     --starts N           timed, quiet and in the flood (500)
@@ -142,6 +144,10 @@ fn bench(mut parser: lexopt::Parser) -> Result<()> {
     if first == "steps" {
         let _ = parser.next()?;
         return bench::run_steps(&bench_plan(parser)?);
+    }
+    if first == "tasks" {
+        let _ = parser.next()?;
+        return bench::run_tasks(&bench_plan(parser)?);
     }
     if first == "flood" {
         let _ = parser.next()?;
@@ -278,7 +284,7 @@ fn flood(mut parser: lexopt::Parser) -> Result<bench::Flood> {
 }
 
 fn bench_plan(mut parser: lexopt::Parser) -> Result<bench::Plan> {
-    let mut plan = bench::Plan { against: None, rounds: 3, kills: 20 };
+    let mut plan = bench::Plan { against: None, rounds: 3, kills: 20, tasks: 1_000 };
     while let Some(argument) = parser.next()? {
         match argument {
             Long("against") => {
@@ -287,6 +293,7 @@ fn bench_plan(mut parser: lexopt::Parser) -> Result<bench::Plan> {
             }
             Long("rounds") => plan.rounds = parser.value()?.parse()?,
             Long("kills") => plan.kills = parser.value()?.parse()?,
+            Long("tasks") => plan.tasks = parser.value()?.parse::<std::num::NonZeroU32>()?.get(),
             argument => return Err(argument.unexpected()).context(USAGE),
         }
     }

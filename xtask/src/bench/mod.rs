@@ -27,6 +27,7 @@ mod scale;
 mod sched;
 mod site;
 mod steps;
+mod tasks;
 mod users;
 
 pub(crate) use bad_days::run as run_failover;
@@ -42,6 +43,7 @@ pub(crate) use rest::run as run_rest;
 pub(crate) use scale::{Owners, Scale, run as run_scale};
 pub(crate) use sched::{Mix, Sched, run as run_sched, run_table as run_sched_table};
 pub(crate) use steps::run as run_steps;
+pub(crate) use tasks::run as run_tasks;
 
 use std::path::PathBuf;
 
@@ -57,6 +59,8 @@ pub(crate) struct Plan {
     pub(crate) rounds: usize,
     /// How often the leader is killed.
     pub(crate) kills: usize,
+    /// The number of short tasks.
+    pub(crate) tasks: u32,
 }
 
 /// Another system on the same machine.
