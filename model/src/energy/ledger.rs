@@ -109,15 +109,16 @@ impl Ledger {
 
     /// What a step has used up to the last samples.
     pub fn of_step(&self, step: StepKey) -> Option<Energy> {
-        self.0.accounts.iter().find(|it| key(it) == (step.attempt, Some(step.step))).map(energy)
+        self.0.accounts.iter().find(|it| key(it) == (step.attempt, Some(step.step))).map(last_energy)
     }
 
-    /// The totals of the node, with those of one attempt or of all. `None`: nothing is measured.
+    /// The totals of the node, with those of all attempts, or of one that has ended. `None`: nothing is measured.
     pub fn reading(&self, only: Option<AttemptKey>) -> Option<EnergyReading> {
         let EnergyLedger { id, microjoules, measured_ms, meters, accounts, .. } = &self.0;
         let jobs = accounts.iter().filter(|it| it.step.is_none());
         let settled_uj = jobs.clone().map(|it| it.microjoules).fold(*microjoules, u64::saturating_sub);
         let listed = jobs.filter(|it| only.is_none_or(|only| key(it).0 == only)).take(JOBS_IN_READING_MAX);
+        let energy = if only.is_some() { last_energy } else { energy_so_far };
         let listed = listed.map(|it| AttemptEnergy { sluid: it.sluid, attempt: it.attempt, energy: Some(energy(it)) });
         let milliwatts = meters.values().filter(|it| !it.is_missing).map(|it| it.milliwatts);
         self.is_in_use().then(|| EnergyReading {
@@ -135,10 +136,15 @@ fn key(account: &EnergyAccount) -> (AttemptKey, Option<u32>) {
     (AttemptKey { sluid: account.sluid, attempt: account.attempt }, account.step)
 }
 
-fn energy(account: &EnergyAccount) -> Energy {
-    // Counters that stand still under a job have measured nothing.
-    let is_estimate = account.is_estimate || (account.is_metered && account.microjoules == 0);
-    Energy { joules: account.microjoules / MICROJOULES_IN_JOULE, is_estimate }
+fn energy_so_far(account: &EnergyAccount) -> Energy {
+    Energy { joules: account.microjoules / MICROJOULES_IN_JOULE, is_estimate: account.is_estimate }
+}
+
+/// Counters that have stood still under a job have measured nothing. Only the end shows that, and the cluster never takes
+/// the mark of an estimate back.
+fn last_energy(account: &EnergyAccount) -> Energy {
+    let has_stood_still = account.is_metered && account.microjoules == 0;
+    Energy { is_estimate: account.is_estimate || has_stood_still, ..energy_so_far(account) }
 }
 
 fn watts(milliwatts: u64) -> u32 {

@@ -114,3 +114,12 @@ proptest! {
         prop_assert!((parts..=parts + 4).contains(&meter));
     }
 }
+
+#[test]
+fn a_counter_that_stands_still_gives_an_estimate_only_if_the_job_ends_so() {
+    let mut ledger = started(&package(100), &[8]);
+    ledger.add(&package(100), 1_000);
+    assert_eq!(totals(&ledger).1, [(0, false)]);
+    let last = ledger.reading(Some(AttemptKey { sluid: 0, attempt: 1 })).unwrap();
+    assert_eq!(last.attempts[0].energy.map(|it| it.is_estimate), Some(true));
+}
