@@ -5,6 +5,7 @@
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/rest.sh"
 . "$(dirname "$0")/../lib/share.sh"
+# shellcheck disable=SC2119 # it needs no further line
 start_rest_site
 mount_share
 API=/muster/v1

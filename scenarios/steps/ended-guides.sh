@@ -9,6 +9,7 @@ read_guides using alice
 
 VARYING='s|in /.*/slurm-|in slurm-|' transcript ended 'Why has my job failed?'
 VARYING='s/[0-9]+\.[0-9]+/AMOUNT/g; s/used [0-9]+M/used AMOUNT/' transcript efficiency 'One job: seff'
+# shellcheck disable=SC2016 # these are the fences of Markdown
 sed -n '/^```sh$/,/^```$/{/^```/!p}' "$GUIDES/efficiency.md" >examples
 must as alice bash -eu examples
 expect_match '.*10\.batch .*USER +RUNS +GPU .*alice +10 .*' "$OUT"
