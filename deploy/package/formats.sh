@@ -103,7 +103,8 @@ make_rpm() {
     ! has_units "$name" || printf '%s\n' %post "$(after_install "$name")"
     [ -z "${UNIT[$name]:-}" ] || printf '%s\n' %preun '[ "$1" = 0 ] || exit 0' "$(before_removal "$name")"
     printf '%s\n' %files '%defattr(-,root,root)'
-    find "$WORK/$name" \( ! -type d -printf '/%P\n' \) -o \( -path '*/usr/share/*muster*' -printf '%%dir /%P\n' \) |
+    find "$WORK/$name" \( ! -type d -printf '/%P\n' \) -o \
+      \( \( -path '*/usr/share/*muster*' -o -name 'muster-*.service.d' \) -printf '%%dir /%P\n' \) |
       sed 's,^/etc/,%config(noreplace) &,'
   } >"$spec"
   rpmbuild --quiet -bb --target "$2-linux" --define "_topdir $WORK/rpm" --define "_rpmdir $OUT" \
