@@ -6,7 +6,7 @@
 ETC=$(dirname "$KEY")
 # issue NAME: the configured paths are links, as tools for renewal make them.
 issue() {
-  openssl req -x509 -newkey rsa:2048 -nodes -subj "/CN=$1" -addext subjectAltName=IP:127.0.0.1 -keyout "$ETC/$1.key" -out "$ETC/$1.pem" 2>/dev/null
+  openssl req -x509 -newkey rsa:2048 -nodes -subj "/CN=${1##*/}" -addext subjectAltName=IP:127.0.0.1 -keyout "$ETC/$1.key" -out "$ETC/$1.pem" 2>/dev/null
   ln -sf "$1.key" "$ETC/Web.key" && ln -sf "$1.pem" "$ETC/Web.pem"
   export CURL_CA_BUNDLE=$ETC/$1.pem
 }
@@ -37,3 +37,20 @@ status() { api "$1" GET ping && echo "$STATUS"; }
 new_key
 await 20 511 status "$TOKEN"
 await 20 200 status alice
+
+# A controller that starts in the middle of a renewal opens the port when the two files fit.
+ln -sf first.key "$ETC/Web.key"
+kill -9 "$(<"$DIR/run/c1.pid")"
+until_true 60 "the end of c1" is_gone c1 || exit 1
+start_controller c1
+await 20 '*the REST API cannot listen*' cat "$DIR/log/c1.out"
+issue third
+must_api alice GET ping
+
+# Files that were refused for their folder are read when the folder is mended.
+mkdir -m 777 "$ETC/open"
+issue open/fourth
+run curl -s --noproxy '*' "$URL"
+expect 60 "$RC" "curl's code for the old certificate"
+chmod 755 "$ETC/open"
+must_api alice GET ping

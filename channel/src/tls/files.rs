@@ -73,6 +73,37 @@ impl Stamp {
     }
 }
 
+/// Decides when files that belong together are read again.
+pub(super) struct Reloads<const N: usize> {
+    in_use: [Stamp; N],
+    last_refused: Option<[Stamp; N]>,
+}
+
+impl<const N: usize> Reloads<N> {
+    pub(super) const fn new(in_use: [Stamp; N]) -> Self {
+        Self { in_use, last_refused: None }
+    }
+
+    /// Calls `load` unless the files are those in use. Refused files are thus tried again, because the cause may lie outside
+    /// them, for example in their folder's mode. Their error is returned only the first time.
+    pub(super) fn load_if_changed<T, E>(
+        &mut self,
+        now: [Stamp; N],
+        load: impl FnOnce() -> Result<T, E>,
+    ) -> Option<Result<T, E>> {
+        if now == self.in_use {
+            return None;
+        }
+        let loaded = load();
+        if loaded.is_ok() {
+            self.in_use = now;
+        } else if self.last_refused.replace(now) == Some(now) {
+            return None;
+        }
+        Some(loaded)
+    }
+}
+
 /// Reads a file of at most 256 KiB that belongs to one of `owners`, in a directory where other users cannot replace it. The file itself
 /// must not be a symbolic link.
 ///

@@ -17,7 +17,7 @@ use tokio::task::JoinSet;
 
 use super::client_verifier::ClientVerifier;
 use super::error::TlsError;
-use super::files::{FileError, Secrecy, Stamp, read_guarded};
+use super::files::{FileError, Reloads, Secrecy, Stamp, read_guarded};
 use super::parameters::{Migration, TlsWords};
 use super::server_verifier::ServerVerifier;
 use super::validity::ends_at_s;
@@ -45,8 +45,8 @@ pub struct Tls {
     owners: Vec<u32>,
     pub(super) wall_ms: WallClock,
     material: Mutex<Arc<Material>>,
-    /// Of the files at the last check, whether or not they could be used. Only [`Tls::reload`] holds this lock.
-    stamps: Mutex<[Stamp; 3]>,
+    /// Only [`Tls::reload`] holds this lock.
+    reloads: Mutex<Reloads<3>>,
     handshakes: OnceLock<Handle>,
 }
 
@@ -81,7 +81,7 @@ impl Tls {
             owners,
             wall_ms,
             material: Mutex::new(material),
-            stamps: Mutex::new(stamps),
+            reloads: Mutex::new(Reloads::new(stamps)),
             handshakes: OnceLock::new(),
         }))
     }
@@ -102,17 +102,15 @@ impl Tls {
     ///
     /// Blocks: it reads the files.
     pub(crate) fn reload(&self) {
-        let mut known = self.stamps.lock().expect("no holder of this lock panics");
+        let mut reloads = self.reloads.lock().expect("no holder of this lock panics");
         let now = stamps(&files(&self.words, &self.own));
-        if std::mem::replace(&mut *known, now) == now {
-            return;
-        }
-        match read(&self.words, &self.own, &self.owners) {
-            Ok(material) => {
+        match reloads.load_if_changed(now, || read(&self.words, &self.own, &self.owners)) {
+            Some(Ok(material)) => {
                 tracing::info!(of = %self.own, "certificates were read again");
                 *self.material.lock().expect("no holder of this lock panics") = Arc::new(material);
             }
-            Err(why) => tracing::warn!("new certificates are not used, the older ones are: {why}"),
+            Some(Err(why)) => tracing::warn!("new certificates are not used, the older ones are: {why}"),
+            None => {}
         }
     }
 

@@ -8,30 +8,31 @@ use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 
 use super::error::TlsError;
-use super::files::{Secrecy, Stamp, read_guarded};
+use super::files::{Reloads, Secrecy, Stamp, read_guarded};
 use super::material::{HTTP1, HTTP2, REFRESH_MAX};
-use crate::outside::{Lane, Thing};
+use crate::outside::{HANGS_AFTER, Lane, Thing};
 
 static FILES: Lane = Lane::new("the certificate of the REST API", 1);
 
 /// A chain of certificates with its key.
 pub struct WebCertificate {
     files: [PathBuf; 2],
-    /// The files as they were last seen.
-    stamps: Mutex<[Stamp; 2]>,
+    reloads: Mutex<Reloads<2>>,
     /// The last pair that was valid.
     config: Mutex<Arc<ServerConfig>>,
 }
 
 impl WebCertificate {
     /// # Errors
-    /// A file cannot be read, is not safe, or does not belong to the other.
-    ///
-    /// Blocks: it reads the files.
-    pub fn read(cert: &Path, key: &Path) -> Result<Self, TlsError> {
+    /// A file cannot be read, is not safe, or does not belong to the other. Or its file system hangs.
+    pub async fn read(cert: &Path, key: &Path) -> Result<Self, String> {
         let files = [cert, key].map(Path::to_owned);
-        let (targets, stamps) = resolve(&files);
-        Ok(Self { stamps: Mutex::new(stamps), config: Mutex::new(load(&targets)?), files })
+        let read = FILES.call(cert.display().to_string(), HANGS_AFTER, move || {
+            let (targets, stamps) = resolve(&files);
+            let config = load(&targets).map_err(|why| why.to_string())?;
+            Ok(Self { reloads: Mutex::new(Reloads::new(stamps)), config: Mutex::new(config), files })
+        });
+        read.await.map_err(|why| why.to_string())?
     }
 
     /// The two files for the daemon's trials. They are tried together, because they have to fit each other.
@@ -57,12 +58,11 @@ impl WebCertificate {
     /// Blocks: it reads the files.
     fn reload(&self) {
         let (targets, stamps) = resolve(&self.files);
-        let mut known = self.stamps.lock().unwrap_or_else(PoisonError::into_inner);
-        if std::mem::replace(&mut *known, stamps) != stamps {
-            match load(&targets) {
-                Ok(config) => *self.config.lock().unwrap_or_else(PoisonError::into_inner) = config,
-                Err(why) => tracing::warn!("the REST API keeps its old certificate: {why}"),
-            }
+        let mut reloads = self.reloads.lock().unwrap_or_else(PoisonError::into_inner);
+        match reloads.load_if_changed(stamps, || load(&targets)) {
+            Some(Ok(config)) => *self.config.lock().unwrap_or_else(PoisonError::into_inner) = config,
+            Some(Err(why)) => tracing::warn!("the REST API keeps its old certificate: {why}"),
+            None => {}
         }
     }
 }
