@@ -15,6 +15,7 @@ use nix::libc;
 use nix::sys::prctl::set_child_subreaper;
 use nix::sys::resource::{UsageWho, getrusage};
 use nix::sys::time::TimeValLike;
+use rustix::process::{WaitId, WaitIdOptions, waitid};
 
 use super::consumption::{Consumption, own_io};
 use super::killing::kill;
@@ -49,6 +50,13 @@ pub(crate) fn reap(mut on_reaped: impl FnMut(i32, i32, Consumption)) -> bool {
     // SAFETY: the struct has only integers.
     let mut used: libc::rusage = unsafe { std::mem::zeroed() };
     loop {
+        // This look reaps nothing, and is far cheaper than the counters below.
+        let any_end = WaitIdOptions::EXITED | WaitIdOptions::NOHANG | WaitIdOptions::NOWAIT;
+        match waitid(WaitId::All, any_end | WaitIdOptions::from_bits_retain(libc::__WALL.cast_unsigned())) {
+            Ok(None) => return true,
+            Err(rustix::io::Errno::CHILD) => return false,
+            Ok(Some(_)) | Err(_) => {}
+        }
         let io_before = own_io();
         // __WALL: clones that were made without SIGCHLD are children too.
         // SAFETY: the pointers are to live variables. nix's waitpid would lose the raw status that the cluster keeps.

@@ -7,5 +7,6 @@ mod golden;
 pub mod confinement;
 pub(crate) mod lease_page;
 pub mod messages;
+pub(crate) mod next_step;
 
 pub use frame::{FRAME_BYTES_MAX, read_frame, write_frame};

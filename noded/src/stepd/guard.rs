@@ -9,13 +9,12 @@
 //! It only waits and kills, so it cannot fail because of anything that a user does. It shares the supervisor's lock on the step's
 //! directory. The lock stays taken until nothing of the step lives, or until the supervisor has released it because it saw that itself.
 //!
-//! Never in its main thread after the fork: a path that starts at the root directory, a line of the log, listening, or any other work
+//! Never in its main thread while a step lives: a path that starts at the root directory, a line of the log, listening, or any other work
 //! of the supervisor. All of that can hang.
 
 use std::fs::{File, OpenOptions};
 use std::io;
 use std::os::fd::AsFd;
-use std::process::ExitCode;
 use std::thread::{self, JoinHandle, sleep};
 use std::time::{Duration, Instant};
 
@@ -50,8 +49,16 @@ pub(super) struct Charge {
     pub(super) cgroups: Option<Cgroups>,
 }
 
-/// Runs `supervise` in a child, and kills everything that is left when the child has ended. To be called before any thread exists.
-pub(super) fn guarded(charge: Charge, supervise: impl FnOnce(Option<Lease>) -> ExitCode) -> ExitCode {
+/// Which of the two processes this is.
+pub(super) enum Role {
+    Supervisor(Option<Lease>),
+    /// Nothing of the step lives any more.
+    Guard,
+}
+
+/// Returns at once in the child. In the parent it returns when the child has ended, and everything that was left is killed.
+/// This process must have only one thread.
+pub(super) fn fork_supervisor(charge: Charge) -> Role {
     // Before the fork, so that nothing is lost if the supervisor is killed at once.
     let _ = own_step::create();
     let null = OpenOptions::new().write(true).open("/dev/null");
@@ -61,13 +68,15 @@ pub(super) fn guarded(charge: Charge, supervise: impl FnOnce(Option<Lease>) -> E
         Ok(ForkResult::Parent { child }) => {
             close_inherited(null);
             guard(child, &charge);
-            ExitCode::SUCCESS
+            Role::Guard
         }
         // Without a guard, the node daemon searches for what a killed supervisor leaves behind.
         Ok(ForkResult::Child) | Err(_) => {
             process::leave_proc();
             drop((null, charge.page_file));
-            supervise(charge.lease)
+            // The guard has blocked all signals during an earlier step.
+            let _ = sigprocmask(SigmaskHow::SIG_SETMASK, Some(&SigSet::empty()), None);
+            Role::Supervisor(charge.lease)
         }
     }
 }

@@ -23,6 +23,7 @@ mod cpu_frequency;
 mod debugger;
 mod epilog;
 mod guard;
+mod idle;
 mod launch;
 mod lease;
 mod memory;

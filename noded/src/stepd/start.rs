@@ -15,7 +15,8 @@ use rustix::stdio::{dup2_stderr, dup2_stdin, dup2_stdout};
 use tokio::net::{UnixListener, UnixStream};
 use tracing::{error, error_span};
 
-use super::guard::{Charge, guarded};
+use super::guard::{self, Charge, Role};
+use super::idle::StepSource;
 use super::lease::Lease;
 use super::plan::Plan;
 use super::progress;
@@ -30,11 +31,23 @@ use crate::step_protocol::messages::{EXIT_CODE_1, Launch};
 /// node daemon, and standard error the socket on which the supervisor listens. All are inherited. `dir` is absolute. To be called
 /// before any thread exists.
 pub fn main(dir: &Path) -> ExitCode {
-    let _ = nix::sys::prctl::set_name(c"slurmstepd");
-    service::leave();
-    match read_launch(dir) {
-        Ok((launch, charge)) => guarded(charge, |lease| logged(dir, || prepare(dir, launch, lease).and_then(run))),
-        Err(e) => logged(dir, || Err(e)),
+    let source = StepSource::inherit();
+    let mut dir = dir.to_owned();
+    loop {
+        let _ = nix::sys::prctl::set_name(c"slurmstepd");
+        service::leave();
+        let (launch, charge) = match read_launch(&dir) {
+            Ok(read) => read,
+            Err(e) => return logged(&dir, || Err(e)),
+        };
+        if let Role::Supervisor(lease) = guard::fork_supervisor(charge) {
+            drop(source);
+            return logged(&dir, || prepare(&dir, launch, lease).and_then(run));
+        }
+        match source.as_ref().and_then(StepSource::next) {
+            Some(next) => dir = next,
+            None => return ExitCode::SUCCESS,
+        }
     }
 }
 

@@ -9,6 +9,7 @@ use muster_model::agent::{AttemptKey, Input, StepKey};
 use muster_proto::durable::GresFound;
 use tracing::{error, warn};
 
+use super::idle_guards::IdleGuards;
 use super::job_names::JobNames;
 use super::leases::Leases;
 use super::steps::News;
@@ -69,6 +70,7 @@ pub(super) struct Context {
     /// Room that steps take in the spool.
     pub(super) shares: Shares,
     pub(super) names: JobNames,
+    pub(super) idle_guards: IdleGuards,
     pub(super) leases: Leases,
     pub(super) stored_lease: StoredLease,
     pub(super) watchdog: WatchdogProblem,
@@ -90,6 +92,7 @@ impl Context {
             readers: Readers::default(),
             shares: Shares::default(),
             names: JobNames::default(),
+            idle_guards: IdleGuards::default(),
             leases: Leases::default(),
             stored_lease: StoredLease::default(),
             watchdog: WatchdogProblem::default(),

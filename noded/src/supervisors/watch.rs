@@ -20,8 +20,10 @@ use tokio::time::{Instant, sleep};
 use tracing::{debug, info, warn};
 
 use super::context::Context;
+use super::idle_guards::GuardKind;
 use super::{cleanup, spawn};
 use crate::containment::orphaned_steps;
+use crate::host::own_program::ProgramFile;
 use crate::host::{launch_error, own_program, shortage};
 use crate::spool::room::{self, ShareExceeded};
 use crate::spool::step_socket::{self, ANSWER_MAX};
@@ -159,13 +161,14 @@ async fn start(context: &Context, step: StepKey, launch: &Launch) -> Result<Unix
     context.settings().confinement.check().map_err(unconfined)?;
     // This fault ends by itself, so the node is not drained.
     let unanswered = |e: io::Error| LaunchError { why: e.to_string(), drain_reason: String::new(), is_shortage: true };
-    own_program::answers(&context.settings().program, shortage::START_WAIT_MAX).await.map_err(unanswered)?;
+    let program =
+        own_program::answers(&context.settings().program, shortage::START_WAIT_MAX).await.map_err(unanswered)?;
     let no_room = |e: ShareExceeded| LaunchError { why: e.to_string(), ..LaunchError::default() };
     context.shares.take(&context.spool, step, launch).map_err(no_room)?;
     let dir = context.directory(step);
     let started = shortage::retry(shortage::START_WAIT_MAX, || {
         room::check_for(&context.spool, launch)?;
-        start_in(context, &dir, launch).inspect_err(|e| {
+        start_in(context, &dir, launch, program).inspect_err(|e| {
             // Otherwise the next try would find the directory of this one.
             if e.kind() != io::ErrorKind::AlreadyExists {
                 let _ = fs::remove_dir_all(&dir);
@@ -178,7 +181,12 @@ async fn start(context: &Context, step: StepKey, launch: &Launch) -> Result<Unix
 }
 
 /// Returns the connection with the supervisor, and the pid of its guard.
-fn start_in(context: &Context, dir: &Path, launch: &Launch) -> io::Result<(UnixStream, i32)> {
+fn start_in(
+    context: &Context,
+    dir: &Path,
+    launch: &Launch,
+    program: Option<ProgramFile>,
+) -> io::Result<(UnixStream, i32)> {
     let lock: File = step_directory::create(dir, launch)?;
     // Reserves room for the pid. A full disk must be noticed before the supervisor runs.
     lock.write_all_at(b" ", 0)?;
@@ -188,7 +196,9 @@ fn start_in(context: &Context, dir: &Path, launch: &Launch) -> io::Result<(UnixS
     let listener = step_socket::listen(dir)?;
     // If the spool has hung since the order, the lease in the launch file is outdated.
     context.stored_lease.write_lease_file(&context.spool);
-    let pid = spawn::supervisor(&context.settings(), launch, dir, [lock.as_fd(), its.as_fd(), listener.as_fd()])?;
+    let kind = GuardKind { settings: context.settings(), program, user: launch.user() };
+    let streams = [lock.as_fd(), its.as_fd(), listener.as_fd()];
+    let pid = spawn::supervisor(&context.idle_guards, kind, launch, dir, streams)?;
     // It is the session of the tasks too, and identifies them if the supervisor is killed. The step runs in any case.
     if let Err(e) = lock.write_all_at(pid.to_string().as_bytes(), 0) {
         warn!("{}: cannot write the pid of the supervisor: {e}", dir.display());
