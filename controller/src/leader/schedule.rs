@@ -9,6 +9,7 @@ use std::time::Duration;
 use muster_model::cluster::{Event, Outcome};
 use muster_model::sched::{Limits, Standing};
 use muster_proto::durable::{CommitPlan, command};
+use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::time::Instant;
 
 use super::term::Term;
@@ -21,6 +22,9 @@ const PAUSE_TIMES: u32 = 4;
 const PAUSE_MAX: Duration = Duration::from_secs(2);
 /// Estimates that take no longer are made in each cycle.
 const ESTIMATE_CHEAP: Duration = Duration::from_millis(3);
+
+/// With so many jobs, a cycle can take as long as a user would notice.
+const MANY_JOBS: usize = 10_000;
 
 /// `standing`: what this controller has read as a follower.
 pub(super) async fn run(term: Term, mut standing: Standing) {
@@ -100,7 +104,7 @@ async fn cycle(term: &Term, estimated: &mut Estimated, standing: &mut Standing) 
     let limits = config.map_or_else(Limits::default, |config| Limits::of(&config));
     estimated.interval = Duration::from_secs(limits.bf_interval_s.into());
     let limits = Limits { estimates: estimated.is_due(), ..limits };
-    let mut plan = standing.plan(&limits);
+    let mut plan = compute(&term.member, || standing.plan(&limits));
     took += started.elapsed();
     if limits.estimates {
         (estimated.at, estimated.took) = (Some(Instant::now()), took);
@@ -120,6 +124,17 @@ async fn cycle(term: &Term, estimated: &mut Estimated, standing: &mut Standing) 
     Cycle { took, again }
 }
 
+/// Runs `work` on this thread. If it may be long, another thread takes over this worker's tasks and sockets first. Otherwise
+/// requests would wait for it, although other workers are idle.
+fn compute<T>(member: &ReplicaContext, work: impl FnOnce() -> T) -> T {
+    let has_workers = Handle::current().runtime_flavor() == RuntimeFlavor::MultiThread;
+    if has_workers && member.local.read(|cluster| cluster.jobs.len()) >= MANY_JOBS {
+        tokio::task::block_in_place(work)
+    } else {
+        work()
+    }
+}
+
 /// The lines of `DebugFlags=Backfill`.
 fn trace_backfill(term: &Term, plan: &CommitPlan) {
     for it in plan.placements.iter().filter(|it| it.backfill) {
@@ -137,7 +152,7 @@ pub(super) async fn read(member: &ReplicaContext, standing: &mut Standing) -> Du
     loop {
         let now_ms = member.now_ms();
         let (started, update) = member.local.read(|cluster| (Instant::now(), standing.look(cluster, now_ms)));
-        standing.follow(update);
+        compute(member, || standing.follow(update));
         took += started.elapsed();
         if standing.is_complete() {
             return took;
