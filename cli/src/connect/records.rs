@@ -63,6 +63,20 @@ impl Client {
         }
     }
 
+    /// Both in one request. A controller of an older version needs a second one.
+    pub(crate) async fn nodes_and_partitions(&self) -> Result<(NodeList, Vec<PartitionInfo>), Refusal> {
+        let question = ListNodes { with_partitions: true, ..ListNodes::default() };
+        let mut list = match self.list(request::Body::ListNodes(question)).await {
+            Ok(reply::Body::Nodes(list)) => list,
+            other => return Err(refusal(other)),
+        };
+        let partitions = match list.partitions.take() {
+            Some(sent) => sent.partitions,
+            None => self.partitions().await?,
+        };
+        Ok((list, partitions))
+    }
+
     pub(crate) async fn reservations(&self) -> Result<ReservationList, Refusal> {
         match self.call(request::Body::ListReservations(ListReservations {})).await {
             Ok(reply::Body::Reservations(list)) => Ok(list),

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use muster_dialect::errno;
 use muster_proto::durable::Series;
-use muster_proto::wire::{Age, JobList, ShareList, reply, request};
+use muster_proto::wire::{Age, JobList, ListPartitions, NodeList, Reply, ShareList, reply, request};
 use prost::Message;
 use tokio::time::Instant;
 
@@ -40,7 +40,14 @@ impl Call<'_> {
             self.require_leader()?;
         }
         match subject(&body) {
-            Some(subject) => self.listing(subject, body, age).await.map(ApiReply::Shared),
+            Some(subject) => {
+                let wants_partitions = matches!(&body, request::Body::ListNodes(it) if it.with_partitions);
+                let mut listing = self.listing(subject, body, age).await?;
+                if wants_partitions {
+                    listing = listing.merged_with(&self.partitions_of_node_list().await?);
+                }
+                Ok(ApiReply::Shared(listing))
+            }
             None => {
                 if !self.reads_own() {
                     self.member.local.replica.read_index().await?;
@@ -48,6 +55,13 @@ impl Call<'_> {
                 self.read_short(body).await.map(|body| ApiReply::Own(body, age))
             }
         }
+    }
+
+    /// They depend on the caller's groups, so they are no part of the shared listing.
+    async fn partitions_of_node_list(&self) -> Result<Reply, Refusal> {
+        let all = ListPartitions::default();
+        let partitions = Some(views::partitions(self.controller, self.member, self.caller, &all).await?);
+        Ok(Reply { body: Some(reply::Body::Nodes(NodeList { partitions, ..NodeList::default() })), age: None })
     }
 
     /// Whether this replica's own state is read, without asking the quorum.

@@ -120,11 +120,16 @@ impl EncodedListing {
     /// The same listing, which also says how old it is.
     pub(crate) fn with_age(self, age: Option<Age>) -> Self {
         let Some(age) = age else { return self };
-        let age = Reply { body: None, age: Some(age) }.encode_to_vec();
-        let bytes = self.bytes + age.len();
+        self.merged_with(&Reply { body: None, age: Some(age) })
+    }
+
+    /// The same listing with further fields, which are for one caller only.
+    pub(crate) fn merged_with(self, more: &Reply) -> Self {
+        let more = more.encode_to_vec();
+        let bytes = self.bytes + more.len();
         // The fields of a message may follow each other in any pieces.
         let message = self.pieces[1..].iter().cloned();
-        let pieces = std::iter::once(header(bytes)).chain(message).chain([age.into()]).collect();
+        let pieces = std::iter::once(header(bytes)).chain(message).chain([more.into()]).collect();
         Self { pieces, bytes, ..self }
     }
 }

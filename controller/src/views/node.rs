@@ -27,7 +27,7 @@ pub(crate) async fn nodes(
     if *visibility != Visibility::All {
         return Err(Refusal::denied());
     }
-    let list = NodeList { now_ms: member.now_ms(), index: member.local.applied(), nodes: Vec::new() };
+    let list = NodeList { now_ms: member.now_ms(), index: member.local.applied(), ..NodeList::default() };
     let names = names(&request.names)?;
     let is_shown = |node: &Arc<Node>| {
         let is_named = names.as_ref().is_none_or(|names| names.contains(node.name()));

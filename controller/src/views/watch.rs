@@ -199,7 +199,7 @@ impl WatchView {
         names: String,
     ) {
         let visibility = member.visibility(&self.caller, "nodes");
-        let request = ListNodes { names };
+        let request = ListNodes { names, ..ListNodes::default() };
         let found = nodes(controller, member, &visibility, &request).await;
         // The node may have been removed since.
         watched.nodes = found.map(|(rows, _)| rows.collect()).unwrap_or_default();

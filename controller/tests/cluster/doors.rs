@@ -210,7 +210,7 @@ async fn a_refusal_before_the_previous_machine_counts_as_silent_still_becomes_th
     assert!(FakeNode::open_as(controller.client_address(), crate::stage::SLURM, "node:n1", machine).await.is_err());
     let reason = soon(async {
         loop {
-            let question = request::Body::ListNodes(ListNodes { names: "n1".into() });
+            let question = request::Body::ListNodes(ListNodes { names: "n1".into(), ..ListNodes::default() });
             let reply::Body::Nodes(mut list) = call(&root, question).await else { panic!("no nodes") };
             match list.nodes.remove(0).row.unwrap().reason {
                 reason if reason.is_empty() => tokio::time::sleep(Duration::from_millis(20)).await,

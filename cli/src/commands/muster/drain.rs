@@ -105,7 +105,9 @@ async fn ask(reach: &Reach, body: request::Body) -> Result<reply::Body, Refusal>
 
 async fn list_nodes(reach: &Reach, nodes: &str) -> Result<Vec<Node>, Refusal> {
     let names = if is_all(nodes) { String::new() } else { nodes.to_owned() };
-    let reply::Body::Nodes(list) = ask(reach, request::Body::ListNodes(ListNodes { names })).await? else {
+    let reply::Body::Nodes(list) =
+        ask(reach, request::Body::ListNodes(ListNodes { names, ..ListNodes::default() })).await?
+    else {
         return Err(Refusal::of(&unexpected(), ""));
     };
     let cluster = reach.cluster.as_str().into();

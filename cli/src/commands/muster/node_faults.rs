@@ -16,13 +16,14 @@ pub(super) const SUBCOMMAND: Subcommand =
 fn run(arguments: &Arguments<'_>) -> u8 {
     let names = arguments.operand().to_owned();
     with_site(|_, reach| {
-        let list = match block_on(reach.client.call(request::Body::ListNodes(ListNodes { names }))) {
-            Ok(reply::Body::Nodes(list)) => list,
-            other => {
-                let refusal = Refusal::of(&other.err().unwrap_or_else(unexpected), "");
-                return report_refusal(&refusal, &refusal.text);
-            }
-        };
+        let list =
+            match block_on(reach.client.call(request::Body::ListNodes(ListNodes { names, ..ListNodes::default() }))) {
+                Ok(reply::Body::Nodes(list)) => list,
+                other => {
+                    let refusal = Refusal::of(&other.err().unwrap_or_else(unexpected), "");
+                    return report_refusal(&refusal, &refusal.text);
+                }
+            };
         if list.nodes.is_empty() && !arguments.operand().is_empty() {
             return told(&format!("{} is not a node of this cluster", arguments.operand()));
         }

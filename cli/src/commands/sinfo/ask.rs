@@ -43,8 +43,8 @@ pub(super) async fn reservations(reach: &Reach, query: &ListQuery, options: Opti
 }
 
 async fn listing(reach: &Reach, query: &mut ListQuery, options: Options<'_>) -> Result<u8, Refusal> {
-    let partitions: Vec<_> = reach.client.partitions().await?.into_iter().map(Arc::new).collect();
-    let NodeList { nodes, now_ms, .. } = reach.client.nodes().await?;
+    let (NodeList { nodes, now_ms, .. }, partitions) = reach.client.nodes_and_partitions().await?;
+    let partitions: Vec<_> = partitions.into_iter().map(Arc::new).collect();
     // Slurm's listing knows the name only from `--clusters`.
     let unnamed = if query.notation.is_some() { "" } else { "N/A" };
     let cluster = Arc::from(if options.parsed.has("clusters") { reach.cluster.as_str() } else { unnamed });

@@ -61,7 +61,9 @@ pub(super) async fn holders(call: &mut RestCall) -> Result<Answer, Problem> {
     let names = call.whole_parameters("nodes").last().filter(|names| !names.is_empty());
     let names = names.ok_or_else(|| wrong("nodes", "Expected a host list"))?.to_owned();
     let wanted = hostlist::parse(&names).map_err(|why| wrong("nodes", why.to_string()))?;
-    let Reply::Nodes(list) = call.ask(Body::ListNodes(ListNodes { names }), "Unable to query nodes").await? else {
+    let Reply::Nodes(list) =
+        call.ask(Body::ListNodes(ListNodes { names, ..ListNodes::default() }), "Unable to query nodes").await?
+    else {
         return Err(unexpected());
     };
     let rows: BTreeMap<String, NodeRow> =

@@ -86,7 +86,10 @@ enum NextState {
 }
 
 pub(super) async fn faults(call: &mut RestCall) -> Result<Answer, Problem> {
-    let question = ListNodes { names: call.whole_parameters("nodes").last().unwrap_or_default().to_owned() };
+    let question = ListNodes {
+        names: call.whole_parameters("nodes").last().unwrap_or_default().to_owned(),
+        ..ListNodes::default()
+    };
     let Reply::Nodes(list) = call.ask(Body::ListNodes(question), "Unable to query nodes").await? else {
         return Err(unexpected());
     };

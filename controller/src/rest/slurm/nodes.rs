@@ -79,7 +79,9 @@ pub(super) async fn delete(call: &mut RestCall) -> Result<Answer, Problem> {
 async fn named(call: &RestCall) -> Result<Vec<Node>, Problem> {
     // Clients look for this text.
     let failed = format!("Failure to query node{}{}", if call.name.is_empty() { "s" } else { " " }, call.name);
-    let asked = call.ask(request::Body::ListNodes(ListNodes { names: call.name.clone() }), &failed).await?;
+    let asked = call
+        .ask(request::Body::ListNodes(ListNodes { names: call.name.clone(), ..ListNodes::default() }), &failed)
+        .await?;
     let reply::Body::Nodes(list) = asked else { return Err(unexpected()) };
     // Slurm names the cluster of a node only in a federation.
     let cluster = Arc::from("");

@@ -99,7 +99,8 @@ async fn failure(reach: &Reach, name: &str, stderr: &str) -> Outcome {
         return Outcome::Failed(errors().next().or(stderr.lines().last()).unwrap_or("srun has failed").to_owned());
     }
     // Other jobs may have come since the nodes were listed.
-    let asked = reach.client.call(request::Body::ListNodes(ListNodes { names: name.to_owned() }));
+    let asked =
+        reach.client.call(request::Body::ListNodes(ListNodes { names: name.to_owned(), ..ListNodes::default() }));
     let has_jobs = |node: &NodeInfo| node.running_jobs > 0;
     match timeout(CANCELLED, asked).await {
         Ok(Ok(reply::Body::Nodes(list))) if list.nodes.iter().any(has_jobs) => Outcome::Busy,

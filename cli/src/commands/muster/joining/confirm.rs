@@ -26,7 +26,7 @@ pub(super) fn votes(name: &str) -> Result<(), String> {
 
 pub(super) fn is_registered(name: &str) -> Result<(), String> {
     let boot_id = std::fs::read_to_string("/proc/sys/kernel/random/boot_id").unwrap_or_default();
-    let request = request::Body::ListNodes(ListNodes { names: name.to_owned() });
+    let request = request::Body::ListNodes(ListNodes { names: name.to_owned(), ..ListNodes::default() });
     wait(unit::NODED, REGISTERS_WITHIN, &request, |answer| {
         let reply::Body::Nodes(list) = answer else { return Ok(()) };
         let row = list.nodes.into_iter().find_map(|node| node.row).unwrap_or_default();
