@@ -21,6 +21,7 @@ impl Call<'_> {
         let message = job.filtered.clone().unwrap_or_default().message;
         let told = |refusal| with_message(refusal, &message);
         if test_only {
+            self.check_only(&job).await.map_err(told)?;
             let estimate = self.test_only(job.spec.unwrap_or_default(), job.components).await.map_err(told)?;
             return Ok(reply::Body::Submitted(Submitted { message, ..estimate }));
         }
@@ -41,10 +42,22 @@ impl Call<'_> {
         }))
     }
 
+    /// Refuses what a real submit would refuse, so that `--clusters` chooses no cluster in which the account is unknown.
+    async fn check_only(&self, job: &SubmitJob) -> Result<(), Refusal> {
+        self.member.local.replica.read_index().await?;
+        let origin = self.caller.origin(&self.caller_name().await);
+        let identity = job.spec.as_ref().map(|spec| spec.identity.clone()).unwrap_or_default();
+        for spec in job.spec.iter().chain(&job.components) {
+            let spec = JobSpec { identity: identity.clone(), ..spec.clone() };
+            let checked = self.member.local.read(|cluster| cluster.check_submit(&origin, spec, job.filtered.as_ref()));
+            checked.map_err(Refusal::rejected)?;
+        }
+        Ok(())
+    }
+
     /// When and where the job would start. Nothing is created. The search takes as long as a listing, so it needs the
     /// place of one.
     async fn test_only(&self, spec: JobSpec, components: Vec<JobSpec>) -> Result<Submitted, Refusal> {
-        self.member.local.replica.read_index().await?;
         let _place = self.controller.listings.place(self.caller.holder()).await?;
         let runtime = self.controller.settings.listing_handle();
         let identity = spec.identity.clone();

@@ -5,7 +5,9 @@ use std::sync::Arc;
 use muster_dialect::errno;
 use muster_dialect::extra::ExtraConstraint;
 use muster_dialect::state::JobState;
-use muster_proto::durable::{Answer, Defaults, HoldKind, JobKind, JobRow, JobSpec, Origin, SubmitJob};
+use muster_proto::durable::{
+    Answer, Defaults, Filtered, HoldKind, JobKind, JobRow, JobSpec, Origin, SubmitJob, TaskRange,
+};
 
 use super::external::check_external;
 use super::filtered::{filter_message, is_privileged};
@@ -28,32 +30,7 @@ impl Cluster {
     pub(crate) fn submit_job(&mut self, origin: &Origin, command: &SubmitJob) -> CommandResult {
         let mut spec = command.spec.clone().unwrap_or_default();
         let is_privileged = is_privileged(origin, command.filtered.as_ref());
-        self.check_submitter(origin, &spec, is_privileged)?;
-        check_external(origin, &spec)?;
-        bounds::shorten(&mut spec);
-        bounds::check(bounds::JOB, &spec)?;
-        spec.defaults = self.has(Feature::RequestDetails).then(|| defaults(&spec));
-        self.complete_request(&mut spec)?;
-        self.choose_reserved_partition(&mut spec);
-        self.follow_alternates(&mut spec);
-        let partitions = self.choose_partitions(&mut spec)?;
-        spec.alternatives = None;
-        self.check_recovery(&spec)?;
-        self.take_license_list(&mut spec)?;
-        self.take_qos_list(&mut spec, &partitions)?;
-        self.complete_accounting(&mut spec, &partitions)?;
-        self.check_reservations(&spec)?;
-        self.complete_placement(&mut spec, partitions.first())?;
-        self.spread_memory(&mut spec);
-        if let Some(defaults) = &mut spec.defaults {
-            let has_default = partitions.first().is_some_and(|first| first.default_time_s.is_some());
-            defaults.time_limit = spec.timing.time_limit_s.is_none() && !has_default;
-        }
-        self.check_partitions(&mut spec, &partitions)?;
-        self.check_feasible(&spec)?;
-        let pending_tasks = self.check_array(&mut spec)?;
-        self.check_job_room(origin, &spec, &pending_tasks)?;
-        self.check_account_limits(&spec, array::count(&pending_tasks).max(1), &[])?;
+        let pending_tasks = self.check_job_request(origin, &mut spec, is_privileged)?;
         self.check_blobs(command, &spec)?;
         self.resolve_dependency(&mut spec)?;
         self.check_dependency_room(&spec)?;
@@ -71,6 +48,52 @@ impl Cluster {
             self.events.push(Event::ScheduleAgain);
         }
         Ok(answer)
+    }
+
+    /// `--test-only`: whether a submit would accept this request of a job. Its script is not looked at.
+    ///
+    /// # Errors
+    /// The answer that the submit would get.
+    pub fn check_submit(&self, origin: &Origin, mut spec: JobSpec, filtered: Option<&Filtered>) -> Result<(), Answer> {
+        let admitted = self.check_job_request(origin, &mut spec, is_privileged(origin, filtered));
+        let checked = admitted.and_then(|_| self.resolve_dependency(&mut spec));
+        checked.map_err(|refusal| Answer { error: refusal.error.code, message: refusal.message, ..Answer::default() })
+    }
+
+    /// Checks a request, and completes it. Returns the tasks of an array.
+    fn check_job_request(
+        &self,
+        origin: &Origin,
+        spec: &mut JobSpec,
+        is_privileged: bool,
+    ) -> Result<Vec<TaskRange>, Refusal> {
+        self.check_submitter(origin, spec, is_privileged)?;
+        check_external(origin, spec)?;
+        bounds::shorten(spec);
+        bounds::check(bounds::JOB, spec)?;
+        spec.defaults = self.has(Feature::RequestDetails).then(|| defaults(spec));
+        self.complete_request(spec)?;
+        self.choose_reserved_partition(spec);
+        self.follow_alternates(spec);
+        let partitions = self.choose_partitions(spec)?;
+        spec.alternatives = None;
+        self.check_recovery(spec)?;
+        self.take_license_list(spec)?;
+        self.take_qos_list(spec, &partitions)?;
+        self.complete_accounting(spec, &partitions)?;
+        self.check_reservations(spec)?;
+        self.complete_placement(spec, partitions.first())?;
+        self.spread_memory(spec);
+        if let Some(defaults) = &mut spec.defaults {
+            let has_default = partitions.first().is_some_and(|first| first.default_time_s.is_some());
+            defaults.time_limit = spec.timing.time_limit_s.is_none() && !has_default;
+        }
+        self.check_partitions(spec, &partitions)?;
+        self.check_feasible(spec)?;
+        let pending_tasks = self.check_array(spec)?;
+        self.check_job_room(origin, spec, &pending_tasks)?;
+        self.check_account_limits(spec, array::count(&pending_tasks).max(1), &[])?;
+        Ok(pending_tasks)
     }
 
     fn check_submitter(&self, origin: &Origin, spec: &JobSpec, is_privileged: bool) -> Result<(), Refusal> {
@@ -147,7 +170,7 @@ impl Cluster {
     }
 
     /// The tasks of an array in canonical form; empty: a single job.
-    fn check_array(&self, spec: &mut JobSpec) -> Result<Vec<muster_proto::durable::TaskRange>, Refusal> {
+    fn check_array(&self, spec: &mut JobSpec) -> Result<Vec<TaskRange>, Refusal> {
         let max_array_size = self.settings().map_or(1_001, |settings| settings.max_array_size);
         let mut tasks = Vec::new();
         if let Some(array) = &mut spec.array {
@@ -163,12 +186,7 @@ impl Cluster {
 
     /// Checks `MaxJobCount`. The last tenth is reserved for users with few jobs, so that
     /// one user cannot block all others.
-    fn check_job_room(
-        &self,
-        origin: &Origin,
-        spec: &JobSpec,
-        tasks: &[muster_proto::durable::TaskRange],
-    ) -> Result<(), Refusal> {
+    fn check_job_room(&self, origin: &Origin, spec: &JobSpec, tasks: &[TaskRange]) -> Result<(), Refusal> {
         let max = self.settings().map_or(10_000, |settings| settings.max_job_count);
         let (max_jobs, more) = (u64::from(max), array::count(tasks).max(1));
         let all = self.jobs.len() as u64 + more;
@@ -194,12 +212,7 @@ impl Cluster {
         Err(Refusal::new(errno::ESLURM_MAX_JOB_COUNT, why))
     }
 
-    fn first_record(
-        &mut self,
-        is_privileged: bool,
-        mut spec: JobSpec,
-        pending_tasks: Vec<muster_proto::durable::TaskRange>,
-    ) -> Job {
+    fn first_record(&mut self, is_privileged: bool, mut spec: JobSpec, pending_tasks: Vec<TaskRange>) -> Job {
         let now = self.now_ms();
         let asked = spec.policy.priority.filter(|_| is_privileged);
         let held = spec.policy.hold || spec.policy.priority == Some(0);
