@@ -87,6 +87,11 @@ pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Resu
     }
     let of_associations = change.settings.is_some() || change.reset_usage;
     let of_user = ModifyUsers { settings: None, reset_usage: false, ..change.clone() } != ModifyUsers::default();
+    // The cluster would take these conditions to mean all users.
+    let selects_users = [&[Key::Names][..], &OF_USERS, &OF_ASSOCIATIONS].iter().any(|keys| conditions.names_any(keys));
+    if of_user && !selects_users && conditions.names_any(&[Key::Accounts, Key::Partitions, Key::Clusters]) {
+        return Err(Stop::error(" There was a problem with your 'where' options."));
+    }
     let nothing = association::nothing_modified("user", of_user, of_associations);
     let each = |filter| Change::ModifyUsers(ModifyUsers { filter: Some(filter), ..change.clone() });
     let plan = session.plan(filters(session, &conditions, &nothing)?.into_iter().map(each).collect(), "")?;
