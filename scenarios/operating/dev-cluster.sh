@@ -80,3 +80,9 @@ tail -f /dev/null &
 stop_dev TERM
 expect tail "$(processes)" "only the process that is not the cluster's"
 expect "c1.log c2.log c3.log munged.log n1.log" "$(cd kept/log && echo *)"
+
+# Two clusters that know each other.
+start_dev alice --clusters 2 --nodes 1
+expect dev2 "$(as alice env MUSTER_CLUSTER_TIMEOUT=60 srun -Q -M dev2 printenv SLURM_CLUSTER_NAME)"
+stop_dev INT
+expect tail "$(processes)"

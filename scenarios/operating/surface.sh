@@ -83,6 +83,7 @@ version
 version --json
 links bin
 dev --dir missing/dir --controllers 3 --nodes 2
+dev --dir missing/dir --clusters 2
 manuals manuals
 init --name c1
 init --prepare
@@ -95,6 +96,10 @@ replica transfer c9
 doctor --json --no-jobs
 doctor --wait 300
 doctor --nagios
+cluster list
+cluster list --json
+cluster add other 127.0.0.1 --authority missing --web https://other
+cluster remove other
 filter test missing -- --uid alice
 filter test missing --last 1
 why 1 --json
@@ -134,6 +139,7 @@ snapshot adopted
 snapshot resume --why test
 import slurm --from missing --delete --dry-run
 import slurm --via false --bin missing --since now --export export
+import slurm --via false --cluster old
 simulate trace --json --conf site/slurm.conf --with KillWait=9 --html page
 simulate trace --sacctmgr version
 erase-user gone --uid 4242 --yes

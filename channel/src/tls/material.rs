@@ -202,7 +202,7 @@ impl Material {
 
 fn files(words: &TlsWords, own: &Identity) -> [Option<PathBuf>; 3] {
     let (cert, key) = words.pair(own.role, &own.name).unzip();
-    [Some(words.ca.clone()), cert, key]
+    [words.given.is_none().then(|| words.ca.clone()), cert, key]
 }
 
 /// Blocks: it looks at the files.
@@ -220,7 +220,10 @@ pub(super) struct Pair {
 /// Blocks: it reads the files.
 fn read(words: &TlsWords, own: &Identity, owners: &[u32]) -> Result<Material, TlsError> {
     let provider = Arc::new(ring::default_provider());
-    let authorities = certificates(&words.ca, owners)?;
+    let authorities = match &words.given {
+        Some(given) => given.iter().cloned().map(CertificateDer::from).collect(),
+        None => certificates(&words.ca, owners)?,
+    };
     let mut roots = RootCertStore::empty();
     for authority in &authorities {
         roots.add(authority.clone()).map_err(|why| TlsError::content(&words.ca, why))?;

@@ -36,6 +36,8 @@ pub struct TlsWords {
     directory: PathBuf,
     /// Where the files of daemons are, if they came from the cluster.
     pub(super) home: Option<Home>,
+    /// Certificates in DER form that take the place of the file `ca`.
+    pub(super) given: Option<Vec<Vec<u8>>>,
 }
 
 impl TlsWords {
@@ -59,7 +61,21 @@ impl TlsWords {
             Some("dial") => Migration::Dial,
             Some(other) => return Err(TlsError::Words(format!("muster_migrate={other}: accept or dial"))),
         };
-        Ok(Self { ca, clients, migration, words: words.clone(), directory, home: None })
+        Ok(Self { ca, clients, migration, words: words.clone(), directory, home: None, given: None })
+    }
+
+    /// For a client without files, which trusts these certificates in DER form.
+    pub(super) fn trusting(authorities: Vec<Vec<u8>>) -> Self {
+        Self {
+            // Errors name it.
+            ca: "the Authority in clusters.conf".into(),
+            clients: Clients::Tls,
+            migration: Migration::Done,
+            words: BTreeMap::new(),
+            directory: PathBuf::new(),
+            home: None,
+            given: Some(authorities),
+        }
     }
 
     /// The same with the files that `muster init` or `muster join` has stored for `role`.

@@ -17,6 +17,20 @@ use super::{Reporter, stale};
 /// How long controllers that never answered are tried.
 const NEVER_REACHED: Duration = Duration::from_secs(20);
 
+/// How long a command waits for one of several clusters, unless `MUSTER_CLUSTER_TIMEOUT` is set. An election takes a second.
+const PROMPT_ANSWER_MAX: Duration = Duration::from_secs(5);
+
+fn prompt_answer_max() -> Result<Duration, CallError> {
+    match std::env::var("MUSTER_CLUSTER_TIMEOUT").ok().filter(|text| !text.is_empty()).map(|text| text.parse::<u16>()) {
+        None => Ok(PROMPT_ANSWER_MAX),
+        Some(Ok(seconds @ 1..)) => Ok(Duration::from_secs(seconds.into())),
+        Some(_) => {
+            let message = format!("MUSTER_CLUSTER_TIMEOUT must be a number of seconds from 1 to {}", u16::MAX);
+            Err(CallError::Refused(Failure { error: u32::MAX, message, ..Failure::default() }))
+        }
+    }
+}
+
 fn needs_admin_host(body: &request::Body) -> bool {
     use request::Body::{
         ChangeReplica, CorrectTime, CreateWebToken, FinishUpgrade, Import, LoadArchive, PurgeHistory, Reconfigure,
@@ -107,7 +121,28 @@ impl Client {
         Ok(answer)
     }
 
-    /// The same for commands that wait for the answer and do nothing else. If a controller answers
+    /// The same for a request that changes nothing, to a cluster that the command can do without.
+    ///
+    /// # Errors
+    /// See [`CallError`].
+    pub(crate) async fn call_promptly(&self, body: request::Body) -> Result<reply::Body, CallError> {
+        self.promptly(self.call(body)).await
+    }
+
+    /// Gives calls of this client the time of [`Client::call_promptly`].
+    ///
+    /// # Errors
+    /// See [`CallError`].
+    pub(crate) async fn promptly<T>(&self, calls: impl Future<Output = Result<T, CallError>>) -> Result<T, CallError> {
+        tokio::time::timeout(prompt_answer_max()?, calls).await.unwrap_or_else(|_| Err(self.unreachable()))
+    }
+
+    /// As [`Client::call_promptly`], but any controller may answer from its own state.
+    pub(super) async fn call_any_promptly(&self, body: request::Body) -> Result<reply::Body, CallError> {
+        self.promptly(self.inner.call_stale(body)).await.map(|(body, _)| body)
+    }
+
+    /// As [`Client::call`], for commands that wait for the answer and do nothing else. If a controller answers
     /// at once, no runtime is started.
     ///
     /// # Errors

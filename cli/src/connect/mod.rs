@@ -4,6 +4,8 @@
 mod blob;
 mod client;
 mod clock;
+mod cluster_list;
+mod clusters;
 mod conf_server;
 mod ping;
 mod process;
@@ -18,6 +20,8 @@ mod tls;
 pub(crate) use blob::{is_large, send_ahead};
 pub(crate) use client::{Client, block_on};
 pub(crate) use clock::{local, now_ms, repeat, time_format, zone};
+pub(crate) use cluster_list::{list_in, list_path};
+pub(crate) use clusters::{BlockTitles, Clusters, WORKING_CLUSTER, try_cluster, wanted_clusters, working_cluster};
 pub(crate) use ping::ping_controllers;
 pub(crate) use process::{
     Export, ExportError, Here, Propagate, Variables, captured, group_id, own_group_name, own_name, proper_name,

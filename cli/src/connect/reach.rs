@@ -63,7 +63,7 @@ impl Site {
         if reporter.program != "muster" {
             client = client.with_reporter(reporter);
         }
-        if tls::wants_own_authority(self) {
+        if !self.is_other() && tls::wants_own_authority(self) {
             let (credentials, names) = (credentials.clone(), self.names());
             client = client.with_host_certificate(Box::new(move || {
                 Some(Client::new(&tls::of_host(&options.cluster)?, credentials, options).with_names(names))
@@ -91,6 +91,13 @@ impl Site {
     }
 
     fn credentials(&self) -> Result<Arc<dyn Credentials>, SiteError> {
+        if let Some(other) = &self.other {
+            return if other.home.web_token().is_some() {
+                Err(SiteError::TokenForOther)
+            } else {
+                other.home.credentials()
+            };
+        }
         if let Some(token) = self.web_token() {
             return Ok(Arc::new(Bearer::new(&WebToken { token, user: String::new() })));
         }

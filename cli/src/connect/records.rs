@@ -27,12 +27,12 @@ impl Client {
         let body =
             request::Body::ListJobs(ListJobs { packed: true, shares_parts: true, shares_records: true, ..question });
         let answer = if is_short { self.list(body).await } else { self.call(body).await };
-        let list = match answer {
-            Ok(reply::Body::PackedJobs(list)) => list,
-            Ok(reply::Body::Jobs(list)) => list.encode_to_vec().into(),
-            other => return Err(refusal(other)),
-        };
-        Ok(PackedJobs::read(list, cluster)?)
+        packed(answer, cluster)
+    }
+
+    /// As [`Client::history`], for a long listing.
+    pub(crate) async fn packed_history(&self, question: ListHistory, cluster: &str) -> Result<PackedJobs, Refusal> {
+        packed(self.call(request::Body::ListHistory(ListHistory { packed: true, ..question })).await, cluster)
     }
 
     /// Jobs with their steps, also those that ended long ago.
@@ -124,6 +124,15 @@ impl From<DecodeError> for Refusal {
     fn from(_: DecodeError) -> Self {
         refusal(Err(unexpected()))
     }
+}
+
+fn packed(answer: Result<reply::Body, CallError>, cluster: &str) -> Result<PackedJobs, Refusal> {
+    let list = match answer {
+        Ok(reply::Body::PackedJobs(list)) => list,
+        Ok(reply::Body::Jobs(list)) => list.encode_to_vec().into(),
+        other => return Err(refusal(other)),
+    };
+    Ok(PackedJobs::read(list, cluster)?)
 }
 
 fn refusal(answer: Result<reply::Body, CallError>) -> Refusal {

@@ -5,7 +5,7 @@
 
 use std::io::{self, IsTerminal};
 use std::net::{SocketAddr, UdpSocket};
-use std::sync::Once;
+use std::sync::{Arc, Once};
 
 use muster_channel::tls::TlsError;
 use muster_channel::{CredentialError, Names, look_up};
@@ -13,6 +13,7 @@ use muster_dialect::address;
 use muster_dialect::conf::{self, Config};
 use thiserror::Error;
 
+use super::cluster_list::OtherCluster;
 use super::{Reporter, os_error, to_stderr};
 
 /// Why there is no cluster to talk to.
@@ -33,6 +34,9 @@ pub(crate) enum SiteError {
     /// Slurm has it, this version does not.
     #[error("AuthType={0}: not supported by this version")]
     Auth(String),
+    /// Another cluster could use the token in the name of its owner.
+    #[error("SLURM_JWT is not sent to another cluster. Unset it, or use that cluster's own slurm.conf")]
+    TokenForOther,
 }
 
 impl SiteError {
@@ -42,7 +46,7 @@ impl SiteError {
         match self {
             Self::Unreadable { .. } => reporter.fatal("Could not establish a configuration source"),
             Self::Invalid(_) => reporter.fatal("Unable to process configuration file"),
-            Self::Credential(_) | Self::Tls(_) | Self::Auth(_) => {}
+            Self::Credential(_) | Self::Tls(_) | Self::Auth(_) | Self::TokenForOther => {}
         }
         1
     }
@@ -54,6 +58,8 @@ pub(crate) struct Site {
     pub config: Config,
     /// Path and text: slurm.conf first, includes and, where all was read or fetched, sister files after it.
     pub files: Vec<(String, String)>,
+    /// `None`: this is the cluster of the host.
+    pub other: Option<Arc<OtherCluster>>,
 }
 
 /// Reads files from disk for `dialect`.
@@ -105,7 +111,7 @@ impl Site {
         Some(super::conf_server::fetch()?.map_err(|why| unreadable(why.to_string())).and_then(|files| {
             let parsed = parse(&conf::Stored(&files), files.first().map_or("", |(path, _)| path));
             let config = parsed.config.ok_or_else(|| unreadable("its configuration is too new".to_owned()))?;
-            Ok(Self { config, files })
+            Ok(Self { config, files, other: None })
         }))
     }
 
@@ -154,7 +160,7 @@ impl Site {
         let usable = muster_channel::Home::of_host().check_format_for(path.as_ref(), cluster);
         usable.map_err(|why| SiteError::Invalid(why.to_string()))?;
         let config = config.ok_or_else(|| SiteError::Invalid(errors.join("\n")))?;
-        Ok(Self { config, files: parsed.files })
+        Ok(Self { config, files: parsed.files, other: None })
     }
 
     /// Client doors of the controllers, in the order of the configuration: name, `host:port`.
@@ -163,39 +169,6 @@ impl Site {
         let port = self.config.slurmctld_ports.0;
         let hosts = self.config.slurmctld_hosts.iter();
         hosts.map(|host| (host.name.clone(), address::join(&host.addr, port))).collect()
-    }
-
-    /// Whether `--clusters` means this one. Others cannot be reached from here.
-    pub(crate) fn is_meant(&self, clusters: &str) -> bool {
-        clusters.split(',').any(|name| name.eq_ignore_ascii_case(&self.config.cluster_name) || name == "all")
-    }
-
-    /// Checks `--clusters` of a listing, and prints the cluster's name above it. The error is the exit code.
-    pub(crate) fn announce_cluster(
-        &self,
-        parsed: &muster_dialect::options::Parsed,
-        reporter: Reporter,
-    ) -> Result<(), u8> {
-        let Some(clusters) = parsed.last("clusters").flatten() else { return Ok(()) };
-        if !self.is_meant(clusters) {
-            self.report_unknown_cluster(clusters, reporter);
-            return Err(1);
-        }
-        for unknown in clusters.split(',').filter(|name| !name.is_empty() && !self.is_meant(name)) {
-            reporter.error(&format!("No cluster '{unknown}' known by database."));
-        }
-        let is_bare = reporter.program == "scontrol" || ["noheader", "json", "yaml"].iter().any(|it| parsed.has(it));
-        (is_bare || super::to_stdout(&format!("CLUSTER: {}\n", self.config.cluster_name))).then_some(()).ok_or(1)
-    }
-
-    /// Tells the user that `--clusters` names none that there is.
-    pub(crate) fn report_unknown_cluster(&self, clusters: &str, reporter: Reporter) {
-        reporter.error(&format!("No cluster '{clusters}' known by database."));
-        reporter.error(&format!(
-            "'{clusters}' can't be reached now, or it is an invalid entry for --cluster.  Use 'sacctmgr list clusters' to \
-             see available clusters."
-        ));
-        reporter.fatal("Could not get cluster information");
     }
 
     /// Names of the controllers. A credential is only valid at the controller that it names.

@@ -14,6 +14,13 @@ use super::site::Site;
 /// The CA file, or the user's own certificate, cannot be used.
 pub(super) fn platform(site: &Site) -> Result<Platform, TlsError> {
     let (config, platform) = (&site.config, Platform::real());
+    if let Some(other) = &site.other {
+        if other.authorities.is_empty() {
+            return Ok(platform);
+        }
+        let tls = Tls::of_other_cluster(site.name(), &other.authorities, &platform)?;
+        return Ok(platform.with_tls(Some(&tls)));
+    }
     let plain = config.tls_parameters.get("muster_clients").is_some_and(|clients| clients == "plain");
     // Names of users are not looked up for nothing: it would cost a submit more than its request.
     if plain || !settings(site, &[]).is_used() {

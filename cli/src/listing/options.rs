@@ -9,7 +9,7 @@ use muster_fields::text::{Durations, FieldPrinter, Listing, Sizes, Titles};
 use muster_fields::{Columns, Field, Record};
 
 use super::query_error::QueryError;
-use crate::connect::{Variables, time_format, user_id, zone};
+use crate::connect::{BlockTitles, Variables, time_format, user_id, wanted_clusters, zone};
 
 /// A uid that no user has.
 const UNKNOWN_UID: u32 = u32::MAX;
@@ -78,6 +78,18 @@ impl<'a> Options<'a> {
         let Some(text) = self.text("iterate", "") else { return Ok(None) };
         let seconds = text.parse().ok().filter(|seconds| *seconds > 0);
         seconds.map(Some).ok_or_else(|| QueryError::Value(format!("{invalid}--iterate={text}")))
+    }
+
+    /// The titles of the blocks of `--clusters` in squeue and sinfo. If the listing `is_dated`, the first title takes the date over.
+    pub(crate) fn block_titles(&self, is_dated: &mut bool) -> BlockTitles {
+        let is_bare = ["noheader", "json", "yaml"].iter().any(|option| self.parsed.has(option));
+        if is_bare || wanted_clusters(self.parsed, "clusters").is_none() {
+            BlockTitles::None
+        } else if std::mem::take(is_dated) {
+            BlockTitles::DatedNames
+        } else {
+            BlockTitles::Names
+        }
     }
 
     /// The last of `-o` and `-O`.

@@ -4,6 +4,14 @@ use super::launch::LaunchOptions;
 use super::x11::X11Nodes;
 use crate::connect::{Export, Propagate};
 
+impl ClientSide {
+    /// What is unknown if a submit gets no answer. The user has to know in which cluster to look.
+    pub(crate) fn unknown_submit(&self) -> String {
+        let place = self.cluster.as_ref().map(|name| format!(" to cluster {name}")).unwrap_or_default();
+        format!("whether the job was submitted{place}")
+    }
+}
+
 /// Wishes that stay on this side of the wire.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ClientSide {

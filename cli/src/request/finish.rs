@@ -1,5 +1,6 @@
 //! The last step: what a draft becomes when the options are all applied.
 
+use muster_dialect::jobid::ARRAY_IDS_MAX;
 pub(crate) use muster_fields::request::directory;
 use muster_fields::request::{OptionError, array_spec};
 use muster_proto::durable::{Exec, Identity, JobKind, JobSpec};
@@ -25,7 +26,6 @@ impl Draft {
     /// # Errors
     /// Options that do not go together, or that the configuration does not allow.
     pub(crate) fn into_job(mut self, here: &Here, site: &Site, command: Command) -> Result<JobSpec, OptionError> {
-        self.check_cluster(site)?;
         self.check_invalid_dependency(site)?;
         if (1..self.job.timing.begin_ms).contains(&self.job.timing.deadline_ms) {
             return Err(OptionError::Refused("Incompatible begin and deadline time specification".into()));
@@ -33,7 +33,9 @@ impl Draft {
         self.complete_counts(site, command.kind)?;
         self.add_job_control();
         let array = self.client.array.as_deref().filter(|text| !text.is_empty());
-        let array = array.map(|text| array_spec(text, site.config.max_array_size)).transpose()?;
+        // Another cluster checks its own limit.
+        let array_ids_max = if self.client.cluster.is_some() { ARRAY_IDS_MAX } else { site.config.max_array_size };
+        let array = array.map(|text| array_spec(text, array_ids_max)).transpose()?;
         let propagate = self.client.propagate.unwrap_or_else(|| configured(site));
         let work_dir = directory(self.client.chdir.as_deref(), &here.directory);
         // 0 stands for the user of the credential.
@@ -66,17 +68,6 @@ impl Draft {
             exec: Exec { args: command.args, work_dir, umask: umask(here), rlimits: captured(&propagate), ..job.exec },
             ..job
         })
-    }
-
-    /// Only this cluster can be reached; what sacctmgr would know of others does not exist.
-    fn check_cluster(&self, site: &Site) -> Result<(), OptionError> {
-        match &self.client.cluster {
-            Some(names) if !site.is_meant(names) => Err(OptionError::Refused(format!(
-                "No cluster '{names}' known by database.\n'{names}' can't be reached now, or it is an invalid entry for \
-                 --cluster.  Use 'sacctmgr list clusters' to see available clusters."
-            ))),
-            _ => Ok(()),
-        }
     }
 
     /// A job cannot ask to stay in the queue if the site ends all jobs whose dependency can never be satisfied.

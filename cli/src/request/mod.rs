@@ -10,6 +10,7 @@ mod allocation;
 mod apply;
 mod client;
 mod client_side;
+mod cluster_choice;
 pub(crate) mod command_line;
 mod counts;
 mod defined;
@@ -36,6 +37,7 @@ mod x11;
 
 pub(crate) use allocation::{Granted, Signals, ended, give_back, obtain};
 pub(crate) use client_side::ClientSide;
+pub(crate) use cluster_choice::{allocation_request, choose_cluster};
 pub(crate) use draft::{Draft, Source};
 pub(crate) use finish::{Command, directory};
 pub(crate) use help::{explanation, help, synopsis, usage};

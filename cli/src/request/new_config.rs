@@ -58,7 +58,7 @@ pub(crate) fn parse_version(version: &ConfigText) -> Parsed {
 }
 
 /// Whether this host has only what `muster join` has stored, or what `SLURM_CONF_SERVER` sends.
-fn is_copy(path: &str) -> bool {
+pub(crate) fn is_copy(path: &str) -> bool {
     let (path, has_server) = (std::path::Path::new(path), std::env::var_os("SLURM_CONF_SERVER").is_some());
     path == Home::of_host().conf_copy() || (has_server && !path.exists())
 }

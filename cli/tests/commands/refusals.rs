@@ -14,6 +14,7 @@ fn write_files(directory: &Path) {
         ("ok.sh", "#!/bin/sh\ntrue\n"),
         ("blank.sh", "  \n\n"),
         ("plain.sh", "true\n"),
+        ("clusters.conf", "ClusterName=other Controllers=127.0.0.1\n"),
         ("dos.sh", "#!/bin/sh\r\ntrue\r\n"),
         ("nul.sh", "#!/bin/sh\n\0\n"),
         ("huge.sh", &huge),

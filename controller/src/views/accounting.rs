@@ -14,6 +14,7 @@ use crate::request::{Caller, Refusal};
 pub(crate) fn accounting(member: &ReplicaContext, caller: &Caller, request: &ListAccounting) -> AccountingList {
     let (accounting, cluster) = member.local.read(|it| (it.accounting.clone(), it.meta().cluster_name.clone()));
     let mut list = accounting.list(cluster);
+    list.has_other_clusters = has_other_clusters(member);
     if request.with_deleted {
         add_deleted(member, &accounting, &mut list);
     }
@@ -66,5 +67,10 @@ pub(crate) fn accounting_plan(
     change: &ChangeAccounting,
 ) -> Result<AccountingPlan, Refusal> {
     let effects = member.local.read(|cluster| cluster.plan_accounting(origin, change));
-    effects.map(|effects| AccountingPlan { effects }).map_err(Refusal::rejected)
+    let effects = effects.map_err(Refusal::rejected)?;
+    Ok(AccountingPlan { effects, has_other_clusters: has_other_clusters(member) })
+}
+
+fn has_other_clusters(member: &ReplicaContext) -> bool {
+    member.config().is_some_and(|config| !config.conf.other_clusters().is_empty())
 }

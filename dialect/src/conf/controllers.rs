@@ -66,7 +66,7 @@ impl Controllers {
     }
 }
 
-fn control_host(text: &str) -> Option<ControlHost> {
+pub(super) fn control_host(text: &str) -> Option<ControlHost> {
     let (name, addr) = match text.split_once('(') {
         Some((name, rest)) => (name, rest.strip_suffix(')')?),
         None => (text, text),

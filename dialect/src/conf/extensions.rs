@@ -3,6 +3,7 @@
 //! A version of the configuration has such a file if a setting uses it. It is only kept here, and never makes the version
 //! invalid: older controllers must accept the same versions. `proposal.rs` checks it before a version is proposed.
 
+use super::clusters::{self, ListedCluster};
 use super::source::{SISTERS, directory_of, file_name};
 use super::{Config, Value};
 
@@ -29,6 +30,9 @@ pub const PLUGSTACK: Extension = Extension { name: "plugstack.conf", keys: &[], 
 
 /// It is used if it is there, and then replaces topology.conf.
 pub const TOPOLOGY_YAML: Extension = Extension { name: "topology.yaml", ..PLUGSTACK };
+
+/// The other clusters of the site. It is used if it is there.
+pub const CLUSTERS: Extension = Extension { name: "clusters.conf", ..PLUGSTACK };
 
 pub const CLI_FILTER: Extension =
     Extension { name: "cli_filter.lua", keys: &["CliFilterPlugins"], plugin: "lua", functions: &[] };
@@ -79,6 +83,7 @@ pub const ALL: &[Extension] = &[
     BURST_BUFFER,
     BUFFER_CONF,
     TOPOLOGY_YAML,
+    CLUSTERS,
 ];
 
 /// The text of an extension in one version.
@@ -109,8 +114,14 @@ impl Config {
         if *extension == PLUGSTACK {
             return self.setting("PlugStackConfig").is_none_or(|it| ["", PLUGSTACK.name].contains(&&*it.to_string()));
         }
-        *extension == TOPOLOGY_YAML
+        [TOPOLOGY_YAML, CLUSTERS].contains(extension)
             || extension.keys.iter().any(|key| self.plugins(key).iter().any(|plugin| plugin == extension.plugin))
+    }
+
+    /// The clusters of `clusters.conf` besides this one. None if that file has errors.
+    pub fn other_clusters(&self) -> Vec<ListedCluster> {
+        let listed = self.extension(&CLUSTERS).and_then(|file| clusters::parse(&file.text).ok());
+        listed.into_iter().flatten().filter(|it| !it.name.eq_ignore_ascii_case(&self.cluster_name)).collect()
     }
 
     /// `None`: no setting uses it, or this version lacks the file.

@@ -70,6 +70,7 @@ const ALL: &[LateSetting] = &[
     key("TopologyParam", 11, |config| config.has_word(&BLOCK_AS_NODE_RANK) || config.has_word(&SWITCH_AS_NODE_RANK)),
     key("switch/nvidia_imex", 11, |config| config.imex_channels().is_some()),
     key("the filters of oci.conf", 11, |config| config.oci.as_ref().is_some_and(OciConf::has_filters)).at_once(),
+    file(&extensions::CLUSTERS, 11).at_once(),
 ];
 
 const fn key(name: &'static str, level: u32, is_set: fn(&Config) -> bool) -> LateSetting {

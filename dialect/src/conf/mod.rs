@@ -20,6 +20,7 @@ mod burst_buffer;
 mod cgroup;
 mod check;
 mod choices;
+pub mod clusters;
 mod config;
 mod controllers;
 mod cpus;

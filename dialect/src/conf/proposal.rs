@@ -3,7 +3,7 @@
 //! They are stricter than [`parse`](super::parse), which must accept every version that any release has stored.
 //! `muster config check`, `apply`, `adopt`, `init` and the leader all use them.
 
-use super::extensions::{BUFFER_CONF, ExtensionFile, FEATURE_HELPERS, JOB_CONTAINER, TOPOLOGY_YAML};
+use super::extensions::{BUFFER_CONF, CLUSTERS, ExtensionFile, FEATURE_HELPERS, JOB_CONTAINER, TOPOLOGY_YAML};
 use super::{BufferConf, Diagnostic, FeatureHelpers, JobContainerFile, Parsed, Severity, file_name};
 
 /// Finds the faults that a Lua script shows without being run.
@@ -54,6 +54,7 @@ fn check_file(file: &ExtensionFile, check_script: CheckScript) -> Result<(), Str
         it if it.name.ends_with(".lua") => check_script(file),
         it if *it == BUFFER_CONF => BufferConf::parse(&file.path, &file.text).map(drop),
         it if *it == JOB_CONTAINER => JobContainerFile::parse(&file.text).map(drop),
+        it if *it == CLUSTERS => super::clusters::parse(&file.text).map(drop),
         it if *it == FEATURE_HELPERS => FeatureHelpers::parse(file).map(drop),
         _ => Ok(()),
     }

@@ -66,6 +66,7 @@ impl Directory {
         Self::new(AccountingList {
             resources: self.resources.clone(),
             uses: Vec::new(),
+            has_other_clusters: false,
             accounts: self.accounts.values().filter(|row| named(&row.name)).map(|row| (**row).clone()).collect(),
             users: self.users.values().filter(|row| named(&row.name)).map(|row| (**row).clone()).collect(),
             associations: associations.map(info).collect(),

@@ -18,7 +18,7 @@ use crate::value::Value;
 pub const OPEN_EVENTS: ListRecords =
     ListRecords { series: Series::ClusterEvents as i32, start_ms: u64::MAX, end_ms: u64::MAX };
 /// The version of Slurm's protocol that `SLURM_VERSION` has.
-const RPC: i64 = 11_520;
+pub const RPC: i64 = 11_520;
 /// Slurm's number of the first resource that a site adds.
 const FIRST_ADDED: i64 = 1_001;
 /// The entry of Slurm's database that stands before these. It is no resource.

@@ -40,8 +40,13 @@ pub fn database_pings(out: &mut Writer<'_>, all: &[ControllerPing]) {
 
 /// `amounts`: the resources of all nodes.
 pub fn clusters(out: &mut Writer<'_>, lines: &[AccountingLine], amounts: &str) {
-    let amounts = TresList::parse(amounts).unwrap_or_default().0;
-    out.key("clusters").list(lines, |out, line| {
+    several_clusters(out, lines.iter().map(|line| (line, amounts)));
+}
+
+/// Each line with the resources of its cluster's nodes.
+pub fn several_clusters<'a>(out: &mut Writer<'_>, lines: impl Iterator<Item = (&'a AccountingLine, &'a str)>) {
+    out.key("clusters").list(lines, |out, (line, amounts)| {
+        let amounts = TresList::parse(amounts).unwrap_or_default().0;
         let (name, root) = (&*line.cluster, line.association.as_ref().map_or(0, |it| it.row.association));
         let amount = |name: &str| {
             amounts.iter().find(|(known, _)| known.to_string() == name).map_or(0, |(_, amount)| amount.cast_signed())

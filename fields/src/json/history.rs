@@ -16,6 +16,12 @@ pub fn runs(out: &mut Writer<'_>, lines: &[Run]) {
     out.key("jobs").list(lines.chunk_by(|a, b| Arc::ptr_eq(&a.job, &b.job)), |out, lines| objects.write(out, lines));
 }
 
+/// The same for jobs that come one after the other, each with its lines.
+pub fn streamed_runs(out: &mut Writer<'_>, jobs: impl Iterator<Item = Vec<Run>>) {
+    let objects = Objects::of(out, &Fields::default());
+    out.key("jobs").list(jobs.filter(|lines| !lines.is_empty()), |out, lines| objects.write(out, &lines));
+}
+
 /// The same with one decoded job at a time.
 pub fn packed_runs(out: &mut Writer<'_>, all: &PackedRuns) {
     let objects = Objects::of(out, &Fields::default());

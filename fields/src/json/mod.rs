@@ -24,9 +24,11 @@ mod writer;
 
 pub use accounting::{accounts, associations, qos, shares, users};
 pub use configuration::configuration;
-pub use database::{clusters, database_configuration, database_pings, database_statistics, tracked_tres, wckeys};
+pub use database::{
+    clusters, database_configuration, database_pings, database_statistics, several_clusters, tracked_tres, wckeys,
+};
 pub use document::{Document, Origin, VERSIONS, Version};
-pub use history::{packed_runs, runs};
+pub use history::{packed_runs, runs, streamed_runs};
 pub use layout::resource_layout;
 pub use lists::{
     ControllerPing, SINFO_FORMAT, changes, job_states, jobs, licenses, lines, nodes, packed_jobs, partitions, pings,

@@ -5,10 +5,12 @@ use muster_dialect::date;
 use muster_dialect::jobid::JobSpec;
 use muster_proto::durable::JobTarget;
 use muster_proto::wire::ListHistory;
+use prost::DecodeError;
 
 use super::history::Run;
 use super::history_filter::{RunFilter, was_eligible};
 use super::job::Job;
+use super::packed::PackedJobs;
 use crate::request::target;
 
 /// The runs that are wanted. Options are those of sacct.
@@ -94,6 +96,16 @@ impl RunQuery {
             false => self.whole_het_jobs != Some(false) || job.row.het_job_id == 0 || self.jobs.iter().any(names_it),
         };
         is_wanted && self.filter.takes(job, &period_ms)
+    }
+
+    /// The encoded `JobInfo` of each job that is listed, in the order of the listing. The answer is one of `ListHistory`,
+    /// whose jobs do not refer to each other.
+    pub fn encoded_in_order<'a>(&self, packed: &'a PackedJobs) -> Result<Vec<&'a [u8]>, DecodeError> {
+        let mut failure = None;
+        let taken = packed.jobs(&mut failure).enumerate().filter(|(_, job)| self.takes(job));
+        let mut places: Vec<_> = taken.map(|(at, job)| (place(&job), at)).collect();
+        places.sort_unstable();
+        failure.map_or_else(|| places.into_iter().map(|(_, at)| packed.row(at)).collect(), Err)
     }
 
     /// Cuts the times of the jobs to the period if that is wanted, and sorts the jobs.

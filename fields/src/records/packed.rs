@@ -97,7 +97,7 @@ impl PackedJobs {
     }
 
     /// The encoded `JobInfo` at this position.
-    fn row(&self, at: usize) -> Result<&[u8], DecodeError> {
+    pub(super) fn row(&self, at: usize) -> Result<&[u8], DecodeError> {
         // A position that the list does not have reads as a message that is cut off.
         delimited(&mut self.starts.get(at).map_or(&[][..], |start| &self.list[*start as usize..]))
     }

@@ -18,6 +18,7 @@ impl Accounting {
         AccountingList {
             resources: self.resources.values().map(|row| (**row).clone()).collect(),
             uses: Vec::new(),
+            has_other_clusters: false,
             accounts: self.accounts.values().map(|row| (**row).clone()).collect(),
             users: self.users.values().map(|row| (**row).clone()).collect(),
             associations: self.associations.values().map(info).collect(),

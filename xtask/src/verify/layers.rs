@@ -47,8 +47,8 @@ const LAYERS: &[(&str, &str)] = &[
     ("cli/src", "connect ← listing, request ← commands"),
     (
         "cli/src/commands/sacctmgr",
-        "input, simulated, stop ← parse ← session ← archive, change, stats ← list ← dump ← load ← verb \
-         ← interactive, rehearsal",
+        "input, merged_text, scope, simulated, stop ← parse ← session ← clusters ← archive, change, spread, stats ← list \
+         ← dump ← load ← verb ← interactive, rehearsal",
     ),
 ];
 

@@ -6,6 +6,7 @@ mod advice;
 mod audit;
 mod certificates;
 mod clock;
+mod cluster;
 mod command_line;
 mod config;
 mod dev;
@@ -70,7 +71,10 @@ const SECTIONS: &[(&str, &[&[Subcommand]])] = &[
         ],
     ),
     ("For operators, failed nodes", &[node::SUBCOMMANDS, fence::SUBCOMMANDS]),
-    ("For administrators, configuration", &[config::SUBCOMMANDS, submit_filter::SUBCOMMANDS, simulate::SUBCOMMANDS]),
+    (
+        "For administrators, configuration",
+        &[config::SUBCOMMANDS, cluster::SUBCOMMANDS, submit_filter::SUBCOMMANDS, simulate::SUBCOMMANDS],
+    ),
     (
         "For administrators, installation",
         &[

@@ -18,7 +18,6 @@ pub(super) async fn run(reach: &Reach, query: &HistoryQuery, options: Options<'_
     };
     let mut jobs = Job::all(list.jobs, list.now_ms, &reach.cluster);
     jobs.retain(|job| query.runs.takes(job));
-    jobs.iter_mut().for_each(|job| job.expands_patterns = options.parsed.has("expand-patterns"));
     if jobs.is_empty()
         && let Some(complaint) = unknown_qos(reach, &query.runs.filter.of_job.qos).await
     {
@@ -26,10 +25,7 @@ pub(super) async fn run(reach: &Reach, query: &HistoryQuery, options: Options<'_
         reporter.fatal("problem processing qos list");
         return 1;
     }
-    if options.parsed.has("array") {
-        jobs = jobs.into_iter().flat_map(by_task).collect();
-    }
-    query.runs.arrange(&mut jobs);
+    let mut jobs = as_listed(jobs, query, options);
     if query.stored != Stored::None {
         if query.notation.is_none() {
             return stored::print(reach, &jobs, query.stored, options, reporter).await;
@@ -44,6 +40,16 @@ pub(super) async fn run(reach: &Reach, query: &HistoryQuery, options: Options<'_
         Some(notation) => notation.print(reach, |out| json::runs(out, &lines)),
         None => u8::from(!to_stdout(&query.listing.print(&lines, &options.printer(list.now_ms, Durations::Long)))),
     }
+}
+
+/// The jobs in the form and order that the options ask for.
+pub(super) fn as_listed(mut jobs: Vec<Job>, query: &HistoryQuery, options: Options<'_>) -> Vec<Job> {
+    jobs.iter_mut().for_each(|job| job.expands_patterns = options.parsed.has("expand-patterns"));
+    if options.parsed.has("array") {
+        jobs = jobs.into_iter().flat_map(by_task).collect();
+    }
+    query.runs.arrange(&mut jobs);
+    jobs
 }
 
 async fn list(reach: &Reach, query: &RunQuery) -> Result<JobList, Refusal> {

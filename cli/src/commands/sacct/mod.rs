@@ -3,6 +3,7 @@
 mod ask;
 mod completion;
 mod filter;
+mod merge;
 mod query;
 mod stored;
 
@@ -11,7 +12,9 @@ use muster_dialect::options::tables::SACCT;
 use muster_dialect::state::JobState;
 use muster_fields::records::HISTORY;
 
-use crate::connect::{Site, Variables, block_on, now_ms, to_stdout};
+use muster_proto::wire::read_script::Stored;
+
+use crate::connect::{BlockTitles, Clusters, Reporter, Site, Variables, block_on, now_ms, to_stdout};
 use crate::listing::Options;
 use crate::request::command_line;
 use query::HistoryQuery;
@@ -34,10 +37,6 @@ pub(crate) fn run(words: &[String]) -> u8 {
         Ok(site) => site,
         Err(error) => return error.report(reporter),
     };
-    if let Some(clusters) = parsed.last("clusters").flatten().filter(|clusters| !site.is_meant(clusters)) {
-        reporter.error(&format!("No cluster '{clusters}' known by database."));
-        return 1;
-    }
     if completion::is_wanted(&parsed) {
         return completion::run(&site, &query, options).unwrap_or_else(|why| {
             reporter.bare(&why);
@@ -50,8 +49,25 @@ pub(crate) fn run(words: &[String]) -> u8 {
         reporter.bare("Slurm accounting storage is disabled");
         return 1;
     }
-    match site.reach(reporter) {
-        Ok(reach) => block_on(ask::run(&reach, &query, options, reporter)),
-        Err(error) => error.report(reporter),
-    }
+    list(&site, &query, options, reporter).unwrap_or_else(|code| code)
+}
+
+/// Both results are the exit code. As in Slurm, `SLURM_CLUSTERS` does not count, and an unknown cluster has no jobs.
+fn list(site: &Site, query: &HistoryQuery, options: Options<'_>, reporter: Reporter) -> Result<u8, u8> {
+    let own = site.reach(reporter).map_err(|error| error.report(reporter))?;
+    let names = options.words("clusters", "");
+    let sites = if options.parsed.has("allclusters") || names.iter().any(|name| name.eq_ignore_ascii_case("all")) {
+        site.all_clusters(reporter)
+    } else if names.is_empty() {
+        return Ok(block_on(ask::run(&own, query, options, reporter)));
+    } else {
+        site.find_clusters(&names, reporter).map(|(found, _)| found)
+    };
+    let clusters = Clusters::connect(sites.inspect_err(|why| reporter.error(why)).map_err(|_| 1)?, reporter)?;
+    let code = if clusters.answering.len() == 1 || query.stored != Stored::None {
+        block_on(clusters.each(BlockTitles::None, async |reach| ask::run(reach, query, options, reporter).await))
+    } else {
+        block_on(merge::run(&clusters, &own, query, options, reporter))
+    };
+    Ok(clusters.exit_code(code))
 }

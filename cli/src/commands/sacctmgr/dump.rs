@@ -63,7 +63,9 @@ pub(super) fn run(session: &Session, words: &[Word]) -> Result<(), Stop> {
             return Err(Stop::error(format!(" Can only do one cluster at a time.  Already doing {first}")));
         }
         [cluster] if !session.is_own(cluster) => {
-            return Err(Stop::error(format!(" Cluster {cluster} doesn't exist.")));
+            let other =
+                session.of_other(cluster)?.ok_or_else(|| Stop::error(format!(" Cluster {cluster} doesn't exist.")))?;
+            return run(&other, words);
         }
         [_] => {}
     }

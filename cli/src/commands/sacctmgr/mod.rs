@@ -9,15 +9,19 @@
 
 mod archive;
 mod change;
+mod clusters;
 mod dump;
 mod input;
 mod interactive;
 mod list;
 mod load;
+mod merged_text;
 mod parse;
 mod rehearsal;
+mod scope;
 mod session;
 mod simulated;
+mod spread;
 mod stats;
 mod stop;
 mod verb;
@@ -71,6 +75,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
         layout,
         reach: OnceCell::new(),
         rehearsal: None,
+        scope: scope::Scope::Site(scope::SiteScope::default()),
     };
     if parsed.operands.is_empty() { interactive::run(session) } else { verb::run(&session, &parsed.operands) }
 }

@@ -12,6 +12,7 @@ use muster_proto::wire::{ListAccounting, reply, request};
 use muster_simulate::VirtualCluster;
 
 use super::input::confirms;
+use super::scope::{Part, Scope};
 use super::simulated;
 use super::stop::Stop;
 use crate::connect::{Reach, Reporter, Site, block_on, to_stdout, unexpected};
@@ -44,6 +45,7 @@ pub(super) struct Session {
     pub(super) reach: OnceCell<Reach>,
     /// The cluster of a simulation, which takes the place of the real one.
     pub(super) rehearsal: Option<RefCell<VirtualCluster>>,
+    pub(super) scope: Scope,
 }
 
 /// Changes that the cluster would accept, and what they do.
@@ -67,6 +69,34 @@ impl Session {
             notation: None,
             reach: OnceCell::new(),
             rehearsal: None,
+            scope: Scope::One,
+        }
+    }
+
+    /// The same options for one of several clusters.
+    pub(super) fn for_cluster(&self, site: Site, reach: Reach, scope: Scope) -> Self {
+        Self { site, reach: reach.into(), rehearsal: None, scope, ..*self }
+    }
+
+    /// `None`: this is no part of a change of several clusters.
+    pub(super) fn part(&self) -> Option<&Part> {
+        if let Scope::Part(part) = &self.scope { Some(part) } else { None }
+    }
+
+    /// The accounts of the other clusters, in a change of several.
+    pub(super) fn elsewhere(&self) -> impl Iterator<Item = &Directory> + Clone {
+        let all = self.part().into_iter().flat_map(|part| &part.shared.directories);
+        all.filter(|directory| !self.is_own(&directory.cluster))
+    }
+
+    /// Ends a command that has taken this cluster for the only one, so that it is run again.
+    fn hear_of_others(&self, has_other_clusters: bool) -> Result<(), Stop> {
+        match &self.scope {
+            Scope::Site(scope) if has_other_clusters && scope.clusters.get().is_none() => {
+                scope.has_heard_of_others.set(true);
+                Err(Stop::quiet(1))
+            }
+            Scope::One | Scope::Site(_) | Scope::Part(_) => Ok(()),
         }
     }
 
@@ -91,6 +121,10 @@ impl Session {
 
     /// Prints what a command is about to change. Returns whether the output is still open.
     pub(super) fn show(&self, text: &str) -> bool {
+        if let Some(part) = self.part() {
+            part.text.borrow_mut().push_str(text);
+            return true;
+        }
         self.rehearsal.is_some() || to_stdout(text)
     }
 
@@ -111,7 +145,10 @@ impl Session {
     pub(super) fn directory_for(&self, conditions: &Conditions) -> Result<Directory, Stop> {
         let with_deleted = conditions.has(Key::WithDeleted);
         match self.call(request::Body::ListAccounting(ListAccounting { with_deleted, with_use: false }))? {
-            Ok(reply::Body::Accounting(list)) => Ok(Directory::new(list)),
+            Ok(reply::Body::Accounting(list)) => {
+                self.hear_of_others(list.has_other_clusters)?;
+                Ok(Directory::new(list))
+            }
             other => Err(Stop::refused(&other.err().unwrap_or_else(unexpected), "")),
         }
     }
@@ -120,6 +157,7 @@ impl Session {
     pub(super) fn plan<'a>(&'a self, changes: Vec<Change>, denied: &'a str) -> Result<Plan<'a>, Stop> {
         match self.call(request::Body::PlanAccounting(command(&changes)))? {
             Ok(reply::Body::AccountingPlan(plan)) => {
+                self.hear_of_others(plan.has_other_clusters)?;
                 let effects = Effects { cluster: self.cluster().to_owned(), all: plan.effects };
                 Ok(Plan { session: self, changes, effects })
             }
@@ -129,13 +167,25 @@ impl Session {
 
     /// Asks, and makes the changes, a part of them with each request.
     pub(super) fn commit_parts(&self, changes: &[Change], part: usize) -> Result<(), Stop> {
-        if !self.is_wanted("Would you like to commit changes?") {
-            return if to_stdout(" Changes Discarded\n") { Ok(()) } else { Err(Stop::quiet(1)) };
+        if let Some(own) = self.part() {
+            own.requests.borrow_mut().extend(changes.chunks(part).map(<[_]>::to_vec));
+            return Ok(());
+        }
+        if !self.is_committed()? {
+            return Ok(());
         }
         changes.chunks(part).try_for_each(|part| self.change(part))
     }
 
-    fn change(&self, changes: &[Change]) -> Result<(), Stop> {
+    /// Asks whether the changes that were shown are to be made.
+    pub(super) fn is_committed(&self) -> Result<bool, Stop> {
+        if self.is_wanted("Would you like to commit changes?") {
+            return Ok(true);
+        }
+        if to_stdout(" Changes Discarded\n") { Ok(false) } else { Err(Stop::quiet(1)) }
+    }
+
+    pub(super) fn change(&self, changes: &[Change]) -> Result<(), Stop> {
         self.try_change(changes)?.map_err(|error| Stop::refused(&error, ""))
     }
 
@@ -159,7 +209,15 @@ impl Session {
 
     /// Whether the user wants this. With `-i`, always.
     pub(super) fn is_wanted(&self, question: &str) -> bool {
-        self.immediate || confirms(question)
+        let confirmed = self.part().map(|part| &part.shared.confirmed);
+        if self.immediate || confirmed.is_some_and(|all| all.borrow().contains(question)) {
+            return true;
+        }
+        let is_wanted = confirms(question);
+        if let Some(all) = confirmed.filter(|_| is_wanted) {
+            all.borrow_mut().insert(question.to_owned());
+        }
+        is_wanted
     }
 }
 
@@ -169,12 +227,18 @@ impl Plan<'_> {
         if !self.session.show(text) {
             return Err(Stop::quiet(1));
         }
+        if let Some(part) = self.session.part() {
+            part.effects.borrow_mut().extend(self.effects.all);
+        }
         self.session.commit_parts(&self.changes, usize::MAX)
     }
 
     /// The same for `RawUsage=0` alone.
     pub(super) fn commit_reset(self) -> Result<(), Stop> {
         let cluster = self.session.site.config.cluster_name.clone();
+        if self.session.site.is_other() {
+            return self.commit(&format!("Resetting on cluster {cluster}\n"));
+        }
         self.commit(&format!("No cluster specified, resetting on local cluster {cluster}\n"))
     }
 }

@@ -15,7 +15,7 @@ pub(super) fn answer(cluster: &mut VirtualCluster, body: request::Body) -> Resul
             Ok(reply::Body::Accounting(state.accounting.list(state.meta().cluster_name.clone())))
         }
         request::Body::PlanAccounting(change) => match state.plan_accounting(&VirtualCluster::origin(), &change) {
-            Ok(effects) => Ok(reply::Body::AccountingPlan(AccountingPlan { effects })),
+            Ok(effects) => Ok(reply::Body::AccountingPlan(AccountingPlan { effects, has_other_clusters: false })),
             Err(answer) => Err(refused(answer.error, answer.message)),
         },
         request::Body::ChangeAccounting(change) => match cluster.request(command::Body::ChangeAccounting(change)) {

@@ -12,22 +12,24 @@ pub(super) struct Stop {
     out: String,
     err: String,
     code: u8,
+    /// The command had nothing to do. It may have in another cluster.
+    is_unchanged: bool,
 }
 
 impl Stop {
-    /// A line for standard output. Exit code 1.
+    /// A line for standard output, which says why there is nothing to do. Exit code 1.
     pub(super) fn told(line: impl Into<String>) -> Self {
-        Self { out: line.into() + "\n", err: String::new(), code: 1 }
+        Self { out: line.into() + "\n", err: String::new(), code: 1, is_unchanged: true }
     }
 
     /// Lines for standard error. Exit code 1.
     pub(super) fn error(lines: impl Into<String>) -> Self {
-        Self { out: String::new(), err: lines.into() + "\n", code: 1 }
+        Self { out: String::new(), err: lines.into() + "\n", code: 1, is_unchanged: false }
     }
 
     /// Nothing more to say.
     pub(super) fn quiet(code: u8) -> Self {
-        Self { out: String::new(), err: String::new(), code }
+        Self { out: String::new(), err: String::new(), code, is_unchanged: false }
     }
 
     /// Something of Slurm that is not built.
@@ -81,10 +83,25 @@ impl Stop {
             errno::ESLURM_NO_REMOVE_DEFAULT_QOS => Self { code: 0, ..Self::error(format!(" {message}")) },
             errno::ESLURM_INVALID_QOS if message != text => Self::error(format!("sacctmgr: error: {message}")),
             // Defaults that a user does not have.
-            errno::ESLURM_INVALID_ACCOUNT if denied.is_empty() => Self::told(format!(" {message}")),
+            errno::ESLURM_INVALID_ACCOUNT if denied.is_empty() => {
+                Self { is_unchanged: false, ..Self::told(format!(" {message}")) }
+            }
             _ if refusal.name().is_some() && message == text => Self::error(format!(" Error with request: {text}")),
             _ => Self::error(format!(" {message}")),
         }
+    }
+
+    /// The same error of one of several clusters, before any was changed.
+    pub(super) fn in_cluster(self, cluster: &str) -> Self {
+        if self.err.is_empty() && self.out.is_empty() {
+            return self;
+        }
+        Self { err: format!("{} Nothing was changed, because of cluster {cluster}.\n", self.err), ..self }
+    }
+
+    /// Its text, if it only says that there is nothing to do.
+    pub(super) fn why_unchanged(&self) -> Option<&str> {
+        self.is_unchanged.then_some(&self.out)
     }
 
     /// Its text in one line, for other commands.

@@ -4,6 +4,7 @@ use super::change::{account, cluster, coordinator, job, qos, resource, user};
 use super::parse::statement::Statement;
 use super::parse::word::{Word, is_short_for};
 use super::session::Session;
+use super::spread::{self, Command};
 use super::stop::{Stop, printed};
 use super::{archive, dump, list, load, stats};
 use crate::connect::block_on;
@@ -68,9 +69,9 @@ Without a command, commands are read from standard input.
 
 Commands:
   add ENTITY SPECS                    add an account, user, QOS, resource or coordinator
-  modify ENTITY where SPECS set SPECS change accounts, users, QOS, resources, finished jobs, or the limits of the cluster
+  modify ENTITY where SPECS set SPECS change accounts, users, QOS, resources, finished jobs, or the limits of clusters
   delete ENTITY where SPECS           delete accounts, users, QOS, resources or coordinators
-  list ENTITY [SPECS]                 list accounts, associations, the cluster, the configuration, problems, QOS,
+  list ENTITY [SPECS]                 list accounts, associations, clusters, the configuration, problems, QOS,
                                       events, reservations, resources, runaway jobs, stats, transactions, TRES, users
                                       or wckeys
   archive dump [SPECS]                purge old records, and write them to a file on the leader's host
@@ -91,13 +92,12 @@ pub(super) fn run(session: &Session, words: &[String]) -> u8 {
     let words: Vec<Word> = words.iter().map(|word| Word::parse(word)).collect();
     let Some((verb, rest)) = words.split_first() else { return 0 };
     let found = VERBS.iter().find(|(name, letters, _)| is_short_for(&verb.text, name, *letters));
-    let done = match found {
+    session.run_for_site(|| match found {
         Some((.., run)) => run(session, rest),
         // `associations` alone lists them.
         None if is_short_for(&verb.text, "associations", 3) => list::run(session, &words),
         None => Err(Stop::error(format!("invalid keyword: {}", verb.text))),
-    };
-    done.map_or_else(|stop| stop.report(), |()| 0)
+    })
 }
 
 fn add(session: &Session, words: &[Word]) -> Result<(), Stop> {
@@ -108,34 +108,38 @@ fn delete(session: &Session, words: &[Word]) -> Result<(), Stop> {
     entity(session, words, &DELETED, "delete")
 }
 
-fn entity(session: &Session, words: &[Word], entities: &[Entity], verb: &str) -> Result<(), Stop> {
+fn entity(session: &Session, words: &[Word], entities: &[Entity], verb: &'static str) -> Result<(), Stop> {
     let valid = "\"Account\", \"Cluster\", \"Coordinator\", \"Federation\", \"QOS\", \"Resource\", or \"User\"";
-    let (run, rest) = find(session, words, entities, verb, valid)?;
+    let (entity, run, rest) = find(session, words, entities, verb, valid)?;
     let joins = |word: &&Word| ["where", "set", "and"].iter().any(|join| word.is_flag(join, join.len()));
     let rest: Vec<Word> = rest.iter().filter(|word| !joins(word)).cloned().collect();
-    run(session, &rest)
+    if entity == "clusters" {
+        return run(session, &rest);
+    }
+    let statement = &Statement { conditions: rest, settings: Vec::new() };
+    spread::run(session, &Command { verb, entity, statement }, &|one, statement| run(one, &statement.conditions))
 }
 
 fn modify(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let valid = "\"Account\", \"Cluster\", \"Federation\", \"Job\", \"QOS\", \"Resource\" or \"User\"";
-    let (run, rest) = find(session, words, &MODIFIED, "modify", valid)?;
-    run(session, &Statement::read(rest))
+    let (entity, run, rest) = find(session, words, &MODIFIED, "modify", valid)?;
+    spread::run(session, &Command { verb: "modify", entity, statement: &Statement::read(rest) }, &run)
 }
 
-/// What runs for the entity that the first word names, and the other words.
+/// The entity that the first word names, what runs for it, and the other words.
 fn find<'w, F: Copy>(
     session: &Session,
     words: &'w [Word],
-    entities: &[(&str, usize, F)],
+    entities: &[(&'static str, usize, F)],
     verb: &str,
     valid: &str,
-) -> Result<(F, &'w [Word]), Stop> {
+) -> Result<(&'static str, F, &'w [Word]), Stop> {
     if session.readonly {
         return Err(Stop::error("Can't run this command in readonly mode."));
     }
     let named = |name: &str, letters| words.first().is_some_and(|word| is_short_for(word.value(), name, letters));
-    if let Some((.., run)) = entities.iter().find(|(name, letters, _)| named(name, *letters)) {
-        return Ok((*run, &words[1..]));
+    if let Some((name, _, run)) = entities.iter().find(|(name, letters, _)| named(name, *letters)) {
+        return Ok((name, *run, &words[1..]));
     }
     match NOT_BUILT.iter().find(|(name, letters)| named(name, *letters)) {
         Some((name, _)) => Err(not_built(&format!("{verb} {}", name.trim_end_matches('s')))),

@@ -7,8 +7,11 @@ use muster_dialect::variables::LAUNCHERS;
 use muster_fields::request::SALLOC;
 use muster_proto::durable::JobKind;
 
-use crate::connect::{Here, Reach, Reporter, Site, Variables, block_on, now_ms};
-use crate::request::{Command, Draft, Signals, Source, X11Forwarding, filter, from_environment, het, obtain, report};
+use crate::connect::{Here, Reach, Reporter, Site, Variables, WORKING_CLUSTER, block_on, now_ms};
+use crate::request::{
+    Command, Draft, Signals, Source, X11Forwarding, allocation_request, choose_cluster, filter, from_environment, het,
+    obtain, report,
+};
 use hold::Held;
 use program::Program;
 
@@ -41,10 +44,49 @@ pub(crate) fn run(words: &[String]) -> u8 {
         drafts.push(draft);
     }
     let operands = components.pop().unwrap_or_default().operands;
+    let here = Here::look(&[vec!["salloc".to_owned()], words.to_vec()].concat());
+    let site = match choose(&site, &mut drafts, &operands, &here, reporter) {
+        Ok(chosen) => chosen.unwrap_or(site),
+        Err(code) => return code,
+    };
     match site.reach(reporter) {
-        Ok(reach) => block_on(allocate(&site, &reach, drafts, &operands, words, reporter)),
+        Ok(reach) => block_on(allocate(&site, &reach, drafts, &operands, &here, reporter)),
         Err(error) => error.report(reporter),
     }
+}
+
+/// The cluster of `--clusters`, which any component may name.
+fn choose(
+    site: &Site,
+    drafts: &mut [Draft],
+    operands: &[String],
+    here: &Here,
+    reporter: Reporter,
+) -> Result<Option<Site>, u8> {
+    let mut wishes = drafts[drafts.len() - 1].client.clone();
+    let request = || {
+        let parts = drafts.iter().map(|draft| (draft.clone(), job_command(wishes_no_shell(drafts), operands)));
+        let (job, further) = het::into_jobs(parts, here, site).map_err(|bad| report(&bad, reporter))?;
+        Ok(allocation_request(&job, &further))
+    };
+    let chosen = choose_cluster(site, &mut wishes, request, reporter)?;
+    drafts[0].client.cluster = wishes.cluster;
+    Ok(chosen)
+}
+
+fn wishes_no_shell(drafts: &[Draft]) -> bool {
+    drafts.iter().any(|draft| draft.client.no_shell)
+}
+
+fn job_command(no_shell: bool, operands: &[String]) -> Command {
+    let name = if no_shell { "no-shell" } else { "interactive" };
+    Command { kind: JobKind::Alloc, name: name.to_owned(), args: operands.to_vec(), script: String::new() }
+}
+
+/// The value of [`WORKING_CLUSTER`]. Muster's `srun` reads only the name.
+fn working_cluster(site: &Site) -> String {
+    let address = site.controllers().into_iter().next().map(|(_, address)| address).unwrap_or_default();
+    format!("{}:{address}:{}", site.name(), muster_fields::accounts::site::RPC)
 }
 
 async fn allocate(
@@ -52,11 +94,10 @@ async fn allocate(
     reach: &Reach,
     drafts: Vec<Draft>,
     operands: &[String],
-    words: &[String],
+    here: &Here,
     reporter: Reporter,
 ) -> u8 {
     let mine = Variables::of_this_process();
-    let here = Here::look(&[vec!["salloc".to_owned()], words.to_vec()].concat());
     let (draft, mut client) = (&drafts[0], drafts[0].client.clone());
     for further in drafts[1..].iter().map(|draft| &draft.client) {
         client.no_shell |= further.no_shell;
@@ -73,15 +114,13 @@ async fn allocate(
     draft.name_memory(&mut environment);
     het::name_options(&drafts, &mut environment);
     let program = Program::choose(operands, site, &mine);
-    let name = if client.no_shell { "no-shell" } else { "interactive" };
-    let command =
-        Command { kind: JobKind::Alloc, name: name.to_owned(), args: operands.to_vec(), script: String::new() };
+    let command = job_command(client.no_shell, operands);
     let chdir = client.chdir.clone();
     let x11 = match X11Forwarding::plan(&drafts, site) {
         Ok(x11) => x11,
         Err(bad) => return report(&bad, reporter),
     };
-    let (job, further) = match het::into_jobs(drafts.into_iter().map(|draft| (draft, command.clone())), &here, site) {
+    let (job, further) = match het::into_jobs(drafts.into_iter().map(|draft| (draft, command.clone())), here, site) {
         Ok(jobs) => jobs,
         Err(bad) => return report(&bad, reporter),
     };
@@ -113,6 +152,10 @@ async fn allocate(
     granted.name(&site.config.cluster_name, &mut environment);
     het::name_each(&all, &mut environment, |one, own| one.name(&site.config.cluster_name, own));
     het::name_as_salloc(&all, &mut environment);
+    match client.cluster {
+        Some(_) => environment.set(WORKING_CLUSTER, working_cluster(site)),
+        None => environment.remove(WORKING_CLUSTER),
+    }
     let held = Held { client: &reach.client, granted: &granted, reporter, kill: client.kill_command };
     held.run(&program, &environment, chdir.as_deref(), &mut signals).await
 }

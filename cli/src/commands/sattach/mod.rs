@@ -11,7 +11,7 @@ use muster_fields::request::target;
 use muster_proto::wire::{JobNodes, ListSteps, StepMade, reply, request};
 
 use super::srun::tasks::Tasks;
-use crate::connect::{Reach, Refusal, block_on, failed, open, to_stdout, unexpected};
+use crate::connect::{Clusters, Reach, Refusal, block_on, failed, to_stdout, unexpected, working_cluster};
 use crate::request::{command_line, report};
 use watch::Watch;
 
@@ -28,7 +28,7 @@ fn attach(words: &[String]) -> Result<u8, u8> {
         reporter.bare("Usage: sattach [options] <jobid.stepid>");
         failed()
     })?;
-    let (site, reach) = open(reporter)?;
+    let (site, reach) = Clusters::open_one(working_cluster().as_deref(), reporter)?;
     let (step, tasks) = block_on(find(&reach, &job, step_id)).map_err(|refusal| {
         reporter.error(&format!("Could not get job step info: {}", refusal.text));
         failed()

@@ -12,7 +12,7 @@ use muster_fields::request::{OptionError, SBATCH, is_switched_on};
 use muster_proto::durable::JobKind;
 
 use crate::connect::{Here, Reporter, Site, Variables, now_ms, refusal};
-use crate::request::{Command, Draft, Source, filter, from_environment, het, plugins, report};
+use crate::request::{Command, Draft, Source, choose_cluster, filter, from_environment, het, plugins, report};
 use script::{Origin, SCRIPT_BYTES_DEFAULT, origin, without_script};
 pub(crate) use send::Submission;
 
@@ -26,13 +26,17 @@ pub(crate) fn run(words: &[String]) -> u8 {
         Ok(site) => site,
         Err(error) => return error.report(reporter),
     };
-    match prepare(&parsed, &site, words, reporter) {
-        Ok(submission) => match site.reach(reporter) {
-            Ok(reach) => submission.carry_out(&reach.client, &site.config.cluster_name, reporter),
-            Err(error) => error.report(reporter),
-        },
-        Err(code) => code,
-    }
+    prepare(&parsed, &site, words, reporter).and_then(|job| submit(&site, job, reporter)).unwrap_or_else(|code| code)
+}
+
+/// Both results are the exit code.
+fn submit(site: &Site, mut submission: Submission, reporter: Reporter) -> Result<u8, u8> {
+    let mut wishes = submission.client.clone();
+    let chosen = choose_cluster(site, &mut wishes, || Ok(submission.clone().into_request()), reporter)?;
+    let site = chosen.as_ref().unwrap_or(site);
+    submission.client = wishes;
+    let reach = site.reach(reporter).map_err(|error| error.report(reporter))?;
+    Ok(submission.carry_out(&reach.client, site.name(), reporter))
 }
 
 /// The job that sbatch would submit with these words. Without a script, it runs `true`. Prints errors.

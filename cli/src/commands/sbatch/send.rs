@@ -11,7 +11,7 @@ use crate::connect::{
 use crate::request::{ClientSide, filter};
 
 /// A job, ready to be sent.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Submission {
     pub job: JobSpec,
     /// Further components of a heterogeneous job.
@@ -29,7 +29,7 @@ impl Submission {
         match self.submit(client) {
             Ok(submitted) if wishes.test_only => {
                 warn(&submitted, reporter);
-                reporter.bare(&format!("{}: {}", reporter.program, would_start(&submitted)));
+                reporter.bare(&format!("{}: {}", reporter.program, would_start(&submitted, wishes.cluster.as_deref())));
                 0
             }
             Ok(submitted) => {
@@ -40,7 +40,7 @@ impl Submission {
                 }
                 if wishes.wait { block_on(wait::for_end(client, &submitted, reporter)) } else { 0 }
             }
-            Err(error) => report(&error, wishes.test_only, &partitions, reporter),
+            Err(error) => report(&error, &wishes, &partitions, reporter),
         }
     }
 
@@ -80,9 +80,10 @@ fn announcement(submitted: &Submitted, wishes: &ClientSide, cluster: &str) -> St
 }
 
 /// The message of `--test-only`. The stray `a` is Slurm's.
-pub(crate) fn would_start(submitted: &Submitted) -> String {
+fn would_start(submitted: &Submitted, cluster: Option<&str>) -> String {
+    let place = cluster.map(|name| format!(" on cluster {name}")).unwrap_or_default();
     format!(
-        "Job {} to start at {} a using {} processors on nodes {} in partition {}",
+        "Job {} to start at {}{place} a using {} processors on nodes {} in partition {}",
         submitted.job_id,
         local(submitted.estimated_start_ms),
         submitted.estimated_cpus,
@@ -98,9 +99,9 @@ pub(crate) fn warn(submitted: &Submitted, reporter: Reporter) {
     }
 }
 
-fn report(error: &CallError, test_only: bool, partitions: &str, reporter: Reporter) -> u8 {
-    let refusal = Refusal::of(error, "whether the job was submitted").about_partition(partitions);
-    if test_only {
+fn report(error: &CallError, wishes: &ClientSide, partitions: &str, reporter: Reporter) -> u8 {
+    let refusal = Refusal::of(error, &wishes.unknown_submit()).about_partition(partitions);
+    if wishes.test_only {
         reporter.error(&refusal.filter.message);
         refusal.before.iter().for_each(|line| reporter.error(line));
         reporter.bare(&format!("allocation failure: {}", refusal.text));

@@ -15,7 +15,9 @@ use muster_dialect::options::tables::SBCAST;
 use muster_dialect::state::JobState;
 use muster_proto::wire::{BroadcastStart, JobNodes, NodeAddresses, StepPlace, reply, request};
 
-use crate::connect::{Here, Reach, Refusal, Reporter, Variables, block_on, open, os_error, unexpected};
+use crate::connect::{
+    Clusters, Here, Reach, Refusal, Reporter, Variables, block_on, os_error, unexpected, working_cluster,
+};
 use crate::request::{Granted, command_line, het, report};
 use broadcast_request::BroadcastRequest;
 use node::Copy;
@@ -32,7 +34,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
         Err(error) => return error.report(reporter),
     };
     reporter.verbosity = request.verbosity;
-    let (site, reach) = match open(reporter) {
+    let (site, reach) = match Clusters::open_one(working_cluster().as_deref(), reporter) {
         Ok(opened) => opened,
         Err(code) => return code,
     };

@@ -9,7 +9,7 @@ mod query;
 
 use muster_dialect::options::tables::SCANCEL;
 
-use crate::connect::{Variables, block_on, open};
+use crate::connect::{BlockTitles, Clusters, Variables, block_on};
 use crate::request::command_line;
 use query::CancelQuery;
 
@@ -24,16 +24,13 @@ pub(crate) fn run(words: &[String]) -> u8 {
         Err(error) => return error.report(reporter),
     };
     reporter.verbosity = if query.quiet { -1 } else { query.verbosity };
-    let (site, reach) = match open(reporter) {
-        Ok(open) => open,
+    let clusters = match Clusters::open(query.clusters.as_deref(), reporter) {
+        Ok(clusters) => clusters,
         Err(code) => return code,
     };
-    if let Some(clusters) = query.clusters.as_ref().filter(|clusters| !site.is_meant(clusters)) {
-        site.report_unknown_cluster(clusters, reporter);
-        return 1;
-    }
-    match query.one_by_one() {
-        true => block_on(ask::each(&reach.client, &query, reporter)),
-        false => block_on(kill::all(&reach.client, &query, reporter)),
-    }
+    let cancel = clusters.each(BlockTitles::None, async |reach| match query.one_by_one() {
+        true => ask::each(&reach.client, &query, reporter).await,
+        false => kill::all(&reach.client, &query, reporter).await,
+    });
+    clusters.exit_code(block_on(cancel))
 }

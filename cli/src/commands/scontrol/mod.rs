@@ -2,6 +2,7 @@
 
 mod addresses;
 mod batch_script;
+mod cluster;
 mod completing;
 mod configuration;
 mod data;
@@ -30,7 +31,8 @@ use muster_fields::text::Form;
 use nix::unistd::{Uid, User, setgid, setgroups, setuid};
 
 use crate::connect::{
-    Reach, Refusal, Reporter, Site, now_ms, time_format, to_stderr, to_stdout, unexpected, user_id, zone,
+    Reach, Refusal, Reporter, Site, now_ms, time_format, to_stderr, to_stdout, unexpected, user_id, wanted_clusters,
+    zone,
 };
 use crate::listing::Notation;
 use crate::request::command_line;
@@ -44,6 +46,7 @@ struct Control {
     /// `--all`: hidden partitions are shown.
     all: bool,
     reporter: Reporter,
+    target: cluster::Target,
 }
 
 /// Runs the command with the words after its name.
@@ -57,13 +60,14 @@ pub(crate) fn run(words: &[String]) -> u8 {
         details: parsed.has("details"),
         ..Form::new(now_ms(), zone(), time_format())
     };
-    let control = Control { form, hide: parsed.has("hide"), all: parsed.has("all"), reporter };
+    let target = cluster::Target::new(wanted_clusters(&parsed, "clusters"));
+    let control = Control { form, hide: parsed.has("hide"), all: parsed.has("all"), reporter, target };
     if let Some(Err(text)) = parsed.last("uid").flatten().map(act_as) {
         reporter.error(&text);
         return 1;
     }
     if parsed.has("clusters")
-        && let Err(code) = control.site().and_then(|site| site.announce_cluster(&parsed, reporter))
+        && let Err(code) = control.site()
     {
         return code;
     }
@@ -78,7 +82,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
 impl Control {
     /// Reads the configuration. If that fails, prints the error.
     fn site(&self) -> Result<Site, u8> {
-        Site::read_all().map_err(|error| error.report(self.reporter))
+        self.target.site(self.reporter)
     }
 
     /// The connection to the cluster.

@@ -44,12 +44,13 @@ const VERBS: &[Verb] = &[
     ("cancel_reboot", "take back a reboot that has not begun", reboot::cancel),
     ("power", "suspend or resume nodes by power saving", super::power::run),
     ("token", "print a token for the REST API", super::token::run),
+    ("cluster", "send the next commands to this cluster; without a name, to that of this host", super::cluster::switch),
     ("errnumstr", "the text of an error number", hosts::errnumstr),
     ("version", "print the version", version),
 ];
 
 /// Verbs of Slurm without code.
-const NOT_BUILT: &[&str] = &["abort", "cluster", "fsdampeningfactor", "getent", "schedloglevel"];
+const NOT_BUILT: &[&str] = &["abort", "fsdampeningfactor", "getent", "schedloglevel"];
 
 /// Runs one command line, without the program's name.
 pub(super) fn run(control: &Control, words: &[String]) -> u8 {

@@ -36,6 +36,14 @@ fn job(crontab: &Crontab, entry: &Entry, here: &Here) -> Result<SubmitJob, u8> {
     let parsed = parse(&entry.options).map_err(|why| fail(reporter, &why))?;
     let mut draft = Draft::new(now_ms());
     draft.apply_all(&parsed.options, Source::Script).map_err(|bad| report(&bad, reporter))?;
+    if draft
+        .client
+        .cluster
+        .as_ref()
+        .is_some_and(|name| name != "all" && !name.split(',').any(|it| it.eq_ignore_ascii_case(crontab.site.name())))
+    {
+        return Err(fail(reporter, "--clusters: the jobs of a crontab run in the cluster that keeps it"));
+    }
     let environment = draft.environment(&Variables::default(), here).and_then(|variables| variables.encoded());
     let environment = environment.map_err(|why| fail(reporter, &why.to_string()))?;
     let name = entry.command.split_whitespace().next().unwrap_or_default().to_owned();

@@ -7,7 +7,7 @@ use muster_dialect::options::tables::SDIAG;
 use muster_fields::json;
 use muster_proto::wire::{Stats, reply, request};
 
-use crate::connect::{Refusal, block_on, open, to_stdout};
+use crate::connect::{Clusters, Refusal, block_on, to_stdout, wanted_clusters};
 use crate::listing::Notation;
 use crate::request::command_line;
 use page::{Order, page};
@@ -22,14 +22,10 @@ pub(crate) fn run(words: &[String]) -> u8 {
         Ok(notation) => notation,
         Err(error) => return error.report(reporter),
     };
-    let (site, reach) = match open(reporter) {
-        Ok(open) => open,
+    let reach = match Clusters::open_one(wanted_clusters(&parsed, "cluster").as_deref(), reporter) {
+        Ok((_, reach)) => reach,
         Err(code) => return code,
     };
-    if let Some(cluster) = parsed.last("cluster").flatten().filter(|cluster| !site.is_meant(cluster)) {
-        site.report_unknown_cluster(cluster, reporter);
-        return 1;
-    }
     let reset = parsed.has("reset");
     match block_on(reach.client.call(request::Body::Stats(Stats { reset }))) {
         Ok(reply::Body::Stats(_)) if reset => u8::from(!to_stdout("Reset scheduling statistics\n")),

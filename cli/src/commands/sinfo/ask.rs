@@ -4,16 +4,16 @@ use std::sync::Arc;
 
 use muster_dialect::format::Format;
 use muster_fields::records::{Line, Node, Reservation};
-use muster_fields::text::{Durations, reservation_lines};
+use muster_fields::text::{Durations, Listing, reservation_lines};
 use muster_fields::{Field, json};
 use muster_proto::wire::{NodeList, PartitionInfo};
 
 use super::group;
 use super::query::ListQuery;
-use crate::connect::{Reach, Refusal, Reporter, to_stdout};
+use crate::connect::{Reach, Refusal, Reporter, to_stdout, wanted_clusters};
 use crate::listing::Options;
 
-pub(super) async fn once(reach: &Reach, query: &mut ListQuery, options: Options<'_>, reporter: Reporter) -> u8 {
+pub(super) async fn once(reach: &Reach, query: &ListQuery, options: Options<'_>, reporter: Reporter) -> u8 {
     match listing(reach, query, options).await {
         Ok(code) => code,
         Err(refusal) => {
@@ -42,19 +42,21 @@ pub(super) async fn reservations(reach: &Reach, query: &ListQuery, options: Opti
     }
 }
 
-async fn listing(reach: &Reach, query: &mut ListQuery, options: Options<'_>) -> Result<u8, Refusal> {
+async fn listing(reach: &Reach, query: &ListQuery, options: Options<'_>) -> Result<u8, Refusal> {
     let (NodeList { nodes, now_ms, .. }, partitions) = reach.client.nodes_and_partitions().await?;
     let partitions: Vec<_> = partitions.into_iter().map(Arc::new).collect();
     // Slurm's listing knows the name only from `--clusters`.
     let unnamed = if query.notation.is_some() { "" } else { "N/A" };
-    let cluster = Arc::from(if options.parsed.has("clusters") { reach.cluster.as_str() } else { unnamed });
+    let cluster: Arc<str> =
+        Arc::from(if wanted_clusters(options.parsed, "clusters").is_some() { reach.cluster.as_str() } else { unnamed });
     let nodes: Vec<_> = nodes.into_iter().map(|info| Arc::new(Node::new(info, &cluster))).collect();
-    fit(&mut query.listing.format, &partitions, &nodes);
+    let mut listing = Listing { format: query.listing.format.clone(), order: Vec::new(), ..query.listing };
+    fit(&mut listing.format, &partitions, &nodes);
     let lines = group::lines(&partitions, &nodes, query);
     if let Some(notation) = query.notation {
         return Ok(notation.print(reach, |out| json::lines(out, &lines, now_ms)));
     }
-    Ok(u8::from(!to_stdout(&query.listing.print(&lines, &options.printer(now_ms, Durations::Infinite)))))
+    Ok(u8::from(!to_stdout(&listing.print(&lines, &options.printer(now_ms, Durations::Infinite)))))
 }
 
 /// Columns of built-in formats that are as wide as their longest text.
@@ -65,6 +67,7 @@ fn fit(format: &mut Format<&'static Field<Line>>, partitions: &[Arc<PartitionInf
     format.fit(|field| match field.name {
         "Partition" => Some(partition),
         "NodeList" => Some(node),
+
         _ => None,
     });
 }

@@ -8,7 +8,7 @@ use muster_dialect::options::tables::SINFO;
 use muster_dialect::state::SINFO_STATES;
 use muster_fields::records::NODES;
 
-use crate::connect::{Variables, block_on, open, repeat, to_stdout};
+use crate::connect::{Clusters, Reach, Variables, block_on, repeat, to_stdout, wanted_clusters};
 use crate::listing::Options;
 use crate::request::command_line;
 use query::ListQuery;
@@ -34,13 +34,17 @@ pub(crate) fn run(words: &[String]) -> u8 {
             false => reporter.bare(&format!("Invalid node format specification: {name}")),
         }
     }
-    match open(reporter).and_then(|open| open.0.announce_cluster(&parsed, reporter).map(|()| open)) {
-        Ok((_, reach)) if parsed.has("reservation") => {
-            block_on(repeat(query.iterate_s, async || ask::reservations(&reach, &query, options, reporter).await))
+    let clusters = match Clusters::open(wanted_clusters(&parsed, "clusters").as_deref(), reporter) {
+        Ok(clusters) => clusters,
+        Err(code) => return code,
+    };
+    let titles = query.in_blocks(options, clusters.are_several());
+    let block = async |reach: &Reach| {
+        if parsed.has("reservation") {
+            ask::reservations(reach, &query, options, reporter).await
+        } else {
+            ask::once(reach, &query, options, reporter).await
         }
-        Ok((_, reach)) => {
-            block_on(repeat(query.iterate_s, async || ask::once(&reach, &mut query, options, reporter).await))
-        }
-        Err(code) => code,
-    }
+    };
+    clusters.exit_code(block_on(repeat(query.iterate_s, async || clusters.each(titles, &block).await)))
 }

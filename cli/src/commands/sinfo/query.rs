@@ -1,5 +1,6 @@
 //! The query of sinfo: options, then `SINFO_*` variables for options that were not given.
 
+use crate::connect::BlockTitles;
 use crate::listing::{Notation, Options, QueryError, words};
 use muster_dialect::format::Format;
 use muster_dialect::state::{NodeBase, NodeFlags, NodeState, SINFO_STATES};
@@ -47,13 +48,22 @@ impl ListQuery {
                     || rustix::process::getuid().is_root()
                     || options.variables.get("SINFO_ALL").is_some()),
             listing: Listing {
-                format: format(options),
+                format: given_format(options).unwrap_or_else(|| NODES.built_in(built_in_format(options))),
                 order: options.text("sort", "SINFO_SORT").map_or_else(Vec::new, |keys| order(keys, NODES.fields)),
                 titles: if parsed.has("noheader") { Titles::None } else { Titles::Headers },
                 dated: parsed.has("long") || parsed.has("iterate"),
             },
             iterate_s: options.iterate_s("Error: invalid entry for ")?,
         })
+    }
+
+    /// Prepares the listing for a block of each cluster, and returns the titles of the blocks. Without titles, each line of a
+    /// built-in format begins with its cluster.
+    pub(super) fn in_blocks(&mut self, options: Options<'_>, are_several: bool) -> BlockTitles {
+        if are_several && self.listing.titles == Titles::None && given_format(options).is_none() {
+            self.listing.format.pieces.splice(..0, NODES.letters("%8V").pieces);
+        }
+        options.block_titles(&mut self.listing.dated)
     }
 
     pub(super) fn takes(&self, node: &Node) -> bool {
@@ -68,13 +78,24 @@ impl ListQuery {
 }
 
 /// The format given, or that of the command. `#` is as wide as the longest text.
-fn format(options: Options<'_>) -> Format<&'static Field<Line>> {
+/// The options that choose another built-in format.
+const OTHER_FORMATS: [&str; 4] = ["summarize", "list-reasons", "Node", "long"];
+
+/// `None`: a built-in format is used.
+fn given_format(options: Options<'_>) -> Option<Format<&'static Field<Line>>> {
     if options.parsed.has("json") || options.parsed.has("yaml") {
-        return NODES.names(SINFO_FORMAT);
+        return Some(NODES.names(SINFO_FORMAT));
     }
-    let [summary, reasons, by_node, long] =
-        ["summarize", "list-reasons", "Node", "long"].map(|name| options.parsed.has(name));
-    let built_in = match (summary, reasons, by_node, long) {
+    let plain = !OTHER_FORMATS.iter().any(|name| options.parsed.has(name));
+    let variable = || options.variables.get("SINFO_FORMAT").filter(|_| plain).map(|text| NODES.letters(text));
+    let all = options.parsed.last("Format").flatten().filter(|names| names.eq_ignore_ascii_case("all"));
+    let given = if all.is_some() { Some(NODES.letters("%all")) } else { options.format(&NODES) };
+    given.or_else(variable)
+}
+
+fn built_in_format(options: Options<'_>) -> &'static str {
+    let [summary, reasons, by_node, long] = OTHER_FORMATS.map(|name| options.parsed.has(name));
+    match (summary, reasons, by_node, long) {
         (true, ..) => "%#P %.5a %.10l %.16F %N",
         (_, true, _, true) => "%20E %12U %19H %6t %N",
         (_, true, ..) => "%20E %9u %19H %N",
@@ -82,12 +103,7 @@ fn format(options: Options<'_>) -> Format<&'static Field<Line>> {
         (_, _, true, _) => "%#N %.6D %.#P %6t",
         (_, _, _, true) => "%#P %.5a %.10l %.10s %.4r %.8h %.10g %.6D %.11T %11i %N",
         _ => "%#P %.5a %.10l %.6D %.6t %N",
-    };
-    let plain = !summary && !reasons && !by_node && !long;
-    let variable = || options.variables.get("SINFO_FORMAT").filter(|_| plain).map(|text| NODES.letters(text));
-    let all = options.parsed.last("Format").flatten().filter(|names| names.eq_ignore_ascii_case("all"));
-    let given = if all.is_some() { Some(NODES.letters("%all")) } else { options.format(&NODES) };
-    given.or_else(variable).unwrap_or_else(|| NODES.built_in(built_in))
+    }
 }
 
 fn states(text: &str) -> Result<Vec<String>, QueryError> {

@@ -7,7 +7,7 @@ use muster_fields::records::{PRIORITIES, Priority};
 use muster_fields::text::Durations;
 use muster_proto::wire::PriorityList;
 
-use crate::connect::{Reach, Reporter, Site, Variables, block_on, to_stdout};
+use crate::connect::{Clusters, Reach, Reporter, Variables, block_on, to_stdout, wanted_clusters};
 use crate::listing::{Options, QueryError};
 use crate::request::{command_line, usage};
 use query::PriorityQuery;
@@ -37,17 +37,9 @@ pub(crate) fn run(words: &[String]) -> u8 {
     };
     // Slurm's line ends with an empty one.
     query.unknown_users.iter().for_each(|name| reporter.error(&format!("Invalid user: {name}\n")));
-    let site = match Site::read() {
-        Ok(site) => site,
-        Err(error) => return error.report(reporter),
-    };
-    if let Some(names) = parsed.last("clusters").flatten().filter(|names| !site.is_meant(names)) {
-        site.report_unknown_cluster(names, reporter);
-        return 1;
-    }
-    match site.reach(reporter) {
-        Ok(reach) => block_on(ask(&reach, &query, options, reporter)),
-        Err(error) => error.report(reporter),
+    match Clusters::open_one(wanted_clusters(&parsed, "clusters").as_deref(), reporter) {
+        Ok((_, reach)) => block_on(ask(&reach, &query, options, reporter)),
+        Err(code) => code,
     }
 }
 

@@ -8,7 +8,7 @@ use muster_dialect::options::tables::SQUEUE;
 use muster_dialect::state::SQUEUE_STATES;
 use muster_fields::records::JOBS;
 
-use crate::connect::{Variables, block_on, open, repeat, to_stdout};
+use crate::connect::{Clusters, Variables, block_on, repeat, to_stdout, wanted_clusters};
 use crate::listing::{Options, QueryError};
 use crate::request::{command_line, usage};
 use query::ListQuery;
@@ -38,11 +38,13 @@ pub(crate) fn run(words: &[String]) -> u8 {
         // As in Slurm.
         reporter.bare("");
     }
-    match open(reporter).and_then(|open| open.0.announce_cluster(&parsed, reporter).map(|()| open)) {
-        Ok((site, reach)) => {
-            query.filter.nodes.iter_mut().for_each(|name| *name = site.node_name(name));
-            block_on(repeat(query.iterate_s, async || ask::once(&reach, &query, options, reporter).await))
-        }
-        Err(code) => code,
-    }
+    let clusters = match Clusters::open(wanted_clusters(&parsed, "clusters").as_deref(), reporter) {
+        Ok(clusters) => clusters,
+        Err(code) => return code,
+    };
+    let (site, _) = &clusters.answering[0];
+    query.filter.nodes.iter_mut().for_each(|name| *name = site.node_name(name));
+    let titles = query.records.in_blocks(options, clusters.are_several());
+    let once = async || clusters.each(titles, async |reach| ask::once(reach, &query, options, reporter).await).await;
+    clusters.exit_code(block_on(repeat(query.iterate_s, once)))
 }

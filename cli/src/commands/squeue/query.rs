@@ -2,8 +2,9 @@
 
 use std::ops::RangeInclusive;
 
+use crate::connect::BlockTitles;
 use crate::listing::{Notation, Options, QueryError, words};
-use muster_dialect::format::Format;
+use muster_dialect::format::{Format, Piece};
 use muster_dialect::jobid::JobSpec;
 use muster_dialect::state::{JobFlags, JobState, SQUEUE_STATES, StateFilter};
 use muster_dialect::time::parse_seconds;
@@ -96,6 +97,14 @@ impl Records {
         }
     }
 
+    /// Prepares the listing for a block of each cluster, and returns the titles of the blocks.
+    pub(super) fn in_blocks(&mut self, options: Options<'_>, are_several: bool) -> BlockTitles {
+        match self {
+            Self::Jobs(listing) => in_blocks(listing, options, &JOBS, are_several),
+            Self::Steps(_, listing) => in_blocks(listing, options, &STEPS, are_several),
+        }
+    }
+
     /// Unknown fields of the format. The listing continues without them.
     pub(super) fn unknown_fields(&self) -> Vec<String> {
         let (what, unknown) = match self {
@@ -118,6 +127,21 @@ fn listing<R: Record>(options: Options<'_>, columns: &Columns<R>, format: &str, 
         titles: if parsed.has("noheader") { Titles::None } else { Titles::Headers },
         dated: parsed.has("long") || parsed.has("iterate"),
     }
+}
+
+/// Without titles, each line of a built-in format begins with its cluster.
+fn in_blocks<R: Record>(
+    listing: &mut Listing<R>,
+    options: Options<'_>,
+    columns: &Columns<R>,
+    are_several: bool,
+) -> BlockTitles {
+    let is_built_in = || options.format(columns).is_none() && of_variables(options, columns).is_none();
+    if are_several && listing.titles == Titles::None && is_built_in() {
+        let cluster = columns.names("cluster:10").pieces.into_iter().chain([Piece::Literal(" ".to_owned())]);
+        listing.format.pieces.splice(..0, cluster);
+    }
+    options.block_titles(&mut listing.dated)
 }
 
 /// Variables count where no option asks for another built-in format.

@@ -11,7 +11,9 @@ const OF_JOBS: [&str; 6] = ["gid", "jobs", "names", "nodes", "partitions", "prin
 /// See the module. Empty lists match everything.
 #[derive(Debug, Default, PartialEq)]
 pub(super) struct Conditions {
+    /// Empty: the cluster of this host.
     pub(super) clusters: Vec<String>,
+    pub(super) is_of_all_clusters: bool,
     pub(super) accounts: Vec<String>,
     pub(super) users: Vec<String>,
     pub(super) wckeys: Vec<String>,
@@ -79,7 +81,7 @@ impl Conditions {
 
     fn flag(&mut self, word: &str) -> Result<(), QueryError> {
         match () {
-            () if means(word, "all_clusters", 2) => {}
+            () if means(word, "all_clusters", 2) => self.is_of_all_clusters = true,
             () if means(word, "tree", 4) => self.is_tree = true,
             () if means(word, "flatview", 2) => self.is_flat = true,
             () if means(word, "acctasparent", 3) => self.are_parents = true,

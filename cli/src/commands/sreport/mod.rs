@@ -18,11 +18,11 @@ use muster_dialect::options::tables::SREPORT;
 use muster_proto::durable::Series;
 use muster_proto::wire::ListRecords;
 
-use crate::connect::{Reach, Refusal, Reporter, Site, Variables, block_on, now_ms, to_stdout};
+use crate::connect::{Clusters, Reach, Refusal, Reporter, Site, Variables, block_on, now_ms, to_stdout};
 use crate::listing::Options;
 use crate::request::command_line;
 use kind::ReportKind;
-use page::page;
+use page::{ClusterRows, page};
 use query::ReportQuery;
 use sums::Sums;
 
@@ -50,18 +50,31 @@ pub(crate) fn run(words: &[String]) -> u8 {
         reporter.bare("Slurm accounting storage is disabled");
         return 1;
     }
-    match site.reach(reporter) {
-        Ok(reach) => block_on(ask(&reach, &query, options, reporter)),
-        Err(error) => error.report(reporter),
+    match clusters(site, &query, reporter) {
+        Ok(clusters) => clusters.exit_code(block_on(ask(&clusters, &query, options, reporter))),
+        Err(code) => code,
     }
 }
 
-async fn ask(reach: &Reach, query: &ReportQuery, options: Options<'_>, reporter: Reporter) -> u8 {
-    let sums = match sums(reach, query).await {
-        Ok(sums) => sums,
-        Err(refusal) => return refusal.report(reporter, &refusal.text),
+/// As in Slurm, an unknown cluster has no usage, and `all` is no name.
+fn clusters(site: Site, query: &ReportQuery, reporter: Reporter) -> Result<Clusters, u8> {
+    let sites = match &query.conditions.clusters[..] {
+        _ if query.conditions.is_of_all_clusters => site.all_clusters(reporter),
+        [] => Ok(vec![site]),
+        names => site.find_clusters(names, reporter).map(|(found, _)| found),
     };
-    match page(query, &sums, &reach.cluster, options) {
+    Clusters::connect(sites.inspect_err(|why| reporter.error(why)).map_err(|_| 1)?, reporter)
+}
+
+async fn ask(clusters: &Clusters, query: &ReportQuery, options: Options<'_>, reporter: Reporter) -> u8 {
+    let mut all = Vec::new();
+    for (_, reach) in &clusters.answering {
+        match sums(reach, query).await {
+            Ok(sums) => all.push(ClusterRows::new(query, &sums, &reach.cluster)),
+            Err(refusal) => return refusal.report(reporter, &refusal.text),
+        }
+    }
+    match page(query, &all, options) {
         Ok((text, unknown)) => {
             unknown.iter().for_each(|name| reporter.bare(&format!(" Unknown field '{name}'")));
             let is_right = query.complaints.is_empty() && unknown.is_empty();

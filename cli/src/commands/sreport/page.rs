@@ -22,6 +22,7 @@ const ENERGY: &str = "energy";
 
 /// A row for one resource.
 struct Line<'a> {
+    cluster: &'a str,
     row: &'a ReportRow,
     tres: &'a str,
     /// What the cluster had of it. For sizes of jobs and reservations: what the row has.
@@ -30,41 +31,66 @@ struct Line<'a> {
     total_joules: u64,
 }
 
+/// What a report shows of one cluster. It is far less than the sums from which it is made.
+pub(super) struct ClusterRows {
+    cluster: String,
+    rows: Vec<ReportRow>,
+    /// Empty: the cluster tracks none of the resources that were asked for.
+    tres: Vec<String>,
+    totals: Amounts,
+}
+
+impl ClusterRows {
+    pub(super) fn new(query: &ReportQuery, sums: &Sums, cluster: &str) -> Self {
+        let tres = chosen_tres(query, &sums.tracked);
+        let totals = sums.of_site(Kind::Total);
+        let has_rows = query.kind == ReportKind::Reservations || !totals.is_empty() || !sums.used.is_empty();
+        let rows = match tres.first() {
+            Some(first) if has_rows => rows(query.kind, sums, &query.conditions, first),
+            _ => Vec::new(),
+        };
+        Self { cluster: cluster.to_owned(), rows, tres, totals }
+    }
+
+    fn lines<'a>(&'a self, query: &ReportQuery) -> Vec<Line<'a>> {
+        let of_reservations = query.kind == ReportKind::Reservations;
+        let line = |row: &'a ReportRow, tres: &'a String| {
+            let is_own_total = query.kind.is_of_sizes() || of_reservations;
+            let total = if is_own_total { all(row, tres) } else { amount(&self.totals, tres) };
+            Line { cluster: &self.cluster, row, tres, total, total_joules: amount(&self.totals, ENERGY) }
+        };
+        let lines = self.rows.iter().flat_map(|row| self.tres.iter().map(move |tres| line(row, tres)));
+        lines.filter(|line| !of_reservations || line.total != 0).collect()
+    }
+}
+
 /// The text, and names of columns that there are not.
 pub(super) fn page(
     query: &ReportQuery,
-    sums: &Sums,
-    cluster: &str,
+    clusters: &[ClusterRows],
     options: Options<'_>,
 ) -> Result<(String, Vec<String>), QueryError> {
-    let tres = chosen_tres(query, &sums.tracked)?;
-    let of_reservations = query.kind == ReportKind::Reservations;
-    let totals = sums.of_site(Kind::Total);
-    let rows = match query.means(cluster) && (of_reservations || !totals.is_empty() || !sums.used.is_empty()) {
-        true => rows(query.kind, sums, &query.conditions, &tres[0]),
-        false => Vec::new(),
-    };
-    let line = |row, tres| {
-        let total = if query.kind.is_of_sizes() || of_reservations { all(row, tres) } else { amount(&totals, tres) };
-        Line { row, tres, total, total_joules: amount(&totals, ENERGY) }
-    };
-    let mut lines: Vec<Line<'_>> = rows.iter().flat_map(|row| tres.iter().map(move |tres| line(row, tres))).collect();
-    lines.retain(|line| !of_reservations || line.total != 0);
+    if !clusters.is_empty() && clusters.iter().all(|cluster| cluster.tres.is_empty()) {
+        return Err(QueryError::Fatal("No valid TRES given".to_owned()));
+    }
+    let lines: Vec<Line<'_>> = clusters.iter().flat_map(|cluster| cluster.lines(query)).collect();
     let mut format = format(query);
     let [ended, separated] = ["parsable", "parsable2"].map(|option| options.parsed.has(option));
     match ended || separated {
         true => format = format.separated("|", !separated),
         false => widen(&mut format, &lines, query),
     }
-    let of_lines: u64 = lines.iter().map(|line| line.total).sum();
     let mut text = String::new();
     if !options.parsed.has("noheader") {
         text += &head(query);
         text += &(format.header(|column| &column.header) + "\n");
         text += &if ended || separated { String::new() } else { format.dashes() + "\n" };
     }
-    for line in &lines {
-        text += &(format.row(|column| cell(query, cluster, column, line, of_lines)) + "\n");
+    for lines in lines.chunk_by(|a, b| a.cluster == b.cluster) {
+        let of_lines: u64 = lines.iter().map(|line| line.total).sum();
+        for line in lines {
+            text += &(format.row(|column| cell(query, column, line, of_lines)) + "\n");
+        }
     }
     Ok((text, format.unknown))
 }
@@ -82,10 +108,10 @@ fn all(row: &ReportRow, tres: &str) -> u64 {
 }
 
 /// The resources of `-T` that the site tracks; without it, CPUs.
-fn chosen_tres(query: &ReportQuery, tracked: &[String]) -> Result<Vec<String>, QueryError> {
+fn chosen_tres(query: &ReportQuery, tracked: &[String]) -> Vec<String> {
     let of_site = query.kind == ReportKind::Utilization;
     let is_shown = |name: &&String| !of_site || *name != NOT_OF_SITE;
-    let chosen: Vec<String> = match &query.tres[..] {
+    match &query.tres[..] {
         [] if query.kind == ReportKind::Reservations => tracked.to_vec(),
         [] => vec!["cpu".to_owned()],
         [all] if all.eq_ignore_ascii_case("all") => tracked.iter().filter(is_shown).cloned().collect(),
@@ -93,8 +119,7 @@ fn chosen_tres(query: &ReportQuery, tracked: &[String]) -> Result<Vec<String>, Q
             let names = names.iter().filter_map(|name| Some(TresName::parse(name)?.to_string()));
             names.filter(|name| tracked.contains(name)).collect()
         }
-    };
-    if chosen.is_empty() { Err(QueryError::Fatal("No valid TRES given".to_owned())) } else { Ok(chosen) }
+    }
 }
 
 fn format(query: &ReportQuery) -> Format<ReportColumn> {
@@ -147,11 +172,11 @@ fn head(query: &ReportQuery) -> String {
     format!("{line}\n{title} {period}{length}\n{unit}\n{line}\n")
 }
 
-/// `of_lines`: the sum of all totals.
-fn cell(query: &ReportQuery, cluster: &str, column: &ReportColumn, line: &Line<'_>, of_lines: u64) -> String {
+/// `of_lines`: the sum of all totals of the line's cluster.
+fn cell(query: &ReportQuery, column: &ReportColumn, line: &Line<'_>, of_lines: u64) -> String {
     let (row, units) = (line.row, query.units);
     match column.take {
-        Take::Cluster => cluster.to_owned(),
+        Take::Cluster => line.cluster.to_owned(),
         Take::Account if query.conditions.is_tree => format!("{:depth$}{}", "", row.account, depth = row.depth),
         Take::Account => row.account.clone(),
         Take::Login => row.login.clone(),

@@ -32,6 +32,7 @@ impl ReportQuery {
         if let Some(clusters) = options.text("cluster", "SREPORT_CLUSTER") {
             conditions.clusters.extend(words(clusters));
         }
+        conditions.is_of_all_clusters |= options.parsed.has("all_clusters");
         let now = i64::try_from(now_ms / 1_000).unwrap_or(i64::MAX);
         // By default yesterday.
         let today = seconds("00:00", now)?;
@@ -60,12 +61,6 @@ impl ReportQuery {
             by_size: self.kind.is_of_sizes(),
             by_qos: self.kind == AccountsByQos || !self.conditions.qos.is_empty(),
         }
-    }
-
-    /// Whether the report is about this cluster.
-    pub(super) fn means(&self, cluster: &str) -> bool {
-        let clusters = &self.conditions.clusters;
-        clusters.is_empty() || clusters.iter().any(|name| name.eq_ignore_ascii_case(cluster))
     }
 }
 

@@ -28,6 +28,11 @@ pub(super) fn run(site: &Site, mut lines: Vec<Parsed>, words: &[String], reporte
     let here = Here::look(&[vec!["srun".to_owned()], words.to_vec()].concat());
     let mine = Variables::of_this_process();
     let inside = Inside::of(&lines[0], &mine);
+    let of_job = match &inside {
+        Inside::Job { id, .. } => super::cluster::of_job(site, id, &lines[0], &mine, reporter)?,
+        Inside::Nothing => None,
+    };
+    let site = of_job.as_ref().unwrap_or(site);
     let srun = HetRun { site, reach: inside.reach(site, reporter)?, here, mine, reporter };
     match inside {
         Inside::Job { id, .. } => block_on(srun.in_job(&id, &lines)),
@@ -133,8 +138,8 @@ impl HetRun<'_> {
             || self.mine.get("SLURM_NTASKS").is_some()
     }
 
-    fn in_own_job(&self, lines: &[Parsed]) -> Result<u8, u8> {
-        let (client, cluster, reporter) = (&self.reach.client, &self.site.config.cluster_name, self.reporter);
+    fn in_own_job(self, lines: &[Parsed]) -> Result<u8, u8> {
+        let reporter = self.reporter;
         let refuse = |bad: OptionError| report(&bad, reporter);
         if let Some(name) = ["het-group", "relative"].into_iter().find(|name| lines.iter().any(|line| line.has(name))) {
             return Err(refuse(OptionError::Fatal(format!("--{name} option invalid for job allocation request"))));
@@ -144,25 +149,32 @@ impl HetRun<'_> {
         let commands = lines.iter().map(|line| job_command(&line.operands));
         let (job, components) =
             het::into_jobs(drafts.iter().cloned().zip(commands), &self.here, self.site).map_err(refuse)?;
-        let wishes = drafts[0].client.clone();
+        let mut wishes = drafts[0].client.clone();
+        let request = || Ok(crate::request::allocation_request(&job, &components));
+        let chosen = super::cluster::of_new_job(self.site, &mut wishes, request, reporter)?;
+        let srun = match &chosen {
+            Some(site) => HetRun { site, reach: Inside::Nothing.reach(site, reporter)?, ..self },
+            None => self,
+        };
+        let (client, cluster) = (&srun.reach.client, srun.site.name());
         if wishes.test_only {
             let submission =
                 Submission { job, components, script: Vec::new(), environment: Vec::new(), client: wishes };
             return Ok(submission.carry_out(client, cluster, reporter));
         }
-        let x11 = X11Forwarding::plan(&drafts, self.site).map_err(refuse)?;
+        let x11 = X11Forwarding::plan(&drafts, srun.site).map_err(refuse)?;
         block_on(async {
-            let mut signals = self.signals()?;
+            let mut signals = srun.signals()?;
             let first =
                 obtain(client, job, components, &wishes, &mut signals, reporter).await.map_err(|denied| denied.0)?;
             let jobs = het::own_components(client, &first, reporter).await?;
-            x11.start(&self.reach, &jobs, reporter).await?;
+            x11.start(&srun.reach, &jobs, reporter).await?;
             for step in &mut steps {
                 het::name_options(&drafts, &mut step.environment);
                 het::name_each(&jobs, &mut step.environment, |job, own| job.name(cluster, own));
             }
             let steps = jobs.iter().zip(steps).map(|(job, step)| (job, step.sized_by(job))).collect();
-            let (code, wait_status) = self.launch(&drafts[0], steps, &mut signals).await;
+            let (code, wait_status) = srun.launch(&drafts[0], steps, &mut signals).await;
             for job in &jobs {
                 give_back(client, job.sluid, wait_status).await;
             }

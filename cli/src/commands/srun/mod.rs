@@ -10,6 +10,7 @@
 
 mod background;
 mod broadcast;
+mod cluster;
 mod collectives;
 mod console;
 mod ending;
@@ -37,7 +38,9 @@ use muster_fields::request::SRUN;
 use muster_proto::durable::JobKind;
 
 use crate::connect::{Here, Reach, Reporter, Site, Variables, block_on};
-use crate::request::{ClientSide, Command, Draft, Granted, Signals, X11Forwarding, filter, give_back, obtain, report};
+use crate::request::{
+    ClientSide, Command, Draft, Granted, Signals, X11Forwarding, allocation_request, filter, give_back, obtain, report,
+};
 use prepare::{Inside, StepDraft};
 
 /// Runs the command with the words after its name.
@@ -67,7 +70,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
     let parsed = components.remove(0);
     let mine = Variables::of_this_process();
     let inside = Inside::of(&parsed, &mine);
-    let draft = match prepare::draft(&parsed, &mine, &inside) {
+    let mut draft = match prepare::draft(&parsed, &mine, &inside) {
         Ok(draft) => draft,
         Err(bad) => return report(&bad, reporter),
     };
@@ -86,6 +89,10 @@ pub(crate) fn run(words: &[String]) -> u8 {
         return 1;
     }
     let here = Here::look(&[vec!["srun".to_owned()], words.to_vec()].concat());
+    let site = match choose_site(&site, &parsed, &mut draft, &inside, &mine, &here, reporter) {
+        Ok(chosen) => chosen.unwrap_or(site),
+        Err(code) => return code,
+    };
     match inside.reach(&site, reporter) {
         Ok(reach) if draft.client.test_only && matches!(inside, Inside::Nothing) => {
             match StepDraft::of(&draft, &parsed.operands, &here, &site, &inside) {
@@ -96,6 +103,29 @@ pub(crate) fn run(words: &[String]) -> u8 {
         Ok(reach) => block_on(launch(&site, &reach, draft, &parsed.operands, &inside, &here, reporter)),
         Err(code) => code,
     }
+}
+
+/// `None`: the cluster of this host.
+fn choose_site(
+    site: &Site,
+    parsed: &muster_dialect::options::Parsed,
+    draft: &mut Draft,
+    inside: &Inside,
+    mine: &Variables,
+    here: &Here,
+    reporter: Reporter,
+) -> Result<Option<Site>, u8> {
+    if let Inside::Job { id, .. } = inside {
+        return cluster::of_job(site, id, parsed, mine, reporter);
+    }
+    let mut wishes = draft.client.clone();
+    let request = || match draft.clone().into_job(here, site, job_command(&parsed.operands)) {
+        Ok(job) => Ok(allocation_request(&job, &[])),
+        Err(bad) => Err(report(&bad, reporter)),
+    };
+    let chosen = cluster::of_new_job(site, &mut wishes, request, reporter)?;
+    draft.client = wishes;
+    Ok(chosen)
 }
 
 async fn launch(

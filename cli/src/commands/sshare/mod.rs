@@ -2,13 +2,12 @@
 
 mod query;
 
-use muster_dialect::options::Parsed;
 use muster_dialect::options::tables::SSHARE;
 use muster_fields::json;
 use muster_fields::records::{SHARES, Share};
 use muster_fields::text::Durations;
 
-use crate::connect::{Reach, Reporter, Site, Variables, block_on, to_stdout};
+use crate::connect::{BlockTitles, Clusters, Reach, Reporter, Variables, block_on, to_stdout};
 use crate::listing::Options;
 use crate::request::command_line;
 use query::ShareQuery;
@@ -33,25 +32,14 @@ pub(crate) fn run(words: &[String]) -> u8 {
     if reporter.verbosity > 0 {
         query.explain(reporter);
     }
-    let reach = Site::read().and_then(|site| {
-        let is_known = check_cluster(&site, &parsed, reporter);
-        if is_known { site.reach(reporter).map(Some) } else { Ok(None) }
-    });
-    match reach {
-        Ok(Some(reach)) => block_on(ask(&reach, &query, options, reporter)),
-        Ok(None) => 1,
-        Err(error) => error.report(reporter),
+    // As in Slurm, sshare ignores `SLURM_CLUSTERS`, and has titles even with `--noheader`.
+    let names = parsed.last("clusters").flatten();
+    let titles = if names.is_some() && query.notation.is_none() { BlockTitles::Names } else { BlockTitles::None };
+    match Clusters::open(names, reporter) {
+        Ok(clusters) => clusters
+            .exit_code(block_on(clusters.each(titles, async |reach| ask(reach, &query, options, reporter).await))),
+        Err(code) => code,
     }
-}
-
-/// `-M`: prints the name of this cluster, or that there is no other.
-fn check_cluster(site: &Site, parsed: &Parsed, reporter: Reporter) -> bool {
-    let Some(names) = parsed.last("clusters").flatten() else { return true };
-    if site.is_meant(names) {
-        return to_stdout(&format!("CLUSTER: {}\n", site.config.cluster_name));
-    }
-    site.report_unknown_cluster(names, reporter);
-    false
 }
 
 async fn ask(reach: &Reach, query: &ShareQuery, options: Options<'_>, reporter: Reporter) -> u8 {

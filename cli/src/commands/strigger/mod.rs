@@ -7,7 +7,7 @@ use muster_dialect::options::tables::STRIGGER;
 use muster_proto::durable::{ClearTriggers, SetTrigger};
 use muster_proto::wire::{ListTriggers, reply, request};
 
-use crate::connect::{Refusal, block_on, open, to_stdout, unexpected};
+use crate::connect::{Clusters, Refusal, block_on, to_stdout, unexpected};
 use crate::request::command_line;
 use query::{Mode, Query};
 
@@ -20,7 +20,7 @@ fn carry_out(words: &[String]) -> Result<u8, u8> {
     let (parsed, reporter) = command_line::read(&STRIGGER, words)?;
     let query = Query::read(&parsed).inspect_err(|why| reporter.error(why)).map_err(|_| 1_u8)?;
     reporter.verbose(&query.to_string());
-    let (_, reach) = open(reporter)?;
+    let (_, reach) = Clusters::open_one(parsed.last("clusters").flatten(), reporter)?;
     let (function, body) = request_of(&query);
     let why = match block_on(reach.client.call(body)) {
         Ok(reply::Body::Triggers(all)) => {

@@ -50,7 +50,7 @@ pub(crate) async fn obtain(
     let submitted = match submit(client, job, components).await {
         Ok(submitted) => submitted,
         Err(error) => {
-            let refusal = Refusal::of(&error, "whether the job was submitted").about_partition(&partitions);
+            let refusal = Refusal::of(&error, &wishes.unknown_submit()).about_partition(&partitions);
             return Err(Denied(refusal.report(reporter, &submission_failed(reporter.program, &refusal.text))));
         }
     };

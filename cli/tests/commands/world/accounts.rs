@@ -24,6 +24,7 @@ User - 'carol':DefaultAccount='optics':Coordinator='optics'
 
 pub(crate) fn accounting() -> AccountingList {
     AccountingList {
+        has_other_clusters: false,
         resources: vec![ResourceRow {
             name: "matlab".into(),
             server: "flex".into(),
@@ -108,7 +109,7 @@ fn fast() -> QosRow {
 /// What the tests' changes would do.
 pub(crate) fn plan(change: &ChangeAccounting) -> AccountingPlan {
     let effects = change.changes.iter().filter_map(|it| it.change.as_ref()).flat_map(effects).collect();
-    AccountingPlan { effects }
+    AccountingPlan { effects, has_other_clusters: false }
 }
 
 fn effects(change: &Change) -> Vec<AccountingEffect> {

@@ -8,7 +8,7 @@ pub const SACCT: Table = Table {
     options: &[
         Opt::short('A', "accounts", Required).about("names", "only jobs of these accounts"),
         Opt::long("array", No).about("", "a line for each waiting task of an array"),
-        Opt::short('L', "allclusters", No).about("", "jobs of all clusters").met("there is one cluster"),
+        Opt::short('L', "allclusters", No).about("", "jobs of all clusters"),
         Opt::short('X', "allocations", No).about("", "jobs without their steps"),
         Opt::short('a', "allusers", No).about("", "jobs of all users"),
         Opt::short('x', "associations", Required).about("ids", "only jobs of these associations"),

@@ -6,7 +6,7 @@ use super::super::{Opt, Table};
 pub const SREPORT: Table = Table {
     command: "sreport",
     options: &[
-        Opt::short('a', "all_clusters", No).about("", "all clusters").met("there is one cluster"),
+        Opt::short('a', "all_clusters", No).about("", "all clusters"),
         Opt::short('M', "cluster", Required).about("names", "usage of these clusters"),
         Opt::long("federation", No).about("", "show the whole federation").met("there are no federations"),
         Opt::short('h', "help", No).about("", "show this text"),

@@ -14,9 +14,7 @@ pub const STRIGGER: Table = Table {
             .about("", "a burst buffer fails")
             .refused("the job's reason and the log have the failure"),
         Opt::long("clear", No).about("", "remove triggers"),
-        Opt::short('M', "clusters", Required)
-            .about("names", "send the request to these clusters")
-            .refused("there are no federations"),
+        Opt::short('M', "clusters", Required).about("names", "send the request to these clusters"),
         Opt::short('d', "down", No).about("", "a node goes DOWN"),
         Opt::short('D', "drained", No).about("", "a node becomes drained"),
         Opt::long("draining", No).about("", "a node with jobs begins to drain"),

@@ -6,7 +6,7 @@ use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsE
 use std::path::{Path, PathBuf};
 
 use super::super::links::{self, failure_at};
-use super::configuration::slurm_conf;
+use super::configuration::{DevCluster, first_free_port, slurm_conf};
 use super::options::Options;
 
 /// The path of a Unix socket has 107 bytes at most, and munged's is `run/munge.sock` in this folder.
@@ -39,27 +39,38 @@ impl Folder {
         &self.path
     }
 
-    /// Writes what the daemons need, and the links to this program.
-    pub(super) fn fill(&self, options: &Options) -> Result<(), String> {
-        for name in ["log", "bin", "run", "spool", "state"] {
-            DirBuilder::new().mode(0o755).create(self.path.join(name)).map_err(failure_at(&self.path))?;
-        }
-        self.write("munge.key", &rand::random::<[u8; 128]>())?;
-        self.write("slurm.conf", slurm_conf(options, &self.path)?.as_bytes())?;
+    /// Writes the munge key, and the links to this program.
+    pub(super) fn fill(&self) -> Result<(), String> {
+        write(&self.path.join("munge.key"), &rand::random::<[u8; 128]>())?;
         let bin = self.path.join("bin");
+        make_folder(&bin)?;
         symlink(links::own_program()?, bin.join("muster")).map_err(failure_at(&bin))?;
         links::create(&bin)
+    }
+
+    /// Writes what the daemons of a cluster need into `below`, with ports that are free now.
+    pub(super) fn add_cluster(&self, name: &'static str, below: &str, options: &Options) -> Result<DevCluster, String> {
+        let folder: PathBuf = self.path.join(below).components().collect();
+        for part in ["log", "run", "spool", "state"] {
+            make_folder(&folder.join(part))?;
+        }
+        let cluster = DevCluster { name, folder, port: first_free_port(options)? };
+        write(&cluster.folder.join("slurm.conf"), slurm_conf(options, &cluster, &self.path).as_bytes())?;
+        Ok(cluster)
     }
 
     pub(super) fn remove_if_temporary(self) -> Result<(), String> {
         if self.is_temporary { fs::remove_dir_all(&self.path).map_err(failure_at(&self.path)) } else { Ok(()) }
     }
+}
 
-    fn write(&self, name: &str, content: &[u8]) -> Result<(), String> {
-        let path = self.path.join(name);
-        let file = File::options().write(true).create_new(true).mode(0o600).open(&path);
-        file.and_then(|mut file| file.write_all(content)).map_err(failure_at(&path))
-    }
+fn make_folder(path: &Path) -> Result<(), String> {
+    DirBuilder::new().recursive(true).mode(0o755).create(path).map_err(failure_at(path))
+}
+
+fn write(path: &Path, content: &[u8]) -> Result<(), String> {
+    let file = File::options().write(true).create_new(true).mode(0o600).open(path);
+    file.and_then(|mut file| file.write_all(content)).map_err(failure_at(path))
 }
 
 fn check_path(path: &str) -> Result<(), String> {

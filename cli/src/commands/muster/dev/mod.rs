@@ -48,9 +48,9 @@ async fn serve(
     stop: impl Future<Output = ()>,
 ) -> Result<(), String> {
     tokio::pin!(stop);
-    folder.fill(options)?;
+    folder.fill()?;
     tokio::select! {
-        started = timeout(START_TIMEOUT, start::start(options, processes)) => {
+        started = timeout(START_TIMEOUT, start::start(options, folder, processes)) => {
             started.map_err(|_| format!("the cluster did not start within {} s", START_TIMEOUT.as_secs()))??;
         }
         () = &mut stop => return Ok(()),
@@ -71,8 +71,8 @@ async fn serve(
 }
 
 async fn cancel_jobs(processes: &mut Processes) -> Result<(), String> {
-    processes.run(&["scancel", "--me"]).await?;
-    processes.wait_for(&["squeue", "-h"], str::is_empty).await
+    processes.run(&["scancel", "-M", "all", "--me"]).await?;
+    processes.wait_for(&["squeue", "-M", "all", "-h"], str::is_empty).await
 }
 
 /// Catches the signals from now on. The future is ready when the first one has arrived.

@@ -10,6 +10,7 @@ pub(in super::super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("dev",
         valued("dir", "DIR", "keep configuration, state and logs in this new or empty folder"),
         valued("controllers", "N", "the number of controllers: 1, 3 or 5 (default: 1)"),
         valued("nodes", "N", "the number of nodes: 1 to 64 (default: 2). Each claims 8 CPUs and 16000 MB"),
+        valued("clusters", "N", "1 or 2 (default: 1). The second cluster is called dev2, for trying -M"),
     ])
     .details(
         "\
@@ -25,6 +26,7 @@ pub(super) struct Options {
     pub(super) folder: Option<PathBuf>,
     pub(super) controllers: u8,
     pub(super) nodes: u16,
+    pub(super) has_second_cluster: bool,
 }
 
 impl Options {
@@ -34,7 +36,13 @@ impl Options {
         if arguments.value("dir") == Some("") {
             return Err("--dir needs a value".to_owned());
         }
+        let has_second_cluster = match arguments.value("clusters") {
+            None | Some("1") => false,
+            Some("2") => true,
+            Some(_) => return Err("--clusters is 1 or 2".to_owned()),
+        };
         Ok(Self {
+            has_second_cluster,
             folder: arguments.value("dir").map(PathBuf::from),
             controllers: controllers.filter(|count| matches!(count, 1 | 3 | 5)).ok_or("--controllers is 1, 3 or 5")?,
             nodes: nodes

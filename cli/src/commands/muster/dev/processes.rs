@@ -30,9 +30,12 @@ pub(super) struct Programs {
     noded: PathBuf,
 }
 
-/// Everything that runs for one cluster.
+/// Everything that runs for `muster dev`.
 pub(super) struct Processes {
     programs: Programs,
+    /// It has `bin`, and the files of munged.
+    root: PathBuf,
+    /// That of the cluster for which daemons and commands are started now.
     folder: PathBuf,
     /// One task for each daemon. It ends with the daemon, and returns a message about that.
     daemons: JoinSet<String>,
@@ -54,7 +57,18 @@ impl Processes {
     /// Makes this process a subreaper: job steps survive their node daemon, and then become its children.
     pub(super) fn new(programs: Programs, folder: &Path) -> Result<Self, String> {
         set_child_subreaper(true).map_err(|error| format!("cannot become a subreaper: {}", error.desc()))?;
-        Ok(Self { programs, folder: folder.to_owned(), daemons: JoinSet::new(), inherited: children() })
+        Ok(Self {
+            programs,
+            root: folder.to_owned(),
+            folder: folder.to_owned(),
+            daemons: JoinSet::new(),
+            inherited: children(),
+        })
+    }
+
+    /// The next daemons and commands are for the cluster in this folder.
+    pub(super) fn turn_to(&mut self, folder: &Path) {
+        folder.clone_into(&mut self.folder);
     }
 
     /// Returns when munged listens.
@@ -85,7 +99,7 @@ impl Processes {
 
     /// Runs `muster WORDS` on the cluster, and returns its output.
     pub(super) async fn run(&mut self, words: &[&str]) -> Result<String, String> {
-        let program = self.folder.join("bin/muster");
+        let program = self.root.join("bin/muster");
         let output = self.command(&program).args(words).output();
         let output = self.unless_a_daemon_ends(output).await?.map_err(failure_at(&program))?;
         let (stdout, stderr) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));

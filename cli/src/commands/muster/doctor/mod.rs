@@ -2,6 +2,7 @@
 //!
 //! Every wait has a limit, so dead and busy hosts cannot hold the command up.
 
+mod clusters;
 mod names;
 mod test_jobs;
 
@@ -30,7 +31,7 @@ pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("doctor", run)
         JSON,
     ])
     .details(
-        "Checks munge, controllers, clocks, disks, duties, names, certificates, versions, nodes, devices and fencing.",
+        "Checks munge, controllers, clocks, disks, duties, names, certificates, versions, nodes, devices, fencing\nand the site's other clusters.",
     )];
 
 const WAIT_S: u64 = 60;
@@ -72,7 +73,22 @@ fn with_findings(arguments: &Arguments<'_>, report: impl FnOnce(Findings) -> u8)
         (false, Some(_)) => return told(&format!("--wait takes a number from 1 to {}", u16::MAX)),
         (true, Some(_)) => return told("--no-jobs excludes --wait"),
     };
-    with_site(|site, reach| report(block_on(examine(site, reach, wait_s.map(Duration::from_secs)))))
+    with_site(|site, reach| {
+        let mut findings = block_on(examine(site, reach, wait_s.map(Duration::from_secs)));
+        // The first findings say enough about a cluster that cannot be asked for its list.
+        let listed = match site.listed_on_host() {
+            Ok(none) if none.is_empty() && !findings.has_failed() => site.listed_in_force(super::REPORTER),
+            listed => listed,
+        };
+        match listed {
+            Ok(listed) => {
+                let others: Vec<Site> = listed.iter().map(|it| site.of_listed(it)).collect();
+                block_on(clusters::check(&mut findings, site, reach, &others));
+            }
+            Err(why) => findings.add(Check::Clusters, Level::Warning, "this host", &why, "run \"muster cluster list\""),
+        }
+        report(findings)
+    })
 }
 
 async fn examine(site: &Site, reach: &Reach, wait: Option<Duration>) -> Findings {

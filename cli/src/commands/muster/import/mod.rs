@@ -67,6 +67,16 @@ fn import(
     if site.config.accounting_storage != AccountingStorage::Slurmdbd {
         return Err("this cluster keeps no accounts: set AccountingStorageType=accounting_storage/slurmdbd".to_owned());
     }
+    if site
+        .all_clusters(super::REPORTER)?
+        .iter()
+        .any(|it| it.is_other() && it.name().eq_ignore_ascii_case(source.cluster()))
+    {
+        return Err(format!(
+            "these are the records of {}, which is another cluster of this site: use --cluster",
+            source.cluster()
+        ));
+    }
     let target = Target { reach, dry_run: options.dry_run };
     let imported_until_s = target.imported_until_s()?;
     let partitions = target.partitions()?;

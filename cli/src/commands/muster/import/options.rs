@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use muster_dialect::conf::clusters::is_valid_name;
 use muster_dialect::date;
 
 use super::super::command_line::{Arguments, Subcommand, flag, valued};
@@ -13,6 +14,11 @@ pub(in super::super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("impor
     .options(&[
         valued("via", "PREFIX", "put this before Slurm's commands, for example \"ssh root@old\""),
         valued("bin", "DIR", "the folder that has Slurm's commands, on the host where they run"),
+        valued(
+            "cluster",
+            "NAME",
+            "the cluster to read, if slurmdbd has several (default: that of the host where the commands run)",
+        ),
         valued("export", "DIR", "write what the commands print into a new folder. This needs no Muster cluster"),
         valued("from", "DIR", "import from a folder that --export has written"),
         valued(
@@ -36,6 +42,7 @@ const HINT: &str = ". Try \"muster import --help\"";
 pub(super) struct ImportOptions {
     pub(super) via: Vec<String>,
     pub(super) bin: Option<PathBuf>,
+    pub(super) cluster: Option<String>,
     pub(super) export: Option<PathBuf>,
     pub(super) from: Option<PathBuf>,
     pub(super) since_s: Option<u64>,
@@ -48,6 +55,7 @@ impl ImportOptions {
         let options = Self {
             via: arguments.value("via").map(split_line).unwrap_or_default(),
             bin: arguments.value("bin").map(PathBuf::from),
+            cluster: arguments.value("cluster").map(str::to_ascii_lowercase),
             export: arguments.value("export").map(PathBuf::from),
             from: arguments.value("from").map(PathBuf::from),
             since_s: arguments.value("since").map(time_s).transpose()?,
@@ -64,6 +72,10 @@ impl ImportOptions {
             None if !has_commands => {
                 "say where Slurm's commands are, with --via or --bin. Those in PATH may be Muster's"
             }
+            _ if self.cluster.as_deref().is_some_and(|name| !is_valid_name(name)) => {
+                "--cluster takes the name of one cluster"
+            }
+            Some(_) if self.cluster.is_some() => "--from excludes --cluster: an export has one cluster",
             Some(_) if has_commands || self.export.is_some() || self.since_s.is_some() => {
                 "--from excludes --via, --bin, --export and --since"
             }

@@ -11,8 +11,9 @@ use super::query::Query;
 use super::windows::{self, Reading};
 use crate::connect::now_ms;
 
-/// Times as seconds since the epoch, whatever the time zone is. Array tasks in full length.
-const ENVIRONMENT: [&str; 5] = ["env", "LC_ALL=C", "TZ=UTC0", "SLURM_TIME_FORMAT=%s", "SLURM_BITSTR_LEN=0"];
+/// Times as seconds since the epoch, whatever the time zone is. Array tasks in full length. All commands mean the same cluster.
+const ENVIRONMENT: [&str; 7] =
+    ["env", "-u", "SLURM_CLUSTERS", "LC_ALL=C", "TZ=UTC0", "SLURM_TIME_FORMAT=%s", "SLURM_BITSTR_LEN=0"];
 /// For some seconds after a short job has ended, slurmdbd may have only a part of its record.
 const SETTLE_S: u64 = 30;
 /// 2008-01-01: slurmdbd did not exist before.
@@ -34,7 +35,12 @@ pub(super) struct Source {
 }
 
 enum Place {
-    Commands { via: Vec<String>, bin: PathBuf },
+    /// `cluster`: `None` means that of the host where they run.
+    Commands {
+        via: Vec<String>,
+        bin: PathBuf,
+        cluster: Option<String>,
+    },
     Folder(PathBuf),
 }
 
@@ -44,7 +50,10 @@ impl Source {
             Some(folder) => (Place::Folder(folder.clone()), exported_until_s(folder)?),
             None => {
                 let (via, bin) = (options.via.clone(), options.bin.clone().unwrap_or_default());
-                (Place::Commands { via, bin }, (now_ms() / 1_000).saturating_sub(SETTLE_S))
+                (
+                    Place::Commands { via, bin, cluster: options.cluster.clone() },
+                    (now_ms() / 1_000).saturating_sub(SETTLE_S),
+                )
             }
         };
         let mut source = Self { place, cluster: String::new(), has_comments: false, next_job_id: 0, until_s };
@@ -63,6 +72,10 @@ impl Source {
             Place::Folder(folder) => folder.join(Query::Comments.file()).exists(),
         };
         Ok(source)
+    }
+
+    pub(super) fn cluster(&self) -> &str {
+        &self.cluster
     }
 
     pub(super) fn is_folder(&self) -> bool {
@@ -112,8 +125,8 @@ impl Source {
         words: &[String],
         take: impl FnOnce(&mut dyn BufRead) -> Result<T, String>,
     ) -> Result<T, String> {
-        let (via, bin) = match &self.place {
-            Place::Commands { via, bin } => (via, bin),
+        let (via, bin, cluster) = match &self.place {
+            Place::Commands { via, bin, cluster } => (via, bin, cluster),
             Place::Folder(folder) => {
                 let opened = File::open(folder.join(file));
                 return take(&mut BufReader::new(opened.map_err(|why| format!("{}/{file}: {why}", folder.display()))?));
@@ -121,6 +134,10 @@ impl Source {
         };
         let mut line: Vec<String> = via.iter().cloned().chain(ENVIRONMENT.map(str::to_owned)).collect();
         line.push(bin.join(&words[0]).to_string_lossy().into_owned());
+        // The words for sacctmgr name the cluster themselves.
+        if let Some(cluster) = cluster.as_ref().filter(|_| words[0] != "sacctmgr") {
+            line.push(format!("--clusters={cluster}"));
+        }
         let mut command = Command::new(&line[0]);
         command.args(&line[1..]).args(&words[1..]).stdin(Stdio::null()).stdout(Stdio::piped());
         let mut child = command.spawn().map_err(|why| format!("{}: {why}", line[0]))?;

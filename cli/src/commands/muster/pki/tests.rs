@@ -23,7 +23,7 @@ fn site(dir: &Path) -> Site {
          slurmd_cert_key_file={dir}/node/%n_cert_key.pem\nNodeName=n[1-2]\nPartitionName=p Nodes=ALL Default=YES\n"
     );
     let files = vec![("/etc/slurm/slurm.conf".to_owned(), text)];
-    Site { config: parse(&Stored(&files), "/etc/slurm/slurm.conf").config.unwrap(), files }
+    Site { config: parse(&Stored(&files), "/etc/slurm/slurm.conf").config.unwrap(), files, other: None }
 }
 
 fn pki(site: &Site, words: &str) -> Result<u8, String> {

@@ -5,7 +5,9 @@ use muster_fields::accounts::texts::{association, lines};
 use muster_fields::accounts::{Conditions, Directory, Key, select};
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::accounting_effect::Kind;
-use muster_proto::durable::{AccountingEffect, AssociationFilter, AssociationRow, ModifyAccounts, ModifyUsers};
+use muster_proto::durable::{
+    AccountingEffect, AddAccounts, AssociationFilter, AssociationRow, ModifyAccounts, ModifyUsers,
+};
 
 use super::super::parse;
 use super::super::parse::account::CONDITIONS;
@@ -23,10 +25,8 @@ const OF_ASSOCIATIONS: [Key; 6] = [Key::Clusters, Key::Parents, Key::Users, Key:
 
 pub(in super::super) fn add(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let change = parse::account::add(words, session.cluster())?;
-    let plan = session.plan(
-        vec![Change::AddAccounts(change.clone())],
-        " error: Only admins/operators/coordinators can add accounts",
-    )?;
+    let plan = session
+        .plan(as_defined_elsewhere(session, &change), " error: Only admins/operators/coordinators can add accounts")?;
     match plan.effects.names(Kind::Account) {
         added if added.is_empty() => {
             let cluster = &session.site.config.cluster_name;
@@ -35,6 +35,24 @@ pub(in super::super) fn add(session: &Session, words: &[Word]) -> Result<(), Sto
         }
         added => plan.commit(&added_text(&added, &change, &session.site.config.cluster_name)),
     }
+}
+
+/// An account that another cluster has already keeps its description and its organization.
+fn as_defined_elsewhere(session: &Session, change: &AddAccounts) -> Vec<Change> {
+    let mut new = AddAccounts { names: Vec::new(), ..change.clone() };
+    let mut changes = Vec::new();
+    for name in &change.names {
+        match session.elsewhere().find_map(|directory| directory.accounts.get(name)) {
+            Some(row) => changes.push(AddAccounts {
+                names: vec![name.clone()],
+                description: Some(row.description.clone()),
+                organization: Some(row.organization.clone()),
+                ..change.clone()
+            }),
+            None => new.names.push(name.clone()),
+        }
+    }
+    changes.into_iter().chain([new]).filter(|it| !it.names.is_empty()).map(Change::AddAccounts).collect()
 }
 
 pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Result<(), Stop> {

@@ -19,7 +19,7 @@ pub(in super::super) fn add(session: &Session, words: &[Word]) -> Result<(), Sto
     if change.users.is_empty() {
         return Err(Stop::error(" You need to specify a user list here."));
     }
-    check(&session.directory()?, &change)?;
+    let change = known_here(session, change)?;
     let text = format!(
         " Adding Coordinator User(s)\n{} To Account(s) and all sub-accounts\n{}",
         lines(&change.users),
@@ -35,7 +35,7 @@ pub(in super::super) fn delete(session: &Session, words: &[Word]) -> Result<(), 
     if change.accounts.is_empty() && change.users.is_empty() {
         return Err(Stop::error(" You need to specify a user list or account list here."));
     }
-    check(&session.directory()?, &change)?;
+    let change = known_here(session, change)?;
     let mut text = match (change.users.is_empty(), change.accounts.is_empty()) {
         (true, _) => format!(" Removing all users from Accounts\n{}", lines(&change.accounts)),
         (false, true) => format!(" Removing Coordinators with user name\n{} From all accounts\n", lines(&change.users)),
@@ -55,13 +55,27 @@ pub(in super::super) fn delete(session: &Session, words: &[Word]) -> Result<(), 
     plan.commit(&text)
 }
 
-fn check(directory: &Directory, change: &Coordinators) -> Result<(), Stop> {
+/// The change without the accounts and users that only other clusters have. A name that no cluster has is an error.
+fn known_here(session: &Session, change: Coordinators) -> Result<Coordinators, Stop> {
+    let directory = session.directory()?;
     // With `PrivateData`, the caller may not see which accounts and users there are.
     if !directory.accounts.contains_key(ROOT) || !directory.users.contains_key(ROOT) {
-        return Ok(());
+        return Ok(change);
     }
-    let accounts = change.accounts.iter().filter(|name| !directory.accounts.contains_key(*name));
-    let users = change.users.iter().filter(|name| !directory.users.contains_key(*name));
+    check(&session.elsewhere().chain([&directory]).collect::<Vec<_>>(), &change)?;
+    let mut here = change.clone();
+    here.accounts.retain(|name| directory.accounts.contains_key(name));
+    here.users.retain(|name| directory.users.contains_key(name));
+    // An empty list would mean all.
+    if here.accounts.is_empty() != change.accounts.is_empty() || here.users.is_empty() != change.users.is_empty() {
+        return Err(Stop::told(" No cluster has both the account and the user."));
+    }
+    Ok(here)
+}
+
+fn check(all: &[&Directory], change: &Coordinators) -> Result<(), Stop> {
+    let accounts = change.accounts.iter().filter(|name| !all.iter().any(|it| it.accounts.contains_key(*name)));
+    let users = change.users.iter().filter(|name| !all.iter().any(|it| it.users.contains_key(*name)));
     let accounts = accounts.map(|name| format!(" You specified a non-existent account '{name}'."));
     let users = users.map(|name| format!(" You specified a non-existent user '{name}'."));
     let missing: Vec<String> = accounts.chain(users).collect();

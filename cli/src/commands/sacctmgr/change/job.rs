@@ -14,7 +14,7 @@ use super::super::parse::statement::Statement;
 use super::super::parse::word::Word;
 use super::super::session::Session;
 use super::super::stop::Stop;
-use crate::connect::{block_on, local, now_ms, to_stdout};
+use crate::connect::{block_on, local, now_ms};
 
 const CONDITIONS: &[Known] = &[
     (Key::Clusters, "clusters", 1),
@@ -49,7 +49,7 @@ pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Resu
     let changes: Vec<Change> = jobs.chunks(PART_JOBS).map(change).collect();
     changes.iter().try_for_each(|change| session.plan(vec![change.clone()], "").map(drop))?;
     let line = |job: &Job| format!("  {} submitted at {}\n", job.row.job_id, local(job.row.submit_ms));
-    if !to_stdout(&format!(" Modified jobs...\n{}", jobs.iter().map(line).collect::<String>())) {
+    if !session.show(&format!(" Modified jobs...\n{}", jobs.iter().map(line).collect::<String>())) {
         return Err(Stop::quiet(1));
     }
     session.commit_parts(&changes, 1)

@@ -135,6 +135,7 @@ pub(in super::super) fn delete(session: &Session, words: &[Word]) -> Result<(), 
     let cluster = &session.site.config.cluster_name;
     let associations: String = plan.effects.of(Kind::Association).map(|it| association::deleted(cluster, it)).collect();
     let mut text = format!(" Deleting user associations...\n{associations}");
+    users.retain(|name| !session.elsewhere().any(|directory| directory.users.contains_key(name)));
     if !users.is_empty() {
         text += &format!(" Deleting users (No Associations)...\n{}", lines(&users));
     }

@@ -20,8 +20,7 @@ pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
         conditions.add(Key::WithAssociations, Vec::new());
     }
     confirm_conditions(session, &conditions, &[Key::Clusters, Key::Parents, Key::Users, Key::Partitions, Key::Qos])?;
-    let directory = session.directory_for(&conditions)?;
-    let lines = lines::accounts(&directory, &conditions);
+    let lines = super::gathered::by_name(session, &conditions, lines::accounts)?;
     if let Some(notation) = session.notation {
         return session.print_data(notation, |out| json::accounts(out, &lines));
     }

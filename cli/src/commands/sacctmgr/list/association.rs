@@ -3,6 +3,7 @@
 use muster_fields::accounts::{Key, lines};
 use muster_fields::json;
 
+use super::super::clusters::Usual;
 use super::super::parse::conditions::{Known, read_conditions};
 use super::super::parse::word::Word;
 use super::super::session::Session;
@@ -29,8 +30,9 @@ pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
     if let Some(id) = conditions.of(Key::Ids).iter().find(|id| id.parse::<u32>().is_err()) {
         return Err(Stop::error(format!("sacctmgr: error: Invalid value for AssocId ({id})")));
     }
-    let directory = session.directory_for(&conditions)?;
-    let lines = lines::associations(&directory, &conditions);
+    let lines = session.gather(conditions.of(Key::Clusters), Usual::All, |one| {
+        Ok(lines::associations(&one.directory_for(&conditions)?, &conditions))
+    })?;
     let format = if conditions.has(Key::WithoutLimits) { FORMAT_WITHOUT_LIMITS } else { FORMAT };
     if let Some(notation) = session.notation {
         return session.print_data(notation, |out| json::associations(out, &lines));

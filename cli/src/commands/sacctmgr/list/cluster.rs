@@ -1,9 +1,10 @@
-//! `list clusters`: the one that there is.
+//! `list clusters`.
 
 use muster_fields::accounts::{Key, site};
 use muster_fields::json;
 use muster_proto::durable::ClusterEvent;
 
+use super::super::clusters::Usual;
 use super::super::parse::cluster::CONDITIONS;
 use super::super::parse::conditions::{Known, read_conditions};
 use super::super::parse::word::Word;
@@ -26,12 +27,17 @@ const FORMAT_OF_FEDERATION: &str = ",federation,id,features,fedstate";
 
 pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let conditions = read_conditions(words, &[CONDITIONS, OF_LIST].concat(), Key::Names)?;
-    let directory = session.directory()?;
-    let resources = resources(session)?;
-    let lines = site::clusters(&directory, &conditions, &session.site.config, &resources);
+    let found = session.gather(conditions.of(Key::Names), Usual::All, |one| {
+        let directory = one.directory()?;
+        let resources = resources(one)?;
+        let lines = site::clusters(&directory, &conditions, &one.site.config, &resources);
+        Ok(lines.into_iter().map(|line| (line, resources.tres.clone())).collect())
+    })?;
     if let Some(notation) = session.notation {
-        return session.print_data(notation, |out| json::clusters(out, &lines, &resources.tres));
+        let lines = found.iter().map(|(line, amounts): &(_, String)| (line, amounts.as_str()));
+        return session.print_data(notation, |out| json::several_clusters(out, lines));
     }
+    let lines: Vec<_> = found.into_iter().map(|(line, _)| line).collect();
     let limits = if conditions.has(Key::WithoutLimits) { "" } else { FORMAT_OF_LIMITS };
     let federation = if conditions.has(Key::WithFederation) { FORMAT_OF_FEDERATION } else { "" };
     print(session, &conditions, &format!("{FORMAT}{limits}{federation}"), &lines)

@@ -7,6 +7,7 @@ use muster_dialect::tres::sorted_by_name;
 use muster_fields::accounts::{Conditions, Key};
 use muster_proto::durable::{ClusterEvent, NodeEvent, RecordRow, Series, record_row::About};
 
+use super::super::clusters::Usual;
 use super::super::parse::conditions::{Known, read_conditions, uids};
 use super::super::parse::word::{Word, is_short_for};
 use super::super::session::Session;
@@ -37,9 +38,21 @@ type Cells = Vec<(&'static str, String)>;
 pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let conditions = read_conditions(words, CONDITIONS, Key::Types)?;
     let (series, filter) = (series(&conditions)?, EventFilter::read(&conditions)?);
-    let found = fetch(session, &conditions, &series, if conditions.has(Key::AllTime) { 0 } else { yesterday_ms()? })?;
-    let of_row = |row: &RecordRow| Some(line(session, filter.cells(row)?.into_iter().chain(times(row, found.now_ms))));
-    let lines: Vec<_> = found.records.iter().filter_map(of_row).collect();
+    let from_ms = if conditions.has(Key::AllTime) { 0 } else { yesterday_ms()? };
+    let (usual, names) = if conditions.has(Key::AllClusters) {
+        (Usual::All, &[][..])
+    } else {
+        (Usual::Own, conditions.of(Key::Clusters))
+    };
+    if usual == Usual::All {
+        // Its answer says whether there are other clusters.
+        session.directory()?;
+    }
+    let lines = session.gather(names, usual, |one| {
+        let found = fetch(one, &conditions, &series, from_ms)?;
+        let of_row = |row: &RecordRow| Some(line(one, filter.cells(row)?.into_iter().chain(times(row, found.now_ms))));
+        Ok(found.records.iter().filter_map(of_row).collect())
+    })?;
     print(session, &conditions, if series == [Series::ClusterEvents] { FORMAT_OF_CLUSTER } else { FORMAT }, &lines)
 }
 

@@ -5,6 +5,7 @@ mod association;
 mod cluster;
 mod configuration;
 mod event;
+mod gathered;
 mod other;
 mod qos;
 mod records;

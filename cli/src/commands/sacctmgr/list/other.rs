@@ -5,6 +5,7 @@ use muster_fields::records::AccountingLine;
 use muster_fields::{Value, json};
 use muster_proto::durable::AdminLevel;
 
+use super::super::clusters::Usual;
 use super::super::parse::conditions::{Known, read_conditions};
 use super::super::parse::word::Word;
 use super::super::session::Session;
@@ -30,9 +31,11 @@ pub(super) fn wckeys(session: &Session, words: &[Word]) -> Result<(), Stop> {
         (Key::Clusters, "clusters", 1),
     ];
     let conditions = read_conditions(words, KNOWN, Key::Names)?;
-    let directory = session.directory()?;
-    require_operator(session, &directory, "Your user doesn't have privilege to perform this action")?;
-    let lines = lines::wckeys(&directory, &conditions);
+    let lines = session.gather(conditions.of(Key::Clusters), Usual::All, |one| {
+        let directory = one.directory()?;
+        require_operator(one, &directory, "Your user doesn't have privilege to perform this action")?;
+        Ok(lines::wckeys(&directory, &conditions))
+    })?;
     match session.notation {
         Some(notation) => session.print_data(notation, |out| json::wckeys(out, &lines)),
         None => print(session, &conditions, "wckey,cluster,user", &lines),
@@ -42,13 +45,27 @@ pub(super) fn wckeys(session: &Session, words: &[Word]) -> Result<(), Stop> {
 /// Accounts without users, and users without an account or without a uid.
 pub(super) fn problems(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let conditions = read_conditions(words, &[(Key::Clusters, "clusters", 1)], Key::Names)?;
+    let mut seen = std::collections::BTreeSet::new();
+    let mut found = session.gather(conditions.of(Key::Clusters), Usual::All, problems_of)?;
+    // Several clusters may have the same user.
+    found.retain(|problem| seen.insert(problem.clone()));
+    let line = |(cluster, account, user, problem): Problem| {
+        let text = |text: String| Value::Text(text.into());
+        let cells = vec![("Account", text(account)), ("User", text(user)), ("Problem", text(problem.to_owned()))];
+        AccountingLine { cluster: cluster.into(), cells, ..AccountingLine::default() }
+    };
+    print(session, &conditions, "cluster,account,user,problem", &found.into_iter().map(line).collect::<Vec<_>>())
+}
+
+/// Cluster, account, user, and what is wrong.
+type Problem = (String, String, String, &'static str);
+
+fn problems_of(session: &Session) -> Result<Vec<Problem>, Stop> {
     let directory = session.directory()?;
     require_operator(session, &directory, "Access/permission denied")?;
     let line = |account: &str, user: &str, problem: &'static str| {
-        let text = |text: &str| Value::Text(text.to_owned().into());
-        let cells = vec![("Account", text(account)), ("User", text(user)), ("Problem", text(problem))];
-        let cluster = if user.is_empty() { directory.cluster.clone() } else { "".into() };
-        AccountingLine { cluster, cells, ..AccountingLine::default() }
+        let cluster = if user.is_empty() { &*directory.cluster } else { "" };
+        (cluster.to_owned(), account.to_owned(), user.to_owned(), problem)
     };
     let associations = directory.associations();
     let has_users = |account: &str| associations.iter().any(|it| it.row.account == account && !it.row.user.is_empty());
@@ -60,7 +77,7 @@ pub(super) fn problems(session: &Session, words: &[Word]) -> Result<(), Stop> {
         .map(|name| line(name, "", "Account has no users"))
         .chain(lonely.map(|user| line("", &user.name, "User has no Associations")))
         .chain(unknown.map(|user| line("", &user.name, "User does not have a uid")));
-    print(session, &conditions, "cluster,account,user,problem", &lines.collect::<Vec<_>>())
+    Ok(lines.collect())
 }
 
 /// The history is written by the same command that ends a job, so it has no job that ended elsewhere.

@@ -5,6 +5,7 @@ use muster_fields::records::ReservationRecord;
 use muster_proto::durable::Series;
 use muster_proto::wire::ReportUsage;
 
+use super::super::clusters::Usual;
 use super::super::parse::conditions::{Known, read_conditions};
 use super::super::parse::word::Word;
 use super::super::session::Session;
@@ -25,7 +26,15 @@ const FORMAT: &str = "cluster,name%15,tres%30,start,end,unusedwall";
 
 pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let conditions = read_conditions(words, CONDITIONS, Key::Names)?;
-    let found = fetch(session, &conditions, &[Series::Reservations], yesterday_ms()?)?;
+    let lines = session.gather(conditions.of(Key::Clusters), Usual::Own, |one| lines(one, &conditions))?;
+    print(session, &conditions, FORMAT, &lines)
+}
+
+fn lines(
+    session: &Session,
+    conditions: &muster_fields::accounts::Conditions,
+) -> Result<Vec<muster_fields::records::AccountingLine>, Stop> {
+    let found = fetch(session, conditions, &[Series::Reservations], yesterday_ms()?)?;
     let now_s = found.now_ms / 1_000;
     // From the hour in which the first one began.
     let start_s = found.records.first().map_or(now_s, |row| row.start_ms / 1_000).saturating_sub(3_600);
@@ -37,8 +46,7 @@ pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
             && it.is_on(conditions.of(Key::Nodes))
     };
     let all = ReservationRecord::all(found.records, &usage.totals);
-    let lines: Vec<_> = all.iter().filter(is_meant).map(|it| line(session, cells(it, now_s))).collect();
-    print(session, &conditions, FORMAT, &lines)
+    Ok(all.iter().filter(is_meant).map(|it| line(session, cells(it, now_s))).collect())
 }
 
 fn cells(record: &ReservationRecord, now_s: u64) -> Vec<(&'static str, String)> {

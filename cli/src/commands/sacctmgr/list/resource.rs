@@ -1,8 +1,12 @@
 //! `list resources`: licenses of servers.
 
+use std::collections::BTreeSet;
+
 use muster_fields::accounts::Key;
+use muster_fields::records::AccountingLine;
 use muster_proto::durable::ResourceRow;
 
+use super::super::clusters::Usual;
 use super::super::parse::resource::{conditions, is_meant};
 use super::super::parse::word::Word;
 use super::super::session::Session;
@@ -15,10 +19,26 @@ const FORMAT: &str = "name,server,type,count,lastconsumed,allocated,servertype";
 pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let conditions = conditions(words)?;
     let with_clusters = conditions.has(Key::WithClusters) || conditions.has(Key::Clusters);
-    let mut rows = session.directory()?.resources;
-    rows.retain(|row| is_meant(row, &conditions, session.cluster()) && (!with_clusters || row.allowed.is_some()));
-    rows.sort_by_key(|row| row.id);
-    let lines: Vec<_> = rows.into_iter().map(|row| line(session, cells(row))).collect();
+    // `Allocated` is the sum of all clusters.
+    let all = session.gather(&[], Usual::All, |one| {
+        let mut rows = one.directory()?.resources;
+        rows.sort_by_key(|row| row.id);
+        Ok(rows.into_iter().map(|row| (one.cluster().to_owned(), row)).collect())
+    })?;
+    let mut lines = Vec::new();
+    let mut licenses = BTreeSet::new();
+    for (_, first) in all.iter().filter(|(_, row)| licenses.insert((&row.name, &row.server))) {
+        let same = all.iter().filter(|(_, row)| row.name == first.name && row.server == first.server);
+        let allocated = same.clone().filter_map(|(_, row)| row.allowed).map(u64::from).sum();
+        let meant = same
+            .filter(|(cluster, row)| is_meant(row, &conditions, cluster) && (!with_clusters || row.allowed.is_some()));
+        for (cluster, row) in meant.take(if with_clusters { usize::MAX } else { 1 }) {
+            lines.push(AccountingLine {
+                cluster: cluster.as_str().into(),
+                ..line(session, cells(row.clone(), allocated))
+            });
+        }
+    }
     print(
         session,
         &conditions,
@@ -27,10 +47,10 @@ pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
     )
 }
 
-fn cells(row: ResourceRow) -> [(&'static str, String); 11] {
+fn cells(row: ResourceRow, allocated: u64) -> [(&'static str, String); 11] {
     let allowed = row.allowed.unwrap_or(0).to_string();
     [
-        ("Allocated", allowed.clone()),
+        ("Allocated", allocated.to_string()),
         ("Allowed", allowed),
         ("Count", row.count.to_string()),
         ("Descr", row.description),

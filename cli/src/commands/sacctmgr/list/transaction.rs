@@ -3,6 +3,7 @@
 use muster_fields::accounts::Key;
 use muster_proto::durable::{RecordRow, Series, Transaction, record_row::About};
 
+use super::super::clusters::Usual;
 use super::super::parse::conditions::{Known, read_conditions};
 use super::super::parse::word::Word;
 use super::super::session::Session;
@@ -28,7 +29,7 @@ pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
     if let Some(action) = conditions.of(Key::Actions).iter().find(|action| !is_action(action)) {
         return Err(Stop::error(format!("sacctmgr: error: You gave a bad action '{action}'.")));
     }
-    let of_row = |row: RecordRow| {
+    let of_row = |one: &Session, row: RecordRow| {
         let About::Transaction(Transaction { action, actor, target, info, account, user }) = row.about? else {
             return None;
         };
@@ -45,10 +46,12 @@ pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
             ("Account", account),
             ("User", user),
         ];
-        is_meant.then(|| line(session, cells))
+        is_meant.then(|| line(one, cells))
     };
-    let found = fetch(session, &conditions, &[Series::Transactions, Series::UserTransactions], 0)?;
-    let lines: Vec<_> = found.records.into_iter().filter_map(of_row).collect();
+    let lines = session.gather(conditions.of(Key::Clusters), Usual::Own, |one| {
+        let found = fetch(one, &conditions, &[Series::Transactions, Series::UserTransactions], 0)?;
+        Ok(found.records.into_iter().filter_map(|row| of_row(one, row)).collect())
+    })?;
     let more = if conditions.has(Key::WithAssociations) { ",user,account,cluster" } else { "" };
     print(session, &conditions, &format!("{FORMAT}{more}"), &lines)
 }

@@ -19,10 +19,9 @@ pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
         conditions.add(Key::WithAssociations, Vec::new());
     }
     confirm_conditions(session, &conditions, &[Key::Accounts, Key::Partitions, Key::Qos])?;
-    let directory = session.directory_for(&conditions)?;
-    let lines = lines::users(&directory, &conditions);
+    let lines = super::gathered::by_name(session, &conditions, lines::users)?;
     if let Some(notation) = session.notation {
-        return session.print_data(notation, |out| json::users(out, &lines, &directory.cluster));
+        return session.print_data(notation, |out| json::users(out, &lines, session.cluster()));
     }
     let wckey = if session.site.config.track_wckey { "defaultwckey," } else { "" };
     let mut format = format!("user,defaultaccount,{wckey}adminlevel");

@@ -33,10 +33,14 @@ pub(super) fn run(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let path = path.ok_or_else(|| Stop::error(" No filename given, specify one with file=''"))?;
     let text = muster_channel::read_text_file(&path, muster_channel::OddBytes::Anywhere)
         .map_err(|error| Stop::error(format!(" Unable to read \"{path}\": {}", os_error(&error))))?;
+    let lines = file::lines(&text)?;
+    let in_file = lines.iter().find(|line| matches!(line.title, file::Title::Cluster)).map(|line| &line.name);
+    let other = cluster.as_ref().or(in_file).map(|name| session.of_other(name)).transpose()?.flatten();
+    let session = other.as_ref().unwrap_or(session);
     let directory = session.directory()?;
     let before = if clean { emptied(&directory) } else { Vec::new() };
     let known = if clean { directory.without_accounts() } else { directory };
-    let plan = LoadPlan::of_lines(session, &known, file::lines(&text)?, cluster.as_deref())?;
+    let plan = LoadPlan::of_lines(session, &known, lines, cluster.as_deref())?;
     let text = plan.text(session);
     if !session.show(&text) {
         return Err(Stop::quiet(1));

@@ -36,12 +36,11 @@ pub(in super::super) fn modify(words: &[Word]) -> Result<AssociationSettings, St
     Ok(settings)
 }
 
-/// There is only one cluster.
+/// A command in one cluster names no other.
 pub(in super::super) fn check(names: &[String], own: &str) -> Result<(), Stop> {
-    match names.iter().find(|name| !name.eq_ignore_ascii_case(own)) {
-        Some(name) => Err(Stop::error(format!(
-            " This cluster '{name}' doesn't exist.\n        Contact your admin to add it to accounting."
-        ))),
-        None => Ok(()),
-    }
+    names.iter().find(|name| !name.eq_ignore_ascii_case(own)).map_or(Ok(()), |name| Err(unknown(name)))
+}
+
+pub(in super::super) fn unknown(name: &str) -> Stop {
+    Stop::error(format!(" This cluster '{name}' doesn't exist.\n        Contact your admin to add it to accounting."))
 }

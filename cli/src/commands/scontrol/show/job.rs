@@ -29,9 +29,10 @@ pub(super) fn run(control: &Control, id: Option<&str>) -> u8 {
         None if packed.is_empty() => Ok(control.print("No jobs in the system\n")),
         _ => {
             let mut failure = None;
+            let form = &control.form;
             let pages = |part: Range<usize>| -> Result<String, DecodeError> {
                 let mut reader = packed.reader(false);
-                part.map(|at| Ok(show_job(reader.get(at)?, &control.form))).collect()
+                part.map(|at| Ok(show_job(reader.get(at)?, form))).collect()
             };
             let is_printed = in_parts(packed.len(), pages, |parts| {
                 pieces_to_stdout(parts.map_while(|part| part.map_err(|why| failure = Some(why)).ok()))

@@ -1,0 +1,205 @@
+//! `clusters.conf`: the other clusters of a site, one on each line. It is read from its [extension](super::extensions).
+//!
+//! ```text
+//! ClusterName=beta Controllers=b1(10.0.1.1),b2(10.0.1.2),b3(10.0.1.3) Port=6817 Authority=MIIB… Web=https://beta.example.org
+//! ```
+
+use std::ops::RangeInclusive;
+
+use super::choices::ControlHost;
+use super::controllers::control_host;
+use super::diagnostics::{Findings, Severity};
+use super::extensions::CLUSTERS;
+use super::fields::Fields;
+use super::keys::{self, Key, Support};
+use super::lexer::{self, Line, Pair};
+use super::value::Kind::{self, Count, Text};
+
+/// A command asks all of them at once, each with a connection of its own.
+const CLUSTERS_MAX: usize = 64;
+/// The default of `SlurmctldPort`.
+pub const PORT_DEFAULT: u16 = 6817;
+
+const KEYS: &[Key] = &[
+    key("ClusterName", Text),
+    key("Controllers", Text),
+    key("Port", Count(u16::MAX as u64)),
+    key("Authority", Text),
+    key("Web", Text),
+];
+
+/// One line of the file.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ListedCluster {
+    /// In lower case.
+    pub name: String,
+    pub controllers: Vec<ControlHost>,
+    pub port: u16,
+    /// The certificates of its authority, each in Base64. Empty: its commands use no TLS.
+    pub authorities: Vec<String>,
+    /// The address of its web page. Empty: it has none.
+    pub web: String,
+}
+
+/// The clusters of a file.
+///
+/// # Errors
+/// The first error, with its line.
+pub fn parse(text: &str) -> Result<Vec<ListedCluster>, String> {
+    Ok(read(text)?.into_iter().map(|(cluster, _)| cluster).collect())
+}
+
+/// The file without the cluster `name`, and with `added` at its end. Comments on other lines stay.
+///
+/// # Errors
+/// The file has an error, or would have one.
+pub fn replace(text: &str, name: &str, added: Option<&ListedCluster>) -> Result<String, String> {
+    let old = read(text)?.into_iter().find(|(cluster, _)| cluster.name == name);
+    let mut kept = String::new();
+    let mut is_continued = false;
+    for (line, number) in text.lines().zip(1..) {
+        let is_old = is_continued || old.as_ref().is_some_and(|(_, lines)| lines.contains(&number));
+        is_continued = is_old && !line.contains('#') && line.trim_end().ends_with('\\');
+        if !is_old {
+            kept += line;
+            kept.push('\n');
+        }
+    }
+    let Some(added) = added else { return Ok(kept) };
+    kept += &added.line();
+    if !parse(&kept)?.contains(added) {
+        return Err(format!("{} cannot hold these values: {}", CLUSTERS.name, added.line().trim_end()));
+    }
+    Ok(kept)
+}
+
+/// Whether a cluster may have this name in the file. `all` means every cluster in `--clusters`.
+pub fn is_valid_name(name: &str) -> bool {
+    !matches!(name, "" | "all") && name.chars().all(|letter| letter.is_ascii_alphanumeric() || "_-.".contains(letter))
+}
+
+impl ListedCluster {
+    /// The value of `Controllers`.
+    pub fn controllers_text(&self) -> String {
+        let text = |host: &ControlHost| {
+            if host.name == host.addr { host.name.clone() } else { format!("{}({})", host.name, host.addr) }
+        };
+        self.controllers.iter().map(text).collect::<Vec<_>>().join(",")
+    }
+
+    fn line(&self) -> String {
+        let mut line = format!("ClusterName={} Controllers={} Port={}", self.name, self.controllers_text(), self.port);
+        if !self.web.is_empty() {
+            line += &format!(" Web={}", self.web);
+        }
+        if !self.authorities.is_empty() {
+            line += &format!(" Authority={}", self.authorities.join(","));
+        }
+        line + "\n"
+    }
+}
+
+/// Each cluster with the numbers of the lines on which its keys begin.
+fn read(text: &str) -> Result<Vec<(ListedCluster, RangeInclusive<u32>)>, String> {
+    let mut findings = Findings::default();
+    let file = findings.open(CLUSTERS.name);
+    let is_key = |name: &str| keys::find(KEYS, name).is_some();
+    let mut all: Vec<(ListedCluster, RangeInclusive<u32>)> = Vec::new();
+    for line in lexer::lex(text.trim_start_matches('\u{feff}'), file, &is_key, &mut findings) {
+        let pairs = match line {
+            Line::Pairs(pairs) => pairs,
+            Line::Include { at, .. } => {
+                findings.error(at, "Include is not supported in this file");
+                continue;
+            }
+        };
+        let Some((first, last)) = pairs.first().zip(pairs.last()) else { continue };
+        match cluster(&pairs, &mut findings) {
+            Ok(new) if all.iter().any(|(known, _)| known.name == new.name) => {
+                findings.error(first.key_at, format!("cluster {} is listed twice", new.name));
+            }
+            Ok(_) if all.len() == CLUSTERS_MAX => {
+                findings.error(first.key_at, format!("there may be at most {CLUSTERS_MAX} clusters"));
+            }
+            Ok(new) => all.push((new, first.key_at.line..=last.value_at.line)),
+            Err(why) => findings.error(first.key_at, why),
+        }
+    }
+    let error = findings.into_list().into_iter().find(|it| it.severity == Severity::Error);
+    error.map_or(Ok(all), |it| Err(format!("{}:{}: {}", it.file, it.line, it.message)))
+}
+
+fn cluster(pairs: &[Pair], findings: &mut Findings) -> Result<ListedCluster, String> {
+    let fields = Fields::read(CLUSTERS.name, pairs, KEYS, findings);
+    let items = |key| fields.text(key).unwrap_or_default().split(',').filter(|item| !item.is_empty());
+    let name = fields.text("ClusterName").ok_or("a line needs a ClusterName")?.to_ascii_lowercase();
+    if !is_valid_name(&name) {
+        return Err(format!("\"{name}\" cannot be the name of a cluster"));
+    }
+    let host = |item| control_host(item).ok_or(format!("Controllers: {item} is not a host or host(address)"));
+    let controllers: Vec<ControlHost> = items("Controllers").map(host).collect::<Result<_, _>>()?;
+    if controllers.is_empty() {
+        return Err(format!("cluster {name} needs Controllers"));
+    }
+    let port = fields.number("Port").and_then(|port| u16::try_from(port).ok()).unwrap_or(PORT_DEFAULT);
+    if port == 0 {
+        return Err("Port must be from 1 to 65535".to_owned());
+    }
+    let authorities: Vec<String> = items("Authority").map(str::to_owned).collect();
+    if !authorities.concat().chars().all(|letter| letter.is_ascii_alphanumeric() || "+/=".contains(letter)) {
+        return Err("Authority must be certificates in Base64, as \"muster cluster add\" writes them".to_owned());
+    }
+    // The web page makes it a link.
+    let web = fields.text("Web").unwrap_or_default().to_owned();
+    if !web.is_empty() && !web.starts_with("https://") && !web.starts_with("http://") {
+        return Err("Web must begin with https:// or http://".to_owned());
+    }
+    Ok(ListedCluster { name, controllers, port, authorities, web })
+}
+
+const fn key(name: &'static str, kind: Kind) -> Key {
+    Key { name, kind, default: "", support: Support::Acted }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const FILE: &str =
+        "# ours\nClusterName=Beta \\\n Controllers=b1(10.0.0.1),\\\nb2\nClusterName=gamma Controllers=g Port=7\n";
+
+    #[test]
+    fn a_file_as_an_editor_saves_it_gives_the_same_clusters() {
+        let clean = parse(FILE).unwrap();
+        let shown: Vec<_> = clean.iter().map(|it| (&it.name[..], it.controllers_text(), it.port)).collect();
+        assert_eq!(shown, [("beta", "b1(10.0.0.1),b2".to_owned(), 6817), ("gamma", "g".to_owned(), 7)]);
+        assert_eq!(parse(&format!("\u{feff}{}", FILE.replace('\n', "\r\n").trim_end())), Ok(clean));
+    }
+
+    #[test]
+    fn a_cluster_is_replaced_with_all_its_lines_and_the_rest_stays() {
+        let rest = "# ours\nClusterName=gamma Controllers=g Port=7\n";
+        assert_eq!(replace(FILE, "beta", None).unwrap(), rest);
+        let new = ListedCluster { authorities: vec!["QQ==".into()], ..parse(FILE).unwrap().remove(0) };
+        let line = "ClusterName=beta Controllers=b1(10.0.0.1),b2 Port=6817 Authority=QQ==\n";
+        assert_eq!(replace(FILE, "beta", Some(&new)).unwrap(), format!("{rest}{line}"));
+        let cut = ListedCluster { web: "https://b/#x".into(), ..new };
+        assert!(replace(FILE, "beta", Some(&cut)).unwrap_err().contains("cannot hold"));
+    }
+
+    #[test]
+    fn each_mistake_is_named_with_its_line() {
+        for (line, why) in [
+            ("Controllers=a", "a line needs a ClusterName"),
+            ("ClusterName=all Controllers=a", "\"all\" cannot be the name of a cluster"),
+            ("ClusterName=x Controllers=a", "cluster x is listed twice"),
+            ("ClusterName=y", "cluster y needs Controllers"),
+            ("ClusterName=y Controllers=a(b", "Controllers: a(b is not a host or host(address)"),
+            ("ClusterName=y Controllers=a Port=0", "Port must be from 1 to 65535"),
+            ("ClusterName=y Controllers=a Web=javascript:x", "Web must begin with https:// or http://"),
+            ("Include more", "Include is not supported in this file"),
+        ] {
+            assert_eq!(parse(&format!("ClusterName=x Controllers=a\n{line}")), Err(format!("clusters.conf:2: {why}")));
+        }
+    }
+}
