@@ -37,7 +37,7 @@ function Login() {
   );
 }
 
-function Sidebar({ cluster, user, role, standby_token }: Session) {
+function Sidebar({ cluster, user, role, standby_token, other_clusters = [] }: Session) {
   const [isOpen, setOpen] = useState(false);
   return (
     <aside class={isOpen ? "open" : ""}>
@@ -67,6 +67,15 @@ function Sidebar({ cluster, user, role, standby_token }: Session) {
                 </a>
               ))}
           </>
+        ))}
+        {other_clusters.length > 0 && <small>Other clusters</small>}
+        {other_clusters.map(({ name, url }) => (
+          <a href={url} rel="noreferrer">
+            <svg viewBox="0 0 16 16" aria-hidden>
+              <path d="M7 3H3v10h10V9M9 3h4v4M13 3 7 9" />
+            </svg>
+            {name}
+          </a>
         ))}
       </nav>
       <footer class="row">

@@ -42,10 +42,20 @@ struct Session {
     /// The controller that answers.
     controller: String,
     controllers: Vec<WebAddress>,
+    /// The clusters of clusters.conf that have a web page.
+    other_clusters: Vec<OtherCluster>,
     /// A token of ten minutes for the other controllers, which do not get the cookie. Only for a login.
     standby_token: Option<String>,
     /// The end of the login, in seconds since the epoch.
     expires: Option<u64>,
+}
+
+/// Another cluster of the site. It needs a login of its own.
+#[derive(Serialize, JsonSchema)]
+struct OtherCluster {
+    name: String,
+    /// The address of its web page.
+    url: String,
 }
 
 /// It says what a page should offer. Each request is checked by itself.
@@ -85,9 +95,15 @@ async fn read(call: &mut RestCall) -> Result<Answer, Problem> {
         cluster: controller.cluster().to_owned(),
         controller: controller.name().to_owned(),
         controllers: web_addresses(controller),
+        other_clusters: other_clusters(controller),
         standby_token: login.as_ref().and_then(standby),
         expires: login.as_ref().map(|login| login.end_s),
     }))
+}
+
+fn other_clusters(controller: &ControllerContext) -> Vec<OtherCluster> {
+    let listed = controller.with_config(muster_dialect::conf::Config::other_clusters).into_iter();
+    listed.filter(|it| !it.web.is_empty()).map(|it| OtherCluster { name: it.name, url: it.web }).collect()
 }
 
 async fn log_in(call: &mut RestCall) -> Result<Answer, Problem> {
