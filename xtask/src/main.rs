@@ -25,9 +25,9 @@ usage: cargo xtask COMMAND
   bench filter            the rate of sbatch with and without a job_submit.lua of 100 lines
   bench rest [OPTION]...  submits and lists by the REST API, and jobs that start beside them; --against and --rounds as above
   bench steps [OPTION]... srun with binding and cgroups, and the memory on a node; --against and --rounds as above
-    bench tasks [OPTION]... a tiny script as a task of an array and as a step, beside xargs and HyperQueue; --against and --rounds as above
+  bench tasks [OPTION]... a tiny script as a task of an array and as a step, beside xargs and HyperQueue; --against and --rounds as above
     --tasks N            of each kind (1000)
-bench flood [OPTION]... what clients that poll cost those who work
+  bench flood [OPTION]... what clients that poll cost those who work
     --pollers N          that list the queue each second (1000)
     --jobs N             in the queue (1000)
     --starts N           timed, quiet and in the flood (500)
