@@ -51,6 +51,22 @@ expect 5 "$(beta listed qos fast format=priority)"
 run sacctmgr -i delete qos id=2
 expect_part "ids differ between clusters" "$ERR"
 
+# The rights of a user or an account come along into a further cluster, if the caller may give them there.
+add_account v cluster=beta
+manage add user dave account=v adminlevel=operator
+manage add user erin account=v adminlevel=admin
+manage add coordinator account=x,v names=dave
+must sacctmgr -i add user dave account=x cluster=pol
+expect_part "Rights on cluster pol, as on the others dave is Operator dave coordinates x" "$(words echo "$OUT")"
+add_account v cluster=pol
+expect "Operator|v,x" "$(listed user dave withcoord cluster=pol format=adminlevel,coordinators)"
+manage add coordinator account=x names=alice
+must as alice sacctmgr -i add user erin account=x cluster=pol
+expect_part "Rights on cluster pol that an administrator must give erin is Administrator" "$(words echo "$OUT")"
+expect "Administrator / None" "$(in_each user erin format=adminlevel)"
+manage delete user dave,erin
+manage delete coordinator account=x names=alice
+
 # The shares of a license add up.
 manage add resource cad count=10 cluster=beta allowed=70
 run sacctmgr -i add resource cad cluster=pol allowed=40

@@ -222,6 +222,11 @@ impl Session {
 }
 
 impl Plan<'_> {
+    /// The plan of these changes, followed by `more`.
+    pub(super) fn with(&self, more: Vec<Change>) -> Result<Self, Stop> {
+        self.session.plan([self.changes.clone(), more].concat(), "")
+    }
+
     /// Shows `text`, asks, and makes the changes.
     pub(super) fn commit(self, text: &str) -> Result<(), Stop> {
         if !self.session.show(text) {

@@ -17,6 +17,7 @@ use super::super::parse::word::Word;
 use super::super::session::Session;
 use super::super::stop::Stop;
 use super::members;
+use super::rights::commit_with_rights;
 
 const OF_ACCOUNTS: [Key; 6] =
     [Key::Names, Key::Descriptions, Key::Organizations, Key::Parents, Key::DefaultQos, Key::Qos];
@@ -33,7 +34,7 @@ pub(in super::super) fn add(session: &Session, words: &[Word]) -> Result<(), Sto
             let line = |name| format!(" Already existing account {name} on cluster {cluster}");
             Err(Stop::told(change.names.iter().map(line).collect::<Vec<_>>().join("\n")))
         }
-        added => plan.commit(&added_text(&added, &change, &session.site.config.cluster_name)),
+        added => commit_with_rights(session, plan, &added_text(&added, &change, session.cluster())),
     }
 }
 

@@ -7,4 +7,5 @@ pub(super) mod job;
 mod members;
 pub(super) mod qos;
 pub(super) mod resource;
+mod rights;
 pub(super) mod user;

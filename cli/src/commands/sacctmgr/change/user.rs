@@ -15,6 +15,7 @@ use super::super::parse::word::Word;
 use super::super::session::Session;
 use super::super::stop::Stop;
 use super::members;
+use super::rights::commit_with_rights;
 use crate::connect::user_id;
 
 /// Conditions on users that only a listing can answer.
@@ -41,7 +42,8 @@ pub(in super::super) fn add(session: &Session, words: &[Word]) -> Result<(), Sto
         return Err(nothing_new(if skipped.is_empty() { "Request didn't affect anything\n" } else { &skipped }));
     }
     let text = added_text(&plan.effects, &change, &skipped);
-    plan.commit(&text)
+    // A level that is asked for is not replaced.
+    if change.admin_level.is_some() { plan.commit(&text) } else { commit_with_rights(session, plan, &text) }
 }
 
 /// `why` is whole lines.
