@@ -1,4 +1,4 @@
-# Two clusters with one munge key: "pol", where commands start, and "beta". A scenario sources this file after scenario.sh.
+# Two clusters with one key: "pol", where commands start, and "beta". A scenario sources this file after scenario.sh.
 # shellcheck shell=bash
 
 # Several scenarios share the machine, so a cluster may be slow without being silent.
@@ -22,6 +22,7 @@ start_clusters() {
 start_beta() {
   local name
   mkdir "$DIR/beta"
+  [ ! -e "$DIR/etc/slurm.key" ] || cp -p "$DIR/etc/slurm.key" "$DIR/beta"
   {
     for name in "${CONTROLLERS[@]}"; do echo "SlurmctldHost=d${name#c}(127.0.1.${name#c})"; done
     grep -E '^(SlurmUser|AuthInfo|StateSaveLocation|Slurmd)' "$DIR/etc/slurm.conf"
