@@ -4,6 +4,7 @@
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/rest.sh"
 . "$(dirname "$0")/../lib/clusters.sh"
+# shellcheck disable=SC2119 # it needs no further line
 start_rest_site
 BETA_TLS=yes start_beta
 AUTHORITY=$DIR/beta/pki/ca_cert.pem

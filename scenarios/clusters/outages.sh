@@ -33,7 +33,7 @@ function slurm_job_modify() return slurm.SUCCESS end
 LUA
 echo JobSubmitPlugins=lua >>"$BETA_CONF"
 must beta scontrol reconfigure
-batch alice -M all -H -J late >late 2>&1 &
+batch alice -M all -H -J late >late.out 2>&1 &
 late=$!
 await 30 '*T (stopped)*' cat "/proc/$(<"$DIR/run/d1.pid")/status"
 
@@ -68,7 +68,7 @@ for name in d1 d2 d3; do
 done
 export MUSTER_CLUSTER_TIMEOUT=60
 wait $late
-expect "beta" "$(squeue -M all -h -n late -O cluster:)" "$(<late)"
+expect "beta" "$(squeue -M all -h -n late -O cluster:)" "$(<late.out)"
 must sacctmgr -i add account new
 
 # The hour has ended meanwhile, and a report has the rows of each cluster.

@@ -28,5 +28,5 @@ eventually 60 has_shared_guard || fail "a guard with two steps" "$(wc -l <guards
 expect "" "$(<wrong)" "names and command lines"
 expect "" "$(grep fffffff blocked)" "the guard's signal mask"
 expect "" "$(sort -u guards | cut -d' ' -f1 | uniq -d)" "guards of two users"
-left_over() { ps -eo comm= | grep -xE 'muster-guard|slurmstepd'; pgrep -f 'sleep 1000'; }
+left_over() { pgrep -lx muster-guard; pgrep -lx slurmstepd; pgrep -f 'sleep 1000'; }
 await 20 '' left_over
