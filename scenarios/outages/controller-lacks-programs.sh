@@ -16,7 +16,8 @@ other_leader() { leader | grep -vx "$1"; }
 duties() { muster doctor --no-jobs | grep ' duties '; }
 start_site plain PrologSlurmctld=/run/scenario/site/prolog
 
-await 30 "*c3: PrologSlurmctld, for * s: $DIR/site/prolog: No such file*" duties
+# Controllers that have lacked it for the same seconds share a line, such as c[2-3].
+await 30 "*3?(]): PrologSlurmctld, for * s: $DIR/site/prolog: No such file*" duties
 await 30 'cannot serve: a program or script*' curl -s --noproxy '*' http://127.0.0.3:6817/readyz
 submit alice --no-requeue --wrap true
 await_state "$JOB" CONFIGURING
