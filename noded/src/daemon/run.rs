@@ -198,6 +198,7 @@ async fn serve(
         sd_notify("STOPPING=1");
     }
     let stopped = noded.stop().await;
+    supervisors.finish_starts().await;
     follower.plugins.send_replace(None);
     let _ = plugins.await;
     stopped.map(|()| stop).context("the node's journal")

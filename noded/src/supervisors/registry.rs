@@ -41,6 +41,8 @@ use crate::step_protocol::messages::{End, Launch, Signal, ToStep, to_step};
 const ORDERS_WAITING_MAX: usize = 256;
 /// How long a check of the node's health waits for the spool.
 const CHECK_WAIT_MAX: Duration = Duration::from_secs(5);
+/// How long a daemon that stops waits for the starts that it has ordered. The spool may hang.
+const STARTS_WAIT_MAX: Duration = Duration::from_secs(1);
 
 /// The supervisors of this node. Clones share them.
 #[derive(Clone)]
@@ -50,6 +52,8 @@ pub struct Supervisors {
     lease_write: Arc<NewestWrite<()>>,
     /// Where orders go, for each supervisor that is watched.
     orders: Arc<Mutex<BTreeMap<StepKey, mpsc::Sender<ToStep>>>>,
+    /// Each start that is under way holds a receiver.
+    starts: tokio::sync::watch::Sender<()>,
 }
 
 impl Supervisors {
@@ -66,7 +70,13 @@ impl Supervisors {
             spool_thread: Resident::start("SlurmdSpoolDir", &spool.path.to_string_lossy())?,
             lease_write: Arc::default(),
             orders: Arc::default(),
+            starts: tokio::sync::watch::Sender::default(),
         })
+    }
+
+    /// Lets the ordered starts happen before the daemon ends. After a rollback, the next daemon would count their steps as lost.
+    pub async fn finish_starts(&self) {
+        let _ = timeout(STARTS_WAIT_MAX, self.starts.closed()).await;
     }
 
     /// Applies a new configuration to everything that is started from now on.
@@ -96,8 +106,9 @@ impl Supervisors {
         self.orders().insert(step, orders);
         self.context.stored_lease.on_ordered(step);
         let supervisors = self.clone();
+        let starting = self.starts.subscribe();
         self.spawn(self.context.names.of_step(step), async move {
-            watch::watch(&supervisors.context, step, launch(&supervisors.context), waiting).await;
+            watch::watch(&supervisors.context, step, launch(&supervisors.context), starting, waiting).await;
             supervisors.orders().remove(&step);
         });
     }

@@ -39,12 +39,20 @@ const ATTACH_RETRY_FIRST: Duration = Duration::from_millis(5);
 /// Longest pause between two tries to reach a supervisor.
 const ATTACH_RETRY_MAX: Duration = Duration::from_millis(250);
 
-/// Starts the supervisor if there is something to launch, and reports until the step has ended.
-pub(super) async fn watch(context: &Context, step: StepKey, launch: Option<Launch>, orders: mpsc::Receiver<ToStep>) {
+/// Starts the supervisor if there is something to launch, and reports until the step has ended. `starting` is dropped when the
+/// start is over.
+pub(super) async fn watch(
+    context: &Context,
+    step: StepKey,
+    launch: Option<Launch>,
+    starting: tokio::sync::watch::Receiver<()>,
+    orders: mpsc::Receiver<ToStep>,
+) {
     let started = match launch {
         None => Ok(None),
         Some(launch) => start(context, step, &launch).await.map(Some),
     };
+    drop(starting);
     let exit = match started {
         Ok(connection) => until_exit(context, step, connection, orders).await,
         // Without a directory nothing was started, so there is nothing to search for.
