@@ -133,9 +133,22 @@ impl<'s> Cycle<'s> {
         while self.may_search() {
             let Some(turn) = walk.next(&Contenders(self)) else { break };
             self.contention.work += 1;
+            // The walk has left out the partitions in which the job takes only what is free.
+            for better in self.better_turns(queue, turn) {
+                self.look_at(better);
+            }
             self.look_at(turn);
         }
         self.known.contest.is_unfinished = !self.may_search();
+    }
+
+    /// The turns of the same job that come before this one.
+    fn better_turns<'q>(&self, queue: &'q Queue, turn: Turn) -> Vec<Turn<'q>> {
+        let Some(job) = self.jobs.get(&turn.sluid).filter(|_| turn.queue.places.len() > 1) else { return Vec::new() };
+        let mut turns = queue.turns(job.class, job.rank);
+        turns.retain(|it| it.position < turn.position && it.place.demand.contender == 0);
+        turns.sort_by_key(|it| it.position);
+        turns
     }
 
     fn may_search(&self) -> bool {
@@ -219,13 +232,13 @@ impl<'s> Cycle<'s> {
     }
 }
 
-/// Leaves out the jobs that take only what is free, and those that are known to find no room.
+/// Leaves out the jobs that take only what is free, and those that are known to find no room, neither free nor taken.
 struct Contenders<'c, 's>(&'c Cycle<'s>);
 
 impl Skip for Contenders<'_, '_> {
     fn is_hopeless(&self, scope: &Scope, demand: &Demand) -> bool {
         demand.contender == 0
-            || self.0.known.contest.is_too_high(scope, demand)
+            || (self.0.known.contest.is_too_high(scope, demand) && self.0.known.is_too_high(scope, demand))
             || self.0.never.has_demand(scope, demand)
     }
 
@@ -236,6 +249,7 @@ impl Skip for Contenders<'_, '_> {
     fn is_closed(&self, class: u64, queue: &ClassQueue, place: &Place) -> bool {
         let (known, key) = (&self.0.known, (class, place.number));
         known.contest.has_failed(key)
+            || (known.full.contains(&key) && known.contest.is_too_high(&place.scope, &place.demand))
             || known.contest.is_over_failures(queue.class.user)
             || known.at_limit.contains(&key)
             || self.0.is_left_out(class, place)

@@ -94,6 +94,29 @@ fn commit(scene: &mut Scene, plan: &CommitPlan) {
     }
 }
 
+/// The job may share cores only in `a`. It must not start there while the higher tier has free cores.
+#[test]
+fn a_job_takes_free_cores_in_its_best_partition() {
+    let mut scene = site_with(PARTITIONS, QosSettings::default());
+    let mut submit = |partitions: &str, qos: &str, tasks: u32, minutes: u32| {
+        let mut spec = batch();
+        (spec.policy.partitions, spec.policy.qos) = (partitions.into(), qos.into());
+        (spec.request.ntasks, spec.request.mem_per_cpu_mib) = (tasks, Some(50));
+        spec.timing.time_limit_s = Some(minutes * 60);
+        carry_out(&mut scene, Deed::Submit(Box::new(spec)));
+        let plan = Standing::of(&scene.cluster).plan(&Limits::default());
+        commit(&mut scene, &plan);
+        plan
+    };
+    submit("d", "high", 5, 60);
+    submit("d", "normal", 8, 60);
+    submit("a", "high", 8, 60);
+    let plan = submit("a,d", "normal", 1, 1);
+    let partitions: Vec<&str> =
+        plan.placements.iter().flat_map(|it| &it.allocation).map(|it| &it.partition[..]).collect();
+    assert_eq!(partitions, ["d"]);
+}
+
 proptest! {
     #![proptest_config(ProptestConfig { cases: 64, failure_persistence: None, ..ProptestConfig::default() })]
 
