@@ -25,7 +25,8 @@ impl Agent {
     /// When the next tick is due.
     #[must_use]
     pub fn next_deadline_ms(&self) -> Option<u64> {
-        let of_attempts = self.attempts.values().filter_map(next_of);
+        // After a burst of short jobs, most rows are of attempts that have ended.
+        let of_attempts = self.attempts.values().filter(|row| row.phase() < Phase::Released).filter_map(next_of);
         of_attempts.chain(self.lease_deadline_ms()).chain(self.ask_witnesses_at_ms()).min()
     }
 

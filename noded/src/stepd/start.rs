@@ -7,6 +7,7 @@ use std::os::fd::OwnedFd;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
+use std::sync::OnceLock;
 
 use nix::unistd::chdir;
 use prost::Message;
@@ -27,12 +28,16 @@ use crate::containment::{own_step, protect_supervisor};
 use crate::spool::{exit_record, paths};
 use crate::step_protocol::messages::{EXIT_CODE_1, Launch};
 
+/// Where this process logs. A guard has no log.
+static LOG_FILE: OnceLock<PathBuf> = OnceLock::new();
+
 /// Supervises the step whose launch file is in `dir`. Standard input is the locked lock file, standard output the connection with the
 /// node daemon, and standard error the socket on which the supervisor listens. All are inherited. `dir` is absolute. To be called
 /// before any thread exists.
 pub fn main(dir: &Path) -> ExitCode {
     let source = StepSource::inherit();
     let mut dir = dir.to_owned();
+    prepare_log();
     loop {
         let _ = nix::sys::prctl::set_name(c"slurmstepd");
         service::leave();
@@ -59,7 +64,7 @@ fn read_launch(dir: &Path) -> io::Result<(Launch, Charge)> {
 }
 
 fn logged(dir: &Path, work: impl FnOnce() -> io::Result<()>) -> ExitCode {
-    log_to(dir.join(paths::LOG));
+    let _ = LOG_FILE.set(dir.join(paths::LOG));
     match work() {
         Ok(()) => ExitCode::SUCCESS,
         Err(e) => {
@@ -69,11 +74,14 @@ fn logged(dir: &Path, work: impl FnOnce() -> io::Result<()>) -> ExitCode {
     }
 }
 
-/// Most supervisors log nothing, so the file is created with the first line.
-fn log_to(path: PathBuf) {
+/// A guard does this once for all its supervisors. Most of them log nothing, so the file is created with the first line.
+fn prepare_log() {
+    let open = |path| OpenOptions::new().append(true).create(true).mode(0o600).open(path).ok();
     let log = move || -> Box<dyn io::Write> {
-        let opened = OpenOptions::new().append(true).create(true).mode(0o600).open(&path);
-        opened.map_or_else(|_| Box::new(io::sink()) as Box<dyn io::Write>, |file| Box::new(file))
+        match LOG_FILE.get().and_then(open) {
+            Some(file) => Box::new(file),
+            None => Box::new(io::sink()),
+        }
     };
     tracing_subscriber::fmt().with_ansi(false).with_writer(log).init();
 }

@@ -1,6 +1,6 @@
 //! Frames for srun: numbered, kept until srun has acknowledged them, and bounded.
 
-use std::cell::{Cell, RefCell};
+use std::cell::{Cell, OnceCell, RefCell};
 use std::collections::VecDeque;
 
 use muster_proto::wire::{FromTasks, from_tasks};
@@ -20,12 +20,14 @@ const RECENT_BYTES_MAX: usize = 128 * 1024;
 const OBSERVERS_MAX: usize = 32;
 
 /// Frames for the owner, and copies for observers.
+#[derive(Default)]
 pub(crate) struct Outbox {
     /// Numbered without gaps, each with its size.
     frames: RefCell<VecDeque<(FromTasks, usize)>>,
     bytes: Cell<usize>,
     last_seq: Cell<u64>,
-    observers: broadcast::Sender<FromTasks>,
+    /// Made for the first observer, because its buffer is large and most steps have none.
+    observers: OnceCell<broadcast::Sender<FromTasks>>,
     /// The newest output and the end of the step, each frame with its size.
     recent: RefCell<VecDeque<(FromTasks, usize)>>,
     recent_bytes: Cell<usize>,
@@ -37,22 +39,6 @@ pub(crate) struct Outbox {
     pub(super) read_buffer: RefCell<Vec<u8>>,
 }
 
-impl Default for Outbox {
-    fn default() -> Self {
-        Self {
-            frames: RefCell::default(),
-            bytes: Cell::default(),
-            last_seq: Cell::default(),
-            observers: broadcast::Sender::new(OBSERVER_FRAMES_MAX),
-            recent: RefCell::default(),
-            recent_bytes: Cell::default(),
-            added: Notify::new(),
-            room: Notify::new(),
-            read_buffer: RefCell::default(),
-        }
-    }
-}
-
 impl Outbox {
     /// Adds a frame.
     pub(crate) fn push(&self, body: from_tasks::Body) {
@@ -60,8 +46,10 @@ impl Outbox {
         self.last_seq.set(seq);
         let frame = FromTasks { seq, body: Some(body), input_taken: 0 };
         let size = frame.encoded_len() + FRAME_BYTES;
-        // Fails if there is no observer.
-        let _ = self.observers.send(frame.clone());
+        if let Some(observers) = self.observers.get() {
+            // Fails if all have left.
+            let _ = observers.send(frame.clone());
+        }
         if matches!(frame.body, Some(from_tasks::Body::Output(_) | from_tasks::Body::Over(_))) {
             self.keep_recent(frame.clone(), size);
         }
@@ -139,7 +127,8 @@ impl Outbox {
 
     /// All frames from now on; nothing if too many observe already.
     pub(crate) fn observe(&self) -> Option<broadcast::Receiver<FromTasks>> {
-        (self.observers.receiver_count() < OBSERVERS_MAX).then(|| self.observers.subscribe())
+        let observers = self.observers.get_or_init(|| broadcast::Sender::new(OBSERVER_FRAMES_MAX));
+        (observers.receiver_count() < OBSERVERS_MAX).then(|| observers.subscribe())
     }
 }
 
