@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use either::Either;
 use muster_dialect::jobid::print_ids;
+use muster_dialect::state::JobFlags;
 use muster_model::cluster::Job;
 use muster_model::resources::array;
 use muster_proto::durable::{JobRow, JobTarget};
@@ -29,6 +30,9 @@ pub(crate) async fn jobs<'a>(
     let mut records = walk::records(member, visibility, &request.targets, &request.users).await;
     if request.only_awaiting_release {
         records.retain(|job| job.spec().awaits_release);
+    }
+    if request.only_unfinished {
+        records.retain(|job| !job.state().is_finished() || job.flags() != JobFlags::NONE);
     }
     let context = DisplayContext::of(member);
     let partitions = &context.inventory.partitions;

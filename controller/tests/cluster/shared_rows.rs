@@ -1,10 +1,10 @@
-//! Lists of jobs in which rows refer to earlier ones.
+//! Short lists of jobs: rows refer to earlier ones, or are left out.
 
 use muster_fields::records::{Job, PackedJobs};
-use muster_proto::durable::{ArraySpec, JobSpec, TaskRange};
+use muster_proto::durable::{ArraySpec, CancelJobs, JobSpec, TaskRange};
 use muster_proto::wire::{ListJobs, reply, request};
 
-use crate::stage::{ALICE, BOB, batch, call, client, one};
+use crate::stage::{ALICE, BOB, batch, call, client, one, submit};
 
 #[tokio::test]
 async fn shared_rows_are_shorter_and_read_as_the_same_jobs() {
@@ -43,6 +43,21 @@ async fn shared_rows_are_shorter_and_read_as_the_same_jobs() {
         assert_eq!(whole.len(), if one_row_a_task { 30 } else { 24 });
         assert_eq!([&shared, &similar], [&whole, &whole]);
         assert!(similar_bytes < shared_bytes && shared_bytes < whole_bytes);
+    }
+    controller.stop().await;
+}
+
+#[tokio::test]
+async fn finished_jobs_are_left_out_on_request() {
+    let controller = one().await;
+    let (alice, bob) = (client(ALICE, &controller), client(BOB, &controller));
+    submit(&alice, "cancelled").await;
+    submit(&bob, "waiting").await;
+    call(&alice, request::Body::CancelJobs(CancelJobs { user: Some(ALICE), ..CancelJobs::default() })).await;
+    for (only_unfinished, expected) in [(false, &[1, 2][..]), (true, &[2])] {
+        let listed = call(&bob, request::Body::ListJobs(ListJobs { only_unfinished, ..ListJobs::default() })).await;
+        let reply::Body::Jobs(list) = listed else { panic!("no list") };
+        assert_eq!(list.jobs.iter().flat_map(|job| &job.row).map(|row| row.job_id).collect::<Vec<_>>(), expected);
     }
     controller.stop().await;
 }

@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 
 use muster_dialect::hostlist;
-use muster_dialect::state::StateFilter;
+use muster_dialect::state::{JobFlags, JobState, JobStatus, StateFilter};
 
 use super::job::Job;
 use super::job_values::{requested_licenses, requested_qos};
@@ -26,6 +26,14 @@ pub struct JobFilter {
 }
 
 impl JobFilter {
+    /// Whether it may take a job that is in a final state and has no flag.
+    pub fn takes_finished(&self) -> bool {
+        let finished = || JobState::ALL.into_iter().filter(|state| state.is_finished());
+        let takes =
+            |filter: &StateFilter| finished().any(|state| filter.matches(JobStatus::new(state, JobFlags::NONE)));
+        self.states.is_empty() || self.states.iter().any(takes)
+    }
+
     pub fn takes(&self, job: &Job) -> bool {
         let license = |word| str::split(word, [':', '*']).next().unwrap_or(word);
         let on_a_node = || hostlist::parse(&job.info.nodes).unwrap_or_default().iter().any(|n| self.nodes.contains(n));

@@ -49,6 +49,8 @@ async fn jobs(reach: &Reach, query: &ListQuery, options: Options<'_>, listing: &
         one_row_a_task: query.one_row_a_task,
         brief: (query.notation.is_none() || query.is_only_state) && query.is_brief(),
         without_hidden: query.without_hidden,
+        // A named job that has ended is not an unknown one.
+        only_unfinished: query.jobs.is_empty() && !query.filter.takes_finished(),
         ..ListJobs::default()
     };
     let packed = reach.client.packed_jobs(question, &reach.cluster).await?;
