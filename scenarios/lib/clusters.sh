@@ -53,6 +53,3 @@ kill_leader() {
   start_beta_controller "$LEADER"
   echo "$LEADER" >>"$DIR/log/kills"
 }
-
-# words COMMAND...: its output and errors in one line.
-words() { "$@" 2>&1 | xargs -d '\n' | tr -s ' ' | sed 's/^ //; s/ $//'; }

@@ -71,6 +71,9 @@ run() {
   [ $RC -ne 0 ] || end_step
 }
 
+# words COMMAND...: its output and errors in one line.
+words() { "$@" 2>&1 | xargs -d '\n' | tr -s ' ' | sed 's/^ //; s/ $//'; }
+
 # must COMMAND...: a step that has to succeed.
 must() {
   run "$@"
