@@ -19,7 +19,7 @@ expect "1 Already existing account x on cluster beta Already existing account x 
 # An account that one cluster has keeps its definition when the other gets it. The repeat adds what is missing.
 add_account y cluster=beta description=first
 must sacctmgr -i add account y
-expect_part "Already existing account y on cluster beta" "$OUT"
+expect "Associations = C = pol A = y Settings Already existing account y on cluster beta" "$(words echo "$OUT")"
 expect "first / first" "$(in_each account y withassoc format=description)"
 
 add_account z cluster=beta
@@ -78,7 +78,12 @@ expect "beta|70|100 pol|30|100" "$(listed resource withclusters format=cluster,a
 expect_part "Changes Discarded" "$(echo n | sacctmgr delete account y)"
 expect "beta pol" "$(listed assoc account=y format=cluster)"
 manage delete account y where cluster=beta
-expect "pol" "$(listed assoc account=y format=cluster)"
+expect "y|pol" "$(listed account y withassoc format=account,cluster)"
+expect "" "$(sacctmgr -nP list problem | grep 'Account has no Associations')"
+manage delete account y where cluster=pol
+expect "y|" "$(listed account y withassoc format=account,cluster)" "the account outlives its last association"
+manage delete account y
+expect "" "$(listed account y)"
 must sacctmgr dump beta file=beta.cfg
 expect_part "Account - 'z'" "$(<beta.cfg)"
 

@@ -3,8 +3,9 @@
 use std::sync::atomic::Ordering;
 
 use muster_dialect::errno;
-use muster_model::cluster::Outcome;
-use muster_proto::durable::{Answer, Command, command};
+use muster_model::cluster::{Feature, Outcome};
+use muster_proto::durable::accounting_change::Change;
+use muster_proto::durable::{Answer, ChangeAccounting, Command, command};
 
 use super::call::{ApiResult, Call, done};
 use super::disk_space::Purpose;
@@ -15,6 +16,17 @@ impl Call<'_> {
     pub(super) async fn change(&self, body: command::Body) -> ApiResult {
         let answer = self.propose(body).await?;
         Ok(done(answer.message, answer.count, answer.version))
+    }
+
+    /// Below their level, accounts cannot stay without an association, so they are deleted with it.
+    pub(super) async fn change_accounting(&self, mut request: ChangeAccounting) -> ApiResult {
+        let may_stay = self.has(Feature::AccountsWithoutAssociation);
+        for change in request.changes.iter_mut().filter_map(|it| it.change.as_mut()) {
+            if let Change::DeleteAccounts(filter) = change {
+                filter.keeps_accounts &= may_stay;
+            }
+        }
+        self.change(command::Body::ChangeAccounting(request)).await
     }
 
     /// Proposes `body` as this request. A repeated request is applied once.

@@ -115,7 +115,7 @@ impl Call<'_> {
             Body::SetLogging(request) => self.change(Command::SetLogging(request)).await,
             Body::PutReservation(request) => self.put_reservation(request).await,
             Body::DeleteReservation(request) => self.delete_reservation(request).await,
-            Body::ChangeAccounting(request) => self.change(Command::ChangeAccounting(request)).await,
+            Body::ChangeAccounting(request) => self.change_accounting(request).await,
             Body::NotifyJob(request) => self.change(Command::NotifyJob(request)).await,
 
             Body::ListHostConfigs(request) => self.host_configs(request).await,

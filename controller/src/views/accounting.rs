@@ -26,6 +26,7 @@ pub(crate) fn accounting(member: &ReplicaContext, caller: &Caller, request: &Lis
     }
     let [of_accounts, of_users] = ["accounts", "users"].map(|subject| member.visibility(caller, subject));
     list.accounts.retain(|row| of_accounts.shows_member(&row.name, ""));
+    list.accounts_without_association.retain(|name| of_accounts.shows_member(name, ""));
     list.users.retain(|row| of_users.shows_member("", &row.name));
     list.associations.retain(|it| it.row.as_ref().is_some_and(|row| of_users.shows_member(&row.account, &row.user)));
     list

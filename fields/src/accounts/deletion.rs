@@ -9,7 +9,7 @@ use super::conditions::Conditions;
 use super::directory::Directory;
 use super::select::takes_association;
 
-/// The changes that delete these associations. An account is deleted with its own association.
+/// The changes that delete these associations. Their accounts stay.
 ///
 /// # Errors
 /// The name of an account that would take associations with it that the conditions do not take.
@@ -29,9 +29,17 @@ pub fn delete_associations(directory: &Directory, conditions: &Conditions) -> Re
         users.entry((is_default, row.account.clone(), row.partition.clone())).or_default().push(row.user.clone());
     }
     let of_users = users.into_iter().map(|((_, account, partition), users)| {
-        Change::DeleteUsers(AssociationFilter { accounts: vec![account], users, partitions: vec![partition] })
+        Change::DeleteUsers(AssociationFilter {
+            accounts: vec![account],
+            users,
+            partitions: vec![partition],
+            ..AssociationFilter::default()
+        })
     });
-    let filter =
-        AssociationFilter { accounts: accounts.into_iter().cloned().collect(), ..AssociationFilter::default() };
+    let filter = AssociationFilter {
+        accounts: accounts.into_iter().cloned().collect(),
+        keeps_accounts: true,
+        ..AssociationFilter::default()
+    };
     Ok(of_users.chain((!filter.accounts.is_empty()).then_some(Change::DeleteAccounts(filter))).collect())
 }

@@ -1,6 +1,6 @@
 //! The accounts of the cluster, in the order in which Slurm lists them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use muster_proto::durable::{AccountRow, AssociationRow, QosRow, ResourceRow, UserRow};
@@ -18,6 +18,8 @@ pub struct Directory {
     pub qos: BTreeMap<u32, Arc<QosRow>>,
     /// Licenses of servers.
     pub resources: Vec<ResourceRow>,
+    /// Accounts that exist, and have no place in the tree.
+    pub without_association: BTreeSet<String>,
     associations: Vec<Member>,
     /// Indexes of `associations`, by account: its own one first.
     of_account: BTreeMap<String, Vec<usize>>,
@@ -44,6 +46,7 @@ impl Directory {
             users: list.users.into_iter().map(|row| (row.name.clone(), Arc::new(row))).collect(),
             qos: list.qos.into_iter().map(|row| (row.qos, Arc::new(row))).collect(),
             resources: list.resources,
+            without_association: list.accounts_without_association.into_iter().collect(),
             of_account: BTreeMap::new(),
             below: BTreeMap::new(),
             associations,
@@ -67,6 +70,7 @@ impl Directory {
             resources: self.resources.clone(),
             uses: Vec::new(),
             has_other_clusters: false,
+            accounts_without_association: Vec::new(),
             accounts: self.accounts.values().filter(|row| named(&row.name)).map(|row| (**row).clone()).collect(),
             users: self.users.values().filter(|row| named(&row.name)).map(|row| (**row).clone()).collect(),
             associations: associations.map(info).collect(),
@@ -109,6 +113,11 @@ impl Directory {
     pub fn association(&self, account: &str, user: &str, partition: &str) -> Option<&Member> {
         let mut own = self.of_account.get(account)?.iter().map(|at| &self.associations[*at]);
         own.find(|it| it.row.user == user && it.row.partition == partition)
+    }
+
+    /// Whether the account exists and has an association, so that users and accounts can be added to it.
+    pub fn is_in_tree(&self, account: &str) -> bool {
+        self.accounts.contains_key(account) && !self.without_association.contains(account)
     }
 
     /// The association of an account itself.

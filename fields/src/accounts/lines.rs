@@ -18,7 +18,7 @@ pub fn accounts(directory: &Directory, conditions: &Conditions) -> Vec<Accountin
     let line = |row: Arc<AccountRow>| {
         let coordinators = if has_coordinators { directory.coordinators(&row.name) } else { Vec::new() };
         let associations = associations.remove(&row.name);
-        let is_deleted = directory.own(&row.name).is_some_and(|own| own.deleted);
+        let is_deleted = directory.is_in_tree(&row.name) && directory.own(&row.name).is_some_and(|own| own.deleted);
         let cells = if is_deleted { vec![AccountingLine::DELETED] } else { Vec::new() };
         let coordinators = coordinators.join(",").into();
         repeated(AccountingLine { coordinators, cells, account: Some(row), ..AccountingLine::default() }, associations)

@@ -212,7 +212,9 @@ fn flags(line: &AccountingLine) -> Value<'_> {
     match (&line.association, &line.qos) {
         (Some(it), _) if it.is_deleted => text("Deleted"),
         (None, Some(it)) => made(it.flags.join(",")),
-        _ => Value::Absent,
+        (Some(_), _) => text("None"),
+        (None, None) if line.account.is_some() => text("None"),
+        (None, None) => Value::Absent,
     }
 }
 

@@ -15,7 +15,9 @@ impl Accounting {
             in_force: Some(in_force(self, it)),
             deleted: false,
         };
+        let has_none = |name: &&String| self.association(name, "", "").is_none();
         AccountingList {
+            accounts_without_association: self.accounts.keys().filter(has_none).cloned().collect(),
             resources: self.resources.values().map(|row| (**row).clone()).collect(),
             uses: Vec::new(),
             has_other_clusters: false,

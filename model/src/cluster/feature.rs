@@ -109,6 +109,8 @@ features! {
     NotesOfLiveJobs = 11, "`sacctmgr modify job` changes the comments of a job that has not ended.";
     JobProfiles = 11, "A run keeps what it has used over time, and a job with idle GPUs can be warned and ended.";
     CausesKept = 11, "A job remembers who has held it, why it could not be launched, and which task failed first.";
+    AccountsWithoutAssociation = 11, "An account stays when its association is deleted, alone or with an account above it.";
+    UnknownParentText = 11, "The refusal of a new account with an unknown parent has the words of Slurm 26.05.";
 }
 
 impl Feature {

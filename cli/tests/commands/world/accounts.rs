@@ -25,6 +25,7 @@ User - 'carol':DefaultAccount='optics':Coordinator='optics'
 pub(crate) fn accounting() -> AccountingList {
     AccountingList {
         has_other_clusters: false,
+        accounts_without_association: Vec::new(),
         resources: vec![ResourceRow {
             name: "matlab".into(),
             server: "flex".into(),
@@ -125,7 +126,10 @@ fn effects(change: &Change) -> Vec<AccountingEffect> {
         ..AccountingEffect::default()
     };
     match change {
-        Change::AddAccounts(add) => named(Kind::Account, &add.names),
+        Change::AddAccounts(add) => {
+            let associations = add.names.iter().map(|name| association(name, "", &add.parent));
+            named(Kind::Account, &add.names).into_iter().chain(associations).collect()
+        }
         Change::AddQos(add) => named(Kind::Qos, &add.names),
         Change::ModifyQos(modify) => named(Kind::Qos, &modify.names),
         Change::AddUsers(add) => {

@@ -47,7 +47,7 @@ pub(super) async fn everything(call: &mut RestCall) -> Result<Answer, Problem> {
 pub(super) async fn add_accounts(call: &mut RestCall) -> Result<Answer, Problem> {
     let change = read(call, added_accounts).await?;
     plan_and_commit(call, vec![Change::AddAccounts(change.clone())], |effects| {
-        let text = account::added_text(&effects.names(Kind::Account), &change, &effects.cluster);
+        let text = account::added_text(&effects.names(Kind::Account), &effects, &change);
         Ok(Answer::new(move |out| out.key("added_accounts").text(&text)))
     })
     .await

@@ -47,7 +47,12 @@ pub(super) fn read(builder: &mut ChangeBuilder<'_>, record: &mut Record<'_, '_>)
     let settings = read_settings(builder, record, &PATHS, present)?;
     let is_default = record.get("is_default", Member::flag)? == Some(true);
     let change = match user.is_empty() {
-        true => of_account(account, known.is_some() || builder.is_listed(Kind::Account, account), parent, settings),
+        true => {
+            // A new account of the same request gets its association when it is added.
+            let is_added =
+                builder.is_listed(Kind::Account, account) && !builder.directory.without_association.contains(account);
+            of_account(account, known.is_some() || is_added, parent, settings)
+        }
         false => {
             let was_default = builder.directory.users.get(user).is_some_and(|it| it.default_account == *account);
             of_user(&key, known.is_some(), is_default && !was_default, settings)
@@ -143,7 +148,7 @@ fn of_user(
         return Some(Change::AddUsers(change));
     }
     let change = ModifyUsers { default_account, settings, ..ModifyUsers::default() };
-    let filter = Some(AssociationFilter { accounts, users, partitions });
+    let filter = Some(AssociationFilter { accounts, users, partitions, ..AssociationFilter::default() });
     (change != ModifyUsers::default()).then_some(Change::ModifyUsers(ModifyUsers { filter, ..change }))
 }
 

@@ -47,7 +47,9 @@ fn add(said: Description, change: &Change) -> Description {
             .flag("reset_usage", it.reset_usage)
             .association(it.settings.as_ref()),
         Change::ModifyQos(it) => verb("modify-qos").list("names", &it.names).qos(it.settings.as_ref()),
-        Change::DeleteAccounts(it) => verb("delete-account").filter(Some(it)),
+        Change::DeleteAccounts(it) => {
+            verb("delete-account").filter(Some(it)).flag("only-associations", it.keeps_accounts)
+        }
         Change::DeleteUsers(it) => verb("delete-user").filter(Some(it)),
         Change::DeleteQos(it) => verb("delete-qos").list("names", &it.names),
         Change::AddCoordinators(it) => verb("add-coordinator").list("accounts", &it.accounts).list("users", &it.users),

@@ -1,5 +1,7 @@
 //! `add`, `modify` and `delete account`.
 
+use std::collections::BTreeSet;
+
 use muster_fields::accounts::texts::account::added_text;
 use muster_fields::accounts::texts::{association, lines};
 use muster_fields::accounts::{Conditions, Directory, Key, select};
@@ -28,14 +30,15 @@ pub(in super::super) fn add(session: &Session, words: &[Word]) -> Result<(), Sto
     let change = parse::account::add(words, session.cluster())?;
     let plan = session
         .plan(as_defined_elsewhere(session, &change), " error: Only admins/operators/coordinators can add accounts")?;
-    match plan.effects.names(Kind::Account) {
-        added if added.is_empty() => {
-            let cluster = &session.site.config.cluster_name;
-            let line = |name| format!(" Already existing account {name} on cluster {cluster}");
-            Err(Stop::told(change.names.iter().map(line).collect::<Vec<_>>().join("\n")))
-        }
-        added => commit_with_rights(session, plan, &added_text(&added, &change, session.cluster())),
+    if plan.effects.all.is_empty() {
+        let cluster = &session.site.config.cluster_name;
+        let line = |name| format!(" Already existing account {name} on cluster {cluster}");
+        return Err(Stop::told(change.names.iter().map(line).collect::<Vec<_>>().join("\n")));
     }
+    let mut new = plan.effects.names(Kind::Account);
+    new.retain(|name| !session.elsewhere().any(|directory| directory.accounts.contains_key(name)));
+    let text = added_text(&new, &plan.effects, &change);
+    commit_with_rights(session, plan, &text)
 }
 
 /// An account that another cluster has already keeps its description and its organization.
@@ -109,7 +112,7 @@ pub(in super::super) fn delete(session: &Session, words: &[Word]) -> Result<(), 
     }
 }
 
-/// An account goes with its own association.
+/// An account's own association takes all below it along. The accounts stay.
 fn delete_associations(session: &Session, conditions: &Conditions) -> Result<(), Stop> {
     let directory = session.directory()?;
     let rows = chosen(&directory, conditions);
@@ -121,9 +124,13 @@ fn delete_associations(session: &Session, conditions: &Conditions) -> Result<(),
     let of_whole =
         accounts.iter().flat_map(|name| directory.members(name)).map(|member| AssociationRow::clone(&member.row));
     let own = rows.iter().filter(|row| row.user.is_empty()).cloned();
-    let rows: Vec<AssociationRow> = own.chain(of_whole).chain(of_others.iter().cloned()).collect();
-    let whole =
-        Some(AssociationFilter { accounts, ..AssociationFilter::default() }).filter(|it| !it.accounts.is_empty());
+    let mut rows: Vec<AssociationRow> = own.chain(of_whole).chain(of_others.iter().cloned()).collect();
+    let listed: BTreeSet<u32> = rows.iter().map(|row| row.association).collect();
+    let is_below = |row: &AssociationRow| accounts.iter().any(|above| directory.is_within(&row.account, above));
+    let all = directory.associations().into_iter().map(|member| member.row);
+    rows.extend(all.filter(|row| !listed.contains(&row.association) && is_below(row)));
+    let whole = AssociationFilter { accounts, keeps_accounts: true, ..AssociationFilter::default() };
+    let whole = Some(whole).filter(|it| !it.accounts.is_empty());
     let single = members::filters(&directory, &of_others).into_iter().map(Change::DeleteUsers);
     let plan = session.plan(whole.map(Change::DeleteAccounts).into_iter().chain(single).collect(), "")?;
     let line = |AssociationRow { account, user, partition, parent, .. }| {
@@ -148,8 +155,9 @@ fn named(session: &Session, conditions: &Conditions, none: &str) -> Result<Vec<S
     }
     let directory = session.directory()?;
     let mut matching = select::accounts(&directory, conditions);
-    matching.retain(|row| {
-        directory.own(&row.name).is_some_and(|own| select::takes_association(&directory, own, conditions))
+    matching.retain(|row| match directory.own(&row.name) {
+        Some(own) => select::takes_association(&directory, own, conditions),
+        None => !conditions.names_any(&OF_ASSOCIATIONS),
     });
     if matching.is_empty() { Err(Stop::told(none)) } else { Ok(matching.iter().map(|row| row.name.clone()).collect()) }
 }

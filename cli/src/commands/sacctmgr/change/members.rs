@@ -28,6 +28,7 @@ pub(super) fn filters(directory: &Directory, rows: &[AssociationRow]) -> Vec<Ass
         accounts: vec![account.clone()],
         users: vec![user.clone()],
         partitions,
+        ..AssociationFilter::default()
     };
     partitions.into_iter().map(filter).collect()
 }

@@ -71,7 +71,7 @@ fn leave_out_unknown(directory: &Directory, change: &mut AddUsers) -> String {
     // With `PrivateData`, the caller may not see which accounts there are.
     let is_hidden = !directory.accounts.contains_key(ROOT);
     let (known, unknown): (Vec<_>, Vec<_>) =
-        change.accounts.drain(..).partition(|name| is_hidden || directory.accounts.contains_key(name));
+        change.accounts.drain(..).partition(|name| is_hidden || directory.is_in_tree(name));
     change.accounts = known;
     if unknown.contains(&change.default_account) {
         change.default_account.clear();
@@ -177,5 +177,10 @@ fn filters(session: &Session, conditions: &Conditions, none: &str) -> Result<Vec
         }
     }
     let of = |key| conditions.of(key).to_vec();
-    Ok(vec![AssociationFilter { users, accounts: of(Key::Accounts), partitions: of(Key::Partitions) }])
+    Ok(vec![AssociationFilter {
+        users,
+        accounts: of(Key::Accounts),
+        partitions: of(Key::Partitions),
+        ..AssociationFilter::default()
+    }])
 }

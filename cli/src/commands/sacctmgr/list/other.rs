@@ -1,6 +1,8 @@
 //! `list tres`, `wckeys`, `problems` and `runawayjobs`.
 
-use muster_fields::accounts::{Directory, Key, lines, site};
+use std::collections::BTreeSet;
+
+use muster_fields::accounts::{Directory, Key, Member, lines, site};
 use muster_fields::records::AccountingLine;
 use muster_fields::{Value, json};
 use muster_proto::durable::AdminLevel;
@@ -42,11 +44,16 @@ pub(super) fn wckeys(session: &Session, words: &[Word]) -> Result<(), Stop> {
     }
 }
 
-/// Accounts without users, and users without an account or without a uid.
+/// Accounts without an association or without users, and users without an account or without a uid.
 pub(super) fn problems(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let conditions = read_conditions(words, &[(Key::Clusters, "clusters", 1)], Key::Names)?;
-    let mut seen = std::collections::BTreeSet::new();
-    let mut found = session.gather(conditions.of(Key::Clusters), Usual::All, problems_of)?;
+    let mut seen = BTreeSet::new();
+    let directories = session.gather(conditions.of(Key::Clusters), Usual::All, |one| {
+        let directory = one.directory()?;
+        require_operator(one, &directory, "Access/permission denied")?;
+        Ok(vec![directory])
+    })?;
+    let mut found = problems_of(&directories);
     // Several clusters may have the same user.
     found.retain(|problem| seen.insert(problem.clone()));
     let line = |(cluster, account, user, problem): Problem| {
@@ -60,24 +67,30 @@ pub(super) fn problems(session: &Session, words: &[Word]) -> Result<(), Stop> {
 /// Cluster, account, user, and what is wrong.
 type Problem = (String, String, String, &'static str);
 
-fn problems_of(session: &Session) -> Result<Vec<Problem>, Stop> {
-    let directory = session.directory()?;
-    require_operator(session, &directory, "Access/permission denied")?;
-    let line = |account: &str, user: &str, problem: &'static str| {
-        let cluster = if user.is_empty() { &*directory.cluster } else { "" };
+/// An association in one cluster is enough for an account or a user.
+fn problems_of(directories: &[Directory]) -> Vec<Problem> {
+    let members: Vec<Vec<Member>> = directories.iter().map(Directory::associations).collect();
+    let rows = || members.iter().flatten().map(|member| &member.row);
+    let placed_accounts: BTreeSet<&String> = rows().map(|row| &row.account).collect();
+    let placed_users: BTreeSet<&String> = rows().map(|row| &row.user).collect();
+    let line = |cluster: &str, account: &str, user: &str, problem: &'static str| {
         (cluster.to_owned(), account.to_owned(), user.to_owned(), problem)
     };
-    let associations = directory.associations();
-    let has_users = |account: &str| associations.iter().any(|it| it.row.account == account && !it.row.user.is_empty());
-    let accounts = directory.accounts.keys().filter(|name| !has_users(name));
-    let users = || directory.users.values();
-    let lonely = users().filter(|user| !associations.iter().any(|it| it.row.user == user.name));
-    let unknown = users().filter(|user| user_id(&user.name).is_err());
-    let lines = accounts
-        .map(|name| line(name, "", "Account has no users"))
-        .chain(lonely.map(|user| line("", &user.name, "User has no Associations")))
-        .chain(unknown.map(|user| line("", &user.name, "User does not have a uid")));
-    Ok(lines.collect())
+    let accounts = directories.iter().flat_map(|directory| directory.accounts.keys());
+    let unplaced = accounts.filter(|name| !placed_accounts.contains(name));
+    let mut found: Vec<Problem> = unplaced.map(|name| line("", name, "", "Account has no Associations")).collect();
+    for (directory, members) in directories.iter().zip(&members) {
+        let with_users: BTreeSet<&String> =
+            members.iter().filter(|it| !it.row.user.is_empty()).map(|it| &it.row.account).collect();
+        let empty = directory.accounts.keys().filter(|name| directory.is_in_tree(name) && !with_users.contains(name));
+        found.extend(empty.map(|name| line(&directory.cluster, name, "", "Account has no users")));
+    }
+    let users = || directories.iter().flat_map(|directory| directory.users.keys());
+    let lonely = users().filter(|name| !placed_users.contains(name));
+    found.extend(lonely.map(|name| line("", "", name, "User has no Associations")));
+    let unknown = users().filter(|name| user_id(name).is_err());
+    found.extend(unknown.map(|name| line("", "", name, "User does not have a uid")));
+    found
 }
 
 /// The history is written by the same command that ends a job, so it has no job that ended elsewhere.

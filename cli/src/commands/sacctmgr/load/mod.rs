@@ -57,8 +57,7 @@ fn emptied(directory: &Directory) -> Vec<Change> {
     let others = |names: Vec<String>| names.into_iter().filter(|name| name != ROOT);
     let users = others(directory.users.keys().cloned().collect());
     let users = users.map(|name| AssociationFilter { users: vec![name], ..AssociationFilter::default() });
-    let is_top = |name: &String| directory.own(name).is_none_or(|own| own.row.parent == ROOT);
-    let accounts = others(directory.accounts.keys().filter(|name| is_top(name)).cloned().collect());
+    let accounts = others(directory.accounts.keys().cloned().collect());
     let accounts = accounts.map(|name| AssociationFilter { accounts: vec![name], ..AssociationFilter::default() });
     users.map(Change::DeleteUsers).chain(accounts.map(Change::DeleteAccounts)).collect()
 }

@@ -49,7 +49,8 @@ impl<'a> LoadPlan<'a> {
         lines: Vec<Line>,
         cluster: Option<&str>,
     ) -> Result<Self, Stop> {
-        let accounts = known.accounts.keys().cloned().chain([ROOT.to_owned()]).collect();
+        let accounts =
+            known.accounts.keys().filter(|name| known.is_in_tree(name)).cloned().chain([ROOT.to_owned()]).collect();
         let mut plan = Self {
             known,
             changes: Vec::new(),
@@ -273,7 +274,8 @@ impl<'a> LoadPlan<'a> {
             // Without a partition, a filter would also match the user's associations that have one.
             let partitions = if add.partitions.is_empty() { vec![String::new()] } else { add.partitions };
             let accounts = vec![account.to_owned()];
-            let filter = Some(AssociationFilter { accounts, users: add.names, partitions });
+            let filter =
+                Some(AssociationFilter { accounts, users: add.names, partitions, ..AssociationFilter::default() });
             self.changes.push(Change::ModifyUsers(ModifyUsers { filter, ..change }));
         }
     }

@@ -12,6 +12,7 @@ use super::draft::Draft;
 use super::settings::name;
 use crate::accounting::{Group, ROOT};
 use crate::cluster::command_result::Refusal;
+use crate::cluster::feature::Feature;
 
 /// Levels of accounts. A limit is checked on each of them.
 const LEVELS_MAX: usize = 32;
@@ -20,28 +21,34 @@ impl Draft<'_> {
     pub(super) fn add_accounts(&mut self, change: &AddAccounts) -> Result<(), Refusal> {
         let parent = if change.parent.is_empty() { ROOT.to_owned() } else { name(&change.parent)? };
         if self.accounting.association(&parent, "", "").is_none() {
-            let why = format!(
-                "Parent account '{parent}' doesn't exist on cluster {}\n        Contact your admin to add this \
-                 account.\n No associations created.",
-                self.cluster.meta.cluster_name
-            );
+            let cluster = &self.cluster.meta.cluster_name;
+            let why = match self.cluster.has(Feature::UnknownParentText) {
+                true => format!("error: No parent account '{parent}' on cluster '{cluster}'"),
+                false => format!(
+                    "Parent account '{parent}' doesn't exist on cluster {cluster}\n        Contact your admin to add this \
+                     account.\n No associations created."
+                ),
+            };
             return Err(Refusal::new(errno::ESLURM_INVALID_PARENT_ACCOUNT, why));
         }
         self.check_parent(&parent)?;
         self.require_coordinator(&parent)?;
         for account in &change.names {
             let account = name(account)?;
-            if self.accounting.accounts.contains_key(&account) {
+            if self.accounting.association(&account, "", "").is_some() {
                 continue;
             }
-            let above = if parent == ROOT { &account } else { &parent };
-            self.accounting.put_account(AccountRow {
-                description: self.text(change.description.as_ref().unwrap_or(&account))?,
-                organization: self.text(change.organization.as_ref().unwrap_or(above))?,
-                name: account.clone(),
-                coordinators: Vec::new(),
-            });
-            self.note_name(Kind::Account, &account)?;
+            // An account that has lost its association keeps its settings.
+            if !self.accounting.accounts.contains_key(&account) {
+                let above = if parent == ROOT { &account } else { &parent };
+                self.accounting.put_account(AccountRow {
+                    description: self.text(change.description.as_ref().unwrap_or(&account))?,
+                    organization: self.text(change.organization.as_ref().unwrap_or(above))?,
+                    name: account.clone(),
+                    coordinators: Vec::new(),
+                });
+                self.note_name(Kind::Account, &account)?;
+            }
             let association = self.mint_association();
             let (parent, shares) = (parent.clone(), 1);
             let mut row = AssociationRow { association, account, parent, shares, ..AssociationRow::default() };

@@ -17,7 +17,7 @@ use crate::cluster::tables::job::Job;
 use crate::cluster::tables::loads::owner_of;
 
 impl Draft<'_> {
-    /// Deletes accounts, with everything below them. The users stay.
+    /// Deletes accounts, with all associations below them. The users and the accounts below stay.
     pub(super) fn delete_accounts(&mut self, filter: &AssociationFilter) -> Result<(), Refusal> {
         let named = if filter.accounts.is_empty() { Vec::new() } else { self.named_accounts(&filter.accounts)? };
         if !named.is_empty() {
@@ -32,12 +32,15 @@ impl Draft<'_> {
             let all = self.with_accounts_below(&named);
             self.check_default_accounts(&all, &all)?;
         }
+        let may_stay = self.cluster.has(Feature::AccountsWithoutAssociation);
+        let meant: BTreeSet<String> = named.iter().filter(|_| !filter.keeps_accounts).cloned().collect();
         let mut next: Vec<String> = named.into_iter().rev().collect();
         while let Some(account) = next.pop() {
             next.extend(self.accounting.accounts_below(&account).map(str::to_owned));
             let members: Vec<AssociationRow> = self.accounting.members(&account).map(|it| it.row.clone()).collect();
             self.delete_associations(&members)?;
-            if self.accounting.accounts.remove(&account).is_some() {
+            let stays = may_stay && !meant.contains(&account);
+            if !stays && self.accounting.accounts.remove(&account).is_some() {
                 self.note_name(Kind::Account, &account)?;
             }
         }

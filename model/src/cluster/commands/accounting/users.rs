@@ -18,7 +18,7 @@ impl Draft<'_> {
     pub(super) fn add_users(&mut self, change: &AddUsers) -> Result<(), Refusal> {
         let accounts = change.accounts.iter().map(|account| name(account)).collect::<Result<Vec<_>, _>>()?;
         for account in &accounts {
-            if !self.accounting.accounts.contains_key(account) {
+            if self.accounting.association(account, "", "").is_none() {
                 let why = format!("This account '{account}' doesn't exist.");
                 return Err(Refusal::new(errno::ESLURM_INVALID_ACCOUNT, why));
             }

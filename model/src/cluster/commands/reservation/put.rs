@@ -115,7 +115,7 @@ impl Cluster {
         let Some(settings) = self.settings().filter(|settings| settings.accounting) else { return Ok(()) };
         row.accounts.iter_mut().for_each(|name| *name = name.to_lowercase());
         let has_account = row.users.iter().all(|user| user.uid == 0 || self.accounting.users.contains_key(&user.name));
-        let exist = row.accounts.iter().all(|name| self.accounting.accounts.contains_key(name));
+        let exist = row.accounts.iter().all(|name| self.accounting.association(name, "", "").is_some());
         let has_users = |name: &String| {
             row.users.iter().all(|user| self.accounting.members(name).any(|it| it.row.user == user.name))
         };

@@ -83,6 +83,7 @@ fn filter(row: &AssociationRow) -> AssociationFilter {
         accounts: vec![row.account.clone()],
         users: of_user(&row.user),
         partitions: of_user(&row.partition),
+        ..AssociationFilter::default()
     }
 }
 
