@@ -36,4 +36,11 @@ expect '["DELETED"]' "$(got '.users[0].flags')"
 must_api "$ROOT_TOKEN" POST users "$BODY"
 expect '' "$(sacctmgr -nP show user bob)" "a deleted record, sent back"
 must_api "$ROOT_TOKEN" DELETE account/physics
-expect '["physics","lattice"] ' "$(got .removed_accounts) $(members)"
+expect '["physics"] ' "$(got .removed_accounts) $(members)"
+expect lattice "$(sacctmgr -nP show account physics,lattice format=account)" "the account below stays, as on Slurm 26.05"
+
+# It gets an association again, also if the request lists it among its accounts, and it outlives that one too.
+must_api "$ROOT_TOKEN" POST config '{"accounts": [{"name": "lattice"}], "associations": [{"account": "lattice"}]}'
+expect 'lattice||' "$(members)"
+must_api "$ROOT_TOKEN" DELETE association?account=lattice
+expect ' lattice' "$(members) $(sacctmgr -nP show account lattice format=account)"

@@ -63,7 +63,7 @@ pub(in crate::rest) static OPERATIONS: &[Operation] = &[
         .body("openapi_accounts_add_cond_resp")
         .answer("openapi_accounts_add_cond_resp_str")
         .empty(|out| out.key("added_accounts").text("")),
-    operation!(DELETE "slurmdb/account/{account_name}" delete::account, "Delete an account and all below it")
+    operation!(DELETE "slurmdb/account/{account_name}" delete::account, "Delete an account and the associations below it")
         .answer("openapi_accounts_removed_resp")
         .empty(|out| empty_list(out, "removed_accounts")),
     operation!(GET "slurmdb/users/" lists::users, "List the users")
