@@ -53,15 +53,18 @@ impl Call<'_> {
             try_feed_file(path).await.map_err(|why| format!("JobCompType would begin to act, and the leader {why}"))?;
         }
         match late.into_iter().find(|it| runs_on_controllers(it)) {
-            Some(setting) => {
-                self.check_site_programs().map_err(|why| format!("{} would begin to act, and {why}", setting.name))
-            }
+            Some(setting) => self
+                .check_site_programs()
+                .await
+                .map_err(|why| format!("{} would begin to act, and {why}", setting.name)),
             None => Ok(()),
         }
     }
 
     /// Each controller keeps trying all programs and scripts of the configuration, whatever the feature level is.
-    fn check_site_programs(&self) -> Result<(), String> {
+    async fn check_site_programs(&self) -> Result<(), String> {
+        // A controller that has just started was not asked yet.
+        self.member.peer_health.refresh(&self.member.transport, &self.member.peers()).await;
         let mut reports = vec![(self.controller.name().to_owned(), Some(self.controller.health.problems()))];
         for peer in self.member.peers() {
             reports.push((self.member.name_of(peer.replica), self.member.peer_health.problems(peer.replica)));
