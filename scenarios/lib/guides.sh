@@ -52,6 +52,7 @@ comparable() {
 # machine srun also says that it waits, which is left out.
 typed() {
   local user=${1%%\$ *} command=${1#*\$ }
+  if [[ $command == *\$URL* ]]; then await_api; fi
   as "${user:-$READER}" bash -c "${command//\/etc\/slurm\//$DIR/etc/}" 2>&1 </dev/null |
     sed -E "s|$DIR/etc/|/etc/slurm/|g; s|$DIR/state/|/var/lib/muster/state/|g; s/ *$//" |
     sed -E "/^srun: job [0-9]+ (queued and waiting|has been allocated)/d"

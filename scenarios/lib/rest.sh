@@ -16,9 +16,12 @@ write_site_files() { (umask 077 && head -c 32 /dev/urandom >"$KEY"); }
 
 token() { scontrol token "username=$1" | sed 's/^SLURM_JWT=//'; }
 
-# http METHOD PATH [ARGUMENT OF CURL]...: sets STATUS and BODY. A controller that was just killed refuses connections.
+# A controller that was just killed refuses connections.
+await_api() { until_true 60 "the API" curl -s --noproxy '*' -o /dev/null "$URL" || exit 1; }
+
+# http METHOD PATH [ARGUMENT OF CURL]...: sets STATUS and BODY.
 http() {
-  until_true 60 "the API" curl -s --noproxy '*' -o /dev/null "$URL" || exit 1
+  await_api
   STATUS=$(curl -gs --noproxy '*' -o "$DIR/run/body" -w '%{http_code}' -X "$1" "${@:3}" "$URL$2")
   BODY=$(<"$DIR/run/body")
 }

@@ -9,7 +9,7 @@ subjects() { muster doctor --no-jobs | sed -n 's/.* duties  *[^ ]*: \([^,]*\), f
 
 must srun true
 await 60 'JobCompLoc MailProg muster_snapshot_dir' subjects
-expect_part 'MUSTER CRITICAL: duties' "$(muster doctor --no-jobs --nagios)"
+await 30 'MUSTER CRITICAL: duties*' muster doctor --no-jobs --nagios
 
 mount -o remount,rw "$DIR/backup"
 install -m 755 /bin/true "$DIR/backup/mail"
