@@ -44,3 +44,9 @@ expect "pa" "$(listed account pa,pb format=account)"
 add_account pb parent=pa
 manage delete account pa
 expect "pb|" "$(listed account pa,pb withassoc format=account,cluster)"
+
+# A file gives it an association, and changes its own settings too.
+printf '%s\n' "Cluster - '$cluster'" "Parent - 'root'" "Account - 'pb':Description='new':Organization='other':Fairshare=4" >accounts.cfg
+must sacctmgr -i load accounts.cfg
+expect_part "Changed description for Account pb pb -> new Changed organization for Account pb pa -> other Account Associations" "$(words echo "$OUT")"
+expect "pb|new|other|$cluster|4" "$(listed account pb withassoc format=account,description,organization,cluster,share)"

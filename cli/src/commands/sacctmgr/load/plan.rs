@@ -137,48 +137,54 @@ impl<'a> LoadPlan<'a> {
                 take(settings::read(option, &mut settings), line, &option.text)?;
             }
         }
-        let Some(own) = self.known.own(&line.name) else {
-            return self.add_account(line, parent, (description, organization), settings);
-        };
+        let own = self.known.own(&line.name);
+        let row = self.known.accounts.get(&line.name);
+        if own.is_none() && row.is_none() {
+            self.show_new_account(&line.name, parent, description.as_deref(), organization.as_deref());
+            let add = AddAccounts { description, organization, ..AddAccounts::default() };
+            self.add_association(&line.name, parent, settings, add);
+            return Ok(());
+        }
         let about = ("Account", &line.name[..]);
-        let row = self.known.accounts.get(&line.name).map(|row| (**row).clone()).unwrap_or_default();
+        let row = row.map(|row| (**row).clone()).unwrap_or_default();
         let mut tell = |what: &str, old: &str, new: &str| Self::tell(&mut self.told, what, about, old, new);
         let description = description.filter(|new| *new != row.description);
         description.iter().for_each(|new| tell("description", &row.description, new));
         let organization = organization.filter(|new| *new != row.organization);
         organization.iter().for_each(|new| tell("organization", &row.organization, new));
-        let parent = Some(parent.to_owned()).filter(|new| *new != own.row.parent && line.name != ROOT);
-        parent.iter().for_each(|new| tell("Parent", &own.row.parent, new));
-        let settings = Some(different(own, settings, tell));
-        let change = ModifyAccounts { description, organization, parent, settings, ..ModifyAccounts::default() };
+        let mut change = ModifyAccounts { description, organization, ..ModifyAccounts::default() };
+        match own {
+            Some(own) => {
+                change.parent = Some(parent.to_owned()).filter(|new| *new != own.row.parent && line.name != ROOT);
+                change.parent.iter().for_each(|new| tell("Parent", &own.row.parent, new));
+                change.settings = Some(different(own, settings, tell));
+            }
+            None => self.add_association(&line.name, parent, settings, AddAccounts::default()),
+        }
         self.modify_account(&line.name, change);
         Ok(())
     }
 
-    fn add_account(
-        &mut self,
-        line: &Line,
-        parent: &str,
-        (description, organization): (Option<String>, Option<String>),
-        settings: AssociationSettings,
-    ) -> Result<(), Stop> {
-        let name = line.name.clone();
-        let above = if parent == ROOT { &name } else { parent };
+    fn show_new_account(&mut self, name: &str, parent: &str, description: Option<&str>, organization: Option<&str>) {
+        let above = if parent == ROOT { name } else { parent };
         self.added[0].push(AccountingLine {
-            cells: vec![("Name", Value::Text(name.clone().into()))],
+            cells: vec![("Name", Value::Text(name.to_owned().into()))],
             account: Some(Arc::new(AccountRow {
-                name: name.clone(),
-                description: description.clone().unwrap_or_else(|| name.clone()),
-                organization: organization.clone().unwrap_or_else(|| above.to_owned()),
+                name: name.to_owned(),
+                description: description.unwrap_or(name).to_owned(),
+                organization: organization.unwrap_or(above).to_owned(),
                 ..AccountRow::default()
             })),
             ..AccountingLine::default()
         });
-        self.added[1].push(shown(&name, "", parent, &settings));
-        self.accounts.insert(name.clone());
-        let (names, parent, settings) = (vec![name], parent.to_owned(), Some(settings));
-        self.changes.push(Change::AddAccounts(AddAccounts { names, description, organization, parent, settings }));
-        Ok(())
+    }
+
+    /// Puts an account into the tree. `add` has the settings of the account itself, if that is new too.
+    fn add_association(&mut self, name: &str, parent: &str, settings: AssociationSettings, add: AddAccounts) {
+        self.added[1].push(shown(name, "", parent, &settings));
+        self.accounts.insert(name.to_owned());
+        let (names, parent, settings) = (vec![name.to_owned()], parent.to_owned(), Some(settings));
+        self.changes.push(Change::AddAccounts(AddAccounts { names, parent, settings, ..add }));
     }
 
     fn user(&mut self, line: &Line, account: &str) -> Result<(), Stop> {
