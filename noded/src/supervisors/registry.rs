@@ -76,7 +76,9 @@ impl Supervisors {
 
     /// Lets the ordered starts happen before the daemon ends. After a rollback, the next daemon would count their steps as lost.
     pub async fn finish_starts(&self) {
-        let _ = timeout(STARTS_WAIT_MAX, self.starts.closed()).await;
+        if timeout(STARTS_WAIT_MAX, self.starts.closed()).await.is_err() {
+            warn!("ending although {} steps are still being started", self.starts.receiver_count());
+        }
     }
 
     /// Applies a new configuration to everything that is started from now on.
