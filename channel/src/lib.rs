@@ -11,7 +11,7 @@
 //! Credentials are munge's ([`Munge`]), those of slurm.key ([`DaemonAuth`], [`KeyClient`]),
 //! or the claimed uid if the configuration says `auth/none` ([`NoAuth`]). This crate never decides
 //! what a sender may do; that is the service's task. It also has what both daemons need to handle files and descriptors safely:
-//! [`tls::read_guarded`], [`link_flags`], [`close_on_exec`]; and their [`log`].
+//! [`tls::read_guarded`], [`link_flags`], [`close_on_exec`]; their [`log`], and their [`EarlySignals`].
 //!
 //! Folders use each other in one direction only: see the layers in ARCHITECTURE.md.
 
@@ -19,6 +19,7 @@ mod client;
 mod connections;
 mod credentials;
 mod descriptors;
+mod early_signals;
 mod files;
 mod groups;
 mod home;
@@ -46,6 +47,7 @@ pub use credentials::{
     seal, seal_claim, seal_for, verify,
 };
 pub use descriptors::close_on_exec;
+pub use early_signals::EarlySignals;
 pub use files::{
     OddBytes, open_with_directories, read_configuration, read_optional_configuration, read_text, read_text_file,
 };

@@ -3,6 +3,7 @@
 //! May wait: it runs before the controller serves.
 
 use anyhow::{Context, Result};
+use muster_channel::EarlySignals;
 
 use super::flags::{CommandLine, Flags, HELP, StoreAction};
 use super::plan::Plan;
@@ -41,10 +42,11 @@ fn act_on_store(action: &StoreAction, flags: &Flags) -> Result<()> {
 }
 
 fn run_controller(flags: &Flags) -> Result<()> {
+    let early = EarlySignals::catch()?;
     let plan = Plan::make(flags)?;
     // Before any thread exists: fork and setuid affect the whole process.
     let ready = if flags.foreground { None } else { Some(detach::detach()?) };
-    let result = start(flags, plan, ready.as_ref());
+    let result = start(flags, plan, early, ready.as_ref());
     if let (Some(ready), Err(why)) = (&ready, &result) {
         // The waiting command prints the error, so this process must not.
         ready.failed(&format!("{why:#}"));
@@ -62,7 +64,7 @@ pub(crate) fn exit_at_once(status: i32) -> ! {
     signal_hook::low_level::exit(status)
 }
 
-fn start(flags: &Flags, plan: Plan, ready: Option<&detach::Ready>) -> Result<()> {
+fn start(flags: &Flags, plan: Plan, early: EarlySignals, ready: Option<&detach::Ready>) -> Result<()> {
     log::open(flags, &plan.config).context("cannot open the log")?;
     plan.warnings.iter().for_each(|line| tracing::warn!("{line}"));
     let record = StateRecord::check(&plan)?;
@@ -75,7 +77,7 @@ fn start(flags: &Flags, plan: Plan, ready: Option<&detach::Ready>) -> Result<()>
         muster_channel::log::enter_directory(&plan.state_dir);
     }
     files::raise_limit();
-    serve::serve(plan, pid_file, record, || {
+    serve::serve(plan, pid_file, record, early, || {
         notify::ready();
         if let Some(ready) = ready {
             ready.up();

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use anyhow::{Context, Result, anyhow};
-use muster_channel::Platform;
 use muster_channel::tls::Protected;
+use muster_channel::{EarlySignals, Platform};
 use muster_controller::{Controller, MailProg, NameService, ProcessAgents, Settings, priority, read_config};
 use muster_raft_store::StoreKind;
 use tokio::runtime::{Builder, Handle};
@@ -21,7 +21,13 @@ use super::{own_files, tls};
 const WORKERS_MAX: usize = 8;
 
 /// Serves until a signal ends it (`Ok`), or the replica cannot continue.
-pub(super) fn serve(plan: Plan, pid_file: PidFile, record: Option<StateRecord>, ready: impl FnOnce()) -> Result<()> {
+pub(super) fn serve(
+    plan: Plan,
+    pid_file: PidFile,
+    record: Option<StateRecord>,
+    early: EarlySignals,
+    ready: impl FnOnce(),
+) -> Result<()> {
     let (raft, stop_raft) = own_thread("raft", || {}, priority::reset)?;
     let (listings, stop_listings) = own_thread("listings", lower_priority, || {})?;
     let workers = std::thread::available_parallelism().map_or(2, |cores| cores.get().clamp(2, WORKERS_MAX));
@@ -51,7 +57,7 @@ pub(super) fn serve(plan: Plan, pid_file: PidFile, record: Option<StateRecord>, 
         protection.record_start(&auth::record(&plan));
         super::address::record_ports(&plan.state_dir, plan.config.slurmctld_ports, plan.replica_port);
         controller.try_regularly(own_files);
-        follow_signals(controller, record, &plan, ready).await
+        follow_signals(controller, record, &plan, early, ready).await
     });
     drop((stop_raft, stop_listings));
     runtime.block_on(pid_file.remove());
@@ -120,12 +126,14 @@ async fn follow_signals(
     controller: Controller,
     mut record: Option<StateRecord>,
     plan: &Plan,
+    early: EarlySignals,
     ready: impl FnOnce(),
 ) -> Result<()> {
     let mut terminate = signal(SignalKind::terminate())?;
     let mut interrupt = signal(SignalKind::interrupt())?;
     let mut hang_up = signal(SignalKind::hangup())?;
     let mut user2 = signal(SignalKind::user_defined2())?;
+    early.repeat()?;
     tracing::info!(
         name = plan.name,
         clients = controller.client_address(),

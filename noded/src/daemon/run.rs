@@ -8,9 +8,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
-use muster_channel::Platform;
 use muster_channel::outside::Lane;
 use muster_channel::tls::Protected;
+use muster_channel::{EarlySignals, Platform};
 use muster_model::agent::AgentOptions;
 use muster_noded::containment::protect_daemon;
 use muster_noded::journal::FileJournal;
@@ -84,6 +84,7 @@ pub(crate) fn main() -> ExitCode {
 
 /// Blocks: it reads and writes files before the session begins.
 fn run(flags: &Flags) -> Result<()> {
+    let early = EarlySignals::catch()?;
     let path = slurm_conf(flags)?;
     let own = OwnFiles::read(&path, flags)?;
     if flags.print_devices {
@@ -115,7 +116,7 @@ fn run(flags: &Flags) -> Result<()> {
     let mut runtime = tokio::runtime::Builder::new_current_thread();
     // Health checks use a thread more often than that, so it stays while jobs use up all processes.
     let runtime = runtime.enable_all().thread_keep_alive(THREAD_IDLE).build()?;
-    let ran = runtime.block_on(serve(&mut configuration, progress, flags, platform, &spool));
+    let ran = runtime.block_on(serve(&mut configuration, progress, flags, platform, &spool, early));
     let restarts = matches!(ran, Ok(Stop::Restart));
     if !restarts {
         let path = configuration.pid_file.clone();
@@ -131,6 +132,7 @@ async fn serve(
     flags: &Flags,
     platform: Platform,
     spool: &Spool,
+    early: EarlySignals,
 ) -> Result<Stop> {
     reap_inherited();
     tokio::spawn(muster_noded::host::log_troubles_loop());
@@ -159,16 +161,32 @@ async fn serve(
     if tls.as_ref().is_some_and(|tls| tls.home().is_some()) {
         tokio::spawn(joined::renew_loop(settings.controllers.clone()));
     }
-    let mut noded = Noded::start(settings, platform.with_tls(tls.as_ref()), credentials, steps, journal).await?;
+    let noded = Noded::start(settings, platform.with_tls(tls.as_ref()), credentials, steps, journal).await?;
     configuration.protection.record_start(&protection::record(configuration));
     configuration.record_address();
     if let Some(tls) = tls {
         tokio::spawn(tls.watch());
     }
+    let stop = follow_signals(noded, &follower, &controllers, spool, early).await?;
+    supervisors.finish_starts().await;
+    follower.plugins.send_replace(None);
+    let _ = plugins.await;
+    Ok(stop)
+}
+
+/// Says that the daemon is ready when no signal can kill it any more, and stops it when it is told to.
+async fn follow_signals(
+    mut noded: Noded,
+    follower: &Arc<Follower>,
+    controllers: &str,
+    spool: &Spool,
+    early: EarlySignals,
+) -> Result<Stop> {
     let mut terminate = signal(SignalKind::terminate())?;
     let mut interrupt = signal(SignalKind::interrupt())?;
     let mut hangup = signal(SignalKind::hangup())?;
     let mut reopen = signal(SignalKind::user_defined2())?;
+    early.repeat()?;
     info!("listening on {}, controllers {controllers}", noded.address);
     sd_notify("READY=1");
     let restart = noded.restart.clone();
@@ -197,11 +215,8 @@ async fn serve(
     if let Stop::Signal = stop {
         sd_notify("STOPPING=1");
     }
-    let stopped = noded.stop().await;
-    supervisors.finish_starts().await;
-    follower.plugins.send_replace(None);
-    let _ = plugins.await;
-    stopped.map(|()| stop).context("the node's journal")
+    noded.stop().await.context("the node's journal")?;
+    Ok(stop)
 }
 
 /// Reads the host's own files again each time that they may have changed.

@@ -11,7 +11,7 @@ use anyhow::{Context, Result, anyhow, bail};
 use lexopt::Arg::{Long, Short};
 use lexopt::ValueExt;
 use muster_channel::joining::{Applicant, JoinError, conf_servers};
-use muster_channel::{DaemonAuth, Home, KeyFiles, Platform, RunFolder, log};
+use muster_channel::{DaemonAuth, EarlySignals, Home, KeyFiles, Platform, RunFolder, log};
 use muster_dialect::conf::logging::level_number;
 use muster_dialect::conf::{Config, relocate};
 use tokio::runtime::{Builder, Runtime};
@@ -98,6 +98,7 @@ impl Options {
 }
 
 fn run(options: &Options) -> Result<()> {
+    let early = EarlySignals::catch()?;
     let copy = path_in("RUNTIME_DIRECTORY").map_or_else(Home::of_host, |path| Home::at(&path));
     let config = read(&slurm_conf(options, &copy)?)?;
     if !config.accepts_key() && options.servers.is_empty() {
@@ -111,7 +112,7 @@ fn run(options: &Options) -> Result<()> {
     let level = level.unwrap_or_default();
     log::open(log::Options { program: "sackd", file: None, foreground, json: false, verbose, level, flags: &[] })?;
     let runtime = runtime()?;
-    let served = runtime.block_on(serve(options, &config, &copy));
+    let served = runtime.block_on(serve(options, &config, &copy, early));
     // A fetch may still wait for a controller.
     runtime.shutdown_background();
     served
@@ -135,9 +136,10 @@ fn read(path: &Path) -> Result<Config> {
     parsed.readable().cloned().ok_or_else(|| anyhow!("{}", parsed.errors().join("\n")))
 }
 
-async fn serve(options: &Options, config: &Config, copy: &Home) -> Result<()> {
+async fn serve(options: &Options, config: &Config, copy: &Home, early: EarlySignals) -> Result<()> {
     let (mut terminate, mut interrupt) = (signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?);
     let (mut hangup, _ignored) = (signal(SignalKind::hangup())?, signal(SignalKind::user_defined2())?);
+    early.repeat()?;
     if config.accepts_key() {
         let keys = options.keys().owned_by(&config.slurm_user);
         let folder = RunFolder::of(&config.cluster_name, "login", "");
