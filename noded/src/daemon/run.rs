@@ -167,11 +167,11 @@ async fn serve(
     if let Some(tls) = tls {
         tokio::spawn(tls.watch());
     }
-    let stop = follow_signals(noded, &follower, &controllers, spool, early).await?;
+    let stop = follow_signals(noded, &follower, &controllers, spool, early).await;
     supervisors.finish_starts().await;
     follower.plugins.send_replace(None);
     let _ = plugins.await;
-    Ok(stop)
+    stop
 }
 
 /// Says that the daemon is ready when no signal can kill it any more, and stops it when it is told to.
