@@ -51,5 +51,6 @@ kill_leader() {
   kill -9 "$(cat "$DIR/run/$LEADER.pid")"
   until_true 60 "the end of $LEADER" is_gone "$LEADER" || exit 1
   start_beta_controller "$LEADER"
+  delay_return "$LEADER"
   echo "$LEADER" >>"$DIR/log/kills"
 }

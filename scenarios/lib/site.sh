@@ -139,17 +139,18 @@ kill_leader() {
   kill -9 "$(cat "$DIR/run/$LEADER.pid")"
   until_true 60 "the end of $LEADER" is_gone "$LEADER" || exit 1
   start_controller "$LEADER"
-  if [ -n "${SCENARIO_RETURN_S:-}" ]; then delay_start "$LEADER" "$SCENARIO_RETURN_S"; fi
+  delay_return "$LEADER"
   echo "$LEADER" >>"$DIR/log/kills"
 }
 
-# delay_start NAME SECONDS: the daemon that was just started takes so much longer, as it can on a busy machine.
-delay_start() {
+# delay_return NAME: with --late-return, the daemon that was just started takes longer, as it can on a busy machine.
+delay_return() {
+  [ -n "${SCENARIO_RETURN_S:-}" ] || return 0
   local pid
   pid=$(cat "$DIR/run/$1.pid")
   kill -STOP "$pid"
   # The second subshell keeps a `wait` of the scenario from waiting for it.
-  ( (sleep "$2" && kill -CONT "$pid") >/dev/null 2>&1 &)
+  ( (sleep "$SCENARIO_RETURN_S" && kill -CONT "$pid") >/dev/null 2>&1 &)
 }
 
 # Called after each step that the cluster has accepted.
