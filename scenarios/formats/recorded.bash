@@ -72,6 +72,14 @@ list_format_2_level_10() {
   ask power_rules
 }
 
+list_format_2_level_10_unfinished() { list_format_2_level_10; }
+
+list_format_2_level_11() {
+  list_format_2_level_10
+  ask sacctmgr -P show account format=account
+  ask sacct -aP -S 2020-01-01 -D --name=resumes -o jobid,state,restarts,maxrss
+}
+
 power_rules() { muster power show --json | jq -c '.rules[] | [.name, .budget_watts]'; }
 
 # unpack FORMAT: the files of that recording, on the recorded machine. Only munged runs.
