@@ -25,6 +25,7 @@ fn main() {
         "durable/profile.proto",
         "durable/program.proto",
         "durable/record.proto",
+        "durable/refusal.proto",
         "durable/reservation.proto",
         "durable/row.proto",
         "wire/auth.proto",
@@ -80,6 +81,8 @@ fn main() {
         .boxed(".muster.durable.JobRow.recovery")
         .boxed(".muster.durable.NodeRow.fault_record")
         .boxed(".muster.durable.OutboxRow.interruption")
+        .boxed(".muster.durable.Answer.coded")
+        .boxed(".muster.durable.AuditRow.coded")
         // The queue of each session has room for 32 messages from the start.
         .boxed(".muster.wire.ToNode.body.order")
         .compile_fds(set)

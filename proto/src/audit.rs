@@ -1,6 +1,7 @@
 //! How an entry of the audit reads: the same in the leader's log and in `muster audit`.
 
 use crate::durable::{AuditRow, Channel};
+use crate::refusal::sentence;
 
 impl AuditRow {
     /// The user who sent the request. `None`: the leader or a node acted by itself.
@@ -35,6 +36,10 @@ impl AuditRow {
 
     /// Why it was refused. `text_of` gives Slurm's text of an error number.
     pub fn why(&self, text_of: impl FnOnce(u32) -> String) -> Option<String> {
-        (self.error != 0).then(|| if self.message.is_empty() { text_of(self.error) } else { self.message.clone() })
+        if self.error == 0 {
+            return None;
+        }
+        let sentence = sentence(self.coded.as_deref(), &self.message);
+        Some(if sentence.is_empty() { text_of(self.error) } else { sentence })
     }
 }

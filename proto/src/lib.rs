@@ -26,6 +26,7 @@ mod audit;
 mod job_text;
 mod order;
 mod placement;
+mod refusal;
 mod resume_after;
 mod selinux;
 mod suspension;

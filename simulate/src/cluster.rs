@@ -101,10 +101,10 @@ impl VirtualCluster {
     pub fn request(&mut self, command: Body) -> Result<Answer, String> {
         match self.apply(vec![command]).pop() {
             Some(Outcome::Done(answer)) => Ok(answer),
-            Some(Outcome::Rejected(answer)) if answer.message.is_empty() => {
+            Some(Outcome::Rejected(answer)) if answer.sentence().is_empty() => {
                 Err(SlurmError::new(answer.error).text().to_string())
             }
-            Some(Outcome::Rejected(answer)) => Err(answer.message),
+            Some(Outcome::Rejected(answer)) => Err(answer.sentence()),
             other => Err(format!("{other:?}")),
         }
     }

@@ -18,7 +18,6 @@ use super::holder::silent_epoch;
 use super::resume::Resumption;
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::node_sessions::{Outbound, message};
-use crate::request::shown_message;
 
 /// A stream without a Hello is closed after this time.
 const HELLO_WITHIN: Duration = Duration::from_secs(10);
@@ -159,7 +158,7 @@ async fn propose(member: &ReplicaContext, hello: &Hello) -> Result<(), NodeMessa
     match pending.outcome().await {
         Ok(Outcome::Done(answer)) if answer.error == 0 => Ok(()),
         Ok(Outcome::Done(answer) | Outcome::Rejected(answer)) => {
-            Err(rejected(member, &registration.name, &registration.boot_id, shown_message(answer)))
+            Err(rejected(member, &registration.name, &registration.boot_id, answer.sentence()))
         }
         Ok(other) => Err(refused(&format!("{other:?}"), false)),
         Err(_) => Err(any_controller()),

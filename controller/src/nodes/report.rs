@@ -35,7 +35,7 @@ pub(super) fn ack(seq: u64, outcome: Result<Outcome, ProposeError>) -> Option<Re
     let stale = match outcome {
         Ok(Outcome::Done(_) | Outcome::Repeated(_) | Outcome::Planned { .. }) => String::new(),
         Ok(Outcome::Stale(why)) => why,
-        Ok(Outcome::Rejected(answer)) => answer.message,
+        Ok(Outcome::Rejected(answer)) => answer.sentence(),
         Ok(Outcome::Expired | Outcome::RequestMismatch | Outcome::Full(_) | Outcome::Halt(_)) | Err(_) => return None,
     };
     Some(ReportAck { seq, stale })

@@ -15,6 +15,6 @@ pub(crate) use bounds::{ENVIRONMENT_BYTES_MAX, MULTI_PROG_BYTES_MAX, PROGRAM_BYT
 pub(crate) use caller::{Caller, TokenKey, peer_of};
 pub(crate) use kind::Kind;
 pub(crate) use read_only::only_reads;
-pub(crate) use refusal::{EAGAIN, Refusal, shown_message};
+pub(crate) use refusal::{EAGAIN, Refusal};
 pub(crate) use stored_row::{damage_text, damaged_row, decode_row};
 pub(crate) use visibility::{Viewer, Visibility};

@@ -76,8 +76,8 @@ impl Refusal {
     /// Apply rejected the command.
     pub(crate) fn rejected(answer: Answer) -> Self {
         let error = SlurmError::new(answer.error);
-        let message = if answer.message.is_empty() { error.text() } else { shown_message(answer) };
-        Self::with(error, message)
+        let sentence = answer.sentence();
+        if sentence.is_empty() { Self::slurm(error) } else { Self::with(error, sentence) }
     }
 
     /// The text of a fault of this controller, such as a row that cannot be read. `None`: it is another kind of refusal.
@@ -96,14 +96,6 @@ impl Refusal {
             Self::OutcomeUnknown(why) => Err(Status::aborted(why)),
         }
     }
-}
-
-/// The message of a rejected command as people get it. Apply stores its own text, so that text cannot change.
-pub(crate) fn shown_message(answer: Answer) -> String {
-    if answer.message == "MaxNodeCount allows 0 more nodes" {
-        return "to allow dynamic nodes, set MaxNodeCount in slurm.conf above the present number of nodes".to_owned();
-    }
-    answer.message
 }
 
 impl From<ReadIndexError> for Refusal {

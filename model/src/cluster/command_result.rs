@@ -1,7 +1,7 @@
 //! The result of a client's command: an answer, or a refusal with one of Slurm's errors.
 
 use muster_dialect::errno::{self, SlurmError};
-use muster_proto::durable::{Answer, Origin};
+use muster_proto::durable::{Answer, CodedRefusal, Origin, RefusalCode};
 
 use crate::cluster::outcome::Outcome;
 
@@ -16,23 +16,38 @@ pub(crate) type ReportResult = Result<Answer, Outcome>;
 pub(crate) struct Refusal {
     pub(crate) error: SlurmError,
     pub(crate) message: String,
+    pub(crate) coded: Option<Box<CodedRefusal>>,
 }
 
 impl From<SlurmError> for Refusal {
     fn from(error: SlurmError) -> Self {
-        Self { error, message: String::new() }
+        Self { error, message: String::new(), coded: None }
     }
 }
 
 impl Refusal {
+    /// A refusal of a release up to feature level 11. Its text is stored, and must never change.
     pub(crate) fn new(error: SlurmError, message: impl Into<String>) -> Self {
-        Self { error, message: message.into() }
+        Self { error, message: message.into(), coded: None }
+    }
+
+    /// A refusal that stores no sentence. The caller has checked a feature of level 12 or later.
+    pub(crate) fn coded(error: SlurmError, code: RefusalCode, values: impl IntoIterator<Item: ToString>) -> Self {
+        let values = values.into_iter().map(|value| value.to_string()).collect();
+        let coded = CodedRefusal { code: code.into(), values };
+        Self { error, message: String::new(), coded: Some(Box::new(coded)) }
+    }
+}
+
+impl From<Refusal> for Answer {
+    fn from(refusal: Refusal) -> Self {
+        Self { error: refusal.error.code, message: refusal.message, coded: refusal.coded, ..Self::default() }
     }
 }
 
 impl From<Refusal> for Outcome {
     fn from(refusal: Refusal) -> Self {
-        Outcome::Rejected(Answer { error: refusal.error.code, message: refusal.message, ..Answer::default() })
+        Outcome::Rejected(refusal.into())
     }
 }
 

@@ -33,7 +33,7 @@ known! {
         Import ImportedNodeTime ImportedResources ImportedRun ImportedUsage NodeSpan
         JobNotice
         AdvanceFeed BeginStageIn Buffer BufferRequest FinishBufferCall FeedCounts ArchivePart EditHistory SetTimeBack StoredRow TimeCorrections
-        AuditRow Logging QueueTimes RecordAudit SetLogging
+        AuditRow CodedRefusal Logging QueueTimes RecordAudit SetLogging
         ActOnIdleGpus FailedTask GpuRecording IdleGpus LaunchError Profile ProfileInterval Recording Recordings StepRecording
         EndHungJob FaultRecord FirstFailure GpuHealth Interruption NodeFault QuickFailure RecordGpuHealth Recovery
         ReservedNode SharePeak HetStep UpdateStep AskedSize Defaults Tuning

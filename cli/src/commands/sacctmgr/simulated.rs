@@ -16,7 +16,7 @@ pub(super) fn answer(cluster: &mut VirtualCluster, body: request::Body) -> Resul
         }
         request::Body::PlanAccounting(change) => match state.plan_accounting(&VirtualCluster::origin(), &change) {
             Ok(effects) => Ok(reply::Body::AccountingPlan(AccountingPlan { effects, has_other_clusters: false })),
-            Err(answer) => Err(refused(answer.error, answer.message)),
+            Err(answer) => Err(refused(answer.error, answer.sentence())),
         },
         request::Body::ChangeAccounting(change) => match cluster.request(command::Body::ChangeAccounting(change)) {
             Ok(_) => Ok(reply::Body::Done(Done::default())),

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use muster_proto::durable::{Answer, AuditRow, Channel, Origin, RecordAudit, TaskRange, command::Body};
+use muster_proto::durable::{Answer, AuditRow, Channel, CodedRefusal, Origin, RecordAudit, TaskRange, command::Body};
 
 use super::description::{Description, shortened};
 use crate::cluster::command_result::is_admin;
@@ -46,6 +46,7 @@ impl Cluster {
             jobs: ranges(said.jobs.iter().copied().chain(changed).collect()),
             error: answer.error,
             message: if answer.error == 0 { String::new() } else { said.reason(&answer.message) },
+            coded: answer.coded.as_deref().map(with_short_values),
             action: said.action,
             detail: said.detail,
             ..AuditRow::default()
@@ -63,6 +64,12 @@ impl Cluster {
 /// `RecordAudit` has the outcome that it records.
 pub(crate) fn recorded_outcome(command: &RecordAudit) -> Outcome {
     Outcome::Done(Answer { error: command.error, message: command.message.clone(), ..Answer::default() })
+}
+
+/// The values can come from a user, and an entry of the audit has a limited size.
+fn with_short_values(coded: &CodedRefusal) -> Box<CodedRefusal> {
+    let values = coded.values.iter().map(|value| shortened(value)).collect();
+    Box::new(CodedRefusal { code: coded.code, values })
 }
 
 fn series_of(origin: &Origin, body: &Body) -> AuditSeries {

@@ -105,7 +105,7 @@ impl Cluster {
     pub fn refuses_blob(&self, owner: u32, reference: &BlobRef) -> Option<Answer> {
         self.stored_bytes_with(owner, reference)?;
         let refusal = self.check_stored_bytes(owner, reference.size).err()?;
-        Some(Answer { error: refusal.error.code, message: refusal.message, ..Answer::default() })
+        Some(refusal.into())
     }
 
     /// The bytes that `owner` would store with this blob. `None`: it is stored or begun already.

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use muster_proto::durable::{Answer, RequestKey, RequestRow};
+use muster_proto::durable::{Answer, CodedRefusal, RequestKey, RequestRow};
 use prost::Message;
 
 use crate::cluster::tables::changed_rows::ChangedRows;
@@ -55,19 +55,22 @@ pub(crate) struct Remembered {
     version: u64,
     replica: u64,
     message: Box<str>,
+    coded: Option<Box<CodedRefusal>>,
 }
 
 impl Remembered {
     fn of(row: RequestRow) -> Self {
         let RequestKey { hash, valid_until_ms, .. } = row.key.unwrap_or_default();
-        let Answer { error, message, sluid, job_id, step_id, count, version, replica } = row.answer.unwrap_or_default();
+        let Answer { error, message, sluid, job_id, step_id, count, version, replica, coded } =
+            row.answer.unwrap_or_default();
         let (hash, message, forget_ms) = (hash[..].into(), message.into(), row.forget_ms);
-        Self { hash, valid_until_ms, forget_ms, error, job_id, step_id, count, sluid, version, replica, message }
+        Self { hash, valid_until_ms, forget_ms, error, job_id, step_id, count, sluid, version, replica, message, coded }
     }
 
     pub(crate) fn answer(&self) -> Answer {
         let Self { error, job_id, step_id, count, sluid, version, replica, .. } = *self;
-        Answer { error, message: self.message.to_string(), sluid, job_id, step_id, count, version, replica }
+        let coded = self.coded.clone();
+        Answer { error, message: self.message.to_string(), sluid, job_id, step_id, count, version, replica, coded }
     }
 
     /// Whether this is the same request again.

@@ -55,9 +55,7 @@ impl Cluster {
         origin: &Origin,
         command: &ChangeAccounting,
     ) -> Result<Vec<AccountingEffect>, Answer> {
-        let refused =
-            |refusal: Refusal| Answer { error: refusal.error.code, message: refusal.message, ..Answer::default() };
-        Draft::of(self, origin, command).map(|draft| draft.effects).map_err(refused)
+        Draft::of(self, origin, command).map(|draft| draft.effects).map_err(Answer::from)
     }
 }
 

@@ -57,7 +57,7 @@ impl Cluster {
     pub fn check_submit(&self, origin: &Origin, mut spec: JobSpec, filtered: Option<&Filtered>) -> Result<(), Answer> {
         let admitted = self.check_job_request(origin, &mut spec, is_privileged(origin, filtered));
         let checked = admitted.and_then(|_| self.resolve_dependency(&mut spec));
-        checked.map_err(|refusal| Answer { error: refusal.error.code, message: refusal.message, ..Answer::default() })
+        checked.map_err(Answer::from)
     }
 
     /// Checks a request, and completes it. Returns the tasks of an array.

@@ -1,0 +1,32 @@
+//! The sentences of refusals.
+//!
+//! What apply stores is part of the replicated state, so it can never be reworded. A new refusal therefore stores a
+//! code and its values, and gets its sentence here. Apply must never call this module.
+
+use crate::durable::{Answer, CodedRefusal, RefusalCode};
+
+impl Answer {
+    /// Returns the reason of a refusal as people read it. It is empty if Slurm's text for the error says enough.
+    pub fn sentence(&self) -> String {
+        sentence(self.coded.as_deref(), &self.message)
+    }
+}
+
+/// Returns the sentence for a code, or for a text that an older refusal stores.
+pub(crate) fn sentence(coded: Option<&CodedRefusal>, stored_text: &str) -> String {
+    let Some(coded) = coded else { return reworded(stored_text).to_owned() };
+    match (coded.code(), coded.values.as_slice()) {
+        (RefusalCode::Unspecified, []) => format!("refusal {}", coded.code),
+        // A newer controller can send a code that this program does not know.
+        (_, values) => format!("refusal {} ({})", coded.code, values.join(", ")),
+    }
+}
+
+fn reworded(stored_text: &str) -> &str {
+    match stored_text {
+        "MaxNodeCount allows 0 more nodes" => {
+            "to allow dynamic nodes, set MaxNodeCount in slurm.conf above the present number of nodes"
+        }
+        _ => stored_text,
+    }
+}
