@@ -7,7 +7,7 @@
 unpack 2-level-10-unfinished
 start_controllers
 expect_listings 2-level-10-unfinished
-expect normal "$(squeue -h -n two-qos -o %q)" "the QOS that 0.3.0 has chosen"
+expect normal "$(squeue -h -t all -n two-qos -o %q)" "the QOS that 0.3.0 has chosen"
 for name in n1 n2; do start_node "$name"; done
 expect_waiting_jobs_to_run
 eventually 30 muster upgrade finish || fail "the end of the upgrade" "$(muster upgrade finish 2>&1)"
