@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use muster_model::cluster::Event;
 use muster_proto::durable::{ReplicaRow, RetireReplica, command};
-use muster_raft_store::{MemberState, Peer};
+use muster_raft_store::{MemberError, MemberState, Peer};
 
 use super::term::Term;
 use super::wake::Wake;
@@ -85,13 +85,24 @@ async fn take(term: &Term, step: Step) -> bool {
         }
         Step::Complete => replica.complete_change().await,
         Step::Remove(id) => replica.remove(id).await,
-        Step::Learn(peer) => replica.add_learner(peer).await,
+        Step::Learn(peer) => add_learner(term, peer).await,
         Step::Promote(id) => replica.promote(id).await,
     };
     if let Err(why) = &taken {
         tracing::warn!(?step, %why, "the members could not be changed yet");
     }
     taken.is_ok()
+}
+
+/// If another release has applied a part of the log, this one may compute other rows from it, as it does for some
+/// entries that 0.3.0 has applied at feature level 10. So a new controller of an upgraded cluster starts from a snapshot.
+async fn add_learner(term: &Term, peer: Peer) -> Result<(), MemberError> {
+    let replica = &term.member.local.replica;
+    let is_upgraded = term.member.local.read(|cluster| cluster.meta().founded_level < cluster.understands());
+    if is_upgraded && !replica.is_member(peer.replica) {
+        replica.purge_log_start().await?;
+    }
+    replica.add_learner(peer).await
 }
 
 #[cfg(test)]

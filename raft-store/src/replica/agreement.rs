@@ -24,6 +24,11 @@ const REQUESTS_MAX: usize = 5;
 /// The pause between them, in milliseconds.
 const REQUEST_PAUSE_MS: u64 = 100;
 
+/// A majority has just shown the other state, so this replica's store is not the only copy.
+const WAY_BACK: &str = "The other controllers continue. To bring this one back, install the version that they run, \
+    move its state directory (StateSaveLocation/CLUSTER/NAME) aside, remove /var/lib/muster/controller.state, and \
+    start it. It then gets their state";
+
 /// Why proposals are refused, if no majority has the same state.
 #[derive(Default)]
 pub(super) struct Disagreement(Mutex<Option<String>>);
@@ -49,7 +54,7 @@ pub(super) async fn compare_digests(replica: Arc<Inner>) {
         let (voters, answers) = voters_digests(&replica, index, digest).await;
         match compare(index, digest, voters, &answers) {
             Comparison::Agreement => replica.disagreement.set(None),
-            Comparison::Minority(why) => return replica.fault.set(why),
+            Comparison::Minority(why) => return replica.fault.set(format!("{why}. {WAY_BACK}")),
             Comparison::NoMajority(why) => {
                 tracing::error!(why, "no majority has the same state: proposals are refused");
                 replica.disagreement.set(Some(why));

@@ -43,6 +43,25 @@ impl Replica {
         }
     }
 
+    /// Removes the first entries of the log. A new learner then gets a snapshot of the rows, and does not compute them
+    /// again from the log.
+    pub async fn purge_log_start(&self) -> Result<(), MemberError> {
+        let raft = &self.inner.raft;
+        let purge = async {
+            while raft.metrics().borrow_watched().purged.is_none() {
+                // openraft purges only entries that a snapshot covers.
+                let has_snapshot = raft.metrics().borrow_watched().snapshot.is_some();
+                let queued =
+                    if has_snapshot { raft.trigger().purge_log(1).await } else { raft.trigger().snapshot().await };
+                queued.map_err(|why| MemberError::Unavailable(why.to_string()))?;
+                tokio::time::sleep(Duration::from_millis(BUSY_PAUSE_MS)).await;
+            }
+            Ok(())
+        };
+        let purged = tokio::time::timeout(self.membership_limit(), purge).await;
+        purged.unwrap_or_else(|_| Err(MemberError::Unavailable("the rows are not flushed yet".to_owned())))
+    }
+
     /// Waits until a learner has caught up, and makes it a voter.
     pub async fn promote(&self, replica: u64) -> Result<(), MemberError> {
         match self.members().into_iter().find(|member| member.peer.replica == replica) {
