@@ -18,6 +18,8 @@ use crate::connect::{Reach, Site};
 const UPGRADE_LAG_MAX: u64 = 1_000;
 /// A follower that was silent for longer than this may be down, ms. The leader hears it several times a second.
 const UPGRADE_SILENCE_MS_MAX: u64 = 2_000;
+/// The newest feature level that release 0.3.0 supports.
+const LEVEL_OF_0_3: u32 = 11;
 
 /// Exits with 1 if it is not safe to continue.
 pub(super) async fn run(site: &Site, reach: &Reach, json: bool) -> u8 {
@@ -51,7 +53,26 @@ async fn align_with_status(site: &Site, reach: &Reach, list: &mut ReplicaList) {
 
 fn obstacles(survey: &Survey) -> Vec<String> {
     let controllers = survey.replicas.replicas.iter().filter_map(|it| obstacle(it, &survey.replicas));
-    controllers.chain(survey.nodes.iter().filter_map(NodeProgram::obstacle)).collect()
+    let nodes = survey.nodes.iter().filter_map(NodeProgram::obstacle);
+    controllers.chain(nodes).chain(unfinished_upgrade(&survey.replicas)).collect()
+}
+
+/// Below its own feature level, 0.3.0 computes other rows for some commands than all other releases do. So it must not
+/// run beside this version until that level is in force. Returns what the site has to do first.
+fn unfinished_upgrade(list: &ReplicaList) -> Option<String> {
+    let affected = list.replicas.iter().filter(|it| it.feature_level == LEVEL_OF_0_3);
+    let names: Vec<&str> = affected.map(|it| it.name.as_str()).collect();
+    if names.is_empty() || list.feature_level >= LEVEL_OF_0_3 {
+        return None;
+    }
+    let names = hostlist::fold_sorted(&names);
+    let step = if list.replicas.iter().all(|it| it.feature_level >= LEVEL_OF_0_3) {
+        "first bring all hosts to 0.3.0 at least, and run \"muster upgrade finish\"".to_owned()
+    } else {
+        format!("first install {} on {names}, one at a time", env!("CARGO_PKG_VERSION"))
+    };
+    let level = list.feature_level;
+    Some(format!("0.3.0 runs on {names} at feature level {level}, where it can disagree with other versions: {step}"))
 }
 
 /// Why this controller could not stand in for another one.
@@ -73,6 +94,9 @@ fn obstacle(it: &ReplicaInfo, list: &ReplicaList) -> Option<String> {
 /// The next step of the upgrade.
 fn next(survey: &Survey) -> String {
     let list = &survey.replicas;
+    if let Some(step) = unfinished_upgrade(list) {
+        return step;
+    }
     let versions = list.replicas.iter().map(|it| it.version.as_str());
     let newest = versions.chain(survey.nodes.iter().map(NodeProgram::installed)).max_by_key(|it| ordered(it));
     let newest = newest.unwrap_or_default();
@@ -205,6 +229,23 @@ mod tests {
         let mut done = survey([new; 3], &[(new, new)]);
         done.replicas.replicas.iter_mut().for_each(|it| it.feature_level = 1);
         assert!(next(&done).starts_with("run \"muster upgrade finish\""));
+    }
+
+    #[test]
+    fn release_0_3_0_below_its_level_is_an_obstacle() {
+        let with = |in_force, supported: [u32; 3]| {
+            let mut survey = survey(["1"; 3], &[]);
+            survey.replicas.feature_level = in_force;
+            for (replica, level) in survey.replicas.replicas.iter_mut().zip(supported) {
+                replica.feature_level = level;
+            }
+            obstacles(&survey).concat()
+        };
+        assert!(with(10, [11, 11, 11]).ends_with("run \"muster upgrade finish\""));
+        assert!(with(10, [11, 12, 11]).ends_with("run \"muster upgrade finish\""));
+        assert!(with(10, [10, 11, 10]).ends_with("on b, one at a time"));
+        assert_eq!(with(11, [11, 12, 11]), "");
+        assert_eq!(with(10, [10, 12, 10]), "");
     }
 
     #[test]
