@@ -15,7 +15,8 @@ manage modify user alice set defaultqos=pq1
 expect 'alice|normal,pq1|pq1' "$(sacctmgr -nP list assoc user=alice format=user,qos,defaultqos)"
 submit alice --hold
 expect pq1 "$(shown job $JOB QOS)" "default QOS"
-run sacctmgr -i modify user alice set defaultqos=pq2 # refused in words; the exit code is 0 all the same
+run sacctmgr -i modify user alice set defaultqos=pq2
+expect 1 "$RC" "the exit code of a refusal"
 expect_part "These associations don't have access to their default qos.
  Please give them access before they the default can be set to this." "$OUT$ERR"
 expect 'alice|normal,pq1|pq1' "$(sacctmgr -nP list assoc user=alice format=user,qos,defaultqos)"

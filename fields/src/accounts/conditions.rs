@@ -54,7 +54,8 @@ pub enum Key {
     AllTime,
 }
 
-/// Values are in lower case, but for partitions, times and formats.
+/// Values are in lower case, but for partitions, times and formats. As in Slurm, the empty text is a value like any other:
+/// it matches the records in which that field is empty.
 #[derive(Clone, Debug, Default)]
 pub struct Conditions(BTreeMap<Key, Vec<String>>);
 
@@ -66,6 +67,10 @@ impl Conditions {
     /// The last format counts.
     pub fn set_format(&mut self, format: &str) {
         self.0.insert(Key::Format, format.split(',').map(|name| name.trim().to_owned()).collect());
+    }
+
+    pub fn keys(&self) -> impl Iterator<Item = Key> {
+        self.0.keys().copied()
     }
 
     pub fn has(&self, key: Key) -> bool {

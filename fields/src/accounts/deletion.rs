@@ -1,12 +1,13 @@
 //! Deletes exactly the associations that conditions take.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use muster_proto::durable::AssociationFilter;
 use muster_proto::durable::accounting_change::Change;
 
 use super::conditions::Conditions;
 use super::directory::Directory;
+use super::filters::user_filters;
 use super::select::takes_association;
 
 /// The changes that delete these associations. Their accounts stay.
@@ -22,20 +23,8 @@ pub fn delete_associations(directory: &Directory, conditions: &Conditions) -> Re
     {
         return Err(account.clone());
     }
-    // A user may leave the default account only after all others.
-    let mut users: BTreeMap<_, Vec<String>> = BTreeMap::new();
-    for row in rows().filter(|row| !accounts.contains(&row.account)) {
-        let is_default = directory.users.get(&row.user).is_some_and(|user| user.default_account == row.account);
-        users.entry((is_default, row.account.clone(), row.partition.clone())).or_default().push(row.user.clone());
-    }
-    let of_users = users.into_iter().map(|((_, account, partition), users)| {
-        Change::DeleteUsers(AssociationFilter {
-            accounts: vec![account],
-            users,
-            partitions: vec![partition],
-            ..AssociationFilter::default()
-        })
-    });
+    let others: Vec<_> = rows().filter(|row| !accounts.contains(&row.account)).cloned().collect();
+    let of_users = user_filters(directory, &others).into_iter().map(Change::DeleteUsers);
     let filter = AssociationFilter {
         accounts: accounts.into_iter().cloned().collect(),
         keeps_accounts: true,

@@ -120,6 +120,11 @@ impl Directory {
         self.accounts.contains_key(account) && !self.without_association.contains(account)
     }
 
+    /// Whether it joins a user with that user's default account.
+    pub fn is_default(&self, row: &AssociationRow) -> bool {
+        self.users.get(&row.user).is_some_and(|user| user.default_account == row.account)
+    }
+
     /// The association of an account itself.
     pub fn own(&self, account: &str) -> Option<&Member> {
         self.association(account, "", "")

@@ -56,6 +56,9 @@ fn dump(session: &Session, words: &[Word]) -> Result<(), Stop> {
             }
             _ => return Err(Stop::error(format!(" Unknown condition: {}", word.text))),
         };
+        if value.is_empty() {
+            return Err(word.empty());
+        }
         request.keys.insert(key.to_owned(), value.to_owned());
     }
     if !session.is_wanted("This may result in loss of accounting database records (if Purge* options enabled).\nAre you sure you want to continue?") {

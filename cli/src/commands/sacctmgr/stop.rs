@@ -47,21 +47,11 @@ impl Stop {
         Self::error(" No conditions given to remove, not executing.")
     }
 
-    /// A keyword after `set` that the entity does not have.
-    pub(super) fn unknown_option(word: &str) -> Self {
-        Self::error(format!(" Unknown option: {word}\n Use keyword 'where' to modify condition"))
-    }
-
     /// A flag that no QOS has.
     pub(super) fn unknown_flag(names: &str) -> Self {
         let known: Vec<&str> = QosFlag::ALL.iter().map(|flag| flag.text()).collect();
         let known = known.join(",");
         Self::told(format!(" Unknown QOS flag used in:\n  '{names}'\n Valid QOS flags are\n  '{known}'"))
-    }
-
-    /// A keyword before `set` that the entity does not have.
-    pub(super) fn unknown_condition(word: &str) -> Self {
-        Self::error(format!(" Unknown condition: {word}\n Use keyword 'set' to modify value"))
     }
 
     /// A request that the cluster refused. `denied`: the line for a user who may not add this; empty for changes and deletions.
@@ -79,8 +69,6 @@ impl Stop {
                 let why = if message.is_empty() || message == text { why } else { message };
                 Self::error(format!("sacctmgr: error: {why}\n Error with request: {text}"))
             }
-            // Slurm says why, and yet has done nothing wrong.
-            errno::ESLURM_NO_REMOVE_DEFAULT_QOS => Self { code: 0, ..Self::error(format!(" {message}")) },
             errno::ESLURM_INVALID_QOS if message != text => Self::error(format!("sacctmgr: error: {message}")),
             // Defaults that a user does not have.
             errno::ESLURM_INVALID_ACCOUNT if denied.is_empty() => {

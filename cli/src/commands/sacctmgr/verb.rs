@@ -1,5 +1,8 @@
 //! Which command is meant, and of which entity.
 
+#[cfg(test)]
+mod tests;
+
 use super::change::{account, cluster, coordinator, job, qos, resource, user};
 use super::parse::statement::Statement;
 use super::parse::word::{Word, is_short_for};
@@ -90,14 +93,18 @@ Known to Slurm, and not supported by this version:
 /// Runs one command line, without the program's name.
 pub(super) fn run(session: &Session, words: &[String]) -> u8 {
     let words: Vec<Word> = words.iter().map(|word| Word::parse(word)).collect();
-    let Some((verb, rest)) = words.split_first() else { return 0 };
+    session.run_for_site(|| execute(session, &words))
+}
+
+fn execute(session: &Session, words: &[Word]) -> Result<(), Stop> {
+    let Some((verb, rest)) = words.split_first() else { return Ok(()) };
     let found = VERBS.iter().find(|(name, letters, _)| is_short_for(&verb.text, name, *letters));
-    session.run_for_site(|| match found {
+    match found {
         Some((.., run)) => run(session, rest),
         // `associations` alone lists them.
-        None if is_short_for(&verb.text, "associations", 3) => list::run(session, &words),
+        None if is_short_for(&verb.text, "associations", 3) => list::run(session, words),
         None => Err(Stop::error(format!("invalid keyword: {}", verb.text))),
-    })
+    }
 }
 
 fn add(session: &Session, words: &[Word]) -> Result<(), Stop> {

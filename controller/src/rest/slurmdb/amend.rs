@@ -9,6 +9,7 @@ use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::{JobAmendment, ModifyJobs, PastJob};
 
 use super::commit::{commit, texts};
+use super::posted_query::check_query;
 use super::{history, job_filters};
 use crate::rest::answer::Answer;
 use crate::rest::call::{RestCall, invalid_query};
@@ -26,6 +27,7 @@ pub(super) async fn listed(call: &mut RestCall) -> Result<Answer, Problem> {
 
 /// `source`: the place of the ids in the request.
 async fn amend(call: &RestCall, ids: &str, source: &str, amendments: Vec<JobAmendment>) -> Result<Answer, Problem> {
+    check_query(call, &[])?;
     let ids = job_filters::ids(ids, source)?;
     if ids.is_empty() || ids.iter().any(|id| id.step.is_some()) {
         return Err(invalid_query("Expected ids of jobs, without steps", source));

@@ -8,6 +8,7 @@ use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::accounting_effect::Kind;
 
 use super::commit::{commit, plan_and_commit};
+use super::posted_query::check_query;
 use super::source::{config, with_directory};
 use crate::rest::answer::Answer;
 use crate::rest::call::RestCall;
@@ -45,6 +46,7 @@ pub(super) async fn everything(call: &mut RestCall) -> Result<Answer, Problem> {
 }
 
 pub(super) async fn add_accounts(call: &mut RestCall) -> Result<Answer, Problem> {
+    check_query(call, &[])?;
     let change = read(call, added_accounts).await?;
     plan_and_commit(call, vec![Change::AddAccounts(change.clone())], |effects| {
         let text = account::added_text(&effects.names(Kind::Account), &effects, &change);
@@ -54,6 +56,7 @@ pub(super) async fn add_accounts(call: &mut RestCall) -> Result<Answer, Problem>
 }
 
 pub(super) async fn add_users(call: &mut RestCall) -> Result<Answer, Problem> {
+    check_query(call, &[])?;
     let change = read(call, added_users).await?;
     plan_and_commit(call, vec![Change::AddUsers(change.clone())], |effects| {
         let text = user::added_text(&effects, &change, "");
@@ -64,6 +67,7 @@ pub(super) async fn add_users(call: &mut RestCall) -> Result<Answer, Problem> {
 
 /// As in slurmrestd, the status is 200 also if nothing differs.
 async fn lists(call: &mut RestCall, keys: &'static [&str]) -> Result<Answer, Problem> {
+    check_query(call, keys)?;
     let changes = read(call, |builder, body, warnings| posted_lists(builder, keys, body, warnings)).await?;
     commit(call, changes).await?;
     Ok(Answer::new(|_| {}))

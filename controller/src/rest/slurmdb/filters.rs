@@ -137,6 +137,18 @@ pub(super) const fn without_effect<const N: usize>(mut filters: [Filter; N]) -> 
     described(filters)
 }
 
+/// For a POST, whose body names the records.
+pub(super) const fn of_post<const N: usize>(filters: [Filter; N]) -> [Parameter; N] {
+    let (mut parameters, mut at) = (without_effect(filters), 0);
+    while at < N {
+        if matches!(filters[at].1, Values(_)) {
+            parameters[at].1 = "Refused, unless each record of the body has this text in the field of that name.";
+        }
+        at += 1;
+    }
+    parameters
+}
+
 /// What the query asks for. A name in the path takes the place of the names in the query.
 pub(super) fn conditions(call: &RestCall, filters: &[Filter]) -> Result<Conditions, Problem> {
     let mut conditions = Conditions::default();

@@ -11,6 +11,7 @@ mod filters;
 mod history;
 mod job_filters;
 mod lists;
+mod posted_query;
 mod source;
 mod table;
 

@@ -1,7 +1,9 @@
 //! The operations below `/slurmdb`.
 
 use super::database::{self, empty_list};
-use super::filters::{ACCOUNTS, ASSOCIATIONS, CLUSTERS, NO_EFFECT, QOS, USERS, WCKEYS, described, without_effect};
+use super::filters::{
+    ACCOUNTS, ASSOCIATIONS, CLUSTERS, NO_EFFECT, QOS, USERS, WCKEYS, described, of_post, without_effect,
+};
 use super::{amend, change, delete, history, job_filters, lists};
 use crate::rest::operation::{Operation, Parameter, operation};
 
@@ -114,7 +116,7 @@ pub(in crate::rest) static OPERATIONS: &[Operation] = &[
         .list("qos")
         .empty(|out| empty_list(out, "qos")),
     operation!(POST "slurmdb/qos/" change::qos, "Create or change QOS")
-        .query(&without_effect(QOS))
+        .query(&of_post(QOS))
         .body("openapi_slurmdbd_qos_resp"),
     operation!(DELETE "slurmdb/qos/{qos}" delete::qos, "Delete a QOS")
         .answer("openapi_slurmdbd_qos_removed_resp")
@@ -130,7 +132,7 @@ pub(in crate::rest) static OPERATIONS: &[Operation] = &[
         .list("wckeys")
         .empty(|out| empty_list(out, "wckeys")),
     operation!(POST "slurmdb/wckeys/" change::wckeys, "Give workload keys to users")
-        .query(&without_effect(WCKEYS))
+        .query(&of_post(WCKEYS))
         .body("openapi_wckey_resp"),
     operation!(DELETE "slurmdb/wckey/{id}" delete::wckey, "Take the workload key of a name from all users")
         .answer("openapi_wckey_removed_resp")

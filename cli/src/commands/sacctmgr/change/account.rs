@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use muster_fields::accounts::texts::account::added_text;
 use muster_fields::accounts::texts::{association, lines};
-use muster_fields::accounts::{Conditions, Directory, Key, select};
+use muster_fields::accounts::{Directory, Key, select, user_filters};
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::accounting_effect::Kind;
 use muster_proto::durable::{
@@ -13,18 +13,12 @@ use muster_proto::durable::{
 
 use super::super::parse;
 use super::super::parse::account::CONDITIONS;
-use super::super::parse::conditions::read_conditions;
+use super::super::parse::conditions::read_selection;
 use super::super::parse::statement::Statement;
 use super::super::parse::word::Word;
 use super::super::session::Session;
 use super::super::stop::Stop;
-use super::members;
 use super::rights::commit_with_rights;
-
-const OF_ACCOUNTS: [Key; 6] =
-    [Key::Names, Key::Descriptions, Key::Organizations, Key::Parents, Key::DefaultQos, Key::Qos];
-/// With one of these, `delete` is about associations.
-const OF_ASSOCIATIONS: [Key; 6] = [Key::Clusters, Key::Parents, Key::Users, Key::Partitions, Key::DefaultQos, Key::Qos];
 
 pub(in super::super) fn add(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let change = parse::account::add(words, session.cluster())?;
@@ -62,21 +56,30 @@ fn as_defined_elsewhere(session: &Session, change: &AddAccounts) -> Vec<Change> 
 pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Result<(), Stop> {
     let mut change = parse::account::modify(&statement.settings)?;
     let is_reset_only = change == ModifyAccounts { reset_usage: true, ..ModifyAccounts::default() };
-    let conditions = read_conditions(&statement.conditions, CONDITIONS, Key::Names)?;
+    let selection =
+        read_selection(&statement.conditions, CONDITIONS, &select::account_keys(), &[Key::Users, Key::Partitions])?;
     let of_account = change.description.is_some() || change.organization.is_some();
     let of_associations = change.settings.is_some() || change.parent.is_some() || change.reset_usage;
     let nothing = association::nothing_modified("account", of_account, of_associations);
-    let changes = if conditions.names_any(&[Key::Users]) && !of_account && change.parent.is_none() {
-        let directory = session.directory()?;
+    let directory = session.directory()?;
+    let selected = select::accounts_to_change(&directory, &selection);
+    let names_users = selection.of(Key::Users).iter().any(|name| !name.is_empty());
+    let mut changes = Vec::new();
+    if names_users && !of_account && change.parent.is_none() {
         let of_users =
             ModifyUsers { settings: change.settings, reset_usage: change.reset_usage, ..ModifyUsers::default() };
-        let each = |filter| Change::ModifyUsers(ModifyUsers { filter: Some(filter), ..of_users.clone() });
-        members::filters(&directory, &chosen(&directory, &conditions)).into_iter().map(each).collect()
+        for filter in user_filters(&directory, &selected.associations) {
+            changes.push(Change::ModifyUsers(ModifyUsers { filter: Some(filter), ..of_users.clone() }));
+        }
     } else {
-        let accounts = named(session, &conditions, &nothing)?;
-        change.filter = Some(AssociationFilter { accounts, ..AssociationFilter::default() });
-        vec![Change::ModifyAccounts(change)]
-    };
+        // The association of a user does not select the whole account.
+        let is_narrowed = select::narrows_associations(&selection);
+        let accounts = if is_narrowed { own_accounts(&selected.associations) } else { selected.names };
+        if !accounts.is_empty() {
+            change.filter = Some(AssociationFilter { accounts, ..AssociationFilter::default() });
+            changes.push(Change::ModifyAccounts(change));
+        }
+    }
     if changes.is_empty() {
         return Err(Stop::told(nothing));
     }
@@ -92,14 +95,20 @@ pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Resu
 }
 
 pub(in super::super) fn delete(session: &Session, words: &[Word]) -> Result<(), Stop> {
-    let conditions = read_conditions(words, CONDITIONS, Key::Names)?;
-    if !conditions.names_any(&OF_ACCOUNTS) && !conditions.names_any(&[Key::Users, Key::Partitions]) {
+    // An empty `User=` or `Partition=` would select the account's own association, which takes all others along.
+    let selection = read_selection(words, CONDITIONS, &select::account_keys(), &[])?;
+    if selection.keys().all(|key| matches!(key, Key::Clusters | Key::WithAssociations)) {
         return Err(Stop::no_conditions());
     }
-    if conditions.names_any(&OF_ASSOCIATIONS) {
-        return delete_associations(session, &conditions);
+    let directory = session.directory()?;
+    let selected = select::accounts_to_change(&directory, &selection);
+    if selected.names.is_empty() {
+        return Err(Stop::told(" Nothing deleted"));
     }
-    let accounts = named(session, &conditions, " Nothing deleted")?;
+    if select::narrows_associations(&selection) || selection.has(Key::Clusters) {
+        return delete_associations(session, &directory, &selected.associations);
+    }
+    let accounts = selected.names;
     let filter = AssociationFilter { accounts: accounts.clone(), ..AssociationFilter::default() };
     let plan = session.plan(vec![Change::DeleteAccounts(filter)], "")?;
     // Slurm does not name the accounts below.
@@ -113,13 +122,11 @@ pub(in super::super) fn delete(session: &Session, words: &[Word]) -> Result<(), 
 }
 
 /// An account's own association takes all below it along. The accounts stay.
-fn delete_associations(session: &Session, conditions: &Conditions) -> Result<(), Stop> {
-    let directory = session.directory()?;
-    let rows = chosen(&directory, conditions);
+fn delete_associations(session: &Session, directory: &Directory, rows: &[AssociationRow]) -> Result<(), Stop> {
     if rows.is_empty() {
         return Err(Stop::told(" Nothing deleted"));
     }
-    let accounts: Vec<String> = rows.iter().filter(|row| row.user.is_empty()).map(|row| row.account.clone()).collect();
+    let accounts = own_accounts(rows);
     let of_others: Vec<AssociationRow> = rows.iter().filter(|row| !accounts.contains(&row.account)).cloned().collect();
     let of_whole =
         accounts.iter().flat_map(|name| directory.members(name)).map(|member| AssociationRow::clone(&member.row));
@@ -131,7 +138,7 @@ fn delete_associations(session: &Session, conditions: &Conditions) -> Result<(),
     rows.extend(all.filter(|row| !listed.contains(&row.association) && is_below(row)));
     let whole = AssociationFilter { accounts, keeps_accounts: true, ..AssociationFilter::default() };
     let whole = Some(whole).filter(|it| !it.accounts.is_empty());
-    let single = members::filters(&directory, &of_others).into_iter().map(Change::DeleteUsers);
+    let single = user_filters(directory, &of_others).into_iter().map(Change::DeleteUsers);
     let plan = session.plan(whole.map(Change::DeleteAccounts).into_iter().chain(single).collect(), "")?;
     let line = |AssociationRow { account, user, partition, parent, .. }| {
         association::deleted(
@@ -142,22 +149,7 @@ fn delete_associations(session: &Session, conditions: &Conditions) -> Result<(),
     plan.commit(&format!(" Deleting account associations...\n{}", rows.into_iter().map(line).collect::<String>()))
 }
 
-fn chosen(directory: &Directory, conditions: &Conditions) -> Vec<AssociationRow> {
-    let accounts = select::accounts(directory, conditions);
-    members::chosen(directory, conditions, |row| accounts.binary_search_by(|it| it.name.cmp(&row.account)).is_ok())
-}
-
-/// The accounts that match. Without conditions none is named, which means all. `none`: printed if none matches.
-fn named(session: &Session, conditions: &Conditions, none: &str) -> Result<Vec<String>, Stop> {
-    if !conditions.names_any(&OF_ACCOUNTS[1..]) && !conditions.names_any(&[Key::Clusters, Key::Users, Key::Partitions])
-    {
-        return Ok(conditions.of(Key::Names).to_vec());
-    }
-    let directory = session.directory()?;
-    let mut matching = select::accounts(&directory, conditions);
-    matching.retain(|row| match directory.own(&row.name) {
-        Some(own) => select::takes_association(&directory, own, conditions),
-        None => !conditions.names_any(&OF_ASSOCIATIONS),
-    });
-    if matching.is_empty() { Err(Stop::told(none)) } else { Ok(matching.iter().map(|row| row.name.clone()).collect()) }
+/// The accounts whose own association is among the rows.
+fn own_accounts(rows: &[AssociationRow]) -> Vec<String> {
+    rows.iter().filter(|row| row.user.is_empty()).map(|row| row.account.clone()).collect()
 }

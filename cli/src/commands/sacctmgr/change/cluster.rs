@@ -8,7 +8,7 @@ use muster_proto::durable::{AssociationFilter, ModifyAccounts};
 
 use super::super::parse;
 use super::super::parse::cluster::CONDITIONS;
-use super::super::parse::conditions::read_conditions;
+use super::super::parse::conditions::read_selection;
 use super::super::parse::statement::Statement;
 use super::super::parse::word::Word;
 use super::super::session::Session;
@@ -30,7 +30,7 @@ pub(in super::super) fn add(session: &Session, words: &[Word]) -> Result<(), Sto
 }
 
 pub(in super::super) fn delete(session: &Session, words: &[Word]) -> Result<(), Stop> {
-    let conditions = read_conditions(words, CONDITIONS, Key::Names)?;
+    let conditions = read_selection(words, CONDITIONS, &[Key::Names], &[])?;
     match conditions.of(Key::Names) {
         [] => Err(Stop::no_conditions()),
         names if known(session, names)?.is_empty() => Err(Stop::told(" Nothing deleted")),
@@ -50,7 +50,7 @@ fn needs_muster(what: &str, verb: &str) -> Stop {
 
 pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Result<(), Stop> {
     let settings = parse::cluster::modify(&statement.settings)?;
-    let conditions = read_conditions(&statement.conditions, CONDITIONS, Key::Names)?;
+    let conditions = read_selection(&statement.conditions, CONDITIONS, &[Key::Names], &[])?;
     // Its answer says whether there are other clusters, which has to be known before anything is printed.
     session.directory()?;
     if !session.show(&format!(" Setting\n  Default Limits:\n{}", settings::shown(&settings, None))) {

@@ -2,14 +2,14 @@
 //! Those that have not ended take only comments.
 
 use muster_dialect::jobid::JobSpec;
-use muster_fields::accounts::{Conditions, Key};
+use muster_fields::accounts::{Key, Selection};
 use muster_fields::records::Job;
 use muster_fields::request::target;
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::{JobAmendment, ModifyJobs, PastJob, job_amendment::Field};
 use muster_proto::wire::ListHistory;
 
-use super::super::parse::conditions::{Known, given_ms, read_conditions, time_ms, uids};
+use super::super::parse::conditions::{Known, given_ms, read_selection, time_ms, uids};
 use super::super::parse::statement::Statement;
 use super::super::parse::word::Word;
 use super::super::session::Session;
@@ -28,10 +28,7 @@ const CONDITIONS: &[Known] = &[
 const PART_JOBS: usize = 10;
 
 pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Result<(), Stop> {
-    if let Some(word) = statement.conditions.iter().find(|word| word.is_bare()) {
-        return Err(Stop::unknown_condition(&word.text));
-    }
-    let conditions = read_conditions(&statement.conditions, CONDITIONS, Key::Ids)?;
+    let conditions = read_selection(&statement.conditions, CONDITIONS, &TESTED, &[])?;
     let amendments: Vec<JobAmendment> = statement.settings.iter().map(amendment).collect::<Result<_, _>>()?;
     if amendments.is_empty() {
         return Err(Stop::nothing_to_set());
@@ -68,13 +65,16 @@ fn amendment(word: &Word) -> Result<JobAmendment, Stop> {
         word if word.is("newwckey", 1) => Field::Wckey(text.to_lowercase()),
         word if word.is("systemcomment", 2) => Field::SystemComment(text),
         word if word.is("tres", 4) => return Err(Stop::not_built(&word.text)),
-        word => return Err(Stop::unknown_option(&word.text)),
+        word => return Err(word.unknown_option()),
     };
     Ok(JobAmendment { field: Some(field) })
 }
 
+/// The conditions that [`jobs`] evaluates.
+const TESTED: [Key; 6] = [Key::Ids, Key::Users, Key::Start, Key::End, Key::Clusters, Key::Wckeys];
+
 /// Without ids and without a start, those of today, as in sacct.
-fn jobs(session: &Session, conditions: &Conditions) -> Result<Vec<Job>, Stop> {
+fn jobs(session: &Session, conditions: &Selection) -> Result<Vec<Job>, Stop> {
     let ids = conditions.of(Key::Ids).join(",");
     let (ids, default_ms) = match conditions.has(Key::Ids) {
         true => {
@@ -83,6 +83,9 @@ fn jobs(session: &Session, conditions: &Conditions) -> Result<Vec<Job>, Stop> {
         }
         false => (Vec::new(), time_ms("00:00", now_ms())?),
     };
+    if ids.iter().any(|id| id.step.is_some()) {
+        return Err(Stop::error("sacctmgr: error: a step cannot be modified: give the id of its job"));
+    }
     let question = ListHistory {
         targets: ids.iter().map(target).collect(),
         users: uids(conditions)?,

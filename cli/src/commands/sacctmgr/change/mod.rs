@@ -4,7 +4,6 @@ pub(super) mod account;
 pub(super) mod cluster;
 pub(super) mod coordinator;
 pub(super) mod job;
-mod members;
 pub(super) mod qos;
 pub(super) mod resource;
 mod rights;

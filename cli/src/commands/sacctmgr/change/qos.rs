@@ -2,13 +2,13 @@
 
 use muster_fields::accounts::texts::qos::shown;
 use muster_fields::accounts::texts::{NOTHING_MODIFIED, lines};
-use muster_fields::accounts::{Conditions, Key, select};
+use muster_fields::accounts::{Selection, select};
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::accounting_effect::Kind;
 use muster_proto::durable::{AddQos, ModifyQos, QosNames, QosSettings};
 
 use super::super::parse;
-use super::super::parse::conditions::read_conditions;
+use super::super::parse::conditions::read_selection;
 use super::super::parse::qos::CONDITIONS;
 use super::super::parse::statement::Statement;
 use super::super::parse::word::Word;
@@ -30,8 +30,8 @@ pub(in super::super) fn add(session: &Session, words: &[Word]) -> Result<(), Sto
 
 pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Result<(), Stop> {
     let settings = parse::qos::modify(&statement.settings)?;
-    let conditions = read_conditions(&statement.conditions, CONDITIONS, Key::Names)?;
-    let names = named(session, &conditions)?;
+    let selection = read_selection(&statement.conditions, CONDITIONS, &select::qos_keys(), &[])?;
+    let names = named(session, &selection, NOTHING_MODIFIED)?;
     let is_reset_only = settings == QosSettings { reset_usage: true, ..QosSettings::default() };
     let change = Change::ModifyQos(ModifyQos { names, settings: Some(settings) });
     let plan = session.plan(vec![change], "")?;
@@ -44,11 +44,11 @@ pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Resu
 }
 
 pub(in super::super) fn delete(session: &Session, words: &[Word]) -> Result<(), Stop> {
-    let conditions = read_conditions(words, CONDITIONS, Key::Names)?;
-    if !conditions.names_any(&[Key::Names, Key::Descriptions, Key::Ids, Key::PreemptModes]) {
+    let selection = read_selection(words, CONDITIONS, &select::qos_keys(), &[])?;
+    if !selection.names_any(&select::qos_keys()) {
         return Err(Stop::no_conditions());
     }
-    let change = Change::DeleteQos(QosNames { names: named(session, &conditions)? });
+    let change = Change::DeleteQos(QosNames { names: named(session, &selection, " Nothing deleted")? });
     let plan = session.plan(vec![change], "")?;
     match plan.effects.names(Kind::Qos) {
         deleted if deleted.is_empty() => Err(Stop::told(" Nothing deleted")),
@@ -56,13 +56,11 @@ pub(in super::super) fn delete(session: &Session, words: &[Word]) -> Result<(), 
     }
 }
 
-/// The QOS that match. Without conditions, all.
-fn named(session: &Session, conditions: &Conditions) -> Result<Vec<String>, Stop> {
-    let directory = session.directory()?;
-    let matching = select::qos(&directory, conditions);
-    match matching.is_empty() {
-        true if conditions.names_any(&[Key::Names]) => Ok(conditions.of(Key::Names).to_vec()),
-        true => Err(Stop::told(NOTHING_MODIFIED)),
-        false => Ok(matching.iter().map(|row| row.name.clone()).collect()),
+/// The QOS that match. `none` is printed if there is none, because the cluster takes an empty list for all.
+fn named(session: &Session, selection: &Selection, none: &str) -> Result<Vec<String>, Stop> {
+    let matching = select::qos(&session.directory()?, selection);
+    if matching.is_empty() {
+        return Err(Stop::told(none));
     }
+    Ok(matching.iter().map(|row| row.name.clone()).collect())
 }

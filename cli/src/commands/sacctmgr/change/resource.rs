@@ -1,13 +1,14 @@
 //! `add`, `modify` and `delete resource`: licenses of servers.
 
 use muster_fields::accounts::texts::NOTHING_MODIFIED;
-use muster_fields::accounts::{Conditions, Key};
+use muster_fields::accounts::{Key, Selection, select};
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::accounting_effect::Kind;
 use muster_proto::durable::change_resources::How;
 use muster_proto::durable::{ChangeResources, ResourceRow};
 
-use super::super::parse::resource::{conditions, is_meant, set};
+use super::super::parse::conditions::read_selection;
+use super::super::parse::resource::{CONDITIONS, set};
 use super::super::parse::statement::Statement;
 use super::super::parse::word::Word;
 use super::super::session::Session;
@@ -23,13 +24,20 @@ pub(in super::super) fn add(session: &Session, words: &[Word]) -> Result<(), Sto
             others.push(word.clone());
         }
     }
-    let named = conditions(&others)?;
+    let named = read_selection(&others, CONDITIONS, &[Key::Names, Key::Clusters, Key::Servers], &[])?;
     let Some(name) = named.of(Key::Names).first() else { return Err(Stop::error(" Need name of resource to add.")) };
     if let Some(other) = named.of(Key::Clusters).iter().find(|cluster| !session.is_own(cluster)) {
         return Err(Stop::error(format!(" Cluster {other} doesn't exist.")));
     }
+    if change.allowed.is_some() && !named.has(Key::Clusters) {
+        return Err(Stop::error("Can't set \"allowed\" without specifying a cluster."));
+    }
     change.allowed = named.has(Key::Clusters).then(|| change.allowed.unwrap_or(0));
-    let server = named.of(Key::Servers).last().map_or(USUAL_SERVER, String::as_str);
+    let server = match named.of(Key::Servers) {
+        [] => USUAL_SERVER,
+        [server] => server,
+        _ => return Err(Stop::error(" A resource has one server. Add it once for each.")),
+    };
     change.licenses = named.of(Key::Names).iter().map(|name| format!("{name}@{server}")).collect();
     let known = session.directory()?.resources;
     let is_new = |name: &&String| !known.iter().any(|row| row.name == **name && row.server == server);
@@ -52,10 +60,10 @@ pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Resu
     let mut change = ChangeResources::default();
     for word in &statement.settings {
         if !set(word, &mut change)? {
-            return Err(Stop::unknown_option(&word.text));
+            return Err(word.unknown_option());
         }
     }
-    let conditions = conditions(&statement.conditions)?;
+    let conditions = read_selection(&statement.conditions, CONDITIONS, &select::resource_keys(), &[])?;
     if change == ChangeResources::default() {
         return Err(Stop::nothing_to_set());
     }
@@ -68,9 +76,8 @@ pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Resu
 
 /// With `Cluster=`, the license stays, and this cluster has no part of it.
 pub(in super::super) fn delete(session: &Session, words: &[Word]) -> Result<(), Stop> {
-    let conditions = conditions(words)?;
-    if !conditions.names_any(&[Key::Names, Key::Servers, Key::ServerTypes, Key::Descriptions, Key::Ids, Key::Clusters])
-    {
+    let conditions = read_selection(words, CONDITIONS, &select::resource_keys(), &[])?;
+    if !conditions.names_any(&select::resource_keys()) {
         return Err(Stop::no_conditions());
     }
     let how = if conditions.has(Key::Clusters) { How::Withdraw } else { How::Delete };
@@ -81,14 +88,15 @@ pub(in super::super) fn delete(session: &Session, words: &[Word]) -> Result<(), 
 /// Changes the licenses that the conditions mean.
 fn carry_out(
     session: &Session,
-    conditions: &Conditions,
+    conditions: &Selection,
     change: ChangeResources,
     title: &str,
     nothing: &str,
 ) -> Result<(), Stop> {
     let cluster = session.cluster();
-    let mut rows = session.directory()?.resources;
-    rows.retain(|row| is_meant(row, conditions, cluster));
+    let directory = session.directory()?;
+    let mut rows = directory.resources.clone();
+    rows.retain(|row| select::takes_resource(&directory, row, conditions));
     if rows.is_empty() {
         return Err(Stop::told(nothing));
     }

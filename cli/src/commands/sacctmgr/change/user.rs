@@ -2,26 +2,24 @@
 
 use muster_fields::accounts::texts::user::added_text;
 use muster_fields::accounts::texts::{association, lines};
-use muster_fields::accounts::{Conditions, Directory, Key, ROOT, select};
+use muster_fields::accounts::{Directory, Key, ROOT, select, user_filters};
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::accounting_effect::Kind;
 use muster_proto::durable::{AddUsers, AssociationFilter, ModifyUsers, WorkloadKeys};
 
 use super::super::parse;
-use super::super::parse::conditions::read_conditions;
+use super::super::parse::conditions::read_selection;
 use super::super::parse::statement::Statement;
 use super::super::parse::user::CONDITIONS;
 use super::super::parse::word::Word;
 use super::super::session::Session;
 use super::super::stop::Stop;
-use super::members;
 use super::rights::commit_with_rights;
 use crate::connect::user_id;
 
-/// Conditions on users that only a listing can answer.
-const OF_USERS: [Key; 3] = [Key::AdminLevels, Key::DefaultAccounts, Key::DefaultWckeys];
-/// Likewise, on their associations.
-const OF_ASSOCIATIONS: [Key; 3] = [Key::Qos, Key::DefaultQos, Key::Parents];
+/// A change of the users themselves needs one of these conditions, unless it has none at all.
+const OF_USERS: [Key; 7] =
+    [Key::Names, Key::AdminLevels, Key::DefaultAccounts, Key::DefaultWckeys, Key::Qos, Key::DefaultQos, Key::Parents];
 const ADDING_DENIED: &str = " error: Problem adding user associations: Access/permission denied (Only \
     admins/operators/coordinators can add accounts)";
 
@@ -83,20 +81,33 @@ fn leave_out_unknown(directory: &Directory, change: &mut AddUsers) -> String {
 pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Result<(), Stop> {
     let change = parse::user::modify(&statement.settings)?;
     let is_reset_only = change == ModifyUsers { reset_usage: true, ..ModifyUsers::default() };
-    let conditions = read_conditions(&statement.conditions, CONDITIONS, Key::Names)?;
-    if change.reset_usage && !conditions.names_any(&[Key::Accounts]) {
+    let selection = read_selection(&statement.conditions, CONDITIONS, &select::user_keys(), &[Key::Partitions])?;
+    if change.reset_usage && !selection.has(Key::Accounts) {
         return Err(Stop::error("sacctmgr: error: An account must be specified"));
     }
-    let of_associations = change.settings.is_some() || change.reset_usage;
-    let of_user = ModifyUsers { settings: None, reset_usage: false, ..change.clone() } != ModifyUsers::default();
-    // The cluster would take these conditions to mean all users.
-    let selects_users = [&[Key::Names][..], &OF_USERS, &OF_ASSOCIATIONS].iter().any(|keys| conditions.names_any(keys));
-    if of_user && !selects_users && conditions.names_any(&[Key::Accounts, Key::Partitions, Key::Clusters]) {
+    let user_change = ModifyUsers { settings: None, reset_usage: false, ..change.clone() };
+    let association_change =
+        ModifyUsers { settings: change.settings, reset_usage: change.reset_usage, ..ModifyUsers::default() };
+    let of_user = user_change != ModifyUsers::default();
+    let of_associations = association_change != ModifyUsers::default();
+    if of_user && !statement.conditions.is_empty() && !selection.names_any(&OF_USERS) {
         return Err(Stop::error(" There was a problem with your 'where' options."));
     }
+    let directory = session.directory()?;
+    let selected = select::users_to_change(&directory, &selection);
+    let mut changes = Vec::new();
+    if of_associations {
+        for filter in user_filters(&directory, &selected.associations) {
+            changes.push(Change::ModifyUsers(ModifyUsers { filter: Some(filter), ..association_change.clone() }));
+        }
+    }
+    // This comes last, because it can rename the user.
+    if of_user && !selected.names.is_empty() {
+        let filter = AssociationFilter { users: selected.names, ..AssociationFilter::default() };
+        changes.push(Change::ModifyUsers(ModifyUsers { filter: Some(filter), ..user_change }));
+    }
     let nothing = association::nothing_modified("user", of_user, of_associations);
-    let each = |filter| Change::ModifyUsers(ModifyUsers { filter: Some(filter), ..change.clone() });
-    let plan = session.plan(filters(session, &conditions, &nothing)?.into_iter().map(each).collect(), "")?;
+    let plan = session.plan(changes, "")?;
     if plan.effects.all.is_empty() {
         return Err(Stop::told(nothing));
     }
@@ -108,23 +119,25 @@ pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Resu
 }
 
 pub(in super::super) fn delete(session: &Session, words: &[Word]) -> Result<(), Stop> {
-    let conditions = read_conditions(words, CONDITIONS, Key::Names)?;
-    if !conditions.names_any(&[Key::Names, Key::Accounts, Key::Partitions, Key::Wckeys])
-        && !conditions.names_any(&OF_USERS)
-        && !conditions.names_any(&OF_ASSOCIATIONS)
-    {
+    let selection = read_selection(words, CONDITIONS, &select::user_keys(), &[Key::Partitions])?;
+    if !selection.names_any(&OF_USERS) && !selection.names_any(&[Key::Accounts, Key::Partitions, Key::Wckeys]) {
         return Err(Stop::no_conditions());
     }
-    let filters = filters(session, &conditions, " Nothing deleted")?;
-    if conditions.names_any(&[Key::Wckeys]) {
-        return delete_wckeys(
-            session,
-            filters.into_iter().flat_map(|it| it.users).collect(),
-            conditions.of(Key::Wckeys),
-        );
+    let directory = session.directory()?;
+    let selected = select::users_to_change(&directory, &selection);
+    if selected.names.is_empty() {
+        return Err(Stop::told(" Nothing deleted"));
     }
-    let is_whole = !conditions.names_any(&[Key::Clusters])
-        && filters.iter().all(|it| it.accounts.is_empty() && it.partitions.is_empty());
+    if selection.has(Key::Wckeys) {
+        return delete_wckeys(session, selected.names, selection.of(Key::Wckeys));
+    }
+    let is_narrowed = select::narrows_associations(&selection);
+    let is_whole = !is_narrowed && !selection.has(Key::Clusters);
+    let filters = if is_narrowed {
+        user_filters(&directory, &selected.associations)
+    } else {
+        vec![AssociationFilter { users: selected.names, ..AssociationFilter::default() }]
+    };
     let plan = session.plan(filters.into_iter().map(Change::DeleteUsers).collect(), "")?;
     let mut users = plan.effects.names(Kind::User);
     users.sort();
@@ -152,35 +165,4 @@ fn delete_wckeys(session: &Session, users: Vec<String>, wckeys: &[String]) -> Re
         true => Err(Stop::told(" Nothing deleted")),
         false => plan.commit(&format!(" Deleting user WCKeys...\n{deleted}")),
     }
-}
-
-/// What the cluster looks for. `none`: printed if no user matches.
-fn filters(session: &Session, conditions: &Conditions, none: &str) -> Result<Vec<AssociationFilter>, Stop> {
-    if conditions.names_any(&OF_ASSOCIATIONS) {
-        let directory = session.directory()?;
-        let users = select::users(&directory, conditions);
-        let rows =
-            members::chosen(&directory, conditions, |row| users.binary_search_by(|it| it.name.cmp(&row.user)).is_ok());
-        return if rows.is_empty() { Err(Stop::told(none)) } else { Ok(members::filters(&directory, &rows)) };
-    }
-    if conditions.has(Key::Qos) {
-        return Err(Stop::error("sacctmgr: error: QOS= as a condition needs a name"));
-    }
-    if !conditions.takes(Key::Clusters, &session.site.config.cluster_name) {
-        return Err(Stop::told(none));
-    }
-    let mut users = conditions.of(Key::Names).to_vec();
-    if conditions.names_any(&OF_USERS) {
-        users = select::users(&session.directory()?, conditions).iter().map(|row| row.name.clone()).collect();
-        if users.is_empty() {
-            return Err(Stop::told(none));
-        }
-    }
-    let of = |key| conditions.of(key).to_vec();
-    Ok(vec![AssociationFilter {
-        users,
-        accounts: of(Key::Accounts),
-        partitions: of(Key::Partitions),
-        ..AssociationFilter::default()
-    }])
 }

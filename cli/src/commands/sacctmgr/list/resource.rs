@@ -2,12 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use muster_fields::accounts::Key;
+use muster_fields::accounts::{Key, select};
 use muster_fields::records::AccountingLine;
 use muster_proto::durable::ResourceRow;
 
 use super::super::clusters::Usual;
-use super::super::parse::resource::{conditions, is_meant};
+use super::super::parse::conditions::read_conditions;
+use super::super::parse::resource::CONDITIONS;
 use super::super::parse::word::Word;
 use super::super::session::Session;
 use super::super::stop::Stop;
@@ -17,24 +18,27 @@ use super::records::line;
 const FORMAT: &str = "name,server,type,count,lastconsumed,allocated,servertype";
 
 pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
-    let conditions = conditions(words)?;
+    let conditions = read_conditions(words, CONDITIONS, Key::Names)?;
     let with_clusters = conditions.has(Key::WithClusters) || conditions.has(Key::Clusters);
     // `Allocated` is the sum of all clusters.
-    let all = session.gather(&[], Usual::All, |one| {
-        let mut rows = one.directory()?.resources;
+    let directories = session.gather(&[], Usual::All, |one| Ok(vec![one.directory()?]))?;
+    let mut all = Vec::new();
+    for directory in &directories {
+        let mut rows = directory.resources.clone();
         rows.sort_by_key(|row| row.id);
-        Ok(rows.into_iter().map(|row| (one.cluster().to_owned(), row)).collect())
-    })?;
+        all.extend(rows.into_iter().map(|row| (directory, row)));
+    }
     let mut lines = Vec::new();
     let mut licenses = BTreeSet::new();
     for (_, first) in all.iter().filter(|(_, row)| licenses.insert((&row.name, &row.server))) {
         let same = all.iter().filter(|(_, row)| row.name == first.name && row.server == first.server);
         let allocated = same.clone().filter_map(|(_, row)| row.allowed).map(u64::from).sum();
-        let meant = same
-            .filter(|(cluster, row)| is_meant(row, &conditions, cluster) && (!with_clusters || row.allowed.is_some()));
-        for (cluster, row) in meant.take(if with_clusters { usize::MAX } else { 1 }) {
+        let meant = same.filter(|(directory, row)| {
+            select::takes_resource(directory, row, &conditions) && (!with_clusters || row.allowed.is_some())
+        });
+        for (directory, row) in meant.take(if with_clusters { usize::MAX } else { 1 }) {
             lines.push(AccountingLine {
-                cluster: cluster.as_str().into(),
+                cluster: directory.cluster.clone(),
                 ..line(session, cells(row.clone(), allocated))
             });
         }

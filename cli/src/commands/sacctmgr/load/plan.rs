@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use muster_fields::Value;
 use muster_fields::accounts::texts::settings::signed;
-use muster_fields::accounts::{Directory, ROOT, parse_level};
+use muster_fields::accounts::{Directory, ROOT};
 use muster_fields::records::{AccountingLine, AssociationLine, admin_level};
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::{
@@ -14,7 +14,7 @@ use muster_proto::durable::{
 };
 
 use super::super::list::table;
-use super::super::parse::{cluster, settings};
+use super::super::parse::{cluster, settings, user};
 use super::super::session::Session;
 use super::super::stop::Stop;
 use super::difference::different;
@@ -196,7 +196,7 @@ impl<'a> LoadPlan<'a> {
             } else if option.is("defaultwckey", 8) {
                 add.default_wckey = Some(option.value().to_lowercase());
             } else if option.is("adminlevel", 2) {
-                add.admin_level = parse_level(option.value()).map(i32::from);
+                add.admin_level = user::new_level(option)?;
             } else if option.is("coordinator", 2) {
                 coordinated = option.names();
             } else if option.is("partition", 2) && !option.is("priority", 2) {
@@ -208,6 +208,7 @@ impl<'a> LoadPlan<'a> {
             }
         }
         add.names = vec![line.name.clone()];
+        user::add_default_wckey(&mut add);
         self.user_itself(&mut add);
         let default = std::mem::take(&mut add.default_account);
         if !default.is_empty() {

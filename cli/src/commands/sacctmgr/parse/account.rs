@@ -29,9 +29,9 @@ pub(in super::super) fn add(words: &[Word], own_cluster: &str) -> Result<AddAcco
         if word.is_bare() || is_name(word) {
             change.names.extend(word.names());
         } else if word.is("clusters", 1) {
-            cluster::check(&word.names(), own_cluster)?;
+            cluster::check(&word.required_names()?, own_cluster)?;
         } else if word.is("parent", 2) {
-            change.parent = word.value().to_lowercase();
+            change.parent = word.required_names()?.join(",");
         } else if is_description(word) {
             change.description = Some(word.value().to_lowercase());
         } else if word.is("organization", 1) {
@@ -39,7 +39,7 @@ pub(in super::super) fn add(words: &[Word], own_cluster: &str) -> Result<AddAcco
         } else if word.is("flags", 2) {
             return Err(Stop::not_built(&word.text));
         } else if !settings::read(word, &mut settings)? {
-            return Err(Stop::unknown_option(&word.text));
+            return Err(word.unknown_option());
         }
     }
     if change.names.is_empty() {
@@ -68,7 +68,7 @@ pub(in super::super) fn modify(words: &[Word]) -> Result<ModifyAccounts, Stop> {
         } else if word.is("flags", 2) {
             return Err(Stop::not_built(&word.text));
         } else if !settings::read(word, &mut settings)? {
-            return Err(Stop::unknown_option(&word.text));
+            return Err(word.unknown_option());
         }
     }
     change.settings = Some(settings).filter(|settings| *settings != AssociationSettings::default());

@@ -24,7 +24,7 @@ pub(in super::super) fn modify(words: &[Word]) -> Result<AssociationSettings, St
             return Err(Stop::error(format!("sacctmgr: error: {}: not supported by this version", word.text)));
         }
         if !settings::read(word, &mut settings)? {
-            return Err(Stop::unknown_option(&word.text));
+            return Err(word.unknown_option());
         }
     }
     if settings == AssociationSettings::default() {

@@ -1,6 +1,6 @@
 //! Which records a command is about: `list assoc account=physics tree`.
 
-use muster_fields::accounts::{Conditions, Key};
+use muster_fields::accounts::{Conditions, Key, Selection, SelectionError};
 use muster_fields::records::past_ms;
 
 use super::super::stop::Stop;
@@ -10,7 +10,7 @@ use crate::connect::{now_ms, user_id, zone};
 /// A condition that an entity has: its name, and the least letters of it.
 pub(in super::super) type Known = (Key, &'static str, usize);
 
-const FLAGS: [Known; 14] = [
+pub(in super::super) const FLAGS: [Known; 14] = [
     (Key::AllClusters, "all_clusters", 5),
     (Key::AllTime, "all_time", 5),
     (Key::WithAssociations, "withassociations", 5),
@@ -31,20 +31,55 @@ const FLAGS: [Known; 14] = [
 pub(in super::super) fn read_conditions(words: &[Word], known: &[Known], bare: Key) -> Result<Conditions, Stop> {
     let mut conditions = Conditions::default();
     for word in words {
-        let key = known.iter().chain([&(Key::Format, "format", 1)]).find(|(_, name, least)| word.is(name, *least));
-        let flag = FLAGS.iter().find(|(_, name, least)| word.is_flag(name, *least));
-        match (key, flag) {
-            (Some((Key::Format, ..)), _) => conditions.set_format(word.value()),
-            (Some((key @ (Key::Partitions | Key::Start | Key::End), ..)), _) => {
-                conditions.add(*key, word.exact_names())
+        let (key, mut values) = match (key_of(word, known), flag_of(word)) {
+            (Some(Key::Format), _) => {
+                conditions.set_format(word.value());
+                continue;
             }
-            (Some((key, ..)), _) => conditions.add(*key, word.names()),
-            (None, Some((flag, ..))) => conditions.add(*flag, Vec::new()),
-            (None, None) if word.is_bare() => conditions.add(bare, word.names()),
-            (None, None) => return Err(Stop::unknown_condition(&word.text)),
+            (None, Some(flag)) => {
+                conditions.add(flag, Vec::new());
+                continue;
+            }
+            (Some(key @ (Key::Partitions | Key::Start | Key::End)), _) => (key, word.exact_names()),
+            (Some(key), _) => (key, word.names()),
+            (None, None) if word.is_bare() => (bare, word.names()),
+            (None, None) => return Err(word.unknown_condition()),
+        };
+        // A list takes an empty bound for no bound. Any other empty value matches only an empty field.
+        if values.is_empty() && !matches!(key, Key::Start | Key::End | Key::MinCpus | Key::MaxCpus) {
+            values.push(String::new());
         }
+        conditions.add(key, values);
     }
     Ok(conditions)
+}
+
+/// Reads the conditions of a change. Words without a keyword are names. See [`Selection::new`] for the lists of keys.
+pub(in super::super) fn read_selection(
+    words: &[Word],
+    known: &[Known],
+    tested: &[Key],
+    may_be_empty: &[Key],
+) -> Result<Selection, Stop> {
+    let conditions = read_conditions(words, known, Key::Names)?;
+    Selection::new(conditions, tested, may_be_empty).map_err(|error| {
+        let (SelectionError::Empty(key) | SelectionError::Unused(key)) = error;
+        let of_key = words.iter().filter(|word| key_of(word, known).or(flag_of(word)).unwrap_or(Key::Names) == key);
+        let word = of_key.min_by_key(|word| word.names().len()).expect("each condition comes from a word");
+        match error {
+            SelectionError::Empty(_) => word.empty(),
+            SelectionError::Unused(_) => word.unknown_condition(),
+        }
+    })
+}
+
+fn key_of(word: &Word, known: &[Known]) -> Option<Key> {
+    let mut all = known.iter().chain([&(Key::Format, "format", 1)]);
+    all.find(|(_, name, least)| word.is(name, *least)).map(|(key, ..)| *key)
+}
+
+fn flag_of(word: &Word) -> Option<Key> {
+    FLAGS.iter().find(|(_, name, least)| word.is_flag(name, *least)).map(|(key, ..)| *key)
 }
 
 /// `Start=` or `End=`, ms.

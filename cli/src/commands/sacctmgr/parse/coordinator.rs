@@ -10,11 +10,11 @@ pub(in super::super) fn read(words: &[Word]) -> Result<Coordinators, Stop> {
     let mut change = Coordinators::default();
     for word in words {
         if word.is_bare() || word.is("names", 1) || word.is("users", 1) {
-            change.users.extend(word.names());
+            change.users.extend(word.required_names()?);
         } else if word.is("accounts", 1) || word.is("acct", 4) {
-            change.accounts.extend(word.names());
+            change.accounts.extend(word.required_names()?);
         } else {
-            return Err(Stop::unknown_option(&word.text));
+            return Err(word.unknown_option());
         }
     }
     Ok(change)

@@ -21,7 +21,7 @@ enum Form {
 
 /// An option that sets a limit.
 pub(in super::super) struct LimitOption {
-    name: &'static str,
+    pub(in super::super) name: &'static str,
     /// Least letters of the name.
     letters: usize,
     /// The name in messages.
@@ -139,10 +139,10 @@ impl LimitOption {
     }
 }
 
-/// A number. An empty one and negative ones remove the limit.
+/// A number. A negative one removes the limit.
 fn count(text: &str) -> Option<u64> {
     let is_negative = text.strip_prefix('-').is_some_and(|digits| digits.parse::<u64>().is_ok());
-    if text.is_empty() || is_negative { Some(NO_LIMIT) } else { text.parse().ok().filter(|number| *number < NO_LIMIT) }
+    if is_negative { Some(NO_LIMIT) } else { text.parse().ok().filter(|number| *number < NO_LIMIT) }
 }
 
 /// Minutes.
@@ -164,6 +164,9 @@ fn tres(item: &str) -> Result<(String, u64), String> {
             "no value given as TRES type/id.".to_owned()
         }));
     };
+    if name.ends_with(['+', '-']) {
+        return Err(format!("sacctmgr: error: {item}: not supported by this version: give the new amount with ="));
+    }
     let known = TresName::parse(name).ok_or_else(|| error(&format!("no TRES known by type {name}")))?;
     if amount == "-1" {
         return Ok((known.to_string(), NO_LIMIT));

@@ -39,7 +39,7 @@ pub(in super::super) fn add(words: &[Word]) -> Result<(Vec<String>, QosSettings)
 /// The words after `set`.
 pub(in super::super) fn modify(words: &[Word]) -> Result<QosSettings, Stop> {
     let mut settings = QosSettings::default();
-    words.iter().filter(|word| !word.is("names", 1)).try_for_each(|word| read(word, &mut settings))?;
+    words.iter().try_for_each(|word| read(word, &mut settings))?;
     if settings == QosSettings::default() {
         return Err(Stop::nothing_to_set());
     }
@@ -56,8 +56,10 @@ pub(in super::super) fn read(word: &Word, settings: &mut QosSettings) -> Result<
         settings.limits.extend(limits);
     } else if word.is("description", 1) {
         settings.description = Some(value.to_lowercase());
-    } else if word.is("flags", 2) {
-        settings.flags = Some(if value == "-1" { cleared() } else { flags(word)? });
+    } else if word.is("flags", 2) && value == "-1" {
+        settings.flags = Some(cleared());
+    } else if word.is_list("flags", 2) {
+        settings.flags = Some(flags(word, settings.flags.take())?);
     } else if word.is("gracetime", 3) {
         let seconds = value.parse().ok().or_else(|| seconds(value));
         settings.grace_s = Some(if value == "-1" { 0 } else { seconds.ok_or_else(|| wrong("GraceTime"))? });
@@ -66,8 +68,8 @@ pub(in super::super) fn read(word: &Word, settings: &mut QosSettings) -> Result<
     } else if word.is("preemptexempttime", 8) {
         let bad = || Stop::error(format!(" Bad PreemptExemptTime format: {}", word.text));
         settings.preempt_exempt_s = Some(if value == "-1" { NO_TIME } else { seconds(value).ok_or_else(bad)? });
-    } else if word.is("preempt", 7) {
-        settings.preempt = Some(name_changes(word));
+    } else if word.is_list("preempt", 7) {
+        settings.preempt = Some(name_changes(word, settings.preempt.take())?);
     } else if word.is("priority", 3) {
         let priority = if matches!(value, "" | "-1") { Some(0) } else { value.parse().ok() };
         settings.priority = Some(priority.ok_or_else(|| wrong("Priority"))?);
@@ -80,14 +82,14 @@ pub(in super::super) fn read(word: &Word, settings: &mut QosSettings) -> Result<
     } else if word.is("rawusage", 7) {
         settings.reset_usage = is_reset(word)?;
     } else {
-        return Err(Stop::unknown_option(&word.text));
+        return Err(word.unknown_option());
     }
     Ok(())
 }
 
 /// Flags as Slurm writes them.
-fn flags(word: &Word) -> Result<NameChanges, Stop> {
-    let changes = name_changes(word);
+fn flags(word: &Word, earlier: Option<NameChanges>) -> Result<NameChanges, Stop> {
+    let changes = name_changes(word, earlier)?;
     let all = |names: &[String]| {
         let mut flags = names.iter().map(|name| QosFlag::parse(name)).collect::<Option<Vec<_>>>()?;
         flags.sort_unstable();

@@ -1,13 +1,13 @@
 //! The words of `add`, `modify`, `delete` and `list resource`.
 
-use muster_fields::accounts::{Conditions, Key};
-use muster_proto::durable::{ChangeResources, ResourceRow};
+use muster_fields::accounts::Key;
+use muster_proto::durable::ChangeResources;
 
 use super::super::stop::Stop;
-use super::conditions::{Known, read_conditions};
+use super::conditions::Known;
 use super::word::{Sign, Word, is_short_for};
 
-const CONDITIONS: &[Known] = &[
+pub(in super::super) const CONDITIONS: &[Known] = &[
     (Key::Names, "names", 1),
     (Key::Clusters, "clusters", 1),
     (Key::Descriptions, "descriptions", 1),
@@ -15,20 +15,6 @@ const CONDITIONS: &[Known] = &[
     (Key::Servers, "server", 2),
     (Key::ServerTypes, "servertype", 7),
 ];
-
-pub(in super::super) fn conditions(words: &[Word]) -> Result<Conditions, Stop> {
-    read_conditions(words, CONDITIONS, Key::Names)
-}
-
-/// Whether the conditions mean this license. `cluster`: the name of this one.
-pub(in super::super) fn is_meant(row: &ResourceRow, conditions: &Conditions, cluster: &str) -> bool {
-    conditions.takes(Key::Names, &row.name)
-        && conditions.takes(Key::Servers, &row.server)
-        && conditions.takes(Key::ServerTypes, &row.server_type)
-        && conditions.takes(Key::Descriptions, &row.description)
-        && conditions.takes(Key::Ids, &row.id.to_string())
-        && conditions.takes(Key::Clusters, if row.allowed.is_some() { cluster } else { "" })
-}
 
 /// Takes a setting over. Returns whether the word is one.
 pub(in super::super) fn set(word: &Word, change: &mut ChangeResources) -> Result<bool, Stop> {
@@ -46,9 +32,11 @@ pub(in super::super) fn set(word: &Word, change: &mut ChangeResources) -> Result
         change.description = Some(value.to_lowercase());
     } else if word.is("servertype", 7) || word.is("manager", 1) {
         change.server_type = Some(value.to_lowercase());
-    } else if word.is("flags", 2) && (value == "-1" || is_short_for(value, "absolute", 1)) {
-        change.absolute = Some(value != "-1" && word.sign != Sign::Remove);
-    } else if word.is("flags", 2) {
+    } else if word.is("flags", 2) && value == "-1" {
+        change.absolute = Some(false);
+    } else if word.is_list("flags", 2) && is_short_for(value, "absolute", 1) {
+        change.absolute = Some(word.sign != Sign::Remove);
+    } else if word.is_list("flags", 2) {
         return Err(Stop::error(format!(
             " Unknown Server Resource flag used in:\n  '{value}'\n Valid flags are\n  'Absolute'"
         )));

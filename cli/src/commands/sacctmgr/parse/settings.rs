@@ -4,7 +4,7 @@ use muster_proto::durable::{AssociationSettings, NameChanges};
 
 use super::super::stop::Stop;
 use super::limits::{ASSOCIATION_LIMITS, invalid};
-use super::word::{Sign, Word, names};
+use super::word::{Sign, Word};
 
 /// The number that Slurm writes for `parent`.
 pub(in super::super) const SHARES_OF_PARENT: &str = "2147483647";
@@ -20,8 +20,8 @@ pub(in super::super) fn read(word: &Word, settings: &mut AssociationSettings) ->
         settings.priority = Some(number(word, "Priority")?);
     } else if word.is("comment", 3) {
         settings.comment = Some(word.value().to_owned());
-    } else if word.is("qoslevel", 1) {
-        settings.qos = Some(name_changes(word));
+    } else if word.is_list("qoslevel", 1) {
+        settings.qos = Some(name_changes(word, settings.qos.take())?);
     } else if word.is("defaultqos", 8) {
         settings.default_qos = Some(if word.value() == "-1" { String::new() } else { word.value().to_lowercase() });
     } else if let Some(option) = ASSOCIATION_LIMITS.iter().find(|option| option.is_meant(word)) {
@@ -50,10 +50,14 @@ pub(in super::super) fn number(word: &Word, title: &str) -> Result<u32, Stop> {
     }
 }
 
-/// `=a,b` replaces, `+=` and `-=` add and remove, as do the signs in `=+a,-b`.
-pub(in super::super) fn name_changes(word: &Word) -> NameChanges {
-    let mut changes = NameChanges::default();
-    for name in names(word.value()) {
+/// `=a,b` replaces, `+=` and `-=` add and remove, as do the signs in `=+a,-b`. `=` alone clears the list.
+/// `earlier` has what other words of the command have said about the same list.
+pub(in super::super) fn name_changes(word: &Word, earlier: Option<NameChanges>) -> Result<NameChanges, Stop> {
+    if word.sign == Sign::Replace && word.names().is_empty() {
+        return Ok(NameChanges { replace: true, ..NameChanges::default() });
+    }
+    let mut changes = earlier.unwrap_or_default();
+    for name in word.required_names()? {
         let (sign, name) = match (name.strip_prefix('+'), name.strip_prefix('-')) {
             (Some(name), _) => (Sign::Add, name),
             (_, Some(name)) => (Sign::Remove, name),
@@ -63,8 +67,7 @@ pub(in super::super) fn name_changes(word: &Word) -> NameChanges {
         list.push(name.to_owned());
         changes.replace |= sign == Sign::Replace;
     }
-    changes.replace |= changes == NameChanges::default();
-    changes
+    Ok(changes)
 }
 
 /// Slurm takes a wrong value for an unknown option.

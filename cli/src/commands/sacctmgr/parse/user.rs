@@ -6,6 +6,7 @@ use muster_proto::durable::{AddUsers, AssociationSettings, ModifyUsers};
 use super::super::stop::Stop;
 use super::cluster;
 use super::conditions::Known;
+use super::limits::invalid;
 use super::settings::{self, is_reset};
 use super::word::Word;
 
@@ -33,9 +34,9 @@ pub(in super::super) fn add(words: &[Word], own_cluster: &str) -> Result<AddUser
         } else if word.is("accounts", 2) || word.is("acct", 4) {
             change.accounts.extend(word.names());
         } else if word.is("adminlevel", 2) {
-            change.admin_level = parse_level(word.value()).map(i32::from);
+            change.admin_level = new_level(word)?;
         } else if word.is("clusters", 1) {
-            cluster::check(&word.names(), own_cluster)?;
+            cluster::check(&word.required_names()?, own_cluster)?;
         } else if word.is("defaultaccount", 8) {
             change.default_account = word.value().to_lowercase();
         } else if word.is("defaultwckey", 8) {
@@ -45,7 +46,7 @@ pub(in super::super) fn add(words: &[Word], own_cluster: &str) -> Result<AddUser
         } else if word.is("wckeys", 1) {
             change.wckeys.extend(word.names());
         } else if !settings::read(word, &mut settings)? {
-            return Err(Stop::unknown_option(&word.text));
+            return Err(word.unknown_option());
         }
     }
     if change.names.is_empty() {
@@ -54,8 +55,29 @@ pub(in super::super) fn add(words: &[Word], own_cluster: &str) -> Result<AddUser
     if !change.default_account.is_empty() && !change.accounts.contains(&change.default_account) {
         change.accounts.push(change.default_account.clone());
     }
+    add_default_wckey(&mut change);
     change.settings = Some(settings).filter(|settings| *settings != AssociationSettings::default());
     Ok(change)
+}
+
+/// The `AdminLevel` of a user who is added. An empty value gives none.
+pub(in super::super) fn new_level(word: &Word) -> Result<Option<i32>, Stop> {
+    match parse_level(word.value()) {
+        Some(level) => Ok(Some(level.into())),
+        // Slurm lists a user without a level so.
+        None if matches!(word.value(), "" | "Not Set") => Ok(None),
+        None => Err(Stop::error(invalid("AdminLevel", word.value()))),
+    }
+}
+
+/// As in Slurm, a user who is added with a default workload key also gets that key.
+pub(in super::super) fn add_default_wckey(change: &mut AddUsers) {
+    if let Some(key) = &change.default_wckey
+        && !key.is_empty()
+        && !change.wckeys.contains(key)
+    {
+        change.wckeys.push(key.clone());
+    }
 }
 
 /// The words after `set`. The change has no filter yet.
@@ -73,7 +95,7 @@ pub(in super::super) fn modify(words: &[Word]) -> Result<ModifyUsers, Stop> {
         } else if word.is("rawusage", 7) {
             change.reset_usage = is_reset(word)?;
         } else if !settings::read(word, &mut settings)? {
-            return Err(Stop::unknown_option(&word.text));
+            return Err(word.unknown_option());
         }
     }
     change.settings = Some(settings).filter(|settings| *settings != AssociationSettings::default());

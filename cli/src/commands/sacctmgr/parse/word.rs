@@ -2,6 +2,8 @@
 
 use muster_dialect::hostlist;
 
+use super::super::stop::Stop;
+
 /// How a value changes a list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in super::super) enum Sign {
@@ -40,7 +42,13 @@ impl Word {
     }
 
     /// Whether it is `name=…`. At least so many letters of the name must be there.
+    /// A word with `+=` or `-=` never is, so a caller that does not read the operator cannot ignore it.
     pub(in super::super) fn is(&self, name: &str, letters: usize) -> bool {
+        self.sign == Sign::Replace && self.is_list(name, letters)
+    }
+
+    /// Whether it is `name=…`, `name+=…` or `name-=…`. The caller must read `sign`.
+    pub(in super::super) fn is_list(&self, name: &str, letters: usize) -> bool {
         self.value.is_some() && is_short_for(&self.key, name, letters)
     }
 
@@ -64,6 +72,35 @@ impl Word {
         names(self.value())
     }
 
+    /// Returns the names, and refuses a word that has none.
+    pub(in super::super) fn required_names(&self) -> Result<Vec<String>, Stop> {
+        let names = self.names();
+        if names.is_empty() { Err(self.empty()) } else { Ok(names) }
+    }
+
+    /// The error for a missing value, which usually comes from an empty variable in a script.
+    pub(in super::super) fn empty(&self) -> Stop {
+        Stop::error(format!("sacctmgr: error: '{}' is empty, so nothing was changed. Give it a value", self.text))
+    }
+
+    /// The error for a word after `set` that the entity does not take.
+    pub(in super::super) fn unknown_option(&self) -> Stop {
+        self.refused(format!(" Unknown option: {}\n Use keyword 'where' to modify condition", self.text))
+    }
+
+    /// The error for a word before `set` that the entity does not take.
+    pub(in super::super) fn unknown_condition(&self) -> Stop {
+        self.refused(format!(" Unknown condition: {}\n Use keyword 'set' to modify value", self.text))
+    }
+
+    fn refused(&self, unknown: String) -> Stop {
+        Stop::error(match self.sign {
+            Sign::Replace => unknown,
+            Sign::Add => format!(" Invalid operator '+=' in {}", self.text),
+            Sign::Remove => format!(" Invalid operator '-=' in {}", self.text),
+        })
+    }
+
     /// The value as a list of names, as they were written.
     pub(in super::super) fn exact_names(&self) -> Vec<String> {
         self.value().split(',').map(str::trim).filter(|name| !name.is_empty()).map(str::to_owned).collect()
@@ -71,7 +108,7 @@ impl Word {
 }
 
 /// The names of a list, in lower case and in their order.
-pub(in super::super) fn names(list: &str) -> Vec<String> {
+fn names(list: &str) -> Vec<String> {
     let list = list.to_lowercase();
     let expanded = if list.contains('[') { hostlist::parse(&list).ok() } else { None };
     let words = || list.split(',').map(|name| unquoted(name.trim())).filter(|name| !name.is_empty()).collect();
@@ -101,7 +138,8 @@ mod tests {
     #[test]
     fn keywords_may_be_cut_and_lists_changed() {
         let word = Word::parse("QOS+='Fast,slow'");
-        assert!(word.is("qoslevel", 1) && !word.is("qoslevel", 4) && !word.is("preempt", 1));
+        assert!(word.is_list("qoslevel", 1) && !word.is_list("qoslevel", 4) && !word.is_list("preempt", 1));
+        assert!(!word.is("qoslevel", 1));
         assert_eq!((word.sign, word.names()), (Sign::Add, vec!["fast".to_owned(), "slow".to_owned()]));
         assert_eq!(Word::parse("grptres=cpu=4").value(), "cpu=4");
         assert!(Word::parse("withas").is_flag("withassoc", 5) && !Word::parse("with").is_flag("withassoc", 5));

@@ -34,6 +34,7 @@ struct ClusterChange {
 
 /// Runs `in_one` for each cluster that the command is about.
 pub(super) fn run(session: &Session, command: &Command<'_>, in_one: InOne<'_>) -> Result<(), Stop> {
+    command.check_names()?;
     let names = command.names();
     let Some(sites) = session.several(&names)? else { return in_one(session, command.statement) };
     if command.selects_by_id() {

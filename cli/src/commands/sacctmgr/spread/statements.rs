@@ -7,6 +7,7 @@ use muster_proto::durable::accounting_effect::Kind;
 
 use super::super::parse::statement::Statement;
 use super::super::parse::word::Word;
+use super::super::stop::Stop;
 use crate::connect::Site;
 
 /// A command that changes something.
@@ -23,6 +24,14 @@ impl Command<'_> {
     /// The clusters that it names. None means all.
     pub(super) fn names(&self) -> Vec<String> {
         self.statement.conditions.iter().filter(|word| self.names_clusters(word)).flat_map(Word::names).collect()
+    }
+
+    /// Refuses an empty `Cluster=`, which must not count as naming none.
+    pub(super) fn check_names(&self) -> Result<(), Stop> {
+        for word in self.statement.conditions.iter().filter(|word| self.names_clusters(word)) {
+            word.required_names()?;
+        }
+        Ok(())
     }
 
     /// Each cluster numbers its QOS and licenses by itself.
