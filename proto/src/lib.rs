@@ -6,6 +6,7 @@
 //!
 //! This crate decides nothing. The pure crates use its messages; the feature `service` adds the gRPC stubs.
 
+mod accounting_change;
 pub mod adoption;
 pub mod archive;
 pub mod blob;

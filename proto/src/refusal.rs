@@ -17,6 +17,17 @@ pub(crate) fn sentence(coded: Option<&CodedRefusal>, stored_text: &str) -> Strin
     let Some(coded) = coded else { return reworded(stored_text).to_owned() };
     match (coded.code(), coded.values.as_slice()) {
         (RefusalCode::Unspecified, []) => format!("refusal {}", coded.code),
+        (RefusalCode::ParentIsChild, [parent, account, cluster]) => format!(
+            "Requested parent account {parent} is a child of {account} on cluster {cluster}. Please re-parent {parent} \
+             before using it as a parent."
+        ),
+        (RefusalCode::EmptyRootQosTooEarly, []) => {
+            "The cluster's list of QOS can be cleared when the upgrade is finished. Until then, use QOS-=NAME."
+                .to_owned()
+        }
+        (RefusalCode::AdminLevelWithoutNames, []) => {
+            "This would change the AdminLevel of all users. Name the users.".to_owned()
+        }
         // A newer controller can send a code that this program does not know.
         (_, values) => format!("refusal {} ({})", coded.code, values.join(", ")),
     }

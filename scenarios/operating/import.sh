@@ -21,7 +21,7 @@ expect_part ' 17 new, 0 known' "$OUT"
 expect 'root ' "$(sacctmgr -nP show account format=account) $(sacct -an -S 2024-01-01)" "after a dry run"
 
 must muster import slurm --from first
-expect_part 'a partition that this cluster does not have: user bob of lattice in attic' "$OUT"
+expect 'lattice|bob' "$(sacctmgr -nP list assoc partition=attic format=account,user)" "a partition that only Slurm has"
 expect_answers first
 expect 'two?lines' "$(sacct -nPX -j 5001 -o jobname)"
 must muster import slurm --from first

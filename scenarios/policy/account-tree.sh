@@ -19,9 +19,11 @@ pa                                      1
    pc                     alice         1 ' "$(sacctmgr list assoc where account=pa withsub tree format=account,user,share)"
 run sacctmgr -i modify account pb set parent=pd
 expect "0: Modified account associations...
-  C = $(conf ClusterName)        A = pb of pa" "$RC:$OUT"
+  C = $(conf ClusterName)        A = pb of pa
+  C = $(conf ClusterName)        A = pc                  
+  C = $(conf ClusterName)        A = pc                   U = alice    " "$RC:$OUT"
 expect 'pb|pd
 pc|pb
-pd|root' "$(sacctmgr -nP list assoc where account=pd withsub user= format=account,parentname | sort -u | grep -v '^pc|$')"
+pd|root' "$(sacctmgr -nP list assoc where account=pd withsub user= format=account,parentname | sort)"
 run sacctmgr -i modify account pb set parent=nosuch
 expect "1: Parent Account nosuch doesn't exist." "$RC:$OUT$ERR"

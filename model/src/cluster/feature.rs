@@ -112,6 +112,11 @@ features! {
     AccountsWithoutAssociation = 11, "An account stays when its association is deleted, alone or with an account above it.";
     UnknownParentText = 11, "The refusal of a new account with an unknown parent has the words of Slurm 26.05.";
     CodedRefusals = 12, "A new kind of refusal stores a code and its values, and no sentence.";
+    NoAccountBelowItsChild = 12, "Apply refuses to move an account below itself. Before, the leader refuses that.";
+    DefaultQosOfNamed = 12, "The default QOS is checked only for new users and for the associations that a change names.";
+    EmptyQosLists = 12, "An association whose own list of QOS becomes empty inherits again. The root then has no QOS.";
+    AssociationsOfAnyPartition = 12, "An association may name a partition that the cluster does not have.";
+    RenamedCoordinators = 12, "A coordinator who is renamed stays a coordinator.";
 }
 
 impl Feature {

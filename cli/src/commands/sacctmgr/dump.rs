@@ -20,7 +20,7 @@ const COMMENT: &str = "\
 # An account or user belongs to the account in the \"Parent\" line before it, which must be defined above.
 ";
 /// Limits in the order in which Slurm writes them.
-const LIMITS: [(LimitKind, &str); 14] = [
+const LIMITS: [(LimitKind, &str); 15] = [
     (LimitKind::GrpTresMins, "GrpTRESMins"),
     (LimitKind::GrpTresRunMins, "GrpTRESRunMins"),
     (LimitKind::GrpTres, "GrpTRES"),
@@ -35,6 +35,7 @@ const LIMITS: [(LimitKind, &str); 14] = [
     (LimitKind::MaxJobsAccrue, "MaxJobsAccrue"),
     (LimitKind::MaxSubmitJobs, "MaxSubmitJobs"),
     (LimitKind::MaxWallPerJob, "MaxWallDurationPerJob"),
+    (LimitKind::MinPrioThreshold, "MinPrioThresh"),
 ];
 
 /// Those that only a QOS has, or has under another name.

@@ -15,7 +15,7 @@ use super::input::confirms;
 use super::scope::{Part, Scope};
 use super::simulated;
 use super::stop::Stop;
-use crate::connect::{Reach, Reporter, Site, block_on, to_stdout, unexpected};
+use crate::connect::{Reach, Reporter, Site, block_on, to_stderr, to_stdout, unexpected};
 use crate::listing::Notation;
 
 /// How lists are printed.
@@ -174,7 +174,17 @@ impl Session {
         if !self.is_committed()? {
             return Ok(());
         }
-        changes.chunks(part).try_for_each(|part| self.change(part))
+        for (done, request) in changes.chunks(part).enumerate() {
+            let result = self.change(request);
+            if result.is_err() && done > 0 {
+                let all = changes.len().div_ceil(part);
+                to_stderr(&format!(
+                    " {done} of {all} parts were committed. Correct this error, and repeat the command:\n"
+                ));
+            }
+            result?;
+        }
+        Ok(())
     }
 
     /// Asks whether the changes that were shown are to be made.

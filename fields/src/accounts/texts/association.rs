@@ -4,6 +4,7 @@ use muster_proto::durable::AccountingEffect;
 use muster_proto::durable::accounting_effect::Kind;
 
 use super::{Effects, NOTHING_MODIFIED, lines};
+use crate::accounts::ROOT;
 
 /// What `modify account` and `modify user` change: the accounts or users themselves, then associations.
 pub fn modified_text(effects: &Effects, (what, kind): (&str, Kind), associations: &str) -> String {
@@ -32,7 +33,8 @@ fn modified(cluster: &str, effect: &AccountingEffect) -> String {
     match (user.is_empty(), parent.is_empty()) {
         (false, _) => format!("  C = {cluster:<10} A = {account:<20} U = {user:<9}{}\n", partition(effect)),
         (true, false) => format!("  C = {cluster:<10} A = {account} of {parent}\n"),
-        (true, true) => format!("  C = {cluster:<10} A = {account}\n"),
+        (true, true) if account == ROOT => format!("  C = {cluster:<10} A = {account}\n"),
+        (true, true) => format!("  C = {cluster:<10} A = {account:<20}\n"),
     }
 }
 

@@ -6,7 +6,7 @@ use super::limits;
 use crate::records::shares;
 
 /// Limits in the order in which Slurm shows them.
-const LIMITS: [(LimitKind, &str); 14] = [
+const LIMITS: [(LimitKind, &str); 15] = [
     (LimitKind::GrpJobs, "GrpJobs"),
     (LimitKind::GrpJobsAccrue, "GrpJobsAccrue            "),
     (LimitKind::GrpSubmitJobs, "GrpSubmitJobs"),
@@ -21,6 +21,7 @@ const LIMITS: [(LimitKind, &str); 14] = [
     (LimitKind::MaxTresPerNode, "MaxTRESPerNode"),
     (LimitKind::MaxTresMinsPerJob, "MaxTRESMins"),
     (LimitKind::MaxWallPerJob, "MaxWall"),
+    (LimitKind::MinPrioThreshold, "MinPrioThresh"),
 ];
 
 /// The settings as Slurm shows them before it asks.

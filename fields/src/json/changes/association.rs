@@ -98,6 +98,7 @@ pub(super) fn read_settings(
             &builder.tres,
         )?,
         comment: changed(record.text("comment")?, &own.comment),
+        any_default_qos: false,
     };
     Ok(changed(Some(settings), &AssociationSettings::default()))
 }

@@ -4,7 +4,7 @@ use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::{
     AccountingChange, AddAccounts, AddQos, AddUsers, AdminLevel, AssociationFilter, AssociationSettings,
     ChangeAccounting, Channel, Coordinators, JobField, JobTarget, Limit, LimitKind, ModifyAccounts, ModifyUsers,
-    NameChanges, Origin, RequeueJob, UpdateJob, command::Body,
+    NameChanges, Origin, RaiseFeatureLevel, RequeueJob, UpdateJob, command::Body,
 };
 
 use crate::accounting::{Accounting, NO_LIMIT};
@@ -76,13 +76,27 @@ fn accounts_form_a_tree_that_survives_a_restart() {
 }
 
 #[test]
-fn an_account_below_takes_the_place_of_the_one_that_goes_below_it() {
+fn an_account_does_not_go_below_its_own_child() {
     let mut scene = site();
+    let before = accounting(&scene).clone();
+    for parent in ["lattice", "physics"] {
+        let below = modify_account("physics", |it| it.parent = Some(parent.to_owned()));
+        assert!(change(&mut scene, 0, [below]).is_err());
+        assert_eq!(*accounting(&scene), before);
+    }
+}
+
+#[test]
+fn below_its_level_only_the_plan_refuses_a_move_below_a_child() {
+    let mut scene = Scene::up_with(&format!("AccountingStorageType=accounting_storage/slurmdbd\n{CONF}"));
+    scene.lead(Body::RaiseFeatureLevel(RaiseFeatureLevel { level: 11 }));
+    change(&mut scene, 0, [account("physics", ""), account("lattice", "physics")]).unwrap();
     let below = modify_account("physics", |it| it.parent = Some("lattice".to_owned()));
+    let command = ChangeAccounting { changes: vec![AccountingChange { change: Some(below.clone()) }] };
+    let refusal = scene.cluster.plan_accounting(&origin(0, Channel::Client), &command).unwrap_err();
+    assert_eq!(refusal.coded.unwrap().values[..2], ["lattice", "physics"]);
     assert_eq!(change(&mut scene, 0, [below]), Ok(1));
-    let tree: Vec<_> =
-        accounting(&scene).accounts_below("root").chain(accounting(&scene).accounts_below("lattice")).collect();
-    assert_eq!(tree, ["lattice", "physics"]);
+    assert!(accounting(&scene).is_within("physics", "lattice"));
 }
 
 #[test]

@@ -79,8 +79,7 @@ fn import(
     }
     let target = Target { reach, dry_run: options.dry_run };
     let imported_until_s = target.imported_until_s()?;
-    let partitions = target.partitions()?;
-    let taken = take_over(site, &old_accounts(source)?, &partitions, options.delete, options.dry_run)?;
+    let taken = take_over(site, &old_accounts(source)?, options.delete, options.dry_run)?;
     summary.add("accounts, users and QOS", format!("{} changes", taken.changes));
     taken.left_out.into_iter().for_each(|(why, name)| summary.leave_out(why, name));
 
@@ -96,6 +95,9 @@ fn import(
     summary.add("usage", format!("of {count} associations and QOS"));
     target.send(Import { next_job_id: source.next_job_id, ..Import::default() })?;
     summary.add("next job id", format!("{} or higher", source.next_job_id));
+    if taken.refused > 0 {
+        return Err(format!("{} changes of accounts, users and QOS were refused", taken.refused));
+    }
     Ok(())
 }
 

@@ -25,10 +25,6 @@ impl Target<'_> {
     pub(super) fn imported_until_s(&self) -> Result<u64, String> {
         Target { dry_run: true, ..*self }.send(Import::default()).map(|done| done.version)
     }
-
-    pub(super) fn partitions(&self) -> Result<Vec<String>, String> {
-        Ok(block_on(self.reach.client.partitions()).map_err(text)?.into_iter().map(|it| it.name).collect())
-    }
 }
 
 fn text(refusal: Refusal) -> String {

@@ -71,6 +71,7 @@ fn title(limit: &Limit) -> &'static str {
         LimitKind::MaxTresPerJob => "MaxTRESPerJob",
         LimitKind::MaxTresPerNode => "MaxTRESPerNode",
         LimitKind::MaxTresMinsPerJob => "MaxTRESMinsPerJob",
+        LimitKind::MinPrioThreshold => "MinPrioThresh",
         _ => "MaxWallDurationPerJob",
     }
 }

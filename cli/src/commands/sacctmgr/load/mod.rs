@@ -21,13 +21,19 @@ pub(crate) use takeover::{OldAccounts, OldRow, take_over};
 const CHANGES_MAX: usize = 1_000;
 
 pub(super) fn run(session: &Session, words: &[Word]) -> Result<(), Stop> {
+    if session.readonly {
+        return Err(Stop::error("Can't run this command in readonly mode."));
+    }
     let (mut path, mut cluster, mut clean) = (None, None, false);
     for word in words {
         match word {
             word if word.is_flag("clean", 3) => clean = true,
+            word if word.value().is_empty() => return Err(word.empty()),
+            word if word.is("clean", 3) => return Err(Stop::not_built(&word.text)),
             word if word.is("cluster", 1) => cluster = Some(word.value().to_owned()),
-            word if word.is("file", 1) && !word.value().is_empty() => path = Some(word.value().to_owned()),
-            word => path = path.or(Some(word.text.clone())),
+            word if path.is_some() => return Err(Stop::error(format!(" Unknown option: {}", word.text))),
+            word if word.is("file", 1) => path = Some(word.value().to_owned()),
+            word => path = Some(word.text.clone()),
         }
     }
     let path = path.ok_or_else(|| Stop::error(" No filename given, specify one with file=''"))?;
@@ -35,6 +41,9 @@ pub(super) fn run(session: &Session, words: &[Word]) -> Result<(), Stop> {
         .map_err(|error| Stop::error(format!(" Unable to read \"{path}\": {}", os_error(&error))))?;
     let lines = file::lines(&text)?;
     let in_file = lines.iter().find(|line| matches!(line.title, file::Title::Cluster)).map(|line| &line.name);
+    if clean && in_file.is_none() {
+        return Err(Stop::error(format!(" \"{path}\" has no line 'Cluster - NAME', so nothing was deleted.")));
+    }
     let other = cluster.as_ref().or(in_file).map(|name| session.of_other(name)).transpose()?.flatten();
     let session = other.as_ref().unwrap_or(session);
     let directory = session.directory()?;

@@ -19,7 +19,7 @@ use super::super::session::Session;
 use super::super::stop::Stop;
 use super::difference::different;
 use super::file::{Line, Title};
-use super::qos_line::qos_change;
+use super::qos_line::qos_changes;
 
 const FORMAT_OF_ACCOUNTS: &str = "name,description,organization,qos";
 const FORMAT_OF_USERS: &str = "name,defaultaccount,defaultwckey,qos,adminlevel,coordinators";
@@ -53,7 +53,7 @@ impl<'a> LoadPlan<'a> {
             known.accounts.keys().filter(|name| known.is_in_tree(name)).cloned().chain([ROOT.to_owned()]).collect();
         let mut plan = Self {
             known,
-            changes: Vec::new(),
+            changes: qos_changes(known, &lines)?,
             told: String::new(),
             accounts,
             new_users: BTreeSet::new(),
@@ -68,7 +68,7 @@ impl<'a> LoadPlan<'a> {
                 return Err(Stop::error(why));
             }
             match line.title {
-                Title::Qos => plan.changes.extend(qos_change(known, &line)?),
+                Title::Qos => {}
                 Title::Cluster => {
                     cluster::check(&[cluster.map_or_else(|| line.name.clone(), str::to_owned)], session.cluster())?;
                     has_cluster = true;
@@ -98,6 +98,7 @@ impl<'a> LoadPlan<'a> {
         self.changes.extend(std::mem::take(&mut self.defaults).into_iter().map(default));
         let coordinators = |(user, accounts)| Change::AddCoordinators(Coordinators { accounts, users: vec![user] });
         self.changes.extend(std::mem::take(&mut self.coordinated).into_iter().map(coordinators));
+        allow_any_default_qos(&mut self.changes);
     }
 
     fn tell(told: &mut String, what: &str, (title, name): (&str, &str), old: &str, new: &str) {
@@ -312,6 +313,13 @@ impl<'a> LoadPlan<'a> {
             text += &format!("{title}\n{}{}\n\n", table(session, format, lines), "-".repeat(dashes));
         }
         text
+    }
+}
+
+/// A file or an import may have whatever Slurm's database can hold, also a default QOS that is not allowed.
+pub(super) fn allow_any_default_qos(changes: &mut [Change]) {
+    for settings in changes.iter_mut().filter_map(Change::association_settings_mut) {
+        settings.any_default_qos = true;
     }
 }
 

@@ -61,6 +61,7 @@ pub(in super::super) const ASSOCIATION_LIMITS: &[LimitOption] = &[
     option("maxtrespernode", 11, "MaxTRESPerNode", LimitKind::MaxTresPerNode, Form::Tres),
     option("maxtrespn", 9, "MaxTRESPerNode", LimitKind::MaxTresPerNode, Form::Tres),
     option("maxwalldurationperjob", 4, "MaxWall", LimitKind::MaxWallPerJob, Form::Wall),
+    option("minpriothreshold", 4, "MinPrioThresh", LimitKind::MinPrioThreshold, Form::Count),
 ];
 
 /// Those of a QOS.

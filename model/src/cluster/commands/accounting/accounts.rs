@@ -6,16 +6,20 @@ use muster_dialect::errno;
 use muster_proto::durable::accounting_effect::Kind;
 use muster_proto::durable::{
     AccountRow, AccountingEffect, AddAccounts, AssociationRow, AssociationSettings, Coordinators, ModifyAccounts,
+    RefusalCode,
 };
 
-use super::draft::Draft;
-use super::settings::name;
+use super::draft::{Draft, Purpose};
+use super::heirs::Legacy;
+use super::settings::{name, sets_qos};
 use crate::accounting::{Group, ROOT};
 use crate::cluster::command_result::Refusal;
 use crate::cluster::feature::Feature;
 
 /// Levels of accounts. A limit is checked on each of them.
 const LEVELS_MAX: usize = 32;
+/// Associations that a plan names beyond the effects of apply. Its answer must fit in one message.
+const PLAN_ONLY_EFFECTS_MAX: usize = 30_000;
 
 impl Draft<'_> {
     pub(super) fn add_accounts(&mut self, change: &AddAccounts) -> Result<(), Refusal> {
@@ -84,11 +88,13 @@ impl Draft<'_> {
             return Ok(());
         }
         let mut changed = BTreeMap::new();
+        let mut indirect = BTreeMap::new();
         for account in accounts {
             let Some(own) = self.accounting.association(&account, "", "") else { continue };
             let (mut row, id, before) = (own.row.clone(), own.row.association, own.row.clone());
             if let Some(parent) = &change.parent {
                 let parent = name(parent)?;
+                self.check_not_below(&parent, &account)?;
                 if parent == account {
                     continue;
                 }
@@ -100,8 +106,22 @@ impl Draft<'_> {
                 self.resets.push(Group::Association(id));
             }
             changed.insert(id, before);
-            let heirs = self.heirs(&account, &settings);
-            changed.extend(heirs.into_iter().map(|row| (row.association, row)));
+            if sets_qos(&settings) && !settings.any_default_qos {
+                self.qos_to_check.extend(self.accounting.members(&account).map(|it| it.row.association));
+            }
+            let users = self.heirs(&account, Legacy::of(&settings)).into_iter().filter(|row| !row.user.is_empty());
+            changed.extend(users.map(|row| (row.association, row.clone())));
+            if self.purpose == Purpose::Plan {
+                let legacy = if change.parent.is_some() { Legacy::of_move() } else { Legacy::of(&settings) };
+                indirect.extend(self.heirs(&account, legacy).into_iter().map(|row| (row.association, row.clone())));
+            }
+        }
+        // Apply stores only the number of its effects. A plan is printed, so it also names the accounts that inherit a
+        // change, and everything below an account that moves. As in Slurm, these lines have no parent.
+        indirect.retain(|id, _| !changed.contains_key(id));
+        for (id, row) in indirect.into_iter().take(PLAN_ONLY_EFFECTS_MAX - self.plan_only_effects) {
+            changed.insert(id, AssociationRow { parent: String::new(), ..row });
+            self.plan_only_effects += 1;
         }
         self.note_associations(changed)
     }
@@ -122,7 +142,16 @@ impl Draft<'_> {
         self.note_name(Kind::Account, account)
     }
 
-    /// An account may also go below one that is below it. That one then takes its place.
+    fn check_not_below(&self, parent: &str, account: &str) -> Result<(), Refusal> {
+        let is_checked = self.purpose == Purpose::Plan || self.cluster.has(Feature::NoAccountBelowItsChild);
+        if is_checked && self.accounting.is_within(parent, account) {
+            let values = [parent, account, &self.cluster.meta.cluster_name];
+            return Err(Refusal::coded(errno::ESLURM_INVALID_PARENT_ACCOUNT, RefusalCode::ParentIsChild, values));
+        }
+        Ok(())
+    }
+
+    /// Before [`Feature::NoAccountBelowItsChild`], a new parent that is below the account takes its place.
     fn move_account(&mut self, row: &mut AssociationRow, parent: &str) -> Result<(), Refusal> {
         self.check_parent(parent)?;
         self.require_coordinator(parent)?;

@@ -1,5 +1,7 @@
 //! A copy of the accounts that a command changes.
 
+use std::collections::BTreeSet;
+
 use muster_dialect::errno;
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::accounting_effect::Kind;
@@ -8,14 +10,24 @@ use muster_proto::durable::{
     Origin, PastJob, job_amendment::Field,
 };
 
+use super::settings::sets_qos;
 use crate::accounting::{Accounting, Group};
 use crate::cluster::bounds;
 use crate::cluster::command_result::{CommandResult, Refusal, done, is_admin};
+use crate::cluster::feature::Feature;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 
 /// Accounts, users, associations and QOS that one command may change. `sacctmgr load` sends several commands.
 pub const EFFECTS_MAX: usize = 10_000;
+
+/// What a draft is made for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Purpose {
+    Apply,
+    /// Nothing of a plan is stored. So it can refuse more and name more than apply does, at every feature level.
+    Plan,
+}
 
 /// See the module.
 pub(super) struct Draft<'a> {
@@ -29,11 +41,16 @@ pub(super) struct Draft<'a> {
     pub(super) effects: Vec<AccountingEffect>,
     /// Whose past usage is forgotten.
     pub(super) resets: Vec<Group>,
+    pub(super) purpose: Purpose,
+    /// The effects that only a plan has. They do not count towards [`EFFECTS_MAX`].
+    pub(super) plan_only_effects: usize,
+    /// The associations that must be allowed their default QOS after the command.
+    pub(super) qos_to_check: BTreeSet<u32>,
 }
 
 impl Cluster {
     pub(crate) fn change_accounting(&mut self, origin: &Origin, command: &ChangeAccounting) -> CommandResult {
-        let draft = Draft::of(self, origin, command)?;
+        let draft = Draft::of(self, origin, command, Purpose::Apply)?;
         let (records, count, now_ms) = (draft.records(), draft.effects.len(), self.now_ms());
         let Draft { accounting, next_association, next_qos, last_wckey, resets, amendments, .. } = draft;
         (self.meta.next_association, self.meta.next_qos, self.meta.last_wckey) =
@@ -55,12 +72,17 @@ impl Cluster {
         origin: &Origin,
         command: &ChangeAccounting,
     ) -> Result<Vec<AccountingEffect>, Answer> {
-        Draft::of(self, origin, command).map(|draft| draft.effects).map_err(Answer::from)
+        Draft::of(self, origin, command, Purpose::Plan).map(|draft| draft.effects).map_err(Answer::from)
     }
 }
 
 impl<'a> Draft<'a> {
-    fn of(cluster: &'a Cluster, origin: &'a Origin, command: &ChangeAccounting) -> Result<Self, Refusal> {
+    fn of(
+        cluster: &'a Cluster,
+        origin: &'a Origin,
+        command: &ChangeAccounting,
+        purpose: Purpose,
+    ) -> Result<Self, Refusal> {
         bounds::check(bounds::ACCOUNTING, command)?;
         // Other users change their own defaults, which is one change. More of them would only cost time.
         let manages =
@@ -76,12 +98,20 @@ impl<'a> Draft<'a> {
             amendments: Vec::new(),
             effects: Vec::new(),
             resets: Vec::new(),
+            purpose,
+            plan_only_effects: 0,
+            qos_to_check: BTreeSet::new(),
             cluster,
             origin,
         };
         command.changes.iter().try_for_each(|change| draft.carry_out(change))?;
-        if command.changes.iter().any(concerns_qos) {
-            draft.check_default_qos()?;
+        let associations = &draft.accounting.associations;
+        if cluster.has(Feature::DefaultQosOfNamed) {
+            draft.check_default_qos(draft.qos_to_check.iter().filter_map(|id| associations.get(id)))?;
+        } else if command.changes.iter().any(concerns_qos) {
+            // Accounts that inherit the default are not named.
+            let named = associations.values().filter(|it| !it.row.user.is_empty() || !it.row.default_qos.is_empty());
+            draft.check_default_qos(named)?;
         }
         Ok(draft)
     }
@@ -108,7 +138,7 @@ impl<'a> Draft<'a> {
 
     /// Notes what was changed.
     pub(super) fn note(&mut self, effect: AccountingEffect) -> Result<(), Refusal> {
-        if self.effects.len() == EFFECTS_MAX {
+        if self.effects.len() == EFFECTS_MAX + self.plan_only_effects {
             let why = format!("more than {EFFECTS_MAX} changes at once: name fewer accounts or users");
             return Err(Refusal::new(errno::ESLURM_NOT_SUPPORTED, why));
         }
@@ -170,9 +200,7 @@ fn level(cluster: &Cluster, origin: &Origin) -> AdminLevel {
 
 /// Whether the change may take a QOS away from an association that has it as its default.
 fn concerns_qos(change: &AccountingChange) -> bool {
-    let of = |settings: &Option<AssociationSettings>| {
-        settings.as_ref().is_some_and(|it| it.qos.is_some() || it.default_qos.is_some())
-    };
+    let of = |settings: &Option<AssociationSettings>| settings.as_ref().is_some_and(sets_qos);
     match &change.change {
         Some(Change::AddAccounts(change)) => of(&change.settings),
         Some(Change::AddUsers(change)) => of(&change.settings),

@@ -1,4 +1,4 @@
-//! Users that a change of an account also concerns, because they inherit what it sets.
+//! Associations that a change of an account also concerns, because they inherit what it sets.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -10,22 +10,27 @@ use crate::accounting::is_of_group;
 use crate::cluster::command_result::Refusal;
 
 /// Settings that pass on to the members of an account, until one of them has its own.
-#[derive(Clone, Debug, PartialEq, Eq)]
-struct Legacy {
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Legacy {
     /// Limits of jobs, times and priorities.
     numbers: Vec<LimitKind>,
-    /// Limits of resources. Members add their own ones, so all inherit the others.
-    has_tres: bool,
+    /// No member overrides it. That holds for limits of resources: members add their own ones, and inherit the others.
+    reaches_all: bool,
     priority: bool,
     qos: bool,
     default_qos: bool,
 }
 
 impl Legacy {
-    fn of(settings: &AssociationSettings) -> Self {
+    /// An account that moves comes under other limits of groups, which hold for everything below it.
+    pub(super) fn of_move() -> Self {
+        Self { reaches_all: true, ..Self::default() }
+    }
+
+    pub(super) fn of(settings: &AssociationSettings) -> Self {
         let passed_on = settings.limits.iter().filter(|limit| !is_of_group(limit.kind()));
         Self {
-            has_tres: passed_on.clone().any(|limit| !limit.tres.is_empty()),
+            reaches_all: passed_on.clone().any(|limit| !limit.tres.is_empty()),
             numbers: passed_on.filter(|limit| limit.tres.is_empty()).map(|limit| limit.kind()).collect(),
             priority: settings.priority.is_some(),
             qos: settings.qos.is_some(),
@@ -38,7 +43,7 @@ impl Legacy {
         let sets = |kind: &LimitKind| member.limits.iter().any(|limit| limit.kind() == *kind && limit.tres.is_empty());
         Self {
             numbers: self.numbers.iter().copied().filter(|kind| !sets(kind)).collect(),
-            has_tres: self.has_tres,
+            reaches_all: self.reaches_all,
             priority: self.priority && member.priority == 0,
             qos: self.qos && !member.qos.as_ref().is_some_and(|names| names.replace),
             default_qos: self.default_qos && member.default_qos.is_empty(),
@@ -46,23 +51,27 @@ impl Legacy {
     }
 
     fn is_empty(&self) -> bool {
-        self.numbers.is_empty() && !(self.has_tres || self.priority || self.qos || self.default_qos)
+        self.numbers.is_empty() && !(self.reaches_all || self.priority || self.qos || self.default_qos)
     }
 }
 
 impl Draft<'_> {
-    /// The users below an account for whom these settings of it hold.
-    pub(super) fn heirs(&self, account: &str, settings: &AssociationSettings) -> Vec<AssociationRow> {
-        let (mut heirs, mut next) = (Vec::new(), vec![(account.to_owned(), Legacy::of(settings))]);
+    /// The users and accounts below an account for whom these settings of it hold.
+    pub(super) fn heirs(&self, account: &str, legacy: Legacy) -> Vec<&AssociationRow> {
+        let (mut heirs, mut next) = (Vec::new(), vec![(account.to_owned(), legacy)]);
         while let Some((account, legacy)) = next.pop() {
             if legacy.is_empty() {
                 continue;
             }
             let users = self.accounting.members(&account).map(|it| &it.row).filter(|row| !row.user.is_empty());
-            heirs.extend(users.filter(|row| !legacy.after(row).is_empty()).cloned());
+            heirs.extend(users.filter(|row| !legacy.after(row).is_empty()));
             for below in self.accounting.accounts_below(&account) {
                 let Some(own) = self.accounting.association(below, "", "") else { continue };
-                next.push((below.to_owned(), legacy.after(&own.row)));
+                let passed_on = legacy.after(&own.row);
+                if !passed_on.is_empty() {
+                    heirs.push(&own.row);
+                }
+                next.push((below.to_owned(), passed_on));
             }
         }
         heirs

@@ -87,6 +87,7 @@ impl Draft<'_> {
                 names.remove.retain(is_other);
             }
             if row != known.row {
+                self.settle_empty_qos(&mut row);
                 self.accounting.put_association(row);
             }
         }

@@ -6,10 +6,12 @@ use std::sync::Arc;
 use muster_dialect::errno;
 use muster_dialect::qos::QosFlag;
 use muster_dialect::tres::TresName;
-use muster_proto::durable::{AssociationRow, AssociationSettings, Limit, LimitKind, NameChanges, QosRow, QosSettings};
+use muster_proto::durable::{
+    AssociationRow, AssociationSettings, Limit, LimitKind, NameChanges, QosRow, QosSettings, RefusalCode,
+};
 
-use super::draft::Draft;
-use crate::accounting::{Association, NO_LIMIT, apply_names, merge};
+use super::draft::{Draft, Purpose};
+use crate::accounting::{Association, NO_LIMIT, ROOT, apply_names, merge};
 use crate::cluster::command_result::Refusal;
 use crate::cluster::feature::Feature;
 
@@ -40,12 +42,25 @@ impl Draft<'_> {
         if let Some(change) = &settings.qos {
             self.check_qos_names(change.add.iter().chain(&change.remove))?;
             change_names(&mut row.qos, change);
+            self.settle_empty_qos(row);
+            if self.purpose == Purpose::Plan && is_root(row) && row.qos.is_none() {
+                return Err(Refusal::coded(errno::ESLURM_NOT_SUPPORTED, RefusalCode::EmptyRootQosTooEarly, [""; 0]));
+            }
         }
         if let Some(name) = &settings.default_qos {
             self.check_qos_names(Some(name).filter(|name| !name.is_empty()).into_iter())?;
             row.default_qos.clone_from(name);
         }
         Ok(())
+    }
+
+    /// As in Slurm, an association whose list of QOS has become empty inherits again. The root keeps the empty list,
+    /// because it would allow `normal` without one.
+    pub(super) fn settle_empty_qos(&self, row: &mut AssociationRow) {
+        let is_empty = row.qos.as_ref().is_none_or(|own| own.replace && own.add.is_empty());
+        if is_empty && self.cluster.has(Feature::EmptyQosLists) {
+            row.qos = if is_root(row) { Some(NameChanges { replace: true, ..NameChanges::default() }) } else { None };
+        }
     }
 
     /// A description as it is stored.
@@ -108,24 +123,18 @@ impl Draft<'_> {
         }
     }
 
-    /// No association may have a default QOS that its jobs may not use.
-    pub(super) fn check_default_qos(&self) -> Result<(), Refusal> {
+    /// None of these associations may have a default QOS that its jobs may not use.
+    pub(super) fn check_default_qos<'r>(
+        &self,
+        associations: impl Iterator<Item = &'r Arc<Association>>,
+    ) -> Result<(), Refusal> {
         let accounting = &self.accounting;
         let line = |association: &Arc<Association>| self.default_qos_line(association);
-        // Accounts that inherit the default are not named.
-        let is_shown = |it: &&Arc<Association>| !it.row.user.is_empty() || !it.row.default_qos.is_empty();
         let is_wrong = |association: &Arc<Association>| {
             let default = accounting.default_qos(association);
             default.is_some_and(|name| accounting.allowed_qos(association).iter().all(|qos| qos.row.name != name))
         };
-        let lines: String = accounting
-            .associations
-            .values()
-            .filter(is_shown)
-            .filter(|it| is_wrong(it))
-            .take(LINES_SHOWN)
-            .map(line)
-            .collect();
+        let lines: String = associations.filter(|it| is_wrong(it)).take(LINES_SHOWN).map(line).collect();
         if lines.is_empty() {
             return Ok(());
         }
@@ -152,6 +161,15 @@ pub(super) fn name(text: &str) -> Result<String, Refusal> {
         return Err(Refusal::new(errno::SLURM_ERROR, format!("Invalid name '{}'", text.escape_debug())));
     }
     Ok(text.to_lowercase())
+}
+
+/// Whether the settings change the allowed QOS or the default one.
+pub(super) fn sets_qos(settings: &AssociationSettings) -> bool {
+    settings.qos.is_some() || settings.default_qos.is_some()
+}
+
+fn is_root(row: &AssociationRow) -> bool {
+    row.account == ROOT && row.user.is_empty()
 }
 
 fn check_limits(limits: &[Limit]) -> Result<(), Refusal> {

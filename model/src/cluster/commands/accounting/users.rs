@@ -6,13 +6,14 @@ use muster_dialect::errno;
 use muster_proto::durable::accounting_effect::Kind;
 use muster_proto::durable::{
     AccountingEffect, AddUsers, AdminLevel, AssociationFilter, AssociationRow, AssociationSettings, ModifyUsers,
-    UserRow, WorkloadKeys,
+    RefusalCode, UserRow, WorkloadKeys,
 };
 
-use super::draft::Draft;
-use super::settings::name;
+use super::draft::{Draft, Purpose};
+use super::settings::{name, sets_qos};
 use crate::accounting::Group;
 use crate::cluster::command_result::Refusal;
+use crate::cluster::feature::Feature;
 
 impl Draft<'_> {
     pub(super) fn add_users(&mut self, change: &AddUsers) -> Result<(), Refusal> {
@@ -89,7 +90,10 @@ impl Draft<'_> {
                 continue;
             }
             if !partition.is_empty() && self.cluster.partitions.get(partition).is_none() {
-                return Err(errno::ESLURM_INVALID_PARTITION_NAME.into());
+                // As in Slurm, the partition may be one of the past or of the future.
+                if !self.cluster.has(Feature::AssociationsOfAnyPartition) || name(partition).is_err() {
+                    return Err(errno::ESLURM_INVALID_PARTITION_NAME.into());
+                }
             }
             let association = self.mint_association();
             let mut row = AssociationRow {
@@ -100,7 +104,11 @@ impl Draft<'_> {
                 shares: 1,
                 ..AssociationRow::default()
             };
-            self.set_association(&mut row, &change.settings.clone().unwrap_or_default())?;
+            let settings = change.settings.clone().unwrap_or_default();
+            self.set_association(&mut row, &settings)?;
+            if !settings.any_default_qos {
+                self.qos_to_check.insert(association);
+            }
             self.accounting.put_association(row.clone());
             added.push(row);
         }
@@ -110,6 +118,10 @@ impl Draft<'_> {
     /// Every user and association that is named counts as changed, also if it already was as it is to be.
     pub(super) fn modify_users(&mut self, change: &ModifyUsers) -> Result<(), Refusal> {
         let filter = change.filter.clone().unwrap_or_default();
+        // The sacctmgr of 0.3.0 and before sends no name for an empty one. It asks for a plan before each change.
+        if self.purpose == Purpose::Plan && change.admin_level.is_some() && filter.users.is_empty() {
+            return Err(Refusal::coded(errno::SLURM_ERROR, RefusalCode::AdminLevelWithoutNames, [""; 0]));
+        }
         let of_user = ModifyUsers { filter: None, settings: None, reset_usage: false, ..change.clone() };
         if of_user != ModifyUsers::default() {
             let mut users = self.named_users(&filter)?;
@@ -133,6 +145,9 @@ impl Draft<'_> {
         for mut row in rows {
             if change.reset_usage {
                 self.resets.push(Group::Association(row.association));
+            }
+            if sets_qos(&settings) && !settings.any_default_qos {
+                self.qos_to_check.insert(row.association);
             }
             self.set_association(&mut row, &settings)?;
             self.accounting.put_association(row);
@@ -207,7 +222,21 @@ impl Draft<'_> {
         for row in self.user_associations(&filter)? {
             self.accounting.put_association(AssociationRow { user: new_name.to_owned(), ..row });
         }
+        if self.cluster.has(Feature::RenamedCoordinators) {
+            self.rename_coordinator(user, new_name);
+        }
         Ok(())
+    }
+
+    fn rename_coordinator(&mut self, user: &str, new_name: &str) {
+        for account in self.accounting.accounts.clone().into_values() {
+            if account.coordinators.iter().any(|name| name == user) {
+                let mut row = (*account).clone();
+                row.coordinators.retain(|name| name != user && name != new_name);
+                row.coordinators.push(new_name.to_owned());
+                self.accounting.put_account(row);
+            }
+        }
     }
 
     /// The known ones of these users; all, if none is named.

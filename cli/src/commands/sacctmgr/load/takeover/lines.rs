@@ -24,7 +24,7 @@ struct Details<'a> {
 }
 
 /// They name every setting that is not a limit, so that the planner also resets it.
-pub(super) fn of(old: &OldAccounts, partitions: &[String], taken: &mut Takeover) -> Vec<Line> {
+pub(super) fn of(old: &OldAccounts, taken: &mut Takeover) -> Vec<Line> {
     let details = Details::of(old);
     let mut members: BTreeMap<&str, Vec<&OldRow>> = BTreeMap::new();
     for row in &old.associations {
@@ -36,12 +36,7 @@ pub(super) fn of(old: &OldAccounts, partitions: &[String], taken: &mut Takeover)
         lines.extend((!parent.is_empty()).then(|| line(Title::Parent, parent, Vec::new())));
         // Slurm lists the newest first, and so does Muster.
         for row in members.remove(parent).unwrap_or_default().into_iter().rev() {
-            let (account, user, partition) = (&row["Account"], &row["User"], &row["Partition"]);
-            if !partition.is_empty() && !partitions.contains(partition) {
-                let why = "associations with a partition that this cluster does not have";
-                taken.leave_out(why, format!("user {user} of {account} in {partition}"));
-                continue;
-            }
+            let (account, user) = (&row["Account"], &row["User"]);
             let mut options = association_options(row, taken);
             lines.push(match () {
                 () if !user.is_empty() => {
@@ -65,6 +60,10 @@ pub(super) fn of(old: &OldAccounts, partitions: &[String], taken: &mut Takeover)
 
 fn association_options(row: &OldRow, taken: &mut Takeover) -> Vec<Word> {
     let mut options = vec![Word::parse("Priority=0"), Word::parse("DefaultQOS=-1")];
+    // Only the root's empty list of QOS does not mean that it inherits one.
+    if row["Account"] == ROOT && row["User"].is_empty() && row["QOS"].is_empty() {
+        options.push(Word::parse("QOS="));
+    }
     for word in settings_in(row, &KEYS).map(|text| Word::parse(&text)) {
         match settings::read(&word, &mut AssociationSettings::default()) {
             Ok(true) => options.push(word),

@@ -15,7 +15,7 @@ use muster_proto::durable::accounting_change::Change;
 use super::super::session::Session;
 use super::super::stop::Stop;
 use super::CHANGES_MAX;
-use super::plan::LoadPlan;
+use super::plan::{LoadPlan, allow_any_default_qos};
 use crate::connect::Site;
 
 /// A line of `sacctmgr show`, by the name of each field.
@@ -36,6 +36,8 @@ pub(crate) struct OldAccounts {
 #[derive(Debug, Default)]
 pub(crate) struct Takeover {
     pub(crate) changes: usize,
+    /// The changes that the cluster has refused. `left_out` names them.
+    pub(crate) refused: usize,
     /// Why, and what.
     pub(crate) left_out: Vec<(String, String)>,
 }
@@ -53,6 +55,7 @@ impl Takeover {
                 changes.chunks(changes.len().div_ceil(2)).try_for_each(|half| self.commit(session, half))?;
             }
             Err(refusal @ CallError::Refused(_)) => {
+                self.refused += 1;
                 self.leave_out(&format!("refused ({})", Stop::refused(&refusal, "").line()), subject(&changes[0]));
             }
             Err(other) => return Err(Stop::refused(&other, "")),
@@ -61,23 +64,17 @@ impl Takeover {
     }
 }
 
-/// Makes the accounts of the cluster equal to `old`. `partitions`: those of the cluster. `delete`: also deletes what
-/// `old` does not have.
-pub(crate) fn take_over(
-    site: &Site,
-    old: &OldAccounts,
-    partitions: &[String],
-    delete: bool,
-    dry_run: bool,
-) -> Result<Takeover, String> {
+/// Makes the accounts of the cluster equal to `old`. `delete`: also deletes what `old` does not have.
+pub(crate) fn take_over(site: &Site, old: &OldAccounts, delete: bool, dry_run: bool) -> Result<Takeover, String> {
     if old.associations.is_empty() || old.qos.is_empty() {
         return Err("Slurm's sacctmgr shows no associations or no QOS: run it as root or SlurmUser".to_owned());
     }
     let (session, mut taken) = (Session::without_questions(site), Takeover::default());
     let known = session.directory().map_err(|stop| stop.line())?;
-    let lines = lines::of(old, partitions, &mut taken);
+    let lines = lines::of(old, &mut taken);
     let mut changes = qos::changes(&old.qos, &known, &mut taken);
     changes.extend(removals::of_settings(&lines, &known));
+    allow_any_default_qos(&mut changes);
     let deletions = removals::of_rows(old, &lines, &known);
     changes
         .extend(LoadPlan::of_lines(&session, &known, lines, Some(&known.cluster)).map_err(|stop| stop.line())?.changes);

@@ -61,8 +61,8 @@ fn of_association(row: &AssociationRow, line: &Line) -> Option<Change> {
     let mut wanted = AssociationSettings::default();
     // The words about the account or the user itself are none of these.
     line.options.iter().filter(|word| !word.is("partition", 9)).for_each(|word| _ = settings::read(word, &mut wanted));
-    // `+name` is added to what there is, so the list is inherited again first.
-    let has_other_qos = row.qos.is_some() && row.qos != wanted.qos;
+    // `+name` is added to what there is, so the list is inherited again first. The root's list is replaced as a whole.
+    let has_other_qos = line.title != Title::Cluster && row.qos.is_some() && row.qos != wanted.qos;
     let settings = AssociationSettings {
         limits: removed_limits(&row.limits, &wanted.limits),
         qos: has_other_qos.then(|| NameChanges { replace: true, ..NameChanges::default() }),
