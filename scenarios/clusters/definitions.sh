@@ -102,3 +102,41 @@ expect "1 " "$RC $(listed account mine)"
 expect "beta: it does not list pol
 beta: it has another AdminLevel for the user alice
 beta: it has other settings for the QOS fast" "$(differences)"
+
+# An empty name is not the absence of a name, which would mean all clusters.
+for words in "add account nowhere cluster=" "modify account x where cluster= set maxjobs=1" "delete user alice cluster=" \
+  "modify cluster name= set maxjobs=1" "modify qos fast where cluster= set priority=1"; do
+  # shellcheck disable=SC2086
+  run sacctmgr -i $words
+  expect_match "1 .* is empty, so nothing was changed.*" "$RC $ERR" "$words"
+done
+
+# A cluster that is added later gets the definitions with one command. Only --overwrite changes what it has.
+must beta sacctmgr -i add qos local
+must beta sacctmgr -i modify qos fast set maxjobs=3
+must muster cluster remove beta
+add_qos capped,single maxwall=10
+add_qos victim
+manage modify qos capped set preempt=victim
+manage add resource fem count=5
+manage add coordinator account=x names=alice
+must muster cluster add beta 127.0.1.1
+expect_part '"muster cluster sync beta"' "$ERR"
+add_qos single
+expect 00:10:00 "$(beta listed qos single format=maxwall)" "a QOS that is added again"
+run muster cluster diff
+expect "1 beta: it lacks the QOS capped
+beta: it lacks the QOS victim
+beta: only it has the QOS local
+beta: it has other settings for the QOS fast
+beta: it has another description, organization or coordinator for the account x
+beta: it has another AdminLevel for the user alice
+beta: it lacks the license fem@slurmdb" "$RC $OUT"
+run as bob muster cluster sync beta
+expect "1 " "$RC $(beta listed qos capped)" "a user without rights"
+run muster cluster sync beta
+expect "1 fast|6|| capped|0|00:10:00|victim" "$RC $(beta listed qos fast,capped format=name,priority,maxwall,preempt)"
+must muster cluster sync beta --overwrite
+expect "beta: only it has the QOS local" "$(muster cluster diff)"
+must beta sacctmgr -i delete qos local
+must muster cluster diff

@@ -99,6 +99,8 @@ doctor --nagios
 cluster list
 cluster list --json
 cluster add other 127.0.0.1 --authority missing --web https://other
+cluster diff
+cluster sync other --overwrite
 cluster remove other
 filter test missing -- --uid alice
 filter test missing --last 1

@@ -8,6 +8,7 @@
 
 mod association_line;
 mod conditions;
+pub mod definitions;
 mod deletion;
 mod directory;
 mod filters;

@@ -6,7 +6,8 @@ use muster_dialect::conf::ControlHost;
 use muster_dialect::conf::clusters::{self, ListedCluster, PORT_DEFAULT};
 use muster_proto::wire::{ConfigText, CreateWebToken, ShowConfig, reply, request};
 
-use super::command_line::{Arguments, JSON, Subcommand, valued};
+use super::cluster_definitions::{compare, diff, sync};
+use super::command_line::{Arguments, JSON, Subcommand, flag, valued};
 use super::table::aligned;
 use super::{REPORTER, print, told, with_site};
 use crate::connect::{Reach, Refusal, Site, block_on, list_in, list_path, os_error, try_cluster, unexpected};
@@ -28,6 +29,14 @@ pub(super) const SUBCOMMANDS: &[Subcommand] = &[
 HOST is one of its controllers, with :PORT unless that is 6817. The cluster has to answer, and to accept the credentials of this
 host. It then names its other controllers itself. Run this in each cluster that is to reach the other.",
         ),
+    Subcommand::new("cluster diff", |_| with_site(|site, reach| diff(site, reach).unwrap_or_else(|why| told(&why))))
+        .about("", "list the QOS, licenses and rights that differ in the other clusters")
+        .exit_codes("1 if something differs, or a cluster does not answer"),
+    Subcommand::new("cluster sync", |it| with_site(|site, reach| sync(site, reach, it).unwrap_or_else(|why| told(&why))))
+        .about("NAME", "copy this cluster's QOS and licenses to another cluster")
+        .exit_codes("1 if that cluster keeps settings that differ")
+        .options(&[flag("overwrite", "also replace the settings and rights that differ there")])
+        .details("It deletes no record, and copies no association and no share of a license."),
     Subcommand::new("cluster remove", |it| {
         with_site(|site, reach| remove(site, reach, it.operand()).map_or_else(|why| told(&why), |()| 0))
     })
@@ -74,6 +83,13 @@ fn add(site: &Site, reach: &Reach, arguments: &Arguments<'_>) -> Result<(), Stri
     store(reach, &name, Some(&entry))?;
     if !its.other_clusters().iter().any(|it| it.name == site.name()) {
         REPORTER.info(&format!("{name} does not list {0} yet: run \"muster cluster add {0} HOST\" there", site.name()));
+    }
+    // The cluster is added, so a comparison that fails is no error of this command.
+    if compare(reach, &other).is_ok_and(|found| !found.is_empty()) {
+        REPORTER.info(&format!(
+            "{name} has other QOS, licenses or rights: \"muster cluster diff\" lists them, and \"muster cluster sync {name}\" \
+             copies those of this cluster"
+        ));
     }
     Ok(())
 }

@@ -7,6 +7,7 @@ mod audit;
 mod certificates;
 mod clock;
 mod cluster;
+mod cluster_definitions;
 mod command_line;
 mod config;
 mod dev;

@@ -2,10 +2,10 @@
 
 use muster_fields::accounts::texts::qos::shown;
 use muster_fields::accounts::texts::{NOTHING_MODIFIED, lines};
-use muster_fields::accounts::{Selection, select};
+use muster_fields::accounts::{Selection, definitions, select};
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::accounting_effect::Kind;
-use muster_proto::durable::{AddQos, ModifyQos, QosNames, QosSettings};
+use muster_proto::durable::{AddQos, ModifyQos, QosNames, QosRow, QosSettings};
 
 use super::super::parse;
 use super::super::parse::conditions::read_selection;
@@ -17,14 +17,43 @@ use super::super::stop::Stop;
 
 pub(in super::super) fn add(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let (names, settings) = parse::qos::add(words)?;
-    let description = settings.description.clone();
-    let change = Change::AddQos(AddQos { names, settings: Some(settings.clone()) });
-    let plan = session.plan(vec![change], " Problem adding QOS: Access/permission denied")?;
-    let added = plan.effects.names(Kind::Qos);
-    let Some(first) = added.first() else { return Err(Stop::told(" Nothing new added.")) };
-    let description = description.unwrap_or_else(|| first.clone());
-    let text =
-        format!(" Adding QOS(s)\n{} Settings\n  Description    = {description}\n{}", lines(&added), shown(&settings));
+    // A QOS exists once in Slurm, so one that another cluster has already keeps its definition.
+    let elsewhere = |name: &String| session.elsewhere().find_map(|directory| directory.qos_named(name));
+    let mut changes = Vec::new();
+    let mut new = Vec::new();
+    for name in names {
+        if let Some(row) = elsewhere(&name) {
+            let copy = definitions::qos_settings(row, &QosRow::default());
+            changes.push(Change::AddQos(AddQos { names: vec![name], settings: Some(copy) }));
+        } else {
+            new.push(name);
+        }
+    }
+    if !new.is_empty() {
+        changes.push(Change::AddQos(AddQos { names: new, settings: Some(settings.clone()) }));
+    }
+    let plan = session.plan(changes, " Problem adding QOS: Access/permission denied")?;
+    if plan.effects.all.is_empty() {
+        return Err(Stop::told(" Nothing new added."));
+    }
+    let (copied, added): (Vec<_>, Vec<_>) =
+        plan.effects.names(Kind::Qos).into_iter().partition(|name| elsewhere(name).is_some());
+    let mut text = String::new();
+    if let Some(first) = added.first() {
+        let description = settings.description.as_ref().unwrap_or(first);
+        text = format!(
+            " Adding QOS(s)\n{} Settings\n  Description    = {description}\n{}",
+            lines(&added),
+            shown(&settings)
+        );
+    }
+    if !copied.is_empty() {
+        let cluster = session.cluster();
+        text += &format!(
+            " Adding QOS(s) on cluster {cluster}, with the settings of the other clusters\n{}",
+            lines(&copied)
+        );
+    }
     plan.commit(&text)
 }
 

@@ -18,7 +18,7 @@ use plan::LoadPlan;
 pub(crate) use takeover::{OldAccounts, OldRow, take_over};
 
 /// Changes of one request. Each has a few effects, and the cluster bounds these.
-const CHANGES_MAX: usize = 1_000;
+pub(crate) const CHANGES_MAX: usize = 1_000;
 
 pub(super) fn run(session: &Session, words: &[Word]) -> Result<(), Stop> {
     if session.readonly {
