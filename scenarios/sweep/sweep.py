@@ -9,16 +9,19 @@ from collections import Counter
 from pathlib import Path
 
 import accounts
+import changes
 import files
 import limits
 import pages
+import sequences
 import steps
 
-SUBJECTS = {"pages": pages, "steps": steps, "accounts": accounts, "limits": limits, "files": files}
+SUBJECTS = {"pages": pages, "steps": steps, "accounts": accounts, "limits": limits, "files": files,
+            "changes": changes, "sequences": sequences}
 HERE = Path(__file__).parent
 MANUAL = HERE / "../../docs/reference/compatibility.md"
 # The sample has one case in so many.
-SAMPLE_STRIDE = {"pages": 24, "steps": 16, "accounts": 8, "limits": 16, "files": 16}
+SAMPLE_STRIDE = {"pages": 24, "steps": 16, "accounts": 8, "limits": 16, "files": 16, "changes": 32, "sequences": 20}
 
 # The lines of each answer, by subject and name of the case.
 Sheet = dict[tuple[str, str], list[str]]
