@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 use crate::error::{Code, Outcome};
 
 /// Variables with these prefixes would change which jobs a command sees, or how it prints them.
-const USER_PREFERENCES: [&str; 4] = ["SQUEUE_", "SACCT_", "SCANCEL_", "SCONTROL_"];
+const USER_PREFERENCES: [&str; 5] = ["SQUEUE_", "SACCT_", "SCANCEL_", "SCONTROL_", "SLURM_CLUSTERS"];
 
 /// Returns the standard output. `refusal`: the error of a failure that has no better one.
 pub(crate) fn run(program: &str, arguments: &[impl AsRef<str>], input: &str, refusal: Code) -> Outcome<String> {
@@ -30,13 +30,28 @@ pub(crate) fn run(program: &str, arguments: &[impl AsRef<str>], input: &str, ref
         return Ok(String::from_utf8_lossy(&output.stdout).into_owned());
     }
     let message = String::from_utf8_lossy(&output.stderr);
-    Err(code_of(&message).unwrap_or(refusal).because(message.trim()))
+    // The message about an unknown cluster also has the words for a silent one.
+    let code = match program {
+        _ if !message.contains("known by database") => code_of(&message).unwrap_or(refusal),
+        "sbatch" => refusal,
+        _ => Code::InvalidJob,
+    };
+    Err(code.because(message.trim()))
+}
+
+/// Runs a command without input in a cluster. `None`: in that of this host.
+pub(crate) fn run_in(cluster: Option<&str>, program: &str, arguments: &[&str], refusal: Code) -> Outcome<String> {
+    match cluster {
+        Some(name) => run(program, &[&["-M", name], arguments].concat(), "", refusal),
+        None => run(program, arguments, "", refusal),
+    }
 }
 
 fn code_of(message: &str) -> Option<Code> {
     let known = [
         ("Socket timed out", Code::CommunicationFailure),
         ("Unable to contact", Code::CommunicationFailure),
+        ("can't be reached now", Code::CommunicationFailure),
         ("Invalid job id", Code::InvalidJob),
         ("Access/permission denied", Code::AuthFailure),
     ];

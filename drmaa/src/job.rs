@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::ffi::c_int;
 
-use crate::commands::run;
+use crate::commands::run_in;
 use crate::error::{Code, Outcome};
+use crate::job_id::JobId;
 
 /// Ids in one command line.
 const IDS_MAX: usize = 2_000;
@@ -39,37 +40,48 @@ impl Job {
     }
 }
 
-/// An id is a number, or two for a task of an array. So it is never taken for an option or a list.
-pub(crate) fn check_id(id: &str) -> Outcome {
-    let is_valid =
-        id.splitn(2, '_').all(|part| part.bytes().all(|it| it.is_ascii_digit()) && part.parse::<u32>().is_ok());
-    if is_valid { Ok(()) } else { Err(Code::InvalidJob.because(format!("{id} is no job id"))) }
-}
-
 pub(crate) fn find(id: &str) -> Outcome<Job> {
     find_all(&[id.to_owned()]).map(|mut found| found.remove(0))
 }
 
-/// In the order of `ids`. A job that has left the queue is looked up in the accounting records.
+/// In the order of `ids`.
 pub(crate) fn find_all(ids: &[String]) -> Outcome<Vec<Job>> {
-    ids.iter().try_for_each(|id| check_id(id))?;
+    let ids: Vec<JobId<'_>> = ids.iter().map(|id| JobId::parse(id)).collect::<Outcome<_>>()?;
+    let mut numbers: BTreeMap<Option<&str>, Vec<&str>> = BTreeMap::new();
+    for id in &ids {
+        numbers.entry(id.cluster).or_default().push(id.number);
+    }
     let mut known = BTreeMap::new();
-    for part in ids.chunks(IDS_MAX) {
+    for (cluster, numbers) in numbers {
+        known.insert(cluster, find_in(cluster, &numbers)?);
+    }
+    let missing = |id: &JobId<'_>| Code::InvalidJob.because(format!("there is no job {id}"));
+    ids.iter().map(|id| known[&id.cluster].get(id.number).cloned().ok_or_else(|| missing(id))).collect()
+}
+
+/// The jobs of one cluster, by their numbers. A job that has left the queue is looked up in the accounting records.
+fn find_in(cluster: Option<&str>, numbers: &[&str]) -> Outcome<BTreeMap<String, Job>> {
+    let mut known = BTreeMap::new();
+    for part in numbers.chunks(IDS_MAX) {
         let format = "--Format=JobArrayID:|,State:|,Reason:|,exit_code:|,NodeList:|,SubmitTime:|,StartTime:|,EndTime:";
-        match run("squeue", &["-h", "-r", "-a", "--states=all", format, "-j", &part.join(",")], "", Code::Internal) {
+        match run_in(
+            cluster,
+            "squeue",
+            &["-h", "-r", "-a", "--states=all", format, "-j", &part.join(",")],
+            Code::Internal,
+        ) {
             Err(error) if error.code == Code::InvalidJob => {}
             listed => known.extend(listed?.lines().filter_map(read_line)),
         }
-        let gone: Vec<&str> = part.iter().filter(|id| !known.contains_key(*id)).map(String::as_str).collect();
+        let gone: Vec<&str> = part.iter().copied().filter(|id| !known.contains_key(*id)).collect();
         if !gone.is_empty() {
             let format = "--format=JobID,State,Reason,ExitCode,NodeList,Submit,Start,End";
-            let listed = run("sacct", &["-nXP", "--array", format, "-j", &gone.join(",")], "", Code::InvalidJob)?;
+            let listed =
+                run_in(cluster, "sacct", &["-nXP", "--array", format, "-j", &gone.join(",")], Code::InvalidJob)?;
             known.extend(listed.lines().filter_map(read_line));
         }
     }
-    let job =
-        |id: &String| known.get(id).cloned().ok_or_else(|| Code::InvalidJob.because(format!("there is no job {id}")));
-    ids.iter().map(job).collect()
+    Ok(known)
 }
 
 fn read_line(line: &str) -> Option<(String, Job)> {
@@ -111,13 +123,5 @@ mod tests {
         assert_eq!(end("7|FAILED|None|3:0|n1|1|2|5"), Some((State::Failed, 768)));
         assert_eq!(end("7|CANCELLED by 5|None|0:0|None assigned|1|None|5"), Some((State::Failed, ABORTED)));
         assert_eq!(end("7_2|TIMEOUT|None|0:0|n1|1|2|5"), Some((State::Failed, SIGKILL)));
-    }
-
-    #[test]
-    fn an_id_is_no_option_and_no_list() {
-        assert_eq!(
-            ["7", "7_2", "", "-u", "7,8", "7_", "+7"].map(|id| check_id(id).is_ok()),
-            [true, true, false, false, false, false, false]
-        );
     }
 }

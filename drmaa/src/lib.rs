@@ -8,5 +8,6 @@ mod commands;
 mod error;
 mod exports;
 mod job;
+mod job_id;
 mod session;
 mod template;

@@ -5,9 +5,10 @@ use std::ffi::c_int;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use crate::commands::run;
+use crate::commands::{run, run_in};
 use crate::error::{Code, Outcome};
 use crate::job::{self, Job};
+use crate::job_id::JobId;
 use crate::template::Template;
 
 const ALL: &str = "DRMAA_JOB_IDS_SESSION_ALL";
@@ -59,7 +60,8 @@ pub(crate) fn submit_bulk(template: &Template, first: c_int, last: c_int, step: 
         return Err(Code::InvalidArgument.because(format!("{first} to {last} by {step} is no range")));
     }
     let array = sbatch(template, Some(format!("--array={first}-{last}:{step}")))?;
-    let ids: Vec<String> = (first..=last).step_by(step as usize).map(|task| format!("{array}_{task}")).collect();
+    let array = JobId::parse(&array)?;
+    let ids: Vec<String> = (first..=last).step_by(step as usize).map(|task| array.task(task)).collect();
     with(|session| session.jobs.extend(ids.clone()))?;
     Ok(ids)
 }
@@ -77,7 +79,11 @@ pub(crate) fn control(id: &str, action: c_int) -> Outcome {
     let ids = expanded(&[id.to_owned()], ALL)?;
     let jobs = job::find_all(&ids)?;
     let concerned = ids.iter().zip(jobs).filter(|(_, job)| id != ALL || !job.has_ended());
-    let results: Vec<_> = concerned.map(|(id, _)| run(program, &[verb, id], "", refusal).map(drop)).collect();
+    let change = |id: &str| {
+        let id = JobId::parse(id)?;
+        run_in(id.cluster, program, &[verb, id.number], refusal).map(drop)
+    };
+    let results: Vec<_> = concerned.map(|(id, _)| change(id)).collect();
     results.into_iter().collect()
 }
 
@@ -111,9 +117,10 @@ fn sbatch(template: &Template, array: Option<String>) -> Outcome<String> {
     let arguments: Vec<String> =
         template.options()?.into_iter().chain(array).chain(["--parsable".to_owned()]).collect();
     let printed = run("sbatch", &arguments, &template.script()?, Code::DeniedByDrm)?;
-    let id = printed.lines().last().and_then(|line| line.split(';').next()).unwrap_or_default();
-    job::check_id(id).map_err(|_| Code::DeniedByDrm.because(format!("sbatch has submitted no job: {printed}")))?;
-    Ok(id.to_owned())
+    // sbatch prints `12;beta` if an option or a variable has named clusters.
+    let id = printed.lines().last().unwrap_or_default().replacen(';', ".", 1);
+    JobId::parse(&id).map_err(|_| Code::DeniedByDrm.because(format!("sbatch has submitted no job: {printed}")))?;
+    Ok(id)
 }
 
 /// `word` stands for the jobs of the session.
