@@ -29,6 +29,7 @@ pub mod format;
 pub mod het;
 pub mod hook_variables;
 pub mod hostlist;
+pub mod job_conditions;
 pub mod jobid;
 pub mod label;
 mod loose;

@@ -1,5 +1,6 @@
 //! How every command begins: options are read, and `--version` and `--help` are answered, before any other work.
 
+use muster_dialect::job_conditions::{ConditionError, is_blank};
 use muster_dialect::options::{self, Parsed, Table};
 
 use crate::connect::{Reporter, to_stderr, to_stdout};
@@ -31,6 +32,28 @@ pub(crate) fn read(table: &Table, words: &[String]) -> Result<(Parsed, Reporter)
         return Err(1);
     }
     Ok((parsed, reporter))
+}
+
+/// Checks all values of an option that selects what a command changes. Only the last one would act.
+///
+/// # Errors
+/// A text for the user, which begins with `option` and repeats no value.
+pub(crate) fn check_condition<'a>(option: &str, values: impl IntoIterator<Item = &'a str>) -> Result<(), String> {
+    let mut first = None;
+    for value in values {
+        if is_blank(value) {
+            return Err(format!("{option}: {}", ConditionError::Empty));
+        }
+        if *first.get_or_insert(value) != value {
+            return Err(format!("{option} is given with different values. Repeat the command for each of them"));
+        }
+    }
+    Ok(())
+}
+
+/// All values that were given for an option.
+pub(crate) fn values_of<'a>(parsed: &'a Parsed, option: &'a str) -> impl Iterator<Item = &'a str> {
+    parsed.options.iter().filter(move |found| found.means() == option).filter_map(|found| found.value.as_deref())
 }
 
 /// `SBATCH_DEBUG=2` is the same as `-vv`.

@@ -16,7 +16,7 @@ pub(crate) fn variables_of<'a>(command: &str, variables: &'a Variables) -> Vec<(
         let Some(value) = variables.get(name) else { continue };
         match form {
             Form::Value if value.is_empty() => {}
-            Form::Value => out.push((*option, Some(value))),
+            Form::Value | Form::Condition => out.push((*option, Some(value))),
             // The manuals of these commands also name `true`.
             Form::Flag if is_switched_on(value) || ["true", "t"].contains(&&*value.to_lowercase()) => {
                 out.push((*option, None))
@@ -26,6 +26,11 @@ pub(crate) fn variables_of<'a>(command: &str, variables: &'a Variables) -> Vec<(
         }
     }
     out
+}
+
+/// The variable that sets an option of a command.
+pub(crate) fn variable_for(command: &str, option: &str) -> Option<&'static str> {
+    table::of(command).iter().find(|(_, known, _)| *known == option).map(|(name, ..)| *name)
 }
 
 /// Applies the options in the environment. Refuses options that are not supported: otherwise the job would run

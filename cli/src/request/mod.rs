@@ -41,7 +41,7 @@ pub(crate) use cluster_choice::{allocation_request, choose_cluster};
 pub(crate) use draft::{Draft, Source};
 pub(crate) use finish::{Command, directory};
 pub(crate) use help::{explanation, help, synopsis, usage};
-pub(crate) use input::{from_environment, variables_of};
+pub(crate) use input::{from_environment, variable_for, variables_of};
 pub(crate) use line::split_line;
 pub(crate) use report::report;
 pub(crate) use task_options::forget_binding;

@@ -30,6 +30,7 @@ impl Checked {
         let description = match body {
             Body::Submit(it) if !it.test_only => of("submit"),
             Body::UpdateJob(it) => of("update-job").optional("job", it.target.as_ref().map(|it| it.job_id)),
+            Body::CancelJobs(_) => of("cancel"),
             Body::TestFilter(_) => of("test-filter").without_reason(),
             Body::MakeStep(_) => of("create-step"),
             Body::PutCrontab(it) => of("crontab").field("uid", it.user),

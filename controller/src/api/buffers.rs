@@ -6,8 +6,7 @@ use muster_dialect::burst_buffer::{directives, parse_size, script_copy, value};
 use muster_dialect::{errno, raw};
 use muster_fields::records::Job;
 use muster_fields::script::{ScriptValue, job_record};
-use muster_model::cluster::Feature;
-use muster_proto::durable::{BufferRequest, CancelJobs, JobRow, JobSpec, SubmitJob, command::Body};
+use muster_proto::durable::{BufferRequest, JobRow, JobSpec, SubmitJob};
 use muster_proto::wire::{JobInfo, ShowBuffers};
 
 use super::call::{ApiResult, Call, done};
@@ -46,16 +45,6 @@ impl Call<'_> {
             Box::pin(self.process_job(&script, &copy, whole)).await.map_err(invalid)?;
         }
         Ok(())
-    }
-
-    /// Before its level, `--hurry` has no effect.
-    pub(super) async fn cancel_jobs(&self, mut request: CancelJobs) -> ApiResult {
-        if request.hurry {
-            self.require_leader()?;
-            self.member.local.replica.read_index().await?;
-            request.hurry = self.member.local.read(|cluster| cluster.has(Feature::BurstBuffers));
-        }
-        self.change(Body::CancelJobs(request)).await
     }
 
     pub(super) async fn show_buffers(&self, request: ShowBuffers) -> ApiResult {

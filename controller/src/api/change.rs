@@ -52,6 +52,7 @@ impl Call<'_> {
     /// Proposes `body` as this request. A repeated request is applied once.
     pub(super) async fn propose(&self, body: command::Body) -> Result<Answer, Refusal> {
         self.require_leader()?;
+        super::empty_conditions::check(&body)?;
         self.check_disk_space(&body, Purpose::of(&body)).await?;
         let user_name = self.name_for_rights(&body).await?;
         self.proposed.store(true, Ordering::Relaxed);

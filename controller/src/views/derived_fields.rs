@@ -36,7 +36,7 @@ pub(super) fn derived(context: &DisplayContext, job: &Job, tres: &Tres) -> JobIn
         completing: flags.contains(JobFlags::COMPLETING),
         configuring: flags.contains(JobFlags::CONFIGURING),
         effective_time_limit_s: time_limit_s(context, job),
-        effective_partition: partition(job, attempt).to_owned(),
+        effective_partition: job.shown_partitions().to_owned(),
         array_pending: array_pending(job),
         end_estimate_ms: end_estimate_ms(context, job, attempt),
         run_ms: attempt.map_or(0, |attempt| run_ms(attempt, job.row.end_ms, context.now_ms)),
@@ -69,11 +69,6 @@ fn num_tasks(request: &Request, nodes: u32) -> u32 {
 /// For fields of 32 bits.
 pub(super) fn narrow(count: u64) -> u32 {
     u32::try_from(count).unwrap_or(u32::MAX)
-}
-
-fn partition<'a>(job: &'a Job, attempt: Option<&'a Attempt>) -> &'a str {
-    let placed = attempt.and_then(|attempt| attempt.allocation.as_ref()).map(|it| it.partition.as_str());
-    placed.filter(|name| !name.is_empty()).unwrap_or(&job.spec().policy.partitions)
 }
 
 fn time_limit_s(context: &DisplayContext, job: &Job) -> u32 {

@@ -3,6 +3,7 @@
 use std::ops::RangeInclusive;
 
 use muster_dialect::hostlist;
+use muster_dialect::job_conditions::{JobConditions, JobProperties};
 use muster_dialect::state::{JobFlags, JobState, JobStatus, StateFilter};
 
 use super::job::Job;
@@ -37,11 +38,10 @@ impl JobFilter {
     pub fn takes(&self, job: &Job) -> bool {
         let license = |word| str::split(word, [':', '*']).next().unwrap_or(word);
         let on_a_node = || hostlist::parse(&job.info.nodes).unwrap_or_default().iter().any(|n| self.nodes.contains(n));
-        let waited_in = if job.is_pending() { requested_qos(job) } else { &job.spec.policy.qos };
         in_any_case(&self.accounts, &job.spec.policy.account)
             && one_of(&self.names, [job.spec.name.as_str()])
             && one_of(&self.partitions, job.info.effective_partition.split(','))
-            && waited_in.split(',').any(|name| in_any_case(&self.qos, name))
+            && listed_qos(job).split(',').any(|name| in_any_case(&self.qos, name))
             && one_of(&self.reservations, job.reservations().split(','))
             && one_of(&self.licenses, requested_licenses(job).split([',', '|']).map(license))
             && (self.states.is_empty() || self.states.iter().any(|filter| filter.matches(job.status())))
@@ -52,6 +52,30 @@ impl JobFilter {
                 .is_none_or(|range| !job.is_pending() && range.contains(&(job.info.run_ms / 1_000)))
             && (self.nodes.is_empty() || on_a_node())
     }
+}
+
+impl Job {
+    /// Whether a cancel with these conditions selects it.
+    pub fn meets(&self, conditions: &JobConditions) -> bool {
+        let properties = JobProperties {
+            user: self.spec.identity.uid,
+            state: self.status().base,
+            account: &self.spec.policy.account,
+            name: &self.spec.name,
+            partitions: &self.info.effective_partition,
+            qos: listed_qos(self),
+            reservations: self.used_reservation().unwrap_or(&self.spec.policy.reservation),
+            wckey: &self.spec.policy.wckey,
+        };
+        conditions.select(&properties, |wanted| {
+            let own = hostlist::parse(&self.info.nodes).unwrap_or_default();
+            hostlist::parse(wanted).unwrap_or_default().iter().any(|node| own.contains(node))
+        })
+    }
+}
+
+fn listed_qos(job: &Job) -> &str {
+    if job.is_pending() { requested_qos(job) } else { &job.spec.policy.qos }
 }
 
 fn one_of<'a>(wanted: &[String], names: impl IntoIterator<Item = &'a str>) -> bool {

@@ -167,7 +167,7 @@ impl Job {
         self.used_reservation().unwrap_or(first)
     }
 
-    fn used_reservation(&self) -> Option<&str> {
+    pub(super) fn used_reservation(&self) -> Option<&str> {
         let attempt = self.shown_attempt()?;
         Some(attempt.allocation.as_ref()?.reservation.as_str()).filter(|name| !name.is_empty())
     }

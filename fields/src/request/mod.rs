@@ -3,6 +3,7 @@
 //! The rows are in one file for each subject, and `table` joins them.
 
 mod array;
+mod cancel;
 mod components;
 mod counts;
 mod dependency;
@@ -33,6 +34,7 @@ mod timing;
 mod tuning;
 
 pub use array::{array_spec, ranges};
+pub use cancel::with_conditions;
 pub use components::exclude_across;
 pub use counts::{complete, count_required_nodes, count_tasks_by_shape, too_few_tasks};
 pub use description::{DescribedJob, described_change};

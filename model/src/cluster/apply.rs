@@ -88,6 +88,11 @@ impl Cluster {
         Some(self.may_control(origin, job) || self.has_rights(origin, &Body::UpdateJob(Default::default())))
     }
 
+    /// Whether the user may cancel the jobs of all users.
+    pub fn may_cancel_all(&self, origin: &Origin) -> bool {
+        is_admin(origin) || self.has_rights(origin, &Body::CancelJobs(Default::default()))
+    }
+
     /// An account administrator may do everything, an operator everything except what concerns the site itself.
     fn has_rights(&self, origin: &Origin, body: &Body) -> bool {
         if origin.user_name.is_empty() || !self.settings().is_some_and(|settings| settings.accounting) {

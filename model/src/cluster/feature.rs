@@ -117,6 +117,8 @@ features! {
     EmptyQosLists = 12, "An association whose own list of QOS becomes empty inherits again. The root then has no QOS.";
     AssociationsOfAnyPartition = 12, "An association may name a partition that the cluster does not have.";
     RenamedCoordinators = 12, "A coordinator who is renamed stays a coordinator.";
+    ExactCancel = 12, "A cancel selects a running job only by the partition, the reservation and the nodes that it has.";
+    SuspendNeedsTask = 12, "`scontrol suspend` and `resume` fail for a task that its array does not have.";
 }
 
 impl Feature {

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::io::{BufRead, Write};
 
 use muster_dialect::errno;
-use muster_dialect::hostlist;
 use muster_dialect::jobid::{ArraySel, JobSpec};
 use muster_dialect::printable::printable;
 use muster_dialect::state::JobState;
@@ -34,10 +33,11 @@ pub(crate) async fn each(client: &Client, query: &CancelQuery, reporter: Reporte
         if meant.is_empty() {
             code = code.max(unknown(id, query, reporter));
         }
-        chosen.extend(meant.into_iter().find(|job| matches(job, query)).map(|job| (id.clone(), job)));
+        chosen.extend(meant.into_iter().find(|job| job.meets(&query.conditions)).map(|job| (id.clone(), job)));
     }
     if query.ids.is_empty() {
-        chosen.extend(active.into_iter().filter(|job| matches(job, query)).map(|job| (own_id(job), job)));
+        chosen
+            .extend(active.into_iter().filter(|job| job.meets(&query.conditions)).map(|job| (own_id(job, query), job)));
         // The first component of a heterogeneous job stands for all.
         let ids: BTreeSet<u32> = chosen.iter().map(|(_, job)| job.row.job_id).collect();
         chosen.retain(|(_, job)| job.row.het_offset == 0 || !ids.contains(&job.row.het_job_id));
@@ -77,34 +77,9 @@ fn nothing_matches(query: &CancelQuery, reporter: Reporter) {
 async fn list(client: &Client, query: &CancelQuery) -> Result<Vec<Job>, Refusal> {
     let targets: Vec<_> = query.ids.iter().map(target).collect();
     // An id of another user's job is known, and matches nothing.
-    let users = query.cancel.user.filter(|_| targets.is_empty()).into_iter().collect();
+    let users = query.conditions.user.filter(|_| targets.is_empty()).into_iter().collect();
     let list = client.jobs(ListJobs { targets, users, ..ListJobs::default() }).await?;
     Ok(Job::all(list.jobs, list.now_ms, ""))
-}
-
-/// The same filters that the cluster would apply.
-fn matches(job: &Job, query: &CancelQuery) -> bool {
-    let filters = &query.cancel;
-    let same = |filter: &str, value: &str| filter.is_empty() || filter == value;
-    let state = job.status().base.long();
-    same(&filters.account, &job.spec.policy.account)
-        && same(&filters.name, &job.spec.name)
-        && (filters.partition.is_empty() || in_partition(job, &filters.partition))
-        && same(&filters.qos, &job.spec.policy.qos)
-        && same(&filters.wckey, &job.spec.policy.wckey)
-        && (filters.reservation.is_empty() || job.reservations().split(',').any(|name| name == filters.reservation))
-        && filters.user.is_none_or(|uid| uid == job.spec.identity.uid)
-        && (filters.states.is_empty() || filters.states.iter().any(|name| name == state))
-        && (filters.nodes.is_empty() || runs_on(job, &filters.nodes))
-}
-
-fn in_partition(job: &Job, name: &str) -> bool {
-    job.info.effective_partition == name || job.spec.policy.partitions.split(',').any(|partition| partition == name)
-}
-
-fn runs_on(job: &Job, nodes: &str) -> bool {
-    let (Ok(mine), Ok(asked)) = (hostlist::parse(&job.info.nodes), hostlist::parse(nodes)) else { return false };
-    asked.iter().any(|node| mine.contains(node))
 }
 
 fn is_active(job: &Job) -> bool {
@@ -131,9 +106,14 @@ fn is_meant(job: &Job, id: &JobSpec) -> bool {
     id.het.is_none() && (is_array || (row.job_id == id.job && id.array.is_none())) && task_is_meant
 }
 
-fn own_id(job: &Job) -> JobSpec {
+fn own_id(job: &Job, query: &CancelQuery) -> JobSpec {
     match (job.row.array_job_id, job.row.array_task) {
         (array, Some(task)) if array > 0 => JobSpec { array: Some(ArraySel::Task(task)), ..JobSpec::job(array) },
+        // The id of the array would also mean its running tasks, for which the user is asked separately.
+        (array, None) if array > 0 && query.interactive => {
+            let waiting = JobSpec::parse(&format!("{array}_[{}]", job.info.array_pending));
+            waiting.unwrap_or(JobSpec { sluid: job.row.sluid, ..JobSpec::job(array) })
+        }
         _ => JobSpec::job(job.row.job_id),
     }
 }
@@ -151,6 +131,7 @@ fn confirmed(id: &JobSpec, job: &Job) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use muster_dialect::job_conditions::{ConditionKey, JobConditions};
     use muster_proto::durable::{Identity, JobRow, JobSpec as Spec, Policy};
     use muster_proto::wire::JobInfo;
 
@@ -164,7 +145,16 @@ mod tests {
             ..Spec::default()
         };
         let row = JobRow { job_id: 5, state: state.code(), spec: Some(Box::new(spec)), ..JobRow::default() };
-        Job::new(JobInfo { row: Some(row), nodes: "n[1-2]".into(), ..JobInfo::default() }, 0, &"".into())
+        Job::new(
+            JobInfo {
+                row: Some(row),
+                nodes: "n[1-2]".into(),
+                effective_partition: partition.into(),
+                ..JobInfo::default()
+            },
+            0,
+            &"".into(),
+        )
     }
 
     #[test]
@@ -174,22 +164,22 @@ mod tests {
         assert!(is_meant(&job, &id("5")) && is_meant(&job, &id("5.0")));
         assert!(!is_meant(&job, &id("6")) && !is_meant(&job, &id("5_1")) && !is_meant(&job, &id("5+1")));
         (job.row.array_job_id, job.row.array_task) = (4, Some(2));
-        assert_eq!(own_id(&job), id("4_2"));
+        assert_eq!(own_id(&job, &CancelQuery::default()), id("4_2"));
         assert!(is_meant(&job, &id("4")) && is_meant(&job, &id("4_2")) && is_meant(&job, &id("4_[1-3]")));
         assert!(is_meant(&job, &id("5")) && !is_meant(&job, &id("4_1")) && !is_meant(&job, &id("4_[3-4]")));
     }
 
     #[test]
     fn every_filter_must_hold() {
-        let mut query = CancelQuery::default();
-        assert!(matches(&job(JobState::Running, "debug"), &query));
+        let mut conditions = JobConditions::default();
+        assert!(job(JobState::Running, "debug").meets(&conditions));
         assert!(is_active(&job(JobState::Suspended, "debug")) && !is_active(&job(JobState::Completed, "debug")));
-        query.cancel.partition = "debug".into();
-        query.cancel.nodes = "n2".into();
-        query.cancel.states = vec!["RUNNING".into()];
-        assert!(matches(&job(JobState::Running, "debug,short"), &query));
-        assert!(!matches(&job(JobState::Pending, "debug"), &query));
-        query.cancel.user = Some(8);
-        assert!(!matches(&job(JobState::Running, "debug"), &query));
+        conditions.set(ConditionKey::Partition, "debug").unwrap();
+        conditions.set(ConditionKey::Nodes, "n2").unwrap();
+        conditions.add_state("R").unwrap();
+        assert!(job(JobState::Running, "debug").meets(&conditions));
+        assert!(!job(JobState::Pending, "debug").meets(&conditions));
+        conditions.user = Some(8);
+        assert!(!job(JobState::Running, "debug").meets(&conditions));
     }
 }

@@ -3,7 +3,7 @@
 use muster_channel::CallError;
 use muster_dialect::errno;
 use muster_dialect::jobid::JobSpec;
-use muster_fields::request::target;
+use muster_fields::request::{target, with_conditions};
 use muster_proto::durable::CancelJobs;
 use muster_proto::wire::{Done, reply, request};
 
@@ -52,6 +52,7 @@ async fn by_filters(client: &Client, query: &CancelQuery, reporter: Reporter) ->
         }
         Err(error) => {
             let refusal = Refusal::of(&error, "which jobs were cancelled");
+            refusal.before.iter().for_each(|line| reporter.error(line));
             reporter.error(&format!("Kill job error: {}", refusal.text));
             refusal.exit_code()
         }
@@ -101,7 +102,7 @@ pub(crate) async fn one(client: &Client, query: &CancelQuery, id: &JobSpec, repo
 
 /// The request for the cluster. KILL cancels the job, unless it is only for the batch script.
 pub(crate) fn request_for(query: &CancelQuery, ids: &[JobSpec]) -> CancelJobs {
-    let mut cancel = query.cancel.clone();
+    let mut cancel = with_conditions(query.cancel.clone(), &query.conditions);
     cancel.targets = ids.iter().map(target).collect();
     if let [id] = ids {
         cancel.step_id = id.step.map(|step| step.0);
@@ -131,6 +132,7 @@ fn tell(id: &str, step: bool, refusal: &Refusal, query: &CancelQuery, reporter: 
         return 0;
     }
     if !(gone && query.quiet) {
+        refusal.before.iter().for_each(|line| reporter.error(line));
         reporter.error(&line);
     }
     if gone && !step { 1 } else { refusal.exit_code() }

@@ -32,5 +32,13 @@ pub(crate) fn run(words: &[String]) -> u8 {
         true => ask::each(&reach.client, &query, reporter).await,
         false => kill::all(&reach.client, &query, reporter).await,
     });
-    clusters.exit_code(block_on(cancel))
+    let code = clusters.exit_code(block_on(cancel));
+    if code == 0 && !are_all_reached(query.clusters.as_deref(), &clusters) { 1 } else { code }
+}
+
+/// Nothing is cancelled in a cluster whose name is misspelt, and that is no success.
+fn are_all_reached(names: Option<&str>, clusters: &Clusters) -> bool {
+    let Some(names) = names else { return true };
+    let is_reached = |name: &str| clusters.answering.iter().any(|(site, _)| site.name().eq_ignore_ascii_case(name));
+    names.eq_ignore_ascii_case("all") || names.split(',').all(|name| name.is_empty() || is_reached(name))
 }

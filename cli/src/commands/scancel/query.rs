@@ -1,14 +1,15 @@
 //! The jobs to cancel, from options, environment and ids. All are checked.
 
+use muster_dialect::job_conditions::{ConditionKey, JobConditions};
 use muster_dialect::jobid::JobSpec;
 use muster_dialect::options::Parsed;
 use muster_dialect::signal;
-use muster_dialect::state::{JobFlags, JobState, JobStatus};
 use muster_proto::durable::CancelJobs;
 use thiserror::Error;
 
 use crate::connect::{Reporter, Variables, user_id};
-use crate::request::variables_of;
+use crate::request::command_line::{check_condition, values_of};
+use crate::request::{variable_for, variables_of};
 
 /// Most ids on a command line: their answer must fit one message.
 const IDS_MAX: usize = 100_000;
@@ -24,6 +25,8 @@ pub(crate) enum CancelQueryError {
     User(String),
     #[error("Invalid job id {0}")]
     Id(String),
+    #[error("{0}")]
+    Condition(String),
     #[error("No job identification provided")]
     Nothing,
     #[error("more than {IDS_MAX} job ids")]
@@ -48,7 +51,8 @@ impl CancelQueryError {
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct CancelQuery {
     pub ids: Vec<JobSpec>,
-    /// Filters and signal; its targets are filled in when it is sent.
+    pub conditions: JobConditions,
+    /// What is done to the jobs. Targets and conditions are filled in when it is sent.
     pub cancel: CancelJobs,
     pub interactive: bool,
     pub quiet: bool,
@@ -68,30 +72,47 @@ impl CancelQuery {
     pub(crate) fn read(parsed: &Parsed, variables: &Variables) -> Result<Self, CancelQueryError> {
         let mut query = Self::default();
         for (option, value) in variables_of("scancel", variables) {
-            query.apply(option, value)?;
+            let is_overridden = value.is_some()
+                && option != "verbose"
+                && (parsed.has(option) || (option == "user" && parsed.has("me")));
+            if !is_overridden {
+                query.apply(option, value, variable_for("scancel", option).unwrap_or(option))?;
+            }
         }
         for found in &parsed.options {
-            query.apply(found.means(), found.value.as_deref())?;
+            let option = found.means();
+            let source = format!("--{option}");
+            query.apply(option, found.value.as_deref(), &source)?;
+            if text_condition(option).is_some() || matches!(option, "state" | "clusters") {
+                check_condition(&source, values_of(parsed, option)).map_err(CancelQueryError::Condition)?;
+            }
         }
         for word in &parsed.operands {
-            let ids = JobSpec::parse_list(word).ok().filter(|ids| ids.iter().all(acceptable));
+            let ids = JobSpec::parse_list(word).ok().filter(|ids| !ids.is_empty() && ids.iter().all(acceptable));
             query.ids.extend(ids.ok_or_else(|| CancelQueryError::Id(word.clone()))?);
         }
         if query.ids.len() > IDS_MAX {
             return Err(CancelQueryError::TooMany);
         }
-        if query.ids.is_empty() && query.filters.is_empty() {
+        if query.ids.is_empty() && query.conditions.are_absent() {
             return Err(CancelQueryError::Nothing);
         }
         Ok(query)
     }
 
-    fn apply(&mut self, option: &'static str, value: Option<&str>) -> Result<(), CancelQueryError> {
-        if self.filter(option, value.unwrap_or_default())? {
+    /// `source`: the option or the variable, for an error.
+    fn apply(&mut self, option: &'static str, value: Option<&str>, source: &str) -> Result<(), CancelQueryError> {
+        let text = value.unwrap_or_default();
+        if let Some((key, name)) = text_condition(option) {
+            self.conditions.set(key, text).map_err(|why| CancelQueryError::Condition(format!("{source}: {why}")))?;
+            self.note_filter(name, text);
             return Ok(());
         }
         match option {
-            "signal" => self.cancel.signal = signal_number(value.unwrap_or_default())?,
+            "state" => self.state(text)?,
+            "user" => self.user(text)?,
+            "me" => self.user(&rustix::process::getuid().as_raw().to_string())?,
+            "signal" => self.cancel.signal = signal_number(text)?,
             "batch" => self.cancel.batch_only = true,
             "full" => self.cancel.full = true,
             "admin-comment" => self.cancel.admin_comment = value.map(str::to_owned),
@@ -110,44 +131,27 @@ impl CancelQuery {
         Ok(())
     }
 
-    /// Takes a filter; false for any other option.
-    fn filter(&mut self, option: &'static str, text: &str) -> Result<bool, CancelQueryError> {
-        let cancel = &mut self.cancel;
-        let (name, field) = match option {
-            "account" => ("account", &mut cancel.account),
-            "name" => ("job_name", &mut cancel.name),
-            "partition" => ("partition", &mut cancel.partition),
-            "qos" => ("qos", &mut cancel.qos),
-            "reservation" => ("reservation", &mut cancel.reservation),
-            "wckey" => ("wckey", &mut cancel.wckey),
-            "nodelist" => ("nodelist", &mut cancel.nodes),
-            "state" => return self.state(text).map(|()| true),
-            "user" => return self.user(text).map(|()| true),
-            "me" => return self.user(&rustix::process::getuid().as_raw().to_string()).map(|()| true),
-            _ => return Ok(false),
-        };
-        text.clone_into(field);
-        self.filters.push(format!("{name}={text}"));
-        self.strict = true;
-        Ok(true)
-    }
-
     fn state(&mut self, text: &str) -> Result<(), CancelQueryError> {
-        // Any state there is, although jobs in most of them have ended: then nothing matches.
-        let flags = || JobFlags::parse(text).map(|flags| JobStatus::new(JobState::Pending, flags).long());
-        let long = JobState::parse(text).map(JobState::long).or_else(flags);
-        let long = long.ok_or_else(|| CancelQueryError::State(text.to_owned()))?;
-        self.cancel.states = vec![long.to_owned()];
-        self.filters.push(format!("state={long}"));
-        self.strict = true;
+        let long = self.conditions.add_state(text).map_err(|_| CancelQueryError::State(text.to_owned()))?;
+        self.note_filter("state", long);
         Ok(())
     }
 
     fn user(&mut self, text: &str) -> Result<(), CancelQueryError> {
-        self.cancel.user = Some(user_id(text).map_err(|_| CancelQueryError::User(text.to_owned()))?);
-        self.filters.push(format!("user_name={text}"));
-        self.strict = true;
+        let user = user_id(text).map_err(|_| CancelQueryError::User(text.to_owned()))?;
+        if self.conditions.user.is_some_and(|other| other != user) {
+            return Err(CancelQueryError::Condition(
+                "two users are given. Repeat the command for each of them".to_owned(),
+            ));
+        }
+        self.conditions.user = Some(user);
+        self.note_filter("user_name", text);
         Ok(())
+    }
+
+    fn note_filter(&mut self, name: &str, value: &str) {
+        self.filters.push(format!("{name}={value}"));
+        self.strict = true;
     }
 
     /// Whether the jobs must be listed first: to confirm each, to name each, or because only ids of active jobs are
@@ -162,8 +166,22 @@ impl CancelQuery {
     /// Slurm tells of each job of another user that it may not be cancelled.
     fn means_another_user(&self) -> bool {
         let own = rustix::process::getuid();
-        !own.is_root() && self.cancel.user.is_some_and(|user| user != own.as_raw())
+        !own.is_root() && self.conditions.user.is_some_and(|user| user != own.as_raw())
     }
+}
+
+/// The condition of an option, and its name in Slurm's messages.
+fn text_condition(option: &str) -> Option<(ConditionKey, &'static str)> {
+    Some(match option {
+        "account" => (ConditionKey::Account, "account"),
+        "name" => (ConditionKey::Name, "job_name"),
+        "nodelist" => (ConditionKey::Nodes, "nodelist"),
+        "partition" => (ConditionKey::Partition, "partition"),
+        "qos" => (ConditionKey::Qos, "qos"),
+        "reservation" => (ConditionKey::Reservation, "reservation"),
+        "wckey" => (ConditionKey::Wckey, "wckey"),
+        _ => return None,
+    })
 }
 
 /// The steps that jobs have by themselves cannot be named here.
@@ -207,9 +225,9 @@ mod tests {
         assert!(!read(&["-f", "1"]).expect("valid").strict);
         assert!(read(&["-s", "USR1", "1"]).expect("valid").strict);
         assert!(read(&["-u", "root"]).expect("valid").strict);
-        assert_eq!(read(&["-t", "r"]).expect("valid").cancel.states, ["RUNNING"]);
+        assert_eq!(read(&["-t", "r"]).expect("valid").conditions.states().unwrap(), ["RUNNING"]);
         assert_eq!(read(&["-t", "cd"]).expect("valid").filters, ["state=COMPLETED"]);
-        assert_eq!(read(&["-t", "CG"]).expect("valid").cancel.states, ["COMPLETING"]);
+        assert_eq!(read(&["-t", "CG"]).expect("valid").conditions.states().unwrap(), ["COMPLETING"]);
         assert_eq!(read(&["-t", "run"]), Err(CancelQueryError::State("run".into())));
         assert_eq!(read(&["-t", "R,PD"]), Err(CancelQueryError::State("R,PD".into())));
     }

@@ -5,13 +5,15 @@
 pub(crate) enum Form {
     /// As the option's value; an empty one is as if it were not set.
     Value,
+    /// As the option's value, also if it is empty: without it, the command would select more.
+    Condition,
     /// On or off.
     Flag,
     /// As the option's value, or the bare option.
     OptionalValue,
 }
 
-use Form::{Flag, OptionalValue, Value};
+use Form::{Condition, Flag, OptionalValue, Value};
 
 type Row = (&'static str, &'static str, Form);
 
@@ -25,21 +27,21 @@ pub(super) fn of(command: &str) -> &'static [Row] {
 }
 
 const SCANCEL: &[Row] = &[
-    ("SLURM_CLUSTERS", "clusters", Value),
-    ("SCANCEL_ACCOUNT", "account", Value),
+    ("SLURM_CLUSTERS", "clusters", Condition),
+    ("SCANCEL_ACCOUNT", "account", Condition),
     ("SCANCEL_BATCH", "batch", Flag),
     ("SCANCEL_CRON", "cron", Flag),
     ("SCANCEL_CTLD", "ctld", Flag),
     ("SCANCEL_FULL", "full", Flag),
     ("SCANCEL_HURRY", "hurry", Flag),
     ("SCANCEL_INTERACTIVE", "interactive", Flag),
-    ("SCANCEL_NAME", "name", Value),
-    ("SCANCEL_PARTITION", "partition", Value),
-    ("SCANCEL_QOS", "qos", Value),
-    ("SCANCEL_STATE", "state", Value),
-    ("SCANCEL_USER", "user", Value),
+    ("SCANCEL_NAME", "name", Condition),
+    ("SCANCEL_PARTITION", "partition", Condition),
+    ("SCANCEL_QOS", "qos", Condition),
+    ("SCANCEL_STATE", "state", Condition),
+    ("SCANCEL_USER", "user", Condition),
     ("SCANCEL_VERBOSE", "verbose", OptionalValue),
-    ("SCANCEL_WCKEY", "wckey", Value),
+    ("SCANCEL_WCKEY", "wckey", Condition),
 ];
 
 const SBCAST: &[Row] = &[

@@ -1,10 +1,11 @@
 //! Cancels and signals jobs. As in Slurm, a job that refuses is an entry of `status`, and no error.
 
 use muster_dialect::errno::{self, SlurmError};
+use muster_dialect::job_conditions::{ConditionError, ConditionKey, JobConditions, is_blank};
 use muster_dialect::signal;
 use muster_fields::Problem;
 use muster_fields::json::Writer;
-use muster_fields::request::Member;
+use muster_fields::request::{Member, with_conditions};
 use muster_proto::durable::CancelJobs;
 use muster_proto::wire::request;
 use serde_json::{Value as Json, json};
@@ -34,42 +35,61 @@ pub(super) async fn one(call: &mut RestCall) -> Result<Answer, Problem> {
 
 /// The jobs of `jobs` that match all filters. An unknown or empty member is an error here: without it, more jobs would match.
 pub(super) async fn matching(call: &mut RestCall) -> Result<Answer, Problem> {
-    let (mut cancel, mut ids, mut flags) = (CancelJobs::default(), Vec::new(), Vec::new());
+    let (mut conditions, mut ids, mut flags) = (JobConditions::default(), Vec::new(), Vec::new());
     let (mut user, mut signal, warnings) = (String::new(), "KILL".to_owned(), &mut call.warnings);
+    if call.body.as_object().into_iter().flatten().any(|(key, value)| value.is_null() && key != "flags") {
+        return Err(Problem::new(errno::ESLURM_SIGNAL_JOBS_INVALID, "Leave out a field that is null", "#/"));
+    }
     for member in Member::root(&call.body).members()? {
         let (texts, invalid) = (member.texts(warnings)?, |why| member.problem(errno::ESLURM_SIGNAL_JOBS_INVALID, why));
+        let wrong =
+            |why: ConditionError| member.problem(errno::ESLURM_SIGNAL_JOBS_INVALID, format!("Wrong condition: {why}"));
         let text = texts.join(",");
         match member.key {
             "flags" => flags = texts,
-            _ if text.is_empty() => return Err(invalid("Leave out a field that is empty")),
+            _ if is_blank(&text) => return Err(invalid("Leave out a field that is empty")),
             "jobs" => ids = texts,
             "signal" => signal = text,
             "user_id" | "user_name" if !user.is_empty() => return Err(invalid("Name the user once")),
             "user_id" | "user_name" => user = text,
-            "account" => cancel.account = text,
-            "job_name" => cancel.name = text,
-            "job_state" => cancel.states = texts.iter().map(|it| it.to_ascii_uppercase()).collect(),
-            "nodes" => cancel.nodes = text,
-            "partition" => cancel.partition = text,
-            "qos" => cancel.qos = text,
-            "reservation" => cancel.reservation = text,
-            "wckey" => cancel.wckey = text,
-            _ => return Err(invalid("Unknown field")),
+            "job_state" => {
+                for state in text.split(',') {
+                    conditions.add_state(state).map_err(wrong)?;
+                }
+            }
+            other => {
+                let key = condition_key(other).ok_or_else(|| invalid("Unknown field"))?;
+                conditions.set(key, &text).map_err(wrong)?;
+            }
         }
     }
-    cancel.user = uid_of(call, &user).await?;
-    if ids.is_empty() && cancel == CancelJobs::default() {
+    conditions.user = uid_of(call, &user).await?;
+    if ids.is_empty() && conditions.are_absent() {
         return Err(Problem::new(errno::ESLURM_SIGNAL_JOBS_INVALID, FAILED, "#/"));
     }
     if ids.len() > IDS_MAX {
         return Err(invalid_query(format!("The field \"jobs\" has at most {IDS_MAX} ids"), "#/jobs/"));
     }
+    let mut cancel = with_conditions(CancelJobs::default(), &conditions);
     set_signal(&mut cancel, &signal, flags.iter().map(String::as_str))?;
     send(call, cancel, &ids).await
 }
 
 pub(super) fn no_status(out: &mut Writer<'_>) {
     out.key("status").tree(&json!([]));
+}
+
+fn condition_key(member: &str) -> Option<ConditionKey> {
+    Some(match member {
+        "account" => ConditionKey::Account,
+        "job_name" => ConditionKey::Name,
+        "nodes" => ConditionKey::Nodes,
+        "partition" => ConditionKey::Partition,
+        "qos" => ConditionKey::Qos,
+        "reservation" => ConditionKey::Reservation,
+        "wckey" => ConditionKey::Wckey,
+        _ => return None,
+    })
 }
 
 /// As with scancel, KILL cancels the job, unless it is only for the batch script.

@@ -32,9 +32,9 @@ pub const SCANCEL: Table = Table {
             .about("cluster", "remove a sibling of a federated job")
             .refused("there are no federations"),
         Opt::short('s', "signal", Required).about("signal", "send this signal instead of ending the job"),
-        Opt::short('t', "state", Required).about("states", "only jobs in these states"),
+        Opt::short('t', "state", Required).about("state", "only jobs in this state"),
         Opt::long("usage", No).about("", "show the options in brief"),
-        Opt::short('u', "user", Required).about("users", "only jobs of these users"),
+        Opt::short('u', "user", Required).about("user", "only jobs of this user"),
         Opt::short('v', "verbose", No).about("", "say more; may be given again"),
         Opt::short('V', "version", No).about("", "print the version"),
         Opt::long("wckey", Required).about("key", "only jobs with this key"),

@@ -193,6 +193,14 @@ impl Job {
         self.newest_attempt().filter(|attempt| !waits || !is_over(attempt)).filter(own)
     }
 
+    /// The partition in which it has started. Before that, all that it asks for, separated by commas.
+    pub fn shown_partitions(&self) -> &str {
+        match self.shown_attempt().and_then(|attempt| attempt.allocation.as_ref()) {
+            Some(allocation) if !allocation.partition.is_empty() => &allocation.partition,
+            _ => &self.spec().policy.partitions,
+        }
+    }
+
     /// The id of the association that its run counts for; 0: none.
     pub fn association(&self, accounting: &Accounting) -> u32 {
         let class = &self.interned().class;

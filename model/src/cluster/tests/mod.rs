@@ -8,6 +8,7 @@ mod arrays;
 mod audit;
 mod blobs;
 mod buffers;
+mod cancel_conditions;
 mod choices;
 mod cost;
 mod crontabs;

@@ -232,6 +232,6 @@ fn sent_by(origin: &Origin, signal: u32) -> PendingSignal {
 }
 
 /// Whether the command only sends a signal, and does not end the job.
-fn is_signal(command: &CancelJobs) -> bool {
+pub(super) fn is_signal(command: &CancelJobs) -> bool {
     command.signal != 0 && (command.signal != SIGKILL || command.batch_only || command.full)
 }

@@ -4,26 +4,79 @@ use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
 use muster_dialect::hostlist;
+use muster_dialect::job_conditions::{ConditionError, ConditionKey, JobConditions, JobProperties};
+use muster_dialect::state::JobState;
 use muster_proto::durable::{CancelJobs, Origin};
 
 use crate::cluster::budget::Budget;
 use crate::cluster::command_result::is_admin;
+use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
+
+/// Reads the conditions of a command. In the message, an empty text stands for a condition that is not given.
+pub fn conditions_of(command: &CancelJobs) -> Result<JobConditions, ConditionError> {
+    let mut conditions = JobConditions::default();
+    conditions.user = command.user;
+    for state in &command.states {
+        conditions.add_state(state)?;
+    }
+    let texts = [
+        (ConditionKey::Account, &command.account),
+        (ConditionKey::Name, &command.name),
+        (ConditionKey::Nodes, &command.nodes),
+        (ConditionKey::Partition, &command.partition),
+        (ConditionKey::Qos, &command.qos),
+        (ConditionKey::Reservation, &command.reservation),
+        (ConditionKey::Wckey, &command.wckey),
+    ];
+    for (key, text) in texts {
+        if !text.is_empty() {
+            conditions.set(key, text)?;
+        }
+    }
+    Ok(conditions)
+}
 
 /// The filters, with their names resolved.
 pub(crate) struct Selection<'a> {
     pub(crate) command: &'a CancelJobs,
+    conditions: Result<JobConditions, ConditionError>,
+    /// [`Feature::ExactCancel`] is in force.
+    is_exact: bool,
     /// Node indices; `None`: any node.
     nodes: Option<BTreeSet<u32>>,
 }
 
 impl<'a> Selection<'a> {
     pub(crate) fn of(cluster: &Cluster, command: &'a CancelJobs) -> Self {
-        Self { command, nodes: (!command.nodes.is_empty()).then(|| indexes_of(cluster, &command.nodes)) }
+        Self {
+            command,
+            conditions: conditions_of(command),
+            is_exact: cluster.has(Feature::ExactCancel),
+            nodes: (!command.nodes.is_empty()).then(|| indexes_of(cluster, &command.nodes)),
+        }
     }
 
     pub(crate) fn has(&self, job: &Job) -> bool {
+        if self.is_exact { self.has_exactly(job) } else { self.has_by_request(job) }
+    }
+
+    /// The leader refuses a command that has a wrong condition or names nothing. Here it selects no job.
+    pub(super) fn has_exactly(&self, job: &Job) -> bool {
+        let Ok(conditions) = &self.conditions else { return false };
+        if conditions.are_absent() {
+            return !self.command.targets.is_empty();
+        }
+        let allocation = job.shown_attempt().and_then(|attempt| attempt.allocation.as_ref());
+        let is_wanted = |node: u32| self.nodes.as_ref().is_some_and(|nodes| nodes.contains(&node));
+        conditions.select(&properties(job), |_| {
+            allocation.is_some_and(|it| it.nodes.iter().any(|share| is_wanted(share.node)))
+        })
+    }
+
+    /// The rule below [`Feature::ExactCancel`]. It looks at what a job has asked for, also after its start.
+    pub(super) fn has_by_request(&self, job: &Job) -> bool {
         let (command, spec) = (self.command, job.spec());
         let text = |wanted: &str, has: &str| wanted.is_empty() || wanted == has;
         let partition =
@@ -40,6 +93,27 @@ impl<'a> Selection<'a> {
             && (command.states.is_empty()
                 || command.states.iter().any(|state| state.eq_ignore_ascii_case(job.state().long())))
             && self.nodes.as_ref().is_none_or(|nodes| is_on(job, nodes))
+    }
+}
+
+fn properties(job: &Job) -> JobProperties<'_> {
+    let spec = job.spec();
+    let is_pending = job.state() == JobState::Pending;
+    JobProperties {
+        user: spec.identity.uid,
+        state: job.state(),
+        account: &spec.policy.account,
+        name: &spec.name,
+        partitions: job.shown_partitions(),
+        qos: match &spec.alternatives {
+            Some(lists) if is_pending && !lists.qos.is_empty() => &lists.qos,
+            _ => &spec.policy.qos,
+        },
+        reservations: match job.own_reservation() {
+            Some(name) if !is_pending => name,
+            _ => &spec.policy.reservation,
+        },
+        wckey: &spec.policy.wckey,
     }
 }
 

@@ -6,6 +6,7 @@ use muster_proto::durable::{Origin, SuspendJob, Suspension, command::Body};
 
 use crate::cluster::budget::Budget;
 use crate::cluster::command_result::{CommandResult, done, is_admin};
+use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 
 impl Cluster {
@@ -23,6 +24,9 @@ impl Cluster {
         }
         if self.single_component(target).is_some() {
             return Err(errno::ESLURM_NOT_WHOLE_HET_JOB.into());
+        }
+        if self.has(Feature::SuspendNeedsTask) && after == 0 && found.records.is_empty() && found.rest.is_none() {
+            return Err(errno::ESLURM_INVALID_JOB_ID.into());
         }
         if let Some(from) = found.rest {
             self.store_work(origin, Body::SuspendJob(command.clone()), from)?;
