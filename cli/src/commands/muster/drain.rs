@@ -35,8 +35,8 @@ struct Wish<'a> {
 
 fn run(arguments: &Arguments<'_>) -> u8 {
     let wish = Wish { nodes: arguments.operand(), why: arguments.value("why"), waits: arguments.has("wait") };
-    if wish.nodes.is_empty() || wish.why.is_some_and(|why| why.trim().is_empty()) {
-        return told("the nodes and the reason cannot be empty");
+    if wish.why.is_some_and(|why| why.trim().is_empty()) {
+        return told("the reason cannot be empty");
     }
     with_site(|_, reach| match block_on(drain(reach, &wish)) {
         Ok(code) => code,

@@ -22,6 +22,11 @@ fn run(arguments: &Arguments<'_>) -> u8 {
         None => user_id(name).ok(),
     };
     let Some(uid) = uid else { return told(&format!("this host knows no user {name}: give --uid")) };
+    if name.parse::<u32>().is_err() && user_id(name).is_ok_and(|known| known != uid) {
+        return told(&format!(
+            "{name} does not have the uid {uid}, so this would erase records of two users: leave out --uid"
+        ));
+    }
     if !is_sure {
         return told(&format!("this deletes the jobs and the usage of {name} (uid {uid}) for good: add --yes"));
     }

@@ -9,18 +9,18 @@ use crate::request::split_line;
 /// Longest line that is read, bytes.
 const LINE_BYTES_MAX: usize = 64 * 1024;
 
-/// The exit code of the last command.
+/// As in Slurm, the exit code says whether any command has failed.
 pub(super) fn run(mut control: Control) -> u8 {
     let prompt = stdin().is_terminal();
-    let mut last = 0;
+    let mut code = 0;
     let mut words = Vec::new();
     loop {
         if prompt && !to_stdout("scontrol: ") {
-            return last;
+            return code;
         }
         let mut line = String::new();
         match stdin().lock().read_line(&mut line) {
-            Ok(0) | Err(_) => return last,
+            Ok(0) | Err(_) => return code,
             Ok(length) if length > LINE_BYTES_MAX => return control.fail("line too long"),
             Ok(_) => {}
         }
@@ -29,7 +29,7 @@ pub(super) fn run(mut control: Control) -> u8 {
             words = split_line(&line);
         }
         match words.first().map(|word| word.to_ascii_lowercase()).as_deref() {
-            Some("exit" | "quit") => return last,
+            Some("exit" | "quit") => return code,
             Some("oneliner") => control.form.one_line = true,
             Some("details") => control.form.details = true,
             Some("quiet") => control.reporter.verbosity = -1,
@@ -37,7 +37,7 @@ pub(super) fn run(mut control: Control) -> u8 {
             Some("hide") => control.hide = true,
             Some("all") => (control.hide, control.all) = (false, true),
             None => {}
-            Some(_) => last = verb::run(&control, &words),
+            Some(_) => code = code.max(verb::run(&control, &words)),
         }
     }
 }

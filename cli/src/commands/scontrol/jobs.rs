@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use muster_dialect::errno;
-use muster_dialect::jobid::JobSpec;
+use muster_dialect::job_conditions::is_blank;
+use muster_dialect::jobid::{ArraySel, JobSpec};
 use muster_fields::records::Job;
 use muster_fields::request::target;
 use muster_proto::durable::{JobField, JobTarget, NotifyJob, RequeueJob, SuspendJob, TopJobs, UpdateJob};
@@ -42,17 +43,15 @@ pub(super) fn release(control: &Control, ids: &[String]) -> u8 {
 
 /// Options may precede the ids: `incomplete`, `State=SpecialExit`.
 pub(super) fn requeue(control: &Control, words: &[String], hold: bool) -> u8 {
-    let special = words.iter().any(|word| {
-        let word = word.to_ascii_lowercase();
-        matches!(word.as_str(), "state=se" | "state=specialexit")
-    });
+    let is_special = |word: &String| matches!(word.to_ascii_lowercase().as_str(), "state=se" | "state=specialexit");
+    if let Some(word) = words.iter().find(|word| word.to_ascii_lowercase().starts_with("state=") && !is_special(word)) {
+        return control
+            .fail(&format!("Invalid input: {word}\nOnly State=SpecialExit is valid, and it selects no jobs"));
+    }
+    let special = words.iter().any(is_special);
     let is_option = |word: &String| word.eq_ignore_ascii_case("incomplete");
     let incomplete = words.iter().any(is_option);
-    let ids: Vec<String> = words
-        .iter()
-        .filter(|word| !is_option(word) && !word.to_ascii_lowercase().starts_with("state="))
-        .cloned()
-        .collect();
+    let ids: Vec<String> = words.iter().filter(|word| !is_option(word) && !is_special(word)).cloned().collect();
     if names_own_job(&ids) {
         // The SIGTERM that ends the job may arrive before the answer. submitit would take that for a failed requeue.
         let _blocked = SigSet::from(Signal::SIGTERM).thread_block();
@@ -79,18 +78,18 @@ pub(super) fn suspend(control: &Control, ids: &[String], resume: bool) -> u8 {
         Ok(reach) => reach,
         Err(code) => return code,
     };
-    let mut code = 0;
+    let mut named = Vec::new();
     for word in ids {
-        let named = JobSpec::parse_list(word).ok().filter(|ids| ids.iter().all(|id| id.step.is_none()));
-        let Some(named) = named else {
-            code = told(control, word, "Invalid job id specified", None);
-            continue;
-        };
-        for id in named {
-            let body = request::Body::SuspendJob(SuspendJob { target: Some(target(&id)), resume });
-            if let Err(refusal) = block_on(change(&reach, body)) {
-                code = not_suspended(control, &id, &refusal);
-            }
+        match job_ids(word) {
+            Some(ids) => named.extend(ids),
+            None => return told(control, word, "Invalid job id specified", None),
+        }
+    }
+    let mut code = 0;
+    for id in named {
+        let body = request::Body::SuspendJob(SuspendJob { target: Some(target(&id)), resume });
+        if let Err(refusal) = block_on(change(&reach, body)) {
+            code = not_suspended(control, &id, &refusal);
         }
     }
     code
@@ -108,11 +107,11 @@ fn not_suspended(control: &Control, id: &JobSpec, refusal: &Refusal) -> u8 {
 }
 
 pub(super) fn top(control: &Control, words: &[String]) -> u8 {
-    let ids: Result<Vec<_>, _> = words.iter().map(|word| JobSpec::parse_list(word)).collect();
+    let ids: Option<Vec<_>> = words.iter().map(|word| job_ids(word)).collect();
     let ids = match ids {
-        Ok(ids) if !words.is_empty() => ids.concat(),
-        Ok(_) => return control.fail("too few arguments for keyword:top"),
-        Err(_) => return control.fail("Invalid job id specified"),
+        _ if words.is_empty() => return control.fail("too few arguments for keyword:top"),
+        Some(ids) if ids.iter().flatten().all(is_one_job) => ids.concat(),
+        _ => return control.fail("Invalid job id specified"),
     };
     let reach = match control.reach() {
         Ok(reach) => reach,
@@ -130,8 +129,8 @@ pub(super) fn notify(control: &Control, words: &[String]) -> u8 {
         Err(code) => return code,
     };
     let asked = match JobSpec::parse(id) {
-        Ok(id) => block_on(change(&reach, body(target(&id)))).map_err(|refusal| refusal.text),
-        Err(_) => Err("Invalid job id specified".to_owned()),
+        Ok(id) if is_one_job(&id) => block_on(change(&reach, body(target(&id)))).map_err(|refusal| refusal.text),
+        _ => Err("Invalid job id specified".to_owned()),
     };
     asked.map_or_else(|why| control.fail(&format!("job notify failure: {why}")), |_| 0)
 }
@@ -151,19 +150,18 @@ fn each(
         Ok(reach) => reach,
         Err(code) => return code,
     };
-    let mut code = 0;
+    // A word such as `user=bob` may be meant to spare jobs, so all words are read before the first change.
+    let mut ids = Vec::new();
     for word in words {
-        let ids = match ids_of(&reach, word) {
-            Ok(ids) => ids,
-            Err(why) => {
-                code = told(control, word, &why, then);
-                continue;
-            }
-        };
-        for id in &ids {
-            if let Err(refusal) = block_on(control.change_job(&reach, body(target(id)))) {
-                code = told(control, &id.job.to_string(), &refusal.text, then);
-            }
+        match ids_of(&reach, word) {
+            Ok(named) => ids.extend(named),
+            Err(why) => return told(control, word, &why, then),
+        }
+    }
+    let mut code = 0;
+    for id in &ids {
+        if let Err(refusal) = block_on(control.change_job(&reach, body(target(id)))) {
+            code = told(control, &id.job.to_string(), &refusal.text, then);
         }
     }
     code
@@ -174,21 +172,49 @@ fn ids_of(reach: &Reach, word: &str) -> Result<Vec<JobSpec>, String> {
     let (key, value) = word.split_once('=').unwrap_or(("jobid", word));
     let invalid = || errno::ESLURM_INVALID_JOB_ID.to_string();
     match key.to_ascii_lowercase().as_str() {
-        "name" | "jobname" => ids_by_name(reach, value, None),
-        "job" | "jobid" => JobSpec::parse_list(value).map_err(|_| invalid()),
+        "name" | "jobname" if !is_blank(value) => ids_by_name(reach, value, None),
+        "job" | "jobid" => job_ids(value).ok_or_else(invalid),
         _ => Err(invalid()),
     }
 }
 
-/// The unfinished jobs with this name. An array or a heterogeneous job is named once.
+/// `None`: the list is wrong or empty, or it names a step, in whose place the whole job would be changed.
+pub(super) fn job_ids(list: &str) -> Option<Vec<JobSpec>> {
+    let ids = JobSpec::parse_list(list).ok()?;
+    if ids.is_empty() || ids.iter().any(|id| id.step.is_some()) { None } else { Some(ids) }
+}
+
+/// For verbs that cannot act on a step, or on some tasks of an array.
+fn is_one_job(id: &JobSpec) -> bool {
+    id.step.is_none() && !matches!(id.array, Some(ArraySel::Tasks(_)))
+}
+
+/// The unfinished jobs with this name. An array or a heterogeneous job is named once, if all its records have the name.
 pub(super) fn ids_by_name(reach: &Reach, name: &str, user: Option<u32>) -> Result<Vec<JobSpec>, String> {
     let question = ListJobs { users: user.into_iter().collect(), brief: true, ..ListJobs::default() };
     let list = block_on(reach.client.jobs(question)).map_err(|refusal| refusal.text)?;
-    let named = Job::all(list.jobs, list.now_ms, "")
-        .into_iter()
-        .filter(|job| job.spec.name == name && !job.status().base.is_finished());
-    let whole = |job: Job| [job.row.array_job_id, job.row.het_job_id, job.row.job_id].into_iter().find(|id| *id != 0);
-    Ok(named.filter_map(whole).collect::<BTreeSet<u32>>().into_iter().map(JobSpec::job).collect())
+    let mut jobs = Job::all(list.jobs, list.now_ms, "");
+    jobs.retain(|job| !job.status().base.is_finished());
+    jobs.sort_by_key(whole_id);
+    let with_other_names: BTreeSet<u32> = jobs.iter().filter(|job| job.spec.name != name).map(whole_id).collect();
+    let id_of = |job: &Job| {
+        let whole = JobSpec::job(whole_id(job));
+        if !with_other_names.contains(&whole.job) {
+            whole
+        } else if job.row.het_job_id != 0 {
+            JobSpec { het: Some(job.row.het_offset), ..whole }
+        } else {
+            JobSpec { sluid: job.row.sluid, ..whole }
+        }
+    };
+    let mut ids: Vec<JobSpec> = jobs.iter().filter(|job| job.spec.name == name).map(id_of).collect();
+    ids.dedup();
+    Ok(ids)
+}
+
+/// The id of its array or its heterogeneous job, or else its own.
+fn whole_id(job: &Job) -> u32 {
+    [job.row.array_job_id, job.row.het_job_id].into_iter().find(|id| *id != 0).unwrap_or(job.row.job_id)
 }
 
 fn told(control: &Control, job: &str, why: &str, then: Option<&str>) -> u8 {

@@ -1,6 +1,7 @@
 //! `scontrol setdebug LEVEL [nodes=LIST]`, and `scontrol setdebugflags {+|-}FLAG... [nodes=LIST]`.
 
 use muster_dialect::conf::logging::{LEVELS, check_flag, level_number};
+use muster_dialect::job_conditions::is_blank;
 use muster_proto::durable::{Logging, SetLogging};
 use muster_proto::wire::request::Body;
 
@@ -65,7 +66,7 @@ fn read_flags(words: &[String]) -> Result<SetLogging, String> {
 fn split_nodes(words: &[String]) -> Result<(&[String], String), String> {
     let last = words.last().and_then(|word| word.split_once('='));
     match last.filter(|(key, _)| key.eq_ignore_ascii_case("nodes") || key.eq_ignore_ascii_case("node")) {
-        Some((_, "")) => Err("nodes= needs a list of nodes".to_owned()),
+        Some((_, nodes)) if is_blank(nodes) => Err("nodes= needs a list of nodes".to_owned()),
         Some((_, nodes)) => Ok((&words[..words.len() - 1], nodes.to_owned())),
         None => Ok((words, String::new())),
     }

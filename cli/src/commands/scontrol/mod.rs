@@ -60,7 +60,9 @@ pub(crate) fn run(words: &[String]) -> u8 {
         details: parsed.has("details"),
         ..Form::new(now_ms(), zone(), time_format())
     };
-    let target = cluster::Target::new(wanted_clusters(&parsed, "clusters"));
+    // As in Slurm, an empty `SLURM_CLUSTERS` names no cluster. A change must not go to this one instead.
+    let clusters = wanted_clusters(&parsed, "clusters").or_else(|| std::env::var("SLURM_CLUSTERS").ok());
+    let target = cluster::Target::new(clusters);
     let control = Control { form, hide: parsed.has("hide"), all: parsed.has("all"), reporter, target };
     if let Some(Err(text)) = parsed.last("uid").flatten().map(act_as) {
         reporter.error(&text);

@@ -1,11 +1,14 @@
 //! `scontrol reboot [ASAP] [nextstate=RESUME|DOWN] [reason=TEXT] ALL|LIST`, and `scontrol cancel_reboot LIST`.
 
 use muster_dialect::errno;
+use muster_dialect::job_conditions::is_blank;
 use muster_proto::durable::{RebootNodes, reboot::Next};
 use muster_proto::wire::request::Body;
 
 use super::{Control, change, update};
 use crate::connect::block_on;
+
+const NO_NODES: &str = "Missing node list. Specify ALL|<NodeList>";
 
 pub(super) fn request(control: &Control, words: &[String]) -> u8 {
     let reboot = match read(words) {
@@ -42,9 +45,10 @@ fn read(words: &[String]) -> Result<RebootNodes, String> {
                 let next = Next::from_str_name(&state.to_ascii_uppercase()).filter(|next| *next != Next::Unchanged);
                 reboot.set_next(next.ok_or_else(|| format!("Invalid state: {state}\nValid states: DOWN, RESUME"))?);
             }
+            (_, None) if is_blank(word) => return Err(NO_NODES.to_owned()),
             (_, None) if reboot.names.is_empty() => reboot.names.clone_from(word),
             _ => return Err("too many arguments for keyword:reboot".to_owned()),
         }
     }
-    if reboot.names.is_empty() { Err("Missing node list. Specify ALL|<NodeList>".to_owned()) } else { Ok(reboot) }
+    if reboot.names.is_empty() { Err(NO_NODES.to_owned()) } else { Ok(reboot) }
 }

@@ -30,6 +30,8 @@ fn read(words: &[String]) -> Result<CreateWebToken, String> {
     let mut asked = CreateWebToken::default();
     for word in words {
         match word.split_once('=') {
+            // Without a name, the token would be the caller's, who is root.
+            Some((key, "")) if abbreviation::matches("u[sername]", key) => return Err(format!("{word} needs a name")),
             Some((key, name)) if abbreviation::matches("u[sername]", key) => name.clone_into(&mut asked.user),
             Some((key, value)) if abbreviation::matches("l[ifespan]", key) => asked.lifespan_s = lifespan_s(value)?,
             _ => return Err(format!("Invalid option: `{word}`")),

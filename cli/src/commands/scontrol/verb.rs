@@ -30,7 +30,9 @@ const VERBS: &[Verb] = &[
     ("completing", "list the jobs that nodes have not released yet", |control, words| {
         alone(control, words, "keyword:completing", || super::completing::run(control))
     }),
-    ("reconfigure", "read the configuration again", |control, _| configuration::reconfigure(control)),
+    ("reconfigure", "read the configuration again", |control, words| {
+        alone(control, words, "keyword:reconfigure", || configuration::reconfigure(control))
+    }),
     ("setdebug", "change how much the controllers, or nodes=LIST, log", logging::set_level),
     ("setdebugflags", "add (+FLAG) or remove (-FLAG) DebugFlags, also of nodes=LIST", logging::set_flags),
     ("listpids", "list the processes of jobs on this host", pids::run),

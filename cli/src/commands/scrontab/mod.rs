@@ -35,6 +35,7 @@ fn carry_out(words: &[String]) -> Result<(), u8> {
         Some(name) => user_id(name).map_err(|_| fail(reporter, &format!("Invalid user {name}")))?,
         None => rustix::process::getuid().as_raw(),
     };
+    command_line::check_condition("-u", command_line::values_of(&parsed, "u")).map_err(|why| fail(reporter, &why))?;
     let (site, reach) = open(reporter)?;
     let crontab = Crontab { user, site, reach, reporter };
     match (["e", "l", "r"].map(|option| parsed.has(option)), &parsed.operands[..]) {

@@ -8,9 +8,11 @@ use muster_dialect::options::Parsed;
 use muster_proto::durable::{Trigger, TriggerEvent};
 
 use crate::connect::user_id;
+use crate::request::command_line::{check_condition, values_of};
 
 /// Largest `--offset`, seconds, as in Slurm.
 const OFFSET_S_MAX: u32 = 32_000;
+const CLEAR_OPTIONS: [&str; 8] = ["clear", "clusters", "id", "jobid", "noheader", "quiet", "user", "verbose"];
 const EVENT_PREFIX: &str = "TRIGGER_EVENT_";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -46,11 +48,38 @@ impl Query {
         let user = parsed.last("user").flatten().map(|name| user_id(name).map_err(|_| format!("Invalid user {name}")));
         let (trigger, id) = (trigger(parsed)?, number(parsed, "id")?);
         let query = Self { mode, trigger, id, user: user.transpose()?, of_nodes: parsed.has("node") };
-        query.mistake().map_or(Ok(query), |why| Err(why.to_owned()))
+        if let Some(why) = query.mistake() {
+            return Err(why.to_owned());
+        }
+        if mode != Mode::Get {
+            query.check_conditions(parsed)?;
+        }
+        Ok(query)
     }
 
     pub(super) fn job_id(&self) -> Option<u32> {
         Some(self.trigger.job_id).filter(|id| *id != 0)
+    }
+
+    /// Refuses a condition that is empty, or that this change would not look at.
+    fn check_conditions(&self, parsed: &Parsed) -> Result<(), String> {
+        for option in ["id", "jobid", "node", "user"] {
+            check_condition(&format!("--{option}"), values_of(parsed, option))?;
+        }
+        if parsed.has("jobid") && self.job_id().is_none() {
+            return Err("Invalid jobid 0".to_owned());
+        }
+        for option in parsed.options.iter().map(|found| found.means()) {
+            if self.mode == Mode::Clear && !CLEAR_OPTIONS.contains(&option) {
+                return Err(format!(
+                    "--clear does not select by --{option}. Find the triggers with --get, and clear each by its --id"
+                ));
+            }
+            if self.mode == Mode::Set && matches!(option, "id" | "user") {
+                return Err(format!("--{option} is only for --get and --clear"));
+            }
+        }
+        Ok(())
     }
 
     fn mistake(&self) -> Option<&'static str> {

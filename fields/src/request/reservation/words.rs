@@ -1,5 +1,6 @@
 //! The words of `scontrol create reservation` and `scontrol update reservation`.
 
+use muster_dialect::job_conditions::is_blank;
 use muster_dialect::time::{TimeLimit, parse_seconds};
 use muster_dialect::tres::TresName;
 use muster_proto::durable::{NameListChange, PutReservation, ReservationFlag, WantedDevices, name_list_change::How};
@@ -80,7 +81,9 @@ pub fn check_complete(put: PutReservation) -> Result<PutReservation, Wrong> {
     let is_partition =
         put.partition.is_some() && (!has_nodes || put.nodes.as_ref().is_some_and(|it| it.eq_ignore_ascii_case("ALL")));
     let names = |change: &Option<NameListChange>| change.as_ref().is_some_and(|change| !change.names.is_empty());
+    let has_blank = [&put.nodes, &put.partition, &put.features].into_iter().flatten().any(|value| is_blank(value));
     let missing = match () {
+        () if has_blank => "Nodes, PartitionName and Features must have a value, or be left out.",
         () if put.start_ms.is_none() => "A start time must be given.",
         () if put.end_ms.is_none() && put.duration_s.is_none() => "An end time or duration must be given.",
         () if put.add_flags.contains(&ReservationFlag::PartNodes.into()) && !is_partition => {
@@ -110,7 +113,11 @@ pub(super) fn set(put: &mut PutReservation, key: &str, how: How, value: &str, in
     {
         return Err(invalid());
     }
+    if how != How::Set && is_blank(value) {
+        return Err(invalid());
+    }
     match key {
+        "reservationname" if !put.name.is_empty() && put.name != value => return Err(invalid()),
         "accounts" => put.accounts = Some(names(value, how)?),
         "groups" => put.groups = Some(names(value, how)?),
         "users" => put.users = Some(names(value, how)?),

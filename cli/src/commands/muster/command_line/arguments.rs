@@ -3,9 +3,16 @@
 //! Options may stand anywhere after the first word. They cannot be shortened, so that a new option breaks no script.
 //! No error repeats a value or an operand of a known subcommand, because it may be a join token.
 
+use muster_dialect::job_conditions::is_blank;
 use muster_dialect::options::{Opt, Takes};
 
 use super::{JSON, Subcommand};
+use crate::request::command_line::check_condition;
+
+/// Options whose value is free text, and selects nothing. No other value may be empty.
+const FREE_TEXTS: [&str; 6] = ["power", "sacctmgr", "via", "web", "why", "with"];
+/// Options that select what is changed, and of which only one value can act.
+const SELECTORS: [&str; 7] = ["cluster", "feature", "name", "nodes", "partition", "rack", "uid"];
 
 /// A subcommand with what it was given. The number of operands fits, and required options are there.
 pub(in super::super) struct Arguments<'a> {
@@ -33,7 +40,9 @@ impl<'a> Arguments<'a> {
             return Err(usage(&meant.map_or_else(|| group.clone(), |it| vec![it])));
         };
         let arguments = Self { subcommand, operands: operands.to_vec(), options };
-        arguments.check_options().map(|()| arguments)
+        arguments.check_options()?;
+        arguments.check_conditions()?;
+        Ok(arguments)
     }
 
     /// The first operand; empty if there is none.
@@ -62,6 +71,22 @@ impl<'a> Arguments<'a> {
 
     fn is_known(&self, long: &str) -> bool {
         self.subcommand.options.iter().any(|opt| opt.long == long)
+    }
+
+    /// Many subcommands take a missing value for "all" or "any", so an empty variable must not look like one.
+    fn check_conditions(&self) -> Result<(), String> {
+        if !self.subcommand.passes_options && self.operands.iter().any(|word| is_blank(word)) {
+            return Err(format!("an argument is empty\n{}", usage(&[self.subcommand])));
+        }
+        for (long, value) in &self.options {
+            let has_value = self.subcommand.options.iter().any(|opt| opt.long == *long && opt.takes == Takes::Required);
+            if has_value && SELECTORS.contains(long) {
+                check_condition(&format!("--{long}"), self.values(long))?;
+            } else if has_value && !FREE_TEXTS.contains(long) {
+                check_condition(&format!("--{long}"), [*value])?;
+            }
+        }
+        Ok(())
     }
 
     fn check_options(&self) -> Result<(), String> {
@@ -137,6 +162,26 @@ mod tests {
                     |joint: char| read(&format!("{}{operands}{required} --{}{joint}1:00", subcommand.name, opt.long));
                 assert_eq!(with('='), with(' '));
                 assert!(with('=').ends_with(&format!("({:?}, \"1:00\")]", opt.long)), "{}", with('='));
+            }
+        }
+    }
+
+    #[test]
+    fn no_subcommand_takes_an_empty_operand_or_condition() {
+        for subcommand in Subcommand::all().filter(|it| !it.passes_options) {
+            let count = subcommand.operands.split_whitespace().count();
+            let required = subcommand.required.iter().map(|long| format!(" --{long} x")).collect::<String>();
+            for blank in ["", ",", "\t"] {
+                for at in 0..count {
+                    let mut operands = vec!["x"; count];
+                    operands[at] = blank;
+                    let line = format!("{} {}{required}", subcommand.name, operands.join(" "));
+                    assert!(read(&line).starts_with("an argument is empty"), "{line}");
+                }
+                for opt in subcommand.options.iter().filter(|opt| opt.takes == Takes::Required) {
+                    let line = format!("{}{}{required} --{}={blank}", subcommand.name, " x".repeat(count), opt.long);
+                    assert_eq!(read(&line).contains("the value is empty"), !FREE_TEXTS.contains(&opt.long), "{line}");
+                }
             }
         }
     }

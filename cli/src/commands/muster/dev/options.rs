@@ -33,9 +33,6 @@ impl Options {
     pub(super) fn read(arguments: &Arguments<'_>) -> Result<Self, String> {
         let controllers = arguments.value("controllers").unwrap_or("1").parse().ok();
         let nodes = arguments.value("nodes").unwrap_or("2").parse().ok();
-        if arguments.value("dir") == Some("") {
-            return Err("--dir needs a value".to_owned());
-        }
         let has_second_cluster = match arguments.value("clusters") {
             None | Some("1") => false,
             Some("2") => true,

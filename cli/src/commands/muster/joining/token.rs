@@ -64,11 +64,7 @@ impl Wish {
             let seconds = parse_seconds(time).ok().filter(|seconds| *seconds != Some(0));
             wish.ttl_s = seconds.ok_or_else(|| format!("--ttl {time}: not a time"))?.unwrap_or(0);
         }
-        match arguments.value("nodes") {
-            // An empty list would admit every node.
-            Some("") => Err("--nodes needs a value".to_owned()),
-            nodes => Ok(Self { nodes: nodes.unwrap_or_default().to_owned(), ..wish }),
-        }
+        Ok(Self { nodes: arguments.value("nodes").unwrap_or_default().to_owned(), ..wish })
     }
 }
 

@@ -81,7 +81,7 @@ mod tests {
         let read = |words: &[&str]| Options::read(&Arguments::read(words).unwrap());
         let options = read(&["pki", "issue", "--days", "7", "node", "n1", "--dir", "/x"]).unwrap();
         assert_eq!((options.days, options.dir), (Some(7), Some("/x".into())));
-        for bad in ["--days=-1", "--days=999999", "--dir="] {
+        for bad in ["--days=-1", "--days=999999"] {
             assert!(read(&["pki", "init", bad]).is_err(), "{bad}");
         }
     }

@@ -41,7 +41,6 @@ impl Rollout {
         };
         let names = match arguments.operands.first().copied() {
             None => Vec::new(),
-            Some("") => return Err("the list of nodes is empty".to_owned()),
             Some(list) => hostlist::parse(list).map_err(|why| format!("{list}: {why}"))?,
         };
         let timeout = Duration::from_secs(number("timeout", 60, RESTART_WAIT_S_MAX)? as u64);

@@ -22,8 +22,7 @@ pub(super) fn create(control: &Control, words: &[String]) -> u8 {
     }
 }
 
-pub(super) fn delete(control: &Control, pairs: &[Pair]) -> u8 {
-    let [pair] = pairs else { return control.fail("too many arguments for delete keyword") };
+pub(super) fn delete(control: &Control, pair: &Pair) -> u8 {
     send(control, &format!("delete_node {}", pair.word), async |reach| delete_all_that_can_go(reach, &pair.value).await)
 }
 

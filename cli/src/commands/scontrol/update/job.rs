@@ -9,17 +9,24 @@ use muster_proto::durable::{JobField, JobTarget, UpdateJob};
 use muster_proto::wire::{ListJobs, request};
 
 use super::super::Control;
-use super::super::jobs::ids_by_name;
+use super::super::jobs::{ids_by_name, job_ids};
 use super::resize::write_scripts;
-use super::{INVALID_LIMIT, Pair, unsupported};
+use super::{INVALID_LIMIT, Pair, check_selector, unsupported};
 use crate::connect::{Reach, block_on, now_ms, user_id, zone};
 
 pub(super) fn run(control: &Control, pairs: &[Pair]) -> u8 {
     let by_id = pairs.iter().any(|pair| matches!(pair.key.as_str(), "jobid" | "job"));
-    let selectors: &[&str] = if by_id { &["jobid", "job"] } else { &["jobname", "name", "userid"] };
+    let conditions: &[&[&str]] = if by_id { &[&["jobid", "job"]] } else { &[&["jobname", "name"], &["userid"]] };
+    if let Err(code) = conditions.iter().try_for_each(|keys| check_selector(control, pairs, keys)) {
+        return code;
+    }
+    let selectors = conditions.concat();
     let (selection, changes): (Vec<_>, Vec<_>) = pairs.iter().partition(|pair| selectors.contains(&pair.key.as_str()));
     let (mut update, mut end_ms) = (UpdateJob::default(), None);
     for pair in changes {
+        if pair.sign().is_some() && !is_time_limit(pair) {
+            return control.fail(&format!("scontrol: error: Option {} does not accept [+|-]= syntax", pair.word));
+        }
         match set(&mut update, pair) {
             Set::Done => {}
             Set::EndTime(ms) => end_ms = Some(ms),
@@ -50,7 +57,7 @@ pub(super) fn run(control: &Control, pairs: &[Pair]) -> u8 {
 fn selected(reach: &Reach, selection: &[&Pair]) -> Result<Vec<jobid::JobSpec>, String> {
     let value = |keys: &[&str]| selection.iter().find(|pair| keys.contains(&pair.key.as_str())).map(|pair| &pair.value);
     if let Some(ids) = value(&["jobid", "job"]) {
-        return jobid::JobSpec::parse_list(ids).map_err(|_| format!("Invalid job id specified for job {ids}"));
+        return job_ids(ids).ok_or_else(|| format!("Invalid job id specified for job {ids}"));
     }
     let user =
         value(&["userid"]).map(|user| user_id(user).map_err(|_| format!("Invalid UserID: {user}"))).transpose()?;

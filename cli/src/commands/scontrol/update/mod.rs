@@ -9,6 +9,8 @@ mod reservation;
 mod resize;
 mod step;
 
+use muster_dialect::job_conditions::is_blank;
+
 use super::Control;
 
 const INVALID_LIMIT: &str = "scontrol: error: Invalid TimeLimit value";
@@ -101,10 +103,12 @@ pub(super) fn delete(control: &Control, words: &[String]) -> u8 {
         return control.fail("too few arguments for delete keyword");
     }
     match pairs(words) {
+        Ok(pairs) if pairs.len() > 1 => control.fail("too many arguments for delete keyword"),
         Ok(pairs) => match pairs.first() {
+            Some(pair) if pair.sign().is_some() => unsupported(control, pair),
             Some(pair) if pair.key.starts_with("partition") => partition::delete(control, pair),
             Some(pair) if is_reservation(&pair.key) => reservation::delete(control, &pair.word, &pair.value),
-            Some(pair) if matches!(pair.key.as_str(), "node" | "nodename") => dynamic_nodes::delete(control, &pairs),
+            Some(pair) if matches!(pair.key.as_str(), "node" | "nodename") => dynamic_nodes::delete(control, pair),
             _ => control.fail("delete: only nodes, partitions and reservations are supported by this version"),
         },
         Err(word) => control.fail(&format!("Invalid input: {word}\nRequest aborted")),
@@ -125,9 +129,29 @@ fn pairs(words: &[String]) -> Result<Vec<Pair>, String> {
             },
         };
         let key = key.trim_end_matches(['+', '-']).to_ascii_lowercase();
-        pairs.push(Pair { key, value, word: word.clone() });
+        let pair = Pair { key, value, word: word.clone() };
+        if pair.sign().is_some() && is_blank(&pair.value) {
+            return Err(pair.word);
+        }
+        pairs.push(pair);
     }
     Ok(pairs)
+}
+
+/// Checks the words that select the records. `keys` are the spellings of one condition. The error is the exit code.
+fn check_selector(control: &Control, pairs: &[Pair], keys: &[&str]) -> Result<(), u8> {
+    let mut first = None;
+    for pair in pairs.iter().filter(|pair| keys.contains(&pair.key.as_str())) {
+        if pair.sign().is_some() {
+            return Err(unsupported(control, pair));
+        }
+        let first = first.get_or_insert(pair);
+        if first.value != pair.value {
+            return Err(control
+                .fail(&format!("{} contradicts {}. Give only one of them\nRequest aborted", pair.word, first.word)));
+        }
+    }
+    Ok(())
 }
 
 /// Prints an error for a key that cannot be updated.

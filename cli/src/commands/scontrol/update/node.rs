@@ -1,14 +1,16 @@
 //! `scontrol update NodeName=LIST State=… Reason=…`.
 
-use muster_dialect::abbreviation;
+use muster_dialect::job_conditions::is_blank;
 use muster_dialect::state::NodeUpdate;
+use muster_dialect::{abbreviation, errno};
 use muster_proto::durable::UpdateNode;
 use muster_proto::wire::request;
 
 use super::super::{Control, change};
-use super::{Pair, unsupported};
+use super::{Pair, check_selector, unsupported};
 use crate::connect::block_on;
 
+const NAME_KEYS: [&str; 4] = ["nodename", "node", "nodes", "nodelist"];
 /// The keys and states that may be shortened.
 const KEYS: [&str; 13] = [
     "r[eason]",
@@ -29,12 +31,16 @@ const STATES: [&str; 9] =
     ["RES[UME]", "DRA[IN]", "DOW[N]", "IDL[E]", "UND[RAIN]", "FAI[L]", "CAN[CEL_REBOOT]", "POWER_D[OWN]", "POWER_U[P]"];
 
 pub(super) fn run(control: &Control, pairs: &[Pair]) -> u8 {
+    if let Err(code) = check_selector(control, pairs, &NAME_KEYS) {
+        return code;
+    }
     let mut update = UpdateNode::default();
     let mut state_word = "";
     for pair in pairs {
         let value = || Some(pair.value.clone());
         match abbreviation::complete(KEYS, &pair.key).as_deref().unwrap_or(&pair.key) {
-            "nodename" | "node" | "nodes" | "nodelist" => update.names.clone_from(&pair.value),
+            _ if pair.sign().is_some() => return unsupported(control, pair),
+            key if NAME_KEYS.contains(&key) => update.names.clone_from(&pair.value),
             "state" => {
                 update.state = abbreviation::complete(STATES, &pair.value).unwrap_or_else(|| pair.value.clone());
                 state_word = &pair.word;
@@ -61,7 +67,13 @@ pub(super) fn run(control: &Control, pairs: &[Pair]) -> u8 {
             _ => return unsupported(control, pair),
         }
     }
-    if !update.state.is_empty() {
+    if is_blank(&update.names) {
+        return control.fail(&format!("slurm_update error: {}", errno::ESLURM_INVALID_NODE_NAME));
+    }
+    if pairs.iter().all(|pair| NAME_KEYS.contains(&pair.key.as_str())) {
+        return control.fail("No changes specified");
+    }
+    if !state_word.is_empty() {
         match NodeUpdate::parse(&update.state) {
             None => {
                 let valid = format!(

@@ -7,9 +7,10 @@ use muster_proto::durable::UpdatePartition;
 use muster_proto::wire::request;
 
 use super::super::{Control, change};
-use super::{Pair, unsupported};
+use super::{Pair, check_selector, unsupported};
 use crate::connect::{Refusal, block_on};
 
+const NAME_KEYS: [&str; 3] = ["partitionname", "partition", "part"];
 /// Keys of partition lines that can be changed, as slurm.conf spells them.
 const KEYS: [&str; 37] = [
     "AllocN[odes]",
@@ -67,10 +68,13 @@ pub(super) fn delete(control: &Control, pair: &Pair) -> u8 {
 }
 
 fn send(control: &Control, pairs: &[Pair], create: bool) -> u8 {
+    if let Err(code) = check_selector(control, pairs, &NAME_KEYS) {
+        return code;
+    }
     let mut update = UpdatePartition { create, ..UpdatePartition::default() };
     let mut exclusive = None;
     for pair in pairs {
-        if matches!(pair.key.as_str(), "partitionname" | "partition" | "part") {
+        if NAME_KEYS.contains(&pair.key.as_str()) {
             update.name.clone_from(&pair.value);
             continue;
         }
@@ -104,6 +108,9 @@ fn send(control: &Control, pairs: &[Pair], create: bool) -> u8 {
     }
     if let Some(code) = exclusive.and_then(|pair| set_exclusive(control, &mut update, pair).err()) {
         return code;
+    }
+    if update.keys.is_empty() && !create {
+        return control.fail("scontrol: error: No changes specified");
     }
     let what = if create { "Error creating the partition" } else { "slurm_update error" };
     let failed = |refusal: Refusal| control.fail(&format!("{what}: {}", refusal.text));

@@ -9,10 +9,13 @@ use muster_proto::durable::UpdateStep;
 use muster_proto::wire::{ListSteps, request};
 
 use super::super::{Control, change};
-use super::{INVALID_LIMIT, Pair, unsupported};
+use super::{INVALID_LIMIT, Pair, check_selector, unsupported};
 use crate::connect::{Reach, Refusal, block_on};
 
 pub(super) fn run(control: &Control, pairs: &[Pair]) -> u8 {
+    if let Err(code) = check_selector(control, pairs, &["stepid", "step"]) {
+        return code;
+    }
     let (mut id, mut limit) = (None, None);
     for pair in pairs {
         match pair.key.as_str() {
@@ -33,15 +36,15 @@ pub(super) fn run(control: &Control, pairs: &[Pair]) -> u8 {
 
 async fn update(reach: &Reach, id: &JobSpec, limit: LimitChange) -> Result<(), Refusal> {
     let question = ListSteps { targets: vec![target(id)], step_id: id.step.map(|step| step.0), ..ListSteps::default() };
-    let steps = reach.client.steps(question).await?.steps;
+    let listed = reach.client.steps(question).await?.steps;
+    let mut steps: Vec<_> = listed.into_iter().filter_map(|info| Some((info.sluid, info.step?.spec?))).collect();
+    steps.retain(|(_, spec)| id.step.is_some() || StepId(spec.step_id).is_normal());
     if steps.is_empty() {
         return Err(Refusal::of_failure(errno::ESLURM_INVALID_JOB_ID.code, ""));
     }
-    for (sluid, spec) in steps.into_iter().filter_map(|info| Some((info.sluid, info.step?.spec?))) {
-        if id.step.is_some() || StepId(spec.step_id).is_normal() {
-            let time_limit_s = limit.applied_to(spec.time_limit_s.unwrap_or(UNLIMITED_S));
-            change(reach, request::Body::UpdateStep(UpdateStep { sluid, step_id: spec.step_id, time_limit_s })).await?;
-        }
+    for (sluid, spec) in steps {
+        let time_limit_s = limit.applied_to(spec.time_limit_s.unwrap_or(UNLIMITED_S));
+        change(reach, request::Body::UpdateStep(UpdateStep { sluid, step_id: spec.step_id, time_limit_s })).await?;
     }
     Ok(())
 }
