@@ -91,6 +91,16 @@ impl Operation {
         self.method != "GET" || self.path.ends_with("/requeue") || self.path.ends_with("/reconfigure/")
     }
 
+    /// Whether it may change records that exist, so that a parameter without an effect could be meant to spare some.
+    pub(super) fn selects_records(&self) -> bool {
+        let others = ["slurm/job/submit", "slurm/job/allocate", "muster/config/check", "muster/session"];
+        self.changes() && self.family() != "util" && !others.contains(&self.path)
+    }
+
+    pub(super) fn has_parameter(&self, name: &str) -> bool {
+        self.query.iter().any(|(known, _)| known.eq_ignore_ascii_case(name))
+    }
+
     /// The first word of its path.
     pub(super) fn family(&self) -> &'static str {
         self.path.split('/').next().unwrap_or_default()

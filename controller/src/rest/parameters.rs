@@ -16,6 +16,12 @@ pub(super) fn read(
     warnings: &mut Warnings,
 ) -> Result<Vec<(String, String)>, String> {
     let in_query: Vec<_> = form_urlencoded::parse(query.as_bytes()).into_owned().collect();
+    // The operations of accounting check their queries by themselves.
+    if operation.changes() && operation.family() != "slurmdb" {
+        for (name, _) in in_query.iter().filter(|(name, _)| !operation.has_parameter(name)) {
+            pass_over(operation, &format!("the parameter \"{name:.80}\" in its query"), warnings)?;
+        }
+    }
     // A deletion of accounting refuses any body by itself.
     let reads_body = operation.body.is_some() || (operation.method == "DELETE" && operation.family() == "slurmdb");
     if reads_body || body.is_null() {
@@ -39,8 +45,17 @@ fn of_body(operation: &Operation, body: &Json, warnings: &mut Warnings) -> Resul
         pass_over(operation, "a body that is no object", warnings)?;
         return Ok(parameters);
     };
-    for (name, value) in members.iter().filter(|(_, value)| !value.is_null()) {
-        if !operation.query.iter().any(|(known, _)| known.eq_ignore_ascii_case(name)) {
+    for (name, value) in members {
+        if operation.selects_records()
+            && name != "flags"
+            && (value.is_null() || value.as_array().is_some_and(Vec::is_empty))
+        {
+            return Err(format!("\"{name:.80}\" in the body is empty. Give it a value, or leave it out."));
+        }
+        if value.is_null() {
+            continue;
+        }
+        if !operation.has_parameter(name) {
             pass_over(operation, &format!("the member \"{name:.80}\" of the body"), warnings)?;
             continue;
         }
@@ -63,9 +78,9 @@ fn of_body(operation: &Operation, body: &Json, warnings: &mut Warnings) -> Resul
     Ok(parameters)
 }
 
-/// A misspelt parameter of a change is an error: without its signal, a job would be cancelled.
+/// An unused parameter of a change is an error: without its signal or its condition, a job would be cancelled.
 fn pass_over(operation: &Operation, what: &str, warnings: &mut Warnings) -> Result<(), String> {
-    if operation.changes() && !operation.query.is_empty() {
+    if operation.selects_records() {
         return Err(format!("This operation does not take {what}. /openapi lists its parameters."));
     }
     warnings.add(format!("This operation ignores {what}"), "#/");

@@ -101,7 +101,7 @@ pub(super) async fn requeue_listed(call: &mut RestCall) -> Result<Answer, Proble
         match member.key {
             "jobs" => ids = member.texts(&mut call.warnings)?,
             "flags" => flags = member.texts(&mut call.warnings)?,
-            _ => member.ignore(&mut call.warnings),
+            _ => return Err(invalid_query("Unknown field. Only \"jobs\" selects the jobs", &member.path)),
         }
     }
     if !(1..=IDS_MAX).contains(&ids.len()) {

@@ -12,6 +12,25 @@ use muster_proto::wire::{ListNodes, reply, request};
 use crate::rest::answer::Answer;
 use crate::rest::call::{RestCall, invalid_query, unexpected};
 
+/// The members of slurmrestd's `update_node_msg`.
+const NODE_MEMBERS: [&str; 15] = [
+    "address",
+    "comment",
+    "cpu_bind",
+    "extra",
+    "features",
+    "features_act",
+    "gres",
+    "hostname",
+    "name",
+    "reason",
+    "reason_uid",
+    "resume_after",
+    "state",
+    "topology_str",
+    "weight",
+];
+
 /// All, or the one in the path.
 pub(super) async fn list(call: &mut RestCall) -> Result<Answer, Problem> {
     if call.is_unchanged()? {
@@ -29,8 +48,16 @@ pub(super) async fn update(call: &mut RestCall) -> Result<Answer, Problem> {
         match member.key {
             "comment" => update.comment = Some(text()?),
             "extra" => update.extra = Some(text()?),
+            _ if call.name.is_empty() && !NODE_MEMBERS.contains(&member.key) => {
+                return Err(invalid_query("Unknown field. Only \"name\" selects the nodes", &member.path));
+            }
             _ if member.is_empty() => {}
             "name" if call.name.is_empty() => update.names = text()?,
+            "name" => {
+                if text()? != call.name {
+                    return Err(invalid_query("The path and the body name different nodes", &member.path));
+                }
+            }
             "state" => update.state = text()?.to_ascii_uppercase(),
             "reason" => update.reason = Some(text()?),
             "features" => update.features = Some(text()?),

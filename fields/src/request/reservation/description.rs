@@ -38,12 +38,28 @@ pub fn described(
     match known.iter().find(|row| row.name == it.put.name) {
         // Clients send the whole description again, also after the start.
         Some(row) => it.put.start_ms = it.put.start_ms.filter(|ms| ms / 1_000 != row.start_ms / 1_000),
+        None if is_widened(&it.put, &members) => {
+            let why = "An empty node_list, partition or features would reserve all nodes. Leave it out.";
+            return Err(problem(description, Wrong::Text(why.to_owned())));
+        }
         None => {
             it.put = check_complete(PutReservation { create: true, ..it.put })
                 .map_err(|wrong| problem(description, wrong))?
         }
     }
     Ok(it)
+}
+
+/// Whether a new reservation takes all nodes of a partition or of the cluster, and a member that would limit them is
+/// empty. Elsewhere such a member is harmless, and generated clients send it.
+fn is_widened(put: &PutReservation, members: &[Member<'_>]) -> bool {
+    let is_empty = |key: &str| members.iter().any(|member| member.key == key && member.is_empty());
+    let has_counts = !put.node_counts.is_empty() || !put.core_counts.is_empty() || put.devices.is_some();
+    let takes_all = match &put.nodes {
+        Some(nodes) => nodes.eq_ignore_ascii_case("ALL"),
+        None => put.partition.is_some(),
+    };
+    takes_all && !has_counts && ["node_list", "partition", "features"].into_iter().any(is_empty)
 }
 
 impl DescribedReservation {
