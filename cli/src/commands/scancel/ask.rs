@@ -111,7 +111,7 @@ fn own_id(job: &Job, query: &CancelQuery) -> JobSpec {
         (array, Some(task)) if array > 0 => JobSpec { array: Some(ArraySel::Task(task)), ..JobSpec::job(array) },
         // The id of the array would also mean its running tasks, for which the user is asked separately.
         (array, None) if array > 0 && query.interactive => {
-            let waiting = JobSpec::parse(&format!("{array}_[{}]", job.info.array_pending));
+            let waiting = JobSpec::parse(&job.id());
             waiting.unwrap_or(JobSpec { sluid: job.row.sluid, ..JobSpec::job(array) })
         }
         _ => JobSpec::job(job.row.job_id),
