@@ -10,6 +10,7 @@ from pathlib import Path
 
 import accounts
 import changes
+import conditions
 import files
 import limits
 import pages
@@ -22,6 +23,7 @@ HERE = Path(__file__).parent
 MANUAL = HERE / "../../docs/reference/compatibility.md"
 # The sample has one case in so many.
 SAMPLE_STRIDE = {"pages": 24, "steps": 16, "accounts": 8, "limits": 16, "files": 16, "changes": 32, "sequences": 20}
+SUBJECTS["conditions"], SAMPLE_STRIDE["conditions"] = conditions, 64
 
 # The lines of each answer, by subject and name of the case.
 Sheet = dict[tuple[str, str], list[str]]
