@@ -18,6 +18,8 @@ pub trait ConfigFollower: Send + Sync {
     ///
     /// Blocks: it reads the host's own files.
     fn apply(&self, version: u64, files: &ConfigFiles) -> Option<AgentOptions>;
+    /// `host:port` of every controller of the version that this node uses.
+    fn controllers(&self) -> Vec<String>;
     /// The path of this host's own slurm.conf.
     fn source(&self) -> String;
     /// The fingerprint of this host's own slurm.conf, as it was read last; 0: it has none.
@@ -72,7 +74,7 @@ pub struct Settings {
     pub dynamic_keys: NodeKeys,
     /// They are set when the daemon starts.
     pub labels: NodeLabels,
-    /// `host:port` of every controller.
+    /// `host:port` of every controller, when the daemon starts. See [`Settings::controllers_in_force`].
     pub controllers: Vec<String>,
     /// Names of the controllers, as far as they are known.
     pub names: Names,
@@ -108,4 +110,14 @@ pub struct Settings {
     pub boot_clock_ms: WallClock,
     /// Whether it checks munged and its own health. Nodes of a benchmark share one munged, and do not.
     pub checks_health: bool,
+}
+
+impl Settings {
+    /// `host:port` of every controller of the configuration in force.
+    pub fn controllers_in_force(&self) -> Vec<String> {
+        match &self.config_follower {
+            Some(follower) => follower.controllers(),
+            None => self.controllers.clone(),
+        }
+    }
 }

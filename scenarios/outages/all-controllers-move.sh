@@ -1,15 +1,31 @@
 #!/bin/bash
-# All controllers get other addresses and ports at once. They elect a leader.
+# All controllers get other addresses and ports at once. They elect a leader, and the nodes find it without its call.
 # docs/operating/controllers.md: Change an address
 # shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$SCENARIOS/lib/outages.sh"
+need nft
 start_site plain
+kill_daemons n2
 
 sed -E 's/\(127\.0\.0\.([1-3])\)/(127.0.1.1\1)/; $a SlurmctldPort=7817' "$SLURM_CONF" >"$DIR/etc/moved.conf"
 must muster config apply --force "$DIR/etc/moved.conf"
+await 20 '*reconfigured; version 2*' cat "$DIR/log/n1.out"
+nft -f - <<RULES
+table ip calls {
+  chain input {
+    type filter hook input priority 0
+    tcp dport $(shown node n1 Port) reject with tcp reset
+  }
+}
+RULES
+expect 0 $? "the rule that keeps the leader from calling n1"
 kill_daemons "${CONTROLLERS[@]}"
 mv "$DIR/etc/moved.conf" "$SLURM_CONF"
 start_again "${CONTROLLERS[@]}"
 expect_accepted "at the new addresses"
 until_true 60 "the controllers" do_all_vote || exit 1
+# This node was off, and has the old addresses in its spool.
+start_node n2
+submit alice -N2 -w n1,n2 --wrap true
+await_state "$JOB" COMPLETED 30

@@ -47,6 +47,9 @@ pub(super) struct Configuration {
     pub(super) protection: Protection,
     /// By this host's own files, if the daemon starts with a stored version. `None` also if they are a copy of one.
     pub(super) own_protection: Option<Protection>,
+    /// Further addresses of the controllers. After a move, either the version or the host's own files may be out of date, and
+    /// `config` has only one address for each controller.
+    other_addresses: Vec<String>,
     pub(super) warnings: Vec<String>,
     /// The version of the cluster's configuration that these settings are from; 0: from this host's own files.
     pub(super) version: u64,
@@ -88,8 +91,11 @@ impl Configuration {
             .ok_or_else(|| anyhow!("it has no NodeName={}", self.node.name))?
             .clone();
         let newer = Self::of(config, node, warnings, &self.path, flags, self.program.clone());
+        let of_version = conf::parse_globals(&conf::Stored(&files.texts()), files.root());
+        let named = of_version.readable().into_iter().flat_map(Self::named_controllers);
+        let other_addresses = named.map(|(_, address)| address).collect();
         // The copy of the version is in the spool, so no version can move the spool.
-        Ok(Self { version, spool: self.spool.clone(), devices: self.devices.clone(), ..newer })
+        Ok(Self { version, other_addresses, spool: self.spool.clone(), devices: self.devices.clone(), ..newer })
     }
 
     /// The settings for the start, under the stored version. That version must not keep the daemon from listening: only a
@@ -97,6 +103,7 @@ impl Configuration {
     pub(super) fn at_start(&self, version: u64, files: &ConfigFiles, own: &Parsed, flags: &Flags) -> Result<Self> {
         let mut stored = self.under(version, files, own, flags)?;
         stored.own_protection = own.readable().map(protection_of);
+        stored.other_addresses.extend(self.controllers(flags));
         let mut fallback = stored.clone();
         let mut source = "This host's own files say";
         fallback.node.addr.clone_from(&self.node.addr);
@@ -133,6 +140,7 @@ impl Configuration {
         Self {
             protection: protection_of(&config),
             own_protection: None,
+            other_addresses: Vec::new(),
             config,
             path: path.to_owned(),
             node,
@@ -157,7 +165,6 @@ impl Configuration {
         let (used, wanted) = (&self.protection, &newer.protection);
         let changed = [
             ("NodeAddr or Port", self.listen(flags) != newer.listen(flags)),
-            ("SlurmctldHost or SlurmctldPort", self.controllers(flags) != newer.controllers(flags)),
             ("SlurmdPidFile", self.pid_file != newer.pid_file),
             ("SlurmdLogFile", self.log != newer.log),
             ("SlurmUser", old.slurm_user != new.slurm_user),
@@ -213,22 +220,28 @@ impl Configuration {
         everywhere.then(|| address::join(&self.node.addr, port))
     }
 
-    fn controllers(&self, flags: &Flags) -> Vec<String> {
-        match flags.controllers.is_empty() {
-            true => self.named_controllers().map(|(_, address)| address).collect(),
-            false => flags.controllers.clone(),
+    pub(super) fn controllers(&self, flags: &Flags) -> Vec<String> {
+        if !flags.controllers.is_empty() {
+            return flags.controllers.clone();
         }
+        let mut all: Vec<String> = Self::named_controllers(&self.config).map(|(_, address)| address).collect();
+        for address in &self.other_addresses {
+            if !all.contains(address) {
+                all.push(address.clone());
+            }
+        }
+        all
     }
 
     /// Name and address of each controller.
-    fn named_controllers(&self) -> impl Iterator<Item = (String, String)> {
-        let port = self.config.slurmctld_ports.0;
+    fn named_controllers(config: &Config) -> impl Iterator<Item = (String, String)> {
+        let port = config.slurmctld_ports.0;
         let with_port = move |addr: &str| {
             // An IPv6 address has at least two colons.
             let has_port = addr.split_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());
             if has_port { addr.to_owned() } else { address::join(addr, port) }
         };
-        self.config.slurmctld_hosts.iter().map(move |host| (host.name.clone(), with_port(&host.addr)))
+        config.slurmctld_hosts.iter().map(move |host| (host.name.clone(), with_port(&host.addr)))
     }
 
     pub(super) fn settings(&self, flags: &Flags, spool: &Spool) -> Result<Settings> {
@@ -243,7 +256,7 @@ impl Configuration {
             dynamic_keys: dynamic::line(flags),
             labels: flags.labels.clone(),
             controllers: self.controllers(flags),
-            names: Names::of(self.named_controllers()),
+            names: Names::of(Self::named_controllers(config)),
             listen: self.listen(flags),
             advertise: self.advertise(&self.listen(flags)),
             machine: host::machine_hash(&spool.key, &self.node.name),

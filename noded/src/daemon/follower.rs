@@ -96,13 +96,16 @@ pub(super) struct Follower {
     /// For [`NodePlugins::daemon_loop`].
     pub(super) plugins: watch::Sender<Option<NodePlugins>>,
     pub(super) meters: watch::Sender<MeterSettings>,
+    /// `host:port` of every controller.
+    pub(super) controllers: watch::Sender<Vec<String>>,
 }
 
 impl Follower {
     pub(super) fn new(started: Configuration, progress: Progress, flags: Flags, supervisors: Supervisors) -> Self {
         let plugins = watch::Sender::new(Some(started.plugins()));
         let meters = watch::Sender::new(started.meters());
-        Self { started, flags, supervisors, plugins, meters, progress: Mutex::new(progress) }
+        let controllers = watch::Sender::new(started.controllers(&flags));
+        Self { started, flags, supervisors, plugins, meters, controllers, progress: Mutex::new(progress) }
     }
 
     /// SIGHUP: takes the local parts of the host's own files again. The version stays.
@@ -149,6 +152,7 @@ impl ConfigFollower for Follower {
             .ok()?;
         newer.warnings.iter().chain(&errors(&own, &newer)).for_each(|line| warn!("{line}"));
         log::reconfigure(&newer.config);
+        self.controllers.send_replace(newer.controllers(&self.flags));
         self.supervisors.reconfigure(newer.step_settings());
         self.plugins.send_replace(Some(newer.plugins()));
         let meters = newer.meters();
@@ -164,6 +168,10 @@ impl ConfigFollower for Follower {
             warn!("these changes need a restart of this daemon, during which steps continue: {keys}");
         }
         Some(newer.agent_options())
+    }
+
+    fn controllers(&self) -> Vec<String> {
+        self.controllers.borrow().clone()
     }
 
     fn source(&self) -> String {

@@ -9,6 +9,7 @@ use muster_channel::tls::Role;
 use muster_channel::{Home, KeyFiles, Platform};
 use muster_dialect::conf::relocate;
 use muster_proto::durable::ConfigFiles;
+use tokio::sync::watch;
 use tracing::{info, warn};
 
 use super::flags::Flags;
@@ -63,10 +64,10 @@ pub(super) fn update_copy(cluster: &str, version: &ConfigFiles) {
 }
 
 /// Renews the node's certificate when it is due, as long as the daemon runs.
-pub(super) async fn renew_loop(controllers: Vec<String>) {
+pub(super) async fn renew_loop(controllers: watch::Receiver<Vec<String>>) {
     let applicant = applicant(String::new());
     loop {
-        let (copy, controllers) = (applicant.clone(), controllers.clone());
+        let (copy, controllers) = (applicant.clone(), controllers.borrow().clone());
         let renewed = CERTIFICATE
             .call("its file or a controller", Duration::MAX, move || renew_if_due(&copy, &controllers))
             .await;

@@ -159,7 +159,7 @@ async fn serve(
     // May wait: there is no session yet.
     trials::start(configuration, &follower.meters.borrow(), tls.as_ref());
     if tls.as_ref().is_some_and(|tls| tls.home().is_some()) {
-        tokio::spawn(joined::renew_loop(settings.controllers.clone()));
+        tokio::spawn(joined::renew_loop(follower.controllers.subscribe()));
     }
     let noded = Noded::start(settings, platform.with_tls(tls.as_ref()), credentials, steps, journal).await?;
     configuration.protection.record_start(&protection::record(configuration));

@@ -11,6 +11,7 @@ use tokio::time::{Instant, timeout_at};
 use tonic::Streaming;
 use tracing::{debug, info, warn};
 
+use super::controller_list::ControllerList;
 use super::hello::Introduction;
 use super::opening::{HELLO_MAX, NextSession, SessionEnd, UP_WAITING_MAX};
 
@@ -70,8 +71,10 @@ impl LeaderSession {
         let mut hello_max = HELLO;
         let mut summons = self.summons.clone();
         let mut next_session = NextSession::default();
+        let mut list = ControllerList::new(self.introduction.settings.controllers.clone());
         loop {
-            let address = next.take().unwrap_or_else(|| self.nth(turn));
+            let in_force = self.introduction.settings.controllers_in_force();
+            let address = next.take().unwrap_or_else(|| list.nth(&in_force, turn));
             let end = self.run(&address, hello_max, &mut summons, &mut next_session).await;
             let mut spread_ms = 0;
             hello_max = match end {
@@ -83,6 +86,7 @@ impl LeaderSession {
                 SessionEnd::Closed => {
                     (redirects, turn) = (0, random.next_u64() as usize);
                     info!("session with {address} ended");
+                    list.note_session(in_force, &address);
                     (pause, last_error) = (PAUSE_FIRST_MS, String::new());
                     spread_ms = if self.introduction.has_news() { 0 } else { next_session.spread_ms.into() };
                 }
@@ -126,11 +130,6 @@ impl LeaderSession {
             }
             pause = (pause * 2).clamp(PAUSE_FIRST_MS, PAUSE_MAX_MS);
         }
-    }
-
-    fn nth(&self, turn: usize) -> String {
-        let controllers = &self.introduction.settings.controllers;
-        controllers.get(turn % controllers.len().max(1)).cloned().unwrap_or_default()
     }
 
     /// Waits for a call that `is_news`, and returns the leader's address.

@@ -6,6 +6,7 @@
 
 mod config_changes;
 mod config_copy;
+mod controller_list;
 mod hello;
 mod leader_session;
 mod opening;

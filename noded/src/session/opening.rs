@@ -89,7 +89,7 @@ impl Introduction {
                 (Some(to_node::Body::Registered(registered)), _) => {
                     *next = NextSession { may_resume: registered.may_resume, spread_ms: registered.spread_ms };
                     // The name service may fail together with this leader.
-                    for controller in self.settings.controllers.iter() {
+                    for controller in &self.settings.controllers_in_force() {
                         self.platform.net.look_up_ahead(controller);
                     }
                     return Ok(OpenSession { registered: Box::new(registered), up, down });
