@@ -66,7 +66,7 @@ struct World {
 }
 
 fn fencing_token() -> Option<FencingToken> {
-    Some(FencingToken { cluster_id: vec![1; 16].into(), generation: 1, term: 1 })
+    Some(FencingToken { cluster_id: vec![1; 16].into(), generation: 1, term: 1, log_index: 0 })
 }
 
 fn registered(node: usize) -> Agent {

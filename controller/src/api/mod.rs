@@ -42,6 +42,7 @@ mod server;
 mod shutdown;
 mod snapshot;
 mod start_trial;
+mod state_check;
 mod step;
 mod submit;
 mod transfer;

@@ -9,8 +9,10 @@ use tokio::time::Instant;
 use super::audit::Checked;
 use super::call::{ApiReply, ApiResult, Call};
 use super::init;
+use super::state_check::require_current_state;
 use crate::context::ControllerContext;
 use crate::request::{Caller, Refusal};
+use crate::services::health::StateStatus;
 use crate::settings::VERSION;
 
 /// A controller that is not a member of a cluster yet answers only the first of these.
@@ -27,6 +29,11 @@ pub(super) async fn route(
         body => {
             let member = controller.member().ok_or_else(|| not_a_member(controller))?;
             let call = Call { controller, member: &member, caller, proposed: false.into() };
+            // The answer to a stale read says that it may be old.
+            if caller.stale && controller.health.state_check.status() != StateStatus::Current {
+                return Box::pin(call.read(body)).await;
+            }
+            require_current_state(controller, &body).await?;
             let (checked, result) = (Checked::of(&body), call.route(body).await);
             return if let Some(checked) = checked { call.audit(checked, result).await } else { result };
         }

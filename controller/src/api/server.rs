@@ -10,6 +10,7 @@ use tonic::{Response, Status};
 
 use super::call::{ApiReply, too_many_unread};
 use super::serve::ApiRequest;
+use super::state_check::require_current_state;
 use crate::context::ControllerContext;
 use crate::request::{Caller, Refusal, only_reads};
 use crate::services::add_one;
@@ -63,7 +64,8 @@ impl ApiServer {
     /// For streams. They are admitted like any request, and then have limits of their own.
     pub(super) async fn authenticate(&self, signed: &Signed, peer: &Peer) -> Result<(Caller, request::Body), Refusal> {
         let (mut caller, request) = self.identify(signed, peer).await?;
-        drop(self.enter(&mut caller, &request).await?);
+        let _place = self.enter(&mut caller, &request).await?;
+        require_current_state(&self.controller, &request.body).await?;
         Ok((caller, request.body))
     }
 

@@ -7,6 +7,7 @@
 mod admin_hosts;
 mod controller;
 mod fallback;
+mod lost_entries;
 mod peers;
 mod replica;
 mod web_addresses;

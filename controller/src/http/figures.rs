@@ -180,6 +180,7 @@ fn problems(controller: &ControllerContext) -> Vec<(&'static str, u64)> {
         ("clock", is_lacking(Need::Clock)),
         ("site_programs", is_lacking(Need::SitePrograms)),
         ("workers", is_lacking(Need::Workers)),
+        ("current_state", is_lacking(Need::CurrentState)),
     ]
 }
 

@@ -6,7 +6,7 @@ use muster_dialect::conf::extensions::JOB_SUBMIT;
 use muster_proto::wire::Need;
 
 use crate::context::ControllerContext;
-use crate::services::health::{describe, worst};
+use crate::services::health::{StateStatus, describe, worst};
 use crate::services::program::ProgramKind;
 
 /// If the quorum does not answer within this time, the controller is not ready.
@@ -37,6 +37,9 @@ pub(super) async fn serves(controller: &ControllerContext) -> Result<String, Str
     let member = controller.member().ok_or("not a member of the cluster yet")?;
     match tokio::time::timeout(READY_WITHIN, member.local.replica.read_index()).await {
         Ok(Ok(index)) => {
+            if controller.health.state_check.result().await != StateStatus::Current {
+                return Err("the nodes have not confirmed the state".to_owned());
+            }
             let role = if member.leads() { "leader" } else { "follower" };
             Ok(format!("ok: {role}, applied {index}"))
         }

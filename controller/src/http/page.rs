@@ -57,8 +57,7 @@ impl Figures {
         page.gauge("muster_failed", "1: it cannot go on, and is ending.", f64::from(u8::from(self.failed)))?;
         let problems: Vec<_> =
             self.problems.iter().map(|(need, lacking)| ("need", (*need).to_owned(), *lacking as f64)).collect();
-        let help =
-            "1: it lacks authentication, certificates, name_service, disk, memory, clock, site_programs or workers.";
+        let help = "1: it lacks authentication, certificates, name_service, disk, memory, clock, site_programs, workers or current_state.";
         page.labelled("muster_health_problem", help, MetricType::Gauge, &problems)?;
         let troubles: Vec<_> =
             self.troubles.iter().map(|(subject, seconds)| ("subject", subject.clone(), *seconds as f64)).collect();

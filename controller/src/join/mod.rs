@@ -10,6 +10,7 @@ mod admission;
 mod removal;
 mod request;
 mod start_replica;
+mod state_check;
 mod superseded;
 mod watchdog;
 

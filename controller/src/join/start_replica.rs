@@ -11,6 +11,7 @@ use tokio::runtime::Handle;
 use tokio::time::sleep;
 
 use super::removal::end_when_removed;
+use super::state_check::follow_state_check;
 use super::superseded::end_when_superseded;
 use super::watchdog::watch_workers;
 use crate::config;
@@ -66,6 +67,7 @@ fn start_tasks(controller: &Arc<ControllerContext>, member: &Arc<ReplicaContext>
     member.spawn(member.journal.clone().keep(member.local.clone(), events));
     member.spawn(member.freshness.clone().keep(member.local.clone()));
     member.spawn(ask_peer_health(controller.clone(), member.clone()));
+    member.spawn(follow_state_check(controller.clone(), member.clone()));
     member.spawn(count_elections(controller.clone(), member.clone()));
     member.spawn(logging::log_audit(member.clone(), controller.boot_ms()));
     member.spawn(logging::follow_verbosity(member.clone()));

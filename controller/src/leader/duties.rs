@@ -13,7 +13,7 @@ use super::hand_over_backoff::HandOverBackoff;
 use super::term::Term;
 use super::{
     buffers, calls, crontabs, dispatch, feed, fence, give_way, hangs, idle_gpus, liveness, membership, old_history,
-    outbox, readings, retention, schedule, silence, standby, summon, time, timers, work,
+    outbox, readings, retention, schedule, silence, standby, state_check, summon, time, timers, work,
 };
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::propose::leader_command;
@@ -55,9 +55,14 @@ pub(crate) async fn run(controller: Arc<ControllerContext>, member: Arc<ReplicaC
 async fn lead(term: &Term, recorded: &mut u64, standing: Standing) {
     let mut changes = term.member.local.leadership_changes();
     let ended = async { while term.is_current() && changes.changed().await.is_ok() {} };
+    let check = &term.controller.health.state_check;
     let duties = async {
         while term.member.local.replica.read_index().await.is_err() {
             tokio::time::sleep(BARRIER_RETRY).await;
+        }
+        state_check::run(term).await;
+        if check.problem().is_some() {
+            return;
         }
         tracing::info!(term = term.number, name = term.controller.name(), "leading");
         let mut duties = start(term, standing);
@@ -70,9 +75,18 @@ async fn lead(term: &Term, recorded: &mut u64, standing: Standing) {
             }
         }
     };
+    // A leader with an outdated state keeps its place, and has no duties.
+    let while_current = async {
+        tokio::select! {
+            biased;
+            () = check.until_outdated() => {}
+            () = duties => {}
+        }
+        std::future::pending::<()>().await;
+    };
     tokio::select! {
         () = ended => {}
-        () = duties => {}
+        () = while_current => {}
     }
 }
 

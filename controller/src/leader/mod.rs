@@ -31,6 +31,7 @@ mod retention;
 mod schedule;
 mod silence;
 mod standby;
+mod state_check;
 mod summon;
 mod term;
 mod time;

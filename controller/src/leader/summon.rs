@@ -7,13 +7,13 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use futures::stream::{FuturesUnordered, StreamExt};
+use futures::stream::{self, StreamExt};
 use muster_channel::tls::ExpectedPeer;
 use muster_channel::{dial, seal};
 use muster_dialect::conf::{HEARTBEAT_MS_MAX, heartbeat_ms};
 use muster_model::cluster::Node;
 use muster_proto::wire::node_client::NodeClient;
-use muster_proto::wire::{Claim, SessionRedirect, Summons};
+use muster_proto::wire::{Claim, SessionRedirect, Summoned, Summons};
 use prost::Message;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -26,8 +26,10 @@ const PAUSE: Duration = Duration::from_millis(150);
 const CALLS_AT_ONCE_MAX: usize = 32;
 /// Longest call of one node.
 const CALL_MAX: Duration = Duration::from_secs(1);
+/// Pause before the next call of nodes that still have a leader of another generation.
+const REPEAT_PAUSE: Duration = Duration::from_secs(2);
 
-/// Ends when each node has come or was called once.
+/// Ends when each node has come, or was called at a time when it had no other leader.
 pub(super) async fn run(term: Term) {
     let began = Instant::now();
     let beat_ms = term.member.config().map_or(HEARTBEAT_MS_MAX, |config| heartbeat_ms(config.conf.slurmd_timeout_s));
@@ -44,23 +46,27 @@ pub(super) async fn run(term: Term) {
         let due: Vec<u32> = term.member.local.read(|cluster| {
             absent.extract_if(.., |node| cluster.nodes.get(*node).is_none_or(|node| is_due(node))).collect()
         });
-        let mut calls = FuturesUnordered::new();
-        for node in due {
-            if calls.len() >= CALLS_AT_ONCE_MAX {
-                calls.next().await;
-            }
-            calls.push(timeout(CALL_MAX, call(&term, node)));
+        let calls = stream::iter(due).map(|node| call_if_absent(&term, node)).buffer_unordered(CALLS_AT_ONCE_MAX);
+        let to_repeat: Vec<u32> = calls.filter_map(std::future::ready).collect().await;
+        if !to_repeat.is_empty() {
+            absent.extend(to_repeat);
+            sleep(REPEAT_PAUSE).await;
         }
-        calls.count().await;
     }
 }
 
-/// Without an answer the node comes later, by itself.
-async fn call(term: &Term, node: u32) -> Option<()> {
-    let (controller, member) = (&term.controller, &term.member);
-    if member.sessions.link(node).is_some() {
+/// Returns the node if it has to be called again. Without an answer it comes later, by itself.
+async fn call_if_absent(term: &Term, node: u32) -> Option<u32> {
+    if term.member.sessions.link(node).is_some() {
         return None;
     }
+    let answer = timeout(CALL_MAX, call(term, node)).await.ok()??;
+    if answer.has_other_leader { Some(node) } else { None }
+}
+
+/// Asks the node to open a session with this leader. The caller limits the time.
+pub(super) async fn call(term: &Term, node: u32) -> Option<Summoned> {
+    let (controller, member) = (&term.controller, &term.member);
     let (name, address) =
         member.local.read(|cluster| cluster.nodes.get(node).map(|it| (it.name().to_owned(), it.address())))?;
     let leader = SessionRedirect {
@@ -82,5 +88,5 @@ async fn call(term: &Term, node: u32) -> Option<()> {
     answer
         .inspect_err(|status| tracing::debug!(node = name, why = status.message(), "a node was not called"))
         .ok()
-        .map(drop)
+        .map(tonic::Response::into_inner)
 }

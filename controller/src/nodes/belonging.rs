@@ -31,6 +31,23 @@ pub(super) fn check_generation(member: &ReplicaContext, hello: &Hello) -> Result
     Ok(())
 }
 
+/// An outdated leader takes no node: it would end the jobs that it does not know. To the nodes it is then as if no controller
+/// ran, so their witnesses keep the leases. A quorum must have confirmed `term` after `hello` arrived.
+pub(super) async fn check_state(
+    controller: &ControllerContext,
+    member: &ReplicaContext,
+    hello: &Hello,
+    term: u64,
+) -> Result<(), NodeMessage> {
+    if let (Some(newest), Some(node)) = (&hello.newest, &hello.registration) {
+        member.compare_with_node(controller, term, &node.name, newest, &node.attempts).await;
+    }
+    match controller.health.state_check.problem() {
+        Some(problem) => Err(refused(&problem.why, true)),
+        None => Ok(()),
+    }
+}
+
 /// Whether a machine that the cluster does not know may be believed. Refuses a certificate whose node has joined again
 /// with another key: that revokes the older one.
 pub(super) fn is_name_proven(

@@ -38,6 +38,9 @@ pub(super) async fn record_gpus(registered_node: &RegisteredNode, health: GpuHea
 
 /// Drains a node that is refused. If its previous machine may still answer, the leader's liveness loop decides that later.
 pub(super) async fn record_refusal(controller: &ControllerContext, name: &str, why: &str) {
+    if controller.health.state_check.problem().is_some() {
+        return;
+    }
     let Some(member) = controller.member().filter(|member| member.leads()) else { return };
     let Some(node) = member.local.read(|cluster| cluster.nodes.by_name(name).cloned()) else { return };
     member.heartbeats.refused(node.index(), why);

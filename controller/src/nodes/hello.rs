@@ -13,7 +13,7 @@ use tokio::time::timeout;
 use tonic::Streaming;
 
 use super::answer::{RegisteredNode, any_controller, redirect, refused, welcome};
-use super::belonging::{check_generation, check_peer, is_name_proven};
+use super::belonging::{check_generation, check_peer, check_state, is_name_proven};
 use super::holder::silent_epoch;
 use super::resume::Resumption;
 use crate::context::{ControllerContext, ReplicaContext};
@@ -71,6 +71,7 @@ pub(super) async fn register(
     if !member.confirm_term(term).await {
         return Err(any_controller());
     }
+    check_state(controller, &member, &hello, term).await?;
     if let Some(registration) = &mut hello.registration {
         registration.name_is_proven = is_name_proven(controller, &member, peer, &registration.name)?;
         let key = peer.certificate().filter(|_| controller.settings.home.is_some()).map(|(_, key)| key.to_vec());

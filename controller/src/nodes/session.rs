@@ -139,6 +139,9 @@ impl Session {
     /// Returns `None` to end the session.
     async fn on_message(&mut self, message: FromNode) -> Option<()> {
         let RegisteredNode { member, node, epoch, .. } = &self.registered_node;
+        if self.controller.health.state_check.problem().is_some() {
+            return None;
+        }
         // The attempts of the node's old epoch were proven dead, or it was deleted. It must register again.
         if member.local.read(|cluster| cluster.nodes.get(*node).is_none_or(|node| node.row.epoch != *epoch)) {
             return None;

@@ -92,10 +92,15 @@ impl PeerTransport {
 
     /// The problems that a peer reports, if it answers, and how far its clock is ahead of this host's, if that is known.
     pub(crate) async fn health(&self, peer: &Peer) -> Option<(Vec<Problem>, Option<i64>)> {
+        let HealthReport { problems, wall_ms, .. } = self.health_report(peer).await?;
+        Some((problems, wall_ms.checked_signed_diff((self.platform.wall_ms)()).filter(|_| wall_ms != 0)))
+    }
+
+    /// `None`: the peer does not answer.
+    pub(crate) async fn health_report(&self, peer: &Peer) -> Option<HealthReport> {
         let link = self.link(peer.replica, &peer.address);
         let body = self.call(peer.replica, &link, frame::HEALTH, Bytes::new(), OPEN).await.ok()?;
-        let HealthReport { problems, wall_ms } = HealthReport::decode(body).ok()?;
-        Some((problems, wall_ms.checked_signed_diff((self.platform.wall_ms)()).filter(|_| wall_ms != 0)))
+        HealthReport::decode(body).ok()
     }
 
     /// Whether a replica refused this one since the last call of this function.

@@ -22,6 +22,7 @@ use crate::context::{ControllerContext, ReplicaContext};
 use crate::raft_peers::{ADDRESS_BYTES_MAX, frame};
 use crate::request::peer_of;
 use crate::services::add_one;
+use crate::services::health::StateStatus;
 
 /// Frames of one exchange that are handled at once. Further ones wait in the network.
 const FRAMES_AT_ONCE_MAX: usize = 64;
@@ -89,7 +90,8 @@ impl RaftServer {
         }
         if frame.kind == frame::HEALTH {
             let (problems, wall_ms) = (self.controller.health.problems(), (self.controller.platform.wall_ms)());
-            return Ok(HealthReport { problems, wall_ms }.encode_to_vec().into());
+            let is_state_unconfirmed = self.controller.health.state_check.status() != StateStatus::Current;
+            return Ok(HealthReport { problems, wall_ms, is_state_unconfirmed }.encode_to_vec().into());
         }
         let kind = RaftKind::from_number(frame.kind).ok_or_else(|| refused("a frame of an unknown kind"))?;
         member.local.replica.handle(frame.from, kind, frame.body).await.map_err(|why| refused(&why))

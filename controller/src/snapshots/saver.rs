@@ -13,7 +13,7 @@ use tokio::runtime::Handle;
 
 use super::folder::Folder;
 use crate::context::{ControllerContext, ReplicaContext};
-use crate::services::health::Witness;
+use crate::services::health::{StateStatus, Witness};
 
 /// Pause between two looks at the configuration.
 const LOOK_AGAIN: Duration = Duration::from_secs(1);
@@ -36,6 +36,10 @@ pub(crate) async fn run(controller: Arc<ControllerContext>) {
     let (mut known, mut next_s) = (None, 0);
     loop {
         tokio::time::sleep(LOOK_AGAIN).await;
+        // Snapshots of an outdated state would push the better ones out of the folder.
+        if controller.health.state_check.status() != StateStatus::Current {
+            continue;
+        }
         let Some(config) = member.config() else { continue };
         let (schedule, now_s) = (config.conf.snapshots.clone(), (controller.platform.wall_ms)() / 1_000);
         if schedule == known && now_s < next_s {

@@ -100,6 +100,7 @@ impl LocalReplica {
             cluster_id: self.identity.cluster_id.to_vec().into(),
             generation: self.identity.generation,
             term,
+            log_index: self.applied(),
         }
     }
 }

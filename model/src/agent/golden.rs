@@ -58,8 +58,8 @@ fn leased() -> AttemptRow {
 }
 
 fn records() -> Vec<Sample> {
-    let fencing_token = wire::FencingToken { cluster_id: vec![1; 2].into(), generation: 2, term: 3 };
-    let record = |name, body| Sample::alternative(name, &Record { next_seq: 9, body: Some(body) });
+    let fencing_token = wire::FencingToken { cluster_id: vec![1; 2].into(), generation: 2, term: 3, log_index: 0 };
+    let record = |name, body| Sample::alternative(name, &Record { next_seq: 9, body: Some(body), log_index: 0 });
     vec![
         record("Authority", Body::FencingToken(fencing_token)),
         record("Registration", Body::Registration(RegistrationRow { node: 4, epoch: 5, lease_ms: 0 })),
@@ -69,6 +69,7 @@ fn records() -> Vec<Sample> {
         record("Witnesses", Body::Witnesses(WitnessSet { version: 2, witnesses: Vec::new() })),
         record("leased_registration", Body::Registration(RegistrationRow { node: 4, epoch: 5, lease_ms: 1_000 })),
         record("leased_attempt", Body::Attempt(Box::new(leased()))),
+        Sample::alternative("log_index", &Record { next_seq: 9, body: None, log_index: 7 }),
     ]
 }
 

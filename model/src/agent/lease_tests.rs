@@ -12,7 +12,7 @@ const BATCH: u32 = 0xffff_fffb;
 const STEP: StepKey = StepKey { attempt: KEY, step: BATCH };
 
 fn fencing_token() -> Option<wire::FencingToken> {
-    Some(wire::FencingToken { cluster_id: vec![1; 16].into(), generation: 1, term: 5 })
+    Some(wire::FencingToken { cluster_id: vec![1; 16].into(), generation: 1, term: 5, log_index: 0 })
 }
 
 fn registered(recorded_ms: u64, wanted_ms: u64) -> Input {

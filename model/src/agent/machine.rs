@@ -119,10 +119,11 @@ impl Agent {
         if told < known {
             return Err(format!("an order of an older authority: {told:?}, and {known:?} was seen"));
         }
-        if *newest != *fencing_token {
+        if told != known || newest.cluster_id != fencing_token.cluster_id {
             self.newest = fencing_token.clone();
             out.push(self.journal(record::Body::FencingToken(fencing_token.clone())));
         }
+        self.newest.log_index = self.newest.log_index.max(fencing_token.log_index);
         Ok(())
     }
 
@@ -178,7 +179,7 @@ impl Agent {
         bodies.extend(self.witnesses().map(record::Body::Witnesses));
         bodies.extend(self.forgotten.values().copied().map(record::Body::Forgotten));
         bodies.extend(self.attempts.values().map(|row| record::Body::Attempt(Box::new(row.clone()))));
-        bodies.into_iter().map(|body| Record { next_seq: self.next_seq, body: Some(body) }).collect()
+        bodies.into_iter().map(|body| self.record_of(body)).collect()
     }
 
     pub(super) fn put(&mut self, record: Record) {
@@ -194,6 +195,7 @@ impl Agent {
             Some(record::Body::Witnesses(set)) => self.witnessing.set = set,
             Some(record::Body::Boot(boot_id)) => self.boot_id = boot_id,
         }
+        self.newest.log_index = record.log_index;
     }
 
     pub(super) fn forget_row(&mut self, row: ForgottenRow) {
@@ -208,7 +210,11 @@ impl Agent {
     }
 
     pub(super) fn journal(&self, body: record::Body) -> Action {
-        Action::Journal(Box::new(Record { next_seq: self.next_seq, body: Some(body) }))
+        Action::Journal(Box::new(self.record_of(body)))
+    }
+
+    fn record_of(&self, body: record::Body) -> Record {
+        Record { next_seq: self.next_seq, body: Some(body), log_index: self.newest.log_index }
     }
 
     /// The action that writes a changed attempt to the journal.

@@ -193,7 +193,7 @@ impl Host {
 }
 
 fn fencing_token(term: u64) -> wire::FencingToken {
-    wire::FencingToken { cluster_id: vec![1].into(), generation: 1, term }
+    wire::FencingToken { cluster_id: vec![1].into(), generation: 1, term, log_index: 0 }
 }
 
 fn play(events: Vec<Event>) {

@@ -18,6 +18,9 @@ pub struct Record {
     /// The row that changed.
     #[prost(oneof = "record::Body", tags = "2, 3, 4, 5, 6, 520")]
     pub body: Option<record::Body>,
+    /// The `log_index` of the newest fencing token. It rises with most messages, so it gets no write of its own.
+    #[prost(uint64, tag = "12300")]
+    pub log_index: u64,
 }
 
 /// The kinds of record.

@@ -11,7 +11,7 @@ const BATCH: u32 = 0xffff_fffb;
 const STEP: StepKey = StepKey { attempt: KEY, step: BATCH };
 
 fn fencing_token(generation: u64, term: u64) -> wire::FencingToken {
-    wire::FencingToken { cluster_id: vec![1; 16].into(), generation, term }
+    wire::FencingToken { cluster_id: vec![1; 16].into(), generation, term, log_index: 0 }
 }
 
 fn registered() -> Agent {
@@ -131,6 +131,25 @@ fn an_older_fencing_token_changes_nothing() {
         assert_eq!(agent, before);
     }
     assert!(!without_journal(agent.on(order_of(fencing_token(2, 1), end()), 0)).is_empty());
+}
+
+#[test]
+fn the_newest_log_index_costs_no_write_and_is_stored_with_the_next_record() {
+    let mut agent = registered();
+    let mut journal = agent.snapshot();
+    let token = |generation, log_index| wire::FencingToken { log_index, ..fencing_token(generation, 5) };
+    let mut actions = Vec::new();
+    agent.admit(&token(1, 40), &mut actions).unwrap();
+    assert!(actions.is_empty(), "{actions:?}");
+    for action in agent.on(order_of(token(1, 39), prepare(60)), 0) {
+        if let Action::Journal(record) = action {
+            journal.push(*record);
+        }
+    }
+    let (mut restarted, _) = Agent::restore(OPTIONS, "boot", journal, vec![], 0);
+    assert_eq!(restarted.newest(), &token(1, 40));
+    restarted.admit(&token(2, 7), &mut actions).unwrap();
+    assert_eq!(restarted.newest(), &token(2, 7), "a restored log is shorter");
 }
 
 #[test]

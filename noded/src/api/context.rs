@@ -11,6 +11,7 @@ use muster_model::profile::Recorder;
 use muster_proto::wire::{Failure, Signed, Summons};
 use prost::Message;
 use tokio::sync::{Notify, Semaphore, watch};
+use tokio::time::Instant;
 use tokio_stream::StreamExt;
 use tonic::{Status, Streaming};
 
@@ -51,6 +52,8 @@ pub(crate) struct NodeApi {
     pub(crate) restart: Arc<Notify>,
     /// The last call of a new leader.
     pub(crate) summons: watch::Sender<Summons>,
+    /// When a leader last sent something, or else when this daemon started.
+    pub(crate) leader_heard: watch::Sender<Instant>,
     /// The energy of steps, which the node agent counts.
     pub(crate) ledger: watch::Sender<Ledger>,
     /// What the jobs use, which the node agent samples.
@@ -83,6 +86,7 @@ impl NodeApi {
             checks,
             restart,
             summons,
+            leader_heard: watch::Sender::new(Instant::now()),
             ledger,
             recorder: Arc::default(),
         }

@@ -95,7 +95,7 @@ mod tests {
     fn other_witnesses_hold_up_no_renewal() {
         let mut batch = Batch::default();
         let body = Some(record::Body::Witnesses(Default::default()));
-        batch.add(Action::Journal(Box::new(Record { next_seq: 1, body })));
+        batch.add(Action::Journal(Box::new(Record { next_seq: 1, body, log_index: 0 })));
         assert!(batch.changes_witnesses && !batch.changes_lease);
         assert!(batch.survives() == Survives::PowerCut);
     }

@@ -109,6 +109,7 @@ impl Noded {
             contacts,
         );
         let (restart, summons) = (api.restart.clone(), api.summons.subscribe());
+        let leader_heard = api.leader_heard.clone();
         let metering =
             Metering::start(settings.clone(), steps.clone(), api.ledger.clone(), || platform.random.next_u64());
         let sampling = match steps.probes() {
@@ -147,7 +148,14 @@ impl Noded {
             is_lease_stored: lease_stored,
             are_witnesses_stored: witnesses_stored,
         };
-        let session = LeaderSession { introduction, events, contact_ms, summons, to_leader: watch::Sender::default() };
+        let session = LeaderSession {
+            introduction,
+            events,
+            contact_ms,
+            leader_heard,
+            summons,
+            to_leader: watch::Sender::default(),
+        };
         tokio::spawn(async move {
             program.start().await;
             session.session_loop().await;

@@ -81,7 +81,7 @@ mod tests {
     fn registered(version: u64) -> Registered {
         let file = ConfigFile { path: "slurm.conf".into(), text: "ClusterName=x\n".into() };
         Registered {
-            fencing_token: Some(FencingToken { cluster_id: vec![7; 16].into(), generation: 2, term: 5 }),
+            fencing_token: Some(FencingToken { cluster_id: vec![7; 16].into(), generation: 2, term: 5, log_index: 0 }),
             config_version: version,
             config: Some(ConfigFiles { files: vec![file] }),
             ..Registered::default()

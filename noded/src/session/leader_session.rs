@@ -52,6 +52,8 @@ pub(crate) struct LeaderSession {
     pub(crate) events: mpsc::Sender<SessionEvent>,
     /// When a leader last sent something, by the wall clock.
     pub(crate) contact_ms: watch::Sender<u64>,
+    /// The time of `contact_ms` by the monotonic clock.
+    pub(crate) leader_heard: watch::Sender<Instant>,
     /// Calls of new leaders. One ends any wait for another controller.
     pub(crate) summons: watch::Receiver<Summons>,
     /// The newest session, for answers that may outlast the session of their question.
@@ -178,12 +180,13 @@ impl LeaderSession {
         if self.events.send(opened).await.is_err() {
             return SessionEnd::AgentGone;
         }
-        let order = |token: &FencingToken| (token.generation, token.term);
-        let own = session.registered.fencing_token.as_ref().map(order);
+        // Only an election proves that the leader of this session has lost its place. Any restored copy has a newer generation.
+        let own = session.registered.fencing_token.clone().unwrap_or_default();
+        let is_successor = |token: &FencingToken| token.generation == own.generation && token.term > own.term;
         let end = tokio::select! {
             biased;
             end = self.exchange(session.up, session.down, outgoing, silence, &session.registered) => end,
-            leader = self.summoned(summons, |token, _| Some(order(token)) > own) => SessionEnd::Summoned(leader),
+            leader = self.summoned(summons, |token, _| is_successor(token)) => SessionEnd::Summoned(leader),
         };
         match self.events.send(SessionEvent::Closed).await {
             Ok(()) => end,
@@ -207,6 +210,7 @@ impl LeaderSession {
                 message = timeout_at(silent_until, down.message()) => {
                     let Ok(Ok(Some(message))) = message else { return SessionEnd::Closed };
                     silent_until = Instant::now() + silence;
+                    self.leader_heard.send_replace(Instant::now());
                     self.contact_ms.send_replace((self.introduction.platform.wall_ms)());
                     let Some(message) = self.answer_itself(message, registered, &up).await else { continue };
                     if self.events.send(SessionEvent::Message(Box::new(message))).await.is_err() {

@@ -89,7 +89,7 @@ fn take_over(spool: &Path, journal: &FileJournal, boot_id: &str) -> io::Result<(
         if let Some(old) = OldRecord::decode(&bytes[..]).ok().filter(|old| old.attempt.order.spec.kind != 0) {
             let (sluid, attempt) = (old.attempt.sluid, old.attempt.attempt);
             let body = Some(record::Body::Forgotten(ForgottenRow { sluid, attempt, task: None }));
-            *bytes = Record { next_seq: old.next_seq, body }.encode_to_vec();
+            *bytes = Record { next_seq: old.next_seq, body, log_index: 0 }.encode_to_vec();
             attempts.insert((sluid, attempt), old.attempt);
             has_format_1 = true;
             continue;

@@ -19,7 +19,7 @@ pub(crate) use acknowledgements::PeerAcknowledgements;
 pub(crate) use applier::{BEYOND, POISON};
 pub(crate) use convert::{
     decode_append, decode_vote_reply, encode_append_reply, encode_snapshot_reply, encode_transfer_reply,
-    encode_vote_reply, encode_vote_request, transfer_request, vote_request,
+    encode_vote_reply, encode_vote_request, position, transfer_request, vote_request,
 };
 pub(crate) use log_storage::{Log, LogStorage, Voting};
 pub(crate) use network::{HEARTBEAT_ANSWER_MS_MAX, Network};

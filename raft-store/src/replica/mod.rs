@@ -104,6 +104,12 @@ impl Replica {
         self.inner.state.applied.subscribe()
     }
 
+    /// The term of the entry with this index. `None`: it is not in the log, or the replica has stopped. No disk is read.
+    pub async fn term_at(&self, index: u64) -> Option<u64> {
+        let id = self.inner.raft.with_raft_state(move |state| state.log_ids.get(index)).await.ok()??;
+        Some(crate::raft::position(&id).term)
+    }
+
     /// The changes from now on.
     pub fn events(&self) -> Events {
         self.inner.state.notifications.subscribe()

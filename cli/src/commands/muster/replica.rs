@@ -16,7 +16,7 @@ const PAUSE: Duration = Duration::from_millis(250);
 
 pub(super) const STATUS: &[Subcommand] = &[Subcommand::new("status", list)
     .about("", "show the controllers, and which of them is the leader")
-    .exit_codes("1 if no leader answers")
+    .exit_codes("1 if no leader answers, or if its state is not the one that the nodes follow")
     .options(&[JSON])];
 
 pub(super) const SUBCOMMANDS: &[Subcommand] = &[

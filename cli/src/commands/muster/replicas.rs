@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use muster_channel::{ClientOptions, look_up};
 use muster_fields::own::{QUIET_MS, Replica, Status, hex, remarks};
-use muster_proto::wire::{ListReplicas, ReplicaInfo, ReplicaList, reply, request};
+use muster_proto::wire::{ListReplicas, Need, ReplicaInfo, ReplicaList, reply, request};
 use serde_json::json;
 
 use super::ping::{Answer, ControllerAnswer, PATIENCE, ping};
@@ -28,7 +28,9 @@ pub(super) fn run(site: &Site, reach: &Reach, json: bool) -> u8 {
             for line in seen.iter().filter_map(|(name, answer)| answer.silence_explained(name)) {
                 REPORTER.bare(&line);
             }
-            return code;
+            let mut problems = pinged.iter().filter_map(|(_, _, answer)| answer.pong()).flat_map(|pong| &pong.problems);
+            let is_outdated = problems.any(|problem| problem.need() == Need::CurrentState);
+            return if is_outdated { 1 } else { code };
         }
         if !seen.iter().any(|(_, answer)| matches!(answer, Answer::NotAsked(_))) {
             REPORTER.error("no leader answers, so the table shows only what each controller knows itself");

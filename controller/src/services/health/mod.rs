@@ -10,12 +10,14 @@
 
 mod checks;
 mod site;
+mod state_check;
 mod status;
 mod trial;
 mod troubles;
 
 pub(crate) use checks::HealthChecks;
 pub(crate) use site::{SiteChecks, Situation};
+pub(crate) use state_check::StateStatus;
 pub(crate) use status::{Health, describe, reasons, severity, worst};
 pub(crate) use trial::try_feed_file;
 pub(crate) use troubles::Witness;

@@ -7,6 +7,7 @@ use muster_channel::HealthState;
 use muster_proto::wire::{Need, Problem};
 use tokio::sync::watch;
 
+use super::state_check::StateCheck;
 use super::troubles::Troubles;
 
 /// The problems that keep this controller from serving.
@@ -16,6 +17,7 @@ pub(crate) struct Health {
     pub(crate) troubles: Troubles,
     /// Set while this controller has less protection than its configuration asks for. It then serves only administrators.
     pub(crate) restriction: watch::Sender<Option<Problem>>,
+    pub(crate) state_check: StateCheck,
     states: Mutex<BTreeMap<Need, HealthState>>,
     /// Why credentials cannot be checked now.
     no_credentials: watch::Sender<Option<String>>,
@@ -29,7 +31,7 @@ impl Health {
             Some(Problem { need: (*need).into(), why })
         };
         let restriction = self.restriction.borrow().clone();
-        self.states().iter().filter_map(problem).chain(restriction).collect()
+        self.states().iter().filter_map(problem).chain(restriction).chain(self.state_check.problem()).collect()
     }
 
     /// The worst problem.
@@ -84,6 +86,7 @@ pub(crate) fn severity(need: Need) -> u8 {
         Need::Certificates => 6,
         Need::Authentication => 7,
         Need::Workers => 8,
+        Need::CurrentState => 9,
     }
 }
 
@@ -99,6 +102,7 @@ pub(crate) fn describe(need: Need) -> &'static str {
         Need::Authentication => "credentials cannot be checked (is munged running?)",
         Need::SitePrograms => "a program or script of the site cannot be run",
         Need::Workers => "the threads that serve requests make no progress",
+        Need::CurrentState => "the state is not the one that the nodes follow",
     }
 }
 

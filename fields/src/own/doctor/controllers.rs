@@ -55,6 +55,7 @@ fn check_needs(findings: &mut Findings, name: &str, pong: &Pong) {
             Need::NameService => (Check::Names, "fix the look-up of users there"),
             Need::Clock => (Check::Clocks, "set the clock there"),
             Need::Disk => (Check::Disks, "free space at StateSaveLocation"),
+            Need::CurrentState => (Check::Controllers, "leave the nodes running, and follow docs/operating/backup.md"),
             // Each of its causes is among the troubles.
             Need::SitePrograms => continue,
             Need::Workers | Need::Memory | Need::None => {

@@ -42,7 +42,7 @@ pub fn config() -> ConfigFiles {
 }
 
 pub fn fencing_token(term: u64) -> FencingToken {
-    FencingToken { cluster_id: vec![9; 16].into(), generation: 1, term }
+    FencingToken { cluster_id: vec![9; 16].into(), generation: 1, term, log_index: 0 }
 }
 
 /// A leader on port 0.

@@ -14,7 +14,7 @@ use muster_channel::CallError;
 use muster_channel::tls::WARN_DAYS;
 use muster_dialect::errno;
 use muster_fields::own::doctor::{self, Check, Findings, Level, NoFences};
-use muster_proto::wire::{ListFences, ListNodes, ListPowerRules, ListReplicas, reply, request};
+use muster_proto::wire::{ListFences, ListNodes, ListPowerRules, ListReplicas, Need, reply, request};
 
 use super::command_line::{Arguments, JSON, Subcommand, flag, valued};
 use super::ping::{Answer, ping};
@@ -128,6 +128,11 @@ async fn examine(site: &Site, reach: &Reach, wait: Option<Duration>) -> Findings
         doctor::check_power_rules(&mut findings, &rules);
     }
     names::check(&mut findings, site, &list.nodes).await;
+    let mut problems = replicas.replicas.iter().flat_map(|replica| &replica.problems);
+    if problems.any(|problem| problem.need() == Need::CurrentState) {
+        // Such controllers accept no test job.
+        return findings;
+    }
     if let Some(wait) = wait {
         test_jobs::run(&mut findings, reach, &list.nodes, wait).await;
     }
