@@ -243,7 +243,7 @@ const HAND_OVER: std::time::Duration = std::time::Duration::from_millis(500);
 /// Longest wait for requests in progress.
 const REQUESTS_FINISH: std::time::Duration = std::time::Duration::from_millis(200);
 
-async fn listen(platform: &Platform, address: &str) -> Result<Box<dyn Listener>, StartError> {
+pub(crate) async fn listen(platform: &Platform, address: &str) -> Result<Box<dyn Listener>, StartError> {
     let listening = platform.net.listen(address).await;
     listening.map_err(|why| StartError::Listen { address: address.to_owned(), why })
 }

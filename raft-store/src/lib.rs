@@ -46,7 +46,8 @@ mod transport;
 pub use apply_progress::applying_here;
 pub use backup::{
     BackupError, Conversion, Converter, Recovered, Restored, SavedSnapshot, SkippableEntry, SnapshotInfo, SoleVoter,
-    convert_snapshot, convert_store, inspect, recover, restore, skip_entry, skippable, snapshot_cluster_id, survivor,
+    convert_snapshot, convert_store, inspect, recover, restore, restore_copy, skip_entry, skippable,
+    snapshot_cluster_id, survivor,
 };
 pub use durations::{DURATION_BUCKETS_US, Durations, Times};
 pub use errors::{MemberError, OpenError, ProposeError, ReadError, ReadIndexError};

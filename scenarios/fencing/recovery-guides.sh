@@ -68,6 +68,7 @@ machine n2 on
 add_settings backup SlurmctldParameters
 VARYING="s/[0-9]+T[0-9]+Z/TIME/; $NUMBERS" transcript backup 'Scheduled snapshots'
 VARYING=$NUMBERS transcript backup 'Save a snapshot'
+transcript backup 'Try a snapshot'
 submit root -w n1 -J later
 await_state "$JOB" RUNNING
 stop_controllers c1 c2

@@ -137,6 +137,9 @@ expect_snapshot_to_restore() {
   muster snapshot restore "$DIR/last.snapshot" --name c1 >restore.out 2>&1 || fail "a restore" "$(cat restore.out)"
   start_controllers
   expect_listings "$1"
+  local listings='squeue -a -t all -S i -o "%i %j %u %T"; sacct -aP -S 2020-01-01 -o jobid,state,end'
+  must muster snapshot try "$DIR/last.snapshot" -- sh -c "$listings"
+  expect "$(sh -c "$listings")" "$OUT" "the listings of a copy"
 }
 
 # The recorded job "held" runs with its script, argument and environment, and then the job that depends on it.

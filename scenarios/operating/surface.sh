@@ -134,6 +134,8 @@ pki renew --all --dir pki
 pki status --json --dir pki
 snapshot save state
 snapshot inspect state
+snapshot try state -- true
+snapshot try missing
 snapshot restore missing
 snapshot restore missing --config host --name c1
 snapshot list

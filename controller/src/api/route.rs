@@ -29,8 +29,12 @@ pub(super) async fn route(
         body => {
             let member = controller.member().ok_or_else(|| not_a_member(controller))?;
             let call = Call { controller, member: &member, caller, proposed: false.into() };
+            let status = controller.health.state_check.status();
+            if status == StateStatus::Copy {
+                return Box::pin(call.read_copy(body)).await;
+            }
             // The answer to a stale read says that it may be old.
-            if caller.stale && controller.health.state_check.status() != StateStatus::Current {
+            if caller.stale && status != StateStatus::Current {
                 return Box::pin(call.read(body)).await;
             }
             require_current_state(controller, &body).await?;

@@ -2,12 +2,13 @@
 //!
 //! May wait: it runs in place of the daemon.
 
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::BufReader;
 use std::path::Path;
 
 use anyhow::{Context, Result};
-use muster_dialect::conf::{SISTERS, extensions, file_name};
+use muster_dialect::conf::{Config, SISTERS, extensions, file_name};
 use muster_dialect::{date, hostlist};
 use muster_model::cluster::{Cluster, setting_beyond};
 use muster_proto::durable::ConfigFiles;
@@ -16,10 +17,10 @@ use prost::Message;
 
 use super::flags::RestoredConfig;
 use super::plan::Plan;
-use super::store::{give_to_slurm_user, hex, sole_voter};
-use super::tls;
+use super::store::{accepts_connections, give_to_slurm_user, hex, sole_voter};
+use super::{address, tls};
 
-fn open(file: &Path) -> Result<BufReader<File>> {
+pub(super) fn open(file: &Path) -> Result<BufReader<File>> {
     let opened = File::open(file).with_context(|| file.display().to_string())?;
     Ok(BufReader::with_capacity(1 << 20, opened))
 }
@@ -39,12 +40,15 @@ pub(super) fn inspect(file: &Path) -> Result<()> {
 }
 
 /// Makes the empty state directory the only replica of the restored cluster.
-pub(super) fn restore(file: &Path, config: Option<RestoredConfig>, plan: &Plan) -> Result<()> {
+pub(super) fn restore(file: &Path, config: Option<RestoredConfig>, ignored: &[String], plan: &Plan) -> Result<()> {
     let dir = &plan.state_dir;
     if let Some(parent) = dir.parent() {
         fs::create_dir_all(parent).with_context(|| parent.display().to_string())?;
     }
-    let configure = |cluster: &Cluster| files_to_apply(cluster, config, plan);
+    let configure = |cluster: &Cluster| {
+        check_stopped(cluster, ignored, plan)?;
+        files_to_apply(cluster, config, plan)
+    };
     let restored = muster_raft_store::restore(&StoreKind::Disk(dir.clone()), open(file)?, &sole_voter(plan), configure);
     let restored = restored.with_context(|| format!("{} was not restored", file.display()))?;
     give_to_slurm_user(plan)?;
@@ -59,6 +63,28 @@ pub(super) fn restore(file: &Path, config: Option<RestoredConfig>, plan: &Plan) 
         restored.index
     );
     Ok(())
+}
+
+/// Refuses the restore while a controller answers. The files of a spare host may name none of them, and the controllers may
+/// have moved since the snapshot, so the addresses of both count.
+fn check_stopped(cluster: &Cluster, ignored: &[String], plan: &Plan) -> Result<(), String> {
+    let replicas = cluster.replicas.iter().filter(|row| !row.retired);
+    let mut addresses: BTreeSet<String> = replicas.map(|row| row.client_address.clone()).collect();
+    let lines_of =
+        |config: &Config| Vec::from_iter(config.slurmctld_hosts.iter().map(|it| address::client(config, it)));
+    addresses.extend(lines_of(&plan.config));
+    if let Some(stored) = cluster.config() {
+        addresses.extend(lines_of(&stored.conf));
+    }
+    addresses.retain(|address| !ignored.contains(address) && accepts_connections(address));
+    if addresses.is_empty() {
+        return Ok(());
+    }
+    Err(format!(
+        "the cluster still answers at {}. To look at the snapshot, use \"muster snapshot try\". To take the cluster back to \
+         it, stop all controllers first. If another program has such an address now, add --ignore-address HOST:PORT",
+        Vec::from_iter(addresses).join(", ")
+    ))
 }
 
 /// The cluster does not wait for a node that it does not know. A job that runs there would start a second time.

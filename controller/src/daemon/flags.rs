@@ -31,6 +31,8 @@ Instead of running the controller:
   --restore FILE           Restore a snapshot into the empty state directory, as the only controller of the cluster.
                            A following --config host puts this host's files in force, and --config snapshot does not. One of
                            them is needed if the files have nodes that the snapshot lacks.
+  --ignore-address H:P     After --restore: another program than a controller of this cluster answers at this address.
+  --try FILE [COMMAND...]  Restore a snapshot as a temporary, read-only copy without a network, and run COMMAND or a shell on it.
   --recover                After a majority of the controllers was lost for good: show what this store contains, and what may be lost
                            if the cluster continues with it alone. --recover --accept-loss does it.
   --skip-entry INDEX       If a log entry crashes every controller that applies it: show the entry, and how to continue without it.
@@ -51,6 +53,11 @@ pub(super) enum StoreAction {
     Restore {
         file: PathBuf,
         config: Option<RestoredConfig>,
+    },
+    /// Runs a command on a copy.
+    Try {
+        file: PathBuf,
+        command: Vec<OsString>,
     },
     Recover {
         accept_loss: bool,
@@ -83,6 +90,8 @@ pub(super) struct Flags {
     pub(super) pid_file: Option<PathBuf>,
     pub(super) log: Option<PathBuf>,
     pub(super) log_json: bool,
+    /// A restore goes on although something answers at these addresses.
+    pub(super) ignored_addresses: Vec<String>,
     /// Do this instead of running.
     pub(super) store_action: Option<StoreAction>,
 }
@@ -117,6 +126,14 @@ impl Flags {
                 }
                 Arg::Long("config") if let Some(StoreAction::Restore { config, .. }) = &mut flags.store_action => {
                     *config = Some(restored_config(&parser.value()?.string()?)?);
+                }
+                Arg::Long("ignore-address") if matches!(flags.store_action, Some(StoreAction::Restore { .. })) => {
+                    flags.ignored_addresses.push(parser.value()?.string()?);
+                }
+                Arg::Long("try") => {
+                    let file = path(parser.value()?)?;
+                    let command = parser.raw_args()?.skip_while(|word| word == "--").collect();
+                    flags.store_action = Some(StoreAction::Try { file, command });
                 }
                 Arg::Long("recover") => flags.store_action = Some(StoreAction::Recover { accept_loss: false }),
                 Arg::Long("accept-loss") if flags.store_action == Some(StoreAction::Recover { accept_loss: false }) => {

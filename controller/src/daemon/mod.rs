@@ -6,6 +6,7 @@
 mod address;
 mod auth;
 mod backup;
+mod copy;
 mod detach;
 mod files;
 mod flags;
@@ -15,6 +16,7 @@ mod notify;
 mod own_files;
 mod pid_file;
 mod plan;
+mod private_network;
 mod recover;
 mod root_settings;
 mod run;

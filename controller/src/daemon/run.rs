@@ -8,7 +8,7 @@ use muster_channel::EarlySignals;
 use super::flags::{CommandLine, Flags, HELP, StoreAction};
 use super::plan::Plan;
 use super::state_record::StateRecord;
-use super::{auth, backup, detach, files, log, notify, pid_file, recover, serve, skip};
+use super::{auth, backup, copy, detach, files, log, notify, pid_file, recover, serve, skip};
 
 /// Runs until a signal ends the controller, or it cannot continue.
 pub(crate) fn run() -> Result<()> {
@@ -34,7 +34,10 @@ pub(crate) fn run() -> Result<()> {
 fn act_on_store(action: &StoreAction, flags: &Flags) -> Result<()> {
     match action {
         StoreAction::Inspect(file) => backup::inspect(file),
-        StoreAction::Restore { file, config } => backup::restore(file, *config, &Plan::make(flags)?),
+        StoreAction::Restore { file, config } => {
+            backup::restore(file, *config, &flags.ignored_addresses, &Plan::make(flags)?)
+        }
+        StoreAction::Try { file, command } => exit_at_once(copy::run(file, command)?),
         StoreAction::Recover { accept_loss: false } => recover::explain(&Plan::make(flags)?),
         StoreAction::Recover { accept_loss: true } => recover::recover(&Plan::make(flags)?),
         StoreAction::Skip { index, accept_loss } => skip::run(*index, *accept_loss, &Plan::make(flags)?),

@@ -28,11 +28,13 @@ pub(super) fn own_store(plan: &Plan) -> Result<StoreKind> {
 
 /// Addresses of other controllers that accept connections.
 pub(super) fn running_controllers(plan: &Plan) -> Vec<String> {
-    let accepts = |address: &&String| {
-        let mut places = address.to_socket_addrs().into_iter().flatten();
-        places.any(|place| TcpStream::connect_timeout(&place, CONNECT).is_ok())
-    };
-    plan.controllers.iter().filter(accepts).cloned().collect()
+    plan.controllers.iter().filter(|address| accepts_connections(address)).cloned().collect()
+}
+
+/// This needs no key, and also finds a controller that hangs.
+pub(super) fn accepts_connections(address: &str) -> bool {
+    let mut places = address.to_socket_addrs().into_iter().flatten();
+    places.any(|place| TcpStream::connect_timeout(&place, CONNECT).is_ok())
 }
 
 /// The name and addresses of this controller, for a new replica in its store.

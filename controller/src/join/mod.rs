@@ -15,5 +15,5 @@ mod superseded;
 mod watchdog;
 
 pub(crate) use admission::{ask_until_member, update_address};
-pub(crate) use start_replica::start_replica;
+pub(crate) use start_replica::{open_replica, start_replica};
 pub(crate) use superseded::is_superseded;

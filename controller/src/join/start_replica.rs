@@ -27,8 +27,24 @@ static CONFIG_COPY: Lane = Lane::new("StateSaveLocation", 1).hangs_after(CONFIG_
 /// A disk that takes longer to store the configuration hangs.
 const CONFIG_COPY_MAX: Duration = Duration::from_secs(30);
 
-/// Opens the replica of `identity` in the controller's store.
+/// Opens the replica of `identity` in the controller's store, and starts its tasks.
 pub(crate) async fn start_replica(
+    controller: &Arc<ControllerContext>,
+    identity: Identity,
+) -> Result<Arc<ReplicaContext>, OpenError> {
+    let member = open_replica(controller, identity).await?;
+    let mut claims = member.transport.newer_generation.subscribe();
+    // A peer may have answered while the replica was opened.
+    if !claims.borrow().request.is_empty() {
+        claims.mark_changed();
+    }
+    member.spawn(end_when_superseded(controller.clone(), member.local.identity.clone(), claims));
+    start_tasks(controller, &member);
+    Ok(member)
+}
+
+/// Opens the replica without the tasks of a member and the duties of a leader.
+pub(crate) async fn open_replica(
     controller: &Arc<ControllerContext>,
     identity: Identity,
 ) -> Result<Arc<ReplicaContext>, OpenError> {
@@ -41,7 +57,6 @@ pub(crate) async fn start_replica(
         controller.replica_address.clone(),
         controller.settings.replica_addresses.clone(),
     );
-    let claims = transport.newer_generation.subscribe();
     let raft_transport: Arc<dyn Transport> = Arc::new(RaftTransport(transport.clone()));
     let replica = Replica::open(options(controller), identity.clone(), raft_transport).await?;
     if let Some(raft) = &controller.settings.raft_runtime {
@@ -53,8 +68,6 @@ pub(crate) async fn start_replica(
     let (proposer, proposing) = Proposer::start(local.clone(), clocks, controller.settings.timers.clock_jump);
     let member = Arc::new(ReplicaContext::new(local, proposer, transport));
     member.keep(proposing.abort_handle());
-    member.spawn(end_when_superseded(controller.clone(), member.local.identity.clone(), claims));
-    start_tasks(controller, &member);
     Ok(member)
 }
 

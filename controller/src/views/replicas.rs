@@ -5,19 +5,25 @@ use muster_proto::wire::{ReplicaInfo, ReplicaList};
 use muster_raft_store::{MemberState, Metrics};
 
 use crate::context::{AdminHosts, ControllerContext, ReplicaContext};
+use crate::services::health::StateStatus;
 
 pub(crate) fn replicas(controller: &ControllerContext, member: &ReplicaContext) -> ReplicaList {
     let local = &member.local;
-    let (rows, meta) = local.read(|cluster| {
+    let (mut rows, meta) = local.read(|cluster| {
         (cluster.replicas.iter().filter(|row| !row.retired).cloned().collect::<Vec<_>>(), cluster.meta().clone())
     });
+    if controller.health.state_check.status() == StateStatus::Copy {
+        // The state names the controllers of the cluster that was copied.
+        let name = controller.name().to_owned();
+        rows = vec![ReplicaRow { replica: local.identity.replica, name, ..ReplicaRow::default() }];
+    }
     let metrics = local.replica.metrics();
     let members = local.replica.members();
     ReplicaList {
         replicas: rows.iter().map(|row| info(controller, member, row, &members, &metrics)).collect(),
         term: metrics.term,
         cluster: meta.cluster_name,
-        cluster_id: meta.cluster_id,
+        cluster_id: local.identity.cluster_id.to_vec().into(),
         generation: meta.generation,
         feature_level: meta.feature_level,
         commit_index: metrics.committed_index,

@@ -30,7 +30,7 @@ use crate::identity::Identity;
 pub use convert::{Conversion, Converter, convert_snapshot, convert_store};
 pub use inspect::{SnapshotInfo, inspect, snapshot_cluster_id};
 pub use recover::{Recovered, recover, survivor};
-pub use restore::{Restored, restore};
+pub use restore::{Restored, restore, restore_copy};
 pub use save::SavedSnapshot;
 pub use skip::{SkippableEntry, skip_entry, skippable};
 

@@ -2,6 +2,7 @@
 
 use std::io::Read;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use muster_model::cluster::Cluster;
 use muster_proto::durable::ConfigFiles;
@@ -10,13 +11,15 @@ use prost::Message;
 use super::file::Chunks;
 use super::inspect::{begin, cluster_id};
 use super::{BackupError, SoleVoter, first_of_generation, next_generation, sole_membership};
-use crate::encoding::{AppliedRecord, LogRecord, Position, VoteRecord};
+use crate::encoding::{AppliedRecord, Header, LogRecord, Payload, Position, VoteRecord};
 use crate::errors::OpenError;
 use crate::identity::Identity;
-use crate::store::{self, Fact, LogOp, Store, StoreKind, Watermark};
+use crate::store::{self, Fact, LogOp, RowFiles, Store, StoreKind, Watermark};
 
 /// Replica ids that are skipped, because they may have been assigned since the snapshot was taken.
 const REPLICAS_PASSED_OVER: u64 = 1_000;
+/// No host can have this name, so no controller starts with the store of a copy.
+const COPY_NAME: &str = "(copy of a snapshot)";
 
 /// The result of a restore.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -68,6 +71,34 @@ pub fn restore(
     }
 }
 
+/// Fills the empty store at `path` with exactly the state of the snapshot, for a replica of another cluster: the store's
+/// random id is its cluster id. No generation begins. Returns the replica's identity, and the state.
+///
+/// # Errors
+/// The snapshot is incomplete, or the store is not empty.
+pub fn restore_copy(path: &Path, source: impl Read) -> Result<(Identity, Cluster), BackupError> {
+    let store = store::open(&StoreKind::Disk(path.into()))?;
+    let copied = copy_into(&*store, source);
+    store.close();
+    copied
+}
+
+fn copy_into(store: &dyn Store, source: impl Read) -> Result<(Identity, Cluster), BackupError> {
+    let (header, rows, cluster) = load(store, source)?;
+    let store_id = store.state().store_id;
+    let identity = Identity {
+        cluster_id: store_id,
+        generation: header.generation,
+        replica: cluster.meta().next_replica,
+        store_id,
+        name: COPY_NAME.to_owned(),
+    };
+    let at = header.applied.at;
+    let first = LogRecord { at: Position { term: at.term, index: at.index + 1 }, payload: Some(Payload::Blank(true)) };
+    install(store, rows, at, &identity, "", &first)?;
+    Ok((identity, cluster))
+}
+
 fn temporary(path: &Path) -> PathBuf {
     let mut name = path.file_name().unwrap_or_default().to_owned();
     name.push(".restoring");
@@ -98,15 +129,7 @@ fn restore_into(
     voter: &SoleVoter,
     configure: impl FnOnce(&Cluster) -> Result<Option<ConfigFiles>, String>,
 ) -> Result<Restored, BackupError> {
-    if store.state().identity.is_some() || store.log().last()?.is_some() {
-        return Err(BackupError::NotEmpty { path: store.path() });
-    }
-    let mut chunks = Chunks::open(source)?;
-    let (header, mut loader) = begin(&mut chunks)?;
-    let rows = store.fresh_rows()?;
-    while !loader.take(&chunks.next()?, &mut |part| rows.fill(part)).map_err(BackupError::Snapshot)? {}
-    chunks.end()?;
-    let cluster = loader.into_cluster();
+    let (header, rows, cluster) = load(store, source)?;
     let files = configure(&cluster).map_err(BackupError::Refused)?;
     let meta = cluster.meta();
     let identity = Identity {
@@ -117,18 +140,44 @@ fn restore_into(
         name: voter.name.clone(),
     };
     let at = header.applied.at;
-    let membership = sole_membership(identity.replica, &voter.address, Some(at));
+    let first = Position { term: at.term, index: at.index + 1 };
+    let record = first_of_generation(first, &identity, voter, meta.cluster_ms, meta.feature_level, files);
+    install(store, rows, at, &identity, &voter.address, &record)?;
+    Ok(Restored { identity, index: at.index })
+}
+
+/// Reads the snapshot into rows that the store does not use yet.
+fn load(store: &dyn Store, source: impl Read) -> Result<(Header, Arc<dyn RowFiles>, Cluster), BackupError> {
+    if store.state().identity.is_some() || store.log().last()?.is_some() {
+        return Err(BackupError::NotEmpty { path: store.path() });
+    }
+    let mut chunks = Chunks::open(source)?;
+    let (header, mut loader) = begin(&mut chunks)?;
+    let rows = store.fresh_rows()?;
+    while !loader.take(&chunks.next()?, &mut |part| rows.fill(part)).map_err(BackupError::Snapshot)? {}
+    chunks.end()?;
+    Ok((header, rows, loader.into_cluster()))
+}
+
+/// Makes the store that of the only voter, with `rows` as of the entry `at`. Its log begins with `first`.
+fn install(
+    store: &dyn Store,
+    rows: Arc<dyn RowFiles>,
+    at: Position,
+    identity: &Identity,
+    address: &str,
+    first: &LogRecord,
+) -> Result<(), BackupError> {
+    let membership = sole_membership(identity.replica, address, Some(at));
     let applied = AppliedRecord { at, membership, installed: Some(at) };
     rows.write(&[], &applied)?;
     if rows.persist()?.as_ref() != Some(&applied) {
         return Err(io_error(store, "the rows were not flushed").into());
     }
     store.switch_rows(rows)?;
-    let first = Position { term: at.term, index: at.index + 1 };
-    let record = first_of_generation(first, &identity, voter, meta.cluster_ms, meta.feature_level, files);
-    write_log(store, at, &record, identity.replica)?;
-    store.set_identity(&identity)?;
-    Ok(Restored { identity, index: at.index })
+    write_log(store, at, first, identity.replica)?;
+    store.set_identity(identity)?;
+    Ok(())
 }
 
 fn io_error(store: &dyn Store, why: &str) -> OpenError {

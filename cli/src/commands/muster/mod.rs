@@ -112,9 +112,14 @@ pub(crate) fn run(words: &[String]) -> u8 {
         }
         ["help", command, ..] => print_help(command).unwrap_or_else(|| print(&help::overview())),
         ["--help" | "-h" | "help", ..] => print(&help::overview()),
-        [group, ..] if words.iter().any(|word| matches!(*word, "--help" | "-h")) => help_of(group),
+        [group, ..] if asks_for_help(&words) => help_of(group),
         _ => Arguments::read(&words).map_or_else(|why| told(&why), |arguments| (arguments.subcommand.run)(&arguments)),
     }
+}
+
+/// The words after `--` are no options of `muster`.
+fn asks_for_help(words: &[&str]) -> bool {
+    words.iter().take_while(|word| **word != "--").any(|word| matches!(*word, "--help" | "-h"))
 }
 
 fn help_of(group: &str) -> u8 {

@@ -1,6 +1,6 @@
-//! `muster snapshot save|inspect|restore`: the cluster's state as a file.
+//! `muster snapshot save|inspect|try|restore`: the cluster's state as a file.
 //!
-//! `save` asks a running cluster. `inspect` and `restore` work on files and need no cluster: they start
+//! `save` asks a running cluster. `inspect`, `try` and `restore` work on files and need no cluster: they start
 //! `muster-controller` on the host where it will run.
 
 use std::fs::File;
@@ -24,12 +24,19 @@ pub(super) const SUBCOMMANDS: &[Subcommand] = &[
         .exit_codes("1 if a controller has a problem or no schedule, or does not answer"),
     Subcommand::new("snapshot inspect", |it| controller(&["--inspect", it.operand()]))
         .about("FILE", "show a snapshot's contents and verify its checksums"),
+    Subcommand::new("snapshot try", |it| controller(&[&["--try"], &it.operands[..]].concat()))
+        .about("FILE [--] [COMMAND...]", "restore a snapshot as a read-only copy, and run COMMAND or a shell on it")
+        .exit_codes("that of COMMAND, or 1 if the snapshot cannot be restored")
+        .details("The copy and COMMAND have no network, so the cluster may keep running. The copy is deleted when COMMAND ends.")
+        .passes_options(),
     Subcommand::new("snapshot restore", |it| controller(&[&["--restore"], &it.operands[..]].concat()))
         .about("FILE [OPTIONS...]", "restore the cluster from a snapshot")
         .details(
             "\
-Run it on the host of a controller whose directory is empty. OPTIONS are those of muster-controller, such as:
+Run it on the host of a controller whose directory is empty. It is refused while a controller of the cluster answers.
+OPTIONS are those of muster-controller, such as:
   --config host|snapshot  which configuration to use. Needed if the host's has nodes that the snapshot lacks
+  --ignore-address H:P    another program than a controller of this cluster answers at this address
   --name NAME             this host's name in SlurmctldHost, if it differs from the host name
   -f FILE                 use this slurm.conf instead of the usual one",
         )

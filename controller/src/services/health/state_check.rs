@@ -11,6 +11,9 @@ use tokio::sync::watch;
 /// How long a request waits here for the result. The client then tries again.
 const RESULT_WAIT_MAX: Duration = Duration::from_millis(600);
 
+/// Why a copy refuses a request.
+pub(crate) const READ_ONLY_COPY: &str = "this is a read-only copy of a snapshot";
+
 /// The result of the comparison with the nodes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) enum StateStatus {
@@ -21,6 +24,8 @@ pub(crate) enum StateStatus {
     Current,
     /// The controller acts on nothing until it ends. The text has the evidence and the next step.
     Outdated(String),
+    /// The state is that of a snapshot, in `muster snapshot try`.
+    Copy,
 }
 
 /// See the module.
@@ -52,6 +57,10 @@ impl StateCheck {
         });
     }
 
+    pub(crate) fn set_copy(&self) {
+        self.0.send_replace(StateStatus::Copy);
+    }
+
     /// The first reason stays.
     pub(crate) fn set_outdated(&self, why: String) {
         if self.problem().is_none() {
@@ -65,6 +74,7 @@ impl StateCheck {
         let why = match self.status() {
             StateStatus::Unchecked | StateStatus::Current => return None,
             StateStatus::Outdated(why) => why,
+            StateStatus::Copy => READ_ONLY_COPY.to_owned(),
         };
         Some(Problem { need: Need::CurrentState.into(), why })
     }
