@@ -7,6 +7,7 @@
 //! pki/ca_cert.pem                  the cluster's authority
 //! pki/node/cert.pem, cert_key.pem  of SlurmdUser
 //! pki/replica/…                    the same of SlurmUser, and the authority with its key
+//! pki/replica/next/                the key of an authority that is prepared, and does not sign yet
 //! pki/replica/jwt.key              signs JSON web tokens
 //! pki/has_jwt_key                  empty; on every host of a cluster that has such a key
 //! controller.state                 where the state of this host's controller is, once it is a member
@@ -84,6 +85,11 @@ impl Home {
     /// The authority's key. Only controllers have it.
     pub fn authority_key(&self) -> PathBuf {
         self.folder(Role::Replica).join("ca_cert_key.pem")
+    }
+
+    /// The folder for keys of authorities that do not sign yet.
+    pub(crate) fn next_authority_keys(&self) -> PathBuf {
+        self.folder(Role::Replica).join("next")
     }
 
     /// The key for JSON web tokens that `muster init` has made. Only controllers have it.

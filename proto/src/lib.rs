@@ -22,6 +22,7 @@ mod license;
 pub mod measures;
 pub mod mpi;
 pub mod profile;
+mod trust;
 
 mod audit;
 mod job_text;

@@ -28,6 +28,24 @@ pub(crate) fn sentence(coded: Option<&CodedRefusal>, stored_text: &str) -> Strin
         (RefusalCode::AdminLevelWithoutNames, []) => {
             "This would change the AdminLevel of all users. Name the users.".to_owned()
         }
+        (RefusalCode::HostHasNoKey, [host]) => format!(
+            "no node or controller named {host} has a key on record. Give one name as in slurm.conf. A login host has no key"
+        ),
+        (RefusalCode::ControllerIsMember, [name]) => {
+            format!("controller {name} is still a member: run \"muster replica remove {name}\" first")
+        }
+        (RefusalCode::HostIsRevoked, [host]) => {
+            format!("{host} is revoked, and needs a token that was made after that: run \"muster token create\"")
+        }
+        (RefusalCode::TooManyRevokedKeys, [count]) => format!(
+            "there is no room for {count} revoked keys. A replacement of the CA drops those of hosts that have joined again"
+        ),
+        (RefusalCode::WrongAuthorityStage, [stage]) => {
+            format!("the CA is in the stage \"{stage}\". The order of \"muster ca\" is prepare, switch, finish")
+        }
+        (RefusalCode::ControllersBehindStage, [names]) => format!(
+            "these controllers have not followed the last stage: {names}. Start them, or see their logs, and try again"
+        ),
         // A newer controller can send a code that this program does not know.
         (_, values) => format!("refusal {} ({})", coded.code, values.join(", ")),
     }

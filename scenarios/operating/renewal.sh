@@ -1,5 +1,5 @@
 #!/bin/bash
-# Daemons renew their certificates by themselves, and a controller also one that has expired. The cluster is founded as
+# Daemons renew their certificates by themselves, also those that have expired. The cluster is founded as
 # in a container: with `muster init --prepare`.
 # docs/operating/install.md
 SCENARIO_CONTROLLERS=c1
@@ -33,6 +33,10 @@ eventually 20 lasts_long n1 node || fail "a renewed certificate" "$(cat "$DIR/lo
 shorten n1 node 2
 must on n1 muster renew
 expect "configuration version 1: unchanged; certificates: renewed" "$OUT"
+
+shorten n1 node -1
+on n1 systemctl restart muster-noded.service
+eventually 20 lasts_long n1 node || fail "the renewal of an expired certificate" "$(cat "$DIR/log/n1.out")"
 
 shorten c1 replica 0
 on c1 systemctl restart muster-controller.service

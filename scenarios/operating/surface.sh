@@ -124,6 +124,11 @@ token list --json
 token revoke 0
 join --name n1 --no-start --token-file missing
 renew
+revoke n9
+ca status --json
+ca prepare
+ca switch
+ca finish
 pki init --dir pki --days 400
 pki issue replica c1 --dir pki
 pki issue node n1 --dir pki

@@ -13,10 +13,10 @@ use super::token::JoinToken;
 use crate::client::{CallError, Client, ClientOptions};
 use crate::credentials::{Credentials, Munge, NoAuth};
 use crate::home::Home;
-use crate::peers::identity::{KeyId, Role};
+use crate::peers::identity::Role;
 use crate::platform::Platform;
 use crate::slurm_key::{KeyClient, KeyFiles};
-use crate::tls::{Certificate, Tls};
+use crate::tls::{Certificate, Tls, TrustFile};
 
 /// The leader may wait 20 seconds to see whether another machine with the node's name is silent.
 const ONE_TRY: Duration = Duration::from_secs(40);
@@ -26,6 +26,8 @@ const CREDENTIAL_INVALID: u32 = 6000;
 const CREDENTIAL_EXPIRED: u32 = 6001;
 /// The error of a token that has expired or was revoked: EKEYREJECTED.
 pub const TOKEN_IS_VOID: u32 = 129;
+/// The error of a host whose key is revoked: EKEYREVOKED.
+pub const KEY_IS_REVOKED: u32 = 128;
 
 /// A host that asks.
 #[derive(Clone)]
@@ -54,10 +56,21 @@ pub struct Enrollment {
 
 impl Applicant {
     async fn join(&self, token: &JoinToken) -> Result<Enrollment, JoinError> {
-        let discovered = discover(&self.platform, &token.controllers, token.authority).await?;
-        self.check_home(&discovered.description.cluster, token.authority)?;
+        let mut authority = token.authority;
+        // A token may be older than the authority of this host, which must not trust a former one again.
+        if let Some(known) = self.authorities()?
+            && authority.is_some_and(|key| Certificate::find(&known.lineage(), key).is_some())
+        {
+            authority = known.signer();
+        }
+        let discovered = discover(&self.platform, &token.controllers, authority).await?;
+        self.check_home(&discovered.description)?;
         let request = Enroll { secret: token.secret.to_vec().into(), ..Enroll::default() };
-        self.enroll(discovered, &token.controllers, request).await
+        let enroll = |keys| self.enroll(&discovered, &token.controllers, keys, request.clone());
+        match enroll(HostKeys::read_or_make(&self.home)?).await {
+            Err(JoinError::KeyIsRevoked(_)) => enroll(HostKeys::make()?).await,
+            result => result,
+        }
     }
 
     /// Joins with a token. A host that has joined before needs no valid one, and then keeps its role. So a playbook can
@@ -75,34 +88,52 @@ impl Applicant {
         if has_name { Ok(Enrollment { void_token: Some(why), ..renewed }) } else { Err(JoinError::TokenIsVoid(why)) }
     }
 
-    /// Asks without a token. A node that shows its certificate gets a new one. `configless`: for `--conf-server`.
+    /// Asks without a token. A node gets a new certificate for its key. `configless`: for `--conf-server`.
     ///
     /// # Errors
     /// See [`JoinError`].
     pub async fn renew(&self, controllers: &[String], configless: bool) -> Result<Enrollment, JoinError> {
-        let authority = self.authority()?;
+        let authority = self.authorities()?.and_then(|known| known.signer());
         let mut discovered = discover(&self.platform, controllers, authority).await?;
-        self.check_home(&discovered.description.cluster, authority)?;
-        if let Some(tls) = Tls::of_home(&self.home, Role::Node, &self.platform)? {
-            if let Some(why) = tls.own_problem() {
-                return Err(JoinError::Refused(format!("{why}: join again with a token")));
-            }
+        self.check_home(&discovered.description)?;
+        if authority.is_some() {
+            let tls = Tls::anonymous(&self.home, &discovered.description.cluster, &self.platform)?;
             discovered.platform = self.platform.clone().with_tls(Some(&tls));
         }
-        self.enroll(discovered, controllers, Enroll { configless, ..Enroll::default() }).await
+        let mut request = Enroll { configless, ..Enroll::default() };
+        if let Some(tls) = Tls::of_home(&self.home, Role::Node, &self.platform)? {
+            request.renewed_node = tls.name().to_owned();
+            // Controllers before 0.4.0 renew only a certificate that is shown. But one that is refused ends the connection.
+            let as_node = self.platform.clone().with_tls(Some(&tls));
+            if discovered.accepts(&as_node).await {
+                discovered.platform = as_node;
+            }
+        }
+        let is_node = !request.renewed_node.is_empty();
+        let enrollment = self.enroll(&discovered, controllers, HostKeys::read_or_make(&self.home)?, request).await?;
+        if is_node && enrollment.enrolled.node.is_empty() {
+            return Err(JoinError::Refused(
+                "the cluster refuses this node's certificate: join again with a token".to_owned(),
+            ));
+        }
+        Ok(enrollment)
     }
 
-    /// The authority that this host knows.
-    fn authority(&self) -> Result<Option<KeyId>, JoinError> {
+    /// The authorities that this host knows.
+    fn authorities(&self) -> Result<Option<TrustFile>, JoinError> {
         let path = self.home.authority(Role::Client);
-        let known = path.exists().then(|| Certificate::read(&path, &self.home.owners(Role::Client)));
-        Ok(known.transpose()?.map(|certificate| certificate.key))
+        if !path.exists() {
+            return Ok(None);
+        }
+        Ok(Some(TrustFile::read(&path, &self.home.owners(Role::Client))?))
     }
 
-    /// A host never changes its cluster or its authority without an operator.
-    fn check_home(&self, cluster: &str, authority: Option<KeyId>) -> Result<(), JoinError> {
+    /// Without an operator, a host never changes its cluster, and takes no authority but a successor of its own.
+    fn check_home(&self, found: &ClusterDescription) -> Result<(), JoinError> {
         let Some(joined) = self.home.cluster() else { return Ok(()) };
-        if joined == cluster && self.authority()?.is_none_or(|known| Some(known) == authority) {
+        let known = self.authorities()?.and_then(|known| known.signer());
+        let is_same = known.is_none_or(|key| found.uses_tls && Certificate::find(&found.authority, key).is_some());
+        if joined == found.cluster && is_same {
             return Ok(());
         }
         Err(JoinError::JoinedAnother { cluster: joined, home: self.home.path().display().to_string() })
@@ -110,13 +141,13 @@ impl Applicant {
 
     async fn enroll(
         &self,
-        found: Discovered,
+        found: &Discovered,
         controllers: &[String],
+        keys: HostKeys,
         request: Enroll,
     ) -> Result<Enrollment, JoinError> {
-        let Discovered { description, platform } = found;
+        let Discovered { description, platform, .. } = found;
         let ahead_s = ((platform.wall_ms)() as i64).saturating_sub(description.now_ms as i64) / 1000;
-        let keys = HostKeys::read_or_make(&self.home)?;
         let request = Enroll {
             name: self.name.clone(),
             node_key: keys.node.public().into_bytes().into(),
@@ -131,10 +162,10 @@ impl Applicant {
             one_try: ONE_TRY,
             give_up: GIVE_UP,
         };
-        let credentials = credentials(&description, &self.keys);
-        match Client::new(platform, credentials, options).call(request::Body::Enroll(request)).await {
+        let credentials = credentials(description, &self.keys);
+        match Client::new(platform.clone(), credentials, options).call(request::Body::Enroll(request)).await {
             Ok(reply::Body::Enrolled(enrolled)) => {
-                Ok(Enrollment { cluster: description.cluster, enrolled, keys, void_token: None })
+                Ok(Enrollment { cluster: description.cluster.clone(), enrolled, keys, void_token: None })
             }
             Ok(_) => Err(JoinError::Refused("the answer is not one to this request".to_owned())),
             Err(why) if description.auth_type == "auth/slurm" => Err(explained_for_key(why, ahead_s)),
@@ -194,6 +225,7 @@ fn explained(why: CallError, ahead_s: i64) -> JoinError {
             JoinError::Munge(format!("this host's clock differs from the controller's by {ahead_s:+} s. Set it"))
         }
         CallError::Refused(Failure { error: TOKEN_IS_VOID, message, .. }) => JoinError::TokenIsVoid(message),
+        CallError::Refused(Failure { error: KEY_IS_REVOKED, message, .. }) => JoinError::KeyIsRevoked(message),
         CallError::Refused(failure) => JoinError::Refused(failure.message),
         CallError::Unreachable | CallError::Unknown(_) => JoinError::NoLeader,
     }

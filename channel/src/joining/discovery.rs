@@ -21,10 +21,18 @@ const PAUSE_MS: u64 = 500;
 
 /// A controller that has answered.
 pub(super) struct Discovered {
+    address: String,
     /// It came over TLS if an authority was expected.
     pub(super) description: ClusterDescription,
     /// Connects only to controllers of this authority.
     pub(super) platform: Platform,
+}
+
+impl Discovered {
+    /// Whether this controller accepts the certificate that `platform` shows.
+    pub(super) async fn accepts(&self, platform: &Platform) -> bool {
+        describe(platform, &self.address).await.is_ok()
+    }
 }
 
 /// Asks the controllers in turn. `authority` is the expected one; `None`: the cluster has no TLS.
@@ -59,14 +67,14 @@ async fn ask(platform: &Platform, address: &str, authority: Option<KeyId>) -> Re
         if claimed.uses_tls {
             return Err(JoinError::NeedsToken(address.to_owned()));
         }
-        return Ok(Discovered { description: claimed, platform: platform.clone() });
+        return Ok(Discovered { address: address.to_owned(), description: claimed, platform: platform.clone() });
     };
     let another = || JoinError::AnotherAuthority(address.to_owned());
-    let root = Certificate::parse(&claimed.authority).filter(|root| root.key == expected).ok_or_else(another)?;
+    let root = Certificate::find(&claimed.authority, expected).ok_or_else(another)?;
     let net = PinnedNet::new(platform.net.clone(), root.der, &claimed.cluster).ok_or_else(another)?;
     let platform = Platform { net: Arc::new(net), ..platform.clone() };
     // Any machine can show the authority's certificate. The handshake proves the controller, and the cluster's name.
-    Ok(Discovered { description: describe(&platform, address).await?, platform })
+    Ok(Discovered { address: address.to_owned(), description: describe(&platform, address).await?, platform })
 }
 
 async fn describe(platform: &Platform, address: &str) -> Result<ClusterDescription, JoinError> {
@@ -107,7 +115,7 @@ mod tests {
         let keys = HostKeys::read_or_make(&home).unwrap();
         let own = Identity::new("c", role, "x").unwrap();
         let node_certificate = signer.sign(&own, &keys.node.public(), now_s, 1).unwrap();
-        let enrolled = Enrolled { authority: signer.certificate().to_owned(), node_certificate, ..Enrolled::default() };
+        let enrolled = Enrolled { authority: signer.file().text(), node_certificate, ..Enrolled::default() };
         keys.store(&home, &enrolled, Owners::default(), now_s).unwrap();
         let (cert, key) = home.pair(Role::Node);
         let words =
@@ -118,9 +126,9 @@ mod tests {
         let tls = Tls::load(words, own, &home.owners(Role::Node), platform.wall_ms.clone()).unwrap();
         let listener = platform.clone().with_tls(Some(&tls)).net.listen("127.0.0.1:0").await.unwrap();
         let address = listener.address().unwrap();
-        let routes = Routes::new(DiscoveryServer::new(Shows(shown.certificate().to_owned())));
+        let routes = Routes::new(DiscoveryServer::new(Shows(shown.file().text())));
         tokio::spawn(crate::server::serve(listener, routes, std::future::pending()));
-        let key = Certificate::parse(expected.certificate()).unwrap().key;
+        let key = expected.certificate().key;
         ask(&platform, &address, Some(key)).await.map(drop).map_err(|why| why.to_string())
     }
 

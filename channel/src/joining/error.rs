@@ -43,6 +43,9 @@ pub enum JoinError {
     /// The token has expired or was revoked.
     #[error("{0}")]
     TokenIsVoid(String),
+    /// A key of this host is revoked.
+    #[error("{0}")]
+    KeyIsRevoked(String),
     /// Controllers answer, but none leads.
     #[error("no controller leads: run \"muster status\" on a controller")]
     NoLeader,

@@ -47,6 +47,12 @@ pub trait Net: Send + Sync + 'static {
     fn certificate_problem(&self) -> Option<String> {
         None
     }
+    /// The version of the cluster's `Trust` by which this process accepts certificates. 0: it has none.
+    fn trust_version(&self) -> u64 {
+        0
+    }
+    /// Notes the version that the leader has named, so that other files are renewed. 0: it has named none.
+    fn expect_trust_version(&self, _version: u64) {}
     /// The same network, which connects to `who` only. `None` if it cannot check that.
     fn wanting(&self, _who: &ExpectedPeer) -> Option<Arc<dyn Net>> {
         None

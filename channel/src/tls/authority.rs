@@ -13,6 +13,7 @@ use thiserror::Error;
 use super::certificate::Certificate;
 use super::error::TlsError;
 use super::files::{Secrecy, read_guarded};
+use super::trust_file::TrustFile;
 use crate::peers::identity::{Identity, KeyId, Role};
 
 /// Seconds of a day.
@@ -64,6 +65,11 @@ impl Key {
         Ok(Self(KeyPair::from_pem(&String::from_utf8_lossy(&bytes)).map_err(|why| TlsError::content(path, why))?))
     }
 
+    /// `None`: the text has no key as PEM.
+    pub fn parse(pem: &str) -> Option<Self> {
+        KeyPair::from_pem(pem).ok().map(Self)
+    }
+
     /// The secret, as its file has it.
     pub fn pem(&self) -> String {
         self.0.serialize_pem()
@@ -110,9 +116,10 @@ impl PublicKeyData for PublicKey {
 pub struct Authority {
     issuer: Issuer<'static, KeyPair>,
     cluster: String,
-    certificate: String,
-    /// When its own certificate ends: nothing that it signs lasts longer.
-    ends_s: u64,
+    /// Its own certificate. Nothing that it signs lasts longer.
+    own: Certificate,
+    /// The file that has this certificate.
+    file: TrustFile,
     addresses: Addresses,
 }
 
@@ -125,27 +132,32 @@ impl Authority {
     /// # Errors
     /// See [`IssueError`].
     pub fn create(cluster: &str, now_s: u64, days: u64) -> Result<Self, IssueError> {
-        Self::of(cluster, Key::generate()?, String::new(), 0).renewed(now_s, days)
+        let key = Key::generate()?;
+        let own = self_signed(cluster, &key.0, now_s.saturating_sub(EARLY_S), now_s + days * DAY_S)?;
+        let file = TrustFile { authorities: vec![own], ..TrustFile::default() };
+        Ok(Self::of(cluster, file, key).expect("the certificate was made for this key"))
     }
 
     /// Reads it, and checks that its signatures will be accepted.
     ///
     /// # Errors
     /// See [`IssueError`].
+    ///
+    /// Blocks: it reads the files.
     pub fn read(cluster: &str, cert: &Path, key: &Path, owners: &[u32]) -> Result<Self, IssueError> {
-        let (certificate, key) = (Certificate::read(cert, owners)?, Key::read(key, owners)?);
-        let name = common_name(cluster, &key.0);
-        let has_name = certificate.der.windows(name.len()).any(|window| window == name.as_bytes());
-        if certificate.key != key.public().id() || !has_name {
-            return Err(IssueError::Foreign(cert.to_owned()));
-        }
-        let text = read_guarded(cert, Secrecy::Public, owners).map_err(TlsError::from)?;
-        Ok(Self::of(cluster, key, String::from_utf8_lossy(&text).into_owned(), certificate.ends_s))
+        let authority = Self::of(cluster, TrustFile::read(cert, owners)?, Key::read(key, owners)?);
+        authority.ok_or_else(|| IssueError::Foreign(cert.to_owned()))
     }
 
-    fn of(cluster: &str, key: Key, certificate: String, ends_s: u64) -> Self {
+    /// `None`: `file` has no certificate that Muster has made for this cluster with this key.
+    pub fn of(cluster: &str, file: TrustFile, key: Key) -> Option<Self> {
+        let own = file.authority(key.public().id())?.clone();
+        let name = common_name(cluster, &key.0);
+        if !own.der.windows(name.len()).any(|window| window == name.as_bytes()) {
+            return None;
+        }
         let issuer = Issuer::new(own_params(cluster, &key.0), key.0);
-        Self { issuer, cluster: cluster.to_owned(), certificate, ends_s, addresses: Addresses::new() }
+        Some(Self { issuer, cluster: cluster.to_owned(), own, file, addresses: Addresses::new() })
     }
 
     /// Certificates of these controllers then hold for their addresses too.
@@ -158,10 +170,28 @@ impl Authority {
     ///
     /// # Errors
     /// See [`IssueError`].
-    pub fn renewed(self, now_s: u64, days: u64) -> Result<Self, IssueError> {
-        let (mut params, ends_s) = (own_params(&self.cluster, self.issuer.key()), now_s + days * DAY_S);
-        set_validity(&mut params, now_s, ends_s);
-        Ok(Self { certificate: params.self_signed(self.issuer.key())?.pem(), ends_s, ..self })
+    pub fn renewed(mut self, now_s: u64, days: u64) -> Result<Self, IssueError> {
+        self.own = self_signed(&self.cluster, self.issuer.key(), self.begins_s(now_s), now_s + days * DAY_S)?;
+        for old in self.file.authorities.iter_mut().filter(|it| it.key == self.own.key) {
+            old.clone_from(&self.own);
+        }
+        Ok(self)
+    }
+
+    /// Makes the authority that is to replace this one.
+    ///
+    /// # Errors
+    /// See [`IssueError`].
+    pub fn successor(&self, now_s: u64) -> Result<Successor, IssueError> {
+        let key = Key::generate()?;
+        let certificate = self_signed(&self.cluster, &key.0, self.begins_s(now_s), now_s + AUTHORITY_DAYS * DAY_S)?;
+        let mut params = own_params(&self.cluster, &key.0);
+        // The cross certificates of later authorities will stand between this one and a member.
+        params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+        params.use_authority_key_identifier_extension = true;
+        set_validity(&mut params, certificate.begins_s, certificate.ends_s);
+        let cross_certificate = params.signed_by(&key.0, &self.issuer)?.der().to_vec();
+        Ok(Successor { key, certificate, cross_certificate })
     }
 
     /// A certificate for `identity` that is valid for `days`, as PEM. Only the key comes from the member.
@@ -184,13 +214,26 @@ impl Authority {
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
         params.use_authority_key_identifier_extension = true;
-        set_validity(&mut params, now_s, (now_s + days * DAY_S).min(self.ends_s));
-        Ok(params.signed_by(key, &self.issuer)?.pem())
+        let ends_s = (now_s + days * DAY_S).min(self.own.ends_s);
+        set_validity(&mut params, self.begins_s(now_s), ends_s);
+        Ok(params.signed_by(key, &self.issuer)?.pem() + &self.cross_certificates(ends_s))
     }
 
-    /// Its certificate, as PEM.
-    pub fn certificate(&self) -> &str {
-        &self.certificate
+    /// All certificates begin with their authority. So one that is made while the clock is ahead is valid at the right date too.
+    fn begins_s(&self, now_s: u64) -> u64 {
+        self.own.begins_s.min(now_s.saturating_sub(EARLY_S))
+    }
+
+    /// The chain from this authority to its predecessors as PEM, as far as it is valid until `ends_s`.
+    fn cross_certificates(&self, ends_s: u64) -> String {
+        let all = self.file.trust.cross_certificates.iter().filter_map(|der| Certificate::of(der));
+        let chain = all.skip_while(|it| it.key != self.own.key);
+        chain.take_while(|it| it.ends_s >= ends_s).map(|it| it.pem()).collect()
+    }
+
+    /// The file with its certificate, which the hosts get.
+    pub fn file(&self) -> &TrustFile {
+        &self.file
     }
 
     /// Its secret key, as PEM.
@@ -198,10 +241,26 @@ impl Authority {
         self.issuer.key().serialize_pem()
     }
 
-    /// When its certificate expires, seconds since the epoch.
-    pub fn ends_s(&self) -> u64 {
-        self.ends_s
+    /// Its own certificate.
+    pub fn certificate(&self) -> &Certificate {
+        &self.own
     }
+}
+
+/// A new authority that is to replace an old one.
+pub struct Successor {
+    /// Its secret key.
+    pub key: Key,
+    /// Its own certificate.
+    pub certificate: Certificate,
+    /// Its key as the old authority has signed it, in DER form. With it, a host that knows only the old one accepts new certificates.
+    pub cross_certificate: Vec<u8>,
+}
+
+fn self_signed(cluster: &str, key: &KeyPair, begins_s: u64, ends_s: u64) -> Result<Certificate, IssueError> {
+    let mut params = own_params(cluster, key);
+    set_validity(&mut params, begins_s, ends_s);
+    Ok(Certificate::of(params.self_signed(key)?.der()).ok_or(rcgen::Error::CouldNotParseCertificate)?)
 }
 
 /// The name contains a hash of the key, so that two clusters with the same name have different authorities.
@@ -219,8 +278,8 @@ fn own_params(cluster: &str, key: &KeyPair) -> CertificateParams {
     params
 }
 
-fn set_validity(params: &mut CertificateParams, now_s: u64, end_s: u64) {
+fn set_validity(params: &mut CertificateParams, begins_s: u64, end_s: u64) {
     let epoch = date_time_ymd(1970, 1, 1);
-    params.not_before = epoch + Duration::from_secs(now_s.saturating_sub(EARLY_S));
+    params.not_before = epoch + Duration::from_secs(begins_s);
     params.not_after = epoch + Duration::from_secs(end_s);
 }

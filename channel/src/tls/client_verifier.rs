@@ -4,11 +4,12 @@ use std::cell::Cell;
 use std::io;
 use std::sync::Arc;
 
+use muster_proto::durable::Trust;
 use rustls::pki_types::{CertificateDer, UnixTime};
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
 use rustls::{CertificateError, DigitallySignedStruct, DistinguishedName, Error, OtherError, SignatureScheme};
 
-use crate::peers::identity::Identity;
+use crate::peers::identity::{Identity, key_id};
 
 tokio::task_local! {
     /// Whom the certificate of the current handshake names. Nothing has proven that yet.
@@ -28,7 +29,15 @@ pub(super) async fn naming_client<T>(handshake: impl Future<Output = io::Result<
 #[derive(Debug)]
 pub(super) struct ClientVerifier {
     pub(super) chain: Arc<dyn ClientCertVerifier>,
+    pub(super) trust: Arc<Trust>,
     pub(super) cluster: String,
+}
+
+pub(super) fn check_not_revoked(certificate: &CertificateDer<'_>, trust: &Trust) -> Result<(), Error> {
+    if key_id(certificate).is_some_and(|key| trust.has_revoked(&key)) {
+        return Err(CertificateError::Revoked.into());
+    }
+    Ok(())
 }
 
 /// Refuses a certificate of another cluster, and one that `check` refuses.
@@ -65,6 +74,7 @@ impl ClientCertVerifier for ClientVerifier {
     ) -> Result<ClientCertVerified, Error> {
         let _ = CLAIMED.try_with(|claimed| claimed.set(Identity::of(certificate).ok()));
         let verified = self.chain.verify_client_cert(certificate, intermediates, now)?;
+        check_not_revoked(certificate, &self.trust)?;
         check_identity(certificate, &self.cluster, |_| Ok(()))?;
         Ok(verified)
     }

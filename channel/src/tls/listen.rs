@@ -20,6 +20,7 @@ use tokio_rustls::{LazyConfigAcceptor, StartHandshake};
 use super::client_verifier::naming_client;
 use super::first_byte::{PeekedStream, TLS, is_http};
 use super::material::{Tls, WELCOMED};
+use super::revocable::first_of;
 use super::web_certificate::WebCertificate;
 use crate::connections::shares::{Holder, Shares};
 use crate::connections::unproven::{Closing, Unproven, source};
@@ -211,7 +212,12 @@ impl Acceptance {
         }
         let identity = shown(stream.get_ref().1.peer_certificates())?;
         let key = stream.get_ref().1.peer_certificates().and_then(<[_]>::first).and_then(key_id);
-        Ok((Box::new(stream), peer.over_tls(identity, self.tls.rules()).with_key(key)))
+        let certificate = first_of(stream.get_ref().1.peer_certificates());
+        let stream: BoxStream = match &self.tls {
+            Served::Cluster(tls) => tls.revocable(Box::new(stream), certificate),
+            Served::Web(..) => Box::new(stream),
+        };
+        Ok((stream, peer.over_tls(identity, self.tls.rules()).with_key(key)))
     }
 
     fn note(&self, peer: &str, why: &str) {

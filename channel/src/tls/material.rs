@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
+use muster_proto::durable::Trust;
 use rustls::client::Resumption;
 use rustls::crypto::{CryptoProvider, ring};
 use rustls::pki_types::pem::PemObject;
@@ -13,6 +14,7 @@ use rustls::server::{NoServerSessionStorage, ParsedCertificate, WebPkiClientVeri
 use rustls::version::TLS13;
 use rustls::{CertificateError, ClientConfig, Error, RootCertStore, ServerConfig};
 use tokio::runtime::Handle;
+use tokio::sync::watch;
 use tokio::task::JoinSet;
 
 use super::client_verifier::ClientVerifier;
@@ -20,6 +22,7 @@ use super::error::TlsError;
 use super::files::{FileError, Reloads, Secrecy, Stamp, read_guarded};
 use super::parameters::{Migration, TlsWords};
 use super::server_verifier::ServerVerifier;
+use super::trust_file::trust_in;
 use super::validity::ends_at_s;
 use crate::outside::{Lane, Thing};
 use crate::peers::identity::{ExpectedPeer, Identity, Role};
@@ -41,10 +44,12 @@ static FILES: Lane = Lane::new("TLSParameters", 4);
 /// The certificates that this process shows and trusts.
 pub struct Tls {
     words: TlsWords,
-    own: Identity,
+    pub(super) own: Identity,
     owners: Vec<u32>,
     pub(super) wall_ms: WallClock,
-    material: Mutex<Arc<Material>>,
+    pub(super) material: watch::Sender<Arc<Material>>,
+    /// Whether the cluster has newer files, or a peer has refused this certificate, since the files were read.
+    pub(super) is_outdated: watch::Sender<bool>,
     /// Only [`Tls::reload`] holds this lock.
     reloads: Mutex<Reloads<3>>,
     handshakes: OnceLock<Handle>,
@@ -54,6 +59,7 @@ pub struct Tls {
 pub(super) struct Material {
     provider: Arc<CryptoProvider>,
     roots: Arc<RootCertStore>,
+    pub(super) trust: Arc<Trust>,
     cluster: String,
     client_config: ClientConfig,
     /// `None` in a command without a certificate.
@@ -80,7 +86,8 @@ impl Tls {
             own,
             owners,
             wall_ms,
-            material: Mutex::new(material),
+            material: watch::Sender::new(material),
+            is_outdated: watch::Sender::new(false),
             reloads: Mutex::new(Reloads::new(stamps)),
             handshakes: OnceLock::new(),
         }))
@@ -88,11 +95,11 @@ impl Tls {
 
     /// The certificates as they were last read.
     pub(super) fn material(&self) -> Arc<Material> {
-        self.material.lock().expect("no holder of this lock panics").clone()
+        self.material.borrow().clone()
     }
 
     /// Reads the files again if they have changed, unless their file system hangs.
-    pub(super) async fn refresh(self: Arc<Self>) {
+    pub async fn refresh(self: Arc<Self>) {
         let target = self.target();
         // The lane reports a hang, and the older certificates stay in use.
         let _ = FILES.call(target, REFRESH_MAX, move || self.reload()).await;
@@ -107,11 +114,19 @@ impl Tls {
         match reloads.load_if_changed(now, || read(&self.words, &self.own, &self.owners)) {
             Some(Ok(material)) => {
                 tracing::info!(of = %self.own, "certificates were read again");
-                *self.material.lock().expect("no holder of this lock panics") = Arc::new(material);
+                self.material.send_replace(Arc::new(material));
+                self.is_outdated.send_replace(false);
             }
             Some(Err(why)) => tracing::warn!("new certificates are not used, the older ones are: {why}"),
             None => {}
         }
+    }
+
+    /// Resolves when there is a sign that this host has to renew its files. Each sign is reported once.
+    pub async fn until_outdated(&self) {
+        // The sender lives in `self`, so this cannot fail.
+        let _ = self.is_outdated.subscribe().wait_for(|is_outdated| *is_outdated).await;
+        self.is_outdated.send_replace(false);
     }
 
     /// The files for the daemon's trials. They are tried together, because they have to fit each other.
@@ -169,6 +184,11 @@ impl Tls {
         if self.words.home.is_some() { "muster renew" } else { "muster pki renew" }
     }
 
+    /// The name of this process in its certificate.
+    pub(crate) fn name(&self) -> &str {
+        &self.own.name
+    }
+
     /// The folder of the certificates, if the cluster's own authority has made them.
     pub fn home(&self) -> Option<&crate::home::Home> {
         self.words.home.as_ref()
@@ -190,6 +210,7 @@ impl Material {
     pub(super) fn dial(&self, wanted: ExpectedPeer) -> Arc<ClientConfig> {
         let check = ServerVerifier {
             roots: self.roots.clone(),
+            trust: self.trust.clone(),
             provider: self.provider.clone(),
             cluster: self.cluster.clone(),
             wanted,
@@ -220,9 +241,12 @@ pub(super) struct Pair {
 /// Blocks: it reads the files.
 fn read(words: &TlsWords, own: &Identity, owners: &[u32]) -> Result<Material, TlsError> {
     let provider = Arc::new(ring::default_provider());
-    let authorities = match &words.given {
-        Some(given) => given.iter().cloned().map(CertificateDer::from).collect(),
-        None => certificates(&words.ca, owners)?,
+    let (authorities, trust) = match &words.given {
+        Some(given) => (given.iter().cloned().map(CertificateDer::from).collect(), Arc::default()),
+        None => {
+            let bytes = read_guarded(&words.ca, Secrecy::Public, owners)?;
+            (certificates_in(&bytes, &words.ca)?, Arc::new(trust_in(&bytes, &words.ca)?))
+        }
     };
     let mut roots = RootCertStore::empty();
     for authority in &authorities {
@@ -235,12 +259,14 @@ fn read(words: &TlsWords, own: &Identity, owners: &[u32]) -> Result<Material, Tl
         check_own(pair, own, &roots, &provider)?;
         ends.push((pair.path.clone(), pair.chain.iter().filter_map(|der| ends_at_s(der)).min()));
     }
-    let server_config = pair.as_ref().map(|pair| server_config(pair, &roots, &provider, &own.cluster)).transpose()?;
+    let server_config =
+        pair.as_ref().map(|pair| server_config(pair, &roots, &trust, &provider, &own.cluster)).transpose()?;
     let client_config = client_config(pair, &roots, &provider, &own.cluster)?;
     let ends = ends.into_iter().filter_map(|(path, end)| end.map(|end| (path, end))).collect();
     Ok(Material {
         provider,
         roots,
+        trust,
         cluster: own.cluster.clone(),
         client_config,
         server_config: server_config.map(Arc::new),
@@ -250,8 +276,12 @@ fn read(words: &TlsWords, own: &Identity, owners: &[u32]) -> Result<Material, Tl
 
 /// Blocks: it reads the file.
 pub(super) fn certificates(path: &Path, owners: &[u32]) -> Result<Vec<CertificateDer<'static>>, TlsError> {
-    let bytes = read_guarded(path, Secrecy::Public, owners)?;
-    let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&bytes).take(CERTIFICATES_MAX).collect();
+    certificates_in(&read_guarded(path, Secrecy::Public, owners)?, path)
+}
+
+/// Errors name `path`.
+pub(super) fn certificates_in(bytes: &[u8], path: &Path) -> Result<Vec<CertificateDer<'static>>, TlsError> {
+    let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(bytes).take(CERTIFICATES_MAX).collect();
     let found = found.map_err(|why| TlsError::content(path, why))?;
     if found.is_empty() { Err(TlsError::content(path, "no certificate (PEM) inside")) } else { Ok(found) }
 }
@@ -302,13 +332,14 @@ fn is_about_time(why: &CertificateError) -> bool {
 fn server_config(
     pair: &Pair,
     roots: &Arc<RootCertStore>,
+    trust: &Arc<Trust>,
     provider: &Arc<CryptoProvider>,
     cluster: &str,
 ) -> Result<ServerConfig, TlsError> {
     let wrong = |why: &dyn ToString| TlsError::content(&pair.path, why.to_string());
     let chain = WebPkiClientVerifier::builder_with_provider(roots.clone(), provider.clone());
     let chain = chain.allow_unauthenticated().build().map_err(|why| wrong(&why))?;
-    let check = ClientVerifier { chain, cluster: cluster.to_owned() };
+    let check = ClientVerifier { chain, trust: trust.clone(), cluster: cluster.to_owned() };
     let builder = ServerConfig::builder_with_provider(provider.clone()).with_protocol_versions(&[&TLS13]);
     let builder = builder.map_err(|why| wrong(&why))?.with_client_cert_verifier(Arc::new(check));
     let config = builder.with_single_cert(pair.chain.clone(), pair.key.clone_key());
@@ -328,6 +359,7 @@ pub(super) fn client_config(
 ) -> Result<ClientConfig, TlsError> {
     let check = ServerVerifier {
         roots: roots.clone(),
+        trust: Arc::default(),
         provider: provider.clone(),
         cluster: cluster.to_owned(),
         wanted: ExpectedPeer::any_replica(),

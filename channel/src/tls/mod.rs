@@ -26,12 +26,14 @@ mod other_cluster;
 mod parameters;
 mod pinned;
 mod protection;
+mod revocable;
 mod server_verifier;
 mod site;
+mod trust_file;
 mod validity;
 mod web_certificate;
 
-pub use authority::{AUTHORITY_DAYS, Addresses, Authority, DAY_S, IssueError, Key, MEMBER_DAYS, PublicKey};
+pub use authority::{AUTHORITY_DAYS, Addresses, Authority, DAY_S, IssueError, Key, MEMBER_DAYS, PublicKey, Successor};
 pub use certificate::Certificate;
 pub use error::TlsError;
 pub use files::{FileError, Secrecy, read_guarded};
@@ -43,6 +45,7 @@ pub use parameters::{Migration, TlsWords};
 pub(crate) use pinned::PinnedNet;
 pub use protection::{Protected, ProtectedDaemon, Protection};
 pub use site::TlsSite;
+pub use trust_file::TrustFile;
 pub use web_certificate::WebCertificate;
 
 pub use crate::peers::identity::{ExpectedPeer, Identity, KeyId, Role};

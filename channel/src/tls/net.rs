@@ -8,9 +8,11 @@ use rustls::pki_types::ServerName;
 use thiserror::Error;
 use tokio::io::AsyncReadExt;
 use tokio_rustls::TlsConnector;
+use tokio_rustls::client::TlsStream;
 
 use super::listen::{Served, TlsListener};
 use super::material::Tls;
+use super::revocable::first_of;
 use crate::network::{BoxFuture, BoxStream, Listener, Net};
 use crate::peers::identity::ExpectedPeer;
 
@@ -39,7 +41,13 @@ impl Net for TlsNet {
         Box::pin(async move {
             let stream = connecting.await?;
             tls.clone().refresh().await;
-            tls.handshake(handshake(tls.material().dial(wanted), stream)).await
+            let result = tls.handshake(handshake(tls.material().dial(wanted), stream)).await;
+            if result.as_ref().err().and_then(HandshakeFailed::behind).is_some_and(|it| it.is_refused_by_peer) {
+                tls.is_outdated.send_replace(true);
+            }
+            let stream = result?;
+            let certificate = first_of(stream.get_ref().1.peer_certificates());
+            Ok(tls.revocable(Box::new(stream), certificate))
         })
     }
 
@@ -72,19 +80,29 @@ impl Net for TlsNet {
         self.tls.own_problem()
     }
 
+    fn trust_version(&self) -> u64 {
+        self.tls.material().trust.version
+    }
+
+    fn expect_trust_version(&self, version: u64) {
+        if version != 0 && version != self.trust_version() {
+            self.tls.is_outdated.send_replace(true);
+        }
+    }
+
     fn wanting(&self, who: &ExpectedPeer) -> Option<Arc<dyn Net>> {
         Some(Arc::new(Self { wanted: who.clone(), ..self.clone() }))
     }
 }
 
 /// The client's side of a handshake.
-pub(super) async fn handshake(config: Arc<ClientConfig>, stream: BoxStream) -> io::Result<BoxStream> {
+pub(super) async fn handshake(config: Arc<ClientConfig>, stream: BoxStream) -> io::Result<TlsStream<BoxStream>> {
     // Required by rustls and never sent, because certificates name members of the cluster and not hosts.
     let unused = ServerName::try_from("muster.invalid").expect("it is a host name");
     let mut stream = TlsConnector::from(config).connect(unused, stream).await.map_err(refused_by_us)?;
     // In TLS 1.3 the server checks our certificate after the handshake. Its first byte says that it was accepted.
     stream.read_u8().await.map_err(refused_by_them)?;
-    Ok(Box::new(stream))
+    Ok(stream)
 }
 
 /// A connection was made, but the TLS handshake failed.
@@ -95,6 +113,8 @@ pub struct HandshakeFailed {
     /// The peer closed the connection without a reason. Otherwise one side refused the other's certificate or protocol, and the next try
     /// will fail too.
     pub only_closed: bool,
+    /// The peer has refused the certificate of this process.
+    is_refused_by_peer: bool,
 }
 
 impl HandshakeFailed {
@@ -104,17 +124,17 @@ impl HandshakeFailed {
     }
 
     fn refused(why: impl ToString) -> io::Error {
-        Self { why: why.to_string(), only_closed: false }.into()
+        Self { why: why.to_string(), only_closed: false, is_refused_by_peer: false }.into()
     }
 
     fn closed(why: impl ToString) -> io::Error {
-        Self { why: why.to_string(), only_closed: true }.into()
+        Self { why: why.to_string(), only_closed: true, is_refused_by_peer: false }.into()
     }
 
     /// With the message of the TLS library, if it is the cause.
     fn other(why: io::Error) -> io::Error {
         let by_tls = why.get_ref().is_some_and(|inner| inner.is::<rustls::Error>());
-        Self { why: why.to_string(), only_closed: !by_tls }.into()
+        Self { why: why.to_string(), only_closed: !by_tls, is_refused_by_peer: false }.into()
     }
 }
 
@@ -144,7 +164,8 @@ fn refused_by_them(why: io::Error) -> io::Error {
     let cause = why.get_ref().and_then(|inner| inner.downcast_ref::<rustls::Error>());
     match cause {
         Some(rustls::Error::AlertReceived(alert)) => {
-            HandshakeFailed::refused(format!("the peer refuses this certificate ({alert:?}); its log says why"))
+            let why = format!("the peer refuses this certificate ({alert:?}); its log says why");
+            HandshakeFailed { why, only_closed: false, is_refused_by_peer: true }.into()
         }
         _ => HandshakeFailed::other(why),
     }

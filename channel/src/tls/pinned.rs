@@ -29,7 +29,7 @@ impl PinnedNet {
 impl Net for PinnedNet {
     fn connect(&self, address: &str) -> BoxFuture<'static, io::Result<BoxStream>> {
         let (connecting, config) = (self.inner.connect(address), self.config.clone());
-        Box::pin(async move { handshake(config, connecting.await?).await })
+        Box::pin(async move { Ok(Box::new(handshake(config, connecting.await?).await?) as BoxStream) })
     }
 
     fn listen(&self, _address: &str) -> BoxFuture<'static, io::Result<Box<dyn Listener>>> {

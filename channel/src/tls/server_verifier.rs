@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use muster_proto::durable::Trust;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::verify_server_cert_signed_by_trust_anchor;
 use rustls::crypto::{CryptoProvider, verify_tls12_signature, verify_tls13_signature};
@@ -9,13 +10,14 @@ use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::server::ParsedCertificate;
 use rustls::{DigitallySignedStruct, Error, RootCertStore, SignatureScheme};
 
-use super::client_verifier::check_identity;
+use super::client_verifier::{check_identity, check_not_revoked};
 use crate::peers::identity::ExpectedPeer;
 
 /// Ignores host names.
 #[derive(Debug)]
 pub(super) struct ServerVerifier {
     pub(super) roots: Arc<RootCertStore>,
+    pub(super) trust: Arc<Trust>,
     pub(super) provider: Arc<CryptoProvider>,
     pub(super) cluster: String,
     pub(super) wanted: ExpectedPeer,
@@ -33,6 +35,7 @@ impl ServerCertVerifier for ServerVerifier {
         let parsed = ParsedCertificate::try_from(certificate)?;
         let algorithms = self.provider.signature_verification_algorithms.all;
         verify_server_cert_signed_by_trust_anchor(&parsed, &self.roots, intermediates, now, algorithms)?;
+        check_not_revoked(certificate, &self.trust)?;
         check_identity(certificate, &self.cluster, |shown| match self.wanted.is(shown) {
             true => Ok(()),
             false => Err(format!("the server's certificate is of {shown}, and this connection is for {}", self.wanted)),

@@ -111,6 +111,13 @@ impl Tls {
         let words = TlsWords::read(&BTreeMap::new(), &path)?.in_home(home.clone(), role);
         Self::load(words, own, &owners, platform.wall_ms.clone()).map(Some)
     }
+
+    /// Accepts the certificates that this host accepts, and shows none.
+    pub(crate) fn anonymous(home: &Home, cluster: &str, platform: &Platform) -> Result<Arc<Self>, TlsError> {
+        let own = Identity { cluster: cluster.to_owned(), role: Role::Client, name: "command".to_owned() };
+        let words = TlsWords::read(&BTreeMap::new(), home.path())?.in_home(home.clone(), Role::Client);
+        Self::load(words, own, &home.owners(Role::Node), platform.wall_ms.clone())
+    }
 }
 
 impl Platform {

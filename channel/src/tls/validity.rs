@@ -1,4 +1,4 @@
-//! When a certificate expires. The verifier says only whether it has, so this reads the date from the DER.
+//! When a certificate is valid. The verifier says only whether it is, so this reads the dates from the DER.
 
 const SEQUENCE: u8 = 0x30;
 const INTEGER: u8 = 0x02;
@@ -9,6 +9,19 @@ const DAY_S: u64 = 86_400;
 
 /// When `certificate` (DER) expires, seconds since the epoch. `None` if that cannot be read.
 pub(super) fn ends_at_s(certificate: &[u8]) -> Option<u64> {
+    let mut validity = validity(certificate)?;
+    let _begins = field(&mut validity)?;
+    let (tag, text) = field(&mut validity)?;
+    instant(tag, text)
+}
+
+/// When `certificate` (DER) becomes valid, seconds since the epoch. `None` if that cannot be read, or is before 1970.
+pub(super) fn begins_at_s(certificate: &[u8]) -> Option<u64> {
+    let (tag, text) = field(&mut validity(certificate)?)?;
+    instant(tag, text)
+}
+
+fn validity(certificate: &[u8]) -> Option<&[u8]> {
     let mut rest = certificate;
     let mut outer = expect(&mut rest, SEQUENCE)?;
     let mut signed = expect(&mut outer, SEQUENCE)?;
@@ -18,10 +31,7 @@ pub(super) fn ends_at_s(certificate: &[u8]) -> Option<u64> {
     for field in [INTEGER, SEQUENCE, SEQUENCE] {
         expect(&mut signed, field)?; // serial number, algorithm, issuer
     }
-    let mut validity = expect(&mut signed, SEQUENCE)?;
-    let _begins = field(&mut validity)?;
-    let (tag, text) = field(&mut validity)?;
-    instant(tag, text)
+    expect(&mut signed, SEQUENCE)
 }
 
 fn expect<'a>(from: &mut &'a [u8], wanted: u8) -> Option<&'a [u8]> {

@@ -33,8 +33,8 @@ fn prompt_answer_max() -> Result<Duration, CallError> {
 
 fn needs_admin_host(body: &request::Body) -> bool {
     use request::Body::{
-        ChangeReplica, CorrectTime, CreateWebToken, FinishUpgrade, Import, LoadArchive, PurgeHistory, Reconfigure,
-        SetTrigger, Shutdown, TestFilter,
+        AdvanceAuthority, ChangeReplica, CorrectTime, CreateWebToken, FinishUpgrade, Import, LoadArchive, PurgeHistory,
+        Reconfigure, RevokeHost, SetTrigger, Shutdown, TestFilter,
     };
     matches!(
         body,
@@ -47,6 +47,8 @@ fn needs_admin_host(body: &request::Body) -> bool {
             | LoadArchive(_)
             | PurgeHistory(_)
             | Reconfigure(_)
+            | RevokeHost(_)
+            | AdvanceAuthority(_)
             | SetTrigger(_)
             | Shutdown(_)
     )

@@ -49,6 +49,8 @@ impl Checked {
             Body::FinishUpgrade(_) => of("finish-upgrade"),
             Body::CorrectTime(_) => of("correct-time"),
             Body::Shutdown(it) if !it.now => of("shutdown"),
+            Body::RevokeHost(it) => of("revoke-host").field("name", &it.name),
+            Body::AdvanceAuthority(it) => of("replace-ca").field("stage", it.stage().word()),
             Body::CreateJoinToken(_) => of("create-token"),
             Body::Enroll(it) if !it.secret.is_empty() => of("join").field("name", &it.name),
             Body::Stats(it) if it.reset => of("reset-statistics"),

@@ -65,7 +65,7 @@ impl Call<'_> {
         self.send(self.caller.preparing_command(body)).await
     }
 
-    async fn send(&self, command: Command) -> Result<Answer, Refusal> {
+    pub(super) async fn send(&self, command: Command) -> Result<Answer, Refusal> {
         let outcome = self.member.proposer.propose(command, self.caller.valid_until, self.caller.has_web_token).await;
         let outcome = outcome.map_err(|why| match Refusal::from(why) {
             Refusal::Redirect(_) => self.redirect(),

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use muster_channel::joining::TOKEN_IS_VOID;
+use muster_channel::joining::{KEY_IS_REVOKED, TOKEN_IS_VOID};
 use muster_channel::outside::Lane;
 use muster_channel::tls::{Authority, Identity, MEMBER_DAYS, PublicKey, Role};
 use muster_dialect::conf::Config;
@@ -16,9 +16,9 @@ use super::change::answer_of;
 use crate::nodes::await_silent_epoch;
 use crate::request::Refusal;
 
-static SECRETS: Lane = Lane::new("the cluster's keys", 4);
+pub(super) static SECRETS: Lane = Lane::new("the cluster's keys", 4);
 /// The files are small, so a file system that takes longer hangs.
-const READ_MAX: Duration = Duration::from_secs(5);
+pub(super) const READ_MAX: Duration = Duration::from_secs(5);
 
 /// The names under which a host gets certificates. A login host has none.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -35,9 +35,7 @@ impl Call<'_> {
             let why = "--conf-server needs SlurmctldParameters=enable_configless; without it, join with a token";
             return Err(Refusal::with(errno::ESLURM_CONFIGLESS_DISABLED, why));
         }
-        let controller = self.controller.clone();
-        let read = SECRETS.call("the key of the authority", READ_MAX, move || controller.authority()).await;
-        let authority = read.map_err(|_| Refusal::any_controller())?.map_err(|why| refused(why.to_string()))?;
+        let authority = self.current_authority().await?;
         let names = match request.secret.is_empty() {
             true => self.renewed_names(&request)?,
             false => self.admit_host(&request, &config.conf, authority.is_some()).await.inspect_err(|refusal| {
@@ -52,7 +50,7 @@ impl Call<'_> {
             ..Enrolled::default()
         };
         if let Some(authority) = authority.map(|it| it.with_addresses(config.conf.controller_addresses())) {
-            enrolled.authority = authority.certificate().to_owned();
+            enrolled.authority = authority.file().text();
             enrolled.node_certificate = self.sign(&authority, Role::Node, &names.node, &request.node_key)?;
             if !names.controller.is_empty() {
                 let key = &request.controller_key;
@@ -65,6 +63,27 @@ impl Call<'_> {
         Ok(reply::Body::Enrolled(Enrolled { node: names.node, controller: names.controller, ..enrolled }))
     }
 
+    /// The cluster's own authority, if it has one. Another controller has to answer while this one's files are behind the state.
+    pub(super) async fn current_authority(&self) -> Result<Option<Authority>, Refusal> {
+        let version = self.member.local.read(|cluster| cluster.trust().version);
+        let controller = self.controller.clone();
+        let read = SECRETS.call("the key of the authority", READ_MAX, move || controller.authority()).await;
+        let authority = read.map_err(|_| Refusal::any_controller())?.map_err(|why| refused(why.to_string()))?;
+        if authority.as_ref().is_some_and(|authority| authority.file().trust.version < version) {
+            return Err(Refusal::any_controller());
+        }
+        Ok(authority)
+    }
+
+    fn check_key_not_revoked(&self, key: &[u8]) -> Result<(), Refusal> {
+        let Some(id) = PublicKey::parse(key).map(|key| key.id()) else { return Ok(()) };
+        if self.member.local.read(|cluster| cluster.trust().has_revoked(&id)) {
+            let why = "the key of this host is revoked: join again with a new token of \"muster token create\"";
+            return Err(Refusal::with(errno::SlurmError::new(KEY_IS_REVOKED), why));
+        }
+        Ok(())
+    }
+
     /// Empty if `muster init` has made none.
     async fn token_key(&self) -> Result<String, Refusal> {
         let Some(path) = &self.controller.auth.web_tokens.own_key else { return Ok(String::new()) };
@@ -73,20 +92,29 @@ impl Call<'_> {
         read.map_err(|why| refused(format!("{}: {why}", path.display())))
     }
 
-    /// Without a token, only a node gets a certificate: for the name and the key that it has shown.
+    /// Without a token, only a node gets a certificate, and only for the key with which it has joined. It need not show a
+    /// valid one, because the new certificate is of no use without that key.
     fn renewed_names(&self, request: &Enroll) -> Result<HostNames, Refusal> {
-        let Some((shown, key)) = self.caller.certificate.as_ref().filter(|(shown, _)| shown.role == Role::Node) else {
-            return Ok(HostNames::default());
+        let name = match &self.caller.certificate {
+            Some((shown, _)) if shown.role == Role::Node => &shown.name,
+            _ => &request.renewed_node,
         };
-        let node = self.member.local.read(|cluster| cluster.nodes.by_name(&shown.name).cloned());
-        let is_current = node.is_some_and(|node| !node.row.removed && node.row.key[..] == key[..]);
-        if !is_current || public_key(&request.node_key)?.id() != *key {
-            let name = &shown.name;
+        if name.is_empty() {
+            self.check_key_not_revoked(&request.controller_key)?;
+            return Ok(HostNames::default());
+        }
+        if self.caller.certificate.is_none() && !self.controller.auth.administrators.may_be_node(self.caller.uid) {
+            return Err(refused("only root, SlurmUser and SlurmdUser may renew a node's certificate".to_owned()));
+        }
+        self.check_key_not_revoked(&request.node_key)?;
+        let key = public_key(&request.node_key)?.id();
+        let node = self.member.local.read(|cluster| cluster.nodes.by_name(name).cloned());
+        if !node.is_some_and(|node| !node.row.removed && node.row.key[..] == key) {
             return Err(refused(format!(
                 "this certificate is not the newest of a node {name}: join again with a token"
             )));
         }
-        Ok(HostNames { node: shown.name.clone(), ..HostNames::default() })
+        Ok(HostNames { node: name.clone(), ..HostNames::default() })
     }
 
     /// Finds the names of a host with a token, and commits them.
@@ -100,6 +128,12 @@ impl Call<'_> {
         let role = self.member.local.read(|cluster| cluster.join_token(&hash, now_ms).map(|token| token.role()));
         let role = role.map_err(|why| Refusal::with(errno::SlurmError::new(TOKEN_IS_VOID), why))?;
         let names = host_names(config, role, &request.name, &self.caller.host).map_err(refused)?;
+        if !names.node.is_empty() {
+            self.check_key_not_revoked(&request.node_key)?;
+        }
+        if !names.controller.is_empty() {
+            self.check_key_not_revoked(&request.controller_key)?;
+        }
         let mut command = EnrollHost {
             token_hash: hash.to_vec().into(),
             host: self.caller.host.clone(),

@@ -8,6 +8,7 @@
 
 mod admission;
 mod audit;
+mod authority;
 mod blobs;
 mod buffers;
 mod call;
@@ -36,6 +37,7 @@ mod read;
 mod reconfigure;
 mod replicas;
 mod reservation;
+mod revoke_host;
 mod route;
 mod serve;
 mod server;

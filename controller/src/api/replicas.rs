@@ -66,7 +66,7 @@ impl Call<'_> {
         }
     }
 
-    async fn remove_replica(&self, name: &str, replace: bool) -> ApiResult {
+    pub(super) async fn remove_replica(&self, name: &str, replace: bool) -> ApiResult {
         let Some(row) = self.replica_named(name) else {
             return self.removed_before(name);
         };

@@ -76,6 +76,7 @@ impl Call<'_> {
     async fn route(&self, body: request::Body) -> Result<ApiReply, Refusal> {
         use command::Body as Command;
         use request::Body;
+        self.check_not_revoked()?;
         let result = match body {
             Body::Submit(request) => Box::pin(self.submit(request)).await,
             Body::MakeStep(request) => self.make_step(request).await,
@@ -99,6 +100,11 @@ impl Call<'_> {
             Body::CreateJoinToken(request) => self.create_join_token(request).await,
             Body::RevokeJoinToken(request) => self.change(Command::RevokeJoinToken(request)).await,
             Body::ListJoinTokens(_) => self.list_join_tokens().await,
+            Body::RevokeHost(request) => Box::pin(self.revoke_host(request)).await,
+            Body::AdvanceAuthority(request) => Box::pin(self.advance_authority(request)).await,
+            Body::ShowTrust(_) => self.show_trust().await,
+            Body::ReportTrust(request) => self.report_trust(request).await,
+            Body::FetchAuthorityKey(request) => self.fetch_authority_key(request).await,
 
             Body::UpdateJob(request) => Box::pin(self.update_job(request)).await,
             Body::CancelJobs(request) => self.cancel_jobs(request).await,

@@ -12,6 +12,7 @@ mod request;
 mod start_replica;
 mod state_check;
 mod superseded;
+mod trust;
 mod watchdog;
 
 pub(crate) use admission::{ask_until_member, update_address};

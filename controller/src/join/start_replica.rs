@@ -13,6 +13,7 @@ use tokio::time::sleep;
 use super::removal::end_when_removed;
 use super::state_check::follow_state_check;
 use super::superseded::end_when_superseded;
+use super::trust::follow_trust;
 use super::watchdog::watch_workers;
 use crate::config;
 use crate::context::{ControllerContext, ReplicaContext};
@@ -86,6 +87,7 @@ fn start_tasks(controller: &Arc<ControllerContext>, member: &Arc<ReplicaContext>
     member.spawn(logging::follow_verbosity(member.clone()));
     member.spawn(leader::run(controller.clone(), member.clone()));
     member.spawn(end_when_removed(controller.clone(), member.clone()));
+    member.spawn(follow_trust(controller.clone(), member.clone()));
     if let Some(raft) = &controller.settings.raft_runtime {
         let watchdog = raft.spawn(watch_workers(controller.clone(), member.clone(), Handle::current()));
         member.keep(watchdog.abort_handle());

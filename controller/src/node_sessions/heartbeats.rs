@@ -31,6 +31,8 @@ pub(crate) struct NodeHeartbeat {
     pub(crate) clock: Option<(u64, Instant)>,
     /// First expiry of its certificates, seconds since the epoch. 0: it has none.
     pub(crate) certificates_end_s: u64,
+    /// The version of the cluster's `Trust` that it uses.
+    pub(crate) trust_version: u64,
 }
 
 impl NodeHeartbeat {
@@ -42,6 +44,7 @@ impl NodeHeartbeat {
             refused_orders: 0,
             clock: None,
             certificates_end_s: 0,
+            trust_version: 0,
         }
     }
 
@@ -146,7 +149,15 @@ impl NodeHeartbeats {
         let troubles: Vec<Trouble> = heartbeat.troubles.iter().take(TROUBLES_MAX).cloned().collect();
         let at = Instant::now();
         let clock = (clock_ms != 0).then_some((clock_ms, at));
-        let heartbeat = NodeHeartbeat { at, load_hundredths, free_mem_mib, refused_orders, clock, certificates_end_s };
+        let heartbeat = NodeHeartbeat {
+            at,
+            load_hundredths,
+            free_mem_mib,
+            refused_orders,
+            clock,
+            certificates_end_s,
+            trust_version: heartbeat.trust_version,
+        };
         let mut all = self.lock();
         all.nodes.insert(node, heartbeat);
         all.troubles.remove(&node);

@@ -24,6 +24,8 @@ use crate::services::add_one;
 
 /// Reports of one node that wait for their commit. Further ones wait in the node's stream.
 const REPORTS_AT_ONCE_MAX: usize = 128;
+/// Nodes that learn of a new `Trust` in one interval of heartbeats. Each then needs three handshakes and a certificate.
+const RENEWING_NODES_MAX: usize = 500;
 /// Nodes are asked to register again only if none had to wait for so long.
 const CALM: Duration = Duration::from_secs(2);
 
@@ -208,6 +210,16 @@ impl Session {
         member.local.read(|cluster| cluster.nodes.get(*node)?.row.logging.clone())
     }
 
+    /// The version of `Trust`, if the heartbeat `seq` is this node's turn to learn it. Otherwise 0.
+    fn trust_version(&self, seq: u64) -> u64 {
+        let RegisteredNode { member, node, .. } = &self.registered_node;
+        let turns = member.node_count().div_ceil(RENEWING_NODES_MAX).max(1) as u64;
+        if seq % turns != u64::from(*node) % turns {
+            return 0;
+        }
+        member.local.read(|cluster| cluster.trust().version)
+    }
+
     async fn renew(&mut self, seq: u64, renews: bool) -> Option<()> {
         let RegisteredNode { member, term, .. } = &self.registered_node;
         if let Some(next) = self.renewals.take_next() {
@@ -225,8 +237,15 @@ impl Session {
             cluster.nodes.get(*node).map_or((0, false), |node| of(node))
         });
         let fencing_token = Some(member.local.fencing_token(*term));
-        let ack =
-            HeartbeatAck { seq, fencing_token, renews, lease_wanted_ms, witnesses_outdated, logging: self.logging() };
+        let ack = HeartbeatAck {
+            seq,
+            fencing_token,
+            renews,
+            lease_wanted_ms,
+            witnesses_outdated,
+            logging: self.logging(),
+            trust_version: self.trust_version(seq),
+        };
         self.outbound.send(message(NodeMessage::HeartbeatAck(ack))).await.ok()
     }
 

@@ -119,6 +119,7 @@ features! {
     RenamedCoordinators = 12, "A coordinator who is renamed stays a coordinator.";
     ExactCancel = 12, "A cancel selects a running job only by the partition, the reservation and the nodes that it has.";
     SuspendNeedsTask = 12, "`scontrol suspend` and `resume` fail for a task that its array does not have.";
+    KeyReplacement = 12, "Hosts can be revoked, and the certificate authority can be replaced.";
 }
 
 impl Feature {

@@ -73,6 +73,12 @@ pub(super) fn requirements(body: &Body) -> Requirements {
         Body::CreateNodes(_) | Body::DeleteNodes(_) => {
             (CommandSource::Client, AdminLevel::Administrator, Feature::DynamicNodes.level())
         }
+        Body::RevokeHost(_) | Body::EnterAuthorityStage(_) => {
+            (CommandSource::Client, AdminLevel::Administrator, Feature::KeyReplacement.level())
+        }
+        Body::RecordControllerKey(_) | Body::RestoreTrust(_) => {
+            (CommandSource::Leader, AdminLevel::Operator, Feature::KeyReplacement.level())
+        }
         Body::AdvanceUsage(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::Accounts.level()),
         Body::AdvanceReservations(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::Reservations.level()),
         Body::RegisterNode(_)

@@ -1,11 +1,12 @@
 //! A node without files of its own: fetches them when it starts, and keeps them current. See docs/operating/install.md.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use muster_channel::joining::{Applicant, Enrollment, JoinError, JoinToken, Owners, conf_servers, is_due};
 use muster_channel::outside::Lane;
-use muster_channel::tls::Role;
+use muster_channel::tls::{Role, Tls};
 use muster_channel::{Home, KeyFiles, Platform};
 use muster_dialect::conf::relocate;
 use muster_proto::durable::ConfigFiles;
@@ -16,6 +17,10 @@ use super::flags::Flags;
 
 /// The pause between two looks at the certificate is random, up to this. All nodes of a site may be due on the same day.
 const RENEW_PAUSE_S_MAX: u64 = 7_200;
+/// The least time between two renewals. It doubles while they fail or bring nothing new.
+const RETRY_FIRST: Duration = Duration::from_secs(1);
+/// A node that is refused for good, such as a revoked one, asks no more often than this.
+const RETRY_MAX: Duration = Duration::from_secs(60);
 
 /// A renewal tries one controller after the other, so it may be long.
 static CERTIFICATE: Lane = Lane::new("certificate", 1).hangs_after(Duration::from_secs(120));
@@ -63,33 +68,45 @@ pub(super) fn update_copy(cluster: &str, version: &ConfigFiles) {
     }
 }
 
-/// Renews the node's certificate when it is due, as long as the daemon runs.
-pub(super) async fn renew_loop(controllers: watch::Receiver<Vec<String>>) {
+/// Renews the node's certificate and authorities when they are due or outdated, as long as the daemon runs.
+pub(super) async fn renew_loop(tls: Arc<Tls>, controllers: watch::Receiver<Vec<String>>) {
     let applicant = applicant(String::new());
+    let mut is_outdated = false;
+    let mut retry = RETRY_FIRST;
     loop {
         let (copy, controllers) = (applicant.clone(), controllers.borrow().clone());
         let renewed = CERTIFICATE
-            .call("its file or a controller", Duration::MAX, move || renew_if_due(&copy, &controllers))
+            .call("its file or a controller", Duration::MAX, move || renew_if_due(&copy, &controllers, is_outdated))
             .await;
-        if let Err(why) = renewed.unwrap_or_else(|why| Err(why.into())) {
-            warn!("cannot renew this node's certificate, and will try again: {why:#}");
+        match renewed.unwrap_or_else(|why| Err(why.into())) {
+            Ok(true) => {
+                info!("this node's certificate was renewed");
+                retry = RETRY_FIRST;
+            }
+            Ok(false) => {}
+            Err(why) => warn!("cannot renew this node's certificate, and will try again: {why:#}"),
         }
-        tokio::time::sleep(Duration::from_secs(60 + applicant.platform.random.below(RENEW_PAUSE_S_MAX))).await;
+        tls.clone().refresh().await;
+        if is_outdated {
+            tokio::time::sleep(retry).await;
+            retry = RETRY_MAX.min(retry * 2);
+        }
+        let pause = Duration::from_secs(60 + applicant.platform.random.below(RENEW_PAUSE_S_MAX));
+        is_outdated = tokio::time::timeout(pause, tls.until_outdated()).await.is_ok();
     }
 }
 
-/// Takes no lock, because the key stays the same. Its own runtime, because munge may block as it does in a command.
+/// Returns whether a file has changed. Takes no lock, because the key stays the same. Its own runtime, because munge may
+/// block as it does in a command.
 ///
 /// Blocks: it reads and writes the certificate's files.
-fn renew_if_due(applicant: &Applicant, controllers: &[String]) -> Result<()> {
-    if !is_due(&applicant.home, Role::Node, now_s()) {
-        return Ok(());
+fn renew_if_due(applicant: &Applicant, controllers: &[String], is_outdated: bool) -> Result<bool> {
+    if !is_outdated && !is_due(&applicant.home, Role::Node, now_s()) {
+        return Ok(false);
     }
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let Enrollment { enrolled, keys, .. } = runtime.block_on(applicant.renew(controllers, false))?;
-    keys.store(&applicant.home, &enrolled, Owners::default(), now_s()).context("cannot store it")?;
-    info!("this node's certificate was renewed");
-    Ok(())
+    keys.store(&applicant.home, &enrolled, Owners::default(), now_s()).context("cannot store it")
 }
 
 fn store(home: &Home, enrollment: &Enrollment) -> std::io::Result<()> {

@@ -158,8 +158,8 @@ async fn serve(
     let steps: Arc<dyn Steps> = Arc::new(supervisors.clone());
     // May wait: there is no session yet.
     trials::start(configuration, &follower.meters.borrow(), tls.as_ref());
-    if tls.as_ref().is_some_and(|tls| tls.home().is_some()) {
-        tokio::spawn(joined::renew_loop(follower.controllers.subscribe()));
+    if let Some(tls) = tls.as_ref().filter(|tls| tls.home().is_some()) {
+        tokio::spawn(joined::renew_loop(tls.clone(), follower.controllers.subscribe()));
     }
     let noded = Noded::start(settings, platform.with_tls(tls.as_ref()), credentials, steps, journal).await?;
     configuration.protection.record_start(&protection::record(configuration));

@@ -329,6 +329,7 @@ impl AgentLoop {
                 let logging = ack.logging.take().unwrap_or_default();
                 log::change(level_number(&logging.level), &logging.flags);
                 self.acked_seq = self.acked_seq.max(ack.seq);
+                self.net.expect_trust_version(ack.trust_version);
                 ack.lease_wanted_ms = self.lease_to_take_ms(ack.lease_wanted_ms);
                 // Another registration could not name the new witnesses yet.
                 ack.witnesses_outdated &= !self.effects.changes_witnesses();
@@ -380,6 +381,7 @@ impl AgentLoop {
             unvouched_ms: self.agent().unvouched_ms((self.settings.boot_clock_ms)()),
             load_hundredths: load.load_hundredths,
             free_mem_mib: load.free_mem_mib,
+            trust_version: self.net.trust_version(),
             certificates_end_s: self.net.certificates_end_s().unwrap_or(0),
             refused_orders: self.effects.refused_orders(),
             problem: self.problem.borrow().clone(),

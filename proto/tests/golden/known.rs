@@ -27,6 +27,7 @@ known! {
         AdvanceUsage UsageRow UsageSubject Measure
         Device GresFound PlacementOptions StepSizing
         CreateJoinToken EnrollHost JoinTokenRow RevokeJoinToken
+        EnterAuthorityStage RecordControllerKey RestoreTrust RevokeHost RevokedKey Trust
         AdvancePower Power
         AdvanceReservations DeleteReservation NameListChange NextOccurrence PutReservation ReservationRow ReservationUser
         AdoptAttempts Adoption AdoptionRow ArrayTask EndAdoption NodeAttempt NodeStep
@@ -68,6 +69,7 @@ known! {
         AuditList ListAudit
         ListPowerRules PowerRuleInfo PowerRuleList
         ClusterDescription DescribeCluster Enroll Enrolled JoinTokenList ListJoinTokens
+        AdvanceAuthority AuthorityKey FetchAuthorityKey ReportTrust ShowTrust TrustStatus
         AskWitness
         ClientUser KeyCredential SignReply SignRequest
         ErasedUser PurgeHistory PurgePosition Purged

@@ -96,5 +96,6 @@ pub(super) fn family_name(table: Table) -> &'static str {
         Table::Audit => "audit",
         Table::Feed => "feed",
         Table::PowerRules => "power_rules",
+        Table::Trust => "trust",
     }
 }

@@ -85,6 +85,8 @@ const SECTIONS: &[(&str, &[&[Subcommand]])] = &[
             joining::join::SUBCOMMANDS,
             joining::token::SUBCOMMANDS,
             joining::renew::SUBCOMMANDS,
+            joining::revoke::SUBCOMMANDS,
+            joining::ca::SUBCOMMANDS,
             import::SUBCOMMANDS,
             pki::SUBCOMMANDS,
             links::SUBCOMMANDS,

@@ -34,6 +34,9 @@ impl Cluster {
                 token.flag("for_controllers", it.role() == JoinRole::Controller)
             }
             Body::RevokeJoinToken(it) => of("revoke-token").field("id", &it.id),
+            Body::RevokeHost(it) => of("revoke-host").field("name", &it.name),
+            Body::EnterAuthorityStage(it) => of("replace-ca").field("stage", it.stage().word()),
+            Body::RestoreTrust(_) => of("restore-ca"),
             Body::EnrollHost(it) => {
                 let host = of("join").field("host", &it.host).field("token", id_of(&it.token_hash));
                 let (node, controller) = (Some(&it.node), Some(&it.controller));
@@ -121,6 +124,7 @@ impl Cluster {
             | Body::EditHistory(_)
             | Body::RecordFeatures(_)
             | Body::RecordReadings(_)
+            | Body::RecordControllerKey(_)
             | Body::EndHungJob(_)
             | Body::ActOnIdleGpus(_)
             | Body::AdvanceFeed(_)

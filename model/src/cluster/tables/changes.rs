@@ -85,11 +85,13 @@ pub enum Table {
     Feed = 83,
     /// Key: name: `PowerRule`.
     PowerRules = 104,
+    /// At most one row, key empty: `Trust`.
+    Trust = 124,
 }
 
 impl Table {
     /// Every table, in the order of a snapshot.
-    pub const ALL: [Table; 38] = [
+    pub const ALL: [Table; 39] = [
         Table::Meta,
         Table::Config,
         Table::Replicas,
@@ -128,6 +130,7 @@ impl Table {
         Table::Resources,
         Table::Feed,
         Table::PowerRules,
+        Table::Trust,
     ];
 
     /// The table with this number.
@@ -177,6 +180,7 @@ impl Table {
             Table::Resources => Feature::LicenseServers.level(),
             Table::Feed => Feature::CompletionFeed.level(),
             Table::PowerRules => Feature::PowerBudgets.level(),
+            Table::Trust => Feature::KeyReplacement.level(),
         }
     }
 

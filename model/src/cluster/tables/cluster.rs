@@ -5,7 +5,8 @@ use std::sync::{Arc, OnceLock};
 
 use muster_dialect::conf::parameters::EXTRA_CONSTRAINTS;
 use muster_proto::durable::{
-    AdoptionRow, ArrayMailRow, ConfigRow, Counters, JoinTokenRow, MetaRow, PowerRule, ReplicaRow, TriggerRow, WorkRow,
+    AdoptionRow, ArrayMailRow, ConfigRow, Counters, JoinTokenRow, MetaRow, PowerRule, ReplicaRow, TriggerRow, Trust,
+    WorkRow,
 };
 
 use crate::accounting::{AccountPriorities, Accounting, AgeQueue, Loads, Periods, Usages, fair_shares};
@@ -76,6 +77,8 @@ pub struct Cluster {
     pub replicas: Rows<ReplicaRow>,
     /// Tokens of `muster join`, by id.
     pub join_tokens: Rows<JoinTokenRow>,
+    /// See [`Cluster::trust`].
+    pub(crate) trust: Rows<Trust>,
     /// Jobs that the nodes had otherwise than the restored state, by sluid.
     pub adoptions: Rows<AdoptionRow>,
     /// Steps of attempts that are over.

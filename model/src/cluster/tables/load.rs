@@ -52,6 +52,7 @@ impl Cluster {
             Table::Config => self.configs.encode(key),
             Table::Replicas => self.replicas.encode(key),
             Table::JoinTokens => self.join_tokens.encode(key),
+            Table::Trust => self.trust.encode(key),
             Table::Nodes => Some(self.nodes.stored(u32::parse(key)?)?.encode_to_vec()),
             Table::PowerRules => self.power_rules.encode(key),
             Table::Partitions => self.partitions.changes.encode(key),
@@ -107,6 +108,7 @@ impl Cluster {
             Table::Config => _ = self.configs.load(key, value)?,
             Table::Replicas => _ = self.replicas.load(key, value)?,
             Table::JoinTokens => _ = self.join_tokens.load(key, value)?,
+            Table::Trust => _ = self.trust.load(key, value)?,
             Table::PowerRules => _ = self.power_rules.load(key, value)?,
             Table::Partitions => _ = self.partitions.changes.load(key, value)?,
             Table::Adoptions => _ = self.adoptions.load(key, value)?,
@@ -218,6 +220,7 @@ impl Cluster {
         let rest = rest.chain(self.calls.rows.stored());
         let rest = rest.chain(self.join_tokens.stored());
         let rest = rest.chain(self.power_rules.stored());
+        let rest = rest.chain(self.trust.stored());
         let rest = rest.chain(self.array_mails.stored());
         let rest = rest.chain(self.triggers.stored());
         let rest = rest.chain(self.crontabs.rows.stored());

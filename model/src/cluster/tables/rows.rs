@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use muster_proto::durable::{
     AdoptionRow, ArrayMailRow, CallRow, ConfigRow, CrontabRow, FenceRow, JoinTokenRow, OutboxRow, PartitionRow,
-    PowerRule, RecordRow, ReplicaRow, ReservationRow, TriggerRow, WorkRow,
+    PowerRule, RecordRow, ReplicaRow, ReservationRow, TriggerRow, Trust, WorkRow,
 };
 use prost::Message;
 
@@ -83,6 +83,7 @@ stored! {
     CallRow: Calls by u64,
     ReservationRow: Reservations by String,
     PowerRule: PowerRules by String,
+    Trust: Trust by String,
 }
 
 /// See the module.

@@ -57,6 +57,7 @@ mod suspension;
 mod time_back;
 mod time_min;
 mod topologies;
+mod trust;
 mod updates;
 mod usage;
 mod watts;

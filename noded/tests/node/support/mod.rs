@@ -123,6 +123,7 @@ impl NodeSessions for Door {
                             fencing_token: Some(fencing_token(1)),
                             renews: door.lease.renews.load(Ordering::SeqCst),
                             witnesses_outdated: false,
+                            trust_version: 0,
                             lease_wanted_ms: door.lease.wanted_ms(),
                         };
                         let _ = sender.send(down(to_node::Body::HeartbeatAck(ack))).await;

@@ -93,7 +93,7 @@ fn add_authority(enrolled: &mut Enrolled, site: &Site, keys: &HostKeys) -> Resul
     let authority = authority.with_addresses(site.config.controller_addresses());
     let signed = authority.sign(&own, &keys.controller.public(), now_s, MEMBER_DAYS);
     enrolled.controller_certificate = signed.map_err(|why| why.to_string())?;
-    (enrolled.authority, enrolled.authority_key) = (authority.certificate().to_owned(), authority.key_pem());
+    (enrolled.authority, enrolled.authority_key) = (authority.file().text(), authority.key_pem());
     let random = site.reach(REPORTER).map_err(|why| why.to_string())?.platform.random.clone();
     (enrolled.token_key, enrolled.has_token_key) = (hex(&[random.id(), random.id()].concat()), true);
     Ok(())

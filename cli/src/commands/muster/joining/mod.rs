@@ -1,10 +1,12 @@
-//! `muster join`, `muster renew` and `muster token`, and what `muster init` does for its own host.
-//! See docs/operating/install.md.
+//! `muster join`, `muster renew`, `muster token`, `muster revoke` and `muster ca`, and what `muster init` does for its own
+//! host. See docs/operating/install.md.
 
+pub(super) mod ca;
 mod confirm;
 pub(super) mod founder;
 pub(super) mod join;
 pub(super) mod renew;
+pub(super) mod revoke;
 mod store;
 pub(super) mod token;
 mod unit;

@@ -87,7 +87,7 @@ fn revoke(id: &str) -> Result<String, String> {
     ask(request::Body::RevokeJoinToken(RevokeJoinToken { id })).map(|_| text)
 }
 
-fn ask(body: request::Body) -> Result<reply::Body, String> {
+pub(super) fn ask(body: request::Body) -> Result<reply::Body, String> {
     let site = Site::read().map_err(|why| why.to_string())?;
     call(&site.reach(REPORTER).map_err(|why| why.to_string())?, body)
 }
@@ -97,9 +97,10 @@ pub(super) fn create(site: &Site, wish: &Wish) -> Result<JoinToken, String> {
     let (home, platform) = (Home::of_host(), Platform::real());
     let (mut reach, mut authority) = (site.reach(REPORTER).map_err(|why| why.to_string())?, None);
     if home.has_authority_of(&site.config.cluster_name) && crate::connect::wants_own_authority(site) {
-        let own = Certificate::read(&home.authority(Role::Client), &home.owners(Role::Replica));
-        authority = Some(own.map_err(|why| why.to_string())?.key);
+        // Without a controller's certificate, the cluster refuses the request.
         if let Some(tls) = Tls::of_home(&home, Role::Replica, &platform).map_err(|why| why.to_string())? {
+            let own = Certificate::read(&home.authority(Role::Replica), &home.owners(Role::Replica));
+            authority = Some(own.map_err(|why| why.to_string())?.key);
             reach = site.reach_on(platform.clone().with_tls(Some(&tls)), REPORTER).map_err(|why| why.to_string())?;
         }
     }
@@ -120,8 +121,8 @@ fn call(reach: &Reach, body: request::Body) -> Result<reply::Body, String> {
     block_on(reach.client.call(body)).map_err(|why| why.to_string())
 }
 
-fn role(token: &JoinTokenRow) -> &'static str {
-    match token.role() {
+pub(super) fn role(role: JoinRole) -> &'static str {
+    match role {
         JoinRole::Node => "node",
         JoinRole::Controller => "controller",
     }
@@ -136,7 +137,7 @@ fn as_text(list: &JoinTokenList) -> String {
             ms => local(ms),
         };
         let (created, uses) = (local(token.created_ms), token.uses.to_string());
-        rows.push(vec![token.id.clone(), role(token).to_owned(), created, expires, uses, token.nodes.clone()]);
+        rows.push(vec![token.id.clone(), role(token.role()).to_owned(), created, expires, uses, token.nodes.clone()]);
     }
     aligned(&rows)
 }
@@ -144,7 +145,7 @@ fn as_text(list: &JoinTokenList) -> String {
 fn as_json(list: &JoinTokenList) -> String {
     let row = |token: &JoinTokenRow| {
         let expires = (token.expires_ms != 0).then_some(token.expires_ms / 1000);
-        json!({"id": token.id, "role": role(token), "created": token.created_ms / 1000, "expires": expires,
+        json!({"id": token.id, "role": role(token.role()), "created": token.created_ms / 1000, "expires": expires,
                "uses": token.uses, "nodes": token.nodes})
     };
     format!("{:#}\n", json!({"tokens": list.tokens.iter().map(row).collect::<Vec<_>>()}))

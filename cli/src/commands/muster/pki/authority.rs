@@ -17,7 +17,7 @@ impl Pki<'_> {
             }
         }
         let authority = Authority::create(cluster, now_s(), self.options.days.unwrap_or(AUTHORITY_DAYS))?;
-        pair.write(&authority.key_pem(), authority.certificate(), None)?;
+        pair.write(&authority.key_pem(), &authority.file().text(), None)?;
         inform(&format!(
             "cluster {cluster}: {} is its authority; keep {} safe",
             pair.cert.display(),
@@ -47,7 +47,7 @@ impl Pki<'_> {
     /// Renews the CA's certificate for the same key.
     pub(super) fn renew_authority(&self) -> Result<(), PkiError> {
         let renewed = self.authority()?.renewed(now_s(), self.options.days.unwrap_or(AUTHORITY_DAYS))?;
-        write(&Pair::authority(&self.dir).cert, renewed.certificate(), 0o644, None)
+        write(&Pair::authority(&self.dir).cert, &renewed.file().text(), 0o644, None)
     }
 }
 

@@ -1,6 +1,6 @@
 //! New certificates and keys for those that have some. Daemons take them up by themselves.
 
-use muster_channel::tls::{Certificate, DAY_S};
+use muster_channel::tls::Certificate;
 
 use super::authority::owners;
 use super::error::PkiError;
@@ -9,11 +9,10 @@ use super::{Pki, inform, now_s};
 
 impl Pki<'_> {
     pub(super) fn renew(&self) -> Result<u8, PkiError> {
-        let soon = now_s() + self.options.within_days() * DAY_S;
-        let due = |ends_s: u64| self.options.all || ends_s < soon;
+        let due = |it: &Certificate| self.options.all || it.is_due(now_s(), self.options.within_days());
         let ca = Pair::authority(&self.dir).cert;
         // The CA must be valid longer than the certificates that it signs, so it is renewed first.
-        if due(Certificate::read(&ca, &owners())?.ends_s) {
+        if due(&Certificate::read(&ca, &owners())?) {
             self.renew_authority()?;
             inform(&format!("{}: renewed with the same key; put it on every host", ca.display()));
         }
@@ -21,7 +20,7 @@ impl Pki<'_> {
         let (mut made, mut left) = (0u32, 0u32);
         for path in members(&self.dir) {
             let certificate = Certificate::read(&path, &self.all_owners())?;
-            let Some(identity) = certificate.identity.filter(|_| due(certificate.ends_s)) else {
+            let (true, Some(identity)) = (due(&certificate), certificate.identity) else {
                 left += 1;
                 continue;
             };

@@ -37,6 +37,7 @@ impl Cluster {
             nodes: command.nodes.clone(),
             created_ms: now,
             uses: 0,
+            trust_version: self.trust().version,
         };
         self.join_tokens.put(id.clone(), row, &mut self.changed);
         Ok(Answer { message: id, ..done() })
@@ -57,9 +58,11 @@ impl Cluster {
         if !command.controller.is_empty() && token.role() != JoinRole::Controller {
             return Err(denied(format!("token {} is for nodes, and gives no controller a certificate", token.id)));
         }
+        self.check_not_revoked(&token, command)?;
         if !command.node.is_empty() {
             self.enroll_node(&token, command)?;
         }
+        self.note_rejoined(command);
         self.join_tokens.edit(&token.id, &mut self.changed, |row| row.uses += 1);
         Ok(done())
     }

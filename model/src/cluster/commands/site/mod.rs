@@ -1,5 +1,6 @@
 //! The cluster itself: configuration, controllers, generations.
 
+mod authority;
 pub(crate) mod configure;
 pub(crate) mod generation;
 mod join_tokens;
@@ -9,6 +10,8 @@ mod power_rules;
 pub(crate) mod replicas;
 pub(crate) mod requests;
 mod reset;
+mod revoke_host;
 mod set_time_back;
 pub(crate) mod skip_entry;
 mod triggers;
+mod trust;

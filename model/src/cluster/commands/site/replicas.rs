@@ -24,8 +24,9 @@ impl Cluster {
         match known {
             Some(row) if row.retired => Err(Refusal::new(errno::ESLURM_ACCESS_DENIED, "this store was retired")),
             Some(row) => {
-                self.set_replica(ReplicaRow { replica: row.replica, ..row_of(command) });
-                Ok(Answer { replica: row.replica, ..done() })
+                let ReplicaRow { replica, key, trust_version, .. } = row;
+                self.set_replica(ReplicaRow { replica, key, trust_version, ..row_of(command) });
+                Ok(Answer { replica, ..done() })
             }
             None if self.replicas.iter().filter(|row| !row.retired).count() >= REPLICAS_MAX => {
                 Err(Refusal::new(errno::ESLURM_NOT_SUPPORTED, format!("{REPLICAS_MAX} replicas are the most")))
@@ -83,5 +84,6 @@ fn row_of(command: &AdmitReplica) -> ReplicaRow {
         client_address: command.client_address.clone(),
         feature_level: knows(command),
         version: command.version.clone(),
+        ..ReplicaRow::default()
     }
 }
