@@ -44,7 +44,7 @@ pub use client::{CallError, Client, ClientOptions, NodeCaller, Question, Saving,
 pub use connections::shares::{Holder, Share, Shares};
 pub use credentials::{
     Bearer, CredentialCheck, CredentialError, Credentials, Expect, HealthState, Munge, NoAuth, ResumeKey, Speaker,
-    seal, seal_claim, seal_for, verify,
+    make_key_sample, seal, seal_claim, seal_for, test_key_sample, verify,
 };
 pub use descriptors::close_on_exec;
 pub use early_signals::EarlySignals;

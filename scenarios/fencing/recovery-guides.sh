@@ -54,6 +54,7 @@ transcript failed-nodes 'Confirm that a node is off'
 cancel "$JOB"
 VARYING=$HOST transcript monitor Audit
 await 30 idle sinfo -h -n n2 -o %T
+await 30 '*n2: credentials are accepted*' muster doctor --no-jobs
 transcript monitor 'Check the cluster'
 machine n1 on
 

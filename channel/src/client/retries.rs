@@ -8,7 +8,7 @@ use tokio::time::error::Elapsed;
 use tokio::time::{Instant, timeout};
 use tonic::transport::Channel;
 
-use super::outcome::{CallError, Outcome, unable};
+use super::outcome::{CREDENTIAL_EXPIRED, CREDENTIAL_INVALID, CallError, Outcome, unable};
 use super::session_tokens::SessionTokens;
 use super::transport::{ClientOptions, Encoded, PAUSE_FIRST, Transport};
 use super::unary;
@@ -22,6 +22,8 @@ const UNREACHABLE: Duration = Duration::from_secs(1);
 const UNABLE_MAX: Duration = Duration::from_secs(30);
 /// Leaders that one request follows without a longer pause.
 const LEADERS_NAMED_MAX: usize = 9;
+/// Pause after a refused credential. An administrator has to act, and the controller logs each refusal.
+const REFUSED_CREDENTIAL_PAUSE_MS: u32 = 5_000;
 
 /// Calls the cluster. Cheap to clone.
 #[derive(Clone)]
@@ -29,10 +31,15 @@ pub struct Client {
     pub(super) transport: Transport,
     tokens: Arc<SessionTokens>,
     still_serves: Option<StillServes>,
+    /// `None`: a refused credential ends the call.
+    on_refused_credential: Option<RefusalListener>,
 }
 
 /// Whether the controller at this address is known to be at work, when a try has waited for so long.
 type StillServes = Arc<dyn Fn(&str, Duration) -> bool + Send + Sync>;
+
+/// Gets the message of a refusal.
+type RefusalListener = Arc<dyn Fn(&str) + Send + Sync>;
 
 /// A request on its way to an answer.
 pub struct Question {
@@ -66,7 +73,12 @@ impl Question {
 impl Client {
     /// A client of the cluster that `options` describe.
     pub fn new(platform: Platform, credentials: Arc<dyn Credentials>, options: ClientOptions) -> Self {
-        Self { transport: Transport::new(platform, credentials, options), tokens: Arc::default(), still_serves: None }
+        Self {
+            transport: Transport::new(platform, credentials, options),
+            tokens: Arc::default(),
+            still_serves: None,
+            on_refused_credential: None,
+        }
     }
 
     /// The same client with the names of controllers. A controller without a known name costs one more request.
@@ -95,6 +107,14 @@ impl Client {
     #[must_use]
     pub fn without_giving_up(mut self) -> Self {
         Arc::make_mut(&mut self.transport.options).give_up = Duration::MAX;
+        self
+    }
+
+    /// The same client, which asks again if its credential is refused, as during a change of the key. `listener` gets
+    /// the message of each refusal.
+    #[must_use]
+    pub fn retrying_refused_credentials(mut self, listener: impl Fn(&str) + Send + Sync + 'static) -> Self {
+        self.on_refused_credential = Some(Arc::new(listener));
         self
     }
 
@@ -191,7 +211,13 @@ impl Client {
                 _ => 0,
             };
             match outcome.or_redirect(|| !question.may_be_done() && self.is_hopeless(started))? {
-                Outcome::Answer(reply::Body::Failure(failure), _) => return Err(CallError::Refused(failure)),
+                Outcome::Answer(reply::Body::Failure(failure), _) => match &self.on_refused_credential {
+                    Some(listener) if matches!(failure.error, CREDENTIAL_INVALID | CREDENTIAL_EXPIRED) => {
+                        listener(&failure.message);
+                        transport.hold_off(&Failure { retry_after_ms: REFUSED_CREDENTIAL_PAUSE_MS, ..failure }).await;
+                    }
+                    _ => return Err(CallError::Refused(failure)),
+                },
                 Outcome::Answer(body, age) => return Ok((body, age)),
                 Outcome::Redirect(leader)
                     if !leader.is_empty()

@@ -3,6 +3,7 @@
 mod bearer;
 mod credential;
 mod health;
+mod key_sample;
 mod munge;
 mod munge_socket;
 mod no_auth;
@@ -12,6 +13,7 @@ pub use bearer::Bearer;
 pub(crate) use credential::CREDENTIAL_BYTES_MAX;
 pub use credential::{CredentialError, Credentials, Expect, Speaker, seal, seal_claim, seal_for, verify};
 pub use health::{CredentialCheck, HealthState};
+pub use key_sample::{make_key_sample, test_key_sample};
 pub use munge::Munge;
 pub use no_auth::NoAuth;
 pub use resume_key::ResumeKey;

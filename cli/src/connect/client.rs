@@ -2,7 +2,7 @@
 //! carried out, so the command fails soon instead of after ten minutes.
 
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, LazyLock, Mutex};
+use std::sync::{Arc, LazyLock, Mutex, Once};
 use std::time::Duration;
 
 use muster_channel::{
@@ -104,6 +104,14 @@ impl Client {
     /// The same client, which waits out any outage of the controllers.
     pub(crate) fn without_giving_up(self) -> Self {
         Self { inner: self.inner.without_giving_up(), patience: Duration::MAX, ..self }
+    }
+
+    /// The same client, which waits until the controllers accept its credential, and says so once.
+    pub(crate) fn retrying_refused_credentials(self, reporter: Reporter) -> Self {
+        let once = Once::new();
+        let advice = "Waiting until this host and the controllers have the same key and time";
+        let listener = move |why: &str| once.call_once(|| reporter.error(&format!("{why}. {advice}")));
+        Self { inner: self.inner.retrying_refused_credentials(listener), ..self }
     }
 
     /// As the channel's: one request id, whatever happens on the way.

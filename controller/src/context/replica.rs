@@ -9,7 +9,7 @@ use muster_proto::durable::ReplicaRow;
 use tokio::task::AbortHandle;
 use tokio::time::timeout;
 
-use crate::node_sessions::{ConfigHash, Greetings, NodeHeartbeats, NodeSessions, Pace};
+use crate::node_sessions::{ConfigHash, Greetings, KeyTests, NodeHeartbeats, NodeSessions, Pace};
 use crate::propose::Proposer;
 use crate::raft_peers::{PeerAddress, PeerHealth, PeerTransport};
 use crate::request::{Caller, Visibility};
@@ -34,6 +34,7 @@ pub(crate) struct ReplicaContext {
     pace: Pace,
     pub(crate) sessions: NodeSessions,
     pub(crate) heartbeats: NodeHeartbeats,
+    pub(crate) key_tests: KeyTests,
     pub(crate) config_hash: ConfigHash,
     pub(crate) transport: Arc<PeerTransport>,
     pub(crate) peer_health: PeerHealth,
@@ -57,6 +58,7 @@ impl ReplicaContext {
             pace: Pace::default(),
             sessions: NodeSessions::default(),
             heartbeats: NodeHeartbeats::default(),
+            key_tests: KeyTests::default(),
             config_hash: ConfigHash::default(),
             transport,
             peer_health: PeerHealth::default(),

@@ -12,8 +12,8 @@ use super::hand_config;
 use super::hand_over_backoff::HandOverBackoff;
 use super::term::Term;
 use super::{
-    buffers, calls, crontabs, dispatch, feed, fence, give_way, hangs, idle_gpus, liveness, membership, old_history,
-    outbox, readings, retention, schedule, silence, standby, state_check, summon, time, timers, work,
+    buffers, calls, crontabs, dispatch, feed, fence, give_way, hangs, idle_gpus, key_samples, liveness, membership,
+    old_history, outbox, readings, retention, schedule, silence, standby, state_check, summon, time, timers, work,
 };
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::propose::leader_command;
@@ -40,6 +40,7 @@ pub(crate) async fn run(controller: Arc<ControllerContext>, member: Arc<ReplicaC
                 tracing::warn!(term = term.number, "this controller no longer leads");
                 member.sessions.end_all();
                 member.heartbeats.clear();
+                member.key_tests.clear();
             }
         } else {
             tokio::select! {
@@ -106,6 +107,7 @@ fn start(term: &Term, standing: Standing) -> JoinSet<()> {
     duties.spawn(silence::run(term.clone()));
     duties.spawn(hangs::run(term.clone()));
     duties.spawn(idle_gpus::run(term.clone()));
+    duties.spawn(key_samples::run(term.clone()));
     duties.spawn(summon::run(term.clone()));
     duties.spawn(fence::run(term.clone()));
     duties.spawn(time::run(term.clone()));

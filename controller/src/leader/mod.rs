@@ -20,6 +20,7 @@ mod hand_config;
 mod hand_over_backoff;
 mod hangs;
 mod idle_gpus;
+mod key_samples;
 mod liveness;
 mod membership;
 mod old_history;

@@ -2,6 +2,7 @@
 
 use muster_model::cluster::{Feature, HEALTH_CHECK, Node};
 use muster_proto::durable::{GpuHealth, RecordGpuHealth, RecordNodeHealth, command};
+use muster_proto::wire::{Heartbeat, KeyVerdict};
 
 use super::answer::RegisteredNode;
 use super::holder::silent_epoch;
@@ -9,8 +10,28 @@ use crate::context::ControllerContext;
 use crate::node_sessions::drain_refused;
 use crate::propose::leader_command;
 
+/// Records the problem that the node has found itself, or else that it cannot read the leader's credentials.
+pub(super) fn on_heartbeat(controller: &ControllerContext, registered_node: &RegisteredNode, heartbeat: &Heartbeat) {
+    let RegisteredNode { member, node, .. } = registered_node;
+    if let Some(test) = heartbeat.key_test {
+        member.key_tests.record(*node, test);
+    }
+    if !heartbeat.problem.is_empty() {
+        return record(registered_node, &heartbeat.problem);
+    }
+    let difference = match heartbeat.key_test.unwrap_or_default().verdict() {
+        KeyVerdict::Untested | KeyVerdict::Accepted => return record(registered_node, ""),
+        KeyVerdict::OtherKey => "key",
+        KeyVerdict::OtherTime => "clock",
+    };
+    // In doubt no drain is set, and none is lifted: an earlier leader may have set it for this cause.
+    if member.key_tests.is_outvoted(*node) {
+        record(registered_node, &format!("{} {difference} differs from the leader's", controller.credentials.name()));
+    }
+}
+
 /// Proposes the result if the state does not have it yet. A lost proposal is repeated with the next heartbeat.
-pub(super) fn record(registered_node: &RegisteredNode, problem: &str) {
+fn record(registered_node: &RegisteredNode, problem: &str) {
     let (node, epoch) = (registered_node.node, registered_node.epoch);
     if !registered_node.member.local.read(|cluster| cluster.nodes.get(node).is_some_and(|node| is_new(node, problem))) {
         return;

@@ -183,7 +183,7 @@ impl Session {
     async fn on_heartbeat(&mut self, heartbeat: Heartbeat) -> Option<()> {
         let RegisteredNode { member, node, term, .. } = &self.registered_node;
         member.heartbeats.heartbeat_received(*node, &heartbeat);
-        health::record(&self.registered_node, &heartbeat.problem);
+        health::on_heartbeat(&self.controller, &self.registered_node, &heartbeat);
         health::record_gpus(&self.registered_node, heartbeat.gpus.unwrap_or_default()).await;
         heartbeat.reading.into_iter().for_each(|reading| readings::keep(&self.registered_node, reading));
         let drained = member.local.read(|cluster| cluster.nodes.get(*node).is_some_and(|node| node.row.drain));
@@ -245,6 +245,7 @@ impl Session {
             witnesses_outdated,
             logging: self.logging(),
             trust_version: self.trust_version(seq),
+            key_sample: member.key_tests.sample(),
         };
         self.outbound.send(message(NodeMessage::HeartbeatAck(ack))).await.ok()
     }

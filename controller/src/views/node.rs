@@ -172,6 +172,7 @@ fn info(
         clock_ahead_ms: heartbeat.and_then(|it| it.clock_ahead_ms(member.now_ms())),
         certificates_end_s: heartbeat.map_or(0, |it| it.certificates_end_s),
         troubles: member.heartbeats.troubles(index),
+        key_verdict: member.key_tests.verdict(index).into(),
         reason_user: String::new(),
         blocked: false,
         topology: node.places().unwrap_or_default().to_owned(),

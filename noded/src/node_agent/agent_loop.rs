@@ -18,6 +18,7 @@ use tokio::time::Instant;
 use tracing::{debug, info, warn};
 
 use super::effects::Effects;
+use super::key_tester::KeyTester;
 use super::metering::Metering;
 use super::progress::Progress;
 use super::sampling::Sampling;
@@ -66,6 +67,7 @@ pub(super) struct AgentLoop {
     gpu_health: Option<watch::Receiver<GpuHealth>>,
     pub(super) metering: Option<Metering>,
     pub(super) sampling: Option<Sampling>,
+    pub(super) key_tester: Option<KeyTester>,
 }
 
 impl AgentLoop {
@@ -95,6 +97,7 @@ impl AgentLoop {
             drained,
             metering: None,
             sampling: None,
+            key_tester: None,
         }
     }
 
@@ -328,6 +331,9 @@ impl AgentLoop {
             Some(to_node::Body::HeartbeatAck(mut ack)) => {
                 let logging = ack.logging.take().unwrap_or_default();
                 log::change(level_number(&logging.level), &logging.flags);
+                if let (Some(tester), Some(sample)) = (&self.key_tester, ack.key_sample.take()) {
+                    tester.on_sample(sample);
+                }
                 self.acked_seq = self.acked_seq.max(ack.seq);
                 self.net.expect_trust_version(ack.trust_version);
                 ack.lease_wanted_ms = self.lease_to_take_ms(ack.lease_wanted_ms);
@@ -390,6 +396,7 @@ impl AgentLoop {
             gpus: self.gpu_health.as_ref().map(|health| health.borrow().clone()),
             quiet_times: self.progress.quiet_times(),
             idle_gpus: self.sampling.as_ref().map(Sampling::idle_gpus).unwrap_or_default(),
+            key_test: self.key_tester.as_ref().and_then(KeyTester::newest),
             // The session adds the clock.
             ..Heartbeat::default()
         };

@@ -13,6 +13,7 @@ mod feature_calls;
 mod health;
 mod health_program;
 mod journal_writer;
+mod key_tester;
 mod ledger_file;
 mod metering;
 mod noded;

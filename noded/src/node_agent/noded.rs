@@ -17,6 +17,7 @@ use super::agent_loop::{AgentLoop, Inbox};
 use super::effects::{Announcements, Effects};
 use super::health_program::HealthProgram;
 use super::journal_writer::JournalWriter;
+use super::key_tester::KeyTester;
 use super::metering::Metering;
 use super::sampling::Sampling;
 use super::{feature_calls, health};
@@ -126,6 +127,7 @@ impl Noded {
             true => health::start(platform.clone(), credentials.clone(), steps.clone()).await,
             false => watch::channel(String::new()).1,
         };
+        let key_tester = if settings.checks_health { Some(KeyTester::start(credentials.clone())) } else { None };
         let witnesses = Witnesses {
             settings: settings.clone(),
             platform: platform.clone(),
@@ -169,6 +171,7 @@ impl Noded {
         let mut agent_loop = AgentLoop::new(settings, agent.clone(), steps, effects, problem, net, is_drained);
         agent_loop.metering = metering;
         agent_loop.sampling = sampling;
+        agent_loop.key_tester = key_tester;
         let running = tokio::spawn(agent_loop.run(actions, ended, inbox, stopped));
         Ok(Self { address, restart, agent, stop, running })
     }

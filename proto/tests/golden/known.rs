@@ -60,6 +60,7 @@ known! {
     wire {
         Knock Knocked QuietTime FilePart JobChange Mention ReadFilePart ReadProfile
         AccountingList AccountingPlan AssociationInfo JobWhy LimitUse ListAccounting WhyJob
+        KeySample KeyTest
         AccountPlace ListPriorities ListShares PriorityFactor PriorityInfo PriorityList PriorityWeights ReportUsage
         ShareInfo ShareList UsageReport UsageTotal ListRecords RecordList
         AdoptionList ImportPart ListAdoptions ListSnapshots SnapshotFile SnapshotList

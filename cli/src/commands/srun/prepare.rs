@@ -24,13 +24,18 @@ pub(super) enum Inside {
 }
 
 impl Inside {
-    /// A job must not fail because of the controllers. So its `srun` waits for them until the job ends it.
+    /// A job must not fail because of the controllers, or of a change of the key. So its `srun` waits until the job ends it.
     pub(super) fn reach(&self, site: &Site, reporter: Reporter) -> Result<Reach, u8> {
         let reach = site.reach(reporter).map_err(|error| error.report(reporter))?;
-        Ok(match self {
-            Self::Job { .. } => Reach { client: reach.client.without_giving_up(), ..reach },
-            Self::Nothing => reach,
-        })
+        if matches!(self, Self::Nothing) {
+            return Ok(reach);
+        }
+        let mut client = reach.client.without_giving_up();
+        // A token that is refused does not become valid again.
+        if reach.credentials.name() != "auth/jwt" {
+            client = client.retrying_refused_credentials(reporter);
+        }
+        Ok(Reach { client, ..reach })
     }
 
     /// `--jobid`, or the variables that a job sets.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use muster_proto::durable::{NodeBase, NodeRow, power::State};
-use muster_proto::wire::{NodeInfo, NodeList, PowerRuleList, Trouble};
+use muster_proto::wire::{KeyVerdict, NodeInfo, NodeList, PowerRuleList, Trouble};
 
 use super::controllers::{MUNGE_ADVICE, add_trouble, check_certificates, check_clock, check_version};
 use super::findings::{Check, Findings, Level};
@@ -66,10 +66,20 @@ pub fn sleeps(row: &NodeRow) -> bool {
 
 fn check_serving(findings: &mut Findings, node: &NodeInfo, row: &NodeRow) {
     findings.ok(Check::Nodes, &row.name, "in service");
-    findings.ok(Check::Munge, &row.name, "credentials are accepted");
+    check_key(findings, &row.name, node.key_verdict());
     findings.ok(Check::Disks, &row.name, "enough space");
     let what = if node.gres.is_empty() { "no generic resources are configured" } else { "none is missing" };
     findings.ok(Check::Devices, &row.name, what);
+}
+
+fn check_key(findings: &mut Findings, name: &str, verdict: KeyVerdict) {
+    let what = match verdict {
+        KeyVerdict::Accepted => return findings.ok(Check::Munge, name, "credentials are accepted"),
+        KeyVerdict::Untested => return findings.ok(Check::Munge, name, "not tried"),
+        KeyVerdict::OtherKey => "its key differs from the leader's",
+        KeyVerdict::OtherTime => "its clock differs too much from the leader's",
+    };
+    findings.add(Check::Munge, Level::Failed, name, what, MUNGE_ADVICE);
 }
 
 /// Why the node gets no jobs, and what to do.
@@ -124,7 +134,7 @@ mod tests {
             NodeInfo { row: Some(row), ..info }
         };
         let nodes = vec![
-            node("n1", |_, _| {}),
+            node("n1", |info, _| info.set_key_verdict(KeyVerdict::Accepted)),
             node("n2", |info, _| info.clock_ahead_ms = Some(-120_000)),
             node("n3", |info, _| info.certificates_end_s = 86_400 * 3 + 5),
             node("n4", |_, row| row.version = "1".into()),
@@ -153,5 +163,9 @@ mod tests {
             ]
         );
         assert!(text.contains("ok       nodes         n[1-4],p[1-2]: in service\n"), "{text}");
+        assert!(
+            text.contains(" n1: credentials are accepted\n") && text.contains(" n[2-4],p[1-2]: not tried\n"),
+            "{text}"
+        );
     }
 }

@@ -119,6 +119,7 @@ impl NodeSessions for Door {
                     from_node::Body::Heartbeat(beat) => {
                         let ack = HeartbeatAck {
                             logging: None,
+                            key_sample: None,
                             seq: beat.seq,
                             fencing_token: Some(fencing_token(1)),
                             renews: door.lease.renews.load(Ordering::SeqCst),

@@ -17,6 +17,7 @@ use muster_proto::durable::{Answer, FaultKind, Hardware, NodeBase, NodePhase, Re
 
 use crate::cluster::bounds;
 use crate::cluster::command_result::{CommandResult, Refusal, done};
+use crate::cluster::commands::node::health::HEALTH_CHECK;
 use crate::cluster::commands::node::liveness::returns_to_service;
 use crate::cluster::commands::node::proof::OUTLIVED;
 use crate::cluster::commands::node::{succession, topology};
@@ -142,7 +143,8 @@ impl Cluster {
             && row.hardware == command.hardware
             && !command.takes_any_lease;
         let has_its_witnesses = row.witness_sets == command.witnesses.as_slice() && !self.are_witnesses_outdated(node);
-        let has_no_new_drain = row.drain_auto.is_empty()
+        // Only heartbeats lift the drain of a health check, and a node that is drained for its key could not register.
+        let has_no_new_drain = (row.drain_auto.is_empty() || row.drain_auto.ends_with(HEALTH_CHECK))
             && row.hardware.as_ref().is_none_or(|found| self.lack_of(node, found).is_none())
             && self.outlived(node.index(), &command.attempts).is_none();
         is_in_service && is_same_daemon && has_its_witnesses && has_no_new_drain
