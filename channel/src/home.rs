@@ -12,6 +12,7 @@
 //! pki/has_jwt_key                  empty; on every host of a cluster that has such a key
 //! controller.state                 where the state of this host's controller is, once it is a member
 //! controller.root                  the settings that this host's controller acts on as root
+//! had_tls                          sackd has run with TLS
 //! ```
 //!
 //! May wait: daemons use this folder before they serve, or in a lane.

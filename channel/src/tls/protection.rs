@@ -15,6 +15,7 @@ use std::sync::Arc;
 use nix::unistd::{getegid, geteuid};
 use serde::{Deserialize, Serialize};
 
+use super::marker::TlsMarker;
 use super::material::Tls;
 use super::site::TlsSite;
 use crate::credentials::{Credentials, NoAuth};
@@ -59,6 +60,8 @@ pub struct ProtectedDaemon<'a> {
     pub listen: Vec<&'a str>,
     /// The hosts of the other daemons.
     pub others: Vec<&'a str>,
+    /// Whether it has run with TLS.
+    pub tls_marker: TlsMarker,
 }
 
 /// What a daemon needs for its connections.
@@ -151,18 +154,24 @@ impl Protection {
         } else {
             self.auth(daemon).start().await.map_err(|why| why.to_string())?
         };
+        daemon.tls_marker.record(&self.site(daemon));
         Ok(Protected { protection: self.clone(), credentials, tls, fault: None })
     }
 
     fn certificates(&self, daemon: &ProtectedDaemon<'_>, platform: &Platform) -> Result<Option<Arc<Tls>>, String> {
-        let site = TlsSite {
+        let site = TlsSite { owners: &[geteuid().as_raw()], ..self.site(daemon) };
+        daemon.tls_marker.check(&site)?;
+        site.daemon(daemon.role, daemon.name, platform).map_err(|why| format!("TLS cannot be used: {why}"))
+    }
+
+    fn site<'a>(&'a self, daemon: &ProtectedDaemon<'a>) -> TlsSite<'a> {
+        TlsSite {
             tls_type: &self.tls_type,
             parameters: &self.tls_parameters,
             slurm_conf: daemon.slurm_conf,
             cluster: daemon.cluster,
-            owners: &[geteuid().as_raw()],
-        };
-        site.daemon(daemon.role, daemon.name, platform).map_err(|why| format!("TLS cannot be used: {why}"))
+            owners: &[],
+        }
     }
 
     fn auth(&self, daemon: &ProtectedDaemon<'_>) -> DaemonAuth<'_> {
@@ -205,6 +214,7 @@ mod tests {
             folder: RunFolder::of("protection", "controller", "c1"),
             listen: vec![listen],
             others: vec![other],
+            tls_marker: TlsMarker::in_folder(Path::new("/nonexistent")),
         }
     }
 

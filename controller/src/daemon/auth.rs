@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::{Result, anyhow};
-use muster_channel::tls::{Protected, ProtectedDaemon, Protection, Role};
+use muster_channel::tls::{Protected, ProtectedDaemon, Protection, Role, TlsMarker};
 use muster_channel::{KeyFiles, Platform, RunFolder};
 use muster_controller::{Fallback, TryStart, read_config};
 use muster_dialect::conf::{self, Config, Parsed};
@@ -20,7 +20,8 @@ pub(super) async fn protect(plan: &Plan, platform: &Platform) -> Result<Protecte
     let own = own_files(plan).map(|own| own.readable().map(protection_of));
     // May wait: the controller does not serve yet.
     let earlier = own.and_then(|own| wanted.fallback(own, &record(plan)));
-    let daemon = daemon(&plan.config, &plan.name, &plan.conf_path, vec![&plan.listen, &plan.replica_listen]);
+    let daemon =
+        daemon(&plan.config, &plan.name, &plan.conf_path, &plan.state_dir, vec![&plan.listen, &plan.replica_listen]);
     let protected = wanted.protect(&daemon, earlier, platform).await.map_err(|why| anyhow!(why))?;
     if protected.credentials.name() == "auth/none" {
         tracing::warn!("AuthType=auth/none: every client that can connect may claim any identity");
@@ -53,12 +54,13 @@ pub(super) fn fallback(plan: &Plan, protected: &Protected) -> Option<Fallback> {
 
 pub(super) fn try_start(plan: &Plan) -> TryStart {
     let (name, path) = (plan.name.clone(), plan.conf_path.clone());
+    let state_dir = plan.state_dir.clone();
     let listen = [plan.listen.clone(), plan.replica_listen.clone()];
     Arc::new(move |files| {
         // May wait: the caller runs it in a lane.
         let own = if is_copy(&path) { Parsed::NONE } else { read_config(&path) };
         let Some(config) = conf::on_host(&files.texts(), &own).config else { return Ok(()) };
-        protection_of(&config).check_for(&daemon(&config, &name, &path, vec![&listen[0], &listen[1]]))
+        protection_of(&config).check_for(&daemon(&config, &name, &path, &state_dir, vec![&listen[0], &listen[1]]))
     })
 }
 
@@ -85,7 +87,13 @@ fn protection_of(config: &Config) -> Protection {
     }
 }
 
-fn daemon<'a>(config: &'a Config, name: &'a str, slurm_conf: &'a Path, listen: Vec<&'a str>) -> ProtectedDaemon<'a> {
+fn daemon<'a>(
+    config: &'a Config,
+    name: &'a str,
+    slurm_conf: &'a Path,
+    state_dir: &Path,
+    listen: Vec<&'a str>,
+) -> ProtectedDaemon<'a> {
     ProtectedDaemon {
         role: Role::Replica,
         name,
@@ -95,6 +103,7 @@ fn daemon<'a>(config: &'a Config, name: &'a str, slurm_conf: &'a Path, listen: V
         folder: run_folder(config, name),
         listen,
         others: config.daemon_addresses(),
+        tls_marker: TlsMarker::in_folder(state_dir),
     }
 }
 

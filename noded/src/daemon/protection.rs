@@ -5,7 +5,7 @@
 use std::path::PathBuf;
 
 use anyhow::{Result, anyhow};
-use muster_channel::tls::{Protected, ProtectedDaemon, Protection, Role};
+use muster_channel::tls::{Protected, ProtectedDaemon, Protection, Role, TlsMarker};
 use muster_channel::{KeyFiles, Platform, RunFolder};
 use muster_dialect::conf::Config;
 use tracing::{error, warn};
@@ -43,6 +43,7 @@ pub(super) async fn protect(configuration: &mut Configuration, listen: &str, pla
         listen: vec![listen],
         // If the controllers cannot use the auth/none of a version, a node that does would not reach them.
         others: if is_stored { config.daemon_addresses() } else { Vec::new() },
+        tls_marker: TlsMarker::in_folder(&configuration.spool),
     };
     let earlier =
         if is_stored { wanted.fallback(configuration.own_protection.clone(), &record(configuration)) } else { None };

@@ -11,6 +11,7 @@ use anyhow::{Context, Result, anyhow, bail};
 use lexopt::Arg::{Long, Short};
 use lexopt::ValueExt;
 use muster_channel::joining::{Applicant, JoinError, conf_servers};
+use muster_channel::tls::{TlsMarker, TlsSite};
 use muster_channel::{DaemonAuth, EarlySignals, Home, KeyFiles, Platform, RunFolder, log};
 use muster_dialect::conf::logging::level_number;
 use muster_dialect::conf::{Config, relocate};
@@ -100,7 +101,9 @@ impl Options {
 fn run(options: &Options) -> Result<()> {
     let early = EarlySignals::catch()?;
     let copy = path_in("RUNTIME_DIRECTORY").map_or_else(Home::of_host, |path| Home::at(&path));
-    let config = read(&slurm_conf(options, &copy)?)?;
+    let path = slurm_conf(options, &copy)?;
+    let config = read(&path)?;
+    keep_tls(&config, &path).map_err(|why| anyhow!(why))?;
     if !config.accepts_key() && options.servers.is_empty() {
         bail!("nothing to do: neither AuthType nor AuthAltTypes is auth/slurm, and --conf-server is not given");
     }
@@ -136,6 +139,21 @@ fn read(path: &Path) -> Result<Config> {
     parsed.readable().cloned().ok_or_else(|| anyhow!("{}", parsed.errors().join("\n")))
 }
 
+/// Fails if this host has lost the authority with which it has joined. Its commands would then use no TLS.
+fn keep_tls(config: &Config, slurm_conf: &Path) -> Result<(), String> {
+    let site = TlsSite {
+        tls_type: &config.tls_type,
+        parameters: &config.tls_parameters,
+        slurm_conf,
+        cluster: &config.cluster_name,
+        owners: &[],
+    };
+    let marker = TlsMarker::in_folder(Home::of_host().path());
+    marker.check(&site)?;
+    marker.record(&site);
+    Ok(())
+}
+
 async fn serve(options: &Options, config: &Config, copy: &Home, early: EarlySignals) -> Result<()> {
     let (mut terminate, mut interrupt) = (signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?);
     let (mut hangup, _ignored) = (signal(SignalKind::hangup())?, signal(SignalKind::user_defined2())?);
@@ -169,6 +187,10 @@ async fn serve(options: &Options, config: &Config, copy: &Home, early: EarlySign
 
 /// Has a runtime of its own, which ends before the daemon forks.
 fn fetch(options: &Options, copy: &Home) -> Result<(), JoinError> {
+    // The last files decide, because files that come without TLS must not turn it off.
+    if let Ok(config) = read(&copy.conf_copy()) {
+        keep_tls(&config, &copy.conf_copy()).map_err(JoinError::Refused)?;
+    }
     let (home, keys) = (Home::of_host(), options.keys());
     let applicant = Applicant { home, keys, platform: Platform::real(), name: String::new() };
     let enrollment = runtime()?.block_on(applicant.renew(&options.servers, true))?;
