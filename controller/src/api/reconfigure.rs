@@ -12,6 +12,7 @@ use crate::config;
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::request::{Refusal, Visibility};
 use crate::services::add_one;
+use crate::views::removed_nodes_warning;
 
 impl Call<'_> {
     /// Puts the files of the request in force. The leader's own files play no part.
@@ -47,7 +48,10 @@ impl Call<'_> {
         let body = command::Body::ApplyConfig(ApplyConfig { files: Some(files), base_version, why, source });
         let answer = self.propose(body).await?;
         add_one(&self.member.filter_workers.reloads);
-        let message = if answer.message.is_empty() { notes.trim_start().to_owned() } else { answer.message };
+        let mut message = if answer.message.is_empty() { notes.trim_start().to_owned() } else { answer.message };
+        if let Some(warning) = self.member.local.read(removed_nodes_warning) {
+            message = format!("{}\n{warning}", message.trim_end()).trim_start().to_owned();
+        }
         Ok(done(message, answer.count, answer.version))
     }
 

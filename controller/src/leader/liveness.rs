@@ -131,7 +131,7 @@ fn proven(term: &Term) -> Vec<command::Body> {
 /// A node that is being fenced may not return, so it is not judged until that has ended. One without a boot was confirmed
 /// dead, and has to register again. A sleeping node is expected to be silent.
 fn is_judged(node: &Node) -> bool {
-    node.row.epoch != 0 && !node.row.boot_id.is_empty() && !node.row.removed && !node.row.fencing && node.is_awake()
+    node.row.epoch != 0 && !node.row.boot_id.is_empty() && !node.is_retired() && !node.row.fencing && node.is_awake()
 }
 
 /// What the leader knows about one node.

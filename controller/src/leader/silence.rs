@@ -102,7 +102,7 @@ fn suspects(term: &Term, cluster: &Cluster, limits: Limits) -> Vec<Suspect> {
         }
     }
     let in_service =
-        || cluster.nodes.iter().filter(|node| node.is_reachable() && !node.row.removed && !node.row.external);
+        || cluster.nodes.iter().filter(|node| node.is_reachable() && !node.is_retired() && !node.row.external);
     if !suspects.is_empty() && in_service().filter(|node| is_silent(node)).count() > limits.together {
         suspects.clear();
     }

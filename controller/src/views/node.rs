@@ -12,7 +12,7 @@ use muster_model::resources::Tres;
 use muster_proto::durable::NodePhase;
 use muster_proto::wire::{ListNodes, NodeInfo, NodeList};
 
-use super::{context, node_gres, power, reservation};
+use super::{context, node_gres, power, removed_nodes, reservation};
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::request::{Refusal, Visibility};
 use crate::state::PART_RECORDS;
@@ -31,7 +31,7 @@ pub(crate) async fn nodes(
     let names = names(&request.names)?;
     let is_shown = |node: &Arc<Node>| {
         let is_named = names.as_ref().is_none_or(|names| names.contains(node.name()));
-        is_named && !node.row.removed
+        is_named && !node.is_retired()
     };
     let nodes: Vec<Arc<Node>> = context::nodes(member).into_values().filter(is_shown).collect();
     let (usage, users) = (NodeUsage::of(member), reason_users(controller, &nodes).await);
@@ -145,7 +145,7 @@ fn info(
     let (index, line, total) = (node.index(), &node.line, node.total());
     let heartbeat = member.heartbeats.of(index);
     let text = |tres: Tres| tres.list(&inventory.tracked_tres).to_string();
-    NodeInfo {
+    let mut info = NodeInfo {
         row: Some(power::listed_row(node)),
         host_name: set_or(&node.row.host_name, &line.hostname),
         cloud: node.is_cloud(),
@@ -185,7 +185,11 @@ fn info(
         alloc_tres: text(allocated(node)),
         reservation,
         maintenance,
+    };
+    if node.row.removed {
+        member.local.read(|cluster| removed_nodes::show_as_draining(cluster, node, &mut info));
     }
+    info
 }
 
 fn set_or(set: &str, configured: &str) -> String {

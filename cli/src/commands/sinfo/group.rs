@@ -42,10 +42,12 @@ pub(super) fn lines(partitions: &[Arc<PartitionInfo>], nodes: &[Arc<Node>], quer
     lines
 }
 
-fn members<'a>(partition: &PartitionInfo, nodes: &'a [Arc<Node>]) -> impl Iterator<Item = &'a Arc<Node>> + use<'a> {
+fn members<'a>(partition: &'a PartitionInfo, nodes: &'a [Arc<Node>]) -> impl Iterator<Item = &'a Arc<Node>> {
     let names = muster_dialect::hostlist::parse(&partition.nodes).unwrap_or_default();
     let names: BTreeSet<String> = names.into_iter().collect();
-    nodes.iter().filter(move |node| names.contains(&node.row.name))
+    // A node that has left the configuration is listed where it still has jobs.
+    let has_jobs_here = |node: &Node| node.row.removed && node.info.partitions.contains(&partition.name);
+    nodes.iter().filter(move |node| names.contains(&node.row.name) || has_jobs_here(node))
 }
 
 fn is_shown(partition: &PartitionInfo, query: &ListQuery) -> bool {

@@ -87,6 +87,15 @@ fn obstacle(row: &NodeRow) -> Option<(Check, Level, String, &'static str)> {
     let failed = |check, what: &str, advice| Some((check, Level::Failed, what.to_owned(), advice));
     let cause = &row.drain_auto[..];
     match () {
+        () if row.removed && row.not_responding => {
+            let advice =
+                "if it is off: \"muster node confirm-dead NAME\" once it is DOWN. Else put it back into slurm.conf";
+            failed(Check::Nodes, "is not in slurm.conf, still has jobs, and does not answer", advice)
+        }
+        () if row.removed => {
+            let advice = "keep its daemon running until they have ended: squeue -w NAME";
+            Some((Check::Nodes, Level::Warning, "is not in slurm.conf, and still has jobs".to_owned(), advice))
+        }
         () if row.epoch == 0 => failed(Check::Nodes, "has never registered", "run \"muster join\" there; see its log"),
         () if cause.starts_with("Refused") => {
             failed(Check::Nodes, cause, "see docs/operating/troubleshoot.md, A node is refused")

@@ -44,9 +44,16 @@ impl Cluster {
         let on = on.map(|row| FenceDuty::PowerOn { fence: row.fence });
         let open = self.fences.open().filter_map(|row| self.duty_of(row, now_ms));
         let lost = self.nodes.iter().filter(|node| self.is_to_be_fenced(node.index()));
-        let lost = lost.filter(|node| self.fences.open_on(node.index()).is_none());
+        let lost = lost.filter(|node| self.fences.open_on(node.index()).is_none() && !self.is_renamed(node));
         let lost = lost.map(|node| FenceDuty::Request { name: node.name().to_owned(), epoch: node.row.epoch });
         open.chain(lost).chain(on).take(max).collect()
+    }
+
+    /// Whether the machine of a removed node serves under another name. A fence would end the jobs that it has there.
+    fn is_renamed(&self, node: &Node) -> bool {
+        let is_successor =
+            |other: &Node| !other.row.removed && other.is_reachable() && other.row.boot_id == node.row.boot_id;
+        node.row.removed && self.nodes.iter().any(|other| is_successor(other))
     }
 
     fn duty_of(&self, row: &FenceRow, now_ms: u64) -> Option<FenceDuty> {

@@ -81,6 +81,11 @@ impl Node {
         self.free = NodeFree::beside(&self.line.total, self.allocations.values());
     }
 
+    /// Whether it has left the configuration, and has no jobs any more.
+    pub fn is_retired(&self) -> bool {
+        self.row.removed && self.allocations.is_empty()
+    }
+
     /// Whether it can take new work: registered, up, responding, and not drained, failing, being fenced or removed.
     /// A node that is powered down can, because the work resumes it.
     pub fn is_usable(&self) -> bool {

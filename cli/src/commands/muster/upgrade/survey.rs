@@ -77,10 +77,10 @@ impl NodeProgram {
     }
 }
 
-/// The nodes as the cluster knows them.
+/// The nodes of the configuration. The daemon of a removed node might not start again.
 pub(super) async fn rows(reach: &Reach) -> Result<Vec<NodeRow>, String> {
     let list = reach.client.nodes().await.map_err(|refusal| refusal.text)?;
-    Ok(list.nodes.into_iter().filter_map(|info| info.row).collect())
+    Ok(list.nodes.into_iter().filter_map(|info| info.row).filter(|row| !row.removed).collect())
 }
 
 pub(super) async fn program(reach: &Reach, row: &NodeRow) -> Result<DaemonProgram, String> {
