@@ -1,6 +1,6 @@
 //! The five time fields of crontab(5).
 
-use jiff::civil::Date;
+use jiff::civil::{Date, DateTime};
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ToSpan};
 
@@ -8,6 +8,7 @@ use crate::date::EpochSeconds;
 
 /// Days that are searched for the next time. A 29 February on a given day of the week may be 40 years away.
 const SEARCHED_DAYS_MAX: usize = 41 * 366;
+const ALL_HOURS: u64 = (1 << 24) - 1;
 const MONTHS: &[&str] = &["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
 const WEEKDAYS: &[&str] = &["sun", "mon", "tue", "wed", "thu", "fri", "sat"];
 
@@ -52,15 +53,22 @@ impl Schedule {
         })
     }
 
-    /// The first time later than `after`; `None`: never, like 30 February. A time that summer time skips comes an
-    /// hour later, and one that it repeats comes once.
+    /// The first time later than `after`; `None`: never, like 30 February.
+    ///
+    /// As in Slurm, that is the next match on the wall clock, and a time that summer time skips comes an hour later. Only
+    /// an entry for all hours follows the clock when it goes back, as in cron.
     #[must_use]
     pub fn next(&self, after: EpochSeconds, zone: &TimeZone) -> Option<EpochSeconds> {
-        let today = zone.to_datetime(Timestamp::from_second(after).ok()?).date();
-        let days = today.series(1.day()).take(SEARCHED_DAYS_MAX).filter(|day| self.has_day(*day));
-        let hours = days.flat_map(|day| values(self.hours).map(move |hour| (day, hour)));
-        let times = hours.flat_map(|(day, hour)| values(self.minutes).map(move |minute| day.at(hour, minute, 0, 0)));
-        times.filter_map(|time| zone.to_timestamp(time).ok()).map(Timestamp::as_second).find(|at| *at > after)
+        let now = zone.to_datetime(Timestamp::from_second(after).ok()?);
+        let mut days = now.date().series(1.day()).take(SEARCHED_DAYS_MAX).filter(|day| self.has_day(*day));
+        days.find_map(|day| {
+            let times = self.times_of(day).filter(|time| *time > now || self.hours == ALL_HOURS);
+            times.flat_map(|time| instants(time, zone)).filter(|at| *at > after).min()
+        })
+    }
+
+    fn times_of(self, day: Date) -> impl Iterator<Item = DateTime> {
+        values(self.hours).flat_map(move |hour| values(self.minutes).map(move |minute| day.at(hour, minute, 0, 0)))
     }
 
     fn has_day(&self, day: Date) -> bool {
@@ -68,6 +76,12 @@ impl Schedule {
             (has(self.days, day.day()), has(self.weekdays, day.weekday().to_sunday_zero_offset()));
         has(self.months, day.month()) && if self.either_day { of_month || of_week } else { of_month && of_week }
     }
+}
+
+/// When the wall clock shows `time`. The two instants differ only in the repeated hour.
+fn instants(time: DateTime, zone: &TimeZone) -> impl Iterator<Item = EpochSeconds> {
+    let ambiguous = zone.to_ambiguous_timestamp(time);
+    [ambiguous.compatible(), ambiguous.later()].into_iter().flatten().map(Timestamp::as_second)
 }
 
 fn has(bits: u64, value: i8) -> bool {
@@ -117,6 +131,29 @@ mod tests {
             assert_eq!(iso(Schedule::parse(text).unwrap().next(now, &zone).unwrap(), &zone), next, "{text}");
         }
         assert_eq!(Schedule::parse("0 0 30 2 *").unwrap().next(now, &zone), None);
+    }
+
+    #[test]
+    fn the_repeated_and_the_skipped_hour_delay_no_entry() {
+        let zone = TimeZone::posix("CET-1CEST,M3.5.0,M10.5.0/3").unwrap();
+        let at = |text: &str| format!("2027-{text}").parse::<Timestamp>().unwrap().as_second();
+        for (text, now, next) in [
+            // Slurm 26.05 gives these answers.
+            ("* * * * *", "10-31T02:09+01", "10-31T02:10+01"),
+            ("30 2 * * *", "10-31T02:09+01", "10-31T02:30+01"),
+            ("5 2 * * *", "10-31T02:09+01", "11-01T02:05+01"),
+            ("30 2 * * *", "10-31T01:40+02", "10-31T02:30+02"),
+            ("30 2 * * *", "10-31T02:40+02", "11-01T02:30+01"),
+            ("30 2,3 * * *", "10-31T02:40+02", "10-31T03:30+01"),
+            ("5 * * * *", "03-28T01:40+01", "03-28T03:05+02"),
+            ("*/20 2 * * *", "03-28T01:40+01", "03-28T03:00+02"),
+            ("*/20 2 * * *", "03-28T03:09+02", "03-29T02:00+02"),
+            // Here Slurm leaves an hour out.
+            ("* * * * *", "10-31T02:59+02", "10-31T02:00+01"),
+            ("30 * * * *", "10-31T02:40+02", "10-31T02:30+01"),
+        ] {
+            assert_eq!(Schedule::parse(text).unwrap().next(at(now), &zone), Some(at(next)), "{text} at {now}");
+        }
     }
 
     #[test]

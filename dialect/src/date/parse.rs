@@ -55,6 +55,7 @@ struct Reader<'a> {
     zone: &'a TimeZone,
     direction: Direction,
     today: Date,
+    time_now: Time,
     day: Option<Day>,
     time: Option<Time>,
 }
@@ -68,8 +69,9 @@ impl<'a> Reader<'a> {
         if text.trim().is_empty() || text.len() > TEXT_BYTES_MAX {
             return Err(0);
         }
-        let today = zone.to_datetime(instant).date();
-        Ok(Self { text: text.as_bytes(), at: 0, now, zone, direction, today, day: None, time: None })
+        let wall_clock = zone.to_datetime(instant);
+        let (today, time_now) = (wall_clock.date(), wall_clock.time());
+        Ok(Self { text: text.as_bytes(), at: 0, now, zone, direction, today, time_now, day: None, time: None })
     }
 
     fn read(mut self) -> Result<EpochSeconds, Failed> {
@@ -254,17 +256,25 @@ impl<'a> Reader<'a> {
         };
         let instant = self.instant(day, time).ok_or(0_usize)?;
         let shifted = match self.direction {
-            Direction::Ahead if instant < self.now => day.checked_add(step),
-            Direction::Back if instant > self.now => day.checked_sub(step),
+            Direction::Ahead if (day, time) < (self.today, self.time_now) => day.checked_add(step),
+            Direction::Back if (day, time) > (self.today, self.time_now) => day.checked_sub(step),
             _ => return Ok(instant),
         };
         shifted.ok().and_then(|day| self.instant(day, time)).ok_or(0)
     }
 
-    /// An hour that a zone skips is taken after the gap, one that it repeats the first time.
+    /// An hour that a zone skips is taken after the gap, one that it repeats the first time. While that hour
+    /// runs for the second time, its times mean the second.
     fn instant(&self, day: Date, time: Time) -> Option<EpochSeconds> {
-        let zoned = day.to_datetime(time).to_zoned(self.zone.clone()).ok()?;
-        Some(zoned.timestamp().as_second()).filter(|t| (0..=latest()).contains(t))
+        let ambiguous = self.zone.to_ambiguous_timestamp(day.to_datetime(time));
+        let instant =
+            if day == self.today && self.is_now_repeated() { ambiguous.later() } else { ambiguous.compatible() };
+        Some(instant.ok()?.as_second()).filter(|t| (0..=latest()).contains(t))
+    }
+
+    /// Whether the wall clock has shown the present time before.
+    fn is_now_repeated(&self) -> bool {
+        self.zone.to_timestamp(self.today.to_datetime(self.time_now)).is_ok_and(|first| first.as_second() < self.now)
     }
 
     fn peek(&self) -> Option<u8> {

@@ -72,6 +72,12 @@ mod tests {
     }
 
     #[test]
+    fn a_skipped_time_comes_an_hour_later_and_a_repeated_one_comes_once() {
+        assert_eq!(after("2027-03-27T02:32:00", "2027-03-27T02:35:00", Repetition::Daily), "2027-03-28T03:32:00");
+        assert_eq!(after("2027-10-30T02:32:00", "2027-10-31T02:35:00", Repetition::Daily), "2027-11-01T02:32:00");
+    }
+
+    #[test]
     fn weekdays_leave_out_the_weekend() {
         let next = |repetition| after("2027-03-26T08:00:00", "2027-03-26T09:00:00", repetition);
         assert_eq!(next(Repetition::Weekday), "2027-03-29T08:00:00");

@@ -163,3 +163,21 @@ proptest! {
         prop_assert_eq!(parse(&iso(seconds, &TimeZone::UTC), NOW, &TimeZone::UTC), Ok(seconds));
     }
 }
+
+#[test]
+fn times_in_the_repeated_and_the_skipped_hour_are_those_of_slurm() {
+    let zone = TimeZone::posix("CET-1CEST,M3.5.0,M10.5.0/3").unwrap();
+    let at = |text: &str| format!("2027-{text}").parse::<jiff::Timestamp>().unwrap().as_second();
+    for (text, now, meant) in [
+        ("02:30", "10-31T02:09+01", "10-31T02:30+01"),
+        ("2027-10-31T02:30", "10-31T02:09+01", "10-31T02:30+01"),
+        ("02:05", "10-31T02:09+01", "11-01T02:05+01"),
+        ("02:30", "10-31T02:10+02", "10-31T02:30+02"),
+        ("02:05", "10-31T02:10+02", "11-01T02:05+01"),
+        ("now+1day", "10-31T01:40+02", "11-01T00:40+01"),
+        ("02:30", "03-28T01:40+01", "03-28T03:30+02"),
+        ("02:30", "03-28T03:09+02", "03-29T02:30+02"),
+    ] {
+        assert_eq!(parse(text, at(now), &zone), Ok(at(meant)), "{text} at {now}");
+    }
+}
