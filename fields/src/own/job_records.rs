@@ -6,7 +6,7 @@ use muster_dialect::state::JobState;
 use muster_proto::durable::{JobTarget, TaskRange};
 use muster_proto::wire::ListHistory;
 
-use crate::records::Job;
+use crate::records::{Job, Submission};
 
 /// It has at least one record.
 pub struct JobRecords {
@@ -26,8 +26,8 @@ impl JobRecords {
 
     /// Ids are used again after `MaxJobId`, so only the newest job with this id counts. `None`: there is none.
     pub fn of(target: &JobTarget, mut jobs: Vec<Job>) -> Option<Self> {
-        let newest = family(jobs.iter().max_by_key(|job| job.row.submit_ms)?);
-        jobs.retain(|job| family(job) == newest);
+        let newest = jobs.iter().map(Submission::of).max()?.family;
+        jobs.retain(|job| Submission::of(job).family == newest);
         jobs.sort_by_key(|job| (job.order(), job.row.sluid, job.row.restarts));
         let mut members: Vec<Job> = Vec::new();
         let mut earlier = Vec::new();
@@ -111,15 +111,6 @@ pub(super) fn has_ended_badly(job: &Job) -> bool {
     state.is_finished() && state != JobState::Completed
 }
 
-/// The same for all records of one submission.
-fn family(job: &Job) -> (u32, u64) {
-    match &job.row {
-        row if row.array_job_id != 0 => (row.array_job_id, row.array_sluid),
-        row if row.het_job_id != 0 => (row.het_job_id, 0),
-        row => (row.job_id, row.sluid),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::super::testing::{ended, records, task};
@@ -142,6 +133,22 @@ mod tests {
         let array = records(vec![task(1, JobState::Failed), rest]);
         assert_eq!(array.state(), "PENDING");
         assert_eq!(array.counts(), [("FAILED", 1), ("PENDING", 5)].into());
+    }
+
+    #[test]
+    fn the_components_of_an_older_job_with_the_same_id_do_not_count() {
+        let mut jobs = Vec::new();
+        for (state, first_sluid) in [(JobState::Failed, 10), (JobState::Completed, 20)] {
+            for offset in 0..2 {
+                let mut job = ended(state, |job| job.row.het_job_id = 8);
+                job.row.het_offset = offset;
+                job.row.job_id = 8 + offset;
+                job.row.sluid = first_sluid + u64::from(offset);
+                job.row.submit_ms += first_sluid;
+                jobs.push(job);
+            }
+        }
+        assert_eq!(records(jobs).counts(), [("COMPLETED", 2)].into());
     }
 
     #[test]

@@ -11,6 +11,7 @@ use super::history::Run;
 use super::history_filter::{RunFilter, was_eligible};
 use super::job::Job;
 use super::packed::PackedJobs;
+use super::reused_ids::{Submission, keep_newest_of_each_id};
 use crate::request::target;
 
 /// The runs that are wanted. Options are those of sacct.
@@ -33,7 +34,7 @@ pub struct RunQuery {
     pub ends_now: bool,
     /// `-X`: no steps.
     pub allocations: bool,
-    /// `-D`: earlier runs of requeued jobs too.
+    /// `-D`: earlier runs of requeued jobs too, and older jobs with the same id.
     pub duplicates: bool,
     /// `--whole-hetjob`. With `false` an id means only one component; with `true` any component means all.
     pub whole_het_jobs: Option<bool>,
@@ -98,14 +99,22 @@ impl RunQuery {
         is_wanted && self.filter.takes(job, &period_ms)
     }
 
+    /// Without `-D`, leaves only the newest job with each id among those that [`Self::takes`].
+    pub fn drop_duplicates<T>(&self, jobs: &mut Vec<T>, submission_of: impl Fn(&T) -> Submission) {
+        if !self.duplicates {
+            keep_newest_of_each_id(jobs, submission_of);
+        }
+    }
+
     /// The encoded `JobInfo` of each job that is listed, in the order of the listing. The answer is one of `ListHistory`,
     /// whose jobs do not refer to each other.
     pub fn encoded_in_order<'a>(&self, packed: &'a PackedJobs) -> Result<Vec<&'a [u8]>, DecodeError> {
         let mut failure = None;
         let taken = packed.jobs(&mut failure).enumerate().filter(|(_, job)| self.takes(job));
-        let mut places: Vec<_> = taken.map(|(at, job)| (place(&job), at)).collect();
+        let mut places: Vec<_> = taken.map(|(at, job)| (place(&job), at, Submission::of(&job))).collect();
+        self.drop_duplicates(&mut places, |(_, _, submission)| *submission);
         places.sort_unstable();
-        failure.map_or_else(|| places.into_iter().map(|(_, at)| packed.row(at)).collect(), Err)
+        failure.map_or_else(|| places.into_iter().map(|(_, at, _)| packed.row(at)).collect(), Err)
     }
 
     /// Cuts the times of the jobs to the period if that is wanted, and sorts the jobs.

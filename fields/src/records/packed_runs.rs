@@ -8,6 +8,7 @@ use super::history::Run;
 use super::history_query::{RunQuery, place};
 use super::job::Job;
 use super::packed::PackedJobs;
+use super::reused_ids::Submission;
 
 /// In the order of their submission.
 pub struct PackedRuns {
@@ -21,17 +22,28 @@ pub struct PackedRuns {
     pub scripts: BTreeMap<u64, String>,
 }
 
+/// What the selection needs of a job that has passed the filters.
+struct TakenJob {
+    place: (u64, u64, u64),
+    position: usize,
+    submission: Submission,
+    line_count: usize,
+}
+
 impl PackedRuns {
     /// Decodes each job once.
     pub fn select(query: RunQuery, packed: PackedJobs) -> Result<Self, DecodeError> {
-        let (mut failure, mut places, mut line_count) = (None, Vec::new(), 0);
-        for (at, job) in packed.jobs(&mut failure).enumerate().filter(|(_, job)| query.takes(job)) {
-            let (place, lines) = (place(&job), query.lines(vec![job]).len());
-            places.extend((lines > 0).then_some((place, at)));
-            line_count += lines;
+        let mut failure = None;
+        let mut taken = Vec::new();
+        for (position, job) in packed.jobs(&mut failure).enumerate().filter(|(_, job)| query.takes(job)) {
+            let (place, submission) = (place(&job), Submission::of(&job));
+            taken.push(TakenJob { place, position, submission, line_count: query.lines(vec![job]).len() });
         }
-        places.sort_unstable();
-        let positions = places.into_iter().map(|(_, at)| at).collect();
+        query.drop_duplicates(&mut taken, |job| job.submission);
+        taken.retain(|job| job.line_count > 0);
+        taken.sort_unstable_by_key(|job| (job.place, job.position));
+        let line_count = taken.iter().map(|job| job.line_count).sum();
+        let positions = taken.iter().map(|job| job.position).collect();
         failure.map_or(Ok(Self { query, packed, positions, line_count, scripts: BTreeMap::new() }), Err)
     }
 

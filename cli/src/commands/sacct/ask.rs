@@ -1,7 +1,7 @@
 //! The question, and its listing: a line a job, and a line a step.
 
 use muster_fields::json;
-use muster_fields::records::{Job, RunQuery};
+use muster_fields::records::{Job, RunQuery, Submission};
 use muster_fields::text::Durations;
 use muster_proto::wire::read_script::Stored;
 use muster_proto::wire::{JobList, ListAccounting, reply, request};
@@ -18,6 +18,7 @@ pub(super) async fn run(reach: &Reach, query: &HistoryQuery, options: Options<'_
     };
     let mut jobs = Job::all(list.jobs, list.now_ms, &reach.cluster);
     jobs.retain(|job| query.runs.takes(job));
+    query.runs.drop_duplicates(&mut jobs, Submission::of);
     if jobs.is_empty()
         && let Some(complaint) = unknown_qos(reach, &query.runs.filter.of_job.qos).await
     {

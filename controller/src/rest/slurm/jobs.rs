@@ -152,7 +152,9 @@ pub(in crate::rest) async fn named_job(
     let jobs = call.ask_for_jobs(question(vec![target.clone()]), &failed).await?;
     let newest = call.in_background(move || {
         let mut failure = None;
-        let newest = jobs.jobs(&mut failure).max_by_key(|job| (job.row.job_id == target.job_id, job.row.submit_ms));
+        // If a task is named, the record with the array's id may be that of an older array.
+        let is_own_record = |job: &Job| target.array_task.is_none() && job.row.job_id == target.job_id;
+        let newest = jobs.jobs(&mut failure).max_by_key(|job| (is_own_record(job), job.row.submit_ms));
         failure.map_or(Ok(newest), |_| Err(unexpected()))
     });
     newest.await??.ok_or_else(|| Problem::new(errno::ESLURM_INVALID_JOB_ID, failed, "#/job_id/"))

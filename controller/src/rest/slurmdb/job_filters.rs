@@ -27,7 +27,7 @@ pub(super) const QUERY: &[Parameter] = &[
     ("job_started", "true: jobs that have started."),
     ("job_altered", UNSUPPORTED),
     ("exit_code", "Only jobs with this wait status: 256 times the exit code, or the signal."),
-    ("show_duplicates", "true: also the earlier runs of requeued jobs."),
+    ("show_duplicates", "true: also the earlier runs of requeued jobs, and older jobs with the same id."),
     ("skip_steps", "true: leave `steps` empty."),
     (
         "disable_truncate_usage_time",

@@ -18,7 +18,7 @@ pub const SACCT: Table = Table {
         Opt::short('c', "completion", No).about("", "from the job completion log"),
         Opt::short('C', "constraints", Required).about("list", "only jobs with these constraints"),
         Opt::long("delimiter", Required).about("text", "what stands between fields"),
-        Opt::short('D', "duplicates", No).about("", "each run of a job that was requeued"),
+        Opt::short('D', "duplicates", No).about("", "also earlier runs and jobs with the same id"),
         Opt::short('E', "endtime", Required).about("time", "only jobs before this time"),
         Opt::long("env-vars", No).about("", "print the environment of the job"),
         Opt::long("expand-patterns", No).about("", "show file names with their patterns filled in"),

@@ -3,7 +3,7 @@
 
 use muster_dialect::jobid::JobSpec;
 use muster_fields::accounts::{Key, Selection};
-use muster_fields::records::Job;
+use muster_fields::records::{Job, Submission, keep_newest_of_each_id};
 use muster_fields::request::target;
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::{JobAmendment, ModifyJobs, PastJob, job_amendment::Field};
@@ -35,6 +35,7 @@ pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Resu
     }
     let is_note = |it: &JobAmendment| !matches!(it.field, Some(Field::Wckey(_) | Field::DerivedExit(_)));
     let mut jobs = jobs(session, &conditions)?;
+    keep_newest_of_each_id(&mut jobs, Submission::of);
     jobs.retain(|job| job.status().base.is_finished() || amendments.iter().all(is_note));
     if jobs.is_empty() {
         return Err(Stop::told(" Nothing modified"));
