@@ -27,7 +27,7 @@ impl ReplicaContext {
         }
         let evidence = if newest.term > term {
             format!("has had a leader in term {}, and this is term {term}", newest.term)
-        } else if newest.log_index > own.log_index || self.has_other_entry(newest).await {
+        } else if newest.log_index > self.local.applied() || self.has_other_entry(newest).await {
             format!("has seen an entry {} that the log lacks", newest.log_index)
         } else if self.local.read(|cluster| attempts.iter().any(|attempt| was_never_started(cluster, attempt))) {
             "has a job that this state never started".to_owned()

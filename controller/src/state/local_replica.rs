@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use muster_model::cluster::Cluster;
 use muster_proto::wire::FencingToken;
-use muster_raft_store::{Durations, Identity, Leadership, MemberError, Replica, Role};
+use muster_raft_store::{Applied, Durations, Identity, Leadership, MemberError, Replica, Role};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -100,7 +100,24 @@ impl LocalReplica {
             cluster_id: self.identity.cluster_id.to_vec().into(),
             generation: self.identity.generation,
             term,
-            log_index: self.applied(),
+            log_index: index_for_nodes(&self.replica.applied().borrow(), term),
         }
+    }
+}
+
+/// Returns 0, which means "unknown", once a deposed leader has applied an entry of its successor. With the old term, that
+/// index would name an entry that no log has, and the successor would take itself to be behind the node.
+fn index_for_nodes(applied: &Applied, term: u64) -> u64 {
+    if applied.term <= term { applied.index } else { 0 }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_deposed_leader_tells_nodes_no_index_of_its_successor() {
+        let applied = Applied { index: 29, term: 6 };
+        assert_eq!([5, 6, 7].map(|term| index_for_nodes(&applied, term)), [0, 29, 29]);
     }
 }
