@@ -44,16 +44,11 @@ impl Cluster {
         let on = on.map(|row| FenceDuty::PowerOn { fence: row.fence });
         let open = self.fences.open().filter_map(|row| self.duty_of(row, now_ms));
         let lost = self.nodes.iter().filter(|node| self.is_to_be_fenced(node.index()));
-        let lost = lost.filter(|node| self.fences.open_on(node.index()).is_none() && !self.is_renamed(node));
+        let lost = lost.filter(|node| self.fences.open_on(node.index()).is_none());
+        // The machine of a removed node may have another use by now, and the guards do not know its addresses.
+        let lost = lost.filter(|node| !node.row.removed);
         let lost = lost.map(|node| FenceDuty::Request { name: node.name().to_owned(), epoch: node.row.epoch });
         open.chain(lost).chain(on).take(max).collect()
-    }
-
-    /// Whether the machine of a removed node serves under another name. A fence would end the jobs that it has there.
-    fn is_renamed(&self, node: &Node) -> bool {
-        let is_successor =
-            |other: &Node| !other.row.removed && other.is_reachable() && other.row.boot_id == node.row.boot_id;
-        node.row.removed && self.nodes.iter().any(|other| is_successor(other))
     }
 
     fn duty_of(&self, row: &FenceRow, now_ms: u64) -> Option<FenceDuty> {
@@ -119,7 +114,7 @@ impl Cluster {
     /// Whether the leader will get proof of this node's death without an administrator.
     pub fn expects_proof(&self, node: &Node) -> bool {
         let is_fenced = self.fence_conf().is_some_and(|conf| conf.auto) && !self.fence_levels(node.name()).is_empty();
-        is_fenced || (self.proof_of_death().has_leases() && node.row.lease_ms != 0)
+        (is_fenced && !node.row.removed) || (self.proof_of_death().has_leases() && node.row.lease_ms != 0)
     }
 
     pub(crate) fn fence_window_ms(&self) -> u64 {

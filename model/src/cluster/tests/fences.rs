@@ -66,18 +66,15 @@ fn a_confirmed_fence_is_proof_and_the_node_takes_no_work_until_the_agents_deadli
 }
 
 #[test]
-fn a_removed_node_is_fenced_unless_its_machine_serves_under_another_name() {
+fn a_removed_node_is_lost_and_not_switched_off() {
     let mut scene = scene();
     scene.run(batch(), &[(0, 1)]);
     let mut files = files(&CONF.replace("n[1-2]", "n2").replace("n[1-4]", "n[2-4]"));
     files.files.push(ConfigFile { path: "/etc/slurm/fence.conf".to_owned(), text: FENCE.to_owned() });
     scene.client(0, Body::ApplyConfig(ApplyConfig { files: Some(files), ..ApplyConfig::default() }));
     scene.lose(0);
-    assert_eq!(duties(&scene), [], "all nodes of the scene have the same boot id");
-    for index in 1..4 {
-        scene.register(index, "boot-2", 1);
-    }
-    assert!(matches!(&duties(&scene)[..], [FenceDuty::Request { name, .. }] if name == "n1"));
+    assert_eq!(scene.cluster.unproven().count(), 1);
+    assert_eq!(duties(&scene), []);
 }
 
 #[test]
