@@ -36,7 +36,7 @@ await 30 "RUNNING RUNNING" words squeue -h -t running -o %T
 
 # Mistakes change nothing.
 refused "no node or controller named login has a key" on c1 muster revoke login
-refused "give the name of one" on c1 muster revoke ''
+refused "an argument is empty" on c1 muster revoke ''
 refused "cannot revoke itself" on c1 muster revoke c1
 refused "run this on the host of a controller" on n1 muster revoke n2
 refused "run this on the host of a controller" on n1 muster ca prepare

@@ -18,6 +18,8 @@ use crate::request::Refusal;
 
 /// An idle node without a session counts as away after this silence. Until then it may be looking for a new leader.
 const AWAY_AFTER: Duration = Duration::from_secs(10);
+/// A node of these releases cannot renew its certificate after the switch.
+const VERSIONS_WITH_ONE_CA: [&str; 3] = ["0.1.", "0.2.", "0.3."];
 
 impl Call<'_> {
     pub(super) async fn show_trust(&self) -> ApiResult {
@@ -125,14 +127,19 @@ impl Call<'_> {
         let heartbeats = &self.member.heartbeats;
         let mut status = TrustStatus::default();
         for node in nodes {
+            // It may still have a session, but it cannot renew its certificate.
+            if node.is_retired() {
+                continue;
+            }
             let has_session = self.member.sessions.link(node.index()).is_some();
             let has_version = heartbeats.of(node.index()).map_or(0, |it| it.trust_version) >= version;
             if has_version || trust.has_revoked(&node.row.key) || (node.row.key.is_empty() && !has_session) {
                 continue;
             }
             let is_recent = heartbeats.silence(node.index()).is_none_or(|(_, silence)| silence < AWAY_AFTER);
-            let may_work = node.row.base() != NodeBase::Down && (is_recent || !node.allocations.is_empty());
-            if has_session || may_work {
+            let is_too_old = VERSIONS_WITH_ONE_CA.iter().any(|old| node.row.version.starts_with(old));
+            let cannot_follow_later = is_recent || is_too_old || !node.allocations.is_empty();
+            if has_session || (cannot_follow_later && node.row.base() != NodeBase::Down) {
                 status.awaited.push(node.name().to_owned());
             } else if !node.row.removed {
                 status.away.push(node.name().to_owned());

@@ -109,7 +109,7 @@ impl Call<'_> {
         self.check_key_not_revoked(&request.node_key)?;
         let key = public_key(&request.node_key)?.id();
         let node = self.member.local.read(|cluster| cluster.nodes.by_name(name).cloned());
-        if !node.is_some_and(|node| !node.row.removed && node.row.key[..] == key) {
+        if !node.is_some_and(|node| !node.is_retired() && node.row.key[..] == key) {
             return Err(refused(format!(
                 "this certificate is not the newest of a node {name}: join again with a token"
             )));
