@@ -31,11 +31,17 @@ restart_daemons() {
   must srun -w n1 true
 }
 
+must on c1 muster snapshot save "$DIR/snapshot"
 stays_off login "${SACKD[@]}"
 on n1 systemctl stop muster-noded.service
 stays_off n1 muster-noded -D
 on c1 systemctl stop muster-controller.service
 stays_off c1 muster-controller -D
+
+# A restore into an empty directory has no marker, and knows of TLS from the snapshot.
+mv "$DIR/hosts/c1/home/pki" pki.away
+refused "the cluster has used TLS" on c1 muster snapshot restore "$DIR/snapshot" --state-dir "$DIR/restored"
+mv pki.away "$DIR/hosts/c1/home/pki"
 
 # The controller starts with its files, and a node that has lost them joins again.
 must start_controller c1

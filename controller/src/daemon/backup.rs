@@ -47,6 +47,7 @@ pub(super) fn restore(file: &Path, config: Option<RestoredConfig>, ignored: &[St
     }
     let configure = |cluster: &Cluster| {
         check_stopped(cluster, ignored, plan)?;
+        tls::check_kept(cluster, plan)?;
         files_to_apply(cluster, config, plan)
     };
     let restored = muster_raft_store::restore(&StoreKind::Disk(dir.clone()), open(file)?, &sole_voter(plan), configure);

@@ -8,6 +8,7 @@ use muster_channel::Platform;
 use muster_channel::joining::{rename_controller, renew_controller};
 use muster_channel::outside::Lane;
 use muster_channel::tls::{Addresses, Role, Tls, TlsSite};
+use muster_model::cluster::Cluster;
 
 use super::plan::Plan;
 
@@ -26,6 +27,19 @@ pub(super) fn take_own_name(plan: &Plan) -> Result<()> {
         println!("{}: replaced by a certificate for {}", home.pair(Role::Replica).0.display(), plan.name);
     }
     Ok(())
+}
+
+/// Refuses a restore that would turn TLS off. A new host has no marker, but nodes get keys only from the cluster's own CA.
+///
+/// Blocks: it looks for the certificates.
+pub(super) fn check_kept(cluster: &Cluster, plan: &Plan) -> Result<(), String> {
+    let had_tls = cluster.nodes.iter().any(|node| !node.row.key.is_empty());
+    if !had_tls || !plan.config.tls_type.is_empty() || site(plan).home().is_some() {
+        return Ok(());
+    }
+    Err("the cluster has used TLS, and this host lacks its certificates. Put cluster.name and your copy of pki into \
+         /var/lib/muster first. To run without TLS, set TLSType=tls/none"
+        .to_owned())
 }
 
 fn site(plan: &Plan) -> TlsSite<'_> {
