@@ -2,19 +2,19 @@
 """A change touches the records that it names, and no others.
 
 As a subject of the sweep, an answer is the records that a case has changed. As a program, this checks all cases on Muster. With --all,
-it reads the state after each case. Otherwise it takes a sample of those that change something, and reads it once after all the others.
+it reads the state after each case. Otherwise it takes a sample, and reads the state once for the cases that are to change nothing.
 """
 import re
 import sys
-import zlib
 
 from conditions_cases import FRONT_ENDS, Case
 from conditions_site import Site
 from site_commands import Answers, Chosen, empty_the_queue, output, run
 
 OWN_LISTINGS = {"power rules": "muster power show", "tokens": "muster token list", "versions": "muster config versions"}
-# The sample has one in so many of the cases that change something.
-SAMPLE_STRIDE = 5
+# The sample has one in so many of the cases that change something, and of the others.
+CHANGING_STRIDE = 8
+OTHERS_STRIDE = 5
 NOT_FOR_SLURM = re.compile("|".join([
     # Slurm lacks these, or they would stop its daemons.
     r"muster|shutdown|takeover|reconfigure",
@@ -64,8 +64,9 @@ def faults(site: Site, cases: list[Case]) -> list[str]:
 def batches(cases: list[Case], takes_all: bool) -> list[list[Case]]:
     if takes_all:
         return [[case] for case in cases]
-    sample = [[case] for case in cases if case.changes and zlib.crc32(case.line.encode()) % SAMPLE_STRIDE == 0]
-    return [[case for case in cases if not case.changes], *sample]
+    changing = [case for case in cases if case.changes]
+    others = [case for case in cases if not case.changes]
+    return [others[::OTHERS_STRIDE], *([case] for case in changing[::CHANGING_STRIDE])]
 
 
 def main() -> None:

@@ -95,14 +95,16 @@ SCONTROL_UNUSED = [
     "update stepid=@reserved timelimit=20", "create partitionname=", "<<<$'hold 699999\\nversion'",
 ]
 # A name that does not exist must fail. A unit test of the parser has the empty values of all subcommands.
-MUSTER = ["cluster remove {}", "config apply {}", "config rollback {}", "drain {}", "erase-user {} --yes", "erase-user root --uid {} --yes",
+MUSTER = ["cluster remove {}", "cluster sync {}", "revoke {}",
+          "config apply {}", "config rollback {}", "drain {}", "erase-user {} --yes", "erase-user root --uid {} --yes",
           "fence {}", "fence cancel {}", "node confirm-dead {} --why test", "power delete {}", "replica add {}", "replica remove {}",
           "replica replace {}", "replica transfer {}", "token create {}", "token revoke {}", "upgrade nodes {} --force",
           *(f"power set rule --cooling 1 --{option} {{}}" for option in ("nodes", "rack", "feature", "partition"))]
-MUSTER_WITHOUT_SELECTION = """adopt, audit, clock correct, cluster add, cluster list, config check, config diff, config drift, config edit,
+MUSTER_WITHOUT_SELECTION = """adopt, audit, ca finish, ca prepare, ca status, ca switch, clock correct, cluster add, cluster diff,
+    cluster list, config check, config diff, config drift, config edit,
     config history, config show, config versions, dev, doctor, fence history, fence list, filter test, import slurm, init, join, links,
     manuals, node faults, pki init, pki issue, pki issue all, pki renew, pki status, power show, renew, replica list, simulate,
-    snapshot adopted, snapshot inspect, snapshot list, snapshot restore, snapshot resume, snapshot save, status, token list,
+    snapshot adopted, snapshot inspect, snapshot list, snapshot restore, snapshot resume, snapshot save, snapshot try, status, token list,
     upgrade check, upgrade finish, upgrade status, version, waste, watch, web, why"""
 
 # By route: its body, where % is the condition if the path has none; a value that matches; what that one changes.
@@ -220,6 +222,7 @@ def scontrol() -> Iterator[Case]:
     for words in SCONTROL_UNUSED:
         yield Case(f"scontrol {words}")
     yield Case("SLURM_CLUSTERS= scontrol hold @choosing")
+    yield Case("SLURM_CLUSTERS= scontrol show job @choosing", may_succeed=True)
 
 
 def strigger() -> Iterator[Case]:

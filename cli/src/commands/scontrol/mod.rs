@@ -61,7 +61,11 @@ pub(crate) fn run(words: &[String]) -> u8 {
         ..Form::new(now_ms(), zone(), time_format())
     };
     // As in Slurm, an empty `SLURM_CLUSTERS` names no cluster. A change must not go to this one instead.
-    let clusters = wanted_clusters(&parsed, "clusters").or_else(|| std::env::var("SLURM_CLUSTERS").ok());
+    let only_reads = parsed.operands.first().is_some_and(|verb| matches!(verb.as_str(), "show" | "ping"));
+    let mut clusters = wanted_clusters(&parsed, "clusters");
+    if clusters.is_none() && !only_reads {
+        clusters = std::env::var("SLURM_CLUSTERS").ok();
+    }
     let target = cluster::Target::new(clusters);
     let control = Control { form, hide: parsed.has("hide"), all: parsed.has("all"), reporter, target };
     if let Some(Err(text)) = parsed.last("uid").flatten().map(act_as) {

@@ -24,6 +24,11 @@ pub(super) fn create(control: &Control, words: &[String]) -> u8 {
 }
 
 pub(super) fn update(control: &Control, words: &[String]) -> u8 {
+    let what = "No reservation update.";
+    let is_empty_name = |word: &&String| word.to_ascii_lowercase().strip_suffix('=').is_some_and(super::is_reservation);
+    if let Some(word) = words.iter().find(is_empty_name) {
+        return tell(control, Wrong::Word(word.clone()), what);
+    }
     match read(words, PutReservation::default(), instant) {
         Ok(put) => match send(control, put) {
             Ok(Ok(_)) => control.print("Reservation updated.\n"),
@@ -33,7 +38,7 @@ pub(super) fn update(control: &Control, words: &[String]) -> u8 {
             }
             Err(code) => code,
         },
-        Err(wrong) => tell(control, wrong, "No reservation update."),
+        Err(wrong) => tell(control, wrong, what),
     }
 }
 
