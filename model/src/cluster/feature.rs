@@ -111,6 +111,7 @@ features! {
     CausesKept = 11, "A job remembers who has held it, why it could not be launched, and which task failed first.";
     AccountsWithoutAssociation = 11, "An account stays when its association is deleted, alone or with an account above it.";
     UnknownParentText = 11, "The refusal of a new account with an unknown parent has the words of Slurm 26.05.";
+    WholeNodeMemory = 11, "The memory of whole nodes counts when an exclusive job takes one of several QOS.";
     CodedRefusals = 12, "A new kind of refusal stores a code and its values, and no sentence.";
     NoAccountBelowItsChild = 12, "Apply refuses to move an account below itself. Before, the leader refuses that.";
     DefaultQosOfNamed = 12, "The default QOS is checked only for new users and for the associations that a change names.";

@@ -54,20 +54,35 @@ impl Demand {
         }
     }
 
-    /// The same with the CPUs and their memory that it gets beyond its request, if it takes whole nodes.
+    /// The least demand with the CPUs and their memory that the job gets beyond its request, if it takes whole nodes.
     pub fn least_granted(class: &JobClass, partition: &InventoryPartition, inventory: &Inventory) -> Self {
-        let mut least = Self::least(class, partition, inventory);
-        if takes_whole_nodes(&class.request, &partition.rules, inventory.select) && class.request.core_spec == 0 {
-            let cpus = u64::from(partition.least_node.0.min(partition.rules.max_cpus_per_node.unwrap_or(u32::MAX)));
-            least.on_node.cpus = least.on_node.cpus.max(cpus);
-            least.tres.cpus = least.tres.cpus.max(cpus * least.tres.nodes);
-            if let Memory::PerCpu(mib) = memory(&class.request, partition.default_memory, inventory) {
-                let on_node_mib = mib.saturating_mul(cpus).min(partition.least_node.1);
-                least.on_node.mem_mib = least.on_node.mem_mib.max(on_node_mib);
-                least.tres.mem_mib = least.tres.mem_mib.max(on_node_mib.saturating_mul(least.tres.nodes));
-            }
+        let mut least = Self::least_with_granted_cpus(class, partition, inventory);
+        if let Some(cpus) = Self::cpus_of_whole_node(class, partition, inventory)
+            && let Memory::PerCpu(mib) = memory(&class.request, partition.default_memory, inventory)
+        {
+            let on_node_mib = mib.saturating_mul(cpus).min(partition.least_node.1);
+            least.on_node.mem_mib = least.on_node.mem_mib.max(on_node_mib);
+            least.tres.mem_mib = least.tres.mem_mib.max(on_node_mib.saturating_mul(least.tres.nodes));
         }
         least
+    }
+
+    /// The least demand with the CPUs of whole nodes, but without their memory.
+    pub fn least_with_granted_cpus(class: &JobClass, partition: &InventoryPartition, inventory: &Inventory) -> Self {
+        let mut least = Self::least(class, partition, inventory);
+        if let Some(cpus) = Self::cpus_of_whole_node(class, partition, inventory) {
+            least.on_node.cpus = least.on_node.cpus.max(cpus);
+            least.tres.cpus = least.tres.cpus.max(cpus * least.tres.nodes);
+        }
+        least
+    }
+
+    /// Returns the CPUs that the job gets on the partition's smallest node, or `None` if it shares its nodes.
+    fn cpus_of_whole_node(class: &JobClass, partition: &InventoryPartition, inventory: &Inventory) -> Option<u64> {
+        if !takes_whole_nodes(&class.request, &partition.rules, inventory.select) || class.request.core_spec != 0 {
+            return None;
+        }
+        Some(u64::from(partition.least_node.0.min(partition.rules.max_cpus_per_node.unwrap_or(u32::MAX))))
     }
 
     /// What it has with an allocation.

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use muster_dialect::state::Reason;
 
 use crate::accounting::{AgeQueue, JobLoad, Loads, Owner, Usages};
+use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{Job, began_ms};
 use crate::policy::Denial;
@@ -59,8 +60,10 @@ impl Cluster {
     /// The limit of their association or QOS because of which jobs of the class wait. `None`: no limit keeps them.
     pub fn limit_reason(&self, class: &JobClass) -> Option<Reason> {
         let check = self.limit_check();
+        let least =
+            if self.has(Feature::WholeNodeMemory) { Demand::least_granted } else { Demand::least_with_granted_cpus };
         let denial = |name: &String| {
-            let demand = Demand::least_granted(class, check.inventory.partitions.get(name)?, check.inventory);
+            let demand = least(class, check.inventory.partitions.get(name)?, check.inventory);
             check.may_start(&Owner::of(class, name), &demand).err()
         };
         // One partition without a denial is enough.
