@@ -8,6 +8,7 @@ mod layers;
 mod methods;
 mod modules;
 mod purity;
+mod stored_texts;
 mod tokens;
 mod unread;
 mod waiting;
@@ -26,6 +27,7 @@ pub(crate) fn run() -> Result<()> {
     breaches.extend(waiting::breaches(&root)?);
     breaches.extend(documents::breaches(&root)?);
     breaches.extend(golden::breaches(&root)?);
+    breaches.extend(stored_texts::breaches(&root)?);
     breaches.extend(unread::breaches(&root)?);
     breaches.extend(bounds::breaches(&root)?);
     if breaches.is_empty() {
