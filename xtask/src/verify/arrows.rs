@@ -46,6 +46,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
         ],
     ),
     ("muster-fuzz", &["muster-dialect", "muster-fields", "muster-model", "muster-proto"]),
+    ("muster-random-logs", &["muster-dialect", "muster-model", "muster-proto"]),
     ("xtask", &["muster-channel", "muster-dialect", "muster-model", "muster-noded", "muster-proto", "muster-simulate"]),
 ];
 
