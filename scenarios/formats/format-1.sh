@@ -45,6 +45,6 @@ await 30 '' squeue -h -n half-done
 expect '' "$(cd "$DIR/spool" && ls -d n1/job00017 n1/steps/17.* 2>/dev/null)" "files of format 1 in the spool"
 
 # Accounts need the newest feature level. Each controller reports its own when it starts.
-await 30 '11 11 11' levels_of_controllers
+await 30 '12 12 12' levels_of_controllers
 must muster upgrade finish
-expect 11 "$(muster upgrade status --json | jq .feature_level)"
+expect 12 "$(muster upgrade status --json | jq .feature_level)"

@@ -143,6 +143,7 @@ snapshot try state -- true
 snapshot try missing
 snapshot restore missing
 snapshot restore missing --config host --name c1
+snapshot restore missing --ignore-address
 snapshot list
 snapshot adopted
 snapshot resume --why test

@@ -17,8 +17,9 @@ import pages
 import sequences
 import steps
 
-SUBJECTS = {"pages": pages, "steps": steps, "accounts": accounts, "limits": limits, "files": files,
-            "changes": changes, "sequences": sequences}
+# `limits` gives the user root further QOS, so the subjects that compare all associations come before it.
+SUBJECTS = {"pages": pages, "steps": steps, "accounts": accounts, "changes": changes, "sequences": sequences,
+            "limits": limits, "files": files}
 HERE = Path(__file__).parent
 MANUAL = HERE / "../../docs/reference/compatibility.md"
 # The sample has one case in so many.
