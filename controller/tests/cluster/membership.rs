@@ -54,8 +54,7 @@ impl Cluster {
         let reply::Body::Replicas(list) = call(&client_of(0, self.addresses()), asked).await else {
             panic!("no list of replicas")
         };
-        let mut names: Vec<String> =
-            list.replicas.into_iter().filter(|it| it.role != "learner").map(|it| it.name).collect();
+        let mut names: Vec<String> = list.replicas.into_iter().filter(|it| it.voter).map(|it| it.name).collect();
         names.sort();
         names
     }

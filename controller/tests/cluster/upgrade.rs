@@ -64,7 +64,7 @@ impl Site {
             site.running.push(controller);
         }
         soon(async {
-            while site.list().await.replicas.iter().filter(|it| it.role != "learner").count() < NAMES.len() {
+            while site.list().await.replicas.iter().filter(|it| it.voter).count() < NAMES.len() {
                 tokio::task::yield_now().await;
             }
         })
