@@ -14,6 +14,7 @@ fn main() {
         "durable/job.proto",
         "durable/accounting.proto",
         "durable/adoption.proto",
+        "durable/automation.proto",
         "durable/buffer.proto",
         "durable/command.proto",
         "durable/energy.proto",
@@ -81,10 +82,12 @@ fn main() {
         .boxed(".muster.durable.JobRow.recovery")
         .boxed(".muster.durable.NodeRow.fault_record")
         .boxed(".muster.durable.OutboxRow.interruption")
+        .boxed(".muster.wire.ReplicaList.automation")
         .boxed(".muster.durable.Answer.coded")
         .boxed(".muster.durable.AuditRow.coded")
         // The queue of each session has room for 32 messages from the start.
         .boxed(".muster.wire.ToNode.body.order")
+        .boxed(".muster.wire.ToNode.body.heartbeat_ack")
         .compile_fds(set)
         .expect("code generation writes to OUT_DIR");
 }

@@ -111,14 +111,14 @@ fn reported(body: report::Body) -> Body {
 
 /// The node's agent, with random messages from a leader.
 fn obey(data: &[u8]) {
-    let options = AgentOptions { kill_wait_s: 30, prolog: true, epilog: true };
+    let options = AgentOptions { kill_wait_s: 30, prolog: true, epilog: true, has_freezer: false };
     let (mut agent, _) = Agent::restore(options, "boot", Vec::new(), Vec::new(), 0);
     for (now_ms, said) in (0..).zip(messages::<ToNode>(data)) {
         let input = match said.body {
             Some(to_node::Body::Registered(registered)) => Input::Registered(Box::new(registered)),
             Some(to_node::Body::Order(order)) => Input::Order(order),
             Some(to_node::Body::Ack(ack)) => Input::Acked { seq: ack.seq },
-            Some(to_node::Body::HeartbeatAck(ack)) => Input::HeartbeatAcked(Box::new(ack)),
+            Some(to_node::Body::HeartbeatAck(ack)) => Input::HeartbeatAcked(ack),
             Some(to_node::Body::NewConfig(_) | to_node::Body::AskHostConfig(_) | to_node::Body::Knock(_)) => {
                 Input::Tick
             }

@@ -25,6 +25,7 @@ pub mod profile;
 mod trust;
 
 mod audit;
+mod automation;
 mod job_text;
 mod order;
 mod placement;

@@ -20,6 +20,7 @@ const USAGE: &str = "usage: sim [SIZE] [--calm] [--again N] [--brief] SEED | sim
   --dynamic: all nodes but two (three with --racks) register themselves, are deleted, and return.
   --racks: nodes are in two blocks, and jobs have segments or a block alone.
   --training: at least five nodes, and a job that recovers by itself; only with --fencing, --leases or --witnesses.
+  --outages: a rack, a room and a shared service are away under healthy jobs, with every automatic rule.
   --gangs: jobs share cores, and take turns.
   --crowd: no jobs; thousands of --nodes register, and return after the leader's death. With --bad-day they restart then.
   --restore: all controllers lose their disks, and an older snapshot is restored; no other kind.
@@ -77,6 +78,7 @@ fn parse() -> Result<Wanted> {
             "--racks" => wanted.shape.racks = true,
             "--gangs" => wanted.shape.gangs = true,
             "--training" => wanted.shape = wanted.shape.with_training(Training::Resumes),
+            "--outages" => wanted.shape = wanted.shape.with_outages(),
             "--crowd" => wanted.shape.crowd = true,
             "--restore" => wanted.shape.restore = true,
             "--leases" => wanted.shape.leases = true,
@@ -100,9 +102,10 @@ fn parse() -> Result<Wanted> {
     if wanted.shape.racks && (wanted.shape.changes || wanted.shape.gangs || wanted.shape.accounts) {
         bail!("--racks does not go with --changes, --gangs or --accounts");
     }
-    let goes_with_training = |kind: &&str| ["--training", "--fencing", "--leases", "--witnesses"].contains(kind);
+    let goes_with_training =
+        |kind: &&str| ["--training", "--outages", "--fencing", "--leases", "--witnesses"].contains(kind);
     if wanted.shape.training.is_some() && !kinds.iter().all(goes_with_training) {
-        bail!("--training goes only with --fencing, --leases and --witnesses");
+        bail!("--training and --outages go only with --fencing, --leases and --witnesses");
     }
     // A seed on the command line replaces the story's own.
     if wanted.numbers.is_empty() {
@@ -124,7 +127,8 @@ fn kinds(shape: &Shape) -> Vec<&'static str> {
         (shape.dynamic, "--dynamic"),
         (shape.racks, "--racks"),
         (shape.gangs, "--gangs"),
-        (shape.training.is_some(), "--training"),
+        (shape.training.is_some_and(|it| it != Training::Fleet), "--training"),
+        (shape.training == Some(Training::Fleet), "--outages"),
         (shape.restore, "--restore"),
         (shape.crowd, "--crowd"),
     ];

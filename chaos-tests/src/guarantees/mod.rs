@@ -7,6 +7,7 @@ mod no_limit_exceeded;
 mod no_second_run;
 mod p10_always_on;
 mod p11_no_poison;
+mod p12_no_harm_on_a_guess;
 mod p1_acked_is_durable;
 mod p2_exactly_once;
 mod p3_one_run_at_a_time;
@@ -108,6 +109,7 @@ pub fn breaches(seen: &Seen, states: &[FinalState]) -> Vec<String> {
             ("P7 honest-reads", p7_honest_reads::check(seen)),
             ("P9 fast-failover", p9_fast_failover::check(seen)),
             ("P10 always-on", p10_always_on::check(seen)),
+            ("P12 no-harm-on-a-guess", p12_no_harm_on_a_guess::check(seen)),
             ("honest-status", honest_status::check(seen)),
             ("racks", racks::check(seen, states)),
             ("recovery", recovery::check(seen, states)),

@@ -1,5 +1,5 @@
 //! An attempt never starts while a process of an earlier attempt of the same job is running on any node. No step of an
-//! attempt starts twice on a node.
+//! attempt starts twice on a node. A frozen process counts as ended only if it is never thawed.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +13,7 @@ pub(super) fn check(seen: &Seen) -> Vec<String> {
             found.push(format!("{} started twice", shown(run)));
         }
         let others = seen.runs[..at].iter().filter(|other| other.sluid == run.sluid && other.attempt != run.attempt);
-        for other in others.filter(|other| other.over_ms.is_none_or(|over| over > run.began_ms)) {
+        for other in others.filter(|other| other.frozen_ms.or(other.over_ms).is_none_or(|over| over > run.began_ms)) {
             found.push(format!("{} began at {} while {} lived", shown(run), run.began_ms, shown(other)));
         }
     }

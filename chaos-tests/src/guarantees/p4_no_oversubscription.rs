@@ -29,7 +29,7 @@ pub(super) fn run_together(one: &Run, other: &Run, suspends: bool) -> bool {
 
 /// From when until when its processes ran, virtual ms.
 fn spans(run: &Run, suspends: bool) -> Vec<(u64, u64)> {
-    let end_ms = run.told_to_end_ms.filter(|_| suspends).or(run.over_ms).unwrap_or(u64::MAX);
+    let end_ms = run.frozen_ms.or(run.told_to_end_ms.filter(|_| suspends)).or(run.over_ms).unwrap_or(u64::MAX);
     let times = [&[run.began_ms], &run.switches_ms[..], &[end_ms]].concat();
     times.chunks_exact(2).map(|span| (span[0], span[1].min(end_ms))).collect()
 }

@@ -4,6 +4,7 @@
 //! cluster reported during the run.
 
 pub mod accounts;
+pub mod outages;
 pub mod racks;
 mod registers;
 pub mod site;
@@ -70,6 +71,8 @@ pub struct Run {
     pub switches_ms: Vec<u64>,
     /// When they were told to end, virtual ms.
     pub told_to_end_ms: Option<u64>,
+    /// Since when they are frozen, virtual ms. `None` also after a thaw, because they then count as having run all the time.
+    pub frozen_ms: Option<u64>,
 }
 
 /// A listing that a client received.
@@ -165,6 +168,8 @@ pub struct Seen {
     pub site: site::SiteSeen,
     /// Empty without `--training`.
     pub training: training::TrainingSeen,
+    /// Empty without `--outages`.
+    pub outages: outages::OutagesSeen,
     /// Daemons that ended by themselves although they had no fault.
     pub ended: Vec<String>,
 }

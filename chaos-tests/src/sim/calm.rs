@@ -36,7 +36,7 @@ impl What {
     pub(super) fn disturbs_controllers(self) -> bool {
         match self {
             What::IsolateLeaderWith(_) => true,
-            What::HangScript | What::FailScript => false,
+            What::HangScript | What::FailScript | What::StallJobs(_) => false,
             _ => self.node().is_none(),
         }
     }

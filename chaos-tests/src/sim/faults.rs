@@ -3,7 +3,7 @@
 use super::bad_day;
 use super::chance::{Dice, mixed};
 use super::site::Shape;
-use super::training;
+use super::training::{self, Training};
 
 /// One fault. It ends after `for_ms`, or when everything is healed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -117,6 +117,8 @@ pub(crate) enum What {
     HangScript,
     /// That script exits with 1, as it does when its ranks have lost one of theirs.
     FailScript,
+    /// The jobs of a node wait for a shared service, and make no progress until it returns.
+    StallJobs(usize),
 }
 
 impl What {
@@ -171,6 +173,7 @@ impl What {
             What::BreakNode(_) => "nodes that fail every job",
             What::HangScript => "hung scripts",
             What::FailScript => "failed scripts",
+            What::StallJobs(_) => "nodes with stalled jobs",
         }
     }
 }
@@ -193,6 +196,9 @@ const PAUSE_MS: (u64, u64) = (200, 1_800);
 pub(crate) fn plan(seed: u64, shape: &Shape) -> Vec<Fault> {
     if let Some(story) = shape.story {
         return story.faults.to_vec();
+    }
+    if shape.training == Some(Training::Fleet) {
+        return training::outages::plan(seed, shape);
     }
     let mut dice = Dice::new(seed, "faults");
     let mut faults = Vec::new();

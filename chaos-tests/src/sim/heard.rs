@@ -13,11 +13,12 @@ thread_local! {
 }
 
 /// Part of a message, and the name of its count.
-const WORDS: [(&str, &str); 6] = [
+const WORDS: [(&str, &str); 7] = [
     ("an order of an older authority", super::states::OLDER_AUTHORITY),
     ("an order for epoch", super::states::OTHER_EPOCH),
     ("changed nothing:", super::states::STALE_REPORTS),
     ("this node's lease has ended: ending", super::states::LEASES_OVER),
+    ("attempts are frozen", super::states::FROZEN),
     ("the work of a lost node counts as ended", super::states::PROVEN_BY_TIME),
     ("leadership was handed over", super::states::HAND_OVERS),
 ];

@@ -57,6 +57,7 @@ impl Storm {
         self.world.bmcs.set_off(node, true);
         self.world.oracle.seen().node_faults.entry(node.to_owned()).or_insert(now_ms);
         if !self.down.contains(node) {
+            self.world.oracle.seen().outages.fenced_alive.push((node.to_owned(), now_ms));
             sim.crash(node);
         }
         machine.power_cut(now_ms);

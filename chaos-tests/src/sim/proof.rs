@@ -47,7 +47,7 @@ impl Proofs {
             }
         });
         let lives = |(key, node, _): &(AttemptKey, String, _)| {
-            self.world.machines.get(node).is_some_and(|machine| !machine.living(*key, now_ms).is_empty())
+            self.world.machines.get(node).is_some_and(|machine| machine.executes(*key, now_ms))
         };
         let untrue = fresh.iter().filter(|found| lives(found));
         untrue

@@ -140,6 +140,19 @@ impl Shape {
         Self { training: Some(training), nodes: self.nodes.max(training::NODES_MIN), submits, ..self }
     }
 
+    /// The same with healthy jobs on most nodes, every automatic rule, and outages in place of the usual faults.
+    #[must_use]
+    pub fn with_outages(self) -> Self {
+        Self {
+            training: Some(Training::Fleet),
+            nodes: self.nodes.max(training::outages::NODES_MIN),
+            safety_ms: training::outages::PERIOD_MS,
+            submits: 0,
+            fencing: true,
+            ..self.with_witnesses()
+        }
+    }
+
     /// The same with `ProofOfDeath=witness`, and with enough nodes for five witnesses each.
     #[must_use]
     pub fn with_witnesses(self) -> Self {

@@ -17,6 +17,8 @@ pub(super) const OLD_PROGRAMS_REFUSED: &str = "older programs refused";
 
 /// A node's lease ended, and ended work.
 pub(super) const LEASES_OVER: &str = "leases that ended work";
+/// A node's lease ended, and its work was frozen.
+pub(super) const FROZEN: &str = "leases that froze work";
 /// A leader proved a lost node dead by the end of its lease.
 pub(super) const PROVEN_BY_TIME: &str = "nodes proven dead by time";
 
@@ -94,11 +96,13 @@ pub const STATES: &[&str] = &[
     PREEMPTED,
     // With leases.
     LEASES_OVER,
+    FROZEN,
     PROVEN_BY_TIME,
     // With a job that recovers.
     "failed scripts",
     "hung scripts",
     "lost GPUs",
+    "nodes with stalled jobs",
     "nodes that fail every job",
     "silent nodes",
     DRAINED_FOR_FAILURES,

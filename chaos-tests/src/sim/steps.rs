@@ -12,9 +12,10 @@ use std::time::Duration;
 use bytes::Bytes;
 use muster_channel::{BoxFuture, BoxStream, Random};
 use muster_model::agent::{AttemptKey, FoundStep, Input, NO_END, StepKey, SupervisorState};
+use muster_noded::step_protocol::messages::Quiet;
 use muster_noded::{Ending, JobUser, Load, News, SpoolWork, Steps};
 use muster_proto::durable::{EndCause, GpuHealth};
-use muster_proto::wire::{BroadcastDone, BroadcastStart, LaunchStep, PidInfo, PrepareAttempt};
+use muster_proto::wire::{AttemptFacts, BroadcastDone, BroadcastStart, LaunchStep, PidInfo, PrepareAttempt};
 use tokio::sync::{mpsc, watch};
 
 use super::clock::now_ms;
@@ -99,12 +100,15 @@ impl SimSteps {
         waiting.into_iter().for_each(|work| work());
     }
 
-    fn begin(&self, step: StepKey, cores: Vec<u8>, work: Work) {
+    fn begin(&self, step: StepKey, cores: Vec<u8>, work: Work, facts: Option<&AttemptFacts>) {
         let AttemptKey { sluid, attempt } = step.attempt;
         let (node, began_ms) = (self.machine.name.clone(), now_ms());
         let run = Run { sluid, attempt, step: step.step, node, cores, began_ms, ..Run::default() };
         let lease_ms = Some(self.lease_ms.load(Ordering::Relaxed)).filter(|until_ms| *until_ms != 0);
         self.machine.begin(run, work, lease_ms);
+        if facts.is_some_and(|facts| facts.freezes) {
+            self.machine.allow_freeze(step);
+        }
         self.watch(step);
     }
 }
@@ -140,16 +144,22 @@ impl Steps for SimSteps {
         self.machine.keep_lease(now_ms(), until_ms);
     }
 
+    fn thaw(&self, steps: &[StepKey], until_ms: u64) {
+        for step in steps {
+            self.machine.thaw(*step, now_ms(), until_ms + self.machine.booted_ms());
+        }
+    }
+
     fn start(&self, step: StepKey, launch: LaunchStep) {
         let cores = launch.place.as_ref().map(|place| place.cores.to_vec()).unwrap_or_default();
         let arguments = launch.spec.as_ref().map(|spec| spec.exec.args.join(" ")).unwrap_or_default();
         let text = String::from_utf8_lossy(&launch.script).into_owned() + &arguments;
-        self.begin(step, cores, script::work(&text));
+        self.begin(step, cores, script::work(&text), launch.facts.as_ref());
     }
 
     fn start_extern(&self, step: StepKey, hold: PrepareAttempt) {
         let cores = hold.allocation.as_ref().map(|share| share.cores.to_vec()).unwrap_or_default();
-        self.begin(step, cores, Work { run_ms: FOR_EVER_MS, status: 0, stubborn: false });
+        self.begin(step, cores, Work { run_ms: FOR_EVER_MS, status: 0, stubborn: false }, hold.facts.as_ref());
     }
 
     fn signal(&self, step: StepKey, signal: u32, _: bool) {
@@ -214,8 +224,8 @@ impl Steps for SimSteps {
         Box::pin(std::future::ready(BroadcastDone { message: "not simulated".into(), error: 1 }))
     }
 
-    fn quiet_time(&self, step: StepKey) -> BoxFuture<'_, Option<Duration>> {
-        Box::pin(std::future::ready(Some(Duration::from_millis(self.machine.quiet_ms(step, now_ms())))))
+    fn quiet_time(&self, step: StepKey) -> BoxFuture<'_, Option<Quiet>> {
+        Box::pin(std::future::ready(Some(Quiet::of(self.machine.quiet_ms(step, now_ms())))))
     }
 
     fn gpu_health(&self) -> Option<watch::Receiver<GpuHealth>> {

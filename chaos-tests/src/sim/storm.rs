@@ -35,6 +35,7 @@ pub(super) enum Undo {
     StartMunged(String),
     HealSpool(String),
     Answer(String),
+    Unstall(String),
     Nothing,
 }
 
@@ -163,6 +164,7 @@ impl Storm {
         }
         sim.crash(name.as_str());
         if power {
+            self.world.oracle.seen().outages.power_cuts.push((name.clone(), now_ms));
             self.world.machines[&name].power_cut(now_ms);
         }
         vec![Undo::Start(name)]
@@ -226,6 +228,7 @@ impl Storm {
             Undo::NormalDisk(name) => self.world.disks[name].set_sync_ms(0),
             Undo::HealSpool(name) => self.world.machines[name].set_spool_hung(false),
             Undo::Answer(name) => self.world.machines[name].set_silent(false),
+            Undo::Unstall(name) => self.world.machines[name].stall(None),
             Undo::StartMunged(name) => self.world.munged[name].set_dead(false),
             Undo::ClockBack(name, ms) => {
                 self.world.skews[name].fetch_sub(*ms, Ordering::Relaxed);

@@ -87,6 +87,10 @@ impl Storm {
                 self.world.machines[&self.node(node)].break_down();
                 vec![Undo::Nothing]
             }
+            What::StallJobs(node) => {
+                self.world.machines[&self.node(node)].stall(Some(now_ms));
+                vec![Undo::Unstall(self.node(node))]
+            }
             What::HangScript | What::FailScript => self.strike_script(now_ms, what),
             What::MoveControllers => {
                 self.world.replica_port.fetch_add(1, Ordering::Relaxed);

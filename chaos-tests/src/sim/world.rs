@@ -224,7 +224,7 @@ impl World {
             hardware: site::hardware(),
             boot_ms: clock::EPOCH_MS + booted_ms,
             version: "sim".to_owned(),
-            agent: AgentOptions { kill_wait_s: 1, prolog: true, epilog: !name.ends_with('1') },
+            agent: AgentOptions { kill_wait_s: 1, prolog: true, epilog: !name.ends_with('1'), has_freezer: true },
             admins: vec![0, SLURM_UID],
             config_store: Arc::new(machine.config.clone()),
             dynamic_keys: self.shape.dynamic_keys(&name),

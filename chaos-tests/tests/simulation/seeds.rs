@@ -81,6 +81,12 @@ fn a_job_that_asks_for_it_recovers_from_every_fault() {
 }
 
 #[test]
+fn healthy_jobs_outlast_the_outage_of_a_rack_a_room_and_a_service() {
+    let said = once(first_seed(), &["--outages"]) + &once(first_seed() + 1, &["--outages"]);
+    assert!(count(&said, "leases that froze work") > 0, "{said}");
+}
+
+#[test]
 fn a_thousand_nodes_return_without_log_entries_and_none_is_lost_in_a_storm() {
     let said = once(first_seed(), &["--crowd", "--nodes", "1000"]);
     assert!(count(&said, "return: log entries") <= 10, "{said}");

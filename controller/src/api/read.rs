@@ -138,7 +138,11 @@ impl Call<'_> {
             Body::ConfigVersions(request) => Reply::ConfigVersions(views::config_versions(member, caller, &request)?),
             Body::ReadScript(request) => Reply::Script(views::script(controller, member, caller, request)?),
             Body::Stats(request) => Reply::Stats(views::stats(controller, member, caller, &request).await?),
-            Body::ListReplicas(_) => Reply::Replicas(views::replicas(controller, member)),
+            Body::ListReplicas(_) => {
+                let mut list = views::replicas(controller, member);
+                list.automation = views::automation(member, caller);
+                Reply::Replicas(list)
+            }
             Body::ListAdoptions(_) => Reply::Adoptions(views::adoptions(member, caller)?),
             Body::ListFences(request) => Reply::Fences(views::fences(member, caller, &request)?),
             Body::WhyJob(request) => {

@@ -69,6 +69,7 @@ fn pong(controller: &ControllerContext) -> reply::Body {
         now_s: (controller.platform.wall_ms)() / 1000,
         problems: controller.health.problems(),
         troubles: controller.health.troubles.list(),
+        leases: member.as_deref().and_then(crate::views::lease_terms),
     })
 }
 
@@ -118,6 +119,7 @@ impl Call<'_> {
             Body::UpdatePartition(request) => self.change(Command::UpdatePartition(request)).await,
             Body::ConfirmNodeDead(request) => self.change(Command::ConfirmNodeDead(request)).await,
             Body::RequestFence(request) => self.request_fence(request).await,
+            Body::SetAutomation(request) => self.change(Command::SetAutomation(request)).await,
             Body::CancelFence(request) => self.change(Command::CancelFence(request)).await,
             Body::PlanFence(request) => self.plan_fence(&request).await,
             Body::RebootNodes(request) => self.change(Command::RebootNodes(request)).await,

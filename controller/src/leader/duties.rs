@@ -13,7 +13,8 @@ use super::hand_over_backoff::HandOverBackoff;
 use super::term::Term;
 use super::{
     buffers, calls, crontabs, dispatch, feed, fence, give_way, hangs, idle_gpus, key_samples, liveness, membership,
-    old_history, outbox, readings, retention, schedule, silence, standby, state_check, summon, time, timers, work,
+    moves, old_history, outbox, readings, retention, schedule, silence, standby, state_check, summon, time, timers,
+    work,
 };
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::propose::leader_command;
@@ -106,6 +107,7 @@ fn start(term: &Term, standing: Standing) -> JoinSet<()> {
     duties.spawn(liveness::run(term.clone()));
     duties.spawn(silence::run(term.clone()));
     duties.spawn(hangs::run(term.clone()));
+    duties.spawn(moves::run(term.clone()));
     duties.spawn(idle_gpus::run(term.clone()));
     duties.spawn(key_samples::run(term.clone()));
     duties.spawn(summon::run(term.clone()));

@@ -10,12 +10,13 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use muster_model::cluster::{FenceDuty, Outcome};
+use muster_model::cluster::{Feature, FenceDuty, Outcome};
 use muster_proto::durable::{BeginFenceCall, CloseFence, EndFenceCall, FenceRow, RequestFence, command};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
 use super::fence_call::{FenceResult, power_off, power_on};
+use super::late_nodes::late_nodes;
 use super::term::Term;
 
 /// Calls in progress at once. Further ones wait.
@@ -134,7 +135,8 @@ async fn make_call(term: &Term, fence: u64, call: u32) -> bool {
 /// The operation, if its agents may be called now.
 async fn begin(term: &Term, fence: u64, call: u32) -> Option<FenceRow> {
     let (voters, answering) = term.member.voters();
-    let begin = BeginFenceCall { fence, call, leader: term.member.local.identity.replica, voters, answering };
+    let leader = term.member.local.identity.replica;
+    let begin = BeginFenceCall { fence, call, leader, voters, answering, late_nodes: count_late_nodes(term) };
     match propose(term, command::Body::BeginFenceCall(begin)).await? {
         Outcome::Done(answer) if answer.count == 1 => {}
         Outcome::Done(answer) => {
@@ -148,6 +150,18 @@ async fn begin(term: &Term, fence: u64, call: u32) -> Option<FenceRow> {
         }
     }
     term.member.local.read(|cluster| cluster.fences.get(fence).filter(|row| row.call == call && row.calling).cloned())
+}
+
+/// The silent nodes that the state does not show as silent yet.
+fn count_late_nodes(term: &Term) -> u32 {
+    let now_ms = term.member.now_ms();
+    term.member.local.read(|cluster| {
+        if !cluster.has(Feature::AutomaticActions) {
+            return 0;
+        }
+        let unmarked = late_nodes(term, cluster, now_ms).into_iter().filter(|node| !node.row.not_responding);
+        u32::try_from(unmarked.count()).unwrap_or(u32::MAX)
+    })
 }
 
 /// A leader does not switch off its own host. It hands leadership over first. Returns whether it did.

@@ -7,59 +7,95 @@ use std::time::Duration;
 
 use muster_dialect::conf::parameters::{IDLE_GPU_END, IDLE_GPU_WARN};
 use muster_dialect::tres::GPU;
-use muster_model::cluster::{Cluster, Feature, Job};
-use muster_proto::durable::{ActOnIdleGpus, command};
+use muster_model::cluster::{Cluster, Feature, Stall, Stalls};
+use muster_proto::durable::{ActOnIdleGpus, AutomaticRule, Suspicion, command};
 
+use super::stalls::{StallJudge, running_time};
 use super::term::Term;
 
 /// Between two looks at the idle times. Heartbeats do not bring them more often.
 const PAUSE: Duration = Duration::from_secs(2);
 
+/// A job whose GPUs are all idle.
+struct IdleJob {
+    sluid: u64,
+    attempt: u32,
+    idle: Stall,
+    /// The part of that time which counts for its end. `None`: its owner has no warning yet.
+    since_warning: Option<Stall>,
+}
+
 pub(super) async fn run(term: Term) {
+    let mut judge = StallJudge::new();
     loop {
         tokio::time::sleep(PAUSE).await;
         let Some(config) = term.member.config() else { continue };
-        let Some(warn_s) = config.conf.word_number(&IDLE_GPU_WARN) else { continue };
+        let Some(warn_s) = config.conf.word_number::<u64>(&IDLE_GPU_WARN) else { continue };
         let grace_s = config.conf.word_number(&IDLE_GPU_END).unwrap_or(0);
-        for sluid in term.member.heartbeats.jobs_with_idle_gpus() {
-            let job_of =
-                |cluster: &Cluster| cluster.jobs.get(sluid).filter(|_| cluster.has(Feature::JobProfiles)).cloned();
-            let Some(action) = term.member.local.read(job_of).and_then(|job| due(&term, &job, warn_s, grace_s)) else {
-                continue;
+        let now_ms = term.member.now_ms();
+        let measured =
+            |sluid| term.member.local.read(|cluster| measure(&term, &judge, cluster, sluid, grace_s, now_ms));
+        let jobs: Vec<IdleJob> =
+            term.member.heartbeats.jobs_with_idle_gpus().into_iter().filter_map(measured).collect();
+        let stalls: Stalls = jobs.iter().map(|job| job.idle).collect();
+        let warn_ms = warn_s.saturating_mul(1_000);
+        let grace_ms = u64::from(grace_s) * 1_000;
+        for job in &jobs {
+            let is_due = match job.since_warning {
+                None => job.idle.length_ms() >= warn_ms,
+                Some(waited) if grace_ms != 0 && waited.length_ms() >= grace_ms => {
+                    let alike = stalls.count_alike(job.idle, warn_ms.saturating_add(grace_ms));
+                    let suspicion = Suspicion::of_job(AutomaticRule::IdleGpus, job.sluid).among(alike);
+                    judge.permits(&term, suspicion, job.idle, grace_ms).await
+                }
+                Some(_) => false,
             };
-            let what = if action.ends { "a job with idle GPUs is cancelled" } else { "a job with idle GPUs is warned" };
-            tracing::info!(job = %term.job_text(sluid), idle_ms = action.idle_ms, "{what}");
-            // The next round derives it again.
-            let _ = term.member.proposer.propose_as_leader(command::Body::ActOnIdleGpus(action)).await;
+            if is_due {
+                act(&term, job, grace_s).await;
+            }
         }
+        judge.forget_old_waits();
     }
 }
 
-/// The components of a heterogeneous job may wait for each other by design, so they are left alone.
-fn due(term: &Term, job: &Job, warn_s: u64, grace_s: u32) -> Option<ActOnIdleGpus> {
-    let attempt = job.running_attempt().filter(|_| !job.is_het())?;
-    let now_ms = term.member.now_ms();
-    let ago = |at_ms: u64| Duration::from_millis(now_ms.saturating_sub(at_ms));
-    // The time that all nodes have in common, by how long ago it began and ended. A suspension is not a part of it.
-    let mut from_ago = ago(attempt.start_ms.max(attempt.resumed_ms));
-    let mut until_ago = None;
-    let nodes = attempt.allocation.iter().flat_map(|allocation| &allocation.nodes);
-    for part in nodes.filter(|part| part.gres.iter().any(|gres| gres.name == GPU)) {
-        let idle = term.member.heartbeats.idle_time(part.node, job.sluid(), attempt.number)?;
-        from_ago = from_ago.min(idle.from_ago);
-        until_ago = until_ago.max(Some(idle.until_ago));
+/// The components of a heterogeneous job may wait for each other by design, so they are left alone. So is a job that has
+/// GPUs only because it has whole nodes.
+fn measure(
+    term: &Term,
+    judge: &StallJudge,
+    cluster: &Cluster,
+    sluid: u64,
+    grace_s: u32,
+    now_ms: u64,
+) -> Option<IdleJob> {
+    let job = cluster.jobs.get(sluid)?;
+    let has_asked =
+        job.requested_tres(&cluster.inventory()).gres.iter().any(|(kind, count)| kind.name == GPU && *count != 0);
+    if !cluster.has(Feature::JobProfiles) || job.is_het() || !has_asked {
+        return None;
     }
-    let until_ago = until_ago?;
-    let warned_ago = attempt.idle_gpus.as_ref().map(|it| ago(it.warned_ms)).filter(|it| *it <= from_ago);
-    let is_due = match warned_ago {
-        None => from_ago >= until_ago + Duration::from_secs(warn_s),
-        Some(warned_ago) => grace_s != 0 && warned_ago >= until_ago + Duration::from_secs(grace_s.into()),
-    };
-    is_due.then_some(ActOnIdleGpus {
-        sluid: job.sluid(),
-        attempt: attempt.number,
-        idle_ms: from_ago.as_millis() as u64,
-        ends: warned_ago.is_some(),
-        grace_s,
-    })
+    let attempt = job.running_attempt()?;
+    let nodes = attempt.allocation.iter().flat_map(|allocation| &allocation.nodes);
+    let mut with_gpus = nodes.filter(|part| part.gres.iter().any(|gres| gres.name == GPU)).peekable();
+    with_gpus.peek()?;
+    let mut idle = running_time(attempt, now_ms);
+    let mut counted = judge.counted_time(cluster, now_ms);
+    for part in with_gpus {
+        let quiet = term.member.heartbeats.idle_time(part.node, sluid, attempt.number)?;
+        idle = idle.and(quiet.stall);
+        counted = counted.and(quiet.heard);
+    }
+    let warned_ago_ms = cluster.idle_warning_ms(attempt, grace_s).map(|at_ms| now_ms.saturating_sub(at_ms));
+    let warned_ago_ms = warned_ago_ms.filter(|ago_ms| *ago_ms <= idle.from_ago_ms);
+    let since_warning = warned_ago_ms.map(|ago_ms| Stall::since(ago_ms).and(idle).and(counted));
+    Some(IdleJob { sluid, attempt: attempt.number, idle, since_warning })
+}
+
+async fn act(term: &Term, job: &IdleJob, grace_s: u32) {
+    let ends = job.since_warning.is_some();
+    let action = ActOnIdleGpus { sluid: job.sluid, attempt: job.attempt, idle_ms: job.idle.from_ago_ms, ends, grace_s };
+    let what = if ends { "a job with idle GPUs is cancelled" } else { "a job with idle GPUs is warned" };
+    tracing::info!(job = %term.job_text(job.sluid), idle_ms = action.idle_ms, "{what}");
+    // The next round derives it again.
+    let _ = term.member.proposer.propose_as_leader(command::Body::ActOnIdleGpus(action)).await;
 }

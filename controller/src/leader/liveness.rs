@@ -13,6 +13,7 @@ use muster_model::cluster::{Cluster, Feature, NOT_RESPONDING, Node};
 use muster_proto::durable::{LoseNode, NodeBase, ProveNodeDead, ReturnNode, SuspectNode, command};
 use tokio::time::Instant;
 
+use super::late_nodes::note_partly_silent_jobs;
 use super::term::Term;
 use crate::node_sessions::drain_refused;
 use crate::propose::leader_command;
@@ -44,9 +45,16 @@ pub(super) async fn run(term: Term) {
         }
         term.member.sessions.end_slower_than(heartbeat_ms(limit_s));
         next_node = forget_deleted(&term, next_node);
+        note_partly_silent_jobs(&term);
         // All are proposed at once. One after the other, the last ones would be out of date.
         let mut proposed = Vec::new();
         for command in due(&term, Duration::from_secs(limit_s.into()), listened).into_iter().chain(proven(&term)) {
+            if let command::Body::LoseNode(lose) = &command {
+                let suspicion = term.member.local.read(|cluster| cluster.loss_suspicion(lose));
+                if !term.decide(suspicion).await.acts() {
+                    continue;
+                }
+            }
             if let command::Body::ProveNodeDead(of) = &command {
                 // The node must register again. It gets no more messages for its old epoch.
                 term.member.sessions.end(of.node);
@@ -85,6 +93,7 @@ fn due(term: &Term, limit: Duration, listened: Duration) -> Vec<command::Body> {
     let nodes: Vec<_> = term.member.local.read(|cluster| cluster.nodes.iter().cloned().collect());
     let now_ms = term.member.now_ms();
     let level = term.member.local.read(|cluster| cluster.meta().feature_level);
+    let listened = listened.min(term.member.local.read(|cluster| since_pause(cluster, now_ms)));
     let mut due = Vec::new();
     for node in nodes.iter().filter(|node| is_judged(node)) {
         let Some((heard, silence)) = term.member.heartbeats.silence(node.index()) else { continue };
@@ -105,6 +114,13 @@ fn due(term: &Term, limit: Duration, listened: Duration) -> Vec<command::Body> {
         due.extend(verdict);
     }
     due
+}
+
+/// After work on the network, the nodes get a whole `SlurmdTimeout` to come back.
+pub(super) fn since_pause(cluster: &Cluster, now_ms: u64) -> Duration {
+    let automation = cluster.automation();
+    let resumed_ms = if automation.is_paused { 0 } else { automation.changed_ms };
+    Duration::from_millis(now_ms.saturating_sub(resumed_ms))
 }
 
 /// A sleep does not count as silence. Nor does the time before a registration, which is committed before the session opens.

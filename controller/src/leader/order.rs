@@ -13,7 +13,7 @@ use muster_fields::interruption::{self, story};
 use muster_model::cluster::dispatch::{NodeOrder, launched_when_prepared};
 use muster_model::cluster::{BlobKey, Cluster, Job, began_ms};
 use muster_model::resources::{BitSet, UNLIMITED, array, gres_kind};
-use muster_proto::durable::{Attempt, BlobRef, JobKind, JobSpec, NodeAllocation, StepNode, StepSpec};
+use muster_proto::durable::{Attempt, BlobRef, FaultKind, JobKind, JobSpec, NodeAllocation, StepNode, StepSpec};
 use muster_proto::wire::{
     AttemptFacts, ComponentFacts, EndAttempt, EndStep, LaunchStep, LimitStep, PrepareAttempt, RebootNode, RunHelpers,
     SignalTasks, UpdateAttempt, order,
@@ -101,10 +101,17 @@ pub(super) fn draft(cluster: &Cluster, shared: &mut SharedFacts, node: u32, want
     }
 }
 
+/// What a job writes so soon after its start may come from its script alone, ms. The first measurement is no later.
+const START_MS: u64 = 7_000;
+
 /// The line that tells the job's output why the run is ended.
 fn notice_of_end(attempt: &Attempt) -> Option<String> {
     let interruption = attempt.interruption.as_deref().filter(|it| it.ended_ms != 0)?;
-    Some(format!("This run is ended because {}.", interruption::cause(interruption)))
+    let mut notice = format!("This run is ended because {}.", interruption::cause(interruption));
+    if interruption.kind() == FaultKind::Hang && interruption.began_ms < attempt.start_ms + START_MS {
+        notice += " None was seen since its start. If the program buffers its output, let it flush, or touch $MUSTER_PROGRESS_FILE.";
+    }
+    Some(notice)
 }
 
 fn plain(sluid: u64, attempt: u32, body: order::Body) -> Draft {
@@ -269,6 +276,7 @@ fn facts_of_all(cluster: &Cluster, job: &Job, attempt: &Attempt) -> AttemptFacts
         job_id: row.job_id,
         sluid: row.sluid,
         feature_level: cluster.meta().feature_level,
+        freezes: cluster.freezes_steps(),
         whole_nodes: attempt.allocation.as_ref().is_some_and(|it| it.whole_nodes),
         whole_leaves: attempt.allocation.as_ref().is_some_and(|it| it.exclusive_topology.is_some()),
         user_nodes: attempt

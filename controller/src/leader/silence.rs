@@ -11,10 +11,11 @@ use futures::future::join_all;
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt, StreamExt};
 use muster_model::cluster::{Cluster, Feature, NOT_RESPONDING, Node};
-use muster_proto::durable::{LoseNode, command};
+use muster_proto::durable::{LoseNode, Restraint, command};
 use muster_proto::wire::knocked::Answer;
 use tokio::time::sleep;
 
+use super::late_nodes::late_nodes;
 use super::term::Term;
 use crate::node_sessions::{NodeLink, heartbeat_ms};
 
@@ -25,10 +26,8 @@ const KNOCK: Duration = Duration::from_secs(2);
 /// Nodes that are asked. Two of them have to find the host silent, unless the cluster has only one other node.
 const PEERS_MAX: usize = 3;
 const SILENT_PEERS_MIN: usize = 2;
-/// So many nodes may be silent at once even if `MaxFences` is lower.
-const TOGETHER_MIN: usize = 3;
 
-/// This loop looks so many times as often as the leader's others, because each of its pauses delays a restart.
+/// Divides the leader's poll interval, so that a silent node is noticed sooner.
 const LOOKS_AS_OFTEN: u32 = 4;
 
 /// The times of the configuration in force.
@@ -36,8 +35,6 @@ const LOOKS_AS_OFTEN: u32 = 4;
 struct Limits {
     beat: Duration,
     slurmd_timeout: Duration,
-    /// If more nodes are silent, the network has probably failed.
-    together: usize,
 }
 
 struct Suspect {
@@ -46,22 +43,38 @@ struct Suspect {
     address: String,
 }
 
+#[derive(PartialEq)]
+enum Finding {
+    /// The node is examined again if it is still a suspect.
+    Open,
+    /// `SlurmdTimeout` applies to this silence. Otherwise the last nodes that return from an outage would be lost.
+    Spared,
+}
+
 /// Each suspect is examined on its own, so that it does not wait for the answers about another.
 pub(super) async fn run(term: Term) {
     let mut examinations = FuturesUnordered::new();
     let mut examined = BTreeSet::new();
+    let mut spared = BTreeSet::new();
     loop {
         tokio::select! {
             biased;
-            Some(index) = examinations.next() => {
+            Some((index, finding)) = examinations.next() => {
                 examined.remove(&index);
+                if finding == Finding::Spared {
+                    spared.insert(index);
+                }
             }
             () = sleep(term.controller.settings.timers.look_again / LOOKS_AS_OFTEN) => {
                 let Some(limits) = limits(&term) else { continue };
-                let suspects = term.member.local.read(|cluster| suspects(&term, cluster, limits));
-                for suspect in suspects.into_iter().filter(|suspect| examined.insert(suspect.index)) {
+                spared.retain(|node| silence_of(&term, *node) >= limits.beat);
+                let mut suspects = term.member.local.read(|cluster| suspects(&term, cluster, limits));
+                suspects.retain(|suspect| !examined.contains(&suspect.index) && !spared.contains(&suspect.index));
+                let alike = if suspects.is_empty() { 0 } else { count_late(&term) };
+                for suspect in suspects {
                     let index = suspect.index;
-                    examinations.push(examine(&term, suspect, limits).map(move |()| index));
+                    examined.insert(index);
+                    examinations.push(examine(&term, suspect, alike, limits).map(move |finding| (index, finding)));
                 }
             }
         }
@@ -74,7 +87,6 @@ fn limits(term: &Term) -> Option<Limits> {
     Some(Limits {
         beat: Duration::from_millis(heartbeat_ms(term.controller.settings.timers.heartbeat, &config.conf).into()),
         slurmd_timeout: Duration::from_secs(config.conf.slurmd_timeout_s.into()),
-        together: TOGETHER_MIN.max(config.conf.fence.max_fences as usize),
     })
 }
 
@@ -101,42 +113,64 @@ fn suspects(term: &Term, cluster: &Cluster, limits: Limits) -> Vec<Suspect> {
             suspects.push(Suspect { index: node.index(), epoch: node.row.epoch, address: node.address() });
         }
     }
-    let in_service =
-        || cluster.nodes.iter().filter(|node| node.is_reachable() && !node.is_retired() && !node.row.external);
-    if !suspects.is_empty() && in_service().filter(|node| is_silent(node)).count() > limits.together {
-        suspects.clear();
-    }
     suspects
 }
 
-async fn examine(term: &Term, suspect: Suspect, limits: Limits) {
+fn count_late(term: &Term) -> usize {
+    let now_ms = term.member.now_ms();
+    term.member.local.read(|cluster| late_nodes(term, cluster, now_ms).len())
+}
+
+/// `alike`: the nodes that are late now. If they are many, no other node is asked.
+async fn examine(term: &Term, suspect: Suspect, alike: usize, limits: Limits) -> Finding {
+    let suspicion =
+        |alike| term.member.local.read(|cluster| cluster.loss_suspicion(&loss(term, &suspect, limits))).among(alike);
+    let now_ms = term.member.now_ms();
+    let early = suspicion(alike);
+    if term.member.local.read(|cluster| cluster.decide(early, now_ms)).restraint() == Restraint::ManyAlike {
+        term.decide(suspicion(alike)).await;
+        return Finding::Spared;
+    }
+    if !is_host_silent(term, &suspect, limits).await {
+        return Finding::Open;
+    }
+    if !term.decide(suspicion(count_late(term))).await.acts() {
+        return Finding::Spared;
+    }
+    tracing::warn!(
+        node = suspect.index,
+        "a node has missed its heartbeats, and other nodes get no answer from its host"
+    );
+    // The next round derives it again.
+    let _ = term.member.proposer.propose_as_leader(command::Body::LoseNode(loss(term, &suspect, limits))).await;
+    Finding::Open
+}
+
+fn loss(term: &Term, suspect: &Suspect, limits: Limits) -> LoseNode {
+    let silence = silence_of(term, suspect.index);
+    LoseNode {
+        node: suspect.index,
+        epoch: suspect.epoch,
+        why: NOT_RESPONDING.to_owned(),
+        silent_ms: silence.as_millis() as u64,
+        early_ms: (limits.slurmd_timeout.saturating_sub(silence).as_millis() as u64).max(1),
+    }
+}
+
+/// Returns true when the node has missed its last heartbeat, and other nodes get no answer from its host.
+async fn is_host_silent(term: &Term, suspect: &Suspect, limits: Limits) -> bool {
     let peers = peers_of(term, suspect.index, limits);
     let answers = join_all(peers.iter().map(|peer| peer.knock(suspect.index, &suspect.address, KNOCK))).await;
     tracing::debug!(node = suspect.index, ?answers, "other nodes have tried the host of a silent node");
     let silent = answers.iter().filter(|answer| **answer == Answer::Silent).count();
     if answers.contains(&Answer::Answered) || silent < peers.len().clamp(1, SILENT_PEERS_MIN) {
         // Many more connections would fill the backlog of a daemon that hangs, and its host would then seem silent.
-        return sleep(limits.beat).await;
+        sleep(limits.beat).await;
+        return false;
     }
     let missed = limits.beat * MISSED_BEATS;
     sleep(missed.saturating_sub(silence_of(term, suspect.index)).min(KNOCK)).await;
-    let silence = silence_of(term, suspect.index);
-    if silence < missed {
-        return;
-    }
-    tracing::warn!(
-        node = suspect.index,
-        "a node has missed its heartbeats, and other nodes get no answer from its host"
-    );
-    let lose = LoseNode {
-        node: suspect.index,
-        epoch: suspect.epoch,
-        why: NOT_RESPONDING.to_owned(),
-        silent_ms: silence.as_millis() as u64,
-        early_ms: limits.slurmd_timeout.saturating_sub(silence).as_millis() as u64,
-    };
-    // The next round derives it again.
-    let _ = term.member.proposer.propose_as_leader(command::Body::LoseNode(lose)).await;
+    silence_of(term, suspect.index) >= missed
 }
 
 /// The nearest nodes that send heartbeats. They are the most likely to share a job and a network with the suspect.

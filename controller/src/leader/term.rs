@@ -2,6 +2,9 @@
 
 use std::sync::Arc;
 
+use muster_fields::own::automation;
+use muster_proto::durable::{Decision, RecordRestraint, Suspicion, command};
+
 use super::hand_over_backoff::HandOverBackoff;
 use crate::context::{ControllerContext, ReplicaContext};
 
@@ -24,6 +27,23 @@ impl Term {
     /// The same for a node.
     pub(super) fn node_name(&self, index: u32) -> Option<String> {
         self.member.local.read(|cluster| Some(cluster.nodes.get(index)?.name().to_owned()))
+    }
+
+    /// Decides an action on suspicion. If it is held back, the cluster gets a record of that.
+    pub(super) async fn decide(&self, suspicion: Suspicion) -> Decision {
+        let now_ms = self.member.now_ms();
+        let (decision, lacks_record) = self.member.local.read(|cluster| {
+            let decision = cluster.decide(suspicion, now_ms);
+            let lacks_record = cluster.lacks_record_of(&decision);
+            (decision, lacks_record)
+        });
+        if lacks_record {
+            tracing::warn!("{}", automation::sentence(&decision));
+            let record = RecordRestraint { suspicion: decision.suspicion.clone() };
+            // The next round derives it again.
+            let _ = self.member.proposer.propose_as_leader(command::Body::RecordRestraint(record)).await;
+        }
+        decision
     }
 
     /// Whether this controller still leads in this term.

@@ -1,18 +1,18 @@
 //! When each node was last heard, and the load that it reported.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use muster_model::cluster::Unvouched;
 use muster_proto::durable::NodeReading;
-use muster_proto::wire::{Heartbeat, QuietTime, Trouble};
+use muster_proto::wire::{Heartbeat, Trouble};
 use tokio::time::Instant;
+
+use super::quiet_times::{Quiet, QuietTimes};
 
 /// Troubles that are kept of one node, and subjects in the metrics. It is enough for every key that names a path.
 const TROUBLES_MAX: usize = 64;
-/// Jobs of one node whose progress is watched: one for each thread of a large node.
-const QUIET_TIMES_MAX: usize = 1_024;
 /// The troubles of a node that has been silent for longer are left out of the metrics. It may be switched off.
 const TROUBLES_AGE_MAX: Duration = Duration::from_secs(600);
 
@@ -63,32 +63,6 @@ struct Testimony {
     unvouched_ms: u64,
 }
 
-/// A time in which a job made no progress on a node.
-pub(crate) struct Quiet {
-    pub(crate) from_ago: Duration,
-    pub(crate) until_ago: Duration,
-}
-
-/// By node: when its last heartbeat arrived, and the times that it had.
-#[derive(Debug, Default)]
-struct QuietTimes(BTreeMap<u32, (Instant, Vec<QuietTime>)>);
-
-impl QuietTimes {
-    fn replace(&mut self, node: u32, at: Instant, times: &[QuietTime]) {
-        self.0.remove(&node);
-        if !times.is_empty() {
-            self.0.insert(node, (at, times.iter().take(QUIET_TIMES_MAX).copied().collect()));
-        }
-    }
-
-    fn get(&self, node: u32, sluid: u64, attempt: u32) -> Option<Quiet> {
-        let (arrived, times) = self.0.get(&node)?;
-        let time = times.iter().find(|time| time.sluid == sluid && time.attempt == attempt)?;
-        let until_ago = arrived.elapsed().saturating_add(Duration::from_millis(time.age_ms));
-        Some(Quiet { from_ago: until_ago.saturating_add(Duration::from_millis(time.quiet_ms)), until_ago })
-    }
-}
-
 /// See the module.
 #[derive(Debug, Default)]
 pub(crate) struct NodeHeartbeats(Mutex<Heartbeats>);
@@ -109,6 +83,8 @@ struct Heartbeats {
     quiet_times: QuietTimes,
     /// The same for the jobs whose GPUs are idle.
     idle_gpus: QuietTimes,
+    /// SLUIDs of the jobs that have a silent node.
+    partly_silent: Arc<BTreeSet<u64>>,
     /// When this leadership began. Earlier heartbeats do not count. `None`: this controller does not lead.
     leading_since: Option<Instant>,
 }
@@ -179,8 +155,8 @@ impl NodeHeartbeats {
     }
 
     /// The SLUIDs of the jobs whose GPUs are idle on some node.
-    pub(crate) fn jobs_with_idle_gpus(&self) -> std::collections::BTreeSet<u64> {
-        self.lock().idle_gpus.0.values().flat_map(|(_, times)| times).map(|time| time.sluid).collect()
+    pub(crate) fn jobs_with_idle_gpus(&self) -> BTreeSet<u64> {
+        self.lock().idle_gpus.sluids()
     }
 
     /// The troubles of `node` at its last heartbeat.
@@ -239,6 +215,22 @@ impl NodeHeartbeats {
         self.lock().silence(node, Instant::now())
     }
 
+    /// The nodes among these that have been silent for at least this time.
+    pub(crate) fn silent_among(&self, nodes: impl Iterator<Item = u32>, least: Duration) -> Vec<u32> {
+        let all = self.lock();
+        let now = Instant::now();
+        nodes.filter(|node| all.silence(*node, now).is_some_and(|(_, silence)| silence >= least)).collect()
+    }
+
+    pub(crate) fn set_partly_silent(&self, sluids: BTreeSet<u64>) {
+        self.lock().partly_silent = Arc::new(sluids);
+    }
+
+    /// The SLUIDs of the jobs that have a silent node which is not lost yet.
+    pub(crate) fn partly_silent(&self) -> Arc<BTreeSet<u64>> {
+        self.lock().partly_silent.clone()
+    }
+
     /// Orders that nodes refused, summed over all nodes that were heard.
     pub(crate) fn refused_orders(&self) -> u64 {
         self.lock().nodes.values().fold(0, |sum, heartbeat| sum.saturating_add(heartbeat.refused_orders))
@@ -251,8 +243,8 @@ impl NodeHeartbeats {
         all.unvouched.retain(|node, _| exists(*node));
         all.troubles.retain(|node, _| exists(*node));
         all.refusals.retain(|node, _| exists(*node));
-        all.quiet_times.0.retain(|node, _| exists(*node));
-        all.idle_gpus.0.retain(|node, _| exists(*node));
+        all.quiet_times.retain(&exists);
+        all.idle_gpus.retain(&exists);
     }
 
     /// This controller no longer leads.

@@ -9,6 +9,7 @@ mod interval;
 mod key_tests;
 mod outbound;
 mod pace;
+mod quiet_times;
 mod refusal;
 mod sessions;
 

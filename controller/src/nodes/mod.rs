@@ -23,6 +23,7 @@ mod renewal;
 mod report;
 mod resume;
 mod session;
+mod thaw;
 
 pub(crate) use holder::await_silent_epoch;
 pub(crate) use session::open;

@@ -9,7 +9,9 @@ use futures::stream::{BoxStream, FuturesOrdered};
 use muster_channel::Peer;
 use muster_proto::durable::Logging;
 use muster_proto::wire::to_node::Body as NodeMessage;
-use muster_proto::wire::{FromNode, Heartbeat, HeartbeatAck, Inventory, Order, Report, ReportAck, ToNode, from_node};
+use muster_proto::wire::{
+    ConfirmedAttempt, FromNode, Heartbeat, HeartbeatAck, Inventory, Order, Report, ReportAck, ToNode, from_node,
+};
 use tokio::sync::watch;
 use tokio::time::Instant;
 use tonic::{Status, Streaming};
@@ -77,6 +79,7 @@ async fn run(controller: Arc<ControllerContext>, peer: Peer, mut up: Streaming<F
         renewals,
         drained: false,
         last_heartbeat: None,
+        confirmed: Vec::new(),
     }
     .serve(up, end)
     .await;
@@ -100,6 +103,8 @@ struct Session {
     drained: bool,
     /// Number and arrival of the last heartbeat. The node had its answer only after that.
     last_heartbeat: Option<(u64, Instant)>,
+    /// The frozen attempts of the last heartbeat that may run again.
+    confirmed: Vec<ConfirmedAttempt>,
 }
 
 impl Session {
@@ -197,11 +202,26 @@ impl Session {
         let has_leases = member.local.read(|cluster| {
             cluster.lease_wanted_ms() != 0 || cluster.nodes.get(*node).is_some_and(|node| node.row.lease_ms != 0)
         });
-        if has_leases && self.renewals.heartbeat_received(member, *term, heartbeat.seq) {
+        self.confirmed = super::thaw::confirm(&self.registered_node, &heartbeat.frozen).await?;
+        if (has_leases || !heartbeat.frozen.is_empty())
+            && self.renewals.heartbeat_received(member, *term, heartbeat.seq)
+        {
             // One answer is enough. If the quorum is slow, the next heartbeat shows the node that this leader lives.
             return Some(());
         }
         self.acknowledge(heartbeat.seq, false).await
+    }
+
+    fn partly_silent_jobs(&self) -> Vec<u64> {
+        let RegisteredNode { member, node, .. } = &self.registered_node;
+        let all = member.heartbeats.partly_silent();
+        if all.is_empty() {
+            return Vec::new();
+        }
+        member.local.read(|cluster| {
+            let own = cluster.nodes.get(*node).into_iter().flat_map(|node| node.allocations.keys());
+            own.copied().filter(|sluid| all.contains(sluid)).collect()
+        })
     }
 
     /// What `scontrol setdebug` has changed for this node.
@@ -246,8 +266,10 @@ impl Session {
             logging: self.logging(),
             trust_version: self.trust_version(seq),
             key_sample: member.key_tests.sample(),
+            confirmed: self.confirmed.clone(),
+            partly_silent: self.partly_silent_jobs(),
         };
-        self.outbound.send(message(NodeMessage::HeartbeatAck(ack))).await.ok()
+        self.outbound.send(message(NodeMessage::HeartbeatAck(ack.into()))).await.ok()
     }
 
     async fn on_inventory(&mut self, inventory: &Inventory) -> Option<()> {

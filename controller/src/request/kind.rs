@@ -84,6 +84,7 @@ kinds! {
     ChangeReplica(Body::ChangeReplica(_)) = "MUSTER_CHANGE_REPLICA" 9012,
     RequestFence(Body::RequestFence(_)) = "MUSTER_REQUEST_FENCE" 9020,
     CancelFence(Body::CancelFence(_)) = "MUSTER_CANCEL_FENCE" 9021,
+    SetAutomation(Body::SetAutomation(_)) = "MUSTER_SET_AUTOMATION" 9024,
     ListFences(Body::ListFences(_)) = "MUSTER_LIST_FENCES" 9022,
     PlanFence(Body::PlanFence(_)) = "MUSTER_PLAN_FENCE" 9023,
     ChangeAccounting(Body::ChangeAccounting(_)) = "MUSTER_CHANGE_ACCOUNTING" 9030,

@@ -29,6 +29,8 @@ pub(crate) fn replicas(controller: &ControllerContext, member: &ReplicaContext) 
         commit_index: metrics.committed_index,
         time_ahead_s: member.proposer.time_ahead_s(),
         lacks_admin_hosts: AdminHosts::of(controller, member) == AdminHosts::Undecided,
+        automation: None,
+        now_ms: member.now_ms(),
     }
 }
 

@@ -49,7 +49,7 @@ pub(super) async fn records(
         }
     };
     found.retain(|job| visibility.shows(job));
-    found
+    found.into_iter().map(Job::into_listed).collect()
 }
 
 async fn of_user(member: &ReplicaContext, user: u32) -> Vec<Arc<Job>> {

@@ -84,7 +84,7 @@ impl WatchView {
         let mut watched = Watched { now_ms, ..Watched::default() };
         if !uids.is_empty() || !steps.is_empty() {
             let (jobs, step_jobs) = member.local.read(|cluster| {
-                let find = |sluid: u64| (sluid, cluster.jobs.get(sluid).cloned());
+                let find = |sluid: u64| (sluid, cluster.jobs.get(sluid).cloned().map(Job::into_listed));
                 let jobs: Vec<_> = uids.iter().map(|sluid| find(*sluid)).collect();
                 let step_jobs: Vec<_> = steps.iter().filter_map(|(sluid, it)| Some((find(*sluid).1?, *it))).collect();
                 (jobs, step_jobs)
@@ -110,7 +110,7 @@ impl WatchView {
         }
         let jobs: Vec<_> = member.local.take(|cluster| {
             let jobs = cluster.jobs.after(sluid).take(max);
-            jobs.map(|job| (job.sluid(), Some(job.clone()))).collect()
+            jobs.map(|job| (job.sluid(), Some(job.clone().into_listed()))).collect()
         });
         let last = jobs.last()?.0;
         let context = DisplayContext::of(member);

@@ -38,7 +38,7 @@ async fn open(controller: &Controller, lease_ms: u64) -> FakeNode {
 async fn acked(node: &mut FakeNode) -> Option<HeartbeatAck> {
     loop {
         if let to_node::Body::HeartbeatAck(ack) = node.next().await? {
-            return Some(ack);
+            return Some(*ack);
         }
     }
 }

@@ -27,7 +27,8 @@ const SETTINGS: [FenceKey; 10] = [
         "Seconds that a lost node has to return before it is fenced, in addition to `SlurmdTimeout`. Its jobs have been \
          given up by then, so a delay only saves the reboot."),
     key("MaxFences", Count(1_000_000), "3",
-        "The storm guard: at most so many fences may start within `FenceWindow`. 0: never fence automatically."),
+        "The storm guard: at most so many fences may start within `FenceWindow`. 0: never fence automatically. \
+         Above 3, it is also the number of nodes or jobs with one symptom on which other automatic rules act."),
     key("FenceWindow", Count(TIME_S_MAX), "600", "Seconds over which `MaxFences` counts."),
     key("FenceRetry", Count(TIME_S_MAX), "60",
         "Seconds to wait after all levels have failed, or before a fence that was held back is tried again."),

@@ -3,6 +3,7 @@
 //! The names of their fields are released keys. Their comments become the descriptions of the OpenAPI document.
 
 mod audit;
+pub mod automation;
 mod configuration;
 pub mod doctor;
 mod efficiency;
@@ -14,6 +15,7 @@ mod job_view;
 mod limits;
 mod mentions;
 mod node_faults;
+mod outage;
 mod status;
 #[cfg(test)]
 mod testing;
@@ -34,6 +36,7 @@ pub use job_view::JobView;
 pub use limits::{LimitSources, UserLimit};
 pub use mentions::Mentions;
 pub use node_faults::NodeFaults;
+pub use outage::fate_of_running_jobs;
 pub use status::{Answer, ControllerAnswer, QUIET_MS, Replica, Status, hex, remarks, tell_problems};
 pub use topology::{Topology, nodes_below, topologies_in_force};
 pub use waste::{Waste, WasteRow};

@@ -155,6 +155,7 @@ pub fn remarks(list: Option<&ReplicaList>, lines: &[Replica]) -> Vec<String> {
     if versions.len() > 1 {
         remarks.push(format!("Versions differ: {}.", versions.into_iter().collect::<Vec<_>>().join(", ")));
     }
+    remarks.extend(list.into_iter().flat_map(super::automation::remarks));
     remarks
 }
 

@@ -195,6 +195,16 @@ impl Loads {
         }
     }
 
+    /// The sums of this owner's groups, as if one of its jobs had ended. Other groups are left out.
+    pub(crate) fn without(&self, accounting: &Accounting, owner: &Owner, job: &JobLoad) -> Self {
+        let mut loads = Self::default();
+        for group in owner.groups(accounting) {
+            loads.groups.extend(self.groups.get(&group).map(|load| (group, load.clone())));
+        }
+        loads.remove(accounting, owner, job);
+        loads
+    }
+
     /// Counts it no longer. `accounting` and `job` are those with which it was counted.
     pub fn remove(&mut self, accounting: &Accounting, owner: &Owner, job: &JobLoad) {
         let factor = accounting.usage_factor(&owner.qos);

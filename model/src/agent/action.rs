@@ -97,6 +97,18 @@ pub enum Action {
         /// Boot-time clock, ms.
         until_ms: u64,
     },
+    /// These steps may run until this time. Those that are frozen continue.
+    Thaw {
+        /// Steps of attempts that are known to be current.
+        steps: Vec<StepKey>,
+        /// Boot-time clock, ms.
+        until_ms: u64,
+    },
+    /// Log that the lease has ended, and that supervisors freeze their steps.
+    Frozen {
+        /// Attempts that wait for a leader.
+        attempts: usize,
+    },
     /// Ask each of these nodes to vouch for this one, and report `Vouched` for those that do.
     AskWitnesses {
         /// Now, by the boot-time clock.

@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! heartbeat sent at t ─► leader receives it ─► quorum confirmed ─► answer renews ─► lease until t + LeaseSec
-//!                                                                  no answer      ─► end: all work is killed
+//!                                                                  no answer      ─► end: work is frozen or killed
 //! ```
 //!
 //! The lease runs from the time at which the heartbeat was sent, by the boot-time clock, however late the answer
@@ -50,6 +50,12 @@ pub(super) struct Lease {
     registered_ms: u64,
 }
 
+impl Lease {
+    pub(super) fn forget_heartbeats(&mut self) {
+        self.beats.clear();
+    }
+}
+
 impl Agent {
     /// The current lease, ms; 0: none.
     pub(super) fn kept_ms(&self) -> u64 {
@@ -92,6 +98,12 @@ impl Agent {
         self.lease.until_ms = if until_ms == NO_END { 0 } else { until_ms };
         self.lease.ended = self.lease.until_ms == 0;
         self.end_lease_if_due(now, &mut out);
+        // Without the end of the lease, it is not known whether the steps are frozen.
+        let may_be_frozen =
+            self.is_leased() && self.attempts.values().any(|row| self.can_freeze(row) && row.has_live_steps());
+        if until_ms == 0 && may_be_frozen {
+            self.frozen_since_ms = Some(now);
+        }
         // A step may be launched before the next renewal, and its supervisor has to know the end.
         out.extend(self.lease_deadline_ms().map(|until_ms| Action::KeepLease { until_ms }));
         out
@@ -106,7 +118,7 @@ impl Agent {
 
     pub(super) fn on_heartbeat_acked(&mut self, ack: &wire::HeartbeatAck, now: u64, out: &mut Vec<Action>) {
         let Some(fencing_token) = &ack.fencing_token else { return };
-        if let Err(why) = self.admit(fencing_token, out) {
+        if let Err(why) = self.admit(fencing_token, now, out) {
             return out.push(Action::Refuse { why });
         }
         self.want_lease(ack.lease_wanted_ms, out);
@@ -117,6 +129,9 @@ impl Agent {
         let Some((_, left_ms)) = self.lease.beats.iter().find(|(seq, _)| *seq == ack.seq) else { return };
         let until_ms = left_ms.saturating_add(self.kept_ms());
         self.lease.beats.retain(|(seq, _)| *seq > ack.seq);
+        if until_ms > self.lease.until_ms.max(now) {
+            self.end_freeze(&ack.confirmed, now, out);
+        }
         self.renew_lease(until_ms, now, out);
     }
 
@@ -126,6 +141,7 @@ impl Agent {
             self.lease.until_ms = until_ms;
             self.lease.ended = false;
             out.push(Action::KeepLease { until_ms });
+            self.thaw_steps(until_ms, out);
         }
     }
 
@@ -134,12 +150,16 @@ impl Agent {
         (self.lease.recorded_ms, self.lease.registered_ms) = (Some(recorded_ms), now);
         self.want_lease(wanted_ms, out);
         let obeyed = self.lease_to_say_ms() == wanted_ms;
-        if recorded_ms == wanted_ms && obeyed && self.kept_ms() != wanted_ms {
+        if recorded_ms == wanted_ms && obeyed && self.kept_ms() != wanted_ms && self.frozen_since_ms.is_none() {
             self.keep_lease(wanted_ms, out);
         }
     }
 
+    /// A frozen node keeps its lease as it is, because only a renewal thaws it.
     fn want_lease(&mut self, wanted_ms: u64, out: &mut Vec<Action>) {
+        if self.frozen_since_ms.is_some() {
+            return;
+        }
         self.lease.wanted_ms = Some(wanted_ms);
         let is_shorter = wanted_ms != 0 && (self.kept_ms() == 0 || wanted_ms < self.kept_ms());
         if is_shorter {
@@ -186,8 +206,7 @@ impl Agent {
             return;
         }
         self.lease.ended = true;
-        out.push(Action::LeaseOver { attempts: self.open_attempts().len() });
-        self.end_all_at_once(now, out);
+        self.freeze_or_end(self.lease.until_ms, now, out);
     }
 
     /// Sends SIGKILL to all work of this node.
@@ -198,7 +217,7 @@ impl Agent {
         }
     }
 
-    fn open_attempts(&self) -> Vec<AttemptKey> {
+    pub(super) fn open_attempts(&self) -> Vec<AttemptKey> {
         self.attempts.values().filter(|row| row.phase() < Phase::Released).map(super::AttemptRow::key).collect()
     }
 

@@ -5,7 +5,7 @@ use muster_proto::wire::{self, order, report};
 
 use super::*;
 
-const OPTIONS: AgentOptions = AgentOptions { kill_wait_s: 30, prolog: false, epilog: false };
+const OPTIONS: AgentOptions = AgentOptions { kill_wait_s: 30, prolog: false, epilog: false, has_freezer: false };
 const LEASE_MS: u64 = 20_000;
 const KEY: AttemptKey = AttemptKey { sluid: 100, attempt: 1 };
 const BATCH: u32 = 0xffff_fffb;
@@ -271,4 +271,70 @@ fn a_node_that_counts_as_switched_off_ends_its_work_at_once() {
     let mut agent = running();
     let told = agent.on(Input::BootOver, 3_000);
     assert!(told.iter().any(|action| matches!(action, Action::EndStep { step: STEP, at_once: true, .. })), "{told:?}");
+}
+
+/// An agent with a freezer. Its job has a limit of one minute, and is frozen since 21,000.
+fn frozen() -> Agent {
+    let mut agent = leased();
+    agent.set_options(AgentOptions { has_freezer: true, ..OPTIONS });
+    let Input::Order(mut order) = prepare() else { unreachable!() };
+    let Some(order::Body::PrepareAttempt(prepare)) = &mut order.body else { unreachable!() };
+    prepare.facts = Some(wire::AttemptFacts { freezes: true, ..Default::default() });
+    prepare.time_limit_s = 60;
+    agent.on(Input::Order(order), 2_000);
+    agent.on(Input::Beat { seq: 2 }, 20_000);
+    assert!(agent.on(Input::Tick, 21_000).contains(&Action::Frozen { attempts: 1 }));
+    agent
+}
+
+fn confirmation(seq: u64, generation: u64) -> Input {
+    let Input::HeartbeatAcked(mut ack) = acked(seq, true, LEASE_MS) else { unreachable!() };
+    ack.confirmed = vec![wire::ConfirmedAttempt { sluid: KEY.sluid, attempt: KEY.attempt, time_limit_s: 180 }];
+    ack.fencing_token.as_mut().unwrap().generation = generation;
+    Input::HeartbeatAcked(ack)
+}
+
+/// What these actions do to the step.
+fn fate(actions: &[Action]) -> Vec<&'static str> {
+    let word = |action: &Action| match action {
+        Action::Thaw { .. } => Some("thawed"),
+        Action::EndStep { at_once: true, .. } => Some("killed"),
+        Action::EndStep { .. } => Some("terminated"),
+        _ => None,
+    };
+    actions.iter().filter_map(word).collect()
+}
+
+#[test]
+fn frozen_work_outlasts_its_time_limit_and_continues_when_a_leader_confirms_it() {
+    let mut agent = frozen();
+    assert_eq!(fate(&agent.on(acked(2, true, LEASE_MS), 22_000)), [""; 0], "that heartbeat has not listed the attempt");
+    assert_eq!(fate(&agent.on(Input::Tick, 100_000)), [""; 0]);
+    agent.on(Input::Beat { seq: 3 }, 100_000);
+    assert_eq!(agent.frozen_attempts(100_000)[0].frozen_ms, 79_000);
+    assert_eq!(fate(&agent.on(confirmation(3, 1), 100_100)), ["thawed"]);
+    assert_eq!(fate(&agent.on(Input::Tick, 101_000)), [""; 0], "it has a longer limit");
+}
+
+#[test]
+fn frozen_work_is_killed_without_a_thaw_in_every_other_case() {
+    let cancel = order(order::Body::EndAttempt(wire::EndAttempt { kill_wait_s: 30, ..Default::default() }));
+    for input in [acked(3, true, LEASE_MS), confirmation(3, 2), cancel, Input::BootOver] {
+        let mut agent = frozen();
+        agent.on(Input::Beat { seq: 3 }, 30_000);
+        let mut actions = agent.on(input.clone(), 30_100);
+        actions.extend(renewed(&mut agent, 4, 31_000, 31_100));
+        assert_eq!(fate(&actions), ["killed"], "frozen work was not killed after {input:?}");
+    }
+}
+
+#[test]
+fn a_restarted_daemon_asks_about_frozen_work_also_without_the_file_of_the_lease() {
+    for until_ms in [21_000, 0] {
+        let found = vec![FoundStep { step: STEP, found: SupervisorState::Lives }];
+        let options = AgentOptions { has_freezer: true, ..OPTIONS };
+        let (mut agent, _) = Agent::restore(options, "boot", frozen().snapshot(), found, 40_000);
+        assert_eq!(fate(&agent.resume_lease(until_ms, 40_000)), [""; 0]);
+        assert_eq!(fate(&renewed(&mut agent, 1, 41_000, 41_100)), ["killed"]);
+    }
 }

@@ -13,7 +13,8 @@ const UNLIMITED: u32 = u32::MAX;
 
 impl Agent {
     pub(super) fn on_tick(&mut self, now: u64, out: &mut Vec<Action>) {
-        let keys: Vec<AttemptKey> = self.attempts.keys().copied().collect();
+        let keys: Vec<AttemptKey> =
+            self.attempts.values().filter(|row| !self.is_frozen(row)).map(AttemptRow::key).collect();
         for key in keys {
             self.warn(key, now, out);
             self.expire_attempt(key, now, out);
@@ -26,7 +27,11 @@ impl Agent {
     #[must_use]
     pub fn next_deadline_ms(&self) -> Option<u64> {
         // After a burst of short jobs, most rows are of attempts that have ended.
-        let of_attempts = self.attempts.values().filter(|row| row.phase() < Phase::Released).filter_map(next_of);
+        let of_attempts = self
+            .attempts
+            .values()
+            .filter(|row| row.phase() < Phase::Released && !self.is_frozen(row))
+            .filter_map(next_of);
         of_attempts.chain(self.lease_deadline_ms()).chain(self.ask_witnesses_at_ms()).min()
     }
 

@@ -26,6 +26,8 @@ pub struct AgentOptions {
     pub prolog: bool,
     /// Whether `Epilog` is configured.
     pub epilog: bool,
+    /// Whether steps run in cgroups, which can be frozen.
+    pub has_freezer: bool,
 }
 
 /// The node's agent: see the module.
@@ -42,6 +44,8 @@ pub struct Agent {
     pub(super) launches: BTreeMap<AttemptKey, Box<wire::LaunchStep>>,
     pub(super) next_seq: u64,
     pub(super) lease: Lease,
+    /// Since when the steps are frozen, boot-time clock, ms. After a restart it follows from the end of the lease.
+    pub(super) frozen_since_ms: Option<u64>,
     pub(super) witnessing: Witnessing,
     /// The current boot of the machine. Nothing from an earlier boot lives.
     pub(super) boot_id: String,
@@ -58,6 +62,7 @@ impl Agent {
             launches: BTreeMap::new(),
             next_seq: 1,
             lease: Lease::default(),
+            frozen_since_ms: None,
             witnessing: Witnessing::default(),
             boot_id: String::new(),
         }
@@ -89,6 +94,9 @@ impl Agent {
             Input::Acked { seq } => self.on_acked(seq),
             Input::Tick => self.on_tick(now_ms, &mut out),
         }
+        if self.frozen_since_ms.is_some() && !self.attempts.values().any(|row| self.is_frozen(row)) {
+            self.frozen_since_ms = None;
+        }
         self.register_again_if_due(now_ms, &mut out);
         self.ask_witnesses_if_due(now_ms, &mut out);
         out
@@ -96,7 +104,7 @@ impl Agent {
 
     fn on_registered(&mut self, registered: &wire::Registered, now_ms: u64, out: &mut Vec<Action>) {
         if let Some(fencing_token) = &registered.fencing_token
-            && let Err(why) = self.admit(fencing_token, out)
+            && let Err(why) = self.admit(fencing_token, now_ms, out)
         {
             return out.push(Action::Refuse { why });
         }
@@ -110,7 +118,12 @@ impl Agent {
     }
 
     /// Refuses an outdated fencing token, and remembers a newer one.
-    pub(super) fn admit(&mut self, fencing_token: &wire::FencingToken, out: &mut Vec<Action>) -> Result<(), String> {
+    pub(super) fn admit(
+        &mut self,
+        fencing_token: &wire::FencingToken,
+        now_ms: u64,
+        out: &mut Vec<Action>,
+    ) -> Result<(), String> {
         let newest = &self.newest;
         if !newest.cluster_id.is_empty() && newest.cluster_id != fencing_token.cluster_id {
             return Err("an order of another cluster".into());
@@ -120,6 +133,10 @@ impl Agent {
             return Err(format!("an order of an older authority: {told:?}, and {known:?} was seen"));
         }
         if told != known || newest.cluster_id != fencing_token.cluster_id {
+            if fencing_token.generation != newest.generation {
+                // A restored cluster cannot know whether its lost entries had started these jobs again.
+                self.end_freeze(&[], now_ms, out);
+            }
             self.newest = fencing_token.clone();
             out.push(self.journal(record::Body::FencingToken(fencing_token.clone())));
         }

@@ -20,6 +20,7 @@
 mod action;
 mod adoption;
 mod ending;
+mod freeze;
 #[cfg(test)]
 mod golden;
 mod input;

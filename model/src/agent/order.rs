@@ -21,7 +21,7 @@ impl Agent {
         let Some(fencing_token) = &order.fencing_token else {
             return refuse("the order has no fencing token".into(), out);
         };
-        if let Err(why) = self.admit(fencing_token, out) {
+        if let Err(why) = self.admit(fencing_token, now_ms, out) {
             return refuse(why, out);
         }
         if (order.epoch, order.node) != (self.registration.epoch, self.registration.node) {
@@ -57,6 +57,8 @@ impl Agent {
             order::Body::PrepareAttempt(prepare) => self.on_prepare(key, prepare, now, out),
             order::Body::LaunchStep(launch) => self.on_launch(key, launch, now, out),
             order::Body::SignalTasks(signal) => self.on_signal(key, signal, out),
+            // The leader repeats the order. The step gets its SIGTERM when it runs again.
+            order::Body::EndStep(_) if self.frozen_since_ms.is_some() => Ok(()),
             order::Body::EndStep(end) => {
                 let how = How { cause: end.cause(), kill_wait_s: end.kill_wait_s, whole: false, at_once: end.at_once };
                 self.end_step(key, end.step_id, how, now, out)
@@ -234,6 +236,7 @@ impl Agent {
                 row.ending.get_or_insert(ending);
                 out.push(self.journal_attempt(key));
             }
+            Phase::Prepared if self.frozen_since_ms.is_some() => self.kill_frozen(key, now, out),
             Phase::Prepared => {
                 row.ending = Some(ending);
                 self.begin_end(key, now, out);

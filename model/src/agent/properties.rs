@@ -8,7 +8,7 @@ use proptest::prelude::*;
 
 use super::*;
 
-const OPTIONS: AgentOptions = AgentOptions { kill_wait_s: 2, prolog: true, epilog: true };
+const OPTIONS: AgentOptions = AgentOptions { kill_wait_s: 2, prolog: true, epilog: true, has_freezer: false };
 
 #[derive(Debug, Clone)]
 enum Event {
@@ -133,6 +133,7 @@ impl Host {
                 }
                 Action::Signal { .. } | Action::Suspend { .. } | Action::EndStep { .. } | Action::Kill { .. } => {}
                 Action::AskWitnesses { .. } | Action::RunHelpers(_) => {}
+                Action::Thaw { .. } | Action::Frozen { .. } => {}
                 Action::Clean { .. } | Action::Notify { .. } | Action::Reboot { .. } | Action::Refuse { .. } => {}
                 Action::KeepLease { .. } | Action::LeaseOver { .. } | Action::RegisterAgain => {}
             }

@@ -5,7 +5,7 @@ use muster_proto::wire::{self, order, report};
 
 use super::*;
 
-const OPTIONS: AgentOptions = AgentOptions { kill_wait_s: 30, prolog: true, epilog: true };
+const OPTIONS: AgentOptions = AgentOptions { kill_wait_s: 30, prolog: true, epilog: true, has_freezer: false };
 const KEY: AttemptKey = AttemptKey { sluid: 100, attempt: 1 };
 const BATCH: u32 = 0xffff_fffb;
 const STEP: StepKey = StepKey { attempt: KEY, step: BATCH };
@@ -139,7 +139,7 @@ fn the_newest_log_index_costs_no_write_and_is_stored_with_the_next_record() {
     let mut journal = agent.snapshot();
     let token = |generation, log_index| wire::FencingToken { log_index, ..fencing_token(generation, 5) };
     let mut actions = Vec::new();
-    agent.admit(&token(1, 40), &mut actions).unwrap();
+    agent.admit(&token(1, 40), 0, &mut actions).unwrap();
     assert!(actions.is_empty(), "{actions:?}");
     for action in agent.on(order_of(token(1, 39), prepare(60)), 0) {
         if let Action::Journal(record) = action {
@@ -148,7 +148,7 @@ fn the_newest_log_index_costs_no_write_and_is_stored_with_the_next_record() {
     }
     let (mut restarted, _) = Agent::restore(OPTIONS, "boot", journal, vec![], 0);
     assert_eq!(restarted.newest(), &token(1, 40));
-    restarted.admit(&token(2, 7), &mut actions).unwrap();
+    restarted.admit(&token(2, 7), 0, &mut actions).unwrap();
     assert_eq!(restarted.newest(), &token(2, 7), "a restored log is shorter");
 }
 

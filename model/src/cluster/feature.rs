@@ -121,6 +121,13 @@ features! {
     ExactCancel = 12, "A cancel selects a running job only by the partition, the reservation and the nodes that it has.";
     SuspendNeedsTask = 12, "`scontrol suspend` and `resume` fail for a task that its array does not have.";
     KeyReplacement = 12, "Hosts can be revoked, and the certificate authority can be replaced.";
+    AutomaticActions = 12, "Actions on suspicion can be paused and are recorded, and one job or user drains only a few nodes.";
+    StrictEvidence = 12,
+        "`muster_suspect_nodes` compares scripts, idle GPUs end a job only as announced, and `--hang-timeout` covers all components.";
+    RestartPauses = 12, "`--auto-resume` pauses after short runs, and a fault that follows a job counts as the job's own.";
+    RestartPriority = 12, "The priority of a restart orders one start. Preemption and `scontrol requeue` do not earn it.";
+    ProvisionalEnds = 12, "Commands, mail and the feed treat a job that may still come back as a live job.";
+    FrozenSteps = 12, "A node with witnesses freezes its steps at the end of its lease, and a leader can thaw them.";
 }
 
 impl Feature {

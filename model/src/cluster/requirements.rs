@@ -55,6 +55,9 @@ pub(super) fn requirements(body: &Body) -> Requirements {
             (CommandSource::Leader, AdminLevel::Operator, Feature::JobRecovery.level())
         }
         Body::ActOnIdleGpus(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::JobProfiles.level()),
+        Body::SetAutomation(_) => (CommandSource::Client, AdminLevel::Operator, Feature::AutomaticActions.level()),
+        Body::RecordRestraint(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::AutomaticActions.level()),
+        Body::ThawAttempt(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::FrozenSteps.level()),
         Body::ProveNodeDead(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::ProofOfDeath.level()),
         Body::BeginStageIn(_) | Body::FinishBufferCall(_) => {
             (CommandSource::Leader, AdminLevel::Operator, Feature::BurstBuffers.level())

@@ -156,7 +156,8 @@ impl Scene {
     /// Proposes `BeginFenceCall`, with three working controllers on hosts of their own.
     pub(crate) fn begin_call(&mut self, fence: u64, call: u32) -> Outcome {
         let all = vec![1, 2, 3];
-        self.lead(Body::BeginFenceCall(BeginFenceCall { fence, call, leader: 1, voters: all.clone(), answering: all }))
+        let begin = BeginFenceCall { fence, call, leader: 1, voters: all.clone(), answering: all, late_nodes: 0 };
+        self.lead(Body::BeginFenceCall(begin))
     }
 
     pub(crate) fn apply(&mut self, command: Command) -> Outcome {

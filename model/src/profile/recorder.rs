@@ -102,6 +102,7 @@ impl Recorder {
             attempt: it.attempt,
             quiet_ms: it.idle_ms,
             age_ms: now_ms.saturating_sub(it.sampled_ms),
+            unclear_ms: 0,
         };
         self.0.values().filter(|it| it.idle_ms != 0).map(as_message).collect()
     }

@@ -94,7 +94,12 @@ impl Standing {
             preempts: Vec::new(),
             moves: Vec::new(),
             restarting: BTreeSet::new(),
-            contention: Contention::new(&self.running, &self.claims, self.priorities.scale()),
+            contention: Contention::new(
+                &self.running,
+                &self.claims,
+                &self.ordinary_priorities,
+                self.priorities.scale(),
+            ),
             reasons: Reasons::default(),
             considered: BTreeSet::new(),
         };

@@ -59,6 +59,8 @@ pub struct Update {
     accounts: AccountRules,
     priorities: Priorities,
     reservations: Arc<Reservations>,
+    /// Counted when the first job needs it.
+    failing_nodes: Option<usize>,
 }
 
 struct JobRecord {
@@ -68,6 +70,8 @@ struct JobRecord {
     readiness: Readiness,
     /// Its readiness may change without an event.
     is_polled: bool,
+    /// See [`Cluster::may_seek_restart`].
+    may_seek_restart: bool,
     /// What it counts for, while it runs.
     counted: Option<(Owner, JobLoad)>,
 }
@@ -77,7 +81,18 @@ impl Update {
         let (licenses, reservations) = (cluster.licenses_free(), cluster.reservations.in_force().clone());
         let accounts = AccountRules::of(cluster);
         let (jobs, nodes, priorities) = (BTreeMap::new(), BTreeMap::new(), cluster.priorities());
-        Self { now_ms, mark, anew: None, jobs, nodes, licenses, accounts, priorities, reservations }
+        Self {
+            now_ms,
+            mark,
+            anew: None,
+            jobs,
+            nodes,
+            licenses,
+            accounts,
+            priorities,
+            reservations,
+            failing_nodes: None,
+        }
     }
 
     /// Only what runs, to estimate the start of a job without the queue.
@@ -98,7 +113,11 @@ impl Update {
             && (readiness.array_room != u32::MAX
                 || (job.spec().dependency.is_some() && cluster.jobs.waits_without_events(job.sluid())));
         let counted = self.accounts.counted(cluster, job);
-        let record = JobRecord { job: job.clone(), further, readiness, is_polled, counted };
+        let failing = || *self.failing_nodes.get_or_insert_with(|| cluster.count_failing_nodes(self.now_ms));
+        let may_seek_restart = cluster.may_seek_restart(job, self.now_ms, failing);
+        // Limits and pauses change without an event for this job.
+        let is_polled = is_polled || job.awaits_move();
+        let record = JobRecord { job: job.clone(), further, readiness, is_polled, may_seek_restart, counted };
         self.jobs.insert(job.sluid(), Some(record));
     }
 
@@ -272,7 +291,7 @@ impl Standing {
         let parts = job.and_then(|job| job.live_attempt()).into_iter().flat_map(|attempt| &attempt.nodes);
         let nodes = parts.filter(|part| !node_is_over(part)).filter_map(|part| inventory.position_of(part.node));
         self.put_running(sluid, running, nodes);
-        self.put_restart(sluid, job.map(Arc::as_ref));
+        self.put_restart(sluid, job.map(Arc::as_ref), record.as_ref().is_some_and(|record| record.may_seek_restart));
         match record.as_ref().is_some_and(|record| record.is_polled) {
             true => self.polled.insert(sluid),
             false => self.polled.remove(&sluid),

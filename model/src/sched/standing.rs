@@ -134,6 +134,8 @@ pub struct Standing {
     pub(super) polled: BTreeSet<u64>,
     /// Of waiting jobs for which others were preempted, by sluid.
     pub(super) claims: BTreeMap<u64, Claim>,
+    /// For the jobs that wait with the priority of a restart: the priority that preemption compares.
+    pub(super) ordinary_priorities: BTreeMap<u64, u32>,
     /// Jobs that keep their nodes after a fault, by sluid.
     pub(super) restarts: BTreeMap<u64, Restart>,
     /// What priorities depend on.

@@ -41,7 +41,7 @@ impl CgroupRules {
         let names = |key| config.setting(key).is_some_and(|value| value.to_string().ends_with("cgroup"));
         let (conf, counts) = (config.cgroup.clone(), names("JobAcctGatherType"));
         let constrains = config.task_plugins.iter().any(|plugin| plugin == "task/cgroup");
-        if !constrains && !counts && !names("ProctrackType") {
+        if !config.uses_cgroups() {
             return Ok(None);
         }
         let needs = [
@@ -87,9 +87,12 @@ impl CgroupRules {
             nested(names.step, self.with_memory(place.mem_mib)),
         ]
         .concat();
-        let denies = self.constrains && self.conf.constrain_devices;
-        let denied_files = if denies { files_of_others(&launch.gres, &place.gres) } else { Vec::new() };
+        let denied_files = if self.denies_devices() { files_of_others(&launch.gres, &place.gres) } else { Vec::new() };
         self.cgroups(groups, |core| cores.contains(core), denied_files)
+    }
+
+    pub(super) fn denies_devices(&self) -> bool {
+        self.constrains && self.conf.constrain_devices
     }
 
     fn probe(&self) -> io::Result<()> {

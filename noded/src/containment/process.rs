@@ -69,8 +69,7 @@ pub(super) struct Image {
 impl Image {
     /// From a stat line, by the numbers of its fields in proc(5).
     pub(super) fn of(stat: &str) -> Self {
-        let after_name = stat.rsplit(") ").next().unwrap_or_default();
-        let field = |number: usize| after_name.split(' ').nth(number - 3).and_then(|it| it.parse().ok()).unwrap_or(0);
+        let field = |number| stat_field(stat, number);
         Self { has_memory: field(23) != 0, code_start: field(26), environment_start: field(50) }
     }
 
@@ -78,6 +77,12 @@ impl Image {
     pub(super) fn is_loading(&self) -> bool {
         self.has_memory && self.code_start == 0
     }
+}
+
+/// A numeric field of a stat line, by its number in proc(5). 0 if the line lacks it.
+pub(crate) fn stat_field(stat: &str, number: usize) -> u64 {
+    let after_name = stat.rsplit(") ").next().unwrap_or_default();
+    after_name.split(' ').nth(number - 3).and_then(|it| it.parse().ok()).unwrap_or(0)
 }
 
 /// A signal that users may send: one with a name, or a real-time signal that the C library does not use itself.

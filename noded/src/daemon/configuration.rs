@@ -196,6 +196,7 @@ impl Configuration {
             kill_wait_s: config.kill_wait_s,
             prolog: has_plugins || has_namespaces || !config.scripts.prolog.is_empty(),
             epilog: has_plugins || has_namespaces || !config.scripts.epilog.is_empty(),
+            has_freezer: config.uses_cgroups(),
         }
     }
 

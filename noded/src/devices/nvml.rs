@@ -98,6 +98,13 @@ impl Nvml {
         Ok((pci.address, gpu))
     }
 
+    /// The library's numbers of the GPUs that answer, in the order of their PCI addresses.
+    pub(super) fn in_bus_order(&self) -> Result<Vec<u32>, String> {
+        let mut gpus: Vec<_> = (0..self.count()?).filter_map(|at| Some((self.gpu(at).ok()?.0, at))).collect();
+        gpus.sort_unstable();
+        Ok(gpus.into_iter().map(|(_, at)| at).collect())
+    }
+
     /// A GPU with its device file.
     pub(super) fn with_file(&self, index: u32) -> Result<(Handle, String), String> {
         let (_, gpu) = self.gpu(index)?;

@@ -57,6 +57,8 @@ pub(super) struct AgentLoop {
     heartbeats: u64,
     /// The last heartbeat that a leader has answered.
     acked_seq: u64,
+    /// SLUIDs of this node's jobs that have a silent node, as the leader said last.
+    partly_silent: Vec<u64>,
     /// Why this node cannot run jobs, or empty.
     problem: watch::Receiver<String>,
     net: Arc<dyn Net>,
@@ -92,6 +94,7 @@ impl AgentLoop {
             heartbeat_ms: 0,
             heartbeats: 0,
             acked_seq: 0,
+            partly_silent: Vec::new(),
             problem,
             net,
             drained,
@@ -156,6 +159,7 @@ impl AgentLoop {
                 }
                 () = tokio::time::sleep_until(repeat_at) => {
                     self.repeat_reports();
+                    self.await_sruns();
                     repeat_at = Instant::now() + REPEAT_REPORTS;
                 }
                 Some(()) = OptionFuture::from(self.metering.as_mut().map(Metering::count_next)) => {}
@@ -335,11 +339,12 @@ impl AgentLoop {
                     tester.on_sample(sample);
                 }
                 self.acked_seq = self.acked_seq.max(ack.seq);
+                self.partly_silent = std::mem::take(&mut ack.partly_silent);
                 self.net.expect_trust_version(ack.trust_version);
                 ack.lease_wanted_ms = self.lease_to_take_ms(ack.lease_wanted_ms);
                 // Another registration could not name the new witnesses yet.
                 ack.witnesses_outdated &= !self.effects.changes_witnesses();
-                self.on(Input::HeartbeatAcked(Box::new(ack)));
+                self.on(Input::HeartbeatAcked(ack));
             }
             Some(to_node::Body::Registered(registered)) => self.on(Input::Registered(Box::new(registered))),
             Some(to_node::Body::Drained(drained)) => {
@@ -381,7 +386,9 @@ impl AgentLoop {
         self.progress.follow();
         let load = self.steps.load();
         let reading = self.metering.as_ref().and_then(Metering::reading);
+        let frozen = self.agent().frozen_attempts((self.settings.boot_clock_ms)());
         let heartbeat = Heartbeat {
+            frozen,
             seq: self.heartbeats,
             acked_seq: self.acked_seq,
             unvouched_ms: self.agent().unvouched_ms((self.settings.boot_clock_ms)()),
@@ -405,6 +412,19 @@ impl AgentLoop {
         let attempts = self.agent().forgettable();
         if !attempts.is_empty() {
             self.send(from_node::Body::Inventory(Inventory { attempts }));
+        }
+    }
+
+    /// A lost connection is no evidence that srun has ended while this node, or another node of the job, is cut off.
+    fn await_sruns(&self) {
+        let is_cut_off = self.leader.is_none() || self.heartbeats > self.acked_seq + 1;
+        if !is_cut_off && self.partly_silent.is_empty() {
+            return;
+        }
+        for row in self.agent().attempts().filter(|row| is_cut_off || self.partly_silent.contains(&row.sluid)) {
+            for step in row.steps.iter().filter(|step| step.exit.is_none()) {
+                self.steps.await_srun(StepKey { attempt: row.key(), step: step.step });
+            }
         }
     }
 

@@ -77,7 +77,11 @@ impl Effects {
     pub(super) fn add(&mut self, actions: Vec<Action>) {
         for action in actions {
             match &action {
-                Action::KeepLease { .. } | Action::AskWitnesses { .. } if !self.changes_lease() => self.act(action),
+                Action::KeepLease { .. } | Action::Thaw { .. } | Action::AskWitnesses { .. }
+                    if !self.changes_lease() =>
+                {
+                    self.act(action)
+                }
                 Action::RegisterAgain | Action::Refuse { .. } => self.act(action),
                 Action::StartStep { step, .. } | Action::StartExtern { step, .. } => {
                     self.announcements.waiting_steps.send_if_modified(|steps| steps.insert(*step));
@@ -203,6 +207,10 @@ impl Effects {
             Action::KeepLease { until_ms } => self.steps.keep_lease(until_ms),
             Action::AskWitnesses { asked_ms, lease_ms, within_ms, witnesses } => {
                 self.witnesses.ask(witnesses, asked_ms, lease_ms, Duration::from_millis(within_ms));
+            }
+            Action::Thaw { steps, until_ms } => self.steps.thaw(&steps, until_ms),
+            Action::Frozen { attempts } => {
+                warn!("{attempts} attempts are frozen until a leader confirms them, or says that they were given up");
             }
             Action::LeaseOver { attempts: 0 } => {
                 info!("this node's lease has ended: it starts no jobs until a leader renews it")

@@ -10,6 +10,7 @@ use muster_proto::wire::QuietTime;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep};
 
+use crate::step_protocol::messages::Quiet;
 use crate::supervisors::Steps;
 
 /// Measurements during one `--hang-timeout`. Progress is noticed up to one pause late.
@@ -19,7 +20,7 @@ const PAUSE_MIN: Duration = Duration::from_millis(500);
 const PAUSE_MAX: Duration = Duration::from_secs(5);
 
 /// For each attempt: when it was measured, and for how long it had been quiet then.
-type Measurements = Arc<Mutex<BTreeMap<AttemptKey, (Instant, Duration)>>>;
+type Measurements = Arc<Mutex<BTreeMap<AttemptKey, (Instant, Quiet)>>>;
 
 pub(super) struct Progress {
     agent: Arc<Mutex<Agent>>,
@@ -46,10 +47,11 @@ impl Progress {
     /// The newest measurements.
     pub(super) fn quiet_times(&self) -> Vec<QuietTime> {
         let measurements = self.measurements.lock().expect("no holder of this lock panics");
-        let as_message = |(key, (at, quiet)): (&AttemptKey, &(Instant, Duration))| QuietTime {
+        let as_message = |(key, (at, quiet)): (&AttemptKey, &(Instant, Quiet))| QuietTime {
             sluid: key.sluid,
             attempt: key.attempt,
-            quiet_ms: u64::try_from(quiet.as_millis()).unwrap_or(u64::MAX),
+            quiet_ms: quiet.since_activity_ms,
+            unclear_ms: quiet.since_progress_ms.saturating_sub(quiet.since_activity_ms),
             age_ms: at.elapsed().as_millis() as u64,
         };
         measurements.iter().map(as_message).collect()
@@ -74,8 +76,11 @@ async fn measure_loop(agent: Arc<Mutex<Agent>>, steps: Arc<dyn Steps>, measureme
         let mut found = BTreeMap::new();
         for attempt in &attempts {
             let asked = Instant::now();
-            if let Some(quiet) = quiet_time(&*steps, attempt).await {
-                found.insert(attempt.key, (asked, quiet.saturating_sub(asked.elapsed())));
+            if let Some(mut quiet) = quiet_time(&*steps, attempt).await {
+                let waited_ms = asked.elapsed().as_millis() as u64;
+                quiet.since_activity_ms = quiet.since_activity_ms.saturating_sub(waited_ms);
+                quiet.since_progress_ms = quiet.since_progress_ms.saturating_sub(waited_ms);
+                found.insert(attempt.key, (asked, quiet));
             }
         }
         *measurements.lock().expect("no holder of this lock panics") = found;
@@ -85,10 +90,12 @@ async fn measure_loop(agent: Arc<Mutex<Agent>>, steps: Arc<dyn Steps>, measureme
 }
 
 /// Without a step, the attempt has always been quiet here. `None`: a supervisor has not answered.
-async fn quiet_time(steps: &dyn Steps, attempt: &WatchedAttempt) -> Option<Duration> {
-    let mut shortest = Duration::MAX;
+async fn quiet_time(steps: &dyn Steps, attempt: &WatchedAttempt) -> Option<Quiet> {
+    let mut shortest = Quiet::of(u64::MAX);
     for step in &attempt.steps {
-        shortest = shortest.min(steps.quiet_time(*step).await?);
+        let quiet = steps.quiet_time(*step).await?;
+        shortest.since_activity_ms = shortest.since_activity_ms.min(quiet.since_activity_ms);
+        shortest.since_progress_ms = shortest.since_progress_ms.min(quiet.since_progress_ms);
     }
     Some(shortest)
 }

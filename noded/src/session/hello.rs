@@ -93,7 +93,7 @@ impl Introduction {
         let settings = &self.settings;
         let (newest, attempts, lease_ms, takes_any_lease, witnesses) = {
             let agent = self.agent.lock().expect("no holder of this lock panics");
-            let attempts = agent.attempts().map(known_attempt).collect();
+            let attempts = agent.attempts().map(|row| known_attempt(&agent, row)).collect();
             (agent.newest().clone(), attempts, agent.lease_to_say_ms(), agent.takes_any_lease(), agent.witnesses())
         };
         // If a Hello names no witnesses, the cluster keeps both the old and the new ones on record.
@@ -146,6 +146,7 @@ impl Introduction {
     }
 }
 
-fn known_attempt(row: &AttemptRow) -> KnownAttempt {
-    KnownAttempt { sluid: row.sluid, attempt: row.attempt, lives: row.may_live() }
+/// A frozen attempt has not outlived its lease.
+fn known_attempt(agent: &Agent, row: &AttemptRow) -> KnownAttempt {
+    KnownAttempt { sluid: row.sluid, attempt: row.attempt, lives: row.may_live() && !agent.is_frozen(row) }
 }

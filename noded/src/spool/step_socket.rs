@@ -13,7 +13,7 @@ use tokio::net::UnixStream;
 use tokio::time::timeout;
 
 use super::paths;
-use crate::step_protocol::messages::{FromStep, Pids, ToStep, from_step, to_step};
+use crate::step_protocol::messages::{FromStep, Pids, Quiet, ToStep, from_step, to_step};
 use crate::step_protocol::{read_frame, write_frame};
 
 /// A supervisor that does not answer within this time counts as hung. Its only thread never blocks for so long.
@@ -57,9 +57,10 @@ pub(crate) async fn load(dir: &Path) -> io::Result<Option<crate::step_protocol::
 }
 
 /// For how long the step has made no progress.
-pub(crate) async fn quiet_time(dir: &Path) -> io::Result<Duration> {
+pub(crate) async fn quiet_time(dir: &Path) -> io::Result<Quiet> {
     match timeout(ANSWER_MAX, ask(dir, to_step::Body::AskQuiet(true))).await?? {
-        from_step::Body::QuietMs(quiet_ms) => Ok(Duration::from_millis(quiet_ms)),
+        from_step::Body::QuietMs(quiet_ms) => Ok(Quiet::of(quiet_ms)),
+        from_step::Body::Quiet(quiet) => Ok(quiet),
         _ => Err(io::ErrorKind::InvalidData.into()),
     }
 }

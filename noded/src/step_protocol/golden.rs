@@ -134,11 +134,13 @@ fn to_step() -> Vec<Sample> {
         sample("ListPids", Body::ListPids(true)),
         sample("Adopt", Body::Adopt(41)),
         sample("AskQuiet", Body::AskQuiet(true)),
+        sample("AwaitSrun", Body::AwaitSrun(true)),
     ]
 }
 
 fn from_step() -> Vec<Sample> {
     use from_step::Body;
+    let quiet = super::messages::Quiet { since_activity_ms: 1, since_progress_ms: 2 };
     let started = from_tasks::Body::TaskStarted(TaskStarted { task: 1, ..TaskStarted::default() });
     let tasks = FromTasks { seq: 9, body: Some(started), input_taken: 4 };
     let sample = |name, body| Sample::alternative(name, &FromStep { body: Some(body) });
@@ -149,6 +151,8 @@ fn from_step() -> Vec<Sample> {
         sample("Pids", Body::Pids(pids())),
         sample("Adopted", Body::Adopted("r".into())),
         sample("QuietMs", Body::QuietMs(7)),
+        sample("Quiet", Body::Quiet(quiet)),
+        Sample::of(&quiet),
     ]
 }
 

@@ -27,11 +27,18 @@ const SEALS: SealFlags = SealFlags::SHRINK.union(SealFlags::GROW).union(SealFlag
 #[repr(C)]
 struct Words {
     until_ms: AtomicU64,
-    /// Not 0: the lease has ended, for good.
+    /// Not 0: the lease has ended. Only a thaw revives it.
     has_ended: AtomicU64,
     /// When SIGKILL was first sent after that; 0: it was not.
     killed_ms: AtomicU64,
+    /// The last end of the lease at which the supervisor has frozen the step, or `MUST_DIE`.
+    frozen_at_ms: AtomicU64,
+    /// The daemon knows that the step's attempt is the current one, and lets it run until then.
+    thaw_until_ms: AtomicU64,
 }
+
+/// The step was not frozen in time, and is killed.
+const MUST_DIE: u64 = u64::MAX;
 
 /// See the module.
 pub(crate) struct LeasePage(*mut Words);
@@ -89,6 +96,43 @@ impl LeasePage {
             self.words().has_ended.store(1, SeqCst);
         }
         self.words().has_ended.load(SeqCst) != 0
+    }
+
+    /// The supervisor has frozen the step. Returns false if the guard has given up waiting for that.
+    pub(crate) fn on_frozen(&self) -> bool {
+        self.words().frozen_at_ms.fetch_max(self.until_ms(), SeqCst) != MUST_DIE
+    }
+
+    /// Decides that the step is killed, unless it was frozen at this end of the lease. Returns whether it is killed.
+    pub(crate) fn condemn(&self, until_ms: u64) -> bool {
+        let unless_frozen = |frozen_at_ms| if frozen_at_ms < until_ms { Some(MUST_DIE) } else { None };
+        let _ = self.words().frozen_at_ms.fetch_update(SeqCst, SeqCst, unless_frozen);
+        self.is_condemned()
+    }
+
+    pub(crate) fn is_condemned(&self) -> bool {
+        self.words().frozen_at_ms.load(SeqCst) == MUST_DIE
+    }
+
+    /// Whether the step was frozen at the present end of its lease.
+    pub(crate) fn is_frozen(&self) -> bool {
+        self.words().frozen_at_ms.load(SeqCst) == self.until_ms() && !self.is_condemned()
+    }
+
+    /// For the daemon. The supervisor does the thaw.
+    pub(crate) fn allow_thaw(&self, until_ms: u64) {
+        self.words().thaw_until_ms.fetch_max(until_ms, SeqCst);
+    }
+
+    /// For the supervisor of a frozen step: takes the lease that the daemon has allowed. Returns whether there is one.
+    pub(crate) fn revive(&self, now_ms: u64) -> bool {
+        let until_ms = self.words().thaw_until_ms.load(SeqCst);
+        if until_ms <= now_ms.max(self.until_ms()) {
+            return false;
+        }
+        self.words().until_ms.store(until_ms, SeqCst);
+        self.words().has_ended.store(0, SeqCst);
+        true
     }
 
     /// Only the first call counts.
@@ -151,6 +195,18 @@ mod tests {
         daemons.extend(300);
         assert!(daemons.has_ended(0));
         assert_eq!(guards.until_ms(), 200);
+    }
+
+    #[test]
+    fn a_frozen_step_is_revived_only_by_a_thaw_that_is_still_valid() {
+        let (page, _file) = LeasePage::create("m/3.1.0", 100).unwrap();
+        assert!(page.has_ended(100) && page.on_frozen() && !page.condemn(100));
+        page.extend(900);
+        page.allow_thaw(300);
+        assert!(!page.revive(300) && page.is_frozen());
+        assert!(page.revive(299) && !page.has_ended(299) && !page.is_frozen());
+        assert!(!page.condemn(100), "a guard that has read the earlier end");
+        assert!(page.condemn(300) && !page.on_frozen(), "the guard was first at the next end");
     }
 
     #[test]

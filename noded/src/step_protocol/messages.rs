@@ -135,7 +135,7 @@ impl Launch {
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct ToStep {
     /// The content.
-    #[prost(oneof = "to_step::Body", tags = "1, 2, 3, 4, 5, 6, 7, 8, 200, 220, 460, 11000")]
+    #[prost(oneof = "to_step::Body", tags = "1, 2, 3, 4, 5, 6, 7, 8, 200, 220, 460, 11000, 12600")]
     pub body: Option<to_step::Body>,
 }
 
@@ -182,6 +182,9 @@ pub mod to_step {
         /// Ask for how long the step has made no progress.
         #[prost(bool, tag = "11000")]
         AskQuiet(bool),
+        /// srun may be cut off or frozen, so the time for its return begins again.
+        #[prost(bool, tag = "12600")]
+        AwaitSrun(bool),
     }
 }
 
@@ -217,7 +220,7 @@ pub struct End {
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct FromStep {
     /// The content.
-    #[prost(oneof = "from_step::Body", tags = "1, 2, 3, 4, 460, 11000")]
+    #[prost(oneof = "from_step::Body", tags = "1, 2, 3, 4, 460, 11000, 12600")]
     pub body: Option<from_step::Body>,
 }
 
@@ -246,6 +249,28 @@ pub mod from_step {
         /// The answer to `AskQuiet`.
         #[prost(uint64, tag = "11000")]
         QuietMs(u64),
+        /// The answer to `AskQuiet` instead, if the newest signs of life are unclear.
+        #[prost(message, tag = "12600")]
+        Quiet(super::Quiet),
+    }
+}
+
+/// For how long a step has made no progress.
+#[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
+pub struct Quiet {
+    /// The time since any sign of life.
+    #[prost(uint64, tag = "1")]
+    pub since_activity_ms: u64,
+    /// The time since a sign that cannot come from a monitor. It is never the shorter one.
+    #[prost(uint64, tag = "2")]
+    pub since_progress_ms: u64,
+}
+
+impl Quiet {
+    /// A time without any sign of life, which followed progress.
+    #[must_use]
+    pub fn of(quiet_ms: u64) -> Self {
+        Self { since_activity_ms: quiet_ms, since_progress_ms: quiet_ms }
     }
 }
 

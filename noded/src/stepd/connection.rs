@@ -70,7 +70,13 @@ async fn serve(state: Rc<StepState>, stream: UnixStream, number: u64) {
             let _ = write_frame(&mut writer, &FromStep { body }).await;
         }
         Some(to_step::Body::AskQuiet(_)) => {
-            let body = Some(from_step::Body::QuietMs(state.progress.quiet_time(&state).as_millis() as u64));
+            let quiet = state.progress.quiet_time(&state);
+            // An older daemon knows only the first form, and takes the second for no answer.
+            let body = if quiet.since_activity_ms == quiet.since_progress_ms {
+                Some(from_step::Body::QuietMs(quiet.since_activity_ms))
+            } else {
+                Some(from_step::Body::Quiet(quiet))
+            };
             let _ = write_frame(&mut writer, &FromStep { body }).await;
         }
         Some(to_step::Body::Measure(_)) => {
@@ -97,6 +103,10 @@ async fn watch(state: &Rc<StepState>, mut reader: Reader, writer: Writer) {
             Some(to_step::Body::Notify(text)) => state.pass_on_notice(&text),
             Some(to_step::Body::End(end)) => state.end(end),
             Some(to_step::Body::Kill(_)) => state.kill(),
+            Some(to_step::Body::AwaitSrun(_)) => {
+                state.restart_wait_for_owner();
+                state.owner_changed.notify_waiters();
+            }
             _ => {}
         }
     }

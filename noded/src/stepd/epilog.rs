@@ -32,7 +32,7 @@ pub(super) async fn run_all(state: &Rc<StepState>, context: &TaskContext<'_>, ch
                 until.get_or_insert_with(|| Instant::now() + ALL_AFTER_END_MAX);
             }
             let is_late = until.is_some_and(|until| Instant::now() >= until);
-            if is_late || state.has_lease_ended.get() || !run(state, context, program, task, children).await {
+            if is_late || state.is_past_lease() || !run(state, context, program, task, children).await {
                 return warn!("{}: not all task epilogs were run", state.title);
             }
         }
@@ -57,7 +57,7 @@ async fn run(
 /// Lets the runtime remove the container of each task, within the time of an epilog.
 pub(super) async fn remove_containers(state: &Rc<StepState>, context: &TaskContext<'_>, children: &mut Signals) {
     let Some(container) = &context.enclosure.container else { return };
-    for task in context.plan.tasks.iter().take_while(|_| !state.has_lease_ended.get()) {
+    for task in context.plan.tasks.iter().take_while(|_| !state.is_past_lease()) {
         let started = Instant::now();
         let remove = |env: &_| {
             container.remove(task.global, env);

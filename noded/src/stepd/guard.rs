@@ -85,11 +85,28 @@ fn guard(supervisor: Pid, charge: &Charge) {
     // Only SIGKILL ends it.
     let _ = sigprocmask(SigmaskHow::SIG_SETMASK, Some(&SigSet::all()), None);
     match &charge.lease {
-        Some(lease) if ends_before(lease, supervisor) => end_beside(supervisor, lease, charge.cgroups.clone()),
-        Some(_) => {}
+        Some(lease) => keep_lease(supervisor, lease, charge),
         None => while waitpid(supervisor, None) == Err(Errno::EINTR) {},
     }
     end_the_rest();
+}
+
+/// Returns when the supervisor has ended.
+fn keep_lease(supervisor: Pid, lease: &Lease, charge: &Charge) {
+    while ends_before(lease, supervisor) {
+        let until_ms = lease.page.until_ms();
+        let is_overdue = since_boot_ms() >= until_ms.saturating_add(lease::FREEZE_WITHIN_MS);
+        if !lease.freezes || (is_overdue && lease.page.condemn(until_ms)) {
+            return end_beside(supervisor, lease, charge.cgroups.clone());
+        }
+        wait(since_boot_ms() + lease::LOOK_AGAIN.as_millis() as u64);
+    }
+    // With cgroups of version 1, a frozen process does not act on SIGKILL alone.
+    if lease.page.is_frozen()
+        && let Some(cgroups) = &charge.cgroups
+    {
+        cgroups.kill();
+    }
 }
 
 /// The supervisor's connections have to end with the supervisor. Standard input stays open: it is the lock.

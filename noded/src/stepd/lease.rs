@@ -1,8 +1,8 @@
 //! The node's lease, as the guard and the supervisor of a step keep it.
 //!
 //! ```text
-//! node daemon ─┬─► shared page ◄─┬── supervisor: at the end, kills everything and tells the user
-//!              │        ▲        └── guard: a moment later, kills everything again. It waits for no file system
+//! node daemon ─┬─► shared page ◄─┬── supervisor: at the end, freezes or kills everything
+//!              │        ▲        └── guard: a moment later, kills what is not frozen. It waits for no file system
 //!              └─► SPOOL/lease, read by a thread of the guard if the page is not renewed
 //! ```
 //!
@@ -33,6 +33,8 @@ use crate::step_protocol::messages::Launch;
 pub(super) const LOOK_AGAIN: Duration = Duration::from_millis(100);
 /// A leader waits this long and a tenth of the lease before it starts a job again. A kill after this time is late.
 const LATE_AFTER_MS: u64 = 2_000;
+/// A step that is not frozen so long after the end of its lease is killed, ms. That kill is not late yet.
+pub(super) const FREEZE_WITHIN_MS: u64 = 1_200;
 
 /// The lease of one step.
 #[derive(Clone)]
@@ -41,6 +43,8 @@ pub(crate) struct Lease {
     spool: PathBuf,
     boot_id: String,
     guard: Pid,
+    /// Whether the supervisor tries to freeze the step at the end.
+    pub(super) freezes: bool,
 }
 
 impl Lease {
@@ -54,7 +58,9 @@ impl Lease {
         // The start may have taken long. No task runs yet, so this read may block.
         let until_ms = launch.lease_until_ms.max(lease_file::read(&spool, &boot_id).unwrap_or(0));
         let (page, file) = LeasePage::create(&marker(&launch.mark, step), until_ms)?;
-        Ok((Some(Self { page: Arc::new(page), spool, boot_id, guard: getpid() }), file))
+        // Without the file, the daemon could not reach the page to allow a thaw.
+        let freezes = file.is_some() && launch.cgroups().is_some() && launch.facts().is_some_and(|facts| facts.freezes);
+        Ok((Some(Self { page: Arc::new(page), spool, boot_id, guard: getpid(), freezes }), file))
     }
 
     /// Takes a renewal from the spool. It may block for ever.
@@ -70,6 +76,11 @@ impl Lease {
         self.page.has_ended(since_boot_ms())
     }
 
+    /// Whether the lease has ended, and the step is killed for that instead of frozen.
+    pub(super) fn kills(&self) -> bool {
+        self.has_ended() && (!self.freezes || self.page.is_condemned())
+    }
+
     /// Returns when the lease has ended, however often it is renewed before.
     pub(super) async fn until_ended(&self) {
         while !self.has_ended() {
@@ -81,6 +92,9 @@ impl Lease {
 
     /// How long the step has outlived the lease, if its job may have started again meanwhile.
     pub(super) fn outlived_ms(&self) -> Option<u64> {
+        if self.page.is_frozen() {
+            return None;
+        }
         Some(self.page.kill_delay_ms(since_boot_ms())).filter(|delay_ms| *delay_ms > LATE_AFTER_MS)
     }
 }

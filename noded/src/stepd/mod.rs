@@ -22,6 +22,7 @@ mod connection;
 mod cpu_frequency;
 mod debugger;
 mod epilog;
+mod freeze;
 mod guard;
 mod idle;
 mod launch;
@@ -39,6 +40,7 @@ mod supervise;
 mod task;
 mod tasks;
 mod usage;
+mod writers;
 mod x11;
 
 pub use start::main;

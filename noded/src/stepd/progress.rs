@@ -1,17 +1,16 @@
 //! `--hang-timeout`: when the step last made progress. That is output, or a touch of `$MUSTER_PROGRESS_FILE`.
 //!
-//! Tasks write to their files themselves, and those may be on a file system that hangs. So the supervisor reads only the
-//! positions of the descriptors in `/proc`, and the progress file is in memory.
+//! Tasks write to their files themselves, and those may be on a file system that hangs. So the supervisor reads only
+//! counters in `/proc`, and the progress file is in memory.
 
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeSet;
 use std::os::unix::fs::MetadataExt;
 
-use tokio::time::{Duration, Instant};
+use tokio::time::Instant;
 
 use super::state::StepState;
-use crate::containment::own_step;
-use crate::step_protocol::messages::Launch;
+use super::writers::{Sign, Writers};
+use crate::step_protocol::messages::{Launch, Quiet};
 
 /// The variable with the path of the progress file.
 pub(super) const VARIABLE: &str = "MUSTER_PROGRESS_FILE";
@@ -19,7 +18,9 @@ pub(super) const VARIABLE: &str = "MUSTER_PROGRESS_FILE";
 pub(crate) struct Progress {
     /// The job creates it with its first touch. `None`: the job had no `--hang-timeout` when the step began.
     pub(super) file: Option<String>,
-    last_at: Cell<Instant>,
+    progress_at: Cell<Instant>,
+    /// When there last was progress, or a write that may be a monitor's.
+    active_at: Cell<Instant>,
     seen: RefCell<Signs>,
 }
 
@@ -28,8 +29,7 @@ pub(crate) struct Progress {
 struct Signs {
     /// Frames that were sent to srun.
     frames: u64,
-    /// The positions of standard output and standard error of all processes. Those that share a file have the same one.
-    positions: BTreeSet<u64>,
+    writers: Writers,
     /// The time of the progress file's last change, in seconds and nanoseconds.
     touched: Option<(i64, i64)>,
 }
@@ -39,21 +39,33 @@ impl Progress {
         let is_watched = launch.order.is_some() && launch.job().is_some_and(|job| job.hang_timeout_s != 0);
         // Other users cannot guess the name, and so cannot take it.
         let name = || format!("/dev/shm/muster-progress-{:016x}", muster_channel::Platform::real().random.next_u64());
-        Self { file: is_watched.then(name), last_at: Cell::new(Instant::now()), seen: RefCell::default() }
+        let now = Cell::new(Instant::now());
+        Self { file: is_watched.then(name), progress_at: now.clone(), active_at: now, seen: RefCell::default() }
     }
 
     /// Looks for progress since the last call.
-    pub(super) fn quiet_time(&self, state: &StepState) -> Duration {
-        let now =
-            Signs { frames: state.outbox.last_seq(), positions: output_positions(), touched: self.touched(state) };
-        let before = self.seen.borrow();
-        let has_touched = now.touched.is_some() && now.touched != before.touched;
-        if has_touched || now.frames != before.frames || !now.positions.is_subset(&before.positions) {
-            self.last_at.set(Instant::now());
+    pub(super) fn quiet_time(&self, state: &StepState) -> Quiet {
+        let now = Instant::now();
+        let mut seen = self.seen.borrow_mut();
+        let writers = Writers::read(state.members(), state.is_batch);
+        let touched = self.touched(state).or(seen.touched);
+        let frames = state.outbox.last_seq();
+        let has_signalled = touched != seen.touched || frames != seen.frames;
+        match if has_signalled { Sign::Progress } else { writers.sign_since(&seen.writers) } {
+            Sign::Progress => self.restart(),
+            // A program that uses the progress file has said what counts.
+            Sign::Unclear if touched.is_none() => self.active_at.set(now),
+            Sign::Unclear | Sign::None => {}
         }
-        drop(before);
-        self.seen.replace(now);
-        self.last_at.get().elapsed()
+        *seen = Signs { frames, writers, touched };
+        let ms_since = |at: Instant| now.saturating_duration_since(at).as_millis() as u64;
+        Quiet { since_activity_ms: ms_since(self.active_at.get()), since_progress_ms: ms_since(self.progress_at.get()) }
+    }
+
+    /// The quiet time counts from now.
+    pub(super) fn restart(&self) {
+        self.progress_at.set(Instant::now());
+        self.active_at.set(self.progress_at.get());
     }
 
     /// A task may have a `/dev/shm` of its own, so the file is looked for where each task sees it.
@@ -71,18 +83,4 @@ impl Progress {
             let _ = std::fs::remove_file(file);
         }
     }
-}
-
-fn output_positions() -> BTreeSet<u64> {
-    let mut positions = BTreeSet::new();
-    for process in own_step::members() {
-        for descriptor in [1, 2] {
-            let info =
-                std::fs::read_to_string(format!("/proc/{}/fdinfo/{descriptor}", process.pid)).unwrap_or_default();
-            positions.extend(info.lines().find_map(|line| line.strip_prefix("pos:")?.trim().parse::<u64>().ok()));
-        }
-    }
-    // Pipes and terminals have no position.
-    positions.remove(&0);
-    positions
 }

@@ -140,6 +140,8 @@ async fn supervise(Inheritance { launch, lease, lock, connection, listener }: In
     let state = StepState::new(launch, lease, title, is_batch);
     if let Some((plan, file)) = plan.as_mut().zip(state.progress.file.clone()) {
         plan.environment.insert(progress::VARIABLE.into(), file.into());
+        // Python would keep what it prints until some kilobytes have come together.
+        plan.environment.entry("PYTHONUNBUFFERED".into()).or_insert_with(|| "1".into());
     }
     let accepting = tokio::task::spawn_local(connection::accept_loop(state.clone(), listener, connection));
     tokio::task::spawn_local(supervise::end_with_lease(state.clone()));

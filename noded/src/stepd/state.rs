@@ -90,6 +90,8 @@ pub(crate) struct StepState {
     pub(crate) has_exceeded_memory: Cell<bool>,
     /// Keeps the processes stopped while the step is suspended.
     stopper: RefCell<Option<JoinHandle<()>>>,
+    /// The lease has ended, and the step waits for a thaw.
+    is_frozen: Cell<bool>,
     /// When SIGKILL was sent first.
     killed_at: Cell<Option<Instant>>,
     /// The node's lease has ended.
@@ -134,6 +136,7 @@ impl StepState {
             is_ending: Cell::new(false),
             has_exceeded_memory: Cell::new(false),
             stopper: RefCell::default(),
+            is_frozen: Cell::new(false),
             killed_at: Cell::new(None),
             has_lease_ended: Cell::new(false),
             is_ended_by_lease: Cell::new(false),
@@ -154,7 +157,7 @@ impl StepState {
                 return;
             }
             // The guard may have killed it while this process was blocked.
-            if self.is_past_lease() {
+            if self.lease.as_ref().is_some_and(Lease::kills) {
                 self.on_lease_ended();
             }
             if self.notice_writer.get() == Some(pid) {
@@ -225,7 +228,7 @@ impl StepState {
     }
 
     /// Everything of the step that lives, except the writers of a notice and of the X11 authority file.
-    fn members(&self) -> impl Iterator<Item = Process> {
+    pub(super) fn members(&self) -> impl Iterator<Item = Process> {
         let (writer, group) = (self.notice_writer.get(), self.display.writer_group.get());
         let is_member = move |process: &Process| Some(process.pid) != writer && Some(process.group) != group;
         own_step::members().into_iter().filter(is_member).chain(self.logins())
@@ -303,7 +306,7 @@ impl StepState {
     fn signal_all(&self, signal: i32) {
         // Frozen processes would not act on these two.
         match (self.launch.cgroups(), signal) {
-            (Some(cgroups), libc::SIGCONT) => _ = cgroups.freeze(false),
+            (Some(cgroups), libc::SIGCONT) if !self.is_frozen.get() => _ = cgroups.freeze(false),
             (Some(cgroups), libc::SIGKILL) => cgroups.kill(),
             _ => {}
         }
@@ -311,7 +314,15 @@ impl StepState {
     }
 
     pub(crate) fn is_suspended(&self) -> bool {
-        self.stopper.borrow().is_some() && !self.is_ending.get()
+        (self.stopper.borrow().is_some() || self.is_frozen.get()) && !self.is_ending.get()
+    }
+
+    /// Frozen time counts neither against srun, which may be frozen too, nor as a hang.
+    pub(super) fn set_frozen(&self, is_frozen: bool) {
+        self.is_frozen.set(is_frozen);
+        self.progress.restart();
+        self.restart_wait_for_owner();
+        self.owner_changed.notify_waiters();
     }
 
     /// Stops all processes, or lets them continue. A step that is being ended is not stopped.
@@ -354,6 +365,8 @@ impl StepState {
 
     /// Sends CONT and TERM now and KILL after a time, or KILL at once. The notice comes last, because writing it may block.
     pub(crate) fn end(self: &Rc<Self>, end: End) {
+        // A frozen step could act on SIGTERM only after a thaw.
+        let end = End { at_once: end.at_once || self.is_frozen.get(), ..end };
         // Only the end of the node's lease is ordered like this.
         if end.at_once && end.cause == EndCause::NodeFail as i32 {
             self.on_lease_ended();
@@ -371,7 +384,8 @@ impl StepState {
             self.terminate(end.kill_wait_s);
         }
         let position = self.launch.order.as_ref().map_or(0, |order| order.step_position);
-        if has_live_task && (self.is_batch || !end.whole || position == 0) {
+        // The output of a frozen step may belong to the job's next run by now.
+        if has_live_task && !self.is_frozen.get() && (self.is_batch || !end.whole || position == 0) {
             let cause = EndCause::try_from(end.cause).unwrap_or(EndCause::None);
             let now_ms = muster_channel::Platform::real().wall_ms;
             let how = match self.launch.spec().is_some_and(|spec| spec.kill_on_bad_exit) {

@@ -19,7 +19,7 @@ use super::task::child::TaskContext;
 use super::task::enclosure::Enclosure;
 use super::task::labels::Labels;
 use super::task::mpi_access::MpiAccess;
-use super::{cpu_frequency, epilog, mpi, usage};
+use super::{cpu_frequency, epilog, freeze, mpi, usage};
 use crate::containment::own_step;
 use crate::spool::exit_record;
 use crate::step_protocol::messages::{EXIT_CODE_1, End, KILLED_LATE};
@@ -78,10 +78,13 @@ pub(super) async fn run(state: &Rc<StepState>, plan: Option<&Plan>) -> io::Resul
     Ok(())
 }
 
-/// Ends the step when the node's lease ends. Kills until the step has exited, even if it was already being ended.
+/// Freezes or ends the step when the node's lease ends. Kills until the step has exited, even if it was already being ended.
 pub(super) async fn end_with_lease(state: Rc<StepState>) {
     let Some(lease) = &state.lease else { return };
     lease.until_ended().await;
+    while freeze::outlast(&state, lease).await {
+        lease.until_ended().await;
+    }
     let has_exited = || matches!(*state.stage.borrow(), Stage::Exited(_));
     if has_exited() {
         return;

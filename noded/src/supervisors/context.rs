@@ -130,7 +130,8 @@ impl Context {
 
     /// The end of the lease, if steps live that have to end with it.
     pub(super) fn lease_of_steps_ms(&self) -> Option<u64> {
-        Some(self.stored_lease.until_ms()).filter(|until_ms| *until_ms != 0 && self.leases.has_steps())
+        Some(self.stored_lease.until_ms())
+            .filter(|until_ms| *until_ms != 0 && self.leases.has_running_steps(&self.mark))
     }
 
     pub(super) fn set_news(&self, news: News) {

@@ -25,6 +25,15 @@ struct Guard {
     page: Option<LeasePage>,
 }
 
+impl Guard {
+    fn find_page(&mut self, mark: &str, step: StepKey) -> Option<&LeasePage> {
+        if self.page.is_none() {
+            self.page = LeasePage::of_guard(self.pid, &marker(mark, step));
+        }
+        self.page.as_ref()
+    }
+}
+
 impl Leases {
     /// The guard of a step was started, or found after a restart.
     pub(super) fn add(&self, step: StepKey, pid: i32) {
@@ -34,10 +43,17 @@ impl Leases {
     /// Touches no file of the spool. `mark` is that of the spool.
     pub(super) fn renew(&self, mark: &str, until_ms: u64) {
         for (step, guard) in self.guards().iter_mut() {
-            guard.page = guard.page.take().or_else(|| LeasePage::of_guard(guard.pid, &marker(mark, *step)));
-            if let Some(page) = guard.page.as_ref().filter(|page| !page.has_ended(since_boot_ms())) {
+            if let Some(page) = guard.find_page(mark, *step).filter(|page| !page.has_ended(since_boot_ms())) {
                 page.extend(until_ms);
             }
+        }
+    }
+
+    /// Follows [`Self::renew`], which has found the pages.
+    pub(super) fn allow_thaw(&self, steps: &[StepKey], until_ms: u64) {
+        let guards = self.guards();
+        for page in steps.iter().filter_map(|step| guards.get(step)?.page.as_ref()) {
+            page.allow_thaw(until_ms);
         }
     }
 
@@ -49,9 +65,9 @@ impl Leases {
         }
     }
 
-    /// Whether a step was started whose exit is not known.
-    pub(super) fn has_steps(&self) -> bool {
-        !self.guards().is_empty()
+    /// Whether a step was started that has neither ended nor been frozen.
+    pub(super) fn has_running_steps(&self, mark: &str) -> bool {
+        self.guards().iter_mut().any(|(step, guard)| !guard.find_page(mark, *step).is_some_and(LeasePage::is_frozen))
     }
 
     /// The reason for which this node is drained until the daemon restarts.

@@ -35,7 +35,7 @@ use crate::host::{self, Load, shortage};
 use crate::job_user::JobUser;
 use crate::namespace::JobDirectory;
 use crate::spool::{Spool, exit_record, lease_file, room, step_directory, step_socket};
-use crate::step_protocol::messages::{End, Launch, Signal, ToStep, to_step};
+use crate::step_protocol::messages::{End, Launch, Quiet, Signal, ToStep, to_step};
 
 /// Orders that wait for one supervisor.
 const ORDERS_WAITING_MAX: usize = 256;
@@ -267,6 +267,18 @@ impl Steps for Supervisors {
         self.lease_write.put(|_| (), write, |work| self.use_spool(work));
     }
 
+    fn thaw(&self, steps: &[StepKey], until_ms: u64) {
+        self.context.leases.allow_thaw(steps, until_ms);
+        self.context.stored_lease.on_thawed(steps);
+    }
+
+    fn await_srun(&self, step: StepKey) {
+        // It is repeated, so it must not fill the queue of a supervisor that hangs.
+        if let Some(orders) = self.orders().get(&step).filter(|orders| orders.capacity() == orders.max_capacity()) {
+            let _ = orders.try_send(ToStep { body: Some(to_step::Body::AwaitSrun(true)) });
+        }
+    }
+
     fn start(&self, step: StepKey, launch: LaunchStep) {
         self.context.names.learn(step.attempt, launch.facts.as_ref());
         let lease_until_ms = self.context.stored_lease.until_ms();
@@ -403,7 +415,7 @@ impl Steps for Supervisors {
         Box::pin(self.ask(async move { step_socket::measure(&dir).await }))
     }
 
-    fn quiet_time(&self, step: StepKey) -> BoxFuture<'_, Option<Duration>> {
+    fn quiet_time(&self, step: StepKey) -> BoxFuture<'_, Option<Quiet>> {
         let dir = self.context.directory(step);
         // May wait: it runs on the spool's thread.
         Box::pin(self.ask(async move { step_socket::quiet_time(&dir).await.map(Some) }))

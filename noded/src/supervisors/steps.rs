@@ -3,7 +3,6 @@
 
 use std::io;
 use std::path::PathBuf;
-use std::time::Duration;
 
 use bytes::Bytes;
 use muster_channel::{BoxFuture, BoxStream};
@@ -19,6 +18,7 @@ use super::Probes;
 use crate::file_reading::not_read;
 use crate::host::Load;
 use crate::job_user::JobUser;
+use crate::step_protocol::messages::Quiet;
 
 /// Where results go: `PrologEnded`, `StepStarted`, `StepExited`, `ContainmentEmpty`, `EpilogEnded`.
 pub type News = mpsc::Sender<Input>;
@@ -62,6 +62,10 @@ pub trait Steps: Send + Sync + 'static {
     /// A later call moves it, unless the instant has passed. [`NO_END`](muster_model::agent::NO_END) means never. This holds for
     /// supervisors that were started after the first call.
     fn keep_lease(&self, until_ms: u64);
+    /// Lets these steps run until this instant, also if they were frozen at the end of the lease.
+    fn thaw(&self, _steps: &[StepKey], _until_ms: u64) {}
+    /// Keeps a step from ending because its srun has not come back, for the next 30 seconds.
+    fn await_srun(&self, _step: StepKey) {}
     /// Starts a supervisor. Results: `StepStarted`, `StepExited`.
     fn start(&self, step: StepKey, launch: LaunchStep);
     /// Starts the supervisor of an extern step, which has no task until it is ended.
@@ -109,7 +113,7 @@ pub trait Steps: Send + Sync + 'static {
         Box::pin(async { Vec::new() })
     }
     /// For how long a step with a `--hang-timeout` has made no progress. `None`: that is not known.
-    fn quiet_time(&self, _step: StepKey) -> BoxFuture<'_, Option<Duration>> {
+    fn quiet_time(&self, _step: StepKey) -> BoxFuture<'_, Option<Quiet>> {
         Box::pin(async { None })
     }
 

@@ -47,6 +47,13 @@ impl StoredLease {
         self.state().steps.insert(step);
     }
 
+    pub(super) fn on_thawed(&self, steps: &[StepKey]) {
+        let mut state = self.state();
+        for step in steps {
+            state.expired.remove(step);
+        }
+    }
+
     pub(super) fn on_exit(&self, step: StepKey) {
         let mut state = self.state();
         state.steps.remove(&step);

@@ -1,7 +1,7 @@
 //! The hardware watchdog resets this machine if steps outlive the lease, also when the kernel hangs (`WatchdogDevice`).
 //!
 //! The device resets the machine when it was not written to for its time-out. It is written to only while that moment
-//! comes before the leader starts the jobs elsewhere, or while no step lives. See the kernel's watchdog-api.rst.
+//! comes before the leader starts the jobs elsewhere, or while no step can run. See the kernel's watchdog-api.rst.
 //!
 //! May wait: the watchdog has a thread of its own.
 
@@ -139,7 +139,7 @@ impl Device {
         let was_starved = self.is_starved;
         self.is_starved = !self.settings.may_feed(self.timeout_ms, now_ms, lease_until_ms);
         if self.is_starved && !was_starved {
-            error!("the lease ends soon: the watchdog resets this machine unless it is renewed, or all steps end");
+            error!("the lease ends soon: the watchdog resets this machine unless it is renewed, or all steps stop");
         }
         if self.is_starved { Ok(()) } else { self.file.write_all(&[0]) }
     }

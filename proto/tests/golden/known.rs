@@ -28,6 +28,7 @@ known! {
         Device GresFound PlacementOptions StepSizing
         CreateJoinToken EnrollHost JoinTokenRow RevokeJoinToken
         EnterAuthorityStage RecordControllerKey RestoreTrust RevokeHost RevokedKey Trust
+        AutomationRow Decision DrainCause RecordRestraint SetAutomation Suspicion ThawAttempt
         AdvancePower Power
         AdvanceReservations DeleteReservation NameListChange NextOccurrence PutReservation ReservationRow ReservationUser
         AdoptAttempts Adoption AdoptionRow ArrayTask EndAdoption NodeAttempt NodeStep
@@ -58,6 +59,7 @@ known! {
         Timing UpdatePartition Usage WaitingJob WarnSignal WorkRow
     }
     wire {
+        ConfirmedAttempt FrozenAttempt LeaseTerms
         Knock Knocked QuietTime FilePart JobChange Mention ReadFilePart ReadProfile
         AccountingList AccountingPlan AssociationInfo JobWhy LimitUse ListAccounting WhyJob
         KeySample KeyTest

@@ -97,5 +97,6 @@ pub(super) fn family_name(table: Table) -> &'static str {
         Table::Feed => "feed",
         Table::PowerRules => "power_rules",
         Table::Trust => "trust",
+        Table::Automation => "automation",
     }
 }

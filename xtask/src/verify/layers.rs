@@ -17,7 +17,7 @@ const LAYERS: &[(&str, &str)] = &[
     ),
     (
         "model/src/cluster",
-        "feature, meter, outcome ← level ← command_result, requirements ← tables ← bounds, budget ← lifecycle ← account_state ← duties ← audit ← check, commands ← apply",
+        "description, feature, meter, outcome ← level ← command_result, requirements ← tables ← bounds, budget ← lifecycle ← account_state ← duties ← audit ← check, commands ← apply",
     ),
     (
         "raft-store/src",

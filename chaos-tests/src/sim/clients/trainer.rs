@@ -13,7 +13,7 @@ use crate::oracle::training::HOPELESS_RESTARTS;
 use crate::sim::machine::Work;
 use crate::sim::script;
 use crate::sim::site::{CORES, FIRST_UID};
-use crate::sim::training::{JOB_NODES, Training};
+use crate::sim::training::{JOB_NODES, Training, outages};
 use crate::sim::world::World;
 
 const NAME: &str = "training";
@@ -30,6 +30,9 @@ pub(super) async fn run(world: World, training: Training) {
     if let Training::Stream(users) = training {
         return stream(&world, users).await;
     }
+    if training == Training::Fleet {
+        return fleet(&world).await;
+    }
     let is_hopeless = training == Training::Hopeless;
     let spec = JobSpec {
         expedite: training == Training::Expedited,
@@ -44,6 +47,20 @@ pub(super) async fn run(world: World, training: Training) {
         let seen = &mut world.oracle.seen().training;
         seen.sluid = Some(sluid);
         seen.is_hopeless = is_hopeless;
+    }
+}
+
+/// The first job has two nodes. Two nodes stay free for the other clients.
+async fn fleet(world: &World) {
+    for number in 0..world.shape.nodes - 3 {
+        let name = format!("fleet{number}");
+        let nodes = if number == 0 { 2 } else { 1 };
+        let spec =
+            JobSpec { auto_resume: true, hang_timeout_s: HANG_TIMEOUT_S, ..whole_nodes(&name, FIRST_UID, nodes) };
+        let asked = asked(spec, Work { run_ms: outages::PERIOD_MS, status: 0, stubborn: false });
+        if let Told::Accepted { sluid, .. } = submit(world, &patient(world, FIRST_UID, &name), &name, asked).await {
+            world.oracle.seen().outages.healthy_jobs.insert(sluid);
+        }
     }
 }
 

@@ -1,7 +1,7 @@
 //! Nodes that have no leader extend each other's leases, and the leader waits for them (docs/adr/0041).
 
 use super::{PLAIN, Story, What, fault};
-use crate::sim::states::{LEASES_OVER, PROVEN_BY_TIME};
+use crate::sim::states::{FROZEN, LEASES_OVER, PROVEN_BY_TIME};
 
 /// All controllers are down for three leases, and two node daemons restart meanwhile. No work ends.
 pub(super) const OUTAGE: Story = Story {
@@ -13,7 +13,7 @@ pub(super) const OUTAGE: Story = Story {
         fault(9_000, 300, What::KillNoded(1)),
     ],
     must_reach: &["power cuts of all controllers", "noded kills", "elections won"],
-    must_not_reach: &[LEASES_OVER, PROVEN_BY_TIME],
+    must_not_reach: &[FROZEN, LEASES_OVER, PROVEN_BY_TIME],
     ..WITNESSED
 };
 
@@ -28,7 +28,7 @@ pub(super) const SPLIT: Story = Story {
         fault(2_000, 22_000, What::CutNode(2)),
         fault(2_000, 22_000, What::CutNode(3)),
     ],
-    must_reach: &["nodes cut off", "nodes lost", LEASES_OVER, PROVEN_BY_TIME],
+    must_reach: &["nodes cut off", "nodes lost", FROZEN, LEASES_OVER, PROVEN_BY_TIME],
     ..WITNESSED
 };
 

@@ -1,5 +1,6 @@
 //! Runs with a job that recovers by itself: its kinds, the faults that only it meets, and what is recorded about it.
 
+pub(super) mod outages;
 mod strikes;
 pub(super) mod watch;
 
@@ -30,6 +31,8 @@ pub enum Training {
     Hopeless,
     /// Many short jobs of so many users, and no others.
     Stream(u32),
+    /// Healthy jobs with `--auto-resume` and `--hang-timeout` on most nodes. They meet only outages that hit many nodes.
+    Fleet,
 }
 
 /// The faults that a seed adds for the job. At most one node loses a GPU, because nothing repairs it.

@@ -60,5 +60,8 @@ fn state_of(interruption: &Interruption) -> Option<&'static str> {
 
 fn waits_beside_idle_nodes(cluster: &Cluster, job: &Job) -> bool {
     let idle = cluster.nodes.iter().filter(|node| node.is_usable() && node.allocations.is_empty());
-    job.newest_attempt().is_some() && job.is_startable() && idle.count() >= JOB_NODES as usize
+    job.newest_attempt().is_some()
+        && job.is_startable()
+        && job.begin_ms() <= cluster.now_ms()
+        && idle.count() >= JOB_NODES as usize
 }

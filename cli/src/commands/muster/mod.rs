@@ -4,6 +4,7 @@
 mod adopt;
 mod advice;
 mod audit;
+mod automation;
 mod certificates;
 mod clock;
 mod cluster;
@@ -71,7 +72,7 @@ const SECTIONS: &[(&str, &[&[Subcommand]])] = &[
             erase_user::SUBCOMMANDS,
         ],
     ),
-    ("For operators, failed nodes", &[node::SUBCOMMANDS, fence::SUBCOMMANDS]),
+    ("For operators, failed nodes", &[node::SUBCOMMANDS, fence::SUBCOMMANDS, automation::SUBCOMMANDS]),
     (
         "For administrators, configuration",
         &[config::SUBCOMMANDS, cluster::SUBCOMMANDS, submit_filter::SUBCOMMANDS, simulate::SUBCOMMANDS],

@@ -37,13 +37,16 @@ fn run(arguments: &Arguments<'_>) -> u8 {
     })
 }
 
+pub(super) fn local_time(at_ms: u64) -> String {
+    let at = jiff::Timestamp::from_millisecond(at_ms.cast_signed()).unwrap_or_default();
+    at.to_zoned(time_zone()).strftime("%Y-%m-%dT%H:%M:%S").to_string()
+}
+
 fn table(list: &NodeList) -> String {
     let mut rows = vec![["NODE", "TIME", "FAULT"].map(str::to_owned).to_vec()];
     for row in list.nodes.iter().filter_map(|node| node.row.as_ref()) {
         for fault in row.fault_record.iter().flat_map(|record| &record.faults) {
-            let at = jiff::Timestamp::from_millisecond(fault.at_ms.cast_signed()).unwrap_or_default();
-            let time = at.to_zoned(time_zone()).strftime("%Y-%m-%dT%H:%M:%S").to_string();
-            rows.push(vec![row.name.clone(), time, fault_of_node(fault.kind(), &fault.detail)]);
+            rows.push(vec![row.name.clone(), local_time(fault.at_ms), fault_of_node(fault.kind(), &fault.detail)]);
         }
     }
     if rows.len() == 1 { "No fault is on record.\n".to_owned() } else { aligned(&rows) }

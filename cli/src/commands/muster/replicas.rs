@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use muster_channel::{ClientOptions, look_up};
-use muster_fields::own::{QUIET_MS, Replica, Status, hex, remarks};
+use muster_fields::own::{QUIET_MS, Replica, Status, fate_of_running_jobs, hex, remarks};
 use muster_proto::wire::{ListReplicas, Need, ReplicaInfo, ReplicaList, reply, request};
 use serde_json::json;
 
@@ -36,6 +36,10 @@ pub(super) fn run(site: &Site, reach: &Reach, json: bool) -> u8 {
             REPORTER.error("no leader answers, so the table shows only what each controller knows itself");
         }
         advice::without_leader(&seen).iter().for_each(|line| REPORTER.bare(line));
+        let terms = pinged.iter().find_map(|(_, _, answer)| answer.pong()?.leases);
+        if terms.is_some() || seen.iter().all(|(_, answer)| answer.is_silence()) {
+            REPORTER.bare(&fate_of_running_jobs(terms));
+        }
         1
     })
 }

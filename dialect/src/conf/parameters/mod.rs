@@ -66,6 +66,12 @@ impl Config {
         Some(list.split('+').filter_map(|number| number.parse().ok()).collect())
     }
 
+    /// Whether a plug-in is named that puts each step into cgroups.
+    pub fn uses_cgroups(&self) -> bool {
+        let names = |key| self.setting(key).is_some_and(|value| value.to_string().ends_with("cgroup"));
+        names("ProctrackType") || names("JobAcctGatherType") || self.task_plugins.iter().any(|it| it == "task/cgroup")
+    }
+
     /// The number of IMEX channels. `None`: jobs get none.
     pub fn imex_channels(&self) -> Option<u32> {
         let is_on = self.plugins("SwitchType").iter().any(|name| name == "nvidia_imex");

@@ -24,6 +24,7 @@ pub enum Check {
     Nodes,
     Devices,
     Fencing,
+    Automation,
     Clusters,
     Jobs,
 }

@@ -1,5 +1,6 @@
 //! The checks of `muster doctor` that need only answers of the controllers. The command and the web page both make them.
 
+mod automation;
 mod controllers;
 mod findings;
 mod nodes;
@@ -28,6 +29,7 @@ pub fn check_cluster(
     list: &mut NodeList,
 ) {
     controllers::check_replicas(findings, pinged, replicas);
+    automation::check(findings, replicas);
     for node in list.nodes.extract_if(.., |node| node.row.as_ref().is_some_and(|row| row.external)) {
         nodes::check_external(findings, &node.row.unwrap_or_default());
     }

@@ -5,7 +5,7 @@ use muster_proto::durable::{
     AdminLevel, AssociationFilter, AssociationSettings, ChangeAccounting, Limit, NameChanges, QosSettings,
 };
 
-use super::description::{Description, shortened};
+use crate::cluster::description::{Description, shortened};
 
 /// Changes, or limits of one change, that the audit reads of one command. More would not fit in its entry.
 const CHANGES_MAX: usize = 64;

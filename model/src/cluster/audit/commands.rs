@@ -1,12 +1,13 @@
 //! What the audit says about each command of the log. The `match` has no wildcard arm, and no arm prints a whole
 //! message: a new command or field is not in the audit until it is named here.
 
-use muster_proto::durable::JoinRole;
 use muster_proto::durable::command::Body;
+use muster_proto::durable::set_automation::Change;
+use muster_proto::durable::{AutomaticRule, JoinRole};
 use muster_proto::join_token::id_of;
 
-use super::description::Description;
 use super::{accounts, jobs, site};
+use crate::cluster::description::Description;
 use crate::cluster::tables::cluster::Cluster;
 
 impl Cluster {
@@ -87,6 +88,20 @@ impl Cluster {
             }
             Body::RecordNodeHealth(it) => of("node-health").node(self, it.node).optional("problem", Some(&it.problem)),
             Body::AdvancePower(command) => site::power(self, command)?,
+
+            Body::SetAutomation(it) => match it.change.as_ref()? {
+                Change::Pause(why) => of("pause-automation").why(why),
+                Change::Resume(_) => of("resume-automation"),
+                Change::ReportOnly(rule) => {
+                    of("report-only").field("rule", AutomaticRule::try_from(*rule).ok()?.word())
+                }
+                Change::Enforce(rule) => of("enforce").field("rule", AutomaticRule::try_from(*rule).ok()?.word()),
+            },
+            Body::ThawAttempt(it) => {
+                of("thaw").node(self, it.node).field("frozen_s", it.frozen_ms / 1_000).job(self, it.sluid)
+            }
+            // Each decision writes its own entry.
+            Body::RecordRestraint(_) => return None,
 
             Body::RequestFence(it) => of("fence").field("node", &it.name).flag("force", it.force).why(&it.why),
             Body::CancelFence(it) => of("cancel-fence").field("node", &it.name).why(&it.why),

@@ -4,7 +4,7 @@ use muster_dialect::step::StepId;
 use muster_dialect::time::TimeLimit;
 use muster_proto::durable::{CancelJobs, Filtered, JobField, JobSpec, JobTarget, TaskRange, UpdateJob};
 
-use super::description::Description;
+use crate::cluster::description::Description;
 use crate::cluster::tables::cluster::Cluster;
 
 /// Jobs, fields or ranges of tasks that the audit reads of one command.

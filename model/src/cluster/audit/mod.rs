@@ -10,10 +10,9 @@
 
 mod accounts;
 mod commands;
-mod description;
 mod jobs;
 mod record;
 mod site;
 
-pub use description::Description;
+pub use crate::cluster::description::Description;
 pub(crate) use record::recorded_outcome;

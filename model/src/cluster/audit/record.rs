@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use muster_proto::durable::{Answer, AuditRow, Channel, CodedRefusal, Origin, RecordAudit, TaskRange, command::Body};
 
-use super::description::{Description, shortened};
 use crate::cluster::command_result::is_admin;
+use crate::cluster::description::{Description, shortened};
 use crate::cluster::outcome::Outcome;
 use crate::cluster::tables::audit::AuditSeries;
 use crate::cluster::tables::changes::Event;
@@ -52,12 +52,6 @@ impl Cluster {
             ..AuditRow::default()
         };
         self.write_audit(series, row);
-    }
-
-    /// For a task of an array, the id of the array.
-    pub(super) fn job_id_of(&self, sluid: u64) -> Option<u32> {
-        let row = &self.jobs.get(sluid)?.row;
-        Some(if row.array_job_id == 0 { row.job_id } else { row.array_job_id })
     }
 }
 

@@ -8,7 +8,7 @@ use muster_proto::durable::{
     SetLogging, Trigger, UpdateNode, UpdatePartition, UpdatePowerExclusions,
 };
 
-use super::description::{Description, shortened};
+use crate::cluster::description::{Description, shortened};
 use crate::cluster::tables::cluster::Cluster;
 
 impl Description {

@@ -117,8 +117,9 @@ impl Cluster {
         (is_fenced && !node.row.removed) || (self.proof_of_death().has_leases() && node.row.lease_ms != 0)
     }
 
-    pub(crate) fn fence_window_ms(&self) -> u64 {
-        self.fence_conf().map_or(0, |conf| u64::from(conf.window_s) * 1_000)
+    /// Whether nodes that have a freezer freeze their steps at the end of their leases, instead of killing them.
+    pub fn freezes_steps(&self) -> bool {
+        self.has(Feature::FrozenSteps) && self.proof_of_death() == Proof::Witness
     }
 }
 

@@ -65,6 +65,9 @@ impl Cluster {
         self.charge_until(sluid, ending.at_ms.unwrap_or(now));
         self.edit_job(sluid, |row| mark_ended(row, ending, now));
         self.on_work_interrupted(sluid);
+        if ending.cause == EndCause::Preempted {
+            self.forfeit_priority(sluid);
+        }
         if !ending.is_unknown && !ending.is_provisional {
             self.announce_end(sluid, ending);
         }
@@ -122,7 +125,7 @@ impl Cluster {
         if self.jobs.get(sluid).is_none_or(|job| job.live_attempt().is_some()) {
             return;
         }
-        self.settle_bad_exit(sluid);
+        self.settle_released_exit(sluid);
         self.close_interruption(sluid);
         self.judge_nodes(sluid);
         let Some(job) = self.jobs.get(sluid).cloned() else { return };
@@ -132,10 +135,11 @@ impl Cluster {
         self.call_epilog(sluid);
         if job.row.requeue_pending {
             drop(job);
-            self.prepare_restart(sluid);
+            let pause_ms = self.prepare_restart(sluid);
             self.set_steps_aside(sluid);
             let delay_ms = self.requeue_delay_ms();
             self.edit_job_and_spec(sluid, |row, spec| make_pending_again(row, spec, delay_ms));
+            self.pause_restart(sluid, pause_ms);
             self.restart_age(sluid);
             self.hold_after_later_run(sluid);
         } else {
@@ -168,7 +172,11 @@ impl Cluster {
             row.state = state.code();
         }
         if self.has_feed() {
-            self.add_to_feed(row.clone());
+            let mut record = row.clone();
+            if self.has(Feature::ProvisionalEnds) && job.spec().auto_resume {
+                report_failure_as_requeue(&mut record);
+            }
+            self.add_to_feed(record);
         }
         if self.enforced().no_jobs {
             return;
@@ -235,6 +243,18 @@ fn state_of_requeued(row: &JobRow) -> Option<JobState> {
     Some(final_state(Ending { wait_status: attempt.wait_status, ..Ending::of(attempt.cause()) }).0)
 }
 
+/// Readers of the feed take FAILED for the end of a job, so a failed run that is followed by another is REQUEUED there.
+fn report_failure_as_requeue(row: &mut JobRow) {
+    let has_failed = [JobState::Failed.code(), JobState::OutOfMemory.code()].contains(&row.state);
+    if row.requeue_pending
+        && has_failed
+        && let Some(attempt) = row.attempts.last_mut()
+    {
+        attempt.set_cause(EndCause::Requeued);
+        row.state = JobState::Pending.code();
+    }
+}
+
 fn mark_ended(row: &mut JobRow, ending: Ending, now: u64) {
     let Some(attempt) = row.attempts.last_mut() else { return };
     attempt.set_cause(ending.cause);
@@ -287,7 +307,7 @@ fn final_state(ending: Ending) -> (JobState, Reason) {
 }
 
 /// A smaller size and a shortened time limit hold for one run only.
-fn restore_asked(row: &mut JobRow, spec: &mut JobSpec) {
+pub(super) fn restore_asked(row: &mut JobRow, spec: &mut JobSpec) {
     let Some(attempt) = row.attempts.last_mut() else { return };
     if attempt.asked_limit_s != 0 {
         spec.timing.time_limit_s = Some(std::mem::take(&mut attempt.asked_limit_s));

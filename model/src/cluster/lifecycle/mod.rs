@@ -5,6 +5,7 @@ pub mod mail;
 mod adoption;
 mod age;
 pub(crate) mod array_tasks;
+pub(crate) mod automation;
 pub(crate) mod blobs;
 mod controller_hooks;
 mod cron;

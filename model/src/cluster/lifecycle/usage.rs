@@ -5,7 +5,7 @@
 
 use muster_proto::durable::{Allocation, UsageSubject, usage_subject::Kind};
 
-use crate::accounting::{Group, Usage};
+use crate::accounting::{Group, Usage, Usages};
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
 use crate::cluster::tables::loads::owner_of;
@@ -28,10 +28,9 @@ impl Cluster {
     /// The same for a job whose work ended at `end_ms`.
     pub(crate) fn charge_until(&mut self, sluid: u64, end_ms: u64) {
         let Some(job) = self.jobs.get(sluid).cloned() else { return };
-        let Some(Uncharged { tres, from_s, to_s }) = self.uncharged(&job, end_ms) else { return };
-        let wall_s = to_s - from_s;
-        let charged = self.accounting.charged(&job.spec().policy.qos, tres.clone().times(wall_s));
-        let usage = Usage { tres: charged, wall_s, ..Usage::default() };
+        let Some(uncharged) = self.uncharged(&job, end_ms) else { return };
+        let usage = self.price_of(&job, &uncharged);
+        let Uncharged { tres, from_s, to_s } = uncharged;
         for group in owner_of(&job).groups(&self.accounting) {
             if matches!(group, Group::Association(_) | Group::Qos(_)) {
                 self.edit_usage(group, |sum| sum.add(&usage));
@@ -43,6 +42,24 @@ impl Cluster {
         // Reports count resources as they are, without `UsageFactor`.
         self.count_time(&subject(&job, &tres), &tres, from_s, to_s);
         self.count_reserved_use(job.newest_attempt().map_or(0, |attempt| attempt.reservation), &tres, from_s, to_s);
+    }
+
+    /// What the job's groups will have used if its work ends at `end_ms`. Other groups are left out.
+    pub(super) fn usages_after(&self, job: &Job, end_ms: u64) -> Usages {
+        let own = self.uncharged(job, end_ms).map(|uncharged| self.price_of(job, &uncharged)).unwrap_or_default();
+        let mut usages = Usages::default();
+        for group in owner_of(job).groups(&self.accounting) {
+            let mut usage = self.usages.get(group).clone();
+            usage.add(&own);
+            usages.0.insert(group, usage);
+        }
+        usages
+    }
+
+    fn price_of(&self, job: &Job, uncharged: &Uncharged) -> Usage {
+        let wall_s = uncharged.to_s - uncharged.from_s;
+        let tres = self.accounting.charged(&job.spec().policy.qos, uncharged.tres.clone().times(wall_s));
+        Usage { tres, wall_s, ..Usage::default() }
     }
 
     /// The price that holds for the whole run, even if the weights change.

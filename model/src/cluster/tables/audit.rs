@@ -45,6 +45,12 @@ impl AuditSeries {
 }
 
 impl Cluster {
+    /// For a task of an array, the id of the array.
+    pub(crate) fn job_id_of(&self, sluid: u64) -> Option<u32> {
+        let row = &self.jobs.get(sluid)?.row;
+        Some(if row.array_job_id == 0 { row.job_id } else { row.array_job_id })
+    }
+
     /// The positions of the entries that `series` has.
     pub fn audit_positions(&self, series: AuditSeries) -> Range<u64> {
         let end = self.meta.audit_entries.get(series as usize).copied().unwrap_or(0);

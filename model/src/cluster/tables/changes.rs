@@ -87,11 +87,13 @@ pub enum Table {
     PowerRules = 104,
     /// At most one row, key empty: `Trust`.
     Trust = 124,
+    /// At most one row, key empty: `AutomationRow`.
+    Automation = 126,
 }
 
 impl Table {
     /// Every table, in the order of a snapshot.
-    pub const ALL: [Table; 39] = [
+    pub const ALL: [Table; 40] = [
         Table::Meta,
         Table::Config,
         Table::Replicas,
@@ -131,6 +133,7 @@ impl Table {
         Table::Feed,
         Table::PowerRules,
         Table::Trust,
+        Table::Automation,
     ];
 
     /// The table with this number.
@@ -181,6 +184,7 @@ impl Table {
             Table::Feed => Feature::CompletionFeed.level(),
             Table::PowerRules => Feature::PowerBudgets.level(),
             Table::Trust => Feature::KeyReplacement.level(),
+            Table::Automation => Feature::AutomaticActions.level(),
         }
     }
 

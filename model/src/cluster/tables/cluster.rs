@@ -5,8 +5,8 @@ use std::sync::{Arc, OnceLock};
 
 use muster_dialect::conf::parameters::EXTRA_CONSTRAINTS;
 use muster_proto::durable::{
-    AdoptionRow, ArrayMailRow, ConfigRow, Counters, JoinTokenRow, MetaRow, PowerRule, ReplicaRow, TriggerRow, Trust,
-    WorkRow,
+    AdoptionRow, ArrayMailRow, AutomationRow, ConfigRow, Counters, JoinTokenRow, MetaRow, PowerRule, ReplicaRow,
+    TriggerRow, Trust, WorkRow,
 };
 
 use crate::accounting::{AccountPriorities, Accounting, AgeQueue, Loads, Periods, Usages, fair_shares};
@@ -79,6 +79,7 @@ pub struct Cluster {
     pub join_tokens: Rows<JoinTokenRow>,
     /// See [`Cluster::trust`].
     pub(crate) trust: Rows<Trust>,
+    pub(crate) automation: Rows<AutomationRow>,
     /// Jobs that the nodes had otherwise than the restored state, by sluid.
     pub adoptions: Rows<AdoptionRow>,
     /// Steps of attempts that are over.

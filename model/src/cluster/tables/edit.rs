@@ -18,6 +18,15 @@ use crate::cluster::tables::triggers;
 use crate::config::NodeLine;
 
 impl Cluster {
+    /// Changes the newest attempt of a job, if it has one.
+    pub(crate) fn edit_attempt(&mut self, sluid: u64, change: impl FnOnce(&mut muster_proto::durable::Attempt)) {
+        self.edit_job(sluid, |row| {
+            if let Some(attempt) = row.attempts.last_mut() {
+                change(attempt);
+            }
+        });
+    }
+
     /// Adds a record.
     pub(crate) fn insert_job(&mut self, mut job: Job) {
         let sluid = job.sluid();

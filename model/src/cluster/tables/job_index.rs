@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use muster_proto::durable::Attempt;
+
 use crate::cluster::tables::buffers::BufferDuty;
 use crate::cluster::tables::dependents::Dependents;
 use crate::cluster::tables::job::{Job, node_is_over};
@@ -38,6 +40,8 @@ pub(crate) struct JobIndex {
     pub(crate) turns: BTreeSet<(u64, u64)>,
     /// Licenses of attempts whose work has not ended.
     pub(crate) licenses: Licenses,
+    /// The IMEX channels that are in use, each with the number of its jobs.
+    pub(crate) imex_channels: BTreeMap<u32, u32>,
     pub(crate) dependents: Dependents,
     /// (user, hash of the name, sluid of the job or array): the number of its records that are not over. For `singleton`.
     names: BTreeMap<(u32, u64, u64), u32>,
@@ -71,6 +75,7 @@ pub(crate) struct IndexKeys {
     terms: u64,
     licenses: Licenses,
     reservations: BTreeSet<String>,
+    imex_channels: BTreeSet<u32>,
     /// (attempt, node) on which the job has resources.
     pub(crate) taken: Vec<(u32, u32)>,
 }
@@ -103,12 +108,23 @@ impl IndexKeys {
                 _ => Licenses::new(),
             },
             reservations: reservations(job),
+            imex_channels: live.map(imex_channels).unwrap_or_default(),
             taken: live.map_or_else(Vec::new, |attempt| {
                 let taken = attempt.nodes.iter().filter(|node| !node_is_over(node));
                 taken.map(|node| (attempt.number, node.node)).collect()
             }),
         }
     }
+}
+
+fn imex_channels(attempt: &Attempt) -> BTreeSet<u32> {
+    let mut channels = BTreeSet::new();
+    for part in &attempt.nodes {
+        if part.imex_channel != 0 && !node_is_over(part) {
+            channels.insert(part.imex_channel);
+        }
+    }
+    channels
 }
 
 fn reservations(job: &Job) -> BTreeSet<String> {
@@ -180,6 +196,9 @@ impl JobIndex {
         for name in &keys.reservations {
             self.reservations.entry(name.clone()).or_default().insert(sluid);
         }
+        for channel in &keys.imex_channels {
+            *self.imex_channels.entry(*channel).or_default() += 1;
+        }
         self.tasks.extend(keys.task.map(|task| (task, sluid)));
         if let Some(name) = keys.name {
             *self.names.entry(name).or_default() += 1;
@@ -232,6 +251,9 @@ impl JobIndex {
         self.licenses.retain(|_, used| *used != 0);
         for name in &keys.reservations {
             take_out(&mut self.reservations, name.clone(), sluid);
+        }
+        for channel in &keys.imex_channels {
+            take_off(&mut self.imex_channels, *channel, 1);
         }
         if let Some(task) = keys.task {
             self.tasks.remove(&task);

@@ -81,6 +81,10 @@ impl JobTable {
         self.index.by_job_id.contains_key(&job_id)
     }
 
+    pub(crate) fn uses_imex_channel(&self, channel: u32) -> bool {
+        self.index.imex_channels.contains_key(&channel)
+    }
+
     /// The number of job ids in use.
     pub(crate) fn job_id_count(&self) -> usize {
         self.index.by_job_id.len()

@@ -53,6 +53,7 @@ impl Cluster {
             Table::Replicas => self.replicas.encode(key),
             Table::JoinTokens => self.join_tokens.encode(key),
             Table::Trust => self.trust.encode(key),
+            Table::Automation => self.automation.encode(key),
             Table::Nodes => Some(self.nodes.stored(u32::parse(key)?)?.encode_to_vec()),
             Table::PowerRules => self.power_rules.encode(key),
             Table::Partitions => self.partitions.changes.encode(key),
@@ -109,6 +110,7 @@ impl Cluster {
             Table::Replicas => _ = self.replicas.load(key, value)?,
             Table::JoinTokens => _ = self.join_tokens.load(key, value)?,
             Table::Trust => _ = self.trust.load(key, value)?,
+            Table::Automation => _ = self.automation.load(key, value)?,
             Table::PowerRules => _ = self.power_rules.load(key, value)?,
             Table::Partitions => _ = self.partitions.changes.load(key, value)?,
             Table::Adoptions => _ = self.adoptions.load(key, value)?,
@@ -220,7 +222,7 @@ impl Cluster {
         let rest = rest.chain(self.calls.rows.stored());
         let rest = rest.chain(self.join_tokens.stored());
         let rest = rest.chain(self.power_rules.stored());
-        let rest = rest.chain(self.trust.stored());
+        let rest = rest.chain(self.trust.stored()).chain(self.automation.stored());
         let rest = rest.chain(self.array_mails.stored());
         let rest = rest.chain(self.triggers.stored());
         let rest = rest.chain(self.crontabs.rows.stored());

@@ -3,9 +3,13 @@
 //! The nodes that are kept for a job are not stored. They are those of its newest attempt, which stays in the record until
 //! the next one begins.
 
+use std::sync::Arc;
+
+use muster_dialect::state::{JobState, Reason};
 use muster_proto::durable::{Attempt, EndCause, FaultKind, HoldKind, Interruption, JobRow, JobSpec};
 
 use crate::cluster::tables::job::{Job, is_ending, is_suspended};
+use crate::policy::priority::Priorities;
 use crate::resources::UNLIMITED;
 
 /// How long after the end of its work a job keeps its nodes. After that it is only the first in the queue.
@@ -38,6 +42,34 @@ impl Job {
     /// Whether its bad exit may still be put down to a node.
     pub fn has_provisional_end(&self) -> bool {
         self.newest_attempt().is_some_and(|attempt| attempt.is_provisional)
+    }
+
+    /// Whether it has a final state, and would run again if one of its nodes turned out to have failed.
+    pub fn may_come_back(&self) -> bool {
+        self.has_provisional_end() && self.state().is_finished() && self.may_requeue()
+    }
+
+    /// The record as listings show it. A job that may come back still runs there, so that no tool submits a copy of it.
+    pub fn into_listed(self: Arc<Self>) -> Arc<Self> {
+        if !self.may_come_back() {
+            return self;
+        }
+        let mut job = Arc::unwrap_or_clone(self);
+        job.row.state = JobState::Running.code();
+        job.row.reason = Reason::None.code().into();
+        job.row.end_ms = 0;
+        job.row.exit_status = 0;
+        Arc::new(job)
+    }
+
+    /// Its priority without that of a restart, which only orders the queue.
+    pub fn ordinary_priority(&self, priorities: &Priorities, now_ms: u64) -> u32 {
+        if !self.row.expediting {
+            return self.priority(priorities, now_ms);
+        }
+        let mut job = self.clone();
+        job.row.expediting = false;
+        job.priority(priorities, now_ms)
     }
 
     /// `None`: no nodes are kept for it.
@@ -90,10 +122,12 @@ pub fn keeps_nodes_until_ms(attempt: &Attempt) -> u64 {
 /// ask for it themselves. They can also cause a bad exit, so that is expedited only until all runs together have had the time limit.
 pub(crate) fn is_expedited(row: &JobRow, spec: &JobSpec) -> bool {
     let Some(attempt) = row.attempts.last() else { return false };
-    if row.hold() != HoldKind::None {
+    if row.hold() != HoldKind::None || attempt.forfeits_priority {
         return false;
     }
-    if matches!(attempt.cause(), EndCause::NodeFail | EndCause::Preempted | EndCause::LaunchFailed) {
+    let is_own_fault = attempt.interruption.as_deref().is_some_and(|it| !is_fault_of_node(it));
+    let is_refused_by_node = attempt.cause() == EndCause::LaunchFailed && !is_own_fault;
+    if is_refused_by_node || matches!(attempt.cause(), EndCause::NodeFail | EndCause::Preempted) {
         return spec.expedite || spec.auto_resume;
     }
     let limit_ms = u64::from(spec.timing.time_limit_s.unwrap_or(UNLIMITED)) * 1_000;

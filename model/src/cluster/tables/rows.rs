@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use muster_proto::durable::{
-    AdoptionRow, ArrayMailRow, CallRow, ConfigRow, CrontabRow, FenceRow, JoinTokenRow, OutboxRow, PartitionRow,
-    PowerRule, RecordRow, ReplicaRow, ReservationRow, TriggerRow, Trust, WorkRow,
+    AdoptionRow, ArrayMailRow, AutomationRow, CallRow, ConfigRow, CrontabRow, FenceRow, JoinTokenRow, OutboxRow,
+    PartitionRow, PowerRule, RecordRow, ReplicaRow, ReservationRow, TriggerRow, Trust, WorkRow,
 };
 use prost::Message;
 
@@ -84,6 +84,7 @@ stored! {
     ReservationRow: Reservations by String,
     PowerRule: PowerRules by String,
     Trust: Trust by String,
+    AutomationRow: Automation by String,
 }
 
 /// See the module.

@@ -327,7 +327,8 @@ fn a_fence_that_would_cost_the_quorum_or_its_leader_is_held_back() {
     scene.later(30_000);
     let mut begin = |leader: u64, answering: &[u64], later: u64| {
         scene.later(later);
-        let call = BeginFenceCall { fence: 1, call: 1, leader, voters: vec![1, 2, 3], answering: answering.to_vec() };
+        let (voters, answering) = (vec![1, 2, 3], answering.to_vec());
+        let call = BeginFenceCall { fence: 1, call: 1, leader, voters, answering, late_nodes: 0 };
         match scene.lead(Body::BeginFenceCall(call)) {
             Outcome::Done(answer) => (answer.count, answer.message),
             other => panic!("{other:?}"),

@@ -36,6 +36,7 @@ const TRIED_NODES_MAX: usize = 100_000;
 pub(super) struct Contention<'s> {
     pub(super) running: &'s BTreeMap<u64, Arc<Running>>,
     pub(super) claims: &'s BTreeMap<u64, Claim>,
+    ordinary_priorities: &'s BTreeMap<u64, u32>,
     /// The unit of priorities in the queue.
     scale: i64,
     arranged: Option<RunningJobs<'s>>,
@@ -45,10 +46,16 @@ pub(super) struct Contention<'s> {
 }
 
 impl<'s> Contention<'s> {
-    pub(super) fn new(running: &'s BTreeMap<u64, Arc<Running>>, claims: &'s BTreeMap<u64, Claim>, scale: i64) -> Self {
+    pub(super) fn new(
+        running: &'s BTreeMap<u64, Arc<Running>>,
+        claims: &'s BTreeMap<u64, Claim>,
+        ordinary_priorities: &'s BTreeMap<u64, u32>,
+        scale: i64,
+    ) -> Self {
         Self {
             running,
             claims,
+            ordinary_priorities,
             scale,
             arranged: None,
             candidates: BTreeMap::new(),
@@ -57,10 +64,11 @@ impl<'s> Contention<'s> {
         }
     }
 
-    /// The priority of a waiting job as users see it.
+    /// The priority of a waiting job that preemption compares.
     fn priority(&self, turn: Turn) -> u32 {
         let queued = || u32::try_from((turn.position.1.priority.0 / self.scale.max(1)).max(1)).unwrap_or(u32::MAX);
-        self.claims.get(&turn.sluid).map_or_else(queued, |claim| claim.priority)
+        let own = || self.ordinary_priorities.get(&turn.sluid).copied().unwrap_or_else(queued);
+        self.claims.get(&turn.sluid).map_or_else(own, |claim| claim.priority)
     }
 
     /// Room for the job `sluid`, which restarts. What its own attempt still has counts as free, and is no victim.

@@ -22,7 +22,6 @@ use crate::sched::preempt::Room;
 use crate::sched::prepared::Prepared;
 use crate::sched::queue::{Queue, Turn};
 use crate::sched::restart::Restart;
-use crate::sched::shape::Shape;
 use crate::sched::start_now::Found;
 use crate::sched::timeline::NEVER;
 
@@ -32,7 +31,7 @@ impl<'s> Cycle<'s> {
         for (sluid, restart) in restarts {
             self.keep_own_nodes(*sluid, restart);
         }
-        let decided = restarts.iter().filter(|(_, restart)| restart.stage != RestartStage::Undecided);
+        let decided = restarts.iter().filter(|(_, restart)| restart.seeks_nodes && !restart.is_pausing);
         // Each search looks at a whole partition. The others keep their nodes, and get their turn when these have started.
         for (at, (sluid, restart)) in decided.enumerate() {
             if at < MOVES_MAX && self.has_room() {
@@ -42,6 +41,25 @@ impl<'s> Cycle<'s> {
                 self.restarting.insert(*sluid);
             }
         }
+        let avoiding = restarts.iter().filter(|(_, restart)| restart.is_pausing && !restart.avoided.is_empty());
+        for (sluid, restart) in avoiding.take(MOVES_MAX) {
+            self.keep_better_nodes(*sluid, restart);
+        }
+    }
+
+    /// During its pause, a job exchanges the nodes that it avoids for free ones. In a full cluster it would never find any later.
+    fn keep_better_nodes(&mut self, sluid: u64, restart: &Restart) {
+        let scopes = self.scopes.clone();
+        let Some(partition) = scopes.get(&restart.place.scope) else { return };
+        let Ok(anywhere) = Prepared::new(self.pool, &restart.class, &restart.place.scope, partition) else { return };
+        let healthy: Vec<u32> = self.healthy_parts(restart).into_iter().map(|(position, _)| position).collect();
+        self.free_own_nodes(sluid, restart);
+        for prepared in self.without_avoided(restart, &anywhere, partition, &healthy) {
+            if let Some(room) = self.room_for(sluid, restart, &prepared, partition, false) {
+                return self.withhold(sluid, &prepared, &room.allocation);
+            }
+        }
+        self.keep_own_nodes(sluid, restart);
     }
 
     /// `None`: the job cannot restart here now, and is planned like any other.
@@ -54,19 +72,17 @@ impl<'s> Cycle<'s> {
             self.is_within_limits(own, partition).ok()?;
             turn = Some(own);
         }
-        let anywhere = self.without_avoided(restart, partition)?;
+        let anywhere = Prepared::new(self.pool, &restart.class, &restart.place.scope, partition).ok()?;
         let healthy: Vec<u32> = self.healthy_parts(restart).into_iter().map(|(position, _)| position).collect();
+        let preferred = self.without_avoided(restart, &anywhere, partition, &healthy);
         // If no block has a replacement beside the healthy nodes, the job takes other nodes.
         let wishes = [anywhere.with_nodes(&healthy, &[]), anywhere];
-        let mut found = None;
-        for may_preempt in [false, true] {
-            for prepared in &wishes {
-                if found.is_none() {
-                    found =
-                        self.room_for(sluid, restart, prepared, partition, may_preempt).map(|room| (prepared, room));
-                }
-            }
-        }
+        // The job neither waits nor preempts only to avoid a node.
+        let on_free_nodes = preferred.iter().chain(&wishes).map(|prepared| (prepared, false));
+        let mut tries = on_free_nodes.chain(wishes.iter().map(|prepared| (prepared, true)));
+        let found = tries.find_map(|(prepared, may_preempt)| {
+            Some((prepared, self.room_for(sluid, restart, prepared, partition, may_preempt)?))
+        });
         match found {
             Some((prepared, room)) => self.take_room(sluid, restart, turn, prepared, partition, room)?,
             None => self.wait_for_replacement(sluid, restart, &wishes[1], partition, &healthy),
@@ -81,7 +97,7 @@ impl<'s> Cycle<'s> {
             return Vec::new();
         }
         let mut parts = Vec::new();
-        for part in restart.allocation.nodes.iter().filter(|part| !restart.avoided.contains(&part.node)) {
+        for part in &restart.allocation.nodes {
             let Some(position) = self.inventory.position_of(part.node) else { continue };
             if self.pool.nodes[position as usize].usable {
                 let amounts = self.pool.counted.taken(part);
@@ -113,19 +129,22 @@ impl<'s> Cycle<'s> {
         self.known.contest.claimants.remove(&sluid);
     }
 
-    /// The job's request without the nodes that it avoids, unless it could never run then.
-    fn without_avoided(&mut self, restart: &Restart, partition: &InventoryPartition) -> Option<Prepared> {
-        let whole = Prepared::new(self.pool, &restart.class, &restart.place.scope, partition).ok()?;
+    /// The job's request without the nodes that it avoids: first with its other nodes, then anywhere.
+    fn without_avoided(
+        &self,
+        restart: &Restart,
+        whole: &Prepared,
+        partition: &InventoryPartition,
+        healthy: &[u32],
+    ) -> Vec<Prepared> {
         let is_here = |node: &&u32| partition.rules.nodes.contains(node);
         let positions = restart.avoided.iter().filter(is_here).filter_map(|node| self.inventory.position_of(*node));
         let avoided: Vec<u32> = positions.filter(|position| self.pool.nodes[*position as usize].usable).collect();
         if avoided.is_empty() {
-            return Some(whole);
+            return Vec::new();
         }
-        let avoiding = whole.with_nodes(&[], &avoided);
-        let usable = &self.known.nodes_of(self.pool, &whole.scope, partition).usable;
-        let can_run = Shape::of(self.pool, &avoiding, &partition.positions, usable).is_some();
-        Some(if can_run { avoiding } else { whole })
+        let others: Vec<u32> = healthy.iter().copied().filter(|position| !avoided.contains(position)).collect();
+        vec![whole.with_nodes(&others, &avoided), whole.with_nodes(&[], &avoided)]
     }
 
     /// Where the job could start if its old attempt were gone.

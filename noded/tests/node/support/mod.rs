@@ -119,6 +119,8 @@ impl NodeSessions for Door {
                     from_node::Body::Heartbeat(beat) => {
                         let ack = HeartbeatAck {
                             logging: None,
+                            confirmed: Vec::new(),
+                            partly_silent: Vec::new(),
                             key_sample: None,
                             seq: beat.seq,
                             fencing_token: Some(fencing_token(1)),
@@ -127,7 +129,7 @@ impl NodeSessions for Door {
                             trust_version: 0,
                             lease_wanted_ms: door.lease.wanted_ms(),
                         };
-                        let _ = sender.send(down(to_node::Body::HeartbeatAck(ack))).await;
+                        let _ = sender.send(down(to_node::Body::HeartbeatAck(ack.into()))).await;
                     }
                     from_node::Body::Adopt(_) => panic!("this leader did not ask for attempts"),
                     from_node::Body::Inventory(inventory) => drop(door.inventories.send(inventory)),
@@ -282,7 +284,12 @@ impl Place {
             hardware: host::discover("/tmp"),
             boot_ms: 1,
             version: "test".into(),
-            agent: AgentOptions { kill_wait_s: 30, prolog: true, epilog: !self.hooks.epilog.is_empty() },
+            agent: AgentOptions {
+                kill_wait_s: 30,
+                prolog: true,
+                epilog: !self.hooks.epilog.is_empty(),
+                has_freezer: false,
+            },
             config_store: Arc::new(FileJournal::open(&spool.config()).unwrap()),
             admins: vec![0],
             dynamic_keys: Default::default(),

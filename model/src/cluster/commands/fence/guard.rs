@@ -6,13 +6,17 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use muster_proto::durable::{BeginFenceCall, FenceRow, FenceState, NodeBase};
+use muster_proto::durable::{
+    AutomaticRule, BeginFenceCall, Decision, FenceRow, FenceState, NodeBase, Restraint, Suspicion,
+};
 
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::node::{NOT_RESPONDING, Node};
 
 /// The pause is doubled this many times at most.
 const DOUBLED_MAX: u32 = 16;
+/// Lost nodes that are counted beyond `MaxFences`. The number is only for people, and each lost node asks for it.
+const COUNTED_BEYOND_MAX: usize = 100;
 
 /// Why a call may not begin now.
 pub(super) struct Obstacle {
@@ -48,7 +52,7 @@ impl Cluster {
 
     pub(super) fn check_fence_guards(&self, row: &FenceRow, command: &BeginFenceCall) -> Result<(), Obstacle> {
         if row.started_ms == 0 && !row.force {
-            self.check_storm(row)?;
+            self.check_storm(row, command)?;
         }
         Ok(self.check_quorum(row, command)?)
     }
@@ -78,7 +82,7 @@ impl Cluster {
     /// Allows `MaxFences` in `FenceWindow`. If more nodes than that are lost at once, none is fenced automatically: it
     /// is more likely that the controllers' network has failed. When it works again, the nodes return one after the
     /// other, so the last ones get another `FenceRetry`.
-    fn check_storm(&self, row: &FenceRow) -> Result<(), Obstacle> {
+    fn check_storm(&self, row: &FenceRow, command: &BeginFenceCall) -> Result<(), Obstacle> {
         let Some(conf) = self.fence_conf() else { return Err("no configuration".to_owned().into()) };
         let (max, window) = (conf.max_fences as usize, conf.window_s);
         let started = self.fences_started();
@@ -86,17 +90,35 @@ impl Cluster {
             let why = format!("storm guard: {started} fences in {window} s, MaxFences={max}; use --force to ignore it");
             return Err(why.into());
         }
-        if !row.by_operator && started + self.lost_together().take(max + 1).count() > max {
+        let Some(decision) = self.decide_fence(row, command) else { return Ok(()) };
+        if decision.restraint() == Restraint::ManyAlike {
             let why = format!(
                 "storm guard: more than MaxFences={max} nodes were lost or fenced within {window} s, so the network may \
                  have failed; an operator may use --force"
             );
             return Err(Obstacle { why, storm: true });
         }
-        if !row.by_operator && row.storm {
+        if !decision.acts() {
+            return Err(format!("held back: {}", decision.restraint().word()).into());
+        }
+        if row.storm {
             return Err("storm guard: other lost nodes have returned, and this one may follow".to_owned().into());
         }
         Ok(())
+    }
+
+    /// `None`: no suspicion is involved, because an operator has asked for the fence, or it has begun already.
+    pub(super) fn decide_fence(&self, row: &FenceRow, command: &BeginFenceCall) -> Option<Decision> {
+        if row.by_operator || row.started_ms != 0 {
+            return None;
+        }
+        let counted_max = self.fence_conf()?.max_fences as usize + COUNTED_BEYOND_MAX;
+        let alike =
+            self.fences_started() + self.lost_together().take(counted_max).count() + command.late_nodes as usize;
+        let silence = self.nodes.get(row.node).and_then(|node| node.faults().last());
+        let lasted_ms = silence.map_or(0, |fault| self.now_ms().saturating_sub(fault.at_ms));
+        let suspicion = Suspicion { lasted_ms, ..Suspicion::of_node(AutomaticRule::Fence, &row.node_name) };
+        Some(self.decide(suspicion.among(alike), self.now_ms()))
     }
 
     /// Nodes whose automatic fence waits, idle nodes that were lost within `FenceWindow`, and nodes that are silent but

@@ -125,7 +125,11 @@ impl Cluster {
         if self.fence_begins_ms(&row) > self.now_ms() {
             return not_now("too early");
         }
+        let decision = self.decide_fence(&row, command);
         if let Err(obstacle) = self.check_fence_guards(&row, command) {
+            if let Some(decision) = decision.filter(|decision| !decision.acts()) {
+                self.record_decision(&decision);
+            }
             self.hold_back(row.fence, &obstacle);
             return not_now(&obstacle.why);
         }
@@ -134,6 +138,9 @@ impl Cluster {
             self.hold_back(row.fence, &obstacle);
             return not_now(&obstacle.why);
         };
+        if let Some(decision) = &decision {
+            self.record_decision(decision);
+        }
         if row.started_ms == 0 {
             self.start_fence(&row);
         }

@@ -124,6 +124,10 @@ impl Cluster {
         }
         if job.state().is_finished() {
             if command.step_id.is_none() && !is_signal(command) {
+                if !self.state_for_commands(&job).is_finished() {
+                    self.cancel_provisional(sluid, origin.uid);
+                    return Ok(());
+                }
                 // A node that turns out to be lost must not bring back a job that its user has cancelled.
                 self.settle_bad_exit(sluid);
             }

@@ -70,6 +70,8 @@ impl Cluster {
         for (offset, sluid) in (0..).zip(&sluids) {
             self.edit_job(*sluid, |row| (row.het_job_id, row.het_offset, row.het_size) = (job_id, offset, size));
         }
+        let longest_s = command.components.iter().map(|spec| spec.hang_timeout_s).fold(first.hang_timeout_s, u32::max);
+        self.share_hang_timeout(sluids[0], longest_s);
         self.check_separate_nodes(&sluids)
     }
 

@@ -12,7 +12,9 @@ use crate::policy::Readiness;
 
 impl Cluster {
     pub(super) fn change_hold(&mut self, origin: &Origin, changes: &Changes<'_>, sluid: u64) {
-        let Some(job) = self.jobs.get(sluid).cloned().filter(|job| !job.state().is_finished()) else { return };
+        let Some(job) = self.jobs.get(sluid).cloned().filter(|job| !self.state_for_commands(job).is_finished()) else {
+            return;
+        };
         let by_user = changes.has(JobField::UserHold) || !is_admin(origin);
         let held = job.row.hold() != HoldKind::None;
         match (changes.hold(), changes.priority()) {

@@ -37,7 +37,7 @@ impl Cluster {
     }
 
     /// Sends a line to the user of a running job.
-    pub(super) fn notify(&mut self, origin: &Origin, sluid: u64, text: String) -> Result<(), Refusal> {
+    pub(crate) fn notify(&mut self, origin: &Origin, sluid: u64, text: String) -> Result<(), Refusal> {
         match self.jobs.get(sluid).ok_or(errno::ESLURM_INVALID_JOB_ID)?.kind() {
             JobKind::Alloc if self.is_external(sluid) => return Err(errno::ESLURM_DISABLED.into()),
             JobKind::Batch => self.notify_step(origin, sluid, StepId::BATCH, text)?,

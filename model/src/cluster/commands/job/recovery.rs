@@ -2,9 +2,13 @@
 
 use muster_dialect::conf::parameters::EXPEDITED_REQUEUE;
 use muster_dialect::errno;
-use muster_proto::durable::{EndCause, EndHungJob, FaultKind, Interruption, JobKind, JobSpec, StepSpec};
+use muster_proto::durable::{
+    AutomaticRule, EndCause, EndHungJob, FaultKind, Interruption, JobKind, JobSpec, StepSpec, Suspicion,
+};
 
 use crate::cluster::command_result::{Refusal, ReportResult, done, stale};
+use crate::cluster::feature::Feature;
+use crate::cluster::lifecycle::automation::HELD_BACK;
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
@@ -54,15 +58,31 @@ impl Cluster {
                 spec.auto_resume = auto_resume;
                 spec.hang_timeout_s = hang_timeout_s;
             });
+            self.share_hang_timeout(sluid, hang_timeout_s);
+        }
+    }
+
+    /// Gives the time-out to all components, so that the nodes of each measure their progress.
+    pub(super) fn share_hang_timeout(&mut self, sluid: u64, hang_timeout_s: u32) {
+        if hang_timeout_s == 0 || !self.has(Feature::StrictEvidence) {
+            return;
+        }
+        for component in self.jobs.get(sluid).map(|job| job.components()).unwrap_or_default() {
+            self.edit_job_and_spec(component, |_, spec| spec.hang_timeout_s = hang_timeout_s);
         }
     }
 
     /// Only the leader knows what the nodes have measured. What the state knows is checked again.
     pub(crate) fn end_hung_job(&mut self, command: &EndHungJob) -> ReportResult {
         let now = self.now_ms();
-        let job = self.jobs.get(command.sluid).filter(|job| job.may_hang(now));
-        let attempt = job.and_then(|job| job.running_attempt()).filter(|attempt| attempt.number == command.attempt);
+        let job = self.jobs.get(command.sluid).filter(|job| job.may_hang(now)).cloned();
+        let attempt =
+            job.as_ref().and_then(|job| job.running_attempt()).filter(|attempt| attempt.number == command.attempt);
         let Some(attempt) = attempt else { return Err(stale("the attempt does not run, or has made progress")) };
+        let suspicion = Suspicion::of_job(AutomaticRule::Hang, command.sluid);
+        if !self.permit(Suspicion { lasted_ms: command.quiet_ms, ..suspicion }) {
+            return Err(stale(HELD_BACK));
+        }
         if attempt.interruption.is_none() {
             let began_ms = now.saturating_sub(command.quiet_ms);
             self.interrupt(

@@ -47,6 +47,9 @@ impl Cluster {
         let was_stopped = job.live_attempt().is_some_and(|it| it.suspension() == Suspension::Operator);
         let kind = if is_admin(origin) || was_stopped { HoldKind::Admin } else { HoldKind::User };
         let hold = (command.hold || command.special_exit || was_stopped).then_some(kind);
+        for component in job.components() {
+            self.forfeit_priority(component);
+        }
         self.put_back(job, 0, hold, command.special_exit);
         Ok(())
     }

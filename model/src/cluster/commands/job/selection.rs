@@ -101,7 +101,7 @@ fn properties(job: &Job) -> JobProperties<'_> {
     let is_pending = job.state() == JobState::Pending;
     JobProperties {
         user: spec.identity.uid,
-        state: job.state(),
+        state: if job.may_come_back() { JobState::Running } else { job.state() },
         account: &spec.policy.account,
         name: &spec.name,
         partitions: job.shown_partitions(),

@@ -51,8 +51,7 @@ impl Cluster {
     }
 
     fn move_to_top(&mut self, job: &Job, moved: &[Arc<Job>]) {
-        let (priorities, now_ms) = (self.priorities(), self.now_ms());
-        let of = |job: &Job| i64::from(job.priority(&priorities, now_ms));
+        let of = |job: &Job| i64::from(self.compared_priority(job));
         let is_moved = |other: &Job| moved.iter().any(|moved| moved.sluid() == other.sluid());
         let own = self.jobs.of_user_after(job.spec().identity.uid, 0).take(OTHERS_MAX);
         let others: Vec<(u64, i64, bool)> =

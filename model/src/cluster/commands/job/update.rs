@@ -51,7 +51,7 @@ impl Cluster {
             if targets.len() == 1 && rest.is_none() && job.state() == JobState::Running && changes.are_a_resize() {
                 return self.shrink(&job, changes);
             }
-            check_state(changes, job.state())?;
+            check_state(changes, self.state_for_commands(&job))?;
             let names_nodes = changes.has(JobField::RequiredNodes) && !changes.spec.request.required_nodes.is_empty();
             if names_nodes && job.is_het() && (targets.len() > 1 || rest.is_some()) {
                 let why = "components cannot share nodes: set ReqNodeList for one component";
@@ -165,7 +165,7 @@ impl Cluster {
         }
         // Finished tasks of an array are not updated.
         if sluids.len() > 1 {
-            sluids.retain(|sluid| self.jobs.get(*sluid).is_some_and(|job| !job.state().is_finished()));
+            sluids.retain(|sluid| self.jobs.get(*sluid).is_some_and(|job| !self.state_for_commands(job).is_finished()));
         }
         if sluids.is_empty() && rest.is_none() { Err(errno::ESLURM_ALREADY_DONE.into()) } else { Ok((sluids, rest)) }
     }
@@ -188,9 +188,7 @@ impl Cluster {
         }
         match raises {
             Some(_) if hold != HoldKind::None => Err(errno::ESLURM_JOB_HELD.into()),
-            Some(priority) if priority > job.priority(&self.priorities(), self.now_ms()) => {
-                Err(errno::ESLURM_ACCESS_DENIED.into())
-            }
+            Some(priority) if priority > self.compared_priority(job) => Err(errno::ESLURM_ACCESS_DENIED.into()),
             _ => Ok(()),
         }
     }

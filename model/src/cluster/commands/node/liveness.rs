@@ -2,11 +2,13 @@
 
 use muster_dialect::errno;
 use muster_proto::durable::{
-    ConfirmNodeDead, FaultKind, LoseNode, NodeBase, NodePhase, NodeRow, Origin, ReturnNode, SuspectNode,
+    AutomaticRule, ConfirmNodeDead, FaultKind, LoseNode, NodeBase, NodePhase, NodeRow, Origin, ReturnNode, SuspectNode,
+    Suspicion,
 };
 
 use crate::cluster::command_result::{CommandResult, Refusal, ReportResult, done, require_admin, stale};
-use crate::cluster::lifecycle::reboot::is_down_for_reboot;
+use crate::cluster::lifecycle::automation::HELD_BACK;
+use crate::cluster::lifecycle::reboot::{is_down_for_reboot, is_rebooting};
 use crate::cluster::outcome::Outcome;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
@@ -38,6 +40,9 @@ impl Cluster {
     /// Sets the node DOWN. Its jobs end, their other nodes are freed, and its own resources wait for proof.
     pub(crate) fn lose_node(&mut self, command: &LoseNode) -> ReportResult {
         self.check_epoch(command.node, command.epoch)?;
+        if !self.permit(self.loss_suspicion(command)) {
+            return Err(stale(HELD_BACK));
+        }
         let now = self.now_ms();
         let why = if command.why.is_empty() { NOT_RESPONDING } else { &command.why };
         self.note_fault_since(command.node, FaultKind::Silence, "", now.saturating_sub(command.silent_ms));
@@ -62,6 +67,21 @@ impl Cluster {
         }
         self.events.push(Event::ScheduleAgain);
         Ok(done())
+    }
+
+    /// The evidence that the command has.
+    pub fn loss_suspicion(&self, command: &LoseNode) -> Suspicion {
+        let rule = if command.early_ms == 0 { AutomaticRule::TimeoutLoss } else { AutomaticRule::EarlyLoss };
+        let name = self.nodes.get(command.node).map_or("", |node| node.name());
+        Suspicion { lasted_ms: command.silent_ms, ..Suspicion::of_node(rule, name) }
+    }
+
+    /// Whether a silence of this node is news. It is not if the node is meant to be off, or was lost long ago.
+    pub fn expects_heartbeats(&self, node: &Node, now_ms: u64) -> bool {
+        let row = &node.row;
+        let lost_ms = node.faults().last().map_or(0, |fault| fault.at_ms).max(row.reason_ms);
+        let is_long_gone = row.base() == NodeBase::Down && now_ms.saturating_sub(lost_ms) > self.fence_window_ms();
+        row.epoch != 0 && !row.external && node.is_awake() && !node.is_retired() && !is_rebooting(row) && !is_long_gone
     }
 
     /// The node answers again from the same boot. Its lost jobs are ended there, and it reports

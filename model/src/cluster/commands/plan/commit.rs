@@ -7,6 +7,7 @@ use crate::accounting::Owner;
 use crate::cluster::commands::plan::moves::MOVES_MAX;
 use crate::cluster::commands::plan::nodes::NodesFor;
 use crate::cluster::commands::plan::time_limit::placed_class;
+use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::ending::clear_plan;
 use crate::cluster::outcome::Outcome;
 use crate::cluster::tables::changes::Event;
@@ -156,7 +157,9 @@ impl Cluster {
             })
             .collect();
         let reservation = self.reservations.row(&allocation.reservation).map_or(0, |row| row.id);
+        let keeps_priority = !self.has(Feature::RestartPriority);
         self.edit_job(sluid, |row| {
+            row.expediting &= keeps_priority;
             let number = row.attempts.last().map_or(0, |attempt| attempt.number) + 1;
             row.last_partition.clone_from(&allocation.partition);
             row.state = JobState::Running.code();

@@ -1,13 +1,10 @@
 //! What a starting job gets because of the network: the order of its nodes, and its IMEX channels.
 
-use std::collections::BTreeSet;
-
 use muster_dialect::conf::parameters::{BLOCK_AS_NODE_RANK, SWITCH_AS_NODE_RANK};
 use muster_proto::durable::{Allocation, JobSpec};
 
 use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
-use crate::cluster::tables::job::node_is_over;
 
 /// The word of `--network` with which each segment has a channel of its own.
 const CHANNEL_FOR_EACH_SEGMENT: &str = "unique-channel-per-segment";
@@ -33,12 +30,10 @@ impl Cluster {
         let Some(count) = count.filter(|_| self.has(Feature::ImexChannels) && !spec.request.external) else {
             return Ok(Vec::new());
         };
-        let parts = self.jobs.active().filter_map(|job| job.live_attempt()).flat_map(|attempt| &attempt.nodes);
-        let taken: BTreeSet<u32> = parts.filter(|part| !node_is_over(part)).map(|part| part.imex_channel).collect();
         let segments = self.segments_of(spec, allocation);
         let needed = segments.iter().max().map_or(0, |last| last + 1);
         // NVIDIA's driver gives channel 0 to processes outside of jobs.
-        let free: Vec<u32> = (1..count).filter(|channel| !taken.contains(channel)).take(needed).collect();
+        let free: Vec<u32> = (1..count).filter(|channel| !self.jobs.uses_imex_channel(*channel)).take(needed).collect();
         let channels: Option<Vec<u32>> = segments.iter().map(|segment| free.get(*segment).copied()).collect();
         channels.ok_or_else(|| "all IMEX channels are in use".to_owned())
     }

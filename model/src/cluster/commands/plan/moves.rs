@@ -2,9 +2,9 @@
 
 use muster_proto::durable::EndCause;
 
+use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::tables::cluster::Cluster;
-use crate::cluster::tables::restart::{KEPT_NODES_MS_MAX, RestartStage};
 
 /// Jobs that one plan moves. Further ones follow in the next plan.
 pub const MOVES_MAX: usize = 100;
@@ -13,14 +13,17 @@ impl Cluster {
     /// A job with `--signal` gets that signal, and the seconds of that option to write a checkpoint. Others end at once.
     pub(super) fn begin_move(&mut self, sluid: u64) {
         let Some(job) = self.jobs.get(sluid).cloned() else { return };
-        if job.restart_stage() != Some(RestartStage::Moving) || job.leaves_ms().is_some() {
+        if !job.awaits_move() {
             return;
         }
-        let warn = job.spec().timing.warn.filter(|warn| warn.signal != 0 && job.running_attempt().is_some());
-        let Some(warn) = warn else {
+        if self.has(Feature::AutomaticActions)
+            && !self.permit(job.move_suspicion(self.count_failing_nodes(self.now_ms())))
+        {
+            return;
+        }
+        let Some((warn, grace_ms)) = job.move_warning() else {
             return self.end_work(sluid, Ending { requeue: true, ..Ending::of(EndCause::NodeFail) });
         };
-        let grace_ms = (u64::from(warn.seconds_before) * 1_000).clamp(1_000, KEPT_NODES_MS_MAX);
         let leaves_ms = self.now_ms() + grace_ms;
         self.edit_job(sluid, |row| {
             if let Some(attempt) = row.attempts.last_mut() {

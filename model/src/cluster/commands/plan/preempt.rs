@@ -41,6 +41,10 @@ impl Cluster {
         if self.readiness(&job).check(self.now_ms()).is_err() {
             return;
         }
+        let now = self.now_ms();
+        if self.has(Feature::AutomaticActions) && !self.may_seek_restart(&job, now, || self.count_failing_nodes(now)) {
+            return;
+        }
         let waiting = self.waiting_party(&job, &partition.rules);
         let victims = decision.victims.iter().take(VICTIMS_MAX).copied();
         let victims: Vec<u64> = victims.filter(|victim| self.make_leave(*victim, waiting)).collect();
@@ -56,7 +60,7 @@ impl Cluster {
     pub(super) fn waiting_party<'a>(&self, job: &'a Job, partition: &'a Partition) -> Party<'a> {
         let priority = match &job.row.claim {
             Some(claim) => claim.priority,
-            None if self.preempt_rules().settings.is_on() => job.priority(&self.priorities(), self.now_ms()),
+            None if self.preempt_rules().settings.is_on() => self.compared_priority(job),
             None => 0,
         };
         Party { qos: &job.spec().policy.qos, partition, priority, is_external: job.is_external() }

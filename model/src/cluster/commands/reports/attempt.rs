@@ -118,7 +118,7 @@ impl Cluster {
         let unlaunched = (!is_ending(attempt) && !has_returned(attempt, report.node)).then(|| job.clone());
         if report.prolog_failed {
             self.note_fault(report.node, FaultKind::Launch, "Prolog error");
-            self.drain_by_itself(report.node, "Prolog error");
+            self.drain_after_job(report.node, report.sluid, FaultKind::Launch, "Prolog error");
         }
         if let Some(job) = unlaunched {
             self.note_launch_error(report.sluid, report.node, &report.why);
@@ -131,7 +131,7 @@ impl Cluster {
     }
 
     /// The node could not start the job. The job is requeued if it may be, and held, so that it
-    /// does not drain the next node too. With `--auto-resume`, `MaxBatchRequeue` limits that instead.
+    /// does not drain the next node too. A job with `--auto-resume` tries again instead.
     pub(crate) fn end_unlaunched(&mut self, job: &Job, node: u32, wait_status: u32, may_hold: bool) {
         if job.recovers() {
             self.blame_node(job.sluid(), node);
@@ -165,11 +165,14 @@ impl Cluster {
         if let Some(reading) = &report.energy {
             self.count_energy([(report.node, reading)].into_iter());
         }
-        if !report.drain_reason.is_empty() {
-            self.drain_by_itself(report.node, &report.drain_reason);
-        }
         if report.kill_failed {
+            if !report.drain_reason.is_empty() {
+                self.drain_by_itself(report.node, &report.drain_reason);
+            }
             return Ok(done());
+        }
+        if !report.drain_reason.is_empty() {
+            self.drain_after_job(report.node, report.sluid, FaultKind::Epilog, &report.drain_reason);
         }
         if let Some(profile) = &report.profile {
             self.add_profile(report.sluid, profile);

@@ -4,3 +4,4 @@ pub(crate) mod attempt;
 mod causes;
 mod external;
 pub(crate) mod step;
+mod thaw;

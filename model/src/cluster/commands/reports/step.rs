@@ -68,7 +68,11 @@ impl Cluster {
         let (last, ending) = (left.is_empty(), is_ending(attempt));
         if !report.exit.drain_reason.is_empty() {
             self.note_fault(report.node, FaultKind::Launch, &report.exit.drain_reason);
-            self.drain_by_itself(report.node, &report.exit.drain_reason);
+            if report.exit.drain_reason == PLUGIN_FAILED {
+                self.drain_after_job(report.node, sluid, FaultKind::Launch, PLUGIN_FAILED);
+            } else {
+                self.drain_by_itself(report.node, &report.exit.drain_reason);
+            }
         }
         self.note_failed_step(sluid, step_id, report.node, report.exit.wait_status);
         let now = self.now_ms();

@@ -1,6 +1,7 @@
 //! The cluster itself: configuration, controllers, generations.
 
 mod authority;
+mod automation;
 pub(crate) mod configure;
 pub(crate) mod generation;
 mod join_tokens;

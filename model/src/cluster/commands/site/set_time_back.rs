@@ -94,6 +94,12 @@ impl Cluster {
                 times.into_iter().chain([&mut it.off_ms, &mut it.ended_ms]).for_each(|ms| shift.apply([ms]));
             });
         }
+        if self.automation.len() != 0 {
+            self.edit_automation(|row| {
+                shift.apply([&mut row.changed_ms]);
+                shift.apply(row.decisions.iter_mut().map(|decision| &mut decision.at_ms));
+            });
+        }
         for id in self.triggers.iter().map(|row| row.id).collect::<Vec<_>>() {
             self.triggers.edit(&id, &mut self.changed, |row| shift.apply([&mut row.event_ms, &mut row.fired_ms]));
         }

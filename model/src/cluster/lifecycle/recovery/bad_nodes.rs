@@ -7,9 +7,9 @@
 use std::collections::BTreeSet;
 
 use muster_dialect::conf::parameters::SUSPECT_NODES;
-use muster_proto::durable::{Attempt, EndCause, FaultKind, QuickFailure, ResumeAfter};
+use muster_proto::durable::{Attempt, AutomaticRule, EndCause, FaultKind, QuickFailure, ResumeAfter, Suspicion};
 
-use super::restarts::run_ms;
+use super::next_restart::run_ms;
 use super::verdict::first_failed_node;
 use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
@@ -34,8 +34,6 @@ const DOES_WELL_TIMES: u64 = 3;
 const DOES_WELL_MS_MIN: u64 = 2_000;
 /// Records of the user that are examined on each side of a failed job. It bounds the cost of a command.
 const NEIGHBOURS_MAX: usize = 100;
-/// At most one node in so many is drained for this reason, so that a fault of the whole site does not drain the cluster.
-const DRAINED_PART_MAX: usize = 50;
 
 /// What other jobs of the same user and name say about a failure, from the weakest to the strongest.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -92,23 +90,41 @@ impl Cluster {
                 failures.remove(0);
             }
         });
-        if let Some(why) = self.evidence_against(index, Siblings::DoWell).filter(|_| self.may_drain_another()) {
+        if self.has(Feature::StrictEvidence) && self.runs_a_job_well(index) {
+            return;
+        }
+        if let Some(why) = self.evidence_against(index, Siblings::DoWell) {
+            if !self.permit_drain(index, &why) {
+                return;
+            }
             self.forget_failures(index);
             self.note_fault(index, FaultKind::FailedJobs, &why);
             self.drain_by_itself(index, &format!("{FAILS_JOBS}: {why}"));
-        } else if let Some(why) = self.evidence_against(index, Siblings::Wait).filter(|_| self.may_drain_another()) {
+        } else if let Some(why) = self.evidence_against(index, Siblings::Wait)
+            && self.permit_drain(index, &why)
+        {
             let pause = ResumeAfter { since_ms: self.now_ms(), after_s: PAUSE_S };
             self.drain_by_itself(index, &format!("{MAY_FAIL_JOBS}: {why}"));
             self.edit_node(index, |row| row.resume_after = Some(pause));
         }
     }
 
-    fn may_drain_another(&self) -> bool {
-        let drained = self.nodes.iter().filter(|node| node.row.drain && node.row.drain_auto.starts_with(FAILS_JOBS));
-        drained.count() < (self.nodes.count() / DRAINED_PART_MAX).max(1)
+    /// Whether a job on this node has outlasted the failures. It may only have started before the node broke, but it leaves a doubt.
+    fn runs_a_job_well(&self, index: u32) -> bool {
+        let longest_ms = self.failures_on(index).iter().map(|failure| failure.ran_ms).max().unwrap_or(0);
+        let mut attempts =
+            self.nodes.jobs_on(index).into_iter().filter_map(|sluid| self.jobs.get(sluid)?.running_attempt());
+        attempts.any(|attempt| self.now_ms().saturating_sub(attempt.start_ms) >= does_well_after_ms(longest_ms))
     }
 
-    /// The jobs whose siblings say at least so much, if they are enough.
+    fn permit_drain(&mut self, index: u32, why: &str) -> bool {
+        let drained = self.nodes.iter().filter(|node| node.row.drain && node.row.drain_auto.starts_with(FAILS_JOBS));
+        let name = self.nodes.get(index).map_or("", |node| node.name());
+        let suspicion = Suspicion::of_node(AutomaticRule::SuspectNodes, name).among(drained.count() + 1);
+        self.permit(Suspicion { detail: why.to_owned(), ..suspicion })
+    }
+
+    /// Returns the reason for a drain if enough failed jobs have evidence of the strength `least`.
     fn evidence_against(&self, index: u32, least: Siblings) -> Option<String> {
         let failures = self.failures_on(index);
         if failures.len() < FAILURES_MIN {
@@ -133,14 +149,19 @@ impl Cluster {
 
     /// A job does well if it has completed on other nodes, or has run there for much longer than the one that failed.
     fn siblings_of(&self, failed: &Job, index: u32, failed_after_ms: u64) -> Siblings {
-        let enough_ms = (DOES_WELL_TIMES * failed_after_ms).max(DOES_WELL_MS_MIN);
+        let enough_ms = does_well_after_ms(failed_after_ms);
+        let is_strict = self.has(Feature::StrictEvidence);
         let neighbours = self.jobs.of_user_around(failed.spec().identity.uid, failed.sluid(), NEIGHBOURS_MAX);
         let mut has_waiting = false;
         let mut fails_elsewhere = false;
         for other in neighbours.filter(|other| other.spec().name == failed.spec().name) {
+            if is_strict && !is_same_work(other, failed) {
+                continue;
+            }
             has_waiting |= other.is_startable();
             let Some(attempt) = other.newest_attempt().filter(|attempt| attempt.start_ms != 0) else { continue };
-            if first_failed_node(attempt) == Some(index) {
+            let has_run_here = is_strict && attempt.nodes.iter().any(|part| part.node == index);
+            if has_run_here || first_failed_node(attempt) == Some(index) {
                 continue;
             }
             let runs_well = !is_ending(attempt) && self.now_ms().saturating_sub(attempt.start_ms) >= enough_ms;
@@ -151,6 +172,20 @@ impl Cluster {
         }
         if has_waiting && !fails_elsewhere { Siblings::Wait } else { Siblings::Useless }
     }
+}
+
+fn does_well_after_ms(failed_after_ms: u64) -> u64 {
+    (DOES_WELL_TIMES * failed_after_ms).max(DOES_WELL_MS_MIN)
+}
+
+/// Whether two jobs run the same script or command, with the same arguments and in the same directory.
+fn is_same_work(one: &Job, other: &Job) -> bool {
+    let (one, other) = (one.spec(), other.spec());
+    let is_known = one.script.is_some() || !one.exec.args.is_empty();
+    is_known
+        && one.script == other.script
+        && one.exec.args == other.exec.args
+        && one.exec.work_dir == other.exec.work_dir
 }
 
 fn has_completed(attempt: &Attempt) -> bool {

@@ -12,4 +12,6 @@ pub(crate) mod faults;
 mod verdict;
 
 pub(crate) mod bad_nodes;
+mod next_restart;
+mod priority;
 mod restarts;

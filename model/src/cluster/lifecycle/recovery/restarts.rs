@@ -4,27 +4,14 @@ use muster_dialect::state::Reason;
 use muster_dialect::step::StepId;
 use muster_proto::durable::{Attempt, FaultKind, HoldKind, Interruption, PendingSignal, Recovery};
 
+use super::next_restart::{is_short, run_ms};
 use super::verdict::first_failed_node;
+use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::hold::hold_as;
 use crate::cluster::tables::cluster::Cluster;
-use crate::cluster::tables::job::Job;
 
-/// Restarts of a job without `--max-restarts`: enough for a month with an interruption every eight hours.
-const RESTARTS_DEFAULT: u32 = 100;
-/// An attempt that ends earlier has probably written no checkpoint, and counts for `MaxBatchRequeue`.
-const SHORT_RUN_MS: u64 = 10 * 60 * 1_000;
 /// Nodes that one job remembers as blamed, and as avoided. It forgets the oldest.
 const AVOIDED_MAX: usize = 16;
-
-impl Job {
-    pub(super) fn has_restarts_left(&self) -> bool {
-        self.row.recovery.as_ref().map_or(0, |recovery| recovery.restarts) < self.restarts_max()
-    }
-
-    fn restarts_max(&self) -> u32 {
-        self.spec().max_restarts.unwrap_or(RESTARTS_DEFAULT)
-    }
-}
 
 impl Cluster {
     /// The work of an interrupted attempt has ended. The scheduler needs its run time and the nodes to avoid from now on.
@@ -34,6 +21,7 @@ impl Cluster {
             return;
         }
         let resumes = job.spec().auto_resume;
+        let forgives = self.has(Feature::RestartPauses);
         self.name_failed_node(sluid);
         self.edit_job(sluid, |row| {
             let Some(attempt) = row.attempts.last_mut() else { return };
@@ -43,7 +31,10 @@ impl Cluster {
             if resumes {
                 let recovery = row.recovery.get_or_insert_default();
                 recovery.ran_ms += run_ms(attempt);
-                if is_bad_exit && let Some(node) = first_failed_node(attempt) {
+                if is_bad_exit && forgives && fails_elsewhere(recovery, attempt) {
+                    recovery.blamed.clear();
+                    recovery.avoided.clear();
+                } else if is_bad_exit && let Some(node) = first_failed_node(attempt) {
                     blame(recovery, node);
                 }
             }
@@ -66,35 +57,62 @@ impl Cluster {
         });
     }
 
+    /// A job that restarts takes another node than this one, if one is free.
+    pub(crate) fn avoid_node(&mut self, sluid: u64, index: u32) {
+        if self.jobs.get(sluid).is_some_and(|job| job.recovers()) {
+            self.edit_job(sluid, |row| remember(&mut row.recovery.get_or_insert_default().avoided, index));
+        }
+    }
+
     /// The job is about to wait again. It remembers its interruption, and is held if it has restarted too often.
-    pub(crate) fn prepare_restart(&mut self, sluid: u64) {
-        let Some(job) = self.jobs.get(sluid).cloned() else { return };
-        let Some(attempt) = job.newest_attempt().filter(|attempt| attempt.interruption.is_some()) else { return };
-        let short_runs_max = self.config().map_or(0, |config| config.conf.max_batch_requeue);
+    /// Returns the pause before its next start, ms.
+    pub(crate) fn prepare_restart(&mut self, sluid: u64) -> u64 {
+        let Some(job) = self.jobs.get(sluid).cloned() else { return 0 };
+        let Some(interruption) = job.newest_attempt().and_then(|attempt| attempt.interruption.clone()) else {
+            return 0;
+        };
+        self.edit_job(sluid, |row| row.recovery.get_or_insert_default().last = Some(*interruption));
+        let is_limited = job.spec().auto_resume || (job.spec().expedite && self.has(Feature::RestartPauses));
+        if !is_limited {
+            return 0;
+        }
+        let next = self.next_restart(&job, self.now_ms());
         self.edit_job_and_spec(sluid, |row, spec| {
             let recovery = row.recovery.get_or_insert_default();
-            recovery.last = attempt.interruption.as_deref().cloned();
-            if !spec.auto_resume {
-                return;
+            if spec.auto_resume {
+                // The output of the failed run says what went wrong.
+                spec.exec.append = true;
+                recovery.restarts += 1;
             }
-            // The output of the failed run says what went wrong.
-            spec.exec.append = true;
-            recovery.restarts += 1;
-            recovery.short_runs = if run_ms(attempt) < SHORT_RUN_MS { recovery.short_runs + 1 } else { 0 };
-            let is_over_limit = recovery.short_runs > short_runs_max || recovery.restarts > job.restarts_max();
-            if is_over_limit {
-                recovery.short_runs = 0;
-            }
-            if is_over_limit && row.hold() == HoldKind::None {
+            recovery.short_runs = if next.is_held { 0 } else { next.short_runs };
+            recovery.node_faults = if next.is_held { 0 } else { next.node_faults };
+            // The job keeps its nodes during the pause, so that counts like a run.
+            recovery.ran_ms += next.pause_ms;
+            if next.is_held && row.hold() == HoldKind::None {
                 hold_as(row, HoldKind::User);
                 row.reason = u32::from(Reason::JobHoldMaxRequeue.code());
             }
+        });
+        next.pause_ms
+    }
+
+    /// The job waits again, and may start only after this pause.
+    pub(crate) fn pause_restart(&mut self, sluid: u64, pause_ms: u64) {
+        let begin_ms = self.now_ms() + pause_ms;
+        if pause_ms == 0 || self.jobs.get(sluid).is_none_or(|job| job.is_held() || job.begin_ms() >= begin_ms) {
+            return;
+        }
+        self.edit_job_and_spec(sluid, |row, spec| {
+            spec.timing.begin_ms = begin_ms;
+            row.eligible_ms = begin_ms;
+            row.reason = u32::from(Reason::BeginTime.code());
         });
     }
 
     /// The job has ended for good. If a person or a crontab starts it again, its limits count from zero.
     pub(crate) fn forget_restarts(&mut self, sluid: u64) {
         if self.jobs.get(sluid).is_some_and(|job| job.row.recovery.is_some()) {
+            self.forfeit_priority(sluid);
             self.edit_job(sluid, |row| {
                 let last = row.recovery.take().and_then(|recovery| recovery.last);
                 row.recovery = Some(Box::new(Recovery { last, ..Recovery::default() }));
@@ -129,16 +147,18 @@ impl Cluster {
     }
 }
 
-/// How long the attempt ran until its work ended.
-pub(super) fn run_ms(attempt: &Attempt) -> u64 {
-    if attempt.start_ms == 0 {
-        return 0;
-    }
-    attempt.end_ms.saturating_sub(attempt.start_ms).saturating_sub(attempt.suspended_ms)
+/// Whether the job has failed again soon after it has left the nodes that it avoids. They were not the cause then.
+fn fails_elsewhere(recovery: &Recovery, attempt: &Attempt) -> bool {
+    let has_left = attempt.nodes.iter().all(|part| !recovery.avoided.contains(&part.node));
+    !recovery.avoided.is_empty() && has_left && is_short(attempt, attempt.end_ms)
 }
 
 fn blame(recovery: &mut Recovery, node: u32) {
     let list = if recovery.blamed.contains(&node) { &mut recovery.avoided } else { &mut recovery.blamed };
+    remember(list, node);
+}
+
+fn remember(list: &mut Vec<u32>, node: u32) {
     if !list.contains(&node) {
         list.push(node);
     }

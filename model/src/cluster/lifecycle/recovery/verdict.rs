@@ -24,7 +24,12 @@ impl Cluster {
         if !self.has(Feature::JobRecovery) || ending.is_unknown || job.is_external() {
             return ending;
         }
-        let is_bad = is_bad_exit(ending);
+        let resumes = job.spec().auto_resume && job.may_requeue();
+        let covers_all_failures = resumes && self.has(Feature::RestartPauses);
+        let ending = if covers_all_failures { with_failure_of_last_step(&job, attempt, ending) } else { ending };
+        // For example, the file system of the job's output is away.
+        let is_unlaunched = ending.cause == EndCause::LaunchFailed && !ending.requeue;
+        let is_bad = is_bad_exit(ending) || (covers_all_failures && is_unlaunched);
         // A script that was told to leave may exit with 0 after its checkpoint.
         let has_left = attempt.leaves_ms != 0 && ending.cause == EndCause::Exited;
         let is_on_bad_node = attempt.interruption.as_deref().is_some_and(is_fault_of_node);
@@ -38,7 +43,6 @@ impl Cluster {
             }
             return ending;
         }
-        let resumes = job.spec().auto_resume && job.may_requeue();
         if resumes && attempt.interruption.is_none() {
             self.interrupt(sluid, self.bad_exit(attempt, ending.wait_status));
         }
@@ -92,7 +96,10 @@ impl Cluster {
         self.name_failed_node(sluid);
         for component in components {
             let was_provisional = self.jobs.get(component).is_some_and(|job| job.has_provisional_end());
-            if was_provisional {
+            // A component that its nodes have released has its history already.
+            if was_provisional && self.placed(component).is_none() && self.has(Feature::ProvisionalEnds) && requeue {
+                self.edit_attempt(component, |attempt| attempt.is_provisional = false);
+            } else if was_provisional {
                 self.end_as_node_failure(component);
             }
             if requeue {
@@ -132,6 +139,43 @@ impl Cluster {
         });
     }
 
+    /// The state by which commands treat a job. It is the one that listings show.
+    pub(crate) fn state_for_commands(&self, job: &Job) -> JobState {
+        if job.may_come_back() && self.has(Feature::ProvisionalEnds) { JobState::Running } else { job.state() }
+    }
+
+    /// Ends a job that may come back as CANCELLED. Its processes are being ended already.
+    pub(crate) fn cancel_provisional(&mut self, sluid: u64, by_uid: u32) {
+        for component in self.jobs.get(sluid).map(|job| job.components()).unwrap_or_default() {
+            if self.jobs.get(component).is_some_and(|job| job.may_come_back() && job.live_attempt().is_some()) {
+                self.edit_attempt(component, |attempt| attempt.set_cause(EndCause::Cancelled));
+                self.edit_job(component, |row| {
+                    row.state = JobState::Cancelled.code();
+                    row.reason = u32::from(Reason::None.code());
+                    row.cancelled_by = by_uid;
+                    row.cancelled_by_set = true;
+                });
+            }
+            self.settle_bad_exit(component);
+        }
+    }
+
+    /// All nodes of this record have released it. A node of another component can still bring the whole job back.
+    pub(crate) fn settle_released_exit(&mut self, sluid: u64) {
+        let Some(job) = self.jobs.get(sluid).filter(|job| job.is_het() && self.has(Feature::ProvisionalEnds)) else {
+            return self.settle_bad_exit(sluid);
+        };
+        if job.may_come_back() && self.jobs.components(job).any(|it| it.may_come_back() && it.live_attempt().is_some())
+        {
+            return;
+        }
+        for component in job.components() {
+            if self.placed(component).is_none() {
+                self.settle_bad_exit(component);
+            }
+        }
+    }
+
     /// Makes a provisional end final, and only now counts it and sends its mail.
     pub(crate) fn settle_bad_exit(&mut self, sluid: u64) {
         let Some(job) = self.jobs.get(sluid).filter(|job| job.has_provisional_end()) else { return };
@@ -156,6 +200,17 @@ pub(super) fn first_failed_node(attempt: &Attempt) -> Option<u32> {
         [only] => Some(only.node),
         _ => attempt.first_failure.map(|first| first.node),
     }
+}
+
+/// `srun --auto-resume=1 train; echo END` exits with 0, although the step that has asked for a restart has failed.
+fn with_failure_of_last_step(job: &Job, attempt: &Attempt, ending: Ending) -> Ending {
+    let Some(step) = attempt.first_failure.and_then(|first| job.step(first.step_id)) else { return ending };
+    let has_asked = step.record().spec.is_some_and(|spec| spec.auto_resume);
+    let is_last = step.id() + 1 == job.steps().next_number();
+    if has_asked && is_last && ending.cause == EndCause::Exited && ending.wait_status == 0 {
+        return Ending { wait_status: step.progress.wait_status, ..ending };
+    }
+    ending
 }
 
 fn is_bad_exit(ending: Ending) -> bool {

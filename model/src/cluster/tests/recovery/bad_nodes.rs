@@ -110,3 +110,27 @@ fn the_end_of_a_pause_does_not_end_the_drain_of_an_operator() {
     site.set_state(5, "DRAIN");
     assert!(is_drained_after_the_pause(&mut site));
 }
+
+#[test]
+fn the_end_of_a_pause_does_not_end_the_fault_of_a_gpu() {
+    let mut site = Site::new(SUSPECTS);
+    failures_in_a_full_cluster(&mut site);
+    site.fail_gpu(5);
+    assert!(!is_drained_after_the_pause(&mut site));
+    let row = &site.scene.cluster.nodes.get(5).unwrap().row;
+    assert_eq!((row.fail, row.reason.as_str()), (true, "Xid 79"));
+}
+
+#[test]
+fn jobs_that_share_only_their_name_with_a_good_one_drain_no_node() {
+    let mut site = Site::new(SUSPECTS);
+    for uid in [ALICE, BOB] {
+        site.start(of_user(uid));
+    }
+    site.scene.later(10_000);
+    for uid in [ALICE, BOB].repeat(3) {
+        let mistyped = site.start(changed(of_user(uid), |spec| spec.exec.args = vec!["pyhton".into()]));
+        site.finish(mistyped, FAILED);
+    }
+    assert_eq!(site.drained(), [0; 0]);
+}

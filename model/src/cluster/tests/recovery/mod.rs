@@ -1,12 +1,15 @@
 //! Jobs that recover from faults by themselves. Six nodes of one core each are enough for every case.
 
+mod automation;
 mod bad_nodes;
 mod kept_nodes;
+mod patience;
 mod restarts;
 mod verdict;
 
 use muster_proto::durable::{
-    ConfirmNodeDead, CreateStep, FaultKind, Interruption, JobSpec, RecordReleased, StepSpec, UpdateNode, command::Body,
+    ConfirmNodeDead, CreateStep, FaultKind, GpuHealth, Interruption, JobSpec, RecordGpuHealth, RecordReleased,
+    StepSpec, UpdateNode, command::Body,
 };
 
 use crate::cluster::dispatch::{NodeOrder, wanted};
@@ -94,6 +97,18 @@ impl Site {
         self.release(sluid, &nodes);
     }
 
+    /// Waits for the end of the job's pause, and returns its length in seconds.
+    fn sit_out_pause(&mut self, sluid: u64) -> u64 {
+        let pause_ms = self.scene.job(sluid).begin_ms().saturating_sub(self.scene.now_ms);
+        self.scene.later(pause_ms);
+        self.schedule();
+        pause_ms.div_ceil(1_000)
+    }
+
+    fn drained(&self) -> Vec<u32> {
+        self.scene.cluster.nodes.iter().filter(|node| node.row.drain).map(|node| node.index()).collect()
+    }
+
     /// Each release is followed by a cycle.
     fn release(&mut self, sluid: u64, nodes: &[u32]) {
         for node in nodes {
@@ -114,6 +129,12 @@ impl Site {
             drain_reason,
             ..Default::default()
         }));
+    }
+
+    fn fail_gpu(&mut self, node: u32) {
+        let epoch = self.scene.cluster.nodes.get(node).unwrap().row.epoch;
+        let health = Some(GpuHealth { error: "Xid 79".to_owned(), error_ms: 1, ..GpuHealth::default() });
+        self.scene.lead(Body::RecordGpuHealth(RecordGpuHealth { node, epoch, health }));
     }
 
     fn confirm_dead(&mut self, node: u32) {

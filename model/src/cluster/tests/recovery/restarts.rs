@@ -12,6 +12,7 @@ fn a_script_that_keeps_failing_at_once_is_held_after_max_batch_requeue() {
     for _ in 0..3 {
         assert_eq!(site.nodes_of(sluid), [0, 1]);
         site.finish(sluid, FAILED);
+        site.sit_out_pause(sluid);
     }
     let job = site.scene.job(sluid);
     assert_eq!((job.is_held(), job.reason(), job.row.restarts), (true, Reason::JobHoldMaxRequeue, 3));
@@ -53,6 +54,7 @@ fn a_job_avoids_the_node_whose_tasks_failed_first_twice_unless_it_needs_it() {
             site.scene.exit(sluid, 0, step, FAILED);
             site.finish(sluid, FAILED);
         }
+        site.sit_out_pause(sluid);
         assert_eq!(site.nodes_of(sluid), last);
     }
 }

@@ -3,12 +3,14 @@
 //! A process is a record with its end time, and needs no thread. So it continues while noded is down, like a real step
 //! with its supervisor, and dies with the machine. Its exit record is on disk as soon as it ends.
 
+mod lease;
+
 use muster_dialect::step::StepId;
 use muster_proto::durable::{GpuHealth, StepExit};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use muster_model::agent::{AttemptKey, FoundStep, NO_END, StepKey, SupervisorState};
+use muster_model::agent::{AttemptKey, FoundStep, StepKey, SupervisorState};
 use muster_noded::JournalStore;
 use muster_noded::journal::MemoryJournal;
 use tokio::sync::watch;
@@ -19,8 +21,6 @@ use crate::oracle::{Oracle, Run};
 
 /// Wait status of a process that SIGKILL ended.
 const KILLED: u32 = 9;
-/// Time until SIGKILL takes effect, virtual ms.
-const KILL_MS: u64 = 1;
 /// Wait status of a process that SIGTERM ended.
 const TERMINATED: u32 = 15;
 /// Wait status of a process that exits with 1.
@@ -84,6 +84,10 @@ struct Process {
     /// Its supervisor ends it at this time, unless the lease was renewed.
     lease_ms: Option<u64>,
     lease_over: bool,
+    /// Its supervisor freezes it at the end of the lease.
+    freezes: bool,
+    /// Since when it is frozen, virtual ms. Its own time stands still there.
+    frozen_ms: Option<u64>,
     over: Over,
 }
 
@@ -213,6 +217,8 @@ impl Machine {
             ended_by_others,
             lease_ms,
             lease_over,
+            freezes: false,
+            frozen_ms: None,
             over,
         };
         self.state().processes.insert(step, process);
@@ -222,7 +228,10 @@ impl Machine {
     pub(crate) fn script_of(&self, sluid: u64, now_ms: u64) -> Option<StepKey> {
         self.settle(now_ms);
         let state = self.state();
-        let mut running = state.processes.iter().filter(|(_, it)| it.over == Over::No && !it.ended_by_others);
+        let mut running = state
+            .processes
+            .iter()
+            .filter(|(_, it)| it.over == Over::No && !it.ended_by_others && it.frozen_ms.is_none());
         running.find(|(step, _)| (step.attempt.sluid, step.step) == (sluid, StepId::BATCH.0)).map(|(step, _)| *step)
     }
 
@@ -231,6 +240,13 @@ impl Machine {
         if let Some(process) = self.state().processes.get_mut(&step) {
             process.ends_ms = u64::MAX;
             process.hung_ms = Some(now_ms);
+        }
+    }
+
+    /// All steps make no progress from this time on. `None`: they make progress again.
+    pub(crate) fn stall(&self, since_ms: Option<u64>) {
+        for process in self.state().processes.values_mut() {
+            process.hung_ms = since_ms;
         }
     }
 
@@ -254,9 +270,10 @@ impl Machine {
         let mut state = self.state();
         let process = state.processes.get_mut(&step).filter(|it| it.over == Over::No && !it.ended_by_others);
         let Some(process) = process.filter(|it| it.left_ms.is_some() != suspended) else { return };
+        let own_ms = process.frozen_ms.unwrap_or(now_ms);
         (process.ends_ms, process.left_ms) = match process.left_ms {
-            Some(left_ms) => (now_ms + left_ms, None),
-            None => (u64::MAX, Some(process.ends_ms - now_ms)),
+            Some(left_ms) => (own_ms + left_ms, None),
+            None => (u64::MAX, Some(process.ends_ms - own_ms)),
         };
         self.oracle.seen().runs[process.run].switches_ms.push(now_ms);
         self.trace.event_at(now_ms, &format!("{} {} {step}", self.name, if suspended { "stops" } else { "continues" }));
@@ -268,6 +285,10 @@ impl Machine {
         let mut state = self.state();
         let Some(process) = state.processes.get_mut(&step).filter(|process| process.over == Over::No) else { return };
         self.oracle.seen().runs[process.run].told_to_end_ms.get_or_insert(now_ms);
+        process.freezes = false;
+        if process.frozen_ms.is_some() {
+            return process.kill_frozen(now_ms);
+        }
         let (after, status) = if process.stubborn { (kill_wait_ms, KILLED) } else { (term_ms, TERMINATED) };
         if now_ms + after < process.ends_ms {
             (process.ends_ms, process.status, process.ended_by_others) = (now_ms + after, status, true);
@@ -285,7 +306,7 @@ impl Machine {
     pub(crate) fn ends_ms(&self, step: StepKey, now_ms: u64) -> Option<u64> {
         self.settle(now_ms);
         let state = self.state();
-        state.processes.get(&step).filter(|process| process.over == Over::No).map(|process| process.ends_ms)
+        state.processes.get(&step).filter(|process| process.over == Over::No).map(Process::expected_end_ms)
     }
 
     /// The exit record of a step that is over.
@@ -343,8 +364,11 @@ impl Machine {
         for (step, process) in &mut state.processes {
             if process.over == Over::No {
                 process.obey_lease(now_ms, renewed_ms);
+                if process.frozen_ms.is_some() {
+                    self.oracle.seen().runs[process.run].frozen_ms = process.frozen_ms;
+                }
             }
-            if process.over == Over::No && process.ends_ms <= now_ms {
+            if process.over == Over::No && process.expected_end_ms() <= now_ms {
                 process.over = Over::Recorded;
                 if process.lease_over {
                     // The end of its lease counts as a fault of the node, whatever prevented the renewal.
@@ -377,24 +401,6 @@ impl Machine {
 
     fn state(&self) -> MutexGuard<'_, State> {
         self.state.lock().expect("no holder of this lock panics")
-    }
-}
-
-impl Process {
-    /// At the end of the lease that it knows, a supervisor looks for a later one. If there is none, it kills the step.
-    fn obey_lease(&mut self, now_ms: u64, renewed_ms: Option<u64>) {
-        let Some(known_ms) = self.lease_ms.filter(|known_ms| *known_ms <= now_ms) else { return };
-        match renewed_ms.filter(|renewed_ms| *renewed_ms > known_ms) {
-            Some(renewed_ms) => {
-                self.lease_ms = Some(renewed_ms).filter(|until_ms| *until_ms != NO_END);
-                self.obey_lease(now_ms, None);
-            }
-            None if known_ms + KILL_MS < self.ends_ms => {
-                (self.ends_ms, self.status) = (known_ms + KILL_MS, KILLED);
-                (self.ended_by_others, self.lease_over) = (true, true);
-            }
-            None => {}
-        }
     }
 }
 

@@ -1,0 +1,30 @@
+//! Finds the nodes that have missed a heartbeat, at the moment of a decision.
+//!
+//! Heartbeats are out of step, so the nodes of one outage become overdue one after the other. When the first has missed
+//! three, the last has missed one.
+
+use std::time::Duration;
+
+use muster_model::cluster::{Cluster, Node};
+
+use super::term::Term;
+use crate::node_sessions::heartbeat_ms;
+
+/// The nodes that have fallen silent recently, in any state.
+pub(super) fn late_nodes<'a>(term: &Term, cluster: &'a Cluster, now_ms: u64) -> Vec<&'a Node> {
+    let Some(config) = cluster.config() else { return Vec::new() };
+    let beat = Duration::from_millis(heartbeat_ms(term.controller.settings.timers.heartbeat, &config.conf).into());
+    let expected = cluster.nodes.iter().filter(|node| cluster.expects_heartbeats(node, now_ms));
+    let silent = term.member.heartbeats.silent_among(expected.map(|node| node.index()), beat * 3 / 2);
+    silent.into_iter().filter_map(|index| cluster.nodes.get(index)).map(AsRef::as_ref).collect()
+}
+
+/// Lets the other nodes of their jobs know, so that a step does not give up an srun which is only cut off.
+pub(super) fn note_partly_silent_jobs(term: &Term) {
+    let now_ms = term.member.now_ms();
+    let sluids = term.member.local.read(|cluster| {
+        let nodes = late_nodes(term, cluster, now_ms).into_iter().filter(|node| cluster.has_unlost_work(node));
+        nodes.flat_map(|node| node.allocations.keys().copied()).collect()
+    });
+    term.member.heartbeats.set_partly_silent(sluids);
+}

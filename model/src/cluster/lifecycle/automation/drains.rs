@@ -1,0 +1,54 @@
+//! Drains a node on which a program of the site has failed for one job. The job may be the cause, so this is bounded.
+
+use muster_proto::durable::{AutomaticRule, DrainCause, FaultKind, Suspicion};
+
+use crate::cluster::feature::Feature;
+use crate::cluster::lifecycle::recovery::faults::shortened;
+use crate::cluster::tables::cluster::Cluster;
+use crate::cluster::tables::job::Job;
+
+/// A drain counts against its job and its user for this time, ms, so that nodes in repair do not use up the bounds.
+const COUNTED_MS: u64 = 24 * 60 * 60 * 1_000;
+
+/// Numbers of nodes that are drained now.
+#[derive(Default)]
+pub(super) struct DrainedNodes {
+    pub(super) by_job: u32,
+    pub(super) by_user: u32,
+}
+
+impl Cluster {
+    /// If the node stays in service, a job that restarts avoids it. A job of another user can still drain it.
+    pub(crate) fn drain_after_job(&mut self, index: u32, sluid: u64, kind: FaultKind, why: &str) {
+        if !self.has(Feature::AutomaticActions) {
+            return self.drain_by_itself(index, why);
+        }
+        let Some((node, job)) = self.nodes.get(index).zip(self.jobs.get(sluid)) else { return };
+        let cause = DrainCause { sluid, uid: job.spec().identity.uid, at_ms: self.now_ms() };
+        let suspicion = Suspicion {
+            sluid,
+            follows_job: job.is_followed_by(kind, self.now_ms()),
+            detail: shortened(why),
+            ..Suspicion::of_node(AutomaticRule::PrologEpilog, node.name())
+        };
+        if node.row.drain || self.permit(suspicion) {
+            self.drain_by_itself(index, why);
+            self.edit_node(index, |row| row.fault_record.get_or_insert_default().drain_cause = Some(cause));
+        } else {
+            self.avoid_node(sluid, index);
+        }
+    }
+
+    /// A node no longer counts when an administrator has resumed it, or has given it another reason.
+    pub(super) fn drained_by(&self, job: &Job, now_ms: u64) -> DrainedNodes {
+        let mut drained = DrainedNodes::default();
+        for node in self.nodes.iter().filter(|node| node.row.drain) {
+            let Some(cause) = node.row.fault_record.as_ref().and_then(|record| record.drain_cause) else { continue };
+            if cause.at_ms == node.row.reason_ms && now_ms.saturating_sub(cause.at_ms) < COUNTED_MS {
+                drained.by_job += u32::from(cause.sluid == job.sluid());
+                drained.by_user += u32::from(cause.uid == job.spec().identity.uid);
+            }
+        }
+        drained
+    }
+}

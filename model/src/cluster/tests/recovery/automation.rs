@@ -1,0 +1,182 @@
+//! P12: each rule holds still when it should, and acts otherwise.
+
+use muster_dialect::state::Reason;
+use muster_proto::durable::set_automation::Change;
+use muster_proto::durable::{
+    AutomaticRule, EndHungJob, RecordRestraint, Restraint, SetAutomation, Suspicion, ThawAttempt,
+};
+
+use super::*;
+
+const PREEMPTION: &str = "PreemptType=preempt/partition_prio\nPreemptMode=CANCEL";
+
+fn set(site: &mut Site, uid: u32, change: Change) -> Outcome {
+    site.scene.client(uid, Body::SetAutomation(SetAutomation { change: Some(change) }))
+}
+
+fn newest_restraint(site: &Site) -> Restraint {
+    site.scene.cluster.automation().decisions.last().unwrap().restraint()
+}
+
+/// The script exits with 1, and the epilog fails on all nodes.
+fn fail_all_epilogs(site: &mut Site, sluid: u64) {
+    let nodes = site.nodes_of(sluid);
+    site.scene.exit(sluid, nodes[0], BATCH, FAILED);
+    for node in nodes {
+        site.fail_epilog(sluid, node);
+    }
+    site.schedule();
+}
+
+#[test]
+fn a_pause_stops_losses_hangs_and_moves_until_its_end() {
+    let mut site = Site::new("");
+    let sluid = site.start(JobSpec { hang_timeout_s: 60, ..resuming(2) });
+    assert!(matches!(set(&mut site, ALICE, Change::Pause(String::new())), Outcome::Rejected(_)));
+    set(&mut site, 0, Change::Pause("new switch".into()));
+    site.scene.later(60_000);
+    site.scene.lose(0);
+    site.scene.lead(Body::EndHungJob(EndHungJob { sluid, attempt: 1, quiet_ms: 60_000 }));
+    site.set_state(1, "FAIL");
+    site.schedule();
+    assert_eq!((site.nodes_of(sluid), newest_restraint(&site)), (vec![0, 1], Restraint::Paused));
+    assert_eq!(site.scene.reloaded().automation(), site.scene.cluster.automation());
+
+    set(&mut site, 0, Change::Resume(true));
+    site.schedule();
+    site.release(sluid, &[0, 1]);
+    assert_eq!((site.nodes_of(sluid), newest_restraint(&site)), (vec![0, 2], Restraint::None));
+}
+
+#[test]
+fn a_rule_that_only_reports_leaves_the_others_alone() {
+    let mut site = Site::new("");
+    let sluid = site.start(JobSpec { hang_timeout_s: 60, ..plain(1) });
+    set(&mut site, 0, Change::ReportOnly(AutomaticRule::Hang.into()));
+    site.scene.later(60_000);
+    site.scene.lead(Body::EndHungJob(EndHungJob { sluid, attempt: 1, quiet_ms: 60_000 }));
+    assert_eq!((site.nodes_of(sluid), newest_restraint(&site)), (vec![0], Restraint::ReportOnly));
+    site.scene.lose(0);
+    assert_eq!(site.nodes_of(sluid), [0; 0]);
+}
+
+#[test]
+fn a_wide_outage_adds_only_a_few_records() {
+    let mut site = Site::new("");
+    for number in 0..40 {
+        let suspicion = Suspicion::of_node(AutomaticRule::EarlyLoss, &format!("n{}", number / 2)).among(20);
+        site.scene.lead(Body::RecordRestraint(RecordRestraint { suspicion }));
+    }
+    let names = Vec::from_iter(site.scene.cluster.automation().decisions.iter().map(|it| &*it.suspicion.node));
+    assert_eq!(names, ["n0", "n1", "n2", "n3", "n4", "n5", "n6", "n7"]);
+}
+
+#[test]
+fn a_failing_epilog_that_follows_a_job_drains_only_the_first_node() {
+    for (spec, reason) in [(expedited(1), Reason::JobHoldMaxRequeue), (resuming(1), Reason::None)] {
+        let mut site = Site::new("");
+        let sluid = site.start(spec);
+        fail_all_epilogs(&mut site, sluid);
+        fail_all_epilogs(&mut site, sluid);
+        assert_eq!((site.drained(), newest_restraint(&site)), (vec![0], Restraint::FollowsJob));
+        assert_eq!(site.scene.job(sluid).reason(), reason);
+    }
+}
+
+#[test]
+fn failing_epilogs_after_long_runs_are_faults_of_their_nodes() {
+    let mut site = Site::new("");
+    let sluid = site.start(expedited(1));
+    for _ in 0..2 {
+        site.scene.later(3_600_000);
+        fail_all_epilogs(&mut site, sluid);
+    }
+    assert_eq!((site.drained(), site.nodes_of(sluid)), (vec![0, 1], vec![2]));
+}
+
+#[test]
+fn one_job_or_user_drains_three_nodes_and_another_user_the_next() {
+    let mut site = Site::new("");
+    let wide = site.start(plain(NODES));
+    fail_all_epilogs(&mut site, wide);
+    assert_eq!((site.drained(), newest_restraint(&site)), (vec![0, 1, 2], Restraint::JobBound));
+    let next = site.start(plain(1));
+    fail_all_epilogs(&mut site, next);
+    assert_eq!((site.drained().len(), newest_restraint(&site)), (3, Restraint::UserBound));
+    let of_bob = site.start(changed(plain(1), |spec| spec.identity.uid = BOB));
+    fail_all_epilogs(&mut site, of_bob);
+    assert_eq!(site.drained().len(), 4);
+}
+
+#[test]
+fn a_job_that_breaks_a_gpu_wherever_it_runs_is_held_after_two_nodes() {
+    let mut site = Site::new("");
+    let sluid = site.start(resuming(1));
+    for node in 0..2 {
+        site.fail_gpu(node);
+        site.finish(sluid, FAILED);
+    }
+    assert_eq!(site.scene.job(sluid).reason(), Reason::JobHoldMaxRequeue);
+}
+
+#[test]
+fn nothing_is_ended_or_preempted_for_a_job_that_could_not_start_again() {
+    let without_restarts = JobSpec { max_restarts: Some(0), ..resuming(1) };
+    let deadline_ms = Site::new("").scene.now_ms + 86_500_000;
+    let near_deadline = changed(resuming(1), |spec| spec.timing.deadline_ms = deadline_ms);
+    for (spec, state) in [(without_restarts, "RUNNING"), (near_deadline, "RUNNING"), (resuming(1), "COMPLETING")] {
+        let mut site = Site::new(PREEMPTION);
+        let sluid = site.start(spec);
+        let other = site.start(changed(plain(5), |spec| spec.policy.partitions = "low".into()));
+        site.scene.later(3_600_000);
+        site.set_state(0, "FAIL");
+        site.schedule();
+        assert_eq!((site.nodes_of(sluid), site.scene.long_state(other)), (vec![0], state));
+    }
+}
+
+#[test]
+fn a_job_that_has_shrunk_moves_only_if_its_first_size_is_free() {
+    for (size, state) in [(5, "RUNNING"), (3, "COMPLETING")] {
+        let mut site = Site::new("");
+        let sluid = site.start(JobSpec { no_kill: true, ..resuming(size) });
+        site.scene.lose(1);
+        site.confirm_dead(1);
+        site.set_state(2, "FAIL");
+        site.schedule();
+        assert_eq!(site.scene.long_state(sluid), state, "with {size} nodes");
+    }
+}
+
+#[test]
+fn when_many_nodes_fail_at_once_jobs_move_only_after_the_window() {
+    let mut site = Site::new("");
+    let sluid = site.start(resuming(1));
+    for node in 0..4 {
+        site.set_state(node, "FAIL");
+    }
+    site.schedule();
+    assert_eq!(site.nodes_of(sluid), [0]);
+    site.scene.later(600_000);
+    site.schedule();
+    assert_eq!(site.scene.long_state(sluid), "COMPLETING");
+}
+
+#[test]
+fn a_frozen_attempt_gets_its_time_back_once_and_is_never_thawed_after_its_node_was_lost() {
+    let mut site = Site::new("");
+    let sluid = site.start(plain(2));
+    let thaw = |site: &mut Site, node| {
+        let epoch = site.scene.cluster.nodes.get(node).unwrap().row.epoch;
+        let command = ThawAttempt { sluid, attempt: 1, node, epoch, frozen_ms: 270_000 };
+        matches!(site.scene.lead(Body::ThawAttempt(command)), Outcome::Done(_))
+    };
+    site.scene.later(900_000);
+    assert!(thaw(&mut site, 0) && thaw(&mut site, 1) && thaw(&mut site, 0));
+    assert_eq!(site.scene.job(sluid).time_limit_s(), Some(86_400 + 300));
+    site.scene.lose(1);
+    assert!(!thaw(&mut site, 1), "a lost attempt was thawed");
+    site.confirm_dead(1);
+    site.release(sluid, &[0]);
+    assert_eq!(site.scene.job(sluid).time_limit_s(), Some(86_400), "the next run has the usual limit");
+}
