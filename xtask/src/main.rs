@@ -22,6 +22,7 @@ usage: cargo xtask COMMAND
     --against FOLDER     beside the muster-controller, muster-noded and muster of another build
     --rounds N           of the measures that are taken in turn (3)
     --kills N            of the leader (20)
+  bench decisions         the cost of an automatic decision, and of the choice of an IMEX channel, with 10,000 nodes
   bench filter            the rate of sbatch with and without a job_submit.lua of 100 lines
   bench rest [OPTION]...  submits and lists by the REST API, and jobs that start beside them; --against and --rounds as above
   bench steps [OPTION]... srun with binding and cgroups, and the memory on a node; --against and --rounds as above
@@ -133,6 +134,9 @@ fn bench(mut parser: lexopt::Parser) -> Result<()> {
     }
     if first == "pipelined" {
         return bench::run_pipelined();
+    }
+    if first == "decisions" {
+        return bench::run_decisions();
     }
     if first == "filter" {
         return bench::run_filter();

@@ -9,6 +9,7 @@ mod bad_days;
 mod caller;
 mod commands;
 mod cost;
+mod decisions;
 mod disk;
 mod distance;
 mod failover;
@@ -31,6 +32,7 @@ mod tasks;
 mod users;
 
 pub(crate) use bad_days::run as run_failover;
+pub(crate) use decisions::run as run_decisions;
 pub(crate) use distance::run as run_relay;
 pub(crate) use filter::run as run_filter;
 pub(crate) use flood::{Flood, run as run_flood};
