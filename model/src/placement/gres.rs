@@ -43,7 +43,9 @@ pub(crate) struct Preference<'a> {
 impl Preference<'_> {
     /// `count` of the devices `open`: those with free cores near them, then those with most links between them.
     fn choose(&self, name: &str, mut open: BitSet, count: usize, free_cores: &BitSet) -> BitSet {
-        let Some(wiring) = self.wiring.filter(|_| open.len() as usize > count) else {
+        // Without wiring of their own, all rank alike. Ranking thousands of units, as of `scratch:4K`, takes minutes.
+        let is_wired = |wiring: &Wiring| open.iter().any(|index| wiring.device(name, index).is_some());
+        let Some(wiring) = self.wiring.filter(|wiring| open.len() as usize > count && is_wired(wiring)) else {
             return open.iter().take(count).collect();
         };
         let (mut chosen, mut covered) = (BitSet::default(), BitSet::default());
@@ -183,6 +185,13 @@ mod tests {
         assert_eq!(taken(&[("gpu", 5)]), None);
         assert_eq!(available(&parse("gpu").unwrap()[0], &free()), 4);
         assert_eq!(parse("gpu:0"), Ok(vec![]));
+    }
+
+    #[test]
+    fn thousands_of_units_without_wiring_are_taken_in_order_on_a_node_with_wiring() {
+        let preference = Preference { wiring: Some(&Wiring::default()), cores: 1 };
+        let chosen = preference.choose("scratch", BitSet::first(4096), 4000, &BitSet::first(4));
+        assert_eq!(chosen, BitSet::first(4000));
     }
 
     #[test]
