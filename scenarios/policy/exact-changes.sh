@@ -33,6 +33,9 @@ for condition in {cluster,endtime,jobid,starttime,user,wckey}= {cluster,wckey}=n
   changes_nothing modify job where "$condition" set comment=changed
   changes_nothing modify job where "jobid=$JOB" "$condition" set comment=changed
 done
+changes_nothing modify account set rawusage=0
+changes_nothing modify account lab set defaultqos=
+changes_nothing modify qos high set flags=
 changes_nothing archive dump purgejobafter=
 : >empty.cfg
 changes_nothing load empty.cfg clean
@@ -66,10 +69,12 @@ expect "lab| sub|2" "$(listed assoc user=alice format=account,maxjobs)"
 must sacctmgr -i modify account top set maxjobs=3
 expect "top of root sub sub U = carol" "$(words sed -n 's/.* A = //p' <<<"$OUT")"
 
-# A list that loses its last QOS is inherited again.
+# A list that loses its last QOS is inherited again, without that one.
+manage modify account sub set qos+=high
 manage modify user carol set qos=high
 manage modify user carol set qos-=high
 expect normal "$(listed assoc user=carol format=qos)"
+manage modify account sub set qos=
 
 # A move leaves users with a default QOS that they may not use, and the root has no QOS. A dump of that loads again.
 manage modify account sub set parent=lab

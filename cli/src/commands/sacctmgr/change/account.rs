@@ -58,6 +58,9 @@ pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Resu
     let is_reset_only = change == ModifyAccounts { reset_usage: true, ..ModifyAccounts::default() };
     let selection =
         read_selection(&statement.conditions, CONDITIONS, &select::account_keys(), &[Key::Users, Key::Partitions])?;
+    if change.reset_usage && !selection.has(Key::Names) {
+        return Err(Stop::error("sacctmgr: error: An association name is required to remove usage"));
+    }
     let of_account = change.description.is_some() || change.organization.is_some();
     let of_associations = change.settings.is_some() || change.parent.is_some() || change.reset_usage;
     let nothing = association::nothing_modified("account", of_account, of_associations);

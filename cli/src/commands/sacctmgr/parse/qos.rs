@@ -89,6 +89,9 @@ pub(in super::super) fn read(word: &Word, settings: &mut QosSettings) -> Result<
 
 /// Flags as Slurm writes them.
 fn flags(word: &Word, earlier: Option<NameChanges>) -> Result<NameChanges, Stop> {
+    if word.names().is_empty() {
+        return Err(Stop::unknown_flag(word.value()));
+    }
     let changes = name_changes(word, earlier)?;
     let all = |names: &[String]| {
         let mut flags = names.iter().map(|name| QosFlag::parse(name)).collect::<Option<Vec<_>>>()?;

@@ -23,6 +23,9 @@ pub(in super::super) fn read(word: &Word, settings: &mut AssociationSettings) ->
     } else if word.is_list("qoslevel", 1) {
         settings.qos = Some(name_changes(word, settings.qos.take())?);
     } else if word.is("defaultqos", 8) {
+        if word.value().is_empty() {
+            return Err(Stop::error("You gave a bad default qos ''.  Use 'list qos' to get complete list."));
+        }
         settings.default_qos = Some(if word.value() == "-1" { String::new() } else { word.value().to_lowercase() });
     } else if let Some(option) = ASSOCIATION_LIMITS.iter().find(|option| option.is_meant(word)) {
         settings.limits.extend(option.read(word).map_err(|why| with_hint(&why, word))?);

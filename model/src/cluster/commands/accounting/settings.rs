@@ -43,6 +43,10 @@ impl Draft<'_> {
             self.check_qos_names(change.add.iter().chain(&change.remove))?;
             change_names(&mut row.qos, change);
             self.settle_empty_qos(row);
+            // If its last QOS was removed, it must not inherit that one.
+            if row.qos.is_none() && self.cluster.has(Feature::EmptyQosLists) && !change.replace {
+                change_names(&mut row.qos, change);
+            }
             if self.purpose == Purpose::Plan && is_root(row) && row.qos.is_none() {
                 return Err(Refusal::coded(errno::ESLURM_NOT_SUPPORTED, RefusalCode::EmptyRootQosTooEarly, [""; 0]));
             }
