@@ -4,6 +4,7 @@ use muster_dialect::job_conditions::{ConditionKey, JobConditions};
 use muster_dialect::jobid::JobSpec;
 use muster_dialect::options::Parsed;
 use muster_dialect::signal;
+use muster_dialect::state::JobState;
 use muster_proto::durable::CancelJobs;
 use thiserror::Error;
 
@@ -84,7 +85,8 @@ impl CancelQuery {
             let source = format!("--{option}");
             query.apply(option, found.value.as_deref(), &source)?;
             if text_condition(option).is_some() || matches!(option, "state" | "clusters") {
-                check_condition(&source, values_of(parsed, option)).map_err(CancelQueryError::Condition)?;
+                let values = values_of(parsed, option).map(|value| in_one_spelling(option, value));
+                check_condition(&source, values).map_err(CancelQueryError::Condition)?;
             }
         }
         for word in &parsed.operands {
@@ -193,6 +195,11 @@ fn signal_number(text: &str) -> Result<u32, CancelQueryError> {
     signal::parse(text).map(u32::from).map_err(|_| CancelQueryError::Signal(text.to_owned()))
 }
 
+/// `PD` and `pending` are the same condition.
+fn in_one_spelling<'a>(option: &str, value: &'a str) -> &'a str {
+    JobState::parse(value).filter(|_| option == "state").map_or(value, |state| state.long())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -226,6 +233,7 @@ mod tests {
         assert!(read(&["-s", "USR1", "1"]).expect("valid").strict);
         assert!(read(&["-u", "root"]).expect("valid").strict);
         assert_eq!(read(&["-t", "r"]).expect("valid").conditions.states().unwrap(), ["RUNNING"]);
+        assert_eq!(read(&["-t", "PD", "-t", "pending"]).expect("valid").conditions.states().unwrap(), ["PENDING"]);
         assert_eq!(read(&["-t", "cd"]).expect("valid").filters, ["state=COMPLETED"]);
         assert_eq!(read(&["-t", "CG"]).expect("valid").conditions.states().unwrap(), ["COMPLETING"]);
         assert_eq!(read(&["-t", "run"]), Err(CancelQueryError::State("run".into())));

@@ -81,7 +81,10 @@ pub fn check_complete(put: PutReservation) -> Result<PutReservation, Wrong> {
     let is_partition =
         put.partition.is_some() && (!has_nodes || put.nodes.as_ref().is_some_and(|it| it.eq_ignore_ascii_case("ALL")));
     let names = |change: &Option<NameListChange>| change.as_ref().is_some_and(|change| !change.names.is_empty());
-    let has_blank = [&put.nodes, &put.partition, &put.features].into_iter().flatten().any(|value| is_blank(value));
+    // Beside a list of nodes, empty features cannot widen the reservation.
+    let names_nodes = put.nodes.as_ref().is_some_and(|nodes| !nodes.eq_ignore_ascii_case("ALL"));
+    let features = if names_nodes { &None } else { &put.features };
+    let has_blank = [&put.nodes, &put.partition, features].into_iter().flatten().any(|value| is_blank(value));
     let missing = match () {
         () if has_blank => "Nodes, PartitionName and Features must have a value, or be left out.",
         () if put.start_ms.is_none() => "A start time must be given.",
