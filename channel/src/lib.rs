@@ -40,7 +40,9 @@ pub mod outside;
 pub mod tls;
 pub mod x11;
 
-pub use client::{CallError, Client, ClientOptions, NodeCaller, Question, Saving, VALIDITY_MS, Watching, dial};
+pub use client::{
+    CallError, Client, ClientOptions, CurrentControllers, NodeCaller, Question, Saving, VALIDITY_MS, Watching, dial,
+};
 pub use connections::shares::{Holder, Share, Shares};
 pub use credentials::{
     Bearer, CredentialCheck, CredentialError, Credentials, Expect, HealthState, Munge, NoAuth, ResumeKey, Speaker,

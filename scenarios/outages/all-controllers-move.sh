@@ -1,5 +1,5 @@
 #!/bin/bash
-# All controllers get other addresses and ports at once. They elect a leader, and the nodes find it without its call.
+# All controllers get other addresses and ports at once. They elect a leader, and nodes and waiting commands find it without its call.
 # docs/operating/controllers.md: Change an address
 # shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
@@ -7,6 +7,10 @@
 need nft
 start_site plain
 kill_daemons n2
+waits="until [ -e $DIR/moved ]; do sleep 1; done"
+(salloc -Q -w n1 --mem=10 sh -c "$waits" && touch salloc.ended) &
+(sbatch -Q -W -w n1 --mem=10 -o /dev/null --wrap "$waits" && touch sbatch.ended) &
+await 20 'R R' words squeue -h -o %t
 
 sed -E 's/\(127\.0\.0\.([1-3])\)/(127.0.1.1\1)/; $a SlurmctldPort=7817' "$SLURM_CONF" >"$DIR/etc/moved.conf"
 must muster config apply --force "$DIR/etc/moved.conf"
@@ -25,6 +29,9 @@ mv "$DIR/etc/moved.conf" "$SLURM_CONF"
 start_again "${CONTROLLERS[@]}"
 expect_accepted "at the new addresses"
 until_true 60 "the controllers" do_all_vote || exit 1
+touch "$DIR/moved"
+await 50 'salloc.ended sbatch.ended' words ls salloc.ended sbatch.ended
+await 20 '' squeue -h -t R
 # This node was off, and has the old addresses in its spool.
 start_node n2
 submit alice -N2 -w n1,n2 --wrap true

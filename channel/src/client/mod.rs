@@ -24,5 +24,5 @@ pub use node::NodeCaller;
 pub use outcome::CallError;
 pub use retries::{Client, Question};
 pub use snapshot::Saving;
-pub use transport::{ClientOptions, VALIDITY_MS};
+pub use transport::{ClientOptions, CurrentControllers, VALIDITY_MS};
 pub use watch::Watching;

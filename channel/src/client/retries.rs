@@ -88,6 +88,13 @@ impl Client {
         self
     }
 
+    /// The same client, which also tries the addresses of `current` when the known ones have failed for some seconds.
+    #[must_use]
+    pub fn following(mut self, current: super::CurrentControllers) -> Self {
+        self.transport.current = Some(current);
+        self
+    }
+
     /// The same client, which uses and keeps the open connection of `other`.
     #[must_use]
     pub fn with_connection_of(mut self, other: &Self) -> Self {

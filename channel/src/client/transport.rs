@@ -33,6 +33,12 @@ const ELECTION: Duration = Duration::from_secs(5);
 /// Longest pause that a controller can ask for in one answer.
 const HOLD_OFF_MS_MAX: u64 = 10_000;
 
+/// After so many tries, which take some seconds, the controllers may have moved.
+const TURNS_BEFORE_MOVE: usize = 30;
+
+/// Returns the name and the address of each controller, as they are configured now. It must not block.
+pub type CurrentControllers = Arc<dyn Fn() -> Vec<(String, String)> + Send + Sync>;
+
 /// How to reach the cluster.
 #[derive(Clone)]
 pub struct ClientOptions {
@@ -63,6 +69,7 @@ pub(super) struct Transport {
     pub(super) credentials: Arc<dyn Credentials>,
     pub(super) options: Arc<ClientOptions>,
     pub(super) names: Names,
+    pub(super) current: Option<CurrentControllers>,
     /// Address and connection of the last answer: usually the leader's.
     pub(super) warm: Arc<Mutex<Option<(String, Channel)>>>,
 }
@@ -70,7 +77,7 @@ pub(super) struct Transport {
 impl Transport {
     pub(super) fn new(platform: Platform, credentials: Arc<dyn Credentials>, options: ClientOptions) -> Self {
         let (names, warm) = Default::default();
-        Self { platform, credentials, options: Arc::new(options), names, warm }
+        Self { platform, credentials, options: Arc::new(options), names, current: None, warm }
     }
 
     /// Gives the request an id. `change` may set other fields.
@@ -109,9 +116,16 @@ impl Transport {
         (Instant::now(), (self.platform.wall_ms)())
     }
 
-    /// The controller of this turn, in the order of the options.
+    /// The controller of this turn, in the order of the options. Late turns also go to addresses that are new.
     pub(super) fn nth(&self, turn: usize) -> String {
-        let controllers = &self.options.controllers;
+        let mut controllers = self.options.controllers.clone();
+        let current = self.current.as_ref().filter(|_| turn >= TURNS_BEFORE_MOVE);
+        for (name, address) in current.map(|current| current()).unwrap_or_default() {
+            if !controllers.contains(&address) {
+                self.names.learn(&address, &name);
+                controllers.push(address);
+            }
+        }
         controllers.get(turn % controllers.len().max(1)).cloned().unwrap_or_default()
     }
 

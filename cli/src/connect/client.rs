@@ -87,6 +87,11 @@ impl Client {
         Self { inner: self.inner.with_names(names), ..self }
     }
 
+    /// The same client, which finds controllers that have moved by this host's configuration.
+    pub(super) fn following_moves(self, cluster: &str) -> Self {
+        Self { inner: self.inner.following(super::moves::current_controllers(cluster)), ..self }
+    }
+
     /// For Slurm's commands, most of which print only Slurm's text of an error.
     pub(super) fn with_reporter(self, reporter: Reporter) -> Self {
         Self { reporter: Some(reporter), ..self }

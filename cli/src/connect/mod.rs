@@ -7,6 +7,7 @@ mod clock;
 mod cluster_list;
 mod clusters;
 mod conf_server;
+mod moves;
 mod ping;
 mod process;
 mod reach;

@@ -63,6 +63,9 @@ impl Site {
         if reporter.program != "muster" {
             client = client.with_reporter(reporter);
         }
+        if !self.is_other() && matches!(reporter.program, "salloc" | "sbatch" | "srun") {
+            client = client.following_moves(&cluster);
+        }
         if !self.is_other() && tls::wants_own_authority(self) {
             let (credentials, names) = (credentials.clone(), self.names());
             client = client.with_host_certificate(Box::new(move || {
