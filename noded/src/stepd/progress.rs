@@ -6,6 +6,7 @@
 use std::cell::{Cell, RefCell};
 use std::os::unix::fs::MetadataExt;
 
+use nix::libc;
 use tokio::time::Instant;
 
 use super::state::StepState;
@@ -21,6 +22,8 @@ pub(crate) struct Progress {
     progress_at: Cell<Instant>,
     /// When there last was progress, or a write that may be a monitor's.
     active_at: Cell<Instant>,
+    /// Its owner has sent SIGSTOP, and no SIGCONT since.
+    is_stopped: Cell<bool>,
     seen: RefCell<Signs>,
 }
 
@@ -32,6 +35,8 @@ struct Signs {
     writers: Writers,
     /// The time of the progress file's last change, in seconds and nanoseconds.
     touched: Option<(i64, i64)>,
+    /// How often that time was found changed.
+    touches: u64,
 }
 
 impl Progress {
@@ -40,7 +45,13 @@ impl Progress {
         // Other users cannot guess the name, and so cannot take it.
         let name = || format!("/dev/shm/muster-progress-{:016x}", muster_channel::Platform::real().random.next_u64());
         let now = Cell::new(Instant::now());
-        Self { file: is_watched.then(name), progress_at: now.clone(), active_at: now, seen: RefCell::default() }
+        Self {
+            file: is_watched.then(name),
+            progress_at: now.clone(),
+            active_at: now,
+            is_stopped: Cell::new(false),
+            seen: RefCell::default(),
+        }
     }
 
     /// Looks for progress since the last call.
@@ -49,17 +60,25 @@ impl Progress {
         let mut seen = self.seen.borrow_mut();
         let writers = Writers::read(state.members(), state.is_batch);
         let touched = self.touched(state).or(seen.touched);
+        let touches = seen.touches + u64::from(touched != seen.touched);
         let frames = state.outbox.last_seq();
-        let has_signalled = touched != seen.touched || frames != seen.frames;
+        let has_signalled = touched != seen.touched || frames != seen.frames || self.is_stopped.get();
         match if has_signalled { Sign::Progress } else { writers.sign_since(&seen.writers) } {
             Sign::Progress => self.restart(),
-            // A program that uses the progress file has said what counts.
-            Sign::Unclear if touched.is_none() => self.active_at.set(now),
+            // A program that touches the progress file again and again has said what counts.
+            Sign::Unclear if touches < 2 => self.active_at.set(now),
             Sign::Unclear | Sign::None => {}
         }
-        *seen = Signs { frames, writers, touched };
+        *seen = Signs { frames, writers, touched, touches };
         let ms_since = |at: Instant| now.saturating_duration_since(at).as_millis() as u64;
         Quiet { since_activity_ms: ms_since(self.active_at.get()), since_progress_ms: ms_since(self.progress_at.get()) }
+    }
+
+    /// A step that was stopped with `scancel --signal` does not hang.
+    pub(super) fn note_signal(&self, signal: i32) {
+        if signal == libc::SIGSTOP || signal == libc::SIGCONT {
+            self.is_stopped.set(signal == libc::SIGSTOP);
+        }
     }
 
     /// The quiet time counts from now.

@@ -5,7 +5,7 @@
 //! | to standard output or standard error, wherever these lead | progress |
 //! | only to other files, or cannot be measured | unclear |
 //! | in the background of a script | progress if the background computes, and otherwise unclear |
-//! | there, while srun runs and the background is nearly idle | a monitor |
+//! | there, while a later srun runs and the background is nearly idle | a monitor |
 //! | and has the name of a known monitor | a monitor |
 //!
 //! A job with unclear writes is left alone, and its user is told.
@@ -85,8 +85,11 @@ impl Writers {
         let written = number("io", "wchar:");
         // Fails if the process has ended, and then that is why the counter is missing.
         let Ok(stat) = text(directory.join("stat")) else { return };
-        let is_background = process::stat_field(&stat, 33) & IGNORED_IN_BACKGROUND == IGNORED_IN_BACKGROUND
-            || self.processes.get(&member.parent).is_some_and(|parent| parent.is_background);
+        let is_inherited = self.processes.get(&member.parent).is_some_and(|parent| parent.is_background);
+        let is_background =
+            is_inherited || process::stat_field(&stat, 33) & IGNORED_IN_BACKGROUND == IGNORED_IN_BACKGROUND;
+        // The script has gone on after it started srun, as in `srun server & driver & wait`.
+        self.has_srun &= is_inherited || !is_background;
         if is_background {
             self.background_cpu_ms += (14..=17).map(|field| process::stat_field(&stat, field) * TICK_MS).sum::<u64>();
         } else {
