@@ -422,7 +422,8 @@ impl AgentLoop {
             return;
         }
         for row in self.agent().attempts().filter(|row| is_cut_off || self.partly_silent.contains(&row.sluid)) {
-            for step in row.steps.iter().filter(|step| step.exit.is_none()) {
+            // A step that has ended may still keep its last output.
+            for step in &row.steps {
                 self.steps.await_srun(StepKey { attempt: row.key(), step: step.step });
             }
         }

@@ -65,6 +65,12 @@ pub(crate) async fn quiet_time(dir: &Path) -> io::Result<Quiet> {
     }
 }
 
+/// Lets the supervisor of a step that has ended keep its last output for longer.
+pub(crate) async fn await_srun(dir: &Path) -> io::Result<()> {
+    let mut stream = timeout(ANSWER_MAX, connect(dir)).await??;
+    write_frame(&mut stream, &ToStep { body: Some(to_step::Body::AwaitSrun(true)) }).await
+}
+
 /// Makes a process a part of the extern step; `None` only asks whether that is possible.
 pub(crate) async fn adopt(dir: &Path, pid: Option<u32>) -> io::Result<()> {
     match timeout(ANSWER_MAX, ask(dir, to_step::Body::Adopt(pid.unwrap_or(0)))).await?? {

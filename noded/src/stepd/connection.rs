@@ -79,6 +79,7 @@ async fn serve(state: Rc<StepState>, stream: UnixStream, number: u64) {
             };
             let _ = write_frame(&mut writer, &FromStep { body }).await;
         }
+        Some(to_step::Body::AwaitSrun(_)) => state.await_srun(),
         Some(to_step::Body::Measure(_)) => {
             answer(writer, super::usage::measured_now(&state)).await;
         }
@@ -103,10 +104,7 @@ async fn watch(state: &Rc<StepState>, mut reader: Reader, writer: Writer) {
             Some(to_step::Body::Notify(text)) => state.pass_on_notice(&text),
             Some(to_step::Body::End(end)) => state.end(end),
             Some(to_step::Body::Kill(_)) => state.kill(),
-            Some(to_step::Body::AwaitSrun(_)) => {
-                state.restart_wait_for_owner();
-                state.owner_changed.notify_waiters();
-            }
+            Some(to_step::Body::AwaitSrun(_)) => state.await_srun(),
             _ => {}
         }
     }

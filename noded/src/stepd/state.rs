@@ -71,6 +71,8 @@ pub(crate) struct StepState {
     pub(crate) outputs: TaskOutputs,
     pub(crate) plugins: Plugins,
     pub(crate) progress: Progress,
+    /// The time for the delivery of the last output counts from here.
+    pub(super) srun_awaited_at: Cell<Instant>,
     pub(crate) debugger: Debugger,
     /// Only the extern step has any.
     logins: Logins,
@@ -117,6 +119,7 @@ impl StepState {
         Rc::new(Self {
             exchange: launch.spec().filter(|spec| spec.attached && !spec.mpi.is_empty()).map(|_| Rc::default()),
             progress: Progress::of(&launch),
+            srun_awaited_at: Cell::new(Instant::now()),
             launch,
             lease,
             title,
@@ -321,8 +324,7 @@ impl StepState {
     pub(super) fn set_frozen(&self, is_frozen: bool) {
         self.is_frozen.set(is_frozen);
         self.progress.restart();
-        self.restart_wait_for_owner();
-        self.owner_changed.notify_waiters();
+        self.await_srun();
     }
 
     /// Stops all processes, or lets them continue. A step that is being ended is not stopped.
@@ -341,6 +343,13 @@ impl StepState {
     /// srun could not come back until now, so its time for that begins again.
     pub(crate) fn restart_wait_for_owner(&self) {
         self.owner_lost.set(self.owner_lost.get().map(|_| Instant::now()));
+    }
+
+    /// srun may be cut off or frozen, so all times for its return begin again.
+    pub(super) fn await_srun(&self) {
+        self.srun_awaited_at.set(Instant::now());
+        self.restart_wait_for_owner();
+        self.owner_changed.notify_waiters();
     }
 
     /// Freezes the step. Without cgroups, it also stops processes that were forked meanwhile, and those that their user has continued.
@@ -465,6 +474,7 @@ impl StepState {
         if signal == libc::SIGCONT && self.is_suspended() {
             return;
         }
+        self.progress.note_signal(signal);
         let is_for_all = [libc::SIGKILL, libc::SIGSTOP, libc::SIGCONT].contains(&signal) || self.is_batch;
         match (batch_only, is_for_all) {
             (true, _) => self.tasks.live_pids().into_iter().for_each(|pid| _ = kill_process(pid, known)),

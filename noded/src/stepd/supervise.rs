@@ -141,9 +141,9 @@ async fn kill_all(state: &Rc<StepState>) {
 /// Keeps the last output until srun has all of it, or does not come back.
 pub(super) async fn deliver_output(state: &Rc<StepState>) {
     let resume = Duration::from_millis(state.launch.resume_wait_ms);
-    let until = Instant::now() + 2 * resume;
+    state.srun_awaited_at.set(Instant::now());
     let attached = state.launch.order.as_ref().and_then(|order| order.spec.as_ref()).is_some_and(|spec| spec.attached);
-    while attached && !state.outbox.is_empty() && Instant::now() < until {
+    while attached && !state.outbox.is_empty() && state.srun_awaited_at.get().elapsed() < 2 * resume {
         let (changed, room) = (state.owner_changed.notified(), state.outbox.room.notified());
         if state.outbox.is_empty() || is_owner_lost(state, resume) {
             return;

@@ -273,8 +273,13 @@ impl Steps for Supervisors {
     }
 
     fn await_srun(&self, step: StepKey) {
+        let Some(orders) = self.orders().get(&step).cloned() else {
+            let dir = self.context.directory(step);
+            // May wait: it runs on the spool's thread. It fails if the supervisor has delivered all output.
+            return self.spawn(Span::none(), async move { _ = step_socket::await_srun(&dir).await });
+        };
         // It is repeated, so it must not fill the queue of a supervisor that hangs.
-        if let Some(orders) = self.orders().get(&step).filter(|orders| orders.capacity() == orders.max_capacity()) {
+        if orders.capacity() == orders.max_capacity() {
             let _ = orders.try_send(ToStep { body: Some(to_step::Body::AwaitSrun(true)) });
         }
     }

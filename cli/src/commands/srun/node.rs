@@ -178,6 +178,7 @@ impl Link {
                 Ok(LinkEnd::Broken) => None,
                 Err(status) => Refusal::of_status(&status),
             };
+            let is_unreached = refusal.is_none();
             if let Some(why) = refusals.are_final(refusal, Instant::now()) {
                 let _unheard = self.events.send(Event::Refused(self.position, why)).await;
                 return;
@@ -188,6 +189,11 @@ impl Link {
             if heard.elapsed() >= ASK_AFTER
                 && let Some(gone) = self.ask_cluster().await
             {
+                // The network may just have come back, and the node may still have the last output.
+                let may_have_output = is_unreached && self.seen != 0 && !gone.node_failed;
+                if may_have_output && matches!(self.converse(None).await, Ok(LinkEnd::Over | LinkEnd::Unheard)) {
+                    return;
+                }
                 let _unheard = self.events.send(Event::StepOutcome(self.position, gone)).await;
                 return;
             }
