@@ -9,6 +9,7 @@ use muster_proto::durable::{
 };
 use tokio::time::Instant;
 
+use super::late_nodes::RecentlySilent;
 use super::term::Term;
 use crate::services::{next_start_ms, utc_offset_s};
 
@@ -23,6 +24,7 @@ const CHARGES_WAIT_MAX: Duration = Duration::from_secs(300);
 pub(super) async fn run(term: Term) {
     let look_again = term.controller.settings.timers.look_again;
     let mut slice_ms = 0;
+    let mut recently_silent = RecentlySilent::default();
     let mut awaited = Awaited::at_start(&term);
     await_reports(&term, &mut awaited, look_again).await;
     loop {
@@ -44,7 +46,8 @@ pub(super) async fn run(term: Term) {
             let advance = command::Body::AdvanceUsage(AdvanceUsage { utc_offset_s: utc_offset_s(now_ms) });
             let _ = term.member.proposer.propose_as_leader(advance).await;
         }
-        let uids = term.member.local.read(|cluster| cluster.due(now_ms, TOGETHER_MAX));
+        let is_silent = |node| recently_silent.includes(&term, node);
+        let uids = term.member.local.read(|cluster| cluster.due_unless_frozen(now_ms, TOGETHER_MAX, is_silent));
         let more = uids.len() >= TOGETHER_MAX;
         if !uids.is_empty() {
             let _ =

@@ -160,12 +160,12 @@ fn mode(row: &AutomationRow, rule: AutomaticRule) -> &'static str {
 
 fn action(rule: AutomaticRule) -> &'static str {
     match rule {
-        AutomaticRule::EarlyLoss => "sets a silent node DOWN before SlurmdTimeout, for --auto-resume",
+        AutomaticRule::EarlyLoss => "sets a silent node DOWN before SlurmdTimeout, for quick restarts",
         AutomaticRule::TimeoutLoss => "sets a silent node DOWN after SlurmdTimeout",
         AutomaticRule::Fence => "switches a lost node off, with the agents of fence.conf",
         AutomaticRule::SuspectNodes => "drains a node that fails every job, with muster_suspect_nodes",
         AutomaticRule::PrologEpilog => "drains a node whose prolog, epilog or SPANK plug-in fails",
-        AutomaticRule::Move => "moves a job off a node in the state FAIL, for --auto-resume",
+        AutomaticRule::Move => "moves a job off a node in the state FAIL, for quick restarts",
         AutomaticRule::Hang => "ends a job without progress, for --hang-timeout",
         AutomaticRule::IdleGpus => "cancels a job whose GPUs are idle, with muster_idle_gpu_end",
         AutomaticRule::Unspecified => "",

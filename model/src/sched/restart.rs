@@ -61,7 +61,7 @@ impl Standing {
     fn restart_of(&mut self, job: &Record, may_seek: bool) -> Option<Restart> {
         let stage = job.restart_stage()?;
         let attempt = job.newest_attempt()?;
-        if job.begin_ms() > keeps_nodes_until_ms(attempt).max(self.now_ms) {
+        if job.begin_ms() > keeps_nodes_until_ms(job).max(self.now_ms) {
             return None;
         }
         let allocation = attempt.allocation.as_ref()?;
@@ -80,7 +80,7 @@ impl Standing {
             class,
             place,
             allocation: allocation.clone(),
-            until_ms: keeps_nodes_until_ms(attempt),
+            until_ms: keeps_nodes_until_ms(job),
             avoided: job.avoided_nodes().to_vec(),
             priority: job.ordinary_priority(&self.priorities, self.now_ms),
         })

@@ -1,7 +1,7 @@
 //! What is due because time has passed: expired jobs, and finished ones to purge.
 
 use muster_dialect::state::{JobState, Reason};
-use muster_proto::durable::{Answer, EndCause};
+use muster_proto::durable::{Answer, EndCause, NodePhase};
 
 use crate::cluster::budget::Budget;
 use crate::cluster::command_result::{CommandResult, done};
@@ -18,12 +18,26 @@ pub const DUE_MAX: usize = 1_000;
 impl Cluster {
     /// SLUIDs of up to `max` jobs whose time limit (including grace), deadline or wait for switches has passed at `now_ms`.
     pub fn due(&self, now_ms: u64, max: usize) -> Vec<u64> {
+        self.due_unless_frozen(now_ms, max, |_| false)
+    }
+
+    /// The same without jobs at their time limit that a silent node may have frozen. They get that time back when they
+    /// are thawed. `is_silent` takes the index of a node.
+    pub fn due_unless_frozen(&self, now_ms: u64, max: usize, mut is_silent: impl FnMut(u32) -> bool) -> Vec<u64> {
+        let freezes = self.freezes_steps() && self.config().is_some_and(|config| config.conf.uses_cgroups());
+        let has_lease = |index: u32| self.nodes.get(index).is_some_and(|node| node.row.lease_ms != 0);
+        let mut may_be_frozen = |job: &Job| {
+            let mut parts = job.running_attempt().into_iter().flat_map(|attempt| &attempt.nodes);
+            freezes
+                && parts.any(|part| part.phase() == NodePhase::Running && has_lease(part.node) && is_silent(part.node))
+        };
         let struck = self.jobs.due().take_while(|(at, _)| *at <= now_ms).map(|(_, sluid)| sluid);
         let wants_mail = |job: &Job| job.next_mark().is_some_and(|mark| mark.at_ms <= now_ms);
         struck
             .filter(|sluid| {
-                self.jobs.get(*sluid).is_some_and(|job| {
-                    wants_mail(job) || gives_up_switches(job, now_ms) || self.expiry(job, now_ms).is_some()
+                self.jobs.get(*sluid).is_some_and(|job| match self.expiry(job, now_ms) {
+                    Some(cause) => cause != EndCause::Timeout || !may_be_frozen(job),
+                    None => wants_mail(job) || gives_up_switches(job, now_ms),
                 })
             })
             .take(max)
@@ -82,6 +96,9 @@ impl Cluster {
             // The rest is still due, and follows in the next command.
             if !budget.take(&job) {
                 break;
+            }
+            if cause == EndCause::NodeFail && self.call_off_move(&job) {
+                continue;
             }
             let gone = job.stepless_ends_ms().is_some_and(|at| at <= self.now_ms());
             if job.state() == JobState::Pending {

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use muster_dialect::state::{JobState, Reason};
-use muster_proto::durable::{Attempt, EndCause, FaultKind, HoldKind, Interruption, JobRow, JobSpec};
+use muster_proto::durable::{EndCause, FaultKind, HoldKind, Interruption, JobRow, JobSpec};
 
 use crate::cluster::tables::job::{Job, is_ending, is_suspended};
 use crate::policy::priority::Priorities;
@@ -14,6 +14,9 @@ use crate::resources::UNLIMITED;
 
 /// How long after the end of its work a job keeps its nodes. After that it is only the first in the queue.
 pub const KEPT_NODES_MS_MAX: u64 = 10 * 60 * 1_000;
+
+/// Every job keeps its nodes in a pause of this length.
+const KEPT_PAUSE_MS_MIN: u64 = 60 * 1_000;
 
 /// How far a job is that starts again on the nodes of its last attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -113,9 +116,14 @@ impl Job {
     }
 }
 
-/// Until when the nodes of this attempt are kept for the next one.
-pub fn keeps_nodes_until_ms(attempt: &Attempt) -> u64 {
-    if is_ending(attempt) { attempt.end_ms.saturating_add(KEPT_NODES_MS_MAX) } else { u64::MAX }
+/// Until when the nodes of the job's newest attempt are kept for the next one.
+///
+/// No nodes are kept in a long pause if all runs were short: that job has more likely a typo than an outage.
+pub fn keeps_nodes_until_ms(job: &Job) -> u64 {
+    let Some(attempt) = job.newest_attempt().filter(|attempt| is_ending(attempt)) else { return u64::MAX };
+    let were_all_short = job.row.recovery.as_ref().is_some_and(|it| it.short_runs >= it.restarts.max(1));
+    let pause_ms = job.begin_ms().saturating_sub(attempt.end_ms);
+    if were_all_short && pause_ms > KEPT_PAUSE_MS_MIN { 0 } else { attempt.end_ms.saturating_add(KEPT_NODES_MS_MAX) }
 }
 
 /// Whether the job is first in the queue after its newest attempt. A requeue on request is not expedited, because users could

@@ -48,11 +48,15 @@ impl Cluster {
         self.check_recovery(&JobSpec { auto_resume: true, ..job.spec().clone() })
     }
 
-    /// From this step on, the whole job has its `--auto-resume` and its `--hang-timeout`.
+    /// From this step on, the whole job has its `--auto-resume` and its `--hang-timeout`, unless it has a longer one.
     pub(crate) fn take_recovery_of_step(&mut self, sluid: u64, step: &StepSpec) {
         let Some(job) = self.jobs.get(sluid) else { return };
         let auto_resume = job.spec().auto_resume || step.auto_resume;
-        let hang_timeout_s = if step.hang_timeout_s == 0 { job.spec().hang_timeout_s } else { step.hang_timeout_s };
+        let hang_timeout_s = if step.hang_timeout_s == 0 || self.has(Feature::StrictEvidence) {
+            job.spec().hang_timeout_s.max(step.hang_timeout_s)
+        } else {
+            step.hang_timeout_s
+        };
         if auto_resume != job.spec().auto_resume || hang_timeout_s != job.spec().hang_timeout_s {
             self.edit_job_and_spec(sluid, |_, spec| {
                 spec.auto_resume = auto_resume;

@@ -29,14 +29,20 @@ impl Cluster {
         let Some((attempt, limit_s)) = job.running_attempt().zip(job.time_limit_s()) else { return };
         let counted_from_ms = attempt.credited_until_ms.max(attempt.start_ms).max(attempt.resumed_ms);
         let from_ms = self.now_ms().saturating_sub(frozen_ms).max(counted_from_ms);
-        let credit_ms = self.now_ms().saturating_sub(from_ms).div_ceil(MINUTE_MS).saturating_mul(MINUTE_MS);
+        // A node that reports later may have been frozen earlier.
+        let credited_s = if attempt.asked_limit_s == 0 { 0 } else { limit_s.saturating_sub(attempt.asked_limit_s) };
+        let running_ms = self.now_ms().saturating_sub(attempt.start_ms.max(attempt.resumed_ms));
+        let lacking_ms = frozen_ms.min(running_ms).saturating_sub(u64::from(credited_s) * 1_000);
+        let new_ms = self.now_ms().saturating_sub(from_ms);
+        let until_ms = from_ms + new_ms.next_multiple_of(MINUTE_MS);
+        let credit_ms = new_ms.max(lacking_ms).div_ceil(MINUTE_MS).saturating_mul(MINUTE_MS);
         if credit_ms == 0 {
             return;
         }
         let extended_s = u32::try_from(u64::from(limit_s) + credit_ms / 1_000).unwrap_or(UNLIMITED);
         self.edit_job_and_spec(sluid, |row, spec| {
             let Some(attempt) = row.attempts.last_mut() else { return };
-            attempt.credited_until_ms = from_ms.saturating_add(credit_ms);
+            attempt.credited_until_ms = until_ms;
             if attempt.asked_limit_s == 0 {
                 attempt.asked_limit_s = limit_s;
             }

@@ -51,8 +51,10 @@ impl Cluster {
             if drained.by_job >= self.drained_max(JOB_SHARE) {
                 return held(Restraint::JobBound, self.drained_max(JOB_SHARE));
             }
-            if drained.by_user >= self.drained_max(USER_SHARE) {
-                return held(Restraint::UserBound, self.drained_max(USER_SHARE));
+            let factor = if self.fails_one_launch_after_another(&decision.suspicion.node, now_ms) { 2 } else { 1 };
+            let user_max = factor * self.drained_max(USER_SHARE);
+            if drained.by_user >= user_max {
+                return held(Restraint::UserBound, user_max);
             }
         }
         if let (AutomaticRule::Move, Some(job)) = (rule, job)

@@ -1,14 +1,15 @@
-//! Drains a node on which a program of the site has failed for one job. The job may be the cause, so this is bounded.
+//! Counts the nodes that are drained because a program of the site has failed for one job, or for one user.
 
-use muster_proto::durable::{AutomaticRule, DrainCause, FaultKind, Suspicion};
+use muster_proto::durable::FaultKind;
 
-use crate::cluster::feature::Feature;
-use crate::cluster::lifecycle::recovery::faults::shortened;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
 
 /// A drain counts against its job and its user for this time, ms, so that nodes in repair do not use up the bounds.
 const COUNTED_MS: u64 = 24 * 60 * 60 * 1_000;
+
+/// With so many failed launches in that time, a node would go on to fail all waiting jobs of the user.
+const FAILED_LAUNCHES_MIN: usize = 2;
 
 /// Numbers of nodes that are drained now.
 #[derive(Default)]
@@ -18,25 +19,12 @@ pub(super) struct DrainedNodes {
 }
 
 impl Cluster {
-    /// If the node stays in service, a job that restarts avoids it. A job of another user can still drain it.
-    pub(crate) fn drain_after_job(&mut self, index: u32, sluid: u64, kind: FaultKind, why: &str) {
-        if !self.has(Feature::AutomaticActions) {
-            return self.drain_by_itself(index, why);
-        }
-        let Some((node, job)) = self.nodes.get(index).zip(self.jobs.get(sluid)) else { return };
-        let cause = DrainCause { sluid, uid: job.spec().identity.uid, at_ms: self.now_ms() };
-        let suspicion = Suspicion {
-            sluid,
-            follows_job: job.is_followed_by(kind, self.now_ms()),
-            detail: shortened(why),
-            ..Suspicion::of_node(AutomaticRule::PrologEpilog, node.name())
-        };
-        if node.row.drain || self.permit(suspicion) {
-            self.drain_by_itself(index, why);
-            self.edit_node(index, |row| row.fault_record.get_or_insert_default().drain_cause = Some(cause));
-        } else {
-            self.avoid_node(sluid, index);
-        }
+    /// Whether the node has failed several launches, while another one could take the jobs.
+    pub(super) fn fails_one_launch_after_another(&self, name: &str, now_ms: u64) -> bool {
+        let Some(node) = self.nodes.by_name(name) else { return false };
+        let recent = node.faults().iter().rev().take_while(|fault| now_ms.saturating_sub(fault.at_ms) < COUNTED_MS);
+        recent.take_while(|fault| fault.kind() == FaultKind::Launch).count() >= FAILED_LAUNCHES_MIN
+            && self.nodes.iter().any(|other| other.index() != node.index() && other.is_usable())
     }
 
     /// A node no longer counts when an administrator has resumed it, or has given it another reason.

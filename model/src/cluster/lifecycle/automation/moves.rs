@@ -10,7 +10,6 @@ use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
 use crate::cluster::tables::node::Node;
 use crate::cluster::tables::restart::{KEPT_NODES_MS_MAX, RestartStage};
-use crate::cluster::tables::specs::InternedSpec;
 use crate::policy::limit::{Demand, LimitCheck};
 use crate::policy::{Denial, deadline, partition};
 use crate::resources::JobClass;
@@ -23,7 +22,7 @@ impl Job {
         }
         let mut spec = self.spec().clone();
         restore_asked(&mut self.row.clone(), &mut spec);
-        InternedSpec::alone(spec).class
+        Arc::new(JobClass::of(&spec))
     }
 
     /// Its `--signal`, and the time that it gets for a checkpoint before it moves, ms.

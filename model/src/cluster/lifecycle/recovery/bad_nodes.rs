@@ -9,9 +9,9 @@ use std::collections::BTreeSet;
 use muster_dialect::conf::parameters::SUSPECT_NODES;
 use muster_proto::durable::{Attempt, AutomaticRule, EndCause, FaultKind, QuickFailure, ResumeAfter, Suspicion};
 
-use super::next_restart::run_ms;
 use super::verdict::first_failed_node;
 use crate::cluster::feature::Feature;
+use crate::cluster::lifecycle::next_restart::run_ms;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{Job, is_ending};
 

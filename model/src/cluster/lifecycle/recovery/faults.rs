@@ -5,7 +5,7 @@ use muster_proto::durable::{FaultKind, Interruption, NodeFault};
 use crate::cluster::feature::Feature;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
-use crate::cluster::tables::job::{has_returned, is_ending};
+use crate::cluster::tables::job::{Job, has_returned, is_ending};
 
 /// Faults in the row of a node. They are for people, who look at the last few.
 const FAULTS_MAX: usize = 8;
@@ -105,6 +105,27 @@ impl Cluster {
                 None => self.forget_interruption(sluid),
             }
         }
+    }
+
+    /// The job has had its signal, and still runs at the end of its time. Returns true if it stays after all, because
+    /// its node was resumed or the decision has changed.
+    pub(crate) fn call_off_move(&mut self, job: &Job) -> bool {
+        let Some(attempt) = job.live_attempt().filter(|_| self.has(Feature::AutomaticActions)) else { return false };
+        let is_failing = attempt.nodes.iter().filter_map(|part| self.nodes.get(part.node)).any(|node| node.row.fail);
+        // Other failing nodes were counted before the signal.
+        if is_failing && self.decide(job.move_suspicion(0), self.now_ms()).acts() {
+            return false;
+        }
+        self.edit_job(job.sluid(), |row| {
+            if let Some(attempt) = row.attempts.last_mut() {
+                attempt.leaves_ms = 0;
+            }
+        });
+        if !is_failing {
+            self.forget_interruption(job.sluid());
+        }
+        self.events.push(Event::ScheduleAgain);
+        true
     }
 
     pub(super) fn forget_interruption(&mut self, sluid: u64) {

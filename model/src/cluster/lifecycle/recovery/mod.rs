@@ -12,6 +12,5 @@ pub(crate) mod faults;
 mod verdict;
 
 pub(crate) mod bad_nodes;
-mod next_restart;
 mod priority;
 mod restarts;

@@ -4,10 +4,10 @@ use muster_dialect::state::Reason;
 use muster_dialect::step::StepId;
 use muster_proto::durable::{Attempt, FaultKind, HoldKind, Interruption, PendingSignal, Recovery};
 
-use super::next_restart::{is_short, run_ms};
 use super::verdict::first_failed_node;
 use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::hold::hold_as;
+use crate::cluster::lifecycle::next_restart::{is_short, run_ms};
 use crate::cluster::tables::cluster::Cluster;
 
 /// Nodes that one job remembers as blamed, and as avoided. It forgets the oldest.

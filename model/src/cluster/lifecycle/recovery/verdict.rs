@@ -207,7 +207,9 @@ fn with_failure_of_last_step(job: &Job, attempt: &Attempt, ending: Ending) -> En
     let Some(step) = attempt.first_failure.and_then(|first| job.step(first.step_id)) else { return ending };
     let has_asked = step.record().spec.is_some_and(|spec| spec.auto_resume);
     let is_last = step.id() + 1 == job.steps().next_number();
-    if has_asked && is_last && ending.cause == EndCause::Exited && ending.wait_status == 0 {
+    // A script may end a server of its own with SIGINT, SIGTERM or scancel.
+    let was_stopped = step.progress.cause() == EndCause::Cancelled || matches!(step.progress.wait_status, 2 | 15);
+    if has_asked && is_last && !was_stopped && ending.cause == EndCause::Exited && ending.wait_status == 0 {
         return Ending { wait_status: step.progress.wait_status, ..ending };
     }
     ending

@@ -3,7 +3,8 @@
 use muster_dialect::state::Reason;
 use muster_proto::durable::set_automation::Change;
 use muster_proto::durable::{
-    AutomaticRule, EndHungJob, RecordRestraint, Restraint, SetAutomation, Suspicion, ThawAttempt,
+    AutomaticRule, EndHungJob, ExpireJobs, RecordRefused, RecordRestraint, Restraint, SetAutomation, Suspicion,
+    ThawAttempt, WarnSignal,
 };
 
 use super::*;
@@ -106,6 +107,74 @@ fn one_job_or_user_drains_three_nodes_and_another_user_the_next() {
     let of_bob = site.start(changed(plain(1), |spec| spec.identity.uid = BOB));
     fail_all_epilogs(&mut site, of_bob);
     assert_eq!(site.drained().len(), 4);
+}
+
+#[test]
+fn a_node_that_fails_one_launch_after_another_is_drained_beyond_the_bound_but_never_the_last_one() {
+    let mut site = Site::new("");
+    let wide = site.start(plain(3));
+    fail_all_epilogs(&mut site, wide);
+    let mut drained = Vec::new();
+    for _ in 0..6 {
+        let sluid = site.start(plain(1));
+        let node = site.nodes_of(sluid)[0];
+        let epoch = site.scene.cluster.nodes.get(node).unwrap().row.epoch;
+        let report = RecordRefused { sluid, attempt: 1, node, epoch, ..RecordRefused::default() };
+        site.scene.node(Body::RecordRefused(RecordRefused { prolog_failed: true, tombstone: true, ..report }));
+        drained.push(site.drained().len());
+    }
+    assert_eq!(drained, [3, 4, 4, 5, 5, 5]);
+}
+
+#[test]
+fn a_move_is_called_off_after_its_signal_if_the_node_is_resumed_or_the_rules_are_paused() {
+    for is_paused in [false, true] {
+        let mut site = Site::new("");
+        let warn = Some(WarnSignal { signal: 10, seconds_before: 30, batch_only: true });
+        let sluid = site.start(changed(resuming(1), |spec| spec.timing.warn = warn));
+        site.set_state(0, "FAIL");
+        site.schedule();
+        if is_paused {
+            set(&mut site, 0, Change::Pause(String::new()));
+        } else {
+            site.set_state(0, "RESUME");
+        }
+        site.scene.later(30_000);
+        assert_eq!(site.scene.cluster.due(site.scene.now_ms, 9), [sluid]);
+        site.scene.lead(Body::ExpireJobs(ExpireJobs { sluids: vec![sluid] }));
+        assert_eq!(site.scene.long_state(sluid), "RUNNING");
+        assert!(site.scene.cluster.due(site.scene.now_ms, 9).is_empty());
+    }
+}
+
+#[test]
+fn a_longer_freeze_counts_although_another_node_has_reported_first() {
+    let mut site = Site::new("");
+    let sluid = site.start(plain(2));
+    let asked_s = site.scene.job(sluid).time_limit_s().unwrap();
+    site.scene.later(600_000);
+    for (node, frozen_ms) in [(0, 10_000), (1, 170_000)] {
+        let epoch = site.scene.cluster.nodes.get(node).unwrap().row.epoch;
+        site.scene.lead(Body::ThawAttempt(ThawAttempt { sluid, attempt: 1, node, epoch, frozen_ms }));
+    }
+    assert_eq!(site.scene.job(sluid).time_limit_s(), Some(asked_s + 180));
+}
+
+#[test]
+fn a_job_that_has_never_run_for_long_gives_its_nodes_up_in_long_pauses() {
+    for (first_run_ms, state) in [(0, "RUNNING"), (3_600_000, "PENDING")] {
+        let mut site = Site::new("");
+        let sluid = site.start(resuming(NODES));
+        let other = site.start(plain(1));
+        site.scene.later(first_run_ms);
+        for _ in 0..9 {
+            if site.scene.long_state(sluid) == "RUNNING" {
+                site.finish(sluid, FAILED);
+                site.sit_out_pause(sluid);
+            }
+        }
+        assert_eq!(site.scene.long_state(other), state);
+    }
 }
 
 #[test]

@@ -17,6 +17,8 @@ fn a_job_that_keeps_failing_tries_for_an_hour_and_keeps_its_nodes_meanwhile() {
     let mut site = Site::new("");
     let sluid = site.start(resuming(NODES));
     site.start(small());
+    site.scene.later(600_000);
+    site.finish(sluid, FAILED);
     let mut pauses_s = Vec::new();
     while !site.scene.job(sluid).is_held() {
         pauses_s.push(site.sit_out_pause(sluid));
