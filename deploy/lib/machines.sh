@@ -8,6 +8,7 @@
 
 MACHINE=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/machine
 SLURMD_TIMEOUT=10
+PROCTRACK=proctrack/linuxproc
 # More lines of slurm.conf, which stand before those of the nodes.
 MACHINES_CONF=''
 # A line of fence.conf. On a busy host an agent may not finish in time.
@@ -78,7 +79,7 @@ StateSaveLocation=$DIR/state
 SlurmdSpoolDir=$DIR/spool/%n
 SlurmdPidFile=$DIR/machines/%n/noded.pid
 SlurmdParameters=config_overrides
-ProctrackType=proctrack/linuxproc
+ProctrackType=$PROCTRACK
 TaskPlugin=task/none
 SlurmdTimeout=$SLURMD_TIMEOUT
 ReturnToService=2

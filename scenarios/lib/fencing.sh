@@ -11,6 +11,9 @@ start_writer() {
   run_writer
 }
 
+# Call it at the beginning of a line, before start_machines. Steps then run in cgroups, which can be frozen.
+confine_machines() { PROCTRACK=proctrack/cgroup; }
+
 run_writer() {
   must submit_writer
   JOB=$OUT

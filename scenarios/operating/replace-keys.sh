@@ -3,10 +3,12 @@
 # each stage and a node is off. Hosts and tokens that know only the old CA keep working, and its certificates do not.
 # docs/operating/security.md, "Replace a lost key"
 # It takes a minute.
+# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 # It kills the leader itself, where three controllers vote.
 unset SCENARIO_KILL_LEADER
 . "$SCENARIOS/lib/hosts.sh"
+. "$SCENARIOS/lib/surface.sh"
 need curl
 install_hosts
 found_cluster
@@ -49,6 +51,8 @@ expect "accepted accepted" "$(answer_to lost 6817) $(answer_to lost 7001)" "befo
 ended=$(sessions_ended n3)
 must on c1 muster revoke n3
 await 20 $((ended + 1)) sessions_ended n3
+on c1 muster ca status --json | json_facts 'ca status'
+expect "$(grep -E '^(json|type) muster ca status:' "$SCENARIOS/operating/surface.txt" | sort)" "$(sort -u facts)" "the keys of the status"
 await 20 refused answer_to lost 7001
 expect "Key revoked" "$(sinfo -hn n3 -o %E)" "the reason of n3"
 refused "the key of this host is revoked" on n3 muster renew

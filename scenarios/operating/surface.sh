@@ -2,9 +2,11 @@
 # Scripts keep working: surface.txt lists Muster's own commands, options, exit codes, JSON keys and types, metrics, routes,
 # configuration words and variables. No line may disappear. MUSTER_RENEW=1 adds the new ones, and removes none.
 # docs/reference/ has each metric, configuration word and variable.
+# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/reference.sh"
 need curl jq
+. "$SCENARIOS/lib/surface.sh"
 # One controller that is never killed: exit codes must not depend on elections.
 unset SCENARIO_KILL_LEADER VISUAL
 # shellcheck disable=SC2034 # start_site reads it
@@ -35,12 +37,6 @@ offered() {
   grep -v ' ' commands | while read -r name; do
     muster "$name" --help | grep -oP '(?<![\w-])--(?!help|format=)[a-z-]+' | sed "s/^/$name /"
   done
-}
-
-# json_facts COMMAND: the keys of the JSON on the input, and the types of their values.
-json_facts() {
-  jq -r --arg of "muster $1" 'paths as $path | select($path[-1] | type == "string") | ($path | map(strings) | join(".")) as $key
-    | "json \($of): \($key)", (getpath($path) | values | "type \($of): \($key) \(type)")' >>facts
 }
 
 # Runs muster with each line of the input, and notes its exit code and the keys of its JSON.
@@ -117,6 +113,11 @@ upgrade status --json
 upgrade nodes n9 --batch 2 --timeout 60 --force
 upgrade finish
 clock correct
+automation pause --why switch
+automation resume
+automation report-only hang
+automation enforce hang
+automation status --json
 web
 token create node --ttl 30 --nodes n1
 token create controller
@@ -215,8 +216,8 @@ sed -nE '/^muster_.*\{/ { s/\} .*/}/; s/\b(role|why|need)="([a-z_]*)"/\1=\2/; s/
 
 sort -u facts >present
 [ -z "${MUSTER_RENEW:-}" ] || sort -u -o "$GOLDEN" "$GOLDEN" present
-# A value may be null in this run. A type that has changed counts as new.
-expect '' "$(comm -23 "$GOLDEN" present | grep -v '^type ')" "what scripts may use, and is gone"
+# A value may be null in this run. A type that has changed counts as new. The CA's status needs the site of replace-keys.sh.
+expect '' "$(comm -23 "$GOLDEN" present | grep -v -e '^type ' -e '^json muster ca status:')" "what scripts may use, and is gone"
 expect '' "$(comm -13 "$GOLDEN" present)" "what is new (MUSTER_RENEW=1 adds it to surface.txt)"
 
 while read -r word; do

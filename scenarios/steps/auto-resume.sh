@@ -25,7 +25,7 @@ step_prints=$(new_job alice "${watched[@]}" -N2 --wrap 'srun sh -c "for i in \$(
 touches=$(new_job alice "${watched[@]}" --wrap 'for i in $(seq 30); do touch $MUSTER_PROGRESS_FILE; sleep 0.5; done')
 only_hung=$(new_job alice --hang-timeout=0:05 -o /dev/null --wrap 'sleep 1000')
 bounded=$(resuming -o bounded.out --max-restarts=2 --wrap 'echo run; exit 3')
-by_srun=$(new_job alice -o by-srun.out --wrap 'srun --auto-resume=1 sh -c "echo run; [ -n \"\$SLURM_RESTART_COUNT\" ]"')
+by_srun=$(new_job alice -o by-srun.out --wrap 'srun --auto-resume=1 sh -c "echo run; [ -n \"\$SLURM_RESTART_COUNT\" ]"; echo END')
 looping=$(resuming -o /dev/null --wrap 'exit 1')
 
 await_state "$bounded" FAILED

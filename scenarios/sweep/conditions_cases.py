@@ -158,7 +158,7 @@ def selections() -> Iterator[tuple[dict[str, str], Case]]:
     for option, it in FILTERS.items():
         yield {option: it.value}, changing("", it.jobs)
         beside = {"name": "one"} if option == "user" else {"user": "root"}
-        for others in ({}, beside):
+        for others in (dict[str, str](), beside):
             yield {**others, option: it.unmatched}, Case("", may_succeed=True)
             for blank in BLANKS:
                 yield {**others, option: blank}, Case("")

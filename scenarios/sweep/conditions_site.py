@@ -6,6 +6,7 @@ import re
 import urllib.error
 import urllib.request
 from collections import defaultdict
+from typing import Any
 
 from site_commands import await_output, must, output, run, submit
 
@@ -105,7 +106,7 @@ class Site:
             # slurmrestd sends some of its refusals without a status line.
             return False
 
-    def request(self, method: str, path: str, body: str = "") -> dict:
+    def request(self, method: str, path: str, body: str = "") -> Any:
         headers = {"X-SLURM-USER-TOKEN": self.token, "Content-Type": "application/json"}
         request = urllib.request.Request(os.environ["SWEEP_URL"] + path, body.encode() or None, headers, method=method)
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=60) as answer:
