@@ -41,20 +41,26 @@ impl<'s> Cycle<'s> {
                 self.restarting.insert(*sluid);
             }
         }
-        let avoiding = restarts.iter().filter(|(_, restart)| restart.is_pausing && !restart.avoided.is_empty());
-        for (sluid, restart) in avoiding.take(MOVES_MAX) {
+        let lacks_nodes = |restart: &Restart| self.healthy_parts(restart).len() < restart.allocation.nodes.len();
+        let pausing = restarts.iter().filter(|(_, restart)| restart.is_pausing);
+        let wanting = pausing.filter(|(_, restart)| !restart.avoided.is_empty() || lacks_nodes(restart));
+        let wanting: Vec<_> = wanting.take(MOVES_MAX).collect();
+        for (sluid, restart) in wanting {
             self.keep_better_nodes(*sluid, restart);
         }
     }
 
-    /// During its pause, a job exchanges the nodes that it avoids for free ones. In a full cluster it would never find any later.
+    /// During its pause, a job exchanges the nodes that it avoids or has lost for free ones. In a full cluster it would
+    /// never find any later.
     fn keep_better_nodes(&mut self, sluid: u64, restart: &Restart) {
         let scopes = self.scopes.clone();
         let Some(partition) = scopes.get(&restart.place.scope) else { return };
         let Ok(anywhere) = Prepared::new(self.pool, &restart.class, &restart.place.scope, partition) else { return };
         let healthy: Vec<u32> = self.healthy_parts(restart).into_iter().map(|(position, _)| position).collect();
         self.free_own_nodes(sluid, restart);
-        for prepared in self.without_avoided(restart, &anywhere, partition, &healthy) {
+        let mut wishes = self.without_avoided(restart, &anywhere, partition, &healthy);
+        wishes.push(anywhere.with_nodes(&healthy, &[]));
+        for prepared in wishes {
             if let Some(room) = self.room_for(sluid, restart, &prepared, partition, false) {
                 return self.withhold(sluid, &prepared, &room.allocation);
             }

@@ -30,6 +30,18 @@ fn a_job_that_keeps_failing_tries_for_an_hour_and_keeps_its_nodes_meanwhile() {
 }
 
 #[test]
+fn a_job_keeps_a_replacement_for_a_node_that_is_drained_during_its_pause() {
+    let mut site = Site::new("");
+    let sluid = site.start(resuming(NODES - 1));
+    site.finish(sluid, FAILED);
+    site.finish(sluid, FAILED);
+    site.set_state(0, "DRAIN");
+    site.start(plain(1));
+    assert_eq!(site.sit_out_pause(sluid), 2);
+    assert_eq!(site.nodes_of(sluid), [1, 2, 3, 4, 5]);
+}
+
+#[test]
 fn a_long_run_ends_the_pauses() {
     let mut site = Site::new("");
     let sluid = site.start(resuming(1));
