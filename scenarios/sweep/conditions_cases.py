@@ -95,12 +95,13 @@ SCONTROL_UNUSED = [
     "update stepid=@reserved timelimit=20", "create partitionname=", "<<<$'hold 699999\\nversion'",
 ]
 # A name that does not exist must fail. A unit test of the parser has the empty values of all subcommands.
-MUSTER = ["cluster remove {}", "cluster sync {}", "revoke {}",
+MUSTER = ["automation enforce {}", "automation report-only {}", "cluster remove {}", "cluster sync {}", "revoke {}",
           "config apply {}", "config rollback {}", "drain {}", "erase-user {} --yes", "erase-user root --uid {} --yes",
           "fence {}", "fence cancel {}", "node confirm-dead {} --why test", "power delete {}", "replica add {}", "replica remove {}",
           "replica replace {}", "replica transfer {}", "token create {}", "token revoke {}", "upgrade nodes {} --force",
           *(f"power set rule --cooling 1 --{option} {{}}" for option in ("nodes", "rack", "feature", "partition"))]
-MUSTER_WITHOUT_SELECTION = """adopt, audit, ca finish, ca prepare, ca status, ca switch, clock correct, cluster add, cluster diff,
+MUSTER_WITHOUT_SELECTION = """adopt, audit, automation pause, automation resume, automation status,
+    ca finish, ca prepare, ca status, ca switch, clock correct, cluster add, cluster diff,
     cluster list, config check, config diff, config drift, config edit,
     config history, config show, config versions, dev, doctor, fence history, fence list, filter test, import slurm, init, join, links,
     manuals, node faults, pki init, pki issue, pki issue all, pki renew, pki status, power show, renew, replica list, simulate,
