@@ -55,7 +55,7 @@ cancel "$JOB"
 VARYING=$HOST transcript monitor Audit
 await 30 idle sinfo -h -n n2 -o %T
 await 30 '*n2: credentials are accepted*' muster doctor --no-jobs
-transcript monitor 'Check the cluster'
+VARYING='s/silent for [0-9]+ s/silent/' transcript monitor 'Check the cluster'
 machine n1 on
 
 start_bmc 2

@@ -3,7 +3,7 @@
 # each stage and a node is off. Hosts and tokens that know only the old CA keep working, and its certificates do not.
 # docs/operating/security.md, "Replace a lost key"
 # It takes a minute.
-# shellcheck source-path=SCRIPTDIR/..
+# shellcheck source-path=SCRIPTDIR/.. disable=SC2119
 . "$(dirname "$0")/../lib/scenario.sh"
 # It kills the leader itself, where three controllers vote.
 unset SCENARIO_KILL_LEADER
