@@ -80,7 +80,8 @@ impl<'a> Facts<'a> {
         let now_ms = self.now_ms;
         match name {
             "level" => text(self.level),
-            "after_first_release" => (self.level > 3).then(String::new),
+            "from_level_ten" => (self.level >= 10).then(String::new),
+            "from_level_eleven" => (self.level >= 11).then(String::new),
             "index" => text(format_args!("{:016}", self.replica.applied_index)),
             "unique" => text(format_args!("{:016x}", self.replica.applied_index << 16 | random.random_range(0..4_096))),
             "now_ms" => text(now_ms),
