@@ -53,7 +53,7 @@ impl Key {
     /// # Errors
     /// The kernel gives no random bytes.
     pub fn generate() -> Result<Self, IssueError> {
-        Ok(Self(KeyPair::generate()?))
+        Ok(Self(KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?))
     }
 
     /// Reads it with the same checks as a daemon.

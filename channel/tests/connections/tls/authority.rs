@@ -19,7 +19,7 @@ pub(crate) struct Authority {
 
 impl Authority {
     pub(crate) fn new() -> Self {
-        let key = KeyPair::generate().unwrap();
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
         let mut params = CertificateParams::default();
         params.distinguished_name.push(
             DnType::CommonName,
@@ -33,7 +33,7 @@ impl Authority {
 
     /// Puts `FILE_cert.pem` and `FILE_cert_key.pem` for `uri` into `dir`, valid until the end of `last_year`.
     pub(crate) fn issue(&self, dir: &Path, file: &str, uri: &str, last_year: i32) {
-        let key = KeyPair::generate().unwrap();
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
         let mut params = CertificateParams::default();
         params.not_before = date_time_ymd(2020, 1, 1);
         params.not_after = date_time_ymd(last_year, 12, 31);
