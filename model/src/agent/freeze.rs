@@ -8,6 +8,9 @@
 //!
 //! The cluster counts a frozen attempt as dead after the lease. So nothing but that confirmation thaws it. While the
 //! node is frozen, every attempt in the phase `Prepared` is, because no new work begins.
+//!
+//! A step that began without the current lease runs on, or freezes later. Its node reports no lease while it lives, so
+//! the cluster does not count it as dead. Its attempt waits for the confirmation like the others.
 
 use muster_proto::wire;
 
@@ -15,7 +18,7 @@ use super::machine::step_key;
 use super::{Action, Agent, AttemptKey, AttemptRow, Phase};
 
 impl Agent {
-    /// Whether no process of the attempt can execute until a leader confirms it.
+    /// Whether the attempt waits for a leader's confirmation. Its steps that obey the lease cannot execute meanwhile.
     #[must_use]
     pub fn is_frozen(&self, row: &AttemptRow) -> bool {
         self.frozen_since_ms.is_some() && row.phase() == Phase::Prepared
@@ -33,10 +36,7 @@ impl Agent {
     /// Whether the supervisors of the attempt try to freeze. One that fails kills its step, which ends the attempt.
     pub(super) fn can_freeze(&self, row: &AttemptRow) -> bool {
         let facts = row.prepare.as_ref().and_then(|prepare| prepare.facts.as_ref());
-        self.options.has_freezer
-            && row.phase() == Phase::Prepared
-            && facts.is_some_and(|facts| facts.freezes)
-            && row.steps.iter().all(|step| step.leased || step.exit.is_some())
+        self.options.has_freezer && row.phase() == Phase::Prepared && facts.is_some_and(|facts| facts.freezes)
     }
 
     /// The lease has ended at `since_ms`. Kills the work that cannot be frozen.

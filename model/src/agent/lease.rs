@@ -20,7 +20,7 @@ use muster_proto::durable::EndCause;
 use muster_proto::wire;
 
 use super::row::record;
-use super::{Action, Agent, AttemptKey, EndingRow, Phase};
+use super::{Action, Agent, AttemptKey, AttemptRow, EndingRow, Phase};
 
 /// Sent heartbeats whose send times are remembered. The answer to an older one does not renew the lease.
 const BEATS_MAX: usize = 64;
@@ -56,6 +56,14 @@ impl Lease {
     }
 }
 
+impl AttemptRow {
+    /// Whether the supervisor of each live step knows the node's current lease.
+    #[must_use]
+    pub fn obeys_lease(&self) -> bool {
+        self.steps.iter().all(|step| step.leased || step.exit.is_some())
+    }
+}
+
 impl Agent {
     /// The current lease, ms; 0: none.
     pub(super) fn kept_ms(&self) -> u64 {
@@ -71,9 +79,13 @@ impl Agent {
     /// The lease to report on registration: the requested one, or 0 while a step lives that does not obey it.
     #[must_use]
     pub fn lease_to_say_ms(&self) -> u64 {
-        let steps = self.attempts.values().flat_map(|row| &row.steps);
-        let obeyed = steps.filter(|step| step.exit.is_none()).all(|step| step.leased);
-        if obeyed { self.lease_wanted_ms() } else { 0 }
+        if self.attempts.values().all(AttemptRow::obeys_lease) { self.lease_wanted_ms() } else { 0 }
+    }
+
+    /// Whether the cluster may take the end of the lease as proof that this node's work has stopped.
+    #[must_use]
+    pub fn is_lease_relied_on(&self) -> bool {
+        self.lease.recorded_ms != Some(0) || self.lease_to_say_ms() != 0
     }
 
     /// Whether this node has neither a lease nor work, and has not been told yet which lease to keep.
@@ -218,7 +230,7 @@ impl Agent {
     }
 
     pub(super) fn open_attempts(&self) -> Vec<AttemptKey> {
-        self.attempts.values().filter(|row| row.phase() < Phase::Released).map(super::AttemptRow::key).collect()
+        self.attempts.values().filter(|row| row.phase() < Phase::Released).map(AttemptRow::key).collect()
     }
 
     /// Sends SIGKILL to everything that lives of an attempt. A running prolog is not interrupted.

@@ -273,15 +273,20 @@ fn a_node_that_counts_as_switched_off_ends_its_work_at_once() {
     assert!(told.iter().any(|action| matches!(action, Action::EndStep { step: STEP, at_once: true, .. })), "{told:?}");
 }
 
-/// An agent with a freezer. Its job has a limit of one minute, and is frozen since 21,000.
-fn frozen() -> Agent {
-    let mut agent = leased();
+/// Gives the agent a freezer, and starts a job with a limit of one minute at 2,000.
+fn start_job_that_freezes(agent: &mut Agent) {
     agent.set_options(AgentOptions { has_freezer: true, ..OPTIONS });
     let Input::Order(mut order) = prepare() else { unreachable!() };
     let Some(order::Body::PrepareAttempt(prepare)) = &mut order.body else { unreachable!() };
     prepare.facts = Some(wire::AttemptFacts { freezes: true, ..Default::default() });
     prepare.time_limit_s = 60;
     agent.on(Input::Order(order), 2_000);
+}
+
+/// An agent whose job is frozen since 21,000.
+fn frozen() -> Agent {
+    let mut agent = leased();
+    start_job_that_freezes(&mut agent);
     agent.on(Input::Beat { seq: 2 }, 20_000);
     assert!(agent.on(Input::Tick, 21_000).contains(&Action::Frozen { attempts: 1 }));
     agent
@@ -314,6 +319,25 @@ fn frozen_work_outlasts_its_time_limit_and_continues_when_a_leader_confirms_it()
     assert_eq!(agent.frozen_attempts(100_000)[0].frozen_ms, 79_000);
     assert_eq!(fate(&agent.on(confirmation(3, 1), 100_100)), ["thawed"]);
     assert_eq!(fate(&agent.on(Input::Tick, 101_000)), [""; 0], "it has a longer limit");
+}
+
+#[test]
+fn work_from_before_the_current_lease_outlasts_its_end() {
+    for earlier_ms in [0, 60_000] {
+        let (mut agent, _) = Agent::restore(OPTIONS, "boot", vec![], vec![], 0);
+        agent.on(registered(earlier_ms, earlier_ms), 0);
+        renewed_as(&mut agent, 1, 1_000, earlier_ms);
+        start_job_that_freezes(&mut agent);
+        renewed(&mut agent, 2, 3_000, 3_000);
+        assert_eq!(agent.is_lease_relied_on(), earlier_ms != 0);
+        agent.on(registered(0, LEASE_MS), 3_100);
+        assert!(!agent.is_lease_relied_on());
+
+        assert_eq!(fate(&agent.on(Input::Tick, 30_000)), [""; 0]);
+        assert_eq!(agent.lease_to_say_ms(), 0);
+        agent.on(Input::Beat { seq: 3 }, 40_000);
+        assert_eq!(fate(&agent.on(confirmation(3, 1), 40_100)), ["thawed"]);
+    }
 }
 
 #[test]

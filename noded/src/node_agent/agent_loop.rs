@@ -269,6 +269,7 @@ impl AgentLoop {
     }
 
     fn carry_out(&mut self, actions: Vec<Action>) {
+        self.steps.set_lease_relied_on(self.agent().is_lease_relied_on());
         self.effects.add(actions);
         if self.effects.take_needs_session() {
             self.leader = None;

@@ -148,5 +148,6 @@ impl Introduction {
 
 /// A frozen attempt has not outlived its lease.
 fn known_attempt(agent: &Agent, row: &AttemptRow) -> KnownAttempt {
-    KnownAttempt { sluid: row.sluid, attempt: row.attempt, lives: row.may_live() && !agent.is_frozen(row) }
+    let stands_still = agent.is_frozen(row) && row.obeys_lease();
+    KnownAttempt { sluid: row.sluid, attempt: row.attempt, lives: row.may_live() && !stands_still }
 }

@@ -130,6 +130,9 @@ impl Context {
 
     /// The end of the lease, if steps live that have to end with it.
     pub(super) fn lease_of_steps_ms(&self) -> Option<u64> {
+        if !self.stored_lease.is_relied_on() {
+            return None;
+        }
         Some(self.stored_lease.until_ms())
             .filter(|until_ms| *until_ms != 0 && self.leases.has_running_steps(&self.mark))
     }

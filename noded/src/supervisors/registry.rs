@@ -267,6 +267,10 @@ impl Steps for Supervisors {
         self.lease_write.put(|_| (), write, |work| self.use_spool(work));
     }
 
+    fn set_lease_relied_on(&self, is_relied_on: bool) {
+        self.context.stored_lease.set_relied_on(is_relied_on);
+    }
+
     fn thaw(&self, steps: &[StepKey], until_ms: u64) {
         self.context.leases.allow_thaw(steps, until_ms);
         self.context.stored_lease.on_thawed(steps);

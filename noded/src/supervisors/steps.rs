@@ -62,6 +62,8 @@ pub trait Steps: Send + Sync + 'static {
     /// A later call moves it, unless the instant has passed. [`NO_END`](muster_model::agent::NO_END) means never. This holds for
     /// supervisors that were started after the first call.
     fn keep_lease(&self, until_ms: u64);
+    /// Says whether the cluster relies on the lease. If it does not, steps that outlive it are no reason for a reset.
+    fn set_lease_relied_on(&self, _is_relied_on: bool) {}
     /// Lets these steps run until this instant, also if they were frozen at the end of the lease.
     fn thaw(&self, _steps: &[StepKey], _until_ms: u64) {}
     /// Keeps a step from ending because its srun has not come back, for the next 30 seconds.

@@ -22,6 +22,8 @@ struct State {
     /// 0: it was not renewed since this daemon started.
     until_ms: u64,
     written_ms: u64,
+    /// The cluster has no lease on record for this node, and is not about to get one.
+    is_unrecorded: bool,
     /// Steps that were ordered and have not ended.
     steps: BTreeSet<StepKey>,
     /// Those among them whose lease has run out.
@@ -33,6 +35,14 @@ impl StoredLease {
     pub(super) fn until_ms(&self) -> u64 {
         let until_ms = self.state().until_ms;
         if until_ms == NO_END { 0 } else { until_ms }
+    }
+
+    pub(super) fn is_relied_on(&self) -> bool {
+        !self.state().is_unrecorded
+    }
+
+    pub(super) fn set_relied_on(&self, is_relied_on: bool) {
+        self.state().is_unrecorded = !is_relied_on;
     }
 
     pub(super) fn renew(&self, until_ms: u64, now_ms: u64) {
