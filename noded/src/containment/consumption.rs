@@ -10,20 +10,25 @@ use muster_proto::durable::measure::Kind;
 use nix::libc;
 use rustix::param::{clock_ticks_per_second, page_size};
 
-use super::process;
-use crate::host::reading::text;
+use super::proc_files::{bounded, text};
+use super::process::{self, Process};
 
 /// The quantities that could be read.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Consumption(BTreeMap<Kind, u64>);
 
 impl Consumption {
-    /// Of a living process and the children that it has reaped.
-    pub(crate) fn of_process(pid: i32) -> Self {
-        let read = |file| text(format!("/proc/{pid}/{file}")).unwrap_or_default();
-        let mut found = Self::of_stat(&read("stat"), clock_ticks_per_second(), page_size() as u64).unwrap_or_default();
-        found.add(&Self::of_io(&read("io")));
-        found
+    /// What each living process and its reaped children have used, in the order of `processes`.
+    pub(crate) fn of_processes(processes: &[Process]) -> Vec<Self> {
+        let pids: Vec<i32> = processes.iter().map(|process| process.pid).collect();
+        let of_stat = |pid| Self::of_stat(&text(pid, "stat").ok()?, clock_ticks_per_second(), page_size() as u64);
+        let mut all: Vec<Self> = pids.iter().map(|pid| of_stat(*pid).unwrap_or_default()).collect();
+        let of_io = |pid| Self::of_io(&text(pid, "io").unwrap_or_default());
+        let bytes: Vec<Self> = bounded(move || pids.into_iter().map(of_io).collect()).unwrap_or_default();
+        for (found, bytes) in all.iter_mut().zip(&bytes) {
+            found.add(bytes);
+        }
+        all
     }
 
     /// Of a child that was just reaped. `io_before`: [`own_io`] just before that.

@@ -17,6 +17,7 @@ use std::time::Duration;
 use nix::sys::signal::Signal;
 use tracing::warn;
 
+use super::proc_files;
 use super::process::{self, Process};
 use super::search::Search;
 
@@ -69,11 +70,12 @@ fn tracers(search: &Search, pid: i32) -> Vec<i32> {
 /// The user's servers of file systems, if the process waits for one. It does not say for which.
 fn servers(search: &Search, pid: i32, uid: u32) -> Vec<i32> {
     let waits = |thread: &Path| fs::read_to_string(thread.join("wchan")).is_ok_and(|name| name == WAITS_FOR_SERVER);
-    if !search.threads(pid).iter().any(|thread| waits(thread)) {
+    let threads = search.threads(pid);
+    if proc_files::bounded(move || threads.iter().any(|thread| waits(thread))) != Some(true) {
         return Vec::new();
     }
     let users = search.all().into_iter().map(|process| process.pid).filter(|pid| search.owner(*pid) == Some(uid));
-    users.filter(|pid| has_open(*pid, SERVERS_FILE)).collect()
+    users.filter(|pid| !proc_files::is_in_exec(*pid) && has_open(*pid, SERVERS_FILE)).collect()
 }
 
 fn has_open(pid: i32, file: &str) -> bool {

@@ -62,7 +62,7 @@ impl Logins {
         let mut found: BTreeMap<i32, Process> = BTreeMap::new();
         let before = self.known.take();
         for known in &before {
-            let now = search.read(known.pid).filter(|now| now.started == known.started);
+            let now = search.read(known.pid).filter(|now| known.is_still(now));
             if let Some(now) = now.filter(|now| !found.contains_key(&now.pid)) {
                 found.extend(search.descendants(now.pid).into_iter().chain([now]).map(|it| (it.pid, it)));
             }

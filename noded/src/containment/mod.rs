@@ -28,6 +28,7 @@ pub(crate) mod killing;
 pub(crate) mod logins;
 pub(crate) mod orphaned_steps;
 pub(crate) mod own_step;
+pub(crate) mod proc_files;
 pub(crate) mod process;
 pub(crate) mod remains;
 pub(crate) mod search;

@@ -12,9 +12,9 @@ use muster_model::agent::StepKey;
 use nix::sys::signal::Signal;
 use tracing::{error, warn};
 
-use super::process;
 use super::process::Process;
 use super::search::Search;
+use super::{proc_files, process};
 use crate::spool::{paths, step_directory};
 
 const ROUND: Duration = Duration::from_millis(20);
@@ -93,6 +93,7 @@ fn is_supervisor(search: &Search, process: &Process, dir: &Path) -> bool {
     let [cwd, line] = ["cwd", "cmdline"].map(|file| process::directory(process.pid).join(file));
     let is_stepd = |line: Vec<u8>| line.split(|byte| *byte == 0).nth(1) == Some(b"stepd");
     !process.is_zombie()
+        && !proc_files::is_in_exec(process.pid)
         && search.note_if_allowed(&cwd, fs::read_link(&cwd)).is_some_and(|cwd| cwd.starts_with(dir))
         && search.note_if_allowed(&line, fs::read(&line)).is_some_and(is_stepd)
 }

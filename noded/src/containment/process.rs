@@ -6,8 +6,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use nix::libc;
 use rustix::process::{Pid, PidfdFlags, Signal, kill_process, pidfd_open, pidfd_send_signal};
 
+use super::proc_files;
 use super::search::Search;
-use crate::host::reading::text;
+use crate::host::since_boot_ms;
 
 /// See [`work_in_proc`].
 static IS_IN_PROC: AtomicBool = AtomicBool::new(false);
@@ -25,6 +26,8 @@ pub(crate) struct Process {
     threads: u32,
     /// Ticks since boot. Together with the pid it identifies a process.
     pub(crate) started: u64,
+    /// Its stat line could not be read, so `started` is only an upper bound.
+    is_in_exec: bool,
 }
 
 impl Process {
@@ -33,12 +36,17 @@ impl Process {
         matches!(self.state, 'Z' | 'X') && self.threads <= 1
     }
 
+    /// Whether a `later` reading of the pid still shows this process.
+    pub(crate) fn is_still(&self, later: &Self) -> bool {
+        if later.is_in_exec { later.session == self.session } else { later.started <= self.started }
+    }
+
     /// Sends a signal, unless the pid belongs to another process by now.
     pub(crate) fn signal(&self, signal: i32) {
         let Some(pid) = Pid::from_raw(self.pid) else { return };
         let pidfd = pidfd_open(pid, PidfdFlags::empty());
         // The descriptor stays with one process. If that has the right start time, the signal cannot reach another.
-        if read(self.pid).is_some_and(|now| now.started == self.started)
+        if read(self.pid).is_some_and(|now| self.is_still(&now))
             && let Some(signal) = named(signal)
         {
             // Fails for a process that has ended, and without root for a set-uid program of the user. Both are harmless.
@@ -52,7 +60,7 @@ impl Process {
 
     /// For messages: pid, name, state, and the kernel function in which it waits.
     pub(crate) fn describe(&self) -> String {
-        let waits = text(directory(self.pid).join("wchan")).unwrap_or_default();
+        let waits = proc_files::text(self.pid, "wchan").unwrap_or_default();
         let waits = if waits.is_empty() || waits == "0" { "?".to_owned() } else { waits };
         format!("process {} ({}) state {} wchan {waits}", self.pid, self.name, self.state)
     }
@@ -109,7 +117,25 @@ pub(super) fn parse(stat: &str) -> Option<Process> {
     let session = fields.next()?.parse().ok()?;
     let threads = fields.nth(13)?.parse().ok()?;
     let started = fields.nth(1)?.parse().ok()?;
-    Some(Process { pid: pid.parse().ok()?, parent, group, session, name: name.to_owned(), state, threads, started })
+    let name = name.to_owned();
+    Some(Process { pid: pid.parse().ok()?, parent, group, session, name, state, threads, started, is_in_exec: false })
+}
+
+/// A process that is in exec, from its status file.
+pub(super) fn parse_status(status: &str) -> Option<Process> {
+    let value = |key: &str| status.lines().find_map(|line| line.strip_prefix(key)?.strip_prefix(":\t"));
+    let number = |key: &str| value(key)?.split('\t').next()?.parse::<i32>().ok();
+    Some(Process {
+        pid: number("Pid")?,
+        parent: number("PPid")?,
+        group: number("NSpgid")?,
+        session: number("NSsid")?,
+        name: value("Name")?.to_owned(),
+        state: value("State")?.chars().next()?,
+        threads: number("Threads")?.unsigned_abs(),
+        started: since_boot_ms() * rustix::param::clock_ticks_per_second() / 1_000,
+        is_in_exec: true,
+    })
 }
 
 /// The descendants of `root` that can be read. A [`Search`] also tells whether these are all.
@@ -155,6 +181,15 @@ mod tests {
         let of =
             |threads: u32| parse(&format!("42 (a) Z 7 42 43 0 -1 0 1 2 3 4 5 6 7 8 20 0 {threads} 0 12345 0")).unwrap();
         assert_eq!([0, 1, 2].map(|threads| of(threads).is_zombie()), [true, true, false]);
+    }
+
+    #[test]
+    fn the_status_file_identifies_the_same_process_as_the_stat_line() {
+        let by_stat = read(std::process::id() as i32).unwrap();
+        let by_status = parse_status(&std::fs::read_to_string("/proc/self/status").unwrap()).unwrap();
+        assert_eq!((by_status.pid, by_status.parent, by_status.group), (by_stat.pid, by_stat.parent, by_stat.group));
+        assert!(by_stat.is_still(&by_status) && by_status.is_still(&by_stat));
+        assert!(!by_status.is_still(&Process { started: by_status.started + 1, ..by_stat }));
     }
 
     #[test]

@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use std::thread;
 use std::time::Duration;
 
+use super::proc_files;
 use super::process::{self, Image, Process};
 use crate::host::reading::{text, unless_gone};
 
@@ -44,8 +45,12 @@ impl Search {
 
     /// The process with this pid.
     pub(crate) fn read(&self, pid: i32) -> Option<Process> {
-        let stat = self.text(&process::directory(pid).join("stat"))?;
-        let process = process::parse(&stat);
+        let directory = process::directory(pid);
+        let process = if proc_files::is_in_exec(pid) {
+            process::parse_status(&self.text(&directory.join("status"))?)
+        } else {
+            process::parse(&self.text(&directory.join("stat"))?)
+        };
         if process.is_none() {
             self.fail(&format!("cannot understand /proc/{pid}/stat"));
         }
@@ -104,9 +109,11 @@ impl Search {
         let [path, stat] = ["environ", "stat"].map(|file| process::directory(pid).join(file));
         let image = || self.text(&stat).map(|stat| Image::of(&stat));
         for _ in 0..EXEC_POLLS_MAX {
-            let (before, environment) = (image()?, self.note_if_allowed(&path, text(&path))?);
-            if image()? == before && !(environment.is_empty() && before.is_loading()) {
-                return Some(environment);
+            if !proc_files::is_in_exec(pid) {
+                let (before, environment) = (image()?, self.note_if_allowed(&path, text(&path))?);
+                if image()? == before && !(environment.is_empty() && before.is_loading()) {
+                    return Some(environment);
+                }
             }
             thread::sleep(EXEC_POLL);
         }

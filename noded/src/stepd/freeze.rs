@@ -10,7 +10,8 @@ use tokio::time::sleep;
 
 use super::lease::{FREEZE_WITHIN_MS, LOOK_AGAIN, Lease};
 use super::state::{Stage, StepState};
-use crate::containment::process::{self, Process};
+use crate::containment::proc_files;
+use crate::containment::process::Process;
 use crate::containment::search::Search;
 use crate::host::since_boot_ms;
 use crate::step_protocol::confinement::Cgroups;
@@ -49,8 +50,7 @@ fn holds_all(state: &StepState, cgroups: &Cgroups) -> bool {
     let members: Vec<Process> = state.members().collect();
     let frozen: BTreeSet<i32> = cgroups.members(&Search::default()).iter().map(|process| process.pid).collect();
     // A process that is exiting has no program any more.
-    let has_ended =
-        |pid: i32| std::fs::read_link(process::directory(pid).join("exe")).is_err_and(|e| e.kind() == NotFound);
+    let has_ended = |pid: i32| proc_files::link(pid, "exe").is_err_and(|e| e.kind() == NotFound);
     members.iter().all(|member| {
         frozen.contains(&member.pid) || member.is_zombie() || (member.state != 'Z' && has_ended(member.pid))
     })

@@ -11,6 +11,7 @@ use tokio::time::Instant;
 
 use super::state::StepState;
 use super::writers::{Sign, Writers};
+use crate::containment::proc_files;
 use crate::step_protocol::messages::{Launch, Quiet};
 
 /// The variable with the path of the progress file.
@@ -57,21 +58,31 @@ impl Progress {
     /// Looks for progress since the last call.
     pub(super) fn quiet_time(&self, state: &StepState) -> Quiet {
         let now = Instant::now();
+        let members = state.members().collect();
+        let paths = self.paths(state);
+        let is_batch = state.is_batch;
+        match proc_files::bounded(move || (Writers::read(members, is_batch), last_change(&paths))) {
+            Some((writers, touched)) => self.compare(state, writers, touched),
+            // What cannot be measured is no hang.
+            None => self.active_at.set(now),
+        }
+        let ms_since = |at: Instant| now.saturating_duration_since(at).as_millis() as u64;
+        Quiet { since_activity_ms: ms_since(self.active_at.get()), since_progress_ms: ms_since(self.progress_at.get()) }
+    }
+
+    fn compare(&self, state: &StepState, writers: Writers, touched: Option<(i64, i64)>) {
         let mut seen = self.seen.borrow_mut();
-        let writers = Writers::read(state.members(), state.is_batch);
-        let touched = self.touched(state).or(seen.touched);
+        let touched = touched.or(seen.touched);
         let touches = seen.touches + u64::from(touched != seen.touched);
         let frames = state.outbox.last_seq();
         let has_signalled = touched != seen.touched || frames != seen.frames || self.is_stopped.get();
         match if has_signalled { Sign::Progress } else { writers.sign_since(&seen.writers) } {
             Sign::Progress => self.restart(),
             // A program that touches the progress file again and again has said what counts.
-            Sign::Unclear if touches < 2 => self.active_at.set(now),
+            Sign::Unclear if touches < 2 => self.active_at.set(Instant::now()),
             Sign::Unclear | Sign::None => {}
         }
         *seen = Signs { frames, writers, touched, touches };
-        let ms_since = |at: Instant| now.saturating_duration_since(at).as_millis() as u64;
-        Quiet { since_activity_ms: ms_since(self.active_at.get()), since_progress_ms: ms_since(self.progress_at.get()) }
     }
 
     /// A step that was stopped with `scancel --signal` does not hang.
@@ -88,11 +99,10 @@ impl Progress {
     }
 
     /// A task may have a `/dev/shm` of its own, so the file is looked for where each task sees it.
-    fn touched(&self, state: &StepState) -> Option<(i64, i64)> {
-        let file = self.file.as_ref()?;
+    fn paths(&self, state: &StepState) -> Vec<String> {
+        let Some(file) = &self.file else { return Vec::new() };
         let paths = state.tasks.live_pids().into_iter().map(|pid| format!("/proc/{}/root{file}", pid.as_raw_nonzero()));
-        let found = paths.chain([file.clone()]).filter_map(|path| std::fs::symlink_metadata(path).ok());
-        found.map(|about| (about.mtime(), about.mtime_nsec())).max()
+        paths.chain([file.clone()]).collect()
     }
 
     /// The step has ended.
@@ -102,4 +112,9 @@ impl Progress {
             let _ = std::fs::remove_file(file);
         }
     }
+}
+
+fn last_change(paths: &[String]) -> Option<(i64, i64)> {
+    let found = paths.iter().filter_map(|path| std::fs::symlink_metadata(path).ok());
+    found.map(|about| (about.mtime(), about.mtime_nsec())).max()
 }

@@ -104,8 +104,7 @@ impl Tasks {
         let mut task_of: BTreeMap<i32, usize> = live.map(|(at, task)| (task.pid, at)).collect();
         let mut sums = vec![Consumption::default(); tasks.len()];
         let mut stray_bytes = 0;
-        for process in members {
-            let used = Consumption::of_process(process.pid);
+        for (process, used) in members.iter().zip(Consumption::of_processes(members)) {
             let found = [process.pid, process.parent, process.group].iter().find_map(|pid| task_of.get(pid).copied());
             let Some(at) = found else {
                 stray_bytes += used.resident_bytes();

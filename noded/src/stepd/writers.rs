@@ -16,8 +16,8 @@ use std::path::PathBuf;
 
 use nix::libc;
 
+use crate::containment::proc_files::{link, text};
 use crate::containment::process::{self, Process};
-use crate::host::reading::text;
 use crate::host::since_boot_ms;
 
 const MONITORS: [&str; 10] =
@@ -60,8 +60,8 @@ struct Writer {
 }
 
 impl Writers {
-    pub(super) fn read(members: impl Iterator<Item = Process>, is_batch: bool) -> Self {
-        let mut members: Vec<Process> = members.filter(|member| !member.is_zombie()).collect();
+    pub(super) fn read(mut members: Vec<Process>, is_batch: bool) -> Self {
+        members.retain(|member| !member.is_zombie());
         // Parents come before their children.
         members.sort_by_key(|member| (member.started, member.pid));
         let own_pipes = own_pipes();
@@ -78,13 +78,12 @@ impl Writers {
     }
 
     fn add(&mut self, member: &Process, own_pipes: &BTreeSet<PathBuf>) {
-        let directory = process::directory(member.pid);
         let number = |file: &str, key: &str| -> Option<u64> {
-            text(directory.join(file)).ok()?.lines().find_map(|line| line.strip_prefix(key)?.trim().parse().ok())
+            text(member.pid, file).ok()?.lines().find_map(|line| line.strip_prefix(key)?.trim().parse().ok())
         };
         let written = number("io", "wchar:");
-        // Fails if the process has ended, and then that is why the counter is missing.
-        let Ok(stat) = text(directory.join("stat")) else { return };
+        // Fails if the process has ended or is in exec, and then that is why the counter is missing.
+        let Ok(stat) = text(member.pid, "stat") else { return };
         let is_inherited = self.processes.get(&member.parent).is_some_and(|parent| parent.is_background);
         let is_background =
             is_inherited || process::stat_field(&stat, 33) & IGNORED_IN_BACKGROUND == IGNORED_IN_BACKGROUND;
@@ -97,7 +96,7 @@ impl Writers {
             self.positions.extend(positions.into_iter().flatten().filter(|position| *position != 0));
         }
         // Reading the link does not touch the file.
-        let output = fs::read_link(directory.join("fd/1")).unwrap_or_default();
+        let output = link(member.pid, "fd/1").unwrap_or_default();
         let has_hidden_output = (output.is_relative() || output.starts_with("/dev")) && !own_pipes.contains(&output);
         self.processes.insert(member.pid, Writer { written, is_background, has_hidden_output });
     }

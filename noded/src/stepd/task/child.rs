@@ -98,7 +98,8 @@ pub(crate) fn spawn_after(
 
 /// Forks. The child runs `work`, which ends in exec or returns an exit code.
 pub(crate) fn fork_child(leads_group: bool, work: impl FnOnce() -> i32) -> nix::Result<Pid> {
-    // SAFETY: this process has one thread, so the child may do whatever the parent may; it never returns from here.
+    // SAFETY: another thread can only be one of `proc_files::bounded`, which holds no lock that the child needs. The
+    // child never returns from here.
     match unsafe { fork() }? {
         ForkResult::Parent { child } => {
             // Parent and child both do this, so that a signal to the group reaches the child in any case.
