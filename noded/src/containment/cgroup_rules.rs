@@ -55,7 +55,7 @@ impl CgroupRules {
         let needed: Vec<&str> = needs.into_iter().filter_map(|(name, is_needed)| is_needed.then_some(name)).collect();
         let welcome = (constrains && conf.job_pids.is_none()).then_some(PIDS);
         let layout = Layout::of(config, node);
-        let find = || mounts::find(&conf, &node.name, &layout.scope(), &needed, welcome.as_slice());
+        let find = || mounts::find(config, &node.name, &layout.scope(), &needed, welcome.as_slice());
         let hierarchies = shortage::retry_blocking(FIND_WAIT_MAX, find)?;
         for Hierarchy { base, is_unified, controllers } in &hierarchies {
             info!("cgroup v{} in {base}: {}", 1 + u8::from(*is_unified), controllers.join(", "));

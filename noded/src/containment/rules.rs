@@ -41,14 +41,14 @@ impl ConfinementRules {
         let processors = processors_of(config, node);
         let cgroups = CgroupRules::of(config, node, &processors).map_err(|e| format!("cannot confine jobs: {e}"));
         let binds = config.task_plugins.iter().any(|plugin| plugin == "task/affinity");
-        let supervisor_variable = service::prepare(&config.cgroup, &node.name).unwrap_or_else(|e| {
+        let supervisor_variable = service::prepare(config, &node.name).unwrap_or_else(|e| {
             warn!("supervisors stay in the service of this daemon, which needs KillMode=process: {e}");
             None
         });
         let leaves: Vec<_> = supervisor_variable.iter().flat_map(|(_, paths)| std::env::split_paths(paths)).collect();
         let hierarchies = cgroups.iter().flatten().next().map_or(&[][..], |rules| &rules.hierarchies);
         Self {
-            scopes: Scopes::of(&config.cgroup, hierarchies, &leaves),
+            scopes: Scopes::of(config, hierarchies, &leaves),
             problem: cgroups.as_ref().err().cloned().inspect(|problem| error!("{problem}")),
             cgroups: cgroups.unwrap_or_default(),
             affinity: binds.then(|| affinity(config, node, processors)),

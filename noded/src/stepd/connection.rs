@@ -95,6 +95,7 @@ async fn answer(mut writer: Writer, pids: Pids) {
 async fn watch(state: &Rc<StepState>, mut reader: Reader, writer: Writer) {
     let sending = tokio::task::spawn_local(send_stages(state.clone(), writer));
     state.watchers.update(|count| count + 1);
+    state.was_terminated.send_replace(false);
     state.restart_wait_for_owner();
     state.owner_changed.notify_waiters();
     while let Ok(Some(frame)) = read_frame::<ToStep>(&mut reader).await {

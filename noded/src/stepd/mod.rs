@@ -33,6 +33,7 @@ mod narration;
 mod observer;
 mod plan;
 mod progress;
+mod shutdown;
 mod start;
 mod state;
 mod stdio;

@@ -22,7 +22,7 @@ use super::lease::Lease;
 use super::plan::Plan;
 use super::progress;
 use super::state::StepState;
-use super::{connection, supervise, usage};
+use super::{connection, shutdown, supervise, usage};
 use crate::containment::cgroup::service;
 use crate::containment::{own_step, protect_supervisor};
 use crate::spool::{exit_record, paths};
@@ -145,6 +145,9 @@ async fn supervise(Inheritance { launch, lease, lock, connection, listener }: In
     }
     let accepting = tokio::task::spawn_local(connection::accept_loop(state.clone(), listener, connection));
     tokio::task::spawn_local(supervise::end_with_lease(state.clone()));
+    if plan.is_some() {
+        shutdown::watch(state.clone())?;
+    }
     if state.launch.sample_s != 0 {
         tokio::task::spawn_local(usage::sample_loop(state.clone()));
     }
@@ -154,7 +157,10 @@ async fn supervise(Inheritance { launch, lease, lock, connection, listener }: In
     ran?;
     // Nothing of the step lives any more. An explicit unlock is needed because the guard shares the lock.
     flock(&lock, FlockOperation::Unlock)?;
-    supervise::deliver_output(&state).await;
+    tokio::select! {
+        () = supervise::deliver_output(&state) => {}
+        () = state.until_shutdown() => {}
+    }
     let _ = fs::remove_file(paths::SOCKET);
     accepting.abort();
     Ok(())

@@ -94,6 +94,8 @@ pub(crate) struct StepState {
     stopper: RefCell<Option<JoinHandle<()>>>,
     /// The lease has ended, and the step waits for a thaw.
     is_frozen: Cell<bool>,
+    /// SIGTERM has come while no node daemon was connected.
+    pub(super) was_terminated: watch::Sender<bool>,
     /// When SIGKILL was sent first.
     killed_at: Cell<Option<Instant>>,
     /// The node's lease has ended.
@@ -140,6 +142,7 @@ impl StepState {
             has_exceeded_memory: Cell::new(false),
             stopper: RefCell::default(),
             is_frozen: Cell::new(false),
+            was_terminated: watch::Sender::new(false),
             killed_at: Cell::new(None),
             has_lease_ended: Cell::new(false),
             is_ended_by_lease: Cell::new(false),
@@ -172,7 +175,9 @@ impl StepState {
                 self.notify_user(&format!("{}TaskEpilog failed status={code}", notice::prefix()));
             }
             self.plugins.on_reaped(pid, status).iter().for_each(|line| self.notify_user(line));
-            if let Some(exited) = self.tasks.on_reaped(pid, status, &used, |local| self.on_task_end(local)) {
+            if let Some(exited) = self.tasks.on_reaped(pid, status, &used, |local| self.on_task_end(local))
+                && !self.is_shutting_down()
+            {
                 self.narrate(|| narration::exited(pid, &exited));
                 self.outputs.report(&self.outbox, exited);
             }

@@ -60,7 +60,7 @@ pub(super) async fn run(state: &Rc<StepState>, plan: Option<&Plan>) -> io::Resul
     };
     // Before the record: the node daemon kills a supervisor that hangs only while there is none.
     state.plugins.finish();
-    let void = record.void || state.is_ended_by_lease.get();
+    let void = record.void || state.is_ended_by_lease.get() || state.is_shutting_down();
     let record =
         StepExit { empty: !state.reap(), void, killed_ms: state.killed_ms(), usage: usage::so_far(state), ..record };
     let has_several_tasks = state.launch.spec().is_some_and(|spec| spec.ntasks > 1);
@@ -73,7 +73,9 @@ pub(super) async fn run(state: &Rc<StepState>, plan: Option<&Plan>) -> io::Resul
     let (limit, pause) = (exit_record::RETRY_MAX, exit_record::RETRY_AFTER);
     exit_record::write_with_retries(Path::new("."), &record, limit, pause).await?;
     debug!("{} ended with status {:#x} {}", state.title, record.wait_status, record.error);
-    state.outbox.push(from_tasks::Body::Over(record.clone()));
+    if !state.is_shutting_down() {
+        state.outbox.push(from_tasks::Body::Over(record.clone()));
+    }
     state.stage.send_replace(Stage::Exited(record));
     Ok(())
 }

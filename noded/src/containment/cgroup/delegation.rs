@@ -7,7 +7,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use muster_dialect::conf::CgroupConf;
+use muster_dialect::conf::Config;
 use tracing::warn;
 
 use super::{files, service};
@@ -24,13 +24,33 @@ const KEEPER_SCRIPT: &str = r#"printf %s "$0" >/proc/$$/comm; exec >/dev/null 2>
 /// Rounds of moving processes out of a group. They may fork meanwhile.
 const MOVE_ROUNDS_MAX: usize = 10;
 
+/// Jobs stop before these units at a shutdown, so they still have their file systems and their users.
+const NEEDED_UNITS: &str =
+    "network.target network-online.target nss-user-lookup.target remote-fs.target autofs.service";
+/// The least time between SIGTERM and SIGKILL at a shutdown, seconds. It is the default of systemd.
+const STOP_S_MIN: u32 = 90;
+
+/// What the configuration says about a new scope.
+#[derive(Clone, Debug, Default)]
+pub(super) struct ScopeOptions {
+    slice: String,
+    stop_s: u32,
+}
+
+impl ScopeOptions {
+    pub(super) fn of(config: &Config) -> Self {
+        Self { slice: config.cgroup.slice.clone(), stop_s: config.kill_wait_s.max(STOP_S_MIN) }
+    }
+}
+
 /// The scope `unit` in the hierarchy at `root`. It is made if it does not exist. `None` where systemd is not to be asked.
-pub(super) fn scope(conf: &CgroupConf, unit: &str, root: &Path) -> io::Result<Option<PathBuf>> {
+pub(super) fn scope(config: &Config, unit: &str, root: &Path) -> io::Result<Option<PathBuf>> {
+    let conf = &config.cgroup;
     if conf.ignore_systemd || !Path::new("/run/systemd/system").exists() || !rustix::process::geteuid().is_root() {
         return Ok(None);
     }
     let group = root.join(slice_path(&conf.slice)).join(unit);
-    match keep(&group, &conf.slice) {
+    match keep(&group, &ScopeOptions::of(config)) {
         Ok(()) => Ok(Some(group)),
         Err(e) if conf.ignore_systemd_on_failure => {
             warn!("systemd did not make {unit}, so jobs run in the cgroup of this daemon: {e}");
@@ -60,10 +80,14 @@ pub(super) fn has_keeper(scope: &Path) -> bool {
 }
 
 /// Makes the scope if it is missing, and gives it a keeper if it has none.
-pub(super) fn keep(scope: &Path, slice: &str) -> io::Result<()> {
+pub(super) fn keep(scope: &Path, options: &ScopeOptions) -> io::Result<()> {
     let unit = &scope.file_name().unwrap_or_default().to_string_lossy();
     // systemd may remove a scope without a keeper at any moment.
-    if has_keeper(scope) || (scope.exists() && start_keeper(scope).is_ok()) { Ok(()) } else { start_scope(unit, slice) }
+    if has_keeper(scope) || (scope.exists() && start_keeper(scope).is_ok()) {
+        Ok(())
+    } else {
+        start_scope(unit, options)
+    }
 }
 
 fn start_keeper(scope: &Path) -> io::Result<()> {
@@ -73,10 +97,12 @@ fn start_keeper(scope: &Path) -> io::Result<()> {
     run(Command::new("sh").args(["-c", &script, KEEPER]).arg(leaf.join("cgroup.procs")))
 }
 
-fn start_scope(unit: &str, slice: &str) -> io::Result<()> {
+fn start_scope(unit: &str, options: &ScopeOptions) -> io::Result<()> {
     let mut command = Command::new("systemd-run");
-    command.args(["--scope", "--quiet", "--collect", "--unit", unit, "--slice", slice]);
+    command.args(["--scope", "--quiet", "--collect", "--unit", unit, "--slice", &options.slice]);
     command.args(["--property=Delegate=yes", "--property=TasksMax=infinity"]);
+    command.arg(format!("--property=After={NEEDED_UNITS}"));
+    command.arg(format!("--property=TimeoutStopSec={}", options.stop_s));
     // At a shutdown the daemon stops first. Otherwise it would report the killed jobs as failed by their own fault.
     command.args(service::unit().map(|daemon| format!("--property=Before={daemon}")));
     run(command.args(["sh", "-c", KEEPER_SCRIPT, KEEPER]))

@@ -6,7 +6,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use muster_dialect::conf::CgroupConf;
+use muster_dialect::conf::Config;
 
 use super::{CPUACCT, DELEGATED, delegation, files, service};
 use crate::step_protocol::confinement::Hierarchy;
@@ -14,15 +14,16 @@ use crate::step_protocol::confinement::Hierarchy;
 /// The hierarchies for all `needed` controllers, and for those of `welcome` that the host has.
 /// `scope`: the name of the jobs' group in version 2.
 pub(crate) fn find(
-    conf: &CgroupConf,
+    config: &Config,
     node: &str,
     scope: &str,
     needed: &[&str],
     welcome: &[&str],
 ) -> io::Result<Vec<Hierarchy>> {
+    let conf = &config.cgroup;
     let (mount, own) = (Path::new(&conf.mountpoint), std::fs::read_to_string("/proc/self/cgroup")?);
     let allows = |plugin| conf.plugin == "autodetect" || conf.plugin == plugin;
-    let unified = if allows("cgroup/v2") { unified_base(conf, node, scope, &own)? } else { None };
+    let unified = if allows("cgroup/v2") { unified_base(config, node, scope, &own)? } else { None };
     let mut found: Vec<Hierarchy> = Vec::new();
     for controller in needed.iter().chain(welcome) {
         let in_legacy = legacy_base(mount, &own, controller).filter(|_| allows("cgroup/v1"));
@@ -48,15 +49,15 @@ fn legacy_base(mount: &Path, own: &str, controller: &str) -> Option<PathBuf> {
     if rustix::process::geteuid().is_root() { mount.join(controller).canonicalize().ok() } else { Some(group) }
 }
 
-fn unified_base(conf: &CgroupConf, node: &str, scope: &str, own: &str) -> io::Result<Option<PathBuf>> {
-    let mount = Path::new(&conf.mountpoint);
+fn unified_base(config: &Config, node: &str, scope: &str, own: &str) -> io::Result<Option<PathBuf>> {
+    let mount = Path::new(&config.cgroup.mountpoint);
     if !mount.join("cgroup.controllers").exists() {
         let hybrid = mount.join("unified");
         let is_of_service = hybrid.exists() && service::unit().is_some();
-        let scope = is_of_service.then(|| delegation::scope(conf, &delegation::unit(node), &hybrid).ok().flatten());
+        let scope = is_of_service.then(|| delegation::scope(config, &delegation::unit(node), &hybrid).ok().flatten());
         return Ok(scope.flatten().or_else(|| own_group(&hybrid, own, "")));
     }
-    Ok(delegation::scope(conf, scope, mount)?.or_else(|| own_group(mount, own, "").map(delegation::without_leaf)))
+    Ok(delegation::scope(config, scope, mount)?.or_else(|| own_group(mount, own, "").map(delegation::without_leaf)))
 }
 
 fn offers(base: &Path, controller: &str) -> bool {

@@ -5,10 +5,11 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 
-use muster_dialect::conf::CgroupConf;
+use muster_dialect::conf::Config;
 use tracing::warn;
 
-use super::{delegation, files};
+use super::delegation::{self, ScopeOptions};
+use super::files;
 use crate::step_protocol::confinement::Hierarchy;
 
 /// Two steps that start together must not both ask systemd for the scope.
@@ -18,7 +19,7 @@ static RESTORING: Mutex<()> = Mutex::new(());
 /// and for jobs.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Scopes {
-    slice: String,
+    options: ScopeOptions,
     groups: Vec<PathBuf>,
     /// Where jobs are confined, if that is in a scope.
     of_jobs: Option<Hierarchy>,
@@ -26,12 +27,12 @@ pub(crate) struct Scopes {
 
 impl Scopes {
     /// `hierarchies` are those of jobs, `leaves` the groups of supervisors.
-    pub(crate) fn of(conf: &CgroupConf, hierarchies: &[Hierarchy], leaves: &[PathBuf]) -> Self {
+    pub(crate) fn of(config: &Config, hierarchies: &[Hierarchy], leaves: &[PathBuf]) -> Self {
         let of_jobs =
             hierarchies.iter().find(|it| it.is_unified && delegation::is_own_scope(Path::new(&it.base))).cloned();
         let mut groups: Vec<PathBuf> = leaves.iter().cloned().map(delegation::without_leaf).collect();
         groups.extend(of_jobs.as_ref().map(|it| PathBuf::from(&it.base)).filter(|base| !groups.contains(base)));
-        Self { slice: conf.slice.clone(), groups, of_jobs }
+        Self { options: ScopeOptions::of(config), groups, of_jobs }
     }
 
     /// Makes again what is missing. Fails only if jobs cannot be confined: supervisors can stay in the daemon's service.
@@ -49,7 +50,7 @@ impl Scopes {
 
     fn make(&self) -> io::Result<()> {
         for group in &self.groups {
-            delegation::keep(group, &self.slice)?;
+            delegation::keep(group, &self.options)?;
             files::make(&group.join(delegation::LEAF))?;
         }
         self.of_jobs.iter().try_for_each(delegation::take_over)

@@ -8,7 +8,7 @@ use std::ffi::OsString;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use muster_dialect::conf::CgroupConf;
+use muster_dialect::conf::Config;
 
 use super::{delegation, files};
 
@@ -30,14 +30,14 @@ fn unit_in(own: &str) -> Option<String> {
 }
 
 /// Makes the groups for supervisors, and returns the variable that names them. `None` if they may stay where they are.
-pub(crate) fn prepare(conf: &CgroupConf, node: &str) -> io::Result<Option<(OsString, OsString)>> {
+pub(crate) fn prepare(config: &Config, node: &str) -> io::Result<Option<(OsString, OsString)>> {
     if unit().is_none() {
         return Ok(None);
     }
-    let roots = TRACKING.map(|name| Path::new(&conf.mountpoint).join(name));
+    let roots = TRACKING.map(|name| Path::new(&config.cgroup.mountpoint).join(name));
     let mut groups: Vec<PathBuf> = Vec::new();
     for root in roots.iter().filter(|root| root.join("cgroup.procs").exists()) {
-        let Some(scope) = delegation::scope(conf, &delegation::unit(node), root)? else { return Ok(None) };
+        let Some(scope) = delegation::scope(config, &delegation::unit(node), root)? else { return Ok(None) };
         let leaf = scope.join(delegation::LEAF);
         files::make(&leaf)?;
         groups.push(leaf);

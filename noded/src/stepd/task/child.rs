@@ -98,9 +98,16 @@ pub(crate) fn spawn_after(
 
 /// Forks. The child runs `work`, which ends in exec or returns an exit code.
 pub(crate) fn fork_child(leads_group: bool, work: impl FnOnce() -> i32) -> nix::Result<Pid> {
+    // The supervisor's handler would swallow a SIGTERM that reaches the child before `reset_signals`.
+    let terminate = SigSet::from(Signal::SIGTERM);
+    terminate.thread_block()?;
     // SAFETY: another thread can only be one of `proc_files::bounded`, which holds no lock that the child needs. The
     // child never returns from here.
-    match unsafe { fork() }? {
+    let forked = unsafe { fork() };
+    if !matches!(forked, Ok(ForkResult::Child)) {
+        terminate.thread_unblock()?;
+    }
+    match forked? {
         ForkResult::Parent { child } => {
             // Parent and child both do this, so that a signal to the group reaches the child in any case.
             if leads_group {
