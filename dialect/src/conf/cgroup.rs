@@ -21,6 +21,7 @@ pub struct CgroupConf {
     pub mountpoint: String,
     /// In version 2, the group of a job is named by its id, and not by its SLUID.
     pub job_id_paths: bool,
+    pub enable_controllers: bool,
     pub ignore_systemd: bool,
     pub ignore_systemd_on_failure: bool,
     /// The slice of systemd that has the jobs.
@@ -55,7 +56,7 @@ pub(super) const CGROUP: &[Key] = &[
     key("ConstrainDevices", Bool, "no", Support::Acted),
     key("ConstrainRAMSpace", Bool, "no", Support::Acted),
     key("ConstrainSwapSpace", Bool, "no", Support::Acted),
-    key("EnableControllers", Bool, "no", Support::Inert),
+    key("EnableControllers", Bool, "no", Support::Acted),
     key("EnableExtraControllers", List, "", Support::Inert),
     key("IgnoreSystemd", Bool, "no", Support::Acted),
     key("IgnoreSystemdOnFailure", Bool, "no", Support::Acted),
@@ -103,6 +104,7 @@ pub(super) fn read(lines: &[Vec<Pair>], is_used: bool, findings: &mut Findings) 
         plugin: text("CgroupPlugin", "autodetect"),
         mountpoint: text("CgroupMountpoint", "/sys/fs/cgroup"),
         job_id_paths: yes("CgroupJobIdPaths"),
+        enable_controllers: yes("EnableControllers"),
         ignore_systemd: yes("IgnoreSystemd"),
         ignore_systemd_on_failure: yes("IgnoreSystemdOnFailure"),
         slice: text("CgroupSlice", "system.slice"),

@@ -23,7 +23,7 @@ pub fn protect_daemon() {
     }
 }
 
-/// Takes the protection from a child that is a program of the site or a supervisor.
+/// Takes the protection from a child that is a program of the site. Guards keep it.
 pub(crate) fn unprotect(pid: Option<u32>) {
     if let Some(pid) = pid {
         // It may have ended already.

@@ -21,7 +21,7 @@ use tracing::warn;
 
 use super::context::StepSettings;
 use super::idle_guards::{GuardKind, IdleGuards};
-use crate::containment::{daemon_children, unprotect};
+use crate::containment::daemon_children;
 use crate::step_protocol::messages::Launch;
 use crate::step_protocol::next_step;
 
@@ -78,8 +78,6 @@ fn new_guard(
     attributes.set_flags(own_session | PosixSpawnFlags::POSIX_SPAWN_SETSIGMASK)?;
     let spawn = || Ok(posix_spawn(settings.program.as_path(), &descriptors, &attributes, arguments, &environment)?);
     let pid = daemon_children::start(spawn, |pid: &Pid| Some(pid.as_raw()))?;
-    // A supervisor protects itself. This daemon's protection must not reach its tasks.
-    unprotect(u32::try_from(pid.as_raw()).ok());
     tokio::spawn(reap(pid));
     Ok(pid.as_raw())
 }

@@ -38,7 +38,6 @@ pub(in crate::conf) const ROWS: &[(&str, Consequence)] = &[
     ("JobCompHost JobCompParams JobCompPass JobCompPassScript JobCompPort JobCompUser", Harmless("the feeds that Muster has need only `JobCompLoc`")),
     ("JobAcctGatherFrequency", Harmless("tasks are sampled at their own interval, and energy at `AcctGatherNodeFreq`")),
     ("MCSParameters PriorityParameters PrioritySiteFactorParameters SwitchParameters", Harmless("it belongs to a plug-in, which has its own row")),
-    ("EnableControllers", Harmless("a node that lacks a controller takes no job, and says so")),
     ("LaunchParameters=mpir_use_nodeaddr", Harmless("a debugger gets the host name of each task")),
     ("LaunchParameters=mem_sort,cray_net_exclusive,lustre_no_flush CommunicationParameters=CheckGhalQuiesce SchedulerParameters=no_env_cache,requeue_setup_env_fail SelectTypeParameters=OTHER_CONS_RES,OTHER_CONS_TRES SwitchType=generic", Harmless("it serves hardware or plug-ins that Slurm has dropped")),
     ("SrunArgs SrunPath", Harmless("it belongs to `scrun`")),

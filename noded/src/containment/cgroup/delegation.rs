@@ -16,11 +16,17 @@ use crate::host::shortage::is_shortage;
 use crate::step_protocol::confinement::Hierarchy;
 
 /// A group that enables controllers for inner groups may have no process itself. They move into this one.
-pub(super) const LEAF: &str = "muster_system";
+const LEAF: &str = "muster_system";
+/// Its name in the scope of the jobs. Exporters take every other group there for a job.
+const LEAF_BESIDE_JOBS: &str = "system";
+/// The end of the name of that scope.
+const SCOPE_OF_JOBS: &str = "slurmstepd.scope";
 /// The name of the process that stays in the scope, because systemd removes a scope without processes.
 const KEEPER: &str = "muster-scope";
 /// Leaves a shell behind that is named `$0`. It reads from a pipe that only it could write to.
-const KEEPER_SCRIPT: &str = r#"printf %s "$0" >/proc/$$/comm; exec >/dev/null 2>&1; : | read -r _ <>/proc/self/fd/0 &"#;
+/// It has no `$$`, which newer versions of systemd-run expand.
+const KEEPER_SCRIPT: &str =
+    r#"printf %s "$0" >/proc/self/comm; exec >/dev/null 2>&1; : | read -r _ <>/proc/self/fd/0 &"#;
 /// Rounds of moving processes out of a group. They may fork meanwhile.
 const MOVE_ROUNDS_MAX: usize = 10;
 
@@ -69,13 +75,19 @@ pub(super) fn unit(node: &str) -> String {
 /// Whether the group is a scope of supervisors or of jobs, and not the one in which this daemon was started.
 pub(super) fn is_own_scope(group: &Path) -> bool {
     let name = group.file_name().unwrap_or_default().to_string_lossy();
-    name.ends_with("slurmstepd.scope") || (name.starts_with("muster-") && name.ends_with(".scope"))
+    name.ends_with(SCOPE_OF_JOBS) || (name.starts_with("muster-") && name.ends_with(".scope"))
+}
+
+/// The group for the processes of `group`.
+pub(super) fn leaf(group: &Path) -> PathBuf {
+    group.join(if group.to_string_lossy().ends_with(SCOPE_OF_JOBS) { LEAF_BESIDE_JOBS } else { LEAF })
 }
 
 /// Whether the scope exists, and stays when its last step ends.
 pub(super) fn has_keeper(scope: &Path) -> bool {
     let search = Search::default();
-    let mut pids = [scope.join(LEAF), scope.to_owned()].into_iter().flat_map(|group| files::pids(&search, &group));
+    let groups = [scope.join(LEAF), scope.join(LEAF_BESIDE_JOBS), scope.to_owned()];
+    let mut pids = groups.into_iter().flat_map(|group| files::pids(&search, &group));
     pids.any(|pid| search.read(pid).is_some_and(|process| process.name == KEEPER)) || search.failure().is_some()
 }
 
@@ -91,7 +103,7 @@ pub(super) fn keep(scope: &Path, options: &ScopeOptions) -> io::Result<()> {
 }
 
 fn start_keeper(scope: &Path) -> io::Result<()> {
-    let leaf = scope.join(LEAF);
+    let leaf = leaf(scope);
     files::make(&leaf)?;
     let script = format!("echo $$ >\"$1\" || exit; {KEEPER_SCRIPT}");
     run(Command::new("sh").args(["-c", &script, KEEPER]).arg(leaf.join("cgroup.procs")))
@@ -100,7 +112,9 @@ fn start_keeper(scope: &Path) -> io::Result<()> {
 fn start_scope(unit: &str, options: &ScopeOptions) -> io::Result<()> {
     let mut command = Command::new("systemd-run");
     command.args(["--scope", "--quiet", "--collect", "--unit", unit, "--slice", &options.slice]);
-    command.args(["--property=Delegate=yes", "--property=TasksMax=infinity"]);
+    // Jobs leave a tenth of the host's processes to the system.
+    let tasks = if unit.ends_with(SCOPE_OF_JOBS) { "90%" } else { "infinity" };
+    command.args(["--property=Delegate=yes", &format!("--property=TasksMax={tasks}")]);
     command.arg(format!("--property=After={NEEDED_UNITS}"));
     command.arg(format!("--property=TimeoutStopSec={}", options.stop_s));
     // At a shutdown the daemon stops first. Otherwise it would report the killed jobs as failed by their own fault.
@@ -126,12 +140,23 @@ pub(super) fn without_leaf(mut group: PathBuf) -> PathBuf {
     group
 }
 
+/// `EnableControllers`: passes controllers from `root` down to `base`. Before version 244, systemd does not know `cpuset`.
+pub(super) fn enable_above(root: &Path, base: &Path, controllers: &[&str]) {
+    let above: Vec<&Path> = base.ancestors().skip(1).take_while(|group| group.starts_with(root)).collect();
+    for controller in controllers.iter().filter(|name| super::DELEGATED.contains(name)) {
+        let enable = |group: &&Path| files::write(group, "cgroup.subtree_control", format!("+{controller}"));
+        if let Err(e) = above.iter().rev().try_for_each(enable) {
+            warn!("EnableControllers: cannot enable {controller}: {e}");
+        }
+    }
+}
+
 /// Makes the controllers available inside the base.
 pub(super) fn take_over(hierarchy: &Hierarchy) -> io::Result<()> {
     let base = Path::new(&hierarchy.base);
     // The root of the host has no type, and may have processes.
     if base.join("cgroup.type").exists() && super::DELEGATED.iter().any(|name| hierarchy.has(name)) {
-        let leaf = base.join(LEAF);
+        let leaf = leaf(base);
         files::make(&leaf)?;
         for pid in (0..MOVE_ROUNDS_MAX).flat_map(|_| files::pids(&Search::default(), base)) {
             // It may have ended. If it stays, the controllers cannot be enabled.

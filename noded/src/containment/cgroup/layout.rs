@@ -45,7 +45,8 @@ impl Layout {
             [only] if only.is_unified => {
                 let is_in_scope = Path::new(&only.base).ends_with(self.scope());
                 Names {
-                    node: if is_in_scope { vec![".".to_owned()] } else { vec![conf.slice.clone(), self.scope()] },
+                    // The attributes of a scope belong to systemd.
+                    node: if is_in_scope { Vec::new() } else { vec![conf.slice.clone(), self.scope()] },
                     job: vec![if conf.job_id_paths { job } else { sluid(launch.sluid) }],
                     step: vec![step, "user".to_owned()],
                 }

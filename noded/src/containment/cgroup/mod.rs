@@ -27,9 +27,10 @@ mod step;
 pub(super) const CPUACCT: &str = "cpuacct";
 pub(crate) const DEVICES: &str = "devices";
 pub(super) const FREEZER: &str = "freezer";
+const CPU: &str = "cpu";
 pub(super) const CPUSET: &str = "cpuset";
 pub(super) const MEMORY: &str = "memory";
 pub(super) const PIDS: &str = "pids";
 
 /// The controllers that a group of version 2 has only if its parent enables them.
-const DELEGATED: [&str; 3] = [CPUSET, MEMORY, PIDS];
+const DELEGATED: [&str; 4] = [CPU, CPUSET, MEMORY, PIDS];

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use muster_dialect::conf::Config;
 
-use super::{CPUACCT, DELEGATED, delegation, files, service};
+use super::{CPU, CPUACCT, DELEGATED, delegation, files, service};
 use crate::step_protocol::confinement::Hierarchy;
 
 /// The hierarchies for all `needed` controllers, and for those of `welcome` that the host has.
@@ -24,6 +24,13 @@ pub(crate) fn find(
     let (mount, own) = (Path::new(&conf.mountpoint), std::fs::read_to_string("/proc/self/cgroup")?);
     let allows = |plugin| conf.plugin == "autodetect" || conf.plugin == plugin;
     let unified = if allows("cgroup/v2") { unified_base(config, node, scope, &own)? } else { None };
+    let is_only_unified = mount.join("cgroup.controllers").exists();
+    if let Some(base) = &unified
+        && conf.enable_controllers
+        && is_only_unified
+    {
+        delegation::enable_above(mount, base, needed);
+    }
     let mut found: Vec<Hierarchy> = Vec::new();
     for controller in needed.iter().chain(welcome) {
         let in_legacy = legacy_base(mount, &own, controller).filter(|_| allows("cgroup/v1"));
@@ -38,6 +45,13 @@ pub(crate) fn find(
             }
             None => {}
         }
+    }
+    // Muster sets no limit with it. Without it, some exporters report no processor time.
+    if let Some(base) = &unified
+        && delegation::is_own_scope(base)
+        && offers(base, CPU)
+    {
+        add(&mut found, base, true, CPU);
     }
     found.iter().try_for_each(delegation::take_over)?;
     Ok(found)

@@ -51,7 +51,7 @@ impl Scopes {
     fn make(&self) -> io::Result<()> {
         for group in &self.groups {
             delegation::keep(group, &self.options)?;
-            files::make(&group.join(delegation::LEAF))?;
+            files::make(&delegation::leaf(group))?;
         }
         self.of_jobs.iter().try_for_each(delegation::take_over)
     }

@@ -38,7 +38,7 @@ pub(crate) fn prepare(config: &Config, node: &str) -> io::Result<Option<(OsStrin
     let mut groups: Vec<PathBuf> = Vec::new();
     for root in roots.iter().filter(|root| root.join("cgroup.procs").exists()) {
         let Some(scope) = delegation::scope(config, &delegation::unit(node), root)? else { return Ok(None) };
-        let leaf = scope.join(delegation::LEAF);
+        let leaf = delegation::leaf(&scope);
         files::make(&leaf)?;
         groups.push(leaf);
     }
