@@ -1,5 +1,6 @@
 //! How this node confines steps: decided when the configuration is read, and written into each launch file.
 
+use std::collections::BTreeSet;
 use std::ffi::OsString;
 
 use muster_dialect::conf::{Config, NodeConf, OciConf};
@@ -30,6 +31,8 @@ pub struct ConfinementRules {
     apparmor_profile: Option<String>,
     supervisor_variable: Option<(OsString, OsString)>,
     scopes: Scopes,
+    /// The kernel's numbers of the threads to which tasks can be bound.
+    bound_cpus: BTreeSet<u32>,
     /// What the site asks for and this host cannot do.
     problem: Option<String>,
 }
@@ -47,7 +50,12 @@ impl ConfinementRules {
         });
         let leaves: Vec<_> = supervisor_variable.iter().flat_map(|(_, paths)| std::env::split_paths(paths)).collect();
         let hierarchies = cgroups.iter().flatten().next().map_or(&[][..], |rules| &rules.hierarchies);
+        let mut bound_cpus = BTreeSet::new();
+        if binds || (config.uses_cgroups() && config.cgroup.constrain_cores) {
+            bound_cpus.extend(processors.iter().map(|it| it.host_number));
+        }
         Self {
+            bound_cpus,
             scopes: Scopes::of(config, hierarchies, &leaves),
             problem: cgroups.as_ref().err().cloned().inspect(|problem| error!("{problem}")),
             cgroups: cgroups.unwrap_or_default(),
@@ -77,6 +85,12 @@ impl ConfinementRules {
         self.problem.clone().map_or(Ok(()), Err)?;
         self.apparmor_profile.iter().try_for_each(|profile| SecurityLabel::AppArmor(profile).check())?;
         self.scopes.restore().map_err(|e| format!("cannot confine jobs: {e}"))
+    }
+
+    /// Fails if a task could be bound to a CPU that has gone offline, as when SMT is switched off.
+    pub(crate) fn check_cpus(&self) -> Result<(), String> {
+        let offline: Vec<String> = self.bound_cpus.intersection(&topology::offline()).map(u32::to_string).collect();
+        if offline.is_empty() { Ok(()) } else { Err(format!("CPUs are offline: {}", offline.join(","))) }
     }
 
     /// Completes the launch file of a step with tasks.

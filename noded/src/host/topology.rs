@@ -4,6 +4,7 @@
 
 mod hwloc;
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 use std::sync::OnceLock;
@@ -30,6 +31,11 @@ pub(crate) fn threads() -> &'static [Thread] {
         threads.sort();
         threads
     })
+}
+
+/// The kernel's numbers of the threads that are offline now. The list of online ones is made up in some containers.
+pub(crate) fn offline() -> BTreeSet<u32> {
+    numbers("cpu/offline").into_iter().flatten().collect()
 }
 
 /// The threads of each core.

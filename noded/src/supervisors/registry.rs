@@ -464,6 +464,7 @@ impl Steps for Supervisors {
         let context = self.context.clone();
         let check = async move {
             context.settings().confinement.check()?;
+            context.settings().confinement.check_cpus()?;
             context.watchdog.check()?;
             shortage::check().map_err(|e| format!("cannot start processes: {e}"))?;
             room::check(&context.spool)
