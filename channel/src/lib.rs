@@ -56,7 +56,7 @@ pub use files::{
 pub use groups::{group_id, group_name};
 pub use home::{Home, SITE_CONF, replace_file};
 pub use names::{Names, controller_audience};
-pub use network::{BoxFuture, BoxStream, Listener, Net, Tcp, listen_host, listen_unix, look_up};
+pub use network::{AllAddresses, BoxFuture, BoxStream, Listener, Net, Tcp, listen_host, listen_unix, look_up};
 pub use peers::peer::Peer;
 pub use platform::{FreeMemory, Platform, Random, WallClock};
 pub use server::{PortKind, serve, serve_for};

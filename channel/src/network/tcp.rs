@@ -1,7 +1,7 @@
 //! TCP through tokio.
 
 use std::io;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr, ToSocketAddrs};
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use muster_proto::wire::knocked::Answer;
@@ -67,18 +67,6 @@ impl Net for Tcp {
             Err(failed)
         })
     }
-}
-
-/// The host to listen on for a daemon whose configured address is `host`.
-///
-/// Debian and Ubuntu give a host's own name the address 127.0.1.1, which no other host can reach. Then the daemon listens
-/// on all addresses.
-///
-/// Blocks: it asks the name service.
-pub fn listen_host(host: &str) -> &str {
-    let is_own_name = |address: SocketAddr| address.ip() == Ipv4Addr::new(127, 0, 1, 1);
-    let is_name = host.parse::<IpAddr>().is_err();
-    if is_name && (host, 0).to_socket_addrs().is_ok_and(|mut all| all.any(is_own_name)) { "0.0.0.0" } else { host }
 }
 
 /// Like `TcpListener::bind`, which has a queue of only 128.

@@ -8,7 +8,7 @@ use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::PathBuf;
 
 use anyhow::{Context, Result};
-use muster_channel::{Home, link_flags, listen_host};
+use muster_channel::{AllAddresses, Home, link_flags, listen_host};
 use muster_controller::Timers;
 use muster_dialect::conf::{Config, ControlHost, Parsed};
 use muster_proto::durable::ConfigFiles;
@@ -54,7 +54,8 @@ impl Plan {
         }
         let user = SlurmUser::find(&config.slurm_user)?;
         let host = name::find(&config, flags.name.as_deref())?.clone();
-        let listening = ControlHost { addr: listen_host(&host.addr).to_owned(), ..host.clone() };
+        let listening =
+            ControlHost { addr: listen_host(&host.addr, AllAddresses::IfNeeded).to_owned(), ..host.clone() };
         let keeps_privileges = user.uid.is_root() || !nix::unistd::geteuid().is_root();
         let state_dir = state_dir(&config, flags)?;
         let fallback = if is_copy(&conf_path) {

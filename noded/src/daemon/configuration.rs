@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 use anyhow::{Context, Result, anyhow, bail};
-use muster_channel::Names;
 use muster_channel::last_start;
 use muster_channel::tls::Protection;
+use muster_channel::{AllAddresses, Names, listen_host};
 use muster_dialect::address;
 use muster_dialect::conf::{self, Config, FeatureHelpers, NodeConf, Parsed, Severity};
 use muster_model::agent::AgentOptions;
@@ -209,8 +209,19 @@ impl Configuration {
         let is_unknown = self.node.state == conf::ConfiguredState::Cloud && self.node.addr == self.node.name;
         let is_dynamic = self.config.node(&self.node.name).is_none();
         let is_unknown = is_unknown || (is_dynamic && !flags.node_keys.contains_key("NodeAddr"));
-        let host = if is_unknown { "0.0.0.0" } else { muster_channel::listen_host(&self.node.addr) };
+        let host = if is_unknown { "0.0.0.0" } else { listen_host(&self.node.addr, self.all_addresses()) };
         flags.listen.clone().unwrap_or_else(|| address::join(host, self.node.port))
+    }
+
+    /// As slurmd does, the daemon listens on all addresses unless the site has `NoInAddrAny`.
+    fn all_addresses(&self) -> AllAddresses {
+        let parameters = self.config.setting("CommunicationParameters").map(|it| it.to_string()).unwrap_or_default();
+        let is_forbidden = parameters.split(',').any(|option| option.eq_ignore_ascii_case("NoInAddrAny"));
+        if is_forbidden || self.protection.auth_type == "auth/none" {
+            AllAddresses::IfNeeded
+        } else {
+            AllAddresses::Preferred
+        }
     }
 
     /// The address for others, if this node listens on all addresses.
