@@ -4,7 +4,7 @@ use crate::durable::{AutomaticRule, Decision, Restraint, Suspicion};
 
 impl AutomaticRule {
     /// All rules, in the order of listings.
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 9] = [
         Self::EarlyLoss,
         Self::TimeoutLoss,
         Self::Fence,
@@ -13,6 +13,7 @@ impl AutomaticRule {
         Self::Move,
         Self::Hang,
         Self::IdleGpus,
+        Self::ClosedPort,
     ];
 
     /// Its name in `muster automation`.
@@ -27,6 +28,7 @@ impl AutomaticRule {
             Self::Move => "move",
             Self::Hang => "hang",
             Self::IdleGpus => "idle-gpus",
+            Self::ClosedPort => "closed-port",
         }
     }
 

@@ -32,6 +32,10 @@ pub trait Net: Send + Sync + 'static {
     fn knock(&self, _address: &str, _within: Duration) -> BoxFuture<'static, Answer> {
         Box::pin(async { Answer::Unknown })
     }
+    /// Tries whether `address` accepts a connection in this time. `None`: a failure that says nothing about that host.
+    fn probe_port(&self, _address: &str, _within: Duration) -> BoxFuture<'static, Option<Result<(), io::ErrorKind>>> {
+        Box::pin(async { None })
+    }
 
     /// Whether connections are plain TCP. A command may then open them itself.
     fn is_plain_tcp(&self) -> bool {

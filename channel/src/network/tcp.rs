@@ -34,18 +34,27 @@ impl Net for Tcp {
     }
 
     fn knock(&self, address: &str, within: Duration) -> BoxFuture<'static, Answer> {
+        let probe = self.probe_port(address, within);
+        Box::pin(async move {
+            match probe.await {
+                Some(Ok(()) | Err(io::ErrorKind::ConnectionRefused)) => Answer::Answered,
+                Some(Err(_)) => Answer::Silent,
+                None => Answer::Unknown,
+            }
+        })
+    }
+
+    fn probe_port(&self, address: &str, within: Duration) -> BoxFuture<'static, Option<Result<(), io::ErrorKind>>> {
+        use io::ErrorKind::{ConnectionRefused, ConnectionReset, HostUnreachable, TimedOut};
         let address = address.to_owned();
         Box::pin(async move {
             // A name service that fails says nothing about the host.
-            let Ok(addresses) = look_up(&address).await else { return Answer::Unknown };
-            match tokio::time::timeout(within, TcpStream::connect(&addresses[..])).await {
-                Ok(Ok(_)) => Answer::Answered,
-                Ok(Err(why)) => match why.kind() {
-                    io::ErrorKind::ConnectionRefused | io::ErrorKind::ConnectionReset => Answer::Answered,
-                    io::ErrorKind::HostUnreachable | io::ErrorKind::TimedOut => Answer::Silent,
-                    _ => Answer::Unknown,
-                },
-                Err(_) => Answer::Silent,
+            let addresses = look_up(&address).await.ok()?;
+            let connected = tokio::time::timeout(within, TcpStream::connect(&addresses[..])).await;
+            match connected.map_or(Err(TimedOut), |stream| stream.map_err(|why| why.kind())) {
+                Ok(_) | Err(ConnectionReset) => Some(Ok(())),
+                Err(kind @ (ConnectionRefused | HostUnreachable | TimedOut)) => Some(Err(kind)),
+                Err(_) => None,
             }
         })
     }

@@ -51,6 +51,14 @@ impl Net for TlsNet {
         })
     }
 
+    fn probe_port(
+        &self,
+        address: &str,
+        within: std::time::Duration,
+    ) -> BoxFuture<'static, Option<Result<(), io::ErrorKind>>> {
+        self.inner.probe_port(address, within)
+    }
+
     fn knock(
         &self,
         address: &str,

@@ -28,6 +28,7 @@ mod moves;
 mod old_history;
 mod order;
 mod outbox;
+mod ports;
 mod readings;
 mod resume_file;
 mod retention;

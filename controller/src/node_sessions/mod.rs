@@ -2,6 +2,7 @@
 //!
 //! Nothing of it is in the log. A new leader learns it from the nodes.
 
+mod closed_port;
 mod config_hash;
 mod greetings;
 mod heartbeats;
@@ -13,6 +14,7 @@ mod quiet_times;
 mod refusal;
 mod sessions;
 
+pub(crate) use closed_port::{PORT_UNREACHABLE, is_drained_for_port};
 pub(crate) use config_hash::ConfigHash;
 pub(crate) use greetings::Greetings;
 pub(crate) use heartbeats::NodeHeartbeats;

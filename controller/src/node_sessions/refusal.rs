@@ -6,7 +6,12 @@ use muster_proto::durable::{NodeBase, RecordNodeHealth, command};
 /// Any peer can claim a name, so the caller must know that the node is silent. One that sleeps is left alone: no job would
 /// wake it again.
 pub(crate) fn drain_refused(node: &Node, why: &str) -> Option<command::Body> {
-    let command = RecordNodeHealth { node: node.index(), epoch: node.row.epoch, problem: format!("{REFUSED}{why}") };
+    let command = RecordNodeHealth {
+        node: node.index(),
+        suspicion: None,
+        epoch: node.row.epoch,
+        problem: format!("{REFUSED}{why}"),
+    };
     let looks_usable = node.row.base() == NodeBase::Up && !node.row.drain && node.is_awake();
     looks_usable.then_some(command::Body::RecordNodeHealth(command))
 }

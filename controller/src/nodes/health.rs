@@ -7,7 +7,7 @@ use muster_proto::wire::{Heartbeat, KeyVerdict};
 use super::answer::RegisteredNode;
 use super::holder::silent_epoch;
 use crate::context::ControllerContext;
-use crate::node_sessions::drain_refused;
+use crate::node_sessions::{drain_refused, is_drained_for_port};
 use crate::propose::leader_command;
 
 /// Records the problem that the node has found itself, or else that it cannot read the leader's credentials.
@@ -36,7 +36,8 @@ fn record(registered_node: &RegisteredNode, problem: &str) {
     if !registered_node.member.local.read(|cluster| cluster.nodes.get(node).is_some_and(|node| is_new(node, problem))) {
         return;
     }
-    let body = command::Body::RecordNodeHealth(RecordNodeHealth { node, epoch, problem: problem.to_owned() });
+    let body =
+        command::Body::RecordNodeHealth(RecordNodeHealth { node, epoch, problem: problem.to_owned(), suspicion: None });
     let member = registered_node.member.clone();
     // In the background, so that the node's reports do not wait for it.
     tokio::spawn(async move { member.proposer.propose_as_leader(body).await.ok() });
@@ -74,7 +75,7 @@ pub(super) async fn record_refusal(controller: &ControllerContext, name: &str, w
 
 fn is_new(node: &Node, problem: &str) -> bool {
     match problem.is_empty() {
-        true => node.row.drain && node.row.reason.ends_with(HEALTH_CHECK),
+        true => node.row.drain && node.row.reason.ends_with(HEALTH_CHECK) && !is_drained_for_port(node),
         false => !node.row.drain,
     }
 }

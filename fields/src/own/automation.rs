@@ -115,6 +115,7 @@ pub fn sentence(decision: &Decision) -> String {
         AutomaticRule::Move => format!("job {job} {was} moved off {node} (FAIL: {detail})"),
         AutomaticRule::Hang => format!("job {job} {was} ended (no progress for {lasted_s} s)"),
         AutomaticRule::IdleGpus => format!("job {job} {was} cancelled (GPUs idle for {lasted_s} s)"),
+        AutomaticRule::ClosedPort => format!("{node} {was} drained (its port is unreachable: {detail})"),
         AutomaticRule::Unspecified => format!("an action of a newer version {was} taken"),
     };
     match why_held_back(decision) {
@@ -130,6 +131,9 @@ pub fn why_held_back(decision: &Decision) -> Option<String> {
         Restraint::None => return None,
         Restraint::Paused => "automatic actions are paused".to_owned(),
         Restraint::ReportOnly => format!("the rule {} only reports", suspicion.rule().word()),
+        Restraint::Unclear if suspicion.rule() == AutomaticRule::ClosedPort => {
+            "the leader reaches no node, and a firewall may block only the controllers".to_owned()
+        }
         Restraint::Unclear => "one of its processes still writes somewhere".to_owned(),
         Restraint::ManyAlike => {
             let subjects = if suspicion.node.is_empty() { "jobs" } else { "nodes" };
@@ -168,6 +172,7 @@ fn action(rule: AutomaticRule) -> &'static str {
         AutomaticRule::Move => "moves a job off a node in the state FAIL, for quick restarts",
         AutomaticRule::Hang => "ends a job without progress, for --hang-timeout",
         AutomaticRule::IdleGpus => "cancels a job whose GPUs are idle, with muster_idle_gpu_end",
+        AutomaticRule::ClosedPort => "drains a node whose SlurmdPort cannot be reached",
         AutomaticRule::Unspecified => "",
     }
 }

@@ -42,7 +42,7 @@ fn a_node_that_cannot_serve_is_drained_until_it_can_and_another_cause_outlasts_t
     let epoch = scene.cluster.nodes.get(0).unwrap().row.epoch;
     let mut say = |problem: &str| {
         let (node, problem) = (0, problem.to_owned());
-        scene.lead(Body::RecordNodeHealth(RecordNodeHealth { node, epoch, problem }));
+        scene.lead(Body::RecordNodeHealth(RecordNodeHealth { node, epoch, problem, suspicion: None }));
         let row = &scene.cluster.nodes.get(0).unwrap().row;
         (row.drain, row.reason.clone())
     };
@@ -55,7 +55,7 @@ fn a_node_that_cannot_serve_is_drained_until_it_can_and_another_cause_outlasts_t
     scene.client(0, Body::UpdateNode(drain));
     let mut say = |problem: &str| {
         let (node, problem) = (0, problem.to_owned());
-        scene.lead(Body::RecordNodeHealth(RecordNodeHealth { node, epoch, problem }));
+        scene.lead(Body::RecordNodeHealth(RecordNodeHealth { node, epoch, problem, suspicion: None }));
         let row = &scene.cluster.nodes.get(0).unwrap().row;
         (row.drain, row.reason.clone())
     };

@@ -22,6 +22,11 @@ impl Cluster {
         if command.problem.is_empty() {
             self.lift_drain(command.node, |cause| cause.ends_with(HEALTH_CHECK));
         } else if self.nodes.get(command.node).is_some_and(|node| !node.row.drain) {
+            if let Some(suspicion) = &command.suspicion
+                && !self.permit(suspicion.clone())
+            {
+                return Ok(done());
+            }
             let problem: String = command.problem.chars().take(PROBLEM_CHARS_MAX).collect();
             self.drain_by_itself(command.node, &format!("{problem}{HEALTH_CHECK}"));
         }

@@ -73,9 +73,11 @@ impl Cluster {
         match rule {
             AutomaticRule::Fence => self.max_fences(),
             AutomaticRule::SuspectNodes => self.share_of_nodes(JOB_SHARE).max(1),
-            AutomaticRule::EarlyLoss | AutomaticRule::Move | AutomaticRule::Hang | AutomaticRule::IdleGpus => {
-                self.max_fences().max(ALIKE_MIN)
-            }
+            AutomaticRule::EarlyLoss
+            | AutomaticRule::Move
+            | AutomaticRule::Hang
+            | AutomaticRule::IdleGpus
+            | AutomaticRule::ClosedPort => self.max_fences().max(ALIKE_MIN),
             // Slurm has these two rules without such a bound, and sites rely on that.
             AutomaticRule::TimeoutLoss | AutomaticRule::PrologEpilog | AutomaticRule::Unspecified => u32::MAX,
         }
