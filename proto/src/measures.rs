@@ -22,6 +22,7 @@ pub fn add_usage(sum: &mut Usage, more: &Usage) {
     sum.user_us = sum.user_us.saturating_add(more.user_us);
     sum.system_us = sum.system_us.saturating_add(more.system_us);
     sum.out_of_memory |= more.out_of_memory;
+    sum.reached_limit = sum.reached_limit.max(more.reached_limit);
     sum.energy = Energy::sum([sum.energy, more.energy]);
     more.measures.iter().chain(&more.gpu_measures).for_each(|measure| add_measure(&mut sum.measures, measure));
 }

@@ -14,7 +14,7 @@ use tonic::Streaming;
 
 use super::answer::{RegisteredNode, any_controller, redirect, refused, welcome};
 use super::belonging::{check_generation, check_peer, check_state, is_name_proven};
-use super::holder::silent_epoch;
+use super::holder::{silent_epoch, silent_ms};
 use super::resume::Resumption;
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::node_sessions::{Outbound, message};
@@ -84,6 +84,8 @@ pub(super) async fn register(
         if !Feature::DaemonLabels.is_in(level) {
             (registration.extra, registration.instance_id, registration.instance_type) = (None, None, None);
         }
+        registration.silent_ms =
+            if Feature::CheckedCauses.is_in(level) { silent_ms(&member, &registration.name) } else { 0 };
         if !Feature::ResumedSessions.is_in(level) {
             registration.resume_key.clear();
             registration.takes_any_lease = false;

@@ -12,6 +12,12 @@ const SILENT_BEATS: u32 = 4;
 const SILENT_LEAST: Duration = Duration::from_secs(5);
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 
+/// For how long this leader has not heard the node.
+pub(super) fn silent_ms(member: &ReplicaContext, name: &str) -> u64 {
+    let index = member.local.read(|cluster| cluster.nodes.by_name(name).map(|node| node.index()));
+    index.and_then(|index| member.heartbeats.silence(index)).map_or(0, |(_, silence)| silence.as_millis() as u64)
+}
+
 /// The epoch of the node, if no machine has answered under its name lately.
 pub(super) fn silent_epoch(member: &ReplicaContext, name: &str) -> Option<u64> {
     let node = member.local.read(|cluster| cluster.nodes.by_name(name).cloned())?;

@@ -1,7 +1,7 @@
 //! Takes the energy and temperature in a node's messages.
 
 use muster_model::cluster::{Cluster, Feature, RECORDS_AT_ONCE_MAX};
-use muster_proto::durable::NodeReading;
+use muster_proto::durable::{MemoryLimit, NodeReading};
 use muster_proto::wire::{Report, report::Body};
 
 use super::answer::RegisteredNode;
@@ -19,18 +19,23 @@ pub(super) fn keep(registered_node: &RegisteredNode, mut reading: NodeReading) {
 /// Removes what the feature level does not allow yet, because the whole report would be refused.
 pub(super) fn limit_to_level(registered_node: &RegisteredNode, report: &mut Report) {
     limit_energy(registered_node, report);
-    if registered_node.member.local.read(|cluster| cluster.has(Feature::JobProfiles)) {
-        return;
-    }
+    let level = registered_node.member.local.read(|cluster| cluster.meta().feature_level);
+    let has_profiles = Feature::JobProfiles.is_in(level);
     let step = match &mut report.body {
         Some(Body::StepExit(step)) => Some(step),
         Some(Body::Released(released)) => {
-            released.profile = None;
+            if !has_profiles {
+                released.profile = None;
+            }
             released.exit.as_mut()
         }
         _ => None,
     };
-    if let Some(step) = step {
+    let Some(step) = step else { return };
+    if !Feature::CheckedCauses.is_in(level) {
+        step.exit.usage.set_reached_limit(MemoryLimit::Unknown);
+    }
+    if !has_profiles {
         step.exit.first_failure = None;
         step.exit.usage.gpu_measures.clear();
     }

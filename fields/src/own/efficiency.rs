@@ -4,7 +4,7 @@ use muster_dialect::memory::print_mib;
 use muster_dialect::state::JobState;
 use muster_dialect::time::{UNLIMITED_S, long};
 use muster_dialect::tres::GPU;
-use muster_proto::durable::{Attempt, EndCause, Profile, StepProgress, measure::Kind};
+use muster_proto::durable::{Attempt, EndCause, MemoryLimit, Profile, StepProgress, measure::Kind};
 use muster_proto::measures::cpu_ms;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -84,11 +84,12 @@ impl Efficiency {
 fn advice(runs: &[&Job]) -> Vec<Advice> {
     let has_state = |job: &Job, state| job.status().base == state;
     let timed_out = runs.iter().find(|job| has_state(job, JobState::Timeout)).and_then(|job| more_time(job));
-    let short_of_memory = runs.iter().find(|job| was_out_of_memory(job)).and_then(|job| more_memory(job));
+    let short_of_memory =
+        runs.iter().find(|job| was_out_of_memory(job) && !was_node_out_of_memory(job)).and_then(|job| more_memory(job));
     let completed: Vec<&Job> = runs.iter().copied().filter(|job| has_state(job, JobState::Completed)).collect();
     let shows_needs = completed.iter().any(|job| job.info.run_ms / 1_000 >= ADVICE_FROM_S);
     let mut advice: Vec<Advice> = timed_out.into_iter().chain(short_of_memory).collect();
-    let needs_more = !advice.is_empty();
+    let needs_more = !advice.is_empty() || runs.iter().any(|job| was_out_of_memory(job));
     advice.extend(fewer_gpus(runs));
     if shows_needs && !needs_more {
         advice.extend([fewer_cpus(&completed), less_memory(&completed), less_time(&completed)].into_iter().flatten());
@@ -188,6 +189,11 @@ fn node_mem_mib(job: &Job) -> Option<u64> {
 
 fn was_out_of_memory(job: &Job) -> bool {
     job.status().base == JobState::OutOfMemory || steps(job).any(|(step, _)| step.cause() == EndCause::OutOfMemory)
+}
+
+/// More memory for the job does not help if its node had none left.
+fn was_node_out_of_memory(job: &Job) -> bool {
+    steps(job).map(|(step, _)| step.usage.reached_limit()).max() == Some(MemoryLimit::Node)
 }
 
 pub(super) fn profile(job: &Job) -> Option<&Profile> {

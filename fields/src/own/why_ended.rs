@@ -5,7 +5,7 @@ use muster_dialect::memory::print_mib;
 use muster_dialect::signal;
 use muster_dialect::state::{JobState, Reason};
 use muster_dialect::time::long;
-use muster_proto::durable::{EndCause, FailedTask, StepProgress};
+use muster_proto::durable::{EndCause, FailedTask, MemoryLimit, StepProgress};
 
 use super::efficiency::{Efficiency, peak_node_mem_mib};
 use super::mentions::Mentions;
@@ -130,8 +130,26 @@ fn out_of_memory(job: &Job, steps: &[&RunStep]) -> String {
     let who =
         step.filter(|step| step.id().is_normal()).map_or("It".to_owned(), |step| format!("Its step {}", step.id()));
     let limit_mib = job.info.mem_mib / u64::from(job.info.num_nodes.max(1));
+    let reached = step.map_or(MemoryLimit::Unknown, |step| step.progress.usage.reached_limit());
+    if reached == MemoryLimit::Node {
+        return format!(
+            "{who} was killed because the node ran out of memory. The job had not reached a limit of its own. \
+             Tell an administrator, and submit it again."
+        );
+    }
+    let of_srun = step.filter(|step| step.id().is_normal());
+    let step_mib = of_srun.map_or(limit_mib, |step| step.mem_mib / step.nodes.len().max(1) as u64);
+    if reached == MemoryLimit::Step && step_mib < limit_mib {
+        return format!(
+            "{who} ran out of memory: the step had {} of the job's {} on each node. \
+             Give srun more CPUs, or more memory with --mem.",
+            print_mib(step_mib),
+            print_mib(limit_mib)
+        );
+    }
     let amount = match peak_node_mem_mib(job) {
         Some(peak_mib) if peak_mib > limit_mib => format!("and used {}", print_mib(peak_mib)),
+        _ if reached == MemoryLimit::Unknown => "and it is not recorded which limit was reached".to_owned(),
         _ => "and was stopped there".to_owned(),
     };
     format!(

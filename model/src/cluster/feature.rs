@@ -128,6 +128,7 @@ features! {
     RestartPriority = 12, "The priority of a restart orders one start. Preemption and `scontrol requeue` do not earn it.";
     ProvisionalEnds = 12, "Commands, mail and the feed treat a job that may still come back as a live job.";
     FrozenSteps = 12, "A node with witnesses freezes its steps at the end of its lease, and a leader can thaw them.";
+    CheckedCauses = 12, "A step remembers which memory limit it has reached, and a reboot dates from the node's last answer.";
 }
 
 impl Feature {

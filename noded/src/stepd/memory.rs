@@ -3,6 +3,7 @@
 use std::rc::Rc;
 
 use muster_dialect::step::StepId;
+use muster_proto::durable::MemoryLimit;
 
 use super::plan::environment::ends_on_oom;
 use super::state::StepState;
@@ -11,7 +12,7 @@ use super::task::notice;
 impl StepState {
     /// Returns whether a process of this task was killed for lack of memory. With `--oom-kill-step`, that ends the others.
     pub(super) fn on_task_end(self: &Rc<Self>, local: usize) -> bool {
-        let is_out_of_memory = self.has_exceeded_memory.get() || self.oom_kills(local) > 0;
+        let is_out_of_memory = self.reached_limit.get().is_some() || self.oom_kills(local) > 0;
         if is_out_of_memory && self.launch.order.as_deref().is_some_and(ends_on_oom) {
             // The caller has borrowed the tasks.
             let state = self.clone();
@@ -23,7 +24,7 @@ impl StepState {
     /// `OverMemoryKill`: kills the step if its tasks together have more than its limit.
     pub(super) fn enforce_memory(self: &Rc<Self>, resident_bytes: u64) {
         let limit = self.launch.confinement.as_ref().map_or(0, |it| it.sampled_limit_bytes);
-        if limit != 0 && resident_bytes > limit && !self.has_exceeded_memory.replace(true) {
+        if limit != 0 && resident_bytes > limit && self.reached_limit.replace(Some(MemoryLimit::Step)).is_none() {
             self.kill();
             self.report(&format!("{} exceeded memory limit ({resident_bytes} > {limit}), being killed", self.name()));
         }
@@ -33,7 +34,7 @@ impl StepState {
     pub(super) fn report_oom_kills(&self, tasks: usize) {
         let kills: u64 = (0..tasks).map(|local| self.oom_kills(local)).sum();
         if kills > 0 {
-            self.has_exceeded_memory.set(true);
+            self.reached_limit.set(self.launch.cgroups().map(|cgroups| cgroups.reached_limit()));
             self.report(&format!(
                 "Detected {kills} oom_kill event{} in {}. Some of the step tasks have been OOM Killed.",
                 if kills == 1 { "" } else { "s" },

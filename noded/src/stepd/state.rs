@@ -3,7 +3,7 @@
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
-use muster_proto::durable::{EndCause, StepExit};
+use muster_proto::durable::{EndCause, MemoryLimit, StepExit};
 use muster_proto::wire::{Input, PidInfo, from_tasks};
 use nix::libc;
 use nix::sys::signal::Signal;
@@ -89,7 +89,7 @@ pub(crate) struct StepState {
     /// Whether the step is being ended.
     pub(crate) is_ending: Cell<bool>,
     /// Whether the step counts as out of memory.
-    pub(crate) has_exceeded_memory: Cell<bool>,
+    pub(crate) reached_limit: Cell<Option<MemoryLimit>>,
     /// Keeps the processes stopped while the step is suspended.
     stopper: RefCell<Option<JoinHandle<()>>>,
     /// The lease has ended, and the step waits for a thaw.
@@ -139,7 +139,7 @@ impl StepState {
             notice_writer: Cell::new(None),
             waiting_notices: RefCell::default(),
             is_ending: Cell::new(false),
-            has_exceeded_memory: Cell::new(false),
+            reached_limit: Cell::new(None),
             stopper: RefCell::default(),
             is_frozen: Cell::new(false),
             was_terminated: watch::Sender::new(false),

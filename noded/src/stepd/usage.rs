@@ -43,5 +43,11 @@ pub(super) fn measured_now(state: &Rc<StepState>) -> Pids {
 pub(super) fn so_far(state: &StepState) -> Usage {
     let position = state.launch.order.as_ref().map_or(0, |order| order.step_position);
     let times = state.launch.cgroups().and_then(|cgroups| cgroups.usage()).unwrap_or_else(own_step::usage);
-    Usage { measures: state.tasks.measures(position), out_of_memory: state.has_exceeded_memory.get(), ..times }
+    let reached = state.reached_limit.get();
+    Usage {
+        measures: state.tasks.measures(position),
+        out_of_memory: reached.is_some(),
+        reached_limit: reached.unwrap_or_default().into(),
+        ..times
+    }
 }

@@ -2,13 +2,16 @@
 
 use std::path::Path;
 
-use muster_proto::durable::Usage;
 use muster_proto::durable::measure::Kind;
+use muster_proto::durable::{MemoryLimit, Usage};
 use rustix::param::clock_ticks_per_second;
 
 use super::files::{number, read};
 use super::{CPUACCT, MEMORY};
 use crate::step_protocol::confinement::{Cgroups, Hierarchy};
+
+/// In version 1, a group has reached its limit if its peak was less than this below. The last request may be a huge page.
+const NEAR_LIMIT_BYTES: u64 = 4 << 20;
 
 impl Cgroups {
     /// Processes of a task that the kernel has killed for lack of memory.
@@ -17,6 +20,21 @@ impl Cgroups {
             let file = if hierarchy.is_unified { "memory.events" } else { "memory.oom_control" };
             number(&read(&self.of_task(hierarchy, local), file), "oom_kill")
         })
+    }
+
+    /// Why the kernel has killed a process. Its count of kills includes those for a shortage of the whole node.
+    pub(crate) fn reached_limit(&self) -> MemoryLimit {
+        let Some(hierarchy) = self.with(MEMORY) else { return MemoryLimit::Unknown };
+        let step = self.of_step(hierarchy);
+        if has_reached_limit(hierarchy, &step, "memory.events") {
+            return MemoryLimit::Step;
+        }
+        let outer = step.ancestors().zip(self.groups.iter().rev()).skip(1);
+        let mut limited = outer.filter(|(_, group)| group.memory_bytes.is_some());
+        if limited.any(|(job, _)| has_reached_limit(hierarchy, job, "memory.events.local")) {
+            return MemoryLimit::Job;
+        }
+        MemoryLimit::Node
     }
 
     /// The processor time of the step. `None` without `jobacct_gather/cgroup`.
@@ -37,6 +55,19 @@ impl Cgroups {
         let cpu_ms = (used.user_us + used.system_us) / 1_000;
         Some([(Kind::CpuMs, cpu_ms), (Kind::ResidentBytes, private + shared), (Kind::Pages, faults)])
     }
+}
+
+/// `events`: the file of version 2. Before Linux 5.2 there is only `memory.events`.
+fn has_reached_limit(hierarchy: &Hierarchy, group: &Path, events: &str) -> bool {
+    if hierarchy.is_unified {
+        let events = if group.join(events).exists() { events } else { "memory.events" };
+        return number(&read(group, events), "oom") > 0;
+    }
+    let room = |counter: &str| {
+        let bytes = |file: &str| read(group, &format!("{counter}.{file}_in_bytes")).parse::<u64>().ok();
+        Some(bytes("limit")?.saturating_sub(bytes("max_usage")?))
+    };
+    ["memory", "memory.memsw"].into_iter().filter_map(room).any(|bytes| bytes < NEAR_LIMIT_BYTES)
 }
 
 fn times(hierarchy: &Hierarchy, group: &Path) -> Usage {

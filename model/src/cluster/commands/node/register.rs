@@ -77,7 +77,7 @@ impl Cluster {
             _ if wakes => self.wake(index, epoch, command),
             Kinship::NewBoot => {
                 if !first && node.row.reboot.is_none() && node.row.base() == NodeBase::Up {
-                    self.note_fault(index, FaultKind::Reboot, "");
+                    self.note_reboot(index, command.silent_ms);
                 }
                 self.continue_after_reboot(index, epoch);
                 self.prove_dead(index, epoch, "the machine has booted since");

@@ -18,6 +18,14 @@ impl Cluster {
         self.note_fault_since(index, kind, detail, self.now_ms());
     }
 
+    /// An unexpected reboot dates from the node's last answer, but not from before a job that it has ended was placed.
+    pub(crate) fn note_reboot(&mut self, index: u32, silent_ms: u64) {
+        let attempts = self.nodes.jobs_on(index).into_iter().filter_map(|sluid| self.jobs.get(sluid)?.newest_attempt());
+        let placed_ms = attempts.map(|attempt| attempt.placed_ms).max().unwrap_or(0);
+        let at_ms = self.now_ms().saturating_sub(silent_ms).max(placed_ms).min(self.now_ms());
+        self.note_fault_since(index, FaultKind::Reboot, "", at_ms);
+    }
+
     /// Adds a fault that began at `at_ms`.
     pub(crate) fn note_fault_since(&mut self, index: u32, kind: FaultKind, detail: &str, at_ms: u64) {
         if !self.has(Feature::JobRecovery) {
