@@ -25,6 +25,11 @@ impl JobSpec {
 }
 
 impl StepSpec {
+    /// Whether the step takes only the CPUs of its tasks, and not all that its job has on its nodes.
+    pub fn has_exact_cpus(&self) -> bool {
+        self.exact || self.cpus_per_task_set || self.exclusive
+    }
+
     /// Its ports: `12000-12002`, `12000`, or nothing.
     pub fn ports_text(&self) -> String {
         match self.ports.map(|ports| (ports.first, ports.count)) {

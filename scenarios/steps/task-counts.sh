@@ -13,6 +13,7 @@ expect_part "can't run 2 processes on 4 nodes, setting nnodes to 2" "$(cat .err)
 expect "0:n1:0 1:n1:1" "$(layout --exclusive -c3)"
 expect "0:n1:0 1:n2:0 2:n3:0" "$(layout -N1-3)"
 expect 8 "$(srun -Q --exclusive printenv SLURM_CPUS_ON_NODE)"
+expect 1 "$(srun -Q --exclusive -n1 printenv SLURM_CPUS_ON_NODE)" "with a number of tasks, as in Slurm 26.05"
 expect "4 / 4" "$(salloc -Q -n4 -p smt srun -n2 --exact --threads-per-core=1 printenv SLURM_CPUS_ON_NODE | one_line)"
 expect 10 "$(salloc -Q -n10 -O -N1 --mem-per-cpu=100 srun echo | wc -l)"
 expect "1 1" "$(job -N1-3 -n1)"

@@ -16,6 +16,7 @@ import limits
 import pages
 import sequences
 import steps
+import threads
 
 # `limits` gives the user root further QOS, so the subjects that compare all associations come before it.
 SUBJECTS = {"pages": pages, "steps": steps, "accounts": accounts, "changes": changes, "sequences": sequences,
@@ -25,6 +26,7 @@ MANUAL = HERE / "../../docs/reference/compatibility.md"
 # The sample has one case in so many.
 SAMPLE_STRIDE = {"pages": 24, "steps": 16, "accounts": 8, "limits": 16, "files": 16, "changes": 32, "sequences": 20}
 SUBJECTS["conditions"], SAMPLE_STRIDE["conditions"] = conditions, 64
+SUBJECTS["threads"], SAMPLE_STRIDE["threads"] = threads, 8
 
 # The lines of each answer, by subject and name of the case.
 Sheet = dict[tuple[str, str], list[str]]
@@ -40,7 +42,8 @@ def write(subject: str, name: str, lines: list[str]) -> None:
 
 
 def answer(subjects: list[str], sample: Sheet | None) -> None:
-    for subject in subjects or SUBJECTS:
+    # `threads` needs a site of its own.
+    for subject in subjects or [it for it in SUBJECTS if it != "threads"]:
         def is_chosen(name: str) -> bool:
             return sample is None or (subject, name) in sample
 

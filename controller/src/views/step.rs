@@ -52,7 +52,7 @@ pub(super) fn info(context: &DisplayContext, job: &Job, step: StepRecord) -> Ste
 
 /// A record that [`step_record`] returned, with the resources of the step.
 pub(super) fn with_resources(context: &DisplayContext, job: &Job, step: StepRecord) -> StepInfo {
-    let part = |place: &StepNode| Tres::on_node(cpus(&context.nodes, place), place.mem_mib, &place.gres);
+    let part = |place: &StepNode| Tres::on_node(cpus(&context.nodes, job, &step, place), place.mem_mib, &place.gres);
     let tres: Tres = step.nodes.iter().map(part).sum();
     let text = tres.list(&context.inventory.tracked_tres).to_string();
     let nodes = allocation::fold(&context.nodes, job, step.nodes.iter().map(|place| place.node));
@@ -64,9 +64,23 @@ fn partition(job: &Job) -> String {
     placed.map_or_else(|| job.spec().policy.partitions.clone(), |allocation| allocation.partition.clone())
 }
 
-fn cpus(nodes: &Nodes, place: &StepNode) -> u32 {
-    let cores = BitSet::from_bytes(&place.cores).len();
-    cores * nodes.get(&place.node).map_or(1, |node| node.total().cpus_per_core())
+/// As in Slurm, a step that has asked for exact CPUs shows those, although it occupies whole cores.
+fn cpus(nodes: &Nodes, job: &Job, step: &StepRecord, place: &StepNode) -> u32 {
+    let per_core = nodes.get(&place.node).map_or(1, |node| node.total().cpus_per_core());
+    let of_cores = BitSet::from_bytes(&place.cores).len() * per_core;
+    let Some(spec) = &step.spec else { return of_cores };
+    let sizing = spec.sizing();
+    let leaves_threads =
+        [sizing.threads_per_core, job.request().threads_per_core].iter().any(|it| (1..per_core).contains(it));
+    if !spec.has_exact_cpus()
+        || spec.overcommit
+        || leaves_threads
+        || sizing.ntasks_per_core != 0
+        || sizing.cpus_per_gpu != 0
+    {
+        return of_cores;
+    }
+    place.tasks.saturating_mul(spec.cpus_per_task).min(of_cores)
 }
 
 /// The nodes of a step with its tasks on each, in the step's order.

@@ -129,6 +129,7 @@ features! {
     ProvisionalEnds = 12, "Commands, mail and the feed treat a job that may still come back as a live job.";
     FrozenSteps = 12, "A node with witnesses freezes its steps at the end of its lease, and a leader can thaw them.";
     CheckedCauses = 12, "A step remembers which memory limit it has reached, and a reboot dates from the node's last answer.";
+    MemoryOfStepCores = 12, "A step gets `--mem-per-cpu` for each usable CPU that it has, and not only for those of its tasks.";
 }
 
 impl Feature {

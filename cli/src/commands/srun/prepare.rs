@@ -124,7 +124,7 @@ impl StepDraft {
             // The list has chosen the nodes of the job, and may have been a pool.
             spec.nodes.clear();
         }
-        sizing::apply(&mut spec, draft, is_inside);
+        sizing::apply(&mut spec, draft, &site.config, is_inside);
         let launch = Launch::plan(draft, site, &mut spec)?;
         background::check(draft, &spec, is_inside)?;
         check_containment(&spec, site)?;

@@ -17,7 +17,7 @@ use muster_proto::durable::{
 
 use crate::cluster::bounds::{STEP, check};
 use crate::cluster::command_result::{CommandResult, Refusal, done, is_admin};
-use crate::cluster::commands::step::layout::lay_out;
+use crate::cluster::commands::step::layout::{Rules, lay_out};
 use crate::cluster::commands::step::room::Room;
 use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
@@ -127,13 +127,13 @@ impl Cluster {
         }
         let all = planning.rooms.entry(spec.overlap).or_insert_with(|| self.rooms(job, attempt, spec.overlap));
         let rooms = Self::usable_rooms(all, &spec, &wanted, &excluded)?;
-        let select = self.inventory().select;
-        let mut nodes = lay_out(job, &mut spec, &rooms, !wanted.is_empty(), select)?;
+        let rules = Rules { select: self.inventory().select, counts_whole_cores: self.has(Feature::MemoryOfStepCores) };
+        let mut nodes = lay_out(job, &mut spec, &rooms, !wanted.is_empty(), rules)?;
         if self.has(Feature::StepNodesInJobOrder) && !wanted.is_empty() && !is_arbitrary(&spec.distribution) {
             // `--nodelist` chooses nodes, and does not order them.
             let chosen: BTreeSet<u32> = nodes.iter().map(|it| it.node).collect();
             let rooms: Vec<Room> = all.iter().filter(|it| chosen.contains(&it.allocation.node)).cloned().collect();
-            nodes = lay_out(job, &mut spec, &rooms, true, select).unwrap_or(nodes);
+            nodes = lay_out(job, &mut spec, &rooms, true, rules).unwrap_or(nodes);
         }
         if self.has(Feature::StepUsesNamedNodes) && nodes.len() < wanted.len() {
             // The list of a job is a pool. That of a step is not.

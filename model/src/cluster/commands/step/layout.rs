@@ -19,15 +19,23 @@ const TASKS_MAX: u32 = 1_048_576;
 /// Tasks of one step on one node. Each is a process with its own pipes.
 pub const TASKS_ON_NODE_MAX: u32 = 4_096;
 
+/// What the cluster decides for all steps.
+#[derive(Clone, Copy)]
+pub(super) struct Rules {
+    pub(super) select: Select,
+    /// `Feature::MemoryOfStepCores`.
+    pub(super) counts_whole_cores: bool,
+}
+
 /// `named`: the user gave a node list.
 pub(super) fn lay_out(
     job: &Job,
     spec: &mut StepSpec,
     rooms: &[Room],
     named: bool,
-    select: Select,
+    rules: Rules,
 ) -> Result<Vec<StepNode>, Refusal> {
-    let want = fill_in(job, spec, rooms, named, select)?;
+    let want = fill_in(job, spec, rooms, named, rules)?;
     place(spec, &want, rooms).or_else(|_| {
         // If it fits without the other steps, srun can try again later.
         let idle: Vec<Room> = rooms.iter().map(Room::idle).collect();
@@ -54,7 +62,7 @@ fn place(spec: &StepSpec, want: &Want, rooms: &[Room]) -> Result<Vec<StepNode>, 
 }
 
 /// srun sends only the user's options. The other values come from the job.
-fn fill_in(job: &Job, spec: &mut StepSpec, rooms: &[Room], named: bool, select: Select) -> Result<Want, Refusal> {
+fn fill_in(job: &Job, spec: &mut StepSpec, rooms: &[Room], named: bool, rules: Rules) -> Result<Want, Refusal> {
     if rooms.is_empty() {
         return Err(errno::ESLURM_REQUESTED_NODE_CONFIG_UNAVAILABLE.into());
     }
@@ -88,9 +96,10 @@ fn fill_in(job: &Job, spec: &mut StepSpec, rooms: &[Room], named: bool, select: 
         (own, of_job @ 1..) if own > of_job => return Err(errno::ESLURM_BAD_THREAD_PER_CORE.into()),
         _ => {}
     }
-    let takes_all_cores = !(spec.exact || spec.cpus_per_task_set || spec.exclusive);
-    let block_cores = cores::is_block(&spec.distribution, select);
-    Ok(Want { nodes, takes_all_cores, block_cores, sizing, devices: Devices::of(spec, request)? })
+    let takes_all_cores = !spec.has_exact_cpus();
+    let block_cores = cores::is_block(&spec.distribution, rules.select);
+    let has_memory_of_cores = rules.counts_whole_cores && (takes_all_cores || sizing.ntasks_per_core != 0);
+    Ok(Want { nodes, takes_all_cores, has_memory_of_cores, block_cores, sizing, devices: Devices::of(spec, request)? })
 }
 
 /// `Pack`: a node is filled before the next one gets tasks.

@@ -13,6 +13,8 @@ use crate::resources::{BitSet, NodeFree, NodeTotal};
 pub(super) struct Want {
     pub(super) nodes: usize,
     pub(super) takes_all_cores: bool,
+    /// `--mem-per-cpu` also counts for the CPUs of its cores that no task has asked for.
+    pub(super) has_memory_of_cores: bool,
     /// Cores are not dealt over the sockets.
     pub(super) block_cores: bool,
     pub(super) sizing: StepSizing,
@@ -94,7 +96,12 @@ impl<'a> Room<'a> {
             true => self.free.cores.clone(),
             false => self.cores(spec, want, tasks, of_gpus, &gres).ok_or(errno::ESLURM_TOO_MANY_REQUESTED_CPUS)?,
         };
-        let mem_mib = self.memory_mib(spec, cpus.max(of_gpus), gpus)?;
+        let mut mem_mib = self.memory_mib(spec, cpus.max(of_gpus), gpus)?;
+        if want.has_memory_of_cores {
+            // A step whose tasks fit is not refused for the memory of its other CPUs.
+            let usable = cores.len().saturating_mul(self.threads(want));
+            mem_mib = self.memory_mib(spec, usable, gpus).unwrap_or(self.free.mem_mib).max(mem_mib);
+        }
         Ok(StepNode {
             node: self.allocation.node,
             tasks,

@@ -70,13 +70,15 @@ impl<'a> Processors<'a> {
     /// One mask for all tasks if they have no level, or need more processors than there are.
     fn generate(self, affinity: &Affinity, bind: &CpuBind, demand: &Demand) -> Vec<Mask> {
         let usable = first_threads(&self.step, usize::from(affinity.counts_cores));
+        let whole_cores = self.widen(&self.step, Level::Cores);
+        let cpus = if affinity.counts_cores { usable.len() } else { whole_cores.len() };
         let needed = demand.tasks.saturating_mul(demand.cpus_per_task);
         let fallback = || CpuBind::parse(&affinity.fallback_bind).ok()?.rule;
         match bind.rule.clone().or_else(|| self.matching_level(needed).map(CpuRule::To)).or_else(fallback) {
-            Some(CpuRule::To(level)) if needed <= usable.len() => {
+            Some(CpuRule::To(level)) if needed <= cpus => {
                 deal(&usable, demand, level == Level::Cores).iter().map(|dealt| self.widen(dealt, level)).collect()
             }
-            _ => vec![self.step],
+            _ => vec![whole_cores],
         }
     }
 
@@ -96,7 +98,7 @@ impl<'a> Processors<'a> {
     fn widen(&self, dealt: &[Processor], level: Level) -> Mask {
         let (among, key): (&[Processor], fn(&Processor) -> u32) = match level {
             Level::Threads => (&self.step, |it| it.number),
-            Level::Cores => (&self.step, |it| it.core),
+            Level::Cores => (self.node, |it| it.core),
             Level::Sockets => (&self.step, |it| it.socket),
             Level::Domains => (self.node, |it| it.domain),
         };
@@ -174,6 +176,7 @@ mod tests {
             ("threads", Demand { sockets: Block, cores: FullCyclic, cpus_per_task: 2, ..TWO }, "5 a"),
             ("threads", Demand { sockets: Block, tasks_per_socket: 1, ..TWO }, "1 10"),
             ("threads", Demand { threads_per_core: 1, cpus_per_task: 2, ..TWO }, "5 50"),
+            ("cores", Demand { threads_per_core: 1, ..TWO }, "3 30"),
         ] {
             assert_eq!(masks(Affinity::default(), bind, demand), expected, "{bind}");
         }
