@@ -35,3 +35,10 @@ expect "administrator null" "$(got '"\(.role) \(.standby_token)"')"
 http DELETE $SESSION "${PAGE[@]}" -D headers
 expect_part "set-cookie: muster_plain=; Max-Age=0;" "$(<headers)"
 expect 0 "$({ cat "$DIR"/log/*.out && muster audit; } | grep -cF -e "${CODE##*.}" -e "${STANDBY##*.}")" "lines with a token"
+
+# A second line of SlurmctldParameters drops the port. The diff, the warning and `muster web` all name that option.
+echo SlurmctldParameters=enable_expedited_requeue >>"$SLURM_CONF"
+expect_part "- SlurmctldParameters loses muster_rest_port" "$(muster config diff)" "the diff"
+must scontrol reconfigure
+expect_part "this one drops muster_rest_port." "$ERR" "the warning"
+await 15 '*add muster_rest_port=PORT to SlurmctldParameters*' sh -c 'muster web 2>&1'

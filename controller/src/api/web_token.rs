@@ -1,5 +1,6 @@
 //! `scontrol token` and `muster web`. Any controller makes one, and nothing is stored.
 
+use muster_dialect::conf::Config;
 use muster_dialect::errno;
 use muster_proto::wire::CreateWebToken;
 
@@ -12,6 +13,8 @@ use crate::request::Refusal;
 const DEFAULT_LIFESPAN_S: u32 = 1_800;
 /// A login to the web page lasts a working day.
 const DEFAULT_LOGIN_S: u32 = 12 * 3_600;
+const NO_PORT: &str = "the web UI has no port: add muster_rest_port=PORT to SlurmctldParameters, reconfigure, \
+                       and restart the controllers if that port is new";
 
 impl Call<'_> {
     pub(super) async fn create_web_token(&self, request: CreateWebToken) -> ApiResult {
@@ -52,8 +55,13 @@ impl Call<'_> {
     }
 
     fn page_url(&self) -> Result<String, Refusal> {
+        let has_own_key = self.controller.auth.web_tokens.own_key.is_some();
+        // The port stays open until a restart, but the keys are dropped as soon as the configuration lacks it.
+        let lacks_address = |config: &Config| config.rest_port(has_own_key).is_none() && config.rest_socket().is_none();
+        if self.controller.with_config(lacks_address) {
+            return Err(Refusal::with(errno::SLURM_ERROR, NO_PORT));
+        }
         let own = web_addresses(self.controller).into_iter().find(|it| it.name == self.controller.name());
-        let why = "the web page needs SlurmctldParameters=muster_rest_port=PORT, and then a restart of the controllers";
-        own.map(|it| it.url).ok_or_else(|| Refusal::with(errno::SLURM_ERROR, why))
+        own.map(|it| it.url).ok_or_else(|| Refusal::with(errno::SLURM_ERROR, NO_PORT))
     }
 }

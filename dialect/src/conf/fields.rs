@@ -43,8 +43,8 @@ impl Fields {
     pub(super) fn accept(&mut self, key: &'static Key, pair: &Pair, findings: &mut Findings) {
         let first = *self.given.entry(key.name).or_insert(pair.key_at);
         if first != pair.key_at && !key.kind.repeats() {
-            let first = findings.written(first);
-            findings.warn(pair.key_at, format!("{} is also given at {first}: the last value is used", key.name));
+            let warning = self.repetition_warning(key, pair, &findings.written(first));
+            findings.warn(pair.key_at, warning);
         }
         if pair.value.is_empty() && !takes_empty(key) {
             return findings.error(pair.value_at, format!("{} has no value", key.name));
@@ -73,6 +73,18 @@ impl Fields {
         note_if_inert(key, &value, pair.key_at, findings);
         unsupported::report(key.name, &value, pair.value_at, findings);
         self.keep(key, value, pair.value_at);
+    }
+
+    /// The warning about a key that was already given at `first`. It names the options of a list that `pair` drops.
+    fn repetition_warning(&self, key: &Key, pair: &Pair, first: &str) -> String {
+        let warning = format!("{} is also given at {first}: the last value is used", key.name);
+        let (later, _) = key.kind.parse(key.name, &pair.value);
+        let (Some(earlier), Some(later)) = (self.get(key.name), later) else { return warning };
+        let lost = earlier.options_missing_in(&later);
+        if lost.is_empty() {
+            return warning;
+        }
+        format!("{warning}, and this one drops {}. Join the lists with a comma to keep both", lost.join(", "))
     }
 
     /// Stores a value. For a key that repeats, adds it to the earlier ones.

@@ -1,6 +1,7 @@
 //! What the files of a configuration say, setting by setting, to compare two versions.
 //!
-//! Comments, white space, the case of keys, the order of lines, and the include that has a line do not count.
+//! Comments, white space, the case of keys, the order of lines, and the include that has a line do not count. Neither
+//! does a value that a later one replaces.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -27,6 +28,18 @@ pub(super) struct Setting {
     pub(super) subject: String,
     /// In lower case. Empty: the setting says that the line exists. Without a subject too: the lines of an extension.
     pub(super) key: String,
+}
+
+impl Setting {
+    /// Its row, if it is a global key of slurm.conf.
+    fn global_key(&self) -> Option<&'static keys::Key> {
+        if self.file.is_empty() && self.subject.is_empty() { keys::global(&self.key) } else { None }
+    }
+
+    /// Whether it is a global key of which every value counts, and not only the last one.
+    fn adds_up(&self) -> bool {
+        self.global_key().is_some_and(|key| key.kind.repeats() || key.name == "SlurmctldHost")
+    }
 }
 
 /// The values of a setting. A key such as `SlurmctldHost` has several.
@@ -56,6 +69,7 @@ impl Statements {
     }
 
     /// The settings that differ in `newer`: lines that begin with `-` have the old values, and with `+` the new ones.
+    /// After a global list, such lines also name the options that it loses and gains.
     pub fn diff(&self, newer: &Self) -> Vec<String> {
         let changed: Vec<&Setting> = self.changed(newer).collect();
         let is_one_line =
@@ -64,7 +78,10 @@ impl Statements {
             [whole] if whole.subject.is_empty() && whole.key.is_empty() => {
                 changed_lines(whole.file, self.value(whole).unwrap_or_default(), newer.value(whole).unwrap_or_default())
             }
-            _ => [self.line('-', line), newer.line('+', line)].into_iter().flatten().collect(),
+            _ => {
+                let values = [self.line('-', line), newer.line('+', line)].into_iter().flatten();
+                values.chain(self.changed_options(newer, line[0])).collect()
+            }
         };
         changed.chunk_by(is_one_line).flat_map(both).collect()
     }
@@ -95,6 +112,26 @@ impl Statements {
         Some(words.filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" "))
     }
 
+    /// Lines that name the options which a global list loses and gains in `newer`. Empty for other settings.
+    fn changed_options(&self, newer: &Self, setting: &Setting) -> Vec<String> {
+        let Some(key) = setting.global_key() else { return Vec::new() };
+        if setting.adds_up() {
+            return Vec::new();
+        }
+        let parsed = |version: &Self| key.kind.parse(key.name, version.value(setting)?.last()?).0;
+        let (Some(old), Some(new)) = (parsed(self), parsed(newer)) else { return Vec::new() };
+        let mut lines = Vec::new();
+        let lost = old.options_missing_in(&new);
+        if !lost.is_empty() {
+            lines.push(format!("- {} loses {}", key.name, lost.join(", ")));
+        }
+        let gained = new.options_missing_in(&old);
+        if !gained.is_empty() {
+            lines.push(format!("+ {} gains {}", key.name, gained.join(", ")));
+        }
+        lines
+    }
+
     fn add(&mut self, file: &'static str, pairs: Vec<Pair>) {
         let names: Vec<&str> = keys::LINES.iter().map(|(name, _)| *name).chain(SUBJECT_KEYS).collect();
         let name_of = |pair: &Pair| names.iter().find(|name| name.eq_ignore_ascii_case(&pair.key));
@@ -103,9 +140,17 @@ impl Statements {
         if !subject.is_empty() {
             self.0.entry(Setting { file, subject: subject.clone(), key: String::new() }).or_default();
         }
+        let mut keys_of_line = BTreeSet::new();
         for pair in pairs.into_iter().filter(|pair| name_of(pair).is_none()) {
             let setting = Setting { file, subject: subject.clone(), key: pair.key.to_ascii_lowercase() };
-            self.0.entry(setting).or_insert(Written { key: pair.key, values: Vec::new() }).values.push(pair.value);
+            let is_again_on_line = !keys_of_line.insert(setting.key.clone());
+            // Several lines may have one subject, as `NodeName=DEFAULT` or `Name=gpu`, and each of them counts.
+            let replaces = if subject.is_empty() { !setting.adds_up() } else { is_again_on_line };
+            let written = self.0.entry(setting).or_insert(Written { key: pair.key, values: Vec::new() });
+            if replaces {
+                written.values.pop();
+            }
+            written.values.push(pair.value);
         }
     }
 }
@@ -153,5 +198,40 @@ mod tests {
             "+ gres.conf: Name=gpu File=/dev/a",
         ];
         assert_eq!(of(&[("/o/slurm.conf", old)]).diff(&new), expected);
+    }
+
+    /// The diff after `more` was appended to a file.
+    fn appended(file: &str, text: &str, more: &str) -> Vec<String> {
+        let version = |text: &str| match file {
+            "slurm.conf" => of(&[(file, text)]),
+            _ => of(&[("slurm.conf", ""), (file, text)]),
+        };
+        version(text).diff(&version(&format!("{text}{more}")))
+    }
+
+    #[test]
+    fn a_repeated_list_shows_its_last_value_and_the_options_that_come_and_go() {
+        let old = "SlurmctldParameters=muster_snapshot_dir=/b,muster_rest_port=1\n";
+        let expected = [
+            "- SlurmctldParameters=muster_snapshot_dir=/b,muster_rest_port=1",
+            "+ SlurmctldParameters=muster_rest_port=2,cloud_dns",
+            "- SlurmctldParameters loses muster_snapshot_dir",
+            "+ SlurmctldParameters gains cloud_dns",
+        ];
+        assert_eq!(appended("slurm.conf", old, "SlurmctldParameters=muster_rest_port=2,cloud_dns"), expected);
+        assert!(appended("slurm.conf", old, old).is_empty());
+    }
+
+    #[test]
+    fn a_repeated_key_shows_the_values_that_count() {
+        for (file, text, more, new) in [
+            ("slurm.conf", "KillWait=1\n", "KillWait=2", "+ KillWait=2"),
+            ("slurm.conf", "NodeName=n1 CPUs=1", " CPUs=2", "+ NodeName=n1 CPUs=2"),
+            ("cgroup.conf", "ConstrainCores=yes\n", "ConstrainCores=no", "+ cgroup.conf: ConstrainCores=no"),
+            ("slurm.conf", "SlurmctldHost=a\n", "SlurmctldHost=b", "+ SlurmctldHost=a SlurmctldHost=b"),
+            ("gres.conf", "Name=gpu File=/a\n", "Name=gpu File=/b", "+ gres.conf: Name=gpu File=/a File=/b"),
+        ] {
+            assert_eq!(appended(file, text, more)[1..], [new]);
+        }
     }
 }

@@ -1,5 +1,6 @@
 //! The kinds of values, each with its parser and its printed form.
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 use super::logging::{LEVELS, level_number};
@@ -103,6 +104,19 @@ impl Kind {
             Kind::Ports => ports(key, text)?,
         })
     }
+}
+
+impl Value {
+    /// The names of the options that this list has and `other` lacks. Empty unless both are lists.
+    pub(super) fn options_missing_in(&self, other: &Value) -> Vec<&str> {
+        let (Value::List(own), Value::List(other)) = (self, other) else { return Vec::new() };
+        let kept: BTreeSet<String> = other.iter().map(|item| option_name(item).to_ascii_lowercase()).collect();
+        own.iter().map(|item| option_name(item)).filter(|name| !kept.contains(&name.to_ascii_lowercase())).collect()
+    }
+}
+
+fn option_name(item: &str) -> &str {
+    item.split_once('=').map_or(item, |(name, _)| name)
 }
 
 impl fmt::Display for Value {

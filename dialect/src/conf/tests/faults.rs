@@ -54,6 +54,17 @@ fn a_key_given_twice_is_a_warning_that_names_both_places() {
 }
 
 #[test]
+fn a_list_given_twice_names_the_options_that_are_lost() {
+    let first = "SchedulerParameters=bf_window=9,enable_user_top,bf_interval=5";
+    let warning = "5:1: warning: SchedulerParameters is also given at f:4:1: the last value is used";
+    assert_eq!(
+        one(&format!("{first}\nSchedulerParameters=BF_WINDOW=7")),
+        format!("{warning}, and this one drops enable_user_top, bf_interval. Join the lists with a comma to keep both")
+    );
+    assert_eq!(one(&format!("{first}\n{first},whole_hetjob")), warning);
+}
+
+#[test]
 fn the_first_of_two_may_stand_in_another_file() {
     let main = format!("{HEAD}PartitionName=p Nodes=n1\nInclude more\nKillWait=3\n");
     let parsed = read(&[("f", &main), ("more", "\nKillWait=2\n")]);
