@@ -54,6 +54,38 @@ tests:
                 muster_snapshot_dir hangs or keeps failing on c1. "muster doctor --no-jobs" says why.
   - interval: 1m
     input_series:
+      - {series: 'muster_saved_snapshot_age_seconds{cluster="main",instance="c1"}', values: 89700+60x45}
+      - {series: 'muster_saved_snapshot_age_seconds{cluster="main",instance="c2"}', values: 84000+60x45}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: MusterSnapshotIsOld, exp_alerts: []}
+      - eval_time: 40m
+        alertname: MusterSnapshotIsOld
+        exp_alerts:
+          - exp_labels: {cluster: main, severity: warning, instance: c1}
+            exp_annotations:
+              summary: >-
+                The newest scheduled snapshot of c1 is more than a day old. Run "muster snapshot list".
+  - interval: 1m
+    input_series:
+      - {series: 'muster_raft_leads{cluster="main",instance="c1"}', values: 1x45}
+      - {series: 'muster_saved_snapshot_age_seconds{cluster="main",instance="c1"}', values: 60x5 stale}
+      # These clusters cause no alert: one keeps its schedule, one never had any, and one is down.
+      - {series: 'muster_raft_leads{cluster="kept",instance="c1"}', values: 1x45}
+      - {series: 'muster_saved_snapshot_age_seconds{cluster="kept",instance="c1"}', values: 60x45}
+      - {series: 'muster_raft_leads{cluster="never",instance="c1"}', values: 1x45}
+      - {series: 'muster_raft_leads{cluster="down",instance="c1"}', values: 1x5 stale}
+      - {series: 'muster_saved_snapshot_age_seconds{cluster="down",instance="c1"}', values: 60x5 stale}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: MusterSnapshotsTurnedOff, exp_alerts: []}
+      - eval_time: 40m
+        alertname: MusterSnapshotsTurnedOff
+        exp_alerts:
+          - exp_labels: {cluster: main, severity: warning}
+            exp_annotations:
+              summary: >-
+                Snapshots are no longer scheduled. Check SlurmctldParameters, and "muster config history".
+  - interval: 1m
+    input_series:
       - {series: 'muster_node_trouble_seconds{cluster="main",instance="c1",subject="TaskProlog"}', values: 0+60x45}
     alert_rule_test:
       - {eval_time: 5m, alertname: MusterNodePathFails, exp_alerts: []}

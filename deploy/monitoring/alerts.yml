@@ -29,6 +29,25 @@ groups:
         annotations:
           summary: >-
             {{ $labels.subject }} hangs or keeps failing on {{ $labels.instance }}. "muster doctor --no-jobs" says why.
+      # This suits a daily schedule. Set the threshold a little above your own interval.
+      - alert: MusterSnapshotIsOld
+        expr: muster_saved_snapshot_age_seconds > 25 * 3600
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The newest scheduled snapshot of {{ $labels.instance }} is more than a day old. Run "muster snapshot list".
+      # Without a schedule the age has no sample, so the rule above cannot fire.
+      - alert: MusterSnapshotsTurnedOff
+        expr: >-
+          (max by (cluster) (muster_raft_leads) == 1)
+          and on (cluster) max_over_time(muster_saved_snapshot_age_seconds[7d])
+          unless on (cluster) muster_saved_snapshot_age_seconds
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            Snapshots are no longer scheduled. Check SlurmctldParameters, and "muster config history".
       - alert: MusterNodePathFails
         expr: max by (cluster, subject) (muster_node_trouble_seconds) > 300
         labels: {severity: warning}
