@@ -46,22 +46,25 @@ impl Figures {
             MetricType::Gauge,
             &[("version", env!("CARGO_PKG_VERSION").to_owned(), 1.0)],
         )?;
-        page.gauge("muster_uptime_seconds", "Since this controller started.", seconds_of_ms(self.uptime_ms))?;
+        page.gauge("muster_uptime_seconds", "Time since this controller started.", seconds_of_ms(self.uptime_ms))?;
         let (name, help) = (
             "muster_certificate_expiry_timestamp_seconds",
-            "When its certificate or the CA's expires, whichever is first; only with TLS.",
+            "When this controller's certificate or the CA's expires, whichever is first; only with TLS.",
         );
         page.gauge_if_known(name, help, self.certificates_end_s.map(|end_s| end_s as f64))?;
-        let (name, help) = ("muster_saved_snapshot_age_seconds", "Since it saved a snapshot; only with a schedule.");
+        let (name, help) = (
+            "muster_saved_snapshot_age_seconds",
+            "Age of this controller's newest scheduled snapshot; only with a schedule.",
+        );
         page.gauge_if_known(name, help, self.snapshot_age_ms.map(seconds_of_ms))?;
-        page.gauge("muster_failed", "1: it cannot go on, and is ending.", f64::from(u8::from(self.failed)))?;
+        page.gauge("muster_failed", "1: this controller has failed, and is ending.", f64::from(u8::from(self.failed)))?;
         let problems: Vec<_> =
             self.problems.iter().map(|(need, lacking)| ("need", (*need).to_owned(), *lacking as f64)).collect();
-        let help = "1: it lacks authentication, certificates, name_service, disk, memory, clock, site_programs, workers or current_state.";
+        let help = "1: this controller lacks authentication, certificates, name_service, disk, memory, clock, site_programs, workers or current_state.";
         page.labelled("muster_health_problem", help, MetricType::Gauge, &problems)?;
         let troubles: Vec<_> =
             self.troubles.iter().map(|(subject, seconds)| ("subject", subject.clone(), *seconds as f64)).collect();
-        let help = "For how long a path, a program or a duty has hung or failed; only while it does.";
+        let help = "For how long a path, a program or a background task has hung or failed; only while it does.";
         page.labelled("muster_trouble_seconds", help, MetricType::Gauge, &troubles)?;
         let member = f64::from(u8::from(self.member.is_some()));
         page.gauge("muster_member", "1: this controller belongs to the cluster; 0: it waits to be admitted.", member)?;
@@ -85,8 +88,8 @@ impl Figures {
             self.failed_mails,
         )?;
         page.counter("muster_elections_won", "How often this controller was elected.", self.elections_won)?;
-        page.counter("muster_leader_changes", "How often it heard of another leader.", self.leader_changes)?;
-        page.histogram("muster_schedule_cycle_seconds", "Scheduling cycles.", &self.scheduling_cycles)?;
+        page.counter("muster_leader_changes", "Changes of the leader that this controller saw.", self.leader_changes)?;
+        page.histogram("muster_schedule_cycle_seconds", "Duration of scheduling cycles.", &self.scheduling_cycles)?;
         let help = "The older name of muster_schedule_cycle_seconds.";
         page.histogram("muster_schedule_pass_seconds", help, &self.scheduling_cycles)
     }
@@ -131,23 +134,27 @@ fn of_raft(member: &MemberFigures, page: &mut Page) -> Result<(), Error> {
     ];
     page.labelled("muster_raft_role", "1 for the role of this controller.", MetricType::Gauge, &roles)?;
     let flag = |on: bool| f64::from(u8::from(on));
-    page.gauge("muster_raft_leads", "1: it leads, and a quorum answered within the lease.", flag(member.leads))?;
-    page.gauge("muster_raft_leader_known", "1: it knows of a leader.", flag(member.knows_leader))?;
-    page.gauge("muster_raft_term", "The newest term that it knows.", raft.term as f64)?;
-    page.gauge("muster_raft_last_index", "The last entry of its log.", raft.last_index as f64)?;
-    page.gauge("muster_raft_commit_index", "Known to be committed.", raft.committed_index as f64)?;
-    page.gauge("muster_raft_applied_index", "Applied to the state.", raft.applied_index as f64)?;
+    page.gauge(
+        "muster_raft_leads",
+        "1: this controller leads, and a quorum answered within the lease.",
+        flag(member.leads),
+    )?;
+    page.gauge("muster_raft_leader_known", "1: this controller knows of a leader.", flag(member.knows_leader))?;
+    page.gauge("muster_raft_term", "The newest Raft term that this controller knows.", raft.term as f64)?;
+    page.gauge("muster_raft_last_index", "Index of the last entry in this controller's log.", raft.last_index as f64)?;
+    page.gauge("muster_raft_commit_index", "Index of the last committed log entry.", raft.committed_index as f64)?;
+    page.gauge("muster_raft_applied_index", "Index of the last applied log entry.", raft.applied_index as f64)?;
     let lag = raft.committed_index.saturating_sub(raft.applied_index);
-    page.gauge("muster_raft_apply_lag_entries", "Committed, and not applied yet.", lag as f64)?;
+    page.gauge("muster_raft_apply_lag_entries", "Log entries that are committed, and not applied yet.", lag as f64)?;
     let silence = raft.quorum_acked_ms_ago.map(seconds_of_ms);
-    page.gauge_if_known("muster_raft_quorum_silence_seconds", "Since a quorum answered the leader.", silence)?;
+    page.gauge_if_known("muster_raft_quorum_silence_seconds", "Time since a quorum answered the leader.", silence)?;
     let lag = |(name, index): &(String, u64)| ("replica", name.clone(), raft.last_index.saturating_sub(*index) as f64);
     let lags: Vec<_> = member.matched.iter().map(lag).collect();
     let help = "Entries that another controller has yet to acknowledge to the leader. Label: replica.";
     page.labelled("muster_raft_replica_lag_entries", help, MetricType::Gauge, &lags)?;
     let silence = |(name, ms): &(String, u64)| ("replica", name.clone(), seconds_of_ms(*ms));
     let silences: Vec<_> = member.silent_ms.iter().map(silence).collect();
-    let help = "Since another controller answered the leader. Label: replica.";
+    let help = "Time since another controller answered the leader. Label: replica.";
     page.labelled("muster_raft_replica_silence_seconds", help, MetricType::Gauge, &silences)?;
     let distrusted: Vec<_> = member.distrusted.iter().map(|(name, is)| ("replica", name.clone(), *is as f64)).collect();
     let help = "1: another controller lost data that it had acknowledged, so the leader ignores it. Label: replica.";
@@ -160,23 +167,27 @@ fn of_raft(member: &MemberFigures, page: &mut Page) -> Result<(), Error> {
 
 fn of_store(member: &MemberFigures, page: &mut Page) -> Result<(), Error> {
     let raft = &member.raft;
-    page.histogram("muster_log_fsync_seconds", "Syncs of the log.", &raft.sync_times)?;
-    page.histogram("muster_apply_seconds", "Applying a group of entries, its rows stored.", &raft.apply_times)?;
-    page.histogram("muster_state_read_seconds", "Readers holding the state: applying waits as long.", &member.reads)?;
+    page.histogram("muster_log_fsync_seconds", "Time to sync the log to disk.", &raft.sync_times)?;
+    page.histogram("muster_apply_seconds", "Time to apply log entries and store their rows.", &raft.apply_times)?;
+    page.histogram("muster_state_read_seconds", "Time for which readers lock the state.", &member.reads)?;
     page.gauge("muster_state_read_seconds_max", "The longest read of the state.", seconds(member.reads.max_us))?;
-    let help = "The longest of a listing, which takes the state in parts.";
+    let help = "The longest time for which a listing has locked the state at once.";
     page.gauge("muster_listing_read_seconds_max", help, seconds(member.listings.max_us))?;
     let help = "The most records that a listing took while it held the state.";
     page.gauge("muster_state_read_records_max", help, member.records_held_max as f64)?;
-    page.gauge("muster_time_ahead_seconds", "Of cluster time over this host's clock.", member.time_ahead_s as f64)?;
-    page.gauge("muster_snapshot_index", "A restart applies the entries after this.", raft.snapshot_index as f64)?;
-    page.gauge("muster_purged_index", "The log begins after this.", raft.purged_index as f64)?;
+    page.gauge(
+        "muster_time_ahead_seconds",
+        "How far cluster time is ahead of this host's clock.",
+        member.time_ahead_s as f64,
+    )?;
+    page.gauge("muster_snapshot_index", "The log index after which a restart replays.", raft.snapshot_index as f64)?;
+    page.gauge("muster_purged_index", "Index of the last entry purged from the log.", raft.purged_index as f64)?;
     let kept = raft.last_index.saturating_sub(raft.purged_index);
     page.gauge("muster_log_entries", "Entries in the log.", kept as f64)?;
     if let Some(room) = &raft.room {
         page.gauge(
             "muster_disk_free_bytes",
-            "Of the state's disk, less what has yet to be written.",
+            "Free space on the state's disk, less what has yet to be written.",
             room.free_bytes as f64,
         )?;
         let help = "Submits are refused unless a majority of the controllers has this much free.";
@@ -184,14 +195,14 @@ fn of_store(member: &MemberFigures, page: &mut Page) -> Result<(), Error> {
     }
     page.gauge_if_known(
         "muster_snapshot_age_seconds",
-        "Since rows were flushed.",
+        "Time since the state was flushed to disk. For backups, see muster_saved_snapshot_age_seconds.",
         raft.flushed_ms_ago.map(seconds_of_ms),
     )
 }
 
 fn of_leases(leases: &LeaseFigures, page: &mut Page) -> Result<(), Error> {
     page.gauge("muster_node_leases", "Nodes that keep a lease, lost ones apart.", leases.nodes.kept as f64)?;
-    let help = "Nodes that keep no lease although they shall: time proves nothing of them.";
+    let help = "Nodes that should keep a lease and do not, so that no timeout proves the end of their jobs.";
     page.gauge("muster_nodes_without_lease", help, leases.nodes.missing as f64)?;
     let help = "Lost nodes whose work counts as over once their lease has ended.";
     page.gauge("muster_lease_losses_waiting", help, leases.waiting as f64)?;
@@ -217,9 +228,13 @@ fn of_cluster(member: &MemberFigures, page: &mut Page) -> Result<(), Error> {
     page.labelled("muster_node_trouble_seconds", help, MetricType::Gauge, &troubles)?;
     page.gauge("muster_orders_waiting", "Orders on their way to nodes.", member.frames_waiting as f64)?;
     page.gauge("muster_job_waits", "Jobs that clients wait for here.", member.job_waits as f64)?;
-    page.gauge("muster_generation", "Rises with each restore or forced recovery.", member.generation as f64)?;
-    page.gauge("muster_feature_level", "The feature level in force.", f64::from(member.feature_level))?;
-    page.gauge("muster_config_version", "The version of the configuration in force.", member.config_version as f64)?;
+    page.gauge(
+        "muster_generation",
+        "The generation, which each restore or forced recovery raises.",
+        member.generation as f64,
+    )?;
+    page.gauge("muster_feature_level", "The active feature level.", f64::from(member.feature_level))?;
+    page.gauge("muster_config_version", "The version of the active configuration.", member.config_version as f64)?;
     let records = [
         ("kind", "pending".to_owned(), member.pending as f64),
         ("kind", "active".to_owned(), member.active as f64),
@@ -228,12 +243,12 @@ fn of_cluster(member: &MemberFigures, page: &mut Page) -> Result<(), Error> {
     let help = "Job records in memory: pending (an array is one), active, all.";
     page.labelled("muster_job_records", help, MetricType::Gauge, &records)?;
     let counters = &member.counters;
-    page.counter("muster_jobs_submitted", "In the whole cluster, since sdiag -r.", counters.submitted)?;
-    page.counter("muster_jobs_started", "In the whole cluster, since sdiag -r.", counters.started)?;
-    page.counter("muster_jobs_completed", "In the whole cluster, since sdiag -r.", counters.completed)?;
-    page.counter("muster_jobs_cancelled", "In the whole cluster, since sdiag -r.", counters.cancelled)?;
-    page.counter("muster_jobs_failed", "In the whole cluster, since sdiag -r.", counters.failed)?;
-    page.counter("muster_jobs_backfilled", "Since the cluster was created.", counters.backfilled)?;
+    page.counter("muster_jobs_submitted", "Jobs submitted in the whole cluster since sdiag -r.", counters.submitted)?;
+    page.counter("muster_jobs_started", "Jobs started in the whole cluster since sdiag -r.", counters.started)?;
+    page.counter("muster_jobs_completed", "Jobs completed in the whole cluster since sdiag -r.", counters.completed)?;
+    page.counter("muster_jobs_cancelled", "Jobs cancelled in the whole cluster since sdiag -r.", counters.cancelled)?;
+    page.counter("muster_jobs_failed", "Jobs failed in the whole cluster since sdiag -r.", counters.failed)?;
+    page.counter("muster_jobs_backfilled", "Jobs backfilled since the cluster was created.", counters.backfilled)?;
     let lost = muster_fields::interruption::KINDS.map(|(kind, name)| {
         ("cause", name.to_owned(), seconds_of_ms(member.lost_node_ms.get(&kind.into()).copied().unwrap_or(0)))
     });

@@ -39,9 +39,17 @@ const OF_JOBS: &[Metric<JobCounts>] = &[
 
 const OF_QUEUE: &[Metric<Queue>] = &[
     ("slurm_partition_jobs_max_job_nodes", "The most nodes that a pending job may take.", |it| it.nodes.1),
-    ("slurm_partition_jobs_max_job_nodes_nohold", "The same without held jobs.", |it| it.nodes_not_held.1),
+    (
+        "slurm_partition_jobs_max_job_nodes_nohold",
+        "The most nodes that a pending job may take, without held jobs.",
+        |it| it.nodes_not_held.1,
+    ),
     ("slurm_partition_jobs_min_job_nodes", "The most nodes that a pending job needs.", |it| it.nodes.0),
-    ("slurm_partition_jobs_min_job_nodes_nohold", "The same without held jobs.", |it| it.nodes_not_held.0),
+    (
+        "slurm_partition_jobs_min_job_nodes_nohold",
+        "The most nodes that a pending job needs, without held jobs.",
+        |it| it.nodes_not_held.0,
+    ),
     ("slurm_partition_jobs_wait_part_node_limit", "Jobs that wait for PartitionNodeLimit.", |it| it.over_node_limit),
     ("muster_partition_longest_wait_seconds", "Longest wait of an eligible pending job.", |it| it.longest_wait_s),
 ];

@@ -52,19 +52,21 @@ const OF_NODE: &[Metric] = &[
     ("slurm_node_gpus_alloc", "GPUs that jobs have.", |it| Some(it.gpus.allocated)),
     ("slurm_node_memory_bytes", "RealMemory, MiB.", |it| Some(it.mem_mib.total)),
     ("slurm_node_memory_alloc_bytes", "Memory that jobs have, MiB.", |it| Some(it.mem_mib.allocated)),
-    ("slurm_node_memory_effective_bytes", "Without MemSpecLimit, MiB.", |it| Some(it.mem_mib.for_jobs)),
-    ("slurm_node_memory_free_bytes", "Free, as its kernel says, MiB.", |it| it.free_mem_mib),
-    ("muster_node_power_watts", "Only with AcctGatherEnergyType. Label: node.", |it| {
+    ("slurm_node_memory_effective_bytes", "Memory without MemSpecLimit, MiB.", |it| Some(it.mem_mib.for_jobs)),
+    ("slurm_node_memory_free_bytes", "Free memory, as the node's kernel says, MiB.", |it| it.free_mem_mib),
+    ("muster_node_power_watts", "Power draw; only with AcctGatherEnergyType. Label: node.", |it| {
         Some(u64::from(it.energy?.watts)).filter(|watts| *watts != 0)
     }),
-    ("muster_node_certificate_expiry_timestamp_seconds", "Of its own or the CA's; only with TLS. Label: node.", |it| {
-        it.certificates_end_s
-    }),
+    (
+        "muster_node_certificate_expiry_timestamp_seconds",
+        "When the node's certificate or the CA's expires; only with TLS. Label: node.",
+        |it| it.certificates_end_s,
+    ),
 ];
 
 const COUNTERS_OF_NODE: &[Metric] = &[
-    ("muster_node_energy_joules", "What its meters have counted. Label: node.", |it| Some(it.energy?.joules)),
-    ("muster_node_job_energy_joules", "The shares of jobs in that; the rest is idle. Label: node.", |it| {
+    ("muster_node_energy_joules", "Energy that the node has used. Label: node.", |it| Some(it.energy?.joules)),
+    ("muster_node_job_energy_joules", "The part of the node's energy that jobs have used. Label: node.", |it| {
         Some(it.energy?.job_joules)
     }),
 ];
@@ -114,7 +116,7 @@ pub(super) fn of_all(text: &mut Text, nodes: &[NodeFigures]) {
         let rows = [("allocated", sum(&|it| of(it).allocated)), ("idle", unused(true)), ("down", unused(false))];
         text.gauges(
             name,
-            "In state allocated, idle, or down: unallocated on a node that accepts no jobs.",
+            "The amount that is allocated, idle, or down: unallocated on a node that accepts no jobs.",
             "state",
             rows.into_iter(),
         );
@@ -134,7 +136,7 @@ fn of_meters(text: &mut Text, nodes: &[NodeFigures]) {
             text.sample(&format!("{name}_total"), &[("node", &node.name)], joules);
         }
     }
-    text.family("muster_node_inlet_celsius", "gauge", "Only with muster_inlet. Label: node.");
+    text.family("muster_node_inlet_celsius", "gauge", "Inlet temperature; only with muster_inlet. Label: node.");
     for (node, celsius) in nodes.iter().filter_map(|node| Some((node, node.inlet_celsius?))) {
         text.sample("muster_node_inlet_celsius", &[("node", &node.name)], celsius);
     }

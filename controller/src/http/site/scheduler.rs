@@ -15,13 +15,13 @@ pub(super) fn write(text: &mut Text, controller: &ControllerContext, member: &Re
     let (orders, calls) = (member.sessions.frames_waiting() as u64, controller.limits.calls_in_progress() as u64);
     let rest = [
         ("slurm_backfilled_jobs", "Jobs that were backfilled.", counters.backfilled),
-        ("slurm_sdiag_jobs_submitted", "Since sdiag -r.", counters.submitted),
-        ("slurm_sdiag_jobs_started", "Since sdiag -r.", counters.started),
-        ("slurm_sdiag_jobs_completed", "Since sdiag -r.", counters.completed),
-        ("slurm_sdiag_jobs_canceled", "Since sdiag -r.", counters.cancelled),
-        ("slurm_sdiag_jobs_failed", "Since sdiag -r.", counters.failed),
-        ("slurm_sdiag_jobs_pending", "Now.", jobs.in_state(JobState::Pending)),
-        ("slurm_sdiag_jobs_running", "Now.", jobs.in_state(JobState::Running)),
+        ("slurm_sdiag_jobs_submitted", "Jobs submitted since sdiag -r.", counters.submitted),
+        ("slurm_sdiag_jobs_started", "Jobs started since sdiag -r.", counters.started),
+        ("slurm_sdiag_jobs_completed", "Jobs completed since sdiag -r.", counters.completed),
+        ("slurm_sdiag_jobs_canceled", "Jobs cancelled since sdiag -r.", counters.cancelled),
+        ("slurm_sdiag_jobs_failed", "Jobs failed since sdiag -r.", counters.failed),
+        ("slurm_sdiag_jobs_pending", "Jobs that are pending now.", jobs.in_state(JobState::Pending)),
+        ("slurm_sdiag_jobs_running", "Jobs that are running now.", jobs.in_state(JobState::Running)),
         ("slurm_agent_queue_size", "Orders on their way to nodes.", orders),
         ("slurm_server_thread_cnt", "Requests in progress.", calls),
         ("slurm_slurmdbd_queue_size", "0: accounting is part of each commit.", 0),
@@ -52,7 +52,7 @@ fn of_cycles(text: &mut Text, it: &Counters, queued: u64) {
 
 fn of_queue_times(text: &mut Text, times: &QueueTimes) {
     const NAME: &str = "muster_job_wait_seconds";
-    text.family(NAME, "histogram", "From being eligible to the start, of all jobs that have started.");
+    text.family(NAME, "histogram", "Time for which jobs have waited, from being eligible to their start.");
     let limits = QUEUE_TIME_LIMITS_S.iter().map(|limit_s| format!("{limit_s}.0")).chain(["+Inf".to_owned()]);
     for (at, limit) in limits.enumerate() {
         text.sample(&format!("{NAME}_bucket"), &[("le", &limit)], times.jobs.iter().take(at + 1).sum::<u64>());
