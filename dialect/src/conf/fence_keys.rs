@@ -37,7 +37,8 @@ const SETTINGS: [FenceKey; 10] = [
     key("ProofOfDeath", Choice(&proof::NAMES), "",
         "Whether time proves that the jobs of a lost node have ended. `certain`: never. `witness` and `lease`: when its \
          lease has ended. `timeout`: after `SlurmdTimeout`, which is unsafe. The default is `witness` with six nodes or \
-         more, no agents and a `SlurmdTimeout`, and otherwise `certain`."),
+         more and a `SlurmdTimeout`, and otherwise `certain`. That holds with fence agents too, but with agents a \
+         `WatchdogDevice` or too short a `LeaseSec` makes the default `certain`."),
     key("LeaseSec", Count(TIME_S_MAX), "",
         "Seconds for which a node keeps its jobs without a renewal: at least four heartbeats. A heartbeat is 5 s, or a \
          sixth of `SlurmdTimeout` if that is less. `lease` needs this key. With `witness`, the default is \

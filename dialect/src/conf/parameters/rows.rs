@@ -14,33 +14,33 @@ pub(super) const FATAL_XIDS: &str = "48+62+64+74+79+95+119+120+140";
 #[rustfmt::skip]
 pub const BF_INTERVAL: Word = word("SchedulerParameters", "bf_interval", COUNT, "30", "Seconds between two cycles that estimate starts.");
 #[rustfmt::skip]
-pub const BF_RESERVE_COUNT: Word = word("SchedulerParameters", "bf_job_part_count_reserve", COUNT, "1", "Jobs of each partition that get a planned start. 0: all.");
+pub const BF_RESERVE_COUNT: Word = word("SchedulerParameters", "bf_job_part_count_reserve", COUNT, "1", "Jobs of each partition that get a planned start. 0: all of `bf_max_job_test` (conservative backfill). With more, fewer jobs are passed, but planning is slower and most sites wait longer.");
 #[rustfmt::skip]
-pub const BF_JOBS_TESTED: Word = word("SchedulerParameters", "bf_max_job_test", COUNT, "100", "Waiting jobs whose start is estimated.");
+pub const BF_JOBS_TESTED: Word = word("SchedulerParameters", "bf_max_job_test", COUNT, "100", "Waiting jobs whose start is estimated for `squeue --start`.");
 #[rustfmt::skip]
 pub const BF_RESERVE_PRIORITY: Word = word("SchedulerParameters", "bf_min_prio_reserve", COUNT, "0", "The least priority for a planned start.");
 #[rustfmt::skip]
-pub const BF_RESOLUTION: Word = word("SchedulerParameters", "bf_resolution", COUNT, "60", "The resolution of the plan, in seconds.");
+pub const BF_RESOLUTION: Word = word("SchedulerParameters", "bf_resolution", COUNT, "60", "The resolution of the plan, in seconds. Smaller changes of an expected start are not shown.");
 #[rustfmt::skip]
-pub const BF_SHORTEST_FIRST: Word = word("SchedulerParameters", "bf_shortest_first", FlagOrNumber, "", "Free nodes take short jobs first. The value is the minutes for which a job may be passed, a week without it.");
+pub const BF_SHORTEST_FIRST: Word = word("SchedulerParameters", "bf_shortest_first", FlagOrNumber, "", "Free nodes take the job with the shortest time limit first, whatever its priority. That never delays a planned start. The value is the minutes for which a job may be passed, a week without it. The mean wait may fall, and the longest may rise: try it with `muster simulate`.");
 #[rustfmt::skip]
-pub const BF_WINDOW: Word = word("SchedulerParameters", "bf_window", COUNT, "1440", "How far the plan looks ahead, in minutes.");
+pub const BF_WINDOW: Word = word("SchedulerParameters", "bf_window", COUNT, "1440", "How far the plan looks ahead, in minutes. A later start is only an estimate and keeps no nodes free, except for the first job of each partition.");
 #[rustfmt::skip]
-pub const QUEUE_DEPTH: Word = word("SchedulerParameters", "default_queue_depth", COUNT, "1000", "With `sched/builtin`, the jobs that a cycle considers.");
+pub const QUEUE_DEPTH: Word = word("SchedulerParameters", "default_queue_depth", COUNT, "1000", "With `sched/builtin`, the jobs that a cycle considers. Backfill considers all.");
 #[rustfmt::skip]
 pub const JOBS_PER_HOUR: Word = word("SchedulerParameters", "jobs_per_user_per_hour", Number(0, u64::MAX), "0", "The limit of `job_submit/throttle`. 0: none.");
 #[rustfmt::skip]
-pub const ELECTION_MS: Word = word("SlurmctldParameters", "muster_election_ms", Number(400, 60_000), "400", "The shortest time-out of an election, in milliseconds.");
+pub const ELECTION_MS: Word = word("SlurmctldParameters", "muster_election_ms", Number(400, 60_000), "400", "The shortest timeout of an election, in milliseconds. A controller reads it when it starts.");
 #[rustfmt::skip]
 pub const EXPEDITED_REQUEUE: Word = word("SlurmctldParameters", "enable_expedited_requeue", Flag, "", "Jobs may ask for `--requeue=expedite` and `--auto-resume`.");
 #[rustfmt::skip]
-pub const GPU_FAULTS: Word = word("SlurmctldParameters", "muster_gpu_faults", FlagOrNumbers, FATAL_XIDS, "A node is set to FAIL if it loses a GPU, or has one of these Xid errors. The default holds if the word has no value.");
+pub const GPU_FAULTS: Word = word("SlurmctldParameters", "muster_gpu_faults", FlagOrNumbers, FATAL_XIDS, "A node is set to FAIL if it loses a GPU, or has one of these Xid errors. The default holds if the option has no value.");
 #[rustfmt::skip]
-pub const IDLE_GPU_WARN: Word = word("SlurmctldParameters", "muster_idle_gpu_warn", Number(1, 31_536_000), "", "The owner of a job is warned when none of its GPUs has had any load for so many seconds.");
+pub const IDLE_GPU_WARN: Word = word("SlurmctldParameters", "muster_idle_gpu_warn", Number(1, 31_536_000), "", "The owner of a job is warned when none of its GPUs has had any utilization for so many seconds.");
 #[rustfmt::skip]
 pub const IDLE_GPU_END: Word = word("SlurmctldParameters", "muster_idle_gpu_end", Number(1, 31_536_000), "", "The job is cancelled if its GPUs stay idle for so many seconds after the warning of `muster_idle_gpu_warn`.");
 #[rustfmt::skip]
-pub const DISABLE_GPU_ACCT: Word = word("JobAcctGatherParams", "DisableGPUAcct", Flag, "", "The load and memory of GPUs are not measured.");
+pub const DISABLE_GPU_ACCT: Word = word("JobAcctGatherParams", "DisableGPUAcct", Flag, "", "The utilization and memory of GPUs are not measured.");
 #[rustfmt::skip]
 pub const SUSPECT_NODES: Word = word("SlurmctldParameters", "muster_suspect_nodes", Flag, "", "A node is drained if jobs of several users fail there at once, and succeed elsewhere.");
 #[rustfmt::skip]
@@ -64,11 +64,11 @@ pub const REPLICA_PORT: Word = word("SlurmctldParameters", "muster_replica_port"
 #[rustfmt::skip]
 pub const REST_PORT: Word = word("SlurmctldParameters", "muster_rest_port", PortOrNone, "", "The port of the REST API. The default is 6830 if `muster init` has made a key for tokens.").if_wrong(Some("the REST API has no port"));
 #[rustfmt::skip]
-pub const POWER_SAVE_MIN_INTERVAL: Word = word("SlurmctldParameters", "power_save_min_interval", Number(0, u64::MAX), "0", "The least seconds between two rounds of power saving.");
+pub const POWER_SAVE_MIN_INTERVAL: Word = word("SlurmctldParameters", "power_save_min_interval", Number(0, u64::MAX), "0", "The least seconds between two rounds of power saving. The nodes of this time are collected for one call.");
 #[rustfmt::skip]
 pub const RL_BUCKET_SIZE: Word = word("SlurmctldParameters", "rl_bucket_size", Number(1, u64::MAX), "30", "Requests that a user may send in a burst.");
 #[rustfmt::skip]
-pub const RL_ENABLE: Word = word("SlurmctldParameters", "rl_enable", Flag, "", "The `rl_` words limit the requests of each user.");
+pub const RL_ENABLE: Word = word("SlurmctldParameters", "rl_enable", Flag, "", "The `rl_` options limit the requests of each user.");
 #[rustfmt::skip]
 pub const RL_REFILL_PERIOD: Word = word("SlurmctldParameters", "rl_refill_period", Number(1, u64::MAX), "1", "Seconds between two refills.");
 #[rustfmt::skip]
@@ -79,14 +79,14 @@ pub const RL_TABLE_SIZE: Word = word("SlurmctldParameters", "rl_table_size", Num
 /// The words of a key stand together.
 #[rustfmt::skip]
 pub const ALL: &[Word] = &[
-    word("AuthAltParameters", "disable_token_creation", Flag, "", "Only administrators get tokens from `scontrol token`."),
-    word("AuthAltParameters", "jwks", Text, "", "The file with the public keys of an identity provider."),
-    word("AuthAltParameters", "jwt_key", Text, "", "The file with the key that signs tokens."),
+    word("AuthAltParameters", "disable_token_creation", Flag, "", "Only administrators get tokens from `scontrol token` and `muster web`."),
+    word("AuthAltParameters", "jwks", Text, "", "The file with the public keys of an identity provider, for RS256. A token chooses one by its `kid`."),
+    word("AuthAltParameters", "jwt_key", Text, "", "The file with the key that signs tokens, for HS256: at least 32 bytes, and not accessible by others. Without this option and `jwks`, it is `jwt_hs256.key` in `StateSaveLocation`, or the key of `muster init`."),
     word("AuthAltParameters", "max_token_lifespan", COUNT, "", "The longest life of a token that a user asks for, in seconds.").if_wrong(Some("users get no token")),
-    word("AuthAltParameters", "muster_audience", Text, "", "The audience that the tokens of an identity provider must name."),
-    word("AuthAltParameters", "muster_issuer", Text, "", "The issuer that these tokens must name."),
+    word("AuthAltParameters", "muster_audience", Text, "", "The audience (`aud`) that the tokens of an identity provider must name."),
+    word("AuthAltParameters", "muster_issuer", Text, "", "The issuer (`iss`) that these tokens must name."),
     USER_DOMAIN,
-    word("AuthAltParameters", "userclaimfield", Text, "", "A further claim that may hold the name of the user."),
+    word("AuthAltParameters", "userclaimfield", Text, "", "The claim with the name of the user, if a token has neither `sun` nor `username`."),
     word("AuthInfo", "socket", Text, "", "The socket of munge."),
     word("AuthInfo", "use_client_ids", Flag, "", "With `auth/slurm`, the names and groups of a user come from the host of the command."),
     word("BcastParameters", "Compression", Text, "", "With `lz4`, files are sent compressed."),
@@ -94,7 +94,7 @@ pub const ALL: &[Word] = &[
     word("BcastParameters", "send_libs", Flag, "", "The libraries of a program are sent with it."),
     word("DependencyParameters", "kill_invalid_depend", Flag, "", "A job whose dependency can never be satisfied is cancelled."),
     DISABLE_GPU_ACCT,
-    word("JobAcctGatherParams", "OverMemoryKill", Flag, "", "A step that uses more memory than it has asked for is killed."),
+    word("JobAcctGatherParams", "OverMemoryKill", Flag, "", "A step is killed on a node where a sample finds its processes above its memory limit. That needs no cgroups. The steps of a job are not added up."),
     word("LaunchParameters", "muster_apparmor_profile", Text, "", "The AppArmor profile of all tasks."),
     word("LaunchParameters", "test_exec", Flag, "", "`srun` checks on its own host that the program can be run."),
     word("LaunchParameters", "use_interactive_step", Flag, "", "`salloc` starts its shell on a node of the job."),
@@ -102,9 +102,9 @@ pub const ALL: &[Word] = &[
     word("PreemptParameters", "min_exempt_priority", COUNT, "", "Only jobs with a lower priority are preempted."),
     word("PreemptParameters", "reclaim_licenses", Flag, "", "Jobs may be preempted for their licenses."),
     word("PreemptParameters", "reorder_count", COUNT, "1", "How often the candidates are reordered to preempt fewer jobs. At most 10 count."),
-    word("PreemptParameters", "send_user_signal", Flag, "", "A preempted job gets the signal of its `--signal`."),
-    word("PreemptParameters", "strict_order", Flag, "", "Candidates are preempted strictly in their order."),
-    word("PreemptParameters", "youngest_first", Flag, "", "The jobs that started last are preempted first."),
+    word("PreemptParameters", "send_user_signal", Flag, "", "A preempted job gets the signal of its `--signal` instead of the first SIGTERM, and at least a second of grace time."),
+    word("PreemptParameters", "strict_order", Flag, "", "The repeated search for victims does not prefer those on the nodes that the first search found."),
+    word("PreemptParameters", "youngest_first", Flag, "", "The jobs that started last are preempted first, whatever their rank."),
     word("SchedulerParameters", "bf_continue", Flag, "", "Muster always does this."),
     BF_INTERVAL,
     BF_RESERVE_COUNT,
@@ -128,12 +128,12 @@ pub const ALL: &[Word] = &[
     word("SchedulerParameters", "preempt_youngest_first", Flag, "", "The older form of `youngest_first`."),
     word("SchedulerParameters", "requeue_delay", COUNT, "120", "Seconds that a requeued job waits before it may start again."),
     word("SchedulerParameters", "whole_hetjob", Flag, "", "The id of any component stands for the whole heterogeneous job."),
-    word("ScronParameters", "enable", Flag, "", "Users may use `scrontab`."),
-    word("SlurmctldParameters", "cloud_dns", Flag, "", "Cloud nodes are reached by their names."),
+    word("ScronParameters", "enable", Flag, "", "`scrontab` always works, also without this option."),
+    word("SlurmctldParameters", "cloud_dns", Flag, "", "Cloud nodes are reached by their names, and never at the address from which they register."),
     word("SlurmctldParameters", "cloud_reg_addrs", Flag, "", "A cloud node is reached at the address from which it registers."),
     word("SlurmctldParameters", "enable_configless", Flag, "", "Hosts may fetch the configuration from a controller."),
     EXPEDITED_REQUEUE,
-    word("SlurmctldParameters", "idle_on_node_suspend", Flag, "", "A node loses its drain or down state when it is powered down."),
+    word("SlurmctldParameters", "idle_on_node_suspend", Flag, "", "A node loses the states DOWN, DRAIN and FAIL when it is powered down."),
     word("SlurmctldParameters", "muster_admin_hosts", Hosts, "", "The hosts from which root may change the cluster itself.").if_wrong(Some("a wrong list names no admin host")),
     word("SlurmctldParameters", "muster_diskless_nodes", Flag, "", "munge alone proves the name of a node."),
     ELECTION_MS,
@@ -149,7 +149,7 @@ pub const ALL: &[Word] = &[
     word("SlurmctldParameters", "muster_rest_socket", Text, "", "The unix socket of the REST API."),
     word("SlurmctldParameters", "muster_rest_url", Url, "", "The address at which browsers reach a controller. `%n` is its name.").if_wrong(Some("it is used as it is")),
     word("SlurmctldParameters", "muster_snapshot_count", Number(1, 10_000), "24", "Scheduled snapshots that each controller keeps.").if_wrong(None),
-    word("SlurmctldParameters", "muster_snapshot_dir", AbsolutePath, "", "The directory of scheduled snapshots.").if_wrong(None),
+    word("SlurmctldParameters", "muster_snapshot_dir", AbsolutePath, "", "The directory of scheduled snapshots. Without it, none are saved.").if_wrong(None),
     word("SlurmctldParameters", "muster_snapshot_interval", Time, "60", "The time between two scheduled snapshots.").if_wrong(None),
     SUSPECT_NODES,
     NODE_MEMORY_PERCENT,
@@ -171,13 +171,13 @@ pub const ALL: &[Word] = &[
     word("TaskPluginParam", "Sockets", Flag, "", "Tasks are bound to sockets by default."),
     word("TaskPluginParam", "Threads", Flag, "", "Tasks are bound to threads by default."),
     word("TaskPluginParam", "Verbose", Flag, "", "Tasks report their binding."),
-    word("TLSParameters", "ca_cert_file", Text, "ca_cert.pem", "The certificates of the trusted authorities."),
+    word("TLSParameters", "ca_cert_file", Text, "ca_cert.pem", "The certificates of the trusted certificate authorities (CAs)."),
     word("TLSParameters", "ctld_cert_file", Text, "ctld_cert.pem", "The certificate of a controller."),
     word("TLSParameters", "ctld_cert_key_file", Text, "ctld_cert_key.pem", "Its key."),
     word("TLSParameters", "load_system_certificates", Flag, "", "It only causes a warning."),
     word("TLSParameters", "muster_client_cert_file", Text, "", "The certificate of a user. `%n` is the user.").if_wrong(Some("the default is used")),
     word("TLSParameters", "muster_client_cert_key_file", Text, "", "Its key.").if_wrong(Some("the default is used")),
-    word("TLSParameters", "muster_clients", Choice(&["plain", "tls", "mutual"]), "tls", "Whether commands use TLS, and whether they need a certificate.").if_wrong(Some("the strictest value, mutual, is used")),
+    word("TLSParameters", "muster_clients", Choice(&["plain", "tls", "mutual"]), "tls", "`tls`: commands use TLS and check the controller, and munge proves the user. `mutual`: they also need a certificate for that user. `plain`: they use no TLS, which saves the handshake, but requests can be read on the network.").if_wrong(Some("the strictest value, mutual, is used")),
     word("TLSParameters", "muster_migrate", Choice(&["accept", "dial"]), "", "The step of introducing TLS."),
     word("TLSParameters", "slurmd_cert_file", Text, "slurmd_cert.pem", "The certificate of a node."),
     word("TLSParameters", "slurmd_cert_key_file", Text, "slurmd_cert_key.pem", "Its key."),

@@ -45,7 +45,7 @@ fn words() -> String {
     let row = |word: &parameters::Word| {
         [code(word.key), code(word.name), word.takes.to_string(), code(word.default), word.help.to_owned()]
     };
-    table("### Words that act", ["in", "word", "is", "default", "meaning"], parameters::ALL.iter().map(row))
+    table("### Options that take effect", ["in", "option", "is", "default", "meaning"], parameters::ALL.iter().map(row))
 }
 
 fn without_effect(heading: &str, column: &str, differs: bool) -> String {
@@ -56,7 +56,7 @@ fn without_effect(heading: &str, column: &str, differs: bool) -> String {
         }
         _ => None,
     };
-    table(heading, ["keys and words", column], keys::without_effect::ROWS.iter().filter_map(row))
+    table(heading, ["keys and options", column], keys::without_effect::ROWS.iter().filter_map(row))
 }
 
 fn other_files() -> String {
@@ -65,10 +65,14 @@ fn other_files() -> String {
     let files = [("cgroup", cgroup::CGROUP), ("gres", gres::GRES), ("oci", oci::OCI), ("topology", topology::TOPOLOGY)];
     files.map(|(name, keys)| key_table(&format!("## {name}.conf"), keys)).concat()
         + &key_table("## job_container.conf", job_container::KEYS)
-        + &table("## helpers.conf", ["key", "acts"], node_features::KEYS.iter().map(|key| [code(key), "yes".into()]))
-        + &table("## burst_buffer.conf", ["key", "acts"], burst_buffer::KEYS.iter().map(row))
-        + &table("## acct_gather.conf", ["key", "acts"], energy::KEYS.iter().map(row).chain([others]))
-        + &table("## topology.yaml", ["key", "acts"], topology_yaml_rows())
+        + &table(
+            "## helpers.conf",
+            ["key", "takes effect"],
+            node_features::KEYS.iter().map(|key| [code(key), "yes".into()]),
+        )
+        + &table("## burst_buffer.conf", ["key", "takes effect"], burst_buffer::KEYS.iter().map(row))
+        + &table("## acct_gather.conf", ["key", "takes effect"], energy::KEYS.iter().map(row).chain([others]))
+        + &table("## topology.yaml", ["key", "takes effect"], topology_yaml_rows())
 }
 
 fn topology_yaml_rows() -> impl Iterator<Item = [String; 2]> {
@@ -81,11 +85,15 @@ fn topology_yaml_rows() -> impl Iterator<Item = [String; 2]> {
 /// Only some tables know the defaults of their keys.
 fn key_table(heading: &str, keys: &[Key]) -> String {
     if keys.iter().all(|key| key.default.is_empty()) {
-        return table(heading, ["key", "acts"], keys.iter().map(|key| [code(key.name), effect(key.name, key.support)]));
+        return table(
+            heading,
+            ["key", "takes effect"],
+            keys.iter().map(|key| [code(key.name), effect(key.name, key.support)]),
+        );
     }
     table(
         heading,
-        ["key", "default", "acts"],
+        ["key", "default", "takes effect"],
         keys.iter().map(|key| [code(key.name), code(key.default), effect(key.name, key.support)]),
     )
 }
