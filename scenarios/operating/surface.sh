@@ -31,7 +31,7 @@ daemon_options() {
 # The commands in `muster --help`, each with the words that may follow it, and with the options in its own help.
 offered() {
   local name
-  muster --help | grep -oP '^  \K[a-z][a-z-]*( [a-z|-]+)?(?= )' |
+  muster --help | grep -oP '^  \K[a-z][a-z-]*( [a-z][a-z|-]*)?(?= )' |
     awk '{ print $1; split($2, words, "|"); for (i in words) print $1, words[i] }' | sort -u >commands
   cat commands
   grep -v ' ' commands | while read -r name; do

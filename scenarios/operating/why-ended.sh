@@ -15,7 +15,7 @@ task=$(ended -N2 -w n2,n3 --wrap 'srun -K sh -c "[ \$SLURM_PROCID = 1 ] && exit 
 memory=$(ended --mem=20 --wrap 'head -c 200M /dev/zero | (tail; sleep 100)')
 wasteful=$(ended -c4 --mem=4000 -t 60 --wrap 'sleep 5')
 cancelled=$(ended -H)
-expect_part 'It is held, since it was submitted.' "$(why "$cancelled")"
+expect_part 'It is held, because it was submitted with --hold.' "$(why "$cancelled")"
 must scontrol hold "$cancelled"
 expect_part 'It is held by root. An administrator can' "$(why "$cancelled")"
 must scancel "$cancelled"

@@ -13,7 +13,7 @@ expect_part "It was cancelled by alice." "$(as alice muster why "$JOB")"
 
 submit alice --hold
 held=$JOB
-expect_part "It is held, since it was submitted. alice can let it start with \"scontrol release $held\"." "$(as alice muster why "$held")"
+expect_part "It is held, because it was submitted with --hold. alice can let it start with \"scontrol release $held\"." "$(as alice muster why "$held")"
 submit alice -d "afterok:$held"
 expect_part "It waits for other jobs: afterok:$held(unfulfilled)." "$(as alice muster why "$JOB")"
 

@@ -38,7 +38,9 @@ cancel "$looping"
 await_state "$hung" COMPLETED 30
 expect_part "Run 1 ended because it made no progress within its --hang-timeout." "$(cat hung.out)"
 await_state "$only_hung" FAILED
-expect_part "no progress" "$(muster why "$only_hung")"
+expect_part "no progress" "$(muster why "$only_hung" --json | jq -r '.causes[0]')" "the first sentence has the cause"
+expect "HangTimeout=00:00:05" "$(scontrol show job "$only_hung" | grep -oE '(AutoResume|HangTimeout)=.*')"
+expect "AutoResume=1" "$(scontrol show job "$bounded" | grep -oE '(AutoResume|HangTimeout)=.*')"
 for job in "$prints" "$step_prints" "$touches"; do await_state "$job" COMPLETED 30; done
 
 moved=$(resuming -N2 --exclusive -t 60 --signal=B:USR1@30 --mail-type=REQUEUE -o moved.out \

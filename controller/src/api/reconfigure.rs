@@ -1,6 +1,6 @@
 //! Puts a new configuration version in force, for the whole cluster at once.
 
-use muster_dialect::conf::{Origin, PastVersion, Statements};
+use muster_dialect::conf::{Diagnostic, Origin, PastVersion, Severity, Statements};
 use muster_dialect::errno;
 use muster_model::cluster::setting_beyond;
 use muster_proto::durable::{ApplyConfig, ConfigFiles, ConfigRow, command};
@@ -104,11 +104,16 @@ fn undone(files: &[(String, String)], rows: &[ConfigRow], same_files: &[String])
     lines
 }
 
-/// Refuses files with errors, and lists all of them. Returns the warnings for the operator.
+/// Refuses files with errors, and lists all of them. Returns the warnings for the operator, and the notes that the
+/// active version does not have.
 pub(super) fn check(files: &ConfigFiles, controller: &ControllerContext) -> Result<String, Refusal> {
     let cluster = controller.cluster();
     let in_force = controller.member().and_then(|member| member.config()).map(|it| config::parse(&it.files));
-    let parsed = config::parse(files).proposed(in_force.as_ref(), muster_lua::check_script);
+    let mut parsed = config::parse(files).proposed(in_force.as_ref(), muster_lua::check_script);
+    if let Some(in_force) = &in_force {
+        let is_new = |found: &Diagnostic| in_force.diagnostics.iter().all(|known| known.message != found.message);
+        parsed.diagnostics.retain(|found| found.severity != Severity::Note || is_new(found));
+    }
     let (errors, notes) = config::diagnostics(&parsed.diagnostics);
     let Some(found) = parsed.config.filter(|_| errors.is_empty()) else {
         return Err(refused(errors));

@@ -49,7 +49,7 @@ fn hold_text(job: &Job, holder: Option<&str>) -> String {
     let how = match (job.row.reason_detail.as_str(), holder) {
         (_, Some(holder)) => format!(" by {holder}"),
         ("", None) if job.spec().policy.hold && job.reason() == Reason::JobHeldUser => {
-            ", since it was submitted".to_owned()
+            ", because it was submitted with --hold".to_owned()
         }
         ("", None) => String::new(),
         (detail, None) => format!(" ({detail})"),

@@ -12,6 +12,8 @@ const FINDINGS_MAX: usize = 1_000;
 pub(super) const NOT_ACTED_ON: &str = "is accepted, but this version does not act on it";
 /// The same for a key that restricts jobs or users in Slurm.
 pub(super) const NOT_ENFORCED: &str = "is accepted, but this version does not enforce it";
+/// Part of the warning about a restriction that another key overrides, as it does in Slurm.
+pub(super) const OVERRIDDEN: &str = "is not enforced, since";
 
 /// How much a finding matters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

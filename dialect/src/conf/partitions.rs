@@ -1,7 +1,7 @@
 //! `PartitionName=` lines.
 
 use super::choices::MemoryPer;
-use super::diagnostics::{Findings, Place};
+use super::diagnostics::{Findings, OVERRIDDEN, Place};
 use super::fields::Fields;
 use super::keys;
 use super::lexer::Pair;
@@ -300,7 +300,7 @@ fn allow(fields: &Fields, key: &str) -> Allow {
 fn deny(fields: &Fields, key: &str, instead: &str, findings: &mut Findings) -> Vec<String> {
     let list = fields.list(key).unwrap_or_default();
     if !list.is_empty() && allow(fields, instead) != Allow::All {
-        findings.warn(fields.place(key), format!("{key} is not enforced, since {instead} is given"));
+        findings.warn(fields.place(key), format!("{key} {OVERRIDDEN} {instead} is given"));
         return Vec::new();
     }
     list

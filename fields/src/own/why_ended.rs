@@ -5,7 +5,7 @@ use muster_dialect::memory::print_mib;
 use muster_dialect::signal;
 use muster_dialect::state::{JobState, Reason};
 use muster_dialect::time::long;
-use muster_proto::durable::{EndCause, FailedTask, MemoryLimit, StepProgress};
+use muster_proto::durable::{EndCause, FailedTask, FaultKind, MemoryLimit, StepProgress};
 
 use super::efficiency::{Efficiency, peak_node_mem_mib};
 use super::mentions::Mentions;
@@ -52,6 +52,9 @@ fn end(job: &Job, canceller: Option<&str>, steps: &[&RunStep], mentions: &mut Me
             "It could not be started, for example because a prolog failed. The logs of its nodes have the cause."
                 .to_owned()
         }
+        JobState::Failed if has_hung(job) => {
+            format!("It was ended because it made no progress within its --hang-timeout.{}", hint(job, exit))
+        }
         JobState::Failed if !exit.is_success() => format!("It {}.{}", how_it_ended(exit), hint(job, exit)),
         JobState::OutOfMemory => out_of_memory(job, steps),
         JobState::Timeout if has_reason(Reason::TimeLimit) => {
@@ -82,6 +85,11 @@ fn end(job: &Job, canceller: Option<&str>, steps: &[&RunStep], mentions: &mut Me
         _ => return None,
     };
     Some(text)
+}
+
+fn has_hung(job: &Job) -> bool {
+    let interruption = job.attempt().and_then(|attempt| attempt.interruption.as_deref());
+    interruption.is_some_and(|it| it.kind() == FaultKind::Hang)
 }
 
 fn how_it_ended(exit: ExitCode) -> String {

@@ -381,6 +381,11 @@ pub(crate) const OTHERS: &[Field<Job>] = &[
     name("SubmitLine", "", |j| text(&j.spec.submit_line)).json("submit_line", Text).since(44),
     name("CrontabSpec", "", |j| text(&j.info.cron_schedule)).json("cron", Text),
     name("Watts", "", |j| asked(j.spec.request.options().watts)),
+    name("AutoResume", "", |j| asked(j.spec.auto_resume.into())),
+    name("HangTimeout", "", |j| match j.spec.hang_timeout_s {
+        0 => Value::Absent,
+        timeout_s => seconds(timeout_s.into()),
+    }),
     name("SuspendTime", "", |j| time(j.shown_attempt().map_or(0, suspend_time_ms)))
         .or("None")
         .json("suspend_time", Set),

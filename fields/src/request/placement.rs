@@ -10,7 +10,7 @@ use muster_dialect::options::Takes::{No, Optional, Required};
 use muster_dialect::time::parse_seconds;
 use muster_proto::durable::{JobField, JobSpec, PlacementOptions, Sharing, UpdateJob};
 
-use super::field::{ALL, Input, ONLY_SHOWN, RequestField, option, put};
+use super::field::{ALL, Input, RequestField, option, put};
 use super::json_form::JsonForm;
 use super::option_error::{OptionError, count, number};
 
@@ -48,7 +48,7 @@ pub(super) const FIELDS: &[RequestField] = &[
         .json("licenses", JsonForm::Text)
         .text(|job| &mut job.request.licenses)
         .update(&["L[icenses]"], JobField::Licenses),
-    option(ALL, Opt::long("network", Required).about("type", "network of the job").met(ONLY_SHOWN))
+    option(ALL, Opt::long("network", Required).about("type", "only unique-channel-per-segment takes effect"))
         .json("network", JsonForm::Text)
         .variables(&["SBATCH_NETWORK", "SALLOC_NETWORK", "SLURM_NETWORK"])
         .text(|job| &mut job.network),

@@ -46,6 +46,8 @@ Features={Feature} DelayBoot={DelayBoot}
 <Prefer={Prefer}>
 <Reservation={Reservation}>
 <Watts={Watts}>
+<AutoResume={AutoResume}>
+<HangTimeout={HangTimeout}>
 OverSubscribe={OverSubscribe} Exclusive={Exclusive} Contiguous={Contiguous} Licenses={Licenses} \
 LicensesAlloc={LicensesAlloc} Network={Network}
 Command={Command}

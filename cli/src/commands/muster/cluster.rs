@@ -22,7 +22,7 @@ pub(super) const SUBCOMMANDS: &[Subcommand] = &[
         .about("NAME HOST", "add another cluster to the list for -M, or renew its entry")
         .options(&[
             valued("authority", "FILE", "a copy of that cluster's ca_cert.pem, if its commands use TLS"),
-            valued("web", "URL", "the address of its web page (default: the one that it names itself)"),
+            valued("web", "URL", "the address of its web UI (default: the one that it names itself)"),
         ])
         .details(
             "\

@@ -11,7 +11,7 @@ const NO_KEY: &str =
     "the controllers have no key for logins: set AuthAltTypes=auth/jwt and AuthAltParameters=jwt_key=FILE";
 
 pub(super) const SUBCOMMANDS: &[Subcommand] =
-    &[Subcommand::new("web", |_| link()).about("", "print a link that logs you in to the web page").details(
+    &[Subcommand::new("web", |_| link()).about("", "print a link that logs you in to the web UI").details(
         "The link works for two minutes, for anyone who has it. The login lasts 12 hours, or max_token_lifespan.",
     )];
 

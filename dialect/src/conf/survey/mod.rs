@@ -7,7 +7,7 @@ mod other_files;
 
 pub use other_files::{OTHER_FILES, other_file};
 
-use super::diagnostics::{Diagnostic, Findings, NOT_ACTED_ON, NOT_ENFORCED, Severity};
+use super::diagnostics::{Diagnostic, Findings, NOT_ACTED_ON, NOT_ENFORCED, OVERRIDDEN, Severity};
 use super::keys::without_effect::{Consequence, consequence};
 use super::keys::{self, Support};
 use super::lexer::{self, Line, Pair};
@@ -80,6 +80,9 @@ const RESTRICTIONS: &[&str] = &[
     "RootOnly",
 ];
 
+/// A warning with one of these phrases says that a setting has no effect, and that this does no harm.
+const SIGNS_OF_NO_EFFECT: [&str; 4] = ["ignored", "no effect", "the default is used", OVERRIDDEN];
+
 /// The verdicts on all keys in slurm.conf, its includes and its sister files, sorted, each once.
 pub fn of_keys(parsed: &Parsed) -> Vec<Verdict> {
     let mut verdicts: Vec<Verdict> = parsed.diagnostics.iter().flat_map(of_finding).collect();
@@ -109,9 +112,7 @@ fn of_finding(found: &Diagnostic) -> Vec<Verdict> {
     let (effect, remark) = match found.severity {
         Severity::Error => (Effect::Error, format!("line {}: {message}", found.line)),
         _ if message.contains("not supported") => (Effect::Differs, message.clone()),
-        _ if ["ignored", "no effect", "the default is used"].iter().any(|words| message.contains(words)) => {
-            (Effect::Ignored, message.clone())
-        }
+        _ if SIGNS_OF_NO_EFFECT.iter().any(|words| message.contains(words)) => (Effect::Ignored, message.clone()),
         _ => (Effect::Kept, message.clone()),
     };
     vec![Verdict { effect, file, remark, what: String::new() }]
@@ -209,6 +210,20 @@ mod tests {
         let kept =
             ["ClusterName", "NodeName", "Nodes", "PartitionName", "SchedulerParameters=bf_window=9", "SlurmctldHost"];
         assert_eq!(of(Effect::Kept), kept);
+    }
+
+    #[test]
+    fn a_deny_list_beside_an_allow_list_has_one_verdict() {
+        let conf = "ClusterName=c\nSlurmctldHost=a\nNodeName=n1\n\
+                    PartitionName=p Nodes=n1 AllowAccounts=a DenyAccounts=b DenyQos=q\n";
+        let files = [("/e/slurm.conf".to_owned(), conf.to_owned())];
+        let verdicts = of_keys(&parse(&Stored(&files), "/e/slurm.conf"));
+        let effects = |key: &str| {
+            let about_key = verdicts.iter().filter(|it| it.what == key || it.remark.starts_with(key));
+            about_key.map(|it| it.effect).collect::<Vec<_>>()
+        };
+        assert_eq!(effects("DenyAccounts"), [Effect::Ignored]);
+        assert_eq!(effects("DenyQos"), [Effect::Enforced]);
     }
 
     #[test]

@@ -21,7 +21,7 @@ pub(in super::super) fn overview() -> String {
     for (heading, tables) in SECTIONS {
         text += &format!("\n{heading}:\n");
         for subcommand in tables.iter().copied().flatten().filter(|it| it.is_listed()) {
-            text += &format!("  {:HEAD_WIDTH$}  {}\n", subcommand.head(), subcommand.about);
+            text += &format!("  {:HEAD_WIDTH$}  {}\n", subcommand.shortest_form(), subcommand.about);
         }
     }
     text + "\n" + FOOTER
@@ -60,8 +60,9 @@ mod tests {
         let text = overview();
         assert!(text.starts_with("Usage: muster COMMAND\n\nFor users:\n  why JOBID "), "{text}");
         assert!(text.contains("\n\nFor administrators, backup:\n  snapshot save FILE "), "{text}");
+        assert!(text.contains("\n  simulate --faults FILE "), "{text}");
         let rows: Vec<&str> = text.lines().filter_map(|line| line.strip_prefix("  ")).collect();
         let heads: Vec<&str> = rows.iter().filter_map(|row| row.split("  ").next()).collect();
-        assert_eq!(heads, Subcommand::listed().map(Subcommand::head).collect::<Vec<_>>());
+        assert_eq!(heads, Subcommand::listed().map(Subcommand::shortest_form).collect::<Vec<_>>());
     }
 }

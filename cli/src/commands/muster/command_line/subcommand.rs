@@ -97,8 +97,14 @@ impl Subcommand {
         std::iter::once(self.head()).chain(self.acting().map(option)).collect::<Vec<_>>().join(" ")
     }
 
+    /// The name, the operands and the required options, such as `simulate --faults FILE`.
+    pub(super) fn shortest_form(&self) -> String {
+        let required = self.acting().filter(|opt| self.required.contains(&opt.long));
+        std::iter::once(self.head()).chain(required.map(spelling)).collect::<Vec<_>>().join(" ")
+    }
+
     /// The name and the operands.
-    pub(super) fn head(&self) -> String {
+    fn head(&self) -> String {
         format!("{} {}", self.name, self.operands).trim_end().to_owned()
     }
 

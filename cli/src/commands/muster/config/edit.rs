@@ -1,4 +1,4 @@
-//! `muster config edit`: one file of the version in force, in the user's editor.
+//! `muster config edit`: one file of the active version, in the user's editor.
 
 use std::fs::{self, DirBuilder};
 use std::io::{self, IsTerminal};

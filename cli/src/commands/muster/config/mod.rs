@@ -21,7 +21,7 @@ pub(super) const SUBCOMMANDS: &[Subcommand] = &[
         let version = it.operands.first().copied().filter(|version| *version != "0");
         with_cluster(async |reach| history::show(reach, version).await)
     })
-    .about("[VERSION]", "print the configuration in force, or an older version"),
+    .about("[VERSION]", "print the active configuration, or an older version"),
     Subcommand::new("config", list).options(&[JSON]),
     Subcommand::new("config history", list)
         .about("", "list the last 64 versions: who applied them, when, from where and why")
@@ -41,16 +41,16 @@ pub(super) const SUBCOMMANDS: &[Subcommand] = &[
     .about("VERSION VERSION", "show what differs between two versions")
     .exit_codes("1 if there is a difference"),
     Subcommand::new("config apply", |it| with_cluster(async |reach| apply(reach, it).await))
-        .about("[FILE]", "put this host's slurm.conf, or FILE, and the files beside it in force")
+        .about("[FILE]", "activate this host's slurm.conf, or FILE, and the files beside it")
         .options(&[WHY, flag("force", "apply the files even if they undo a newer version")]),
     Subcommand::new("config edit", |it| {
         let (name, why) = (it.operands.first().copied(), it.value("why").map(str::to_owned));
         with_cluster(async |reach| edit::run(reach, name, why).await)
     })
-    .about("[NAME]", "change slurm.conf, or another file of the version in force, in $EDITOR")
+    .about("[NAME]", "change slurm.conf, or another file of the active version, in $EDITOR")
     .options(&[WHY]),
     Subcommand::new("config rollback", |it| with_cluster(async |reach| rollback(reach, it).await))
-        .about("VERSION", "put the files of an older version in force again")
+        .about("VERSION", "activate the files of an older version again")
         .options(&[WHY]),
     Subcommand::new("config drift", |it| with_cluster(async |reach| drift::run(reach, it.json()).await))
         .about("", "list hosts whose own files differ, and nodes whose daemon needs a restart")

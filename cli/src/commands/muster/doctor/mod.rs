@@ -31,7 +31,7 @@ pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("doctor", run)
         JSON,
     ])
     .details(
-        "Checks munge, controllers, clocks, disks, duties, names, certificates, versions, nodes, devices, fencing\nand the site's other clusters.",
+        "Checks munge, controllers, clocks, disks, background tasks, names, certificates, versions, nodes, devices, fencing\nand the site's other clusters.",
     )];
 
 const WAIT_S: u64 = 60;

@@ -32,7 +32,7 @@ pub(in super::super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("impor
     .details(
         "\
 Takes over accounts, users, QOS, limits, usage, the history of jobs, and the next job id. It only reads from Slurm.
-Repeat it until the change-over: nothing counts twice. Give --via or --bin, or else --from.",
+Repeat it until the day of the migration: nothing counts twice. Give --via or --bin, or else --from.",
     )];
 
 const HINT: &str = ". Try \"muster import --help\"";
