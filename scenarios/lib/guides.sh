@@ -93,8 +93,10 @@ renew_example() {
 }
 
 # transcript PAGE HEADING: runs the console blocks between this heading and the next, and compares their output.
+# The title of the page is its first heading.
 transcript() {
-  local page=$GUIDES/$1.md line heading='' is_console='' command='' output='' count=0
+  local page=$GUIDES/$1.md line heading is_console='' command='' output='' count=0
+  heading=$(sed -n '1s/^# //p' "$page")
   while IFS= read -r line; do
     if [ -z "$is_console" ]; then
       if [[ $line =~ ^##+\ (.*) ]]; then heading=${BASH_REMATCH[1]}; fi

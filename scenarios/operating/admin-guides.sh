@@ -33,10 +33,10 @@ transcript energy 'See why a job waits'
 cancel_all
 must muster power delete site
 
-block extensions 'function slurm_job_submit' >"$DIR/etc/job_submit.lua"
-transcript extensions 'Write and try a filter'
-add_settings extensions JobSubmitPlugins
-transcript extensions 'Put the filter in force'
+block submit-filters 'function slurm_job_submit' >"$DIR/etc/job_submit.lua"
+transcript submit-filters 'Write and try a filter'
+add_settings submit-filters JobSubmitPlugins
+transcript submit-filters 'Put the filter in force'
 
 transcript accounts Limits
 cancel_all
@@ -51,23 +51,23 @@ for id in {1..20}; do
 done
 transcript scheduling 'What if?'
 
-block extensions 'const char plugin_name' >hello.c
-must bash -ec "$(block extensions 'cc -shared')"
-block extensions required >"$DIR/etc/plugstack.conf"
+block spank 'const char plugin_name' >hello.c
+must bash -ec "$(block spank 'cc -shared')"
+block spank required >"$DIR/etc/plugstack.conf"
 must scontrol reconfigure
-transcript extensions 'Load a plug-in'
+transcript spank 'Load a plug-in'
 rm "$DIR/etc/hello.so"
-transcript extensions 'When a plug-in fails'
+transcript spank 'When a plug-in fails'
 : >"$DIR/etc/plugstack.conf"
 
-block extensions 'function slurm_cli_setup' >"$DIR/etc/cli_filter.lua"
+block submit-filters 'function slurm_cli_setup' >"$DIR/etc/cli_filter.lua"
 echo CliFilterPlugins=lua >>"$SLURM_CONF"
 must scontrol reconfigure
-transcript extensions 'Filters in the commands'
+transcript submit-filters 'Filters in the commands'
 
 mkdir /srv/shared
-add_settings extensions JobCompType=jobcomp/filetxt
-transcript extensions 'Completion feeds'
+add_settings completion-feeds JobCompType=jobcomp/filetxt
+transcript completion-feeds 'Completion feeds'
 
 add_settings pods MaxNodeCount
 transcript pods 'Nodes that run only pods'

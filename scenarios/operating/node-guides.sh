@@ -1,6 +1,6 @@
 #!/bin/bash
 # The examples of the guides on nodes and on the site's programs print what the guides show.
-# docs/operating/: site-programs.md, nodes.md, confinement.md, power-saving.md
+# docs/operating/: site-programs.md, nodes.md, gpus.md, dynamic-nodes.md, node-health.md, confinement.md, power-saving.md
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/guides.sh"
 start_site plain SuspendTimeout=1 ReturnToService=1
@@ -30,7 +30,7 @@ transcript nodes 'See the state of the nodes'
 transcript nodes 'Drain and resume'
 cancel_all
 transcript nodes 'Put nodes back into service'
-transcript nodes 'GPUs and other devices'
+transcript gpus 'GPUs and other devices'
 
 # The helper keeps the mode of its node in a file.
 install /dev/stdin "$DIR/etc/mig" <<'END'
@@ -59,14 +59,14 @@ transcript nodes 'Add nodes'
 add_settings nodes RebootProgram
 transcript nodes Reboots
 
-add_settings nodes MaxNodeCount
-transcript nodes 'Dynamic nodes'
-start d1 bash -c "exec $(block nodes 'muster-noded -Z' | sed 's/-Z/-D -Z -N d1/')"
-transcript nodes 'Start and delete a dynamic node'
+add_settings dynamic-nodes MaxNodeCount
+transcript dynamic-nodes 'Dynamic nodes'
+start d1 bash -c "exec $(block dynamic-nodes 'muster-noded -Z' | sed 's/-Z/-D -Z -N d1/')"
+transcript dynamic-nodes 'Start and delete a dynamic node'
 
 # Nothing is mounted at /srv/data. A daemon runs the check when it starts.
-install_script nodes check-node
+install_script node-health check-node
 mount --rbind "$BIN" /usr/local/sbin
-add_settings nodes HealthCheckProgram
+add_settings node-health HealthCheckProgram
 restart_node n3
-transcript nodes 'Health checks'
+transcript node-health 'Health checks'

@@ -1,7 +1,7 @@
 #!/bin/bash
 # With muster_gpu_faults, a fatal Xid or a lost GPU sets the node to FAIL, and an error of an application does not. A
 # library that hangs harms no job. A lost GPU is not given out again. gpu-library.c stands in for NVML.
-# docs/operating/nodes.md
+# docs/operating/gpus.md
 # shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 need cc
