@@ -28,14 +28,18 @@ install_script() {
 }
 
 # add_settings PAGE REGEX: adds the lines of that block to slurm.conf, and puts them in force. Each replaces the line
-# with the same key, or the line of the same node or partition.
+# with the same key, or the line of the same node or partition. A list of parameters is extended, as the guides say.
 add_settings() {
-  local lines line start
+  local lines line start options
   lines=$(block "$1" "$2")
   [ -n "$lines" ] || wrong "$1.md has no block that begins with $2"
   while IFS= read -r line; do
     start=${line%%=*}=
     if [[ $line =~ ^(NodeName|NodeSet|PartitionName)= ]]; then start="${line%% *} "; fi
+    if [[ $start == *Parameters= ]]; then
+      options=$(sed -n "s/^$start//p" "$DIR"/etc/*.conf | tail -1)
+      line=$start${options:+$options,}${line#*=}
+    fi
     sed -i "/^$start/d" "$DIR"/etc/*.conf
     echo "$line" >>"$SLURM_CONF"
   done <<<"$lines"
