@@ -29,8 +29,8 @@ VARYING='s/ +(leader|follower) +/ VOTER /' transcript upgrade 'Check that it is 
 VARYING='s/time=[0-9.]+s/SECONDS/' transcript monitor 'Nagios and Zabbix'
 
 transcript configure 'Change the configuration'
-VARYING=$HOST transcript configure 'Go back to an older version'
-VARYING=$HOST transcript configure 'A stale base'
+VARYING=$HOST transcript configure 'Roll back to an older version'
+VARYING=$HOST transcript configure 'Outdated files are refused'
 transcript configure 'Hosts whose files differ or have errors'
 sed -i /^PartitionName=short/d "$SLURM_CONF"
 

@@ -36,7 +36,7 @@ must muster power delete site
 block submit-filters 'function slurm_job_submit' >"$DIR/etc/job_submit.lua"
 transcript submit-filters 'Write and try a filter'
 add_settings submit-filters JobSubmitPlugins
-transcript submit-filters 'Put the filter in force'
+transcript submit-filters 'Activate the filter'
 
 transcript accounts Limits
 cancel_all
@@ -49,21 +49,21 @@ for id in {1..20}; do
   time=$((1790000000 + id * 1800))
   echo "$id|alice|lattice|normal|main|$time|$time|4800|120|2|16|cpu=16,mem=1600M,node=2" >>"jobs"
 done
-transcript scheduling 'What if?'
+transcript scheduling 'Simulate a change'
 
 block spank 'const char plugin_name' >hello.c
 must bash -ec "$(block spank 'cc -shared')"
 block spank required >"$DIR/etc/plugstack.conf"
 must scontrol reconfigure
-transcript spank 'Load a plug-in'
+transcript spank 'Load a plugin'
 rm "$DIR/etc/hello.so"
-transcript spank 'When a plug-in fails'
+transcript spank 'When a plugin fails'
 : >"$DIR/etc/plugstack.conf"
 
 block submit-filters 'function slurm_cli_setup' >"$DIR/etc/cli_filter.lua"
 echo CliFilterPlugins=lua >>"$SLURM_CONF"
 must scontrol reconfigure
-transcript submit-filters 'Filters in the commands'
+transcript submit-filters 'CLI filters'
 
 mkdir /srv/shared
 add_settings completion-feeds JobCompType=jobcomp/filetxt

@@ -1,6 +1,6 @@
 #!/bin/bash
 # A version is refused if hosts would no longer reach a controller that answers.
-# docs/operating/configure.md: The lines of the controllers
+# docs/operating/configure.md: Changes of SlurmctldHost
 . "$(dirname "$0")/../lib/scenario.sh"
 unset SCENARIO_KILL_LEADER
 start_site plain

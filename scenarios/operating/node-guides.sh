@@ -69,4 +69,4 @@ install_script node-health check-node
 mount --rbind "$BIN" /usr/local/sbin
 add_settings node-health HealthCheckProgram
 restart_node n3
-transcript node-health 'Health checks'
+transcript node-health 'Health checks of nodes'
