@@ -4,6 +4,7 @@
 # docs/operating/move-from-slurm.md. The exports and the answers are those of Slurm 22.05: old-site/record
 HERE=$(dirname "$(readlink -f "$0")")
 . "$HERE/../lib/scenario.sh"
+. "$HERE/../lib/guides.sh"
 . "$HERE/old-site/questions.bash"
 start_site policy PriorityDecayHalfLife=0 PriorityUsageResetPeriod=NONE
 cp -r "$HERE/old-site/." "$WORK"
@@ -32,6 +33,10 @@ must muster import slurm --from later
 expect_match '.* 1 new, 17 known.*wait or run in Slurm: 5017.*kept \(--delete deletes them\): user alice of arts.*' "$OUT"
 must muster import slurm --from later --delete
 expect_answers later
+
+# The reports of docs/operating/usage.md need a cluster with a past.
+read_guides operating root
+transcript usage 'Usage by account and user'
 
 # Usage of the cluster's own jobs stays, and they get no id of the old site.
 usage=$(share music carol rawusage)

@@ -12,4 +12,5 @@ VARYING='s/[0-9]+\.[0-9]+/AMOUNT/g; s/used [0-9]+M/used AMOUNT/' transcript effi
 # shellcheck disable=SC2016 # these are the fences of Markdown
 sed -n '/^```sh$/,/^```$/{/^```/!p}' "$GUIDES/efficiency.md" >examples
 must as alice bash -eu examples
-expect_match '.*10\.batch .*USER +RUNS +GPU .*alice +10 .*' "$OUT"
+expect_part 10.batch "$OUT"
+VARYING='s/[0-9]+\.[0-9]+/AMOUNT/g; s/ [0-9_]+$/ JOB/; s/ +/ /g' transcript efficiency 'Waste by user and account'
