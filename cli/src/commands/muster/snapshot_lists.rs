@@ -20,7 +20,7 @@ pub(super) async fn list(site: &Site, reach: &Reach) -> u8 {
         let problem = match answer {
             Ok(reply::Body::Snapshots(list)) => {
                 rows.extend(list.files.iter().map(|file| file_row(name, file)));
-                let none = "no snapshots are scheduled: set SlurmctldParameters=muster_snapshot_dir=DIR";
+                let none = "no snapshots are scheduled: add muster_snapshot_dir=DIR to SlurmctldParameters";
                 if list.scheduled { list.problem } else { none.to_owned() }
             }
             other => refused(other),

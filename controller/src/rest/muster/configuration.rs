@@ -41,7 +41,8 @@ pub(super) struct ConfigFile {
 /// The settings in which two versions differ.
 #[derive(Serialize, JsonSchema)]
 pub(super) struct Difference {
-    /// Lines with the old values begin with "-", and those with the new ones with "+".
+    /// Lines with the old values begin with "-", and those with the new ones with "+". After a global list,
+    /// "- KEY loses" and "+ KEY gains" name its changed options.
     lines: Vec<String>,
 }
 
