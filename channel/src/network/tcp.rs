@@ -14,6 +14,9 @@ use crate::peers::peer::Peer;
 /// Connections that wait to be accepted. Ten thousand nodes connect at once when their leader dies. The kernel's limit
 /// (`net.core.somaxconn`, usually the same) holds too.
 const CONNECTIONS_WAITING_MAX: u32 = 4_096;
+/// Tries to take a port that is in use: for three seconds.
+const BIND_TRIES_MAX: u32 = 60;
+const BIND_PAUSE: Duration = Duration::from_millis(50);
 
 /// The network of this host. Nagle's algorithm is off.
 #[derive(Clone, Copy, Debug, Default)]
@@ -68,7 +71,7 @@ impl Net for Tcp {
         Box::pin(async move {
             let mut failed = io::Error::from(io::ErrorKind::AddrNotAvailable);
             for address in look_up(&address).await? {
-                match listen(address) {
+                match listen_when_free(address).await {
                     Ok(listener) => return Ok(Box::new(listener) as Box<dyn Listener>),
                     Err(why) => failed = why,
                 }
@@ -76,6 +79,17 @@ impl Net for Tcp {
             Err(failed)
         })
     }
+}
+
+/// A daemon that was killed while it started a program leaves its port to that child, until the child reaches exec.
+async fn listen_when_free(address: SocketAddr) -> io::Result<TcpListener> {
+    for _ in 0..BIND_TRIES_MAX {
+        match listen(address) {
+            Err(why) if why.kind() == io::ErrorKind::AddrInUse => tokio::time::sleep(BIND_PAUSE).await,
+            bound => return bound,
+        }
+    }
+    listen(address)
 }
 
 /// Like `TcpListener::bind`, which has a queue of only 128.

@@ -62,7 +62,7 @@ impl Spool {
         let lock = path.join("lock");
         let lock =
             OpenOptions::new().write(true).create(true).truncate(false).mode(0o600).open(lock).map_err(io_error)?;
-        let lock = Lock::take(lock).ok_or_else(|| SpoolError::Locked(path.clone()))?;
+        let lock = Lock::take_when_free(&lock).ok_or_else(|| SpoolError::Locked(path.clone()))?;
         let boot_id = crate::host::read_boot_id().map_err(io_error)?;
         format::check(path, &path.join(JOURNAL), &boot_id).map_err(io_error)?;
         let fresh = !path.join("spool_id").try_exists().map_err(io_error)?;

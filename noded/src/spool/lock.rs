@@ -1,8 +1,13 @@
 //! A lock on a file that no child process keeps.
 
 use std::fs::File;
+use std::time::Duration;
 
 use rustix::fs::{FlockOperation, flock};
+
+/// Tries to take the lock of the spool: for three seconds.
+const TRIES_MAX: u32 = 60;
+const PAUSE: Duration = Duration::from_millis(50);
 
 /// An exclusive lock, which ends with this value.
 pub(super) struct Lock(File);
@@ -11,6 +16,17 @@ impl Lock {
     /// `None`: the file is locked, or cannot be locked.
     pub(super) fn take(file: File) -> Option<Self> {
         flock(&file, FlockOperation::NonBlockingLockExclusive).is_ok().then(|| Self(file))
+    }
+
+    /// Like [`Self::take`], but waits a moment. A child of a killed daemon holds its lock until that child reaches exec.
+    pub(super) fn take_when_free(file: &File) -> Option<Self> {
+        for _ in 0..TRIES_MAX {
+            if let Some(lock) = Self::take(file.try_clone().ok()?) {
+                return Some(lock);
+            }
+            std::thread::sleep(PAUSE);
+        }
+        None
     }
 }
 

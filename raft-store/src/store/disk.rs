@@ -105,6 +105,10 @@ fn new_identity(directory: &Path) -> Result<StoreState, OpenError> {
     Ok(state)
 }
 
+/// Tries to take the lock: for two seconds. A child of a killed controller holds it until that child reaches exec.
+const LOCK_TRIES_MAX: u32 = 40;
+const LOCK_PAUSE: std::time::Duration = std::time::Duration::from_millis(50);
+
 pub(super) fn lock(path: &Path) -> Result<File, OpenError> {
     let file = OpenOptions::new()
         .create(true)
@@ -112,11 +116,14 @@ pub(super) fn lock(path: &Path) -> Result<File, OpenError> {
         .write(true)
         .open(path)
         .map_err(|error| io_error(path, error))?;
-    match flock(&file, FlockOperation::NonBlockingLockExclusive) {
-        Ok(()) => Ok(file),
-        Err(rustix::io::Errno::WOULDBLOCK) => Err(OpenError::Locked { path: path.into() }),
-        Err(error) => Err(io_error(path, error.into())),
+    for _ in 0..LOCK_TRIES_MAX {
+        match flock(&file, FlockOperation::NonBlockingLockExclusive) {
+            Ok(()) => return Ok(file),
+            Err(rustix::io::Errno::WOULDBLOCK) => std::thread::sleep(LOCK_PAUSE),
+            Err(error) => return Err(io_error(path, error.into())),
+        }
     }
+    Err(OpenError::Locked { path: path.into() })
 }
 
 fn io_error(path: &Path, error: io::Error) -> OpenError {
