@@ -21,7 +21,7 @@ pub(in crate::conf) const ROWS: &[(&str, Consequence)] = &[
     ("BatchStartTimeout EioTimeout EpilogMsgTime MessageTimeout TCPTimeout SlurmctldTimeout CommunicationParameters=host_unreach_retry_count,keepaliveinterval,keepaliveprobes,keepalivetime SchedulerParameters=step_retry_count,step_retry_time", Harmless("messages are repeated until they arrive, and failover needs no timeout")),
     ("BcastAddr TopologyParam=RoutePart,RouteTree", Harmless("files and messages reach the nodes by their `NodeAddr`")),
     ("CertgenParameters CertgenType CertmgrParameters CertmgrType TLSParameters=*", Harmless("Muster issues its own certificates")),
-    ("CommunicationParameters=DisableIPv4,EnableIPv6,NoAddrCache,NoCtldInAddrAny,NoInAddrAny,getnameinfo_cache_timeout SlurmctldParameters=validate_nodeaddr_threads", Harmless("daemons use the configured addresses, of either family, and look names up again")),
+    ("CommunicationParameters=DisableIPv4,EnableIPv6,NoAddrCache,NoCtldInAddrAny,NoInAddrAny,getnameinfo_cache_timeout SlurmctldParameters=validate_nodeaddr_threads", Harmless("daemons use the configured addresses, of either family, and look names up again. Only `NoInAddrAny` takes effect: without it, a node whose address is its host name listens on all IPv4 addresses")),
     ("SlurmctldAddr", Harmless("commands and nodes find the leader by themselves")),
     ("SrunPortRange", Harmless("`srun` opens no port")),
     ("DebugFlags DebugFlags=* FileDebug LogTimeFormat SlurmctldSyslogDebug SlurmdSyslogDebug SlurmSchedLogFile SlurmSchedLogLevel StdIODebug SyslogDebug DisableCleanup", Harmless("it only shapes Slurm's logs, or serves to debug Slurm")),
