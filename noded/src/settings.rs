@@ -6,8 +6,9 @@ use muster_channel::{BoxFuture, Names, WallClock};
 use muster_dialect::conf::NodeKeys;
 use muster_model::agent::AgentOptions;
 use muster_model::energy::Sample;
-use muster_proto::durable::{ConfigFiles, Hardware};
+use muster_proto::durable::{ConfigFiles, GresFound, Hardware};
 use muster_proto::wire::HostConfig;
+use tokio::sync::watch;
 
 use crate::journal::JournalStore;
 
@@ -20,6 +21,8 @@ pub trait ConfigFollower: Send + Sync {
     fn apply(&self, version: u64, files: &ConfigFiles) -> Option<AgentOptions>;
     /// `host:port` of every controller of the version that this node uses.
     fn controllers(&self) -> Vec<String>;
+    /// The devices of this node. Some may appear after the start.
+    fn devices(&self) -> watch::Receiver<Vec<GresFound>>;
     /// The path of this host's own slurm.conf.
     fn source(&self) -> String;
     /// The fingerprint of this host's own slurm.conf, as it was read last; 0: it has none.
@@ -90,7 +93,7 @@ pub struct Settings {
     pub spool_id: Vec<u8>,
     /// The journal has everything since the machine booted.
     pub journal_complete: bool,
-    /// The hardware that was found.
+    /// The hardware that was found at the start. See [`Settings::present_hardware`].
     pub hardware: Hardware,
     /// When the kernel booted, by the wall clock.
     pub boot_ms: u64,
@@ -113,6 +116,14 @@ pub struct Settings {
 }
 
 impl Settings {
+    /// The hardware, with the devices that the node has now.
+    pub(crate) fn present_hardware(&self) -> Hardware {
+        match &self.config_follower {
+            Some(follower) => Hardware { gres: follower.devices().borrow().clone(), ..self.hardware.clone() },
+            None => self.hardware.clone(),
+        }
+    }
+
     /// `host:port` of every controller of the configuration in force.
     pub fn controllers_in_force(&self) -> Vec<String> {
         match &self.config_follower {

@@ -55,6 +55,9 @@ expect 6000 "$(got '.nodes[0].energy.consumed_energy')"
 mkdir n3 n4
 cc -shared -fPIC -o n3/libnvidia-ml.so.1 "$SCENARIOS/steps/gpu-library.c" || exit 1
 cp n3/libnvidia-ml.so.1 n4/librocm_smi64.so
+for gpu in 0 1; do
+  echo "drm_render_minor $((128 + gpu))" | install -D /dev/stdin "/sys/class/kfd/kfd/topology/nodes/$gpu/properties"
+done
 mount -t tmpfs driver /proc/driver || exit 1
 printf '%s\n' "NodeName=n[1-2] Name=gpu File=$DIR/dev/gpu[0-1]" 'NodeName=n3 AutoDetect=nvml' 'NodeName=n4 AutoDetect=rsmi' \
   >"$DIR/etc/gres.conf"

@@ -8,7 +8,7 @@ start_site plain 'PartitionName=all Nodes=ALL' \
 
 cc -shared -fPIC -o libnvidia-ml.so.1 "$SCENARIOS/steps/gpu-library.c" || exit 1
 # energy.sh has ROCm SMI, and this has its successor.
-cp libnvidia-ml.so.1 libamd_smi.so
+cp libnvidia-ml.so.1 libamd_smi.so.27
 mount -t tmpfs driver /proc/driver && mkdir /proc/driver/nvidia-caps || exit 1
 printf 'gpu0/gi%s\n' '1/access 12' '1/ci0/access 13' '2/access 21' '2/ci0/access 22' >/proc/driver/nvidia-caps/mig-minors
 printf '%s\n' 'NodeName=n1 AutoDetect=rsmi' AutoDetect=nvml >"$DIR/etc/gres.conf"

@@ -1,19 +1,51 @@
 /* Stands in for NVML and for ROCm SMI in the scenarios that have GPUs with a driver.
  * NVML: four GPUs, listed against the order of their PCI buses. A handle is the bus. Buses 1 and 3 are linked, and bus 4
- * has two MIG devices, with the handles 101 and 102. ROCm SMI: two GPUs. */
+ * has two MIG devices, with the handles 101 and 102. ROCm SMI: two GPUs.
+ * With TWO_GPUS, NVML has only the minor numbers 1 and 2. Their buses have that order, unless /run/scenario/swapped exists. */
+#include <fcntl.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 typedef uintptr_t device;
 typedef struct { char legacy[16]; unsigned domain, bus, device, id, subsystem; char text[32]; } pci;
-enum { OK, NOT_SUPPORTED = 3, NOT_FOUND = 6, TIMEOUT = 10, GPU_IS_LOST = 15 };
+enum { OK, NOT_SUPPORTED = 3, NOT_FOUND = 6, TIMEOUT = 10 };
 
-int nvmlInit_v2(void) { return OK; }
+/* Returns the number in a file of /run/scenario, or 0. A %u in the name stands for the minor number of the GPU. */
+static int number_in(const char *name, device gpu) {
+  char path[64] = "/run/scenario/";
+  int number = 0;
+  sprintf(path + strlen(path), name, (unsigned)(4 - gpu));
+  FILE *file = fopen(path, "r");
+  if (!file) return 0;
+  if (fscanf(file, "%d", &number) != 1) number = 0;
+  fclose(file);
+  return number;
+}
+
+/* Each call that reaches the driver misbehaves while one of these files exists. */
+static void enter_driver(void) {
+  while (!access("/run/scenario/driver-hangs", F_OK)) usleep(100000);
+  if (!access("/run/scenario/driver-crashes", F_OK)) abort();
+  if (!access("/run/scenario/driver-leaks", F_OK))
+    for (int count = 0; count < 300; count++) open("/dev/null", O_RDONLY);
+}
+
+/* The files init-error, handle-error-MINOR, memory-error-MINOR and event-error have the codes that these calls return. */
+int nvmlInit_v2(void) { enter_driver(); return number_in("init-error", 0); }
 int nvmlShutdown(void) { return OK; }
-int nvmlDeviceGetCount_v2(unsigned *count) { *count = 4; return OK; }
-int nvmlDeviceGetHandleByIndex_v2(unsigned index, device *gpu) { *gpu = 4 - index; return OK; }
-int nvmlDeviceGetPciInfo_v3(device gpu, pci *info) { *info = (pci){.bus = gpu}; return OK; }
+#ifdef TWO_GPUS
+enum { COUNT = 2, FIRST = 3 };
+static unsigned bus_of(device gpu) { return access("/run/scenario/swapped", F_OK) ? 4 - gpu : gpu; }
+#else
+enum { COUNT = 4, FIRST = 4 };
+static unsigned bus_of(device gpu) { return gpu; }
+#endif
+int nvmlDeviceGetCount_v2(unsigned *count) { *count = COUNT; return OK; }
+int nvmlDeviceGetHandleByIndex_v2(unsigned index, device *gpu) { *gpu = FIRST - index; return number_in("handle-error-%u", *gpu); }
+int nvmlDeviceGetPciInfo_v3(device gpu, pci *info) { *info = (pci){.bus = bus_of(gpu)}; return OK; }
 int nvmlDeviceGetMinorNumber(device gpu, unsigned *minor) { *minor = 4 - gpu; return OK; }
 int nvmlDeviceGetCpuAffinity(device gpu, unsigned words, unsigned long *mask) { mask[0] = 1; return OK; }
 int nvmlDeviceGetNvLinkState(device gpu, unsigned link, unsigned *on) { *on = gpu % 2; return link ? NOT_SUPPORTED : OK; }
@@ -32,19 +64,22 @@ int nvmlDeviceGetName(device any, char *text, unsigned size) {
   return OK;
 }
 
-/* Files in /run/scenario are the faults of the GPU on bus 3: `xid` has the number of one event, and `lost` and `driver-hangs`
- * last while they exist. */
+/* The file action-MINOR has the recovery action of a GPU. */
+typedef struct { unsigned id, scope; int64_t time, latency; unsigned type, status; uint64_t value; } field;
+int nvmlDeviceGetFieldValues(device gpu, int count, field *first) {
+  *first = (field){.id = first->id, .type = 1, .status = first->id == 230 ? OK : NOT_SUPPORTED, .value = number_in("action-%u", gpu)};
+  return OK;
+}
+
+/* The file xid has the number of one event of the GPU with the minor number 1. */
 typedef struct { device gpu; uint64_t type, data; unsigned gpu_instance, compute_instance; } event;
 int nvmlEventSetCreate(void **set) { *set = set; return OK; }
 int nvmlEventSetFree(void *set) { return OK; }
 int nvmlDeviceRegisterEvents(device gpu, uint64_t types, void *set) { return OK; }
 int nvmlEventSetWait_v2(void *set, event *found, unsigned wait_ms) {
-  unsigned xid = 0;
-  FILE *file = fopen("/run/scenario/xid", "r");
-  if (!file) return TIMEOUT;
-  int count = fscanf(file, "%u", &xid);
-  fclose(file);
-  if (count != 1) return TIMEOUT;
+  int error = number_in("event-error", 0), xid = number_in("xid", 0);
+  if (error) return error;
+  if (!xid) return TIMEOUT;
   unlink("/run/scenario/xid");
   *found = (event){.gpu = 3, .type = 8, .data = xid};
   return OK;
@@ -67,8 +102,9 @@ static const uint64_t CAPACITY = 40ull << 30;
 int nvmlDeviceGetUtilizationRates(device gpu, unsigned rates[2]) { uint64_t used; return load(4 - gpu, rates, &used); }
 int nvmlDeviceGetMemoryInfo(device gpu, uint64_t bytes[3]) {
   unsigned percent;
-  while (!access("/run/scenario/driver-hangs", F_OK)) usleep(100000);
-  if (gpu == 3 && !access("/run/scenario/lost", F_OK)) return GPU_IS_LOST;
+  enter_driver();
+  int error = number_in("memory-error-%u", gpu);
+  if (error) return error;
   bytes[0] = CAPACITY;
   return load(4 - gpu, &percent, &bytes[2]);
 }

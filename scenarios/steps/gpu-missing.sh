@@ -1,5 +1,5 @@
 #!/bin/bash
-# A node with fewer devices than configured is drained, and gives out none that it lacks.
+# A node with fewer devices than configured is drained, and gives out none that it lacks. It returns when they appear.
 # gres.conf(5) File; slurm.conf(5) Gres.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
@@ -13,5 +13,5 @@ must scontrol update nodename=n1 state=resume
 expect 1 "$(srun -Q -w n1 --gres=gpu:1 printenv SLURM_STEP_GPUS)"
 expect_refusal alice "Requested node configuration is not available" -w n1 --gres=gpu:2
 mv "$DIR/dev/away" "$DIR/dev/gpu0"
-restart_node n2
 await 15 "idle none" state n2
+expect 0,1 "$(srun -Q -w n2 --gres=gpu:2 printenv SLURM_STEP_GPUS)" "with the device that came late"

@@ -16,7 +16,7 @@ impl NodeApi {
         let steps = self.live_steps().into_iter().filter(|(step, _)| may_see(step.attempt));
         Ok(DaemonStatus {
             steps: steps.map(|(step, job_id)| format!("{job_id}.{}", StepId(step.step))).collect(),
-            hardware: Some(self.settings.hardware.clone()),
+            hardware: Some(self.settings.present_hardware()),
             start_ms: self.start_ms,
             contact_ms: *self.contact_ms.borrow(),
             pid: std::process::id(),

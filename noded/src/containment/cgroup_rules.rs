@@ -12,7 +12,7 @@ use tracing::{info, warn};
 
 use super::cgroup::layout::Layout;
 use super::cgroup::{CPUACCT, CPUSET, DEVICES, FREEZER, MEMORY, PIDS, mounts};
-use crate::devices::files_of_others;
+use super::device_files::files_of_others;
 use crate::host::shortage;
 use crate::step_protocol::confinement::{Cgroups, Group, Hierarchy, Processor};
 use crate::step_protocol::messages::Launch;

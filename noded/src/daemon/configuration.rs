@@ -3,7 +3,7 @@
 //! May wait: it runs before the session begins, or in the lane of the configuration.
 
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use anyhow::{Context, Result, anyhow, bail};
 use muster_channel::last_start;
@@ -12,14 +12,15 @@ use muster_channel::{AllAddresses, Names, listen_host};
 use muster_dialect::address;
 use muster_dialect::conf::{self, Config, FeatureHelpers, NodeConf, Parsed, Severity};
 use muster_model::agent::AgentOptions;
-use muster_noded::containment::{ConfinementRules, processors_of};
+use muster_noded::containment::ConfinementRules;
 use muster_noded::journal::{FileJournal, MemoryJournal};
 use muster_noded::meters::MeterSettings;
 use muster_noded::spool::Spool;
 use muster_noded::supervisors::StepSettings;
 use muster_noded::{Hooks, JournalStore, NodePlugins, Settings, devices, host};
-use muster_proto::durable::{ConfigFiles, GresFound, Hardware};
+use muster_proto::durable::{ConfigFiles, GresFound};
 use muster_spank::Plugstack;
+use tokio::sync::watch;
 use tracing::warn;
 
 use super::dynamic;
@@ -55,8 +56,8 @@ pub(super) struct Configuration {
     pub(super) version: u64,
     /// This program. It is found once: after an upgrade, the system has no valid path for the running one.
     program: PathBuf,
-    /// Found once, and kept under later versions: the cluster gives out what the node has registered with.
-    devices: OnceLock<Vec<GresFound>>,
+    /// All versions share them: the cluster gives out what the node has registered with.
+    pub(super) devices: watch::Sender<Vec<GresFound>>,
 }
 
 impl Configuration {
@@ -150,7 +151,7 @@ impl Configuration {
             warnings,
             version: 0,
             program,
-            devices: OnceLock::new(),
+            devices: watch::Sender::default(),
         }
     }
 
@@ -177,14 +178,6 @@ impl Configuration {
             ("TLSParameters", used.tls_parameters != wanted.tls_parameters),
         ];
         changed.into_iter().filter(|(_, changed)| *changed).map(|(name, _)| name).collect()
-    }
-
-    pub(super) fn devices(&self) -> &[GresFound] {
-        self.devices.get_or_init(|| {
-            let processors = processors_of(&self.config, &self.node);
-            let core_of = |cpu| processors.iter().find(|it| it.number == cpu).map(|it| it.core);
-            devices::find(&devices::lines_of(&self.config, &self.node.name), core_of)
-        })
     }
 
     /// Settings of the agent.
@@ -275,7 +268,7 @@ impl Configuration {
             boot_id: host::boot_id(),
             spool_id: spool.id.clone(),
             journal_complete: !spool.fresh && !flags.clean_start,
-            hardware: Hardware { gres: self.devices().to_vec(), ..host::discover(&config.tmp_fs) },
+            hardware: host::discover(&config.tmp_fs),
             boot_ms: host::boot_ms(),
             version: env!("CARGO_PKG_VERSION").to_owned(),
             config_follower: None,
@@ -320,7 +313,7 @@ impl Configuration {
         StepSettings {
             node_name: self.node.name.clone(),
             slurm_conf: self.path.to_string_lossy().into_owned(),
-            gres: self.devices().to_vec(),
+            gres: self.devices.borrow().clone(),
             fatal_xids: self.config.fatal_xids(),
             program: self.program.clone(),
             hooks,

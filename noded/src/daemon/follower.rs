@@ -16,7 +16,7 @@ use muster_noded::meters::MeterSettings;
 use muster_noded::spool::Spool;
 use muster_noded::supervisors::Supervisors;
 use muster_noded::{ConfigFollower, NodePlugins, stored_config};
-use muster_proto::durable::ConfigFiles;
+use muster_proto::durable::{ConfigFiles, GresFound};
 use muster_proto::wire::HostConfig;
 use tokio::sync::{Notify, watch};
 use tracing::{error, info, warn};
@@ -133,6 +133,13 @@ impl Follower {
         }
     }
 
+    /// Steps get the devices first, because the cluster gives them out as soon as the node has registered again.
+    pub(super) fn set_devices(&self, devices: Vec<GresFound>) {
+        info!("the devices of this node have changed, so it registers again");
+        self.supervisors.set_devices(devices.clone());
+        self.started.devices.send_replace(devices);
+    }
+
     fn progress(&self) -> MutexGuard<'_, Progress> {
         self.progress.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -172,6 +179,10 @@ impl ConfigFollower for Follower {
 
     fn controllers(&self) -> Vec<String> {
         self.controllers.borrow().clone()
+    }
+
+    fn devices(&self) -> watch::Receiver<Vec<GresFound>> {
+        self.started.devices.subscribe()
     }
 
     fn source(&self) -> String {

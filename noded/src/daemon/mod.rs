@@ -1,6 +1,7 @@
 //! The daemon as administrators know it: slurmd's flags, configuration, log, pid file and signals.
 
 mod configuration;
+mod device_tasks;
 mod dynamic;
 mod flags;
 mod follower;

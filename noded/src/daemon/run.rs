@@ -13,6 +13,7 @@ use muster_channel::tls::Protected;
 use muster_channel::{EarlySignals, Platform};
 use muster_model::agent::AgentOptions;
 use muster_noded::containment::protect_daemon;
+use muster_noded::devices::DeviceSearch;
 use muster_noded::journal::FileJournal;
 use muster_noded::meters::HostMeters;
 use muster_noded::spool::Spool;
@@ -27,7 +28,7 @@ use super::configuration::{Configuration, config_store, slurm_conf};
 use super::flags::{Command, Flags, version};
 use super::follower::{Follower, OwnFiles, Progress};
 use super::restart::{Invocation, is_restarted};
-use super::{hardware_line, joined, log, protection, trials};
+use super::{device_tasks, hardware_line, joined, log, protection, trials};
 
 /// A daemon without a journal could not remember what it did.
 const JOURNAL_FAILED: &str =
@@ -89,7 +90,8 @@ fn run(flags: &Flags) -> Result<()> {
     let own = OwnFiles::read(&path, flags)?;
     if flags.print_devices {
         tracing_subscriber::fmt().without_time().with_target(false).with_writer(std::io::stderr).init();
-        own.configuration.devices().iter().flat_map(muster_noded::devices::lines).for_each(|line| println!("{line}"));
+        let search = DeviceSearch::start(&own.configuration.config, &own.configuration.node, None);
+        search.inventory().iter().flat_map(muster_noded::devices::lines).for_each(|line| println!("{line}"));
         return Ok(());
     }
     muster_channel::Home::of_host().check_format_for(&path, &own.configuration.config.cluster_name)?;
@@ -136,21 +138,25 @@ async fn serve(
 ) -> Result<Stop> {
     reap_inherited();
     tokio::spawn(muster_noded::host::log_troubles_loop());
+    // May wait: there is no session yet.
+    let search = DeviceSearch::start(&configuration.config, &configuration.node, Some(&spool.path));
+    configuration.devices.send_replace(search.inventory());
     let mut settings = configuration.settings(flags, spool)?;
     let Protected { credentials, tls, .. } = protection::protect(configuration, &settings.listen, &platform).await?;
     let journal = Arc::new(FileJournal::open(&spool.journal()).context("the node's journal")?.with_room());
     let supervisors = Supervisors::new(spool, configuration.step_settings()).context("the thread of the spool")?;
     let _watchdog = supervisors.start_watchdog().context("the thread of the watchdog")?;
-    tokio::spawn(supervisors.clone().watch_gpus());
     if flags.clean_start {
         // May wait: there is no session yet.
         clean(&*journal, &spool.path)?;
         settings.config_store.replace(&[])?;
     }
-    // The devices were found above, and the copy keeps them.
     let follower = Arc::new(Follower::new(configuration.clone(), progress, flags.clone(), supervisors.clone()));
     settings.config_follower = Some(follower.clone());
-    let meters = HostMeters::start(follower.meters.subscribe(), configuration.devices(), config_store(&spool.energy()));
+    device_tasks::start(configuration, search, &follower, &supervisors).await;
+    let of_meters = supervisors.clone();
+    let meters =
+        HostMeters::start(follower.meters.subscribe(), move || of_meters.gpus(), config_store(&spool.energy()));
     settings.meters = Some(Arc::new(meters));
     let plugins = tokio::spawn(NodePlugins::daemon_loop(follower.plugins.subscribe()));
     info!("{} as node {} of cluster {}", version(), settings.node_name, settings.cluster);

@@ -1,53 +1,34 @@
 //! The energy of the node's GPUs, from the library of their vendor.
 
-use muster_dialect::tres::GPU;
 use muster_model::energy::{MeterValue, Sample};
-use muster_proto::durable::{Device, GresFound};
+use muster_proto::durable::Device;
 
-use super::nvml::Nvml;
-use super::rsmi::Rsmi;
+use super::messages::{Reading, Vendor};
+use super::node_gpus::NodeGpus;
 
-/// A device file, and what its GPU has used.
-type Reading = Result<(String, MeterValue), String>;
-
-/// The library is open only during a sample: a GPU cannot be reset while a program has it open.
-pub(crate) struct GpuMeters {
-    devices: Vec<Device>,
+/// A sample or an error for each GPU. A node whose gres.conf has none loads no library.
+pub(crate) fn gpu_samples(gpus: &NodeGpus) -> Vec<Result<Sample, String>> {
+    if gpus.devices.is_empty() {
+        return Vec::new();
+    }
+    let readings = gpus.readings().unwrap_or_else(|why| vec![Err(why.to_string())]);
+    let misnumbered = gpus.misnumbered(&readings);
+    let mut samples: Vec<_> = readings.into_iter().map(|reading| sample(gpus, &misnumbered, reading?)).collect();
+    if gpus.vendor() == Some(Vendor::Amd) {
+        join_dies(&mut samples);
+    }
+    samples
 }
 
-impl GpuMeters {
-    pub(crate) fn new(gres: &[GresFound]) -> Self {
-        let gpus = gres.iter().filter(|found| found.name == GPU);
-        Self { devices: gpus.flat_map(|found| found.devices.clone()).collect() }
+/// A GPU whose device file is not among those of the node's GRES belongs to no job. The jobs of misnumbered GPUs share
+/// the meters of all of them, which makes their energy an estimate.
+fn sample(gpus: &NodeGpus, misnumbered: &[&Device], reading: Reading) -> Result<Sample, String> {
+    let mut devices: Vec<&Device> = gpus.devices.iter().filter(|it| it.files.contains(&reading.file)).collect();
+    if devices.iter().any(|device| misnumbered.contains(device)) {
+        devices = misnumbered.to_vec();
     }
-
-    /// A sample or an error for each GPU. A node whose gres.conf has none loads no library.
-    pub(crate) fn samples(&self) -> Vec<Result<Sample, String>> {
-        if self.devices.is_empty() {
-            return Vec::new();
-        }
-        let of_amd = |nvml: String| self.of_amd().map_err(|rsmi| format!("{nvml}; {rsmi}"));
-        self.of_nvidia().or_else(of_amd).unwrap_or_else(|why| vec![Err(why)])
-    }
-
-    fn of_nvidia(&self) -> Result<Vec<Result<Sample, String>>, String> {
-        let nvml = Nvml::open()?;
-        Ok((0..nvml.count()?).map(|at| self.sample(nvml.meter(at))).collect())
-    }
-
-    fn of_amd(&self) -> Result<Vec<Result<Sample, String>>, String> {
-        let rsmi = Rsmi::open()?;
-        let mut samples: Vec<_> = (0..rsmi.count()?).map(|at| self.sample(rsmi.meter(at))).collect();
-        join_dies(&mut samples);
-        Ok(samples)
-    }
-
-    /// A GPU whose device file is not among those of the node's GRES belongs to no job.
-    fn sample(&self, reading: Reading) -> Result<Sample, String> {
-        let (file, value) = reading?;
-        let gpus = self.devices.iter().filter(|it| it.files.contains(&file)).map(|it| it.index).collect();
-        Ok(Sample { meter: file, gpus: Some(gpus), value })
-    }
+    let indexes = devices.iter().map(|device| device.index).collect();
+    Ok(Sample { meter: reading.file, gpus: Some(indexes), value: reading.energy?.into() })
 }
 
 /// An MI250 has two devices. The first counts for both, and the second shows 0. Their jobs share the first meter.
@@ -58,7 +39,10 @@ fn join_dies(samples: &mut [Result<Sample, String>]) {
             && is_zero(second)
             && !is_zero(first)
         {
-            first.gpus.get_or_insert_default().extend(second.gpus.iter().flatten());
+            let gpus = first.gpus.get_or_insert_default();
+            gpus.extend(second.gpus.iter().flatten());
+            gpus.sort_unstable();
+            gpus.dedup();
         }
     }
 }

@@ -1,37 +1,61 @@
 //! `muster_gpu_faults`: notices a GPU that is gone, and fatal errors of NVIDIA's GPUs.
 //!
 //! A driver in trouble often hangs. So each check runs in a lane, and one without an answer changes nothing.
+//! NVML has to stay open to collect Xid errors, which prevents a reset. So a node that is out of service closes it.
 
+use std::collections::BTreeSet;
 use std::path::Path;
-use std::sync::{Arc, Mutex};
-use std::time::Duration;
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::{Duration, Instant};
 
-use muster_channel::outside::Lane;
-use muster_dialect::tres::GPU;
-use muster_proto::durable::{GpuHealth, GresFound};
+use muster_channel::outside::{Lane, Thing};
+use muster_model::agent::AttemptKey;
+use muster_proto::durable::GpuHealth;
 use tokio::sync::watch;
 use tracing::{error, info};
 
-use super::nvml_faults::{NvmlFault, NvmlFaults};
+use super::gpu_faults::{FaultEvidence, Verdict, has_answer};
+use super::gpu_probe::problem_probe;
+use super::library_process::{ANSWER_MAX, ask, release_gpus};
+use super::messages::{FaultReport, Request};
+use super::node_gpus::NodeGpus;
 
 /// The longest wait for a check. The release of a job waits for one.
 const CHECK_MAX: Duration = Duration::from_secs(2);
+/// The longest time for which NVML stays closed between two checks. That leaves room for a reset.
+const CLOSED_MAX: Duration = Duration::from_secs(30);
+const SUBJECT: &str = "muster_gpu_faults";
 
-static CHECKS: Lane = Lane::new("muster_gpu_faults", 1);
+static CHECKS: Lane = Lane::new(SUBJECT, 1);
 
-#[derive(Default)]
+/// Clones share everything.
+#[derive(Clone, Default)]
 pub(crate) struct GpuWatch {
     health: watch::Sender<GpuHealth>,
-    library: Arc<Mutex<Library>>,
+    /// Why faults can go unnoticed.
+    problem: watch::Sender<Option<String>>,
+    node: Arc<Mutex<NodeState>>,
+    /// A check holds this lock while it waits for the driver.
+    library: Arc<Mutex<LibraryState>>,
 }
 
 #[derive(Default)]
-enum Library {
-    #[default]
-    NotTried,
-    /// Only the device files are checked.
-    Missing,
-    Open(NvmlFaults),
+struct NodeState {
+    jobs: BTreeSet<AttemptKey>,
+    is_drained: bool,
+    /// The leader does not tell a node that it is FAIL. So this holds from a fault until the next job arrives.
+    has_failed: bool,
+    /// Whether the last check was made with `muster_gpu_faults`.
+    is_watched: bool,
+}
+
+#[derive(Default)]
+struct LibraryState {
+    evidence: FaultEvidence,
+    /// `None`: NVML is open, or was not tried yet.
+    closed_at: Option<Instant>,
+    /// It doubles with each check in which NVML does not work.
+    retry_pause: Duration,
 }
 
 impl GpuWatch {
@@ -42,57 +66,135 @@ impl GpuWatch {
         self.health.subscribe()
     }
 
-    /// Checks the GPUs among `gres`. A GPU that was lost stays so until the daemon looks for its devices again.
-    pub(crate) async fn check(&self, gres: &[GresFound], fatal_xids: Option<&[u32]>) {
-        let Some(fatal_xids) = fatal_xids else {
+    /// Tells the doctor of a watch that does not run.
+    pub(crate) fn probe(&self) -> Thing {
+        problem_probe(SUBJECT, self.problem.subscribe())
+    }
+
+    pub(crate) fn on_step_started(&self, attempt: AttemptKey) {
+        let mut node = self.node();
+        let is_new_job = node.jobs.insert(attempt);
+        if is_new_job {
+            node.has_failed = false;
+        }
+    }
+
+    pub(crate) fn on_job_ended(&self, attempt: AttemptKey) {
+        self.node().jobs.remove(&attempt);
+    }
+
+    pub(crate) fn set_drained(&self, is_drained: bool) {
+        self.node().is_drained = is_drained;
+    }
+
+    /// Whether somebody may be about to reset a GPU or to unload the driver.
+    pub(crate) fn is_out_of_service(&self) -> bool {
+        let is_lost = self.is_lost();
+        let node = self.node();
+        node.jobs.is_empty() && (node.is_drained || node.has_failed || is_lost)
+    }
+
+    /// Checks the GPUs. Without `fatal_xids`, it ends the watch.
+    pub(crate) async fn check(&self, gpus: NodeGpus, fatal_xids: Option<Vec<u32>>) {
+        if fatal_xids.is_none() {
             self.health.send_if_modified(|health| std::mem::take(health) != GpuHealth::default());
-            return;
-        };
-        let devices = gres.iter().filter(|found| found.name == GPU).flat_map(|found| &found.devices);
-        let files: Vec<String> = devices.flat_map(|device| device.files.clone()).collect();
-        if files.is_empty() {
+            self.problem.send_replace(None);
+        }
+        let has_work = fatal_xids.is_some() || self.node().is_watched;
+        if !has_work || gpus.files().next().is_none() {
             return;
         }
-        let library = self.library.clone();
-        let health = self.health.clone();
-        let fatal_xids = fatal_xids.to_vec();
+        let watch = self.clone();
         // The check itself records what it finds, because an event is delivered only once, also after the wait is over.
-        let _ = CHECKS.call("a GPU", CHECK_MAX, move || check(&files, &library, &fatal_xids, &health)).await;
+        let _ = CHECKS.call("a GPU", CHECK_MAX, move || watch.check_in_lane(&gpus, fatal_xids.as_deref())).await;
     }
-}
 
-/// Blocks: it asks the driver.
-fn check(files: &[String], library: &Mutex<Library>, fatal_xids: &[u32], health: &watch::Sender<GpuHealth>) {
-    if let Some(file) = files.iter().find(|file| Path::new(file).try_exists().is_ok_and(|exists| !exists)) {
-        note_lost(health, file);
-    }
-    let mut library = library.lock().expect("no holder of this lock panics");
-    if matches!(*library, Library::NotTried) {
-        let opened =
-            NvmlFaults::open(files).inspect_err(|why| info!("only the device files of GPUs are watched: {why}"));
-        *library = opened.map_or(Library::Missing, Library::Open);
-    }
-    let Library::Open(nvml) = &*library else { return };
-    for fault in nvml.faults() {
-        match fault {
-            NvmlFault::Lost { file } => note_lost(health, file),
-            NvmlFault::Xid { file, xid } if fatal_xids.iter().any(|fatal| u64::from(*fatal) == xid) => {
-                error!("GPU {file} has reported Xid {xid}, which is fatal");
-                health.send_modify(|health| {
-                    health.error = format!("Xid {xid} on GPU {file}");
-                    health.error_ms = (muster_channel::Platform::real().wall_ms)().max(health.error_ms + 1);
-                });
-            }
-            NvmlFault::Xid { file, xid } => {
-                info!("GPU {file} has reported Xid {xid}, which is not in muster_gpu_faults")
-            }
+    fn check_in_lane(&self, gpus: &NodeGpus, fatal_xids: Option<&[u32]>) {
+        self.node().is_watched = fatal_xids.is_some();
+        let Some(fatal_xids) = fatal_xids else { return release_gpus() };
+        let missing = gpus.files().find(|file| Path::new(file).try_exists().is_ok_and(|exists| !exists));
+        if let Some(file) = missing {
+            self.note_lost(format!("GPU {file} is lost"));
+        }
+        let files = gpus.nvidia_files();
+        let mut library = self.library.lock().expect("no holder of this lock panics");
+        if files.is_empty() || !self.is_due(&library) {
+            return;
+        }
+        let mut problem = None;
+        match self.ask_nvml(&mut library, &files, fatal_xids) {
+            Verdict::Healthy if missing.is_none() => self.note_repair(),
+            Verdict::Healthy => {}
+            Verdict::Unknown(why) => problem = Some(format!("the health of the GPUs is not known: {why}")),
+            Verdict::Faulty(why) => self.note_lost(why),
+        }
+        self.problem.send_replace(problem);
+        library.closed_at = None;
+        if self.is_out_of_service() || !library.retry_pause.is_zero() {
+            release_gpus();
+            library.closed_at = Some(Instant::now());
         }
     }
-}
 
-fn note_lost(health: &watch::Sender<GpuHealth>, file: &str) {
-    if health.borrow().lost.is_empty() {
-        error!("GPU {file} is lost");
-        health.send_modify(|health| health.lost = format!("GPU {file} is lost"));
+    /// A node that has failed is still checked now and then, because it may have been repaired or resumed.
+    fn is_due(&self, library: &LibraryState) -> bool {
+        let Some(closed_at) = library.closed_at else { return true };
+        if !self.is_out_of_service() {
+            return closed_at.elapsed() >= library.retry_pause;
+        }
+        let is_drained = self.node().is_drained;
+        closed_at.elapsed() >= CLOSED_MAX && (self.is_lost() || !is_drained)
+    }
+
+    fn ask_nvml(&self, library: &mut LibraryState, files: &[String], fatal_xids: &[u32]) -> Verdict {
+        let answer = ask::<FaultReport>(&Request::Faults(files.to_vec()), ANSWER_MAX);
+        library.retry_pause = match &answer {
+            Ok(report) if has_answer(report) => Duration::ZERO,
+            _ => (library.retry_pause * 2).clamp(Self::PAUSE, CLOSED_MAX),
+        };
+        let report = match answer {
+            Ok(report) => report,
+            Err(why) => return Verdict::Unknown(why.to_string()),
+        };
+        for (file, xid) in &report.xids {
+            self.note_xid(file, *xid, fatal_xids);
+        }
+        library.evidence.judge(files, &report)
+    }
+
+    fn note_xid(&self, file: &str, xid: u64, fatal_xids: &[u32]) {
+        if !fatal_xids.iter().any(|fatal| u64::from(*fatal) == xid) {
+            info!("GPU {file} has reported Xid {xid}, which is not in muster_gpu_faults");
+            return;
+        }
+        error!("GPU {file} has reported Xid {xid}, which is fatal");
+        self.node().has_failed = true;
+        self.health.send_modify(|health| {
+            health.error = format!("Xid {xid} on GPU {file}");
+            health.error_ms = (muster_channel::Platform::real().wall_ms)().max(health.error_ms + 1);
+        });
+    }
+
+    fn note_lost(&self, why: String) {
+        if !self.is_lost() {
+            error!("{why}");
+            self.node().has_failed = true;
+            self.health.send_modify(|health| health.lost = why);
+        }
+    }
+
+    fn note_repair(&self) {
+        if self.is_lost() {
+            info!("all GPUs are healthy again, so this node can be resumed");
+            self.health.send_modify(|health| health.lost.clear());
+        }
+    }
+
+    fn is_lost(&self) -> bool {
+        !self.health.borrow().lost.is_empty()
+    }
+
+    fn node(&self) -> MutexGuard<'_, NodeState> {
+        self.node.lock().expect("no holder of this lock panics")
     }
 }

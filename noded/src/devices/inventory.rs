@@ -8,10 +8,9 @@ use muster_dialect::hostlist;
 use muster_dialect::tres::{GPU, MPS, is_part_of_gpu};
 use muster_model::resources::BitSet;
 use muster_proto::durable::{Device, GresFound};
-use tracing::{error, info};
+use tracing::error;
 
-use super::vendor::Detected;
-use super::{nvml, rsmi};
+use super::messages::Detected;
 
 /// Without flags and without `AutoDetect`, all four variables name a GPU.
 const ALL_VARIABLES: u32 = 0b1111;
@@ -23,13 +22,27 @@ pub fn lines_of<'a>(config: &'a Config, node: &str) -> Vec<&'a GresConf> {
 }
 
 /// What this host has of each name in `lines`. `core_of` maps the kernel's number of a processor to its core.
-pub fn find(lines: &[&GresConf], core_of: impl Fn(u32) -> Option<u32>) -> Vec<GresFound> {
-    let detected = detect(lines);
+/// `detected` is `None` without `AutoDetect`.
+pub(super) fn find(
+    lines: &[&GresConf],
+    detected: Option<Vec<Detected>>,
+    core_of: impl Fn(u32) -> Option<u32>,
+) -> Vec<GresFound> {
     let wants_uuids = lines.iter().any(|line| line.has_flag("env_uuid"));
     let uuids: Vec<String> = detected.iter().flatten().filter(|_| wants_uuids).map(|gpu| gpu.uuid.clone()).collect();
     let mut detected = detected.map(|gpus| {
         let cores = |cpus: Vec<u32>| cpus.into_iter().filter_map(&core_of).collect::<BitSet>().to_bytes().into();
-        (0..).zip(gpus).map(|(index, gpu)| Device { index, cores: cores(gpu.cpus), ..gpu.device }).collect()
+        let device = |(index, gpu): (u32, Detected)| Device {
+            index,
+            r#type: gpu.kind,
+            files: gpu.files,
+            cores: cores(gpu.cpus),
+            links: gpu.links,
+            uuid: gpu.mig_uuid,
+            variables: gpu.variables,
+            shares: 0,
+        };
+        (0..).zip(gpus).map(device).collect()
     });
     let named = lines.iter().filter_map(|line| line.name.as_deref());
     let names: BTreeSet<&str> = named.chain(detected.is_some().then_some(GPU)).collect();
@@ -49,22 +62,6 @@ pub fn find(lines: &[&GresConf], core_of: impl Fn(u32) -> Option<u32>) -> Vec<Gr
         all.push(GresFound { name: name.to_owned(), devices, count, explicit: has_flag("explicit"), one_sharing });
     }
     all
-}
-
-/// `None`: no `AutoDetect`. A line for this node wins over one for all nodes.
-fn detect(lines: &[&GresConf]) -> Option<Vec<Detected>> {
-    let line = lines.iter().filter(|line| line.auto_detect.is_some()).max_by_key(|line| !line.nodes.is_empty())?;
-    let kind = line.auto_detect.as_deref()?;
-    let gpus = match kind {
-        "nvml" | "nvidia" => nvml::detect(),
-        "rsmi" => rsmi::detect(),
-        "full" => nvml::detect().or_else(|nvml| rsmi::detect().map_err(|rsmi| format!("{nvml}; {rsmi}"))),
-        _ => return None,
-    };
-    let gpus = gpus.inspect_err(|why| error!("AutoDetect={kind} finds no GPU: {why}")).unwrap_or_default();
-    gpus.iter()
-        .for_each(|gpu| info!("AutoDetect={kind}: Type={} File={}", gpu.device.r#type, gpu.device.files.join(",")));
-    Some(gpus)
 }
 
 /// The first file of each device on the line.

@@ -1,30 +1,40 @@
-//! The devices of this node: what gres.conf describes, as far as it is there.
+//! The devices of this node: what gres.conf describes, as far as it is there, and the use and the faults of its GPUs.
 //!
 //! ```text
-//! gres.conf ─► inventory ─► the registration: the cluster compares it with slurm.conf, and gives the devices out
-//! nvml, rsmi ──┘        └─► launch files: the variables and the device files of a step
+//! the daemon                                                        its child process
+//! search ─► inventory ─► the registration, and the launch files
+//! search, gpu_loads, gpu_meters, gpu_probe, gpu_watch ─► library_process ─► library_server ─► nvml, nvml_faults, rsmi
 //! ```
 //!
-//! Devices are looked for once, when the daemon starts. A vendor's library is unloaded after that, unless it reports faults.
-//! Each sample of energy or load opens it again.
+//! The daemon never loads a vendor's library (docs/adr/0084).
 //!
-//! May wait: it runs before the session begins, or in the lane of the configuration, of the meters, of the loads or of the faults.
+//! May wait: it runs before the session begins, in a lane, or in the child process.
 
-mod files;
+mod gpu_faults;
 mod gpu_loads;
 mod gpu_meters;
+mod gpu_probe;
 mod gpu_watch;
 mod inventory;
+mod library_process;
+mod library_server;
+mod messages;
+mod node_gpus;
 mod nvml;
+mod nvml_error;
 mod nvml_faults;
 mod report;
 mod rsmi;
+mod search;
 mod vendor;
 
-pub use inventory::{find, lines_of};
+pub use gpu_probe::{GpuProbe, problem_probe};
+pub use inventory::lines_of;
+pub use library_server::serve_gpu_libraries;
+pub use node_gpus::NodeGpus;
 pub use report::lines;
+pub use search::DeviceSearch;
 
-pub(crate) use files::files_of_others;
 pub(crate) use gpu_loads::gpu_loads;
-pub(crate) use gpu_meters::GpuMeters;
+pub(crate) use gpu_meters::gpu_samples;
 pub(crate) use gpu_watch::GpuWatch;

@@ -1,104 +1,116 @@
-//! The faults that NVML reports: Xid events, and GPUs that have fallen off the bus. Source: the NVML API reference.
+//! Asks NVML for Xid events, and for the state of each GPU. Source: the NVML API reference.
 
-use std::ffi::c_void;
+use nvml_wrapper_sys::bindings as sys;
 
-use super::nvml::{Handle, Nvml};
-use super::vendor::{call, status_of};
+use super::messages::FaultReport;
+use super::nvml::{Gpu, Nvml};
+use super::nvml_error::{Cause, NvmlError, if_supported, nvml_call, nvml_get};
 
-/// `nvmlEventTypeXidCriticalError`
-const XID_EVENTS: u64 = 0x8;
-/// `NVML_ERROR_GPU_IS_LOST`
-const GPU_IS_LOST: u32 = 15;
+const XID_EVENTS: u64 = sys::nvmlEventTypeXidCriticalError as u64;
+const NO_ACTION: u32 = sys::nvmlDeviceGpuRecoveryAction_s_NVML_GPU_RECOVERY_ACTION_NONE;
 /// Events that one check takes. A GPU in trouble can report them without end.
 const EVENTS_MAX: usize = 256;
 
-/// `nvmlEventData_t`
-#[repr(C)]
 #[derive(Default)]
-struct Event {
-    device: Handle,
-    kind: u64,
-    xid: u64,
-    _instances: [u32; 2],
-}
-
-pub(super) enum NvmlFault<'a> {
-    Lost { file: &'a str },
-    Xid { file: &'a str, xid: u64 },
-}
-
 pub(super) struct NvmlFaults {
-    nvml: Nvml,
-    /// `nvmlEventSet_t`
-    events: *mut c_void,
-    /// The GPUs that jobs can get, with their device files.
-    gpus: Vec<(Handle, String)>,
+    events: Option<sys::nvmlEventSet_t>,
+    /// The GPUs that were registered for `events`.
+    registered: Vec<Gpu>,
 }
-
-// SAFETY: NVML is thread-safe, and its handles belong to no thread.
-unsafe impl Send for NvmlFaults {}
 
 impl NvmlFaults {
-    /// Watches the GPUs that have one of these device files.
-    pub(super) fn open(files: &[String]) -> Result<Self, String> {
-        let nvml = Nvml::open()?;
-        let mut events = std::ptr::null_mut();
-        // SAFETY: the type is that of nvml.h.
-        unsafe { call!(nvml.0, "nvmlEventSetCreate", &mut events => &mut *mut c_void) }?;
-        let mut watched = Self { nvml, events, gpus: Vec::new() };
-        for index in 0..watched.nvml.count()? {
-            let Some((gpu, file)) = watched.nvml.with_file(index).ok().filter(|(_, file)| files.contains(file)) else {
-                continue;
-            };
-            // SAFETY: the types are those of nvml.h, and the library has given both handles.
-            let registered = unsafe {
-                call!(watched.nvml.0, "nvmlDeviceRegisterEvents", gpu => Handle, XID_EVENTS => u64, events => *mut c_void)
-            };
-            if let Err(why) = registered {
-                tracing::warn!("GPU {file} reports no Xid errors: {why}");
+    /// Reports on the GPUs that have one of these device files, and collects their events from now on.
+    pub(super) fn report(&mut self, nvml: &Nvml, files: &[String]) -> Result<FaultReport, NvmlError> {
+        let mut report = FaultReport::default();
+        let mut answering = Vec::new();
+        for gpu in nvml.gpus()? {
+            match gpu {
+                Ok(gpu) if files.contains(&gpu.file()) => {
+                    let action = recovery_action(nvml, gpu);
+                    if action.is_ok() {
+                        answering.push(gpu);
+                    }
+                    report.actions.push((gpu.file(), action));
+                }
+                Ok(_) => {}
+                Err(error) => report.unidentified.push(error),
             }
-            watched.gpus.push((gpu, file));
         }
-        Ok(watched)
+        if let Err(error) = self.collect_events(nvml, &answering, &mut report.xids) {
+            report.event_error = Some(error);
+            self.free_events(nvml);
+        }
+        Ok(report)
     }
 
-    /// The events since the last call, and the GPUs that are lost now.
-    pub(super) fn faults(&self) -> Vec<NvmlFault<'_>> {
-        let mut faults = Vec::new();
-        for event in std::iter::from_fn(|| self.next_event()).take(EVENTS_MAX).filter(|event| event.kind == XID_EVENTS)
-        {
-            if let Some((_, file)) = self.gpus.iter().find(|(gpu, _)| *gpu == event.device) {
-                faults.push(NvmlFault::Xid { file, xid: event.xid });
+    /// It does not wait for an event.
+    fn collect_events(&mut self, nvml: &Nvml, gpus: &[Gpu], xids: &mut Vec<(String, u64)>) -> Result<(), NvmlError> {
+        let events = self.register(nvml, gpus)?;
+        for _ in 0..EVENTS_MAX {
+            // SAFETY: the structure has only numbers and a pointer.
+            let mut event: sys::nvmlEventData_t = unsafe { std::mem::zeroed() };
+            // SAFETY: the library has given the set.
+            match unsafe { nvml_call!(nvml, nvmlEventSetWait_v2(events, &mut event, 0)) } {
+                Err(error) if error.code == sys::nvmlReturn_enum_NVML_ERROR_TIMEOUT => break,
+                result => result?,
+            }
+            if event.eventType == XID_EVENTS
+                && let Some(gpu) = self.registered.iter().find(|gpu| gpu.handle == event.device)
+            {
+                xids.push((gpu.file(), event.eventData));
             }
         }
-        for (gpu, file) in &self.gpus {
-            let mut memory = [0_u64; 3];
-            // SAFETY: as in `open`. `nvmlMemory_t` has three numbers of 64 bits.
-            let status = unsafe {
-                status_of!(self.nvml.0, "nvmlDeviceGetMemoryInfo", *gpu => Handle, &mut memory => &mut [u64; 3])
-            };
-            if status == Some(GPU_IS_LOST) {
-                faults.push(NvmlFault::Lost { file });
-            }
-        }
-        faults
+        Ok(())
     }
 
-    /// It does not wait.
-    fn next_event(&self) -> Option<Event> {
-        let mut event = Event::default();
-        // SAFETY: as in `open`.
-        unsafe {
-            call!(self.nvml.0, "nvmlEventSetWait_v2", self.events => *mut c_void, &mut event => &mut Event, 0 => u32)
+    fn register(&mut self, nvml: &Nvml, gpus: &[Gpu]) -> Result<sys::nvmlEventSet_t, NvmlError> {
+        let events = match self.events {
+            Some(events) => events,
+            // SAFETY: the library is initialised.
+            None => unsafe { nvml_get!(nvml, nvmlEventSetCreate()) }?,
+        };
+        self.events = Some(events);
+        for gpu in gpus {
+            if self.registered.iter().all(|known| known.handle != gpu.handle) {
+                // SAFETY: the library has given both handles.
+                if_supported(unsafe { nvml_call!(nvml, nvmlDeviceRegisterEvents(gpu.handle, XID_EVENTS, events)) })?;
+                self.registered.push(*gpu);
+            }
         }
-        .ok()?;
-        Some(event)
+        Ok(events)
+    }
+
+    /// An error can leave the set in an undefined state, so the next report makes a new one.
+    fn free_events(&mut self, nvml: &Nvml) {
+        if let Some(events) = std::mem::take(self).events {
+            // SAFETY: the set is not used afterwards.
+            let _ = unsafe { nvml_call!(nvml, nvmlEventSetFree(events)) };
+        }
     }
 }
 
-impl Drop for NvmlFaults {
-    fn drop(&mut self) {
-        // SAFETY: the set is not used afterwards.
-        let _ = unsafe { call!(self.nvml.0, "nvmlEventSetFree", self.events => *mut c_void) };
+/// The action is a state of the driver, so it also shows a fault that happened while nobody collected events.
+fn recovery_action(nvml: &Nvml, gpu: Gpu) -> Result<u32, NvmlError> {
+    // Old drivers lack the action, but this call reaches the GPU with all of them.
+    // SAFETY: the library has given the handle, and the result is plain data.
+    let memory = if_supported(unsafe { nvml_get!(nvml, nvmlDeviceGetMemoryInfo(gpu.handle)) });
+    match action_field(nvml, gpu) {
+        Ok(action) if action != NO_ACTION => Ok(action),
+        Err(error) if matches!(error.cause(), Cause::Gpu(_)) => Err(error),
+        // nvml.h does not say which error a driver gives for a field that it does not know.
+        _ => memory.map(|_| NO_ACTION),
+    }
+}
+
+fn action_field(nvml: &Nvml, gpu: Gpu) -> Result<u32, NvmlError> {
+    // SAFETY: the structure has only numbers.
+    let mut field: sys::nvmlFieldValue_t = unsafe { std::mem::zeroed() };
+    field.fieldId = sys::field_id::NVML_FI_DEV_GET_GPU_RECOVERY_ACTION;
+    // SAFETY: the library has given the handle, and there is one field.
+    unsafe { nvml_call!(nvml, nvmlDeviceGetFieldValues(gpu.handle, 1, &mut field)) }?;
+    match field.nvmlReturn {
+        // SAFETY: all bytes of the union are initialised.
+        sys::nvmlReturn_enum_NVML_SUCCESS => Ok(unsafe { field.value.uiVal }),
+        code => Err(NvmlError { function: "nvmlDeviceGetFieldValues".to_owned(), code }),
     }
 }

@@ -1,12 +1,12 @@
 //! `AutoDetect=rsmi`: AMD's GPUs. Sources: the API references of ROCm SMI and of its successor, AMD SMI.
 
-use libloading::Library;
-use muster_model::energy::MeterValue;
-use muster_model::profile::GpuLoad;
-use muster_proto::durable::Device;
+use std::ffi::c_void;
 
-use super::nvml::Handle;
-use super::vendor::{self, Detected, GPUS_MAX, call};
+use libloading::Library;
+use muster_model::profile::GpuLoad;
+
+use super::messages::{Detected, EachGpu, Energy, Reading};
+use super::vendor::{self, GPUS_MAX};
 
 /// `RSMI_IOLINK_TYPE_XGMI`
 const XGMI: u32 = 2;
@@ -17,10 +17,26 @@ const VARIABLES: u32 = 1 << 2;
 const INIT_GPUS: u64 = 1 << 1;
 const ROCM_SMI: &[&str] =
     &["librocm_smi64.so", "librocm_smi64.so.1", "librocm_smi64.so.7", "/opt/rocm/lib/librocm_smi64.so"];
-const AMD_SMI: &[&str] = &["libamd_smi.so", "libamd_smi.so.26", "/opt/rocm/lib/libamd_smi.so"];
+const AMD_SMI: &[&str] = &["libamd_smi.so", "libamd_smi.so.27", "libamd_smi.so.26", "/opt/rocm/lib/libamd_smi.so"];
+/// The kernel's list of processors and GPUs. The number of an entry is the `hsa_id` of AMD SMI.
+const KFD_NODES: &str = "/sys/class/kfd/kfd/topology/nodes";
+
+/// `amdsmi_socket_handle` and `amdsmi_processor_handle`
+type Handle = *mut c_void;
 
 /// Room for a structure of AMD SMI, of which only the first member is read. They grow from version to version.
 type Record = [u64; 1_024];
+
+/// Calls a function that returns 0 for success. It needs an `unsafe` block, and the types of the vendor's header.
+macro_rules! call {
+    ($library:expr, $name:expr $(, $value:expr => $type:ty)*) => {
+        match $library.get::<unsafe extern "C" fn($($type),*) -> u32>($name.as_bytes()).map(|it| it($($value),*)) {
+            Ok(0) => Ok(()),
+            Ok(code) => Err(format!("{} failed with error {code}", $name)),
+            Err(_) => Err(format!("the library has no {}", $name)),
+        }
+    };
+}
 
 /// Calls the function of the open library for a GPU. ROCm SMI takes its index, and AMD SMI its handle.
 macro_rules! of_gpu {
@@ -32,22 +48,6 @@ macro_rules! of_gpu {
     };
 }
 
-/// In the order of the library.
-pub(super) fn detect() -> Result<Vec<Detected>, String> {
-    let rsmi = Rsmi::open()?;
-    let (library, count) = (&rsmi, rsmi.count()?);
-    let left_out = |why: &String| tracing::warn!("AutoDetect=rsmi: a GPU is left out: {why}");
-    let found: Vec<(u32, Detected)> =
-        (0..count).filter_map(|at| Some((at, gpu(library, at).inspect_err(left_out).ok()?))).collect();
-    let indexes: Vec<u32> = found.iter().map(|(index, _)| *index).collect();
-    let with_links = |(index, mut gpu): (u32, Detected)| {
-        gpu.device.links =
-            indexes.iter().map(|other| (*other != index && are_linked(library, index, *other)).into()).collect();
-        gpu
-    };
-    Ok(found.into_iter().map(with_links).collect())
-}
-
 /// The initialised library.
 pub(super) struct Rsmi {
     library: Library,
@@ -57,10 +57,12 @@ pub(super) struct Rsmi {
 
 impl Rsmi {
     pub(super) fn open() -> Result<Self, String> {
-        match vendor::open(ROCM_SMI) {
+        // SAFETY: the administrator has asked for this library, and the system's search path finds it.
+        let load = |name: &str| unsafe { Library::new(name) };
+        match vendor::open(ROCM_SMI, load) {
             // SAFETY: the type is that of rocm_smi.h.
             Ok(library) => unsafe { call!(library, "rsmi_init", 0 => u64) }.map(|()| Self { library, handles: None }),
-            Err(why) => Self::open_successor(vendor::open(AMD_SMI).map_err(|next| format!("{why}; {next}"))?),
+            Err(why) => Self::open_successor(vendor::open(AMD_SMI, load).map_err(|next| format!("{why}; {next}"))?),
         }
     }
 
@@ -82,7 +84,29 @@ impl Rsmi {
         Ok(smi)
     }
 
-    pub(super) fn count(&self) -> Result<u32, String> {
+    /// Lists the GPUs in the order of the library.
+    pub(super) fn detect(&self) -> Result<EachGpu<Detected>, String> {
+        let mut gpus: EachGpu<Detected> = (0..self.count()?).map(|index| gpu(self, index)).collect();
+        let found: Vec<u32> = (0..).zip(&gpus).filter(|(_, gpu)| gpu.is_ok()).map(|(index, _)| index).collect();
+        for (index, gpu) in found.iter().zip(gpus.iter_mut().flatten()) {
+            gpu.links = found.iter().map(|other| (other != index && are_linked(self, *index, *other)).into()).collect();
+        }
+        Ok(gpus)
+    }
+
+    /// Reads the GPUs in the order of the library. Some GPUs know only their power.
+    pub(super) fn readings(&self) -> Result<EachGpu<Reading>, String> {
+        let order = runtime_order();
+        let read = |index| {
+            let file = device_file(self, index)?;
+            let number = order.iter().position(|listed| *listed == file).map(|at| at as u32);
+            let energy = self.counter(index).or_else(|_| self.power(index));
+            Ok(Reading { file, number, load: self.load(index), energy })
+        };
+        Ok((0..self.count()?).map(read).collect())
+    }
+
+    fn count(&self) -> Result<u32, String> {
         if let Some(handles) = &self.handles {
             return Ok(handles.len() as u32);
         }
@@ -91,13 +115,7 @@ impl Rsmi {
         unsafe { call!(self.library, "rsmi_num_monitor_devices", &mut count => &mut u32) }.map(|()| count.min(GPUS_MAX))
     }
 
-    /// The device file of a GPU, and what it has used. Some GPUs know only their power.
-    pub(super) fn meter(&self, index: u32) -> Result<(String, MeterValue), String> {
-        Ok((device_file(self, index)?, self.counter(index).or_else(|_| self.power(index))?))
-    }
-
-    /// The device file of a GPU, and what it does now.
-    pub(super) fn load(&self, index: u32) -> Result<(String, GpuLoad), String> {
+    fn load(&self, index: u32) -> GpuLoad {
         // ROCm SMI writes one number. AMD SMI writes an `amdsmi_engine_usage_t`, which begins with the same.
         let names = ["rsmi_dev_busy_percent_get", "amdsmi_get_gpu_activity"];
         let mut record = [0_u32; size_of::<Record>() / 4];
@@ -105,7 +123,7 @@ impl Rsmi {
         let percent = unsafe { of_gpu!(self, names, index, record.as_mut_ptr() => *mut u32) }.ok().map(|()| record[0]);
         let used = self.memory(["rsmi_dev_memory_usage_get", "amdsmi_get_gpu_memory_usage"], index);
         let total = self.memory(["rsmi_dev_memory_total_get", "amdsmi_get_gpu_memory_total"], index);
-        Ok((device_file(self, index)?, vendor::plausible_load(percent, used, total)))
+        vendor::plausible_load(percent, used, total)
     }
 
     fn memory(&self, names: [&str; 2], index: u32) -> Option<u64> {
@@ -116,7 +134,7 @@ impl Rsmi {
         unsafe { of_gpu!(self, names, index, VRAM => u32, &mut bytes => &mut u64) }.ok().map(|()| bytes)
     }
 
-    fn counter(&self, index: u32) -> Result<MeterValue, String> {
+    fn counter(&self, index: u32) -> Result<Energy, String> {
         let names = ["rsmi_dev_energy_count_get", "amdsmi_get_energy_count"];
         let (mut ticks, mut tick_uj, mut ns) = (0_u64, 0_f32, 0);
         // SAFETY: the types are those of both headers.
@@ -125,15 +143,15 @@ impl Rsmi {
         if ticks == u64::MAX {
             return Err("the GPU has no counter".to_owned());
         }
-        Ok(MeterValue::Counter { microjoules: (ticks as f64 * f64::from(tick_uj)) as u64, range_uj: 0 })
+        Ok(Energy::Microjoules((ticks as f64 * f64::from(tick_uj)) as u64))
     }
 
     /// Only with ROCm SMI: the structure of AMD SMI has changed its members.
-    fn power(&self, index: u32) -> Result<MeterValue, String> {
+    fn power(&self, index: u32) -> Result<Energy, String> {
         let mut microwatts = 0;
         // SAFETY: the types are those of rocm_smi.h.
         unsafe { call!(self.library, "rsmi_dev_power_ave_get", index => u32, 0 => u32, &mut microwatts => &mut u64) }?;
-        Ok(MeterValue::Milliwatts(microwatts / 1_000))
+        Ok(Energy::Milliwatts(microwatts / 1_000))
     }
 
     /// Empty if the library does not know it.
@@ -181,13 +199,27 @@ fn gpu(smi: &Rsmi, index: u32) -> Result<Detected, String> {
     let mut pci = 0;
     // SAFETY: the types are those of both headers.
     unsafe { of_gpu!(smi, ["rsmi_dev_pci_id_get", "amdsmi_get_gpu_bdf_id"], index, &mut pci => &mut u64) }?;
-    let device = Device {
-        r#type: vendor::type_of(&smi.brand(index)),
+    Ok(Detected {
+        kind: vendor::type_of(&smi.brand(index)),
         files: vec![device_file(smi, index)?],
         variables: VARIABLES,
-        ..Device::default()
-    };
-    Ok(Detected { device, cpus: cpus(pci), uuid: String::new() })
+        cpus: cpus(pci),
+        ..Detected::default()
+    })
+}
+
+/// Lists the device files as `ROCR_VISIBLE_DEVICES` counts them. The kernel is asked, because old libraries cannot tell.
+fn runtime_order() -> Vec<String> {
+    let mut files = Vec::new();
+    for node in 0..GPUS_MAX {
+        let Ok(properties) = std::fs::read_to_string(format!("{KFD_NODES}/{node}/properties")) else { break };
+        let minor = properties.lines().find_map(|line| line.strip_prefix("drm_render_minor ")?.parse::<u32>().ok());
+        // A processor has the minor number 0.
+        if let Some(minor @ 1..) = minor {
+            files.push(format!("/dev/dri/renderD{minor}"));
+        }
+    }
+    files
 }
 
 fn are_linked(smi: &Rsmi, from: u32, to: u32) -> bool {

@@ -1,49 +1,28 @@
 //! What the management libraries of GPUs have in common.
 
+use std::error::Error;
 use std::ffi::CStr;
 
-use libloading::Library;
 use muster_model::profile::GpuLoad;
-use muster_proto::durable::Device;
 
 /// GPUs of one node that a library is asked about.
 pub(super) const GPUS_MAX: u32 = 1_024;
 
-/// A GPU without its index and cores.
-pub(super) struct Detected {
-    pub(super) device: Device,
-    /// The kernel's numbers of the processors near it.
-    pub(super) cpus: Vec<u32>,
-    /// For `Flags=env_uuid`. Empty: not known.
-    pub(super) uuid: String,
-}
-
-/// Loads the first of these that is there.
-pub(super) fn open(names: &[&str]) -> Result<Library, String> {
-    // SAFETY: the administrator has asked for this library, and the system's search path finds it.
-    let library = names.iter().find_map(|name| unsafe { Library::new(*name) }.ok());
-    library.ok_or_else(|| format!("cannot load {}", names[0]))
-}
-
-/// Calls a function, and gives its status. `None`: the library lacks it. It needs an `unsafe` block, and the types of the vendor's header.
-macro_rules! status_of {
-    ($library:expr, $name:expr $(, $value:expr => $type:ty)*) => {
-        $library.get::<unsafe extern "C" fn($($type),*) -> u32>($name.as_bytes()).ok().map(|it| it($($value),*))
-    };
-}
-pub(super) use status_of;
-
-/// The same for a function that returns 0 for success.
-macro_rules! call {
-    ($library:expr, $name:expr $(, $value:expr => $type:ty)*) => {
-        match $crate::devices::vendor::status_of!($library, $name $(, $value => $type)*) {
-            Some(0) => Ok(()),
-            Some(code) => Err(format!("{} failed with error {code}", $name)),
-            None => Err(format!("the library has no {}", $name)),
+/// Loads the first of these libraries that can be loaded. The error has the loader's reason for one that is installed.
+pub(super) fn open<T, E: Error>(names: &[&str], load: impl Fn(&str) -> Result<T, E>) -> Result<T, String> {
+    let mut failure = format!("cannot load {}", names[0]);
+    for name in names {
+        let why = match load(name) {
+            Ok(library) => return Ok(library),
+            Err(error) => error.source().map_or_else(|| error.to_string(), ToString::to_string),
+        };
+        // dlerror(3) gives only a text. For a library that was found, it begins with a path or with another library.
+        if !why.starts_with(name) {
+            failure = format!("cannot load {name}: {why}");
         }
-    };
+    }
+    Err(failure)
 }
-pub(super) use call;
 
 /// Leaves out what cannot be true. For a counter that a GPU lacks, some libraries report success and a value with all bits set.
 pub(super) fn plausible_load(percent: Option<u32>, used_bytes: Option<u64>, total_bytes: Option<u64>) -> GpuLoad {

@@ -10,12 +10,11 @@ use muster_channel::outside::{Lane, Thing};
 use muster_channel::{BoxFuture, read_configuration};
 use muster_dialect::conf::{ACCT_GATHER_CONF, Config, EnergyConf, InletSensor, NodeConf};
 use muster_model::energy::{MeterValue, Sample};
-use muster_proto::durable::GresFound;
 use tokio::sync::{Notify, watch};
 use tracing::warn;
 
 use super::{dcmi, rapl};
-use crate::devices::GpuMeters;
+use crate::devices::{NodeGpus, gpu_samples};
 use crate::host::reading::unless_gone;
 use crate::journal::JournalStore;
 use crate::settings::{Meters, Samples};
@@ -67,6 +66,12 @@ impl MeterSettings {
         }))
     }
 
+    /// Whether the energy of GPUs is measured.
+    #[must_use]
+    pub fn measures_gpus(&self) -> bool {
+        self.energy.gpu
+    }
+
     fn is_on(&self) -> bool {
         self.energy.ipmi || self.energy.rapl || self.energy.gpu || self.inlet.is_some()
     }
@@ -89,11 +94,15 @@ pub struct HostMeters {
 }
 
 impl HostMeters {
-    /// Starts the periodic samples. `gres`: the devices of this node.
-    pub fn start(settings: watch::Receiver<MeterSettings>, gres: &[GresFound], store: Arc<dyn JournalStore>) -> Self {
+    /// Starts the periodic samples. `gpus` returns the GPUs that this node has at that moment.
+    pub fn start(
+        settings: watch::Receiver<MeterSettings>,
+        gpus: impl Fn() -> NodeGpus + Send + 'static,
+        store: Arc<dyn JournalStore>,
+    ) -> Self {
         let ((answers, bmc), due) = (watch::channel(BmcAnswers::default()), Arc::new(Notify::new()));
         tokio::spawn(period_loop(settings.clone(), answers, due.clone()));
-        let reader = Reader { gpus: GpuMeters::new(gres), failures: BTreeSet::new() };
+        let reader = Reader { gpus: Box::new(gpus), failures: BTreeSet::new() };
         Self { settings, bmc, due, reader: Arc::new(Mutex::new(reader)), store }
     }
 }
@@ -142,7 +151,7 @@ async fn period_loop(mut settings: watch::Receiver<MeterSettings>, bmc: watch::S
 
 /// The part that may block.
 struct Reader {
-    gpus: GpuMeters,
+    gpus: Box<dyn Fn() -> NodeGpus + Send>,
     /// Errors of the previous samples, which are not logged again.
     failures: BTreeSet<String>,
 }
@@ -154,7 +163,7 @@ impl Reader {
         let mut meters = if rapl { rapl::samples() } else { Vec::new() };
         meters.extend(bmc.milliwatts.filter(|_| ipmi).map(|answer| answer.map(of_bmc)));
         if gpu {
-            meters.extend(self.gpus.samples());
+            meters.extend(gpu_samples(&(self.gpus)()));
         }
         let inlet = match &settings.inlet {
             Some(InletSensor::File(path)) => Some(millidegrees_in(path)),

@@ -298,6 +298,7 @@ impl AgentLoop {
         }
         self.leader = Some(leader);
         self.drained.send_replace(false);
+        self.steps.set_drained(false);
         self.heartbeat_ms = registered.heartbeat_ms;
         let wants_attempts = registered.wants_attempts;
         // A node that has said that it takes any lease must take the one on record.
@@ -350,6 +351,7 @@ impl AgentLoop {
             Some(to_node::Body::Registered(registered)) => self.on(Input::Registered(Box::new(registered))),
             Some(to_node::Body::Drained(drained)) => {
                 self.drained.send_replace(drained);
+                self.steps.set_drained(drained);
             }
             Some(to_node::Body::Redirect(_) | to_node::Body::Refused(_)) => {
                 // Closes the session. The next one finds the leader.

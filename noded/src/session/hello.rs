@@ -108,7 +108,7 @@ impl Introduction {
             machine: settings.machine.clone().into(),
             boot_id: settings.boot_id.clone(),
             spool_id: settings.spool_id.clone().into(),
-            hardware: Some(settings.hardware.clone()),
+            hardware: Some(settings.present_hardware()),
             version: settings.version.clone(),
             boot_ms: settings.boot_ms,
             start_ms: self.start_ms,

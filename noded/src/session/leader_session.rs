@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use futures::future::OptionFuture;
 use muster_channel::outside::Lane;
 use muster_proto::wire::{
     FencingToken, FromNode, Knock, Knocked, NewConfig, Registered, SessionRedirect, Summons, ToNode, from_node, to_node,
@@ -158,6 +159,7 @@ impl LeaderSession {
         summons: &mut watch::Receiver<Summons>,
         next: &mut NextSession,
     ) -> SessionEnd {
+        let mut devices = self.introduction.settings.config_follower.as_ref().map(|follower| follower.devices());
         let opened = tokio::select! {
             biased;
             opened = self.introduction.open(address, hello_max, next) => opened,
@@ -187,6 +189,8 @@ impl LeaderSession {
             biased;
             end = self.exchange(session.up, session.down, outgoing, silence, &session.registered) => end,
             leader = self.summoned(summons, |token, _| is_successor(token)) => SessionEnd::Summoned(leader),
+            // Only a registration tells the cluster of new devices.
+            Some(Ok(())) = OptionFuture::from(devices.as_mut().map(watch::Receiver::changed)) => SessionEnd::Closed,
         };
         match self.events.send(SessionEvent::Closed).await {
             Ok(()) => end,

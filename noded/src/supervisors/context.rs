@@ -115,7 +115,7 @@ impl Context {
 
     pub(super) async fn check_gpus(&self) {
         let settings = self.settings();
-        self.gpus.check(&settings.gres, settings.fatal_xids.as_deref()).await;
+        self.gpus.check(settings.gpus(), settings.fatal_xids.clone()).await;
     }
 
     /// `UnkillableStepTimeout`.

@@ -6,6 +6,7 @@
 
 mod cleanup;
 mod context;
+mod gpus;
 mod idle_guards;
 mod job_names;
 mod leases;

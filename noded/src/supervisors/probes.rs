@@ -46,11 +46,7 @@ impl Probes {
     /// By the index of the GPU.
     pub(crate) async fn gpu_loads(&self) -> BTreeMap<u32, GpuLoad> {
         let settings = self.context.settings();
-        if settings.measures_gpus {
-            gpu_loads(&settings.gres, settings.confinement.denies_devices()).await
-        } else {
-            BTreeMap::new()
-        }
+        if settings.measures_gpus { gpu_loads(settings.gpus()).await } else { BTreeMap::new() }
     }
 
     /// What [`Self::store`] was given last. Empty: nothing.

@@ -28,7 +28,6 @@ use super::steps::{Ending, News, SpoolWork, Steps};
 use super::{cleanup, watch};
 use crate::broadcast;
 use crate::containment::{daemon_children, orphaned_steps};
-use crate::devices::GpuWatch;
 use crate::file_reading::not_read;
 use crate::hooks::{Hook, HookContext};
 use crate::host::{self, Load, shortage};
@@ -47,7 +46,7 @@ const STARTS_WAIT_MAX: Duration = Duration::from_secs(1);
 /// The supervisors of this node. Clones share them.
 #[derive(Clone)]
 pub struct Supervisors {
-    context: Arc<Context>,
+    pub(super) context: Arc<Context>,
     spool_thread: Resident,
     lease_write: Arc<NewestWrite<()>>,
     /// Where orders go, for each supervisor that is watched.
@@ -86,14 +85,6 @@ impl Supervisors {
         self.context.set_settings(settings);
     }
 
-    /// Checks the node's GPUs for as long as the daemon runs, whenever the configuration asks for that.
-    pub async fn watch_gpus(self) {
-        loop {
-            self.context.check_gpus().await;
-            tokio::time::sleep(GpuWatch::PAUSE).await;
-        }
-    }
-
     /// Feeds the hardware watchdog whenever one is configured.
     ///
     /// # Errors
@@ -107,6 +98,7 @@ impl Supervisors {
         let (orders, waiting) = mpsc::channel(ORDERS_WAITING_MAX);
         self.orders().insert(step, orders);
         self.context.stored_lease.on_ordered(step);
+        self.context.gpus.on_step_started(step.attempt);
         let supervisors = self.clone();
         let starting = self.starts.subscribe();
         self.spawn(self.context.names.of_step(step), async move {
@@ -160,6 +152,9 @@ impl Supervisors {
             let namespace = JobNamespace { context: &context, site, attempt, prepare: &prepare };
             if hook == Hook::Epilog {
                 namespace.end().await;
+                // On a node that is out of service, this check releases the GPUs, so that the epilog can reset them.
+                context.gpus.on_job_ended(attempt);
+                context.check_gpus().await;
             }
             let ran = site.run(hook, &prepare).await;
             let has_prolog_failed = hook == Hook::Prolog && ran.is_err();
@@ -379,6 +374,7 @@ impl Steps for Supervisors {
     }
 
     fn clean(&self, attempt: AttemptKey) {
+        self.context.gpus.on_job_ended(attempt);
         let context = self.context.clone();
         self.spawn(context.names.of_attempt(attempt), async move {
             // A supervisor that still keeps output for srun loses its files, not its connection.
@@ -442,6 +438,10 @@ impl Steps for Supervisors {
 
     fn gpu_health(&self) -> Option<tokio::sync::watch::Receiver<GpuHealth>> {
         Some(self.context.gpus.subscribe())
+    }
+
+    fn set_drained(&self, is_drained: bool) {
+        self.context.gpus.set_drained(is_drained);
     }
 
     fn broadcast(

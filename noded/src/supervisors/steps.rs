@@ -134,6 +134,9 @@ pub trait Steps: Send + Sync + 'static {
         None
     }
 
+    /// Notes what the leader says about this node. A drained node releases its GPUs after its last job.
+    fn set_drained(&self, _is_drained: bool) {}
+
     /// Writes a file as the user.
     fn broadcast(
         &self,

@@ -10,7 +10,7 @@ const CLOCK_WARN_S: u64 = 5;
 /// munge refuses credentials at 300 s.
 const CLOCK_FAIL_S: u64 = 60;
 /// No job and no record depends on these, so their troubles are only warnings.
-const MINOR_SUBJECTS: [&str; 4] = ["MailProg", "SlurmctldPidFile", "SlurmdPidFile", "strigger"];
+const MINOR_SUBJECTS: [&str; 5] = ["GPU order", "MailProg", "SlurmctldPidFile", "SlurmdPidFile", "strigger"];
 
 /// What each controller says about itself. They were asked between the two times of `asked_s`, by this host's clock.
 pub fn check_answers(findings: &mut Findings, pinged: &[ControllerAnswer], asked_s: (u64, u64)) {

@@ -1,0 +1,163 @@
+//! Looks for the devices of gres.conf when the daemon starts, and again for as long as some of them may still appear.
+//!
+//! Jobs hold devices by their indexes. A device file that appears later has kept its index. The GPUs of `AutoDetect` are
+//! numbered as they are found, so a detection that has found any is not repeated.
+
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use muster_channel::last_start;
+use muster_dialect::conf::{Config, GresConf, NodeConf};
+use muster_dialect::tres::GPU;
+use muster_proto::durable::GresFound;
+use tracing::{error, info, warn};
+
+use super::inventory::{find, lines_of};
+use super::library_process::{LibraryError, ask_vendors};
+use super::messages::{Detected, EachGpu, Request, Vendor};
+use crate::containment::processors_of;
+use crate::host::boot_id;
+
+/// The longest wait for a detection. The first one after a boot starts each GPU.
+const DETECT_MAX: Duration = Duration::from_secs(300);
+/// The longest wait of a daemon that knows the GPUs from its last start. The lease of running jobs is not renewed meanwhile.
+const DETECT_AT_RESTART_MAX: Duration = Duration::from_secs(5);
+/// The pause between two detections grows up to this time, because each may try to load the driver.
+const DETECT_PAUSE_MAX: Duration = Duration::from_secs(60);
+/// The file in the spool with the boot id and the GPUs of the last detection.
+const RECORD: &str = "gpus";
+
+/// See the module.
+#[derive(Clone)]
+pub struct DeviceSearch {
+    lines: Vec<GresConf>,
+    /// The kernel's number of each processor, with its core.
+    cores: Vec<(u32, u32)>,
+    /// One line with `AutoDetect` often covers nodes without GPUs too.
+    expects_gpus: bool,
+    record: Option<PathBuf>,
+    missing_files: Vec<String>,
+    /// `None`: no `AutoDetect`.
+    detected: Option<Vec<Detected>>,
+    /// Why the last detection has found no GPU.
+    failure: Option<String>,
+    began: Instant,
+    next_detection: Instant,
+}
+
+impl DeviceSearch {
+    /// Makes the first search. With a `spool`, the GPUs that an earlier daemon has detected in this boot stand in while the
+    /// library crashes or hangs.
+    ///
+    /// Blocks: it asks the driver.
+    #[must_use]
+    pub fn start(config: &Config, node: &NodeConf, spool: Option<&Path>) -> Self {
+        let lines: Vec<GresConf> = lines_of(config, &node.name).into_iter().cloned().collect();
+        let files = lines.iter().flat_map(|line| line.files.iter().chain(&line.multiple_files));
+        let mut search = Self {
+            missing_files: files.filter(|file| !Path::new(file).exists()).cloned().collect(),
+            lines,
+            cores: processors_of(config, node).iter().map(|it| (it.number, it.core)).collect(),
+            expects_gpus: node.gres.iter().any(|gres| gres.name == GPU),
+            record: spool.map(|spool| spool.join(RECORD)),
+            detected: None,
+            failure: None,
+            began: Instant::now(),
+            next_detection: Instant::now(),
+        };
+        match search.recorded() {
+            Some(gpus) => search.detect(DETECT_AT_RESTART_MAX, gpus),
+            None => search.detect(DETECT_MAX, Vec::new()),
+        }
+        search
+    }
+
+    /// Returns what the node has now.
+    ///
+    /// Blocks: it looks for the device files.
+    #[must_use]
+    pub fn inventory(&self) -> Vec<GresFound> {
+        let lines: Vec<&GresConf> = self.lines.iter().collect();
+        let core_of = |cpu| self.cores.iter().find(|(number, _)| *number == cpu).map(|(_, core)| *core);
+        find(&lines, self.detected.clone(), core_of)
+    }
+
+    /// Says why `AutoDetect` finds none of the GPUs that the node should have.
+    #[must_use]
+    pub fn problem(&self) -> Option<String> {
+        if self.expects_gpus { self.failure.clone() } else { None }
+    }
+
+    /// Whether no device can appear any more.
+    #[must_use]
+    pub fn is_complete(&self) -> bool {
+        self.missing_files.is_empty() && self.problem().is_none()
+    }
+
+    /// Returns the inventory if it may have changed.
+    ///
+    /// Blocks: it asks the driver.
+    pub fn search_again(&mut self) -> Option<Vec<GresFound>> {
+        let missing_before = self.missing_files.len();
+        let detected_before = self.detected.clone();
+        self.missing_files.retain(|file| !Path::new(file).exists());
+        if self.problem().is_some() && Instant::now() >= self.next_detection {
+            self.detect(DETECT_MAX, detected_before.clone().unwrap_or_default());
+        }
+        if self.missing_files.len() == missing_before && self.detected == detected_before {
+            return None;
+        }
+        Some(self.inventory())
+    }
+
+    /// The `known` GPUs count if the library gives no answer.
+    fn detect(&mut self, timeout: Duration, known: Vec<Detected>) {
+        let Some((kind, vendors)) = auto_detect(&self.lines) else { return };
+        let (gpus, failure) = match detect_gpus(kind, vendors, timeout) {
+            Ok(gpus) => (gpus, None),
+            Err(LibraryError::Unusable(why)) => (Vec::new(), Some(why)),
+            Err(error @ LibraryError::NoAnswer(_)) => (known, Some(error.to_string())),
+        };
+        match (&failure, &self.record) {
+            (Some(why), _) if failure != self.failure => error!("AutoDetect={kind} finds no GPU: {why}"),
+            (None, Some(record)) => last_start::record(record, &(boot_id(), &gpus)),
+            _ => {}
+        }
+        self.detected = Some(gpus);
+        self.failure = failure;
+        self.next_detection = Instant::now() + (self.began.elapsed() / 4).min(DETECT_PAUSE_MAX);
+    }
+
+    fn recorded(&self) -> Option<Vec<Detected>> {
+        let (boot, gpus): (String, _) = last_start::read(self.record.as_ref()?)?;
+        if boot == boot_id() { Some(gpus) } else { None }
+    }
+}
+
+/// Returns the value of `AutoDetect`, and the vendors that it names. A line for this node wins over one for all nodes.
+fn auto_detect(lines: &[GresConf]) -> Option<(&str, &'static [Vendor])> {
+    let line = lines.iter().filter(|line| line.auto_detect.is_some()).max_by_key(|line| !line.nodes.is_empty())?;
+    let kind = line.auto_detect.as_deref()?;
+    match kind {
+        "nvml" | "nvidia" => Some((kind, &[Vendor::Nvidia])),
+        "rsmi" => Some((kind, &[Vendor::Amd])),
+        "full" => Some((kind, &[Vendor::Nvidia, Vendor::Amd])),
+        _ => None,
+    }
+}
+
+/// Fails unless there is at least one GPU.
+fn detect_gpus(kind: &str, vendors: &[Vendor], timeout: Duration) -> Result<Vec<Detected>, LibraryError> {
+    let answers: EachGpu<Detected> = ask_vendors(vendors, Request::Detect, timeout)?;
+    if answers.iter().all(Result::is_err) {
+        let error = answers.into_iter().find_map(Result::err);
+        return Err(LibraryError::Unusable(error.unwrap_or_else(|| "the library lists no GPU".to_owned())));
+    }
+    for answer in &answers {
+        match answer {
+            Ok(gpu) => info!("AutoDetect={kind}: Type={} File={}", gpu.kind, gpu.files.join(",")),
+            Err(why) => warn!("AutoDetect={kind}: a GPU is left out: {why}"),
+        }
+    }
+    Ok(answers.into_iter().flatten().collect())
+}
