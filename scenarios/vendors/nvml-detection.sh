@@ -1,0 +1,45 @@
+#!/bin/bash
+# Use is not known if the orders of the GPUs differ, and the doctor says so. AutoDetect finds GPUs whose driver comes late,
+# and keeps them if the library crashes or hangs at a restart. gpu-library.c stands in for NVML. docs/adr/0084
+# shellcheck source-path=SCRIPTDIR/..
+. "$(dirname "$0")/../lib/scenario.sh"
+. "$(dirname "$0")/../lib/gpus.sh"
+start_site plain "${GPU_SITE[@]}"
+touch "$DIR/swapped"
+add_gpus
+usage() { sstat -nP -j "$JOB.batch" -o TRESUsageInTot; }
+
+# The job has /dev/nvidia1, but its number 0 means the other GPU.
+set_load 1 0 0
+set_load 2 100 1024
+await 30 '*GPU order: the use of /dev/nvidia1 is not known*ConstrainDevices=yes*' gpu_findings
+submit alice -p gpu --gpus=1 --wrap 'sleep 4'
+await_end "$JOB"
+expect '' "$(sacct -nP -j "$JOB.batch" -o TRESUsageInTot | grep gpuutil)" "the use of a misnumbered GPU"
+
+sed -i 's/^NodeName=g1 .*/NodeName=g1 AutoDetect=nvml/' "$DIR/etc/gres.conf"
+must scontrol reconfigure
+await 10 "*needs a restart*" muster config drift
+echo 9 >"$DIR/init-error"
+restart_gpu_node
+await 30 'drained gres/gpu count*' gpu_node_state
+await 30 '*AutoDetect: *the driver is not loaded*' gpu_findings
+rm "$DIR/init-error"
+await 30 'idle none' gpu_node_state
+submit alice -p gpu --gpus=1 --wrap 'sleep 3600'
+await 30 '*gres/gpuutil=100*' usage
+
+for fault in crashes:SIGABRT 'hangs:has not answered'; do
+  touch "$DIR/driver-${fault%:*}"
+  restart_gpu_node
+  await 30 "*AutoDetect: *${fault#*:}*" gpu_findings
+  expect 'RUNNING mixed none' "$(job_state "$JOB") $(gpu_node_state)" "a library that ${fault%:*} at the start"
+  rm "$DIR/driver-${fault%:*}"
+done
+await 30 '' gpu_findings
+
+# A child that hangs ends with its daemon.
+touch "$DIR/driver-hangs"
+await 30 muster-gpus library_users
+kill -KILL "$(<"$DIR/run/g1.pid")"
+await 30 '' library_users
