@@ -6,6 +6,7 @@
 GLIBC=2.28
 # The objects into which RocksDB is compiled. Each takes about 2 GB of memory.
 ROCKSDB_PARTS=12
+CRC32C=deploy/package/crc32c.cc
 
 zig() { python3 -m ziglang "$@"; }
 
@@ -26,6 +27,8 @@ build_rocksdb() {
   sed -e '/^$/d' -e 's,^util/build_version.cc,../build_version.cc,' -e 's/.*/#include "&"/' \
     "$sources/rocksdb_lib_sources.txt" > "$folder/all"
   split -n "l/$ROCKSDB_PARTS" -d --additional-suffix=.cc "$folder/all" "$folder/part"
+  sed -i '\,"util/crc32c.cc",d' "$folder"/part[0-9]*.cc
+  cp "$CRC32C" "$folder/part-crc32c.cc"
   local part
   for part in "$folder"/part*.cc; do [ -e "$part.o" ] || printf '%s\0' "$part"; done |
     xargs -0 -r -P "${CARGO_BUILD_JOBS:-$(nproc)}" -I{} python3 -m ziglang c++ -target "$arch-linux-gnu.$GLIBC" \
@@ -41,7 +44,7 @@ build_rocksdb() {
 build_programs() {
   local arch=$1 folder=$2 target=${CARGO_TARGET_DIR:-$PWD/target} triple=$1-unknown-linux-gnu sources rocksdb
   sources=$(crate_folder librocksdb-sys)
-  rocksdb=$target/rocksdb/${sources##*/}-$arch
+  rocksdb=$target/rocksdb/${sources##*/}-$arch-$(cksum <"$CRC32C" | cut -d " " -f 1)
   build_rocksdb "$arch" "$sources" "$rocksdb" || return
   local build=(env "ROCKSDB_LIB_DIR=$rocksdb" ROCKSDB_STATIC=1 cargo zigbuild --locked --target "$triple.$GLIBC")
   "${build[@]}" --profile controller -p muster-controller || return
