@@ -43,6 +43,7 @@ pub use hooks::{Hooks, NodePlugins, host_plugins};
 pub use host::Load;
 pub use job_user::JobUser;
 pub use journal::JournalStore;
+pub use mpi_server::{load_pmix, pmix_probe};
 pub use node_agent::{Noded, StartError};
 pub use session::{change_config, stored_config};
 pub use settings::{ConfigFollower, Meters, NodeLabels, Samples, Settings};

@@ -21,6 +21,7 @@ fn main() -> ExitCode {
         Some("read-as-user") => read_as_user(),
         Some("spank") if arguments.len() == 5 => host_plugins([2, 3, 4].map(|at| arguments[at].display().to_string())),
         Some("gpu-libraries") => muster_noded::devices::serve_gpu_libraries(),
+        Some("load-pmix") => muster_noded::load_pmix(),
         Some("pam") => daemon::pam(),
         Some("sackd") => daemon::sackd(&arguments[2..]),
         _ if arguments.first().is_some_and(|name| Path::new(name).ends_with("sackd")) => daemon::sackd(&arguments[1..]),

@@ -21,8 +21,27 @@ run as alice timeout 100 srun -N1 -n2 ./dies silently
 expect_match "137 .*task 1 exited without calling MPI_Finalize.*" "$RC $ERR"
 expect "" "$(ls pmix)" "files of the servers"
 
-mount --bind /dev/null "$(ldconfig -p | awk '$1 == "libpmix.so.2" { print $NF; exit }')"
-expect "plain plain" "$(ranks srun -Q -N2 echo plain)" "without libpmix"
+run srun -Q -N2 true
+expect "0 " "$RC $ERR" "no warning with a good library"
+finding() { muster doctor | grep -o 'MpiDefault: .*'; }
+expect "" "$(finding)" "no finding with a good library"
+
+# The doctor names a library that is too old. A changed configuration makes the nodes probe it at once.
+library=$(ldconfig -p | awk '$1 == "libpmix.so.2" { print $NF; exit }')
+echo 'const char *PMIx_Get_version(void) { return "3.2.3"; }' >old.c
+must cc -shared -fPIC -o old.so old.c
+mount --bind old.so "$library"
+sed -i 's/^MpiDefault=.*/MpiDefault=pmix_v3/' "$SLURM_CONF"
+must scontrol reconfigure
+too_old="libpmix.so.2 is PMIx 3.2.3, and Muster needs PMIx 4 or newer"
+await 60 "MpiDefault: $too_old*" finding
+expect 0 "$(grep -c libpmix "/proc/$(<"$DIR/run/n1.self.pid")/maps")" "the library in the daemon"
+run srun -Q -N2 true
+expect_match "0 srun: warning: n[0-9] has no MPI server, so MPI ranks cannot connect: $too_old" "$RC $ERR" "one warning"
+
+mount --bind /dev/null "$library"
+expect "plain plain" "$(ranks srun -Q -N2 echo plain 2>warning)" "without libpmix"
+expect_part "cannot load libpmix.so.2" "$(<warning)" "the warning without libpmix"
 run srun --mpi=pmix_v3 true
 expect_match "1 .*mpi/pmix: cannot load libpmix.so.2.*" "$RC $ERR"
 sed -i 's/^MpiDefault=.*/MpiDefault=lam/' "$SLURM_CONF"

@@ -26,6 +26,7 @@ pub struct ConfinementRules {
     affinity: Option<Affinity>,
     runtime: Option<Runtime>,
     xauthority_directory: Option<String>,
+    tmp_fs: String,
     over_memory_kill: bool,
     cpu_governors: Vec<String>,
     apparmor_profile: Option<String>,
@@ -62,6 +63,7 @@ impl ConfinementRules {
             affinity: binds.then(|| affinity(config, node, processors)),
             runtime: config.oci.clone().map(|oci| runtime(oci, &config.tmp_fs)),
             xauthority_directory: config.scripts.prolog_flags.x11.then(|| xauthority_directory(config, node)),
+            tmp_fs: tmp_fs(config, node),
             over_memory_kill: config.over_memory_kill,
             cpu_governors: config.cpu_governors.clone(),
             apparmor_profile: config.apparmor_profile().cloned(),
@@ -103,6 +105,7 @@ impl ConfinementRules {
             affinity: self.affinity.clone(),
             runtime: self.runtime.clone(),
             xauthority_directory: None,
+            tmp_fs: self.tmp_fs.clone(),
             sampled_limit_bytes: limit_mib.saturating_mul(1 << 20),
             cpu_governors: self.cpu_governors.clone(),
             apparmor_profile: self.apparmor_profile.clone(),
@@ -155,8 +158,12 @@ fn affinity(config: &Config, node: &NodeConf, processors: Vec<Processor>) -> Aff
 fn xauthority_directory(config: &Config, node: &NodeConf) -> String {
     match config.x11_parameters.contains_key("home_xauthority") {
         true => String::new(),
-        false => config.tmp_fs.replace("%n", &node.name).replace("%h", &node.hostname),
+        false => tmp_fs(config, node),
     }
+}
+
+fn tmp_fs(config: &Config, node: &NodeConf) -> String {
+    config.tmp_fs.replace("%n", &node.name).replace("%h", &node.hostname)
 }
 
 fn runtime(oci: OciConf, tmp_fs: &str) -> Runtime {

@@ -46,7 +46,9 @@ pub(super) fn configure(configuration: &Configuration, meters: &MeterSettings) {
         Ok(container) => things.extend(container.iter().flat_map(namespace)),
         Err(why) => things.push(Thing::new("job_container.conf", "", move || Err(why.clone()))),
     }
-    TRIALS.configure(paced(things, config));
+    let mut things = paced(things, config);
+    things.extend(muster_noded::pmix_probe(&config.mpi_default));
+    TRIALS.configure(things);
 }
 
 /// Each node has another pause, so that nodes which began together drift apart.

@@ -3,7 +3,6 @@
 use std::io::{self, PipeReader, PipeWriter};
 use std::os::fd::{AsFd, BorrowedFd};
 use std::os::unix::net::UnixStream;
-use std::path::PathBuf;
 
 use muster_proto::wire::mpi_message::Body;
 use nix::sys::signal::SigSet;
@@ -16,8 +15,7 @@ use super::{pmi, pmix};
 pub(crate) enum Interface {
     /// With a connection to each task.
     Pmi(Vec<UnixStream>),
-    /// With the name of a new directory.
-    Pmix(PathBuf),
+    Pmix(pmix::PmixPaths),
 }
 
 pub(crate) struct Server {
@@ -52,8 +50,8 @@ impl Server {
                 write_report(self.report, Ok(&pmi::variables(&world)))?;
                 pmi::serve(world, sockets, from_srun, &to_srun)
             }
-            Interface::Pmix(directory) => {
-                let started = pmix::start(&world, &directory, environment, to_srun);
+            Interface::Pmix(paths) => {
+                let started = pmix::start(&world, &paths, environment, to_srun);
                 write_report(self.report, started.as_ref().map(|(_, variables)| &variables[..]))?;
                 pmix::serve(&started?.0, from_srun)
             }

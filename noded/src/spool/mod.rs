@@ -9,6 +9,7 @@
 //! SPOOL/steps/UID.ATTEMPT.STEP/{launch,lock,socket,exit,log}
 //! SPOOL/job00012/slurm_script                         readable for the job's user, in a directory of root
 //! SPOOL/job00012.2/slurm_script                       of the second attempt
+//! SPOOL/pmix.12.0                                     a link to the files of the step's PMIx server
 //! ```
 //!
 //! May wait: the daemon uses it before its session begins, and then only on the spool's thread.
@@ -22,6 +23,7 @@ mod login;
 pub(crate) mod exit_record;
 pub(crate) mod lease_file;
 pub(crate) mod paths;
+pub(crate) mod pmix_link;
 pub(crate) mod room;
 pub(crate) mod script;
 pub(crate) mod step_directory;

@@ -11,7 +11,7 @@ use prost::Message;
 use rustix::fs::{FlockOperation, flock};
 
 use super::lock::Lock;
-use super::{exit_record, paths, script};
+use super::{exit_record, paths, pmix_link, script};
 use crate::host::reading::{text, unless_gone};
 use crate::step_protocol::messages::Launch;
 
@@ -83,9 +83,10 @@ pub(crate) fn shrink(spool: &Path, step: StepKey) {
     }
 }
 
-/// Removes the directory and the step's script.
+/// Removes the directory, the step's script and its link for PMIx.
 pub(crate) fn remove(spool: &Path, step: StepKey) -> io::Result<()> {
     remove_script(spool, step)?;
+    pmix_link::remove(&paths::step(spool, step))?;
     fs::remove_dir_all(paths::step(spool, step))
 }
 

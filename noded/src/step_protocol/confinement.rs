@@ -25,6 +25,9 @@ pub struct Confinement {
     /// `muster_apparmor_profile`.
     #[prost(string, optional, tag = "910")]
     pub apparmor_profile: Option<String>,
+    /// `TmpFS`. Daemons before 0.4.0 leave it empty.
+    #[prost(string, tag = "930")]
+    pub tmp_fs: String,
 }
 
 /// The cgroups of a step, and their limits.

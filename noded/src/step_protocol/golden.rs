@@ -78,6 +78,7 @@ fn confinement() -> Vec<Sample> {
             sampled_limit_bytes: 4,
             cpu_governors: vec!["g".into()],
             apparmor_profile: Some("p".into()),
+            tmp_fs: "t".into(),
         }),
         Sample::of(&Cgroups {
             hierarchies,

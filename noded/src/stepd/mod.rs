@@ -32,6 +32,7 @@ mod mpi;
 mod narration;
 mod observer;
 mod plan;
+mod pmix_directory;
 mod progress;
 mod shutdown;
 mod start;

@@ -1,9 +1,8 @@
 //! Starts and ends the MPI server of the step on this node. It is a child with the user's rights (docs/adr/0028).
 
 use std::io;
-use std::os::fd::{AsFd, OwnedFd};
+use std::os::fd::OwnedFd;
 use std::os::unix::net::UnixStream;
-use std::path::Path;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -13,11 +12,13 @@ use tokio::net::unix::pipe;
 use tokio::time::timeout;
 use tracing::warn;
 
+use super::pmix_directory;
 use super::state::StepState;
 use super::stdio::exchange::Exchange;
 use super::task::child::{TaskContext, fork_child};
 use super::task::opening::close_others;
 use crate::mpi_server::{self, Interface, Server};
+use crate::step_protocol::messages::Launch;
 
 /// For the start of the MPI server, which waits for the first message of srun.
 const SERVER_START_MAX: Duration = Duration::from_secs(120);
@@ -29,12 +30,12 @@ const TASK_VARIABLES_BYTES_MAX: u64 = 16 * 1024;
 /// Returns when the tasks can be started. The error says why they cannot.
 pub(super) async fn start(state: &StepState, context: &TaskContext<'_>) -> Result<(), String> {
     let (Some(exchange), Some(spec)) = (&state.exchange, state.launch.spec()) else { return Ok(()) };
-    let started = timeout(SERVER_START_MAX, start_server(exchange, &spec.mpi, context)).await;
+    let started = timeout(SERVER_START_MAX, start_server(exchange, &spec.mpi, &state.launch, context)).await;
     match started.unwrap_or_else(|late| Err(late.into())) {
         Err(_) if state.is_ending.get() => {}
         // Most steps of a site with MpiDefault are not MPI programs.
         Err(e) if spec.mpi_is_default => {
-            exchange.report_end();
+            exchange.report_end(e.to_string());
             warn!("{}: runs without mpi/{}: {e}", state.title, spec.mpi);
             state.narrate(|| format!("running without mpi/{}: {e}", spec.mpi));
         }
@@ -48,15 +49,20 @@ pub(super) async fn start(state: &StepState, context: &TaskContext<'_>) -> Resul
 pub(super) async fn finish(state: &StepState, context: &TaskContext<'_>) {
     let Some(exchange) = &state.exchange else { return };
     let _ = timeout(SERVER_END_MAX, exchange.close()).await;
-    if let Some(directory) = context.mpi.directory.take() {
-        let _ = timeout(SERVER_END_MAX, remove_as_user(context, &directory)).await;
-    }
+    let _ = timeout(SERVER_END_MAX, pmix_directory::remove(&state.launch, context)).await;
 }
 
-async fn start_server(exchange: &Rc<Exchange>, name: &str, context: &TaskContext<'_>) -> io::Result<()> {
+async fn start_server(
+    exchange: &Rc<Exchange>,
+    name: &str,
+    launch: &Launch,
+    context: &TaskContext<'_>,
+) -> io::Result<()> {
     let plan = context.plan;
-    let (interface, sockets) = interface(name, context)?;
+    let (interface, sockets) = interface(name, launch, context).await?;
     let ((input, to_server), (from_server, output), (reported, report)) = (io::pipe()?, io::pipe()?, io::pipe()?);
+    // Without this copy, srun could learn of the end of a server before the caller has reported the cause.
+    let _kept_open = output.try_clone()?;
     let ranks = plan.tasks.iter().map(|task| task.global).collect();
     let server = Server { interface, ranks, input, output, report };
     // The supervisor's copies of the server's descriptors are closed with the closure.
@@ -76,34 +82,16 @@ async fn start_server(exchange: &Rc<Exchange>, name: &str, context: &TaskContext
 }
 
 /// What the server needs, and the tasks' ends of their sockets.
-fn interface(name: &str, context: &TaskContext<'_>) -> io::Result<(Interface, Vec<UnixStream>)> {
+async fn interface(name: &str, launch: &Launch, context: &TaskContext<'_>) -> io::Result<(Interface, Vec<UnixStream>)> {
     match MpiType::parse(name) {
         Some(MpiType::Pmi2) => {
             let (of_server, of_tasks) =
                 context.plan.tasks.iter().map(|_| UnixStream::pair()).collect::<io::Result<_>>()?;
             Ok((Interface::Pmi(of_server), of_tasks))
         }
-        Some(MpiType::Pmix) => {
-            let base = context.plan.environment.get("SLURM_PMIX_TMPDIR").filter(|base| base.starts_with('/'));
-            let name = format!("muster-pmix-{:016x}", rand::random::<u64>());
-            let directory = Path::new(base.map_or("/tmp", String::as_str)).join(name);
-            context.mpi.directory.replace(Some(directory.clone()));
-            Ok((Interface::Pmix(directory), Vec::new()))
-        }
+        Some(MpiType::Pmix) => Ok((Interface::Pmix(pmix_directory::create(launch, context).await?), Vec::new())),
         Some(MpiType::None) | None => Err(io::Error::other("this node does not know the type")),
     }
-}
-
-async fn remove_as_user(context: &TaskContext<'_>, directory: &Path) -> io::Result<()> {
-    let (ended, alive) = io::pipe()?;
-    fork_child(true, move || {
-        close_others([alive.as_fd()]);
-        let is_inside = crate::namespace::enter(context.enclosure.namespace).is_ok();
-        i32::from(
-            !is_inside || context.plan.user.take_identity().is_err() || std::fs::remove_dir_all(directory).is_err(),
-        )
-    })?;
-    read_to_end(ended, 1).await.map(drop)
 }
 
 pub(super) async fn read_to_end(pipe: io::PipeReader, bytes_max: u64) -> io::Result<Vec<u8>> {

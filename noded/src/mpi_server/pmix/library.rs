@@ -13,7 +13,7 @@ use super::abi::{
 };
 use crate::mpi_server::report::{Variables, variable};
 
-const NAME: &str = "libpmix.so.2";
+pub(super) const NAME: &str = "libpmix.so.2";
 /// Older libraries have the same file name, but other numbers and signatures.
 const MAJOR_MIN: u32 = 4;
 

@@ -6,6 +6,9 @@ mod abi;
 mod host;
 mod job;
 mod library;
+mod probe;
 
 pub(super) use host::serve;
+pub(crate) use job::PmixPaths;
 pub(super) use job::start;
+pub use probe::{load_pmix, pmix_probe};

@@ -42,15 +42,16 @@ impl Exchange {
         let exchange = self.clone();
         tokio::task::spawn_local(async move {
             output::read_loop(exchange.outbox.clone(), output).await;
-            exchange.report_end();
+            exchange.report_end(String::new());
         });
         Ok(())
     }
 
     /// Tells srun that this node has no server any more, so that other nodes do not wait for it.
-    pub(crate) fn report_end(&self) {
+    /// `error` says why the tasks run without a server. It is empty if they had one.
+    pub(crate) fn report_end(&self, error: String) {
         if self.server.send_replace(Server::Ended) != Server::Ended {
-            self.outbox.push(from_tasks::Body::Over(StepExit::default()));
+            self.outbox.push(from_tasks::Body::Over(StepExit { error, ..StepExit::default() }));
         }
     }
 
