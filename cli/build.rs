@@ -6,12 +6,16 @@
 //!   standard library asks the linker for `gcc_s`; the script written here answers first.
 //! - Functions of the C library are bound when first called (`-z lazy`): most never are.
 //! - Only the symbols of `exports.map` are exported.
+//! - The symbols of MPIR have debug information in every profile. The loader does not read it.
 
 use std::path::Path;
 
 fn main() {
     println!("cargo:rerun-if-changed=build.rs");
     println!("cargo:rerun-if-changed=exports.map");
+    let mpir = "src/commands/srun/mpir.c";
+    println!("cargo:rerun-if-changed={mpir}");
+    cc::Build::new().file(mpir).debug(true).compile("mpir");
     let exports = std::fs::canonicalize("exports.map").expect("the repository has it");
     println!("cargo:rustc-link-arg-bins=-rdynamic");
     println!("cargo:rustc-link-arg-bins=-Wl,--version-script={}", exports.display());

@@ -79,7 +79,7 @@ impl Console {
             (part.spec.exec.args[0].clone(), made.places.iter().map(|place| place.tasks as usize).sum())
         };
         Self {
-            process_table: ProcessTable::new(parts.iter().zip(step.parts()).map(program).collect()),
+            process_table: ProcessTable::new(&parts[0], parts.iter().zip(step.parts()).map(program).collect()),
             reach: reach.clone(),
             reporter,
             tasks,
@@ -179,7 +179,7 @@ impl Console {
     fn connect_mpi(&self) -> mpsc::Receiver<String> {
         let (abort, aborts) = mpsc::channel(1);
         if !self.step.spec.mpi.is_empty() {
-            mpi::exchange(self.links(Role::Mpi), self.name(), &self.tasks, abort);
+            mpi::exchange(self.links(Role::Mpi), self.name(), &self.tasks, abort, self.reporter);
         }
         aborts
     }

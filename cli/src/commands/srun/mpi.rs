@@ -17,7 +17,7 @@ use super::links::Links;
 use super::node::Event;
 use super::stdin::PIECE_BYTES_MAX;
 use super::tasks::Tasks;
-use crate::connect::to_stdout;
+use crate::connect::{Reporter, to_stdout};
 
 /// `--mpi=list`.
 pub(super) fn list() -> u8 {
@@ -56,12 +56,14 @@ fn unknown(name: &str) -> OptionError {
 }
 
 /// Serves the MPI servers of the step `name` until all have ended. `abort` gets the reason if the step has to end.
-pub(super) fn exchange(mut links: Links, name: String, tasks: &Tasks, abort: mpsc::Sender<String>) {
+pub(super) fn exchange(mut links: Links, name: String, tasks: &Tasks, abort: mpsc::Sender<String>, reporter: Reporter) {
     let world = MpiWorld { name, nodes: server_names(tasks), node_of_rank: tasks.positions() };
     // Bounded by what the servers wait for: each message answers or passes on one of theirs.
     let (deliveries, queue) = mpsc::unbounded_channel();
     let decoders = vec![Decoder::default(); links.inputs.len()];
-    let root = Root { collectives: Collectives::new(world.node_of_rank.clone()), decoders, deliveries, abort };
+    let collectives = Collectives::new(world.node_of_rank.clone());
+    let nodes = tasks.by_node().into_iter().map(|(node, _)| node.to_owned()).collect();
+    let root = Root { collectives, decoders, deliveries, abort, nodes, reporter, has_warned: false };
     root.deliver(vec![((0..links.inputs.len() as u32).collect(), Body::World(world))]);
     tokio::spawn(delivery_loop(queue, std::mem::take(&mut links.inputs)));
     tokio::spawn(root.run(links));
@@ -82,11 +84,17 @@ struct Root {
     decoders: Vec<Decoder>,
     deliveries: mpsc::UnboundedSender<Delivery>,
     abort: mpsc::Sender<String>,
+    nodes: Vec<String>,
+    reporter: Reporter,
+    has_warned: bool,
 }
 
 impl Root {
     async fn run(mut self, mut links: Links) {
         while let Some(event) = links.events.recv().await {
+            if let Event::Said(node, from_tasks::Body::Over(exit)) = &event {
+                self.warn_once(*node, &exit.error);
+            }
             match event {
                 Event::Said(node, from_tasks::Body::Output(output)) => {
                     self.on_piece(node, &output.data).unwrap_or_else(|error| self.abort(error.to_string()));
@@ -100,6 +108,16 @@ impl Root {
                 Event::Said(..) | Event::Started(_) => {}
             }
         }
+    }
+
+    /// Without a server, each task of an MPI program may run as rank 0 of 1 and succeed. So `--quiet` shows this too.
+    fn warn_once(&mut self, node: usize, why: &str) {
+        if why.is_empty() || self.has_warned {
+            return;
+        }
+        self.has_warned = true;
+        let node = &self.nodes[node];
+        self.reporter.bare(&format!("srun: warning: {node} has no MPI server, so MPI ranks cannot connect: {why}"));
     }
 
     fn on_piece(&mut self, node: usize, piece: &[u8]) -> io::Result<()> {

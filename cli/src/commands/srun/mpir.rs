@@ -3,15 +3,12 @@
 //! A debugger that starts srun sets `MPIR_being_debugged`, and the tasks then wait at their start until it has returned
 //! from `MPIR_Breakpoint`. A debugger that attaches later only reads the table.
 
-// The interface fixes these names.
-#![allow(non_upper_case_globals)]
-
 use std::collections::BTreeMap;
 use std::ffi::{CString, c_char, c_int};
 use std::sync::atomic::Ordering::SeqCst;
 use std::sync::atomic::{AtomicI32, AtomicPtr};
 
-use muster_proto::wire::TaskStarted;
+use muster_proto::wire::{StepMade, TaskStarted};
 
 /// `MPIR_DEBUG_SPAWNED`
 const SPAWNED: c_int = 1;
@@ -24,30 +21,19 @@ struct Process {
     pid: c_int,
 }
 
-#[unsafe(no_mangle)]
-static MPIR_proctable: AtomicPtr<Process> = AtomicPtr::new(std::ptr::null_mut());
-#[unsafe(no_mangle)]
-static MPIR_proctable_size: AtomicI32 = AtomicI32::new(0);
-#[unsafe(no_mangle)]
-static MPIR_being_debugged: AtomicI32 = AtomicI32::new(0);
-#[unsafe(no_mangle)]
-static MPIR_debug_state: AtomicI32 = AtomicI32::new(0);
-/// This and the next count by being there: srun is no task, and a debugger need not attach to all tasks.
-#[unsafe(no_mangle)]
-static MPIR_i_am_starter: AtomicI32 = AtomicI32::new(1);
-#[unsafe(no_mangle)]
-static MPIR_partial_attach_ok: AtomicI32 = AtomicI32::new(1);
-
-#[unsafe(no_mangle)]
-#[inline(never)]
-extern "C" fn MPIR_Breakpoint() {
-    // The optimiser must keep this function, and the variables that only a debugger reads.
-    std::hint::black_box((&MPIR_proctable, &MPIR_proctable_size, &MPIR_debug_state, &MPIR_being_debugged));
-    std::hint::black_box((&MPIR_i_am_starter, &MPIR_partial_attach_ok));
+// SAFETY: mpir.c defines these. Each atomic type has the layout of the C type, and no C code uses the variables.
+unsafe extern "C" {
+    safe static MPIR_proctable: AtomicPtr<Process>;
+    safe static MPIR_proctable_size: AtomicI32;
+    safe static MPIR_being_debugged: AtomicI32;
+    safe static MPIR_debug_state: AtomicI32;
+    safe static totalview_jobid: AtomicPtr<c_char>;
+    safe static totalview_stepid: AtomicPtr<c_char>;
+    safe fn MPIR_Breakpoint();
 }
 
 pub(super) fn is_debugged() -> bool {
-    std::hint::black_box(&MPIR_being_debugged).load(SeqCst) != 0
+    MPIR_being_debugged.load(SeqCst) != 0
 }
 
 /// The tasks that have started, until all have.
@@ -58,7 +44,9 @@ pub(super) struct ProcessTable {
 }
 
 impl ProcessTable {
-    pub(super) fn new(programs: Vec<(String, usize)>) -> Self {
+    pub(super) fn new(step: &StepMade, programs: Vec<(String, usize)>) -> Self {
+        totalview_jobid.store(forever(&step.job_id.to_string()).cast_mut(), SeqCst);
+        totalview_stepid.store(forever(&step.step_id.to_string()).cast_mut(), SeqCst);
         Self { programs, started: BTreeMap::new() }
     }
 
