@@ -32,7 +32,7 @@ PACKAGES_TEST+=(lua-filesystem)
 # The scenarios of logins.
 PACKAGES_TEST+=(pamtester libpam-modules)
 # deploy/first-hour boots hosts from the packages.
-PACKAGES_TEST+=(systemd dbus logrotate binutils)
+PACKAGES_TEST+=(systemd dbus logrotate binutils patchelf)
 # The scenarios of the web page.
 PACKAGES_TEST+=(chromium)
 # Scenarios build and run MPI programs.

@@ -49,8 +49,11 @@ fill_trees() {
   put_slurms_name slurmctld muster-controller
   put muster-slurmctld usr/lib/systemd/system "$here/systemd/slurmdbd.service"
   put_slurms_name slurmd muster-noded
-  put_library "$programs/libdrmaa.so" libdrmaa.so.1 libdrmaa.so
-  put_library "$programs/libpmi.so" libpmi.so.0 libpmi.so libpmi2.so.0 libpmi2.so
+  put_library "$programs/libdrmaa.so" libdrmaa.so.1
+  put_library "$programs/libpmi.so" libpmi.so.0
+  put_library "$programs/libpmi.so" libpmi2.so.0
+  # Several other packages have headers of these names.
+  put muster-libs usr/include/muster "$ROOT"/{drmaa,pmi}/include/*.h
   put_notices muster muster-cli
   put_notices muster-controller muster-controller muster-migrate
   put_notices muster-node muster-noded
@@ -82,11 +85,12 @@ put_slurms_name() {
   printf '%s\n' '[Service]' 'ExecStart=' "ExecStart=/usr/sbin/$1 -D \$OPTIONS" >"$tree/lib/systemd/system/$2.service.d/$1.conf"
 }
 
-# put_library FILE NAME LINK...
+# put_library FILE SONAME: the linker cannot set that name, because one file becomes both libpmi and libpmi2.
 put_library() {
-  local folder=$WORK/muster-libs/usr/lib64 link
+  local folder=$WORK/muster-libs/usr/lib64
   install -D -m 644 "$1" "$folder/$2"
-  for link in "${@:3}"; do ln -s "$2" "$folder/$link"; done
+  patchelf --set-soname "$2" "$folder/$2"
+  ln -s "$2" "$folder/${2%.*}"
 }
 
 put_manuals() {

@@ -63,6 +63,7 @@ Description: ${SUMMARY[$name]}
 CONTROL
   (cd "$tree" && find usr -type f -exec md5sum {} + | sort -k 2 >DEBIAN/md5sums)
   [ ! -d "$tree/etc" ] || find "$tree/etc" -type f -printf '/etc/%P\n' | sort >"$tree/DEBIAN/conffiles"
+  [ "$name" != muster-libs ] || echo "activate-noawait ldconfig" >"$tree/DEBIAN/triggers"
   if has_units "$name"; then deb_script configure after_install "$name" >"$tree/DEBIAN/postinst"; fi
   if [ -n "${UNIT[$name]:-}" ]; then deb_script remove before_removal "$name" >"$tree/DEBIAN/prerm"; fi
   find "$tree/DEBIAN" -name 'p*' -exec chmod 755 {} +
@@ -78,6 +79,7 @@ rpm_relations() {
   if [ "$1" = muster ]; then echo "Requires: munge"; else echo "Requires: ${BASE[$1]:-muster} = $VERSION-$REVISION"; fi
   for program in $(program_of "$1"); do
     echo "Requires: glibc >= $(needed_glibc "$program")"
+    [[ $1 != muster-libs ]] || echo "Provides: ${program##*/}()(64bit)"
     other_libraries "$program" | sed 's/.*/Requires: &()(64bit)/'
   done
   case $1 in
@@ -104,7 +106,7 @@ make_rpm() {
     [ -z "${UNIT[$name]:-}" ] || printf '%s\n' %preun '[ "$1" = 0 ] || exit 0' "$(before_removal "$name")"
     printf '%s\n' %files '%defattr(-,root,root)'
     find "$WORK/$name" \( ! -type d -printf '/%P\n' \) -o \
-      \( \( -path '*/usr/share/*muster*' -o -name 'muster-*.service.d' \) -printf '%%dir /%P\n' \) |
+      \( \( -path '*/usr/share/*muster*' -o -path '*/include/muster' -o -name 'muster-*.service.d' \) -printf '%%dir /%P\n' \) |
       sed 's,^/etc/,%config(noreplace) &,'
   } >"$spec"
   rpmbuild --quiet -bb --target "$2-linux" --define "_topdir $WORK/rpm" --define "_rpmdir $OUT" \

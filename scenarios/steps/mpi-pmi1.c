@@ -1,8 +1,6 @@
 /* Each rank publishes a value by PMI-1, and prints RANK/SIZE, the value of the next rank, and the ranks of its node. */
 #include <stdio.h>
-int PMI_Init(int *), PMI_Get_rank(int *), PMI_Get_size(int *), PMI_KVS_Get_my_name(char *, int), PMI_Get_clique_size(int *);
-int PMI_KVS_Put(char *, char *, char *), PMI_KVS_Commit(char *), PMI_KVS_Get(char *, char *, char *, int);
-int PMI_Barrier(void), PMI_Finalize(void);
+#include "../../pmi/include/pmi.h"
 int main(void) {
   int spawned, size, rank, clique;
   char key[64], value[1024], job[256];
