@@ -8,6 +8,7 @@ pub(crate) enum Code {
     AuthFailure = 3,
     InvalidArgument = 4,
     NoActiveSession = 5,
+    InitFailed = 10,
     AlreadyActiveSession = 11,
     InvalidAttributeFormat = 13,
     InvalidAttributeValue = 14,

@@ -4,10 +4,12 @@
 //! the filters and plug-ins of the site see its jobs like any other. It uses no other crate, because it is loaded into
 //! the programs of users.
 
+mod categories;
 mod commands;
 mod error;
 mod exports;
 mod job;
 mod job_id;
+mod native;
 mod session;
 mod template;

@@ -5,7 +5,8 @@ use std::ffi::c_int;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use crate::commands::{run, run_in};
+use crate::categories::Categories;
+use crate::commands::{self, run_in};
 use crate::error::{Code, Outcome};
 use crate::job::{self, Job};
 use crate::job_id::JobId;
@@ -22,6 +23,7 @@ static SESSION: Mutex<Option<Session>> = Mutex::new(None);
 
 #[derive(Default)]
 struct Session {
+    categories: Categories,
     /// Submitted in this session, and not yet reaped.
     jobs: BTreeSet<String>,
     /// The standard gives the end of a job only once.
@@ -29,11 +31,12 @@ struct Session {
 }
 
 pub(crate) fn open() -> Outcome {
+    let categories = Categories::read()?;
     let mut session = SESSION.lock().unwrap_or_else(PoisonError::into_inner);
     if session.is_some() {
         return Err(Code::AlreadyActiveSession.because("drmaa_init was called already"));
     }
-    *session = Some(Session::default());
+    *session = Some(Session { categories, ..Session::default() });
     Ok(())
 }
 
@@ -113,14 +116,9 @@ pub(crate) fn wait(id: &str, limit: Option<Duration>) -> Outcome<(String, Job)> 
 }
 
 fn sbatch(template: &Template, array: Option<String>) -> Outcome<String> {
-    check_open()?;
-    let arguments: Vec<String> =
-        template.options()?.into_iter().chain(array).chain(["--parsable".to_owned()]).collect();
-    let printed = run("sbatch", &arguments, &template.script()?, Code::DeniedByDrm)?;
-    // sbatch prints `12;beta` if an option or a variable has named clusters.
-    let id = printed.lines().last().unwrap_or_default().replacen(';', ".", 1);
-    JobId::parse(&id).map_err(|_| Code::DeniedByDrm.because(format!("sbatch has submitted no job: {printed}")))?;
-    Ok(id)
+    let mut options = with(|session| template.options(&session.categories))??;
+    options.extend(array);
+    commands::sbatch(&options, &template.script()?)
 }
 
 /// `word` stands for the jobs of the session.

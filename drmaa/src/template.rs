@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use crate::categories::Categories;
 use crate::error::{Code, Outcome};
+use crate::native;
 
 /// Attributes with one value.
 pub(crate) const SCALARS: [&str; 13] = [
@@ -41,16 +43,23 @@ impl Template {
         known(names, name).map(|name| self.list(name))
     }
 
-    /// Those of the native specification come last, and so win.
-    pub(crate) fn options(&self) -> Outcome<Vec<String>> {
-        if let Some(category) = self.one("drmaa_job_category") {
-            return Err(Code::InvalidAttributeValue.because(format!("there is no job category {category}")));
+    /// A later option wins. So the attributes override the category, and the native specification overrides both.
+    pub(crate) fn options(&self, categories: &Categories) -> Outcome<Vec<String>> {
+        let mut of_category = native::options(categories.specification(self.one("drmaa_job_category"))?)?;
+        let of_job = native::options(self.one("drmaa_native_specification").unwrap_or_default())?;
+        if of_job.iter().any(|option| native::is_memory(option)) {
+            of_category.retain(|option| !native::is_memory(option));
         }
+        let program = self.one("drmaa_remote_command").and_then(|path| path.rsplit('/').next());
+        let default_name = Vec::from_iter(program.map(|name| format!("--job-name={name}")));
+        Ok([default_name, of_category, self.attribute_options()?, of_job].concat())
+    }
+
+    fn attribute_options(&self) -> Outcome<Vec<String>> {
         let is_joined = self.one("drmaa_join_files") == Some("y");
         let has_mail = self.one("drmaa_block_email") != Some("1") && !self.list("drmaa_v_email").is_empty();
-        let program = self.one("drmaa_remote_command").and_then(|path| path.rsplit('/').next());
         let valued = [
-            ("job-name", self.one("drmaa_job_name").or(program).map(str::to_owned)),
+            ("job-name", self.one("drmaa_job_name").map(str::to_owned)),
             ("chdir", self.directory().filter(|path| !path.contains(INDEX))),
             ("input", self.file("drmaa_input_path")),
             ("output", self.file("drmaa_output_path")),
@@ -63,7 +72,6 @@ impl Template {
         let mut options: Vec<String> =
             valued.into_iter().filter_map(|(name, value)| Some(format!("--{name}={}", value?))).collect();
         options.extend((self.one("drmaa_js_state") == Some("drmaa_hold")).then(|| "--hold".to_owned()));
-        options.extend(words(self.one("drmaa_native_specification").unwrap_or_default())?);
         Ok(options)
     }
 
@@ -140,23 +148,6 @@ fn start_time(text: &str) -> Outcome<String> {
     }
 }
 
-/// Splits at blanks outside of quotes.
-fn words(line: &str) -> Outcome<Vec<String>> {
-    let (mut all, mut word, mut quote) = (Vec::new(), None::<String>, None);
-    for c in line.chars() {
-        match quote {
-            Some(open) if c == open => quote = None,
-            None if c.is_whitespace() => all.extend(word.take()),
-            None if c == '"' || c == '\'' => (quote, word) = (Some(c), word.or(Some(String::new()))),
-            _ => word.get_or_insert_default().push(c),
-        }
-    }
-    match quote {
-        Some(open) => Err(Code::InvalidAttributeFormat.because(format!("the native specification has an open {open}"))),
-        None => Ok(all.into_iter().chain(word).collect()),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -176,12 +167,22 @@ mod tests {
             ("drmaa_output_path", "host:$drmaa_wd_ph$/o.$drmaa_incr_ph$"),
             ("drmaa_wct_hlimit", "1:00:30"),
         ]);
-        let options = ["--job-name=true", "--chdir=/w", "--output=/w/o.%a", "--time=60:30", "-t", "5", "--comment=a b"];
-        assert_eq!(made.options().unwrap(), options);
+        let options =
+            ["--job-name=true", "--chdir=/w", "--output=/w/o.%a", "--time=60:30", "--time=5", "--comment=a b"];
+        assert_eq!(made.options(&Categories::default()).unwrap(), options);
         assert_eq!(
-            template(&[("drmaa_native_specification", "-J 'a")]).options().unwrap_err().code,
+            template(&[("drmaa_native_specification", "-J 'a")]).options(&Categories::default()).unwrap_err().code,
             Code::InvalidAttributeFormat
         );
+    }
+
+    #[test]
+    fn a_job_overrides_its_category() {
+        let mut categories = Categories::default();
+        categories.add("job_categories: { default: '-t 1:00 --mem-per-cpu 5' }").unwrap();
+        assert_eq!(template(&[]).options(&categories).unwrap(), ["--time=1:00:00", "--mem-per-cpu=5"]);
+        let made = template(&[("drmaa_wct_hlimit", "90"), ("drmaa_native_specification", "--mem=9")]);
+        assert_eq!(made.options(&categories).unwrap(), ["--time=1:00:00", "--time=1:30", "--mem=9"]);
     }
 
     #[test]

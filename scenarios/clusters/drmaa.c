@@ -2,15 +2,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-typedef size_t z;
-int drmaa_init(char *, char *, z), drmaa_allocate_job_template(void **, char *, z), drmaa_get_next_job_id(void *, char *, z);
-int drmaa_set_attribute(void *, char *, char *, char *, z), drmaa_set_vector_attribute(void *, char *, char **, char *, z);
-int drmaa_run_bulk_jobs(void **, void *, int, int, int, char *, z), drmaa_run_job(char *, z, void *, char *, z);
-int drmaa_control(char *, int, char *, z);
+#include "../../drmaa/include/drmaa.h"
 #define MUST(function, ...) if (function(__VA_ARGS__, why, sizeof why)) puts(why), exit(1)
 int main(int count, char **words) {
-  char why[1024], id[64], *seconds[] = {"600", NULL};
-  void *template, *ids;
+  char why[1024], id[64];
+  const char *seconds[] = {"600", NULL};
+  drmaa_job_template_t *template;
+  drmaa_job_ids_t *ids;
   if (count != 3) return 1;
   MUST(drmaa_init, NULL);
   MUST(drmaa_allocate_job_template, &template);

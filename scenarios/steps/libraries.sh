@@ -6,8 +6,9 @@
 need cc gdb
 start_site plain
 cp "$BUILT"/lib{pmi,drmaa}.so "$BIN" || exit 1
+ln -s "$SCENARIOS/../pmi/include" slurm
 for name in mpi-pmi1 mpi-pmi2 drmaa; do
-  must cc -o $name "$SCENARIOS/steps/$name.c" -L"$BIN" -Wl,-rpath,"$BIN",--as-needed -lpmi -ldrmaa
+  must cc -o $name "$SCENARIOS/steps/$name.c" -I. -L"$BIN" -Wl,-rpath,"$BIN",--as-needed -lpmi -ldrmaa
 done
 ranks() { as alice timeout 100 "$@" | sort | xargs; }
 
@@ -17,19 +18,27 @@ expect "0/1 a;b=0; 1" "$(./mpi-pmi1)" "without srun"
 expect_part "start it with srun --mpi=pmi2" "$(srun -n2 ./mpi-pmi1 2>&1)"
 expect "0/2 from1 (vector,(0,2,1)) 1/2 from0 (vector,(0,2,1))" "$(ranks srun -Q --mpi=pmi2 -N2 ./mpi-pmi2)"
 
-expect "0x30 0 0x40 3 17" "$(as alice ./drmaa)" DRMAA
+expect "0x30 0 0x40 3 17 17" "$(as alice ./drmaa)" DRMAA
 
-# An entry of the table has two pointers, and then the pid.
+# Options and categories mean what they mean in slurm-drmaa.
+must cc -o submit "$SCENARIOS/clusters/drmaa.c" -L"$BIN" -Wl,-rpath,"$BIN" -ldrmaa
+submitted() { squeue -h -o '%l %k' -j "$(as alice ./submit run "--hold $1")"; }
+echo 'job_categories: { default: "-t 0:30 --comment=home" },' >.slurm_drmaa.conf
+echo 'job_categories: { default: "-t 0:40 --comment=named" },' >named.conf
+expect "30:00 home" "$(submitted --share)" "the default category"
+expect "2:30:00 named" "$(SLURM_DRMAA_CONF=named.conf submitted --time=2:30)" "hours and minutes"
+
 cat >commands <<'GDB'
 set language c
 set startup-with-shell off
 starti
-set var *(int *)&MPIR_being_debugged = 1
+set var MPIR_being_debugged = 1
 break MPIR_Breakpoint
 continue
-printf "tasks: %d %s\n", *(int *)&MPIR_proctable_size, (*(char ***)&MPIR_proctable)[4]
-eval "shell echo stopped: $(ps -o state=,comm= -p %d)", (*(int **)&MPIR_proctable)[10]
+printf "tasks: %d %s\n", MPIR_proctable_size, MPIR_proctable[1].executable_name
+eval "shell echo step: $(squeue -h -o %%j -s %s.%s)", totalview_jobid, totalview_stepid
+eval "shell echo stopped: $(ps -o state=,comm= -p %d)", MPIR_proctable[1].pid
 continue
 GDB
-expect "tasks: 2 echo / stopped: T echo / ran / ran" \
-  "$(timeout 100 gdb -q -batch -x commands --args "$BIN/muster" srun -Q -N2 echo ran 2>&1 | grep -E '^(tasks|stopped|ran)' | one_line)"
+expect "tasks: 2 echo / step: echo / stopped: T echo / ran / ran" \
+  "$(timeout 100 gdb -q -batch -x commands --args "$BIN/muster" srun -Q -N2 echo ran 2>&1 | grep -E '^(tasks|step|stopped|ran)' | one_line)"
