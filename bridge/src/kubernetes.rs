@@ -10,12 +10,12 @@ use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::api::core::v1::{self as core, Namespace, Node, PersistentVolumeClaim};
 use k8s_openapi::jiff::Timestamp;
 use kube::api::{DeleteParams, ListParams, Patch, PatchParams, PostParams, Preconditions};
-use kube::runtime::reflector::Store;
 use kube::{Api, Client, Config, ResourceExt};
 use serde_json::{Value as Json, json};
 
-use crate::mirror::mirror;
+use crate::mirror::Mirror;
 use crate::pod::{JOB_ID_LABEL, Pod, SCHEDULED};
+use crate::workload::Workload;
 
 const NODE_ANNOTATION: &str = "slinky.slurm.net/slurm-node";
 /// Longer than the API server works on a request by default.
@@ -28,10 +28,10 @@ pub struct Kubernetes {
     client: Client,
     /// Selects the pods of this scheduler.
     own_fields: String,
-    own_pods: Store<core::Pod>,
+    own_pods: Mirror<core::Pod>,
     /// Those of other schedulers that hold resources of a node.
-    other_pods: Store<core::Pod>,
-    nodes: Store<Node>,
+    other_pods: Mirror<core::Pod>,
+    nodes: Mirror<Node>,
     /// UIDs that jobs name, and that are gone if `own_pods` lacks them.
     settled: RefCell<BTreeSet<String>>,
     /// The scheduler name, and the UID of `kube-system`, which lasts as long as its cluster.
@@ -50,9 +50,9 @@ impl Kubernetes {
             "spec.schedulerName!={scheduler_name},spec.nodeName!=,status.phase!=Succeeded,status.phase!=Failed"
         );
         Ok(Self {
-            own_pods: mirror(Api::all(client.clone()), &own_fields).await?,
-            other_pods: mirror(Api::all(client.clone()), &others).await?,
-            nodes: mirror(Api::all(client.clone()), "").await?,
+            own_pods: Mirror::start(&client, &own_fields).await?,
+            other_pods: Mirror::start(&client, &others).await?,
+            nodes: Mirror::start(&client, "").await?,
             settled: RefCell::default(),
             client,
             own_fields,
@@ -83,6 +83,11 @@ impl Kubernetes {
         }
     }
 
+    /// Whether the copies of pods and nodes follow the API server now.
+    pub fn is_current(&self) -> bool {
+        self.own_pods.is_current() && self.other_pods.is_current() && self.nodes.is_current()
+    }
+
     pub fn other_pods(&self) -> Vec<Pod> {
         self.other_pods.state().into_iter().map(|pod| Arc::unwrap_or_clone(pod).into()).collect()
     }
@@ -105,13 +110,9 @@ impl Kubernetes {
     }
 
     /// Keeps the pod's Job from creating it again.
-    pub async fn suspend_job_of(&self, pod: &Pod) -> Result<()> {
-        let Some(owner) = pod.owning_job() else { return Ok(()) };
-        let patch = Patch::Merge(json!({ "metadata": { "uid": owner.uid }, "spec": { "suspend": true } }));
-        Api::<Job>::namespaced(self.client.clone(), &pod.namespace)
-            .patch(&owner.name, &PatchParams::default(), &patch)
-            .await?;
-        Ok(())
+    pub async fn stop_workload_of(&self, pod: &Pod) -> Result<()> {
+        let Some(job) = pod.owning_job() else { return Ok(()) };
+        Workload { client: &self.client, namespace: &pod.namespace, job }.stop().await
     }
 
     pub async fn namespace_of(&self, pod: &Pod) -> Result<Namespace> {

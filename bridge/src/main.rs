@@ -1,10 +1,13 @@
 //! `muster-bridge`: schedules pods of Kubernetes as external jobs (docs/adr/0065).
 //!
 //! It keeps only a copy of pods and nodes from one round to the next, and never takes a failed read for an empty list.
-//! `round` reads both systems through `muster` and `kubernetes`. The other modules decide, and do no I/O.
+//! `round` reads both systems through `muster` and `kubernetes`, which uses `mirror` and `workload`.
+//! The other modules decide, and do no I/O.
 
 mod action;
 mod description;
+#[cfg(test)]
+mod fake_api;
 mod gang;
 mod kubernetes;
 mod mirror;
@@ -15,6 +18,7 @@ mod pod;
 mod quantity;
 mod round;
 mod submission;
+mod workload;
 
 use anyhow::Result;
 use tokio::signal::unix::{SignalKind, signal};

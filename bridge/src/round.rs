@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Display;
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use muster_dialect::hostlist;
 use tokio::sync::OnceCell;
 
@@ -142,9 +142,9 @@ impl Round<'_> {
     async fn end_pods(&self, job: &ExternalJob, record: &JobRecord, pods: &[&Pod]) {
         let is_disrupted = action::is_disrupted(job, record);
         if let Some(pod) = pods.iter().find(|pod| pod.is_active() && !is_disrupted)
-            && let Err(error) = self.kubernetes.suspend_job_of(pod).await
+            && let Err(error) = self.kubernetes.stop_workload_of(pod).await
         {
-            report(format!("suspending the Job of {pod}"), &error);
+            report(format!("stopping the Job of {pod}"), &error);
         }
         self.delete(pods, &format!("job {} is {}", job.job_id, job.state.join("+")), is_disrupted).await;
     }
@@ -175,7 +175,9 @@ impl Round<'_> {
         Ok(())
     }
 
+    /// Fails while a watch is broken, so no pod is submitted or bound by old facts. Jobs can still end meanwhile.
     pub async fn nodes(&self) -> Result<&Nodes> {
+        ensure!(self.kubernetes.is_current(), "waiting for the watches of pods and nodes to resume");
         let read =
             async || Ok(Nodes::new(self.muster.nodes().await?, self.kubernetes.nodes(), self.kubernetes.other_pods()));
         self.nodes.get_or_try_init(read).await

@@ -179,13 +179,13 @@ check_pods_that_stay() {
   start_bridge; await_record patient 'CANCELLED*'; kubectl uncordon kube
   await 60 Succeeded kubectl get pod patient -o 'jsonpath={.status.phase}'
 
-  step "a preempted Job that ignores disruptions comes back, and a cancelled one is suspended"
+  step "a preempted Job that ignores disruptions comes back, and a cancelled one fails"
   pair trainer "$forever" '.spec.podFailurePolicy.rules = [{action: "Ignore", onPodConditions: [{type: "DisruptionTarget"}]}]'
   await_running trainer
   sbatch -W -p urgent --exclusive -o /dev/null --wrap true
   await_running trainer
   scancel -n trainer
-  await 30 true kubectl get job trainer -o 'jsonpath={.spec.suspend}'
+  await 30 DeadlineExceeded kubectl get job trainer -o 'jsonpath={.status.conditions[?(@.type=="Failed")].reason}'
   await_queued trainer ''
 
   step "the replacement of a pod takes its place in the running job"
