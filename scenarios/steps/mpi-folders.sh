@@ -8,10 +8,10 @@ spool=$DIR/spool/n1
 prefix=$DIR/tmp/spmix_appdir_$(id -u alice)
 left_over() { find "$DIR"/{spool,tmp} -name '*pmix*' 2>/dev/null; }
 folders() {
-  as alice srun -Q -w n1 sh -c 'cd -P "$PMIX_SERVER_TMPDIR" && touch file && echo "$PMIX_SERVER_TMPDIR $PWD" $(stat -c %U:%a .)'
+  as alice srun -Q -w n1 sh -c 'cd -P "$0/pmix.$SLURM_JOB_ID.0" && [ "$PWD" = "$PMIX_SERVER_TMPDIR" ] && stat -c "%n %U:%a" "$PWD"' "$spool"
 }
 
-expect "$spool/pmix.1.0 ${prefix}_1.0 alice:700" "$(folders)" "the paths"
+expect "${prefix}_1.0 alice:700" "$(folders)" "the paths"
 await 30 "" left_over
 
 # What has that name already is neither used nor removed.
@@ -19,7 +19,7 @@ as alice mkdir own
 as bob ln -s "$WORK/own" "${prefix}_2.0"
 as bob mkdir -m 777 "${prefix}_3.0"
 for job in 2 3; do
-  expect_match "$spool/pmix.$job.0 ${prefix}_$job.0-[0-9a-f]+ alice:700" "$(folders)" "a name that is taken"
+  expect_match "${prefix}_$job.0-[0-9a-f]+ alice:700" "$(folders)" "a name that is taken"
 done
 must rm -d own "$prefix"_{2,3}.0
 await 30 "" left_over
@@ -28,7 +28,7 @@ await 30 "" left_over
 must as alice srun -Q -n1 -w n2 true : -n1 -w n1 sh -c 'test -d "$0/pmix.$SLURM_JOB_ID.$SLURM_STEP_ID"' "$spool"
 
 chmod 755 "$DIR/tmp"
-expect_match "$spool/pmix.6.0 /tmp/spmix_appdir_.* alice:700" "$(folders)" "a TmpFS that is closed to users"
+expect_match "/tmp/spmix_appdir_.* alice:700" "$(folders)" "a TmpFS that is closed to users"
 
 # The daemon removes the link of a supervisor that was killed.
 run srun -Q -w n1 sh -c 'kill -9 $PPID'

@@ -17,7 +17,6 @@ mod server;
 mod srun;
 mod world;
 
-pub(crate) use pmix::PmixPaths;
 pub use pmix::{load_pmix, pmix_probe};
 pub(crate) use report::read_report;
 pub(crate) use server::{Interface, Server};

@@ -3,6 +3,7 @@
 use std::io::{self, PipeReader, PipeWriter};
 use std::os::fd::{AsFd, BorrowedFd};
 use std::os::unix::net::UnixStream;
+use std::path::PathBuf;
 
 use muster_proto::wire::mpi_message::Body;
 use nix::sys::signal::SigSet;
@@ -15,7 +16,8 @@ use super::{pmi, pmix};
 pub(crate) enum Interface {
     /// With a connection to each task.
     Pmi(Vec<UnixStream>),
-    Pmix(pmix::PmixPaths),
+    /// With an empty directory of the user.
+    Pmix(PathBuf),
 }
 
 pub(crate) struct Server {
@@ -50,8 +52,8 @@ impl Server {
                 write_report(self.report, Ok(&pmi::variables(&world)))?;
                 pmi::serve(world, sockets, from_srun, &to_srun)
             }
-            Interface::Pmix(paths) => {
-                let started = pmix::start(&world, &paths, environment, to_srun);
+            Interface::Pmix(directory) => {
+                let started = pmix::start(&world, &directory, environment, to_srun);
                 write_report(self.report, started.as_ref().map(|(_, variables)| &variables[..]))?;
                 pmix::serve(&started?.0, from_srun)
             }

@@ -15,29 +15,24 @@ use tracing::warn;
 use super::mpi::read_to_end;
 use super::task::child::{TaskContext, fork_child};
 use super::task::opening::close_others;
-use crate::mpi_server::PmixPaths;
 use crate::spool::{paths, pmix_link};
 use crate::step_protocol::messages::Launch;
 
 /// Takes the place of a `TmpFS` in which the user cannot write.
 const FALLBACK_BASE: &str = "/tmp";
 
-pub(super) async fn create(launch: &Launch, context: &TaskContext<'_>) -> io::Result<PmixPaths> {
+/// Returns the path in `TmpFS`. PMIx uses only that one, because many containers do not see the spool.
+pub(super) async fn create(launch: &Launch, context: &TaskContext<'_>) -> io::Result<PathBuf> {
     let step = step_name(launch);
     let name = format!("spmix_appdir_{}_{step}", context.plan.user.uid);
     let directory = create_directory(context, Path::new(base(launch, context)), &name).await?;
     context.mpi.directory.replace(Some(directory.clone()));
-    // A bundle of `--container` does not have to share the spool.
-    if context.enclosure.container.is_some() {
-        return Ok(PmixPaths { directory, link: None });
-    }
     let link = Path::new(&launch.spool).join(format!("pmix.{step}"));
     // Two components of a step can share a node, and MPI itself needs no link.
     if let Err(e) = pmix_link::create(&step_directory(launch), &link, &directory) {
         warn!("cannot create {}: {e}", link.display());
-        return Ok(PmixPaths { directory, link: None });
     }
-    Ok(PmixPaths { directory, link: Some(link) })
+    Ok(directory)
 }
 
 pub(super) async fn remove(launch: &Launch, context: &TaskContext<'_>) -> io::Result<()> {

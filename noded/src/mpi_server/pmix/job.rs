@@ -1,7 +1,7 @@
 //! Starts libpmix, and tells it about the step.
 
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use super::abi::Value::{self, Flag, List, Number, Rank, Short, Text};
 use super::abi::{Infos, LOST_CONNECTION, Proc, fixed};
@@ -16,37 +16,18 @@ type Attributes = Vec<(&'static str, Value)>;
 /// Choices of the user on which server and tasks have to agree.
 const SHARED_SETTINGS: [&str; 2] = ["PMIX_MCA_gds", "PMIX_MCA_psec"];
 
-/// Where the server and the tasks keep their files.
-pub(crate) struct PmixPaths {
-    /// An empty directory of the user.
-    pub(crate) directory: PathBuf,
-    /// A link to it in the spool.
-    pub(crate) link: Option<PathBuf>,
-}
-
-impl PmixPaths {
-    /// Returns the value of `PMIX_SERVER_TMPDIR`. The job's own mounts can hide the spool.
-    fn of_server(&self) -> &Path {
-        match &self.link {
-            Some(link) if link.is_dir() => link,
-            _ => &self.directory,
-        }
-    }
-}
-
 /// Returns the variables of each task. The process must have one thread.
 pub(in crate::mpi_server) fn start(
     world: &World,
-    paths: &PmixPaths,
+    directory: &Path,
     environment: &Variables,
     to_srun: ToSrun,
 ) -> io::Result<(Library, Vec<Variables>)> {
     configure(environment);
     let library = Library::load()?;
-    let directory = || Text(paths.directory.to_string_lossy().into_owned());
-    let server_path = || Text(paths.of_server().to_string_lossy().into_owned());
+    let directory = || Text(directory.to_string_lossy().into_owned());
     let job = Proc { namespace: fixed(&format!("slurm.pmix.{}", world.name)), rank: 0 };
-    let mut of_server = vec![("pmix.srvr.tmpdir", server_path()), ("pmix.sys.tmpdir", directory())];
+    let mut of_server = vec![("pmix.srvr.tmpdir", directory()), ("pmix.sys.tmpdir", directory())];
     of_server.extend(of_node(world, world.node));
     library.init(host::install(world, job, to_srun), &Infos::new(of_server))?;
     library.watch(LOST_CONNECTION, host::on_lost_connection)?;

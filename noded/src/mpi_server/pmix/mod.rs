@@ -9,6 +9,5 @@ mod library;
 mod probe;
 
 pub(super) use host::serve;
-pub(crate) use job::PmixPaths;
 pub(super) use job::start;
 pub use probe::{load_pmix, pmix_probe};
