@@ -65,6 +65,7 @@ impl Watch {
                     self.reporter.error(&format!("Could not attach to node {}: {why}", step.places[node].node));
                     return failed();
                 }
+                Event::Unreachable(message) => self.reporter.error(&message),
                 Event::Said(..) | Event::Started(_) => {}
             }
         }

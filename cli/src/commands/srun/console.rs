@@ -204,6 +204,7 @@ impl Console {
                 self.reporter.verbose(&format!("Node {}, {} tasks started", place.node, place.tasks));
             }
             Event::Refused(position, why) => self.on_over(position, &StepExit { error: why, ..StepExit::default() }),
+            Event::Unreachable(message) => self.reporter.error(&message),
             Event::StepOutcome(position, gone) => self.on_gone(position, gone),
         }
     }

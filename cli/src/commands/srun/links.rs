@@ -47,6 +47,7 @@ impl Links {
                     sent_input: SentInput::default(),
                     seen: 0,
                     started: 0,
+                    is_reported_unreachable: false,
                 };
                 links.running.spawn(link.run(lanes.next()));
                 links.controls.push(to_control);

@@ -105,7 +105,7 @@ impl Root {
                     let deliveries = self.collectives.on_ended(node as u32);
                     self.deliver(deliveries);
                 }
-                Event::Said(..) | Event::Started(_) => {}
+                Event::Said(..) | Event::Started(_) | Event::Unreachable(_) => {}
             }
         }
     }

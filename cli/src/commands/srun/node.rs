@@ -26,6 +26,8 @@ const PAUSE_MAX: Duration = Duration::from_secs(2);
 const ASK_AFTER: Duration = Duration::from_secs(2);
 /// How long the cluster's answer is waited for.
 const ASK_WITHIN: Duration = Duration::from_secs(5);
+/// If no connection to a node has worked for this time, the user is told. A restart of its daemon is shorter.
+const UNREACHABLE_AFTER: Duration = Duration::from_secs(10);
 /// If a node rejects the credentials for this time, srun gives up.
 const DISBELIEVED_MAX: Duration = Duration::from_secs(10);
 /// If a node does not know the step for this time, srun gives up. The order to launch it may wait for a new leader. The
@@ -53,6 +55,8 @@ pub(crate) enum Event {
     Started(usize),
     /// The node refuses this command, with this message.
     Refused(usize, String),
+    /// Connections to a node fail. The message names the node, its address and the error. The step may still go on.
+    Unreachable(String),
     /// No more messages will come: the cluster reports that the step has ended on the node.
     StepOutcome(usize, StepOutcome),
 }
@@ -149,6 +153,7 @@ pub(super) struct Link {
     /// Tasks that have started on the node. Input waits until all of them have, because a
     /// task cannot receive any before.
     pub(super) started: usize,
+    pub(super) is_reported_unreachable: bool,
 }
 
 /// How a conversation ended.
@@ -172,11 +177,12 @@ impl Link {
         let mut refusals = Refusals::default();
         loop {
             let before = self.seen;
-            let refusal = match self.converse(lane.take()).await {
+            let ended = self.converse(lane.take()).await;
+            let refusal = match &ended {
                 Ok(LinkEnd::Over | LinkEnd::Unheard) => return,
-                Ok(LinkEnd::Refused(refusal)) => Some(refusal),
+                Ok(LinkEnd::Refused(refusal)) => Some(refusal.clone()),
                 Ok(LinkEnd::Broken) => None,
-                Err(status) => Refusal::of_status(&status),
+                Err(status) => Refusal::of_status(status),
             };
             let is_unreached = refusal.is_none();
             if let Some(why) = refusals.are_final(refusal, Instant::now()) {
@@ -186,6 +192,14 @@ impl Link {
             if self.seen > before {
                 (pause, heard) = (PAUSE_FIRST, Instant::now());
             }
+            // Tasks that have started go on without srun, so a later outage is reported only if the step ends in it.
+            if is_unreached
+                && self.seen == 0
+                && heard.elapsed() >= UNREACHABLE_AFTER
+                && let Err(status) = &ended
+            {
+                self.report_unreachable(status).await;
+            }
             if heard.elapsed() >= ASK_AFTER
                 && let Some(gone) = self.ask_cluster().await
             {
@@ -194,12 +208,27 @@ impl Link {
                 if may_have_output && matches!(self.converse(None).await, Ok(LinkEnd::Over | LinkEnd::Unheard)) {
                     return;
                 }
+                if is_unreached
+                    && !gone.node_failed
+                    && let Err(status) = &ended
+                {
+                    self.report_unreachable(status).await;
+                }
                 let _unheard = self.events.send(Event::StepOutcome(self.position, gone)).await;
                 return;
             }
             sleep(pause).await;
             pause = (pause * 2).min(PAUSE_MAX);
         }
+    }
+
+    async fn report_unreachable(&mut self, status: &tonic::Status) {
+        if self.is_reported_unreachable {
+            return;
+        }
+        self.is_reported_unreachable = true;
+        let message = format!("Cannot reach node {} at {}: {}", self.place.node, self.place.address, status.message());
+        let _unheard = self.events.send(Event::Unreachable(message)).await;
     }
 
     async fn converse(&mut self, lane: Option<Lane>) -> Result<LinkEnd, tonic::Status> {
