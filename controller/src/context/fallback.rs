@@ -2,13 +2,12 @@
 
 use std::sync::Arc;
 
+use muster_fields::own::doctor::PROTECTION_SUBJECT;
 use muster_proto::wire::Problem;
 
 use super::ControllerContext;
 use crate::services::health::Witness;
 use crate::settings::Fallback;
-
-const SUBJECT: &str = "AuthType or TLSType";
 
 impl ControllerContext {
     /// Restricts the controller at once, if it has a fallback. The future follows the versions for as long as the controller runs.
@@ -45,6 +44,10 @@ impl ControllerContext {
     fn publish_fallback(&self, fallback: Option<&Fallback>) {
         let problem = fallback.and_then(|it| Some(Problem { need: it.lacks?.into(), why: it.why.clone() }));
         self.health.restriction.send_replace(problem);
-        self.health.troubles.record(Witness::Controller, SUBJECT, fallback.map_or(Ok(()), |it| Err(it.why.clone())));
+        self.health.troubles.record(
+            Witness::Controller,
+            PROTECTION_SUBJECT,
+            fallback.map_or(Ok(()), |it| Err(it.why.clone())),
+        );
     }
 }

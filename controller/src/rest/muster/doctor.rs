@@ -4,7 +4,7 @@ use futures::future::join_all;
 use muster_channel::tls::WARN_DAYS;
 use muster_dialect::errno;
 use muster_fields::Problem;
-use muster_fields::own::doctor::{self, Check, Findings, Level, NoFences};
+use muster_fields::own::doctor::{self, Advice, Check, Findings, Level, NoFences};
 use muster_proto::wire::reply::Body as Reply;
 use muster_proto::wire::request::Body;
 use muster_proto::wire::{ListFences, ListNodes, ListPowerRules};
@@ -22,7 +22,7 @@ pub(super) async fn findings(call: &mut RestCall) -> Result<Answer, Problem> {
     let pinged = join_all(controllers(call).into_iter().map(|(name, address)| ping(&client, name, address))).await;
     doctor::check_answers(&mut findings, &pinged, (asked_s, now_s()));
     let Some(replicas) = replicas(call).await? else {
-        findings.add(Check::Controllers, Level::Failed, "cluster", "no leader answers", "run \"muster status\"");
+        findings.add(Check::Controllers, Level::Failed, "cluster", "no leader answers", Advice::ASK_STATUS);
         return Ok(Answer::own(&findings.report()));
     };
     let failed = "Unable to check the cluster";

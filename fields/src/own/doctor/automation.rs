@@ -3,34 +3,27 @@
 use muster_proto::durable::Restraint;
 use muster_proto::wire::ReplicaList;
 
+use super::advice::Advice;
 use super::findings::{Check, Findings, Level};
 use crate::own::automation::{pause, recent, reporting_rules, sentence};
 
 pub(super) fn check(findings: &mut Findings, list: &ReplicaList) {
     let Some(row) = list.automation.as_deref() else { return };
     if let Some(pause) = pause(row, list.now_ms) {
-        let advice = "jobs of a dead node wait until you run \"muster automation resume\"";
-        findings.add(Check::Automation, Level::Warning, "cluster", &pause, advice);
+        findings.add(Check::Automation, Level::Warning, "cluster", &pause, Advice::RESUME_AUTOMATION);
     }
     if let Some(rules) = reporting_rules(row) {
         let what = format!("these rules only report what they would do: {rules}");
-        findings.warn_of_choice(
-            Check::Automation,
-            "cluster",
-            &what,
-            "to let one act, run \"muster automation enforce RULE\"",
-        );
+        findings.warn_of_choice(Check::Automation, "cluster", &what, Advice::ENFORCE_RULE);
     }
     for decision in recent(row, list.now_ms) {
         let advice = match decision.restraint() {
-            Restraint::ManyAlike => "look for a shared cause, such as a switch or a file server",
-            Restraint::FollowsJob | Restraint::JobBound | Restraint::UserBound => {
-                "read the node's log, and drain the node yourself if the job is not the cause"
-            }
-            Restraint::NoStart => "remove that obstacle, or let the job run to its end",
-            Restraint::None | Restraint::Paused | Restraint::ReportOnly | Restraint::Unclear => "",
+            Restraint::ManyAlike => Advice::FIND_SHARED_CAUSE,
+            Restraint::FollowsJob | Restraint::JobBound | Restraint::UserBound => Advice::JUDGE_NODE,
+            Restraint::NoStart => Advice::REMOVE_OBSTACLE,
+            Restraint::None | Restraint::Paused | Restraint::ReportOnly | Restraint::Unclear => Advice::NONE,
         };
-        let level = if advice.is_empty() { Level::Ok } else { Level::Warning };
+        let level = if advice == Advice::NONE { Level::Ok } else { Level::Warning };
         findings.add(Check::Automation, level, "cluster", &sentence(decision), advice);
     }
 }

@@ -3,7 +3,13 @@
 use muster_proto::wire::{Need, Pong, ReplicaList, Trouble};
 
 use super::super::{Answer, ControllerAnswer};
+use super::advice::Advice;
 use super::findings::{Check, Findings, Level};
+
+/// The subject of the trouble of a controller that cannot look up a user who submits.
+pub const USERS_SUBJECT: &str = "the look-up of users";
+/// The subject of the trouble of a controller that cannot use the stored settings for authentication or TLS.
+pub const PROTECTION_SUBJECT: &str = "AuthType or TLSType";
 
 /// Logs of such hosts are hard to compare. The cluster's time accepts a jump of as much without asking.
 const CLOCK_WARN_S: u64 = 5;
@@ -23,44 +29,47 @@ pub fn check_answers(findings: &mut Findings, pinged: &[ControllerAnswer], asked
                 check_certificates(findings, name, pong.certificates_end_s, pong.now_s);
             }
             Answer::Refused(why) if why.contains("TLS") || why.contains("certificate") => {
-                findings.add(Check::Certificates, Level::Failed, name, why, "run \"muster join\" on this host");
+                findings.add(Check::Certificates, Level::Failed, name, why, Advice::JOIN_THIS_HOST);
             }
             Answer::Refused(why) | Answer::NotAsked(why) => {
-                findings.add(Check::Munge, Level::Failed, name, why, MUNGE_ADVICE);
+                findings.add(Check::Munge, Level::Failed, name, why, Advice::SHARE_KEY);
             }
             Answer::Unresolved(why) => {
-                findings.add(Check::Names, Level::Failed, name, why, "check DNS and /etc/hosts on this host");
+                findings.add(Check::Names, Level::Failed, name, why, Advice::CHECK_RESOLVER);
             }
             Answer::Hung => {
                 let what = "the controller hangs: its port accepts connections, and nothing answers";
-                findings.add(Check::Controllers, Level::Failed, name, what, "read its log, and restart it");
+                findings.add(Check::Controllers, Level::Failed, name, what, Advice::RESTART_CONTROLLER);
             }
             Answer::None => {
-                let advice = "start muster-controller there, and open SlurmctldPort";
-                findings.add(Check::Controllers, Level::Failed, name, &format!("no answer at {address}"), advice);
+                findings.add(
+                    Check::Controllers,
+                    Level::Failed,
+                    name,
+                    &format!("no answer at {address}"),
+                    Advice::START_CONTROLLER,
+                );
             }
         }
     }
 }
 
-pub(super) const MUNGE_ADVICE: &str =
-    "run munged with the same munge.key on all hosts (with auth/slurm: copy slurm.key), and set their clocks";
-
 fn check_needs(findings: &mut Findings, name: &str, pong: &Pong) {
     findings.ok(Check::Munge, name, "credentials are accepted");
+    let has_unusable_settings = pong.troubles.iter().any(|trouble| trouble.subject == PROTECTION_SUBJECT);
     for problem in &pong.problems {
         let (check, advice) = match problem.need() {
-            Need::Authentication => (Check::Munge, MUNGE_ADVICE),
-            Need::Certificates => (Check::Certificates, "run \"muster renew\" there"),
-            Need::NameService => (Check::Names, "fix the look-up of users there"),
-            Need::Clock => (Check::Clocks, "set the clock there"),
-            Need::Disk => (Check::Disks, "free space at StateSaveLocation"),
-            Need::CurrentState => (Check::Controllers, "leave the nodes running, and follow docs/operating/backup.md"),
+            Need::Authentication if has_unusable_settings => (Check::Munge, Advice::FIX_TROUBLE),
+            Need::Certificates if has_unusable_settings => (Check::Certificates, Advice::FIX_TROUBLE),
+            Need::Authentication => (Check::Munge, Advice::SHARE_KEY),
+            Need::Certificates => (Check::Certificates, Advice::RENEW),
+            Need::NameService => (Check::Names, Advice::FIX_NAME_SERVICE),
+            Need::Clock => (Check::Clocks, Advice::SET_CLOCK),
+            Need::Disk => (Check::Disks, Advice::FREE_STATE_DISK),
+            Need::CurrentState => (Check::Controllers, Advice::RECOVER_STATE),
             // Each of its causes is among the troubles.
             Need::SitePrograms => continue,
-            Need::Workers | Need::Memory | Need::None => {
-                (Check::Controllers, "see docs/operating/controllers.md, Health checks")
-            }
+            Need::Workers | Need::Memory | Need::None => (Check::Controllers, Advice::SEE_HEALTH_CHECKS),
         };
         findings.add(check, Level::Failed, name, &problem.why, advice);
     }
@@ -69,17 +78,19 @@ fn check_needs(findings: &mut Findings, name: &str, pong: &Pong) {
 fn check_troubles(findings: &mut Findings, host: &str, troubles: &[Trouble]) {
     for trouble in troubles {
         let Trouble { subject, why, lasted_s, .. } = trouble;
-        add_trouble(findings, Check::Duties, host, trouble, &format!("{subject}, for {lasted_s} s: {why}"));
+        let what = format!("{subject}, for {lasted_s} s: {why}");
+        if subject == USERS_SUBJECT {
+            // The name service may be right, and any user whom it lacks can cause this.
+            findings.add(Check::Names, Level::Warning, host, &what, Advice::LOOK_UP_USER);
+        } else {
+            add_trouble(findings, Check::Duties, host, trouble, &what);
+        }
     }
 }
 
 pub(super) fn add_trouble(findings: &mut Findings, check: Check, host: &str, trouble: &Trouble, what: &str) {
     let level = if MINOR_SUBJECTS.contains(&trouble.subject.as_str()) { Level::Warning } else { Level::Failed };
-    let advice = if trouble.is_hang {
-        "check the server of that path, or change the setting"
-    } else {
-        "fix it on that host: docs/operating/monitor.md, What hangs or keeps failing"
-    };
+    let advice = if trouble.is_hang { Advice::CHECK_SERVER } else { Advice::FIX_TROUBLE };
     findings.add(check, level, host, what, advice);
 }
 
@@ -88,64 +99,54 @@ pub(super) fn check_replicas(findings: &mut Findings, pinged: &[ControllerAnswer
     let leader = list.replicas.iter().find(|replica| replica.role == "leader");
     for replica in &list.replicas {
         let name = &replica.name;
-        if replica.voter && ["leader", "follower"].contains(&&replica.role[..]) {
+        let votes = replica.voter && ["leader", "follower"].contains(&&replica.role[..]);
+        if votes {
             findings.ok(Check::Controllers, name, "votes");
         } else {
             let what = format!("the leader sees it as {}", replica.role);
-            findings.add(Check::Controllers, Level::Failed, name, &what, "see its log, and open muster_replica_port");
+            findings.add(Check::Controllers, Level::Failed, name, &what, Advice::OPEN_REPLICA_PORT);
         }
         if replica.disk_full {
-            findings.add(Check::Disks, Level::Failed, name, "too full for new jobs", "free space at StateSaveLocation");
-        } else if replica.disk_free_bytes != 0 {
+            findings.add(Check::Disks, Level::Failed, name, "too full for new jobs", Advice::FREE_STATE_DISK);
+        } else if votes && replica.disk_free_bytes != 0 {
             findings.ok(Check::Disks, name, "enough space");
         }
         check_version(findings, name, &replica.version, leader.map_or("", |leader| &leader.version));
     }
     let is_member = |name: &str| list.replicas.iter().any(|replica| replica.name == name);
     for (name, _, _) in pinged.iter().filter(|(name, _, answer)| answer.pong().is_some() && !is_member(name)) {
-        findings.add(Check::Controllers, Level::Failed, name, "runs, but is not admitted", "see its log");
+        findings.add(Check::Controllers, Level::Failed, name, "runs, but is not admitted", Advice::READ_LOG);
     }
     if let Some(leader) = leader.filter(|_| list.time_ahead_s != 0) {
         let what = format!("cluster time is {} s ahead of its clock", list.time_ahead_s);
-        findings.add(
-            Check::Clocks,
-            Level::Warning,
-            &leader.name,
-            &what,
-            "if the clocks are right: muster clock correct",
-        );
+        findings.add(Check::Clocks, Level::Warning, &leader.name, &what, Advice::CORRECT_TIME);
     }
     if let Some(leader) = leader.filter(|_| list.lacks_admin_hosts) {
         let what = "root of any node can change the configuration, and so run programs on the controllers";
-        let advice = "set SlurmctldParameters=muster_admin_hosts: docs/operating/security.md";
-        findings.add(Check::Controllers, Level::Warning, &leader.name, what, advice);
+        findings.add(Check::Controllers, Level::Warning, &leader.name, what, Advice::SET_ADMIN_HOSTS);
     }
     if let Some(leader) = leader.filter(|_| list.replicas.iter().filter(|replica| replica.voter).count() < 3) {
         let what = "with fewer than three controllers, none may fail";
-        let advice = "add controllers: docs/operating/controllers.md";
-        findings.add(Check::Controllers, Level::Warning, &leader.name, what, advice);
+        findings.add(Check::Controllers, Level::Warning, &leader.name, what, Advice::ADD_CONTROLLERS);
     }
 }
 
 pub(super) fn check_clock(findings: &mut Findings, host: &str, off_s: u64) {
     let level = match off_s {
-        ..CLOCK_WARN_S => return findings.ok(Check::Clocks, host, &format!("right within {CLOCK_WARN_S} s")),
+        ..CLOCK_WARN_S => return findings.ok(Check::Clocks, host, &format!("differs by less than {CLOCK_WARN_S} s")),
         CLOCK_WARN_S..CLOCK_FAIL_S => Level::Warning,
         CLOCK_FAIL_S.. => Level::Failed,
     };
-    findings.add(Check::Clocks, level, host, &format!("differs by {off_s} s"), "run NTP on all hosts");
+    findings.add(Check::Clocks, level, host, &format!("differs by {off_s} s"), Advice::RUN_NTP);
 }
 
 pub(super) fn check_certificates(findings: &mut Findings, host: &str, end_s: u64, now_s: u64) {
-    let renew = "run \"muster renew\" there, or \"muster pki renew\" if slurm.conf names the files";
     let warn_days = findings.certificate_warn_days;
     let (level, what, advice) = match end_s.checked_sub(now_s).map(|left_s| left_s / 86_400) {
-        _ if end_s == 0 => {
-            (Level::Warning, "no TLS: traffic is not encrypted".to_owned(), "see docs/operating/security.md")
-        }
-        None => (Level::Failed, "expired".to_owned(), renew),
-        Some(days) if days < warn_days => (Level::Warning, format!("expires in {days} days"), renew),
-        Some(_) => (Level::Ok, format!("valid for {warn_days} days or more"), ""),
+        _ if end_s == 0 => (Level::Warning, "no TLS: traffic is not encrypted".to_owned(), Advice::SET_UP_TLS),
+        None => (Level::Failed, "expired".to_owned(), Advice::RENEW),
+        Some(days) if days < warn_days => (Level::Warning, format!("expires in {days} days"), Advice::RENEW),
+        Some(_) => (Level::Ok, format!("valid for {warn_days} days or more"), Advice::NONE),
     };
     findings.add(Check::Certificates, level, host, &what, advice);
 }
@@ -155,5 +156,5 @@ pub(super) fn check_version(findings: &mut Findings, host: &str, version: &str, 
         return findings.ok(Check::Versions, host, version);
     }
     let what = format!("{version}, and the leader has {of_leader}");
-    findings.add(Check::Versions, Level::Warning, host, &what, "finish the upgrade: muster upgrade status");
+    findings.add(Check::Versions, Level::Warning, host, &what, Advice::FINISH_UPGRADE);
 }

@@ -7,6 +7,8 @@ use muster_dialect::hostlist;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::advice::Advice;
+
 /// The findings in the line of `muster doctor --nagios`. Version 2 of NRPE cuts the whole line at 1 KiB.
 const SUMMARY_BYTES_MAX: usize = 800;
 
@@ -41,7 +43,7 @@ struct Finding {
     check: Check,
     level: Level,
     what: String,
-    advice: String,
+    advice: Advice,
     /// Whether `--nagios` counts it.
     is_monitored: bool,
 }
@@ -78,21 +80,15 @@ impl Findings {
         Self { hosts: BTreeMap::new(), certificate_warn_days }
     }
 
-    pub fn add(&mut self, check: Check, level: Level, host: &str, what: &str, advice: &str) {
+    pub fn add(&mut self, check: Check, level: Level, host: &str, what: &str, advice: Advice) {
         // Texts come from other hosts.
         let what = what.chars().map(|letter| if letter.is_control() { ' ' } else { letter }).collect();
-        self.insert(Finding { check, level, what, advice: advice.to_owned(), is_monitored: true }, host);
+        self.insert(Finding { check, level, what, advice, is_monitored: true }, host);
     }
 
     /// A warning about a setup that a site may have chosen. `--nagios` leaves it out, because it would be an alert for ever.
-    pub fn warn_of_choice(&mut self, check: Check, host: &str, what: &str, advice: &str) {
-        let finding = Finding {
-            check,
-            level: Level::Warning,
-            what: what.to_owned(),
-            advice: advice.to_owned(),
-            is_monitored: false,
-        };
+    pub fn warn_of_choice(&mut self, check: Check, host: &str, what: &str, advice: Advice) {
+        let finding = Finding { check, level: Level::Warning, what: what.to_owned(), advice, is_monitored: false };
         self.insert(finding, host);
     }
 
@@ -101,7 +97,7 @@ impl Findings {
     }
 
     pub fn ok(&mut self, check: Check, host: &str, what: &str) {
-        self.add(check, Level::Ok, host, what, "");
+        self.add(check, Level::Ok, host, what, Advice::NONE);
     }
 
     pub fn has_failed(&self) -> bool {
@@ -117,8 +113,8 @@ impl Findings {
         for (Finding { check, level, what, advice, .. }, hosts) in &self.hosts {
             let level = if *level == Level::Failed { "FAILED".to_owned() } else { word(level) };
             text.push_str(&format!("{level:<8} {:<13} {}: {what}\n", word(check), folded(hosts)));
-            if !advice.is_empty() {
-                text.push_str(&format!("{:<23}to do: {advice}\n", ""));
+            if *advice != Advice::NONE {
+                text.push_str(&format!("{:<23}to do: {}\n", "", advice.text()));
             }
         }
         format!("{text}failed: {}, warnings: {}\n", self.count(Level::Failed), self.count(Level::Warning))
@@ -148,7 +144,7 @@ impl Findings {
             level: word(&it.level),
             hosts: hosts.clone(),
             what: it.what.clone(),
-            advice: it.advice.clone(),
+            advice: it.advice.text().to_owned(),
         };
         Report { ok: !self.has_failed(), findings: self.hosts.iter().map(row).collect() }
     }

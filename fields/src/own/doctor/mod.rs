@@ -1,14 +1,17 @@
 //! The checks of `muster doctor` that need only answers of the controllers. The command and the web page both make them.
 
+mod advice;
 mod automation;
 mod controllers;
+mod drains;
 mod findings;
 mod nodes;
 mod proof;
 
 use muster_proto::wire::{FenceList, NodeList, ReplicaList};
 
-pub use self::controllers::check_answers;
+pub use self::advice::Advice;
+pub use self::controllers::{PROTECTION_SUBJECT, USERS_SUBJECT, check_answers};
 pub use self::findings::{Check, Findings, Level, Report};
 pub use self::nodes::{check_power_rules, serves, sleeps};
 use super::ControllerAnswer;
@@ -41,8 +44,8 @@ pub fn check_cluster(
 pub fn check_fencing(findings: &mut Findings, fences: Result<&FenceList, NoFences>) {
     let (what, advice) = match fences {
         Ok(list) => return proof::check(findings, list),
-        Err(NoFences::Denied) => ("not checked: only root and SlurmUser may see it", "run this as root"),
-        Err(NoFences::Silent) => ("not checked: no answer", "run \"muster fence list\""),
+        Err(NoFences::Denied) => ("not checked: only root and SlurmUser may see it", Advice::RUN_AS_ROOT),
+        Err(NoFences::Silent) => ("not checked: no answer", Advice::ASK_STATUS),
     };
     findings.add(Check::Fencing, Level::Warning, "cluster", what, advice);
 }

@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use muster_proto::durable::{NodeBase, NodeRow, power::State};
 use muster_proto::wire::{KeyVerdict, NodeInfo, NodeList, PowerRuleList, Trouble};
 
-use super::controllers::{MUNGE_ADVICE, add_trouble, check_certificates, check_clock, check_version};
+use super::advice::Advice;
+use super::controllers::{add_trouble, check_certificates, check_clock, check_version};
+use super::drains;
 use super::findings::{Check, Findings, Level};
 
 pub(super) fn check(findings: &mut Findings, list: &NodeList, version: &str) {
@@ -39,7 +41,7 @@ pub(super) fn check(findings: &mut Findings, list: &NodeList, version: &str) {
 pub(super) fn check_external(findings: &mut Findings, row: &NodeRow) {
     if row.drain || row.fail || row.base() == NodeBase::Down {
         let what = format!("external, and out of service: {}", row.reason);
-        findings.add(Check::Nodes, Level::Warning, &row.name, &what, "check the system that runs its work");
+        findings.add(Check::Nodes, Level::Warning, &row.name, &what, Advice::CHECK_OTHER_SYSTEM);
     } else {
         findings.ok(Check::Nodes, &row.name, "external, and not tried");
     }
@@ -68,7 +70,9 @@ fn check_serving(findings: &mut Findings, node: &NodeInfo, row: &NodeRow) {
     findings.ok(Check::Nodes, &row.name, "in service");
     check_key(findings, &row.name, node.key_verdict());
     findings.ok(Check::Disks, &row.name, "enough space");
-    let what = if node.gres.is_empty() { "no generic resources are configured" } else { "none is missing" };
+    // An operator can resume a node that lacks devices, and the list of nodes does not show that.
+    let what =
+        if node.gres.is_empty() { "no generic resources are configured" } else { "not drained for a missing device" };
     findings.ok(Check::Devices, &row.name, what);
 }
 
@@ -79,40 +83,35 @@ fn check_key(findings: &mut Findings, name: &str, verdict: KeyVerdict) {
         KeyVerdict::OtherKey => "its key differs from the leader's",
         KeyVerdict::OtherTime => "its clock differs too much from the leader's",
     };
-    findings.add(Check::Munge, Level::Failed, name, what, MUNGE_ADVICE);
+    findings.add(Check::Munge, Level::Failed, name, what, Advice::SHARE_KEY);
 }
 
 /// Why the node gets no jobs, and what to do.
-fn obstacle(row: &NodeRow) -> Option<(Check, Level, String, &'static str)> {
+fn obstacle(row: &NodeRow) -> Option<(Check, Level, String, Advice)> {
     let failed = |check, what: &str, advice| Some((check, Level::Failed, what.to_owned(), advice));
     let cause = &row.drain_auto[..];
     match () {
         () if row.removed && row.not_responding => {
-            let advice =
-                "if it is off: \"muster node confirm-dead NAME\" once it is DOWN. Else put it back into slurm.conf";
-            failed(Check::Nodes, "is not in slurm.conf, still has jobs, and does not answer", advice)
+            failed(Check::Nodes, "is not in slurm.conf, still has jobs, and does not answer", Advice::CONFIRM_DEAD)
         }
-        () if row.removed => {
-            let advice = "keep its daemon running until they have ended: squeue -w NAME";
-            Some((Check::Nodes, Level::Warning, "is not in slurm.conf, and still has jobs".to_owned(), advice))
-        }
-        () if row.epoch == 0 => failed(Check::Nodes, "has never registered", "run \"muster join\" there; see its log"),
-        () if cause.starts_with("Refused") => {
-            failed(Check::Nodes, cause, "see docs/operating/troubleshoot.md, A node is refused")
-        }
-        () if row.not_responding => failed(Check::Nodes, "does not answer", "start muster-noded there; see its log"),
-        () if cause.starts_with("gres/") => failed(Check::Devices, cause, "load the driver, or correct gres.conf"),
-        () if cause.starts_with("Low ") => failed(Check::Devices, cause, "compare NodeName with \"muster-noded -C\""),
-        () if cause.contains("munge") || cause.contains("auth/slurm") => failed(Check::Munge, cause, MUNGE_ADVICE),
-        () if cause.to_lowercase().contains("spool") => failed(Check::Disks, cause, "check SlurmdSpoolDir there"),
-        () if !cause.is_empty() => failed(Check::Nodes, cause, "remove the cause; the node then returns by itself"),
-        () if row.too_hot_ms != 0 => {
-            Some((Check::Nodes, Level::Warning, "too hot".to_owned(), "cool it; the node then returns by itself"))
+        () if row.removed => Some((
+            Check::Nodes,
+            Level::Warning,
+            "is not in slurm.conf, and still has jobs".to_owned(),
+            Advice::AWAIT_JOBS,
+        )),
+        () if row.epoch == 0 => failed(Check::Nodes, "has never registered", Advice::START_NEW_NODE),
+        () if cause == "Key revoked" => failed(Check::Nodes, cause, Advice::JOIN_AGAIN),
+        () if cause.starts_with("Refused") => failed(Check::Nodes, cause, Advice::SEE_REFUSALS),
+        () if row.not_responding => failed(Check::Nodes, "does not answer", Advice::START_NODE),
+        () if !cause.is_empty() => {
+            let (check, advice) = drains::remedy(row);
+            failed(check, &drains::describe(row), advice)
         }
         () if row.drain || row.fail || row.base() == NodeBase::Down => {
-            let advice = "if that is over: scontrol update NodeName=NAME State=RESUME";
-            Some((Check::Nodes, Level::Warning, format!("out of service: {}", row.reason), advice))
+            Some((Check::Nodes, Level::Warning, format!("out of service: {}", row.reason), Advice::RESUME))
         }
+        () if row.too_hot_ms != 0 => Some((Check::Nodes, Level::Warning, "too hot".to_owned(), Advice::COOL)),
         () => None,
     }
 }
@@ -121,7 +120,7 @@ fn obstacle(row: &NodeRow) -> Option<(Check, Level, String, &'static str)> {
 pub fn check_power_rules(findings: &mut Findings, list: &PowerRuleList) {
     for rule in list.rules.iter().filter(|info| info.nodes == 0).filter_map(|info| info.rule.as_ref()) {
         let what = format!("the power rule {} has no nodes", rule.name);
-        findings.add(Check::Nodes, Level::Warning, "cluster", &what, "change or delete it with \"muster power\"");
+        findings.add(Check::Nodes, Level::Warning, "cluster", &what, Advice::CHANGE_POWER_RULE);
     }
 }
 

@@ -3,26 +3,26 @@
 use muster_dialect::conf::Proof;
 use muster_proto::wire::FenceList;
 
+use super::advice::Advice;
 use super::findings::{Check, Findings, Level};
 
 pub(super) fn check(findings: &mut Findings, list: &FenceList) {
     if list.proof.is_empty() && !list.configured {
         let what = "jobs of a dead node wait until it returns, or until you run \"muster node confirm-dead\"";
-        let advice = "name fence agents in fence.conf, or choose a ProofOfDeath: docs/operating/failed-nodes.md";
-        return findings.warn_of_choice(Check::Fencing, "cluster", what, advice);
+        return findings.warn_of_choice(Check::Fencing, "cluster", what, Advice::CHOOSE_PROOF);
     }
     let (level, what, advice) = match list.proof.as_str() {
-        "" => (Level::Ok, "a job runs again only after proof that its node is off", ""),
-        proof if proof == Proof::Timeout.shown() => (
-            Level::Warning,
-            "a job runs twice if its node is only cut off",
-            "choose another ProofOfDeath: docs/operating/failed-nodes.md",
-        ),
-        _ if list.has_watchdog => (Level::Ok, "a job can run twice only if its node is a paused virtual machine", ""),
+        "" => (Level::Ok, "a job runs again only after proof that its node is off", Advice::NONE),
+        proof if proof == Proof::Timeout.shown() => {
+            (Level::Warning, "a job runs twice if its node is only cut off", Advice::CHOOSE_OTHER_PROOF)
+        }
+        _ if list.has_watchdog => {
+            (Level::Ok, "a job can run twice only if its node is a paused virtual machine", Advice::NONE)
+        }
         _ => (
             Level::Warning,
             "a job can run twice if its node stands still for longer than the lease",
-            "set WatchdogDevice, or use fence agents: docs/operating/failed-nodes.md",
+            Advice::SET_WATCHDOG,
         ),
     };
     findings.add(Check::Fencing, level, "cluster", what, advice);

@@ -4,7 +4,7 @@
 
 use futures::future::join_all;
 use muster_fields::accounts::{Directory, definitions};
-use muster_fields::own::doctor::{Check, Findings, Level};
+use muster_fields::own::doctor::{Advice, Check, Findings, Level};
 use muster_proto::wire::{ShowConfig, reply, request};
 
 use super::super::REPORTER;
@@ -28,22 +28,23 @@ pub(super) async fn check(findings: &mut Findings, site: &Site, reach: &Reach, o
     let (own, answers) = tokio::join!(directory(reach), join_all(others.iter().map(|other| ask(other, site.name()))));
     for (other, answer) in others.iter().zip(answers) {
         let mut warnings = Vec::new();
+        let mut verdict = "it answers, but the definitions could not be compared";
         match answer {
             Err(why) => {
-                warnings.push((why.unwrap_or_else(|| "it does not answer".to_owned()), "run \"muster doctor\" there"))
+                warnings.push((why.unwrap_or_else(|| "it does not answer".to_owned()), Advice::EXAMINE_CLUSTER))
             }
             Ok(Other { lists_own, directory }) => {
                 if !lists_own {
-                    warnings.push((format!("it does not list {}", site.name()), "run \"muster cluster add\" there"));
+                    warnings.push((format!("it does not list {}", site.name()), Advice::ADD_CLUSTER));
                 }
-                let found =
-                    own.as_ref().ok().zip(directory).map(|(own, its)| differences(own, &its)).unwrap_or_default();
-                let advice = "run \"muster cluster sync\" in the cluster that has the right definitions";
-                warnings.extend(found.into_iter().map(|what| (what, advice)));
+                if let (Ok(own), Some(its)) = (&own, directory) {
+                    verdict = "it answers, and has the same definitions";
+                    warnings.extend(differences(own, &its).into_iter().map(|what| (what, Advice::SYNC_CLUSTER)));
+                }
             }
         }
         if warnings.is_empty() {
-            findings.ok(Check::Clusters, other.name(), "it answers, and has the same definitions");
+            findings.ok(Check::Clusters, other.name(), verdict);
         }
         for (what, advice) in warnings {
             findings.add(Check::Clusters, Level::Warning, other.name(), &what, advice);

@@ -4,6 +4,7 @@
 
 mod clusters;
 mod names;
+mod ports;
 mod test_jobs;
 
 pub(super) use muster_fields::own::doctor::sleeps;
@@ -13,7 +14,7 @@ use std::time::{Duration, Instant};
 use muster_channel::CallError;
 use muster_channel::tls::WARN_DAYS;
 use muster_dialect::errno;
-use muster_fields::own::doctor::{self, Check, Findings, Level, NoFences};
+use muster_fields::own::doctor::{self, Advice, Check, Findings, Level, NoFences};
 use muster_proto::wire::{ListFences, ListNodes, ListPowerRules, ListReplicas, Need, reply, request};
 
 use super::command_line::{Arguments, JSON, Subcommand, flag, valued};
@@ -85,7 +86,7 @@ fn with_findings(arguments: &Arguments<'_>, report: impl FnOnce(Findings) -> u8)
                 let others: Vec<Site> = listed.iter().map(|it| site.of_listed(it)).collect();
                 block_on(clusters::check(&mut findings, site, reach, &others));
             }
-            Err(why) => findings.add(Check::Clusters, Level::Warning, "this host", &why, "run \"muster cluster list\""),
+            Err(why) => findings.add(Check::Clusters, Level::Warning, "this host", &why, Advice::LIST_CLUSTERS),
         }
         report(findings)
     })
@@ -96,7 +97,7 @@ async fn examine(site: &Site, reach: &Reach, wait: Option<Duration>) -> Findings
     let asked_ms = now_ms();
     let pinged = ping(site, reach).await;
     if let Some((_, _, Answer::NotAsked(why))) = pinged.first() {
-        findings.add(Check::Munge, Level::Failed, "this host", why, "start munged here (sackd with auth/slurm)");
+        findings.add(Check::Munge, Level::Failed, "this host", why, Advice::START_MUNGED);
         return findings;
     }
     doctor::check_answers(&mut findings, &pinged, (asked_ms / 1000, now_ms() / 1000));
@@ -106,11 +107,12 @@ async fn examine(site: &Site, reach: &Reach, wait: Option<Duration>) -> Findings
     let (replicas, mut list) = match tokio::join!(asked.0, asked.1) {
         (Ok(Ok(reply::Body::Replicas(replicas))), Ok(Ok(reply::Body::Nodes(list)))) => (replicas, list),
         (Ok(Ok(_)), Ok(Err(why))) => {
-            findings.add(Check::Nodes, Level::Failed, "this host", &why.to_string(), "run this as root");
+            let advice = if is_denied(&why) { Advice::RUN_AS_ROOT } else { Advice::ASK_STATUS };
+            findings.add(Check::Nodes, Level::Failed, "this host", &why.to_string(), advice);
             return findings;
         }
         _ => {
-            findings.add(Check::Controllers, Level::Failed, "this host", "no leader answers", "run \"muster status\"");
+            findings.add(Check::Controllers, Level::Failed, "this host", "no leader answers", Advice::ASK_STATUS);
             return findings;
         }
     };
@@ -118,23 +120,28 @@ async fn examine(site: &Site, reach: &Reach, wait: Option<Duration>) -> Findings
     let answer = ask(request::Body::ListFences(ListFences::default())).await;
     let fences = match &answer {
         Ok(Ok(reply::Body::Fences(fences))) => Ok(fences),
-        Ok(Err(CallError::Refused(failure))) if failure.error == errno::ESLURM_ACCESS_DENIED.code => {
-            Err(NoFences::Denied)
-        }
+        Ok(Err(why)) if is_denied(why) => Err(NoFences::Denied),
         _ => Err(NoFences::Silent),
     };
     doctor::check_fencing(&mut findings, fences);
     if let Ok(Ok(reply::Body::PowerRules(rules))) = ask(request::Body::ListPowerRules(ListPowerRules {})).await {
         doctor::check_power_rules(&mut findings, &rules);
     }
-    names::check(&mut findings, site, &list.nodes).await;
+    let resolved = names::check(&mut findings, site, &list.nodes).await;
+    let unreachable = ports::check(&mut findings, &list.nodes, &resolved).await;
     let mut problems = replicas.replicas.iter().flat_map(|replica| &replica.problems);
     if problems.any(|problem| problem.need() == Need::CurrentState) {
         // Such controllers accept no test job.
         return findings;
     }
     if let Some(wait) = wait {
+        // A test job there would only wait for its time-out.
+        list.nodes.retain(|node| node.row.as_ref().is_some_and(|row| !unreachable.contains(&row.name)));
         test_jobs::run(&mut findings, reach, &list.nodes, wait).await;
     }
     findings
+}
+
+fn is_denied(error: &CallError) -> bool {
+    matches!(error, CallError::Refused(failure) if failure.error == errno::ESLURM_ACCESS_DENIED.code)
 }

@@ -13,7 +13,7 @@ use tokio::time::{Instant, timeout};
 use super::super::REPORTER;
 use crate::connect::Reach;
 use muster_fields::own::doctor::serves;
-use muster_fields::own::doctor::{Check, Findings, Level};
+use muster_fields::own::doctor::{Advice, Check, Findings, Level};
 
 const AT_ONCE: usize = 32;
 /// How long a test job waits for its node. The node had room a moment ago.
@@ -44,10 +44,10 @@ pub(super) async fn run(findings: &mut Findings, reach: &Reach, nodes: &[NodeInf
     let mut outcomes = each.buffer_unordered(AT_ONCE);
     while let Some((name, outcome)) = outcomes.next().await {
         let (level, what, advice) = match &outcome {
-            Outcome::Ran => (Level::Ok, "a test job has run", ""),
-            Outcome::Busy => (Level::Ok, "not tried, because it is busy or reserved", ""),
-            Outcome::NoTime => (Level::Warning, "not tried in time", "give more time with --wait"),
-            Outcome::Failed(why) => (Level::Failed, &why[..], "try \"srun -v -w NAME true\", and see the node's log"),
+            Outcome::Ran => (Level::Ok, "a test job has run", Advice::NONE),
+            Outcome::Busy => (Level::Ok, "not tried, because it is busy or reserved", Advice::NONE),
+            Outcome::NoTime => (Level::Warning, "not tried in time", Advice::WAIT_LONGER),
+            Outcome::Failed(why) => (Level::Failed, &why[..], Advice::TRY_SRUN),
         };
         findings.add(Check::Jobs, level, name, what, advice);
     }
