@@ -14,8 +14,16 @@ impl Call<'_> {
         if !self.caller.may_act_for(uid) {
             return Err(Refusal::slurm(errno::ESLURM_USER_ID_MISSING));
         }
-        let user = self.controller.users.by_uid(uid).await?;
-        user.ok_or_else(|| Refusal::slurm(errno::ESLURM_USER_ID_MISSING))
+        let user = self.controller.users.by_uid(uid).await;
+        if uid == self.caller.uid {
+            let unknown_user = &self.controller.health.troubles.unknown_user;
+            match &user {
+                Ok(Some(_)) => unknown_user.record_success(uid),
+                Ok(None) => unknown_user.record_failure(uid, "the name service has no such user"),
+                Err(why) => unknown_user.record_failure(uid, &why.to_string()),
+            }
+        }
+        user?.ok_or_else(|| Refusal::slurm(errno::ESLURM_USER_ID_MISSING))
     }
 
     /// The group of the job: that of the caller's process, or the one that `--gid` names.

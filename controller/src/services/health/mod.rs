@@ -14,6 +14,7 @@ mod state_check;
 mod status;
 mod trial;
 mod troubles;
+mod unknown_user;
 
 pub(crate) use checks::HealthChecks;
 pub(crate) use site::{SiteChecks, Situation};

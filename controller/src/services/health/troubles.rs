@@ -9,6 +9,7 @@ use muster_proto::wire::Trouble;
 use tokio::time::Instant;
 
 use super::trial::is_failure;
+use super::unknown_user::UnknownUser;
 use crate::services::script::one_line;
 
 /// A program may fail for one job. It is in trouble after so many failures without a success between them.
@@ -29,6 +30,7 @@ pub(crate) enum Witness {
 #[derive(Debug, Default)]
 pub(crate) struct Troubles {
     pub(crate) trials: Trials,
+    pub(crate) unknown_user: UnknownUser,
     /// The faults that duties have met. A subject is a key of the configuration, so there are few of them.
     of_duties: Mutex<BTreeMap<Duty, Faults>>,
 }
@@ -96,6 +98,7 @@ impl Troubles {
                 });
             }
         }
+        found.extend(self.unknown_user.finding());
         found
     }
 
