@@ -17,9 +17,12 @@ for name in n{1..5}; do
   sleep 0.8
 done
 await 30 '*was not set DOWN early (silent for * s), because [45] nodes have the same symptom*' muster status
-expect_part "look for a shared cause" "$(timeout 30 muster doctor --no-jobs 2>&1)"
+# The doctor waits for the ports of these nodes, which must not make the outage longer.
+sleep 45 &
+outage=$!
+advised 'warning automation .*have the same symptom' 'look for a shared cause, such as a switch or a file server'
 expect_part "rule=early-loss decision=many-alike" "$(muster audit)"
-sleep 45
+wait $outage
 for name in n{1..5}; do mend_network "$name"; done
 touch enough
 await_state "$JOB" COMPLETED 60

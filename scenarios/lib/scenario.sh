@@ -22,6 +22,7 @@ umask 022
 . "$SCENARIOS/lib/site.sh"
 . "$SCENARIOS/lib/expect.sh"
 . "$SCENARIOS/lib/cgroups.sh"
+. "$SCENARIOS/lib/doctor.sh"
 . "$SCENARIOS/lib/jobs.sh"
 . "$SCENARIOS/lib/pam.sh"
 . "$SCENARIOS/lib/policy.sh"

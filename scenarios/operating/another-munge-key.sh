@@ -49,10 +49,13 @@ set_key "$DIR/n3" b
 await 20 "n1 auth/munge key differs from the leader's (health check)" drains
 drain=$(sinfo -hn n1 -o '%T %H %E')
 kill_leader
-await_doctor 'clocks  *c\[1-3\],n\[1-4\]: right'
+await_doctor 'clocks  *c\[1-3\],n\[1-4\]: differs by less'
 await_doctor 'n\[2-4\]: credentials are accepted'
 await 10 "$drain" sinfo -hn n1 -o '%T %H %E'
 
+advised 'FAILED munge n1' \
+  'run munged with the same munge.key on all hosts (with auth/slurm: copy slurm.key), and set their clocks'
 set_key "$DIR/n1" b
 await_state "$JOB" COMPLETED 30
 await 20 idle sinfo -h -o %T
+await_cure

@@ -17,6 +17,9 @@ start n1 muster-noded -D -f "$DIR/etc/n1.conf" -N n1
 
 await 40 'drained* Refused: *credential expired*' sinfo -hn n1 -o '%T %E'
 expect_part 'credential expired' "$(grep -h 'a node was refused node="n1"' "$DIR"/log/c?.out)"
+advised 'FAILED nodes n1: Refused' 'see docs/operating/troubleshoot.md, A node is refused'
+expect_in_manual troubleshoot 'A node is refused' 'credential expired'
 echo +0 >"$DIR/own/clock"
 await 40 idle sinfo -hn n1 -o %T
+await_cure
 must as alice srun -w n1 true

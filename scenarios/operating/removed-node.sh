@@ -16,14 +16,17 @@ expect_part "removed nodes still have jobs: $healthy,$JOB on n[2-3]." "$ERR"
 await 15 'n1 mixed n2 draining n3 draining' nodes
 expect 'Not in slurm.conf' "$(sinfo -hn n2 -o %E)"
 expect "$healthy" "$(squeue -hw n2 -o %i)"
-await 15 '*n\[2-3\]: is not in slurm.conf, and still has jobs*' muster doctor --no-jobs
+advised 'warning nodes n\[2-3\]: is not in slurm.conf, and still has jobs' \
+  'keep its daemon running until they have ended: squeue -w NAME'
 
 # The silent node is lost, and the other one keeps its job.
 kill -STOP "$(cat "$DIR/run/n3.pid")"
 await 30 '*It may still run on n3, which is lost*' muster why "$JOB"
-await 15 '*n3: is not in slurm.conf, still has jobs, and does not answer*' muster doctor --no-jobs
+advised 'FAILED nodes n3: is not in slurm.conf, still has jobs, and does not answer' \
+  'if it is off: "muster node confirm-dead NAME --why TEXT" once it is DOWN. Else put it back into slurm.conf'
 must muster node confirm-dead n3 --why "the plug is pulled"
 await_state "$JOB" NODE_FAIL
 touch end
 await_state "$healthy" COMPLETED
 await 15 'n1 idle' nodes
+FINDING='.*is not in slurm.conf' await_cure

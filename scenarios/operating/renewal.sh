@@ -26,7 +26,8 @@ shorten() {
 lasts_long() { openssl x509 -checkend $((300 * 86400)) -in "$DIR/hosts/$1/home/pki/$2/cert.pem" >/dev/null; }
 
 shorten n1 node 2
-await 20 "*warning  certificates  n1: expires in 1 days*" muster doctor --no-jobs
+advised 'warning certificates n1: expires in 1 days' \
+  'run "muster renew" there. If slurm.conf names the files: run "muster pki renew", and copy them there'
 on n1 systemctl restart muster-noded.service
 eventually 20 lasts_long n1 node || fail "a renewed certificate" "$(cat "$DIR/log/n1.out")"
 
@@ -41,4 +42,4 @@ eventually 20 lasts_long n1 node || fail "the renewal of an expired certificate"
 shorten c1 replica 0
 on c1 systemctl restart muster-controller.service
 eventually 20 lasts_long c1 replica || fail "a renewed certificate" "$(cat "$DIR/log/c1.out")"
-must srun -w n1 true
+await_service n1

@@ -57,9 +57,12 @@ await 20 refused answer_to lost 7001
 expect "Key revoked" "$(sinfo -hn n3 -o %E)" "the reason of n3"
 refused "the key of this host is revoked" on n3 muster renew
 refused "needs a token that was made after" on n3 muster join "$FOR_NODES"
+advised 'FAILED nodes n3: Key revoked' \
+  'if the host is safe again: run "muster token create node", and the printed line there'
 new_token node
 must on n3 muster join "$TOKEN"
 await 30 idle sinfo -hn n3 -o %T
+await_cure
 expect refused "$(answer_to lost 6817)" "the old key after the return"
 
 # The same for a controller, even the leader.

@@ -21,10 +21,12 @@ await 20 '' squeue -h
 submit alice -t 60 --wrap 'sleep 600'
 await_state "$JOB" RUNNING
 await 20 '*Cluster time is 86??? s ahead*muster clock correct*' muster status
+advised 'warning clocks .*cluster time is' 'if the clocks are right: muster clock correct'
 run as alice muster clock correct
 expect 1 "$RC" "a user's correction"
 must muster clock correct
 expect_match '^cluster time was set back by 86[0-9]{3} s$' "$OUT" "the correction"
+await_cure
 for when in "after the correction" "with the next leader"; do
   started=$(date -d "$(squeue -h -j "$JOB" -o %S)" +%s)
   expect_match '^-?[0-9]{1,2}$' "$(($(date +%s) - started))" "seconds since the start of the job, $when"

@@ -41,6 +41,8 @@ await 30 "*c1 $BEHIND*c2 $BEHIND*c3 $BEHIND*" muster status
 expect '' "$(grep -x '[0-9]*' next-id)" "an id from the outdated state"
 
 # The way on.
+advised 'FAILED controllers .*behind their nodes' 'leave the nodes running, and follow docs/operating/backup.md'
+expect_in_manual backup 'Controllers that are behind their nodes' recover
 kill_daemons "${CONTROLLERS[@]}"
 must muster-controller --name c1 --recover --accept-loss
 rm -r "$DIR"/state/plain/c[23]
@@ -55,6 +57,7 @@ wait $interactive
 expect 0 $? "the exit code of the interactive srun"
 expect 1 "$(wc -l <payments)" "runs of the job that had completed"
 must muster status
+await_cure
 
 # Now the image is of an older generation than the nodes have.
 revert

@@ -23,8 +23,12 @@ must scancel "$JOB"
 await 20 'drain*Kill task failed*' sinfo -h -n n1 -o '%T %E'
 expect D "$(ps -o state= -p "$(<pid)")" "the state of the process"
 must srun -w n2 true
+advised 'FAILED nodes n1: Kill task failed' \
+  'see its log for the processes. Once they have ended: scontrol update NodeName=NAME State=RESUME. Or reboot it'
+await 10 "*process $(<pid) *" cat "$DIR/log/n1.out"
 
 wake_share
 await_state "$JOB" CANCELLED
 await 20 1/3/0/4 eval 'scontrol update NodeName=n1 State=RESUME 2>/dev/null; sinfo -h -n n1 -o %C'
+await_cure
 expect RUNNING "$(job_state "$neighbour")"

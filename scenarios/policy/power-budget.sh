@@ -39,8 +39,10 @@ expect_part 'It needs 50 W, but the power budget "site" has 0 W free.' "$(muster
 must muster power set site --budget 5k
 must scontrol reconfigure
 expect_part 'power budget "r1"' "$(muster why "$JOB")"
+advised 'warning nodes n4: too hot' 'cool it; the node then returns by itself'
 inlet n4 15
 await 20 'RUNNING n4' queued "$JOB" '%T %N'
+await_cure
 cancel_all
 
 must muster power set low --partition low --budget 300
@@ -75,7 +77,9 @@ expect_part 'name=r1 rack=r1 budget=600' "$(muster audit)"
 must muster power set begun --budget 9k --start "$(date -d -2hours +%R)" --end "$(date -d +2hours +%R)"
 sed -i 's/=r1/=r3/; s/r\[1-2/r[2-3/' "$DIR/etc/topology.conf"
 must scontrol reconfigure
-expect_part 'the power rule r1 has no nodes' "$(muster doctor --no-jobs)"
+advised 'warning nodes cluster: the power rule r1 has no nodes' 'change or delete it with "muster power"'
+must muster power delete r1
+await_cure
 
 echo 'User|Account|Submit|ElapsedRaw|NCPUS' >trace
 for _ in 1 2 3 4; do echo 'alice|pa|2026-12-01T10:00:00|3600|4' >>trace; done

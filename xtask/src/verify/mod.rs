@@ -1,5 +1,6 @@
 //! Rules for the source tree that the compiler does not check. Each is a function that returns the violations.
 
+mod advice;
 mod arrows;
 mod bounds;
 mod documents;
@@ -30,6 +31,7 @@ pub(crate) fn run() -> Result<()> {
     breaches.extend(stored_texts::breaches(&root)?);
     breaches.extend(unread::breaches(&root)?);
     breaches.extend(bounds::breaches(&root)?);
+    breaches.extend(advice::breaches(&root)?);
     if breaches.is_empty() {
         return Ok(());
     }
