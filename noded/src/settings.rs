@@ -6,7 +6,7 @@ use muster_channel::{BoxFuture, Names, WallClock};
 use muster_dialect::conf::NodeKeys;
 use muster_model::agent::AgentOptions;
 use muster_model::energy::Sample;
-use muster_proto::durable::{ConfigFiles, GresFound, Hardware};
+use muster_proto::durable::{ConfigFiles, Hardware};
 use muster_proto::wire::HostConfig;
 use tokio::sync::watch;
 
@@ -21,8 +21,10 @@ pub trait ConfigFollower: Send + Sync {
     fn apply(&self, version: u64, files: &ConfigFiles) -> Option<AgentOptions>;
     /// `host:port` of every controller of the version that this node uses.
     fn controllers(&self) -> Vec<String>;
-    /// The devices of this node. Some may appear after the start.
-    fn devices(&self) -> watch::Receiver<Vec<GresFound>>;
+    /// The hardware of this node. Some of it may appear after the start.
+    fn hardware(&self) -> watch::Receiver<Hardware>;
+    /// The uid of `SlurmUser`, as soon as the name service has known it.
+    fn slurm_uid(&self) -> Option<u32>;
     /// The path of this host's own slurm.conf.
     fn source(&self) -> String;
     /// The fingerprint of this host's own slurm.conf, as it was read last; 0: it has none.
@@ -116,10 +118,15 @@ pub struct Settings {
 }
 
 impl Settings {
-    /// The hardware, with the devices that the node has now.
+    /// Whether this is one of the `admins`, or a `SlurmUser` that was unknown at the start.
+    pub(crate) fn is_admin(&self, uid: u32) -> bool {
+        self.admins.contains(&uid) || self.config_follower.as_ref().is_some_and(|it| it.slurm_uid() == Some(uid))
+    }
+
+    /// The hardware that the node has now.
     pub(crate) fn present_hardware(&self) -> Hardware {
         match &self.config_follower {
-            Some(follower) => Hardware { gres: follower.devices().borrow().clone(), ..self.hardware.clone() },
+            Some(follower) => follower.hardware().borrow().clone(),
             None => self.hardware.clone(),
         }
     }

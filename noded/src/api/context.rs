@@ -140,7 +140,7 @@ impl NodeApi {
 
     /// Whether the user may use the jobs of others.
     pub(super) fn is_admin(&self, uid: u32) -> bool {
-        self.settings.admins.contains(&uid)
+        self.settings.is_admin(uid)
     }
 
     /// The user whose attempt it is. `None` if this node does not have the attempt.

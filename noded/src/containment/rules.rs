@@ -89,6 +89,11 @@ impl ConfinementRules {
         self.scopes.restore().map_err(|e| format!("cannot confine jobs: {e}"))
     }
 
+    /// Whether the host lacked something for the site's cgroups when these rules were made.
+    pub(crate) fn has_problem(&self) -> bool {
+        self.problem.is_some()
+    }
+
     /// Fails if a task could be bound to a CPU that has gone offline, as when SMT is switched off.
     pub(crate) fn check_cpus(&self) -> Result<(), String> {
         let offline: Vec<String> = self.bound_cpus.intersection(&topology::offline()).map(u32::to_string).collect();
@@ -140,7 +145,7 @@ impl ConfinementRules {
 #[must_use]
 pub fn processors_of(config: &Config, node: &NodeConf) -> Vec<Processor> {
     let shape = [node.sockets, node.cores_per_socket, node.threads_per_core];
-    processors::of_node(shape, config.config_overrides(), topology::threads())
+    processors::of_node(shape, config.config_overrides(), &topology::threads())
 }
 
 fn affinity(config: &Config, node: &NodeConf, processors: Vec<Processor>) -> Affinity {

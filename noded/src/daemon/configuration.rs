@@ -18,7 +18,7 @@ use muster_noded::meters::MeterSettings;
 use muster_noded::spool::Spool;
 use muster_noded::supervisors::StepSettings;
 use muster_noded::{Hooks, JournalStore, NodePlugins, Settings, devices, host};
-use muster_proto::durable::{ConfigFiles, GresFound};
+use muster_proto::durable::{ConfigFiles, Hardware};
 use muster_spank::Plugstack;
 use tokio::sync::watch;
 use tracing::warn;
@@ -56,8 +56,8 @@ pub(super) struct Configuration {
     pub(super) version: u64,
     /// This program. It is found once: after an upgrade, the system has no valid path for the running one.
     program: PathBuf,
-    /// All versions share them: the cluster gives out what the node has registered with.
-    pub(super) devices: watch::Sender<Vec<GresFound>>,
+    /// All versions share it: the cluster gives out what the node has registered with.
+    pub(super) hardware: watch::Sender<Hardware>,
 }
 
 impl Configuration {
@@ -96,7 +96,7 @@ impl Configuration {
         let named = of_version.readable().into_iter().flat_map(Self::named_controllers);
         let other_addresses = named.map(|(_, address)| address).collect();
         // The copy of the version is in the spool, so no version can move the spool.
-        Ok(Self { version, other_addresses, spool: self.spool.clone(), devices: self.devices.clone(), ..newer })
+        Ok(Self { version, other_addresses, spool: self.spool.clone(), hardware: self.hardware.clone(), ..newer })
     }
 
     /// The settings for the start, under the stored version. That version must not keep the daemon from listening: only a
@@ -151,7 +151,7 @@ impl Configuration {
             warnings,
             version: 0,
             program,
-            devices: watch::Sender::default(),
+            hardware: watch::Sender::default(),
         }
     }
 
@@ -268,7 +268,7 @@ impl Configuration {
             boot_id: host::boot_id(),
             spool_id: spool.id.clone(),
             journal_complete: !spool.fresh && !flags.clean_start,
-            hardware: host::discover(&config.tmp_fs),
+            hardware: self.hardware.borrow().clone(),
             boot_ms: host::boot_ms(),
             version: env!("CARGO_PKG_VERSION").to_owned(),
             config_follower: None,
@@ -313,7 +313,7 @@ impl Configuration {
         StepSettings {
             node_name: self.node.name.clone(),
             slurm_conf: self.path.to_string_lossy().into_owned(),
-            gres: self.devices.borrow().clone(),
+            gres: self.hardware.borrow().gres.clone(),
             fatal_xids: self.config.fatal_xids(),
             program: self.program.clone(),
             hooks,

@@ -16,7 +16,7 @@ use muster_noded::meters::MeterSettings;
 use muster_noded::spool::Spool;
 use muster_noded::supervisors::Supervisors;
 use muster_noded::{ConfigFollower, NodePlugins, stored_config};
-use muster_proto::durable::{ConfigFiles, GresFound};
+use muster_proto::durable::{ConfigFiles, GresFound, Hardware};
 use muster_proto::wire::HostConfig;
 use tokio::sync::{Notify, watch};
 use tracing::{error, info, warn};
@@ -98,6 +98,7 @@ pub(super) struct Follower {
     pub(super) meters: watch::Sender<MeterSettings>,
     /// `host:port` of every controller.
     pub(super) controllers: watch::Sender<Vec<String>>,
+    pub(super) slurm_uid: watch::Sender<Option<u32>>,
 }
 
 impl Follower {
@@ -105,7 +106,16 @@ impl Follower {
         let plugins = watch::Sender::new(Some(started.plugins()));
         let meters = watch::Sender::new(started.meters());
         let controllers = watch::Sender::new(started.controllers(&flags));
-        Self { started, flags, supervisors, plugins, meters, controllers, progress: Mutex::new(progress) }
+        Self {
+            started,
+            flags,
+            supervisors,
+            plugins,
+            meters,
+            controllers,
+            slurm_uid: watch::Sender::default(),
+            progress: Mutex::new(progress),
+        }
     }
 
     /// SIGHUP: takes the local parts of the host's own files again. The version stays.
@@ -137,7 +147,7 @@ impl Follower {
     pub(super) fn set_devices(&self, devices: Vec<GresFound>) {
         info!("the devices of this node have changed, so it registers again");
         self.supervisors.set_devices(devices.clone());
-        self.started.devices.send_replace(devices);
+        self.started.hardware.send_modify(|hardware| hardware.gres = devices);
     }
 
     fn progress(&self) -> MutexGuard<'_, Progress> {
@@ -181,8 +191,12 @@ impl ConfigFollower for Follower {
         self.controllers.borrow().clone()
     }
 
-    fn devices(&self) -> watch::Receiver<Vec<GresFound>> {
-        self.started.devices.subscribe()
+    fn hardware(&self) -> watch::Receiver<Hardware> {
+        self.started.hardware.subscribe()
+    }
+
+    fn slurm_uid(&self) -> Option<u32> {
+        *self.slurm_uid.borrow()
     }
 
     fn source(&self) -> String {

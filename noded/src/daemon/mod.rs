@@ -7,6 +7,7 @@ mod flags;
 mod follower;
 mod hardware_line;
 mod joined;
+mod late_host;
 mod log;
 mod pam;
 mod protection;

@@ -19,6 +19,7 @@ use muster_noded::meters::HostMeters;
 use muster_noded::spool::Spool;
 use muster_noded::supervisors::{Supervisors, reap_inherited};
 use muster_noded::{ConfigFollower, JournalStore, NodePlugins, Noded, Steps, change_config};
+use muster_proto::durable::Hardware;
 use nix::unistd::{ForkResult, chdir, fork, setsid};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::{Notify, mpsc};
@@ -28,7 +29,7 @@ use super::configuration::{Configuration, config_store, slurm_conf};
 use super::flags::{Command, Flags, version};
 use super::follower::{Follower, OwnFiles, Progress};
 use super::restart::{Invocation, is_restarted};
-use super::{device_tasks, hardware_line, joined, log, protection, trials};
+use super::{device_tasks, hardware_line, joined, late_host, log, protection, trials};
 
 /// A daemon without a journal could not remember what it did.
 const JOURNAL_FAILED: &str =
@@ -140,7 +141,10 @@ async fn serve(
     tokio::spawn(muster_noded::host::log_troubles_loop());
     // May wait: there is no session yet.
     let search = DeviceSearch::start(&configuration.config, &configuration.node, Some(&spool.path));
-    configuration.devices.send_replace(search.inventory());
+    let gres = search.inventory();
+    configuration
+        .hardware
+        .send_replace(Hardware { gres, ..muster_noded::host::discover(&configuration.config.tmp_fs) });
     let mut settings = configuration.settings(flags, spool)?;
     let Protected { credentials, tls, .. } = protection::protect(configuration, &settings.listen, &platform).await?;
     let journal = Arc::new(FileJournal::open(&spool.journal()).context("the node's journal")?.with_room());
@@ -154,6 +158,9 @@ async fn serve(
     let follower = Arc::new(Follower::new(configuration.clone(), progress, flags.clone(), supervisors.clone()));
     settings.config_follower = Some(follower.clone());
     device_tasks::start(configuration, search, &follower, &supervisors).await;
+    tokio::spawn(late_host::hardware_loop(configuration.clone(), follower.clone()));
+    tokio::spawn(late_host::cgroup_loop(supervisors.clone(), follower.clone()));
+    tokio::spawn(late_host::slurm_user_loop(configuration.config.slurm_user.clone(), follower.slurm_uid.clone()));
     let of_meters = supervisors.clone();
     let meters =
         HostMeters::start(follower.meters.subscribe(), move || of_meters.gpus(), config_store(&spool.energy()));

@@ -1,6 +1,6 @@
 //! The hardware of this host, in slurmd's terms.
 //!
-//! May wait: it reads files of the kernel, and others only before the session begins.
+//! May wait: it reads files of the kernel, and others only before the session begins or in a lane.
 
 use std::fs;
 
@@ -20,7 +20,7 @@ pub struct Load {
 /// Finds out what this host has. `tmp` is the path of `TmpFS`.
 #[must_use]
 pub fn discover(tmp: &str) -> Hardware {
-    let [sockets, cores_per_socket, threads_per_core] = topology::shape(topology::threads());
+    let [sockets, cores_per_socket, threads_per_core] = topology::shape(&topology::threads());
     let system = rustix::system::uname();
     let text = |part: &std::ffi::CStr| part.to_string_lossy().into_owned();
     Hardware {
@@ -35,6 +35,13 @@ pub fn discover(tmp: &str) -> Hardware {
         arch: text(system.machine()),
         os: format!("{} {} {}", text(system.sysname()), text(system.release()), text(system.version())),
     }
+}
+
+/// Like [`discover`], with the CPUs that have come online since.
+#[must_use]
+pub fn discover_with_new_cpus(tmp: &str) -> Hardware {
+    topology::find_more_threads();
+    discover(tmp)
 }
 
 /// How busy the host is now.

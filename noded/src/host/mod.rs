@@ -10,7 +10,7 @@ pub(crate) mod reading;
 pub(crate) mod shortage;
 pub(crate) mod topology;
 
-pub use hardware::{Load, discover};
+pub use hardware::{Load, discover, discover_with_new_cpus};
 pub use identity::{boot_clock, boot_id, boot_ms, machine_hash};
 pub use troubles::{TRIALS, log_troubles_loop};
 

@@ -7,10 +7,12 @@ mod hwloc;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
-use std::sync::OnceLock;
+use std::sync::{Mutex, PoisonError};
 
 use nix::sched::{CpuSet, sched_getaffinity, sched_setaffinity};
 use nix::unistd::Pid;
+
+static THREADS: Mutex<Option<Vec<Thread>>> = Mutex::new(None);
 
 /// One hardware thread. Sockets and cores have any numbers that tell them apart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -23,14 +25,23 @@ pub(crate) struct Thread {
     pub(crate) domain: u32,
 }
 
-/// All threads by socket and core, at least one. They are read once.
-pub(crate) fn threads() -> &'static [Thread] {
-    static THREADS: OnceLock<Vec<Thread>> = OnceLock::new();
-    THREADS.get_or_init(|| {
-        let mut threads = hwloc::threads().filter(|threads| !threads.is_empty()).unwrap_or_else(from_kernel);
-        threads.sort();
-        threads
-    })
+/// All threads by socket and core, at least one. One that goes offline stays, so that running jobs keep their cores.
+pub(crate) fn threads() -> Vec<Thread> {
+    THREADS.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert_with(read).clone()
+}
+
+/// Takes in the threads that have come online since the last reading.
+pub(super) fn find_more_threads() {
+    if cpuset().is_ok_and(|usable| usable.len() > threads().len()) {
+        let found = read();
+        *THREADS.lock().unwrap_or_else(PoisonError::into_inner) = Some(found);
+    }
+}
+
+fn read() -> Vec<Thread> {
+    let mut threads = hwloc::threads().filter(|threads| !threads.is_empty()).unwrap_or_else(from_kernel);
+    threads.sort();
+    threads
 }
 
 /// The kernel's numbers of the threads that are offline now. The list of online ones is made up in some containers.

@@ -159,7 +159,7 @@ impl LeaderSession {
         summons: &mut watch::Receiver<Summons>,
         next: &mut NextSession,
     ) -> SessionEnd {
-        let mut devices = self.introduction.settings.config_follower.as_ref().map(|follower| follower.devices());
+        let mut hardware = self.introduction.settings.config_follower.as_ref().map(|follower| follower.hardware());
         let opened = tokio::select! {
             biased;
             opened = self.introduction.open(address, hello_max, next) => opened,
@@ -189,8 +189,8 @@ impl LeaderSession {
             biased;
             end = self.exchange(session.up, session.down, outgoing, silence, &session.registered) => end,
             leader = self.summoned(summons, |token, _| is_successor(token)) => SessionEnd::Summoned(leader),
-            // Only a registration tells the cluster of new devices.
-            Some(Ok(())) = OptionFuture::from(devices.as_mut().map(watch::Receiver::changed)) => SessionEnd::Closed,
+            // Only a registration tells the cluster of new hardware.
+            Some(Ok(())) = OptionFuture::from(hardware.as_mut().map(watch::Receiver::changed)) => SessionEnd::Closed,
         };
         match self.events.send(SessionEvent::Closed).await {
             Ok(()) => end,

@@ -62,7 +62,7 @@ impl Witnesses {
         let expect = Expect { cluster: &claim.cluster, cluster_id: &[], audience: &claim.sender };
         let speaker = verify(&self.credentials, &answer, expect).await.map_err(|why| why.to_string())?;
         let is_answer = speaker.claim.request_id == claim.request_id && speaker.claim.sender == claim.audience;
-        if is_answer && self.settings.admins.contains(&speaker.uid) {
+        if is_answer && self.settings.is_admin(speaker.uid) {
             return Ok(());
         }
         Err(format!("the answer is not of its daemon, but of uid {}", speaker.uid))

@@ -85,6 +85,12 @@ impl Supervisors {
         self.context.set_settings(settings);
     }
 
+    /// Whether steps can get the cgroups that the site asks for.
+    #[must_use]
+    pub fn can_confine(&self) -> bool {
+        !self.context.settings().confinement.has_problem()
+    }
+
     /// Feeds the hardware watchdog whenever one is configured.
     ///
     /// # Errors

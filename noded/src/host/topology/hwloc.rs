@@ -1,6 +1,6 @@
 //! hwloc 2. It is loaded for one reading and unloaded again, so that supervisors and an idle daemon do not carry it.
 //!
-//! May wait: it runs before the session begins.
+//! May wait: it runs before the session begins, or in a lane.
 
 use std::ffi::{c_int, c_uint, c_void};
 use std::ptr::null_mut;
