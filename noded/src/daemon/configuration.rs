@@ -2,6 +2,7 @@
 //!
 //! May wait: it runs before the session begins, or in the lane of the configuration.
 
+use std::net::ToSocketAddrs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -206,10 +207,11 @@ impl Configuration {
         flags.listen.clone().unwrap_or_else(|| address::join(host, self.node.port))
     }
 
-    /// As slurmd does, the daemon listens on all addresses unless the site has `NoInAddrAny`.
+    /// As slurmd does, the daemon listens on all addresses unless the site has `NoInAddrAny`. These are only IPv4.
     fn all_addresses(&self) -> AllAddresses {
         let parameters = self.config.setting("CommunicationParameters").map(|it| it.to_string()).unwrap_or_default();
-        let is_forbidden = parameters.split(',').any(|option| option.eq_ignore_ascii_case("NoInAddrAny"));
+        let is_forbidden =
+            parameters.split(',').any(|option| ["noinaddrany", "enableipv6"].contains(&&*option.to_lowercase()));
         if is_forbidden || self.protection.auth_type == "auth/none" {
             AllAddresses::IfNeeded
         } else {
@@ -222,7 +224,13 @@ impl Configuration {
         let (host, port) = listen.rsplit_once(':')?;
         let host = host.trim_matches(['[', ']']);
         let everywhere = host.parse::<std::net::IpAddr>().is_ok_and(|address| address.is_unspecified());
-        everywhere.then(|| address::join(&self.node.addr, port))
+        if !everywhere {
+            return None;
+        }
+        // Other hosts need not be able to resolve the name of a configured node.
+        let is_fixed = self.config.node(&self.node.name).is_some() && self.node.state != conf::ConfiguredState::Cloud;
+        let resolved = if is_fixed { only_address(&self.node.addr) } else { None };
+        Some(address::join(resolved.as_ref().unwrap_or(&self.node.addr), port))
     }
 
     pub(super) fn controllers(&self, flags: &Flags) -> Vec<String> {
@@ -354,6 +362,16 @@ impl conf::Source for Disk {
 /// Reads this host's own files.
 pub(super) fn read_own_files(path: &Path) -> Parsed {
     conf::parse(&Disk, &path.to_string_lossy())
+}
+
+/// The IPv4 address of a name, if it has exactly one and other hosts can reach that.
+fn only_address(name: &str) -> Option<String> {
+    let mut found: Vec<_> = (name, 0).to_socket_addrs().ok()?.map(|it| it.ip()).filter(|it| it.is_ipv4()).collect();
+    found.dedup();
+    match found[..] {
+        [address] if !address.is_loopback() => Some(address.to_string()),
+        _ => None,
+    }
 }
 
 fn warnings(parsed: &Parsed) -> Vec<String> {
