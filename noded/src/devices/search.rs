@@ -102,7 +102,14 @@ impl DeviceSearch {
         let detected_before = self.detected.clone();
         self.missing_files.retain(|file| !Path::new(file).exists());
         if self.problem().is_some() && Instant::now() >= self.next_detection {
-            self.detect(DETECT_MAX, detected_before.clone().unwrap_or_default());
+            match (&self.detected, auto_detect(&self.lines)) {
+                // Jobs may hold the recorded GPUs by their indexes, so only the library's health is of interest.
+                (Some(gpus), Some((kind, vendors))) if !gpus.is_empty() => {
+                    self.failure = detect_gpus(kind, vendors, DETECT_MAX).err().map(|why| why.to_string());
+                    self.plan_detection();
+                }
+                _ => self.detect(DETECT_MAX, Vec::new()),
+            }
         }
         if self.missing_files.len() == missing_before && self.detected == detected_before {
             return None;
@@ -125,6 +132,10 @@ impl DeviceSearch {
         }
         self.detected = Some(gpus);
         self.failure = failure;
+        self.plan_detection();
+    }
+
+    fn plan_detection(&mut self) {
         self.next_detection = Instant::now() + (self.began.elapsed() / 4).min(DETECT_PAUSE_MAX);
     }
 
