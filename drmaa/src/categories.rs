@@ -35,7 +35,7 @@ impl Categories {
     /// Adds the categories of one file, and skips its other settings.
     pub(crate) fn add(&mut self, text: &str) -> Result<(), String> {
         use Token::{Mark, Text};
-        let tokens = tokens(text)?;
+        let tokens = tokens(text.trim_start_matches('\u{feff}'))?;
         let mut rest = match &tokens[..] {
             [Mark('{'), body @ .., Mark('}')] | body => body,
         };
@@ -106,7 +106,7 @@ mod tests {
         let mut categories = Categories::default();
         assert_eq!(categories.specification(None), Ok(""));
         categories.add("# it's ours\ncache_job_state: 5,\njob_categories: {\n default: -s,\n long: -k,\n},").unwrap();
-        categories.add("{ job_categories: { 'long': \"-t 9:00 -J '#,}'\" }, other: { default: 1 } }").unwrap();
+        categories.add("\u{feff}{ job_categories: { 'long': \"-t 9:00 -J '#,}'\" }, other: { default: 1 } }").unwrap();
         assert_eq!(categories.specification(None), Ok("-s"));
         assert_eq!(categories.specification(Some("long")), Ok("-t 9:00 -J '#,}'"));
         assert_eq!(categories.specification(Some("cache_job_state")).unwrap_err().code, Code::InvalidAttributeValue);
