@@ -15,3 +15,14 @@ expect_refusal alice "Requested node configuration is not available" -w n1 --gre
 mv "$DIR/dev/away" "$DIR/dev/gpu0"
 await 15 "idle none" state n2
 expect 0,1 "$(srun -Q -w n2 --gres=gpu:2 printenv SLURM_STEP_GPUS)" "with the device that came late"
+
+# The drain of an operator outlasts two registrations without the device, and one with it.
+must scontrol update NodeName=n2 State=DRAIN Reason=fan
+mv "$DIR/dev/gpu0" "$DIR/dev/away"
+for round in 1 2 3; do
+  [ $round -lt 3 ] || mv "$DIR/dev/away" "$DIR/dev/gpu0"
+  : >"$DIR/log/n2.out"
+  restart_node n2
+  await 30 '*registered as*' cat "$DIR/log/n2.out"
+done
+await 15 "drained fan" state n2
