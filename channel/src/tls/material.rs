@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use muster_proto::durable::Trust;
 use rustls::client::Resumption;
-use rustls::crypto::{CryptoProvider, ring};
+use rustls::crypto::CryptoProvider;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
 use rustls::server::{NoServerSessionStorage, ParsedCertificate, WebPkiClientVerifier};
@@ -240,7 +240,7 @@ pub(super) struct Pair {
 
 /// Blocks: it reads the files.
 fn read(words: &TlsWords, own: &Identity, owners: &[u32]) -> Result<Material, TlsError> {
-    let provider = Arc::new(ring::default_provider());
+    let provider = super::crypto_provider();
     let (authorities, trust) = match &words.given {
         Some(given) => (given.iter().cloned().map(CertificateDer::from).collect(), Arc::default()),
         None => {

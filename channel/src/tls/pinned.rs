@@ -3,7 +3,6 @@
 use std::io;
 use std::sync::Arc;
 
-use rustls::crypto::ring;
 use rustls::{ClientConfig, RootCertStore};
 
 use super::material::client_config;
@@ -21,7 +20,7 @@ impl PinnedNet {
     pub(crate) fn new(inner: Arc<dyn Net>, authority: Vec<u8>, cluster: &str) -> Option<Self> {
         let mut roots = RootCertStore::empty();
         roots.add(authority.into()).ok()?;
-        let config = client_config(None, &Arc::new(roots), &Arc::new(ring::default_provider()), cluster).ok()?;
+        let config = client_config(None, &Arc::new(roots), &super::crypto_provider(), cluster).ok()?;
         Some(Self { inner, config: Arc::new(config) })
     }
 }

@@ -83,7 +83,7 @@ fn load([cert, key]: &[PathBuf; 2]) -> Result<Arc<ServerConfig>, TlsError> {
     let chain = CertificateDer::pem_slice_iter(without_mark(&chain)).collect::<Result<_, _>>();
     let chain = chain.map_err(|why| TlsError::content(cert, why))?;
     let secret = PrivateKeyDer::from_pem_slice(without_mark(&secret)).map_err(|why| TlsError::content(key, why))?;
-    let mut config = ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
+    let mut config = ServerConfig::builder_with_provider(super::crypto_provider())
         .with_safe_default_protocol_versions()
         .and_then(|builder| builder.with_no_client_auth().with_single_cert(chain, secret))
         .map_err(|why| TlsError::content(cert, format!("with its key: {why}")))?;
