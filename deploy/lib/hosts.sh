@@ -48,14 +48,21 @@ prepare_hosts() {
     mount --bind "${HOSTS_ROOT:-/}" "$HOSTS/root" && ip link add switch up type bridge
 }
 
-# add_host NAME: a new host that is off. Its address is the next one, and all hosts know its name. /home is shared.
+# add_host NAME: a new host that is off. /home is shared.
 add_host() {
+  add_name "$1"
+  connect_host "$1" "$(address_of "$1")"
+}
+
+# add_name NAME: it gets the next address. All hosts that boot afterwards know it.
+add_name() {
   [ -e "$HOSTS/names" ] || echo "127.0.0.1 localhost" >"$HOSTS/names"
   local address
   address=10.88.0.$(wc -l <"$HOSTS/names")
   echo "$address $1" >>"$HOSTS/names"
-  connect_host "$1" "$address"
 }
+
+address_of() { awk -v name="$1" '$2 == name { print $1 }' "$HOSTS/names"; }
 
 connect_host() {
   ip netns add "$1"
@@ -91,9 +98,7 @@ power_off() {
   kill -9 "$(first_process "$1")"
   remove_cgroup "$HOSTS_CGROUP/$1"
   # The sockets of the old kernel must not answer after the next boot.
-  local address
-  address=$(awk -v name="$1" '$2 == name { print $1 }' "$HOSTS/names")
-  ip link del dev "$1" && ip netns del "$1" && connect_host "$1" "$address"
+  ip link del dev "$1" && ip netns del "$1" && connect_host "$1" "$(address_of "$1")"
 }
 
 # save_image NAME, restore_image NAME: the disk of a diskless host, which has no machine id. The host must be off.
