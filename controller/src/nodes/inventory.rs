@@ -18,12 +18,22 @@ fn order_for(cluster: &Cluster, node: u32, here: &AttemptHere) -> Option<order::
     let attempt = cluster.jobs.get(here.sluid).and_then(|job| job.newest_attempt().cloned());
     let phase = attempt.as_ref().filter(|attempt| attempt.number == here.attempt).and_then(|it| phase_of(it, node));
     let over_here = here.tombstone || here.phase() == NodePhase::Released;
+    let is_given_up =
+        phase == Some(NodePhase::ProvenDead) || attempt.is_some_and(|newest| newest.number > here.attempt);
     match phase {
         // It is alive there: dispatch takes care of it.
         Some(NodePhase::Placed | NodePhase::Prepared | NodePhase::Running | NodePhase::Completing) => None,
         // The state waits for proof that it has ended. The node's own report is that proof.
         Some(NodePhase::Lost) => None,
         Some(NodePhase::Released | NodePhase::ProvenDead) | None if over_here => Some(order::Body::Forget(Forget {})),
+        // The job may run elsewhere. At SIGTERM this run would save its state, and its srun would end the step of the new one.
+        Some(NodePhase::Released | NodePhase::ProvenDead) | None if is_given_up => {
+            Some(order::Body::EndAttempt(EndAttempt {
+                cause: EndCause::NodeFail.into(),
+                kill_wait_s: 0,
+                ..EndAttempt::default()
+            }))
+        }
         Some(NodePhase::Released | NodePhase::ProvenDead) | None => Some(order::Body::EndAttempt(EndAttempt {
             cause: EndCause::Cancelled.into(),
             kill_wait_s: cluster.config().map_or(0, |config| config.settings.kill_wait_s),

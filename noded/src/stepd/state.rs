@@ -392,6 +392,10 @@ impl StepState {
             return;
         }
         let has_live_task = self.tasks.has_live();
+        // The cluster has given this run up, so its files may belong to the next one.
+        if !end.at_once && end.kill_wait_s == 0 && end.cause == EndCause::NodeFail as i32 {
+            return self.kill();
+        }
         if end.at_once {
             self.kill();
         } else {
