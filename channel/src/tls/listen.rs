@@ -174,6 +174,8 @@ impl Acceptance {
         let address = peer.address.clone();
         let greeted = match self.first_message(stream, &address).await {
             Ok(first) => self.answer(first, peer).await,
+            // A probe of the port, as from the leader or the doctor, closes its connection without a message.
+            Err(why) if why.kind() == io::ErrorKind::UnexpectedEof => return,
             Err(why) => Err(why),
         };
         match greeted {
