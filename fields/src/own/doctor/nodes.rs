@@ -108,10 +108,13 @@ fn obstacle(row: &NodeRow) -> Option<(Check, Level, String, Advice)> {
             let (check, advice) = drains::remedy(row);
             failed(check, &drains::describe(row), advice)
         }
+        // The list of nodes shows a hot node as drained, with this reason unless it has another one.
+        () if row.too_hot_ms != 0 && row.reason == "Too hot" => {
+            Some((Check::Nodes, Level::Warning, "too hot".to_owned(), Advice::COOL))
+        }
         () if row.drain || row.fail || row.base() == NodeBase::Down => {
             Some((Check::Nodes, Level::Warning, format!("out of service: {}", row.reason), Advice::RESUME))
         }
-        () if row.too_hot_ms != 0 => Some((Check::Nodes, Level::Warning, "too hot".to_owned(), Advice::COOL)),
         () => None,
     }
 }
