@@ -11,7 +11,7 @@ must srun true
 await 60 'JobCompLoc MailProg muster_snapshot_dir' subjects
 await 30 'MUSTER CRITICAL: duties*' muster doctor --no-jobs --nagios
 advised 'FAILED duties .*JobCompLoc' 'fix it on that host: docs/operating/monitor.md, What hangs or keeps failing'
-expect_in_manual monitor 'What hangs or keeps failing' JobCompLoc
+expect_in_manual monitor 'What hangs or keeps failing' reference/probes.md
 
 mount -o remount,rw "$DIR/backup"
 install -m 755 /bin/true "$DIR/backup/mail"

@@ -6,7 +6,7 @@ start_site steps MpiDefault=pmix TmpFS=/run/scenario/tmp
 chmod 1777 "$DIR/tmp"
 spool=$DIR/spool/n1
 prefix=$DIR/tmp/spmix_appdir_$(id -u alice)
-left_over() { find "$DIR"/{spool,tmp} -name '*pmix*' 2>/dev/null; }
+left_over() { find "$DIR"/{spool,tmp} -name '*pmix*' -prune 2>/dev/null; }
 folders() {
   as alice srun -Q -w n1 sh -c 'cd -P "$0/pmix.$SLURM_JOB_ID.0" && [ "$PWD" = "$PMIX_SERVER_TMPDIR" ] && stat -c "%n %U:%a" "$PWD"' "$spool"
 }
