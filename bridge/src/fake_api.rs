@@ -57,6 +57,6 @@ impl Call {
 
     fn respond(self, code: u16, body: String) {
         let response = Response::builder().status(code).body(body.into_bytes().into()).expect("the code is valid");
-        assert!(self.reply.send(response).is_ok(), "nobody waits for {}", self.line);
+        assert!(self.reply.send(response).is_ok(), "the client has dropped the request {}", self.line);
     }
 }

@@ -87,7 +87,7 @@ impl GpuWatch {
         self.node().is_drained = is_drained;
     }
 
-    /// Whether somebody may be about to reset a GPU or to unload the driver.
+    /// Whether the node is idle and takes no jobs, so that an operator may reset a GPU or unload the driver.
     pub(crate) fn is_out_of_service(&self) -> bool {
         let is_lost = self.is_lost();
         let node = self.node();

@@ -89,7 +89,7 @@ impl NvmlFaults {
     }
 }
 
-/// The action is a state of the driver, so it also shows a fault that happened while nobody collected events.
+/// The driver stores the action, so it also shows a fault from a time when the daemon did not read events.
 fn recovery_action(nvml: &Nvml, gpu: Gpu) -> Result<u32, NvmlError> {
     // Old drivers lack the action, but this call reaches the GPU with all of them.
     // SAFETY: the library has given the handle, and the result is plain data.
