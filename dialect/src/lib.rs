@@ -48,6 +48,7 @@ pub mod signal;
 pub mod sluid;
 pub mod state;
 pub mod step;
+pub mod step_marker;
 pub mod time;
 pub mod tres;
 pub mod variables;

@@ -111,7 +111,7 @@ impl Call<'_> {
             Body::CancelJobs(request) => self.cancel_jobs(request).await,
             Body::RequeueJob(request) => self.change(Command::RequeueJob(request)).await,
             Body::EndAllocation(request) => self.change(Command::EndAllocation(request)).await,
-            Body::SignalStep(request) => self.change(Command::SignalStep(request)).await,
+            Body::SignalStep(request) => self.signal_step(request).await,
             Body::UpdateStep(request) => self.change(Command::UpdateStep(request)).await,
             Body::CreateNodes(request) => self.change(Command::CreateNodes(request)).await,
             Body::DeleteNodes(request) => self.change(Command::DeleteNodes(request)).await,

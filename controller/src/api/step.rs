@@ -4,7 +4,7 @@ use bytes::Bytes;
 use muster_dialect::errno;
 use muster_dialect::het::COMPONENTS_MAX;
 use muster_model::cluster::Feature;
-use muster_proto::durable::{CreateStep, Exec, StepSpec, command};
+use muster_proto::durable::{CreateStep, Exec, SignalStep, StepSpec, command};
 use muster_proto::wire::{MakeStep, StepMade, reply};
 use prost::Message;
 
@@ -80,7 +80,24 @@ impl Call<'_> {
         let (program, reference) = self.store_blob(owner, long, Purpose::Step).await?;
         spec.program = reference;
         let knows_first_task = request.knows_first_task && self.has(Feature::TopologyRanks);
-        Ok(CreateStep { sluid, spec: Some(spec), environment, program, components: Vec::new(), knows_first_task })
+        let mut step =
+            CreateStep { sluid, spec: Some(spec), environment, program, knows_first_task, ..CreateStep::default() };
+        if self.has(Feature::StepsOfOwnRun) {
+            step.caller_sluid = request.caller_sluid;
+            step.caller_attempt = request.caller_attempt;
+        }
+        // Apply answers a repeated request from its memory, with a step number that the next run may have too.
+        if self.member.local.read(|cluster| cluster.is_from_earlier_run(&step)) {
+            return Err(Refusal::slurm(errno::ESLURM_ALREADY_DONE));
+        }
+        Ok(step)
+    }
+
+    pub(super) async fn signal_step(&self, mut request: SignalStep) -> ApiResult {
+        if !self.has(Feature::StepsOfOwnRun) {
+            request.attempt = 0;
+        }
+        self.change(command::Body::SignalStep(request)).await
     }
 
     fn step_made(&self, sluid: u64, step_id: u32) -> Result<StepMade, Refusal> {

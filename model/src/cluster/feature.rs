@@ -130,6 +130,7 @@ features! {
     FrozenSteps = 12, "A node with witnesses freezes its steps at the end of its lease, and a leader can thaw them.";
     CheckedCauses = 12, "A step remembers which memory limit it has reached, and a reboot dates from the node's last answer.";
     MemoryOfStepCores = 12, "A step gets `--mem-per-cpu` for each usable CPU that it has, and not only for those of its tasks.";
+    StepsOfOwnRun = 12, "The `srun` of an earlier run can neither create nor end a step in the job's next run.";
     OperatorReasonKept = 12, "An operator's reason for a drain stays, however often Muster drains that node too.";
 }
 

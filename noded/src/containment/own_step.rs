@@ -8,6 +8,7 @@
 use std::io;
 use std::time::{Duration, Instant};
 
+pub(crate) use muster_dialect::step_marker::MARKER;
 use muster_model::agent::StepKey;
 use muster_proto::durable::Usage;
 use nix::errno::Errno;
@@ -20,9 +21,6 @@ use rustix::process::{WaitId, WaitIdOptions, waitid};
 use super::consumption::{Consumption, own_io};
 use super::killing::kill;
 use super::process::{self, Process};
-
-/// The variable that every task has in its environment. It identifies processes whose supervisor was killed.
-pub(crate) const MARKER: &str = "MUSTER_STEP";
 
 /// Between two rounds of killing.
 const ROUND_FIRST: Duration = Duration::from_millis(1);
@@ -107,5 +105,6 @@ mod tests {
     fn the_marker_does_not_change_between_versions() {
         let step = StepKey { attempt: AttemptKey { sluid: 7, attempt: 2 }, step: 3 };
         assert_eq!((MARKER, &*marker("m", step)), ("MUSTER_STEP", "m/7.2.3"));
+        assert_eq!(muster_dialect::step_marker::run_of(&marker("m", step)), Some((7, 2)));
     }
 }

@@ -154,7 +154,7 @@ impl Console {
     }
 
     fn end_parts(&self, how: EndSignal) {
-        self.parts.iter().for_each(|made| end_step(&self.reach.client, made.sluid, made.step_id, how));
+        self.parts.iter().for_each(|made| end_step(&self.reach.client, made, how));
     }
 
     /// A task of this process for each node, and one for the input.

@@ -23,17 +23,18 @@ pub(super) enum EndSignal {
 }
 
 /// Asks the cluster to end the step by `how`. Goes on by itself.
-pub(super) fn end_step(client: &Client, sluid: u64, step_id: u32, how: EndSignal) {
-    tokio::spawn(ask_for_end(client.clone(), sluid, step_id, how));
+pub(super) fn end_step(client: &Client, made: &StepMade, how: EndSignal) {
+    let (client, made) = (client.clone(), made.clone());
+    tokio::spawn(async move { ask_for_end(&client, &made, how).await });
 }
 
 /// The same, but returns when the cluster has answered.
-pub(super) async fn ask_for_end(client: Client, sluid: u64, step_id: u32, how: EndSignal) {
+pub(super) async fn ask_for_end(client: &Client, made: &StepMade, how: EndSignal) {
     let signal = match how {
         EndSignal::Gently => SIGTERM,
         EndSignal::AtOnce => SIGKILL,
     };
-    let signal = SignalStep { sluid, step_id, signal, end: true };
+    let signal = SignalStep { sluid: made.sluid, attempt: made.attempt, step_id: made.step_id, signal, end: true };
     // The step has already ended, or the cluster does not answer. Then the console's time limit applies.
     let _refused = client.call(request::Body::SignalStep(signal)).await;
 }

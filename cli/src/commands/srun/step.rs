@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use futures::future::try_join_all;
 use muster_channel::CallError;
 use muster_dialect::errno::{self, SlurmError};
+use muster_dialect::step_marker::{MARKER, run_of as marked_run};
 use muster_proto::wire::{JobNow, MakeStep, StepMade, WaitJob, reply, request, wait_job};
 
 use super::console::Console;
@@ -124,7 +125,7 @@ async fn run_of(
                 }
                 Err(code) => {
                     for (_, made) in &parts {
-                        ask_for_end(reach.client.clone(), made.sluid, made.step_id, EndSignal::AtOnce).await;
+                        ask_for_end(&reach.client, made, EndSignal::AtOnce).await;
                     }
                     (code, FAILED)
                 }
@@ -158,7 +159,11 @@ async fn request_for(client: &Client, step: &mut StepDraft, of: JobRef) -> Resul
         text: error.to_string(),
     })?;
     step.spec.exec.environment = send_ahead(client, 0, &mut environment).await.map_err(|error| refused(&error))?;
+    let marker = std::env::var(MARKER).unwrap_or_default();
+    let (caller_sluid, caller_attempt) = marked_run(&marker).unwrap_or_default();
     Ok(MakeStep {
+        caller_sluid,
+        caller_attempt,
         job_id: of.job_id,
         array_task: None,
         components: Vec::new(),

@@ -22,6 +22,7 @@ pub(crate) mod hold;
 mod mail_events;
 mod next_restart;
 pub(crate) mod node_loss;
+mod own_run;
 mod periods;
 pub(crate) mod reboot;
 pub(crate) mod recovery;

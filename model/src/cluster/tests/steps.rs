@@ -54,6 +54,34 @@ fn block_and_cyclic_are_even_and_planes_stay_whole() {
 }
 
 #[test]
+fn the_srun_of_an_earlier_run_neither_creates_nor_ends_a_step_of_the_next() {
+    let mut scene = Scene::up();
+    scene.raise_level();
+    let other = scene.run(batch(), &[(0, 1)]);
+    let sluid = scene.run(batch(), &[(1, 1)]);
+    scene.lose(1);
+    scene.register(1, "boot-2", 1);
+    scene.later(REQUEUE_DELAY_MS);
+    scene.place(sluid, &[(2, 1)]).unwrap();
+    scene.prepare_all();
+    let mut is_done = |body| matches!(scene.client(ALICE, body), Outcome::Done(_));
+    let create_from = |caller_sluid, caller_attempt, host: &str| {
+        let spec = Some(StepSpec { step_id: u32::MAX, overlap: true, srun_host: host.into(), ..StepSpec::default() });
+        Body::CreateStep(CreateStep { sluid, spec, caller_sluid, caller_attempt, ..CreateStep::default() })
+    };
+    let end = |step_id, attempt| Body::SignalStep(SignalStep { sluid, step_id, signal: 9, end: true, attempt });
+
+    assert!(!is_done(create_from(sluid, 1, "n2.example")), "from the earlier run");
+    assert!(is_done(create_from(sluid, 1, "n3")), "from a checkpoint of it that the current run has restored");
+    assert!(is_done(create_from(sluid, 2, "n3")), "from the current run");
+    assert!(is_done(create_from(other, 1, "n1")), "from the first run of another job");
+    assert!(is_done(create_from(0, 0, "login")), "from a login host");
+    assert_eq!([end(0, 1), end(1, 2), end(2, 0)].map(is_done), [false, true, true]);
+    let causes = [0, 1, 2].map(|step| scene.job(sluid).step(step).unwrap().progress.cause());
+    assert_eq!(causes, [EndCause::None, EndCause::Cancelled, EndCause::Cancelled]);
+}
+
+#[test]
 fn cores_of_one_step_are_not_anothers() {
     let mut scene = Scene::up();
     let sluid = two_nodes(&mut scene);
@@ -134,7 +162,7 @@ fn a_signal_is_wanted_until_each_node_has_delivered_it() {
     let step_id = create(&mut scene, sluid, StepSpec { ntasks: 2, min_nodes: 2, ..StepSpec::default() }).unwrap();
     scene.started(sluid, 0, step_id);
     scene.started(sluid, 1, step_id);
-    scene.client(ALICE, Body::SignalStep(SignalStep { sluid, step_id, signal: 10, end: false }));
+    scene.client(ALICE, Body::SignalStep(SignalStep { sluid, step_id, signal: 10, end: false, attempt: 0 }));
     let signals = |scene: &Scene, node| {
         wanted(&scene.cluster, node).into_iter().filter(|want| matches!(want, NodeOrder::Signal { .. })).count()
     };
@@ -144,7 +172,7 @@ fn a_signal_is_wanted_until_each_node_has_delivered_it() {
     let done = muster_proto::durable::RecordSignalled { sluid, node: 0, epoch, step_id, signal_id };
     scene.node(Body::RecordSignalled(done));
     assert_eq!((signals(&scene, 0), signals(&scene, 1)), (0, 1));
-    scene.client(ALICE, Body::SignalStep(SignalStep { sluid, step_id, signal: 9, end: true }));
+    scene.client(ALICE, Body::SignalStep(SignalStep { sluid, step_id, signal: 9, end: true, attempt: 0 }));
     assert_eq!(ended_at_once(&scene), Some(true));
 }
 
@@ -188,7 +216,8 @@ fn a_step_that_is_cancelled_by_itself_is_killed_at_once_unless_term_is_asked_for
             })
         }
     };
-    let end = |signal| move |sluid, step_id| Body::SignalStep(SignalStep { sluid, step_id, signal, end: true });
+    let end =
+        |signal| move |sluid, step_id| Body::SignalStep(SignalStep { sluid, step_id, signal, end: true, attempt: 0 });
     type Ending = Box<dyn Fn(u64, u32) -> Body>;
     let cases: [(Ending, Option<bool>); 5] = [
         (Box::new(cancel(0)), Some(true)),

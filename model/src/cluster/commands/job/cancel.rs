@@ -14,6 +14,7 @@ use crate::cluster::bounds;
 use crate::cluster::budget::Budget;
 use crate::cluster::command_result::{CommandResult, Refusal, done, require_admin};
 use crate::cluster::commands::job::selection::Selection;
+use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::lifecycle::target::SomeOf;
 use crate::cluster::tables::cluster::Cluster;
@@ -174,6 +175,9 @@ impl Cluster {
     pub(crate) fn signal_step(&mut self, origin: &Origin, command: &SignalStep) -> CommandResult {
         let job = self.jobs.get(command.sluid).cloned().ok_or(errno::ESLURM_INVALID_JOB_ID)?;
         self.check_control(origin, &job)?;
+        if self.has(Feature::StepsOfOwnRun) && job.has_run_after(command.attempt) {
+            return Err(errno::ESLURM_ALREADY_DONE.into());
+        }
         self.signal_one_step(origin, &job, command.step_id, command.signal, command.end)?;
         Ok(done())
     }

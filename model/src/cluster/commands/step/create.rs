@@ -110,6 +110,9 @@ impl Cluster {
         if job.is_external() {
             return Err(errno::ESLURM_NOT_SUPPORTED.into());
         }
+        if self.has(Feature::StepsOfOwnRun) && self.is_from_earlier_run(command) {
+            return Err(errno::ESLURM_ALREADY_DONE.into());
+        }
         let attempt = running_attempt(job)?;
         let mut spec = command.spec.clone().unwrap_or_default();
         spec.het = None;

@@ -66,7 +66,15 @@ impl Cluster {
         let taken = self.fold_nodes(earlier.iter().flat_map(|step| &step.nodes).map(|place| place.node));
         spec.excluded_nodes = format!("{taken},{}", spec.excluded_nodes).trim_matches(',').to_owned();
         let (sluid, knows_first_task) = (part.sluid, part.knows_first_task);
-        let command = CreateStep { sluid, spec: Some(spec), knows_first_task, ..CreateStep::default() };
+        let (caller_sluid, caller_attempt) = (part.caller_sluid, part.caller_attempt);
+        let command = CreateStep {
+            sluid,
+            spec: Some(spec),
+            knows_first_task,
+            caller_sluid,
+            caller_attempt,
+            ..CreateStep::default()
+        };
         let step = self.plan_step(origin, &command, planning)?;
         if StepId(step_id_of(&step)).is_normal() { Ok(step) } else { Err(errno::ESLURM_STEP_LIMIT.into()) }
     }
