@@ -147,7 +147,7 @@ fn out_of_memory(job: &Job, steps: &[&RunStep]) -> String {
     }
     let of_srun = step.filter(|step| step.id().is_normal());
     let step_mib = of_srun.map_or(limit_mib, |step| step.mem_mib / step.nodes.len().max(1) as u64);
-    if reached == MemoryLimit::Step && step_mib < limit_mib {
+    if reached == MemoryLimit::Step && (1..limit_mib).contains(&step_mib) {
         return format!(
             "{who} ran out of memory: the step had {} of the job's {} on each node. \
              Give srun more CPUs, or more memory with --mem.",

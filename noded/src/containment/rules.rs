@@ -103,8 +103,14 @@ impl ConfinementRules {
     /// Completes the launch file of a step with tasks.
     pub(crate) fn apply(&self, launch: Launch) -> Launch {
         let Some(order) = &launch.order else { return launch };
-        let limit_mib = order.place.as_ref().filter(|_| self.over_memory_kill).map_or(0, |place| place.mem_mib);
         let place = order.place.clone().unwrap_or_default();
+        let limit_mib = match &order.place {
+            Some(_) if !self.over_memory_kill => 0,
+            Some(place) if place.mem_mib != 0 => place.mem_mib,
+            // A step without memory of its own has the limit of its job.
+            Some(_) => order.facts.as_ref().map_or(0, |facts| facts.node_mem_mib),
+            None => 0,
+        };
         let confinement = Confinement {
             cgroups: self.cgroups.as_ref().map(|rules| rules.of_step(&launch, order.facts.as_ref(), &place)),
             affinity: self.affinity.clone(),

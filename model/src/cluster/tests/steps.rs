@@ -82,6 +82,22 @@ fn the_srun_of_an_earlier_run_neither_creates_nor_ends_a_step_of_the_next() {
 }
 
 #[test]
+fn an_overcommitted_step_is_not_limited_to_the_memory_of_its_tasks() {
+    let mut scene = Scene::up();
+    scene.raise_level();
+    let sluid = two_nodes(&mut scene);
+    let exact = StepSpec { ntasks: 1, exact: true, overlap: true, mem_per_cpu_mib: Some(25), ..StepSpec::default() };
+    let overcommitted = StepSpec { overcommit: true, ..exact.clone() };
+    let per_cpu = StepSpec { mem_per_cpu_mib: Some(40), ..overcommitted.clone() };
+    let per_node = StepSpec { mem_per_cpu_mib: None, mem_per_node_mib: Some(2), ..overcommitted.clone() };
+    let memory = [exact, overcommitted, per_cpu, per_node].map(|spec| {
+        let step = create(&mut scene, sluid, spec).unwrap();
+        parts(&scene, sluid, step)[0].mem_mib
+    });
+    assert_eq!(memory, [25, 0, 40, 2], "the job has 25 MiB for each CPU");
+}
+
+#[test]
 fn cores_of_one_step_are_not_anothers() {
     let mut scene = Scene::up();
     let sluid = two_nodes(&mut scene);

@@ -7,7 +7,7 @@ use muster_dialect::tres::GresRequest;
 use muster_proto::durable::{StepNode, StepSpec};
 
 use super::devices::Devices;
-use super::room::{Room, Want};
+use super::room::{MemoryCpus, Room, Want};
 use crate::cluster::command_result::Refusal;
 use crate::cluster::tables::job::Job;
 use crate::inventory::Select;
@@ -98,8 +98,20 @@ fn fill_in(job: &Job, spec: &mut StepSpec, rooms: &[Room], named: bool, rules: R
     }
     let takes_all_cores = !spec.has_exact_cpus();
     let block_cores = cores::is_block(&spec.distribution, rules.select);
-    let has_memory_of_cores = rules.counts_whole_cores && (takes_all_cores || sizing.ntasks_per_core != 0);
-    Ok(Want { nodes, takes_all_cores, has_memory_of_cores, block_cores, sizing, devices: Devices::of(spec, request)? })
+    let memory_cpus = memory_cpus(spec, rules);
+    Ok(Want { nodes, takes_all_cores, memory_cpus, block_cores, sizing, devices: Devices::of(spec, request)? })
+}
+
+fn memory_cpus(spec: &StepSpec, rules: Rules) -> MemoryCpus {
+    if !rules.counts_whole_cores {
+        MemoryCpus::OfTasks
+    } else if !spec.has_exact_cpus() || spec.sizing().ntasks_per_core != 0 {
+        MemoryCpus::OfCores
+    } else if spec.overcommit && spec.mem_per_cpu_mib() != 0 {
+        MemoryCpus::Shared
+    } else {
+        MemoryCpus::OfTasks
+    }
 }
 
 /// `Pack`: a node is filled before the next one gets tasks.

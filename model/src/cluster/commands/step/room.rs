@@ -13,12 +13,23 @@ use crate::resources::{BitSet, NodeFree, NodeTotal};
 pub(super) struct Want {
     pub(super) nodes: usize,
     pub(super) takes_all_cores: bool,
-    /// `--mem-per-cpu` also counts for the CPUs of its cores that no task has asked for.
-    pub(super) has_memory_of_cores: bool,
+    pub(super) memory_cpus: MemoryCpus,
     /// Cores are not dealt over the sockets.
     pub(super) block_cores: bool,
     pub(super) sizing: StepSizing,
     pub(super) devices: Devices,
+}
+
+/// The CPUs for which a step gets `--mem-per-cpu`.
+#[derive(Clone, Copy)]
+pub(super) enum MemoryCpus {
+    /// Those that its tasks have asked for.
+    OfTasks,
+    /// All usable CPUs of its cores.
+    OfCores,
+    /// Tasks share their CPUs, so the job's memory for a CPU says nothing about theirs, and only the job's limit holds.
+    /// Another `--mem-per-cpu` is the user's own request, and counts as with `OfTasks`.
+    Shared,
 }
 
 /// See the module.
@@ -96,12 +107,16 @@ impl<'a> Room<'a> {
             true => self.free.cores.clone(),
             false => self.cores(spec, want, tasks, of_gpus, &gres).ok_or(errno::ESLURM_TOO_MANY_REQUESTED_CPUS)?,
         };
-        let mut mem_mib = self.memory_mib(spec, cpus.max(of_gpus), gpus)?;
-        if want.has_memory_of_cores {
-            // A step whose tasks fit is not refused for the memory of its other CPUs.
-            let usable = cores.len().saturating_mul(self.threads(want));
-            mem_mib = self.memory_mib(spec, usable, gpus).unwrap_or(self.free.mem_mib).max(mem_mib);
-        }
+        let of_tasks_mib = || self.memory_mib(spec, cpus.max(of_gpus), gpus);
+        let mem_mib = match want.memory_cpus {
+            MemoryCpus::Shared if self.is_memory_per_cpu_of_job(spec.mem_per_cpu_mib()) => 0,
+            MemoryCpus::OfTasks | MemoryCpus::Shared => of_tasks_mib()?,
+            MemoryCpus::OfCores => {
+                // A step whose tasks fit is not refused for the memory of its other CPUs.
+                let usable = cores.len().saturating_mul(self.threads(want));
+                self.memory_mib(spec, usable, gpus).unwrap_or(self.free.mem_mib).max(of_tasks_mib()?)
+            }
+        };
         Ok(StepNode {
             node: self.allocation.node,
             tasks,
@@ -133,6 +148,11 @@ impl<'a> Room<'a> {
         let near = gres::near_cores(gres, self.total.wiring.as_deref().filter(|_| binding != GresBinding::Disabled));
         let choice = CoreChoice { free: &self.free.cores, per_socket: self.total.cores_per_socket, order };
         choice.take(of_tasks.max(least_cpus.div_ceil(threads)), &near, binding == GresBinding::Enforced)
+    }
+
+    fn is_memory_per_cpu_of_job(&self, mib: u64) -> bool {
+        let counts = [self.allocation.cpus, self.allocation.task_cpus()];
+        counts.into_iter().any(|cpus| mib.saturating_mul(cpus.into()) == self.allocation.mem_mib)
     }
 
     /// Without a request, all that the job has.
