@@ -116,16 +116,20 @@ async fn drain_closed(term: &Term, probes: &Probes) {
         };
         if term.decide(suspicion.clone()).await.acts() {
             let problem = format!("{PORT_UNREACHABLE}{detail}");
-            record(term, RecordNodeHealth { node: *index, epoch: node.row.epoch, problem, suspicion: Some(suspicion) })
-                .await;
+            let (epoch, suspicion) = (node.row.epoch, Some(suspicion));
+            record(term, RecordNodeHealth { node: *index, epoch, problem, suspicion, replaces: false }).await;
         }
     }
 }
 
+/// A node that has another problem stays drained, with that problem as the reason.
 async fn lift_drain(term: &Term, index: u32) {
     let Some(node) = term.member.local.read(|cluster| cluster.nodes.get(index).cloned()) else { return };
-    if is_drained_for_port(&node) {
-        record(term, RecordNodeHealth { node: index, epoch: node.row.epoch, ..RecordNodeHealth::default() }).await;
+    if is_drained_for_port(&node)
+        && let Some(problem) = term.member.heartbeats.problem(index)
+    {
+        let epoch = node.row.epoch;
+        record(term, RecordNodeHealth { node: index, epoch, problem, suspicion: None, replaces: true }).await;
     }
 }
 

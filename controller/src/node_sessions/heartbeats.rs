@@ -75,6 +75,8 @@ struct Heartbeats {
     unvouched: BTreeMap<u32, Testimony>,
     /// Why a machine was refused under the name of a node, if the node has not been heard since.
     refusals: BTreeMap<u32, String>,
+    /// The last result of each node's health check. It is empty for a healthy node.
+    problems: BTreeMap<u32, String>,
     /// The newest reading of each node that has, or had, meters.
     readings: BTreeMap<u32, Arc<NodeReading>>,
     /// What hangs, is slow or fails, for each node on which anything does.
@@ -116,6 +118,15 @@ impl NodeHeartbeats {
     /// The last such refusal since `node` was heard.
     pub(crate) fn refusal(&self, node: u32) -> Option<String> {
         self.lock().refusals.get(&node).cloned()
+    }
+
+    pub(crate) fn problem_received(&self, node: u32, problem: &str) {
+        self.lock().problems.insert(node, problem.to_owned());
+    }
+
+    /// Why `node` cannot run jobs, or an empty text. `None`: this leader does not know yet.
+    pub(crate) fn problem(&self, node: u32) -> Option<String> {
+        self.lock().problems.get(&node).cloned()
     }
 
     /// A heartbeat of `node` arrived.
@@ -242,6 +253,7 @@ impl NodeHeartbeats {
         all.nodes.retain(|node, _| exists(*node));
         all.unvouched.retain(|node, _| exists(*node));
         all.troubles.retain(|node, _| exists(*node));
+        all.problems.retain(|node, _| exists(*node));
         all.refusals.retain(|node, _| exists(*node));
         all.quiet_times.retain(&exists);
         all.idle_gpus.retain(&exists);

@@ -9,6 +9,7 @@ pub(crate) fn drain_refused(node: &Node, why: &str) -> Option<command::Body> {
     let command = RecordNodeHealth {
         node: node.index(),
         suspicion: None,
+        replaces: false,
         epoch: node.row.epoch,
         problem: format!("{REFUSED}{why}"),
     };

@@ -33,11 +33,12 @@ pub(super) fn on_heartbeat(controller: &ControllerContext, registered_node: &Reg
 /// Proposes the result if the state does not have it yet. A lost proposal is repeated with the next heartbeat.
 fn record(registered_node: &RegisteredNode, problem: &str) {
     let (node, epoch) = (registered_node.node, registered_node.epoch);
+    registered_node.member.heartbeats.problem_received(node, problem);
     if !registered_node.member.local.read(|cluster| cluster.nodes.get(node).is_some_and(|node| is_new(node, problem))) {
         return;
     }
-    let body =
-        command::Body::RecordNodeHealth(RecordNodeHealth { node, epoch, problem: problem.to_owned(), suspicion: None });
+    let health = RecordNodeHealth { node, epoch, problem: problem.to_owned(), ..RecordNodeHealth::default() };
+    let body = command::Body::RecordNodeHealth(health);
     let member = registered_node.member.clone();
     // In the background, so that the node's reports do not wait for it.
     tokio::spawn(async move { member.proposer.propose_as_leader(body).await.ok() });

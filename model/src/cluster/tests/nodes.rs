@@ -42,7 +42,7 @@ fn a_node_that_cannot_serve_is_drained_until_it_can_and_another_cause_outlasts_t
     let epoch = scene.cluster.nodes.get(0).unwrap().row.epoch;
     let mut say = |problem: &str| {
         let (node, problem) = (0, problem.to_owned());
-        scene.lead(Body::RecordNodeHealth(RecordNodeHealth { node, epoch, problem, suspicion: None }));
+        scene.lead(Body::RecordNodeHealth(RecordNodeHealth { node, epoch, problem, ..RecordNodeHealth::default() }));
         let row = &scene.cluster.nodes.get(0).unwrap().row;
         (row.drain, row.reason.clone())
     };
@@ -55,12 +55,28 @@ fn a_node_that_cannot_serve_is_drained_until_it_can_and_another_cause_outlasts_t
     scene.client(0, Body::UpdateNode(drain));
     let mut say = |problem: &str| {
         let (node, problem) = (0, problem.to_owned());
-        scene.lead(Body::RecordNodeHealth(RecordNodeHealth { node, epoch, problem, suspicion: None }));
+        scene.lead(Body::RecordNodeHealth(RecordNodeHealth { node, epoch, problem, ..RecordNodeHealth::default() }));
         let row = &scene.cluster.nodes.get(0).unwrap().row;
         (row.drain, row.reason.clone())
     };
     assert_eq!(say("munged is dead"), (true, "mine".to_owned()));
     assert_eq!(say(""), (true, "mine".to_owned()));
+}
+
+#[test]
+fn a_problem_that_replaces_another_leaves_the_node_drained() {
+    let mut scene = Scene::up();
+    let epoch = scene.cluster.nodes.get(0).unwrap().row.epoch;
+    let mut say = |problem: &str, replaces| {
+        let health = RecordNodeHealth { node: 0, epoch, problem: problem.to_owned(), suspicion: None, replaces };
+        scene.lead(Body::RecordNodeHealth(health));
+        let row = &scene.cluster.nodes.get(0).unwrap().row;
+        (row.drain, row.reason.clone())
+    };
+    say("closed port", false);
+    assert_eq!(say("full spool", false), (true, "closed port (health check)".to_owned()));
+    assert_eq!(say("full spool", true), (true, "full spool (health check)".to_owned()));
+    assert_eq!(say("", true), (false, String::new()));
 }
 
 #[test]

@@ -145,7 +145,7 @@ fn after_a_restore_a_cloud_node_may_be_another_machine() {
 fn a_node_that_was_refused_before_it_slept_can_be_woken_by_a_job() {
     let mut scene = site("");
     let (epoch, problem) = (node(&scene, 0).row.epoch, format!("{REFUSED}no credential"));
-    scene.lead(Body::RecordNodeHealth(RecordNodeHealth { node: 0, epoch, problem, suspicion: None }));
+    scene.lead(Body::RecordNodeHealth(RecordNodeHealth { node: 0, epoch, problem, ..RecordNodeHealth::default() }));
     assert!(!node(&scene, 0).is_usable());
     calls_after(&mut scene, 100);
     advance(&mut scene, 30);

@@ -19,9 +19,10 @@ impl Cluster {
     /// the other cause may last longer.
     pub(crate) fn record_node_health(&mut self, command: &RecordNodeHealth) -> ReportResult {
         self.check_epoch(command.node, command.epoch)?;
-        if command.problem.is_empty() {
+        if command.problem.is_empty() || command.replaces {
             self.lift_drain(command.node, |cause| cause.ends_with(HEALTH_CHECK));
-        } else if self.nodes.get(command.node).is_some_and(|node| !node.row.drain) {
+        }
+        if !command.problem.is_empty() && self.nodes.get(command.node).is_some_and(|node| !node.row.drain) {
             if let Some(suspicion) = &command.suspicion
                 && !self.permit(suspicion.clone())
             {
