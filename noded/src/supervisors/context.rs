@@ -130,11 +130,11 @@ impl Context {
 
     /// The end of the lease, if steps live that have to end with it.
     pub(super) fn lease_of_steps_ms(&self) -> Option<u64> {
-        if !self.stored_lease.is_relied_on() {
+        let until_ms = self.stored_lease.until_ms();
+        if until_ms == 0 || !self.stored_lease.is_relied_on() {
             return None;
         }
-        Some(self.stored_lease.until_ms())
-            .filter(|until_ms| *until_ms != 0 && self.leases.has_running_steps(&self.mark))
+        self.leases.first_end_ms(&self.mark, until_ms)
     }
 
     pub(super) fn set_news(&self, news: News) {

@@ -21,6 +21,8 @@ pub(super) struct Leases {
 
 struct Guard {
     pid: i32,
+    /// Whether the step began with a lease. Otherwise nothing ends it, and the cluster knows that.
+    has_lease: bool,
     /// Looked for at each renewal until it is found.
     page: Option<LeasePage>,
 }
@@ -32,12 +34,24 @@ impl Guard {
         }
         self.page.as_ref()
     }
+
+    /// A step keeps the end that it was given before `LeaseSec` was lowered, and the cluster waits for that.
+    fn end_ms(&mut self, mark: &str, step: StepKey, node_until_ms: u64) -> Option<u64> {
+        if !self.has_lease {
+            return None;
+        }
+        match self.find_page(mark, step) {
+            Some(page) if page.is_frozen() => None,
+            Some(page) => Some(page.until_ms().max(node_until_ms)),
+            None => Some(node_until_ms),
+        }
+    }
 }
 
 impl Leases {
     /// The guard of a step was started, or found after a restart.
-    pub(super) fn add(&self, step: StepKey, pid: i32) {
-        self.guards().insert(step, Guard { pid, page: None });
+    pub(super) fn add(&self, step: StepKey, pid: i32, has_lease: bool) {
+        self.guards().insert(step, Guard { pid, has_lease, page: None });
     }
 
     /// Touches no file of the spool. `mark` is that of the spool.
@@ -65,9 +79,9 @@ impl Leases {
         }
     }
 
-    /// Whether a step was started that has neither ended nor been frozen.
-    pub(super) fn has_running_steps(&self, mark: &str) -> bool {
-        self.guards().iter_mut().any(|(step, guard)| !guard.find_page(mark, *step).is_some_and(LeasePage::is_frozen))
+    /// The first moment at which a step that runs must have stopped. `until_ms` is the end of the node's lease.
+    pub(super) fn first_end_ms(&self, mark: &str, until_ms: u64) -> Option<u64> {
+        self.guards().iter_mut().filter_map(|(step, guard)| guard.end_ms(mark, *step, until_ms)).min()
     }
 
     /// The reason for which this node is drained until the daemon restarts.
@@ -77,5 +91,31 @@ impl Leases {
 
     fn guards(&self) -> MutexGuard<'_, BTreeMap<StepKey, Guard>> {
         self.guards.lock().expect("no holder of this lock panics")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use muster_model::agent::AttemptKey;
+
+    use super::*;
+
+    #[test]
+    fn each_step_must_stop_at_the_end_of_its_own_lease() {
+        let step = |step| StepKey { attempt: AttemptKey { sluid: 7, attempt: 1 }, step };
+        let pid = std::process::id() as i32;
+        let leases = Leases::default();
+        leases.add(step(0), pid, false);
+        assert_eq!(leases.first_end_ms("own", 100), None, "it began without a lease");
+
+        let (page, _file) = LeasePage::create(&marker("own", step(1)), 300).unwrap();
+        leases.add(step(1), pid, true);
+        assert_eq!(leases.first_end_ms("own", 100), Some(300), "it began with a longer lease");
+        assert_eq!(leases.first_end_ms("own", 400), Some(400), "the node's lease was renewed");
+        assert!(page.on_frozen());
+        assert_eq!(leases.first_end_ms("own", 100), None, "it is frozen");
+
+        leases.add(step(2), pid, true);
+        assert_eq!(leases.first_end_ms("own", 100), Some(100), "its guard has no page yet");
     }
 }

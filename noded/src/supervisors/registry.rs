@@ -1,5 +1,8 @@
 //! [`Steps`] with real processes. Its calls hand their work to the spool's thread, and never touch the spool themselves.
 
+mod earlier_steps;
+mod hooks;
+
 use std::collections::BTreeMap;
 use std::io;
 use std::path::PathBuf;
@@ -10,7 +13,7 @@ use bytes::Bytes;
 use muster_channel::outside::Resident;
 use muster_channel::{BoxFuture, BoxStream};
 use muster_dialect::conf::HealthCheck;
-use muster_model::agent::{AttemptKey, FoundStep, Input, StepKey, SupervisorState};
+use muster_model::agent::{AttemptKey, FoundStep, Input, StepKey};
 use muster_proto::durable::{GpuHealth, Measure, RecordFeatures};
 use muster_proto::wire::{
     BroadcastDone, BroadcastStart, FilePart, LaunchStep, PidInfo, PrepareAttempt, ReadFilePart, Trouble,
@@ -22,18 +25,17 @@ use tracing::{Instrument, Span, debug, info, warn};
 
 use super::Probes;
 use super::context::{Context, StepSettings};
-use super::namespaces::{self, JobNamespace};
 use super::newest_write::NewestWrite;
 use super::steps::{Ending, News, SpoolWork, Steps};
-use super::{cleanup, watch};
+use super::{cleanup, namespaces, watch};
 use crate::broadcast;
-use crate::containment::{daemon_children, orphaned_steps};
+use crate::containment::daemon_children;
 use crate::file_reading::not_read;
 use crate::hooks::{Hook, HookContext};
 use crate::host::{self, Load, shortage};
 use crate::job_user::JobUser;
 use crate::namespace::JobDirectory;
-use crate::spool::{Spool, exit_record, lease_file, room, step_directory, step_socket};
+use crate::spool::{Spool, lease_file, room, step_socket};
 use crate::step_protocol::messages::{End, Launch, Quiet, Signal, ToStep, to_step};
 
 /// Orders that wait for one supervisor.
@@ -142,98 +144,6 @@ impl Supervisors {
 
     fn orders(&self) -> MutexGuard<'_, BTreeMap<StepKey, mpsc::Sender<ToStep>>> {
         self.orders.lock().expect("no holder of this lock panics")
-    }
-
-    fn run_hook(&self, hook: Hook, attempt: AttemptKey, prepare: PrepareAttempt) {
-        let context = self.context.clone();
-        context.names.learn(attempt, prepare.facts.as_ref());
-        self.spawn(context.names.of_attempt(attempt), async move {
-            if hook == Hook::Epilog && !context.writers.of(attempt).is_empty() {
-                // A job without steps may still have files that are being written.
-                cleanup::end_attempt(&context, attempt).await;
-            }
-            let settings = context.settings();
-            let (node_name, slurm_conf) = (&settings.node_name[..], &settings.slurm_conf[..]);
-            let site = &HookContext { hooks: &settings.hooks, node_name, slurm_conf };
-            let namespace = JobNamespace { context: &context, site, attempt, prepare: &prepare };
-            if hook == Hook::Epilog {
-                namespace.end().await;
-                // On a node that is out of service, this check releases the GPUs, so that the epilog can reset them.
-                context.gpus.on_job_ended(attempt);
-                context.check_gpus().await;
-            }
-            let ran = site.run(hook, &prepare).await;
-            let has_prolog_failed = hook == Hook::Prolog && ran.is_err();
-            let failure = match ran {
-                Ok(()) if hook == Hook::Prolog => namespace.create().await.err(),
-                ran => ran.err(),
-            };
-            context
-                .report(match hook {
-                    Hook::Prolog => Input::PrologEnded { attempt, failure },
-                    Hook::Epilog => Input::EpilogEnded { attempt, failure },
-                })
-                .await;
-            if has_prolog_failed {
-                // It takes back what the prolog has set up. The node is being drained, so the result changes nothing.
-                let _ = site.run(Hook::Epilog, &prepare).await;
-            }
-        });
-    }
-
-    /// All steps that an earlier run of this daemon may have begun.
-    ///
-    /// Blocks: it reads the spool.
-    async fn find_all(self) -> Vec<FoundStep> {
-        let mut found = Vec::new();
-        for step in self.context.steps().await {
-            if step_directory::has_never_begun(&self.context.directory(step)) {
-                self.context.remove_files(step);
-            }
-            // A directory that is left would prevent a second start.
-            if !matches!(self.context.directory(step).try_exists(), Ok(false)) {
-                found.push(self.find(step));
-            }
-        }
-        if self.context.is_new_spool {
-            orphaned_steps::end_all(&self.context.spool).await;
-        }
-        for step in orphaned_steps::supervised(&self.context.spool) {
-            // The step has begun, because its supervisor runs. Its directory was removed by hand.
-            if !found.iter().any(|known| known.step == step) {
-                found.push(FoundStep { step, found: SupervisorState::Lost });
-            }
-        }
-        tokio::spawn(namespaces::sweep(self.context.clone()));
-        found
-    }
-
-    /// How far a step is that was started by an earlier run of this daemon.
-    ///
-    /// Blocks: it reads the spool.
-    fn find(&self, step: StepKey) -> FoundStep {
-        let dir = self.context.directory(step);
-        if let Some(launch) = step_directory::launch(&dir) {
-            self.context.names.learn(step.attempt, launch.facts());
-        }
-        // Before the record is read, because a supervisor writes it just before it ends.
-        let is_locked = step_directory::is_locked(&dir);
-        let found = match exit_record::try_read(&dir) {
-            Ok(Some(record)) => {
-                let _job = self.context.names.of_step(step).entered();
-                self.context.leases.on_exit(step, &record);
-                SupervisorState::Exited(record)
-            }
-            Ok(None) if !is_locked => SupervisorState::Lost,
-            Ok(None) | Err(_) => {
-                if let Ok(Some(guard)) = step_directory::session(&dir) {
-                    self.context.leases.add(step, guard);
-                }
-                self.watch(step, |_| None);
-                SupervisorState::Lives
-            }
-        };
-        FoundStep { step, found }
     }
 }
 

@@ -184,7 +184,7 @@ async fn start(context: &Context, step: StepKey, launch: &Launch) -> Result<Unix
         })
     });
     let (connection, guard) = started.await.inspect_err(|_| context.shares.give_back(step))?;
-    context.leases.add(step, guard);
+    context.leases.add(step, guard, launch.lease_until_ms != 0);
     Ok(connection)
 }
 

@@ -1,0 +1,48 @@
+//! Runs the prolog or the epilog of a job, with its private namespace, and reports the result.
+
+use muster_model::agent::{AttemptKey, Input};
+use muster_proto::wire::PrepareAttempt;
+
+use super::Supervisors;
+use crate::hooks::{Hook, HookContext};
+use crate::supervisors::cleanup;
+use crate::supervisors::namespaces::JobNamespace;
+
+impl Supervisors {
+    pub(super) fn run_hook(&self, hook: Hook, attempt: AttemptKey, prepare: PrepareAttempt) {
+        let context = self.context.clone();
+        context.names.learn(attempt, prepare.facts.as_ref());
+        self.spawn(context.names.of_attempt(attempt), async move {
+            if hook == Hook::Epilog && !context.writers.of(attempt).is_empty() {
+                // A job without steps may still have files that are being written.
+                cleanup::end_attempt(&context, attempt).await;
+            }
+            let settings = context.settings();
+            let (node_name, slurm_conf) = (&settings.node_name[..], &settings.slurm_conf[..]);
+            let site = &HookContext { hooks: &settings.hooks, node_name, slurm_conf };
+            let namespace = JobNamespace { context: &context, site, attempt, prepare: &prepare };
+            if hook == Hook::Epilog {
+                namespace.end().await;
+                // On a node that is out of service, this check releases the GPUs, so that the epilog can reset them.
+                context.gpus.on_job_ended(attempt);
+                context.check_gpus().await;
+            }
+            let ran = site.run(hook, &prepare).await;
+            let has_prolog_failed = hook == Hook::Prolog && ran.is_err();
+            let failure = match ran {
+                Ok(()) if hook == Hook::Prolog => namespace.create().await.err(),
+                ran => ran.err(),
+            };
+            context
+                .report(match hook {
+                    Hook::Prolog => Input::PrologEnded { attempt, failure },
+                    Hook::Epilog => Input::EpilogEnded { attempt, failure },
+                })
+                .await;
+            if has_prolog_failed {
+                // It takes back what the prolog has set up. The node is being drained, so the result changes nothing.
+                let _ = site.run(Hook::Epilog, &prepare).await;
+            }
+        });
+    }
+}
