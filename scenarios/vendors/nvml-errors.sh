@@ -71,11 +71,13 @@ rm "$DIR/handle-error-2"
 restart_gpu_node
 resume
 
-# A drain and the end of the setting both release the GPUs.
-await 30 muster-gpus library_users
-must scontrol update NodeName=g1 State=DRAIN Reason=reset
-await 30 '' library_users
-resume
+# A drain, the state FAIL and the end of the setting all release the GPUs.
+for state in DRAIN FAIL; do
+  await 30 muster-gpus library_users
+  must scontrol update NodeName=g1 State=$state Reason=reset
+  await 30 '' library_users
+  resume
+done
 await 30 muster-gpus library_users
 sed -i 's/,muster_gpu_faults//' "$SLURM_CONF"
 must scontrol reconfigure

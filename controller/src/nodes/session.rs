@@ -257,7 +257,9 @@ impl Session {
             cluster.nodes.get(*node).map_or((0, false), |node| of(node))
         });
         let fencing_token = Some(member.local.fencing_token(*term));
+        let is_failing = member.local.read(|cluster| cluster.nodes.get(*node).is_some_and(|node| node.row.fail));
         let ack = HeartbeatAck {
+            is_failing,
             seq,
             fencing_token,
             renews,

@@ -43,7 +43,7 @@ pub(crate) struct GpuWatch {
 struct NodeState {
     jobs: BTreeSet<AttemptKey>,
     is_drained: bool,
-    /// The leader does not tell a node that it is FAIL. So this holds from a fault until the next job arrives.
+    /// This holds from a fault until the next job arrives, so that the GPUs are released before the leader knows of it.
     has_failed: bool,
     /// Whether the last check was made with `muster_gpu_faults`.
     is_watched: bool,

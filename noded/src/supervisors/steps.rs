@@ -134,7 +134,7 @@ pub trait Steps: Send + Sync + 'static {
         None
     }
 
-    /// Notes what the leader says about this node. A drained node releases its GPUs after its last job.
+    /// Notes what the leader says about this node. One that is drained or failing releases its GPUs after its last job.
     fn set_drained(&self, _is_drained: bool) {}
 
     /// Writes a file as the user.

@@ -121,6 +121,7 @@ impl NodeSessions for Door {
                             logging: None,
                             confirmed: Vec::new(),
                             partly_silent: Vec::new(),
+                            is_failing: false,
                             key_sample: None,
                             seq: beat.seq,
                             fencing_token: Some(fencing_token(1)),
