@@ -21,6 +21,7 @@
 mod connection;
 mod cpu_frequency;
 mod debugger;
+mod ending;
 mod epilog;
 mod freeze;
 mod guard;
@@ -30,6 +31,7 @@ mod lease;
 mod memory;
 mod mpi;
 mod narration;
+mod notices;
 mod observer;
 mod plan;
 mod pmix_directory;

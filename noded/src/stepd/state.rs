@@ -3,8 +3,8 @@
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
-use muster_proto::durable::{EndCause, MemoryLimit, StepExit};
-use muster_proto::wire::{Input, PidInfo, from_tasks};
+use muster_proto::durable::{MemoryLimit, StepExit};
+use muster_proto::wire::{Input, PidInfo};
 use nix::libc;
 use nix::sys::signal::Signal;
 use rustix::process::{kill_process, kill_process_group};
@@ -22,25 +22,17 @@ use super::stdio::input::Inputs;
 use super::stdio::outbox::Outbox;
 use super::stdio::output::TaskOutputs;
 use super::task::error_file::ErrorFile;
-use super::task::notice::{self, Cancellation};
+use super::task::notice;
 use super::task::plugins::Plugins;
 use super::tasks::Tasks;
 use super::x11::Display;
-use crate::containment::killing::kill;
 use crate::containment::logins::Logins;
 use crate::containment::own_step;
 use crate::containment::process::{self, Process};
-use crate::host::since_boot_ms;
-use crate::step_protocol::messages::{End, Launch};
+use crate::step_protocol::messages::Launch;
 
 /// Processes that one answer lists: some 2 MiB of the 5 that a frame may have. The node daemon, which kills what is listed, asks again.
 const PIDS_MAX: usize = 65_536;
-
-/// Lines that wait for a job's error file, bytes. Beyond it, those of `scontrol notify` are dropped.
-const WAITING_NOTICES_BYTES_MAX: usize = 64 * 1024;
-
-/// Between two rounds of SIGKILL.
-const KILL_AGAIN: Duration = Duration::from_millis(500);
 
 /// A suspended step is searched for running processes after this pause. Each further pause is twice as long.
 const STOP_AGAIN_FIRST: Duration = Duration::from_millis(20);
@@ -81,11 +73,11 @@ pub(crate) struct StepState {
     /// Only a step with `--mpi` has it.
     pub(crate) exchange: Option<Rc<Exchange>>,
     /// Standard error of the first task, if that is a file.
-    error_file: RefCell<Option<ErrorFile>>,
+    pub(super) error_file: RefCell<Option<ErrorFile>>,
     /// The process that writes a notice into that file. It belongs to the step, and is not ended with the tasks.
-    notice_writer: Cell<Option<i32>>,
+    pub(super) notice_writer: Cell<Option<i32>>,
     /// Lines for the next writer. There is one at a time.
-    waiting_notices: RefCell<String>,
+    pub(super) waiting_notices: RefCell<String>,
     /// Whether the step is being ended.
     pub(crate) is_ending: Cell<bool>,
     /// Whether the step counts as out of memory.
@@ -93,11 +85,11 @@ pub(crate) struct StepState {
     /// Keeps the processes stopped while the step is suspended.
     stopper: RefCell<Option<JoinHandle<()>>>,
     /// The lease has ended, and the step waits for a thaw.
-    is_frozen: Cell<bool>,
+    pub(super) is_frozen: Cell<bool>,
     /// SIGTERM has come while no node daemon was connected.
     pub(super) was_terminated: watch::Sender<bool>,
     /// When SIGKILL was sent first.
-    killed_at: Cell<Option<Instant>>,
+    pub(super) killed_at: Cell<Option<Instant>>,
     /// The node's lease has ended.
     pub(crate) has_lease_ended: Cell<bool>,
     /// The lease ended before the tasks did, so their exits say nothing about the job.
@@ -257,61 +249,7 @@ impl StepState {
         }
     }
 
-    /// Tells srun what the supervisor does, if `--slurmd-debug` asks for that.
-    pub(crate) fn narrate(&self, line: impl FnOnce() -> String) {
-        if self.launch.spec().is_some_and(|spec| spec.narrated) {
-            self.tell_srun(&line());
-        }
-    }
-
-    /// A line for the standard error of srun.
-    pub(crate) fn tell_srun(&self, line: &str) {
-        self.outbox.push(from_tasks::Body::Notice(format!("slurmstepd-{}: {line}", self.launch.node_name)));
-    }
-
-    /// Shows the text of `scontrol notify`, unless too much waits already.
-    pub(crate) fn pass_on_notice(&self, text: &str) {
-        if !self.outbox.has_room_for_notice() || self.waiting_notices.borrow().len() >= WAITING_NOTICES_BYTES_MAX {
-            return;
-        }
-        match self.is_batch {
-            // The script may not have opened its output yet.
-            true => self.add_to_error_file(&format!("{}{text}", notice::prefix())),
-            false => self.outbox.push(from_tasks::Body::Notice(format!("srun: {text}"))),
-        }
-    }
-
-    /// Sends a line to the user: into the job's standard error, or to srun. Does not wait until it is written.
-    pub(crate) fn notify_user(&self, line: &str) {
-        if self.error_file.borrow().is_none() {
-            return self.outbox.push(from_tasks::Body::Notice(line.to_owned()));
-        }
-        self.add_to_error_file(line);
-    }
-
-    /// The first task has opened its standard error. The notices that have waited for it are written now.
-    pub(crate) fn set_error_file(&self, file: ErrorFile) {
-        self.error_file.replace(Some(file));
-        self.write_notices();
-    }
-
-    fn add_to_error_file(&self, line: &str) {
-        self.waiting_notices.borrow_mut().extend([line, "\n"]);
-        self.write_notices();
-    }
-
-    fn write_notices(&self) {
-        if self.is_writing_notice() || self.waiting_notices.borrow().is_empty() {
-            return;
-        }
-        let Some(file) = &*self.error_file.borrow() else { return };
-        match file.append(&self.waiting_notices.take()) {
-            Ok(writer) => self.notice_writer.set(Some(writer.as_raw())),
-            Err(e) => warn!("{}: cannot start a process that writes the notice: {e}", self.title),
-        }
-    }
-
-    fn signal_all(&self, signal: i32) {
+    pub(super) fn signal_all(&self, signal: i32) {
         // Frozen processes would not act on these two.
         match (self.launch.cgroups(), signal) {
             (Some(cgroups), libc::SIGCONT) if !self.is_frozen.get() => _ = cgroups.freeze(false),
@@ -375,106 +313,6 @@ impl StepState {
                 () = self.end_ordered.notified() => {}
             }
         }
-    }
-
-    /// Sends CONT and TERM now and KILL after a time, or KILL at once. The notice comes last, because writing it may block.
-    pub(crate) fn end(self: &Rc<Self>, end: End) {
-        // A frozen step could act on SIGTERM only after a thaw.
-        let end = End { at_once: end.at_once || self.is_frozen.get(), ..end };
-        // Only the end of the node's lease is ordered like this.
-        if end.at_once && end.cause == EndCause::NodeFail as i32 {
-            self.on_lease_ended();
-        }
-        if self.is_ending.replace(true) {
-            if end.at_once {
-                self.kill();
-            }
-            return;
-        }
-        let has_live_task = self.tasks.has_live();
-        // The cluster has given this run up, so its files may belong to the next one.
-        if !end.at_once && end.kill_wait_s == 0 && end.cause == EndCause::NodeFail as i32 {
-            return self.kill();
-        }
-        if end.at_once {
-            self.kill();
-        } else {
-            self.terminate(end.kill_wait_s);
-        }
-        let position = self.launch.order.as_ref().map_or(0, |order| order.step_position);
-        // The output of a frozen step may belong to the job's next run by now.
-        if has_live_task && !self.is_frozen.get() && (self.is_batch || !end.whole || position == 0) {
-            let cause = EndCause::try_from(end.cause).unwrap_or(EndCause::None);
-            let now_ms = muster_channel::Platform::real().wall_ms;
-            let how = match self.launch.spec().is_some_and(|spec| spec.kill_on_bad_exit) {
-                _ if end.at_once => Cancellation::Killed,
-                true if !end.whole => Cancellation::TaskFailure,
-                _ => Cancellation::Terminated,
-            };
-            self.notify_user(&notice::ended(&self.launch.node_name, &self.title, cause, how, now_ms()));
-        }
-    }
-
-    fn terminate(self: &Rc<Self>, kill_wait_s: u32) {
-        self.signal_all(Signal::SIGCONT as i32);
-        self.signal_all(Signal::SIGTERM as i32);
-        self.end_ordered.notify_waiters();
-        let state = self.clone();
-        tokio::task::spawn_local(async move {
-            tokio::time::sleep(Duration::from_secs(u64::from(kill_wait_s))).await;
-            state.kill();
-        });
-    }
-
-    pub(crate) fn is_past_lease(&self) -> bool {
-        self.has_lease_ended.get() || self.lease.as_ref().is_some_and(Lease::has_ended)
-    }
-
-    /// Counts once: a second call finds tasks that the first one killed.
-    fn on_lease_ended(&self) {
-        if self.has_lease_ended.replace(true) {
-            return;
-        }
-        let is_unfinished = self.tasks.is_empty() || self.tasks.has_live();
-        self.is_ended_by_lease.set(is_unfinished && !matches!(*self.stage.borrow(), Stage::Exited(_)));
-    }
-
-    /// Sends SIGKILL to everything, and repeats that until no task is left.
-    pub(crate) fn kill(self: &Rc<Self>) {
-        self.is_ending.set(true);
-        if self.killed_at.get().is_none() {
-            self.killed_at.set(Some(Instant::now()));
-            tokio::task::spawn_local(self.clone().kill_again_loop());
-        }
-        self.kill_members();
-        self.end_ordered.notify_waiters();
-    }
-
-    async fn kill_again_loop(self: Rc<Self>) {
-        while self.tasks.has_live() {
-            sleep(KILL_AGAIN).await;
-            self.kill_members();
-        }
-    }
-
-    fn kill_members(&self) {
-        self.launch.cgroups().inspect(|cgroups| cgroups.kill());
-        let members: Vec<Process> = self.members().collect();
-        kill(&members, self.killed_at.get().map_or(Duration::ZERO, |at| at.elapsed()));
-        if let Some(lease) = self.lease.as_ref().filter(|_| self.has_lease_ended.get()) {
-            lease.page.on_killed(since_boot_ms());
-        }
-    }
-
-    /// When SIGKILL was sent first, by the boot-time clock, ms. 0: it was not.
-    pub(crate) fn killed_ms(&self) -> u64 {
-        self.killed_at.get().map_or(0, |at| since_boot_ms().saturating_sub(at.elapsed().as_millis() as u64))
-    }
-
-    /// When to stop waiting for killed tasks that still live. They hang in the kernel, for example on a file system that does not
-    /// answer.
-    pub(crate) fn give_up_at(&self) -> Option<Instant> {
-        self.killed_at.get().map(|at| at + Duration::from_secs(u64::from(self.launch.unkillable_s.max(1))))
     }
 
     /// Sends a signal that a user ordered.
