@@ -38,6 +38,9 @@ done
 each "$GUESTS" install_packages 1
 for name in $GUESTS; do
   must_on mgmt1 "muster upgrade nodes $name --timeout 300"
+  for scope in slurmstepd "muster-$name"; do
+    expect_part remote-fs.target "$(guest "$name" systemctl show -P After "$scope.scope")" "the order of the old scope $scope"
+  done
   must_on "$name" "test /proc/\$(systemctl show -P MainPID muster-noded)/exe -ef /usr/sbin/muster-noded; sync"
   expect_new_job "after the upgrade of $name"
 done
