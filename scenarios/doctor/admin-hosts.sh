@@ -13,7 +13,7 @@ must muster snapshot restore snapshot --name c1
 start_controller c1
 
 advised 'warning controllers c1: root of any node can change the configuration' \
-  'set SlurmctldParameters=muster_admin_hosts: docs/operating/security.md'
+  'add muster_admin_hosts to the line of SlurmctldParameters: docs/operating/security.md'
 expect_in_manual security 'Admin hosts' 'scontrol reconfigure'
 echo SlurmctldParameters=muster_admin_hosts=none >>"$SLURM_CONF"
 must scontrol reconfigure

@@ -44,7 +44,8 @@ impl Advice {
     pub const FREE_STATE_DISK: Self = Self("free space at StateSaveLocation");
     pub const RECOVER_STATE: Self = Self("leave the nodes running, and follow docs/operating/backup.md");
     pub const SEE_HEALTH_CHECKS: Self = Self("see docs/operating/controllers.md, Health checks");
-    pub const SET_ADMIN_HOSTS: Self = Self("set SlurmctldParameters=muster_admin_hosts: docs/operating/security.md");
+    pub const SET_ADMIN_HOSTS: Self =
+        Self("add muster_admin_hosts to the line of SlurmctldParameters: docs/operating/security.md");
     pub const ADD_CONTROLLERS: Self = Self("add controllers: docs/operating/controllers.md");
 
     // Nodes.
