@@ -60,7 +60,7 @@ pub(in crate::conf) const ROWS: &[(&str, Consequence)] = &[
     ("JobCompType=*", Differs("no records are sent there")),
     ("JobSubmitPlugins=*", Differs("this plugin does not see the jobs")),
     ("LaunchParameters=enable_nss_slurm", Differs("nodes need another source for the names of users and groups")),
-    ("LaunchParameters=srun_exclusive_allocation", Differs("`srun --exclusive` implies `--exact`")),
+    ("LaunchParameters=srun_exclusive_allocation", Differs("it takes effect only outside a job: inside one, `srun --exclusive` implies `--exact`")),
     ("LaunchParameters=ulimit_pam_adopt", Differs("adopted logins keep their own limit of resident memory")),
     ("LicenseParameters", Differs("licenses are counted in the default way")),
     ("MaxCPUsPerSocket", Differs("jobs of the partition may take all CPUs of a socket")),
