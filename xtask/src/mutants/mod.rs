@@ -151,7 +151,7 @@ mod tests {
                     story.is_none_or(|story| stories.contains(&format!("{story:?}")))
                 }
                 Catcher::Test { package, name, .. } => {
-                    code(&root().join(package.trim_start_matches("muster-"))).contains(&format!("fn {name}("))
+                    code(&root().join(tree::folder_of(package))).contains(&format!("fn {name}("))
                 }
             };
             assert!(exists, "{}: {} does not exist", mutant.name, mutant.caught_by);

@@ -119,7 +119,7 @@ impl Tree {
         let key = (package.to_owned(), target.last().map_or("", |word| word.trim_start_matches('-')).to_owned());
         let program = self.tests.get(&key).with_context(|| format!("cargo built no test {} of {package}", key.1))?;
         let mut command = Command::new(program);
-        command.arg(name).current_dir(self.folder.join(package.trim_start_matches("muster-")));
+        command.arg(name).current_dir(self.folder.join(folder_of(package)));
         Ok(command)
     }
 
@@ -131,15 +131,20 @@ impl Tree {
     }
 }
 
+/// The folder of a package in the workspace.
+pub(super) fn folder_of(package: &str) -> &str {
+    if package == "muster-random-logs" { "fuzz/logs" } else { package.trim_start_matches("muster-") }
+}
+
 /// Reads one line of cargo's output.
 fn program(line: &str) -> Option<(String, String, PathBuf)> {
     let message: serde_json::Value = serde_json::from_str(line).ok()?;
     let program = message["executable"].as_str()?;
-    let manifest = Path::new(message["manifest_path"].as_str()?);
-    let folder = manifest.parent()?.file_name()?.to_str()?;
+    let (_, name_and_version) = message["package_id"].as_str()?.rsplit_once('#')?;
+    let (package, _) = name_and_version.split_once('@')?;
     let lib = message["target"]["kind"].as_array()?.iter().any(|kind| kind == "lib");
     let target = if lib { "lib" } else { message["target"]["name"].as_str()? };
-    Some((format!("muster-{folder}"), target.to_owned(), program.into()))
+    Some((package.to_owned(), target.to_owned(), program.into()))
 }
 
 fn git(folder: &Path) -> Command {
@@ -172,7 +177,7 @@ mod tests {
 
     #[test]
     fn cargos_line_about_a_test_program_is_read() {
-        let line = r#"{"executable":"/t/deps/replicas-1","manifest_path":"/w/raft-store/Cargo.toml","target":{"kind":["test"],"name":"replicas"}}"#;
+        let line = r#"{"executable":"/t/deps/replicas-1","package_id":"path+file:///w/raft-store#muster-raft-store@0.4.0","target":{"kind":["test"],"name":"replicas"}}"#;
         let found = program(line).unwrap();
         assert_eq!(found, ("muster-raft-store".into(), "replicas".into(), "/t/deps/replicas-1".into()));
         assert_eq!(program(r#"{"executable":null}"#), None);
