@@ -45,8 +45,11 @@ rm "$DIR/driver-hangs"
 expect 'COMPLETED ' "$(job_state "$JOB") $(cat "$JOB.out")" "a job whose use is not known"
 expect '' "$(seff "$JOB" | grep -e --gpus)" "advice from unknown use"
 
-# Both are idle.
+# Both are idle. A job that has them only because it has the whole node is left alone.
 set_load 1 0 500
+submit alice -p gpu --exclusive --wrap 'sleep 14'
+await_end "$JOB" 60
+expect COMPLETED "$(job_state "$JOB")" "a job that has asked for no GPU"
 start_job
 await_end "$JOB" 60
 expect CANCELLED "$(job_state "$JOB")"

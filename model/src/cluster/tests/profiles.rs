@@ -48,3 +48,20 @@ fn a_job_is_ended_only_after_a_warning_in_the_same_idle_time() {
     assert!(acts(&mut scene, 190, true));
     assert_eq!(scene.job(sluid).state().long(), "CANCELLED");
 }
+
+#[test]
+fn a_warning_that_announced_no_end_allows_none() {
+    let mut scene = Scene::up();
+    scene.raise_level();
+    let sluid = scene.run(batch(), &[(0, 1)]);
+    let acts = |scene: &mut Scene, grace_s, ends| {
+        let action = ActOnIdleGpus { sluid, attempt: 1, idle_ms: 1_000_000, ends, grace_s };
+        matches!(scene.lead(Body::ActOnIdleGpus(action)), Outcome::Done(_))
+    };
+    assert!(acts(&mut scene, 0, false));
+    scene.later(90_000);
+    assert!(!acts(&mut scene, 60, true), "an end right after the site has set muster_idle_gpu_end");
+    assert!(acts(&mut scene, 60, false), "a new warning that announces the end");
+    scene.later(60_000);
+    assert!(acts(&mut scene, 60, true));
+}

@@ -134,3 +134,43 @@ fn jobs_that_share_only_their_name_with_a_good_one_drain_no_node() {
     }
     assert_eq!(site.drained(), [0; 0]);
 }
+
+#[test]
+fn jobs_that_did_well_only_on_the_same_node_drain_no_node() {
+    let mut site = Site::new(SUSPECTS);
+    for uid in [ALICE, BOB] {
+        let sluid = site.start(of_user(uid));
+        site.finish(sluid, 0);
+    }
+    for uid in [ALICE, BOB].repeat(3) {
+        let sluid = site.start(of_user(uid));
+        assert_eq!(site.nodes_of(sluid), [0]);
+        site.finish(sluid, FAILED);
+    }
+    assert_eq!(site.drained(), [0; 0]);
+}
+
+#[test]
+fn a_job_that_runs_well_speaks_for_its_node() {
+    let of_user = |uid| changed(of_user(uid), |spec| spec.policy.partitions = "debug".to_owned());
+    for (has_neighbour, failures) in [(false, 4), (true, 10)] {
+        let mut site = Site::new(&format!("{SUSPECTS}\nNodeName=n7 CPUs=2\nPartitionName=debug Nodes=ALL"));
+        site.scene.register(NODES, "boot-1", 1);
+        if has_neighbour {
+            site.scene.run(of_user(0), &[(NODES, 0b10)]);
+        }
+        for (node, uid) in [(0, ALICE), (1, BOB)] {
+            site.scene.run(of_user(uid), &[(node, 1)]);
+        }
+        site.scene.later(10_000);
+        let mut failed = 0;
+        for uid in [ALICE, BOB].repeat(5) {
+            if site.drained().is_empty() {
+                let sluid = site.scene.run(of_user(uid), &[(NODES, 1)]);
+                site.finish(sluid, FAILED);
+                failed += 1;
+            }
+        }
+        assert_eq!(failed, failures);
+    }
+}

@@ -159,3 +159,19 @@ fn a_site_with_fence_agents_has_witnesses_from_the_level_on() {
     site.scene.raise_level();
     assert_eq!(site.scene.cluster.lease_wanted_ms(), 300_000);
 }
+
+#[test]
+fn the_feed_calls_a_failed_run_requeued_if_another_follows() {
+    use muster_proto::durable::{EndCause, JobRow};
+    use prost::Message;
+
+    let mut site = Site::new("JobCompType=jobcomp/filetxt");
+    for spec in [resuming(1), plain(1)] {
+        let sluid = site.start(spec);
+        site.finish(sluid, FAILED);
+    }
+    let records = site.scene.disk.iter().filter(|((table, _), _)| *table == Table::Feed);
+    let cause = |bytes: &[u8]| JobRow::decode(bytes).unwrap().attempts.last().unwrap().cause();
+    let causes: Vec<EndCause> = records.map(|(_, bytes)| cause(bytes)).collect();
+    assert_eq!(causes, [EndCause::Requeued, EndCause::Exited]);
+}
