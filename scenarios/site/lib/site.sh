@@ -74,8 +74,8 @@ install_packages() {
   must_on "$1" "cd /home/dist$2; dpkg -i $files"
 }
 
-# Only the number and the size of the nodes differ from the example. The files of an earlier test are emptied, because
-# the cluster would keep one that is removed.
+# Only the nodes differ from the example, and DefMemPerCPU, which has to fit them. The files of an earlier test are
+# emptied, because the cluster would keep one that is removed.
 write_example() {
   must_on mgmt1 'mkdir -p /etc/slurm; cd /etc/slurm; truncate -c -s 0 ./*.conf; cp /usr/share/muster/examples/{slurm,cgroup}.conf .'
   admin sed -i /etc/slurm/slurm.conf -e 's/^DefMemPerCPU=.*/DefMemPerCPU=50/' \
