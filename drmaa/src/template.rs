@@ -50,13 +50,20 @@ impl Template {
         if of_job.iter().any(|option| native::is_memory(option)) {
             of_category.retain(|option| !native::is_memory(option));
         }
+        if self.joins_files() {
+            of_category.retain(|option| !native::is_error_file(option));
+        }
         let program = self.one("drmaa_remote_command").and_then(|path| path.rsplit('/').next());
         let default_name = Vec::from_iter(program.map(|name| format!("--job-name={name}")));
         Ok([default_name, of_category, self.attribute_options()?, of_job].concat())
     }
 
+    fn joins_files(&self) -> bool {
+        self.one("drmaa_join_files") == Some("y")
+    }
+
     fn attribute_options(&self) -> Outcome<Vec<String>> {
-        let is_joined = self.one("drmaa_join_files") == Some("y");
+        let is_joined = self.joins_files();
         let has_mail = self.one("drmaa_block_email") != Some("1") && !self.list("drmaa_v_email").is_empty();
         let valued = [
             ("job-name", self.one("drmaa_job_name").map(str::to_owned)),
@@ -183,6 +190,14 @@ mod tests {
         assert_eq!(template(&[]).options(&categories).unwrap(), ["--time=1:00:00", "--mem-per-cpu=5"]);
         let made = template(&[("drmaa_wct_hlimit", "90"), ("drmaa_native_specification", "--mem=9")]);
         assert_eq!(made.options(&categories).unwrap(), ["--time=1:00:00", "--time=1:30", "--mem=9"]);
+    }
+
+    #[test]
+    fn a_job_that_joins_its_files_does_not_get_the_error_file_of_its_category() {
+        let mut categories = Categories::default();
+        categories.add("job_categories: { default: '-e /a -e/b -N2' }").unwrap();
+        assert_eq!(template(&[]).options(&categories).unwrap(), ["--error=/a", "-e/b", "-N2"]);
+        assert_eq!(template(&[("drmaa_join_files", "y")]).options(&categories).unwrap(), ["-N2"]);
     }
 
     #[test]
