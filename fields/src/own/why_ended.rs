@@ -150,7 +150,7 @@ fn out_of_memory(job: &Job, steps: &[&RunStep]) -> String {
     if reached == MemoryLimit::Step && (1..limit_mib).contains(&step_mib) {
         return format!(
             "{who} ran out of memory: the step had {} of the job's {} on each node. \
-             Give srun more CPUs, or more memory with --mem.",
+             Give srun more memory with its own --mem.",
             print_mib(step_mib),
             print_mib(limit_mib)
         );
