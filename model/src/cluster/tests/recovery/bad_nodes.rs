@@ -154,12 +154,15 @@ fn jobs_that_did_well_only_on_the_same_node_drain_no_node() {
 fn a_job_that_runs_well_speaks_for_its_node() {
     let of_user = |uid| changed(of_user(uid), |spec| spec.policy.partitions = "debug".to_owned());
     for (has_neighbour, failures) in [(false, 4), (true, 10)] {
-        let mut site = Site::new(&format!("{SUSPECTS}\nNodeName=n7 CPUs=2\nPartitionName=debug Nodes=ALL"));
-        site.scene.register(NODES, "boot-1", 1);
+        let mut site =
+            Site::new(&format!("{SUSPECTS}\nNodeName=n[7-9] CPUs=2 RealMemory=1000\nPartitionName=debug Nodes=ALL"));
+        for node in NODES..NODES + 3 {
+            site.scene.register(node, "boot-1", 1);
+        }
         if has_neighbour {
             site.scene.run(of_user(0), &[(NODES, 0b10)]);
         }
-        for (node, uid) in [(0, ALICE), (1, BOB)] {
+        for (node, uid) in [(NODES + 1, ALICE), (NODES + 2, BOB)] {
             site.scene.run(of_user(uid), &[(node, 1)]);
         }
         site.scene.later(10_000);
