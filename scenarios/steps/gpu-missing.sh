@@ -1,5 +1,6 @@
 #!/bin/bash
 # A node with fewer devices than configured is drained, and gives out none that it lacks. It returns when they appear.
+# Jobs that need them wait meanwhile.
 # gres.conf(5) File; slurm.conf(5) Gres.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
@@ -12,7 +13,10 @@ for node in n1 n2; do await 15 "drained gres/gpu count reported lower than confi
 must scontrol update nodename=n1 state=resume
 expect 1 "$(srun -Q -w n1 --gres=gpu:1 printenv SLURM_STEP_GPUS)"
 expect_refusal alice "Requested node configuration is not available" -w n1 --gres=gpu:2
+submit alice -w n2 --gres=gpu:2 --wrap true
+await 15 '*out of service*' muster why "$JOB"
 mv "$DIR/dev/away" "$DIR/dev/gpu0"
+await_state "$JOB" COMPLETED
 await 15 "idle none" state n2
 expect 0,1 "$(srun -Q -w n2 --gres=gpu:2 printenv SLURM_STEP_GPUS)" "with the device that came late"
 

@@ -131,6 +131,7 @@ features! {
     CheckedCauses = 12, "A step remembers which memory limit it has reached, and a reboot dates from the node's last answer.";
     MemoryOfStepCores = 12, "A step gets `--mem-per-cpu` for each usable CPU that it has, and not only for those of its tasks.";
     StepsOfOwnRun = 12, "The `srun` of an earlier run can neither create nor end a step in the job's next run.";
+    AwaitedDevices = 12, "Jobs can ask for the configured devices of a drained node that lacks some, and wait for it.";
     OperatorReasonKept = 12, "An operator's reason for a drain stays, however often Muster drains that node too.";
 }
 

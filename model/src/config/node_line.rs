@@ -60,6 +60,11 @@ impl NodeLine {
         self.total.wiring = devices::wiring(found);
     }
 
+    /// Gives `total` the devices of `Gres`, whether the node has found them or not.
+    pub(crate) fn with_configured_devices(&self, total: NodeTotal) -> NodeTotal {
+        NodeTotal { gres: devices::pools(&self.gres, &[]), wiring: None, ..total }
+    }
+
     /// Slurm's reason if the node has fewer devices than configured.
     pub(crate) fn missing_devices(&self) -> Option<String> {
         self.gres.iter().find_map(|gres| {

@@ -223,9 +223,13 @@ impl Cluster {
         let Some(config) = self.config() else { return Inventory::default() };
         let nodes = self.nodes.iter().filter(|node| !node.row.removed).map(|node| {
             let (index, name, weight) = (node.index(), node.name().to_owned(), node.weight());
+            let mut total = node.total_for_jobs();
+            if self.has(Feature::AwaitedDevices) && node.awaits_devices() {
+                total = node.line.with_configured_devices(total);
+            }
             (
                 InventoryNode { index, name, node_type: 0, weight },
-                node.total_for_jobs(),
+                total,
                 node.active_features(),
                 self.inactive_features(node),
             )

@@ -251,6 +251,7 @@ impl Cluster {
             (row.removed, row.weight, labels, lists, chooses_by_extra.then(|| row.extra.clone()))
         };
         let before = of_site(&node.row);
+        let was_drained = node.row.drain;
         let conditions = triggers::conditions(node);
         let (devices, counts) = (node.found_gres().to_vec(), node.row.gres_counts.clone());
         change(&mut node.row);
@@ -258,7 +259,9 @@ impl Cluster {
         if total.is_some() {
             node.take_devices();
         }
-        if before != of_site(&node.row) || total.is_some_and(|total| total != node.line.total) {
+        // The inventory has the configured devices of a node while it awaits them.
+        let is_new_wait = was_drained != node.row.drain && node.line.missing_devices().is_some();
+        if is_new_wait || before != of_site(&node.row) || total.is_some_and(|total| total != node.line.total) {
             self.forget_inventory();
         }
         self.note_node_change(index);

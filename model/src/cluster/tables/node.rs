@@ -53,7 +53,12 @@ impl Node {
         NodeTotal { cores, cpus: cores * total.cpus_per_core(), ..total.clone() }
     }
 
-    /// The free part of these.
+    /// Whether it is out of service and lacks devices. They may still come, so jobs that need them wait.
+    pub(super) fn awaits_devices(&self) -> bool {
+        self.row.drain && self.line.missing_devices().is_some()
+    }
+
+    /// The free part of [`Self::total_for_jobs`].
     pub fn free_for_jobs(&self) -> Cow<'_, NodeFree> {
         let specialised = self.total_for_jobs().cores..self.total().cores;
         if specialised.is_empty() {

@@ -80,6 +80,24 @@ fn a_problem_that_replaces_another_leaves_the_node_drained() {
 }
 
 #[test]
+fn a_job_can_wait_for_the_devices_that_a_drained_node_lacks() {
+    let mut scene = Scene::up();
+    let mut short = registration(0, "boot-1", 1, Vec::new());
+    let found = muster_proto::durable::GresFound { name: "gpu".to_owned(), count: 1, ..Default::default() };
+    short.hardware.as_mut().unwrap().gres = vec![found];
+    scene.node(Body::RegisterNode(short));
+    let gpus = |scene: &Scene| scene.cluster.inventory().total.gres.values().sum::<u64>();
+    assert_eq!(gpus(&scene), 3, "below level 12");
+    scene.raise_level();
+    assert_eq!(gpus(&scene), 4, "while the node is drained");
+    scene.client(
+        0,
+        Body::UpdateNode(UpdateNode { names: "n1".into(), state: "RESUME".into(), ..UpdateNode::default() }),
+    );
+    assert_eq!(gpus(&scene), 3, "after an operator has resumed it");
+}
+
+#[test]
 fn config_overrides_tolerates_it() {
     let mut scene = Scene::with(&format!("SlurmdParameters=config_overrides\n{CONF}"));
     let mut small = registration(0, "boot-1", 1, Vec::new());

@@ -110,7 +110,7 @@ impl Cluster {
             self.rebuild_partitions();
             self.events.push(Event::ScheduleAgain);
         }
-        if self.has_extra_constraints() {
+        if self.has_extra_constraints() || self.has(Feature::AwaitedDevices) {
             self.forget_inventory();
         }
         if self.feature_helpers().is_some() {
