@@ -119,6 +119,6 @@ finish_ticker() {
 # Saves the two minutes for which a requeued job waits.
 await_requeue() {
   await 100 1 job_field RestartCnt
-  await 100 '@(PENDING|RUNNING)' job_field State
+  await 100 '@(PENDING|RUNNING|COMPLETED)' job_field State
   admin scontrol update "JobId=$JOB" StartTime=now &>/dev/null || true
 }
