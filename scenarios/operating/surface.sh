@@ -57,7 +57,7 @@ daemon_options "muster-noded pam" noded/src/daemon/pam.rs
 daemon_options "muster-noded sackd" noded/src/daemon/sackd.rs
 in_source '"\K(muster_[a-z_]+|Muster[A-Z]\w+|\w+(?=", // Muster.s own))' dialect/src/conf | fact configuration
 in_source '^ *key\("\K\w+' dialect/src/conf/fence_keys.rs | fact "configuration fence.conf"
-in_source '"\KMUSTER_[A-Z_]+(?="(?! \d))' {channel,cli,controller,noded}/src | grep -vx MUSTER_RENEW | fact variable
+in_source '"\KMUSTER_[A-Z_]+(?="(?! \d))' {channel,cli,controller,noded}/src dialect/src/step_marker.rs | grep -vx MUSTER_RENEW | fact variable
 in_source '"\KMUSTER_[A-Z_]+' controller/src/request/kind.rs | fact request
 in_source 'operation!\(\K\w+ "[^"]+' controller/src/rest | tr -d '"' | grep -F / | fact operation
 # Some metrics are on the pages only with TLS, with other controllers, or after some time.
