@@ -10,10 +10,12 @@ mod sample;
 mod schema;
 mod tally;
 
+use std::collections::BTreeSet;
 use std::io::IsTerminal;
 use std::path::Path;
 
 use anyhow::{Context, Result, bail, ensure};
+use muster_model::cluster::Table;
 
 use generate::{Log, generate};
 use grammar::Grammar;
@@ -94,21 +96,37 @@ fn first_difference(log: &Log, released: &[Effect]) -> Option<String> {
     let at = (0..log.entries.len()).find(|&at| released.get(at) != Some(&log.effects[at]))?;
     let entry = &log.entries[at];
     let mut text = format!("entry {}: {}\n  {}", at + 1, schema::command_name(entry), schema::text("Batch", entry));
-    let Some(theirs) = released.get(at) else { return Some(text + "\n  the release has panicked") };
-    let ours = &log.effects[at];
-    for line in fields_only_in(theirs, ours) {
-        text += &format!("\n  release:  {line}");
+    if released.len() <= at {
+        return Some(text + "\n  the release has panicked");
     }
-    for line in fields_only_in(ours, theirs) {
-        text += &format!("\n  checkout: {line}");
+    let (theirs, ours) = (&released[..=at], &log.effects[..=at]);
+    let keys: BTreeSet<_> = theirs[at].rows.iter().chain(&ours[at].rows).map(|row| (row.table, &row.key)).collect();
+    for (table, key) in keys {
+        let (theirs, ours) = (fields_of(theirs, table, key), fields_of(ours, table, key));
+        if theirs == ours {
+            continue;
+        }
+        text += &format!("\n  the row {key:02x?} of {table:?}:");
+        for line in fields_only_in(&theirs, &ours) {
+            text += &format!("\n  release:  {line}");
+        }
+        for line in fields_only_in(&ours, &theirs) {
+            text += &format!("\n  checkout: {line}");
+        }
     }
     Some(text)
 }
 
-fn fields_only_in(effect: &Effect, other: &Effect) -> Vec<String> {
-    let mut lines: Vec<String> = effect.rows.iter().flat_map(schema::row_lines).collect();
-    for line in other.rows.iter().flat_map(schema::row_lines) {
-        if let Some(at) = lines.iter().position(|own| *own == line) {
+/// Returns the row as these entries have left it. The last one need not have written it.
+fn fields_of(effects: &[Effect], table: Table, key: &[u8]) -> Vec<String> {
+    let mut rows = effects.iter().rev().flat_map(|effect| &effect.rows);
+    rows.find(|row| row.table == table && row.key == key).map(schema::row_lines).unwrap_or_default()
+}
+
+fn fields_only_in(fields: &[String], other: &[String]) -> Vec<String> {
+    let mut lines = fields.to_vec();
+    for line in other {
+        if let Some(at) = lines.iter().position(|own| own == line) {
             lines.remove(at);
         }
     }
