@@ -15,12 +15,13 @@ advised 'FAILED nodes n1: Port unreachable: 127.0.0.1:7001' \
   'check that muster-noded listens at that address, and open the port for the controllers; the drain then ends'
 must fallocate -l "$(($(df -B1 --output=avail "$DIR/spool/n2" | tail -n 1) - 1000000))" "$DIR/spool/n2/filler"
 submit alice -w n2
-# The node checks its health, and sends a heartbeat, within this time.
-sleep 20
+await 60 '*this node cannot run jobs*' cat "$DIR/log/n2.out"
+# The node sends two heartbeats in this time.
+sleep 10
 allow_connections
 await_service n1
 
 await 60 'SlurmdSpoolDir*' sinfo -hn n2 -o %E
 expect 'PENDING 0' "$(squeue -h -t all -j "$JOB" -O State,RestartCnt | xargs)" "the job that waits for the node with the full spool"
 rm "$DIR/spool/n2/filler"
-await_state "$JOB" RUNNING
+await_state "$JOB" RUNNING 60
