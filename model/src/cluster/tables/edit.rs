@@ -33,17 +33,23 @@ impl Cluster {
         job.interned = self.jobs.specs.intern(&job.interned);
         let job = Arc::new(job);
         self.jobs.rows.insert(sluid, job.clone());
-        self.index_job(&job);
+        self.index_jobs(std::slice::from_ref(&job));
         self.recount(None, self.counted(&job));
         self.note_job_change(sluid);
     }
 
-    /// Adds a record to the indexes. Also used when rows are loaded.
-    pub(crate) fn index_job(&mut self, job: &Job) {
-        let keys = IndexKeys::of(job);
-        self.jobs.index.add(job.sluid(), &keys);
-        self.update_allocations(job.sluid(), &[], &keys.taken);
-        self.follow_dependencies(job.sluid(), job.row.array_sluid, None, Some(Standing::of(job)));
+    /// Adds records to the indexes. Also used when rows are loaded.
+    ///
+    /// Dependencies come last, because they look up the tasks of arrays, whose records can be newer than their own.
+    pub(crate) fn index_jobs(&mut self, jobs: &[Arc<Job>]) {
+        for job in jobs {
+            let keys = IndexKeys::of(job);
+            self.jobs.index.add(job.sluid(), &keys);
+            self.update_allocations(job.sluid(), &[], &keys.taken);
+        }
+        for job in jobs {
+            self.follow_dependencies(job.sluid(), job.row.array_sluid, None, Some(Standing::of(job)));
+        }
     }
 
     /// Changes a record, if it exists.

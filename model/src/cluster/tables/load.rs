@@ -195,7 +195,7 @@ impl Cluster {
             why: "of a step that has no row".to_owned(),
         })?;
         let jobs: Vec<_> = self.jobs.iter().cloned().collect();
-        jobs.iter().for_each(|job| self.index_job(job));
+        self.index_jobs(&jobs);
         (self.loads, self.age_queue) = self.loads_anew();
         self.events.clear();
         Ok(())

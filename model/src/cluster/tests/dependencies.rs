@@ -153,6 +153,35 @@ fn aftercorr_follows_each_purged_task() {
 }
 
 #[test]
+fn aftercorr_waits_for_the_same_task_after_a_restart() {
+    let mut scene = Scene::up();
+    scene.raise_level();
+    let first = scene.submit(array(1, 3, 0));
+    let second = scene.submit(array(2, 2, 0));
+    // The last task of an array takes the array's own record. A reboot lets it wait again.
+    scene.place_task(second, Some(2), &[(0, 1)]).unwrap();
+    scene.prepare_all();
+    scene.register(0, "boot-2", 1);
+    assert_eq!(scene.long_state(second), "PENDING");
+    let target = Some(JobTarget { job_id: 2, array_task: Some(2), ..JobTarget::default() });
+    let dependency = waiting_for(vec![term(Kind::AfterCorr, 1, None)]).dependency;
+    let update = UpdateJob { target, ..UpdateJob::default() };
+    scene.client(ALICE, Body::UpdateJob(update.with(JobField::Dependency, |spec| spec.dependency = dependency)));
+    assert_eq!(scene.job(second).row.array_task, Some(2), "its record is older than that of its counterpart");
+    for task in [1, 2] {
+        scene.place_task(first, Some(task), &[(task, 1)]).unwrap();
+    }
+    scene.prepare_all();
+    let failing = scene.cluster.jobs.by_job_id(1, Some(1)).unwrap().sluid();
+    scene.exit(failing, 1, BATCH, 1 << 8);
+    scene.released(failing, 1);
+
+    let reloaded = scene.reloaded();
+    assert_eq!(reloaded.dependency_state(reloaded.jobs.get(second).unwrap()), DependencyState::Waits);
+    assert!(reloaded.jobs == scene.cluster.jobs);
+}
+
+#[test]
 fn the_own_record_of_an_array_is_purged_last() {
     let mut scene = Scene::up();
     scene.raise_level();
