@@ -5,8 +5,7 @@
 start_site plain
 
 id=$(new_job root -a 1-2 --requeue -o /dev/null --wrap 'sleep 1000')
-both() { [ "$(squeue -h -r -t R -j "$id" | wc -l)" = 2 ]; }
-eventually 30 both || wrong "did not start"
+await 30 "R R" words squeue -h -r -j "$id" -o %t
 scontrol requeue "${id}_2" || wrong "exit $?"
 await 20 1 shown job "${id}_2" Restarts
 sleep 2

@@ -31,6 +31,6 @@ expect RUNNING "$(squeue -h -j "$wide" -o %T)" "-w after a job has shrunk"
 
 # A yes for the waiting tasks of an array does not cancel the one that runs.
 array=$(new_job alice -J tasks -a 1-3%1 --wrap 'sleep 600')
-await 30 "${array}_1" squeue -h -n tasks -t R -o %i
+await 30 "${array}_1 R" squeue -h -n tasks -t R -o '%i %t'
 expect_match "Cancel job_id=${array}_\\[2-3.*" "$(printf 'y\nn\n' | scancel -i -n tasks)" "the first question"
 expect "${array}_1 R" "$(squeue -h -n tasks -o '%i %t')" "-i"
