@@ -133,6 +133,7 @@ features! {
     StepsOfOwnRun = 12, "The `srun` of an earlier run can neither create nor end a step in the job's next run.";
     AwaitedDevices = 12, "Jobs can ask for the configured devices of a drained node that lacks some, and wait for it.";
     OperatorReasonKept = 12, "An operator's reason for a drain stays, however often Muster drains that node too.";
+    StepsTakeTurns = 12, "A step that needs only some nodes of its job gets idle ones first, beginning after those of the last step.";
 }
 
 impl Feature {

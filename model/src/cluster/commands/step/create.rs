@@ -122,6 +122,7 @@ impl Cluster {
         if job.steps().live_count() + planning.steps as usize >= LIVE_STEPS_MAX {
             return Err(Refusal::new(errno::ESLURM_NODES_BUSY, "the job has as many live steps as it may have"));
         }
+        let is_interactive = spec.step_id == StepId::INTERACTIVE.0;
         spec.step_id = self.number_step(job, spec.step_id, planning.steps)?;
         planning.steps += 1;
         let (mut wanted, excluded) = (self.indexes_of(&wanted)?, self.indexes_of(&excluded)?);
@@ -130,7 +131,11 @@ impl Cluster {
         }
         let all = planning.rooms.entry(spec.overlap).or_insert_with(|| self.rooms(job, attempt, spec.overlap));
         let rooms = Self::usable_rooms(all, &spec, &wanted, &excluded)?;
-        let rules = Rules { select: self.inventory().select, counts_whole_cores: self.has(Feature::MemoryOfStepCores) };
+        let rules = Rules {
+            select: self.inventory().select,
+            counts_whole_cores: self.has(Feature::MemoryOfStepCores),
+            rotates: command.takes_any_nodes && wanted.is_empty() && !is_interactive,
+        };
         let mut nodes = lay_out(job, &mut spec, &rooms, !wanted.is_empty(), rules)?;
         if self.has(Feature::StepNodesInJobOrder) && !wanted.is_empty() && !is_arbitrary(&spec.distribution) {
             // `--nodelist` chooses nodes, and does not order them.

@@ -8,6 +8,7 @@ use muster_proto::durable::{StepNode, StepSpec};
 
 use super::devices::Devices;
 use super::room::{MemoryCpus, Room, Want};
+use super::rotation::Rotation;
 use crate::cluster::command_result::Refusal;
 use crate::cluster::tables::job::Job;
 use crate::inventory::Select;
@@ -19,12 +20,14 @@ const TASKS_MAX: u32 = 1_048_576;
 /// Tasks of one step on one node. Each is a process with its own pipes.
 pub const TASKS_ON_NODE_MAX: u32 = 4_096;
 
-/// What the cluster decides for all steps.
+/// What the cluster decides for a step.
 #[derive(Clone, Copy)]
 pub(super) struct Rules {
     pub(super) select: Select,
     /// `Feature::MemoryOfStepCores`.
     pub(super) counts_whole_cores: bool,
+    /// The user has left the choice of nodes to the cluster.
+    pub(super) rotates: bool,
 }
 
 /// `named`: the user gave a node list.
@@ -36,15 +39,16 @@ pub(super) fn lay_out(
     rules: Rules,
 ) -> Result<Vec<StepNode>, Refusal> {
     let want = fill_in(job, spec, rooms, named, rules)?;
-    place(spec, &want, rooms).or_else(|_| {
+    let rotation = if rules.rotates && want.nodes < rooms.len() { Some(Rotation::of(job, rooms)) } else { None };
+    place(spec, &want, rooms, rotation.as_ref()).or_else(|_| {
         // If it fits without the other steps, srun can try again later.
         let idle: Vec<Room> = rooms.iter().map(Room::idle).collect();
-        place(spec, &want, &idle).and(Err(errno::ESLURM_NODES_BUSY.into()))
+        place(spec, &want, &idle, rotation.as_ref()).and(Err(errno::ESLURM_NODES_BUSY.into()))
     })
 }
 
-fn place(spec: &StepSpec, want: &Want, rooms: &[Room]) -> Result<Vec<StepNode>, Refusal> {
-    let (chosen, mut slots): (Vec<&Room>, Vec<u32>) = choose(spec, want, rooms)?.into_iter().unzip();
+fn place(spec: &StepSpec, want: &Want, rooms: &[Room], rotation: Option<&Rotation>) -> Result<Vec<StepNode>, Refusal> {
+    let (chosen, mut slots): (Vec<&Room>, Vec<u32>) = choose(spec, want, rooms, rotation)?.into_iter().unzip();
     let shares: Option<Vec<Vec<u32>>> = want.devices.per_step.iter().map(|request| share(request, &chosen)).collect();
     let shares = shares.ok_or(errno::ESLURM_INVALID_GRES)?;
     if let (each @ 1.., [gpus]) = (want.sizing.ntasks_per_gpu, &shares[..]) {
@@ -130,13 +134,21 @@ fn nodes_if_packed(spec: &StepSpec, rooms: &[Room]) -> usize {
     rooms.iter().position(is_last).map_or(rooms.len(), |at| at + 1)
 }
 
-/// The first nodes that have room, in allocation order, each with the most tasks that fit there.
-fn choose<'a>(spec: &StepSpec, want: &Want, rooms: &'a [Room<'a>]) -> Result<Vec<(&'a Room<'a>, u32)>, Refusal> {
+/// The next nodes that have room, in allocation order, each with the most tasks that fit there.
+fn choose<'a>(
+    spec: &StepSpec,
+    want: &Want,
+    rooms: &'a [Room<'a>],
+    rotation: Option<&Rotation>,
+) -> Result<Vec<(&'a Room<'a>, u32)>, Refusal> {
     if rooms.iter().filter(|room| room.device_slots(want) > 0).count() < want.nodes {
         return Err(errno::ESLURM_INVALID_GRES.into());
     }
     let slots = rooms.iter().map(|room| room.slots(spec, want)).enumerate();
     let mut open: Vec<(usize, u32)> = slots.filter(|(_, slots)| *slots > 0).collect();
+    if let Some(rotation) = rotation {
+        rotation.sort(&mut open, want.nodes);
+    }
     let suffice = |open: &[(usize, u32)]| {
         let slots = open.get(..want.nodes).unwrap_or_default().iter().map(|(_, slots)| u64::from(*slots));
         slots.sum::<u64>() >= u64::from(spec.ntasks)

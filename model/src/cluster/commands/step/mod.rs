@@ -7,4 +7,5 @@ pub(crate) mod layout;
 mod ports;
 mod ranks;
 mod room;
+mod rotation;
 mod update;

@@ -1,0 +1,58 @@
+//! The nodes that steps get, with the answers of Slurm 26.05.
+
+use muster_dialect::step::StepId;
+use muster_proto::durable::{CreateStep, StepSpec, command::Body};
+
+use crate::cluster::testing::*;
+use crate::cluster::*;
+
+fn four_nodes() -> (Scene, u64) {
+    let mut scene = Scene::up();
+    scene.raise_level();
+    let spec = changed(salloc(4), |spec| spec.request.ntasks = 16);
+    let sluid = scene.run(spec, &[(0, 15), (1, 15), (2, 15), (3, 15)]);
+    (scene, sluid)
+}
+
+fn on_some(nodes: u32) -> StepSpec {
+    StepSpec { step_id: u32::MAX, ntasks: nodes, min_nodes: nodes, exact: true, ..StepSpec::default() }
+}
+
+/// Returns the number of the step, and its nodes.
+fn start(scene: &mut Scene, sluid: u64, spec: StepSpec, takes_any_nodes: bool) -> (u32, Vec<u32>) {
+    let command = CreateStep { sluid, spec: Some(spec), takes_any_nodes, ..CreateStep::default() };
+    let outcome = scene.client(ALICE, Body::CreateStep(command));
+    let Outcome::Done(answer) = outcome else { panic!("{outcome:?}") };
+    let nodes = scene.job(sluid).step(answer.step_id).unwrap().nodes().iter().map(|part| part.node).collect();
+    (answer.step_id, nodes)
+}
+
+fn run_to_end(scene: &mut Scene, sluid: u64, spec: StepSpec) -> Vec<u32> {
+    let (step, nodes) = start(scene, sluid, spec, true);
+    for node in &nodes {
+        scene.exit(sluid, *node, step, 0);
+    }
+    nodes
+}
+
+#[test]
+fn each_step_begins_after_the_nodes_of_the_last_one() {
+    let (mut scene, sluid) = four_nodes();
+    let nodes = [1, 1, 1, 1, 1, 2, 2, 2].map(|count| run_to_end(&mut scene, sluid, on_some(count)));
+    assert_eq!(nodes, [&[0][..], &[1], &[2], &[3], &[0], &[1, 2], &[0, 3], &[1, 2]]);
+}
+
+#[test]
+fn nodes_without_a_step_come_first_if_they_are_enough() {
+    let (mut scene, sluid) = four_nodes();
+    start(&mut scene, sluid, StepSpec { nodes: "n1,n3".into(), ..on_some(2) }, true);
+    let nodes = [1, 1, 1, 2, 3].map(|count| run_to_end(&mut scene, sluid, on_some(count)));
+    assert_eq!(nodes, [&[3][..], &[1], &[3], &[1, 3], &[0, 1, 2]]);
+}
+
+#[test]
+fn a_step_with_relative_keeps_its_place() {
+    let (mut scene, sluid) = four_nodes();
+    let nodes = [0, 0, 2].map(|relative| start(&mut scene, sluid, StepSpec { relative, ..on_some(1) }, false).1);
+    assert_eq!(nodes, [[0], [0], [2]]);
+}
