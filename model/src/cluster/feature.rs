@@ -134,6 +134,7 @@ features! {
     AwaitedDevices = 12, "Jobs can ask for the configured devices of a drained node that lacks some, and wait for it.";
     OperatorReasonKept = 12, "An operator's reason for a drain stays, however often Muster drains that node too.";
     StepsTakeTurns = 12, "A step that needs only some nodes of its job gets idle ones first, beginning after those of the last step.";
+    InteractiveSteps = 12, "`srun --interactive` starts beside the other steps of its job, any number of times.";
 }
 
 impl Feature {

@@ -56,3 +56,15 @@ fn a_step_with_relative_keeps_its_place() {
     let nodes = [0, 0, 2].map(|relative| start(&mut scene, sluid, StepSpec { relative, ..on_some(1) }, false).1);
     assert_eq!(nodes, [[0], [0], [2]]);
 }
+
+#[test]
+fn interactive_steps_start_on_the_first_node_although_a_step_has_all_cores() {
+    let (mut scene, sluid) = four_nodes();
+    start(&mut scene, sluid, on_some(1), true);
+    scene.exit(sluid, 0, 0, 0);
+    start(&mut scene, sluid, StepSpec { exact: false, ..on_some(4) }, true);
+    let interactive = StepSpec { step_id: StepId::INTERACTIVE.0, exact: false, ..on_some(1) };
+    assert_eq!(start(&mut scene, sluid, interactive.clone(), true), (StepId::INTERACTIVE.0, vec![0]));
+    assert_eq!(start(&mut scene, sluid, interactive.clone(), true), (2, vec![0]));
+    assert_eq!(start(&mut scene, sluid, interactive, true), (3, vec![0]));
+}

@@ -123,13 +123,19 @@ impl Cluster {
             return Err(Refusal::new(errno::ESLURM_NODES_BUSY, "the job has as many live steps as it may have"));
         }
         let is_interactive = spec.step_id == StepId::INTERACTIVE.0;
+        let overlaps = spec.overlap || (is_interactive && self.has(Feature::InteractiveSteps));
+        if is_interactive && self.has(Feature::InteractiveSteps) && job.step(spec.step_id).is_some() {
+            // Nodes and the history know a step by its number, so only the first one has the reserved number.
+            spec.step_id = NEXT_STEP;
+            spec.overlap = true;
+        }
         spec.step_id = self.number_step(job, spec.step_id, planning.steps)?;
         planning.steps += 1;
         let (mut wanted, excluded) = (self.indexes_of(&wanted)?, self.indexes_of(&excluded)?);
         if !is_arbitrary(&spec.distribution) {
             wanted.sort_unstable();
         }
-        let all = planning.rooms.entry(spec.overlap).or_insert_with(|| self.rooms(job, attempt, spec.overlap));
+        let all = planning.rooms.entry(overlaps).or_insert_with(|| self.rooms(job, attempt, overlaps));
         let rooms = Self::usable_rooms(all, &spec, &wanted, &excluded)?;
         let rules = Rules {
             select: self.inventory().select,
