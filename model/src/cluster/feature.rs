@@ -135,6 +135,7 @@ features! {
     OperatorReasonKept = 12, "An operator's reason for a drain stays, however often Muster drains that node too.";
     StepsTakeTurns = 12, "A step that needs only some nodes of its job gets idle ones first, beginning after those of the last step.";
     InteractiveSteps = 12, "`srun --interactive` starts beside the other steps of its job, any number of times.";
+    LongDependencyLists = 12, "A job can wait for 5,000 others, and not only for 1,000.";
 }
 
 impl Feature {

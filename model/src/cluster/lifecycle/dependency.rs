@@ -10,7 +10,7 @@ use muster_dialect::errno;
 use muster_dialect::state::Reason;
 use muster_proto::durable::{DependencyTerm, HoldKind, JobSpec, dependency_term::Kind};
 
-use crate::cluster::bounds::{DEPENDENCY_TERMS_MAX, USER_TERMS_MAX};
+use crate::cluster::bounds::USER_TERMS_MAX;
 use crate::cluster::budget::Budget;
 use crate::cluster::command_result::Refusal;
 use crate::cluster::feature::Feature;
@@ -35,7 +35,7 @@ impl Cluster {
     /// any other dependency on it is satisfied.
     pub(crate) fn resolve_dependency(&self, spec: &mut JobSpec) -> Result<(), Refusal> {
         let Some(dependency) = &mut spec.dependency else { return Ok(()) };
-        if dependency.terms.len() > DEPENDENCY_TERMS_MAX {
+        if dependency.terms.len() > self.dependency_terms_max() {
             return Err(errno::ESLURM_DEPENDENCY.into());
         }
         for term in &mut dependency.terms {

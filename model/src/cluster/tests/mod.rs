@@ -50,6 +50,7 @@ mod refusals;
 mod requests;
 mod resize;
 mod resources_level;
+mod slurm_habits;
 mod step_nodes;
 mod step_rows;
 mod steps;

@@ -8,7 +8,6 @@ use muster_proto::import::{IMPORTED_AT_ONCE_MAX, IMPORTED_HOURS_MAX};
 
 use super::reports::{ImportedReports, counted_once};
 use crate::accounting::Group;
-use crate::cluster::bounds;
 use crate::cluster::command_result::{CommandResult, Refusal, done, require_admin};
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
@@ -66,7 +65,7 @@ impl Cluster {
         {
             return refuse("the times or ids of an imported record are not valid");
         }
-        command.runs.iter().flat_map(|run| &run.spec).try_for_each(|spec| bounds::check(bounds::JOB, spec))
+        command.runs.iter().flat_map(|run| &run.spec).try_for_each(|spec| self.check_job_bounds(spec))
     }
 
     /// Usage that jobs of this cluster have caused stays.

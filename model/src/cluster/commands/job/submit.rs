@@ -70,7 +70,7 @@ impl Cluster {
         self.check_submitter(origin, spec, is_privileged)?;
         check_external(origin, spec)?;
         bounds::shorten(spec);
-        bounds::check(bounds::JOB, spec)?;
+        self.check_job_bounds(spec)?;
         spec.defaults = self.has(Feature::RequestDetails).then(|| defaults(spec));
         self.complete_request(spec)?;
         self.choose_reserved_partition(spec);

@@ -11,7 +11,6 @@ use muster_proto::durable::{
 use super::alternatives::forget_lists;
 use super::filtered::{filter_message, is_privileged};
 use super::update_fields::{Changes, Until};
-use crate::cluster::bounds;
 use crate::cluster::budget::Budget;
 use crate::cluster::command_result::{CommandResult, Refusal, done, is_admin};
 use crate::cluster::lifecycle::target::SomeOf;
@@ -117,7 +116,7 @@ impl Cluster {
             self.require_reboot_program()?;
         }
         // All of it may be stored, to change further records later.
-        bounds::check(bounds::JOB, changes.spec)?;
+        self.check_job_bounds(changes.spec)?;
         let mut new = changes.spec.clone();
         for list in [&mut new.request.required_nodes, &mut new.request.excluded_nodes] {
             let canonical = self.inventory().canonical_hosts(list).ok_or(Denial::NodeName)?;
@@ -137,7 +136,7 @@ impl Cluster {
         changes.apply(&mut spec);
         spec.dependency = new.dependency.take().filter(|_| changes.has(JobField::Dependency));
         self.resolve_dependency(&mut spec)?;
-        bounds::check(bounds::JOB, &spec)?;
+        self.check_job_bounds(&spec)?;
         self.check_dependency_room(&spec)?;
         if let Some(job) = job {
             self.check_circle(job, command.target.as_ref().and_then(|target| target.array_task), &spec)?;
@@ -213,7 +212,7 @@ impl Cluster {
     fn carry_out_update(&mut self, origin: &Origin, changes: &Changes<'_>, sluid: u64) -> Result<(), Refusal> {
         let Some(job) = self.jobs.get(sluid).cloned() else { return Ok(()) };
         let mut spec = self.changed_spec(&job, changes)?;
-        bounds::check(bounds::JOB, &spec)?;
+        self.check_job_bounds(&spec)?;
         self.check_changed_policy(changes, &job, &mut spec)?;
         let may_move = changes.has(JobField::Extra) && job.state() == JobState::Pending;
         if may_move {

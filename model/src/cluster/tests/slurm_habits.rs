@@ -1,0 +1,34 @@
+//! Requests and settings that Slurm 26.05 takes, and that act from feature level 12 on.
+
+use muster_dialect::state::{JobState, Reason};
+use muster_proto::durable::dependency_term::Kind;
+use muster_proto::durable::{Dependency, DependencyTerm, JobSpec};
+
+use crate::cluster::testing::*;
+use crate::cluster::*;
+
+fn site(conf: &str) -> Scene {
+    let mut scene = Scene::up_with(conf);
+    scene.raise_level();
+    scene
+}
+
+fn is_accepted(scene: &mut Scene, spec: JobSpec) -> bool {
+    matches!(scene.try_submit(spec), Outcome::Done(_))
+}
+
+fn after(kind: Kind, job_ids: impl IntoIterator<Item = u32>) -> JobSpec {
+    let term = |job_id| DependencyTerm { kind: kind.into(), job_id, ..DependencyTerm::default() };
+    let terms = job_ids.into_iter().map(term).collect();
+    changed(batch(), |spec| spec.dependency = Some(Dependency { terms, any: false }))
+}
+
+#[test]
+fn a_job_can_wait_for_5000_others() {
+    let mut scene = Scene::up();
+    scene.submit(batch());
+    assert!(!is_accepted(&mut scene, after(Kind::AfterAny, 1..=1_001)));
+    scene.raise_level();
+    assert!(is_accepted(&mut scene, after(Kind::AfterAny, 1..=5_000)));
+    assert!(!is_accepted(&mut scene, after(Kind::AfterAny, 1..=5_001)));
+}
