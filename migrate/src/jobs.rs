@@ -128,6 +128,7 @@ fn job_spec(old: old::JobSpec) -> JobSpec {
         dependency: old.dependency,
         dependency_text: old.dependency_text,
         kill_on_invalid_dependency: old.kill_on_invalid_dependency,
+        outlasts_invalid_dependency: false,
         array: old.array,
         requeue: old.requeue,
         no_kill: old.no_kill,

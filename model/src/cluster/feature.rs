@@ -136,6 +136,7 @@ features! {
     StepsTakeTurns = 12, "A step that needs only some nodes of its job gets idle ones first, beginning after those of the last step.";
     InteractiveSteps = 12, "`srun --interactive` starts beside the other steps of its job, any number of times.";
     LongDependencyLists = 12, "A job can wait for 5,000 others, and not only for 1,000.";
+    InvalidDependencyKept = 12, "`--kill-on-invalid-dep=no` keeps a job although the site has `kill_invalid_depend`.";
 }
 
 impl Feature {

@@ -174,7 +174,8 @@ impl Cluster {
         let Some(job) = self.jobs.get(sluid).cloned().filter(|job| job.is_startable()) else { return };
         let state = self.dependency_state(&job);
         let now = self.now_ms();
-        let kill = self.settings().is_some_and(|settings| settings.kill_invalid_depend);
+        let site_kills = self.settings().is_some_and(|settings| settings.kill_invalid_depend);
+        let kill = site_kills && !job.spec().outlasts_invalid_dependency;
         if state == DependencyState::Never && !terms_of(job.spec()).any(|term| term.failed) {
             self.send_mail(sluid, muster_dialect::mail::INVALID_DEPEND);
         }

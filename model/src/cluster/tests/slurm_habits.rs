@@ -32,3 +32,16 @@ fn a_job_can_wait_for_5000_others() {
     assert!(is_accepted(&mut scene, after(Kind::AfterAny, 1..=5_000)));
     assert!(!is_accepted(&mut scene, after(Kind::AfterAny, 1..=5_001)));
 }
+
+#[test]
+fn a_job_can_outlast_its_invalid_dependency_where_the_site_ends_others() {
+    let mut scene = site(&format!("{CONF}DependencyParameters=kill_invalid_depend\n"));
+    let first = scene.run(batch(), &[(0, 1)]);
+    let usual = scene.submit(after(Kind::AfterOk, [1]));
+    let kept = scene.submit(changed(after(Kind::AfterOk, [1]), |spec| spec.outlasts_invalid_dependency = true));
+    scene.exit(first, 0, BATCH, 256);
+    scene.released(first, 0);
+    assert_eq!(scene.job(usual).state(), JobState::Cancelled);
+    assert_eq!(scene.job(kept).state(), JobState::Pending);
+    assert_eq!(scene.job(kept).reason(), Reason::DependencyNeverSatisfied);
+}
