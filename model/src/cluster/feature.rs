@@ -137,6 +137,7 @@ features! {
     InteractiveSteps = 12, "`srun --interactive` starts beside the other steps of its job, any number of times.";
     LongDependencyLists = 12, "A job can wait for 5,000 others, and not only for 1,000.";
     InvalidDependencyKept = 12, "`--kill-on-invalid-dep=no` keeps a job although the site has `kill_invalid_depend`.";
+    RulesOfChosenPartition = 12, "A job gets `MaxMemPerCPU`, `DefCpuPerGPU` and `DefMemPerGPU` of the partition in which it starts.";
 }
 
 impl Feature {

@@ -2,6 +2,7 @@
 //! types, partitions, selection rules.
 
 mod extras;
+mod gpu_defaults;
 mod node_types;
 mod nodes_and_partitions;
 mod power;
@@ -9,6 +10,7 @@ mod priority_rules;
 mod topology;
 
 pub(crate) use extras::Extras;
+pub use gpu_defaults::GpuDefaults;
 pub use node_types::NodeType;
 pub use nodes_and_partitions::{Inventory, InventoryNode, InventoryPartition, MemorySetting, Select, Unit};
 pub(crate) use power::selected_nodes;

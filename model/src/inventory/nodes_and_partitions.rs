@@ -14,6 +14,7 @@ use muster_proto::durable::Allocation;
 
 use crate::config::{InForce, Partition};
 use crate::inventory::extras::Extras;
+use crate::inventory::gpu_defaults::GpuDefaults;
 use crate::inventory::node_types::{NodeType, NodeTypes};
 use crate::inventory::power::PowerRules;
 use crate::inventory::priority_rules::PriorityRules;
@@ -125,6 +126,8 @@ pub struct InventoryPartition {
     pub default_memory: MemorySetting,
     /// Limits: of the partition, else of the cluster.
     pub max_memory: MemorySetting,
+    /// Of the partition, else of the cluster.
+    pub gpu_defaults: GpuDefaults,
 }
 
 /// The nodes of a host list.
@@ -157,6 +160,8 @@ pub struct Inventory {
     pub default_memory: MemorySetting,
     /// For partitions that set none.
     pub max_memory: MemorySetting,
+    /// For partitions that set none.
+    gpu_defaults: GpuDefaults,
     /// Node types.
     pub node_types: Vec<NodeType>,
     /// In the order of their index.
@@ -214,6 +219,7 @@ impl Inventory {
             select: Select::of(config),
             default_memory: MemorySetting::new(settings.def_mem_per_node_mib, settings.def_mem_per_cpu_mib),
             max_memory: MemorySetting::new(settings.max_mem_per_node_mib, settings.max_mem_per_cpu_mib),
+            gpu_defaults: GpuDefaults::of_cluster(&config.conf),
             node_types: node_types.into_list(),
             positions: (0..).zip(&nodes).map(|(position, node)| (node.name.clone(), position)).collect(),
             nodes,
@@ -287,6 +293,7 @@ impl Inventory {
             least_node: (least_cpus, least_mib),
             default_memory: default_memory.or(self.default_memory),
             max_memory: max_memory.or(self.max_memory),
+            gpu_defaults: self.gpu_defaults.in_partition(&rules),
             rules,
         }
     }

@@ -15,6 +15,7 @@ use crate::placement::layout::Candidate;
 use crate::placement::request::ResourceRequest;
 use crate::placement::{choice, gres, layout};
 use crate::policy::memory::Memory;
+use crate::policy::partition_sizing::in_partition;
 use crate::policy::{Denial, partition};
 use crate::resources::JobClass;
 use crate::resources::licenses;
@@ -81,7 +82,8 @@ pub(crate) fn check_names(inventory: &Inventory, request: &Request, user: &Ident
 }
 
 fn feasible_in(inventory: &Inventory, class: &JobClass, partition: &InventoryPartition) -> Result<(), Denial> {
-    let (task, node) = (class.request.cpus_per_task, class.request.min_cpus_per_node);
+    let own = in_partition(&class.request, partition, inventory);
+    let (task, node) = (own.cpus_per_task, own.min_cpus_per_node);
     if !has_wide_node(inventory, node, partition) {
         return Err(Denial::NodeCpus);
     }

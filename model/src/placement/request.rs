@@ -20,6 +20,7 @@ use crate::policy::blocks::{BlockRule, Segments};
 use crate::policy::memory::{Memory, memory};
 use crate::policy::named_nodes::NamedNodes;
 use crate::policy::partition::node_counts;
+use crate::policy::partition_sizing::in_partition;
 use crate::policy::topology::{blocked_around, exclusive_topology};
 use crate::policy::{Denial, takes_user_nodes, takes_whole_nodes};
 use crate::resources::licenses::Licenses;
@@ -142,6 +143,7 @@ impl ResourceRequest {
     }
 
     pub(crate) fn of(request: &Request, partition: &InventoryPartition, inventory: &Inventory) -> Result<Self, Denial> {
+        let request = &*in_partition(request, partition, inventory);
         let rules = &partition.rules;
         let NamedNodes { required, excluded } = NamedNodes::of(request, inventory).ok_or(Denial::NodeName)?;
         let one = if inventory.select.one_task_per_core { 1 } else { u32::MAX };

@@ -8,6 +8,7 @@ use crate::config::Partition;
 use crate::inventory::{Inventory, InventoryPartition};
 use crate::policy::named_nodes::NamedNodes;
 use crate::policy::partition::{node_counts, takes_count, wanted_cpus};
+use crate::policy::partition_sizing::in_partition;
 use crate::policy::reserved::Stay;
 use crate::policy::topology::{are_close, blocked_by, exclusive_topology};
 use crate::policy::{Conflict, Denial, Occupants, takes_user_nodes, takes_whole_nodes};
@@ -50,7 +51,7 @@ pub fn accepts(
     nodes: &impl Nodes,
 ) -> Result<(), Denial> {
     let (request, rules) = (&class.request, &partition.rules);
-    check_size(request, rules, allocation)?;
+    check_size(&in_partition(request, partition, inventory), rules, allocation)?;
     check_names(request, inventory, allocation)?;
     let whole = allocation.whole_nodes || takes_whole_nodes(request, rules, inventory.select);
     let mut seen = BitSet::default();

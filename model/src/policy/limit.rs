@@ -12,6 +12,7 @@ use crate::policy::limit_in_force::{LimitInForce, Part, is_time};
 use crate::policy::limit_reason::{number_reason, tres_reason};
 use crate::policy::memory::{Memory, memory};
 use crate::policy::partition::time_limit_s;
+use crate::policy::partition_sizing::in_partition;
 use crate::policy::tres::{allocated, billing, requested};
 use crate::policy::{Denial, takes_whole_nodes};
 use crate::resources::{JobClass, Tres};
@@ -40,7 +41,7 @@ impl Demand {
 
     /// The least that a job of the class can run with.
     pub fn least(class: &JobClass, partition: &InventoryPartition, inventory: &Inventory) -> Self {
-        let request = &class.request;
+        let request = &*in_partition(&class.request, partition, inventory);
         let tres = requested(request, Some(partition), inventory);
         let nodes_max = if request.max_nodes == 0 { request.min_nodes.max(request.ntasks) } else { request.max_nodes };
         let mut on_node = tres.clone();
@@ -57,8 +58,9 @@ impl Demand {
     /// The least demand with the CPUs and their memory that the job gets beyond its request, if it takes whole nodes.
     pub fn least_granted(class: &JobClass, partition: &InventoryPartition, inventory: &Inventory) -> Self {
         let mut least = Self::least_with_granted_cpus(class, partition, inventory);
+        let request = in_partition(&class.request, partition, inventory);
         if let Some(cpus) = Self::cpus_of_whole_node(class, partition, inventory)
-            && let Memory::PerCpu(mib) = memory(&class.request, partition.default_memory, inventory)
+            && let Memory::PerCpu(mib) = memory(&request, partition.default_memory, inventory)
         {
             let on_node_mib = mib.saturating_mul(cpus).min(partition.least_node.1);
             least.on_node.mem_mib = least.on_node.mem_mib.max(on_node_mib);

@@ -16,6 +16,7 @@ pub mod limit;
 pub mod memory;
 pub(crate) mod named_nodes;
 pub mod partition;
+pub mod partition_sizing;
 pub mod preemption;
 pub mod priority;
 pub mod reservation;

@@ -9,6 +9,7 @@ use crate::config::Partition;
 use crate::inventory::{Inventory, InventoryPartition};
 use crate::policy::Denial;
 use crate::policy::memory::exceeds_node_limit;
+use crate::policy::partition_sizing::in_partition;
 use crate::resources::{JobClass, UNLIMITED};
 
 /// Length of an unlimited job when the scheduler looks ahead: Slurm's 365 days, in seconds.
@@ -101,7 +102,7 @@ pub fn within_limits(class: &JobClass, partition: &InventoryPartition, inventory
 
 /// The same without the time limit.
 pub fn within_size(class: &JobClass, partition: &InventoryPartition, inventory: &Inventory) -> Result<(), Denial> {
-    let request = &class.request;
+    let request = &*in_partition(&class.request, partition, inventory);
     let counts = node_counts(request, &partition.rules);
     if counts.is_empty() || request.min_nodes.max(1) as usize > partition.positions.len() {
         return Err(Denial::NodeCount);

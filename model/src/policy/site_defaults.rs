@@ -1,11 +1,12 @@
-//! What slurm.conf adds to a request or takes from it at submit: `DefCpuPerGPU`, `DefMemPerGPU`,
+//! What slurm.conf adds to a request or takes from it: `DefCpuPerGPU`, `DefMemPerGPU`,
 //! `AllowSpecResourcesUsage` and `max_switch_wait`. Source: slurm.conf(5).
 
-use muster_dialect::conf::{Config, Topologies, TopologyKind, Value};
+use muster_dialect::conf::{Config, Topologies, TopologyKind};
 use muster_dialect::tres::GresRequest;
 use muster_proto::durable::Request;
 
 use crate::config::Partition;
+use crate::inventory::GpuDefaults;
 
 /// Slurm's default of `max_switch_wait`, seconds.
 const SWITCH_WAIT_S: u64 = 300;
@@ -21,21 +22,22 @@ pub fn apply(request: &mut Request, config: &Config, partition: &Partition, topo
         options.waits_for_switches = options.switches != 0
             && topologies.named_or_default(&partition.topology).is_some_and(|it| it.kind == TopologyKind::Tree);
     }
-    let lists = [&request.tres_per_node, &request.tres_per_job, &request.tres_per_task, &request.tres_per_socket];
-    if lists.iter().any(|list| GresRequest::gpus(&GresRequest::parse_list(list).unwrap_or_default()) != 0) {
-        size_by_gpus(request, config, partition);
+}
+
+/// Gives a job with GPUs the CPUs and the memory for each, unless it names its own.
+pub fn size_by_gpus(request: &mut Request, defaults: GpuDefaults) {
+    if defaults == GpuDefaults::default() || !has_gpus(request) {
+        return;
+    }
+    if defaults.cpus != 0 && !request.cpus_per_task_set && request.options().cpus_per_gpu == 0 {
+        request.options_mut().cpus_per_gpu = u32::try_from(defaults.cpus).unwrap_or(u32::MAX);
+    }
+    if request.mem_per_node_mib.or(request.mem_per_cpu_mib).is_none() && request.mem_per_gres_mib == 0 {
+        request.mem_per_gres_mib = defaults.mem_mib;
     }
 }
 
-fn size_by_gpus(request: &mut Request, config: &Config, partition: &Partition) {
-    let own = partition.conf.as_ref();
-    let of_cluster = |key| if let Some(Value::Number(number)) = config.setting(key) { *number } else { 0 };
-    let cpus = own.and_then(|it| it.def_cpu_per_gpu).unwrap_or_else(|| of_cluster("DefCpuPerGPU"));
-    if cpus != 0 && !request.cpus_per_task_set && request.options().cpus_per_gpu == 0 {
-        request.options_mut().cpus_per_gpu = u32::try_from(cpus).unwrap_or(u32::MAX);
-    }
-    if request.mem_per_node_mib.or(request.mem_per_cpu_mib).is_none() && request.mem_per_gres_mib == 0 {
-        request.mem_per_gres_mib =
-            own.and_then(|it| it.def_mem_per_gpu_mib).unwrap_or_else(|| of_cluster("DefMemPerGPU"));
-    }
+fn has_gpus(request: &Request) -> bool {
+    let lists = [&request.tres_per_node, &request.tres_per_job, &request.tres_per_task, &request.tres_per_socket];
+    lists.iter().any(|list| GresRequest::gpus(&GresRequest::parse_list(list).unwrap_or_default()) != 0)
 }

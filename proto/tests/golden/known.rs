@@ -38,7 +38,7 @@ known! {
         AuditRow CodedRefusal Logging QueueTimes RecordAudit SetLogging
         ActOnIdleGpus FailedTask GpuRecording IdleGpus LaunchError Profile ProfileInterval Recording Recordings StepRecording
         EndHungJob FaultRecord FirstFailure GpuHealth Interruption NodeFault QuickFailure RecordGpuHealth Recovery
-        ReservedNode SharePeak HetStep UpdateStep AskedSize Defaults Tuning
+        ReservedNode SharePeak HetStep UpdateStep AskedResources AskedSize Defaults Tuning
         AdmitReplica Allocation Answer ApplyConfig ArraySpec Attempt AttemptNode Batch BeginFenceCall
         BeginGeneration BlobRef BlobRow CancelFence CancelJobs Command CommitPlan ConfigFile ConfigFiles
         ConfigRow ConfirmNodeDead ContinueWork Counters CreateStep Dependency DependencyTerm EndAllocation

@@ -36,6 +36,7 @@ mod nodes;
 mod one_run;
 mod operators;
 mod oversubscription;
+mod partition_sizing;
 mod past_usage;
 mod power;
 pub(crate) mod preemption;

@@ -19,6 +19,7 @@ mod reservations;
 mod resize;
 mod rights;
 pub(crate) mod selection;
+mod sizing;
 pub(crate) mod submit;
 mod suspend;
 mod top;

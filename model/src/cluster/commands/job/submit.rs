@@ -21,7 +21,6 @@ use crate::cluster::tables::job::Job;
 use crate::cluster::tables::specs::InternedSpec;
 use crate::config::Partition;
 use crate::placement::feasible::{check_names, feasible};
-use crate::policy::memory::spread_memory;
 use crate::policy::topology::check_segments;
 use crate::policy::{Denial, Readiness, deadline, site_defaults};
 use crate::resources::array;
@@ -83,7 +82,6 @@ impl Cluster {
         self.complete_accounting(spec, &partitions)?;
         self.check_reservations(spec)?;
         self.complete_placement(spec, partitions.first())?;
-        self.spread_memory(spec);
         if let Some(defaults) = &mut spec.defaults {
             let has_default = partitions.first().is_some_and(|first| first.default_time_s.is_some());
             defaults.time_limit = spec.timing.time_limit_s.is_none() && !has_default;
@@ -152,12 +150,6 @@ impl Cluster {
                 Some((default || spec.auto_resume) && (spec.kind() == JobKind::Batch || spec.request.external));
         }
         Ok(())
-    }
-
-    /// `MaxMemPerCPU`: a job with more memory gets more CPUs.
-    pub(crate) fn spread_memory(&self, spec: &mut JobSpec) {
-        let partitions: Vec<&str> = spec.policy.partitions.split(',').collect();
-        spread_memory(&self.inventory(), &partitions, &mut spec.request);
     }
 
     /// Whether the job could run if all nodes were idle and up. As in Slurm, a held job need not: it can be changed.
@@ -252,6 +244,7 @@ impl Cluster {
         if let Some((config, first)) = self.config().zip(partition) {
             site_defaults::apply(&mut spec.request, &config.conf, first, &self.borrow_inventory().layout);
         }
+        self.size_new_request(spec, partition);
         let segment_size = spec.segment_size();
         if self.has(Feature::Topologies) && segment_size != spec.request.options().segment_size {
             spec.request.options_mut().segment_size = segment_size;

@@ -96,9 +96,7 @@ impl Cluster {
         check_timing(changes, &spec.timing, self.now_ms()).ok()?;
         self.check_changed_request(job.request(), &spec).ok()?;
         self.check_changed_policy(changes, job, &mut spec).ok()?;
-        if spec.request != *job.request() {
-            self.spread_memory(&mut spec);
-        }
+        self.size_changed_request(job, &mut spec);
         Some(JobClass::of(&spec))
     }
 
@@ -220,9 +218,7 @@ impl Cluster {
         }
         let has_new_constraint = may_move && self.has_extra_constraints();
         spec.defaults.iter_mut().for_each(|defaults| forget_defaults(defaults, changes));
-        if spec.request != *job.request() {
-            self.spread_memory(&mut spec);
-        }
+        self.size_changed_request(&job, &mut spec);
         spec.dependency = spec.dependency.filter(|dependency| !dependency.terms.is_empty());
         let (waits, now) = (spec.dependency.is_some(), self.now_ms());
         let is_timed_anew = changes.has(JobField::Begin) || changes.has(JobField::Dependency);

@@ -138,6 +138,7 @@ impl Cluster {
         let terms = Attempt { asked_limit_s: self.set_time_limit(sluid, placement), ..terms };
         let now = self.now_ms();
         let mut allocation = placement.allocation.clone().unwrap_or_default();
+        self.size_started_request(sluid, &allocation.partition);
         self.rank_nodes(&mut allocation);
         let channels = self.jobs.get(sluid).and_then(|job| self.imex_channels(job.spec(), &allocation).ok());
         let channels = channels.unwrap_or_default().into_iter().chain(std::iter::repeat(0));
