@@ -138,6 +138,7 @@ features! {
     LongDependencyLists = 12, "A job can wait for 5,000 others, and not only for 1,000.";
     InvalidDependencyKept = 12, "`--kill-on-invalid-dep=no` keeps a job although the site has `kill_invalid_depend`.";
     RulesOfChosenPartition = 12, "A job gets `MaxMemPerCPU`, `DefCpuPerGPU` and `DefMemPerGPU` of the partition in which it starts.";
+    UncountedGres = 12, "Jobs can ask for a GRES with `no_consume`, which chooses their nodes.";
 }
 
 impl Feature {

@@ -17,7 +17,7 @@ const DEVICES_MAX: u32 = 4_096;
 
 type Pools = BTreeMap<GresKind, GresFree>;
 
-/// Devices of which a node has any number are left out, as nothing counts them.
+/// GRES with `no_consume` are left out, as nothing counts them.
 pub(super) fn pools(configured: &[NodeGres], found: &[GresFound]) -> Pools {
     let mut by_name: BTreeMap<&str, Vec<&NodeGres>> = BTreeMap::new();
     for gres in configured.iter().filter(|gres| !gres.no_consume) {
@@ -33,6 +33,15 @@ pub(super) fn pools(configured: &[NodeGres], found: &[GresFound]) -> Pools {
         }
     }
     pools
+}
+
+/// The GRES with `no_consume`. GPUs and others with device files are left out, because a job would not get their files.
+pub(super) fn uncounted(configured: &[NodeGres], found: &[GresFound]) -> BTreeMap<GresKind, u64> {
+    let has_files = |name: &str| {
+        name == GPU || is_part_of_gpu(name) || found.iter().any(|it| it.name == name && !it.devices.is_empty())
+    };
+    let listed = configured.iter().filter(|gres| gres.no_consume && !has_files(&gres.name));
+    listed.map(|gres| (kind_of(gres), gres.count)).collect()
 }
 
 fn kind_of(gres: &NodeGres) -> GresKind {

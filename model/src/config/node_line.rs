@@ -65,6 +65,11 @@ impl NodeLine {
         NodeTotal { gres: devices::pools(&self.gres, &[]), wiring: None, ..total }
     }
 
+    /// Gives `total` the GRES with `no_consume`.
+    pub(crate) fn with_uncounted_gres(&self, total: NodeTotal, found: &[GresFound]) -> NodeTotal {
+        NodeTotal { uncounted_gres: devices::uncounted(&self.gres, found), ..total }
+    }
+
     /// Slurm's reason if the node has fewer devices than configured.
     pub(crate) fn missing_devices(&self) -> Option<String> {
         self.gres.iter().find_map(|gres| {
@@ -111,6 +116,7 @@ fn total(conf: &NodeConf) -> NodeTotal {
         mem_mib: conf.real_memory_mib.saturating_sub(conf.mem_spec_limit_mib),
         tmp_disk_mib: conf.tmp_disk_mib,
         gres: devices::pools(&conf.gres, &[]),
+        uncounted_gres: BTreeMap::new(),
         wiring: None,
     }
 }

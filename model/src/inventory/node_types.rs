@@ -1,6 +1,6 @@
 //! Nodes with the same resources and features have one type. A job that does not fit a type fits none of its nodes.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::resources::NodeTotal;
 
@@ -43,6 +43,14 @@ impl NodeTypes {
             list.push(NodeType { total: total.clone(), features, inactive });
             list.len() as u32 - 1
         })
+    }
+
+    /// The names of GRES that some node has with `no_consume`, and none without.
+    pub(crate) fn uncounted_gres(&self) -> BTreeSet<String> {
+        let counted: BTreeSet<&String> =
+            self.list.iter().flat_map(|it| it.total.gres.keys()).map(|of| &of.name).collect();
+        let uncounted = self.list.iter().flat_map(|it| it.total.uncounted_gres.keys()).map(|of| &of.name);
+        uncounted.filter(|name| !counted.contains(name)).cloned().collect()
     }
 
     pub(crate) fn into_list(self) -> Vec<NodeType> {

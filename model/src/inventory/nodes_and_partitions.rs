@@ -3,7 +3,7 @@
 //! An [`Inventory`] depends on the configuration and on node rows, but not on jobs. So it is kept between scheduling
 //! cycles, and also serves the check at submit ([`crate::placement::feasible::feasible()`]).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -164,6 +164,8 @@ pub struct Inventory {
     gpu_defaults: GpuDefaults,
     /// Node types.
     pub node_types: Vec<NodeType>,
+    /// The names of GRES that have `no_consume` on each node that has them.
+    pub uncounted_gres: BTreeSet<String>,
     /// In the order of their index.
     pub nodes: Vec<InventoryNode>,
     /// By name.
@@ -220,6 +222,7 @@ impl Inventory {
             default_memory: MemorySetting::new(settings.def_mem_per_node_mib, settings.def_mem_per_cpu_mib),
             max_memory: MemorySetting::new(settings.max_mem_per_node_mib, settings.max_mem_per_cpu_mib),
             gpu_defaults: GpuDefaults::of_cluster(&config.conf),
+            uncounted_gres: node_types.uncounted_gres(),
             node_types: node_types.into_list(),
             positions: (0..).zip(&nodes).map(|(position, node)| (node.name.clone(), position)).collect(),
             nodes,

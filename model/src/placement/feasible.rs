@@ -66,7 +66,7 @@ pub(crate) fn check_names(inventory: &Inventory, request: &Request, user: &Ident
     let mut gpu_name = None;
     let asked = [&request.tres_per_node, &request.tres_per_job, &request.tres_per_task, &request.tres_per_socket];
     for text in asked {
-        for request in gres::parse(text).map_err(|_| Denial::Gres)? {
+        for request in gres::parse_counted(text, &inventory.uncounted_gres).map_err(|_| Denial::Gres)? {
             let has = |node_type: &crate::inventory::NodeType| {
                 node_type.total.gres.keys().any(|kind| kind.name == request.name)
             };

@@ -1,16 +1,29 @@
 //! Requests for devices (`gres:gpu:a100:2`), and their allocation from the free ones of a node.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 use muster_dialect::tres::{GPU, GresError, GresRequest};
 use muster_proto::durable::GresAllocation;
 
-use crate::resources::{BitSet, GresFree, GresKind, NodeFree, Wiring};
+use crate::resources::{BitSet, GresFree, GresKind, NodeFree, NodeTotal, Wiring};
 
 /// Reads a list like `gres:gpu:a100:2,shard:1`. A count of 0 requests nothing.
 pub(crate) fn parse(text: &str) -> Result<Vec<GresRequest>, GresError> {
     let requests = GresRequest::parse_list(text)?;
     Ok(requests.into_iter().filter(|request| request.count > 0).collect())
+}
+
+/// The same without the names in `uncounted`, which nothing allocates.
+pub(crate) fn parse_counted(text: &str, uncounted: &BTreeSet<String>) -> Result<Vec<GresRequest>, GresError> {
+    let mut requests = parse(text)?;
+    requests.retain(|request| !uncounted.contains(&request.name));
+    Ok(requests)
+}
+
+/// Whether a node has enough of a GRES with `no_consume`.
+pub(crate) fn offers_uncounted(total: &NodeTotal, request: &GresRequest) -> bool {
+    total.uncounted_gres.iter().any(|(of, count)| matches(request, &of.name, &of.kind) && *count >= request.count)
 }
 
 /// Number of GPUs in an allocation.

@@ -2,6 +2,7 @@
 
 use crate::inventory::{Inventory, InventoryPartition, NodeType};
 use crate::placement::capacity::{self, Capacity, FreeNode};
+use crate::placement::gres;
 use crate::placement::layout::Candidate;
 use crate::placement::request::ResourceRequest;
 use crate::resources::NodeTotal;
@@ -20,6 +21,7 @@ pub(crate) fn type_capacities(request: &ResourceRequest, inventory: &Inventory) 
         let serves = request.constraint.admits(&node_type.features)
             && (sets.is_empty() || sets.iter().any(|set| request.gets_features(set, node_type)))
             && has_shape(request, total)
+            && request.uncounted_gres.iter().all(|wanted| gres::offers_uncounted(total, wanted))
             && total.tmp_disk_mib >= request.tmp_disk_mib;
         let offer =
             FreeNode { select: inventory.select, total, free: &total.free(), cpus_left: request.cpus_per_node_max };

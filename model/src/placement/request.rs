@@ -96,6 +96,8 @@ pub(crate) struct ResourceRequest {
     pub(crate) gres_per_task: Vec<GresRequest>,
     /// Devices for the whole job. Only one kind is supported.
     pub(crate) gres_per_job: Option<GresRequest>,
+    /// GRES with `no_consume` that each of its nodes must have.
+    pub(crate) uncounted_gres: Vec<GresRequest>,
     pub(crate) licenses: Licenses,
 }
 
@@ -147,8 +149,9 @@ impl ResourceRequest {
         let rules = &partition.rules;
         let NamedNodes { required, excluded } = NamedNodes::of(request, inventory).ok_or(Denial::NodeName)?;
         let one = if inventory.select.one_task_per_core { 1 } else { u32::MAX };
-        let per_socket = gres::parse(&request.tres_per_socket).map_err(|_| Denial::Gres)?;
-        let mut per_job = gres::parse(&request.tres_per_job).map_err(|_| Denial::Gres)?;
+        let counted = |list: &str| gres::parse_counted(list, &inventory.uncounted_gres).map_err(|_| Denial::Gres);
+        let per_socket = counted(&request.tres_per_socket)?;
+        let mut per_job = counted(&request.tres_per_job)?;
         if per_job.len() > 1 {
             return Err(Denial::Gres);
         }
@@ -157,12 +160,12 @@ impl ResourceRequest {
             (request.options(), Constraint::of(&request.features, inventory).ok_or(Denial::Feature)?);
         let named = constraint.least_nodes().max(required.len() as u32);
         let mut nodes = Nodes::of(request, named, rules, devices).ok_or(Denial::NodesNotInPartition)?;
-        let mut per_node = gres::parse(&request.tres_per_node).map_err(|_| Denial::Gres)?;
+        let mut per_node = counted(&request.tres_per_node)?;
         if let Some(count) = nodes_by_devices(&per_job, &per_node)? {
             nodes = nodes.exactly(count, &node_counts(request, rules)).ok_or(Denial::Gres)?;
             per_job.clear();
         }
-        let per_task = gres::parse(&request.tres_per_task).map_err(|_| Denial::Gres)?;
+        let per_task = counted(&request.tres_per_task)?;
         if means_same_devices(&per_job, &per_task, nodes.tasks)? {
             per_job.clear();
         }
@@ -223,9 +226,19 @@ impl ResourceRequest {
             gres_per_node: per_node,
             gres_per_task: per_task,
             gres_per_job: per_job.into_iter().next(),
+            uncounted_gres: uncounted_gres(request, inventory),
             licenses: licenses::parse(&request.licenses).ok_or(Denial::License)?,
         })
     }
+}
+
+fn uncounted_gres(request: &Request, inventory: &Inventory) -> Vec<GresRequest> {
+    if inventory.uncounted_gres.is_empty() {
+        return Vec::new();
+    }
+    let lists = [&request.tres_per_node, &request.tres_per_job, &request.tres_per_task, &request.tres_per_socket];
+    let all = lists.into_iter().flat_map(|list| gres::parse(list).unwrap_or_default());
+    all.filter(|it| inventory.uncounted_gres.contains(&it.name)).collect()
 }
 
 /// `None`: the list of tasks does not fit the required nodes.

@@ -16,7 +16,8 @@ pub fn requested(request: &Request, partition: Option<&InventoryPartition>, inve
     let nodes = u64::from(request.min_nodes.max(1));
     let of_tasks = if request.overcommit { nodes * u64::from(request.cpus_per_task) } else { wanted_cpus(request) };
     let cpus = of_tasks.max(nodes * u64::from(request.min_cpus_per_node.max(1)));
-    let gres = requested_gres(request, nodes);
+    let mut gres = requested_gres(request, nodes);
+    gres.retain(|kind, _| !inventory.uncounted_gres.contains(&kind.name));
     let mem_mib = match memory(request, inventory.default_memory_in(partition), inventory) {
         Memory::PerNode(mib) => mib.saturating_mul(nodes),
         Memory::PerCpu(mib) => mib.saturating_mul(cpus),

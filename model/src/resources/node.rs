@@ -118,6 +118,8 @@ pub struct NodeTotal {
     pub tmp_disk_mib: u64,
     /// Devices.
     pub gres: BTreeMap<GresKind, GresFree>,
+    /// GRES with `no_consume`, and the most that a job may ask for. They choose nodes, and no job uses them up.
+    pub uncounted_gres: BTreeMap<GresKind, u64>,
     /// What gres.conf says about their choice; `None`: nothing.
     pub wiring: Option<Arc<Wiring>>,
 }

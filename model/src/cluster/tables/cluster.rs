@@ -227,6 +227,9 @@ impl Cluster {
             if self.has(Feature::AwaitedDevices) && node.awaits_devices() {
                 total = node.line.with_configured_devices(total);
             }
+            if self.has(Feature::UncountedGres) {
+                total = node.line.with_uncounted_gres(total, node.found_gres());
+            }
             (
                 InventoryNode { index, name, node_type: 0, weight },
                 total,

@@ -2,8 +2,9 @@
 
 use muster_dialect::state::{JobState, Reason};
 use muster_proto::durable::dependency_term::Kind;
-use muster_proto::durable::{Dependency, DependencyTerm, JobSpec};
+use muster_proto::durable::{CreateStep, Dependency, DependencyTerm, JobSpec, StepSpec, command::Body};
 
+use super::updates::schedule;
 use crate::cluster::testing::*;
 use crate::cluster::*;
 
@@ -44,4 +45,32 @@ fn a_job_can_outlast_its_invalid_dependency_where_the_site_ends_others() {
     assert_eq!(scene.job(usual).state(), JobState::Cancelled);
     assert_eq!(scene.job(kept).state(), JobState::Pending);
     assert_eq!(scene.job(kept).reason(), Reason::DependencyNeverSatisfied);
+}
+
+fn small(change: impl FnOnce(&mut JobSpec)) -> JobSpec {
+    changed(changed(batch(), |spec| spec.request.mem_per_cpu_mib = Some(100)), change)
+}
+
+fn first_share(scene: &Scene, sluid: u64) -> &muster_proto::durable::NodeAllocation {
+    &scene.job(sluid).live_attempt().unwrap().allocation.as_ref().unwrap().nodes[0]
+}
+
+#[test]
+fn a_gres_with_no_consume_chooses_nodes_and_is_not_used_up() {
+    let conf = CONF.replace("GresTypes=gpu", "GresTypes=gpu,vram");
+    let mut scene = Scene::up_with(&conf.replace("Features=slow", "Gres=vram:no_consume:80G"));
+    let with = |gres: &str| small(|spec| spec.request.tres_per_node = gres.to_owned());
+    assert!(!is_accepted(&mut scene, with("gres:vram:60G")));
+    scene.raise_level();
+    assert!(!is_accepted(&mut scene, with("gres:vram:90G")));
+    assert!(!is_accepted(&mut scene, with("gres:vram:60G,gres:gpu:1")), "no node has both");
+    let jobs = [(); 2].map(|()| scene.submit(with("gres:vram:60G")));
+    schedule(&mut scene);
+    scene.prepare_all();
+    assert_eq!(jobs.map(|sluid| first_share(&scene, sluid).node), [2, 2]);
+    for gres in ["", "gres:vram:70G"] {
+        let spec = StepSpec { step_id: u32::MAX, overlap: true, tres_per_node: gres.into(), ..StepSpec::default() };
+        let step = CreateStep { sluid: jobs[0], spec: Some(spec), ..CreateStep::default() };
+        assert!(matches!(scene.client(ALICE, Body::CreateStep(step)), Outcome::Done(_)), "{gres}");
+    }
 }

@@ -138,7 +138,7 @@ impl Cluster {
         let all = planning.rooms.entry(overlaps).or_insert_with(|| self.rooms(job, attempt, overlaps));
         let rooms = Self::usable_rooms(all, &spec, &wanted, &excluded)?;
         let rules = Rules {
-            select: self.inventory().select,
+            inventory: self.borrow_inventory(),
             counts_whole_cores: self.has(Feature::MemoryOfStepCores),
             rotates: command.takes_any_nodes && wanted.is_empty() && !is_interactive,
         };

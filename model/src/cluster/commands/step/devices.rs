@@ -1,5 +1,7 @@
 //! The devices (GRES) that a step takes of those of its job. Sources: srun(1), and "Running Jobs" in Slurm's GRES guide.
 
+use std::collections::BTreeSet;
+
 use muster_dialect::errno;
 use muster_dialect::step::StepId;
 use muster_dialect::tres::{GPU, GresRequest};
@@ -20,9 +22,10 @@ pub(super) struct Devices {
 }
 
 impl Devices {
-    /// A step that says nothing gets what its job requested.
-    pub(super) fn of(spec: &StepSpec, job: &Request) -> Result<Self, Refusal> {
-        let parse = |text: &str| gres::parse(text).map_err(|_| Refusal::from(errno::ESLURM_INVALID_GRES));
+    /// A step that says nothing gets what its job requested. `uncounted`: the GRES with `no_consume`.
+    pub(super) fn of(spec: &StepSpec, job: &Request, uncounted: &BTreeSet<String>) -> Result<Self, Refusal> {
+        let parse =
+            |text: &str| gres::parse_counted(text, uncounted).map_err(|_| Refusal::from(errno::ESLURM_INVALID_GRES));
         let are_empty = |texts: [&String; 3]| texts.iter().all(|text| text.is_empty());
         let is_silent = are_empty([&spec.tres_per_node, &spec.tres_per_task, &spec.tres_per_step]);
         Ok(match () {

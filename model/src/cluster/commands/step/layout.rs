@@ -11,7 +11,7 @@ use super::room::{MemoryCpus, Room, Want};
 use super::rotation::Rotation;
 use crate::cluster::command_result::Refusal;
 use crate::cluster::tables::job::Job;
-use crate::inventory::Select;
+use crate::inventory::Inventory;
 use crate::placement::deal::deal_out;
 use crate::placement::{cores, gres};
 
@@ -22,8 +22,8 @@ pub const TASKS_ON_NODE_MAX: u32 = 4_096;
 
 /// What the cluster decides for a step.
 #[derive(Clone, Copy)]
-pub(super) struct Rules {
-    pub(super) select: Select,
+pub(super) struct Rules<'a> {
+    pub(super) inventory: &'a Inventory,
     /// `Feature::MemoryOfStepCores`.
     pub(super) counts_whole_cores: bool,
     /// The user has left the choice of nodes to the cluster.
@@ -101,9 +101,10 @@ fn fill_in(job: &Job, spec: &mut StepSpec, rooms: &[Room], named: bool, rules: R
         _ => {}
     }
     let takes_all_cores = !spec.has_exact_cpus();
-    let block_cores = cores::is_block(&spec.distribution, rules.select);
+    let block_cores = cores::is_block(&spec.distribution, rules.inventory.select);
     let memory_cpus = memory_cpus(spec, rules);
-    Ok(Want { nodes, takes_all_cores, memory_cpus, block_cores, sizing, devices: Devices::of(spec, request)? })
+    let devices = Devices::of(spec, request, &rules.inventory.uncounted_gres)?;
+    Ok(Want { nodes, takes_all_cores, memory_cpus, block_cores, sizing, devices })
 }
 
 fn memory_cpus(spec: &StepSpec, rules: Rules) -> MemoryCpus {
